@@ -1,13 +1,13 @@
-// Process entry of a host. It runs one job for its parent: the guardian (src/jobs/launcher/guardian.ts), the launcher
-// (src/jobs/launcher) or, over ssh, the relay. The first worker starts while this thread loads the rest, host-job.ts.
-import { loadCompiled } from '../src/base/compiled.ts';
+// Process entry of a host. It runs one job for its parent: the process monitor (src/jobs/launcher/monitor.ts), the launcher
+// (src/jobs/launcher) or, over ssh, the remote agent. The first worker starts while this thread loads the rest, host-job.ts.
+import { loadCompiled } from '../src/base/code-cache.ts';
 import { stopSignals, warningSignals } from '../src/base/signals.ts';
 import type { StopSignal, WarningSignal } from '../src/base/signals.ts';
 import { startThread } from '../src/engine/supervisor/thread.ts';
 
 declare const PERPETUUM_PROGRAM: string;
 
-// Signals are ignored: only the guardian decides when to stop, and with which exit code. Ctrl-C, a closed terminal and
+// Signals are ignored: only the process monitor decides when to stop, and with which exit code. Ctrl-C, a closed terminal and
 // a service manager all signal the whole process group.
 const names = [...Object.keys(stopSignals), ...warningSignals] as (StopSignal | WarningSignal)[];
 for (const name of names) process.on(name, () => undefined);

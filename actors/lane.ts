@@ -1,6 +1,6 @@
-// Process entry of a lane of `perpetuum report`. A lane executes untimed runs one after the other, which saves starting
-// a process and its threads for each.
-import { loadCompiled } from '../src/base/compiled.ts';
+// Process entry of a runner of `perpetuum report`. A runner executes untimed runs one after the other, which saves
+// starting a process and its threads for each.
+import { loadCompiled } from '../src/base/code-cache.ts';
 
 declare const PERPETUUM_PROGRAM: string;
 

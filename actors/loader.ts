@@ -1,6 +1,6 @@
 // Thread entry of the piscina pool of loaders. Their code is bundled with the actors' code, in threads.cjs.
 import { cachedDataVersionTag } from 'node:v8';
-import { loadCompiled } from '../src/base/compiled.ts';
+import { loadCompiled } from '../src/base/code-cache.ts';
 import type { LoaderResult, LoaderTask } from '../src/data/tasks.ts';
 
 declare const PERPETUUM_THREADS: string;

@@ -1,7 +1,7 @@
 // Thread code of the mailbox actor. The loop is in src/engine/mailbox.
 import { transfer } from 'comlink';
-import { mailboxActor } from '../src/engine/mailbox/actor.ts';
+import { createMailboxActor } from '../src/engine/mailbox/actor.ts';
 import { serveActor, type ServeThread } from '../src/engine/supervisor/actor-entry.ts';
 
 export const serve: ServeThread = (keep) =>
-  serveActor((boot) => mailboxActor(boot, transfer), keep);
+  serveActor((boot) => createMailboxActor(boot, transfer), keep);

@@ -1,7 +1,7 @@
 // Entry of the profiling process and of its threads: see src/tools/profiler/serve.ts.
 import { fileURLToPath } from 'node:url';
 import { isMainThread, workerData } from 'node:worker_threads';
-import { loadCompiled } from '../src/base/compiled.ts';
+import { loadCompiled } from '../src/base/code-cache.ts';
 import type { ThreadTask } from '../src/tools/profiler/serve.ts';
 
 declare const PERPETUUM_PROGRAM: string;

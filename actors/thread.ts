@@ -1,6 +1,6 @@
 // Thread entry of every actor: loads the code for its role, using V8's code cache from the last run.
 import { cachedDataVersionTag } from 'node:v8';
-import { loadCompiled } from '../src/base/compiled.ts';
+import { loadCompiled } from '../src/base/code-cache.ts';
 import type { Role } from '../src/engine/supervisor/thread.ts';
 
 /** Hash of threads.cjs, the code of the threads. */

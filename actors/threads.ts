@@ -3,7 +3,7 @@ import type { ServeThread } from '../src/engine/supervisor/actor-entry.ts';
 import type { Role } from '../src/engine/supervisor/thread.ts';
 import { serve as serveWorker } from './worker.ts';
 
-export const serve: Readonly<Record<Role, (...its: Parameters<ServeThread>) => unknown>> = {
+export const serve: Readonly<Record<Role, (...args: Parameters<ServeThread>) => unknown>> = {
   worker: serveWorker,
   scheduler: async (keep) => (await import('./scheduler.ts')).serve(keep),
   mailbox: async (keep) => (await import('./mailbox.ts')).serve(keep),

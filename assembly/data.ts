@@ -5,7 +5,7 @@
 // `openRow` turns a row of any storage into (column, value) pairs without zeros. So the models' kernels handle only one
 // format, and a row of pixels takes a fifth of the time if four fifths of its pixels are 0.
 
-import { TO_FRONT } from './front';
+import { TO_FRONT } from './compaction';
 import { high64, hsum64, low64 } from './simd';
 
 export const STORAGE_U8: i32 = 0;
@@ -51,13 +51,13 @@ export function directory_shuffle(count: i32, seed: u32, directory: usize, weigh
     const j = <i32>((<u64>state * <u64>(i + 1)) >> 32);
     const a = directory + (<usize>i << 4);
     const b = directory + (<usize>j << 4);
-    const keep = v128.load(a);
+    const entryA = v128.load(a);
     v128.store(a, v128.load(b));
-    v128.store(b, keep);
+    v128.store(b, entryA);
     if (!weights) continue;
-    const own = weights + (<usize>i << 3), other = weights + (<usize>j << 3), weight = load<f64>(own);
-    store<f64>(own, load<f64>(other));
-    store<f64>(other, weight);
+    const weightA = weights + (<usize>i << 3), weightB = weights + (<usize>j << 3), weight = load<f64>(weightA);
+    store<f64>(weightA, load<f64>(weightB));
+    store<f64>(weightB, weight);
   }
   return state;
 }
@@ -72,9 +72,9 @@ export function directory_weigh(count: i32, directory: usize, weights: usize, ou
 
 /** Returns how many of `count` rows have the target `wanted`. */
 export function directory_count(count: i32, wanted: i32, directory: usize): i32 {
-  let found = 0;
-  for (let i = 0; i < count; i++) found += i32(load<i32>(directory + (<usize>i << 4), 12) == wanted);
-  return found;
+  let matches = 0;
+  for (let i = 0; i < count; i++) matches += i32(load<i32>(directory + (<usize>i << 4), 12) == wanted);
+  return matches;
 }
 
 /** Returns the number of entries in `count` sparse rows. */
@@ -113,9 +113,9 @@ function unpackU8(d: i32, x: usize, scale: f32, columns: usize, values: usize): 
     let four = i32x4.add(i32x4.splat(at), i32x4(0, 1, 2, 3));
     for (let j: usize = 0; j < 16; j += 4) {
       const order = v128.load(TO_FRONT + (<usize>(mask & 15) << 4));
-      const ink = i32x4.extend_low_i16x8_u(i16x8.extend_low_i8x16_u(v128.load32_zero(x + at + j)));
+      const fourPixels = i32x4.extend_low_i16x8_u(i16x8.extend_low_i8x16_u(v128.load32_zero(x + at + j)));
       v128.store(columns + n, i8x16.swizzle(four, order));
-      v128.store(values + n, i8x16.swizzle(f32x4.mul(scales, f32x4.convert_i32x4_u(ink)), order));
+      v128.store(values + n, i8x16.swizzle(f32x4.mul(scales, f32x4.convert_i32x4_u(fourPixels)), order));
       n += <usize>popcnt(mask & 15) << 2;
       mask >>= 4;
       four = i32x4.add(four, i32x4.splat(4));
@@ -174,21 +174,21 @@ export function rowValues(storage: i32, entry: usize, d: i32, pairs: usize): usi
 /** The value at column j of a dense row, as it is stored. */
 // @ts-ignore: decorator
 @inline
-export function valueAt(storage: i32, x: usize, j: usize): f32 {
+export function loadValue(storage: i32, x: usize, j: usize): f32 {
   return storage == STORAGE_F32 ? load<f32>(x + (j << 2)) : <f32>load<u8>(x + j);
 }
 
 /** The values at columns [j, j + 4) of a dense row. */
 // @ts-ignore: decorator
 @inline
-export function valuesAt(storage: i32, x: usize, j: usize): v128 {
+export function loadValues4(storage: i32, x: usize, j: usize): v128 {
   if (storage == STORAGE_F32) return v128.load(x + (j << 2));
   const words = i16x8.extend_low_i8x16_u(v128.load32_zero(x + j));
   return f32x4.convert_i32x4_u(i32x4.extend_low_i16x8_u(words));
 }
 
 /** Number of evenly spaced rows that `isDense` samples. */
-const LOOK: i32 = 8;
+const SAMPLE_ROWS: i32 = 8;
 
 /**
  * True if a dense matrix product with n columns is faster than looping over the rows' (column, value) pairs. That holds
@@ -196,14 +196,14 @@ const LOOK: i32 = 8;
  */
 export function isDense(storage: i32, count: i32, directory: usize, d: i32, n: i32): bool {
   if (storage != STORAGE_U8) return storage == STORAGE_F32;
-  const some = min(count, LOOK);
+  const sampled = min(count, SAMPLE_ROWS);
   let zeros = 0;
-  for (let i = 0; i < some; i++) {
-    const x = load<usize>(directory + (<usize>(i * (count / some)) << 4));
+  for (let i = 0; i < sampled; i++) {
+    const x = load<usize>(directory + (<usize>(i * (count / sampled)) << 4));
     for (let j = 0; j < d; j += 16) zeros += popcnt(i8x16.bitmask(i8x16.eq(v128.load(x + j), i8x16.splat(0))));
   }
   // Dense if under 1/2 of the pixels are 0 (1/4 for n ≤ 16). The padding of rows to 16 bytes is not counted.
-  return (n > 16 ? 2 : 4) * (zeros - some * (-d & 15)) < some * d;
+  return (n > 16 ? 2 : 4) * (zeros - sampled * (-d & 15)) < sampled * d;
 }
 
 /** Adds c times an open row to `sums` (d × f64), and c to the f64 after them. */
@@ -234,15 +234,15 @@ export function row_dense(storage: i32, entry: usize, d: i32, scale: f32, to: us
 function distanceDense(d: i32, x: usize, scale: f32, s: usize, point: usize): f64 {
   let low = f64x2.splat(0), high = low, tail: f64 = 0, j: usize = 0;
   for (const body = <usize>(d & ~3) << 2; j < body; j += 16) {
-    const own = f32x4.mul(f32x4.splat(scale), v128.load(x + j)), p = v128.load(point + j), f = v128.load(s + j);
-    const a = f64x2.mul(low64(f), f64x2.sub(low64(own), low64(p)));
-    const b = f64x2.mul(high64(f), f64x2.sub(high64(own), high64(p)));
+    const scaled = f32x4.mul(f32x4.splat(scale), v128.load(x + j)), p = v128.load(point + j), f = v128.load(s + j);
+    const a = f64x2.mul(low64(f), f64x2.sub(low64(scaled), low64(p)));
+    const b = f64x2.mul(high64(f), f64x2.sub(high64(scaled), high64(p)));
     low = f64x2.add(low, f64x2.mul(a, a));
     high = f64x2.add(high, f64x2.mul(b, b));
   }
   for (const end = <usize>d << 2; j < end; j += 4) {
-    const own = <f64>load<f32>(s + j) * (<f64>(scale * load<f32>(x + j)) - <f64>load<f32>(point + j));
-    tail += own * own;
+    const diff = <f64>load<f32>(s + j) * (<f64>(scale * load<f32>(x + j)) - <f64>load<f32>(point + j));
+    tail += diff * diff;
   }
   return hsum64(f64x2.add(low, high)) + tail;
 }
@@ -251,10 +251,10 @@ function distanceDense(d: i32, x: usize, scale: f32, s: usize, point: usize): f6
 export function rows_distances(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, s: usize, point: usize, out: usize, work: usize,
 ): void {
-  let all: f64 = 0;
+  let pointNorm: f64 = 0;
   for (let j: usize = 0; j < <usize>d << 2; j += 4) {
     const p = <f64>load<f32>(s + j) * <f64>load<f32>(point + j);
-    all += p * p;
+    pointNorm += p * p;
   }
   for (const end = out + (<usize>count << 3); out < end; out += 8, directory += 16) {
     if (storage == STORAGE_F32) {
@@ -263,10 +263,10 @@ export function rows_distances(
     }
     const n = openRow(storage, directory, d, scale, work);
     const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
-    let sum = all;
+    let sum = pointNorm;
     for (let j: usize = 0; j < <usize>n << 2; j += 4) {
-      const at = <usize>load<u32>(columns + j) << 2, x = <f64>load<f32>(values + j), own = <f64>load<f32>(s + at);
-      sum += own * own * x * (x - 2 * <f64>load<f32>(point + at));
+      const at = <usize>load<u32>(columns + j) << 2, x = <f64>load<f32>(values + j), factor = <f64>load<f32>(s + at);
+      sum += factor * factor * x * (x - 2 * <f64>load<f32>(point + at));
     }
     store<f64>(out, max<f64>(sum, 0));
   }
@@ -340,6 +340,6 @@ export function columns_moments(
 /** Returns list[k], a column index (i32), or k itself if `list` is 0. */
 // @ts-ignore: decorator
 @inline
-export function columnOf(list: usize, k: usize): usize {
+export function resolveColumn(list: usize, k: usize): usize {
   return list ? <usize>load<u32>(list + (k << 2)) : k;
 }

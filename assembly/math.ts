@@ -12,9 +12,9 @@ export function exp4(x: v128): v128 {
   // pmin and pmax are one instruction each, where min and max take eight on x86. NaN stays NaN.
   x = f32x4.pmin(f32x4.pmax(x, f32x4.splat(-87)), f32x4.splat(88));
   // Floats near 1.5 · 2²³ have no fraction bits, so adding it rounds to an integer. The sum's lowest bits are n.
-  const whole = f32x4.splat(12582912);
-  const sum = f32x4.add(f32x4.mul(x, f32x4.splat(1.4426950408889634)), whole);
-  const n = f32x4.sub(sum, whole);
+  const magic = f32x4.splat(12582912);
+  const sum = f32x4.add(f32x4.mul(x, f32x4.splat(1.4426950408889634)), magic);
+  const n = f32x4.sub(sum, magic);
   // r = x − n ln 2, with ln 2 split in two. The first part has so few bits that its product with n is exact.
   let r = f32x4.sub(x, f32x4.mul(n, f32x4.splat(0.693359375)));
   r = f32x4.sub(r, f32x4.mul(n, f32x4.splat(-2.12194440e-4)));
@@ -175,20 +175,21 @@ export function mix(seed: u32, i: u32): u32 {
  */
 // @ts-ignore: decorator
 @inline
-export function bell(seed: u32, index: u32): f32 {
+export function approxNormal(seed: u32, index: u32): f32 {
   const h = mix(seed, index), g = mix(h, 1);
   return (<f32>(h & 0xffff) + <f32>(h >> 16) + <f32>(g & 0xffff) + <f32>(g >> 16)) / 65536 - 2;
 }
 
 /** 2^32, the exclusive upper bound of `mix`. */
-export const ALL_MIXED: f64 = 4294967296;
+export const HASH_RANGE: f64 = 4294967296;
 
 /**
- * True if the row is held out from training. If held < 2^32, a row is held out when mix(seed, row) < held. Otherwise
- * all rows from index held − 2^32 on are held out. src/models/core/held-out.ts has the same rule.
+ * True if the row is held out from training. If holdoutLimit < 2^32, a row is held out when mix(seed, row) <
+ * holdoutLimit. Otherwise all rows from index holdoutLimit − 2^32 on are held out. src/models/core/holdout.ts has the
+ * same rule.
  */
 // @ts-ignore: decorator
 @inline
-export function isHeldOut(seed: u32, row: i32, held: f64): bool {
-  return held < ALL_MIXED ? <f64>mix(seed, <u32>row) < held : <f64>row >= held - ALL_MIXED;
+export function isHeldOut(seed: u32, row: i32, holdoutLimit: f64): bool {
+  return holdoutLimit < HASH_RANGE ? <f64>mix(seed, <u32>row) < holdoutLimit : <f64>row >= holdoutLimit - HASH_RANGE;
 }

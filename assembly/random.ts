@@ -5,7 +5,7 @@ import { log64 } from './math';
 /** Hashes a state to a uniform number in [0, 1), with 53 random bits. */
 // @ts-ignore: decorator
 @inline
-export function fraction(state: u64): f64 {
+export function hashToUniform(state: u64): f64 {
   let z = state;
   z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9;
   z = (z ^ (z >> 27)) * 0x94d049bb133111eb;
@@ -18,7 +18,7 @@ export function fraction(state: u64): f64 {
 export function uniform(random: usize): f64 {
   const state = load<u64>(random) + 0x9e3779b97f4a7c15;
   store<u64>(random, state);
-  return fraction(state);
+  return hashToUniform(state);
 }
 
 /**

@@ -10,7 +10,7 @@
 import { fileURLToPath } from 'node:url';
 import { createPrng } from '../src/base/prng.ts';
 import type { SimulatedPolicy } from '../src/jobs/job.ts';
-import { reachedAt } from '../src/tools/report/figures/reached.ts';
+import { findConvergencePoint } from '../src/tools/report/figures/reached.ts';
 import {
   scenes,
   simulation,
@@ -18,13 +18,13 @@ import {
   type Scene,
 } from '../src/tools/report/figures/simulated.ts';
 import { income, optimumRun } from '../src/tools/report/figures/trainings.ts';
-import type { Extent } from '../src/tools/report/figure.ts';
-import { policiesOf, type Run } from '../src/tools/report/run.ts';
-import { transientStragglers, type Slowdown } from '../src/engine/simulator/faults.ts';
-import { networkFaults, transientOf } from '../src/engine/simulator/options.ts';
+import type { ReportSettings } from '../src/tools/report/figure.ts';
+import { listPolicies, type Run } from '../src/tools/report/run.ts';
+import { drawTransientStragglers, type Slowdown } from '../src/engine/simulator/faults.ts';
+import { parseNetworkFaults, parseTransientStraggler } from '../src/engine/simulator/options.ts';
 import { Processor } from '../src/engine/simulator/processor.ts';
 import type { VirtualHost } from '../src/engine/simulator/virtual-host.ts';
-import { openVirtualNetwork } from '../src/engine/simulator/virtual-network.ts';
+import { createVirtualNetwork } from '../src/engine/simulator/virtual-network.ts';
 import { VirtualTime } from '../src/engine/simulator/virtual-time.ts';
 import { parameter, smoke, table } from './bench.ts';
 import { run } from './command.ts';
@@ -36,11 +36,17 @@ const sumBytes = 4 * 124;
 const seeds = Array.from({ length: parameter('seeds', 1, 5) }, (_, i) => i + 1);
 
 const cli = fileURLToPath(new URL('./cli.js', import.meta.url));
-const here = (name: string) =>
+const examplePath = (name: string) =>
   fileURLToPath(new URL(`../../examples/data/${name}`, import.meta.url));
-const extent: Extent = { quick: smoke, seeds, threads: 1, data: here, program: here };
+const extent: ReportSettings = {
+  quick: smoke,
+  seeds,
+  threads: 1,
+  data: examplePath,
+  program: examplePath,
+};
 
-const linesOf = ({ args }: Run) => {
+const runJsonLines = ({ args }: Run) => {
   const { output, failed } = run(process.execPath, [cli, ...args, '--json', '--quiet']);
   if (failed) throw new Error(`perpetuum ${args.join(' ')}: ${output}`);
   const lines = output.split('\n').filter((line) => line.startsWith('{'));
@@ -117,18 +123,18 @@ class Host {
 function clockEnds(scene: Scene, seed: number, clocks: number): readonly number[] {
   const time = new VirtualTime();
   const [, straggler] = scene.options;
-  const stall = transientOf(straggler);
+  const stall = parseTransientStraggler(straggler);
   const stalls =
     stall === undefined
       ? []
-      : transientStragglers(createPrng(seed, 2), {
+      : drawTransientStragglers(createPrng(seed, 2), {
           size,
           stallMs: stall.clocks * pushMs,
           share: stall.share,
           horizonMs: 100 * clocks * pushMs,
         });
-  const faults = networkFaults({ latency: '1ms' }, size);
-  const network = openVirtualNetwork({ size, seed, time, faults });
+  const faults = parseNetworkFaults({ latency: '1ms' }, size);
+  const network = createVirtualNetwork({ size, seed, time, faults });
   const hosts = Array.from({ length: size }, (_, rank) => {
     return new Host(
       time,
@@ -149,18 +155,19 @@ const median = (values: readonly number[]) =>
 const shareText = (values: readonly number[]) =>
   `${median(values).toFixed(2)} (${Math.min(...values).toFixed(2)} to ${Math.max(...values).toFixed(2)})`;
 
-const optimum = linesOf(optimumRun(extent, income)).find(({ event }) => event === 'done');
+const optimum = runJsonLines(optimumRun(extent, income)).find(({ event }) => event === 'done');
 const near = 1.001 * (optimum as unknown as { readonly objective: number }).objective;
 
 const header = ['', 'all-reduce', `ssp, s = ${staleness}`, `essp, s = ${staleness}`];
 const rows = scenes.map((scene) => {
   const shares = seeds.map((seed) => {
-    const policies = policiesOf(linesOf(simulation(extent, scene, seed)));
+    const policies = listPolicies(runJsonLines(simulation(extent, scene, seed)));
     const of = (name: string) => policies.find(({ consistency }) => consistency === name)!;
     const bsp = of('bsp');
     const ends = clockEnds(scene, seed, bsp.clocks);
-    const inTime = (row: SimulatedPolicy) => reachedAt(row, near, ({ seconds }) => seconds);
-    const clock = reachedAt(bsp, near, ({ clocksMean }) => clocksMean);
+    const inTime = (row: SimulatedPolicy) =>
+      findConvergencePoint(row, near, ({ seconds }) => seconds);
+    const clock = findConvergencePoint(bsp, near, ({ clocksMean }) => clocksMean);
     const allReduce = ends[Math.ceil(clock) - 1]! / 1000;
     return [allReduce, inTime(of('ssp')), inTime(of('essp'))].map((own) => own / inTime(bsp));
   });

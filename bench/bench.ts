@@ -18,7 +18,7 @@ export function parameter(_name: string, smokeValue: number, realValue: number):
   return smoke ? smokeValue : realValue;
 }
 
-const turns = parameter('turns', 1, 4);
+const roundCount = parameter('turns', 1, 4);
 const rounds = parameter('rounds', 1, 12);
 const sampleMs = parameter('sampleMs', 0, 2);
 
@@ -55,18 +55,18 @@ function sample({ run, elements }: Case, calls: number): number {
   return Number(process.hrtime.bigint() - start) / (calls * elements);
 }
 
-function callsOf(work: Case): number {
+function calibrateCalls(work: Case): number {
   const once = (sample(work, 1) * work.elements) / 1e6;
   return Math.max(1, Math.ceil(sampleMs / Math.max(once, 1e-4)));
 }
 
-/** Times all cases and the programs of `natives` in turns. */
+/** Times all cases and the programs of `natives`, interleaved. */
 export function measure(cases: readonly Case[], natives: readonly Native[] = []): Timings {
   const timings: Timings = new Map();
   // Called twice, since the first call of a function is slower.
   for (const work of cases) sample(work, 1);
-  const calls = cases.map(callsOf);
-  for (let turn = 0; turn < turns; turn++) {
+  const calls = cases.map(calibrateCalls);
+  for (let turn = 0; turn < roundCount; turn++) {
     for (let round = 0; round < rounds; round++) {
       cases.forEach((work, i) => {
         const nanoseconds = sample(work, calls[i]!);

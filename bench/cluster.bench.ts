@@ -10,8 +10,8 @@ import { fileURLToPath } from 'node:url';
 import { digits, parameter, table } from './bench.ts';
 import { run } from './command.ts';
 
-const here = (file: string) => fileURLToPath(new URL(`./${file}`, import.meta.url));
-const data = (file: string) => here(`../../examples/data/${file}`);
+const builtPath = (file: string) => fileURLToPath(new URL(`./${file}`, import.meta.url));
+const data = (file: string) => builtPath(`../../examples/data/${file}`);
 
 type Done = {
   readonly metrics: Record<string, number>;
@@ -28,7 +28,7 @@ function launch(hosts: number, [consistency, staleness]: Setting, args: readonly
   const train = ['train', ...args, '--threads', '1', '--partitions', String(hosts)];
   const how = ['--consistency', consistency, ...bound, '--json', '--quiet'];
   const line = ['launch', '--local', String(hosts), '--', ...train, ...how];
-  const { output } = run(process.execPath, [here('cli.js'), ...line]);
+  const { output } = run(process.execPath, [builtPath('cli.js'), ...line]);
   const found = output.split('\n').find((text) => text.includes('"event":"done"'));
   if (found === undefined) throw new Error(`perpetuum ${line.join(' ')}: ${output}`);
   return JSON.parse(found) as Done;
@@ -39,7 +39,11 @@ const set = (options: Record<string, number | boolean>) =>
 
 function measureClocks(): void {
   const clocks = parameter('clocks', 50, 10_000);
-  const program = [here('clock-program.js'), data('digits.csv.gz'), ...set({ clocks, rows: 0 })];
+  const program = [
+    builtPath('clock-program.js'),
+    data('digits.csv.gz'),
+    ...set({ clocks, rows: 0 }),
+  ];
   const settings: readonly Setting[] = [['bsp'], ['essp', 0], ['essp', 1], ['ssp', 1]];
   const rows = settings.map((setting) => {
     const { metrics } = launch(2, setting, program);
@@ -53,7 +57,7 @@ function measureDeltas(): void {
   const settings: readonly Setting[] = [['bsp'], ['essp', 1]];
   const clocks = parameter('clocks of deltas', 5, 60);
   const tableRows = parameter('rows', 64, 4096);
-  const program = [here('clock-program.js'), data('digits.csv.gz')];
+  const program = [builtPath('clock-program.js'), data('digits.csv.gz')];
   const rows = settings.map((setting) => {
     const options = set({ clocks, rows: tableRows });
     const { metrics, links } = launch(2, setting, [...program, ...options]);
@@ -77,7 +81,7 @@ function measureStragglers(): void {
   const pushMs = 10;
   const passes = parameter('passes', 1, 4);
   const model = { lambda: 1e-4, intercept: true, batchSize: 512, learningRate: 2.9 };
-  const program = [here('stalling-mlr.js'), data('a9a.gz'), '--passes', String(passes)];
+  const program = [builtPath('stalling-mlr.js'), data('a9a.gz'), '--passes', String(passes)];
   const settings: readonly Setting[] = [['bsp'], ['ssp', 4], ['essp', 1], ['essp', 4], ['auto', 8]];
   for (const stallMs of [0, 4 * pushMs]) {
     const options = set({ ...model, pushMs, stallMs, hosts: 4 });
@@ -101,7 +105,7 @@ function measureStragglers(): void {
 function measureMemory(): void {
   const clocks = parameter('clocks of memory', 100, 50_000);
   const options = set({ clocks, rows: 16 });
-  const program = [here('clock-program.js'), data('digits.csv.gz'), ...options];
+  const program = [builtPath('clock-program.js'), data('digits.csv.gz'), ...options];
   const rows = (['bsp', 'essp', 'ssp'] as const).map((consistency) => {
     const { metrics } = launch(2, [consistency], program);
     const mib = (fifth: number) => ((metrics[`bytes${fifth}`] ?? NaN) / 2 ** 20).toFixed(0);

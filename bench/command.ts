@@ -33,7 +33,7 @@ export function run(command: string, args: readonly string[], env: NodeJS.Proces
 }
 
 /** The fastest of several runs of Perpetuum: the done line, and the wall time of the whole process. */
-export function ours(args: readonly string[]): Done & { wall: number } {
+export function runPerpetuum(args: readonly string[]): Done & { wall: number } {
   const runs = Array.from({ length: repeats }, () => {
     const timed = run(process.execPath, [cli, 'train', ...args, '--json', '--quiet']);
     const line = timed.output.split('\n').find((text) => text.includes('"event":"done"'));

@@ -1,9 +1,17 @@
 // Products of matrices, as a share of the multiply-adds that this machine does in 128-bit vectors, in the
 // same run. One thread: shares of the rows are independent.
-import { openProbes } from '../src/tools/profiler/probes.ts';
+import { createProbes } from '../src/tools/profiler/probes.ts';
 import { gemmWorkBytes, panelBytes } from '../src/models/core/work-sizes.ts';
 import { digits, measure, smoke, table, type Case } from './bench.ts';
-import { f32, kernels, memory, place, room, sequence, series } from './kernels/memory.ts';
+import {
+  f32,
+  kernels,
+  memory,
+  copyToMemory,
+  allocate,
+  sequence,
+  series,
+} from './kernels/memory.ts';
 
 type Product = { name: string; m: number; n: number; k: number; transposed: 0 | 1; zeros: number };
 
@@ -32,12 +40,16 @@ const products: readonly Product[] = smoke
     ];
 
 const peak = 'multiply-adds alone';
-const work = room(gemmWorkBytes);
+const work = allocate(gemmWorkBytes);
 
-function caseOf({ name, m, n, k, transposed, zeros }: Product): Case[] {
+function createCases({ name, m, n, k, transposed, zeros }: Product): Case[] {
   const { floats, uniform } = sequence(3);
-  const A = place(floats(m * k).map((x) => (uniform() + 0.5 < zeros ? 0 : x)));
-  const [B, panels, C] = [place(floats(k * n)), room(panelBytes(k, n)), room(4 * m * n)];
+  const A = copyToMemory(floats(m * k).map((x) => (uniform() + 0.5 < zeros ? 0 : x)));
+  const [B, panels, C] = [
+    copyToMemory(floats(k * n)),
+    allocate(panelBytes(k, n)),
+    allocate(4 * m * n),
+  ];
   return series.map((build) => {
     const { gemm, gemm_pack } = kernels.get(build)!;
     const aBytes = 4 * (transposed ? m : k);
@@ -50,12 +62,12 @@ function caseOf({ name, m, n, k, transposed, zeros }: Product): Case[] {
   });
 }
 
-const { multiplyAdd, fusedMultiplyAdd } = openProbes(memory);
+const { multiplyAdd, fusedMultiplyAdd } = createProbes(memory);
 const probes = series.map((build): Case => {
   const run = build === 'relaxed' ? fusedMultiplyAdd! : multiplyAdd;
   return { name: peak, series: build, elements: run(), run, checksum: 0 };
 });
-const timings = measure([...probes, ...products.flatMap(caseOf)]);
+const timings = measure([...probes, ...products.flatMap(createCases)]);
 const rows = [...timings].map(([name, row]) => [
   name,
   ...series.flatMap((build) => {

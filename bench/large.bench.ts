@@ -11,11 +11,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { closeFile } from '../src/models/store/safetensors.ts';
 import { parseCard } from '../src/models/store/card.ts';
-import { openTensors } from '../src/models/store/filed-rows.ts';
+import { openTensors } from '../src/models/store/on-disk-rows.ts';
 import { digits, parameter, smoke, table } from './bench.ts';
 import { run } from './command.ts';
 import { documents, longTail, randomRows, ratings } from './large/data.ts';
-import { built, trainOn, type Used } from './large/hosts.ts';
+import { built, trainOn, type ResourceUsage } from './large/hosts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-large-'));
 const [data, model] = [join(folder, 'data'), join(folder, 'model')];
@@ -120,7 +120,7 @@ const chosen = process.env['PERPETUUM_BENCH_ROWS']?.split(',') ?? [];
 /** True if `name` is chosen, or no other name of its list is. */
 const isChosen = (name: string, list: readonly string[]) =>
   chosen.includes(name) || !chosen.some((other) => list.includes(other));
-const chosenOf = (kinds: typeof shares) =>
+const selectChosen = (kinds: typeof shares) =>
   Object.entries(kinds).filter(([name]) => isChosen(name, Object.keys(shares)));
 
 const megabytes = (bytes: readonly number[]) =>
@@ -131,10 +131,13 @@ const count = (value: number) => value.toLocaleString('en-US');
 const tiny = 4000;
 
 /** The bound on each host's memory: 1.3 times its share of model and data, and 250 MB. */
-const boundOf = (bytes: number, hosts: number) => (1.3 * bytes) / hosts + 250e6;
+const memoryBound = (bytes: number, hosts: number) => (1.3 * bytes) / hosts + 250e6;
 
-/** Trains on each number of hosts in turns. Returns for each the least time, and the memory of the largest run. */
-function inTurns(casts: readonly number[], args: readonly string[]): readonly Used[] {
+/** Trains on each number of hosts, interleaved. Returns for each the minimum time and the maximum memory. */
+function trainInterleaved(
+  casts: readonly number[],
+  args: readonly string[],
+): readonly ResourceUsage[] {
   const turns = Array.from({ length: parameter('turns', 1, 3) }, () =>
     casts.map((hosts) => trainOn(hosts, args, folder)),
   );
@@ -146,16 +149,16 @@ function inTurns(casts: readonly number[], args: readonly string[]): readonly Us
 
 function measureShares(): void {
   const casts = smoke ? [1, 2] : [1, 2, 4];
-  const rows = chosenOf(shares).flatMap(([name, { unit, size, args }]) => {
-    const starts = inTurns(casts, args(tiny));
-    const used = inTurns(casts, args(parameter('size', 2 * tiny, size)));
+  const rows = selectChosen(shares).flatMap(([name, { unit, size, args }]) => {
+    const starts = trainInterleaved(casts, args(tiny));
+    const used = trainInterleaved(casts, args(parameter('size', 2 * tiny, size)));
     const work = used.map(({ seconds }, i) => seconds - starts[i]!.seconds);
     const held = used[0]!.bytes[0]! - starts[0]!.bytes[0]!;
     return used.map(({ bytes, done }, i) => [
       i === 0 ? `${name}: ${count(size)} ${unit}` : '',
       String(casts[i]),
       megabytes(bytes),
-      megabytes([boundOf(held, casts[i]!)]),
+      megabytes([memoryBound(held, casts[i]!)]),
       digits(work[i]!),
       digits(work[i]! / work[0]!),
       done?.modelHash.slice(0, 8) ?? 'refused',
@@ -165,14 +168,14 @@ function measureShares(): void {
   table('Memory of each host, and processor time of all without their start', header, rows);
 }
 
-const cellsOf = ({ done, bytes, seconds }: Used) =>
+const formatCells = ({ done, bytes, seconds }: ResourceUsage) =>
   done === undefined ? ['refused', ''] : [megabytes(bytes), digits(seconds)];
 
 /** Requests to a service: its first ones, and as many more as let V8's heap reach its size. */
 const requests = [1000, parameter('requests', 1000, 100_000)];
 
 /** A process that recommends with the saved model of so many users. */
-function serviceOf(users: number): string[][] {
+function runService(users: number): string[][] {
   const line = [built('recommender.js'), model, ...[users, ...requests].map(String)];
   const { output, failed } = run(process.execPath, line);
   if (failed) throw new Error(output);
@@ -186,12 +189,12 @@ function serviceOf(users: number): string[][] {
 
 /** Measures the saved model, and beside it a tiny one, which shows what Node and the library take by themselves. */
 function measureService(users: number): void {
-  const large = serviceOf(users);
+  const large = runService(users);
   trainOn(1, largest['mf']!.args(tiny), folder);
   const header = ['MB of the model', 'requests', 'MB of the process', 'ms for a user, median'];
   table('A service with the largest mf, and with a tiny one', header, [
     ...large,
-    ...serviceOf(tiny),
+    ...runService(tiny),
   ]);
 }
 
@@ -201,12 +204,12 @@ function measureLargest(): void {
     { hosts: 2, times: 1.8 },
     { hosts: 4, times: 3.3 },
   ].slice(smoke ? -1 : 0);
-  const rows = chosenOf(largest).flatMap(([name, { unit, size, args }]) =>
+  const rows = selectChosen(largest).flatMap(([name, { unit, size, args }]) =>
     casts.map(({ hosts, times }) => {
       const own = Math.round(times * parameter('size', tiny, size));
       const used = trainOn(hosts, args(own), folder);
       if (name === 'mf' && hosts === 4 && used.done) measureService(own);
-      return [`${name}: ${count(own)} ${unit}`, String(hosts), ...cellsOf(used)];
+      return [`${name}: ${count(own)} ${unit}`, String(hosts), ...formatCells(used)];
     }),
   );
   table('Models that one host has no memory for', ['', 'hosts', 'MB of each', 's'], rows);
@@ -228,7 +231,9 @@ function measureTrillion(): void {
   const used = trainOn(4, ['lda', documents(data, { tokens, words: most }), ...options], folder);
   const sizes = [tokens, most * most, used.done ? savedCounts() : 0].map(count);
   const header = ['tokens', 'topics × words', 'counts that are not 0', 'MB of each', 's'];
-  table('A million topics × a million words, on 4 hosts', header, [[...sizes, ...cellsOf(used)]]);
+  table('A million topics × a million words, on 4 hosts', header, [
+    [...sizes, ...formatCells(used)],
+  ]);
 }
 
 const tables = { shares: measureShares, largest: measureLargest, trillion: measureTrillion };

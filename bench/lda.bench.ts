@@ -4,7 +4,7 @@
 // PERPETUUM_BENCH_CORPUS names a corpus (any format that `perpetuum train lda` reads), with labels
 // PERPETUUM_BENCH_LABELLED and PERPETUUM_BENCH_LABELLED_TEST; without them some are made: words as unequal as in
 // text, topics with words of their own. Seconds are of training alone, without reading the file.
-// PERPETUUM_BENCH_ROWS chooses the measurements (peers/kept.ts).
+// PERPETUUM_BENCH_ROWS chooses the measurements (peers/result-cache.ts).
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,10 +12,10 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { parameter, smoke, table } from './bench.ts';
-import { ours, type Done } from './command.ts';
+import { runPerpetuum, type Done } from './command.ts';
 import { readBags } from './corpora/bags.ts';
 import { generateDocuments } from './corpora/generate.ts';
-import { rowsOf } from './peers/kept.ts';
+import { loadOrMeasure } from './peers/result-cache.ts';
 import { memoryTables } from './peers/topics/memory.ts';
 import { peers, perpetuum } from './peers/topics/programs.ts';
 
@@ -56,7 +56,7 @@ async function train(corpus: string, args: readonly string[]): Promise<Run> {
 }
 
 const passes = parameter('passes', 6, 100);
-const wanted = process.env['PERPETUUM_BENCH_CORPUS'];
+const requestedCorpus = process.env['PERPETUUM_BENCH_CORPUS'];
 
 async function byTime(corpus: string): Promise<void> {
   const priors = ['--topics', String(parameter('topics', 10, 100)), '--alpha', '0.1'];
@@ -66,7 +66,7 @@ async function byTime(corpus: string): Promise<void> {
     ['rotation, 2 threads', '--threads', '2'],
   ]) {
     const all = [...priors, '--passes', String(passes), ...args];
-    const some = await rowsOf(`lda by time ${name}`, async () => {
+    const some = await loadOrMeasure(`lda by time ${name}`, async () => {
       const run = await train(corpus, all);
       const step = Math.max(1, Math.floor(run.points.length / 10));
       const points = run.points.filter((_, i) => i % step === step - 1);
@@ -86,7 +86,7 @@ async function byTopics(corpus: string): Promise<void> {
   for (const topics of smoke ? [10, 40] : [10, 100, 1000, 10_000]) {
     const few = String(parameter('passes', 6, 30));
     const args = ['--topics', String(topics), '--threads', '1', '--passes', few];
-    const row = await rowsOf(`lda by topics ${topics}`, async () => {
+    const row = await loadOrMeasure(`lda by topics ${topics}`, async () => {
       const run = await train(corpus, args);
       const speed = (run.tokens * run.passes) / run.seconds.train / 1e6;
       const memory = (run.memoryBytesMax / 2 ** 20).toFixed(0);
@@ -111,10 +111,10 @@ async function supervised(): Promise<void> {
     [40, 1],
     [parameter('topics', 20, 80), 2],
   ]) {
-    const row = await rowsOf(`lda classes ${topics} ${threads}`, () => {
+    const row = await loadOrMeasure(`lda classes ${topics} ${threads}`, () => {
       const sizes = ['--topics', String(topics), '--threads', String(threads)];
       const args = [...sizes, '--passes', String(parameter('passes', 4, 40))];
-      const { seconds, metrics } = ours(['medlda', train, '--test', test, ...args]);
+      const { seconds, metrics } = runPerpetuum(['medlda', train, '--test', test, ...args]);
       const accuracies = ['trainAccuracy', 'accuracy'].map((name) => metrics[name]!.toFixed(4));
       return [String(topics), String(threads), seconds.train.toFixed(2), ...accuracies];
     });
@@ -125,7 +125,7 @@ async function supervised(): Promise<void> {
 }
 
 try {
-  const corpus = wanted ?? generated('corpus.svm');
+  const corpus = requestedCorpus ?? generated('corpus.svm');
   await byTime(corpus);
   await byTopics(corpus);
   await supervised();

@@ -10,7 +10,7 @@ import { createMemory, openArena, type Arena } from '../src/engine/memory/arena.
 import { chooseVariant, compileKernels } from '../src/engine/memory/kernels.ts';
 import { planLayout } from '../src/engine/memory/layout.ts';
 import { checkAgreement, digits, measure, native, parameter, table, type Case } from './bench.ts';
-import { f32, i32, kernels, place, room, series } from './kernels/memory.ts';
+import { f32, i32, kernels, copyToMemory, allocate, series } from './kernels/memory.ts';
 import { binaryText, customersText, numbersText, ratingsText, tfidfText } from './kernels/texts.ts';
 
 const textBytes = parameter('textBytes', 1 << 12, 1 << 20);
@@ -23,11 +23,11 @@ const LABEL_BYTES = LABEL_ENTRIES + 4096 * 16;
 function kernelCases(name: string, text: string): Case[] {
   const content = Buffer.from(text);
   const bytes = content.lastIndexOf(10) + 1;
-  const at = place(new Uint8Array(content.subarray(0, bytes)));
+  const at = copyToMemory(new Uint8Array(content.subarray(0, bytes)));
   const [rowsMax, entriesMax] = [bytes >> 1, bytes >> 2];
-  const [state, labels] = [room(128), room(LABEL_BYTES)];
-  const [target, rowStart] = [room(rowsMax * 4), room((rowsMax + 1) * 4)];
-  const [index, value] = [room(entriesMax * 4), room(entriesMax * 4)];
+  const [state, labels] = [allocate(128), allocate(LABEL_BYTES)];
+  const [target, rowStart] = [allocate(rowsMax * 4), allocate((rowsMax + 1) * 4)];
+  const [index, value] = [allocate(entriesMax * 4), allocate(entriesMax * 4)];
   return series.map((build) => {
     const { bytes_zero, parse_libsvm } = kernels.get(build)!;
     const run = () => {

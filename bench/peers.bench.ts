@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { smoke, table } from './bench.ts';
-import { ours, repeats, run } from './command.ts';
+import { runPerpetuum, repeats, run } from './command.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const data = process.env['PERPETUUM_BENCH_DATA'] ?? '';
@@ -34,7 +34,7 @@ function mnist(): void {
   const optimum = 0.259248296;
   const rows: string[][] = [];
   const add = (threads: number, extra: readonly string[], note: string) => {
-    const done = ours([
+    const done = runPerpetuum([
       'mlr',
       ...files,
       '--lambda',
@@ -94,7 +94,7 @@ function mnist(): void {
 }
 
 /** ½‖w‖² + Σ ln(1 + exp(−y w·x)) of a liblinear model on a libsvm file. */
-function objectiveOf(model: string, text: string): number {
+function computeObjective(model: string, text: string): number {
   const lines = readFileSync(model, 'utf8').split('\n');
   const first = Number(lines.find((line) => line.startsWith('label'))?.split(' ')[1]);
   const w = lines.slice(lines.indexOf('w') + 1).map(Number);
@@ -127,7 +127,7 @@ function binary(): void {
       '--tolerance',
       tolerance,
     ];
-    const done = ours([...args, '--threads', '2']);
+    const done = runPerpetuum([...args, '--threads', '2']);
     const inPeersUnits = (done.objective * 32561).toFixed(3);
     rows.push([
       `perpetuum, tolerance ${tolerance}`,
@@ -153,7 +153,7 @@ function binary(): void {
       `liblinear -s ${solver} -e ${epsilon}`,
       seconds(best.wall),
       '',
-      objectiveOf(model, text).toFixed(3),
+      computeObjective(model, text).toFixed(3),
     ]);
   }
   const head = ['a9a, C = 1, no intercept', 'whole process, s', 'training, s', '½‖w‖² + C Σ loss'];
@@ -185,7 +185,7 @@ function ratings(): void {
       '--passes',
       passes,
     ];
-    const done = ours(args);
+    const done = runPerpetuum(args);
     walls.push(done.seconds.train);
     const times = [done.wall, done.seconds.load, done.seconds.train].map(seconds);
     rows.push([

@@ -10,15 +10,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createPrng } from '../src/base/prng.ts';
-import { columnPartitions } from '../src/models/linear/shared/columns.ts';
+import { chooseColumnPartitions } from '../src/models/linear/shared/columns.ts';
 import { digits, parameter, smoke, table } from './bench.ts';
-import { ours, run } from './command.ts';
+import { runPerpetuum, run } from './command.ts';
 
-const here = (file: string) => fileURLToPath(new URL(`./${file}`, import.meta.url));
+const builtPath = (file: string) => fileURLToPath(new URL(`./${file}`, import.meta.url));
 const rowNonzeros = 50;
 const columns = 500;
-const most = Number(process.env['PERPETUUM_BENCH_NONZEROS'] ?? 1e8);
-const sizes = smoke ? [1e3, 1e4] : [1e5, 1e6, 1e7, 1e8, 1e9].filter((nonzeros) => nonzeros <= most);
+const maxNonzeros = Number(process.env['PERPETUUM_BENCH_NONZEROS'] ?? 1e8);
+const sizes = smoke
+  ? [1e3, 1e4]
+  : [1e5, 1e6, 1e7, 1e8, 1e9].filter((nonzeros) => nonzeros <= maxNonzeros);
 /** Nonzeros that a run visits, about. */
 const visits = parameter('visits', 1e5, 4e8);
 const rounds = parameter('rounds', 1, 3);
@@ -47,10 +49,10 @@ type Cost = { readonly load: number; readonly spent: number; readonly wall: numb
 /** Nanoseconds: of loading a nonzero, of visiting one by all threads together, and by the clock. */
 function cost(file: string, nonzeros: number, threads: number): Cost {
   const passes = Math.max(3, Math.round(visits / nonzeros));
-  const args = ['train', here('passes.js'), file, '--set', `repeats=${passes}`];
-  const options = ['--threads', String(threads), '--partitions', partitionsOf(nonzeros)];
+  const args = ['train', builtPath('passes.js'), file, '--set', `repeats=${passes}`];
+  const options = ['--threads', String(threads), '--partitions', choosePartitions(nonzeros)];
   const policy = ['--consistency', 'bsp', '--json', '--quiet'];
-  const done = run(process.execPath, [here('cli.js'), ...args, ...options, ...policy]);
+  const done = run(process.execPath, [builtPath('cli.js'), ...args, ...options, ...policy]);
   const line = done.output.split('\n').find((text) => text.includes('"event":"done"'));
   if (line === undefined) throw new Error(done.output);
   type Line = { metrics: Record<string, number>; seconds: { load: number } };
@@ -65,9 +67,9 @@ function cost(file: string, nonzeros: number, threads: number): Cost {
 }
 
 /** As lasso cuts such data; a share for each thread. */
-function partitionsOf(nonzeros: number): string {
+function choosePartitions(nonzeros: number): string {
   const rows = nonzeros / rowNonzeros;
-  return String(Math.max(2, columnPartitions({ storage: 'csr', rows, columns, nonzeros })));
+  return String(Math.max(2, chooseColumnPartitions({ storage: 'csr', rows, columns, nonzeros })));
 }
 
 /** Trainings whose passes all visit every nonzero, with options that let them go on. */
@@ -78,18 +80,18 @@ const trainings: Readonly<Record<string, readonly string[]>> = {
   nmf: ['--rank', '5', '--tolerance', '0'],
 };
 /** Seconds between two runs below which their difference says nothing. */
-const leastSeconds = parameter('leastSeconds', 0, 0.2);
+const minSeconds = parameter('leastSeconds', 0, 0.2);
 
 /** Nanoseconds of a pass of a training for a nonzero, from a short run and a long one: the start is in both. */
 function costOfPass(model: string, file: string, nonzeros: number): string {
   const after = (passes: number) => {
     const options = [...trainings[model]!, '--passes', String(passes), '--threads', '1'];
-    return ours([model, file, ...options]);
+    return runPerpetuum([model, file, ...options]);
   };
   const few = after(3);
   const many = after(3 + Math.ceil(parameter('passes', 1e4, 6e8) / nonzeros));
   const seconds = many.seconds.train - few.seconds.train;
-  if (many.passes === few.passes || seconds < leastSeconds) return '–';
+  if (many.passes === few.passes || seconds < minSeconds) return '–';
   return digits((seconds * 1e9) / (many.passes - few.passes) / nonzeros);
 }
 

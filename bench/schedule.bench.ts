@@ -23,16 +23,20 @@ import {
   trace,
   type PhasesOptions,
 } from '../src/models/linear/solvers/scheduled-cd/layout.ts';
-import { linearPhases } from '../src/models/linear/solvers/scheduled-cd/program.ts';
+import { scheduledCdProgram } from '../src/models/linear/solvers/scheduled-cd/program.ts';
 import type { ScheduleKind } from '../src/engine/scheduler/schedule.ts';
 import { Host } from '../src/engine/supervisor/host.ts';
 import { parameter, smoke, table } from './bench.ts';
 
-type Ask = { readonly kind: ScheduleKind; readonly U: number; readonly threshold: number };
+type ScheduleOptions = {
+  readonly kind: ScheduleKind;
+  readonly U: number;
+  readonly threshold: number;
+};
 type Line = readonly (string | number)[];
 type Certified = { readonly updates: number; readonly phases: number; readonly gap: number };
 /** `trace`: gaps as shares of the objective of w = 0. */
-type Solved = Ask & {
+type Solved = ScheduleOptions & {
   readonly trace: readonly Certified[];
   readonly diverged: boolean;
   readonly objective: number;
@@ -90,7 +94,10 @@ function synthesize(host: Host, rho: number): Samples {
   };
 }
 
-function optionsOf({ lambdaRatio, passes }: Problem, { kind, U, threshold }: Ask): PhasesOptions {
+function createOptions(
+  { lambdaRatio, passes }: Problem,
+  { kind, U, threshold }: ScheduleOptions,
+): PhasesOptions {
   const schedule = { kind, phaseSize: U, threshold, squared: false, floor: 0.01, schedulers: 1 };
   return {
     loss: 'square',
@@ -116,14 +123,14 @@ function optionsOf({ lambdaRatio, passes }: Problem, { kind, U, threshold }: Ask
 /** Gaps that runs are compared at; they end at the last. */
 const gaps = [1e-2, 1e-3, 1e-4] as const;
 
-async function solve(host: Host, problem: Problem, ask: Ask): Promise<Solved> {
+async function solve(host: Host, problem: Problem, ask: ScheduleOptions): Promise<Solved> {
   const mark = host.arena.mark();
-  const run = await host.run(linearPhases, {
-    program: { builtIn: linearPhases.name },
+  const run = await host.run(scheduledCdProgram, {
+    program: { builtIn: scheduledCdProgram.name },
     userKernels: undefined,
     canary: undefined,
     data: problem.data,
-    options: optionsOf(problem, ask),
+    options: createOptions(problem, ask),
     partitions: 4,
     seed: 1,
     audit: false,
@@ -144,9 +151,9 @@ async function solve(host: Host, problem: Problem, ask: Ask): Promise<Solved> {
 
 /** The first certificate with a gap of at most that. */
 const at = ({ trace }: Solved, gap: number) => trace.find((own) => own.gap <= gap);
-const endOf = (solved: Solved) =>
+const formatOutcome = (solved: Solved) =>
   at(solved, gaps[2]) ? 'converged' : solved.diverged ? 'diverged' : 'not yet';
-const filterOf = ({ threshold }: Ask) => (threshold < 1 ? `< ${threshold}` : 'off');
+const formatFilter = ({ threshold }: ScheduleOptions) => (threshold < 1 ? `< ${threshold}` : 'off');
 
 const header = [
   'schedule',
@@ -166,10 +173,10 @@ function row(solved: Solved): string[] {
   return [
     solved.kind,
     String(solved.U),
-    filterOf(solved),
+    formatFilter(solved),
     ...gaps.map((gap) => number(at(solved, gap)?.updates)),
     number(at(solved, gaps[1])?.phases),
-    endOf(solved),
+    formatOutcome(solved),
     (solved.trace.at(-1)?.gap ?? NaN).toExponential(1),
     solved.objective.toPrecision(7),
   ];
@@ -187,7 +194,7 @@ function times(own: Solved, other: Solved, of: 'updates' | 'phases', gap: number
 }
 
 /** The claims of the papers, each as this problem's runs have it. */
-function claimsOf(solved: readonly Solved[], safe: number): string[][] {
+function checkClaims(solved: readonly Solved[], safe: number): string[][] {
   const out: string[][] = [];
   const find = (kind: ScheduleKind, U: number, threshold: number) =>
     solved.find((own) => own.kind === kind && own.U === U && own.threshold === threshold);
@@ -215,7 +222,7 @@ function claimsOf(solved: readonly Solved[], safe: number): string[][] {
     }
     const scheduled = find(kind, U, filter);
     if (threshold === 1 && U > 1 && scheduled) {
-      const found = `${endOf(own)}; filtered: ${endOf(scheduled)}`;
+      const found = `${formatOutcome(own)}; filtered: ${formatOutcome(scheduled)}`;
       const promised = kind === 'random' && U <= safe;
       const expected = promised ? 'does not diverge' : 'no promise';
       const verdict = promised ? (own.diverged ? 'no' : 'yes') : '';
@@ -262,17 +269,24 @@ function safePhase(host: Host, { blocks, columns, storage, stride }: Samples): n
   return columns / radius + 1;
 }
 
-async function compare(host: Host, problem: Problem, asks: readonly Ask[]): Promise<void> {
+async function compare(
+  host: Host,
+  problem: Problem,
+  asks: readonly ScheduleOptions[],
+): Promise<void> {
   const solved: Solved[] = [];
   for (const ask of asks) solved.push(await solve(host, problem, ask));
   const { name, lambdaRatio, passes } = problem;
   table(`${name}, λ = ${lambdaRatio} λmax, at most ${passes} passes`, header, solved.map(row));
   const safe = safePhase(host, problem.data);
   const title = `${name}: claims, J/ρ(XᵀX) + 1 = ${safe.toFixed(0)}`;
-  table(title, ['what', 'measured', 'expected', 'holds'], claimsOf(solved, safe));
+  table(title, ['what', 'measured', 'expected', 'holds'], checkClaims(solved, safe));
 }
 
-function grid(kinds: readonly ScheduleKind[], sizes: readonly number[]): readonly Ask[] {
+function grid(
+  kinds: readonly ScheduleKind[],
+  sizes: readonly number[],
+): readonly ScheduleOptions[] {
   return kinds.flatMap((kind) =>
     sizes.flatMap((U) => [filter, 1].map((threshold) => ({ kind, U, threshold }))),
   );

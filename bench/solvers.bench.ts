@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parameter, smoke, table } from './bench.ts';
-import { ours } from './command.ts';
+import { runPerpetuum } from './command.ts';
 import { sequence } from './kernels/memory.ts';
 
 const examples = fileURLToPath(new URL('../../examples/data/', import.meta.url));
@@ -40,7 +40,7 @@ function compareMethods(): void {
       continue;
     }
     const rows = methods.map(([method, methodArgs]) => {
-      const done = ours(['mlr', ...args, ...methodArgs, ...threads, ...smokeArgs]);
+      const done = runPerpetuum(['mlr', ...args, ...methodArgs, ...threads, ...smokeArgs]);
       const gap = done.gap === null ? '–' : done.gap.toExponential(1);
       return [
         method,
@@ -93,7 +93,7 @@ const changes: readonly (readonly string[])[] = [
 /** Passes, errors and time of a setting; of one that diverges, that it does. */
 function settingRow(args: readonly string[]): string[] {
   try {
-    const done = ours(args);
+    const done = runPerpetuum(args);
     const { rmse, trainRmse } = done.metrics;
     const errors = [rmse, trainRmse].map((error) => (error ?? NaN).toFixed(4));
     return [String(done.passes), ...errors, done.seconds.train.toFixed(2)];

@@ -10,7 +10,7 @@ import { digits, parameter, table } from './bench.ts';
 const perpetuum = fileURLToPath(new URL('../perpetuum.mjs', import.meta.url));
 const rounds = parameter('rounds', 1, 6);
 /** Processes that are measured as one: the shell counts in hundredths of a second. */
-const together = parameter('together', 1, 3);
+const batchSize = parameter('together', 1, 3);
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-start-'));
 const file = (name: string, text: string) => {
@@ -33,7 +33,7 @@ const lines: readonly (readonly [what: string, args: readonly string[]])[] = [
 /** Seconds that processes with these arguments keep processors busy, each. */
 function processorTime(args: readonly string[]): number {
   const each = `"$@" > ${JSON.stringify(join(folder, 'output'))} 2>&1 || exit 1`;
-  const script = `i=0; while [ $i -lt ${together} ]; do ${each}; i=$((i + 1)); done; times`;
+  const script = `i=0; while [ $i -lt ${batchSize} ]; do ${each}; i=$((i + 1)); done; times`;
   // Node reads these certificates whenever it starts, for as long as the rest of its start takes.
   const { NODE_EXTRA_CA_CERTS: _, ...env } = process.env;
   const options = { encoding: 'utf8' as const, env };
@@ -42,7 +42,7 @@ function processorTime(args: readonly string[]): number {
   // The second line is of the shell's children: `0m0.080s 0m0.020s`.
   const [, children = ''] = done.stdout.split('\n');
   const times = [...children.matchAll(/(\d+)m([\d.]+)s/g)];
-  return times.reduce((sum, [, m, s]) => sum + Number(m) * 60 + Number(s), 0) / together;
+  return times.reduce((sum, [, m, s]) => sum + Number(m) * 60 + Number(s), 0) / batchSize;
 }
 
 try {

@@ -5,7 +5,7 @@ import { fork } from 'node:child_process';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { joinMesh, type Mesh } from '../src/engine/transport/tcp/mesh.ts';
-import { acceptLink, keyOf, openLink } from '../src/engine/transport/tcp/security.ts';
+import { acceptLink, deriveKey, openLink } from '../src/engine/transport/tcp/security.ts';
 import { digits, parameter, smoke, table } from './bench.ts';
 
 const packetBytes = 1 << 20;
@@ -18,7 +18,7 @@ const secret = new Uint8Array(32).fill(1);
 const series = ['net', 'mesh, plain', 'tls', 'mesh, TLS'] as const;
 type Series = (typeof series)[number];
 const isSecure = (name: Series) => name === 'tls' || name === 'mesh, TLS';
-const key = keyOf({ secret, insecure: false, runId: 'bench', addresses: [] });
+const key = deriveKey({ secret, insecure: false, runId: 'bench', addresses: [] });
 
 const meshOptions = (name: Series) => ({
   size: 2,
@@ -110,7 +110,7 @@ function meshLink(mesh: Mesh, payload: Buffer): Link {
         for (let left = order.bytes; left > 0; left -= payload.length) {
           const header = left > payload.length ? 'more' : 'last';
           mesh.send(1, { header, payload });
-          if (!mesh.hasRoom(1)) await new Promise<void>((resolve) => (room = resolve));
+          if (!mesh.canSend(1)) await new Promise<void>((resolve) => (room = resolve));
         }
       }
       await answer;

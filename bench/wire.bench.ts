@@ -1,10 +1,10 @@
 // Rows for the wire: packing, taking and applying payloads of a megabyte, beside copying memory.
 import { limits } from '../src/base/limits.ts';
 import { createMemory, openArena } from '../src/engine/memory/arena.ts';
-import { chooseVariant, compileKernels, instantiate } from '../src/engine/memory/kernels.ts';
+import { chooseVariant, compileKernels, instantiateKernels } from '../src/engine/memory/kernels.ts';
 import { planLayout } from '../src/engine/memory/layout.ts';
 import { planTables } from '../src/engine/parameter-server/table.ts';
-import type { TablePlan, FoldPlace } from '../src/engine/parameter-server/types.ts';
+import type { TablePlan, FoldContext } from '../src/engine/parameter-server/types.ts';
 import { addPayload } from '../src/engine/parameter-server/wire/apply.ts';
 import { takeDeltas } from '../src/engine/parameter-server/wire/deltas.ts';
 import { checkPayload, type Encoding } from '../src/engine/parameter-server/wire/format.ts';
@@ -18,9 +18,9 @@ const layout = planLayout(1, 512 * 2 ** 20);
 const memory = createMemory(layout.bytes);
 const arena = openArena(memory, layout, true);
 const module = compileKernels(chooseVariant({ reproducible: false }));
-const place: FoldPlace = {
+const place: FoldContext = {
   arena,
-  kernels: instantiate(module, memory),
+  kernels: instantiateKernels(module, memory),
   scratch: arena.allocate(limits.runScratchBytes),
   scratchBytes: limits.runScratchBytes,
   userKernels: {},
@@ -46,11 +46,11 @@ const shapes: readonly Shape[] = [
   { name: 'dense bf16, 64 columns', columns: 64, every: 1, thin: 1, encoding: 'bf16' },
 ];
 
-const whole = ({ rows }: TablePlan) => ({ first: 0, last: rows });
+const allRows = ({ rows }: TablePlan) => ({ first: 0, last: rows });
 const total = (payloads: readonly Uint8Array[]) =>
   payloads.reduce((sum, { byteLength }) => sum + byteLength, 0);
 
-function casesOf(shape: Shape): Case[] {
+function createCases(shape: Shape): Case[] {
   const { columns, every, thin, encoding } = shape;
   const rows = Math.floor(tableBytes / (columns * 4));
   const spec = { name: 'w', rows, columns };
@@ -75,12 +75,12 @@ function casesOf(shape: Shape): Case[] {
     for (const row of numbers) arena.u8[marks + row] = 1;
   };
   const options = { table: values!, deltas: deltas!, marks };
-  const take = () => takeDeltas(place, options, whole(deltas!), { encoding });
+  const take = () => takeDeltas(place, options, allRows(deltas!), { encoding });
   refill();
   const sent = take();
   const bytes = total(sent);
   refill();
-  const chosen = every === 1 ? whole(deltas!) : numbers;
+  const chosen = every === 1 ? allRows(deltas!) : numbers;
   const answers = packValues(place, deltas!, chosen);
   const tables = [values!];
   const alone = { replay: [], accumulators: [], clock: 0 };
@@ -135,7 +135,7 @@ table('Copying, payloads of a megabyte', ['copy', 'GB/s'], copies);
 
 const rows = shapes.map((shape) => {
   const mark = arena.mark();
-  const cases = casesOf(shape);
+  const cases = createCases(shape);
   const times = measure(cases).get(shape.name)!;
   arena.release(mark);
   const of = (series: string) => times.get(series)!.nanoseconds;

@@ -1,6 +1,5 @@
-// npm run bench [-- --only NAME] [--smoke]: every *.bench.ts of bench/, one after the other, each in a
-// process of its own. Prints its tables and keeps them, with the machine's facts, in
-// bench/results/.
+// npm run bench [-- --only NAME] [--smoke]: runs each *.bench.ts in bench/, one at a time, in its own process. Prints
+// the tables and saves them, with a description of the machine, in bench/results/.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { arch, cpus, platform } from 'node:os';
@@ -18,7 +17,7 @@ const onlyAt = process.argv.indexOf('--only');
 const only = (onlyAt > 0 && process.argv[onlyAt + 1]) || '';
 const smoke = process.argv.includes('--smoke');
 
-function facts() {
+function describeMachine() {
   const compiler = spawnSync('cc', ['--version'], { encoding: 'utf8' });
   return [
     `- machine: ${cpus()[0]?.model.trim() ?? arch()}, ${cpus().length} cores, ${platform()} ${arch()}`,
@@ -38,21 +37,21 @@ for (const file of files.sort()) {
   console.error(`${name} …`);
   const built = file.replace(/\.ts$/, '.js').replaceAll(/[\\/]/g, '-');
   const flags = [...nodeOptions, join(root, 'build/test', built)];
-  const done = spawnSync(process.execPath, [...flags, ...(smoke ? ['--smoke'] : [])], {
+  const result = spawnSync(process.execPath, [...flags, ...(smoke ? ['--smoke'] : [])], {
     cwd: root,
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  process.stdout.write(done.stdout);
-  if (done.status !== 0) {
-    console.error(`${name}: failed, exit ${done.status ?? done.signal}`);
+  process.stdout.write(result.stdout);
+  if (result.status !== 0) {
+    console.error(`${name}: failed, exit ${result.status ?? result.signal}`);
     failed = true;
   } else if (!smoke) {
-    // In folders as the benchmarks are.
+    // Results mirror the folder layout of the benchmarks.
     const results = join(root, 'bench/results', `${name}.md`);
     mkdirSync(dirname(results), { recursive: true });
-    const head = `# ${name}\n\n${facts()}\n\nTimes are the least of several runs.\n\n`;
-    writeFileSync(results, head + done.stdout.trimEnd() + '\n');
+    const head = `# ${name}\n\n${describeMachine()}\n\nTimes are the least of several runs.\n\n`;
+    writeFileSync(results, head + result.stdout.trimEnd() + '\n');
   }
 }
 process.exitCode = failed ? 1 : 0;

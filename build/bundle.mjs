@@ -3,7 +3,7 @@
 //
 //   build/dist   the published package: command line, library, actors; dependencies bundled in,
 //                so installing it installs nothing else; anywhere.js, anywhere-tables.js and tab.js are for browsers
-//   build/examples   the examples as JavaScript, for who has the package and no TypeScript
+//   build/examples   the examples as JavaScript, for users without TypeScript
 //   build/test   the same sources with the tests as further entries
 //
 // Code that starts with every job shares no files with the rest: a file more costs 1 ms to find, read and link. A
@@ -16,7 +16,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { basename, join } from 'node:path';
 import { minify } from 'terser';
 import { catalogueData } from './catalogue.mjs';
-import { importsAtOnce } from './imports-at-once.mjs';
+import { hoistDynamicImports } from './imports-at-once.mjs';
 import { compress, pack, packedWasm } from './packed.mjs';
 import { packedPageText } from './page-text.mjs';
 import { buildParts } from './parts.mjs';
@@ -66,10 +66,10 @@ const roles = ['worker', 'scheduler', 'mailbox'];
 /** The first file of each role's thread. */
 const threadEntry = join(root, 'actors/thread.ts');
 
-/** Code that few runs need: files of their own in the library, too. */
-const rarely = [
-  'src/data/open/opener.ts',
-  'src/data/open/tables/parquet.ts',
+/** Modules that few runs need. They stay separate files in the library, too. */
+const lazyModules = [
+  'src/data/convert/convert.ts',
+  'src/data/convert/tables/parquet.ts',
   'src/data/images/decode.ts',
   'src/data/loader-pool.ts',
   'src/engine/runtime/meter/thread-meter.ts',
@@ -80,11 +80,10 @@ const rarely = [
 ].map(resolveSource);
 
 /**
- * The library has a class of every model, and reads all formats: the library always needs the modules that a
- * command imports later because few runs need them. Each such import would cut it into more files, which Node links
- * for 1 ms each.
+ * The library has a class for every model and reads all formats, so it always needs the modules that the command
+ * imports lazily. Each dynamic import would split it into more files, and Node takes 1 ms to link each.
  */
-const libraryAtOnce = {
+const eagerLibraryPlugin = {
   name: 'library-at-once',
   setup({ onLoad }) {
     const importers = [
@@ -96,14 +95,14 @@ const libraryAtOnce = {
     ].map(resolveSource);
     onLoad({ filter: /\.ts$/ }, ({ path }) =>
       importers.includes(path)
-        ? importsAtOnce(path, (module) => rarely.includes(module))
+        ? hoistDynamicImports(path, (module) => lazyModules.includes(module))
         : undefined,
     );
   },
 };
 
-/** Node has these decoders of Parquet's pages, too: src/data/open/tables/parquet.ts. */
-const decodersOfNode = {
+/** Stubs out the Parquet page decoders that Node has built in: see src/data/convert/tables/parquet.ts. */
+const nativeDecodersPlugin = {
   name: 'decoders-of-node',
   setup({ onLoad }) {
     onLoad({ filter: /hyparquet-compressors.src.(brotli|gzip)\.js$/ }, () => ({
@@ -116,17 +115,17 @@ const decodersOfNode = {
  * Sources that each become a file of their own: CommonJS without `require`, which programs, threads and bundlers can
  * include.
  */
-const shared = ['src/data/images/codecs.ts', 'src/data/open/tables/parquet-packages.ts'].map(
+const shared = ['src/data/images/codecs.ts', 'src/data/convert/tables/parquet-packages.ts'].map(
   (path) => ({ in: join(root, path), out: basename(path, '.ts') }),
 );
 
-const staysShared = {
+const externalSharedPlugin = {
   name: 'stays-shared',
   setup({ onResolve }) {
     onResolve({ filter: /\.ts$/ }, ({ kind, path, resolveDir }) => {
       if (kind !== 'import-statement') return undefined;
-      const found = shared.find((entry) => entry.in === join(resolveDir, path));
-      return found && { path: `./${found.out}.cjs`, external: true };
+      const match = shared.find((entry) => entry.in === join(resolveDir, path));
+      return match && { path: `./${match.out}.cjs`, external: true };
     });
   },
 };
@@ -143,8 +142,8 @@ const library = [
   { in: join(root, 'node_modules/piscina/dist/worker.js'), out: 'worker' },
 ];
 
-/** Sources of a folder and of those in it; `data/fuzz.test.ts` becomes `data-fuzz.test.js`. */
-function entriesOf(folder, suffix) {
+/** Lists the sources in a folder, recursively; `data/fuzz.test.ts` becomes `data-fuzz.test.js`. */
+function listEntries(folder, suffix) {
   if (!existsSync(join(root, folder))) return [];
   return readdirSync(join(root, folder), { recursive: true })
     .filter((name) => name.endsWith(suffix) && !name.startsWith('node_modules'))
@@ -156,7 +155,7 @@ function entriesOf(folder, suffix) {
 
 const outExtension = { '.js': '.cjs' };
 
-function nodeOptions(outdir, finishing = []) {
+function nodeOptions(outdir, extraPlugins = []) {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   return {
     outdir,
@@ -175,17 +174,17 @@ function nodeOptions(outdir, finishing = []) {
     external: ['@napi-rs/nice', 'esbuild', 'assemblyscript', 'typescript', embedded],
     logLevel: 'warning',
     legalComments: 'none',
-    plugins: [packedPageText, catalogueData, packedWasm, decodersOfNode, ...finishing],
+    plugins: [packedPageText, catalogueData, packedWasm, nativeDecodersPlugin, ...extraPlugins],
   };
 }
 
 /**
  * `modules`: ES modules to bundle besides the command. Without modules, the folder has only what the command needs for
- * tables of text: no maps to the sources, and no copies for bundlers. `finishing`: plugins for this folder alone.
+ * text tables: no source maps, and no copies for bundlers. `extraPlugins` apply to this folder only.
  */
-async function bundle(outdir, modules, finishing = []) {
+async function bundle(outdir, modules, extraPlugins = []) {
   rmSync(outdir, { recursive: true, force: true });
-  const common = { ...nodeOptions(outdir, finishing), sourcemap: modules.length > 0 };
+  const common = { ...nodeOptions(outdir, extraPlugins), sourcemap: modules.length > 0 };
   const commonJs = {
     ...common,
     format: 'cjs',
@@ -193,9 +192,9 @@ async function bundle(outdir, modules, finishing = []) {
     banner: { js: threadBanner },
     define: { ...common.define, 'import.meta.url': '__url' },
   };
-  const parted = { ...commonJs, plugins: [...common.plugins, staysShared] };
-  const [programHash, threadsHash] = await buildParts(parted, [program, threads]);
-  const knowing = (options) => ({
+  const partOptions = { ...commonJs, plugins: [...common.plugins, externalSharedPlugin] };
+  const [programHash, threadsHash] = await buildParts(partOptions, [program, threads]);
+  const withHashes = (options) => ({
     ...options,
     define: {
       ...options.define,
@@ -204,19 +203,19 @@ async function bundle(outdir, modules, finishing = []) {
     },
   });
   await Promise.all([
-    build({ ...knowing(common), entryPoints: [command], format: 'esm' }),
-    build({ ...knowing(commonJs), entryPoints: entries }),
-    ...roles.map((role) => buildActor(knowing(commonJs), role)),
+    build({ ...withHashes(common), entryPoints: [command], format: 'esm' }),
+    build({ ...withHashes(commonJs), entryPoints: entries }),
+    ...roles.map((role) => buildActor(withHashes(commonJs), role)),
   ]);
   if (modules.length === 0) return;
   await Promise.all([
     build({
-      ...knowing(common),
+      ...withHashes(common),
       entryPoints: modules,
       splitting: true,
       format: 'esm',
       banner: { js: banner },
-      plugins: [libraryAtOnce, ...common.plugins, staysShared],
+      plugins: [eagerLibraryPlugin, ...common.plugins, externalSharedPlugin],
     }),
     build({
       ...common,
@@ -234,8 +233,14 @@ async function bundle(outdir, modules, finishing = []) {
     return { in: join(root, `actors/${role}.ts`), out: `${role}-actor` };
   });
   const footer = { js: 'module.exports.serve();' };
-  const whole = await build({ ...commonJs, entryPoints, footer, sourcemap: false, write: false });
-  writeEmbedded(outdir, whole.outputFiles);
+  const standalone = await build({
+    ...commonJs,
+    entryPoints,
+    footer,
+    sourcemap: false,
+    write: false,
+  });
+  writeEmbedded(outdir, standalone.outputFiles);
 }
 
 function buildActor(options, role) {
@@ -328,10 +333,10 @@ function writeNotices() {
   ];
   // Many packages have the same licence: its text is written once.
   const seen = new Map();
-  const once = (words, name) => {
-    const first = seen.get(words.trim());
-    if (first === undefined) seen.set(words.trim(), name);
-    return first === undefined ? words : `The same text as that of ${first}.\n`;
+  const dedupe = (licence, name) => {
+    const first = seen.get(licence.trim());
+    if (first === undefined) seen.set(licence.trim(), name);
+    return first === undefined ? licence : `The same text as that of ${first}.\n`;
   };
   const text = packages.map((name) => {
     const folder = join(root, 'node_modules', name);
@@ -343,12 +348,12 @@ function writeNotices() {
     const [comment = ''] = file
       ? []
       : /\/\*![^]*?\*\//.exec(readFileSync(join(folder, main), 'utf8'));
-    const words = file ? readFileSync(join(folder, file), 'utf8') : comment;
+    const licence = file ? readFileSync(join(folder, file), 'utf8') : comment;
     // Sources that a module was compiled from have their own licences.
     const codec = join(folder, 'codec/LICENSE.codec.md');
     if (existsSync(codec))
-      return `${name} ${version} (${license})\n\n${once(words, name)}\n\n${readFileSync(codec, 'utf8')}`;
-    return `${name} ${version} (${license})\n\n${once(words, name)}`;
+      return `${name} ${version} (${license})\n\n${dedupe(licence, name)}\n\n${readFileSync(codec, 'utf8')}`;
+    return `${name} ${version} (${license})\n\n${dedupe(licence, name)}`;
   });
   writeFileSync(join(root, 'build/dist/THIRD-PARTY.txt'), text.join('\n\n----\n\n'));
 }
@@ -357,7 +362,7 @@ function writeNotices() {
 async function writeExamples() {
   const outdir = join(root, 'build/examples');
   rmSync(outdir, { recursive: true, force: true });
-  const entryPoints = entriesOf('examples', '.ts').filter(({ out }) => !out.endsWith('.kernel'));
+  const entryPoints = listEntries('examples', '.ts').filter(({ out }) => !out.endsWith('.kernel'));
   const { outputFiles } = await build({ outdir, entryPoints, format: 'esm', write: false });
   mkdirSync(outdir, { recursive: true });
   for (const { path, text } of outputFiles) {
@@ -373,7 +378,7 @@ function packDebugKernels() {
 }
 
 /** Bundles the command alone, as fast as possible: for the first training in a clone. */
-export const bundleFirst = () => bundle(join(root, 'build/dist'), []);
+export const bundleCliOnly = () => bundle(join(root, 'build/dist'), []);
 
 export async function bundleProgram() {
   packDebugKernels();
@@ -389,37 +394,37 @@ export async function bundleProgram() {
   await writeExamples();
 }
 
-/** `isWanted`: of tests, by the name of their file. */
-export async function bundleTests(isWanted = () => true) {
+/** `isSelected` filters tests by file name. */
+export async function bundleTests(isSelected = () => true) {
   setupTests();
-  const more = [
+  const testEntries = [
     ...library,
-    ...entriesOf('test', '.test.ts').filter(({ out }) => isWanted(`${out}.js`)),
-    ...entriesOf('test/programs', '.ts'),
-    ...entriesOf('bench', '.bench.ts'),
-    ...entriesOf('bench/programs', '.ts'),
-    ...entriesOf('examples', '.ts').filter(({ out }) => !out.endsWith('.kernel')),
+    ...listEntries('test', '.test.ts').filter(({ out }) => isSelected(`${out}.js`)),
+    ...listEntries('test/programs', '.ts'),
+    ...listEntries('bench', '.bench.ts'),
+    ...listEntries('bench/programs', '.ts'),
+    ...listEntries('examples', '.ts').filter(({ out }) => !out.endsWith('.kernel')),
   ];
-  await bundle(join(root, 'build/test'), more);
+  await bundle(join(root, 'build/test'), testEntries);
 }
 
 /** Names of the test files, such as `data-fuzz`. */
 export const listTests = () =>
-  entriesOf('test', '.test.ts').map(({ out }) => out.replace(/\.test$/, ''));
+  listEntries('test', '.test.ts').map(({ out }) => out.replace(/\.test$/, ''));
 
 /** Code that starts a thread, a process or a test program names a file beside itself, or the folder of such files. */
-const namesSibling = /\.cjs\b|["`]\.\/(\$\{|[\w-]+\.js)|build\/test/;
+const siblingPattern = /\.cjs\b|["`]\.\/(\$\{|[\w-]+\.js)|build\/test/;
 /** Tests name the built package by its files, or import it by its name. */
-const namesPackage = /\bdist\b|build\/(page|examples)|perpetuum\.mjs|from \\?['"]perpetuum/;
+const packagePattern = /\bdist\b|build\/(page|examples)|perpetuum\.mjs|from \\?['"]perpetuum/;
 
 /**
  * Bundles each test as one file, which takes a fraction of a second. Returns what else the tests need: the `actors`
  * of `bundleTests`, and the `program` of `bundleProgram`.
  */
-export async function bundleUnitTests(isWanted) {
+export async function bundleUnitTests(isSelected) {
   const { outputFiles, metafile } = await build({
     ...nodeOptions(join(root, 'build/test')),
-    entryPoints: entriesOf('test', '.test.ts').filter(({ out }) => isWanted(`${out}.js`)),
+    entryPoints: listEntries('test', '.test.ts').filter(({ out }) => isSelected(`${out}.js`)),
     format: 'esm',
     banner: { js: banner },
     sourcemap: true,
@@ -428,9 +433,9 @@ export async function bundleUnitTests(isWanted) {
   });
   const program = Object.keys(metafile.inputs)
     .filter((path) => /^test\/(?!node_modules)/.test(path))
-    .some((path) => namesPackage.test(readFileSync(join(root, path), 'utf8')));
+    .some((path) => packagePattern.test(readFileSync(join(root, path), 'utf8')));
   const actors = outputFiles.some(
-    ({ path, text }) => path.endsWith('.js') && namesSibling.test(text),
+    ({ path, text }) => path.endsWith('.js') && siblingPattern.test(text),
   );
   mkdirSync(join(root, 'build/test'), { recursive: true });
   for (const { path, contents } of outputFiles) writeFileSync(path, contents);

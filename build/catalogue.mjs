@@ -10,17 +10,19 @@ let computed;
 /** The models' names, summaries and options. */
 export const readCatalogue = async () => (await importSource(source)).catalogue;
 
-const pluginFor = (texts) => ({
+const createPlugin = (omittedKeys) => ({
   name: 'catalogue-data',
   setup({ onLoad }) {
     onLoad({ filter: /[\\/]src[\\/]models[\\/]catalogue\.ts$/ }, async () => {
       const data = await (computed ??= readCatalogue());
-      const text = JSON.stringify(data, (key, value) => (texts.includes(key) ? undefined : value));
+      const text = JSON.stringify(data, (key, value) =>
+        omittedKeys.includes(key) ? undefined : value,
+      );
       return { contents: `export const catalogue = JSON.parse(${JSON.stringify(text)});` };
     });
   },
 });
 
-export const catalogueData = pluginFor([]);
+export const catalogueData = createPlugin([]);
 /** The catalogue without help texts, for browsers, which have no command line to explain. */
-export const catalogueWithoutHelp = pluginFor(['help', 'summary', 'formula']);
+export const catalogueWithoutHelp = createPlugin(['help', 'summary', 'formula']);

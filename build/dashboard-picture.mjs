@@ -10,18 +10,20 @@ import { PNG } from 'pngjs';
 import { root, setupTests } from './setup.mjs';
 
 const colorsMax = 256;
-const partsOf = (color) => [color >> 16, (color >> 8) & 255, color & 255];
+const splitChannels = (color) => [color >> 16, (color >> 8) & 255, color & 255];
 
 /** The most frequent colors of a picture, and for each color of the picture the number of the nearest of these. */
-function paletteOf(pixels) {
+function buildPalette(pixels) {
   const counts = new Map();
   for (const pixel of pixels) counts.set(pixel, (counts.get(pixel) ?? 0) + 1);
   const byCount = [...counts].sort(([, a], [, b]) => b - a).map(([color]) => color);
   const palette = byCount.slice(0, colorsMax);
-  const apart = (a, b) => partsOf(a).reduce((sum, part, i) => sum + (part - partsOf(b)[i]) ** 2, 0);
+  const distance = (a, b) =>
+    splitChannels(a).reduce((sum, part, i) => sum + (part - splitChannels(b)[i]) ** 2, 0);
   const nearest = (color) =>
     palette.reduce(
-      (best, own, i) => (apart(own, color) < apart(palette[best], color) ? i : best),
+      (best, candidate, i) =>
+        distance(candidate, color) < distance(palette[best], color) ? i : best,
       0,
     );
   return { palette, places: new Map(byCount.map((color) => [color, nearest(color)])) };
@@ -36,10 +38,10 @@ function chunk(name, body) {
 }
 
 /** Converts a PNG file to 256 colors, which takes a third of the bytes that the browser's file has. */
-function smaller(file) {
+function quantizePng(file) {
   const { width, height, data } = PNG.sync.read(file);
   const pixels = Array.from({ length: width * height }, (_, i) => data.readUIntBE(4 * i, 3));
-  const { palette, places } = paletteOf(pixels);
+  const { palette, places } = buildPalette(pixels);
   const rows = Array.from({ length: height }, (_, y) =>
     // Each row begins with the number of its filter; 0: none.
     [0, ...pixels.slice(y * width, (y + 1) * width).map((pixel) => places.get(pixel))],
@@ -50,28 +52,28 @@ function smaller(file) {
   return Buffer.concat([
     Buffer.from('\x89PNG\r\n\x1a\n', 'latin1'),
     chunk('IHDR', head),
-    chunk('PLTE', Buffer.from(palette.flatMap(partsOf))),
+    chunk('PLTE', Buffer.from(palette.flatMap(splitChannels))),
     chunk('IDAT', deflateSync(Buffer.from(rows.flat()), { level: 9 })),
     chunk('IEND', Buffer.alloc(0)),
   ]);
 }
 
 /** Starts the run in a folder; returns the address of its page. */
-function begin(cwd) {
-  const words = 'launch --local 3 --dashboard -- train classifier.mjs digits.csv.gz --threads 1';
+function startRun(cwd) {
+  const args = 'launch --local 3 --dashboard -- train classifier.mjs digits.csv.gz --threads 1';
   const run = spawn(
     process.execPath,
-    [join(root, 'build/perpetuum.mjs'), ...words.split(' '), '--passes', '400'],
+    [join(root, 'build/perpetuum.mjs'), ...args.split(' '), '--passes', '400'],
     { cwd, stdio: ['ignore', 'ignore', 'pipe'] },
   );
   const address = new Promise((resolve, reject) => {
-    let said = '';
+    let stderr = '';
     run.stderr.on('data', (text) => {
-      said += text;
-      const [found] = /http:\S+/.exec(said) ?? [];
-      if (found) resolve(found);
+      stderr += text;
+      const [url] = /http:\S+/.exec(stderr) ?? [];
+      if (url) resolve(url);
     });
-    run.on('close', () => reject(new Error(said)));
+    run.on('close', () => reject(new Error(stderr)));
   });
   return { run, address };
 }
@@ -86,7 +88,7 @@ export async function dashboard() {
   const source = readFileSync(join(root, 'test/programs/straggling-program.ts'), 'utf8');
   const { code } = await transform(source, { loader: 'ts' });
   writeFileSync(join(folder, 'classifier.mjs'), code.replace('../../src/index.ts', 'perpetuum'));
-  const { run, address } = begin(folder);
+  const { run, address } = startRun(folder);
   const browser = await chromium.launch({
     executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
   });
@@ -100,7 +102,7 @@ export async function dashboard() {
       await page.getByText('holds the others back').waitFor();
       // Enough passes for a curve.
       await page.waitForTimeout(15_000);
-      writeFileSync(join(root, 'docs/images', name), smaller(await page.screenshot()));
+      writeFileSync(join(root, 'docs/images', name), quantizePng(await page.screenshot()));
     });
     await Promise.all(pages);
   } finally {

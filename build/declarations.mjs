@@ -1,6 +1,6 @@
-// The package's declarations, of those that TypeScript emits: with the help of models' options, which editors show with
-// the options of a class, and with names that projects without the DOM library lack. TypeScript takes a file's kind from
-// the package that it lies in: they are CommonJS, and callers that are ES modules get theirs from `NAME.d.mts`.
+// Post-processes the declarations that TypeScript emits. It adds the help of model options, which editors show, and the
+// names that projects without the DOM library lack. TypeScript takes a file's module kind from its package: the
+// declarations are CommonJS, and ES module callers get theirs from `NAME.d.mts`.
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { readCatalogue } from './catalogue.mjs';
@@ -9,21 +9,21 @@ import { root } from './setup.mjs';
 const from = join(root, 'build/types/src');
 const to = join(root, 'build/types/package');
 
-const inPrograms = (name) => name.replace(/-(.)/g, (_, letter) => letter.toUpperCase());
+const toCamelCase = (name) => name.replace(/-(.)/g, (_, letter) => letter.toUpperCase());
 
 /** `/** Help; default 8. *\/` above each option of a model's declaration. */
 function commentOptions(text, models) {
   return text.replace(
     /(export declare const (\w+): .*Defined<[^{]*\{\n)([^}]*)/g,
     (_, head, name, body) => {
-      const model = models.find((found) => inPrograms(found.name) === name);
+      const model = models.find((candidate) => toCamelCase(candidate.name) === name);
       const lines = body.split('\n').filter((line) => !line.trimStart().startsWith('/**'));
       const commented = lines.flatMap((line) => {
         const [, indent, key] = /^(\s+)(\w+): .*Option</.exec(line) ?? [];
-        const option = model?.options.find((found) => inPrograms(found.name) === key);
+        const option = model?.options.find((candidate) => toCamelCase(candidate.name) === key);
         if (option === undefined) return [line];
-        const usual = option.defaultText ?? option.default;
-        const end = usual === undefined ? '' : `; default: ${usual}`;
+        const defaultValue = option.defaultText ?? option.default;
+        const end = defaultValue === undefined ? '' : `; default: ${defaultValue}`;
         return [`${indent}/** ${option.help}${end} */`, line];
       });
       return head + commented.join('\n');
@@ -71,7 +71,7 @@ function copyWithImports(file, seen) {
   }
 }
 
-/** `entries`: declarations of the package's entry points, by their places below `src`. */
+/** `entries`: the package's entry points, as paths relative to `src`. */
 export function declarePackage(entries) {
   rmSync(to, { recursive: true, force: true });
   const seen = new Set();

@@ -2,8 +2,8 @@
 import { build } from 'esbuild';
 import { pageText } from './page-text.mjs';
 
-/** Leaves out modules that are imported later, by functions that the build does not call. */
-export const atOnce = {
+/** Leaves out dynamically imported modules: the build does not call the functions that need them. */
+export const skipDynamicImports = {
   name: 'at-once',
   setup({ onResolve }) {
     onResolve({ filter: /./ }, ({ kind, path }) =>
@@ -12,7 +12,7 @@ export const atOnce = {
   },
 };
 
-/** The exports of a module. `define`: constants, as esbuild has them. */
+/** Returns the exports of a module. `define`: esbuild's compile-time constants. */
 export async function importSource(path, define = {}, plugins = []) {
   const { outputFiles } = await build({
     entryPoints: [path],

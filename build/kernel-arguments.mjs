@@ -14,7 +14,7 @@ const isNamed = (source, count) =>
   (!/^(wire|parse|nets)\//.test(source) && count >= 8);
 
 /** Name and arguments of each exported function of a source. */
-function kernelsOf(source) {
+function parseKernels(source) {
   const text = readFileSync(join(folder, `${source}.ts`), 'utf8');
   return [...text.matchAll(/^export function (\w+)\(([^)]*)\)/gm)].map(([, name, list]) => {
     const names = [...list.matchAll(/(\w+):/g)].map(([, argument]) => `'${argument}'`);
@@ -33,20 +33,20 @@ export function writeKernelArguments() {
   const index = readFileSync(join(folder, 'index.ts'), 'utf8');
   const exported = /^export (?:\*|\{([^}]*)\}) from '\.\/(.+)';/gm;
   const kernels = [...index.matchAll(exported)].flatMap(([, names, source]) =>
-    kernelsOf(source).filter(
+    parseKernels(source).filter(
       ({ name }) => names === undefined || names.match(/\w+/g).includes(name),
     ),
   );
-  const linesOf = (wanted) => kernels.flatMap(({ of, line }) => (of === wanted ? [line] : []));
+  const listLines = (table) => kernels.flatMap(({ of, line }) => (of === table ? [line] : []));
   writeTable('reader-arguments.ts', [
     '// Names and arguments of the kernels that read files. The build writes this file from assembly/parse/.',
     'export const readerArguments = {',
-    ...linesOf('readers'),
+    ...listLines('readers'),
   ]);
   writeTable('model-arguments.ts', [
     '// Names and arguments of the kernels that models call by name. The build writes this file from assembly/.',
     'export const modelArguments = {',
-    ...linesOf('models'),
+    ...listLines('models'),
   ]);
   writeTable('kernel-arguments.ts', [
     '// Names and arguments of the kernels. The build writes this file from assembly/.',
@@ -55,6 +55,6 @@ export function writeKernelArguments() {
     'export const kernelArguments = {',
     '  ...readerArguments,',
     '  ...modelArguments,',
-    ...linesOf('others'),
+    ...listLines('others'),
   ]);
 }

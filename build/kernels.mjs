@@ -1,5 +1,5 @@
-// Builds the kernels of the package and of the examples. Why a module owns nothing, and the check of
-// it: compile-kernel.mjs.
+// Builds the kernels of the package and of the examples. compile-kernel.mjs explains and checks that a module owns no
+// state.
 import { existsSync, mkdirSync, readdirSync, renameSync, statSync, utimesSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import {
@@ -12,7 +12,7 @@ import {
 import { writeKernelArguments } from './kernel-arguments.mjs';
 import { root } from './setup.mjs';
 
-function newest(folder) {
+function newestMtime(folder) {
   return Math.max(
     ...readdirSync(folder, { recursive: true }).map((name) => statSync(join(folder, name)).mtimeMs),
   );
@@ -27,7 +27,7 @@ export const compile = (source, output, flags) =>
 const out = join(root, 'build/wasm');
 const isNewer = (output, since) => existsSync(output) && statSync(output).mtimeMs > since;
 
-/** Modules of kernels: for runs, and for `perpetuum profile` alone. */
+/** Kernel modules: one for training and prediction, one only for `perpetuum profile`. */
 const modules = { kernels: 'assembly/index.ts', limits: 'assembly/profile/limits.ts' };
 
 /** Files of the one variant that runs everywhere: without fused multiply-add, and without assertions. */
@@ -40,25 +40,25 @@ export const isPlain = (file) => !/\.(relaxed|debug)\./.test(file);
 export async function buildFirstKernels() {
   writeKernelArguments();
   mkdirSync(out, { recursive: true });
-  const place = join(out, 'kernels.release.wasm');
-  if (isNewer(place, newest(join(root, 'assembly')))) return;
+  const releasePath = join(out, 'kernels.release.wasm');
+  if (isNewer(releasePath, newestMtime(join(root, 'assembly')))) return;
   console.error('compiling the kernels …');
   const source = join(root, modules.kernels);
   const output = join(out, 'kernels.first.wasm');
   await compileUnchecked(asc, { source, output, flags: unoptimized, cwd: root });
   utimesSync(output, 0, 0);
-  renameSync(output, place);
+  renameSync(output, releasePath);
 }
 
 /**
  * Builds the kernels of the package and of the examples, or some files; skips outputs that are newer than their source.
  */
-export async function buildKernels(isWanted = () => true) {
+export async function buildKernels(isSelected = () => true) {
   writeKernelArguments();
   mkdirSync(out, { recursive: true });
-  const changed = newest(join(root, 'assembly'));
+  const changed = newestMtime(join(root, 'assembly'));
   const jobs = [];
-  const isDone = (output, since) => !isWanted(basename(output)) || isNewer(output, since);
+  const isDone = (output, since) => !isSelected(basename(output)) || isNewer(output, since);
   for (const [variant, flags] of Object.entries(variants)) {
     for (const [name, file] of Object.entries(modules)) {
       const output = join(out, `${name}.${variant}.wasm`);
@@ -76,7 +76,7 @@ export async function buildKernels(isWanted = () => true) {
     if (isDone(output, statSync(input).mtimeMs)) continue;
     jobs.push(() => compile(input, output, userVariants.release));
   }
-  const some = `${jobs.length} kernel ${jobs.length === 1 ? 'module' : 'modules'}`;
-  if (jobs.length > 0) console.error(`compiling ${some} …`);
+  const countText = `${jobs.length} kernel ${jobs.length === 1 ? 'module' : 'modules'}`;
+  if (jobs.length > 0) console.error(`compiling ${countText} …`);
   await Promise.all(jobs.map((job) => job()));
 }

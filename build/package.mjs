@@ -5,9 +5,9 @@ import { buildKernels } from './kernels.mjs';
 import { writeReference } from './reference.mjs';
 import { runTool } from './setup.mjs';
 
-/** `isWanted`: chooses the files with kernels. */
-export async function buildPackage(isWanted) {
-  await buildKernels(isWanted);
+/** `isSelected` filters the kernel files. */
+export async function buildPackage(isSelected) {
+  await buildKernels(isSelected);
   await bundleProgram();
   // Only writes the declarations; `npm test` checks the types.
   process.exitCode = runTool('node_modules/typescript/bin/tsc', ['-p', '.', '--noCheck']);

@@ -13,7 +13,7 @@ const packed = (text) =>
     'export const text = brotliDecompressSync(packed).toString();',
   ].join('\n');
 
-const plugin = (moduleOf) => ({
+const createPlugin = (toModule) => ({
   name: 'page-text',
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /\?page$/ }, ({ path, importer }) => ({
@@ -34,12 +34,12 @@ const plugin = (moduleOf) => ({
         legalComments: 'none',
       });
       return {
-        contents: moduleOf(outputFiles[0].text.trim()),
+        contents: toModule(outputFiles[0].text.trim()),
         watchFiles: Object.keys(metafile.inputs).map((name) => resolve(name)),
       };
     });
   },
 });
 
-export const pageText = plugin(plain);
-export const packedPageText = plugin(packed);
+export const pageText = createPlugin(plain);
+export const packedPageText = createPlugin(packed);

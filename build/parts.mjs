@@ -1,4 +1,4 @@
-// esbuild: programs that share code, as parts that src/base/compiled.ts runs. The first file of a program has the
+// esbuild: programs that share code, as parts that src/base/code-cache.ts runs. The first file of a program has the
 // static imports of its entry. Dynamic imports are loaded when they are needed.
 //
 //   sources ── split ──▶ chunks ── bundle ──▶ ENTRY.cjs        all that a program needs to start
@@ -14,10 +14,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { root } from './setup.mjs';
 
-/** Number of later imports from which on a chunk that they share lies in a common file with other such chunks. */
-const many = 6;
+/** A chunk shared by at least this many dynamic imports goes into a common file. */
+const COMMON_CHUNK_MIN_USES = 6;
 
-const hashOf = (text) => createHash('sha256').update(text).digest('hex').slice(0, 16);
+const hashText = (text) => createHash('sha256').update(text).digest('hex').slice(0, 16);
 
 /** Cuts the programs at their dynamic imports. Returns the chunks by name, with their imports and exports. */
 async function split(options, entries) {
@@ -33,38 +33,38 @@ async function split(options, entries) {
     banner: {},
     outExtension: { '.js': '.cjs' },
   });
-  const about = new Map(
+  const outputs = new Map(
     Object.entries(metafile.outputs).map(([name, output]) => [basename(name), output]),
   );
   return new Map(
     outputFiles.map(({ path: file, text }) => {
       const name = basename(file);
-      const { imports, exports, entryPoint } = about.get(name);
-      const of = (kind) =>
-        imports.filter((one) => one.kind === kind).map((one) => basename(one.path));
+      const { imports, exports, entryPoint } = outputs.get(name);
+      const listImports = (kind) =>
+        imports.filter((item) => item.kind === kind).map((item) => basename(item.path));
       const source = entryPoint && relative(root, join(process.cwd(), entryPoint));
-      const [needs, later] = [of('import-statement'), of('dynamic-import')];
+      const [needs, later] = [listImports('import-statement'), listImports('dynamic-import')];
       return [name, { text, exports, source, needs, later }];
     }),
   );
 }
 
 /** The names of a chunk and of all chunks that are loaded together with it. */
-function closureOf(chunks, name, found = new Set()) {
-  if (!chunks.has(name) || found.has(name)) return found;
-  found.add(name);
-  for (const needed of chunks.get(name).needs) closureOf(chunks, needed, found);
-  return found;
+function collectClosure(chunks, name, closure = new Set()) {
+  if (!chunks.has(name) || closure.has(name)) return closure;
+  closure.add(name);
+  for (const needed of chunks.get(name).needs) collectClosure(chunks, needed, closure);
+  return closure;
 }
 
-/** The chunks that a program imports later, from any of its chunks. */
-function laterOf(chunks, entry) {
-  const seen = closureOf(chunks, entry);
+/** The chunks that a program imports dynamically, from any of its chunks. */
+function collectLazyChunks(chunks, entry) {
+  const seen = collectClosure(chunks, entry);
   const later = new Set();
   for (const name of seen) {
-    for (const next of chunks.get(name).later.filter((one) => chunks.has(one))) {
+    for (const next of chunks.get(name).later.filter((item) => chunks.has(item))) {
       later.add(next);
-      for (const needed of closureOf(chunks, next)) seen.add(needed);
+      for (const needed of collectClosure(chunks, next)) seen.add(needed);
     }
   }
   return later;
@@ -74,16 +74,16 @@ function laterOf(chunks, entry) {
  * The chunks of a program's own files, in the order in which it loads them, and those of other files. What a chunk needs
  * lies in the same file or in one before it.
  */
-function filesOfProgram(chunks, { out, usual = [], seldom = [] }) {
+function groupChunks(chunks, { out, usual = [], seldom = [] }) {
   const placed = new Set();
   const take = (names) => {
     const left = [...new Set(names)].filter((name) => !placed.has(name));
     for (const name of left) placed.add(name);
     return left;
   };
-  const first = take(closureOf(chunks, `${out}.cjs`));
-  const later = [...laterOf(chunks, `${out}.cjs`)].filter((name) => !placed.has(name));
-  const loaded = later.map((name) => [name, [...closureOf(chunks, name)]]);
+  const first = take(collectClosure(chunks, `${out}.cjs`));
+  const later = [...collectLazyChunks(chunks, `${out}.cjs`)].filter((name) => !placed.has(name));
+  const loaded = later.map((name) => [name, [...collectClosure(chunks, name)]]);
   const isUsual = ([name]) => usual.includes(chunks.get(name).source);
   const second = take(loaded.filter(isUsual).flatMap(([, all]) => all));
   const uses = loaded.flatMap(([name, all]) =>
@@ -91,7 +91,7 @@ function filesOfProgram(chunks, { out, usual = [], seldom = [] }) {
   );
   const counts = new Map();
   for (const name of uses) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const isShared = (name) => counts.get(name) >= many;
+  const isShared = (name) => counts.get(name) >= COMMON_CHUNK_MIN_USES;
   return {
     first,
     others: [second, take(uses.filter(isShared))],
@@ -100,13 +100,13 @@ function filesOfProgram(chunks, { out, usual = [], seldom = [] }) {
 }
 
 /** The chunks of each file; for the first file of a program also the files in which its other chunks lie. */
-function filesOf(chunks, entries) {
+function assignFiles(chunks, entries) {
   const files = new Map();
   for (const entry of entries) {
-    const { first, others, alone } = filesOfProgram(chunks, entry);
+    const { first, others, alone } = groupChunks(chunks, entry);
     const places = {};
     for (const names of others.filter(({ length }) => length > 0)) {
-      const file = `${entry.out}.${hashOf(names.join())}.cjs`;
+      const file = `${entry.out}.${hashText(names.join())}.cjs`;
       files.set(file, { names });
       for (const name of names) places[`./${name}`] = `./${file}`;
     }
@@ -117,14 +117,14 @@ function filesOf(chunks, entries) {
 }
 
 /** Names that chunks with these texts import from the chunk `name`. */
-function importedFrom(name, texts) {
+function listImportedNames(name, texts) {
   const imports = /\bimport\s*\{([^}]*)\}\s*from\s*"\.\/([^"]*)"/g;
-  const found = texts.flatMap((text) =>
+  const imported = texts.flatMap((text) =>
     [...text.matchAll(imports)]
       .filter(([, , from]) => from === name)
-      .flatMap(([, names]) => names.split(',').map((one) => one.trim().split(/\s/)[0])),
+      .flatMap(([, names]) => names.split(',').map((item) => item.trim().split(/\s/)[0])),
   );
-  return [...new Set(found)];
+  return [...new Set(imported)];
 }
 
 /** Imports between chunks: inside of a file they are bundled, and chunks of other files are requested by name. */
@@ -144,18 +144,18 @@ const chunkImports = (chunks, files) => ({
     }));
     onLoad({ filter: /.*/, namespace: 'part' }, ({ path }) => {
       const [file, name] = path.split('#');
-      const texts = files.get(file).names.map((own) => chunks.get(own).text);
-      const names = importedFrom(name, texts).join();
+      const texts = files.get(file).names.map((chunk) => chunks.get(chunk).text);
+      const names = listImportedNames(name, texts).join();
       // Chunks are loaded only for their exports: one from which nothing is imported is left out.
       if (names === '') return { contents: '' };
       return { contents: `const {${names}} = __part("./${name}"); export {${names}};` };
     });
     onLoad({ filter: /.*/, namespace: 'output' }, ({ path: file }) => {
-      const { names: own, places } = files.get(file);
-      const all = own.map((name, i) => {
+      const { names: chunkNames, places } = files.get(file);
+      const all = chunkNames.map((name, i) => {
         const names = chunks.get(name).exports;
-        const imports = names.map((one) => `${one} as ${one}_${i}`).join();
-        const values = names.map((one) => `${one}: ${one}_${i}`).join();
+        const imports = names.map((item) => `${item} as ${item}_${i}`).join();
+        const values = names.map((item) => `${item}: ${item}_${i}`).join();
         return [`import {${imports}} from "./${name}";`, `"./${name}": () => ({${values}})`];
       });
       const imports = all.map(([line]) => line).join('');
@@ -173,23 +173,23 @@ const chunkImports = (chunks, files) => ({
  * esbuild leaves characters outside of ASCII only in regular expressions. They are escaped, too, since pure ASCII is
  * read much faster.
  */
-const escaped = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+const escapeUnit = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
-function asFunction(code) {
+function wrapAsFunction(code) {
   const body = code
-    .replace(/[^\0-\x7f]/g, escaped)
+    .replace(/[^\0-\x7f]/g, escapeUnit)
     // For a script from the code cache V8 does not know which file imports, so the loader imports instead. Texts that
     // begin with `import(` stay as they are.
     .replace(/(?<!["'`.$\w])import\(/g, '__import(');
-  const places = [
+  const pathGlobals = [
     ['__dirname', "require('node:path').dirname(__filename)"],
     ['__url', "require('node:url').pathToFileURL(__filename).href"],
   ];
-  const own = places
+  const declarations = pathGlobals
     .filter(([name]) => body.includes(name))
     .map(([name, value]) => `const ${name}=${value};`);
   const head = `(function(__exports,require,__filename,__import,__part){'use strict';`;
-  return `${head}${own.join('')}${body}\nreturn __exports;})`;
+  return `${head}${declarations.join('')}${body}\nreturn __exports;})`;
 }
 
 /**
@@ -198,7 +198,7 @@ function asFunction(code) {
  */
 export async function buildParts(options, entries) {
   const chunks = await split(options, entries);
-  const files = filesOf(chunks, entries);
+  const files = assignFiles(chunks, entries);
   const entryPoints = [...files.keys()].map((name) => {
     return { in: name, out: name.replace(/\.cjs$/, '') };
   });
@@ -214,8 +214,8 @@ export async function buildParts(options, entries) {
   mkdirSync(options.outdir, { recursive: true });
   const hashes = new Map();
   for (const { path, text } of outputFiles) {
-    const content = path.endsWith('.map') ? text : asFunction(text);
-    hashes.set(basename(path), hashOf(content));
+    const content = path.endsWith('.map') ? text : wrapAsFunction(text);
+    hashes.set(basename(path), hashText(content));
     writeFileSync(path, content);
   }
   return entries.map(({ out }) => hashes.get(`${out}.cjs`));

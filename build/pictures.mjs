@@ -26,10 +26,10 @@ const themes = [
   },
 ];
 
-const escaped = (text) => String(text).replaceAll('&', '&amp;').replaceAll('<', '&lt;');
+const escapeXml = (text) => String(text).replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 const round = (value) => Number(value.toFixed(1));
 const text = (x, y, words, { fill, anchor = 'start', size = 13 }) =>
-  `<text x="${round(x)}" y="${round(y)}" fill="${fill}" text-anchor="${anchor}" font-size="${size}">${escaped(words)}</text>`;
+  `<text x="${round(x)}" y="${round(y)}" fill="${fill}" text-anchor="${anchor}" font-size="${size}">${escapeXml(words)}</text>`;
 /** Dots as one path: a line of no length with round ends is a dot. */
 const dots = (points, { fill, size = 5, opacity = 0.75 }) =>
   `<path d="${points.map(([x, y]) => `M${round(x)} ${round(y)}h0`).join('')}" stroke="${fill}" stroke-opacity="${opacity}" stroke-width="${size}" stroke-linecap="round" fill="none"/>`;
@@ -46,16 +46,16 @@ function draw(name, height, paint) {
   }
 }
 
-const example = (name) => {
+const readExample = (name) => {
   const bytes = readFileSync(join(root, 'examples/data', name));
   return (name.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString().trimEnd().split('\n');
 };
-const cells = (line, sign = ',') =>
-  sign === ','
+const splitCells = (line, separator = ',') =>
+  separator === ','
     ? [...line.matchAll(/"([^"]*)"|([^,]+)|(?<=,)(?=,)/g)].map(([all, quoted]) => quoted ?? all)
-    : line.split(sign);
-function tableOf(name) {
-  const [head, ...rest] = example(name).map((line) => cells(line));
+    : line.split(separator);
+function readTable(name) {
+  const [head, ...rest] = readExample(name).map((line) => splitCells(line));
   return rest.map((row) =>
     Object.fromEntries(
       head.map((column, i) => [
@@ -68,29 +68,29 @@ function tableOf(name) {
 const mean = (values) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
 /** Lists of items by their key. */
-function grouped(items, keyOf) {
+function groupBy(items, getKey) {
   const groups = new Map();
   for (const item of items) {
-    const key = keyOf(item);
+    const key = getKey(item);
     groups.set(key, [...(groups.get(key) ?? []), item]);
   }
   return groups;
 }
 
-/** Shares of customers who left, by the chance that the model gave them. */
+/** Share of customers who left, by the probability that the model predicted. */
 async function leaving() {
   const model = await new Boosting({ trees: 60, depth: 3 }).fit(
-    tableOf('customers.csv'),
+    readTable('customers.csv'),
     'churned',
   );
-  const later = tableOf('customers-later.csv');
+  const later = readTable('customers-later.csv');
   const yes = model.classes.indexOf('yes');
-  const chances = (await model.predictProbabilities(later)).map((row) => row[yes]);
-  const order = later.map((_, i) => i).sort((a, b) => chances[a] - chances[b]);
+  const probabilities = (await model.predictProbabilities(later)).map((row) => row[yes]);
+  const order = later.map((_, i) => i).sort((a, b) => probabilities[a] - probabilities[b]);
   const groups = Array.from({ length: 10 }, (_, g) => order.slice(g * 50, g * 50 + 50)).map(
-    (own) => ({
-      said: mean(own.map((i) => chances[i])),
-      came: mean(own.map((i) => (later[i].churned === 'yes' ? 1 : 0))),
+    (indices) => ({
+      predicted: mean(indices.map((i) => probabilities[i])),
+      observed: mean(indices.map((i) => (later[i].churned === 'yes' ? 1 : 0))),
     }),
   );
   const [left, top, high] = [52, 34, 190];
@@ -101,11 +101,11 @@ async function leaving() {
       lines([[left, y(share), width - 12, y(share)]], { fill: line }),
       text(left - 8, y(share) + 4, `${100 * share} %`, { fill: soft, anchor: 'end', size: 12 }),
     ]),
-    groups.map(({ said, came }, i) => {
+    groups.map(({ predicted, observed }, i) => {
       const x = left + step * (i + 0.5);
       return [
-        `<rect x="${round(x - 17)}" y="${round(y(came))}" width="34" height="${round(y(0) - y(came))}" rx="2" fill="${hues[0]}"/>`,
-        lines([[x - 24, y(said), x + 24, y(said)]], { fill: hues[1], size: 3 }),
+        `<rect x="${round(x - 17)}" y="${round(y(observed))}" width="34" height="${round(y(0) - y(observed))}" rx="2" fill="${hues[0]}"/>`,
+        lines([[x - 24, y(predicted), x + 24, y(predicted)]], { fill: hues[1], size: 3 }),
       ];
     }),
     text(left, 18, 'Share of customers who left', { fill: hues[0] }),
@@ -117,18 +117,22 @@ async function leaving() {
 
 /** Prices of new diamonds, and the intervals that were predicted for them. */
 async function prices() {
-  const model = await new BoostingRegressor({ interval: 90 }).fit(tableOf('diamonds.csv'), 'price');
-  const later = tableOf('diamonds-later.csv').slice(0, 75);
-  const found = (await model.predict(later, { interval: true })).map((one, i) => ({
+  const model = await new BoostingRegressor({ interval: 90 }).fit(
+    readTable('diamonds.csv'),
+    'price',
+  );
+  const later = readTable('diamonds-later.csv').slice(0, 75);
+  const intervals = (await model.predict(later, { interval: true })).map((one, i) => ({
     ...one,
     price: later[i].price,
   }));
-  found.sort((a, b) => a.value - b.value);
+  intervals.sort((a, b) => a.value - b.value);
   const [left, top, high] = [62, 34, 240];
   const y = (price) => top + high * (1 - Math.log(price / 250) / Math.log(20_000 / 250));
-  const x = (i) => left + 14 + ((width - left - 30) / found.length) * i;
-  const inside = ({ price, low, high: most }) => price >= low && price <= most;
-  const points = (own) => found.flatMap((one, i) => (own(one) ? [[x(i), y(one.price)]] : []));
+  const x = (i) => left + 14 + ((width - left - 30) / intervals.length) * i;
+  const inside = ({ price, low, high: upper }) => price >= low && price <= upper;
+  const points = (isSelected) =>
+    intervals.flatMap((one, i) => (isSelected(one) ? [[x(i), y(one.price)]] : []));
   draw('what-is-it-worth', 290, ({ soft, line, hues }) => [
     [300, 1000, 3000, 10_000].map((price) => [
       lines([[left, y(price), width - 12, y(price)]], { fill: line }),
@@ -139,7 +143,7 @@ async function prices() {
       }),
     ]),
     lines(
-      found.map(({ low, high: most }, i) => [x(i), y(Math.max(260, low)), x(i), y(most)]),
+      intervals.map(({ low, high: upper }, i) => [x(i), y(Math.max(260, low)), x(i), y(upper)]),
       { fill: hues[0], size: 5, opacity: 0.45 },
     ),
     dots(points(inside), { fill: hues[1], size: 6, opacity: 1 }),
@@ -152,16 +156,16 @@ async function prices() {
     text(
       left + 220,
       18,
-      `of ${found.length} new diamonds; ${found.filter((one) => !inside(one)).length} lie outside`,
+      `of ${intervals.length} new diamonds; ${intervals.filter((one) => !inside(one)).length} lie outside`,
       { fill: soft },
     ),
   ]);
-  return found.length;
+  return intervals.length;
 }
 
 /** Books, placed by their factors: near each other when the same readers like them. */
 async function books() {
-  const ratings = tableOf('books.csv').map(({ reader, book }) => ({
+  const ratings = readTable('books.csv').map(({ reader, book }) => ({
     user: reader,
     item: book,
     rating: 1,
@@ -175,10 +179,10 @@ async function books() {
     const scores = new Map(list.map(({ item, score }) => [item, score]));
     return titles.map((title, j) => (i === j ? 1 : (scores.get(title) ?? 0)));
   });
-  const places = await (await new Pca({ components: 2 }).fit(rows)).transform(rows);
+  const coordinates = await (await new Pca({ components: 2 }).fit(rows)).transform(rows);
   const range = (at) =>
-    places.reduce(
-      ([low, most], place) => [Math.min(low, place[at]), Math.max(most, place[at])],
+    coordinates.reduce(
+      ([low, upper], point) => [Math.min(low, point[at]), Math.max(upper, point[at])],
       [Infinity, -Infinity],
     );
   const [[west, east], [south, north]] = [range(0), range(1)];
@@ -196,14 +200,14 @@ async function books() {
     'Good Omens',
     'Catch-22',
   ];
-  const at = (place) => [
-    60 + (width - 190) * ((place[0] - west) / (east - west)),
-    24 + 270 * ((north - place[1]) / (north - south)),
+  const at = (point) => [
+    60 + (width - 190) * ((point[0] - west) / (east - west)),
+    24 + 270 * ((north - point[1]) / (north - south)),
   ];
   draw('what-would-they-like', 320, ({ ink, hues }) => [
-    dots(places.map(at), { fill: hues[0], size: 8, opacity: 0.6 }),
+    dots(coordinates.map(at), { fill: hues[0], size: 8, opacity: 0.6 }),
     named.map((title) => {
-      const [x, y] = at(places[titles.indexOf(title)]);
+      const [x, y] = at(coordinates[titles.indexOf(title)]);
       return text(x + 8, y + 4, title, { fill: ink, size: 12 });
     }),
   ]);
@@ -211,26 +215,26 @@ async function books() {
 
 /** Shares of topics in the speeches of presidents, by decades. */
 async function topics() {
-  const pieces = example('sotu.tsv.gz')
+  const speeches = readExample('sotu.tsv.gz')
     .slice(1)
-    .map((line) => cells(line, '\t'));
-  const texts = pieces.map((piece) => piece.at(-1));
+    .map((line) => splitCells(line, '\t'));
+  const texts = speeches.map((speech) => speech.at(-1));
   const model = await new Lda({ topics: 20 }).fit(texts);
   const shares = await model.transform(texts);
-  const decades = grouped(pieces.keys(), (i) => Math.floor(Number(pieces[i][0]) / 10) * 10);
+  const decades = groupBy(speeches.keys(), (i) => Math.floor(Number(speeches[i][0]) / 10) * 10);
   const curves = model.topics.map(({ topic, words }) => ({
     words: words.slice(0, 3).join(', '),
     points: [...decades]
       .sort(([a], [b]) => a - b)
-      .map(([decade, own]) => [decade, mean(own.map((i) => shares[i][topic]))]),
+      .map(([decade, indices]) => [decade, mean(indices.map((i) => shares[i][topic]))]),
   }));
   // Topics with a high peak, which belong to one period, come first.
   const peak = ({ points }) => Math.max(...points.map(([, share]) => share));
   curves.sort((a, b) => peak(b) - peak(a));
   const [left, top, high] = [52, 16, 210];
   const x = (decade) => left + ((width - left - 20) * (decade - 1790)) / 230;
-  const most = peak(curves[0]);
-  const y = (share) => top + high * (1 - share / most);
+  const maxShare = peak(curves[0]);
+  const y = (share) => top + high * (1 - share / maxShare);
   draw('what-is-it-about', 330, ({ soft, line, hues }) => [
     [1800, 1850, 1900, 1950, 2000].map((year) => [
       lines([[x(year), top, x(year), y(0)]], { fill: line }),
@@ -247,9 +251,9 @@ async function topics() {
 
 /** Customers by two of their columns, in the colours of their clusters. */
 async function clusters() {
-  const people = tableOf('customers.csv').map(({ customer_id: _, churned: __, ...row }) => row);
+  const people = readTable('customers.csv').map(({ customer_id: _, churned: __, ...row }) => row);
   const model = await new Kmeans({ clusters: 4, standardize: true }).fit(people);
-  const found = await model.predict(people);
+  const predicted = await model.predict(people);
   const [left, top, high] = [52, 28, 230];
   const x = ({ months }, i) =>
     left + 10 + ((width - left - 34) * (months + (((i * 37) % 100) / 100 - 0.5) * 0.9)) / 60;
@@ -266,7 +270,7 @@ async function clusters() {
     [0, 1, 2, 3].map((cluster) =>
       dots(
         people.flatMap((row, i) =>
-          found[i] === cluster && i % 2 === 0 ? [[x(row, i), y(row, i)]] : [],
+          predicted[i] === cluster && i % 2 === 0 ? [[x(row, i), y(row, i)]] : [],
         ),
         { fill: hues[cluster] },
       ),
@@ -282,25 +286,25 @@ async function clusters() {
 
 /** Handwritten digits that the network had not seen, with its answers; those that are wrong come first. */
 async function digits() {
-  const rows = example('digits.csv.gz').map((line) => line.split(',').map(Number));
+  const rows = readExample('digits.csv.gz').map((line) => line.split(',').map(Number));
   const [train, test] = [rows.filter((_, i) => i % 4 > 0), rows.filter((_, i) => i % 4 === 0)];
   const model = await new Cnn({ image: '8x8', passes: 20 }).fit(
     train.map((row) => row.slice(0, 64)),
     train.map((row) => row[64]),
   );
-  const found = await model.predict(test.map((row) => row.slice(0, 64)));
-  const wrong = test.flatMap((row, i) => (row[64] === found[i] ? [] : [i])).slice(0, 5);
-  const right = test.flatMap((row, i) => (row[64] === found[i] ? [i] : []));
+  const predicted = await model.predict(test.map((row) => row.slice(0, 64)));
+  const wrong = test.flatMap((row, i) => (row[64] === predicted[i] ? [] : [i])).slice(0, 5);
+  const right = test.flatMap((row, i) => (row[64] === predicted[i] ? [i] : []));
   const shown = [...wrong, ...right.slice(0, 24 - wrong.length)];
   const [cell, dot] = [62, 6.2];
   draw('which-digit-is-it', 186, ({ ink, hues }) =>
-    shown.map((i, place) => {
-      const [left, top] = [8 + cell * (place % 12), 6 + 90 * Math.floor(place / 12)];
-      const levels = grouped(
+    shown.map((i, index) => {
+      const [left, top] = [8 + cell * (index % 12), 6 + 90 * Math.floor(index / 12)];
+      const levels = groupBy(
         Array.from({ length: 64 }, (_, pixel) => pixel).filter((pixel) => test[i][pixel] > 0),
         (pixel) => Math.ceil(test[i][pixel] / 4),
       );
-      const isWrong = test[i][64] !== found[i];
+      const isWrong = test[i][64] !== predicted[i];
       return [
         [...levels].map(([level, pixels]) => {
           const squares = pixels.map(
@@ -309,7 +313,7 @@ async function digits() {
           );
           return `<path d="${squares.join('')}" fill="${ink}" fill-opacity="${level / 4}"/>`;
         }),
-        text(left + 25, top + 70, isWrong ? `${found[i]}, not ${test[i][64]}` : found[i], {
+        text(left + 25, top + 70, isWrong ? `${predicted[i]}, not ${test[i][64]}` : predicted[i], {
           fill: isWrong ? hues[1] : hues[0],
           anchor: 'middle',
           size: 14,
@@ -317,10 +321,10 @@ async function digits() {
       ];
     }),
   );
-  return `${test.length - test.filter((row, i) => row[64] === found[i]).length} of ${test.length} wrong`;
+  return `${test.length - test.filter((row, i) => row[64] === predicted[i]).length} of ${test.length} wrong`;
 }
 
-const middle = (values) => {
+const median = (values) => {
   const sorted = [...values].sort((a, b) => a - b);
   return (sorted[(sorted.length - 1) >> 1] + sorted[sorted.length >> 1]) / 2;
 };
@@ -331,7 +335,7 @@ function stalenessMap(file) {
     .trimEnd()
     .split('\n')
     .slice(1)
-    .map((line) => cells(line))
+    .map((line) => splitCells(line))
     .filter(([figure]) => figure === 'map')
     .map(([, chart, series, seed, x, y]) => ({
       chart,
@@ -342,7 +346,7 @@ function stalenessMap(file) {
     }));
   const isReal = ({ seed }) => seed === '';
   const maps = [
-    ...grouped(
+    ...groupBy(
       rows.filter((row) => !isReal(row)),
       ({ chart, series }) => `${series}|${chart}`,
     ).values(),
@@ -350,17 +354,17 @@ function stalenessMap(file) {
   const [side, gap, left, top] = [150, 28, 42, 44];
   const step = side / 4;
   const named = ['0.01', '0.1', '1', '10', '100'];
-  const most = new Set(rows.flatMap(({ seed }) => seed || [])).size;
+  const seedCount = new Set(rows.flatMap(({ seed }) => seed || [])).size;
   draw('staleness-map', 268, ({ ink, soft, line, hues }) => [
-    maps.map((own, i) => {
+    maps.map((mapRows, i) => {
       const x = left + (side + gap) * i;
-      const [kind, data] = own[0].series.split(', ');
-      const stalls = own[0].chart !== 'no stragglers';
-      const ratios = [...grouped(own, ({ ratio }) => ratio)].sort(([a], [b]) => a - b);
+      const [kind, data] = mapRows[0].series.split(', ');
+      const stalls = mapRows[0].chart !== 'no stragglers';
+      const ratios = [...groupBy(mapRows, ({ ratio }) => ratio)].sort(([a], [b]) => a - b);
       const bands = ratios.map(([ratio, seeds], at) => {
         // The file has no number for a seed that never came near the optimum.
-        const never = new Array(most - seeds.length).fill(Infinity);
-        const share = middle([...seeds.map((seed) => seed.share), ...never]);
+        const never = new Array(seedCount - seeds.length).fill(Infinity);
+        const share = median([...seeds.map((seed) => seed.share), ...never]);
         const power = Math.log10(ratio);
         const [low, high] = [
           at === 0 ? -4 : power - 0.5,
@@ -438,10 +442,10 @@ function stalenessMap(file) {
 try {
   const numbers = process.argv.find((word) => word.endsWith('.csv'));
   const all = [leaving, prices, books, topics, clusters, digits, dashboard];
-  const asked = all.filter(({ name }) => process.argv.includes(name));
+  const requested = all.filter(({ name }) => process.argv.includes(name));
   if (numbers !== undefined) stalenessMap(numbers);
   else
-    for (const picture of asked.length > 0 ? asked : all) {
+    for (const picture of requested.length > 0 ? requested : all) {
       console.log(picture.name, (await picture()) ?? '');
     }
 } finally {

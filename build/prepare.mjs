@@ -2,12 +2,12 @@
 // a clone has no build, but an installed package needs one.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { markInstalled, root, setup, starting } from './setup.mjs';
+import { markInstalled, root, setup, startPidFile } from './setup.mjs';
 
 /** True while `npm start` builds the rest of what `npx perpetuum` needs. */
 function isStarting() {
   try {
-    return process.kill(Number(readFileSync(starting, 'utf8')), 0);
+    return process.kill(Number(readFileSync(startPidFile, 'utf8')), 0);
   } catch {
     return false;
   }
@@ -23,7 +23,7 @@ const isBuilt = built.every((path) => existsSync(join(root, path)));
 const hasTools = existsSync(join(root, 'node_modules/esbuild'));
 
 if (isPublished) {
-  // Whatever was built before, an archive has today's sources.
+  // An archive always has the current sources, whatever was built before.
   setup();
   const { buildPackage } = await import('./package.mjs');
   await buildPackage();

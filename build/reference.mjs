@@ -9,11 +9,11 @@
 //   <!-- end -->
 //   64 <!-- workersMax -->               a number of src/base/limits.ts
 //
-// A link that a page has on the name of an option or command stays.
+// Existing links on the name of an option or command are preserved.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readCatalogue } from './catalogue.mjs';
-import { atOnce, importSource } from './import-source.mjs';
+import { skipDynamicImports, importSource } from './import-source.mjs';
 import { root } from './setup.mjs';
 
 const sources = [
@@ -24,13 +24,13 @@ const sources = [
   'src/base/limits.ts',
 ];
 const modules = await Promise.all(
-  sources.map((path) => importSource(join(root, path), {}, [atOnce])),
+  sources.map((path) => importSource(join(root, path), {}, [skipDynamicImports])),
 );
 const exported = Object.assign({}, ...modules);
 const catalogue = await readCatalogue();
-const { defaultOf, errorMeanings, everyCommand, exitCodeOf, limits } = exported;
-const { optionOf, optionsOf, spelling } = exported;
-const training = optionsOf('train');
+const { formatDefault, errorMeanings, commandEntries, exitCodeOf, limits } = exported;
+const { specializeOption, listCommandOptions, formatOptionSyntax } = exported;
+const training = listCommandOptions('train');
 const choices = new Set(
   [...training, ...catalogue.flatMap(({ options }) => options)].flatMap(
     (option) => option.choices ?? [],
@@ -39,94 +39,99 @@ const choices = new Set(
 
 const code = (text) => `\`${text}\``;
 /** Writes 100000 as 100,000, but leaves dates and fractions unchanged. */
-const grouped = (text) =>
+const groupDigits = (text) =>
   text.replaceAll(/(?<![\d./-])\d{4,}/g, (digits) => Number(digits).toLocaleString('en-US'));
 
 /** Only such limits are written into the tables: limits of shares are obvious, and larger ones only catch mistakes. */
-const isTold = (limit) => limit > 1 && limit < 1e6;
+const isDocumentedLimit = (limit) => limit > 1 && limit < 1e6;
 
 /** Choices that the help does not explain. */
-function choicesOf({ choices: own = [], help, default: usual }) {
-  const explained = own.filter((each) => help.includes(`${each}:`) || each === usual);
-  return explained.length === own.length ? [] : [own.map(code).join(', ')];
+function listUnexplainedChoices({ choices: optionChoices = [], help, default: defaultValue }) {
+  const explained = optionChoices.filter(
+    (each) => help.includes(`${each}:`) || each === defaultValue,
+  );
+  return explained.length === optionChoices.length ? [] : [optionChoices.map(code).join(', ')];
 }
 
 /** Marks options with their values, and choices before a colon, as code. */
-const marked = (text, own = []) =>
+const markCode = (text, optionChoices = []) =>
   text
     .replaceAll(/--[a-z][\w-]*(?: ([\w-]+))?/g, (all, next) =>
       next === undefined || choices.has(next) ? code(all) : `${code(all.split(' ')[0])} ${next}`,
     )
-    .replaceAll(/(?<=^|[ ;])([\w+-]+)(?=:)/g, (word) => (own.includes(word) ? code(word) : word));
+    .replaceAll(/(?<=^|[ ;])([\w+-]+)(?=:)/g, (word) =>
+      optionChoices.includes(word) ? code(word) : word,
+    );
 
-function cellsOf(option) {
-  const { type, help, choices: own } = option;
-  const name = spelling(type === 'choice' ? { ...option, type: 'switch' } : option);
-  const usual = defaultOf(option) ?? (type === 'boolean' ? 'no' : '');
-  const most = isTold(option.maximum) ? [`at most ${option.maximum}`] : [];
-  const facts = [...most, ...choicesOf(option)].map((fact) => ` (${fact})`);
+function formatCells(option) {
+  const { type, help, choices: optionChoices } = option;
+  const name = formatOptionSyntax(type === 'choice' ? { ...option, type: 'switch' } : option);
+  const defaultValue = formatDefault(option) ?? (type === 'boolean' ? 'no' : '');
+  const maxNote = isDocumentedLimit(option.maximum) ? [`at most ${option.maximum}`] : [];
+  const notes = [...maxNote, ...listUnexplainedChoices(option)].map((fact) => ` (${fact})`);
   return [
     name.split(', ').map(code).join(', '),
-    own?.includes(usual) ? code(usual) : marked(usual),
-    marked(help, own) + facts.join(''),
-  ].map(grouped);
+    optionChoices?.includes(defaultValue) ? code(defaultValue) : markCode(defaultValue),
+    markCode(help, optionChoices) + notes.join(''),
+  ].map(groupDigits);
 }
 
 /** Options by name, of a model or a command. */
-function optionsBy(subject) {
+function indexOptions(subject) {
   const model = catalogue.find(({ name }) => name === subject);
   const options = model
-    ? [...model.options, ...training.map((option) => optionOf(model, option))]
-    : optionsOf(subject);
+    ? [...model.options, ...training.map((option) => specializeOption(model, option))]
+    : listCommandOptions(subject);
   return new Map(options.toReversed().map((option) => [option.name, option]));
 }
 
 /** Names of all options of a subject that no table of the page names. */
-function othersOf(subject, named) {
+function listUnlistedOptions(subject, named) {
   const model = catalogue.find(({ name }) => name === subject);
-  const own = (model ? model.options : optionsOf(subject)).map(({ name }) => name);
+  const optionNames = (model ? model.options : listCommandOptions(subject)).map(({ name }) => name);
   const hasPasses = model?.tolerance !== undefined || model?.everyday?.includes('passes');
   const ends = [...(hasPasses ? ['passes'] : []), ...(model?.tolerance ? ['tolerance'] : [])];
-  return [...own, ...ends].filter((name) => !named.has(name));
+  return [...optionNames, ...ends].filter((name) => !named.has(name));
 }
 
 /** Links on names in the first column of a table. */
-function linksIn(rows) {
-  const found = rows.matchAll(/^\| \[`(?:--)?([\w-]+).*?`\]\(([^)]*)\)/gm);
-  return new Map(Array.from(found, ([, name, target]) => [name, target]));
+function parseLinks(rows) {
+  const matches = rows.matchAll(/^\| \[`(?:--)?([\w-]+).*?`\]\(([^)]*)\)/gm);
+  return new Map(Array.from(matches, ([, name, target]) => [name, target]));
 }
 
-const linked = (title, target) => (target === undefined ? title : `[${title}](${target})`);
+const formatLink = (title, target) => (target === undefined ? title : `[${title}](${target})`);
 
 /** Rows of an option: one, unless it differs between the subjects. */
-function rowsOf(name, subjects, links) {
+function formatRows(name, subjects, links) {
   const owners = new Map();
   for (const subject of subjects) {
-    const option = optionsBy(subject).get(name);
+    const option = indexOptions(subject).get(name);
     if (option === undefined) continue;
-    const key = JSON.stringify(cellsOf(option));
+    const key = JSON.stringify(formatCells(option));
     owners.set(key, [...(owners.get(key) ?? []), subject]);
   }
   if (owners.size === 0) throw new Error(`${subjects.join(', ')} have no option ${name}`);
-  return Array.from(owners, ([key, own]) => {
+  return Array.from(owners, ([key, owningSubjects]) => {
     const [title, ...rest] = JSON.parse(key);
-    const whose = own.length < subjects.length ? ` (${own.join(', ')})` : '';
-    const cells = [linked(title, links.get(name)) + whose, ...rest];
+    const ownerNote =
+      owningSubjects.length < subjects.length ? ` (${owningSubjects.join(', ')})` : '';
+    const cells = [formatLink(title, links.get(name)) + ownerNote, ...rest];
     const line = cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ');
     return `| ${line} |`.replaceAll('|  |', '| |');
   });
 }
 
-const words = (text = '') => text.split(' ').filter(Boolean);
+const splitWords = (text = '') => text.split(' ').filter(Boolean);
 
-/** Marks of a page: `<!-- options SUBJECT…: NAME… -->`, what is written below, `<!-- end -->`. */
-const mark =
+/** Markers in a page: `<!-- options SUBJECT…: NAME… -->`, the generated text, `<!-- end -->`. */
+const markerPattern =
   /^<!-- (options|formula|commands|errors)(?: ([^:\n]+?))?(?:: (.+?))? -->\n([^]*?)^<!-- end -->$/gm;
 
 function optionLines({ subjects, names, links, named }) {
-  const others = subjects.flatMap((subject) => othersOf(subject, named.get(subject)));
+  const others = subjects.flatMap((subject) => listUnlistedOptions(subject, named.get(subject)));
   const listed = names.length > 0 ? names : [...new Set(others)];
-  const lines = listed.flatMap((name) => rowsOf(name, subjects, links));
+  const lines = listed.flatMap((name) => formatRows(name, subjects, links));
   return ['| option | default | |', '|---|---|---|', ...lines];
 }
 
@@ -136,15 +141,15 @@ function formulaLines({ subjects: [name] }) {
 }
 
 function commandLines({ links }) {
-  const lines = everyCommand.map(([usage, text]) => {
-    return `| ${linked(code(usage), links.get(usage.split(' ')[0]))} | ${text} |`;
+  const lines = commandEntries.map(([usage, text]) => {
+    return `| ${formatLink(code(usage), links.get(usage.split(' ')[0]))} | ${text} |`;
   });
   return ['| command | |', '|---|---|', ...lines];
 }
 
 function errorLines() {
   const lines = Object.entries(errorMeanings).map(([name, { when, remedy }]) =>
-    `| ${code(name)} | ${exitCodeOf(name)} | ${marked(when)} | ${marked(remedy)} |`.replace(
+    `| ${code(name)} | ${exitCodeOf(name)} | ${markCode(when)} | ${markCode(remedy)} |`.replace(
       '|  |',
       '| |',
     ),
@@ -159,18 +164,23 @@ const writers = {
   errors: errorLines,
 };
 
-/** Replaces the contents of all marks in a page. */
-function withMarked(page) {
+/** Replaces the contents of all markers in a page. */
+function fillMarkers(page) {
   const named = new Map();
-  for (const [, , subjects, names] of page.matchAll(mark)) {
-    for (const subject of words(subjects)) {
-      named.set(subject, new Set([...(named.get(subject) ?? []), ...words(names)]));
+  for (const [, , subjects, names] of page.matchAll(markerPattern)) {
+    for (const subject of splitWords(subjects)) {
+      named.set(subject, new Set([...(named.get(subject) ?? []), ...splitWords(names)]));
     }
   }
-  return page.replaceAll(mark, (all, kind, subjects, names, before) => {
-    const asked = { subjects: words(subjects), names: words(names), links: linksIn(before), named };
+  return page.replaceAll(markerPattern, (all, kind, subjects, names, before) => {
+    const request = {
+      subjects: splitWords(subjects),
+      names: splitWords(names),
+      links: parseLinks(before),
+      named,
+    };
     const head = all.slice(0, all.indexOf('\n'));
-    return [head, '', ...writers[kind](asked), '', '<!-- end -->'].join('\n');
+    return [head, '', ...writers[kind](request), '', '<!-- end -->'].join('\n');
   });
 }
 
@@ -181,17 +191,17 @@ const sizes = [
   ['bytes', 1],
 ];
 
-/** A limit with its unit, which its name ends with. */
+/** Formats a limit with its unit, which is the suffix of its name. */
 function limitText(name) {
   const value = limits[name];
   if (value === undefined) throw new Error(`src/base/limits.ts has no ${name}`);
   if (name.endsWith('Ms')) return `${value / 1000} s`;
-  if (!/Bytes(Max)?$/.test(name)) return grouped(String(value));
+  if (!/Bytes(Max)?$/.test(name)) return groupDigits(String(value));
   const [unit, size] = sizes.find(([, bytes]) => value >= bytes);
   return `${value / size} ${unit}`;
 }
 
-const withNumbers = (page) =>
+const fillLimits = (page) =>
   page.replaceAll(/[\d.,]+(?: (?:[GMK]iB|bytes|s))?(?= <!-- (\w+) -->)/g, (_, name) =>
     limitText(name),
   );
@@ -202,7 +212,7 @@ export function writeReference({ check = false } = {}) {
   return readdirSync(folder).filter((name) => {
     const path = join(folder, name);
     const page = readFileSync(path, 'utf8');
-    const text = withNumbers(withMarked(page));
+    const text = fillLimits(fillMarkers(page));
     if (text !== page && !check) writeFileSync(path, text);
     return text !== page;
   });

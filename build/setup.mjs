@@ -1,5 +1,5 @@
-// Makes a fresh clone usable: right Node, installed packages. Plain JavaScript, because it runs
-// before anything is installed or built. Every npm script begins here, so no step comes before it.
+// Makes a fresh clone usable: checks the Node version and installs packages. Plain JavaScript, because it runs before
+// anything is installed or built. Every npm script calls it first.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url';
 import { join, relative } from 'node:path';
 
 /** The project's folder. In a bundle of the tests this file lies one folder deeper. */
-const above = new URL('../', import.meta.url);
+const parentUrl = new URL('../', import.meta.url);
 export const root = fileURLToPath(
-  existsSync(new URL('package.json', above)) ? above : new URL('../', above),
+  existsSync(new URL('package.json', parentUrl)) ? parentUrl : new URL('../', parentUrl),
 );
 
 /** The absolute path of a source file or folder. @throws if it is missing, so that no rule of the build goes stale */
@@ -20,7 +20,7 @@ export function resolveSource(path) {
 }
 
 /** File with the process id of `npm start`, from the end of its first training on. */
-export const starting = join(root, 'build/wasm/starting.pid');
+export const startPidFile = join(root, 'build/wasm/starting.pid');
 const minimum = [20, 19];
 
 function requireNode() {
@@ -41,7 +41,7 @@ export const featureOptions = process.versions.node.startsWith('20.')
 /** Node's options for benchmarks. */
 export const nodeOptions = ['--enable-source-maps', ...featureOptions];
 
-const stampOf = (folder) => join(folder, 'node_modules', '.perpetuum-lock');
+const stampPath = (folder) => join(folder, 'node_modules', '.perpetuum-lock');
 
 function lockHash(folder) {
   const lock = readFileSync(join(folder, 'package-lock.json'));
@@ -50,20 +50,20 @@ function lockHash(folder) {
 
 /** Notes that the packages of the lock file are installed. */
 export function markInstalled(folder = root) {
-  writeFileSync(stampOf(folder), lockHash(folder));
+  writeFileSync(stampPath(folder), lockHash(folder));
 }
 
 /** Installs the locked packages of a folder if its lock file has changed since the last installation. */
 function install(folder) {
-  const stamp = stampOf(folder);
+  const stamp = stampPath(folder);
   if (existsSync(stamp) && readFileSync(stamp, 'utf8') === lockHash(folder)) return;
   const lock = relative(root, join(folder, 'package-lock.json'));
   console.error(`installing the packages that ${lock} names …`);
   const shell = process.platform === 'win32';
   // No package needs its install scripts. This package's own scripts would build, which callers do anyway.
   const arguments_ = ['ci', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
-  const run = (...more) =>
-    spawnSync('npm', [...arguments_, ...more], { cwd: folder, stdio: ['ignore', 2, 2], shell })
+  const run = (...extraArgs) =>
+    spawnSync('npm', [...arguments_, ...extraArgs], { cwd: folder, stdio: ['ignore', 2, 2], shell })
       .status;
   // The lock file names exact versions, so npm may use its cache without asking for newer ones.
   if (run('--prefer-offline') !== 0) {
@@ -92,10 +92,10 @@ export function setupTests() {
 
 /** Runs a program of an installed package with Node; returns its exit status. */
 export function runTool(script, arguments_, options = {}) {
-  const done = spawnSync(process.execPath, [join(root, script), ...arguments_], {
+  const result = spawnSync(process.execPath, [join(root, script), ...arguments_], {
     cwd: root,
     stdio: 'inherit',
     ...options,
   });
-  return done.status ?? 1;
+  return result.status ?? 1;
 }

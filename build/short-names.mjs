@@ -1,5 +1,5 @@
-// esbuild: gives parameters and variables of the published code names of one letter. Functions and classes keep theirs, for
-// stacks and profiles that one can read. Maps lead to the sources.
+// esbuild: shortens the names of parameters and variables in the published code. Functions and classes keep their
+// names, so that stacks and profiles stay readable. Source maps point to the original sources.
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import remapping from '@jridgewell/remapping';
@@ -25,9 +25,9 @@ async function shorten(path) {
     mangle: { toplevel: false, keepNames },
     sourcemap: true,
   });
-  // The first map leads to the plain code, whose own one leads on.
-  const whole = remapping(map, (_, { depth }) => (depth === 1 ? plain.map : null));
-  const url = `data:application/json;base64,${Buffer.from(String(whole)).toString('base64')}`;
+  // The first map points to the transpiled code, whose map points to the source.
+  const combined = remapping(map, (_, { depth }) => (depth === 1 ? plain.map : null));
+  const url = `data:application/json;base64,${Buffer.from(String(combined)).toString('base64')}`;
   return `${code}\n//# sourceMappingURL=${url}`;
 }
 

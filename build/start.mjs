@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root, setup, starting } from './setup.mjs';
+import { root, setup, startPidFile } from './setup.mjs';
 
 // esbuild is written in Go, whose garbage collector would take a quarter of its time.
 process.env.GOGC ??= '400';
@@ -11,32 +11,32 @@ process.env.GOGC ??= '400';
 const table = 'examples/data/customers.csv';
 const out = 'churn';
 
-/** Runs a command of perpetuum, and prints it as one types it here. */
-function run(...words) {
-  console.error(`\n$ npx perpetuum ${words.join(' ')}`);
-  // Lets answers look as on a terminal, even if they are written elsewhere.
-  const shown = ['--import', 'data:text/javascript,process.stdout.isTTY = true'];
-  const done = spawnSync(process.execPath, [...shown, 'build/dist/cli.js', ...words], {
+/** Runs a perpetuum command, and prints it as a user would type it. */
+function run(...args) {
+  console.error(`\n$ npx perpetuum ${args.join(' ')}`);
+  // Formats the output as on a terminal, even if it is redirected.
+  const fakeTty = ['--import', 'data:text/javascript,process.stdout.isTTY = true'];
+  const result = spawnSync(process.execPath, [...fakeTty, 'build/dist/cli.js', ...args], {
     cwd: root,
     stdio: 'inherit',
     env: { ...process.env, npm_command: 'exec', PERPETUUM_KERNELS: 'release' },
   });
-  if (done.status !== 0) process.exit(done.status ?? 1);
+  if (result.status !== 0) process.exit(result.status ?? 1);
 }
 
 setup();
 const { buildFirstKernels, buildKernels } = await import('./kernels.mjs');
-const { bundleFirst, bundleProgram } = await import('./bundle.mjs');
+const { bundleCliOnly, bundleProgram } = await import('./bundle.mjs');
 if (!existsSync(join(root, 'build/page/index.html'))) {
-  await Promise.all([buildFirstKernels(), bundleFirst()]);
+  await Promise.all([buildFirstKernels(), bundleCliOnly()]);
 }
 run('train', 'auto', table, '--out', out);
 run('explain', out);
 run('predict', out, 'examples/data/customers-later.csv');
 console.error('\nbuilding the rest: the page for tables of yours …');
 // `npx perpetuum` runs build/prepare.mjs, which builds nothing while this process does.
-writeFileSync(starting, String(process.pid));
-process.once('exit', () => rmSync(starting, { force: true }));
+writeFileSync(startPidFile, String(process.pid));
+process.once('exit', () => rmSync(startPidFile, { force: true }));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1));
 await buildKernels();
 await bundleProgram();

@@ -51,17 +51,17 @@ export function runNode(name, arguments_, timeoutMs, environment = {}) {
 }
 
 /**
- * Places in the bundles as places in the sources. Node would do so itself, and read the map of every file that
- * a process or a thread loads: a twentieth of the time of all tests.
+ * Maps locations in bundles to locations in the sources. Node could do it, but would read the source map of every file
+ * that a process or thread loads: a twentieth of the total test time.
  */
 export function mapToSources(output) {
   return output.replaceAll(
     /(?:file:\/\/)?(\/[^\s():]+\.c?js):(\d+):(\d+)/g,
-    (place, file, line, column) => {
-      if (!existsSync(`${file}.map`)) return place;
+    (location, file, line, column) => {
+      if (!existsSync(`${file}.map`)) return location;
       const map = new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8')));
       const { originalSource, originalLine } = map.findEntry(line - 1, column - 1);
-      if (originalSource === undefined) return place;
+      if (originalSource === undefined) return location;
       return `${originalSource.replace(/^(\.\.\/)+/, '')}:${originalLine + 1}`;
     },
   );

@@ -7,12 +7,12 @@ export { jsonSchemaOf, unusualCells, type JsonSchema } from './apps/api/row-sche
 export type { Ranged } from './models/anywhere/row-model.ts';
 export { load } from './apps/api/load.ts';
 export type { FitTargets, TargetLists } from './apps/api/fit-targets.ts';
-export type { ExplainOptions } from './apps/api/explained.ts';
+export type { ExplainOptions } from './apps/api/explain-request.ts';
 export type { ClassReport, NumberReport } from './models/metrics/report.ts';
 export type { Explanation } from './models/explain/explanation.ts';
 export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './apps/api/matrix.ts';
 export type { Row } from './models/anywhere/cells.ts';
-export type { Cell } from './data/open/tables/cells.ts';
+export type { Cell } from './data/convert/tables/cells.ts';
 export type { ItemRating, Recommendation, RecommendOptions, ScoreOptions } from './apps/api/mf.ts';
 export type { Pair, Pairs, Rating, Triples } from './apps/api/ratings.ts';
 export type { Id } from './models/factors/mf/ids.ts';

@@ -2,12 +2,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { exceptions, interfaces } from './helpers/group-interfaces.ts';
-import { importsOf, readTree } from './helpers/source-tree.ts';
+import { listImports, readTree } from './helpers/source-tree.ts';
 
 const tree = readTree().filter(({ path }) => path.endsWith('.ts'));
 const imports = tree
   .filter(({ path }) => path.startsWith('src/') && path !== 'src/index.ts')
-  .flatMap(importsOf)
+  .flatMap(listImports)
   .filter(({ to }) => to.startsWith('src/'));
 
 /** From the bottom up: each group imports only from those before it. */
@@ -84,7 +84,7 @@ test('groups: the tests of the engine need only the engine and base', () => {
   const reached = new Set([...byPath.keys()].filter((path) => path.startsWith('test/engine/')));
   const above: string[] = [];
   for (const path of reached) {
-    for (const edge of importsOf(byPath.get(path)!)) {
+    for (const edge of listImports(byPath.get(path)!)) {
       if (edge.to.startsWith('test/')) reached.add(edge.to);
       else if (/^src\/(?!base|engine)/.test(edge.to)) above.push(describe(edge));
     }

@@ -2,7 +2,13 @@
 // never grow: a line here that is not needed any more fails too.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { exportedValues, importsOf, isThere, readRoot, readTree } from './helpers/source-tree.ts';
+import {
+  exportedValues,
+  listImports,
+  hasPathPrefix,
+  readRoot,
+  readTree,
+} from './helpers/source-tree.ts';
 import type { SourceFile } from './helpers/source-tree.ts';
 
 const tree = readTree();
@@ -24,7 +30,7 @@ function ratchet(found: ReadonlyMap<string, string>, excepted: readonly string[]
 
 test('tidy: the tree is read', () => {
   assert.ok(sources.length > 50, `${sources.length} files`);
-  assert.ok(sources.flatMap(importsOf).length > 200, 'imports are found');
+  assert.ok(sources.flatMap(listImports).length > 200, 'imports are found');
   assert.ok(sources.flatMap(exportedValues).length > 100, 'exports are found');
 });
 
@@ -35,7 +41,7 @@ test('tidy: files of src do not import each other in a circle, not even types', 
   const targets = new Map(
     sources.map((file) => [
       file.path,
-      importsOf(file).flatMap(({ to, late }) => (late || !to.startsWith('src/') ? [] : [to])),
+      listImports(file).flatMap(({ to, late }) => (late || !to.startsWith('src/') ? [] : [to])),
     ]),
   );
   const reachedFrom = (path: string) => {
@@ -66,7 +72,7 @@ test('tidy: src/models/anywhere needs no Node, no kernel and no thread, wherever
     if (file === undefined) continue;
     const global = /\b(?:Buffer|process|SharedArrayBuffer|WebAssembly)\b/.exec(file.code);
     if (global !== null) problems.push(`${path} uses ${global[0]}, which not every runtime has`);
-    for (const { to, typeOnly } of importsOf(file)) {
+    for (const { to, typeOnly } of listImports(file)) {
       if (typeOnly) continue;
       if (!to.startsWith('src/'))
         problems.push(`${path} imports ${to}, which not every runtime has`);
@@ -77,23 +83,23 @@ test('tidy: src/models/anywhere needs no Node, no kernel and no thread, wherever
   none(problems);
 });
 
-test('tidy: solvers that are there to compare schedules have one door', () => {
+test('tidy: solvers that are there to compare schedules have one entry point', () => {
   const folder = 'src/models/linear/solvers/scheduled-cd/';
   const doors = ['src/models/linear/shared/independent.ts', 'src/models/programs.ts'];
   const entered = sources
-    .flatMap(importsOf)
+    .flatMap(listImports)
     .filter(({ from, to }) => to.startsWith(folder) && !from.startsWith(folder));
   assert.equal([...new Set(entered.map(({ from }) => from))].sort(), doors);
 });
 
 test('tidy: nothing but tests imports tests, and examples import the library alone', () => {
   const wrong = under('src', 'actors', 'examples')
-    .flatMap(importsOf)
+    .flatMap(listImports)
     // The model of examples/worker.js is trained by its reader.
     .filter(({ to }) => /^(test|bench|examples)\/(?!model\/)/.test(to));
   none(wrong.map(({ from, to }) => `${from} imports ${to}`));
   const behind = under('examples')
-    .flatMap(importsOf)
+    .flatMap(listImports)
     .filter(({ to }) => to.startsWith('src/') && to !== 'src/index.ts');
   none(behind.map(({ from, to }) => `${from} imports ${to}: import src/index.ts`));
 });
@@ -106,10 +112,10 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   '@msgpack/msgpack': ['src/engine/transport/values.ts'],
   comlink: ['src/engine/supervisor/', 'actors/'],
   piscina: ['src/data/loader-pool.ts'],
-  fzstd: ['src/data/open/packed/'],
-  'xz-decompress': ['src/data/open/packed/'],
-  hyparquet: ['src/data/open/tables/'],
-  'hyparquet-compressors': ['src/data/open/tables/'],
+  fzstd: ['src/data/convert/compression/'],
+  'xz-decompress': ['src/data/convert/compression/'],
+  hyparquet: ['src/data/convert/tables/'],
+  'hyparquet-compressors': ['src/data/convert/tables/'],
   pngjs: ['src/data/images/'],
   '@jsquash/jpeg': ['src/data/images/'],
   '@jsquash/webp': ['src/data/images/'],
@@ -118,7 +124,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
 
 test('tidy: a package is imported in its one place', () => {
   const problems: string[] = [];
-  for (const { from, to } of [...sources, ...under('actors')].flatMap(importsOf)) {
+  for (const { from, to } of [...sources, ...under('actors')].flatMap(listImports)) {
     if (/^(node:|src\/|actors\/|build\/)/.test(to)) continue;
     const name = /^(@[^/]+\/)?[^/]+/.exec(to)?.[0] ?? to;
     const places = packages[name] ?? [];
@@ -133,19 +139,19 @@ const pureFiles = [
   'src/engine/scheduler/',
   'src/engine/supervisor/watchdog.ts',
   'src/base/prng.ts',
-  'src/jobs/launcher/guardian-machine.ts',
+  'src/jobs/launcher/monitor-machine.ts',
   'src/apps/cli/render.ts',
   'src/jobs/launcher/launcher-machine.ts',
   'src/jobs/launcher/hosts.ts',
   'src/jobs/launcher/node-list.ts',
   'src/jobs/launcher/environment.ts',
   'src/jobs/launcher/plan.ts',
-  'src/jobs/launcher/last-words.ts',
+  'src/jobs/launcher/exit-diagnosis.ts',
   'src/engine/parameter-server/client.ts',
   'src/engine/parameter-server/shard.ts',
   'src/engine/parameter-server/vector-clock.ts',
   'src/engine/parameter-server/row-set.ts',
-  'src/engine/mailbox/budget.ts',
+  'src/engine/mailbox/token-bucket.ts',
   'src/engine/parameter-server/freshness.ts',
   'src/engine/runtime/adaptive.ts',
   'src/engine/runtime/auditor.ts',
@@ -157,13 +163,13 @@ const pureFiles = [
   'src/engine/simulator/replayed-host.ts',
   'src/engine/simulator/options.ts',
   'src/engine/simulator/trace.ts',
-  'src/engine/supervisor/alone.ts',
+  'src/engine/supervisor/inline.ts',
   'src/engine/transport/rendezvous.ts',
   'src/tools/dashboard/reading/',
   'src/engine/transport/session',
   'src/engine/transport/send-queue.ts',
   'src/engine/transport/receive-window.ts',
-  'src/data/remote/patience.ts',
+  'src/data/remote/retry.ts',
 ];
 
 test('tidy: pure files have no clock, no randomness, no waiting, no node', () => {
@@ -184,7 +190,7 @@ test('tidy: pure files have no clock, no randomness, no waiting, no node', () =>
       const found = pattern.exec(file.code)?.[0];
       if (found !== undefined) problems.push(`${file.path} uses ${found}: ${instead}`);
     }
-    for (const { to } of importsOf(file)) {
+    for (const { to } of listImports(file)) {
       if (to.startsWith('node:')) problems.push(`${file.path} imports ${to}: pure files do not`);
     }
   }
@@ -279,7 +285,7 @@ test('tidy: what is exported is used somewhere else', () => {
 test('tidy: every file of src is imported by the program', () => {
   const entries = [mainModule, 'src/apps/cli/main.ts', 'src/apps/tab/index.ts', ...anywhere];
   const program = [...sources, ...under('actors', 'examples')];
-  const imported = new Set(program.flatMap(importsOf).map(({ to }) => to));
+  const imported = new Set(program.flatMap(listImports).map(({ to }) => to));
   const dead = sources.filter(
     ({ path }) =>
       !imported.has(path) &&
@@ -316,7 +322,7 @@ test('tidy: files that comments and pages name are there', () => {
   for (const { path, text } of tree) {
     if (path === 'CHANGELOG.md' || path.endsWith('package-lock.json')) continue;
     for (const [name] of text.matchAll(named)) {
-      if (!isThere(name)) problems.push(`${path} names ${name}, which is not there`);
+      if (!hasPathPrefix(name)) problems.push(`${path} names ${name}, which is not there`);
     }
   }
   none(problems);

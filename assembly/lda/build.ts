@@ -1,9 +1,9 @@
 // Builds the data of the samplers from bags of words. sample.ts and document.ts describe its layout.
-import { HEAD, bucketsOf, exactBytes, mhBytes, scaleOf } from './document';
+import { HEADER_BYTES, countBuckets, exactBytes, mhBytes, hashScale } from './document';
 
 // @ts-ignore: decorator
 @inline
-function tokensOf(row: i32, rowStart: usize, count: usize): i32 {
+function countRowTokens(row: i32, rowStart: usize, count: usize): i32 {
   let n = 0;
   const end = load<i32>(rowStart + (<usize>row << 2), 4);
   for (let j = load<i32>(rowStart + (<usize>row << 2)); j < end; j++) n += load<i32>(count + (<usize>j << 2));
@@ -27,7 +27,7 @@ export function lda_document_bytes(
 ): i32 {
   let bytes = 0;
   for (let row = first; row < last; row++) {
-    const n = tokensOf(row, rowStart, count);
+    const n = countRowTokens(row, rowStart, count);
     if (n >= most) return -1;
     bytes += exactBytes(n, k);
   }
@@ -43,7 +43,7 @@ export function lda_place(
   cursors: usize, documents: usize, places: usize, topics: usize,
 ): i32 {
   for (let row = first; row < last; row++) {
-    const n = tokensOf(row, rowStart, count), document = documents + <usize>place;
+    const n = countRowTokens(row, rowStart, count), document = documents + <usize>place;
     const bytes = exactBytes(n, k);
     store<i32>(document, 0);
     store<i32>(document, n, 4);
@@ -70,7 +70,7 @@ export function lda_mh_bytes(
 ): i32 {
   let bytes = 0;
   for (let row = first; row < last; row++) {
-    const n = tokensOf(row, rowStart, count);
+    const n = countRowTokens(row, rowStart, count);
     if (n >= most) return -1;
     bytes += mhBytes(n, k);
   }
@@ -84,20 +84,20 @@ export function lda_mh_place(
 ): i32 {
   const bits = 32 - clz(k);
   for (let row = first; row < last; row++) {
-    const n = tokensOf(row, rowStart, count), document = documents + <usize>place;
-    const buckets = bucketsOf(n, k), bytes = mhBytes(n, k);
+    const n = countRowTokens(row, rowStart, count), document = documents + <usize>place;
+    const buckets = countBuckets(n, k), bytes = mhBytes(n, k);
     store<i32>(document, 0);
     store<i32>(document, ~n, 4);
-    store<u32>(document, scaleOf(buckets, k), 8);
+    store<u32>(document, hashScale(buckets, k), 8);
     store<i32>(document, 0, 12);
-    for (let at = HEAD; at < bytes; at += 4) store<i32>(document + <usize>at, k);
+    for (let at = HEADER_BYTES; at < bytes; at += 4) store<i32>(document + <usize>at, k);
     let i = 0;
     const end = load<i32>(rowStart + (<usize>row << 2), 4);
     for (let j = load<i32>(rowStart + (<usize>row << 2)); j < end; j++) {
       const cursor = cursors + (<usize>load<i32>(index + (<usize>j << 2)) << 2);
       let at = load<i32>(cursor);
       for (let c = load<i32>(count + (<usize>j << 2)); c > 0; c--, i++, at++) {
-        const cell = HEAD + (i << 2);
+        const cell = HEADER_BYTES + (i << 2);
         store<i32>(places + (<usize>at << 2), place + cell);
         store<u32>(document + <usize>cell, (i << bits) | k);
       }
@@ -116,15 +116,15 @@ export function lda_blocks(v: i32, k: i32, g: i32, counts: usize, blocks: usize)
   let total: i64 = 0;
   for (let w = 0; w < v; w++) total += <i64>load<i32>(counts + (<usize>w << 2));
   const sizes = blocks + (<usize>(g + 1) << 2);
-  let entries = 0, b = 0, before: i64 = 0;
+  let entries = 0, b = 0, tokensBefore: i64 = 0;
   for (let w = 0; w < v; w++) {
     const n = load<i32>(counts + (<usize>w << 2));
-    for (; b < g && before * <i64>g >= total * <i64>b; b++) {
+    for (; b < g && tokensBefore * <i64>g >= total * <i64>b; b++) {
       store<i32>(blocks + (<usize>b << 2), w);
       store<i32>(sizes + (<usize>b << 2), entries);
     }
     entries += min(n, k);
-    before += <i64>n;
+    tokensBefore += <i64>n;
   }
   for (; b <= g; b++) {
     store<i32>(blocks + (<usize>b << 2), v);
@@ -152,15 +152,15 @@ export function lda_rows(v: i32, k: i32, counts: usize, rows: usize, lengths: us
  * `starts` (V + 1). Returns the total number of tokens.
  */
 export function lda_starts(v: i32, counts: usize, starts: usize): i32 {
-  let place = 0;
+  let offset = 0;
   for (let w: usize = 0; w < <usize>v << 2; w += 4) {
     const n = load<i32>(counts + w);
-    store<i32>(counts + w, place);
-    store<i32>(starts + w, place);
-    place += n;
+    store<i32>(counts + w, offset);
+    store<i32>(starts + w, offset);
+    offset += n;
   }
-  store<i32>(starts + (<usize>v << 2), place);
-  return place;
+  store<i32>(starts + (<usize>v << 2), offset);
+  return offset;
 }
 
 /**
@@ -168,18 +168,18 @@ export function lda_starts(v: i32, counts: usize, starts: usize): i32 {
  * `starts` for each word that occurs, in the layout of sample.ts. Returns the number of such words.
  */
 export function lda_list(v: i32, counts: usize, starts: usize): i32 {
-  let place = 0, listed = 0;
+  let offset = 0, listed = 0;
   for (let w = 0; w < v; w++) {
     const at = counts + (<usize>w << 2), n = load<i32>(at);
-    store<i32>(at, place);
+    store<i32>(at, offset);
     if (n == 0) continue;
     const word = starts + (<usize>(listed++) << 3);
     store<i32>(word, w);
-    store<i32>(word, place, 4);
-    place += n;
+    store<i32>(word, offset, 4);
+    offset += n;
   }
   const end = starts + (<usize>listed << 3);
   store<i32>(end, v);
-  store<i32>(end, place, 4);
+  store<i32>(end, offset, 4);
   return listed;
 }

@@ -15,7 +15,7 @@
 /** Bytes before a document's cells. */
 // @ts-ignore: decorator
 @inline
-export const HEAD: i32 = 16;
+export const HEADER_BYTES: i32 = 16;
 
 /** The scale at which every topic has its own entry, without collisions. */
 // @ts-ignore: decorator
@@ -39,20 +39,20 @@ export function cellBytes(n: i32): i32 {
 /** Number of buckets for a document of n tokens: room for min(n, K) topics and one empty entry, or for all K topics. */
 // @ts-ignore: decorator
 @inline
-export function bucketsOf(n: i32, k: i32): i32 {
+export function countBuckets(n: i32, k: i32): i32 {
   return min((n + 4) >> 2, (k + 3) >> 2);
 }
 
 // @ts-ignore: decorator
 @inline
-export function scaleOf(buckets: i32, k: i32): u32 {
+export function hashScale(buckets: i32, k: i32): u32 {
   return buckets == (k + 3) >> 2 ? DIRECT : <u32>((<u64>buckets << 32) / <u64>k);
 }
 
 /** N_d, the number of tokens of a document. */
 // @ts-ignore: decorator
 @inline
-export function lengthOf(document: usize): i32 {
+export function documentLength(document: usize): i32 {
   const n = load<i32>(document, 4);
   return n < 0 ? ~n : n;
 }
@@ -60,17 +60,17 @@ export function lengthOf(document: usize): i32 {
 /** Number of entries to read. Entries with n = 0 are empty. */
 // @ts-ignore: decorator
 @inline
-export function entriesOf(document: usize, k: i32): i32 {
+export function countEntries(document: usize, k: i32): i32 {
   const n = load<i32>(document, 4);
-  return n < 0 ? bucketsOf(~n, k) << 2 : load<i32>(document);
+  return n < 0 ? countBuckets(~n, k) << 2 : load<i32>(document);
 }
 
 /** Address of the first entry. */
 // @ts-ignore: decorator
 @inline
-export function entriesAt(document: usize): usize {
+export function entriesAddress(document: usize): usize {
   const n = load<i32>(document, 4);
-  const head = n < 0 ? HEAD + cellBytes(~n) : 8;
+  const head = n < 0 ? HEADER_BYTES + cellBytes(~n) : 8;
   return document + <usize>head;
 }
 
@@ -87,25 +87,25 @@ export function nextDocument(document: usize, k: i32): usize {
 // @ts-ignore: decorator
 @inline
 export function mhBytes(n: i32, k: i32): i32 {
-  return HEAD + cellBytes(n) + (bucketsOf(n, k) << 4);
+  return HEADER_BYTES + cellBytes(n) + (countBuckets(n, k) << 4);
 }
 
 // @ts-ignore: decorator
 @inline
-function homeOf(topic: i32, scale: u32): i32 {
+function homeBucket(topic: i32, scale: u32): i32 {
   return <i32>((<u64>topic * <u64>scale) >>> 32);
 }
 
 /** Address of a topic's entry, or of the empty entry where it would be inserted. `empty` is K. */
 // @ts-ignore: decorator
 @inline
-export function slotOf(topic: i32, scale: u32, buckets: i32, mask: i32, empty: i32, entries: usize): usize {
-  const wanted = i32x4.splat(topic), masks = i32x4.splat(mask), empties = i32x4.splat(empty);
-  let b = homeOf(topic, scale);
+export function findSlot(topic: i32, scale: u32, buckets: i32, mask: i32, empty: i32, entries: usize): usize {
+  const topics = i32x4.splat(topic), masks = i32x4.splat(mask), empties = i32x4.splat(empty);
+  let b = homeBucket(topic, scale);
   while (true) {
     const bucket = entries + (<usize>b << 4), entry = v128.load(bucket);
-    const same = i32x4.bitmask(i32x4.eq(v128.and(entry, masks), wanted));
-    if (same) return bucket + (<usize>ctz(same) << 2);
+    const matches = i32x4.bitmask(i32x4.eq(v128.and(entry, masks), topics));
+    if (matches) return bucket + (<usize>ctz(matches) << 2);
     const free = i32x4.bitmask(i32x4.eq(entry, empties));
     if (free) return bucket + (<usize>ctz(free) << 2);
     b = b + 1 == buckets ? 0 : b + 1;
@@ -113,7 +113,7 @@ export function slotOf(topic: i32, scale: u32, buckets: i32, mask: i32, empty: i
 }
 
 /** Empties an entry, and moves back the topics that overflowed from its bucket into later ones. */
-export function release(slot: usize, scale: u32, buckets: i32, mask: i32, empty: i32, entries: usize): void {
+export function removeEntry(slot: usize, scale: u32, buckets: i32, mask: i32, empty: i32, entries: usize): void {
   let hole = slot, b = <i32>((slot - entries) >>> 4);
   const empties = i32x4.splat(empty);
   let full = !v128.any_true(i32x4.eq(v128.load(entries + (<usize>b << 4)), empties));
@@ -127,10 +127,10 @@ export function release(slot: usize, scale: u32, buckets: i32, mask: i32, empty:
     for (let at = bucket; at < bucket + 16; at += 4) {
       const entry = load<u32>(at);
       if (entry == <u32>empty) continue;
-      let way = c - homeOf(entry & mask, scale), wayFromHole = c - b;
-      if (way < 0) way += buckets;
-      if (wayFromHole < 0) wayFromHole += buckets;
-      if (way < wayFromHole) continue;
+      let distance = c - homeBucket(entry & mask, scale), holeDistance = c - b;
+      if (distance < 0) distance += buckets;
+      if (holeDistance < 0) holeDistance += buckets;
+      if (distance < holeDistance) continue;
       store<u32>(hole, entry);
       store<u32>(at, empty);
       hole = at;

@@ -7,12 +7,12 @@
 // Second, Minka's fixed point for α and β (2000, "Estimating a Dirichlet distribution", eq. 55). Third, a check that
 // no count was lost. document.ts describes the layout of documents, sample.ts the layout of the words' rows.
 import { log64 } from '../math';
-import { entriesAt, entriesOf, lengthOf, nextDocument } from './document';
+import { entriesAddress, countEntries, documentLength, nextDocument } from './document';
 
-/** Largest n for which `rise` multiplies a (a + 1) … instead of calling lnΓ. The product stays below (100 + 8)^8. */
+/** Largest n for which `logGammaDiff` multiplies a (a + 1) … instead of calling lnΓ. The product stays below (100 + 8)^8. */
 // @ts-ignore: decorator
 @inline
-const SHORT: i32 = 8;
+const MAX_DIRECT_TERMS: i32 = 8;
 
 /**
  * lnΓ(x) for x > 0, by Stirling's series. An x below 8 is first shifted up by the recurrence. The absolute error is
@@ -48,8 +48,8 @@ function digamma(x: f64): f64 {
 /** lnΓ(a + n) − lnΓ(a). */
 // @ts-ignore: decorator
 @inline
-function rise(a: f64, n: i32): f64 {
-  if (n > SHORT || a > 100) return logGamma(a + <f64>n) - logGamma(a);
+function logGammaDiff(a: f64, n: i32): f64 {
+  if (n > MAX_DIRECT_TERMS || a > 100) return logGamma(a + <f64>n) - logGamma(a);
   let product = a;
   for (let i = 1; i < n; i++) product *= a + <f64>i;
   return n == 0 ? 0 : log64(product);
@@ -58,8 +58,8 @@ function rise(a: f64, n: i32): f64 {
 /** ψ(a + n) − ψ(a). */
 // @ts-ignore: decorator
 @inline
-function slope(a: f64, n: i32): f64 {
-  if (n > SHORT) return digamma(a + <f64>n) - digamma(a);
+function digammaDiff(a: f64, n: i32): f64 {
+  if (n > MAX_DIRECT_TERMS) return digamma(a + <f64>n) - digamma(a);
   let sum: f64 = 0;
   for (let i = 0; i < n; i++) sum += 1 / (a + <f64>i);
   return sum;
@@ -76,20 +76,20 @@ export function lda_documents(
   const mask = (1 << bits) - 1;
   let sum: f64 = 0, entries = 0, broken = 0;
   for (let d = 0; d < count; d++) {
-    const n = lengthOf(documents), t = entriesOf(documents, k), first = entriesAt(documents);
-    let left = n;
+    const n = documentLength(documents), t = countEntries(documents, k), first = entriesAddress(documents);
+    let remaining = n;
     for (let j = 0; j < t; j++) {
-      const entry = load<u32>(first + (<usize>j << 2)), many = entry >>> bits;
-      if (many == 0) continue;
+      const entry = load<u32>(first + (<usize>j << 2)), topicCount = entry >>> bits;
+      if (topicCount == 0) continue;
       const topic = <usize>(entry & mask);
       const at = totals + (topic << 2);
-      left -= many;
-      store<i32>(at, load<i32>(at) + many);
-      sum += rise(load<f64>(alpha + (topic << 3)), many);
+      remaining -= topicCount;
+      store<i32>(at, load<i32>(at) + topicCount);
+      sum += logGammaDiff(load<f64>(alpha + (topic << 3)), topicCount);
       entries++;
     }
-    broken |= left;
-    sum -= rise(alphaSum, n);
+    broken |= remaining;
+    sum -= logGammaDiff(alphaSum, n);
     documents = nextDocument(documents, k);
   }
   store<f64>(sums, load<f64>(sums) + sum);
@@ -105,42 +105,42 @@ export function lda_words(
   first: i32, last: i32, beta: f64, counts: usize, rows: usize, lengths: usize, entries: usize,
   totals: usize, sums: usize,
 ): i32 {
-  let sum: f64 = 0, found = 0, broken = 0;
+  let sum: f64 = 0, entryCount = 0, broken = 0;
   for (let w = <usize>first << 2; w < <usize>last << 2; w += 4) {
     const length = load<i32>(lengths + w);
-    let left = load<i32>(counts + w), entry = entries + (<usize>load<i32>(rows + w) << 3);
+    let remaining = load<i32>(counts + w), entry = entries + (<usize>load<i32>(rows + w) << 3);
     for (let j = 0; j < length; j++, entry += 8) {
       const at = totals + (<usize>load<i32>(entry) << 2), n = load<i32>(entry, 4);
-      left -= n;
+      remaining -= n;
       store<i32>(at, load<i32>(at) + n);
-      sum += rise(beta, n);
+      sum += logGammaDiff(beta, n);
     }
-    found += length;
-    broken |= left;
+    entryCount += length;
+    broken |= remaining;
   }
   store<f64>(sums, load<f64>(sums) + sum);
-  store<f64>(sums, load<f64>(sums, 8) + <f64>found, 8);
+  store<f64>(sums, load<f64>(sums, 8) + <f64>entryCount, 8);
   return broken != 0;
 }
 
 /** Σ_k lnΓ(Vβ) − lnΓ(n_k + Vβ). */
 export function lda_totals(k: i32, vBeta: f64, totals: usize): f64 {
   let sum: f64 = 0;
-  for (let i = 0; i < k; i++) sum -= rise(vBeta, load<i32>(totals + (<usize>i << 2)));
+  for (let i = 0; i < k; i++) sum -= logGammaDiff(vBeta, load<i32>(totals + (<usize>i << 2)));
   return sum;
 }
 
 /** Σ lnΓ(a + n) − lnΓ(a) over `count` numbers n (i32). */
 export function lda_rises(count: i32, a: f64, counts: usize): f64 {
   let sum: f64 = 0;
-  for (let i = 0; i < count; i++) sum += rise(a, load<i32>(counts + (<usize>i << 2)));
+  for (let i = 0; i < count; i++) sum += logGammaDiff(a, load<i32>(counts + (<usize>i << 2)));
   return sum;
 }
 
 /** Σ lnΓ(a + n) − lnΓ(a) over `count` lengths n = starts[i + 1] − starts[i] (i32). */
 export function lda_length_rises(count: i32, a: f64, starts: usize): f64 {
   let sum: f64 = 0;
-  for (let i = 0; i < count; i++, starts += 4) sum += rise(a, load<i32>(starts, 4) - load<i32>(starts));
+  for (let i = 0; i < count; i++, starts += 4) sum += logGammaDiff(a, load<i32>(starts, 4) - load<i32>(starts));
   return sum;
 }
 
@@ -154,14 +154,14 @@ export function lda_document_slopes(
   const mask = (1 << bits) - 1;
   let sum: f64 = 0;
   for (let d = 0; d < count; d++) {
-    const t = entriesOf(documents, k), first = entriesAt(documents);
+    const t = countEntries(documents, k), first = entriesAddress(documents);
     for (let j = 0; j < t; j++) {
       const entry = load<u32>(first + (<usize>j << 2));
       if (entry == <u32>k) continue;
       const at = <usize>(entry & mask) << 3;
-      store<f64>(slopes + at, load<f64>(slopes + at) + slope(load<f64>(alpha + at), entry >>> bits));
+      store<f64>(slopes + at, load<f64>(slopes + at) + digammaDiff(load<f64>(alpha + at), entry >>> bits));
     }
-    sum += slope(alphaSum, lengthOf(documents));
+    sum += digammaDiff(alphaSum, documentLength(documents));
     documents = nextDocument(documents, k);
   }
   const end = slopes + (<usize>k << 3);
@@ -175,7 +175,7 @@ export function lda_word_slopes(
   let sum: f64 = 0;
   for (let w = <usize>first << 2; w < <usize>last << 2; w += 4) {
     let entry = entries + (<usize>load<i32>(rows + w) << 3);
-    for (let j = load<i32>(lengths + w); j > 0; j--, entry += 8) sum += slope(beta, load<i32>(entry, 4));
+    for (let j = load<i32>(lengths + w); j > 0; j--, entry += 8) sum += digammaDiff(beta, load<i32>(entry, 4));
   }
   return sum;
 }
@@ -183,16 +183,16 @@ export function lda_word_slopes(
 /** Σ_k ψ(n_k + Vβ) − ψ(Vβ). */
 export function lda_total_slopes(k: i32, vBeta: f64, totals: usize): f64 {
   let sum: f64 = 0;
-  for (let i = 0; i < k; i++) sum += slope(vBeta, load<i32>(totals + (<usize>i << 2)));
+  for (let i = 0; i < k; i++) sum += digammaDiff(vBeta, load<i32>(totals + (<usize>i << 2)));
   return sum;
 }
 
 /** One fixed-point step: α_k ← max(least, α_k slopes_k / slopes_K). Writes α in f64 and in f32. Returns Σ α. */
 export function lda_alpha(k: i32, least: f64, slopes: usize, alpha: usize, alpha32: usize): f64 {
-  const all = load<f64>(slopes + (<usize>k << 3));
+  const denominator = load<f64>(slopes + (<usize>k << 3));
   let sum: f64 = 0;
   for (let i: usize = 0; i < <usize>k; i++) {
-    const value = max(least, load<f64>(alpha + (i << 3)) * load<f64>(slopes + (i << 3)) / all);
+    const value = max(least, load<f64>(alpha + (i << 3)) * load<f64>(slopes + (i << 3)) / denominator);
     store<f64>(alpha + (i << 3), value);
     store<f32>(alpha32 + (i << 2), <f32>value);
     sum += value;
@@ -205,16 +205,16 @@ export function lda_alpha(k: i32, least: f64, slopes: usize, alpha: usize, alpha
  * up all changes: s += Σ_p s̃_p − s. Returns Σ_p ‖s̃_p − s‖₁ for the new s, or −1 if s does not add up to `tokens`.
  */
 export function lda_fold(k: i32, g: i32, tokens: f64, totals: usize, copies: usize): f64 {
-  let distance: f64 = 0, all: f64 = 0;
+  let distance: f64 = 0, total: f64 = 0;
   for (let i = 0; i < k; i++) {
     const at = totals + (<usize>i << 2), before = load<i32>(at);
-    let now = before;
-    for (let p = 0; p < g; p++) now += load<i32>(copies + (<usize>(p * k + i) << 2)) - before;
-    for (let p = 0; p < g; p++) distance += <f64>abs(load<i32>(copies + (<usize>(p * k + i) << 2)) - now);
-    store<i32>(at, now);
-    all += <f64>now;
+    let updated = before;
+    for (let p = 0; p < g; p++) updated += load<i32>(copies + (<usize>(p * k + i) << 2)) - before;
+    for (let p = 0; p < g; p++) distance += <f64>abs(load<i32>(copies + (<usize>(p * k + i) << 2)) - updated);
+    store<i32>(at, updated);
+    total += <f64>updated;
   }
-  return all == tokens ? distance : -1;
+  return total == tokens ? distance : -1;
 }
 
 /** Writes the changes of K counts (i32) to `gains`. */
@@ -228,9 +228,9 @@ export function lda_gain(k: i32, before: usize, after: usize, gains: usize): voi
 export function lda_lost(k: i32, g: i32, totals: usize, parts: usize): i32 {
   let lost = 0;
   for (let i = 0; i < k; i++) {
-    let left = load<i32>(totals + (<usize>i << 2));
-    for (let p = 0; p < g; p++) left -= load<i32>(parts + (<usize>(p * k + i) << 2));
-    lost += left != 0 ? 1 : 0;
+    let remaining = load<i32>(totals + (<usize>i << 2));
+    for (let p = 0; p < g; p++) remaining -= load<i32>(parts + (<usize>(p * k + i) << 2));
+    lost += remaining != 0 ? 1 : 0;
   }
   return lost;
 }
@@ -244,7 +244,7 @@ export function lda_export_documents(
 ): i32 {
   const mask = (1 << bits) - 1;
   for (let d = 0; d < count; d++) {
-    const t = entriesOf(documents, k), first = entriesAt(documents);
+    const t = countEntries(documents, k), first = entriesAddress(documents);
     store<i32>(starts + (<usize>d << 2), place);
     for (let j = 0; j < t; j++) {
       const entry = load<u32>(first + (<usize>j << 2));

@@ -17,32 +17,32 @@
 //        + tokens of the word in this part       the topic of a random other token of the list
 //
 // To draw from n_dk, the sampler takes the topic of a random other token of the document. The first pass is in
-// first.ts.
+// first-pass.ts.
 //
 //   documents   in the `mh` layout of document.ts
 //   tokens      of one part of the documents, sorted by word: the byte offset (i32) of each token's cell
 //               in the part's `documents`
 //   row, plan   as in the exact sampler (sample.ts); the plan has some more fields
-import { fraction } from '../random';
-import { open, settle, unopened } from './first';
-import { HEAD, bucketsOf, cellBytes, release, slotOf } from './document';
+import { hashToUniform } from '../random';
+import { sampleFirstPass, buildHashTable, isUnassigned } from './first-pass';
+import { HEADER_BYTES, countBuckets, cellBytes, removeEntry, findSlot } from './document';
 
 /** Byte offsets within a plan. */
 // @ts-ignore: decorator
 @inline
 const K = 0, BITS = 4, PLACES = 8, STARTS = 16, ROWS = 20, LENGTHS = 24, ENTRIES = 28, ALPHA = 32,
-  TOTALS = 36, COUNTS = 44, FRESH = 52, ROOM = 64, DOCUMENTS = 68, BETA = 72, VBETA = 80, ALPHA_SUM = 88,
-  EVEN = 96, STEPS = 100, OWN = 104, ENDS = 108, KINDS = 112, GUIDE = 116, ALPHA_ENDS = 120,
+  TOTALS = 36, COUNTS = 44, NEW_TOPICS = 52, SCRATCH = 64, DOCUMENTS = 68, BETA = 72, VBETA = 80, ALPHA_SUM = 88,
+  IS_UNIFORM = 96, STEPS = 100, TOKEN_TOPICS = 104, ENDS = 108, TABLE_TOPICS = 112, GUIDE = 116, ALPHA_ENDS = 120,
   ALPHA_GUIDE = 124;
 
-/** Most tokens handled in one visit of a word: they must fit into scratch memory. */
+/** Maximum number of tokens handled in one visit of a word: they must fit into scratch memory. */
 // @ts-ignore: decorator
 @inline
-const VISIT: i32 = 16384;
+const MAX_VISIT_TOKENS: i32 = 16384;
 
 // @ts-ignore: decorator
 @inline
-const NEXT: u64 = 0x9e3779b97f4a7c15;
+const GOLDEN_GAMMA: u64 = 0x9e3779b97f4a7c15;
 
 /**
  * Computes Σα and its prefix sums. If α differs by topic, it also writes a guide table: for each b, the first topic
@@ -51,16 +51,16 @@ const NEXT: u64 = 0x9e3779b97f4a7c15;
 export function lda_mh_begin(plan: usize): void {
   const k = load<i32>(plan, K), alpha = load<usize>(plan, ALPHA);
   const ends = load<usize>(plan, ALPHA_ENDS), guide = load<usize>(plan, ALPHA_GUIDE);
-  let sum: f64 = 0, even = true;
+  let sum: f64 = 0, isUniform = true;
   for (let i: usize = 0; i < <usize>k; i++) {
     const value = load<f32>(alpha + (i << 2));
-    even = even && value == load<f32>(alpha);
+    isUniform = isUniform && value == load<f32>(alpha);
     sum += <f64>value;
     store<f64>(ends + (i << 3), sum);
   }
   store<f64>(plan, sum, ALPHA_SUM);
-  store<i32>(plan, even ? 1 : 0, EVEN);
-  if (even) return;
+  store<i32>(plan, isUniform ? 1 : 0, IS_UNIFORM);
+  if (isUniform) return;
   let b = 0;
   for (let i = 0; i < k; i++) {
     const end = load<f64>(ends + (<usize>i << 3)) * <f64>k / sum;
@@ -72,9 +72,9 @@ export function lda_mh_begin(plan: usize): void {
 /** Draws a topic in proportion to α. x is uniform in [0, Σα). */
 // @ts-ignore: decorator
 @inline
-function topicByAlpha(x: f64, k: i32, sum: f64, even: bool, ends: usize, guide: usize): i32 {
+function drawByAlpha(x: f64, k: i32, sum: f64, isUniform: bool, ends: usize, guide: usize): i32 {
   const b = min(k - 1, <i32>(x * <f64>k / sum));
-  if (even) return b;
+  if (isUniform) return b;
   let i = load<i32>(guide + (<usize>b << 2));
   while (i < k - 1 && load<f64>(ends + (<usize>i << 3)) <= x) i++;
   return i;
@@ -82,18 +82,18 @@ function topicByAlpha(x: f64, k: i32, sum: f64, even: bool, ends: usize, guide: 
 
 /**
  * Builds the sampling table for the word's tokens in other parts. `counts` holds the word's topic counts without this
- * part's tokens. Writes prefix sums to `ends` and topics to `kinds`; returns the number of topics.
+ * part's tokens. Writes prefix sums to `ends` and topics to `tableTopics`; returns the number of topics.
  */
 // @ts-ignore: decorator
 @inline
-function tabulate(listed: i32, row: usize, counts: usize, ends: usize, kinds: usize): i32 {
-  let all = 0, m = 0;
+function buildSamplingTable(listed: i32, row: usize, counts: usize, ends: usize, tableTopics: usize): i32 {
+  let total = 0, m = 0;
   for (let j = 0; j < listed; j++) {
     const topic = load<i32>(row + (<usize>j << 3));
     const n = load<i32>(counts + (<usize>topic << 2));
-    all += n;
-    store<i32>(ends + (<usize>m << 2), all);
-    store<i32>(kinds + (<usize>m << 2), topic);
+    total += n;
+    store<i32>(ends + (<usize>m << 2), total);
+    store<i32>(tableTopics + (<usize>m << 2), topic);
     m += n > 0 ? 1 : 0;
   }
   return m;
@@ -107,113 +107,113 @@ function tabulate(listed: i32, row: usize, counts: usize, ends: usize, kinds: us
 export function lda_mh_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32, plan: usize): i32 {
   const k = load<i32>(plan, K), bits = load<i32>(plan, BITS), starts = load<usize>(plan, STARTS);
   const alpha = load<usize>(plan, ALPHA), totals = load<usize>(plan, TOTALS);
-  const counts = load<usize>(plan, COUNTS), fresh = load<usize>(plan, FRESH), own = load<usize>(plan, OWN);
-  const ends = load<usize>(plan, ENDS), kinds = load<usize>(plan, KINDS), guide = load<usize>(plan, GUIDE);
+  const counts = load<usize>(plan, COUNTS), newTopics = load<usize>(plan, NEW_TOPICS), tokenTopics = load<usize>(plan, TOKEN_TOPICS);
+  const ends = load<usize>(plan, ENDS), tableTopics = load<usize>(plan, TABLE_TOPICS), guide = load<usize>(plan, GUIDE);
   const alphaEnds = load<usize>(plan, ALPHA_ENDS), alphaGuide = load<usize>(plan, ALPHA_GUIDE);
   const documents = load<usize>(plan, DOCUMENTS), steps = load<i32>(plan, STEPS);
   const beta = load<f64>(plan, BETA), vBeta = load<f64>(plan, VBETA);
-  const alphaSum = load<f64>(plan, ALPHA_SUM), even = load<i32>(plan, EVEN) != 0;
-  const room = load<usize>(plan, ROOM);
+  const alphaSum = load<f64>(plan, ALPHA_SUM), isUniform = load<i32>(plan, IS_UNIFORM) != 0;
+  const scratch = load<usize>(plan, SCRATCH);
   const mask = (1 << bits) - 1, one = 1 << bits, kBeta = <f64>k * beta, inverseBeta = 1 / beta;
   let state = (<u64><u32>stateHigh << 32) | <u64><u32>stateLow;
   let changes = 0, broken = 0;
-  if (unopened(first, last, plan)) return open(first, last, state, plan);
+  if (isUnassigned(first, last, plan)) return sampleFirstPass(first, last, state, plan);
   for (let word = starts + (<usize>first << 3); word < starts + (<usize>last << 3); word += 8) {
     const w = load<i32>(word), end = load<i32>(word, 12);
     const row = load<usize>(plan, ENTRIES) + (<usize>load<i32>(load<usize>(plan, ROWS) + (<usize>w << 2)) << 3);
     const length = load<usize>(plan, LENGTHS) + (<usize>w << 2);
-    for (let from = load<i32>(word, 4); from < end; from += VISIT) {
-      const n = min(VISIT, end - from);
+    for (let from = load<i32>(word, 4); from < end; from += MAX_VISIT_TOKENS) {
+      const n = min(MAX_VISIT_TOKENS, end - from);
       const places = load<usize>(plan, PLACES) + (<usize>from << 2);
       const listed = load<i32>(length);
       let balance = 0;
       for (let j = 0; j < listed; j++) {
-        const entry = row + (<usize>j << 3), many = load<i32>(entry, 4);
-        store<i32>(counts + (<usize>load<i32>(entry) << 2), many);
-        balance -= many;
+        const entry = row + (<usize>j << 3), wordCount = load<i32>(entry, 4);
+        store<i32>(counts + (<usize>load<i32>(entry) << 2), wordCount);
+        balance -= wordCount;
       }
       for (let i: usize = 0; i < <usize>n << 2; i += 4) {
         const topic = load<i32>(documents + <usize>load<i32>(places + i)) & mask;
-        store<i32>(own + i, topic);
+        store<i32>(tokenTopics + i, topic);
         const at = counts + (<usize>topic << 2);
         store<i32>(at, load<i32>(at) - 1);
       }
-      const rest = -balance - n;
+      const remoteTokens = -balance - n;
       let shift = 0;
-      if (rest > 0) {
-        const m = tabulate(listed, row, counts, ends, kinds);
-        while (rest >> shift > m << 1) shift++;
+      if (remoteTokens > 0) {
+        const m = buildSamplingTable(listed, row, counts, ends, tableTopics);
+        while (remoteTokens >> shift > m << 1) shift++;
         let b = 0;
         for (let j = 0; j < m; j++) {
           const until = load<i32>(ends + (<usize>j << 2));
           for (; b << shift < until; b++) store<i32>(guide + (<usize>b << 2), j);
         }
-      } else broken |= rest;
+      } else broken |= remoteTokens;
       for (let i: usize = 0; i < <usize>n << 2; i += 4) {
-        const at = counts + (<usize>load<i32>(own + i) << 2);
+        const at = counts + (<usize>load<i32>(tokenTopics + i) << 2);
         store<i32>(at, load<i32>(at) + 1);
       }
-      const ofWord = n - 1, wordSum = <f64>(rest + ofWord) + kBeta;
+      const otherWordTokens = n - 1, wordSum = <f64>(remoteTokens + otherWordTokens) + kBeta;
       let added = 0;
       for (let i = 0; i < n; i++) {
         const cells = documents + <usize>load<i32>(places + (<usize>i << 2));
         const cell = load<u32>(cells), index = <i32>(cell >>> bits), old = <i32>(cell & mask);
-        const firstCell = cells - (<usize>index << 2), document = firstCell - HEAD;
+        const firstCell = cells - (<usize>index << 2), document = firstCell - HEADER_BYTES;
         const tokens = ~load<i32>(document, 4), scale = load<u32>(document, 8);
-        const buckets = bucketsOf(tokens, k), entries = firstCell + <usize>cellBytes(tokens);
-        if (load<i32>(document) >= 0) settle(document, k, mask, room);
+        const buckets = countBuckets(tokens, k), entries = firstCell + <usize>cellBytes(tokens);
+        if (load<i32>(document) >= 0) buildHashTable(document, k, mask, scratch);
         // Counts of this word and of this document leave out the token.
-        const ofDocument = tokens - 1, documentSum = <f64>ofDocument + alphaSum;
+        const otherDocumentTokens = tokens - 1, documentSum = <f64>otherDocumentTokens + alphaSum;
         let topic = old, nd = -1;
         let nw = load<i32>(counts + (<usize>old << 2)) - 1, nk = load<i32>(totals + (<usize>old << 2)) - 1;
         for (let step = 0; step < steps; step++) {
           let next = 0;
-          state += NEXT;
-          let x = fraction(state) * wordSum;
-          if (x < <f64>rest) {
+          state += GOLDEN_GAMMA;
+          let x = hashToUniform(state) * wordSum;
+          if (x < <f64>remoteTokens) {
             const unit = <i32>x;
             let j = load<i32>(guide + (<usize>(unit >> shift) << 2));
             while (load<i32>(ends + (<usize>j << 2)) <= unit) j++;
-            next = load<i32>(kinds + (<usize>j << 2));
+            next = load<i32>(tableTopics + (<usize>j << 2));
           } else {
-            x -= <f64>rest;
-            if (x < <f64>ofWord) {
+            x -= <f64>remoteTokens;
+            if (x < <f64>otherWordTokens) {
               const j = <i32>x;
-              next = load<i32>(own + (<usize>(j < i ? j : j + 1) << 2));
-            } else next = min(k - 1, <i32>((x - <f64>ofWord) * inverseBeta));
+              next = load<i32>(tokenTopics + (<usize>(j < i ? j : j + 1) << 2));
+            } else next = min(k - 1, <i32>((x - <f64>otherWordTokens) * inverseBeta));
           }
           if (next != topic) {
             if (nd < 0) {
-              nd = load<u32>(slotOf(topic, scale, buckets, mask, k, entries)) >>> bits;
+              nd = load<u32>(findSlot(topic, scale, buckets, mask, k, entries)) >>> bits;
               nd -= topic == old ? 1 : 0;
             }
-            const at = <usize>next << 2, less = next == old ? 1 : 0;
-            const all = load<i32>(totals + at) - less;
-            const mineNow = (load<u32>(slotOf(next, scale, buckets, mask, k, entries)) >>> bits) - less;
-            state += NEXT;
-            const bar = fraction(state) * (<f64>nd + <f64>load<f32>(alpha + (<usize>topic << 2))) * (<f64>all + vBeta);
-            if (bar < (<f64>mineNow + <f64>load<f32>(alpha + at)) * (<f64>nk + vBeta)) {
+            const at = <usize>next << 2, selfCount = next == old ? 1 : 0;
+            const topicTotal = load<i32>(totals + at) - selfCount;
+            const documentCount = (load<u32>(findSlot(next, scale, buckets, mask, k, entries)) >>> bits) - selfCount;
+            state += GOLDEN_GAMMA;
+            const threshold = hashToUniform(state) * (<f64>nd + <f64>load<f32>(alpha + (<usize>topic << 2))) * (<f64>topicTotal + vBeta);
+            if (threshold < (<f64>documentCount + <f64>load<f32>(alpha + at)) * (<f64>nk + vBeta)) {
               topic = next;
-              nw = load<i32>(counts + at) - less;
-              nk = all;
-              nd = mineNow;
+              nw = load<i32>(counts + at) - selfCount;
+              nk = topicTotal;
+              nd = documentCount;
             }
           }
-          state += NEXT;
-          x = fraction(state) * documentSum;
-          if (x < <f64>ofDocument) {
+          state += GOLDEN_GAMMA;
+          x = hashToUniform(state) * documentSum;
+          if (x < <f64>otherDocumentTokens) {
             const j = <i32>x;
             next = load<i32>(firstCell + (<usize>(j < index ? j : j + 1) << 2)) & mask;
-          } else next = topicByAlpha(x - <f64>ofDocument, k, alphaSum, even, alphaEnds, alphaGuide);
+          } else next = drawByAlpha(x - <f64>otherDocumentTokens, k, alphaSum, isUniform, alphaEnds, alphaGuide);
           if (next == topic) continue;
-          const at = <usize>next << 2, less = next == old ? 1 : 0;
-          const many = load<i32>(counts + at) - less, all = load<i32>(totals + at) - less;
-          state += NEXT;
-          const bar = fraction(state) * (<f64>nw + beta) * (<f64>all + vBeta);
-          if (bar < (<f64>many + beta) * (<f64>nk + vBeta)) {
+          const at = <usize>next << 2, selfCount = next == old ? 1 : 0;
+          const wordCount = load<i32>(counts + at) - selfCount, topicTotal = load<i32>(totals + at) - selfCount;
+          state += GOLDEN_GAMMA;
+          const threshold = hashToUniform(state) * (<f64>nw + beta) * (<f64>topicTotal + vBeta);
+          if (threshold < (<f64>wordCount + beta) * (<f64>nk + vBeta)) {
             topic = next;
-            nw = many;
-            nk = all;
+            nw = wordCount;
+            nk = topicTotal;
             nd = -1;
           }
         }
@@ -222,33 +222,33 @@ export function lda_mh_sample(first: i32, last: i32, stateLow: i32, stateHigh: i
         const oldAt = <usize>old << 2;
         store<i32>(counts + oldAt, load<i32>(counts + oldAt) - 1);
         store<i32>(totals + oldAt, load<i32>(totals + oldAt) - 1);
-        const left = slotOf(old, scale, buckets, mask, k, entries), fewer = load<u32>(left) - one;
-        if (fewer >>> bits) store<u32>(left, fewer);
-        else release(left, scale, buckets, mask, k, entries);
+        const oldSlot = findSlot(old, scale, buckets, mask, k, entries), decremented = load<u32>(oldSlot) - one;
+        if (decremented >>> bits) store<u32>(oldSlot, decremented);
+        else removeEntry(oldSlot, scale, buckets, mask, k, entries);
         const at = <usize>topic << 2;
-        const many = load<i32>(counts + at);
-        if (many == 0) store<i32>(fresh + (<usize>(added++) << 2), topic);
-        store<i32>(counts + at, many + 1);
+        const wordCount = load<i32>(counts + at);
+        if (wordCount == 0) store<i32>(newTopics + (<usize>(added++) << 2), topic);
+        store<i32>(counts + at, wordCount + 1);
         store<i32>(totals + at, load<i32>(totals + at) + 1);
-        const slot = slotOf(topic, scale, buckets, mask, k, entries);
+        const slot = findSlot(topic, scale, buckets, mask, k, entries);
         const entry = load<u32>(slot);
         store<u32>(slot, entry == <u32>k ? one | topic : entry + one);
         store<u32>(cells, (index << bits) | topic);
-        store<i32>(own + (<usize>i << 2), topic);
+        store<i32>(tokenTopics + (<usize>i << 2), topic);
       }
-      let kept = 0;
+      let newLength = 0;
       for (let j = 0; j < listed + added; j++) {
-        const topic = j < listed ? load<i32>(row + (<usize>j << 3)) : load<i32>(fresh + (<usize>(j - listed) << 2));
-        const many = load<i32>(counts + (<usize>topic << 2));
+        const topic = j < listed ? load<i32>(row + (<usize>j << 3)) : load<i32>(newTopics + (<usize>(j - listed) << 2));
+        const wordCount = load<i32>(counts + (<usize>topic << 2));
         // A topic can be listed twice. Clearing its count makes the loop skip the second occurrence.
         store<i32>(counts + (<usize>topic << 2), 0);
-        if (many == 0) continue;
-        store<i32>(row + (<usize>kept << 3), topic);
-        store<i32>(row + (<usize>kept << 3), many, 4);
-        kept++;
-        balance += many;
+        if (wordCount == 0) continue;
+        store<i32>(row + (<usize>newLength << 3), topic);
+        store<i32>(row + (<usize>newLength << 3), wordCount, 4);
+        newLength++;
+        balance += wordCount;
       }
-      store<i32>(length, kept);
+      store<i32>(length, newLength);
       broken |= balance;
     }
   }

@@ -22,13 +22,13 @@
 //
 // Sums are f64, because a word's own topics can weigh a million times as much as the other topics. The sums must still
 // be exact after these large terms are subtracted again.
-import { fraction } from '../random';
+import { hashToUniform } from '../random';
 
 /** Byte offsets within a plan. */
 // @ts-ignore: decorator
 @inline
 const K = 0, BITS = 4, PLACES = 8, TOPICS = 12, STARTS = 16, ROWS = 20, LENGTHS = 24, ENTRIES = 28,
-  ALPHA = 32, TOTALS = 36, Q = 40, COUNTS = 44, MARKS = 48, FOUND = 52, SUMS = 56, TOPS = 60,
+  ALPHA = 32, TOTALS = 36, Q = 40, COUNTS = 44, MARKS = 48, LISTED = 52, SUMS = 56, TOPS = 60,
   RUNNING = 64, DOCUMENTS = 68, BETA = 72, VBETA = 80;
 
 /**
@@ -60,7 +60,7 @@ export function lda_begin(plan: usize): void {
 /** Adds `change` to both partial sums that include topic k: the one over 32 topics and the one over 1,024. */
 // @ts-ignore: decorator
 @inline
-export function shift(k: i32, change: f64, sums: usize, tops: usize): void {
+export function addToTree(k: i32, change: f64, sums: usize, tops: usize): void {
   const sum = sums + (<usize>(k >> 5) << 3), top = tops + (<usize>(k >> 10) << 3);
   store<f64>(sum, load<f64>(sum) + change);
   store<f64>(top, load<f64>(top) + change);
@@ -69,7 +69,7 @@ export function shift(k: i32, change: f64, sums: usize, tops: usize): void {
 /** Returns the topic at which the running sum of α q exceeds x. */
 // @ts-ignore: decorator
 @inline
-export function descend(x: f64, k: i32, sums: usize, tops: usize, alpha: usize, q: usize): i32 {
+export function sampleTree(x: f64, k: i32, sums: usize, tops: usize, alpha: usize, q: usize): i32 {
   const blocks = (k + 31) >> 5;
   let t = 0;
   for (const last = (k - 1) >> 10; t < last; t++) {
@@ -94,11 +94,11 @@ export function descend(x: f64, k: i32, sums: usize, tops: usize, alpha: usize, 
 /** Returns the index of topic k among a document's n entries, or n if the document does not have the topic. */
 // @ts-ignore: decorator
 @inline
-export function find(k: i32, n: i32, mask: i32, entries: usize): i32 {
-  const wanted = i32x4.splat(k), masks = i32x4.splat(mask);
+export function findEntry(k: i32, n: i32, mask: i32, entries: usize): i32 {
+  const topics = i32x4.splat(k), masks = i32x4.splat(mask);
   for (let i = 0; i < n; i += 4) {
-    const same = i32x4.bitmask(i32x4.eq(v128.and(v128.load(entries + (<usize>i << 2)), masks), wanted));
-    if (same) return i + ctz(same);
+    const matches = i32x4.bitmask(i32x4.eq(v128.and(v128.load(entries + (<usize>i << 2)), masks), topics));
+    if (matches) return i + ctz(matches);
   }
   return n;
 }
@@ -112,7 +112,7 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
   const places = load<usize>(plan, PLACES), topics = load<usize>(plan, TOPICS);
   const alpha = load<usize>(plan, ALPHA), totals = load<usize>(plan, TOTALS), q = load<usize>(plan, Q);
   const counts = load<usize>(plan, COUNTS), marks = load<usize>(plan, MARKS);
-  const found = load<usize>(plan, FOUND), sums = load<usize>(plan, SUMS), tops = load<usize>(plan, TOPS);
+  const listedTopics = load<usize>(plan, LISTED), sums = load<usize>(plan, SUMS), tops = load<usize>(plan, TOPS);
   const running = load<usize>(plan, RUNNING), documents = load<usize>(plan, DOCUMENTS);
   const beta = <f32>load<f64>(plan, BETA), vBeta = <f32>load<f64>(plan, VBETA);
   const mask = (1 << bits) - 1, one = 1 << bits, masks = i32x4.splat(mask), zero = f32x4.splat(0);
@@ -120,7 +120,7 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
   let total: f64 = 0, changes = 0, broken = 0;
   for (let t = 0; t <= (k - 1) >> 10; t++) total += load<f64>(tops + (<usize>t << 3));
   const inverseBeta = <f32>1 / beta;
-  let ahead = 0;
+  let prefetched = 0;
   for (let word = starts + (<usize>first << 3); word < starts + (<usize>last << 3); word += 8) {
     const w = load<i32>(word), from = load<i32>(word, 4), to = load<i32>(word, 12);
     const row = load<usize>(plan, ENTRIES) + (<usize>load<i32>(load<usize>(plan, ROWS) + (<usize>w << 2)) << 3);
@@ -129,13 +129,13 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
     for (let j = 0; j < listed; j++) {
       const topic = load<i32>(row + (<usize>j << 3)), n = load<i32>(row + (<usize>j << 3), 4);
       const at = <usize>topic << 2, value = load<f32>(q + at);
-      const raised = value * ((<f32>n + beta) * inverseBeta);
-      const change = <f64>load<f32>(alpha + at) * (<f64>raised - <f64>value);
+      const wordQ = value * ((<f32>n + beta) * inverseBeta);
+      const change = <f64>load<f32>(alpha + at) * (<f64>wordQ - <f64>value);
       store<i32>(counts + at, n);
       store<u8>(marks + <usize>topic, 1);
-      store<i32>(found + (<usize>j << 2), topic);
-      store<f32>(q + at, raised);
-      shift(topic, change, sums, tops);
+      store<i32>(listedTopics + (<usize>j << 2), topic);
+      store<f32>(q + at, wordQ);
+      addToTree(topic, change, sums, tops);
       total += change;
       balance -= n;
     }
@@ -143,25 +143,25 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
       const old = load<i32>(topics + (<usize>i << 2));
       const document = documents + <usize>load<i32>(places + (<usize>i << 2));
       // Reads the next token's document early, so that it is in the cache when it is needed.
-      ahead |= load<i32>(documents + <usize>load<i32>(places + (<usize>min(i + 1, to - 1) << 2)));
+      prefetched |= load<i32>(documents + <usize>load<i32>(places + (<usize>min(i + 1, to - 1) << 2)));
       const entries = document + 8;
       let n = load<i32>(document);
       const oldAt = <usize>old << 2;
-      let before: f32 = 0, drop: f64 = 0;
+      let oldQ: f32 = 0, drop: f64 = 0;
       if (old >= 0) {
-        before = load<f32>(q + oldAt);
-        const less = (<f32>(load<i32>(counts + oldAt) - 1) + beta) / (<f32>(load<i32>(totals + oldAt) - 1) + vBeta);
-        drop = <f64>load<f32>(alpha + oldAt) * (<f64>less - <f64>before);
-        store<f32>(q + oldAt, less);
+        oldQ = load<f32>(q + oldAt);
+        const reducedQ = (<f32>(load<i32>(counts + oldAt) - 1) + beta) / (<f32>(load<i32>(totals + oldAt) - 1) + vBeta);
+        drop = <f64>load<f32>(alpha + oldAt) * (<f64>reducedQ - <f64>oldQ);
+        store<f32>(q + oldAt, reducedQ);
       }
-      const own = i32x4.splat(old);
-      let carry = zero, mine = i32x4.splat(0);
+      const oldTopics = i32x4.splat(old);
+      let carry = zero, oldCounts = i32x4.splat(0);
       for (let j: usize = 0; j < <usize>n << 2; j += 16) {
         const entry = v128.load(entries + j);
-        const which = v128.and(entry, masks);
-        const all = i32x4.shr_u(entry, bits), same = i32x4.eq(which, own);
-        const n4 = v128.andnot(all, same);
-        mine = v128.or(mine, v128.and(all, same));
+        const topicIds = v128.and(entry, masks);
+        const entryCounts = i32x4.shr_u(entry, bits), matches = i32x4.eq(topicIds, oldTopics);
+        const n4 = v128.andnot(entryCounts, matches);
+        oldCounts = v128.or(oldCounts, v128.and(entryCounts, matches));
         const e0 = load<i32>(entries + j) & mask, e1 = load<i32>(entries + j, 4) & mask;
         const e2 = load<i32>(entries + j, 8) & mask, e3 = load<i32>(entries + j, 12) & mask;
         let value = v128.shuffle<f32>(
@@ -174,25 +174,25 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
         // `carry` is added last, so that the loop's dependency chain is one addition per four entries.
         carry = f32x4.add(v128.shuffle<f32>(value, value, 3, 3, 3, 3), carry);
       }
-      const owned = <f64>f32x4.extract_lane(carry, 0);
-      let kept: f64 = 0;
+      const documentMass = <f64>f32x4.extract_lane(carry, 0);
+      let stayMass: f64 = 0;
       if (old >= 0) {
-        mine = v128.or(mine, i64x2.shuffle(mine, mine, 1, 0));
-        const others = (i32x4.extract_lane(mine, 0) | i32x4.extract_lane(mine, 1)) - 1;
-        kept = <f64>(<f32>others * load<f32>(q + oldAt));
+        oldCounts = v128.or(oldCounts, i64x2.shuffle(oldCounts, oldCounts, 1, 0));
+        const others = (i32x4.extract_lane(oldCounts, 0) | i32x4.extract_lane(oldCounts, 1)) - 1;
+        stayMass = <f64>(<f32>others * load<f32>(q + oldAt));
       }
       state += 0x9e3779b97f4a7c15;
-      const drawn = fraction(state) * (kept + owned + total + drop);
-      if (drawn < kept) {
-        store<f32>(q + oldAt, before);
+      const drawn = hashToUniform(state) * (stayMass + documentMass + total + drop);
+      if (drawn < stayMass) {
+        store<f32>(q + oldAt, oldQ);
         continue;
       }
-      const x = drawn - kept;
-      let topic = 0, place = 0;
-      const smooth = x >= owned;
-      if (smooth) {
-        if (old >= 0) shift(old, drop, sums, tops);
-        topic = descend(x - owned, k, sums, tops, alpha, q);
+      const x = drawn - stayMass;
+      let topic = 0, position = 0;
+      const isSmoothing = x >= documentMass;
+      if (isSmoothing) {
+        if (old >= 0) addToTree(old, drop, sums, tops);
+        topic = sampleTree(x - documentMass, k, sums, tops, alpha, q);
       } else {
         const limit = f32x4.splat(<f32>x);
         let passed = i32x4.splat(0);
@@ -200,22 +200,22 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
           passed = i32x4.sub(passed, f32x4.le(v128.load(running + j), limit));
         }
         passed = i32x4.add(passed, i64x2.shuffle(passed, passed, 1, 0));
-        place = i32x4.extract_lane(passed, 0) + i32x4.extract_lane(passed, 1);
-        place = min(place, n - 1);
-        topic = load<i32>(entries + (<usize>place << 2)) & mask;
+        position = i32x4.extract_lane(passed, 0) + i32x4.extract_lane(passed, 1);
+        position = min(position, n - 1);
+        topic = load<i32>(entries + (<usize>position << 2)) & mask;
       }
       if (topic == old) {
-        store<f32>(q + oldAt, before);
-        if (smooth) shift(old, -drop, sums, tops);
+        store<f32>(q + oldAt, oldQ);
+        if (isSmoothing) addToTree(old, -drop, sums, tops);
         continue;
       }
       changes++;
       if (old >= 0) {
-        if (!smooth) shift(old, drop, sums, tops);
+        if (!isSmoothing) addToTree(old, drop, sums, tops);
         total += drop;
         store<i32>(counts + oldAt, load<i32>(counts + oldAt) - 1);
         store<i32>(totals + oldAt, load<i32>(totals + oldAt) - 1);
-        const gone = find(old, n, mask, entries), at = entries + (<usize>gone << 2);
+        const oldPosition = findEntry(old, n, mask, entries), at = entries + (<usize>oldPosition << 2);
         const entry = load<u32>(at) - one;
         store<u32>(at, entry);
         if (entry >>> bits == 0) {
@@ -223,53 +223,53 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
           const end = entries + (<usize>n << 2);
           store<u32>(at, load<u32>(end));
           store<u32>(end, k);
-          if (place == n) place = gone;
+          if (position == n) position = oldPosition;
         }
       }
-      if (smooth) place = find(topic, n, mask, entries);
-      const slot = entries + (<usize>place << 2);
-      if (place == n) {
+      if (isSmoothing) position = findEntry(topic, n, mask, entries);
+      const slot = entries + (<usize>position << 2);
+      if (position == n) {
         store<u32>(slot, topic | one);
         n++;
       } else store<u32>(slot, load<u32>(slot) + one);
       store<i32>(document, n);
       const at = <usize>topic << 2;
-      const many = load<i32>(counts + at) + 1, all = load<i32>(totals + at) + 1;
-      store<i32>(counts + at, many);
-      store<i32>(totals + at, all);
-      const value = load<f32>(q + at), more = (<f32>many + beta) / (<f32>all + vBeta);
-      const rise = <f64>load<f32>(alpha + at) * (<f64>more - <f64>value);
-      store<f32>(q + at, more);
-      shift(topic, rise, sums, tops);
-      total += rise;
+      const wordCount = load<i32>(counts + at) + 1, topicTotal = load<i32>(totals + at) + 1;
+      store<i32>(counts + at, wordCount);
+      store<i32>(totals + at, topicTotal);
+      const value = load<f32>(q + at), newQ = (<f32>wordCount + beta) / (<f32>topicTotal + vBeta);
+      const massChange = <f64>load<f32>(alpha + at) * (<f64>newQ - <f64>value);
+      store<f32>(q + at, newQ);
+      addToTree(topic, massChange, sums, tops);
+      total += massChange;
       store<i32>(topics + (<usize>i << 2), topic);
       if (!load<u8>(marks + <usize>topic)) {
         store<u8>(marks + <usize>topic, 1);
-        store<i32>(found + (<usize>listed << 2), topic);
+        store<i32>(listedTopics + (<usize>listed << 2), topic);
         listed++;
       }
       if (old < 0) balance--;
     }
-    let kept = 0;
+    let newLength = 0;
     for (let j = 0; j < listed; j++) {
-      const topic = load<i32>(found + (<usize>j << 2)), at = <usize>topic << 2;
+      const topic = load<i32>(listedTopics + (<usize>j << 2)), at = <usize>topic << 2;
       const n = load<i32>(counts + at), value = load<f32>(q + at);
-      const plain = beta / (<f32>load<i32>(totals + at) + vBeta);
+      const baseQ = beta / (<f32>load<i32>(totals + at) + vBeta);
       store<i32>(counts + at, 0);
       store<u8>(marks + <usize>topic, 0);
-      store<f32>(q + at, plain);
-      shift(topic, <f64>load<f32>(alpha + at) * (<f64>plain - <f64>value), sums, tops);
+      store<f32>(q + at, baseQ);
+      addToTree(topic, <f64>load<f32>(alpha + at) * (<f64>baseQ - <f64>value), sums, tops);
       if (n == 0) continue;
-      store<i32>(row + (<usize>kept << 3), topic);
-      store<i32>(row + (<usize>kept << 3), n, 4);
-      kept++;
+      store<i32>(row + (<usize>newLength << 3), topic);
+      store<i32>(row + (<usize>newLength << 3), n, 4);
+      newLength++;
       balance += n;
     }
     total = 0;
     for (let t = 0; t <= (k - 1) >> 10; t++) total += load<f64>(tops + (<usize>t << 3));
-    store<i32>(length, kept);
+    store<i32>(length, newLength);
     broken |= balance;
   }
-  // `ahead` is never negative. It is tested only so that the compiler does not remove the prefetching loads.
-  return broken || ahead < 0 ? -1 : changes;
+  // `prefetched` is never negative. It is tested only so that the compiler does not remove the prefetching loads.
+  return broken || prefetched < 0 ? -1 : changes;
 }

@@ -83,13 +83,13 @@ export function basis_floats(d: i32, n: i32, s: usize, aBytes: i32, A: usize, C:
 /** Writes the columns of A as rows of `to` (n × d f32), each signed so that its largest magnitude is positive. */
 export function basis_columns(d: i32, n: i32, aBytes: i32, A: usize, to: usize): void {
   for (; n > 0; n--, A += 8) {
-    let most: f64 = 0, at = A;
+    let largest: f64 = 0, at = A;
     for (let j = 0; j < d; j++, at += aBytes) {
       const x = load<f64>(at);
       // Among near ties the first entry wins, so that rounding cannot flip the sign.
-      if (abs(x) > abs(most) * 1.0001) most = x;
+      if (abs(x) > abs(largest) * 1.0001) largest = x;
     }
-    const sign: f64 = most < 0 ? -1 : 1;
+    const sign: f64 = largest < 0 ? -1 : 1;
     at = A;
     for (let j = 0; j < d; j++, at += aBytes, to += 4) store<f32>(to, <f32>(sign * load<f64>(at)));
   }

@@ -40,9 +40,9 @@ function rotate(n: i32, c: f64, s: f64, a: usize, b: usize): void {
 
 /**
  * Makes A tridiagonal by reflections H = I − u uᵀ. Row k of A gets the vector u of reflection k, from column k + 1
- * on. The diagonal goes to `diagonal`, the off-diagonal to `beside`.
+ * on. The diagonal goes to `diagonal`, the off-diagonal to `offDiagonal`.
  */
-function tridiagonalize(n: i32, A: usize, diagonal: usize, beside: usize, work: usize): void {
+function tridiagonalize(n: i32, A: usize, diagonal: usize, offDiagonal: usize, work: usize): void {
   const bytes = <usize>n << 3;
   for (let k = 0; k < n; k++) {
     const u = A + <usize>k * bytes, first = k + 1, head = <usize>first << 3;
@@ -50,7 +50,7 @@ function tridiagonalize(n: i32, A: usize, diagonal: usize, beside: usize, work: 
     if (first >= n) break;
     const length = sqrt(dot(first, n, u, u)), x = load<f64>(u + head);
     const to = x > 0 ? -length : length;
-    store<f64>(beside + (<usize>k << 3), to);
+    store<f64>(offDiagonal + (<usize>k << 3), to);
     if (!(length > 0)) continue;
     // Scales u so that ‖u‖² = 2.
     const by = 1 / sqrt(length * (length + abs(x)));
@@ -70,42 +70,42 @@ function tridiagonalize(n: i32, A: usize, diagonal: usize, beside: usize, work: 
 function accumulate(n: i32, A: usize): void {
   const bytes = <usize>n << 3;
   for (let k = n - 1; k >= 0; k--) {
-    const u = A + <usize>k * bytes, own = <usize>k << 3;
+    const u = A + <usize>k * bytes, cell = <usize>k << 3;
     for (let i = k + 1; i < n; i++) {
       const row = A + <usize>i * bytes;
       axpy(k + 1, n, -dot(k + 1, n, row, u), u, row);
-      store<f64>(row + own, 0);
+      store<f64>(row + cell, 0);
     }
     memory.fill(u, 0, bytes);
-    store<f64>(u + own, 1);
+    store<f64>(u + cell, 1);
   }
 }
 
 /** One QL step on rows [first, last] and their eigenvalues. */
-function step(n: i32, first: i32, last: i32, A: usize, diagonal: usize, beside: usize): void {
-  const start = diagonal + (<usize>first << 3), e = load<f64>(beside + (<usize>first << 3));
+function step(n: i32, first: i32, last: i32, A: usize, diagonal: usize, offDiagonal: usize): void {
+  const start = diagonal + (<usize>first << 3), e = load<f64>(offDiagonal + (<usize>first << 3));
   const half = (load<f64>(start, 8) - load<f64>(start)) / (2 * e), root = sqrt(half * half + 1);
   let g = load<f64>(diagonal + (<usize>last << 3)) - load<f64>(start) + e / (half < 0 ? half - root : half + root);
-  let s: f64 = 1, c: f64 = 1, taken: f64 = 0;
+  let s: f64 = 1, c: f64 = 1, shift: f64 = 0;
   for (let i = last - 1; i >= first; i--) {
     const at = <usize>i << 3, row = A + at * <usize>n;
-    const f = s * load<f64>(beside + at), b = c * load<f64>(beside + at), r = sqrt(f * f + g * g);
-    if (i + 1 < last) store<f64>(beside + at, r, 8);
+    const f = s * load<f64>(offDiagonal + at), b = c * load<f64>(offDiagonal + at), r = sqrt(f * f + g * g);
+    if (i + 1 < last) store<f64>(offDiagonal + at, r, 8);
     if (r == 0) {
-      store<f64>(diagonal + at, load<f64>(diagonal + at, 8) - taken, 8);
+      store<f64>(diagonal + at, load<f64>(diagonal + at, 8) - shift, 8);
       return;
     }
     s = f / r;
     c = g / r;
-    const next = load<f64>(diagonal + at, 8) - taken;
-    const turned = (load<f64>(diagonal + at) - next) * s + 2 * c * b;
-    taken = s * turned;
-    store<f64>(diagonal + at, next + taken, 8);
-    g = c * turned - b;
+    const next = load<f64>(diagonal + at, 8) - shift;
+    const rotated = (load<f64>(diagonal + at) - next) * s + 2 * c * b;
+    shift = s * rotated;
+    store<f64>(diagonal + at, next + shift, 8);
+    g = c * rotated - b;
     rotate(n, c, s, row, row + (<usize>n << 3));
   }
-  store<f64>(start, load<f64>(start) - taken);
-  store<f64>(beside + (<usize>first << 3), g);
+  store<f64>(start, load<f64>(start) - shift);
+  store<f64>(offDiagonal + (<usize>first << 3), g);
 }
 
 /**
@@ -113,8 +113,8 @@ function step(n: i32, first: i32, last: i32, A: usize, diagonal: usize, beside: 
  * work: 16 n bytes.
  */
 export function symmetric_eigen(n: i32, A: usize, values: usize, work: usize): void {
-  const beside = work + (<usize>n << 3);
-  tridiagonalize(n, A, values, beside, work);
+  const offDiagonal = work + (<usize>n << 3);
+  tridiagonalize(n, A, values, offDiagonal, work);
   accumulate(n, A);
   for (let first = 0; first < n; first++) {
     // 60 steps are enough, unless the matrix contains NaN or infinity.
@@ -122,10 +122,10 @@ export function symmetric_eigen(n: i32, A: usize, values: usize, work: usize): v
       let last = first;
       for (; last + 1 < n; last++) {
         const at = <usize>last << 3, size = abs(load<f64>(values + at)) + abs(load<f64>(values + at, 8));
-        if (abs(load<f64>(beside + at)) <= 2.3e-16 * size) break;
+        if (abs(load<f64>(offDiagonal + at)) <= 2.3e-16 * size) break;
       }
       if (last == first) break;
-      step(n, first, last, A, values, beside);
+      step(n, first, last, A, values, offDiagonal);
     }
   }
 }

@@ -33,15 +33,15 @@ export const TILE: usize = 128;
 /** Appends a column to a strip, unless all 4 values are 0. Returns the address for the next column. */
 // @ts-ignore: decorator
 @inline
-export function addColumn(at: usize, place: usize, column: v128): usize {
+export function addColumn(at: usize, panelOffset: usize, column: v128): usize {
   v128.store(at, column);
-  store<u32>(at, <u32>place, 16);
+  store<u32>(at, <u32>panelOffset, 16);
   return at + select<usize>(COLUMN, 0, v128.any_true(column));
 }
 
 // @ts-ignore: decorator
 @inline
-export function close(strip: usize, end: usize): void {
+export function closeStrip(strip: usize, end: usize): void {
   store<i32>(strip, <i32>(end - strip - HEAD));
 }
 
@@ -55,11 +55,11 @@ export function addRows(depth: i32, a: usize, b: usize, c: usize, d: usize, firs
     const v = v128.load(a + k), w = v128.load(b + k), x = v128.load(c + k), y = v128.load(d + k);
     const vw = v128.shuffle<f32>(v, w, 0, 4, 1, 5), xy = v128.shuffle<f32>(x, y, 0, 4, 1, 5);
     const vw2 = v128.shuffle<f32>(v, w, 2, 6, 3, 7), xy2 = v128.shuffle<f32>(x, y, 2, 6, 3, 7);
-    const place = first + (k << 3);
-    at = addColumn(at, place, v128.shuffle<f32>(vw, xy, 0, 1, 4, 5));
-    at = addColumn(at, place + 32, v128.shuffle<f32>(vw, xy, 2, 3, 6, 7));
-    at = addColumn(at, place + 64, v128.shuffle<f32>(vw2, xy2, 0, 1, 4, 5));
-    at = addColumn(at, place + 96, v128.shuffle<f32>(vw2, xy2, 2, 3, 6, 7));
+    const panelOffset = first + (k << 3);
+    at = addColumn(at, panelOffset, v128.shuffle<f32>(vw, xy, 0, 1, 4, 5));
+    at = addColumn(at, panelOffset + 32, v128.shuffle<f32>(vw, xy, 2, 3, 6, 7));
+    at = addColumn(at, panelOffset + 64, v128.shuffle<f32>(vw2, xy2, 0, 1, 4, 5));
+    at = addColumn(at, panelOffset + 96, v128.shuffle<f32>(vw2, xy2, 2, 3, 6, 7));
   }
   for (const end = <usize>depth << 2; k < end; k += 4) {
     let column = v128.load32_zero(a + k);
@@ -74,17 +74,17 @@ export function addRows(depth: i32, a: usize, b: usize, c: usize, d: usize, firs
 /** Packs 4 rows of A as a strip. */
 function packRows(depth: i32, aBytes: usize, a: usize, strip: usize): void {
   const b = a + aBytes, c = b + aBytes;
-  close(strip, addRows(depth, a, b, c, c + aBytes, 0, strip + HEAD));
+  closeStrip(strip, addRows(depth, a, b, c, c + aBytes, 0, strip + HEAD));
 }
 
 /** Packs 4 columns of A as a strip. */
 function packColumns(depth: i32, aBytes: usize, a: usize, strip: usize): void {
   let at = strip + HEAD;
-  for (let place: usize = 0; place < <usize>depth << 5; place += 32) {
-    at = addColumn(at, place, v128.load(a));
+  for (let panelOffset: usize = 0; panelOffset < <usize>depth << 5; panelOffset += 32) {
+    at = addColumn(at, panelOffset, v128.load(a));
     a += aBytes;
   }
-  close(strip, at);
+  closeStrip(strip, at);
 }
 
 /**
@@ -93,19 +93,19 @@ function packColumns(depth: i32, aBytes: usize, a: usize, strip: usize): void {
  */
 function packRest(rows: i32, depth: i32, across: usize, along: usize, a: usize, strip: usize): void {
   let at = strip + HEAD;
-  for (let place: usize = 0; place < <usize>depth << 5; place += 32) {
+  for (let panelOffset: usize = 0; panelOffset < <usize>depth << 5; panelOffset += 32) {
     let column = v128.load32_zero(a);
     if (rows > 1) column = v128.load_lane<f32>(a + across, column, 1);
     if (rows > 2) column = v128.load_lane<f32>(a + 2 * across, column, 2);
-    at = addColumn(at, place, column);
+    at = addColumn(at, panelOffset, column);
     a += along;
   }
-  close(strip, at);
+  closeStrip(strip, at);
 }
 
 // @ts-ignore: decorator
 @inline
-function put(add: i32, c: usize, low: v128, high: v128): void {
+function storeTileRow(add: i32, c: usize, low: v128, high: v128): void {
   if (add) {
     low = f32x4.add(v128.load(c), low);
     high = f32x4.add(v128.load(c, 16), high);
@@ -118,7 +118,7 @@ function put(add: i32, c: usize, low: v128, high: v128): void {
  * Computes 4 × 8 elements of C from a strip and a panel. 8 separate sums are enough to hide the latency of the
  * additions.
  */
-function tile(strip: usize, panel: usize, add: i32, cBytes: usize, c: usize): void {
+function multiplyTile(strip: usize, panel: usize, add: i32, cBytes: usize, c: usize): void {
   let a0 = f32x4.splat(0), a1 = a0, b0 = a0, b1 = a0, c0 = a0, c1 = a0, d0 = a0, d1 = a0;
   let at = strip + HEAD;
   for (const end = at + <usize>load<u32>(strip); at < end; at += COLUMN) {
@@ -135,23 +135,23 @@ function tile(strip: usize, panel: usize, add: i32, cBytes: usize, c: usize): vo
     d0 = madd(f, low, d0);
     d1 = madd(f, high, d1);
   }
-  put(add, c, a0, a1);
-  put(add, c + cBytes, b0, b1);
-  put(add, c + 2 * cBytes, c0, c1);
-  put(add, c + 3 * cBytes, d0, d1);
+  storeTileRow(add, c, a0, a1);
+  storeTileRow(add, c + cBytes, b0, b1);
+  storeTileRow(add, c + 2 * cBytes, c0, c1);
+  storeTileRow(add, c + 3 * cBytes, d0, d1);
 }
 
-/** Computes a partial tile at the edge of C in the buffer `beside`, and copies the valid elements to C. */
-function edge(
-  rows: i32, columns: i32, strip: usize, panel: usize, add: i32, cBytes: usize, c: usize, beside: usize,
+/** Computes a partial tile at the edge of C in the buffer `scratch`, and copies the valid elements to C. */
+function multiplyEdgeTile(
+  rows: i32, columns: i32, strip: usize, panel: usize, add: i32, cBytes: usize, c: usize, scratch: usize,
 ): void {
-  tile(strip, panel, 0, 32, beside);
+  multiplyTile(strip, panel, 0, 32, scratch);
   for (let i = 0; i < rows; i++) {
     for (let j: usize = 0; j < <usize>columns << 2; j += 4) {
-      const value = load<f32>(beside + j);
+      const value = load<f32>(scratch + j);
       store<f32>(c + j, add ? load<f32>(c + j) + value : value);
     }
-    beside += 32;
+    scratch += 32;
     c += cBytes;
   }
 }
@@ -159,7 +159,7 @@ function edge(
 /** Transposes 4 × 4 elements; the rows of the result are 32 bytes apart. */
 // @ts-ignore: decorator
 @inline
-function turn(v: v128, w: v128, x: v128, y: v128, to: usize): void {
+function transpose4(v: v128, w: v128, x: v128, y: v128, to: usize): void {
   const vw = v128.shuffle<f32>(v, w, 0, 4, 1, 5), xy = v128.shuffle<f32>(x, y, 0, 4, 1, 5);
   const vw2 = v128.shuffle<f32>(v, w, 2, 6, 3, 7), xy2 = v128.shuffle<f32>(x, y, 2, 6, 3, 7);
   v128.store(to, v128.shuffle<f32>(vw, xy, 0, 1, 4, 5));
@@ -169,12 +169,12 @@ function turn(v: v128, w: v128, x: v128, y: v128, to: usize): void {
 }
 
 /** Packs 8 rows of B, which is transposed, as a panel, 4 columns at a time. Returns the number of packed columns. */
-function packTurned(k: i32, bBytes: usize, B: usize, panel: usize): i32 {
+function packTransposed(k: i32, bBytes: usize, B: usize, panel: usize): i32 {
   const b = B + bBytes, c = b + bBytes, d = c + bBytes, below = bBytes << 2;
   for (let j: usize = 0; j < <usize>(k & ~3) << 2; j += 16, panel += 128) {
-    turn(v128.load(B + j), v128.load(b + j), v128.load(c + j), v128.load(d + j), panel);
+    transpose4(v128.load(B + j), v128.load(b + j), v128.load(c + j), v128.load(d + j), panel);
     const e = B + below + j, f = b + below + j, g = c + below + j, h = d + below + j;
-    turn(v128.load(e), v128.load(f), v128.load(g), v128.load(h), panel + 16);
+    transpose4(v128.load(e), v128.load(f), v128.load(g), v128.load(h), panel + 16);
   }
   return k & ~3;
 }
@@ -184,7 +184,7 @@ export function gemm_pack(transposed: i32, k: i32, n: i32, bBytes: i32, B: usize
   const across = <usize>(transposed ? bBytes : <i32>4), along = <usize>(transposed ? <i32>4 : bBytes);
   for (let j = 0; j < n; j += 8, B += 8 * across) {
     const columns = min(8, n - j);
-    const done = transposed && columns == 8 ? <usize>packTurned(k, bBytes, B, panels) : 0;
+    const done = transposed && columns == 8 ? <usize>packTransposed(k, bBytes, B, panels) : 0;
     const end = panels + (<usize>k << 5);
     let from = B + done * along;
     for (panels += done << 5; panels < end; panels += 32, from += along) {
@@ -209,8 +209,8 @@ export function multiplyStrips(
     const panel = panels + (<usize>j * <usize>k << 2) + (<usize>first << 5);
     let c = C + (<usize>j << 2), strip = work + TILE;
     for (let i = 0; i < rows; i += 4, strip += STRIP, c += cBytes << 2) {
-      if (rows - i >= 4 && n - j >= 8) tile(strip, panel, add, cBytes, c);
-      else edge(min(4, rows - i), min(8, n - j), strip, panel, add, cBytes, c, work);
+      if (rows - i >= 4 && n - j >= 8) multiplyTile(strip, panel, add, cBytes, c);
+      else multiplyEdgeTile(min(4, rows - i), min(8, n - j), strip, panel, add, cBytes, c, work);
     }
   }
 }

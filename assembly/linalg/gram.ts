@@ -7,8 +7,8 @@ function addDense(n: i32, values: usize, weight: f64, G: usize): void {
     const x = weight * <f64>load<f32>(values + a), both = f64x2.splat(x);
     let b: usize = 0;
     for (; b < a; b += 8) {
-      const cells = row + (b << 1), own = f64x2.promote_low_f32x4(v128.load64_zero(values + b));
-      v128.store(cells, f64x2.add(v128.load(cells), f64x2.mul(both, own)));
+      const cells = row + (b << 1), pair = f64x2.promote_low_f32x4(v128.load64_zero(values + b));
+      v128.store(cells, f64x2.add(v128.load(cells), f64x2.mul(both, pair)));
     }
     if (b == a) store<f64>(row + (b << 1), load<f64>(row + (b << 1)) + x * <f64>load<f32>(values + b));
   }
@@ -55,8 +55,8 @@ export function gram_correlate(n: i32, centred: i32, ridge: f64, slack: f64, G: 
     }
   }
   for (let a: usize = 0; a < <usize>n << 3; a += 8) {
-    const own = load<f64>(G + (a >>> 3) * bytes + a);
-    store<f64>(sums + a, 1 / sqrt(max<f64>(0, own) + ridge));
+    const diagonal = load<f64>(G + (a >>> 3) * bytes + a);
+    store<f64>(sums + a, 1 / sqrt(max<f64>(0, diagonal) + ridge));
   }
   // Writing in place is safe: output rows are shorter than input rows, so writes never overtake reads.
   let out = G;
@@ -77,7 +77,7 @@ export function gram_correlate(n: i32, centred: i32, ridge: f64, slack: f64, G: 
  */
 // @ts-ignore: decorator
 @inline
-function restOf(row: usize, other: usize, j: usize, sum: v128): f64 {
+function subtractProducts(row: usize, other: usize, j: usize, sum: v128): f64 {
   const value = load<f64>(row + j) - f64x2.extract_lane(sum, 0) - f64x2.extract_lane(sum, 1);
   return j & 8 ? value - load<f64>(row + j - 8) * load<f64>(other + j - 8) : value;
 }
@@ -98,10 +98,10 @@ function choleskyFour(bytes: usize, end: usize, other: usize, a: usize): void {
       h = f64x2.add(h, f64x2.mul(v128.load(d + k), x));
     }
     const pivot = load<f64>(other + j);
-    store<f64>(a + j, restOf(a, other, j, e) / pivot);
-    store<f64>(b + j, restOf(b, other, j, f) / pivot);
-    store<f64>(c + j, restOf(c, other, j, g) / pivot);
-    store<f64>(d + j, restOf(d, other, j, h) / pivot);
+    store<f64>(a + j, subtractProducts(a, other, j, e) / pivot);
+    store<f64>(b + j, subtractProducts(b, other, j, f) / pivot);
+    store<f64>(c + j, subtractProducts(c, other, j, g) / pivot);
+    store<f64>(d + j, subtractProducts(d, other, j, h) / pivot);
   }
 }
 
@@ -120,7 +120,7 @@ export function cholesky(n: i32, A: usize): i32 {
       for (let k: usize = 0; k + 16 <= j; k += 16) {
         sum = f64x2.add(sum, f64x2.mul(v128.load(row + k), v128.load(other + k)));
       }
-      const value = restOf(row, other, j, sum);
+      const value = subtractProducts(row, other, j, sum);
       if (j < i) store<f64>(row + j, value / load<f64>(other + j));
       else if (value > 0) store<f64>(row + i, sqrt(value));
       else return 1 + <i32>(i >>> 3);

@@ -6,7 +6,7 @@
 //
 // width is a multiple of 8. Dense rows are converted to floats, and gemm.ts multiplies them. Sparse rows are
 // multiplied here.
-import { openRow, rowValues, valuesAt } from '../data';
+import { openRow, rowValues, loadValues4 } from '../data';
 import { high64, hsum, low64, madd } from '../simd';
 
 /**
@@ -20,7 +20,7 @@ export function rows_floats(
   for (const end = to + <usize>count * bytes; to < end; to += bytes, directory += 16) {
     const x = load<usize>(directory);
     for (let j: usize = 0; j < bytes; j += 16) {
-      v128.store(to + j, f32x4.sub(f32x4.mul(by, valuesAt(storage, x, j >>> 2)), v128.load(origin + j)));
+      v128.store(to + j, f32x4.sub(f32x4.mul(by, loadValues4(storage, x, j >>> 2)), v128.load(origin + j)));
     }
   }
 }
@@ -118,7 +118,7 @@ export function factor_rows(count: i32, d: i32, width: i32, V: usize, vectors: u
 export function rows_extent(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, weights: usize, sums: usize, work: usize,
 ): void {
-  let squares = load<f64>(sums), all = load<f64>(sums, 8), below: f64 = 0, missing: f64 = 0, absent: f64 = 0;
+  let squares = load<f64>(sums), total = load<f64>(sums, 8), below: f64 = 0, missing: f64 = 0, absent: f64 = 0;
   for (let i: usize = 0; i < <usize>count; i++, directory += 16) {
     const c: f64 = weights ? load<f64>(weights + (i << 3)) : 1;
     const n = openRow(storage, directory, d, scale, work), values = rowValues(storage, directory, d, work);
@@ -126,7 +126,7 @@ export function rows_extent(
       const x = <f64>load<f32>(values + j);
       if (x == x) {
         squares += c * x * x;
-        all += c * x;
+        total += c * x;
         below += <f64>i32(x < 0);
       } else {
         missing += 1;
@@ -135,7 +135,7 @@ export function rows_extent(
     }
   }
   store<f64>(sums, squares);
-  store<f64>(sums, all, 8);
+  store<f64>(sums, total, 8);
   store<f64>(sums, load<f64>(sums, 16) + below, 16);
   store<f64>(sums, load<f64>(sums, 24) + missing, 24);
   store<f64>(sums, load<f64>(sums, 32) + absent, 32);
@@ -146,8 +146,8 @@ export function rows_complete(count: i32, d: i32, x: usize, width: i32, Z: usize
   const rowBytes = <usize>width << 2, bytes = <usize>((d + 3) & ~3) << 2;
   for (const end = x + <usize>count * bytes; x < end; x += bytes, Z += rowBytes) {
     for (let j: usize = 0; j < bytes; j += 16) {
-      const own = v128.load(x + j);
-      let missing = i32x4.bitmask(f32x4.ne(own, own));
+      const values = v128.load(x + j);
+      let missing = i32x4.bitmask(f32x4.ne(values, values));
       for (; missing; missing &= missing - 1) {
         const at = j + (<usize>ctz(missing) << 2), v = V + (at >>> 2) * rowBytes;
         let sum = f32x4.splat(0);

@@ -5,7 +5,7 @@
 
 // @ts-ignore: decorator
 @inline
-function isBad(v: v128): bool {
+function hasNonFinite(v: v128): bool {
   const zero = f32x4.sub(v, v); // 0 for a finite lane, NaN for the others
   return v128.any_true(f32x4.ne(zero, zero));
 }
@@ -20,7 +20,7 @@ export function rows_add_nonnegative(
     const row = base + <usize>number * <usize>rowBytes;
     for (let at: usize = 0; at < <usize>rowBytes; at += 16) {
       const sum = f32x4.add(v128.load(row + at), v128.load(deltas + at));
-      if (isBad(sum)) return number;
+      if (hasNonFinite(sum)) return number;
       v128.store(row + at, f32x4.max(sum, zero));
     }
     deltas += rowBytes;
@@ -38,7 +38,7 @@ export function rows_add_shrunk(
     const row = base + <usize>number * <usize>rowBytes;
     for (let at: usize = 0; at < <usize>rowBytes; at += 16) {
       const sum = f32x4.add(v128.load(row + at), v128.load(deltas + at));
-      if (isBad(sum)) return number;
+      if (hasNonFinite(sum)) return number;
       const size = f32x4.max(f32x4.sub(f32x4.abs(sum), t), zero);
       v128.store(row + at, v128.or(size, v128.and(sum, sign)));
     }
@@ -66,7 +66,7 @@ export function rows_add_revised(
     const number = load<i32>(rows + (<usize>i << 2));
     const row = base + <usize>number * <usize>rowBytes;
     const state = states + <usize>number * <usize>stateBytes;
-    const sums = state + 16, old = sums + rowBytes, z = old + rowBytes, most = z + rowBytes;
+    const sums = state + 16, old = sums + rowBytes, z = old + rowBytes, zMax = z + rowBytes;
     if (clock + 1 > load<i32>(state)) {
       store<i32>(state, clock + 1);
       memory.copy(old, sums, rowBytes);
@@ -76,16 +76,16 @@ export function rows_add_revised(
       if (d == 0) continue;
       const sum = load<f32>(sums + at);
       const b = sum - load<f32>(old + at);
-      const before = load<f32>(most + at);
+      const before = load<f32>(zMax + at);
       const revised = load<f32>(z + at) + d * d + 2 * d * b;
       const after = max(before, revised);
-      const was = alpha / sqrt<f32>(1 + before), rate = alpha / sqrt<f32>(1 + after);
-      const value = load<f32>(row + at) + rate * d - (was - rate) * b;
+      const oldRate = alpha / sqrt<f32>(1 + before), rate = alpha / sqrt<f32>(1 + after);
+      const value = load<f32>(row + at) + rate * d - (oldRate - rate) * b;
       if (!isFinite(value) || !isFinite(revised)) return number;
       store<f32>(row + at, value);
       store<f32>(sums + at, sum + d);
       store<f32>(z + at, revised);
-      store<f32>(most + at, after);
+      store<f32>(zMax + at, after);
     }
     deltas += rowBytes;
   }

@@ -66,8 +66,8 @@ export function f32_rows_add(
   for (let i = 0; i < count; i++) {
     const row = load<i32>(rows + (<usize>i << 2));
     if (row >= first && row < last) {
-      const place = base + <usize>row * <usize>rowBytes;
-      if (f32_add_checked(rowBytes >> 2, values, place) >= 0) return row;
+      const target = base + <usize>row * <usize>rowBytes;
+      if (f32_add_checked(rowBytes >> 2, values, target) >= 0) return row;
     }
     values += rowBytes;
   }
@@ -81,10 +81,10 @@ export function i32_rows_add(
   for (let i = 0; i < count; i++) {
     const row = load<i32>(rows + (<usize>i << 2));
     if (row >= first && row < last) {
-      let place = base + <usize>row * <usize>rowBytes;
+      let target = base + <usize>row * <usize>rowBytes;
       for (let at: i32 = 0; at < rowBytes; at += 16) {
-        v128.store(place, i32x4.add(v128.load(place), v128.load(values + at)));
-        place += 16;
+        v128.store(target, i32x4.add(v128.load(target), v128.load(values + at)));
+        target += 16;
       }
     }
     values += rowBytes;

@@ -25,20 +25,20 @@ export function entries_sort(isFloat: i32, n: i32, columns: usize, values: usize
       store<i32>(values + (<usize>j << 2), value);
     }
   }
-  let kept = 0;
+  let length = 0;
   for (let i = 0; i < n; i++) {
     const column = load<i32>(columns + (<usize>i << 2));
     const value = load<i32>(values + (<usize>i << 2));
-    if (kept > 0 && load<i32>(columns + (<usize>(kept - 1) << 2)) == column) {
-      const place = values + (<usize>(kept - 1) << 2);
-      store<i32>(place, addWord(isFloat, load<i32>(place), value));
+    if (length > 0 && load<i32>(columns + (<usize>(length - 1) << 2)) == column) {
+      const target = values + (<usize>(length - 1) << 2);
+      store<i32>(target, addWord(isFloat, load<i32>(target), value));
     } else {
-      store<i32>(columns + (<usize>kept << 2), column);
-      store<i32>(values + (<usize>kept << 2), value);
-      kept++;
+      store<i32>(columns + (<usize>length << 2), column);
+      store<i32>(values + (<usize>length << 2), value);
+      length++;
     }
   }
-  return kept;
+  return length;
 }
 
 /** True if the entry (value, column) comes before (other, otherColumn) in a row that is sorted by value. */

@@ -124,9 +124,9 @@ export function f32_sum_squares(n: i32, x: usize): f64 {
 export function f32_draw(n: i32, x: usize, weights: usize, share: f64): i32 {
   let last = 0;
   for (let i = 0; i < n; i++) {
-    const c: f64 = weights ? load<f64>(weights + (<usize>i << 3)) : 1, own = c * <f64>load<f32>(x + (<usize>i << 2));
-    if (own > 0) last = i;
-    share -= own;
+    const c: f64 = weights ? load<f64>(weights + (<usize>i << 3)) : 1, mass = c * <f64>load<f32>(x + (<usize>i << 2));
+    if (mass > 0) last = i;
+    share -= mass;
     if (share < 0) break;
   }
   return last;

@@ -72,17 +72,17 @@ export function f64_sum_abs(n: i32, x: usize): f64 {
 
 /** max |x[i]|, or 0 if n is 0. */
 export function f64_max_abs(n: i32, x: usize): f64 {
-  let most: f64 = 0;
-  for (let i: usize = 0; i < <usize>n << 3; i += 8) most = max<f64>(most, abs(load<f64>(x + i)));
-  return most;
+  let largest: f64 = 0;
+  for (let i: usize = 0; i < <usize>n << 3; i += 8) largest = max<f64>(largest, abs(load<f64>(x + i)));
+  return largest;
 }
 
 /** Σ max(0, |x[i]| − threshold)² */
 export function f64_excess_squares(n: i32, threshold: f64, x: usize): f64 {
   let sum: f64 = 0;
   for (let i: usize = 0; i < <usize>n << 3; i += 8) {
-    const over = max<f64>(0, abs(load<f64>(x + i)) - threshold);
-    sum += over * over;
+    const excess = max<f64>(0, abs(load<f64>(x + i)) - threshold);
+    sum += excess * excess;
   }
   return sum;
 }
@@ -102,9 +102,9 @@ export function f64_shift(n: i32, a: f64, x: usize): void {
 
 /** Number of x[i] that are at least `limit`. */
 export function f64_reaching(n: i32, limit: f64, x: usize): i32 {
-  let found = 0;
-  for (let i: usize = 0; i < <usize>n << 3; i += 8) found += i32(load<f64>(x + i) >= limit);
-  return found;
+  let count = 0;
+  for (let i: usize = 0; i < <usize>n << 3; i += 8) count += i32(load<f64>(x + i) >= limit);
+  return count;
 }
 
 /** out_i ← x_i − 1, as i32: converts 1-based slots (0: no slot) to 0-based slots (−1: no slot). */

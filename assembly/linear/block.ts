@@ -9,7 +9,7 @@
 // conjugate gradients then minimize over the free variables, u ≠ 0 (gradient projection, Nocedal & Wright, chapter 16).
 import { high64, low64, madd, hsum } from '../simd';
 
-/** Most step lengths that the line search tries, halving the step each time. */
+/** Maximum number of step lengths that the line search tries, halving the step each time. */
 const TRIALS: i32 = 12;
 
 /** Distance of −g_j from the subdifferential of λ₁|u_j|, which is 0 at the optimum. */
@@ -23,25 +23,25 @@ function violation(g: f64, u: f64, l1: f64): f64 {
 
 /** Returns the largest optimality violation of `count` variables, each divided by its unit (1 if `units` is 0). */
 export function block_violation(count: i32, g: usize, u: usize, l1: usize, units: usize): f64 {
-  let most: f64 = 0;
+  let largest: f64 = 0;
   for (let j: usize = 0; j < <usize>count << 3; j += 8) {
-    const off = violation(load<f64>(g + j), load<f64>(u + j), load<f64>(l1 + j));
-    most = max<f64>(most, units ? off / load<f64>(units + j) : off);
+    const distance = violation(load<f64>(g + j), load<f64>(u + j), load<f64>(l1 + j));
+    largest = max<f64>(largest, units ? distance / load<f64>(units + j) : distance);
   }
-  return most;
+  return largest;
 }
 
 /** Lists the variables that are nonzero or violate optimality. Returns their number. */
 export function block_active(count: i32, g: usize, u: usize, l1: usize, list: usize): i32 {
-  let found: usize = 0;
+  let length: usize = 0;
   for (let j: usize = 0; j < <usize>count; j++) {
     const at = j << 3;
     const value = load<f64>(u + at);
     if (value == 0 && abs<f64>(load<f64>(g + at)) <= load<f64>(l1 + at)) continue;
-    store<i32>(list + (found << 2), <i32>j);
-    found++;
+    store<i32>(list + (length << 2), <i32>j);
+    length++;
   }
-  return <i32>found;
+  return <i32>length;
 }
 
 /** Copies the listed rows and columns of G to a matrix with stride `outStride`. Rows are padded with zeros. */
@@ -99,7 +99,7 @@ function addRow(n: i32, a: f64, row: usize, g: usize): void {
 export function block_sweep(
   count: i32, stride: i32, G: usize, l1: usize, l2: usize, g: usize, u: usize, units: usize,
 ): f64 {
-  let most: f64 = 0;
+  let largest: f64 = 0;
   for (let j: usize = 0; j < <usize>count; j++) {
     const at = j << 3;
     const row = G + j * (<usize>stride << 2);
@@ -112,13 +112,13 @@ export function block_sweep(
     const after = z < 0 ? -size : size;
     const change = after - before;
     if (change == 0) continue;
-    const off = h * abs<f64>(change);
-    most = max<f64>(most, units ? off / load<f64>(units + at) : off);
+    const distance = h * abs<f64>(change);
+    largest = max<f64>(largest, units ? distance / load<f64>(units + at) : distance);
     store<f64>(u + at, after);
     addRow(stride, change, row, g);
     store<f64>(g + at, load<f64>(g + at) + ridge * change);
   }
-  return most;
+  return largest;
 }
 
 /** y ← (G + diag λ₂) p. p is f64; p32 has room for a copy of it in f32, with `stride` values. */
@@ -175,17 +175,17 @@ export function block_newton(
   const r = work, p = r + bytes, q = p + bytes, p32 = (q + bytes + 15) & ~15;
   for (let j: usize = 0; j < bytes; j += 8) {
     const value = load<f64>(u + j);
-    let rest: f64 = 0;
-    if (value > 0) rest = -load<f64>(g + j) - load<f64>(l1 + j);
-    else if (value < 0) rest = -load<f64>(g + j) + load<f64>(l1 + j);
-    store<f64>(r + j, rest);
-    store<f64>(p + j, rest);
+    let residual: f64 = 0;
+    if (value > 0) residual = -load<f64>(g + j) - load<f64>(l1 + j);
+    else if (value < 0) residual = -load<f64>(g + j) + load<f64>(l1 + j);
+    store<f64>(r + j, residual);
+    store<f64>(p + j, residual);
     store<f64>(d + j, 0);
   }
   let rr = dot(count, r, r);
-  const enough = share * share * rr;
+  const threshold = share * share * rr;
   let step = 0;
-  while (step < steps && rr > enough && rr > 0) {
+  while (step < steps && rr > threshold && rr > 0) {
     multiply(count, stride, G, l2, p, p32, q);
     for (let j: usize = 0; j < bytes; j += 8) if (load<f64>(u + j) == 0) store<f64>(q + j, 0);
     const curvature = dot(count, p, q);
@@ -194,9 +194,9 @@ export function block_newton(
     let next: f64 = 0;
     for (let j: usize = 0; j < bytes; j += 8) {
       store<f64>(d + j, load<f64>(d + j) + alpha * load<f64>(p + j));
-      const rest = load<f64>(r + j) - alpha * load<f64>(q + j);
-      store<f64>(r + j, rest);
-      next += rest * rest;
+      const residual = load<f64>(r + j) - alpha * load<f64>(q + j);
+      store<f64>(r + j, residual);
+      next += residual * residual;
     }
     const beta = next / rr;
     for (let j: usize = 0; j < bytes; j += 8) {
@@ -255,7 +255,7 @@ export function block_apply(
     if (change == 0) continue;
     const slot = <usize>load<u32>(list + (k << 2));
     addRow((n + 3) & ~3, change, G + slot * (<usize>stride << 2), g);
-    const own = g + (slot << 3);
-    store<f64>(own, load<f64>(own) + load<f64>(l2 + (slot << 3)) * change);
+    const cell = g + (slot << 3);
+    store<f64>(cell, load<f64>(cell) + load<f64>(l2 + (slot << 3)) * change);
   }
 }

@@ -12,7 +12,7 @@
 //
 // Values are f32, as they were read; products and sums are f64. `list` points to column indices (i32). If `list` is 0,
 // a kernel takes consecutive positions (sparse), or columns 0, 1, … (dense).
-import { columnOf, STORAGE_U8 } from '../data';
+import { resolveColumn, STORAGE_U8 } from '../data';
 import { high64, hsum64, low64 } from '../simd';
 
 /** Longer columns are not sorted by length: their loops exit too rarely for branch mispredictions to matter. */
@@ -144,7 +144,7 @@ export function columns_dots_dense(
 ): void {
   const bytes = <usize>stride << 2;
   for (let k: usize = 0; k < <usize>count; k++) {
-    let at = x + columnOf(list, k) * bytes;
+    let at = x + resolveColumn(list, k) * bytes;
     const end = at + bytes;
     let w = v;
     let a = f64x2.splat(0), b = f64x2.splat(0), c = f64x2.splat(0), d = f64x2.splat(0);
@@ -178,8 +178,8 @@ export function columns_add_sparse(
     const cell = starts + (list ? <usize>load<u32>(map + number) << 2 : k);
     const end = entries + (<usize>load<u32>(cell, 4) << 3);
     for (let at = entries + (<usize>load<u32>(cell) << 3); at < end; at += 8) {
-      const place = v + (<usize>load<u32>(at) << 3);
-      store<f64>(place, load<f64>(place) + factor * <f64>load<f32>(at, 4));
+      const cell = v + (<usize>load<u32>(at) << 3);
+      store<f64>(cell, load<f64>(cell) + factor * <f64>load<f32>(at, 4));
     }
   }
 }
@@ -193,7 +193,7 @@ export function columns_add_dense(
     const factor = load<f64>(a + (k << 3));
     if (factor == 0) continue;
     const f = f64x2.splat(factor);
-    let at = x + columnOf(list, k) * bytes;
+    let at = x + resolveColumn(list, k) * bytes;
     const end = at + bytes;
     for (let w = v; at < end; at += 16, w += 32) {
       const u = v128.load(at);

@@ -32,7 +32,7 @@ const ENDS: i32 = 2;
 /** Address of a column's element in `starts`. */
 // @ts-ignore: decorator
 @inline
-function startOf(places: usize, column: usize): usize {
+function startAddress(places: usize, column: usize): usize {
   return load<usize>(places, 12) + (<usize>load<u32>(load<usize>(places, 8) + (column << 2)) << 2);
 }
 
@@ -45,7 +45,7 @@ export function gram_compact(count: i32, list: usize, places: usize, cursor: usi
   const entries = load<usize>(places, 16), rowStart = load<usize>(places, 24), byRow = load<usize>(places, 28);
   memory.fill(rowStart, 0, (<usize>rows + 1) << 2);
   for (let c: usize = 0; c < <usize>count; c++) {
-    const cell = startOf(places, <usize>load<u32>(list + (c << 2)));
+    const cell = startAddress(places, <usize>load<u32>(list + (c << 2)));
     const end = entries + (<usize>load<u32>(cell, 4) << 3);
     for (let at = entries + (<usize>load<u32>(cell) << 3); at < end; at += 8) {
       const row = rowStart + (<usize>load<u32>(at) << 2);
@@ -59,7 +59,7 @@ export function gram_compact(count: i32, list: usize, places: usize, cursor: usi
     store<i32>(cursor + i, sum);
   }
   for (let c: usize = 0; c < <usize>count; c++) {
-    const cell = startOf(places, <usize>load<u32>(list + (c << 2)));
+    const cell = startAddress(places, <usize>load<u32>(list + (c << 2)));
     const end = entries + (<usize>load<u32>(cell, 4) << 3);
     for (let at = entries + (<usize>load<u32>(cell) << 3); at < end; at += 8) {
       const row = cursor + (<usize>load<u32>(at) << 2);
@@ -79,7 +79,7 @@ export function gram_compact(count: i32, list: usize, places: usize, cursor: usi
 const TILE: i32 = 1 << 15;
 
 /** Returns the first entry from `at` on whose row is at least `row`, or `end` if there is none. */
-function entryFrom(row: u32, at: usize, end: usize): usize {
+function findFirstEntry(row: u32, at: usize, end: usize): usize {
   while (at < end) {
     const middle = at + ((end - at) >>> 4 << 3);
     if (load<u32>(middle) < row) at = middle + 8;
@@ -89,12 +89,12 @@ function entryFrom(row: u32, at: usize, end: usize): usize {
 }
 
 /**
- * Multiplies a column's entries [at, end) by the entries of the new slots in the same data rows, from slot `least`
+ * Multiplies a column's entries [at, end) by the entries of the new slots in the same data rows, from slot `firstSlot`
  * on, and adds the products to `sums`.
  */
 // @ts-ignore: decorator
 @inline
-function addEntries(at: usize, end: usize, least: i32, rowStart: usize, byRow: usize, w: usize, sums: usize): void {
+function addEntries(at: usize, end: usize, firstSlot: i32, rowStart: usize, byRow: usize, w: usize, sums: usize): void {
   for (; at < end; at += 8) {
     const i = <usize>load<u32>(at), row = rowStart + (i << 2), from = byRow + (<usize>load<u32>(row) << 3);
     let x = <f64>load<f32>(at, 4);
@@ -102,7 +102,7 @@ function addEntries(at: usize, end: usize, least: i32, rowStart: usize, byRow: u
     for (let e = byRow + (<usize>load<u32>(row, 4) << 3); e > from; ) {
       e -= 8;
       const slot = load<i32>(e);
-      if (slot < least) break;
+      if (slot < firstSlot) break;
       const sum = sums + (<usize>slot << 3);
       store<f64>(sum, load<f64>(sum) + x * <f64>load<f32>(e, 4));
     }
@@ -124,16 +124,16 @@ export function gram_sparse(
   const sumBytes = <usize>((count + 3) & ~3) << 3;
   if (stage & BEGINS) memory.fill(sums, 0, <usize>(last - first) * sumBytes);
   for (let p: usize = 0; p < <usize>partitions; p++) {
-    const place = places + p * PLACES_BYTES, rows = load<i32>(place), entries = load<usize>(place, 16);
-    const rowStart = load<usize>(place, 24), byRow = load<usize>(place, 28), w: usize = weights ? load<usize>(weights + (p << 2)) : 0;
+    const entry = places + p * PLACES_BYTES, rows = load<i32>(entry), entries = load<usize>(entry, 16);
+    const rowStart = load<usize>(entry, 24), byRow = load<usize>(entry, 28), w: usize = weights ? load<usize>(weights + (p << 2)) : 0;
     const tiles = 1 + load<i32>(rowStart + (<usize>rows << 2)) / TILE, size = (rows + tiles - 1) / tiles;
     for (let row = 0; row < rows; row += size) {
       for (let k = first; k < last; k++) {
-        const cell = startOf(place, <usize>load<u32>(list + (<usize>k << 2)));
+        const cell = startAddress(entry, <usize>load<u32>(list + (<usize>k << 2)));
         let at = entries + (<usize>load<u32>(cell) << 3), end = entries + (<usize>load<u32>(cell, 4) << 3);
         if (tiles > 1) {
-          at = entryFrom(row, at, end);
-          end = entryFrom(row + size, at, end);
+          at = findFirstEntry(row, at, end);
+          end = findFirstEntry(row + size, at, end);
         }
         addEntries(at, end, max(0, k - base), rowStart, byRow, w, sums + <usize>(k - first) * sumBytes);
       }
@@ -141,11 +141,11 @@ export function gram_sparse(
   }
   if (!(stage & ENDS)) return;
   for (let k = first; k < last; k++) {
-    const own = sums + <usize>(k - first) * sumBytes, row = out + <usize>(k - first) * (<usize>count << 2);
+    const rowSums = sums + <usize>(k - first) * sumBytes, row = out + <usize>(k - first) * (<usize>count << 2);
     const t = load<f64>(scales + (<usize>k << 3)), m = total * load<f64>(centres + (<usize>k << 3));
     for (let c: usize = max(0, k - base); c < <usize>count; c++) {
       const slot = (<usize>base + c) << 3;
-      const sum = load<f64>(own + (c << 3)) - m * load<f64>(centres + slot);
+      const sum = load<f64>(rowSums + (c << 3)) - m * load<f64>(centres + slot);
       store<f32>(row + (c << 2), <f32>(t * load<f64>(scales + slot) * sum));
     }
   }
@@ -155,8 +155,8 @@ export function gram_sparse(
 function centre(rows: i32, x: usize, m: f64, t: f64, weights: usize, to: usize): void {
   const mean = f64x2.splat(m), by = f64x2.splat(t);
   for (const end = x + (<usize>rows << 2); x < end; x += 16, to += 16) {
-    const own = v128.load(x);
-    let low = f64x2.mul(by, f64x2.sub(low64(own), mean)), high = f64x2.mul(by, f64x2.sub(high64(own), mean));
+    const values = v128.load(x);
+    let low = f64x2.mul(by, f64x2.sub(low64(values), mean)), high = f64x2.mul(by, f64x2.sub(high64(values), mean));
     if (weights) {
       low = f64x2.mul(low, v128.load(weights));
       high = f64x2.mul(high, v128.load(weights, 16));
@@ -185,39 +185,39 @@ export function gram_dense(
   partitions: i32, places: usize, weights: usize, first: i32, last: i32, base: i32, count: i32,
   list: usize, centres: usize, scales: usize, out: usize, sums: usize, stage: i32, work: usize,
 ): void {
-  const rows = last - first, least = max(0, first - base) & ~7, width = count - least;
+  const rows = last - first, firstSlot = max(0, first - base) & ~7, width = count - firstSlot;
   const rowBytes = <usize>((width + 3) & ~3) << 2, chunk = <usize>CHUNK_ROWS << 2;
-  const C = work, own = C + <usize>rows * rowBytes, eight = own + <usize>rows * chunk;
-  const panels = eight + 8 * chunk, rest = panels + <usize>((width + 7) & ~7) * chunk;
+  const C = work, centred = C + <usize>rows * rowBytes, eight = centred + <usize>rows * chunk;
+  const panels = eight + 8 * chunk, gemmWork = panels + <usize>((width + 7) & ~7) * chunk;
   if (stage & BEGINS) memory.fill(sums, 0, 2 * <usize>rows * rowBytes);
   for (let p: usize = 0; p < <usize>partitions; p++) {
-    const place = places + p * PLACES_BYTES, all = load<i32>(place);
-    const bytes = <usize>load<i32>(place, 4) << 2, x = load<usize>(place, 20);
+    const entry = places + p * PLACES_BYTES, partitionRows = load<i32>(entry);
+    const bytes = <usize>load<i32>(entry, 4) << 2, x = load<usize>(entry, 20);
     const w: usize = weights ? load<usize>(weights + (p << 2)) : 0;
-    for (let i = 0; i < all; i += CHUNK_ROWS) {
-      const size = min(CHUNK_ROWS, all - i), from = x + (<usize>i << 2);
+    for (let i = 0; i < partitionRows; i += CHUNK_ROWS) {
+      const size = min(CHUNK_ROWS, partitionRows - i), from = x + (<usize>i << 2);
       for (let r: usize = 0; r < <usize>rows; r++) {
         const slot = <usize>first + r, column = from + <usize>load<u32>(list + (slot << 2)) * bytes;
         const m = load<f64>(centres + (slot << 3)), t = load<f64>(scales + (slot << 3));
-        centre(size, column, m, t, w ? w + (<usize>i << 3) : 0, own + r * chunk);
+        centre(size, column, m, t, w ? w + (<usize>i << 3) : 0, centred + r * chunk);
       }
       for (let c = 0; c < width; c += 8) {
-        const some = min(8, width - c);
-        for (let r: usize = 0; r < <usize>some; r++) {
-          const slot = <usize>(base + least + c) + r, column = from + <usize>load<u32>(list + (slot << 2)) * bytes;
+        const blockWidth = min(8, width - c);
+        for (let r: usize = 0; r < <usize>blockWidth; r++) {
+          const slot = <usize>(base + firstSlot + c) + r, column = from + <usize>load<u32>(list + (slot << 2)) * bytes;
           shift(size, column, load<f64>(centres + (slot << 3)), load<f64>(scales + (slot << 3)), eight + r * chunk);
         }
-        gemm_pack(1, size, some, <i32>chunk, eight, panels + (<usize>c * <usize>size << 2));
+        gemm_pack(1, size, blockWidth, <i32>chunk, eight, panels + (<usize>c * <usize>size << 2));
       }
-      gemm(0, 0, rows, width, size, <i32>chunk, own, panels, <i32>rowBytes, C, rest);
+      gemm(0, 0, rows, width, size, <i32>chunk, centred, panels, <i32>rowBytes, C, gemmWork);
       f64_add_floats(<i32>(<usize>rows * rowBytes >>> 2), C, sums);
     }
   }
   if (!(stage & ENDS)) return;
   for (let k = first; k < last; k++) {
-    const own = sums + 2 * <usize>(k - first) * rowBytes, row = out + <usize>(k - first) * (<usize>count << 2);
+    const rowSums = sums + 2 * <usize>(k - first) * rowBytes, row = out + <usize>(k - first) * (<usize>count << 2);
     for (let c = max(0, k - base); c < count; c++) {
-      store<f32>(row + (<usize>c << 2), <f32>load<f64>(own + (<usize>(c - least) << 3)));
+      store<f32>(row + (<usize>c << 2), <f32>load<f64>(rowSums + (<usize>(c - firstSlot) << 3)));
     }
   }
 }

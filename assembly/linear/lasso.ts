@@ -9,7 +9,7 @@
 //
 // P exceeds the optimum by at most P − D. Screening: Ndiaye et al. 2017, "Gap safe screening rules".
 
-import { columnOf, openRow, rowColumns, rowValues } from '../data';
+import { resolveColumn, openRow, rowColumns, rowValues } from '../data';
 
 /** Copies the labels of a directory's rows, from f32 to f64. */
 export function targets_widen(count: i32, directory: usize, out: usize): void {
@@ -23,7 +23,7 @@ export function targets_widen(count: i32, directory: usize, out: usize): void {
  * `seed` decides which. Returns the number of rows with mask 1.
  */
 export function folds_mask(count: i32, first: i32, fold: i32, folds: i32, seed: i32, mask: usize): f64 {
-  let kept: f64 = 0;
+  let trainRows: f64 = 0;
   for (let i = 0; i < count; i++) {
     const row = <u32>(first + i);
     let hash = (row / <u32>folds) * 0x9e3779b1 + <u32>seed * 0x85ebca6b;
@@ -33,12 +33,12 @@ export function folds_mask(count: i32, first: i32, fold: i32, folds: i32, seed: 
     hash *= 0x297a2d39;
     hash ^= hash >> 15;
     // The number of folds is far below 2^32, so the remainder is uniform enough.
-    const own = <i32>((row % <u32>folds + hash % <u32>folds) % <u32>folds);
-    const value: f64 = own == fold ? 0 : 1;
+    const rowFold = <i32>((row % <u32>folds + hash % <u32>folds) % <u32>folds);
+    const value: f64 = rowFold == fold ? 0 : 1;
     store<f64>(mask + (<usize>i << 3), value);
-    kept += value;
+    trainRows += value;
   }
-  return kept;
+  return trainRows;
 }
 
 /** mask ← mask · weights. Returns the sum of the new mask. */
@@ -59,7 +59,7 @@ export function mask_weigh(count: i32, weights: usize, mask: usize): f64 {
 export function residual_finish(
   rows: i32, shift: f64, mask: usize, weights: usize, y: usize, v: usize, z: usize, sums: usize,
 ): void {
-  let s: f64 = 0, ss: f64 = 0, sy: f64 = 0, held: f64 = 0, ySum: f64 = 0, yy: f64 = 0;
+  let s: f64 = 0, ss: f64 = 0, sy: f64 = 0, holdoutErrors: f64 = 0, ySum: f64 = 0, yy: f64 = 0;
   for (let i: usize = 0; i < <usize>rows << 3; i += 8) {
     const value = load<f64>(v + i) + shift;
     store<f64>(v + i, value);
@@ -69,7 +69,7 @@ export function residual_finish(
       const w = load<f64>(mask + i);
       used = w * value;
       store<f64>(z + i, used);
-      if (w == 0) held += (weights ? load<f64>(weights + i) : 1) * value * value;
+      if (w == 0) holdoutErrors += (weights ? load<f64>(weights + i) : 1) * value * value;
       ySum += w * label;
       yy += w * label * label;
     } else {
@@ -83,7 +83,7 @@ export function residual_finish(
   store<f64>(sums, s);
   store<f64>(sums, ss, 8);
   store<f64>(sums, sy, 16);
-  store<f64>(sums, held, 24);
+  store<f64>(sums, holdoutErrors, 24);
   store<f64>(sums, ySum, 32);
   store<f64>(sums, yy, 40);
 }
@@ -124,7 +124,7 @@ export function lasso_fold(
   part: usize, means: usize, t: usize, c: usize,
 ): void {
   for (let k: usize = 0; k < <usize>count; k++) {
-    const j = columnOf(list, k) << 3;
+    const j = resolveColumn(list, k) << 3;
     let sum: f64 = 0;
     let at = part + (k << 3);
     for (let p = 0; p < parts; p++, at += partBytes) sum += load<f64>(at);
@@ -139,25 +139,25 @@ export function lasso_fold(
 export function lasso_scan(
   count: i32, list: usize, l1: f64, l2: f64, c: usize, u: usize, omega: usize, out: usize,
 ): void {
-  let most: f64 = 0, ones: f64 = 0, squares: f64 = 0, over: f64 = 0, found: f64 = 0;
+  let maxSlope: f64 = 0, l1Norm: f64 = 0, squares: f64 = 0, excessSquares: f64 = 0, nonzeros: f64 = 0;
   for (let k: usize = 0; k < <usize>count; k++) {
-    const j = columnOf(list, k) << 3;
+    const j = resolveColumn(list, k) << 3;
     const o = load<f64>(omega + j);
     if (!(o > 0)) continue;
     const value = o * load<f64>(u + j), slope = load<f64>(c + j) / o;
-    most = max<f64>(most, abs<f64>(slope - l2 * value));
+    maxSlope = max<f64>(maxSlope, abs<f64>(slope - l2 * value));
     const excess = max<f64>(0, abs<f64>(slope) - l1);
-    over += excess * excess;
+    excessSquares += excess * excess;
     if (value == 0) continue;
-    ones += abs<f64>(value);
+    l1Norm += abs<f64>(value);
     squares += value * value;
-    found += 1;
+    nonzeros += 1;
   }
-  store<f64>(out, most);
-  store<f64>(out, ones, 8);
+  store<f64>(out, maxSlope);
+  store<f64>(out, l1Norm, 8);
   store<f64>(out, squares, 16);
-  store<f64>(out, over, 24);
-  store<f64>(out, found, 32);
+  store<f64>(out, excessSquares, 24);
+  store<f64>(out, nonzeros, 32);
 }
 
 /**
@@ -168,9 +168,9 @@ export function lasso_screen(
   count: i32, list: usize, l1: f64, l2: f64, s: f64, radius: f64,
   c: usize, u: usize, omega: usize, out: usize,
 ): i32 {
-  let kept: usize = 0;
+  let length: usize = 0;
   for (let k: usize = 0; k < <usize>count; k++) {
-    const variable = columnOf(list, k);
+    const variable = resolveColumn(list, k);
     const j = variable << 3;
     const o = load<f64>(omega + j);
     if (!(o > 0)) continue;
@@ -180,10 +180,10 @@ export function lasso_screen(
       const reach = s * abs<f64>(load<f64>(c + j)) + wide;
       if (reach < l1 * o) continue;
     }
-    store<i32>(out + (kept << 2), <i32>variable);
-    kept++;
+    store<i32>(out + (length << 2), <i32>variable);
+    length++;
   }
-  return <i32>kept;
+  return <i32>length;
 }
 
 /**
@@ -194,28 +194,28 @@ export function lasso_violators(
   count: i32, list: usize, l1: f64,
   c: usize, omega: usize, slotOf: usize, out: usize, priorities: usize,
 ): i32 {
-  let found: usize = 0;
+  let length: usize = 0;
   for (let k: usize = 0; k < <usize>count; k++) {
-    const j = columnOf(list, k);
+    const j = resolveColumn(list, k);
     const o = load<f64>(omega + (j << 3));
-    const over = abs<f64>(load<f64>(c + (j << 3))) - l1 * o;
-    if (!(o > 0) || !(over > 0) || load<i32>(slotOf + (j << 2)) >= 0) continue;
-    store<i32>(out + (found << 2), <i32>j);
-    store<f64>(priorities + (found << 3), over);
-    found++;
+    const violation = abs<f64>(load<f64>(c + (j << 3))) - l1 * o;
+    if (!(o > 0) || !(violation > 0) || load<i32>(slotOf + (j << 2)) >= 0) continue;
+    store<i32>(out + (length << 2), <i32>j);
+    store<f64>(priorities + (length << 3), violation);
+    length++;
   }
-  return <i32>found;
+  return <i32>length;
 }
 
 /** Writes the indices of all variables with u ≠ 0 to `out`. Returns their count. */
 export function lasso_support(columns: i32, u: usize, out: usize): i32 {
-  let found: usize = 0;
+  let length: usize = 0;
   for (let j: usize = 0; j < <usize>columns; j++) {
     if (load<f64>(u + (j << 3)) == 0) continue;
-    store<i32>(out + (found << 2), <i32>j);
-    found++;
+    store<i32>(out + (length << 2), <i32>j);
+    length++;
   }
-  return <i32>found;
+  return <i32>length;
 }
 
 /** Sets up a block's subproblem (block.ts). Writes for each slot: u, g = λ₂ω²u − c, λ₁ω, λ₂ω² + damping, ω. */
@@ -245,7 +245,7 @@ export function lasso_changes(
   count: i32, list: usize, next: usize, u: usize, means: usize, t: usize,
   outList: usize, outValues: usize, sums: usize,
 ): i32 {
-  let found: usize = 0;
+  let length: usize = 0;
   let shift: f64 = 0;
   for (let k: usize = 0; k < <usize>count; k++) {
     const variable = load<i32>(list + (k << 2));
@@ -256,12 +256,12 @@ export function lasso_changes(
     store<f64>(u + j, value);
     const beta = change * load<f64>(t + j);
     shift += beta * load<f64>(means + j);
-    store<i32>(outList + (found << 2), variable);
-    store<f64>(outValues + (found << 3), -beta);
-    found++;
+    store<i32>(outList + (length << 2), variable);
+    store<f64>(outValues + (length << 3), -beta);
+    length++;
   }
   store<f64>(sums, shift);
-  return <i32>found;
+  return <i32>length;
 }
 
 /** Writes β = t u in f32. Returns Σ m β in f64. */

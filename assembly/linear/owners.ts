@@ -7,7 +7,7 @@
 
 // @ts-ignore: decorator
 @inline
-function marksOf(words: i32, partition: i32, word: i32, marks: usize): u32 {
+function loadMarks(words: i32, partition: i32, word: i32, marks: usize): u32 {
   return load<u32>(marks + ((<usize>partition * <usize>words + <usize>word) << 2));
 }
 
@@ -28,13 +28,13 @@ export function owners_count(
   first: i32, last: i32, words: i32, partitions: i32, partition: i32, marks: usize, taken: usize, common: usize,
 ): void {
   for (let word = first; word < last; word++) {
-    let left = marksOf(words, partition, word, marks);
-    for (let owner = word % partitions; left; owner = owner + 1 == partitions ? 0 : owner + 1) {
-      const owned = left & marksOf(words, owner, word, marks);
-      left ^= owned;
+    let remaining = loadMarks(words, partition, word, marks);
+    for (let owner = word % partitions; remaining; owner = owner + 1 == partitions ? 0 : owner + 1) {
+      const owned = remaining & loadMarks(words, owner, word, marks);
+      remaining ^= owned;
       advance(taken, owner, popcnt(owned));
       for (let p = 0; owner == partition && p < partitions; p++) {
-        if (p != partition) advance(common, p, popcnt(owned & marksOf(words, p, word, marks)));
+        if (p != partition) advance(common, p, popcnt(owned & loadMarks(words, p, word, marks)));
       }
     }
   }
@@ -44,7 +44,7 @@ export function owners_count(
  * Gives each column of `partition` a place. Columns of one owner get consecutive places, ascending. Arrays are i32.
  *
  *   next     by owner: the place of its next column. The columns that `partition` owns must begin at 0
- *   listed   by partition p: the index in `ids` at which the list of p goes on
+ *   listed   by partition p: the index in `ids` at which the list of p continues
  *   places   gets the place of each column of `partition` in these words, in the order of the columns
  *   ids      gets each own column at its place, and in the list of p the places of the own columns that p uses
  */
@@ -53,11 +53,11 @@ export function owners_place(
   places: usize, ids: usize,
 ): void {
   for (let word = first; word < last; word++) {
-    const used = marksOf(words, partition, word, marks);
-    let left = used;
-    for (let owner = word % partitions; left; owner = owner + 1 == partitions ? 0 : owner + 1) {
-      const owned = left & marksOf(words, owner, word, marks);
-      left ^= owned;
+    const used = loadMarks(words, partition, word, marks);
+    let remaining = used;
+    for (let owner = word % partitions; remaining; owner = owner + 1 == partitions ? 0 : owner + 1) {
+      const owned = remaining & loadMarks(words, owner, word, marks);
+      remaining ^= owned;
       const start = advance(next, owner, popcnt(owned));
       for (let bits = owned, place = start; bits; bits &= bits - 1, place++) {
         store<i32>(places + (<usize>popcnt(used & ~bits & (bits - 1)) << 2), place);
@@ -65,7 +65,7 @@ export function owners_place(
       }
       for (let p = 0; owner == partition && p < partitions; p++) {
         if (p == partition) continue;
-        for (let bits = owned & marksOf(words, p, word, marks); bits; bits &= bits - 1) {
+        for (let bits = owned & loadMarks(words, p, word, marks); bits; bits &= bits - 1) {
           store<i32>(ids + (<usize>advance(listed, p, 1) << 2), start + popcnt(owned & ~bits & (bits - 1)));
         }
       }

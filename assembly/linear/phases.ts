@@ -13,8 +13,8 @@ import { hsum64 } from '../simd';
  */
 export function phase_targets(numbers: i32, count: i32, directory: usize, y: usize): void {
   for (let i = 0; i < count; i++) {
-    const own: f64 = numbers ? <f64>load<f32>(directory, 12) : load<i32>(directory, 12) == 1 ? 1 : -1;
-    store<f64>(y, own);
+    const target: f64 = numbers ? <f64>load<f32>(directory, 12) : load<i32>(directory, 12) == 1 ? 1 : -1;
+    store<f64>(y, target);
     directory += 16;
     y += 8;
   }
@@ -24,9 +24,9 @@ export function phase_targets(numbers: i32, count: i32, directory: usize, y: usi
 export function phase_residuals(n: i32, mean: f64, y: usize, u: usize): void {
   const end = y + (<usize>n << 3);
   for (; y < end; y += 8, u += 8) {
-    const own = load<f64>(y) - mean;
-    store<f64>(y, own);
-    store<f64>(u, -own);
+    const target = load<f64>(y) - mean;
+    store<f64>(y, target);
+    store<f64>(u, -target);
   }
 }
 
@@ -36,17 +36,17 @@ export function phase_square_sums(n: i32, t: f64, y: usize, u: usize, sums: usiz
   let squares = f64x2.splat(0), slopes = squares, products = squares;
   const body = u + (<usize>(n & ~1) << 3);
   for (; u < body; u += 16, y += 16) {
-    const own = f64x2.add(v128.load(u), tv);
-    squares = f64x2.add(squares, f64x2.mul(own, own));
-    slopes = f64x2.add(slopes, own);
-    products = f64x2.add(products, f64x2.mul(own, v128.load(y)));
+    const residual = f64x2.add(v128.load(u), tv);
+    squares = f64x2.add(squares, f64x2.mul(residual, residual));
+    slopes = f64x2.add(slopes, residual);
+    products = f64x2.add(products, f64x2.mul(residual, v128.load(y)));
   }
   let a = hsum64(squares), b = hsum64(slopes), c = hsum64(products);
   if (n & 1) {
-    const own = load<f64>(u) + t;
-    a += own * own;
-    b += own;
-    c += own * load<f64>(y);
+    const residual = load<f64>(u) + t;
+    a += residual * residual;
+    b += residual;
+    c += residual * load<f64>(y);
   }
   store<f64>(sums, load<f64>(sums) + 0.5 * a);
   store<f64>(sums, load<f64>(sums, 8) + b, 8);
@@ -63,20 +63,20 @@ export function phase_logistic_slopes(
 ): void {
   let loss: f64 = 0, slopes: f64 = 0, curvature: f64 = 0, mass1: f64 = 0, mass0: f64 = 0, entropy: f64 = 0;
   for (let i = 0; i < n; i++) {
-    const own = load<f64>(y);
-    const m = own * (load<f64>(z) + t);
+    const target = load<f64>(y);
+    const m = target * (load<f64>(z) + t);
     const e = exp64(-abs(m)), inverse = 1 / (1 + e);
-    const c = own > 0 ? c1 : c0;
+    const c = target > 0 ? c1 : c0;
     const a = c * (m > 0 ? e * inverse : inverse);
     const f = c * (log1p64(e) + max<f64>(-m, 0));
     loss += f;
-    slopes -= own * a;
+    slopes -= target * a;
     curvature += c * (e * inverse * inverse);
-    if (own > 0) mass1 += a;
+    if (target > 0) mass1 += a;
     else mass0 += a;
     // The entropy is H(a) = f + a m. The test avoids 0 · ∞ for an infinite margin m.
     entropy += f + (a > 0 ? a * m : 0);
-    store<f64>(g, own > 0 ? -s1 * a : s0 * a);
+    store<f64>(g, target > 0 ? -s1 * a : s0 * a);
     y += 8;
     z += 8;
     g += 8;
@@ -126,16 +126,16 @@ export function phase_gradient(
   n: i32, parts: i32, slopes: f64, x: usize, m: usize, r: usize, out: usize,
 ): f64 {
   const bytes = <usize>n << 3;
-  let most: f64 = 0;
+  let largest: f64 = 0;
   for (let at: usize = 0; at < bytes; at += 8) {
     let sum = load<f64>(x + at);
     for (let p: usize = 1; p < <usize>parts; p++) sum += load<f64>(x + p * bytes + at);
     if (m) sum -= slopes * load<f64>(m + at);
     if (r) sum *= load<f64>(r + at);
     store<f64>(out + at, sum);
-    most = max(most, abs(sum));
+    largest = max(largest, abs(sum));
   }
-  return most;
+  return largest;
 }
 
 /** Σ max(0, s |g_j| − l)². This is twice the conjugate of the penalty l ‖w‖₁ + ‖w‖²/2 at the gradient s g. */
@@ -143,8 +143,8 @@ export function phase_excess(n: i32, s: f64, l: f64, g: usize): f64 {
   let sum: f64 = 0;
   const end = g + (<usize>n << 3);
   for (; g < end; g += 8) {
-    const own = max<f64>(s * abs(load<f64>(g)) - l, 0);
-    sum += own * own;
+    const excess = max<f64>(s * abs(load<f64>(g)) - l, 0);
+    sum += excess * excess;
   }
   return sum;
 }
@@ -154,9 +154,9 @@ export function phase_penalty(n: i32, l1: f64, l2: f64, w: usize): f64 {
   let absolute: f64 = 0, squares: f64 = 0;
   const end = w + (<usize>n << 3);
   for (; w < end; w += 8) {
-    const own = load<f64>(w);
-    absolute += abs(own);
-    squares += own * own;
+    const weight = load<f64>(w);
+    absolute += abs(weight);
+    squares += weight * weight;
   }
   return l1 * absolute + 0.5 * l2 * squares;
 }

@@ -28,8 +28,8 @@ export function rows_standardize(
   const bytes = storage == STORAGE_U8 ? <usize>stride : <usize>stride << 2;
   for (let i = 0; i < rows; i++) {
     for (let j: usize = 0; j < <usize>d; j++) {
-      const own = storage == STORAGE_U8 ? <f32>load<u8>(x + j) : load<f32>(x + (j << 2));
-      store<f32>(out + (j << 2), <f32>(load<f64>(factors + (j << 3)) * (<f64>(scale * own) - load<f64>(shifts + (j << 3)))));
+      const value = storage == STORAGE_U8 ? <f32>load<u8>(x + j) : load<f32>(x + (j << 2));
+      store<f32>(out + (j << 2), <f32>(load<f64>(factors + (j << 3)) * (<f64>(scale * value) - load<f64>(shifts + (j << 3)))));
     }
     for (let j = <usize>d; j < <usize>outStride; j++) store<f32>(out + (j << 2), 0);
     x += bytes;
@@ -76,12 +76,12 @@ export function rows_standardize_reversibly(
   const one = i32x4.splat(1), end = <usize>stride << 3;
   let j: usize = 0;
   for (let i = 0; i < n; i += 4) {
-    const given = v128.load(x);
+    const original = v128.load(x);
     const y = joinHalves(
-      f64x2.mul(v128.load(factors + j), f64x2.sub(f64x2.promote_low_f32x4(given), v128.load(shifts + j))),
-      f64x2.mul(v128.load(factors + j, 16), f64x2.sub(upperHalf(given), v128.load(shifts + j, 16))),
+      f64x2.mul(v128.load(factors + j), f64x2.sub(f64x2.promote_low_f32x4(original), v128.load(shifts + j))),
+      f64x2.mul(v128.load(factors + j, 16), f64x2.sub(upperHalf(original), v128.load(shifts + j, 16))),
     );
-    const error = i32x4.sub(given, invert(y, shifts + j, inverses + j));
+    const error = i32x4.sub(original, invert(y, shifts + j, inverses + j));
     if (v128.any_true(i32x4.gt_u(i32x4.abs(error), one))) return i;
     store<u8>(corrections++, i32x4.bitmask(i32x4.neg(error)) | (i32x4.bitmask(error) << 4));
     v128.store(x, y);
@@ -115,9 +115,9 @@ export function entries_standardize_reversibly(
 ): i32 {
   for (let i = 0; i < n; i++) {
     const j = <usize>load<u32>(index + (<usize>i << 2)) << 3, at = value + (<usize>i << 2);
-    const given = load<f32>(at), shift = load<f64>(shifts + j);
-    const y = <f32>(load<f64>(factors + j) * (<f64>given - shift));
-    const error = reinterpret<i32>(given) - invertOne(y, shift, load<f64>(inverses + j));
+    const original = load<f32>(at), shift = load<f64>(shifts + j);
+    const y = <f32>(load<f64>(factors + j) * (<f64>original - shift));
+    const error = reinterpret<i32>(original) - invertOne(y, shift, load<f64>(inverses + j));
     if (<u32>(error + 1) > 2) return i;
     const byte = corrections + (<usize>i >> 2);
     store<u8>(byte, <i32>load<u8>(byte) | ((i32(error > 0) | (i32(error < 0) << 4)) << (i & 3)));

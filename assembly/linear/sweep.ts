@@ -14,21 +14,21 @@ const PLACES_BYTES: usize = 32;
 /** Address of column j's element in a partition's `starts`. */
 // @ts-ignore: decorator
 @inline
-function startOf(place: usize, j: usize): usize {
-  return load<usize>(place, 12) + (<usize>load<u32>(load<usize>(place, 8) + (j << 2)) << 2);
+function startAddress(entry: usize, j: usize): usize {
+  return load<usize>(entry, 12) + (<usize>load<u32>(load<usize>(entry, 8) + (j << 2)) << 2);
 }
 
 /** Returns the number of entries in the listed columns (dense: rows × columns). places: see gram.ts. */
 export function sweep_entries(count: i32, list: usize, partitions: i32, places: usize): i32 {
   let sum = 0;
   for (let p: usize = 0; p < <usize>partitions; p++) {
-    const place = places + p * PLACES_BYTES;
-    if (load<usize>(place, 20)) {
-      sum += count * load<i32>(place);
+    const entry = places + p * PLACES_BYTES;
+    if (load<usize>(entry, 20)) {
+      sum += count * load<i32>(entry);
       continue;
     }
     for (let k: usize = 0; k < <usize>count << 2; k += 4) {
-      const cell = startOf(place, <usize>load<u32>(list + k));
+      const cell = startAddress(entry, <usize>load<u32>(list + k));
       sum += load<i32>(cell, 4) - load<i32>(cell);
     }
   }
@@ -44,20 +44,20 @@ export function sweep_pack(
     store<i32>(starts + k, <i32>((to - entries) >> 3));
     const j = <usize>load<u32>(list + k);
     for (let p: usize = 0; p < <usize>partitions; p++) {
-      const place = places + p * PLACES_BYTES;
+      const entry = places + p * PLACES_BYTES;
       const first = load<i32>(firsts + (p << 2));
-      const x = load<usize>(place, 20);
+      const x = load<usize>(entry, 20);
       if (x) {
-        const column = x + j * (<usize>load<i32>(place, 4) << 2);
-        for (let i = 0; i < load<i32>(place); i++, to += 8) {
+        const column = x + j * (<usize>load<i32>(entry, 4) << 2);
+        for (let i = 0; i < load<i32>(entry); i++, to += 8) {
           store<i32>(to, first + i);
           store<f32>(to, load<f32>(column + (<usize>i << 2)), 4);
         }
         continue;
       }
-      const cell = startOf(place, j);
-      const end = load<usize>(place, 16) + (<usize>load<u32>(cell, 4) << 3);
-      for (let at = load<usize>(place, 16) + (<usize>load<u32>(cell) << 3); at < end; at += 8, to += 8) {
+      const cell = startAddress(entry, j);
+      const end = load<usize>(entry, 16) + (<usize>load<u32>(cell, 4) << 3);
+      for (let at = load<usize>(entry, 16) + (<usize>load<u32>(cell) << 3); at < end; at += 8, to += 8) {
         store<i32>(to, first + load<i32>(at));
         store<f32>(to, load<f32>(at, 4), 4);
       }
@@ -102,7 +102,7 @@ export function lasso_sweep(
   count: i32, list: usize, starts: usize, entries: usize, l1: f64, l2: f64, n: f64, residualSum: f64,
   v: usize, w: usize, means: usize, t: usize, omega: usize, u: usize, shift: usize,
 ): f64 {
-  let fallen: f64 = 0;
+  let improvement: f64 = 0;
   let s = load<f64>(shift);
   for (let k: usize = 0; k < <usize>count << 2; k += 4) {
     const j = <usize>load<u32>(list + k) << 3;
@@ -120,7 +120,7 @@ export function lasso_sweep(
     const change = after - before;
     if (change == 0) continue;
     store<f64>(u + j, after);
-    fallen -= change * (g + 0.5 * h * change) + penalty * (abs<f64>(after) - abs<f64>(before));
+    improvement -= change * (g + 0.5 * h * change) + penalty * (abs<f64>(after) - abs<f64>(before));
     const a = -scale * change;
     let at = from;
     for (; at + 16 <= end; at += 16) {
@@ -136,7 +136,7 @@ export function lasso_sweep(
     s -= a * m;
   }
   store<f64>(shift, s);
-  return fallen;
+  return improvement;
 }
 
 /**
@@ -146,16 +146,16 @@ export function lasso_sweep(
 export function lasso_active(
   count: i32, list: usize, l1: f64, c: usize, u: usize, omega: usize, out: usize,
 ): i32 {
-  let found: usize = 0;
+  let length: usize = 0;
   for (let k: usize = 0; k < <usize>count; k++) {
     const number = list ? <usize>load<u32>(list + (k << 2)) : k;
     const j = number << 3;
     const o = load<f64>(omega + j);
     if (load<f64>(u + j) == 0 && !(o > 0 && abs<f64>(load<f64>(c + j)) > l1 * o)) continue;
-    store<i32>(out + (found << 2), <i32>number);
-    found++;
+    store<i32>(out + (length << 2), <i32>number);
+    length++;
   }
-  return <i32>found;
+  return <i32>length;
 }
 
 /** Number of differences between successive iterates that the extrapolation combines. */

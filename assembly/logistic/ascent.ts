@@ -8,14 +8,14 @@
 //   m − m₀ − q (σ(−m) − a_old) = 0          m₀ = y x·w,  q = σ′ c (‖x‖² + B²)/l2
 //
 // The left side increases with m. Newton's method, kept inside a bracket, finds the root (Yu, Huang and Lin 2011). σ′
-// is the number of lanes that ascend in parallel, and damps their steps (Ma et al. 2015). The intercept is a feature
+// is the number of replicas that ascend in parallel, and damps their steps (Ma et al. 2015). The intercept is a feature
 // with the value B: a step that moves w by x moves b = w_d by B².
 import { exp64, log64 } from '../math';
 import { addRow, dotRow } from './row';
 
 /** Rows per group. Neighbouring rows are read together, in file order. */
 const GROUP: i32 = 32;
-/** Most Newton steps per row. If they are not enough, the next pass continues. */
+/** Maximum Newton steps per row. If they are not enough, the next pass continues. */
 const STEPS: i32 = 20;
 
 /** norms_i ← ‖x_i‖², f64. Returns their sum. */
@@ -36,16 +36,16 @@ export function logistic_norms(count: i32, directory: usize, norms: usize): f64 
 /** Finds the root m and returns σ(−m). The last Newton step updates σ linearly, which saves an exp. */
 // @ts-ignore: decorator
 @inline
-function dualAfter(m0: f64, p0: f64, a: f64, q: f64): f64 {
+function solveDual(m0: f64, p0: f64, a: f64, q: f64): f64 {
   const reach = m0 + q * (p0 - a);
   let low = min<f64>(m0, reach), high = max<f64>(m0, reach);
   let m = m0, p = p0;
   for (let step = 0; step < STEPS; step++) {
     const slope = p * (1 - p);
-    const off = m - m0 - q * (p - a);
-    if (off > 0) high = m;
+    const residual = m - m0 - q * (p - a);
+    if (residual > 0) high = m;
     else low = m;
-    const change = off / (1 + q * slope);
+    const change = residual / (1 + q * slope);
     if (abs(change) < 0.01) return min<f64>(1, max<f64>(0, p + slope * change));
     m -= change;
     if (m <= low || m >= high) m = 0.5 * (low + high);
@@ -56,9 +56,9 @@ function dualAfter(m0: f64, p0: f64, a: f64, q: f64): f64 {
 }
 
 /**
- * Ascends over the groups g = (a·j + c) mod `groups`, for j = first … last − 1, of one lane's `count` rows.
+ * Ascends over the groups g = (a·j + c) mod `groups`, for j = first … last − 1, of one replica's `count` rows.
  *
- *   w               (d + 1) f64, private to the lane; the last one is b
+ *   w               (d + 1) f64, private to the replica; the last one is b
  *   alpha, norms    f64 for each row
  *   inverse, boost  1/l2; B², or 0 without an intercept
  *
@@ -70,7 +70,7 @@ export function logistic_ascent(
   inverse: f64, boost: f64, lanes: f64, w: usize, alpha: usize, norms: usize, sums: usize,
 ): void {
   const last8 = <usize>d << 3;
-  let met: f64 = 0, loss: f64 = 0;
+  let gapEstimate: f64 = 0, loss: f64 = 0;
   for (let j = first; j < last; j++) {
     const group = <i32>((<u64>a * <u64>j + <u64>c) % <u64>groups) * GROUP;
     const end = min(group + GROUP, count);
@@ -84,25 +84,25 @@ export function logistic_ascent(
       const z = dotRow(n, columns, values, d, 1, w) + load<f64>(w + last8);
       const m = positive ? z : -z, weight = positive ? c1 : c0;
       const e = exp64(-abs(m)), p = (m > 0 ? e : 1) / (1 + e);
-      const old = load<f64>(dual), off = p - old;
-      met += weight * off * off / (p * (1 - p) + old * (1 - old) + 1e-300);
+      const old = load<f64>(dual), residual = p - old;
+      gapEstimate += weight * residual * residual / (p * (1 - p) + old * (1 - old) + 1e-300);
       loss += weight * max<f64>(0, -m);
       if (positive) factors1 *= 1 + e;
       else factors0 *= 1 + e;
-      const share = weight * lanes * inverse;
-      const now = dualAfter(m, p, old, share * (load<f64>(norms + (<usize>i << 3)) + boost));
-      store<f64>(dual, now);
-      const step = positive ? share * (now - old) : share * (old - now);
+      const factor = weight * lanes * inverse;
+      const updated = solveDual(m, p, old, factor * (load<f64>(norms + (<usize>i << 3)) + boost));
+      store<f64>(dual, updated);
+      const step = positive ? factor * (updated - old) : factor * (old - updated);
       addRow(n, columns, values, d, 1, step, w);
       store<f64>(w + last8, load<f64>(w + last8) + boost * step);
     }
     loss += c0 * log64(factors0) + c1 * log64(factors1);
   }
-  store<f64>(sums, load<f64>(sums) + met);
+  store<f64>(sums, load<f64>(sums) + gapEstimate);
   store<f64>(sums, load<f64>(sums, 8) + loss, 8);
 }
 
-/** Merges lanes: w ← w + share · Σ_p (x_p − w), for `parts` vectors x_p of n values that lie one after the other. */
+/** Merges replicas: w ← w + share · Σ_p (x_p − w), for `parts` vectors x_p of n values that lie one after the other. */
 export function f64_merge(n: i32, parts: i32, share: f64, x: usize, w: usize): void {
   const bytes = <usize>n << 3;
   for (let at: usize = 0; at < bytes; at += 8) {

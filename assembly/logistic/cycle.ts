@@ -17,8 +17,8 @@ export function logistic_cycle(
   count: i32, list: usize, partitions: i32, places: usize, l1: f64, l2: f64, w: usize, g: usize, diagonal: usize,
   step: usize, sum: usize,
 ): i32 {
-  let kept: usize = 0;
-  let off: f64 = 0;
+  let activeBytes: usize = 0;
+  let violations: f64 = 0;
   for (let k: usize = 0; k < <usize>count << 2; k += 4) {
     const j = <usize>load<u32>(list + k);
     const at = j << 3;
@@ -42,14 +42,14 @@ export function logistic_cycle(
       slope += a + b;
     }
     if (value == 0 && abs(slope) <= l1) continue;
-    off += value > 0 ? abs(slope + l1) : value < 0 ? abs(slope - l1) : abs(slope) - l1;
-    store<i32>(list + kept, <i32>j);
-    kept += 4;
+    violations += value > 0 ? abs(slope + l1) : value < 0 ? abs(slope - l1) : abs(slope) - l1;
+    store<i32>(list + activeBytes, <i32>j);
+    activeBytes += 4;
     // 1e-12 avoids dividing by a curvature of 0. The next quadratic model corrects the resulting step.
     const curvature = load<f64>(diagonal + at) + l2 + 1e-12;
-    const aim = curvature * value - slope;
-    const size = max<f64>(0, abs(aim) - l1) / curvature;
-    const change = (aim < 0 ? -size : size) - value;
+    const target = curvature * value - slope;
+    const size = max<f64>(0, abs(target) - l1) / curvature;
+    const change = (target < 0 ? -size : size) - value;
     if (change == 0) continue;
     store<f64>(step + at, moved + change);
     for (let p: usize = 0; p < <usize>partitions << 4; p += 16) {
@@ -62,8 +62,8 @@ export function logistic_cycle(
       }
     }
   }
-  store<f64>(sum, load<f64>(sum) + off);
-  return <i32>(kept >>> 2);
+  store<f64>(sum, load<f64>(sum) + violations);
+  return <i32>(activeBytes >>> 2);
 }
 
 /** records_i ← {0, h_i} for n rows. */

@@ -6,24 +6,24 @@
 //
 // For dense rows, Y is the matrix of √h x, and gemm.ts computes G = YᵀY, some rows of Y and of G at a time. Sparse rows
 // and mostly blank images are added row by row, which is at least as fast for them.
-import { isDense, openRow, rowColumns, rowValues, valueAt, valuesAt } from '../data';
+import { isDense, openRow, rowColumns, rowValues, loadValue, loadValues4 } from '../data';
 import { gemm, gemm_pack } from '../linalg/gemm';
 import { madd } from '../simd';
 
 /**
- * OPEN: rows of Y multiplied at once. BLOCK: rows of G computed at once; it is small because work above the diagonal is
+ * BATCH: rows of Y multiplied at once. BLOCK: rows of G computed at once; it is small because work above the diagonal is
  * wasted.
  */
-const OPEN: i32 = 256;
+const BATCH: i32 = 256;
 const BLOCK: i32 = 16;
 
 /**
- * G += YᵀY for `rows` rows of Y. The buffer Y must hold OPEN rows, then BLOCK rows of G, the panels, and gemm's
+ * G += YᵀY for `rows` rows of Y. The buffer Y must hold BATCH rows, then BLOCK rows of G, the panels, and gemm's
  * scratch.
  */
 function addProduct(rows: i32, k: i32, rowBytes: usize, Y: usize, G: usize): void {
-  const C = Y + <usize>OPEN * rowBytes, panels = C + <usize>BLOCK * rowBytes;
-  const work = panels + (<usize>OPEN << 5) * (<usize>(k + 7) >> 3);
+  const C = Y + <usize>BATCH * rowBytes, panels = C + <usize>BLOCK * rowBytes;
+  const work = panels + (<usize>BATCH << 5) * (<usize>(k + 7) >> 3);
   gemm_pack(0, rows, k, <i32>rowBytes, Y, panels);
   for (let top = 0; top < k; top += BLOCK) {
     const last = min(top + BLOCK, k);
@@ -45,11 +45,11 @@ function pick(storage: i32, d: i32, k: i32, map: usize, s: f32, scale: f32, x: u
   const by = s * scale, intercept = load<i32>(map + (<usize>d << 2)) >= 0;
   let m: usize = 0;
   if (k - i32(intercept) == d) {
-    for (; m < <usize>d; m += 4) v128.store(to + (m << 2), f32x4.mul(f32x4.splat(by), valuesAt(storage, x, m)));
+    for (; m < <usize>d; m += 4) v128.store(to + (m << 2), f32x4.mul(f32x4.splat(by), loadValues4(storage, x, m)));
     m = <usize>d << 2;
   } else {
     for (let j: usize = 0; j < <usize>d; j++) {
-      store<f32>(to + m, by * valueAt(storage, x, j));
+      store<f32>(to + m, by * loadValue(storage, x, j));
       m += <usize>select<i32>(4, 0, load<i32>(map + (j << 2)) >= 0);
     }
   }
@@ -61,7 +61,7 @@ function gramDense(
   storage: i32, count: i32, spacing: f64, directory: usize, d: i32, scale: f32, h: usize, map: usize, k: i32, G: usize, Y: usize,
 ): void {
   const rowBytes = (<usize>k * 4 + 16) & ~15;
-  let open = 0, left = 0.5 * spacing;
+  let buffered = 0, left = 0.5 * spacing;
   for (let i = 0; i < count; i++) {
     let weight = load<f64>(h + (<usize>i << 3));
     if (weight < spacing) {
@@ -71,12 +71,12 @@ function gramDense(
       weight = spacing;
     }
     const s = <f32>sqrt<f64>(weight);
-    pick(storage, d, k, map, s, scale, load<usize>(directory + (<usize>i << 4)), Y + <usize>open * rowBytes);
-    if (++open < OPEN) continue;
-    addProduct(open, k, rowBytes, Y, G);
-    open = 0;
+    pick(storage, d, k, map, s, scale, load<usize>(directory + (<usize>i << 4)), Y + <usize>buffered * rowBytes);
+    if (++buffered < BATCH) continue;
+    addProduct(buffered, k, rowBytes, Y, G);
+    buffered = 0;
   }
-  if (open > 0) addProduct(open, k, rowBytes, Y, G);
+  if (buffered > 0) addProduct(buffered, k, rowBytes, Y, G);
 }
 
 /**
@@ -98,7 +98,7 @@ export function logistic_gram(
   }
   const slots = work + (<usize>(2 * (d + 16)) << 2);
   const picked = slots + (<usize>(d + 2) << 2);
-  const own = load<i32>(map + (<usize>d << 2));
+  const interceptSlot = load<i32>(map + (<usize>d << 2));
   let left = 0.5 * spacing;
   for (let i = 0; i < count; i++) {
     let weight = load<f64>(h + (<usize>i << 3));
@@ -118,12 +118,12 @@ export function logistic_gram(
       store<f32>(picked + m, load<f32>(values + j));
       m += <usize>select<i32>(4, 0, slot >= 0);
     }
-    if (own >= 0) {
-      store<i32>(slots + m, own);
+    if (interceptSlot >= 0) {
+      store<i32>(slots + m, interceptSlot);
       store<f32>(picked + m, 1);
       m += 4;
     }
-    if (m == <usize>k << 2) addWhole(m, <f32>weight, picked, G);
+    if (m == <usize>k << 2) addFullRow(m, <f32>weight, picked, G);
     else addPicked(m, <f32>weight, picked, slots, G);
   }
 }
@@ -131,7 +131,7 @@ export function logistic_gram(
 /** Adds a row that has a value in every slot, so G is updated sequentially. */
 // @ts-ignore: decorator
 @inline
-function addWhole(bytes: usize, weight: f32, x: usize, G: usize): void {
+function addFullRow(bytes: usize, weight: f32, x: usize, G: usize): void {
   for (let a: usize = 0; a < bytes; a += 4) {
     const s = weight * load<f32>(x + a);
     const sv = f32x4.splat(s);

@@ -12,7 +12,7 @@
 // All are convex in η with infimum 0. So the dual point u = c f′ has a finite value, f − u (η − o), which bounds the
 // optimum (src/models/linear/solvers/newton/certificate.ts).
 import { exp64, log1p64, log64 } from '../math';
-import { addRow, columnsOf, dotRow, pairsOf, valuesOf } from './row';
+import { addRow, pairColumns, dotRow, loadPairs, pairValues } from './row';
 
 export const LOGISTIC: i32 = 0;
 export const HUBER: i32 = 1;
@@ -25,7 +25,7 @@ const FLAT: f64 = 1e-4;
 
 // @ts-ignore: decorator
 @inline
-function labelOf(loss: i32, shape: f64, entry: usize): f64 {
+function loadLabel(loss: i32, shape: f64, entry: usize): f64 {
   if (loss == LOGISTIC) return load<i32>(entry, 12) > 0 ? 1 : -1;
   if (loss == HINGE) return <f64>load<i32>(entry, 12) == shape ? 1 : -1;
   return <f64>load<f32>(entry, 12);
@@ -39,7 +39,7 @@ function exp(x: f64): f64 {
 }
 
 /** Half the unit deviance of y from μ = exp(η). */
-function devianceOf(y: f64, eta: f64, p: f64): f64 {
+function computeDeviance(y: f64, eta: f64, p: f64): f64 {
   const mu = exp(eta);
   if (p == 1) return y > 0 ? mu - y + y * (log64(y) - eta) : mu;
   if (p == 2) return y / mu - 1 + eta - log64(y);
@@ -52,33 +52,33 @@ function devianceOf(y: f64, eta: f64, p: f64): f64 {
  * loss is linear, the curvature comes from the flattest tangent parabola above it, as in rows.ts.
  */
 function differentiate(loss: i32, shape: f64, y: f64, eta: f64, moved: f64, out: usize): void {
-  let value: f64, slope: f64, bend: f64;
+  let value: f64, slope: f64, curvature: f64;
   if (loss == LOGISTIC) {
     const m = y * eta, e = exp64(-abs(m)), a = (m > 0 ? e : 1) / (1 + e);
     value = log1p64(e) + max<f64>(0, -m);
     slope = -y * a;
-    bend = a * (1 - a);
+    curvature = a * (1 - a);
     const bound: f64 = m < -1e-3 ? (1 - e) / ((1 + e) * -2 * m) : 0.25;
-    if (m < 0) bend += min<f64>(1, moved) * max<f64>(0, bound - bend);
+    if (m < 0) curvature += min<f64>(1, moved) * max<f64>(0, bound - curvature);
   } else if (loss == HUBER) {
-    const off = eta - y, size = abs(off);
-    value = size <= shape ? 0.5 * off * off : shape * (size - 0.5 * shape);
-    slope = min<f64>(shape, max<f64>(-shape, off));
-    bend = size <= shape ? 1 : (max<f64>(FLAT, min<f64>(1, moved / shape)) * shape) / size;
+    const error = eta - y, size = abs(error);
+    value = size <= shape ? 0.5 * error * error : shape * (size - 0.5 * shape);
+    slope = min<f64>(shape, max<f64>(-shape, error));
+    curvature = size <= shape ? 1 : (max<f64>(FLAT, min<f64>(1, moved / shape)) * shape) / size;
   } else if (loss == HINGE || loss == TUBE) {
-    const off = eta - y, over = max<f64>(0, loss == HINGE ? -y * off : abs(off) - shape);
-    value = over * over;
-    slope = off < 0 ? -2 * over : 2 * over;
-    bend = over > 0 ? 2 : 0;
+    const error = eta - y, excess = max<f64>(0, loss == HINGE ? -y * error : abs(error) - shape);
+    value = excess * excess;
+    slope = error < 0 ? -2 * excess : 2 * excess;
+    curvature = excess > 0 ? 2 : 0;
   } else {
     const rising = exp((2 - shape) * eta), falling = y * exp((1 - shape) * eta);
-    value = devianceOf(y, eta, shape);
+    value = computeDeviance(y, eta, shape);
     slope = rising - falling;
-    bend = (2 - shape) * rising + (shape - 1) * falling;
+    curvature = (2 - shape) * rising + (shape - 1) * falling;
   }
   store<f64>(out, value);
   store<f64>(out, slope, 8);
-  store<f64>(out, bend, 16);
+  store<f64>(out, curvature, 16);
 }
 
 // @ts-ignore: decorator
@@ -95,7 +95,7 @@ export function losses_begin(
   loss: i32, shape: f64, count: i32, directory: usize, weights: usize, offsets: usize, sums: usize,
 ): void {
   for (let i: usize = 0; i < <usize>count << 3; i += 8, directory += 16) {
-    const c: f64 = weights ? load<f64>(weights + i) : 1, y = labelOf(loss, shape, directory);
+    const c: f64 = weights ? load<f64>(weights + i) : 1, y = loadLabel(loss, shape, directory);
     add(sums, c * (loss == LOGISTIC ? max<f64>(0, y) : y));
     add(sums + 8, offsets ? c * exp(load<f64>(offsets + i)) : c);
   }
@@ -116,17 +116,17 @@ export function losses_evaluate(
   loss: i32, shape: f64, storage: i32, count: i32, directory: usize, d: i32, scale: f32, c0: f64, c1: f64,
   weights: usize, offsets: usize, w: usize, z: usize, h: usize, g: usize, apart: usize, sums: usize, work: usize,
 ): void {
-  const last = <usize>d << 3, found = work + (<usize>(2 * (d + 16)) << 2), intercept = load<f64>(w + last);
+  const last = <usize>d << 3, derivatives = work + (<usize>(2 * (d + 16)) << 2), intercept = load<f64>(w + last);
   for (let i: usize = 0; i < <usize>count << 3; i += 8, directory += 16) {
-    const n = pairsOf(storage, directory, d, scale, work);
-    const columns = columnsOf(storage, directory, work), values = valuesOf(storage, directory, d, work);
-    const score = dotRow(n, columns, values, d, scale, w) + intercept, y = labelOf(loss, shape, directory);
+    const n = loadPairs(storage, directory, d, scale, work);
+    const columns = pairColumns(storage, directory, work), values = pairValues(storage, directory, d, work);
+    const score = dotRow(n, columns, values, d, scale, w) + intercept, y = loadLabel(loss, shape, directory);
     const eta = offsets ? score + load<f64>(offsets + i) : score;
-    differentiate(loss, shape, y, eta, abs(score - load<f64>(z + i)), found);
-    const own: f64 = weights ? load<f64>(weights + i) : 1, c = own * (loss == LOGISTIC && y > 0 ? c1 : c0);
-    const value = load<f64>(found), slope = load<f64>(found, 8), bend = c * load<f64>(found, 16), u = c * slope;
+    differentiate(loss, shape, y, eta, abs(score - load<f64>(z + i)), derivatives);
+    const rowWeight: f64 = weights ? load<f64>(weights + i) : 1, c = rowWeight * (loss == LOGISTIC && y > 0 ? c1 : c0);
+    const value = load<f64>(derivatives), slope = load<f64>(derivatives, 8), curvature = c * load<f64>(derivatives, 16), u = c * slope;
     store<f64>(z + i, score);
-    store<f64>(h + i, bend);
+    store<f64>(h + i, curvature);
     add(sums, c * value);
     // Clamping the score is safe: for a huge score the slope is practically 0, and so is slope · score.
     const energy: f64 = loss == LOGISTIC ? slope * max<f64>(-1e3, min<f64>(1e3, score)) : slope * score;
@@ -137,9 +137,9 @@ export function losses_evaluate(
     }
     if (loss == LOGISTIC || loss == HINGE) {
       const isWrong = y > 0 ? score <= 0 : score > 0;
-      add(sums + 16, isWrong ? (loss == HINGE ? f64(own > 0) : own) : 0);
+      add(sums + 16, isWrong ? (loss == HINGE ? f64(rowWeight > 0) : rowWeight) : 0);
     }
-    add(sums + 24, bend);
+    add(sums + 24, curvature);
     const to = u < 0 ? g + apart : g;
     // With a margin loss, most rows have slope 0 and can be skipped.
     if (u != 0) addRow(n, columns, values, d, scale, u, to);

@@ -6,7 +6,7 @@ import { high64, hsum64, low64 } from '../simd';
 /** Returns a row's number of pairs, or −1 for a dense f32 row. Unpacks pixels to `work`: 2 (d + 16) · 4 bytes. */
 // @ts-ignore: decorator
 @inline
-export function pairsOf(storage: i32, entry: usize, d: i32, scale: f32, work: usize): i32 {
+export function loadPairs(storage: i32, entry: usize, d: i32, scale: f32, work: usize): i32 {
   if (storage == STORAGE_F32) return -1;
   if (storage == STORAGE_U8) {
     return unpackDense(storage, d, load<usize>(entry), scale, work, work + (<usize>(d + 16) << 2));
@@ -16,13 +16,13 @@ export function pairsOf(storage: i32, entry: usize, d: i32, scale: f32, work: us
 
 // @ts-ignore: decorator
 @inline
-export function columnsOf(storage: i32, entry: usize, work: usize): usize {
+export function pairColumns(storage: i32, entry: usize, work: usize): usize {
   return storage == STORAGE_U8 ? work : load<usize>(entry);
 }
 
 // @ts-ignore: decorator
 @inline
-export function valuesOf(storage: i32, entry: usize, d: i32, work: usize): usize {
+export function pairValues(storage: i32, entry: usize, d: i32, work: usize): usize {
   return storage == STORAGE_U8 ? work + (<usize>(d + 16) << 2) : load<usize>(entry, 4);
 }
 

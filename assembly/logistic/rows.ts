@@ -2,13 +2,13 @@
 //
 //   F(v) = Σ_i c_i ln(1 + exp(−y_i z_i)),  z_i = x_i·v + v_d        y_i = −1 for class 0, +1 for class 1
 //   gradient   Σ u_i x_i,      u_i = −c_i y_i a_i,  a_i = σ(−y_i z_i)     c_i: the weight of its class
-//   curvature  Σ h_i x_i x_iᵀ, h_i = c_i a_i (1 − a_i), raised for misclassified rows: see curvatureOf
+//   curvature  Σ h_i x_i x_iᵀ, h_i = c_i a_i (1 − a_i), raised for misclassified rows: see blendCurvature
 //
 // Vectors over features have d + 1 f64; the last one is for the intercept.
 import { exp64x2, log64 } from '../math';
 import { hsum64 } from '../simd';
 import { add } from './losses';
-import { addRow, columnsOf, dotRow, pairsOf, valuesOf } from './row';
+import { addRow, pairColumns, dotRow, loadPairs, pairValues } from './row';
 
 /**
  * Number of rows in a group. Scores, slopes and gradient are computed group by group, so that the rows' entries stay
@@ -33,13 +33,13 @@ function pair(first: f64, second: f64): v128 {
  */
 // @ts-ignore: decorator
 @inline
-function curvatureOf(m: v128, e: v128, inverse: v128, moved: v128): v128 {
-  const one = f64x2.splat(1), own = f64x2.mul(e, f64x2.mul(inverse, inverse));
+function blendCurvature(m: v128, e: v128, inverse: v128, moved: v128): v128 {
+  const one = f64x2.splat(1), exact = f64x2.mul(e, f64x2.mul(inverse, inverse));
   const far = f64x2.min(m, f64x2.splat(-1e-3));
   const steep = f64x2.div(f64x2.mul(f64x2.sub(one, e), inverse), f64x2.mul(f64x2.splat(-2), far));
   const bound = v128.bitselect(steep, f64x2.splat(0.25), f64x2.lt(m, f64x2.splat(-1e-3)));
-  const more = f64x2.mul(f64x2.min(one, moved), f64x2.max(f64x2.splat(0), f64x2.sub(bound, own)));
-  return f64x2.add(own, v128.and(more, f64x2.lt(m, f64x2.splat(0))));
+  const more = f64x2.mul(f64x2.min(one, moved), f64x2.max(f64x2.splat(0), f64x2.sub(bound, exact)));
+  return f64x2.add(exact, v128.and(more, f64x2.lt(m, f64x2.splat(0))));
 }
 
 /**
@@ -48,7 +48,7 @@ function curvatureOf(m: v128, e: v128, inverse: v128, moved: v128): v128 {
  */
 // @ts-ignore: decorator
 @inline
-function slopesOf(count: i32, directory: usize, c0: f64, c1: f64, z: usize, h: usize, u: usize, sums: usize): void {
+function differentiateGroup(count: i32, directory: usize, c0: f64, c1: f64, z: usize, h: usize, u: usize, sums: usize): void {
   const zero = f64x2.splat(0), one = f64x2.splat(1);
   // Σ ln (1 + e) is computed as ln Π (1 + e), which takes one logarithm per class. If all e are tiny, 1 + e would
   // lose precision, so the Taylor series is used instead.
@@ -66,10 +66,10 @@ function slopesOf(count: i32, directory: usize, c0: f64, c1: f64, z: usize, h: u
     const a = f64x2.mul(inverse, v128.bitselect(e, one, f64x2.gt(m, zero)));
     const mass = f64x2.mul(weight, a);
 
-    const own = v128.and(inside, e), factor = f64x2.add(one, own);
+    const masked = v128.and(inside, e), factor = f64x2.add(one, masked);
     factors1 = f64x2.mul(factors1, v128.bitselect(factor, one, positive));
     factors0 = f64x2.mul(factors0, v128.bitselect(one, factor, positive));
-    largest = f64x2.max(largest, own);
+    largest = f64x2.max(largest, masked);
     let term = f64x2.sub(f64x2.splat(0.25), f64x2.mul(e, f64x2.splat(0.2)));
     term = f64x2.sub(f64x2.splat(1.0 / 3), f64x2.mul(e, term));
     term = f64x2.sub(f64x2.splat(0.5), f64x2.mul(e, term));
@@ -82,11 +82,11 @@ function slopesOf(count: i32, directory: usize, c0: f64, c1: f64, z: usize, h: u
     const right = v128.bitselect(f64x2.gt(score, zero), f64x2.le(score, zero), positive);
     wrong = f64x2.add(wrong, v128.andnot(v128.and(inside, one), right));
 
-    const bend = f64x2.mul(weight, curvatureOf(m, e, inverse, moved));
-    curvature = f64x2.add(curvature, bend);
+    const hessian = f64x2.mul(weight, blendCurvature(m, e, inverse, moved));
+    curvature = f64x2.add(curvature, hessian);
     v128.store(u + at, v128.bitselect(f64x2.neg(mass), mass, positive));
-    if (second) v128.store(h + at, bend);
-    else store<f64>(h + at, f64x2.extract_lane(bend, 0));
+    if (second) v128.store(h + at, hessian);
+    else store<f64>(h + at, f64x2.extract_lane(hessian, 0));
   }
   let loss = hsum64(series);
   if (v128.any_true(f64x2.gt(largest, f64x2.splat(SMALL)))) {
@@ -113,20 +113,20 @@ export function logistic_evaluate(
   const offset = load<f64>(w + last);
   for (let from = 0; from < count; from += GROUP) {
     const size = min(GROUP, count - from), rows = directory + (<usize>from << 4);
-    const scores = z + (<usize>from << 3), bends = h + (<usize>from << 3);
+    const scores = z + (<usize>from << 3), hessians = h + (<usize>from << 3);
     for (let i: usize = 0; i < <usize>size; i++) {
       const entry = rows + (i << 4);
-      const n = pairsOf(storage, entry, d, scale, work);
-      const columns = columnsOf(storage, entry, work), values = valuesOf(storage, entry, d, work);
+      const n = loadPairs(storage, entry, d, scale, work);
+      const columns = pairColumns(storage, entry, work), values = pairValues(storage, entry, d, work);
       const score = dotRow(n, columns, values, d, scale, w) + offset;
-      store<f64>(bends + (i << 3), abs(score - load<f64>(scores + (i << 3))));
+      store<f64>(hessians + (i << 3), abs(score - load<f64>(scores + (i << 3))));
       store<f64>(scores + (i << 3), score);
     }
-    slopesOf(size, rows, c0, c1, scores, bends, slopes, sums);
+    differentiateGroup(size, rows, c0, c1, scores, hessians, slopes, sums);
     for (let i: usize = 0; i < <usize>size; i++) {
       const entry = rows + (i << 4), u = load<f64>(slopes + (i << 3));
-      const n = pairsOf(storage, entry, d, scale, work);
-      const columns = columnsOf(storage, entry, work), values = valuesOf(storage, entry, d, work);
+      const n = loadPairs(storage, entry, d, scale, work);
+      const columns = pairColumns(storage, entry, work), values = pairValues(storage, entry, d, work);
       const to = load<i32>(entry, 12) > 0 ? g + apart : g;
       addRow(n, columns, values, d, scale, u, to);
       add(to + last, u);
@@ -143,8 +143,8 @@ export function logistic_product(
   let sum: f64 = 0;
   for (let i = 0; i < count; i++, directory += 16, h += 8) {
     if (load<f64>(h) == 0) continue;
-    const n = pairsOf(storage, directory, d, scale, work);
-    const columns = columnsOf(storage, directory, work), values = valuesOf(storage, directory, d, work);
+    const n = loadPairs(storage, directory, d, scale, work);
+    const columns = pairColumns(storage, directory, work), values = pairValues(storage, directory, d, work);
     const a = load<f64>(h) * (dotRow(n, columns, values, d, scale, v) + offset);
     addRow(n, columns, values, d, scale, a, out);
     sum += a;
@@ -160,8 +160,8 @@ export function logistic_diagonal(
   let sum: f64 = 0;
   for (let i = 0; i < count; i++, directory += 16, h += 8) {
     if (load<f64>(h) == 0) continue;
-    const n = pairsOf(storage, directory, d, scale, work);
-    let columns = columnsOf(storage, directory, work), values = valuesOf(storage, directory, d, work);
+    const n = loadPairs(storage, directory, d, scale, work);
+    let columns = pairColumns(storage, directory, work), values = pairValues(storage, directory, d, work);
     const weight = load<f64>(h);
     sum += weight;
     if (n < 0) {

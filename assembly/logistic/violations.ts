@@ -8,20 +8,20 @@
 export function logistic_violations(
   d: i32, l1: f64, l2: f64, near: f64, w: usize, g: usize, out: usize, fresh: usize,
 ): i32 {
-  let found: usize = 0;
+  let count: usize = 0;
   for (let j: usize = 0; j < <usize>d << 3; j += 8) {
     const value = load<f64>(w + j);
     const slope = load<f64>(g + j) + l2 * value;
-    let off = max<f64>(0, abs(slope) - near);
+    let violation = max<f64>(0, abs(slope) - near);
     if (value != 0) {
-      off = abs(value > 0 ? slope + l1 : slope - l1);
-    } else if (off > 0) {
-      store<f64>(fresh + found, off);
-      found += 8;
+      violation = abs(value > 0 ? slope + l1 : slope - l1);
+    } else if (violation > 0) {
+      store<f64>(fresh + count, violation);
+      count += 8;
     }
-    store<f64>(out + j, off);
+    store<f64>(out + j, violation);
   }
-  return <i32>(found >>> 3);
+  return <i32>(count >>> 3);
 }
 
 /**
@@ -31,11 +31,11 @@ export function logistic_violations(
 export function logistic_priorities(d: i32, ahead: f64, least: f64, w: usize, out: usize): i32 {
   let used = 0;
   for (let j: usize = 0; j < <usize>d << 3; j += 8) {
-    const off = load<f64>(out + j);
+    const violation = load<f64>(out + j);
     if (load<f64>(w + j) != 0) {
       used++;
-      store<f64>(out + j, off + ahead);
-    } else if (off < least) {
+      store<f64>(out + j, violation + ahead);
+    } else if (violation < least) {
       store<f64>(out + j, 0);
     }
   }
@@ -47,14 +47,14 @@ export function logistic_priorities(d: i32, ahead: f64, least: f64, w: usize, ou
  * `least`. Returns the length of the list.
  */
 export function logistic_pick(d: i32, least: f64, most: i32, w: usize, off: usize, list: usize): i32 {
-  let found: usize = 0;
+  let count: usize = 0;
   for (let j: usize = 0; j < <usize>d << 3; j += 8) {
     const violation = load<f64>(off + j);
     if (load<f64>(w + j) == 0 && (violation == 0 || violation < least || --most < 0)) continue;
-    store<i32>(list + found, <i32>(j >>> 3));
-    found += 4;
+    store<i32>(list + count, <i32>(j >>> 3));
+    count += 4;
   }
-  return <i32>(found >>> 2);
+  return <i32>(count >>> 2);
 }
 
 /**
@@ -65,10 +65,10 @@ export function logistic_free(d: i32, l1: f64, l2: f64, w: usize, g: usize, resi
   for (let j: usize = 0; j < <usize>d << 3; j += 8) {
     const value = load<f64>(w + j);
     const slope = load<f64>(g + j) + l2 * value;
-    let rest: f64 = 0;
-    if (value != 0) rest = value > 0 ? -slope - l1 : -slope + l1;
-    else if (abs(slope) > l1) rest = slope > 0 ? -slope + l1 : -slope - l1;
-    store<f64>(residual + j, rest);
+    let descent: f64 = 0;
+    if (value != 0) descent = value > 0 ? -slope - l1 : -slope + l1;
+    else if (abs(slope) > l1) descent = slope > 0 ? -slope + l1 : -slope - l1;
+    store<f64>(residual + j, descent);
   }
 }
 
@@ -82,16 +82,16 @@ export function f64_mask(n: i32, mask: usize, x: usize): void {
  * w_j = 0 the allowed sign is taken from `free`. Returns the number of clipped weights.
  */
 export function logistic_project(d: i32, free: usize, w: usize, step: usize): i32 {
-  let found = 0;
+  let count = 0;
   for (let j: usize = 0; j < <usize>d << 3; j += 8) {
     const value = load<f64>(w + j);
     const sign = value == 0 ? load<f64>(free + j) : value;
     if ((value + load<f64>(step + j)) * sign >= 0) continue;
     store<f64>(step + j, -value);
     store<f64>(free + j, 0);
-    found++;
+    count++;
   }
-  return found;
+  return count;
 }
 
 /**
@@ -103,8 +103,8 @@ export function logistic_shrink(
 ): void {
   for (let j: usize = 0; j < <usize>d << 3; j += 8) {
     const value = load<f64>(w + j), curvature = load<f64>(m + j);
-    const aim = curvature * value - load<f64>(g + j) - l2 * value;
-    const size = max<f64>(0, abs(aim) - l1) / curvature;
-    store<f64>(step + j, curvature > 0 ? (aim < 0 ? -size : size) - value : 0);
+    const target = curvature * value - load<f64>(g + j) - l2 * value;
+    const size = max<f64>(0, abs(target) - l1) / curvature;
+    store<f64>(step + j, curvature > 0 ? (target < 0 ? -size : size) - value : 0);
   }
 }

@@ -8,10 +8,10 @@
 //
 // With all other rows fixed, a row's best β has a closed form (Hsieh et al. 2008; Ho and Lin 2012). Shrinking: a row
 // leaves the active list if its β is at a bound, and the slope pushes it outwards by more than the previous pass's
-// worst violation. order.ts defines the order of a pass. Parallel lanes and the intercept (a feature of value B) work
+// worst violation. order.ts defines the order of a pass. Parallel replicas and the intercept (a feature of value B) work
 // as in assembly/logistic/ascent.ts.
 //
-// `line` is a lane's state, f64 cells:
+// `line` is a replica's state, f64 cells:
 //   0  rows in the list                1  rows kept in the list
 //   2  worst violation of this pass    3  worst violation of the previous pass
 //   4  Σ of the rows' duality gaps, each measured before the row's step
@@ -20,15 +20,15 @@
 //   8  Σ φ (margin_ascent also adds to it, before each row's step)     9  misclassified rows
 //   10, 11, 12  Σ (βy − ε|β|), Σ Dβ²/2 and Σ β over β > 0              13, 14, 15  the same over β < 0
 import { STORAGE_F32 } from '../data';
-import { addRow, columnsOf, dotRow, pairsOf, valuesOf } from '../logistic/row';
-import { leave, nextRandom, placeOf, rowAt } from './order';
+import { addRow, pairColumns, dotRow, loadPairs, pairValues } from '../logistic/row';
+import { removeRow, nextRandom, groupStart, pickRow } from './order';
 
 /** Value of `wanted` for regression: the labels are numbers, not classes. */
 export const NUMBERS: i32 = -1;
 
 // @ts-ignore: decorator
 @inline
-export function labelOf(entry: usize, wanted: i32): f64 {
+export function loadLabel(entry: usize, wanted: i32): f64 {
   if (wanted == NUMBERS) return <f64>load<f32>(entry, 12);
   return load<i32>(entry, 12) == wanted ? 1 : -1;
 }
@@ -38,36 +38,36 @@ export function margin_costs(
   count: i32, directory: usize, wanted: i32, classes: usize, weights: usize, out: usize,
 ): void {
   for (let i: usize = 0; i < <usize>count << 3; i += 8, directory += 16) {
-    const own = load<f64>(wanted == NUMBERS ? classes : classes + (<usize>load<i32>(directory, 12) << 3));
-    store<f64>(out + i, weights ? own * load<f64>(weights + i) : own);
+    const classCost = load<f64>(wanted == NUMBERS ? classes : classes + (<usize>load<i32>(directory, 12) << 3));
+    store<f64>(out + i, weights ? classCost * load<f64>(weights + i) : classCost);
   }
 }
 
 /** True if a row is held out or has cost 0. */
 // @ts-ignore: decorator
 @inline
-export function isOut(i: i32, mask: usize, costs: usize): bool {
+export function isExcluded(i: i32, mask: usize, costs: usize): bool {
   return (mask && load<f64>(mask + (<usize>i << 3)) == 0) || load<f64>(costs + (<usize>i << 3)) == 0;
 }
 
 /** The penalized part of the error s: its excess over ε. For classes, only errors towards the other class count. */
 // @ts-ignore: decorator
 @inline
-export function excessOf(s: f64, y: f64, wanted: i32, epsilon: f64): f64 {
-  const over = abs(s) - epsilon;
-  return over > 0 && (wanted == NUMBERS || s * y > 0) ? over : 0;
+export function computeExcess(s: f64, y: f64, wanted: i32, epsilon: f64): f64 {
+  const excess = abs(s) - epsilon;
+  return excess > 0 && (wanted == NUMBERS || s * y > 0) ? excess : 0;
 }
 
-/** Upper bound of β for a row with label y; `lowOf` gives the lower bound. */
+/** Upper bound of β for a row with label y; `lowerBound` gives the lower bound. */
 // @ts-ignore: decorator
 @inline
-function highOf(y: f64, c: f64, wanted: i32, squared: i32): f64 {
+function upperBound(y: f64, c: f64, wanted: i32, squared: i32): f64 {
   return wanted == NUMBERS || y > 0 ? (squared ? 1e300 : c) : 0;
 }
 
 // @ts-ignore: decorator
 @inline
-function lowOf(y: f64, c: f64, wanted: i32, squared: i32): f64 {
+function lowerBound(y: f64, c: f64, wanted: i32, squared: i32): f64 {
   return wanted == NUMBERS || y < 0 ? (squared ? -1e300 : -c) : 0;
 }
 
@@ -77,7 +77,7 @@ function lowOf(y: f64, c: f64, wanted: i32, squared: i32): f64 {
  */
 // @ts-ignore: decorator
 @inline
-function violationOf(g: f64, beta: f64, low: f64, high: f64, epsilon: f64): f64 {
+function computeViolation(g: f64, beta: f64, low: f64, high: f64, epsilon: f64): f64 {
   const up = beta < high ? -(g + (beta >= 0 ? epsilon : -epsilon)) : -1e300;
   const down = beta > low ? g + (beta > 0 ? epsilon : -epsilon) : -1e300;
   return max<f64>(up, down);
@@ -93,9 +93,9 @@ export function margin_open(
 ): void {
   let total: f64 = 0, labels: f64 = 0;
   for (let i = 0; i < count; i++) {
-    const n = pairsOf(storage, directory, d, scale, work);
+    const n = loadPairs(storage, directory, d, scale, work);
     const factor: f64 = storage == STORAGE_F32 ? <f64>scale : 1;
-    let value = storage == STORAGE_F32 ? columnsOf(storage, directory, work) : valuesOf(storage, directory, d, work);
+    let value = storage == STORAGE_F32 ? pairColumns(storage, directory, work) : pairValues(storage, directory, d, work);
     const end = value + (<usize>(n < 0 ? d : n) << 2);
     let sum: f64 = 0;
     for (; value < end; value += 4) sum += <f64>load<f32>(value) * <f64>load<f32>(value);
@@ -124,52 +124,52 @@ export function margin_ascent(
 ): void {
   const last8 = <usize>d << 3;
   const size = <i32>load<f64>(line), limit = load<f64>(line, 24);
-  let worst = load<f64>(line, 16), met = load<f64>(line, 32), sum = load<f64>(line, 40), total: f64 = 0;
+  let maxViolation = load<f64>(line, 16), gapEstimate = load<f64>(line, 32), sum = load<f64>(line, 40), total: f64 = 0;
   let random = <u32>load<f64>(line, 48);
   for (let j = first; j < last; j++) {
-    const from = placeOf(j, groups, group, hop, start), end = min(from + group, size);
+    const from = groupStart(j, groups, group, hop, start), end = min(from + group, size);
     for (let s = from; s < end; s++) {
       random = nextRandom(random);
-      const row = rowAt(s, end, mixed, random, list);
+      const row = pickRow(s, end, mixed, random, list);
 
       const entry = directory + (<usize>row << 4);
-      const n = pairsOf(storage, entry, d, scale, work);
-      const columns = columnsOf(storage, entry, work), values = valuesOf(storage, entry, d, work);
-      const y = labelOf(entry, wanted), c = load<f64>(costs + (<usize>row << 3));
+      const n = loadPairs(storage, entry, d, scale, work);
+      const columns = pairColumns(storage, entry, work), values = pairValues(storage, entry, d, work);
+      const y = loadLabel(entry, wanted), c = load<f64>(costs + (<usize>row << 3));
       if (c == 0) {
-        leave(s, list);
+        removeRow(s, list);
         continue;
       }
       const dual = beta + (<usize>row << 3), old = load<f64>(dual);
       const z = dotRow(n, columns, values, d, scale, w) + load<f64>(w + last8);
-      const low = lowOf(y, c, wanted, squared), high = highOf(y, c, wanted, squared);
+      const low = lowerBound(y, c, wanted, squared), high = upperBound(y, c, wanted, squared);
       const D: f64 = squared ? 0.5 / c : 0, g = z + D * old - y;
-      const violation = violationOf(g, old, low, high, epsilon);
+      const violation = computeViolation(g, old, low, high, epsilon);
       if (violation < -limit) {
-        leave(s, list);
+        removeRow(s, list);
         continue;
       }
-      const excess = excessOf(y - z, y, wanted, epsilon);
+      const excess = computeExcess(y - z, y, wanted, epsilon);
       const loss = c * (squared ? excess * excess : excess);
       total += loss;
-      met += loss + old * (z - y) + epsilon * abs(old) + 0.5 * D * old * old;
+      gapEstimate += loss + old * (z - y) + epsilon * abs(old) + 0.5 * D * old * old;
       if (violation <= 1e-12) continue;
-      worst = max<f64>(worst, violation);
+      maxViolation = max<f64>(maxViolation, violation);
 
       const h = max<f64>(lanes * inverse * (load<f64>(norms + (<usize>row << 3)) + boost) + D, 1e-30);
       const free = old - g / h, soft = max<f64>(0, abs(free) - epsilon / h);
-      const now = min<f64>(high, max<f64>(low, free > 0 ? soft : -soft));
-      const change = now - old;
+      const updated = min<f64>(high, max<f64>(low, free > 0 ? soft : -soft));
+      const change = updated - old;
       if (change == 0) continue;
-      store<f64>(dual, now);
+      store<f64>(dual, updated);
       sum += change;
       const step = lanes * inverse * change;
       addRow(n, columns, values, d, scale, step, w);
       store<f64>(w + last8, load<f64>(w + last8) + boost * step);
     }
   }
-  store<f64>(line, worst, 16);
-  store<f64>(line, met, 32);
+  store<f64>(line, maxViolation, 16);
+  store<f64>(line, gapEstimate, 32);
   store<f64>(line, sum, 40);
   store<f64>(line, <f64>random, 48);
   store<f64>(line, load<f64>(line, 64) + total, 64);
@@ -191,10 +191,10 @@ export function margin_measure(
   const offset = load<f64>(w + (<usize>d << 3)), limit = load<f64>(line, 24);
   let loss: f64 = 0, wrong: f64 = 0, next = list + (<usize>listed << 2);
   for (let i = 0; i < count; i++) {
-    const n = pairsOf(storage, directory, d, scale, work);
-    const columns = columnsOf(storage, directory, work), values = valuesOf(storage, directory, d, work);
+    const n = loadPairs(storage, directory, d, scale, work);
+    const columns = pairColumns(storage, directory, work), values = pairValues(storage, directory, d, work);
     const z = dotRow(n, columns, values, d, scale, w) + offset;
-    const y = labelOf(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
+    const y = loadLabel(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
     const old = load<f64>(beta + (<usize>i << 3));
     directory += 16;
     if (mask && load<f64>(mask + (<usize>i << 3)) == 0) {
@@ -202,11 +202,11 @@ export function margin_measure(
       continue;
     }
     if (c == 0) continue;
-    const excess = excessOf(y - z, y, wanted, epsilon), D: f64 = squared ? 0.5 / c : 0;
+    const excess = computeExcess(y - z, y, wanted, epsilon), D: f64 = squared ? 0.5 / c : 0;
     loss += c * (squared ? excess * excess : excess);
     wrong += f64(y > 0 ? z <= 0 : z > 0);
-    const low = lowOf(y, c, wanted, squared), high = highOf(y, c, wanted, squared);
-    if (violationOf(z + D * old - y, old, low, high, epsilon) >= -limit) {
+    const low = lowerBound(y, c, wanted, squared), high = upperBound(y, c, wanted, squared);
+    if (computeViolation(z + D * old - y, old, low, high, epsilon) >= -limit) {
       store<i32>(next, first + i);
       next += 4;
     }

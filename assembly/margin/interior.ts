@@ -14,12 +14,12 @@
 // `sides` holds three f64 per side: α, s and ξ. `z` holds three per row: z, the predictor's q and the corrector's q.
 import { addOuter } from '../linalg/gram';
 import { openRow, rowColumns, rowValues } from '../data';
-import { isOut, labelOf, NUMBERS } from './ascent';
+import { isExcluded, loadLabel, NUMBERS } from './ascent';
 
 /** θ = 1/(s/α + ξ/(c − α)) for one side. */
 // @ts-ignore: decorator
 @inline
-function thetaOf(side: usize, c: f64): f64 {
+function computeTheta(side: usize, c: f64): f64 {
   const alpha = load<f64>(side);
   return 1 / (load<f64>(side, 8) / alpha + load<f64>(side, 16) / (c - alpha));
 }
@@ -27,28 +27,28 @@ function thetaOf(side: usize, c: f64): f64 {
 /** Δα of the predictor step. */
 // @ts-ignore: decorator
 @inline
-function foretold(theta: f64, t: f64, q: f64): f64 {
+function predictorChange(theta: f64, t: f64, q: f64): f64 {
   return theta * (t - q);
 }
 
 /** m, the corrector's target for αs. change: the predictor's Δα. */
 // @ts-ignore: decorator
 @inline
-function aimOf(side: usize, mu: f64, change: f64): f64 {
+function lowerTarget(side: usize, mu: f64, change: f64): f64 {
   return mu + change * load<f64>(side, 8) * (1 + change / load<f64>(side));
 }
 
 /** n, the corrector's target for (c − α)ξ. */
 // @ts-ignore: decorator
 @inline
-function otherAimOf(side: usize, c: f64, mu: f64, change: f64): f64 {
+function upperTarget(side: usize, c: f64, mu: f64, change: f64): f64 {
   return mu - change * load<f64>(side, 16) * (1 - change / (c - load<f64>(side)));
 }
 
 /** x·w + w_d for a row of n (column, value) pairs. */
 // @ts-ignore: decorator
 @inline
-export function scoreOf(n: i32, columns: usize, values: usize, d: i32, w: usize): f64 {
+export function computeScore(n: i32, columns: usize, values: usize, d: i32, w: usize): f64 {
   let sum = load<f64>(w + (<usize>d << 3));
   for (let k: usize = 0; k < <usize>n << 2; k += 4) {
     sum += <f64>load<f32>(values + k) * load<f64>(w + (<usize>load<u32>(columns + k) << 3));
@@ -65,8 +65,8 @@ export function interior_begin(
   for (let i = 0; i < count; i++, directory += 16, sides += sideBytes, z += 24) {
     const n = openRow(storage, directory, d, scale, work);
     const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
-    const y = labelOf(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
-    const score = scoreOf(n, columns, values, d, w);
+    const y = loadLabel(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
+    const score = computeScore(n, columns, values, d, w);
     store<f64>(z, score);
     let sign: f64 = wanted == NUMBERS ? 1 : y;
     for (let side = sides; side < sides + sideBytes; side += 24, sign = -sign) {
@@ -89,16 +89,16 @@ export function interior_system(
 ): void {
   const sideBytes: usize = wanted == NUMBERS ? 48 : 24;
   for (let i = 0; i < count; i++, directory += 16, sides += sideBytes, z += 24) {
-    if (isOut(i, mask, costs)) continue;
-    const y = labelOf(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
+    if (isExcluded(i, mask, costs)) continue;
+    const y = loadLabel(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
     if (step > 0) moveRow(y, c, wanted, epsilon, step, mu, sides, z);
     let weight: f64 = 0, slope: f64 = 0, sign: f64 = wanted == NUMBERS ? 1 : y;
     for (let side = sides; side < sides + sideBytes; side += 24, sign = -sign) {
-      const theta = thetaOf(side, c);
+      const theta = computeTheta(side, c);
       weight += theta;
-      slope += sign * (load<f64>(side) + foretold(theta, sign * (y - load<f64>(z)) - epsilon, 0));
+      slope += sign * (load<f64>(side) + predictorChange(theta, sign * (y - load<f64>(z)) - epsilon, 0));
     }
-    const n = openPairs(storage, directory, d, scale, work);
+    const n = unpackPairs(storage, directory, d, scale, work);
     addOuter(n, work, work + (<usize>(d + 16) << 2), weight, d + 1, G);
     addTo(n, work, work + (<usize>(d + 16) << 2), slope, r);
   }
@@ -107,7 +107,7 @@ export function interior_system(
 /** Writes the row's pairs to `work`, and appends (d, 1) for the intercept. Returns their count. */
 // @ts-ignore: decorator
 @inline
-export function openPairs(storage: i32, entry: usize, d: i32, scale: f32, work: usize): i32 {
+export function unpackPairs(storage: i32, entry: usize, d: i32, scale: f32, work: usize): i32 {
   const n = openRow(storage, entry, d, scale, work), values = work + (<usize>(d + 16) << 2);
   if (rowColumns(storage, entry, work) != work) {
     const from = rowColumns(storage, entry, work), to = rowValues(storage, entry, d, work);
@@ -141,9 +141,9 @@ function moveRow(
   let sign: f64 = wanted == NUMBERS ? 1 : y;
   for (let side = sides; side < last; side += 24, sign = -sign) {
     const alpha = load<f64>(side), s = load<f64>(side, 8), xi = load<f64>(side, 16);
-    const theta = thetaOf(side, c), t = sign * (y - from) - epsilon;
-    const early = foretold(theta, t, sign * first);
-    const m = aimOf(side, mu, early), n = otherAimOf(side, c, mu, early);
+    const theta = computeTheta(side, c), t = sign * (y - from) - epsilon;
+    const predicted = predictorChange(theta, t, sign * first);
+    const m = lowerTarget(side, mu, predicted), n = upperTarget(side, c, mu, predicted);
     const change = theta * (t + m / alpha - n / (c - alpha) - sign * q);
     store<f64>(side, alpha + step * change);
     store<f64>(side, s + step * ((m - s * change) / alpha - s), 8);
@@ -165,12 +165,12 @@ function moveRow(
 function measureSide(
   side: usize, c: f64, t: f64, change: f64, slack: f64, excess: f64, sums: usize,
 ): void {
-  const alpha = load<f64>(side), s = load<f64>(side, 8), xi = load<f64>(side, 16), room = c - alpha;
-  const most = max<f64>(max<f64>(-change / alpha, -slack / s), max<f64>(change / room, -excess / xi));
-  const sum = alpha * s + room * xi;
-  const slope = alpha * slack + s * change + room * excess - xi * change;
+  const alpha = load<f64>(side), s = load<f64>(side, 8), xi = load<f64>(side, 16), headroom = c - alpha;
+  const maxRatio = max<f64>(max<f64>(-change / alpha, -slack / s), max<f64>(change / headroom, -excess / xi));
+  const sum = alpha * s + headroom * xi;
+  const slope = alpha * slack + s * change + headroom * excess - xi * change;
   const curvature = change * slack - change * excess;
-  store<f64>(sums, max<f64>(load<f64>(sums), most));
+  store<f64>(sums, max<f64>(load<f64>(sums), maxRatio));
   store<f64>(sums, load<f64>(sums, 8) + sum, 8);
   store<f64>(sums, load<f64>(sums, 16) + slope, 16);
   store<f64>(sums, load<f64>(sums, 24) + curvature, 24);
@@ -188,21 +188,21 @@ export function interior_foretell(
 ): void {
   const sideBytes: usize = wanted == NUMBERS ? 48 : 24;
   for (let i = 0; i < count; i++, directory += 16, sides += sideBytes, z += 24) {
-    if (isOut(i, mask, costs)) continue;
-    const n = openPairs(storage, directory, d, scale, work), values = work + (<usize>(d + 16) << 2);
-    const y = labelOf(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
-    const q = scoreOf(n - 1, work, values, d, w);
+    if (isExcluded(i, mask, costs)) continue;
+    const n = unpackPairs(storage, directory, d, scale, work), values = work + (<usize>(d + 16) << 2);
+    const y = loadLabel(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
+    const q = computeScore(n - 1, work, values, d, w);
     store<f64>(z, q, 8);
-    let besides: f64 = 0, forMu: f64 = 0, sign: f64 = wanted == NUMBERS ? 1 : y;
+    let constantPart: f64 = 0, forMu: f64 = 0, sign: f64 = wanted == NUMBERS ? 1 : y;
     for (let side = sides; side < sides + sideBytes; side += 24, sign = -sign) {
-      const theta = thetaOf(side, c), alpha = load<f64>(side), room = c - alpha;
-      const t = sign * (y - load<f64>(z)) - epsilon, change = foretold(theta, t, sign * q);
-      const slack = -load<f64>(side, 8) * (1 + change / alpha), excess = -load<f64>(side, 16) * (1 - change / room);
+      const theta = computeTheta(side, c), alpha = load<f64>(side), headroom = c - alpha;
+      const t = sign * (y - load<f64>(z)) - epsilon, change = predictorChange(theta, t, sign * q);
+      const slack = -load<f64>(side, 8) * (1 + change / alpha), excess = -load<f64>(side, 16) * (1 - change / headroom);
       measureSide(side, c, t, change, slack, excess, sums);
-      besides += sign * theta * (aimOf(side, 0, change) / alpha - otherAimOf(side, c, 0, change) / room);
-      forMu += sign * theta * (1 / alpha - 1 / room);
+      constantPart += sign * theta * (lowerTarget(side, 0, change) / alpha - upperTarget(side, c, 0, change) / headroom);
+      forMu += sign * theta * (1 / alpha - 1 / headroom);
     }
-    addTo(n, work, values, besides, r);
+    addTo(n, work, values, constantPart, r);
     addTo(n, work, values, forMu, r + (<usize>(d + 1) << 3));
   }
 }
@@ -214,20 +214,20 @@ export function interior_step(
 ): void {
   const sideBytes: usize = wanted == NUMBERS ? 48 : 24;
   for (let i = 0; i < count; i++, directory += 16, sides += sideBytes, z += 24) {
-    if (isOut(i, mask, costs)) continue;
+    if (isExcluded(i, mask, costs)) continue;
     const n = openRow(storage, directory, d, scale, work);
     const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
-    const y = labelOf(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
-    const q = scoreOf(n, columns, values, d, w);
+    const y = loadLabel(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
+    const q = computeScore(n, columns, values, d, w);
     store<f64>(z, q, 16);
     let sign: f64 = wanted == NUMBERS ? 1 : y;
     for (let side = sides; side < sides + sideBytes; side += 24, sign = -sign) {
-      const alpha = load<f64>(side), s = load<f64>(side, 8), xi = load<f64>(side, 16), room = c - alpha;
-      const theta = thetaOf(side, c), t = sign * (y - load<f64>(z)) - epsilon;
-      const early = foretold(theta, t, sign * load<f64>(z, 8));
-      const m = aimOf(side, mu, early), other = otherAimOf(side, c, mu, early);
-      const change = theta * (t + m / alpha - other / room - sign * q);
-      measureSide(side, c, t, change, (m - s * change) / alpha - s, (other + xi * change) / room - xi, sums);
+      const alpha = load<f64>(side), s = load<f64>(side, 8), xi = load<f64>(side, 16), headroom = c - alpha;
+      const theta = computeTheta(side, c), t = sign * (y - load<f64>(z)) - epsilon;
+      const predicted = predictorChange(theta, t, sign * load<f64>(z, 8));
+      const m = lowerTarget(side, mu, predicted), other = upperTarget(side, c, mu, predicted);
+      const change = theta * (t + m / alpha - other / headroom - sign * q);
+      measureSide(side, c, t, change, (m - s * change) / alpha - s, (other + xi * change) / headroom - xi, sums);
     }
   }
 }
@@ -239,13 +239,13 @@ export function interior_end(
 ): void {
   const sideBytes: usize = wanted == NUMBERS ? 48 : 24;
   for (let i = 0; i < count; i++, directory += 16, sides += sideBytes, z += 24) {
-    if (isOut(i, mask, costs)) continue;
-    const y = labelOf(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
+    if (isExcluded(i, mask, costs)) continue;
+    const y = loadLabel(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
     if (step > 0) moveRow(y, c, wanted, epsilon, step, mu, sides, z);
-    let own: f64 = 0, sign: f64 = wanted == NUMBERS ? 1 : y;
-    for (let side = sides; side < sides + sideBytes; side += 24, sign = -sign) own += sign * load<f64>(side);
-    store<f64>(beta + (<usize>i << 3), own);
-    const n = openPairs(storage, directory, d, scale, work);
-    addTo(n, work, work + (<usize>(d + 16) << 2), own, r);
+    let rowBeta: f64 = 0, sign: f64 = wanted == NUMBERS ? 1 : y;
+    for (let side = sides; side < sides + sideBytes; side += 24, sign = -sign) rowBeta += sign * load<f64>(side);
+    store<f64>(beta + (<usize>i << 3), rowBeta);
+    const n = unpackPairs(storage, directory, d, scale, work);
+    addTo(n, work, work + (<usize>(d + 16) << 2), rowBeta, r);
   }
 }

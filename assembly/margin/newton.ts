@@ -8,8 +8,8 @@
 // `z` holds two f64 per row, with a stride of 24 bytes: the score z, and q, its change by a full step.
 import { addOuter } from '../linalg/gram';
 import { openRow, rowColumns, rowValues } from '../data';
-import { excessOf, labelOf } from './ascent';
-import { addTo, openPairs, scoreOf } from './interior';
+import { computeExcess, loadLabel } from './ascent';
+import { addTo, unpackPairs, computeScore } from './interior';
 
 /** q ← x·w + w_d. If `first` is set, also z ← 0, so that the starting point counts as a step from 0. */
 export function newton_score(
@@ -18,7 +18,7 @@ export function newton_score(
   for (let i = 0; i < count; i++, directory += 16, z += 24) {
     const n = openRow(storage, directory, d, scale, work);
     const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
-    store<f64>(z, scoreOf(n, columns, values, d, w), 8);
+    store<f64>(z, computeScore(n, columns, values, d, w), 8);
     if (first) store<f64>(z, 0);
   }
 }
@@ -40,16 +40,16 @@ export function newton_system(
     store<f64>(beta, 0);
     if (G == 0) store<f64>(curvature, 0);
     if (mask && load<f64>(mask + (<usize>i << 3)) == 0) continue;
-    const y = labelOf(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
-    const excess = excessOf(y - score, y, wanted, epsilon);
+    const y = loadLabel(directory, wanted), c = load<f64>(costs + (<usize>i << 3));
+    const excess = computeExcess(y - score, y, wanted, epsilon);
     if (excess == 0) continue;
     loss += c * excess * excess;
-    const own = y > score ? 2 * c * excess : -2 * c * excess;
-    store<f64>(beta, own);
-    const n = openPairs(storage, directory, d, scale, work);
+    const rowBeta = y > score ? 2 * c * excess : -2 * c * excess;
+    store<f64>(beta, rowBeta);
+    const n = unpackPairs(storage, directory, d, scale, work);
     if (G == 0) store<f64>(curvature, 2 * c);
     else addOuter(n, work, values, 2 * c, d + 1, G);
-    addTo(n, work, values, own, r);
+    addTo(n, work, values, rowBeta, r);
   }
   store<f64>(sums, load<f64>(sums) + loss);
 }
@@ -61,8 +61,8 @@ export function newton_line(
   let slope: f64 = 0, curvature: f64 = 0;
   for (let i = 0; i < count; i++, directory += 16, z += 24) {
     if (mask && load<f64>(mask + (<usize>i << 3)) == 0) continue;
-    const q = load<f64>(z, 8), score = load<f64>(z) + step * q, y = labelOf(directory, wanted);
-    const excess = excessOf(y - score, y, wanted, epsilon);
+    const q = load<f64>(z, 8), score = load<f64>(z) + step * q, y = loadLabel(directory, wanted);
+    const excess = computeExcess(y - score, y, wanted, epsilon);
     if (excess == 0) continue;
     const both = 2 * load<f64>(costs + (<usize>i << 3)) * q;
     slope += y > score ? -both * excess : both * excess;

@@ -10,7 +10,7 @@
 //         eta       T rows of f32, 0 after the first K cells
 //   addresses of per-thread scratch
 //         inverse, running   a row of f32       factors  K rows         stamps  K × i32
-//         residuals, gains, without   T × f32         kept     K × f32
+//         residuals, gains, without   T × f32         stay weights  K × f32
 //   f64   α, β, Vβ, cost c, margin ℓ
 //   address of the label sets: T bytes each, 1 for each label in the set. Targets are then indices of sets.
 //         If the address is 0, targets are labels
@@ -20,7 +20,7 @@
 @inline
 export const K = 0, ROW_BYTES = 4, CLASSES = 8, STARTS = 12, WORDS = 16, TOPICS = 20, COUNTS = 24,
   TABLE = 28, TOTALS = 32, TARGETS = 36, LAMBDA = 40, ETA = 44, INVERSE = 48, RUNNING = 52,
-  FACTORS = 56, STAMPS = 60, RESIDUALS = 64, GAINS = 68, WITHOUT = 72, KEPT = 76, ALPHA = 80, BETA = 88,
+  FACTORS = 56, STAMPS = 60, RESIDUALS = 64, GAINS = 68, WITHOUT = 72, STAY_WEIGHTS = 76, ALPHA = 80, BETA = 88,
   VBETA = 96, COST = 104, MARGIN = 112, SETS = 120;
 
 /** True if a document with this target has label t. */

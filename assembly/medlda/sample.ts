@@ -15,12 +15,12 @@
 //   document   a row of counts (K padded to 8 × i32)    its tokens: words ascending, a topic each
 //   table      V rows of the same form, n_kw
 //   factors    K rows: row k is for tokens whose current topic is k. It has 0 for k itself, whose
-//              factor is in `kept`
+//              factor is in `stayWeights`
 import { exp4 } from '../math';
-import { fraction } from '../random';
+import { hashToUniform } from '../random';
 import { hsum, madd } from '../simd';
 import {
-  ALPHA, BETA, CLASSES, COST, COUNTS, ETA, FACTORS, GAINS, INVERSE, K, KEPT, LAMBDA, MARGIN, RESIDUALS,
+  ALPHA, BETA, CLASSES, COST, COUNTS, ETA, FACTORS, GAINS, INVERSE, K, STAY_WEIGHTS, LAMBDA, MARGIN, RESIDUALS,
   ROW_BYTES, RUNNING, STAMPS, STARTS, TABLE, TARGETS, TOPICS, TOTALS, VBETA, WITHOUT, WORDS, hasLabel,
 } from './plan';
 
@@ -36,10 +36,10 @@ export function dotCounts(bytes: usize, eta: usize, counts: usize): f32 {
   return hsum(sum);
 }
 
-/** Binary search: the first of a document's tokens [from, to) whose word is at least `word`. */
+/** The first of a document's tokens [from, to) whose word is at least `word`. */
 // @ts-ignore: decorator
 @inline
-function firstFrom(word: i32, from: i32, to: i32, words: usize): i32 {
+function lowerBound(word: i32, from: i32, to: i32, words: usize): i32 {
   while (from < to) {
     const middle = (from + to) >> 1;
     if (load<i32>(words + (<usize>middle << 2)) < word) from = middle + 1;
@@ -49,7 +49,7 @@ function firstFrom(word: i32, from: i32, to: i32, words: usize): i32 {
 }
 
 /** Computes r_t and g_t for a document of n tokens with these counts, whose class is `target`. */
-function openDocument(target: i32, n: i32, lambda: usize, counts: usize, plan: usize): void {
+function initResiduals(target: i32, n: i32, lambda: usize, counts: usize, plan: usize): void {
   const classes = load<i32>(plan, CLASSES), bytes = <usize>load<i32>(plan, ROW_BYTES);
   const residuals = load<usize>(plan, RESIDUALS), gains = load<usize>(plan, GAINS);
   const c = load<f64>(plan, COST), margin = c * load<f64>(plan, MARGIN), share = c / <f64>n;
@@ -65,53 +65,53 @@ function openDocument(target: i32, n: i32, lambda: usize, counts: usize, plan: u
 /** Writes −ln Π_t for every topic to `out`, for a token that is in topic `old`. Returns the minimum. */
 function fillExponents(old: i32, plan: usize, out: usize): f32 {
   const bytes = <usize>load<i32>(plan, ROW_BYTES), etas = load<usize>(plan, ETA);
-  const end = <usize>load<i32>(plan, CLASSES) << 2, own = <usize>load<i32>(plan, K) << 2;
+  const end = <usize>load<i32>(plan, CLASSES) << 2, topicBytes = <usize>load<i32>(plan, K) << 2;
   const residuals = load<usize>(plan, RESIDUALS), gains = load<usize>(plan, GAINS);
   const without = load<usize>(plan, WITHOUT);
   for (let at: usize = 0, eta = etas + (<usize>old << 2); at < end; at += 4, eta += bytes) {
     store<f32>(without + at, -load<f32>(residuals + at) - load<f32>(gains + at) * load<f32>(eta));
   }
   let low = f32x4.splat(f32.MAX_VALUE);
-  for (let place: usize = 0; place < bytes; place += 32) {
+  for (let offset: usize = 0; offset < bytes; offset += 32) {
     let a = f32x4.splat(0), b = f32x4.splat(0);
-    let eta = etas + place;
+    let eta = etas + offset;
     for (let at: usize = 0; at < end; at += 4, eta += bytes) {
       const g = v128.load32_splat(gains + at), r = v128.load32_splat(without + at);
       const x = madd(g, v128.load(eta), r), y = madd(g, v128.load(eta, 16), r);
       a = madd(x, x, a);
       b = madd(y, y, b);
     }
-    v128.store(out + place, a);
-    v128.store(out + place, b, 16);
-    if (place + 32 <= own) low = f32x4.pmin(low, f32x4.pmin(a, b));
+    v128.store(out + offset, a);
+    v128.store(out + offset, b, 16);
+    if (offset + 32 <= topicBytes) low = f32x4.pmin(low, f32x4.pmin(a, b));
   }
   // `low` omits an incomplete last block, which has padding. Its topics are compared one by one below.
-  let least = min(
+  let minimum = min(
     min(f32x4.extract_lane(low, 0), f32x4.extract_lane(low, 1)),
     min(f32x4.extract_lane(low, 2), f32x4.extract_lane(low, 3)),
   );
-  for (let at = own & ~31; at < own; at += 4) least = min(least, load<f32>(out + at));
-  return least;
+  for (let at = topicBytes & ~31; at < topicBytes; at += 4) minimum = min(minimum, load<f32>(out + at));
+  return minimum;
 }
 
 /**
  * Writes the weights of the topics without the factor (n_kw + β) to `out`, for a token that is in topic `old`. Π_t is
  * scaled so that its maximum is 1. The weight of `old` itself is returned, and is 0 in `out`.
  */
-function fillFactors(old: i32, judged: bool, counts: usize, plan: usize, out: usize): f32 {
+function fillFactors(old: i32, isLabelled: bool, counts: usize, plan: usize, out: usize): f32 {
   const at = <usize>old << 2, bytes = <usize>load<i32>(plan, ROW_BYTES), totals = load<usize>(plan, TOTALS);
   const alpha = <f32>load<f64>(plan, ALPHA), alphas = f32x4.splat(alpha), inverse = load<usize>(plan, INVERSE);
-  const low = f32x4.splat(judged ? fillExponents(old, plan, out) : 0);
-  let own = (<f32>(load<i32>(counts + at) - 1) + alpha) /
+  const low = f32x4.splat(isLabelled ? fillExponents(old, plan, out) : 0);
+  let stayWeight = (<f32>(load<i32>(counts + at) - 1) + alpha) /
     (<f32>(load<i32>(totals + at) - 1) + <f32>load<f64>(plan, VBETA));
-  if (judged) own *= f32x4.extract_lane(exp4(f32x4.sub(low, v128.load32_splat(out + at))), 0);
+  if (isLabelled) stayWeight *= f32x4.extract_lane(exp4(f32x4.sub(low, v128.load32_splat(out + at))), 0);
   for (let i: usize = 0; i < bytes; i += 16) {
     const n = f32x4.add(f32x4.convert_i32x4_s(v128.load(counts + i)), alphas);
     const weight = f32x4.mul(n, v128.load(inverse + i));
-    v128.store(out + i, judged ? f32x4.mul(weight, exp4(f32x4.sub(low, v128.load(out + i)))) : weight);
+    v128.store(out + i, isLabelled ? f32x4.mul(weight, exp4(f32x4.sub(low, v128.load(out + i)))) : weight);
   }
   store<f32>(out + at, 0);
-  return own;
+  return stayWeight;
 }
 
 /**
@@ -120,7 +120,7 @@ function fillFactors(old: i32, judged: bool, counts: usize, plan: usize, out: us
  */
 // @ts-ignore: decorator
 @inline
-function addUp(bytes: usize, beta: v128, row: usize, factors: usize, running: usize): f64 {
+function accumulateWeights(bytes: usize, beta: v128, row: usize, factors: usize, running: usize): f64 {
   let sum = f32x4.splat(0);
   for (let at: usize = 0; at < bytes; at += 16) {
     const m = f32x4.add(f32x4.convert_i32x4_s(v128.load(row + at)), beta);
@@ -137,7 +137,7 @@ function addUp(bytes: usize, beta: v128, row: usize, factors: usize, running: us
  */
 // @ts-ignore: decorator
 @inline
-function topicAt(x: f64, bytes: usize, running: usize): i32 {
+function findTopic(x: f64, bytes: usize, running: usize): i32 {
   const ends = running + bytes - 16;
   const a = <f64>load<f32>(ends), b = <f64>load<f32>(ends, 4), c = <f64>load<f32>(ends, 8);
   // Picks the lane by multiplying with 0/1 flags, which is faster than unpredictable branches.
@@ -153,19 +153,19 @@ function topicAt(x: f64, bytes: usize, running: usize): i32 {
   return (load<i32>(running + (lane << 2)) << 2) + <i32>lane;
 }
 
-/** Adds `by` to the counts of topic k, and updates its 1 / (n_k + Vβ) in `inverse`. */
+/** Adds `delta` to the counts of topic k, and updates its 1 / (n_k + Vβ) in `inverse`. */
 // @ts-ignore: decorator
 @inline
-function shift(k: i32, by: i32, counts: usize, row: usize, totals: usize, inverse: usize, vBeta: f32): void {
-  const at = <usize>k << 2, all = load<i32>(totals + at) + by;
-  store<i32>(counts + at, load<i32>(counts + at) + by);
-  store<i32>(row + at, load<i32>(row + at) + by);
-  store<i32>(totals + at, all);
-  store<f32>(inverse + at, 1 / (<f32>all + vBeta));
+function addToCounts(k: i32, delta: i32, counts: usize, row: usize, totals: usize, inverse: usize, vBeta: f32): void {
+  const at = <usize>k << 2, total = load<i32>(totals + at) + delta;
+  store<i32>(counts + at, load<i32>(counts + at) + delta);
+  store<i32>(row + at, load<i32>(row + at) + delta);
+  store<i32>(totals + at, total);
+  store<f32>(inverse + at, 1 / (<f32>total + vBeta));
 }
 
 /** Updates r_t after a token has moved from topic `old` to topic k. */
-function moveResiduals(old: i32, k: i32, plan: usize): void {
+function updateResiduals(old: i32, k: i32, plan: usize): void {
   const bytes = <usize>load<i32>(plan, ROW_BYTES), end = <usize>load<i32>(plan, CLASSES) << 2;
   const residuals = load<usize>(plan, RESIDUALS), gains = load<usize>(plan, GAINS);
   let eta = load<usize>(plan, ETA);
@@ -189,7 +189,7 @@ export function medlda_sample(
   const totals = load<usize>(plan, TOTALS), inverse = load<usize>(plan, INVERSE);
   const factors = load<usize>(plan, FACTORS), stamps = load<usize>(plan, STAMPS);
   const running = load<usize>(plan, RUNNING), table = load<usize>(plan, TABLE);
-  const kept = load<usize>(plan, KEPT);
+  const stayWeights = load<usize>(plan, STAY_WEIGHTS);
   const beta = <f32>load<f64>(plan, BETA), betas = f32x4.splat(beta), vBeta = <f32>load<f64>(plan, VBETA);
   let state = (<u64><u32>stateHigh << 32) | <u64><u32>stateLow;
   memory.fill(inverse, 0, bytes);
@@ -198,47 +198,47 @@ export function medlda_sample(
     store<f32>(inverse + at, 1 / (<f32>load<i32>(totals + at) + vBeta));
   }
   memory.fill(stamps, 0, <usize>k << 2);
-  let version = 0, changes = 0, ahead = 0;
+  let version = 0, changes = 0, prefetched = 0;
   for (let d = first; d < last; d++) {
     const begin = load<i32>(starts + (<usize>d << 2)), end = load<i32>(starts + (<usize>d << 2), 4);
-    let i = firstFrom(low, begin, end, words);
-    const to = firstFrom(high, i, end, words);
+    let i = lowerBound(low, begin, end, words);
+    const to = lowerBound(high, i, end, words);
     if (i == to) continue;
     const counts = load<usize>(plan, COUNTS) + <usize>d * bytes;
     const target = load<i32>(load<usize>(plan, TARGETS) + (<usize>d << 2));
-    const judged = target >= 0;
+    const isLabelled = target >= 0;
     version++;
-    if (judged) {
+    if (isLabelled) {
       const lambda = load<usize>(plan, LAMBDA) + (<usize>(d * classes) << 2);
-      openDocument(target, end - begin, lambda, counts, plan);
+      initResiduals(target, end - begin, lambda, counts, plan);
     }
     for (; i < to; i++) {
       const old = load<i32>(topics + (<usize>i << 2)), oldAt = <usize>old << 2;
       const row = table + <usize>load<i32>(words + (<usize>i << 2)) * bytes;
       // Reads the next word's row early, so that it is in the cache when it is needed.
-      const coming = table + <usize>load<i32>(words + (<usize>min(i + 1, to - 1) << 2)) * bytes;
-      ahead |= load<i32>(coming) | load<i32>(coming + (bytes >>> 1));
-      const own = factors + <usize>old * bytes;
+      const nextRow = table + <usize>load<i32>(words + (<usize>min(i + 1, to - 1) << 2)) * bytes;
+      prefetched |= load<i32>(nextRow) | load<i32>(nextRow + (bytes >>> 1));
+      const factorRow = factors + <usize>old * bytes;
       if (load<i32>(stamps + oldAt) != version) {
         store<i32>(stamps + oldAt, version);
-        store<f32>(kept + oldAt, fillFactors(old, judged, counts, plan, own));
+        store<f32>(stayWeights + oldAt, fillFactors(old, isLabelled, counts, plan, factorRow));
       }
-      const stays = <f64>(load<f32>(kept + oldAt) * (<f32>(load<i32>(row + oldAt) - 1) + beta));
-      const others = addUp(bytes, betas, row, own, running);
+      const stayMass = <f64>(load<f32>(stayWeights + oldAt) * (<f32>(load<i32>(row + oldAt) - 1) + beta));
+      const moveMass = accumulateWeights(bytes, betas, row, factorRow, running);
       state += 0x9e3779b97f4a7c15;
-      const x = fraction(state) * (stays + others);
-      if (x < stays) continue;
-      const topic = min(topicAt(x - stays, bytes, running), k - 1);
+      const x = hashToUniform(state) * (stayMass + moveMass);
+      if (x < stayMass) continue;
+      const topic = min(findTopic(x - stayMass, bytes, running), k - 1);
       if (topic == old) continue;
       changes++;
       version++;
-      shift(old, -1, counts, row, totals, inverse, vBeta);
-      shift(topic, 1, counts, row, totals, inverse, vBeta);
+      addToCounts(old, -1, counts, row, totals, inverse, vBeta);
+      addToCounts(topic, 1, counts, row, totals, inverse, vBeta);
       store<i32>(topics + (<usize>i << 2), topic);
-      if (judged) moveResiduals(old, topic, plan);
+      if (isLabelled) updateResiduals(old, topic, plan);
     }
   }
-  return ahead < 0 ? -1 : changes;
+  return prefetched < 0 ? -1 : changes;
 }
 
 /** Draws uniformly random initial topics for the tokens of words [low, high) in documents [first, last). */
@@ -252,10 +252,10 @@ export function medlda_open(
   for (let d = first; d < last; d++) {
     const begin = load<i32>(starts + (<usize>d << 2)), end = load<i32>(starts + (<usize>d << 2), 4);
     const counts = load<usize>(plan, COUNTS) + <usize>d * bytes;
-    let i = firstFrom(low, begin, end, words);
-    for (const to = firstFrom(high, i, end, words); i < to; i++, changes++) {
+    let i = lowerBound(low, begin, end, words);
+    for (const to = lowerBound(high, i, end, words); i < to; i++, changes++) {
       state += 0x9e3779b97f4a7c15;
-      const topic = <i32>(fraction(state) * k), at = <usize>topic << 2;
+      const topic = <i32>(hashToUniform(state) * k), at = <usize>topic << 2;
       const row = load<usize>(plan, TABLE) + <usize>load<i32>(words + (<usize>i << 2)) * bytes;
       store<i32>(topics + (<usize>i << 2), topic);
       store<i32>(counts + at, load<i32>(counts + at) + 1);

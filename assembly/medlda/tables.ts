@@ -31,13 +31,13 @@ export function medlda_lost(
 ): i32 {
   let lost = 0;
   for (let i = 0; i < count; i++, starts += 4, rows += <usize>rowBytes) {
-    let left = load<i32>(starts, 4) - load<i32>(starts);
+    let remaining = load<i32>(starts, 4) - load<i32>(starts);
     for (let at: usize = 0; at < <usize>k << 2; at += 4) {
       const n = load<i32>(rows + at);
-      left -= n;
+      remaining -= n;
       store<i32>(totals + at, load<i32>(totals + at) + n);
     }
-    lost += i32(left != 0);
+    lost += i32(remaining != 0);
   }
   return lost;
 }
@@ -70,28 +70,28 @@ export function medlda_classes(
   documents: i32, T: i32, k: i32, V: i32, alpha: f64, rowStart: usize, index: usize, count: usize,
   targets: usize, mixtures: usize, eta: usize, classes: usize, scores: usize,
 ): i32 {
-  let right = 0;
+  let correct = 0;
   for (let d = 0; d < documents; d++, mixtures += <usize>k << 3, rowStart += 4) {
     let n = 0;
     for (let j = load<i32>(rowStart); j < load<i32>(rowStart, 4); j++) {
       if (load<i32>(index + (<usize>j << 2)) < V) n += load<i32>(count + (<usize>j << 2));
     }
-    const all = <f64>n + <f64>k * alpha, norm = n == 0 ? 0 : 1 / <f64>n;
-    let best = 0, most: f64 = 0;
+    const denominator = <f64>n + <f64>k * alpha, norm = n == 0 ? 0 : 1 / <f64>n;
+    let best = 0, bestScore: f64 = 0;
     for (let t = 0; t < T; t++, scores += 4) {
       let score = <f64>load<f32>(scores);
       const row = eta + (<usize>(t * k) << 2);
       for (let pair = mixtures; pair < mixtures + (<usize>k << 3); pair += 8) {
-        const share = (<f64>load<f32>(pair, 4) * all - alpha) * norm;
+        const share = (<f64>load<f32>(pair, 4) * denominator - alpha) * norm;
         score += share * <f64>load<f32>(row + (<usize>load<i32>(pair) << 2));
       }
       store<f32>(scores, <f32>score);
-      if (t > 0 && score <= most) continue;
-      most = score;
+      if (t > 0 && score <= bestScore) continue;
+      bestScore = score;
       best = t;
     }
     store<i32>(classes + (<usize>d << 2), best);
-    right += i32(best == load<i32>(targets + (<usize>d << 2)));
+    correct += i32(best == load<i32>(targets + (<usize>d << 2)));
   }
-  return right;
+  return correct;
 }

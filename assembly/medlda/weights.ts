@@ -13,7 +13,7 @@ import { dotCounts } from './sample';
 /** Lower bound of λ, so that computations with 1 / λ stay accurate in f32. */
 // @ts-ignore: decorator
 @inline
-const LEAST: f64 = 1e-6;
+const MIN_LAMBDA: f64 = 1e-6;
 
 /**
  * Draws λ, where λ⁻¹ is inverse Gaussian with mean 1/m and shape 1, by the method of Michael, Schucany and Haas
@@ -36,31 +36,31 @@ export function medlda_lambda(first: i32, last: i32, plan: usize, sums: usize, r
   const classes = load<i32>(plan, CLASSES), bytes = <usize>load<i32>(plan, ROW_BYTES);
   const starts = load<usize>(plan, STARTS), targets = load<usize>(plan, TARGETS);
   const c = load<f64>(plan, COST), margin = load<f64>(plan, MARGIN);
-  let hinge: f64 = 0, known = 0, right = 0;
+  let hinge: f64 = 0, labelled = 0, correct = 0;
   for (let d = first; d < last; d++) {
     const target = load<i32>(targets + (<usize>d << 2));
     const n = load<i32>(starts + (<usize>d << 2), 4) - load<i32>(starts + (<usize>d << 2));
     if (target < 0) continue;
     const counts = load<usize>(plan, COUNTS) + <usize>d * bytes;
     const lambda = load<usize>(plan, LAMBDA) + (<usize>(d * classes) << 2);
-    let eta = load<usize>(plan, ETA), best = 0, most: f32 = 0;
+    let eta = load<usize>(plan, ETA), best = 0, bestScore: f32 = 0;
     for (let t = 0; t < classes; t++, eta += bytes) {
       const score = dotCounts(bytes, eta, counts) / <f32>max(n, 1);
-      if (t == 0 || score > most) {
-        most = score;
+      if (t == 0 || score > bestScore) {
+        bestScore = score;
         best = t;
       }
       const zeta = margin - <f64>(hasLabel(target, t, plan) ? score : -score);
       hinge += max<f64>(0, zeta);
       const value = drawLambda(c * abs(zeta), random);
-      store<f32>(lambda + (<usize>t << 2), <f32>max(LEAST, value));
+      store<f32>(lambda + (<usize>t << 2), <f32>max(MIN_LAMBDA, value));
     }
-    known++;
-    right += i32(hasLabel(target, best, plan));
+    labelled++;
+    correct += i32(hasLabel(target, best, plan));
   }
   store<f64>(sums, load<f64>(sums) + hinge);
-  store<f64>(sums, load<f64>(sums, 8) + <f64>known, 8);
-  return right;
+  store<f64>(sums, load<f64>(sums, 8) + <f64>labelled, 8);
+  return correct;
 }
 
 /**
@@ -74,7 +74,7 @@ export function medlda_system(
   const classes = load<i32>(plan, CLASSES), starts = load<usize>(plan, STARTS);
   const targets = load<usize>(plan, TARGETS), lambdas = load<usize>(plan, LAMBDA);
   const c = load<f64>(plan, COST), margin = c * load<f64>(plan, MARGIN);
-  const values = work, places = work + row;
+  const values = work, offsets = work + row;
   if (first == 0) {
     memory.fill(P, 0, row * <usize>k);
     memory.fill(b, 0, row);
@@ -87,20 +87,20 @@ export function medlda_system(
     const lambda = <f64>load<f32>(lambdas + (<usize>(d * classes + t) << 2));
     const share = c / <f64>n, linear = (lambda + margin) / lambda * (hasLabel(target, t, plan) ? share : -share);
     const weight = share * share / lambda, counts = load<usize>(plan, COUNTS) + <usize>d * bytes;
-    let found: usize = 0;
+    let listBytes: usize = 0;
     for (let i: usize = 0; i < <usize>k; i++) {
-      const many = load<i32>(counts + (i << 2));
-      if (many == 0) continue;
-      store<f64>(values + found, <f64>many);
-      store<usize>(places + found, i << 3);
-      found += 8;
+      const topicCount = load<i32>(counts + (i << 2));
+      if (topicCount == 0) continue;
+      store<f64>(values + listBytes, <f64>topicCount);
+      store<usize>(offsets + listBytes, i << 3);
+      listBytes += 8;
     }
-    for (let i: usize = 0; i < found; i += 8) {
-      const at = load<usize>(places + i), value = load<f64>(values + i);
+    for (let i: usize = 0; i < listBytes; i += 8) {
+      const at = load<usize>(offsets + i), value = load<f64>(values + i);
       store<f64>(b + at, load<f64>(b + at) + linear * value);
-      const line = P + at * <usize>k, scaled = weight * value;
+      const matrixRow = P + at * <usize>k, scaled = weight * value;
       for (let j: usize = 0; j <= i; j += 8) {
-        const cell = line + load<usize>(places + j);
+        const cell = matrixRow + load<usize>(offsets + j);
         store<f64>(cell, load<f64>(cell) + scaled * load<f64>(values + j));
       }
     }
@@ -124,8 +124,8 @@ export function medlda_weights(
   for (let i: usize = 0; i < row; i += 8) {
     store<f64>(noise + i, normal(random));
     let value = load<f64>(b + i);
-    const line = L + i * <usize>k;
-    for (let j: usize = 0; j <= i; j += 8) value += load<f64>(line + j) * load<f64>(noise + j);
+    const matrixRow = L + i * <usize>k;
+    for (let j: usize = 0; j <= i; j += 8) value += load<f64>(matrixRow + j) * load<f64>(noise + j);
     store<f64>(b + i, value);
   }
   cholesky_solve_vector(k, L, b);

@@ -22,8 +22,8 @@ export function atoms_descend(
         squares += <f64>to * <f64>to;
       }
       if (squares <= 1) continue;
-      const by = <f32>(1 / sqrt(squares));
-      for (let v = V; v < end; v += bytes) store<f32>(v + t, by * load<f32>(v + t));
+      const factor = <f32>(1 / sqrt(squares));
+      for (let v = V; v < end; v += bytes) store<f32>(v + t, factor * load<f32>(v + t));
     }
   }
 }
@@ -31,8 +31,8 @@ export function atoms_descend(
 /** W ← A with each number moved towards 0 by l1 (soft threshold). With `nonnegative`, numbers below 0 become 0. */
 export function codes_threshold(n: i32, nonnegative: i32, l1: f32, A: usize, W: usize): void {
   for (const end = A + (<usize>n << 2); A < end; A += 4, W += 4) {
-    const a = load<f32>(A), over = max<f32>(abs(a) - l1, 0);
-    store<f32>(W, a > 0 ? over : nonnegative ? 0 : -over);
+    const a = load<f32>(A), excess = max<f32>(abs(a) - l1, 0);
+    store<f32>(W, a > 0 ? excess : nonnegative ? 0 : -excess);
   }
 }
 
@@ -45,19 +45,19 @@ export function codes_pursue(
   count: i32, k: i32, width: i32, G: usize, nonnegative: i32, most: i32, A: usize, W: usize, work: usize,
 ): void {
   const bytes = <usize>width << 2, row = <usize>most << 3;
-  const solved = work + row * <usize>most, codes = solved + row, left = codes + row, chosen = left + bytes;
+  const solved = work + row * <usize>most, codes = solved + row, residual = codes + row, chosen = residual + bytes;
   for (const end = W + <usize>count * bytes; W < end; W += bytes, A += bytes) {
     memory.fill(W, 0, bytes);
-    memory.copy(left, A, bytes);
+    memory.copy(residual, A, bytes);
     let size: f32 = 0;
     for (let t: usize = 0; t < bytes; t += 4) size = max(size, abs(load<f32>(A + t)));
     for (let m = 0; m < most; m++) {
-      let best: usize = 0, found: f32 = 0;
+      let best: usize = 0, bestScore: f32 = 0;
       for (let t: usize = 0; t < <usize>k << 2; t += 4) {
-        const own = load<f32>(left + t), like = nonnegative ? own : abs(own);
-        if (like > found && load<f32>(W + t) == 0) best = t, found = like;
+        const product = load<f32>(residual + t), score = nonnegative ? product : abs(product);
+        if (score > bestScore && load<f32>(W + t) == 0) best = t, bestScore = score;
       }
-      if (!(found > 1e-5 * size)) break;
+      if (!(bestScore > 1e-5 * size)) break;
       // Computes the new atom's row of L, where L Lᵀ is the part of G for the chosen atoms.
       const g = G + (best >>> 2) * bytes, L = work + <usize>m * row;
       let rest = <f64>load<f32>(g + best);
@@ -76,7 +76,7 @@ export function codes_pursue(
       let value = <f64>load<f32>(A + best);
       for (let j: usize = 0; j < <usize>m << 3; j += 8) value -= load<f64>(L + j) * load<f64>(solved + j);
       store<f64>(solved + (<usize>m << 3), value / sqrt(rest));
-      memory.copy(left, A, bytes);
+      memory.copy(residual, A, bytes);
       for (let i = m; i >= 0; i--) {
         let code = load<f64>(solved + (<usize>i << 3));
         for (let j = i + 1; j <= m; j++) {
@@ -84,10 +84,10 @@ export function codes_pursue(
         }
         code /= load<f64>(work + <usize>i * row + (<usize>i << 3));
         store<f64>(codes + (<usize>i << 3), code);
-        const t = <usize>load<u32>(chosen + (<usize>i << 2)), by = f32x4.splat(<f32>-code), from = G + (t >>> 2) * bytes;
+        const t = <usize>load<u32>(chosen + (<usize>i << 2)), factor = f32x4.splat(<f32>-code), from = G + (t >>> 2) * bytes;
         store<f32>(W + t, <f32>code);
         for (let at: usize = 0; at < bytes; at += 16) {
-          v128.store(left + at, madd(by, v128.load(from + at), v128.load(left + at)));
+          v128.store(residual + at, madd(factor, v128.load(from + at), v128.load(residual + at)));
         }
       }
     }

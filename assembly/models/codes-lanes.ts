@@ -1,14 +1,14 @@
 // The coordinate descent of codes.ts for groups of four rows, one row per SIMD lane. With few vectors, each step would
 // stall on the previous one, so several groups are interleaved. A row goes through the same operations in the same
-// order as in codes.ts, so its codes have the same bits.
+// order as in codes.ts, so its codes are bit-identical.
 import { madd } from '../simd';
 
-/** LANES: rows per group. GROUPS: most groups interleaved at once. */
+/** LANES: rows per group. GROUPS: maximum number of groups interleaved at once. */
 export const LANES: usize = 4;
 export const GROUPS: usize = 4;
 
 /** Offsets in a group's scratch: the objective's decrease in this sweep and in the first; mask of active lanes. */
-const FALL: usize = 0, FIRST: usize = 16, LIVE: usize = 32;
+const DECREASE: usize = 0, FIRST: usize = 16, LIVE: usize = 32;
 /** Offset of the group's gradients. Its codes follow them. */
 export const GRADIENTS: usize = 48;
 
@@ -22,14 +22,14 @@ export function groupBytes(bytes: usize): usize {
 // @ts-ignore: decorator
 @inline
 function gather(bytes: usize, rows: usize, sign: f32, out: usize): void {
-  const by = f32x4.splat(sign);
+  const signs = f32x4.splat(sign);
   for (let t: usize = 0; t < bytes; t += 4) {
     const at = rows + t;
-    let all = v128.load32_zero(at);
-    all = v128.load32_lane(at + bytes, all, 1);
-    all = v128.load32_lane(at + 2 * bytes, all, 2);
-    all = v128.load32_lane(at + 3 * bytes, all, 3);
-    v128.store(out + (t << 2), f32x4.mul(by, all));
+    let vector = v128.load32_zero(at);
+    vector = v128.load32_lane(at + bytes, vector, 1);
+    vector = v128.load32_lane(at + 2 * bytes, vector, 2);
+    vector = v128.load32_lane(at + 3 * bytes, vector, 3);
+    v128.store(out + (t << 2), f32x4.mul(signs, vector));
   }
 }
 
@@ -38,11 +38,11 @@ function gather(bytes: usize, rows: usize, sign: f32, out: usize): void {
 @inline
 function scatter(bytes: usize, vectors: usize, rows: usize): void {
   for (let t: usize = 0; t < bytes; t += 4) {
-    const at = rows + t, all = v128.load(vectors + (t << 2));
-    v128.store32_lane(at, all, 0);
-    v128.store32_lane(at + bytes, all, 1);
-    v128.store32_lane(at + 2 * bytes, all, 2);
-    v128.store32_lane(at + 3 * bytes, all, 3);
+    const at = rows + t, vector = v128.load(vectors + (t << 2));
+    v128.store32_lane(at, vector, 0);
+    v128.store32_lane(at + bytes, vector, 1);
+    v128.store32_lane(at + 2 * bytes, vector, 2);
+    v128.store32_lane(at + 3 * bytes, vector, 3);
   }
 }
 
@@ -61,55 +61,55 @@ export function descendGroups(
   groups: usize, k: i32, bytes: usize, G: usize, nonnegative: i32, l1: f32, l2: f32, sweeps: i32, tolerance: f32,
   A: usize, W: usize, work: usize,
 ): void {
-  const zero = f32x4.splat(0), rows = LANES * bytes, each = groupBytes(bytes), end = work + groups * each;
-  const used = (<usize>(k + 1) & ~1) << 2, penalty = f32x4.splat(l1), least = f32x4.splat(tolerance);
-  for (let group = work, from: usize = 0; group < end; group += each, from += rows) {
+  const zero = f32x4.splat(0), rows = LANES * bytes, stride = groupBytes(bytes), end = work + groups * stride;
+  const used = (<usize>(k + 1) & ~1) << 2, penalty = f32x4.splat(l1), tolerances = f32x4.splat(tolerance);
+  for (let group = work, from: usize = 0; group < end; group += stride, from += rows) {
     const g = group + GRADIENTS, w = g + rows;
     gather(bytes, A + from, -1, g);
     gather(bytes, W + from, 1, w);
     for (let t: usize = 0, row = G; t < <usize>k << 2; t += 4, row += bytes) {
-      const own = v128.load(w + (t << 2));
-      if (v128.any_true(f32x4.ne(own, zero))) addShared(used, own, row, g);
+      const codes = v128.load(w + (t << 2));
+      if (v128.any_true(f32x4.ne(codes, zero))) addShared(used, codes, row, g);
     }
-    v128.store(group, zero, FALL);
+    v128.store(group, zero, DECREASE);
     v128.store(group, i32x4.splat(-1), LIVE);
   }
   for (let sweep = 0; sweep < sweeps; sweep++) {
     for (let t: usize = 0, row = G; t < <usize>k << 2; t += 4, row += bytes) {
-      const own = load<f32>(row + t), size = own + l2;
+      const diagonal = load<f32>(row + t), curvature = diagonal + l2;
       // If vector t of V is all zeros, its codes have no effect and are left unchanged.
-      if (!(size > 0)) continue;
-      const sizes = f32x4.splat(size), owns = f32x4.splat(own);
-      for (let group = work; group < end; group += each) {
+      if (!(curvature > 0)) continue;
+      const curvatures = f32x4.splat(curvature), diagonals = f32x4.splat(diagonal);
+      for (let group = work; group < end; group += stride) {
         const live = v128.load(group, LIVE);
         if (!v128.any_true(live)) continue;
         const g = group + GRADIENTS, w = g + rows + (t << 2), code = v128.load(w);
-        const free = f32x4.sub(f32x4.mul(owns, code), v128.load(g + (t << 2)));
+        const free = f32x4.sub(f32x4.mul(diagonals, code), v128.load(g + (t << 2)));
         // pmax and pmin are one instruction each, max and min are eight.
         let to = f32x4.pmax(f32x4.sub(free, penalty), zero);
         if (!nonnegative) {
           to = v128.bitselect(f32x4.pmin(f32x4.add(free, penalty), zero), to, f32x4.lt(free, zero));
         }
-        to = v128.bitselect(f32x4.div(to, sizes), code, live);
+        to = v128.bitselect(f32x4.div(to, curvatures), code, live);
         const step = f32x4.sub(to, code);
         if (!v128.any_true(f32x4.ne(step, zero))) continue;
         v128.store(w, to);
         addShared(used, step, row, g);
-        v128.store(group, f32x4.add(v128.load(group, FALL), f32x4.mul(f32x4.mul(sizes, step), step)), FALL);
+        v128.store(group, f32x4.add(v128.load(group, DECREASE), f32x4.mul(f32x4.mul(curvatures, step), step)), DECREASE);
       }
     }
     let any = zero;
-    for (let group = work; group < end; group += each) {
-      const fall = v128.load(group, FALL);
-      if (sweep == 0) v128.store(group, fall, FIRST);
-      const live = v128.andnot(v128.load(group, LIVE), f32x4.le(fall, f32x4.mul(least, v128.load(group, FIRST))));
+    for (let group = work; group < end; group += stride) {
+      const decrease = v128.load(group, DECREASE);
+      if (sweep == 0) v128.store(group, decrease, FIRST);
+      const live = v128.andnot(v128.load(group, LIVE), f32x4.le(decrease, f32x4.mul(tolerances, v128.load(group, FIRST))));
       v128.store(group, live, LIVE);
-      v128.store(group, zero, FALL);
+      v128.store(group, zero, DECREASE);
       any = v128.or(any, live);
     }
     if (!v128.any_true(any)) break;
   }
-  for (let group = work; group < end; group += each, W += rows) {
+  for (let group = work; group < end; group += stride, W += rows) {
     const g = group + GRADIENTS, w = g + rows;
     scatter(bytes, w, W);
     // The codes are saved in W, so their buffer `w` is free as scratch for transposing the gradients.

@@ -11,54 +11,54 @@ import { descendGroups, GRADIENTS, groupBytes, GROUPS, LANES } from './codes-lan
 
 // @ts-ignore: decorator
 @inline
-export function weightOf(weights: usize, i: usize): f64 {
+export function rowWeight(weights: usize, i: usize): f64 {
   return weights ? load<f64>(weights + (i << 3)) : 1;
 }
 
 /** y ← y + a x */
 // @ts-ignore: decorator
 @inline
-export function add(bytes: usize, a: f32, x: usize, y: usize): void {
-  const by = f32x4.splat(a);
+export function axpy(bytes: usize, a: f32, x: usize, y: usize): void {
+  const factor = f32x4.splat(a);
   for (let at: usize = 0; at < bytes; at += 32) {
-    v128.store(y + at, madd(by, v128.load(x + at), v128.load(y + at)));
-    v128.store(y + at, madd(by, v128.load(x + at, 16), v128.load(y + at, 16)), 16);
+    v128.store(y + at, madd(factor, v128.load(x + at), v128.load(y + at)));
+    v128.store(y + at, madd(factor, v128.load(x + at, 16), v128.load(y + at, 16)), 16);
   }
 }
 
 /** g ← G w − a */
-export function gradient(k: i32, bytes: usize, G: usize, a: usize, w: usize, g: usize): void {
+export function computeGradient(k: i32, bytes: usize, G: usize, a: usize, w: usize, g: usize): void {
   for (let at: usize = 0; at < bytes; at += 16) v128.store(g + at, f32x4.neg(v128.load(a + at)));
   for (let t: usize = 0; t < <usize>k << 2; t += 4) {
-    const own = load<f32>(w + t);
-    if (own != 0) add(bytes, own, G + (t >>> 2) * bytes, g);
+    const code = load<f32>(w + t);
+    if (code != 0) axpy(bytes, code, G + (t >>> 2) * bytes, g);
   }
 }
 
 /** The minimized objective at w, computed from its gradient g. */
-export function valueOf(k: i32, l1: f32, l2: f32, a: usize, w: usize, g: usize): f64 {
+export function computeObjective(k: i32, l1: f32, l2: f32, a: usize, w: usize, g: usize): f64 {
   let sum: f64 = 0;
   for (let t: usize = 0; t < <usize>k << 2; t += 4) {
-    const own = <f64>load<f32>(w + t);
-    sum += 0.5 * own * (<f64>load<f32>(g + t) - <f64>load<f32>(a + t) + <f64>l2 * own) + <f64>l1 * abs(own);
+    const code = <f64>load<f32>(w + t);
+    sum += 0.5 * code * (<f64>load<f32>(g + t) - <f64>load<f32>(a + t) + <f64>l2 * code) + <f64>l1 * abs(code);
   }
   return sum;
 }
 
-/** The best value of one code with the others fixed: `free` soft-thresholded by l1, divided by the curvature `size`. */
+/** The best value of one code with the others fixed: `free` soft-thresholded by l1, divided by the curvature. */
 // @ts-ignore: decorator
 @inline
-export function bestCode(free: f32, size: f32, nonnegative: i32, l1: f32): f32 {
+export function bestCode(free: f32, curvature: f32, nonnegative: i32, l1: f32): f32 {
   let to = max<f32>(free - l1, 0);
   if (!nonnegative && free < 0) to = min<f32>(free + l1, 0);
-  return to / size;
+  return to / curvature;
 }
 
 /**
  * Largest k for which four rows descend together, one per lane (measured). With a larger k, most codes of a row are 0,
  * and a single row is faster because it skips them.
  */
-const TOGETHER: i32 = 32;
+const MAX_LANE_K: i32 = 32;
 
 /**
  * Lowers the objective of each row of W by at most `sweeps` sweeps of coordinate descent. Stops early when a sweep's
@@ -71,41 +71,41 @@ export function codes_descend(
 ): f64 {
   const bytes = <usize>width << 2, g = work;
   let total: f64 = 0, i: usize = 0;
-  while (k <= TOGETHER && i + LANES <= <usize>count) {
-    const groups = min(GROUPS, (<usize>count - i) / LANES), each = groupBytes(bytes);
+  while (k <= MAX_LANE_K && i + LANES <= <usize>count) {
+    const groups = min(GROUPS, (<usize>count - i) / LANES), stride = groupBytes(bytes);
     descendGroups(groups, k, bytes, G, nonnegative, l1, l2, sweeps, tolerance, A, W, work);
-    for (let first = work + GRADIENTS; first < work + groups * each; first += each) {
-      for (let own = first; own < first + LANES * bytes; own += bytes, W += bytes, A += bytes, i++) {
-        total += weightOf(weights, i) * valueOf(k, l1, l2, A, W, own);
+    for (let first = work + GRADIENTS; first < work + groups * stride; first += stride) {
+      for (let rowGradient = first; rowGradient < first + LANES * bytes; rowGradient += bytes, W += bytes, A += bytes, i++) {
+        total += rowWeight(weights, i) * computeObjective(k, l1, l2, A, W, rowGradient);
       }
     }
   }
   for (; i < <usize>count; i++, W += bytes, A += bytes) {
-    gradient(k, bytes, G, A, W, g);
+    computeGradient(k, bytes, G, A, W, g);
     let first: f32 = 0;
     for (let sweep = 0; sweep < sweeps; sweep++) {
-      let fall: f32 = 0, row = G;
+      let decrease: f32 = 0, row = G;
       for (let t: usize = 0; t < <usize>k << 2; t += 4, row += bytes) {
-        const own = load<f32>(row + t), size = own + l2, w = load<f32>(W + t);
+        const diagonal = load<f32>(row + t), curvature = diagonal + l2, w = load<f32>(W + t);
         // If vector t of V is all zeros, its code has no effect and is left unchanged.
-        if (!(size > 0)) continue;
-        const to = bestCode(own * w - load<f32>(g + t), size, nonnegative, l1);
+        if (!(curvature > 0)) continue;
+        const to = bestCode(diagonal * w - load<f32>(g + t), curvature, nonnegative, l1);
         const step = to - w;
         if (step == 0) continue;
         store<f32>(W + t, to);
-        add(bytes, step, row, g);
-        fall += size * step * step;
+        axpy(bytes, step, row, g);
+        decrease += curvature * step * step;
       }
-      if (sweep == 0) first = fall;
-      if (fall <= tolerance * first) break;
+      if (sweep == 0) first = decrease;
+      if (decrease <= tolerance * first) break;
     }
-    total += weightOf(weights, i) * valueOf(k, l1, l2, A, W, g);
+    total += rowWeight(weights, i) * computeObjective(k, l1, l2, A, W, g);
   }
   return total;
 }
 
 /** Number of rows that are multiplied at once. */
-const OPEN: i32 = 64;
+const BLOCK_ROWS: i32 = 64;
 
 /**
  * W ← w a / (G w + l1 + l2 w), a step that never raises the objective (Lee and Seung 2001). Returns the objective
@@ -114,20 +114,20 @@ const OPEN: i32 = 64;
 export function codes_scale(
   count: i32, k: i32, width: i32, G: usize, l1: f32, l2: f32, weights: usize, A: usize, W: usize, work: usize,
 ): f64 {
-  const bytes = <usize>width << 2, panels = work + <usize>OPEN * bytes, rest = panels + <usize>width * bytes;
+  const bytes = <usize>width << 2, panels = work + <usize>BLOCK_ROWS * bytes, rest = panels + <usize>width * bytes;
   let total: f64 = 0, i: usize = 0;
   gemm_pack(0, width, width, <i32>bytes, G, panels);
-  for (; count > 0; count -= OPEN) {
-    const rows = min(OPEN, count);
+  for (; count > 0; count -= BLOCK_ROWS) {
+    const rows = min(BLOCK_ROWS, count);
     gemm(0, 0, rows, width, width, <i32>bytes, W, panels, <i32>bytes, work, rest);
     for (let g = work; g < work + <usize>rows * bytes; g += bytes, W += bytes, A += bytes, i++) {
       for (let at: usize = 0; at < bytes; at += 16) {
         v128.store(g + at, f32x4.sub(v128.load(g + at), v128.load(A + at)));
       }
-      total += weightOf(weights, i) * valueOf(k, l1, l2, A, W, g);
+      total += rowWeight(weights, i) * computeObjective(k, l1, l2, A, W, g);
       for (let t: usize = 0; t < <usize>k << 2; t += 4) {
-        const w = load<f32>(W + t), a = load<f32>(A + t), under = load<f32>(g + t) + a + l1 + l2 * w;
-        if (under > 0) store<f32>(W + t, w * max<f32>(a, 0) / under);
+        const w = load<f32>(W + t), a = load<f32>(A + t), denominator = load<f32>(g + t) + a + l1 + l2 * w;
+        if (denominator > 0) store<f32>(W + t, w * max<f32>(a, 0) / denominator);
       }
     }
   }
@@ -137,18 +137,18 @@ export function codes_scale(
 /** Returns sum + by · (w[0], w[1]), with the two f32 widened to f64. */
 // @ts-ignore: decorator
 @inline
-function addPair(sum: v128, by: v128, w: usize): v128 {
-  return f64x2.add(sum, f64x2.mul(by, low64(v128.load64_zero(w))));
+function addPair(sum: v128, factor: v128, w: usize): v128 {
+  return f64x2.add(sum, f64x2.mul(factor, low64(v128.load64_zero(w))));
 }
 
 /** Like codes_gram, for the four rows from row i (at address `a`) on. Each cell of S is loaded and stored once. */
 function gramFour(k: i32, bytes: usize, weights: usize, i: usize, a: usize, S: usize): void {
   const b = a + bytes, c = b + bytes, d = c + bytes;
   for (let t: usize = 0; t < <usize>k << 2; t += 4, S += 2 * bytes) {
-    const e = f64x2.splat(weightOf(weights, i) * <f64>load<f32>(a + t));
-    const f = f64x2.splat(weightOf(weights, i + 1) * <f64>load<f32>(b + t));
-    const g = f64x2.splat(weightOf(weights, i + 2) * <f64>load<f32>(c + t));
-    const h = f64x2.splat(weightOf(weights, i + 3) * <f64>load<f32>(d + t));
+    const e = f64x2.splat(rowWeight(weights, i) * <f64>load<f32>(a + t));
+    const f = f64x2.splat(rowWeight(weights, i + 1) * <f64>load<f32>(b + t));
+    const g = f64x2.splat(rowWeight(weights, i + 2) * <f64>load<f32>(c + t));
+    const h = f64x2.splat(rowWeight(weights, i + 3) * <f64>load<f32>(d + t));
     for (let at: usize = 0, cell = S; at < <usize>k << 2; at += 8, cell += 16) {
       const half = addPair(addPair(v128.load(cell), e, a + at), f, b + at);
       v128.store(cell, addPair(addPair(half, g, c + at), h, d + at));
@@ -160,18 +160,18 @@ function gramFour(k: i32, bytes: usize, weights: usize, i: usize, a: usize, S: u
 export function codes_gram(count: i32, k: i32, width: i32, weights: usize, W: usize, S: usize): void {
   const bytes = <usize>width << 2;
   let i: usize = 0;
-  for (; k <= TOGETHER && i + 4 <= <usize>count; i += 4, W += 4 * bytes) gramFour(k, bytes, weights, i, W, S);
+  for (; k <= MAX_LANE_K && i + 4 <= <usize>count; i += 4, W += 4 * bytes) gramFour(k, bytes, weights, i, W, S);
   for (; i < <usize>count; i++, W += bytes) {
-    const c = weightOf(weights, i);
+    const c = rowWeight(weights, i);
     for (let t: usize = 0; t < <usize>k << 2; t += 4) {
-      const own = load<f32>(W + t);
-      if (own == 0) continue;
-      const by = f64x2.splat(c * <f64>own);
+      const code = load<f32>(W + t);
+      if (code == 0) continue;
+      const factor = f64x2.splat(c * <f64>code);
       let cell = S + 2 * (t >>> 2) * bytes;
       for (let at: usize = 0; at < bytes; at += 16, cell += 32) {
         const w = v128.load(W + at);
-        v128.store(cell, f64x2.add(v128.load(cell), f64x2.mul(by, low64(w))));
-        v128.store(cell, f64x2.add(v128.load(cell, 16), f64x2.mul(by, high64(w))), 16);
+        v128.store(cell, f64x2.add(v128.load(cell), f64x2.mul(factor, low64(w))));
+        v128.store(cell, f64x2.add(v128.load(cell, 16), f64x2.mul(factor, high64(w))), 16);
       }
     }
   }
@@ -179,14 +179,14 @@ export function codes_gram(count: i32, k: i32, width: i32, weights: usize, W: us
 
 /** l1 Σ |w| + l2/2 Σ w² over all numbers of W. */
 export function codes_penalty(count: i32, width: i32, l1: f32, l2: f32, weights: usize, W: usize): f64 {
-  let size: f64 = 0, squares: f64 = 0;
+  let absolutes: f64 = 0, squares: f64 = 0;
   for (let i: usize = 0; i < <usize>count; i++) {
-    const c = weightOf(weights, i);
+    const c = rowWeight(weights, i);
     for (const end = W + (<usize>width << 2); W < end; W += 4) {
       const w = <f64>load<f32>(W);
-      size += c * abs(w);
+      absolutes += c * abs(w);
       squares += c * w * w;
     }
   }
-  return <f64>l1 * size + 0.5 * <f64>l2 * squares;
+  return <f64>l1 * absolutes + 0.5 * <f64>l2 * squares;
 }

@@ -5,7 +5,7 @@ import { log64 } from '../math';
 import { dot, high64, low64, madd } from '../simd';
 
 /** Lower bound of the products y, because the updates divide by them. */
-const LEAST: f32 = 1e-30;
+const MIN_PRODUCT: f32 = 1e-30;
 
 /**
  * Runs `steps` updates of W with H fixed; `totals` (f32) holds the sum of H's columns. Then adds the numerators of H's
@@ -27,32 +27,32 @@ export function divergence_rows(
       memory.fill(work, 0, bytes);
       for (let j: usize = 0; j < n; j += 4) {
         const h = H + <usize>load<u32>(columns + j) * bytes, x = load<f32>(values + j);
-        const by = f32x4.splat(x == x ? x / max(dot(bytes, W, h), LEAST) : 1);
+        const ratio = f32x4.splat(x == x ? x / max(dot(bytes, W, h), MIN_PRODUCT) : 1);
         for (let at: usize = 0; at < bytes; at += 16) {
-          v128.store(work + at, madd(by, v128.load(h + at), v128.load(work + at)));
+          v128.store(work + at, madd(ratio, v128.load(h + at), v128.load(work + at)));
         }
       }
       for (let t: usize = 0; t < bytes; t += 4) {
-        const w = load<f32>(W + t), under = load<f32>(totals + t) + l1 + l2 * w;
-        store<f32>(W + t, under > 0 ? w * load<f32>(work + t) / under : 0);
+        const w = load<f32>(W + t), denominator = load<f32>(totals + t) + l1 + l2 * w;
+        store<f32>(W + t, denominator > 0 ? w * load<f32>(work + t) / denominator : 0);
       }
     }
     for (let j: usize = 0; j < n; j += 4) {
-      const place = <usize>load<u32>(columns + j) * bytes, x = load<f32>(values + j);
-      const y = max(dot(bytes, W, H + place), LEAST), isKnown = x == x;
+      const offset = <usize>load<u32>(columns + j) * bytes, x = load<f32>(values + j);
+      const y = max(dot(bytes, W, H + offset), MIN_PRODUCT), isKnown = x == x;
       if (isKnown) total += c * (<f64>x * log64(<f64>x / <f64>y) - <f64>x);
       else total -= c * <f64>y;
-      const by = f64x2.splat(isKnown ? c * (<f64>x / <f64>y) : c);
-      let cell = N + 2 * place;
+      const ratio = f64x2.splat(isKnown ? c * (<f64>x / <f64>y) : c);
+      let cell = N + 2 * offset;
       for (let at: usize = 0; at < bytes; at += 16, cell += 32) {
         const w = v128.load(W + at);
-        v128.store(cell, f64x2.add(v128.load(cell), f64x2.mul(by, low64(w))));
-        v128.store(cell, f64x2.add(v128.load(cell, 16), f64x2.mul(by, high64(w))), 16);
+        v128.store(cell, f64x2.add(v128.load(cell), f64x2.mul(ratio, low64(w))));
+        v128.store(cell, f64x2.add(v128.load(cell, 16), f64x2.mul(ratio, high64(w))), 16);
       }
     }
     for (let t: usize = 0; t < bytes; t += 4) {
-      const own = <f64>load<f32>(W + t), w = c * own, cell = sizes + 2 * t;
-      total += w * (<f64>load<f32>(totals + t) + <f64>l1 + 0.5 * <f64>l2 * own);
+      const code = <f64>load<f32>(W + t), w = c * code, cell = sizes + 2 * t;
+      total += w * (<f64>load<f32>(totals + t) + <f64>l1 + 0.5 * <f64>l2 * code);
       store<f64>(cell, load<f64>(cell) + w);
     }
   }
@@ -65,8 +65,8 @@ export function divergence_columns(
 ): void {
   for (; d > 0; d--) {
     for (let t: usize = 0; t < <usize>width << 3; t += 8, N += 8, H += 4) {
-      const h = <f64>load<f32>(H), under = load<f64>(weights + t) + <f64>l1 + <f64>l2 * h;
-      store<f32>(H, under > 0 ? <f32>(h * load<f64>(N) / under) : 0);
+      const h = <f64>load<f32>(H), denominator = load<f64>(weights + t) + <f64>l1 + <f64>l2 * h;
+      store<f32>(H, denominator > 0 ? <f32>(h * load<f64>(N) / denominator) : 0);
     }
   }
 }

@@ -8,19 +8,19 @@
 //
 // For dense rows, gemm.ts computes the scores in blocks of rows and centres. That is up to twice as fast as row by row,
 // but no faster if most values are 0, as in sparse rows and mostly blank images.
-import { addRow, isDense, openRow, rowColumns, rowValues, valueAt, valuesAt } from '../data';
+import { addRow, isDense, openRow, rowColumns, rowValues, loadValue, loadValues4 } from '../data';
 import { gemm, gemm_pack, ROWS, STRIP, TILE } from '../linalg/gemm';
 import { high64, low64 } from '../simd';
-import { scores } from './row-products';
-import { scoreOf } from './softmax';
+import { computeScores } from './row-products';
+import { scoreClass } from './softmax';
 
 /**
- * OPEN, CENTRES: number of dense rows and of centres that are compared at once. Rows with more than DENSE_MAX columns
+ * Number of dense rows and of centres that are compared at once. Rows with more than MAX_DENSE_COLUMNS columns
  * are compared one by one.
  */
-const OPEN: usize = 64;
-const CENTRES: i32 = 128;
-const DENSE_MAX: i32 = 8192;
+const BLOCK_ROWS: usize = 64;
+const BLOCK_CENTRES: i32 = 128;
+const MAX_DENSE_COLUMNS: i32 = 8192;
 
 /** Rounding error of a squared distance, relative to ‖s (x − m)‖². The distance bounds allow for it. */
 const ROUNDING: f32 = 4e-6;
@@ -43,58 +43,58 @@ export function kmeans_weights(K: i32, d: i32, rowBytes: usize, s: usize, m: usi
 function denseScore(storage: i32, d: i32, scale: f32, x: usize, column: usize, rowBytes: usize): f32 {
   let score = load<f32>(column + <usize>d * rowBytes);
   for (let j: usize = 0; j < <usize>d; j++, column += rowBytes) {
-    score += scale * valueAt(storage, x, j) * load<f32>(column);
+    score += scale * loadValue(storage, x, j) * load<f32>(column);
   }
   return score;
 }
 
 /** Adds c times a dense row to `sums` (f64), and c to the f64 after them. */
 function addDense(storage: i32, d: i32, scale: f32, c: f64, x: usize, sums: usize): void {
-  const by = f32x4.splat(scale), all = f64x2.splat(c);
+  const scales = f32x4.splat(scale), weightPair = f64x2.splat(c);
   let j: usize = 0;
   for (const end = <usize>(d & ~3); j < end; j += 4, sums += 32) {
-    const values = f32x4.mul(by, valuesAt(storage, x, j));
-    v128.store(sums, f64x2.add(v128.load(sums), f64x2.mul(all, low64(values))));
-    v128.store(sums, f64x2.add(v128.load(sums, 16), f64x2.mul(all, high64(values))), 16);
+    const values = f32x4.mul(scales, loadValues4(storage, x, j));
+    v128.store(sums, f64x2.add(v128.load(sums), f64x2.mul(weightPair, low64(values))));
+    v128.store(sums, f64x2.add(v128.load(sums, 16), f64x2.mul(weightPair, high64(values))), 16);
   }
   for (; j < <usize>d; j++, sums += 8) {
-    store<f64>(sums, load<f64>(sums) + c * <f64>(scale * valueAt(storage, x, j)));
+    store<f64>(sums, load<f64>(sums) + c * <f64>(scale * loadValue(storage, x, j)));
   }
   store<f64>(sums, load<f64>(sums) + c);
 }
 
 /**
- * Finds the nearest centres of `count` dense rows. `room` holds, in this order: the rows (xBytes each, with a 1
+ * Finds the nearest centres of `count` dense rows. `scratch` holds, in this order: the rows (xBytes each, with a 1
  * appended), their scores, their indices times 4, gemm's scratch, and the packed centres.
  */
-function compare(
+function assignBlock(
   count: i32, d: i32, xBytes: usize, K: i32, rowBytes: usize, w: usize, norms: usize, first: i32, near: usize,
-  lower: usize, nearest: usize, room: usize,
+  lower: usize, nearest: usize, scratch: usize,
 ): void {
-  const Z = room + OPEN * xBytes, list = Z + OPEN * (<usize>CENTRES << 2), work = list + (OPEN << 2);
+  const Z = scratch + BLOCK_ROWS * xBytes, list = Z + BLOCK_ROWS * (<usize>BLOCK_CENTRES << 2), work = list + (BLOCK_ROWS << 2);
   const panels = work + TILE + <usize>(ROWS >> 2) * STRIP, last = list + (<usize>count << 2);
   for (let at = list; at < last; at += 4) {
     const i = load<u32>(at);
     if (first <= 0) store<f32>(near + i, f32.MAX_VALUE);
     store<f32>(lower + i, f32.MAX_VALUE);
   }
-  for (let from = 0; from < K; from += CENTRES) {
-    const many = min(CENTRES, K - from);
-    gemm_pack(0, d + 1, many, <i32>rowBytes, w + (<usize>from << 2), panels);
-    gemm(0, 0, count, many, d + 1, <i32>xBytes, room, panels, CENTRES << 2, Z, work);
+  for (let from = 0; from < K; from += BLOCK_CENTRES) {
+    const centreCount = min(BLOCK_CENTRES, K - from);
+    gemm_pack(0, d + 1, centreCount, <i32>rowBytes, w + (<usize>from << 2), panels);
+    gemm(0, 0, count, centreCount, d + 1, <i32>xBytes, scratch, panels, BLOCK_CENTRES << 2, Z, work);
     let z = Z;
-    for (let at = list; at < last; at += 4, z += <usize>CENTRES << 2) {
+    for (let at = list; at < last; at += 4, z += <usize>BLOCK_CENTRES << 2) {
       const i = load<u32>(at), norm = <f32>load<f64>(norms + (i << 1));
-      let least = load<f32>(near + i), second = load<f32>(lower + i), own = load<i32>(nearest + i);
-      for (let k = 0; k < many; k++) {
+      let minDistance = load<f32>(near + i), second = load<f32>(lower + i), best = load<i32>(nearest + i);
+      for (let k = 0; k < centreCount; k++) {
         const distance = norm - 2 * load<f32>(z + (<usize>k << 2));
-        second = min(second, max(distance, least));
-        if (distance < least) own = max(first, 0) + from + k;
-        least = min(distance, least);
+        second = min(second, max(distance, minDistance));
+        if (distance < minDistance) best = max(first, 0) + from + k;
+        minDistance = min(distance, minDistance);
       }
-      store<f32>(near + i, least);
+      store<f32>(near + i, minDistance);
       store<f32>(lower + i, second);
-      store<i32>(nearest + i, own);
+      store<i32>(nearest + i, best);
     }
   }
   for (let at = list; at < last; at += 4) {
@@ -107,11 +107,11 @@ function compare(
 /** Like kmeans_assign, for dense rows. */
 function assignDense(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: usize, w: usize, norms: usize,
-  weights: usize, first: i32, moved: f32, near: usize, lower: usize, nearest: usize, sums: usize, room: usize,
+  weights: usize, first: i32, moved: f32, near: usize, lower: usize, nearest: usize, sums: usize, scratch: usize,
 ): void {
-  const xBytes = ((<usize>d + 1) * 4 + 15) & ~15, list = room + OPEN * (xBytes + (<usize>CENTRES << 2));
-  const end = <usize>count << 2, by = f32x4.splat(scale);
-  let open: usize = 0;
+  const xBytes = ((<usize>d + 1) * 4 + 15) & ~15, list = scratch + BLOCK_ROWS * (xBytes + (<usize>BLOCK_CENTRES << 2));
+  const end = <usize>count << 2, scales = f32x4.splat(scale);
+  let buffered: usize = 0;
   for (let i: usize = 0; i < end; i += 4) {
     const x = load<usize>(directory + (i << 2));
     if (moved < f32.MAX_VALUE) {
@@ -124,19 +124,19 @@ function assignDense(
         continue;
       }
     }
-    const to = room + open * xBytes;
-    for (let j: usize = 0; j < <usize>d; j += 4) v128.store(to + (j << 2), f32x4.mul(by, valuesAt(storage, x, j)));
+    const to = scratch + buffered * xBytes;
+    for (let j: usize = 0; j < <usize>d; j += 4) v128.store(to + (j << 2), f32x4.mul(scales, loadValues4(storage, x, j)));
     store<f32>(to + (<usize>d << 2), 1);
-    store<u32>(list + (open << 2), <u32>i);
-    if (++open < OPEN) continue;
-    compare(<i32>open, d, xBytes, K, rowBytes, w, norms, first, near, lower, nearest, room);
-    open = 0;
+    store<u32>(list + (buffered << 2), <u32>i);
+    if (++buffered < BLOCK_ROWS) continue;
+    assignBlock(<i32>buffered, d, xBytes, K, rowBytes, w, norms, first, near, lower, nearest, scratch);
+    buffered = 0;
   }
-  if (open > 0) compare(<i32>open, d, xBytes, K, rowBytes, w, norms, first, near, lower, nearest, room);
+  if (buffered > 0) assignBlock(<i32>buffered, d, xBytes, K, rowBytes, w, norms, first, near, lower, nearest, scratch);
   for (let i: usize = 0; i < end; i += 4) {
-    const own = first < 0 ? load<f64>(norms + (i << 1)) : <f64>load<f32>(near + i);
+    const cost = first < 0 ? load<f64>(norms + (i << 1)) : <f64>load<f32>(near + i);
     const c: f64 = weights ? load<f64>(weights + (i << 1)) : 1;
-    store<f64>(sums, load<f64>(sums) + c * own);
+    store<f64>(sums, load<f64>(sums) + c * cost);
     if (first >= 0) continue;
     const to = sums + 8 + (<usize>load<i32>(nearest + i) * <usize>(d + 1) << 3);
     addDense(storage, d, scale, c, load<usize>(directory + (i << 2)), to);
@@ -161,7 +161,7 @@ export function kmeans_assign(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: usize, w: usize, norms: usize,
   weights: usize, first: i32, moved: f32, near: usize, lower: usize, nearest: usize, sums: usize, work: usize,
 ): void {
-  if (d <= DENSE_MAX && isDense(storage, count, directory, d, K)) {
+  if (d <= MAX_DENSE_COLUMNS && isDense(storage, count, directory, d, K)) {
     assignDense(
       storage, count, directory, d, scale, K, rowBytes, w, norms, weights, first, moved, near, lower, nearest, sums, work,
     );
@@ -171,30 +171,30 @@ export function kmeans_assign(
   for (let i: usize = 0; i < <usize>count << 2; i += 4, directory += 16) {
     const n = openRow(storage, directory, d, scale, pairs), exact = load<f64>(norms + (i << 1)), norm = <f32>exact;
     const columns = rowColumns(storage, directory, pairs), values = rowValues(storage, directory, d, pairs);
-    let own = load<i32>(nearest + i), least = first > 0 ? load<f32>(near + i) : f32.MAX_VALUE, bound: f32 = 0;
+    let best = load<i32>(nearest + i), minDistance = first > 0 ? load<f32>(near + i) : f32.MAX_VALUE, bound: f32 = 0;
     if (moved < f32.MAX_VALUE) {
-      least = max<f32>(norm - 2 * scoreOf(n, columns, values, w + (<usize>own << 2), rowBytes, d), 0);
+      minDistance = max<f32>(norm - 2 * scoreClass(n, columns, values, w + (<usize>best << 2), rowBytes, d), 0);
       bound = load<f32>(lower + i) - moved;
     }
-    if (bound <= 0 || least + ROUNDING * norm >= bound * bound) {
+    if (bound <= 0 || minDistance + ROUNDING * norm >= bound * bound) {
       let second: f32 = f32.MAX_VALUE;
-      if (first <= 0) least = second;
-      scores<f32>(n, columns, values, w, rowBytes, bias, work);
+      if (first <= 0) minDistance = second;
+      computeScores<f32>(n, columns, values, w, rowBytes, bias, work);
       for (let k = 0; k < K; k++) {
         const distance = norm - 2 * load<f32>(work + (<usize>k << 2));
-        second = min(second, max(distance, least));
-        if (distance < least) own = max(first, 0) + k;
-        least = min(distance, least);
+        second = min(second, max(distance, minDistance));
+        if (distance < minDistance) best = max(first, 0) + k;
+        minDistance = min(distance, minDistance);
       }
-      least = max<f32>(least, 0);
+      minDistance = max<f32>(minDistance, 0);
       bound = sqrt<f32>(max<f32>(second - ROUNDING * norm, 0));
     }
-    store<f32>(near + i, least);
+    store<f32>(near + i, minDistance);
     store<f32>(lower + i, bound);
-    store<i32>(nearest + i, own);
+    store<i32>(nearest + i, best);
     const c: f64 = weights ? load<f64>(weights + (i << 1)) : 1;
-    store<f64>(sums, load<f64>(sums) + c * (first < 0 ? exact : <f64>least));
-    if (first < 0) addRow(n, columns, values, c, sums + 8 + (<usize>own * <usize>(d + 1) << 3), d);
+    store<f64>(sums, load<f64>(sums) + c * (first < 0 ? exact : <f64>minDistance));
+    if (first < 0) addRow(n, columns, values, c, sums + 8 + (<usize>best * <usize>(d + 1) << 3), d);
   }
 }
 
@@ -203,7 +203,7 @@ export function kmeans_assign(
  * distance that a centre moves is appended to `next`. Returns the inertia of the old centres.
  */
 export function kmeans_step(K: i32, d: i32, s: usize, m: usize, centres: usize, sums: usize, next: usize): f64 {
-  let inertia = load<f64>(sums), most: f64 = 0;
+  let inertia = load<f64>(sums), maxSquare: f64 = 0;
   for (let k = 0; k < K; k++, sums += 8) {
     const rows = load<f64>(sums + (<usize>(d + 1) << 3));
     let square: f64 = 0;
@@ -214,8 +214,8 @@ export function kmeans_step(K: i32, d: i32, s: usize, m: usize, centres: usize, 
       square += scale * scale * (<f64>to - c) * (<f64>to - c);
       store<f32>(next, to);
     }
-    most = max(most, square);
+    maxSquare = max(maxSquare, square);
   }
-  store<f32>(next, <f32>sqrt(most));
+  store<f32>(next, <f32>sqrt(maxSquare));
   return max<f64>(inertia, 0);
 }

@@ -7,29 +7,29 @@
 //   score of item i for user u  =  p_u·s_i     p_u = Σ_j x_uj a_j     s_i = a_i / (1 − ‖a_i‖²)
 //
 // The divisor compensates for the product of an item with itself, like zeros on the diagonal of A Aᵀ (Steck 2019).
-import { values4 } from './mf';
+import { loadValues4 } from './mf';
 import { hsum, madd } from '../simd';
 
 /** x for four normalized ratings v. */
 // @ts-ignore: decorator
 @inline
 function choices4(v: v128): v128 {
-  const below = f32x4.add(f32x4.splat(1), f32x4.mul(f32x4.splat(2), f32x4.abs(v)));
-  return f32x4.add(f32x4.splat(0.5), f32x4.div(v, below));
+  const denominator = f32x4.add(f32x4.splat(1), f32x4.mul(f32x4.splat(2), f32x4.abs(v)));
+  return f32x4.add(f32x4.splat(0.5), f32x4.div(v, denominator));
 }
 
-/** Keeps the first `left` of four lanes, and sets the others to 0. */
+/** Keeps the first `remaining` of four lanes, and sets the others to 0. */
 // @ts-ignore: decorator
 @inline
-function some(x: v128, left: i32): v128 {
-  return left >= 4 ? x : v128.and(x, i32x4.lt_s(i32x4(0, 1, 2, 3), i32x4.splat(left)));
+function maskTail(x: v128, remaining: i32): v128 {
+  return remaining >= 4 ? x : v128.and(x, i32x4.lt_s(i32x4(0, 1, 2, 3), i32x4.splat(remaining)));
 }
 
 /** Address of the item row of rating j. Past the last rating it falls back to rating 0; x is 0 there. */
 // @ts-ignore: decorator
 @inline
-function itemAt(items: usize, bytes: usize, ix: usize, j: i32, left: i32): usize {
-  return items + <usize>load<u16>(ix + (j < left ? <usize>j << 1 : 0)) * bytes;
+function itemRowAddress(items: usize, bytes: usize, ix: usize, j: i32, remaining: i32): usize {
+  return items + <usize>load<u16>(ix + (j < remaining ? <usize>j << 1 : 0)) * bytes;
 }
 
 /** For all ratings of a block, adds x_ui q_i to p_u, or with `toItems` x_ui p_u to q_i. */
@@ -42,10 +42,10 @@ function addChoices(
   const bytes = <usize>rowBytes, valueBytes: usize = code ? 1 : 4;
   for (; runCount > 0 && load<i32>(runs) < end; runCount--, runs += 8) {
     const p = users + <usize>load<u32>(runs) * bytes;
-    for (let left = load<i32>(runs, 4); left > 0; left -= 4) {
-      const x = some(choices4(values4(code, values)), left);
-      const q0 = itemAt(items, bytes, ix, 0, left), q1 = itemAt(items, bytes, ix, 1, left);
-      const q2 = itemAt(items, bytes, ix, 2, left), q3 = itemAt(items, bytes, ix, 3, left);
+    for (let remaining = load<i32>(runs, 4); remaining > 0; remaining -= 4) {
+      const x = maskTail(choices4(loadValues4(code, values)), remaining);
+      const q0 = itemRowAddress(items, bytes, ix, 0, remaining), q1 = itemRowAddress(items, bytes, ix, 1, remaining);
+      const q2 = itemRowAddress(items, bytes, ix, 2, remaining), q3 = itemRowAddress(items, bytes, ix, 3, remaining);
       const x0 = v128.shuffle<f32>(x, x, 0, 0, 0, 0), x1 = v128.shuffle<f32>(x, x, 1, 1, 1, 1);
       const x2 = v128.shuffle<f32>(x, x, 2, 2, 2, 2), x3 = v128.shuffle<f32>(x, x, 3, 3, 3, 3);
       for (let at: usize = 0; at < bytes; at += 16) {
@@ -62,9 +62,9 @@ function addChoices(
           v128.store(p + at, f32x4.add(y, f32x4.add(low, high)));
         }
       }
-      const met = <usize>min(left, 4);
-      ix += met << 1;
-      values += met * valueBytes;
+      const consumed = <usize>min(remaining, 4);
+      ix += consumed << 1;
+      values += consumed * valueBytes;
     }
   }
 }
@@ -98,7 +98,7 @@ export function mf_choice_rows(
     for (let j = <usize>load<i32>(load<usize>(part, 4) + (<usize>row << 2)) << 2; j < end; j += 4) {
       const z = others + <usize>load<u32>(load<usize>(part, 12) + j) * bytes;
       let x = choices4(f32x4.splat((load<f32>(load<usize>(part, 16) + j) - middle) / unit));
-      if (areScores) x = f32x4.mul(x, f32x4.splat(2 / (1 + sqrt<f32>(1 + 4 * squares(z, bytes)))));
+      if (areScores) x = f32x4.mul(x, f32x4.splat(2 / (1 + sqrt<f32>(1 + 4 * sumSquares(z, bytes)))));
       for (let at: usize = 0; at < bytes; at += 16) v128.store(y + at, madd(x, v128.load(z + at), v128.load(y + at)));
     }
   }
@@ -106,7 +106,7 @@ export function mf_choice_rows(
 
 // @ts-ignore: decorator
 @inline
-function squares(row: usize, bytes: usize): f32 {
+function sumSquares(row: usize, bytes: usize): f32 {
   let sum = f32x4.splat(0);
   for (let at: usize = 0; at < bytes; at += 16) sum = madd(v128.load(row + at), v128.load(row + at), sum);
   return hsum(sum);
@@ -132,7 +132,7 @@ export function mf_choice_scores(n: i32, rowBytes: i32, rows: usize): void {
   const bytes = <usize>rowBytes;
   for (let q = rows; n > 0; n--, q += bytes) {
     // In theory ‖a_i‖ < 1. The lower bound keeps the divisor positive despite rounding errors.
-    const by = f32x4.splat(1 / max<f32>(1 - squares(q, bytes), 1e-3));
-    for (let at: usize = 0; at < bytes; at += 16) v128.store(q + at, f32x4.mul(by, v128.load(q + at)));
+    const factor = f32x4.splat(1 / max<f32>(1 - sumSquares(q, bytes), 1e-3));
+    for (let at: usize = 0; at < bytes; at += 16) v128.store(q + at, f32x4.mul(factor, v128.load(q + at)));
   }
 }

@@ -1,5 +1,5 @@
 // Ratings sorted by the rows of one side, users or items, for solvers that go row by row (mf-rows.ts).
-import { bell } from '../math';
+import { approxNormal } from '../math';
 
 /**
  * Prefix sums of `counts`, the number of ratings per row. `starts` (rows + 1) gets the index of each row's first
@@ -65,7 +65,7 @@ export function mf_first_rows(
     for (let lane = 0; lane < lanes; lane++) {
       let value: f32 = lane == one ? 1 : 0;
       if (rated && lane >= skip && lane < skip + rank) {
-        value = level + spread * bell(seed, <u32>id * <u32>rank + <u32>lane) * <f32>1.7320508;
+        value = level + spread * approxNormal(seed, <u32>id * <u32>rank + <u32>lane) * <f32>1.7320508;
         if (nonNegative) value = abs(value);
       }
       store<f32>(rows + ((row * <usize>lanes + <usize>lane) << 2), value);

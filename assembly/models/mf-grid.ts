@@ -7,9 +7,9 @@
 //
 // Every step only counts or moves ratings, so the result does not depend on which thread does it.
 
-import { bell } from '../math';
+import { approxNormal } from '../math';
 import { high64, low64 } from '../simd';
-import { value1 } from './mf';
+import { loadValue } from './mf';
 
 /** Initial biases are shrunk towards 0, as if each row had this many extra ratings of 0. */
 const PRIOR: f64 = 5;
@@ -64,9 +64,9 @@ export function mf_order(
     state ^= state << 5;
     const j = <i32>((<u64>state * <u64>(i + 1)) >> 32);
     const a = order + (<usize>i << 2), b = order + (<usize>j << 2);
-    const keep = load<i32>(a);
+    const swapped = load<i32>(a);
     store<i32>(a, load<i32>(b));
-    store<i32>(b, keep);
+    store<i32>(b, swapped);
   }
   let before: i64 = 0;
   let current = 0;
@@ -98,15 +98,15 @@ export function mf_partition(
   const bytes = <usize>count << 2;
   const users = work, items = work + bytes, values = items + bytes, next = values + bytes;
   // Branchless filter, so that the loads of ranks overlap. A dropped rating is overwritten by the next one.
-  let kept: usize = 0;
+  let keptBytes: usize = 0;
   for (let j: usize = 0; j < bytes; j += 4) {
     const u = load<u32>(userRank + (<usize>load<u32>(user + j) << 2));
-    store<u32>(users + kept, u);
-    store<u32>(items + kept, load<u32>(item + j));
-    store<u32>(values + kept, load<u32>(value + j));
-    kept += <usize>(u - <u32>firstUser < <u32>(lastUser - firstUser)) << 2;
+    store<u32>(users + keptBytes, u);
+    store<u32>(items + keptBytes, load<u32>(item + j));
+    store<u32>(values + keptBytes, load<u32>(value + j));
+    keptBytes += <usize>(u - <u32>firstUser < <u32>(lastUser - firstUser)) << 2;
   }
-  for (let j: usize = 0; j < kept; j += 4) {
+  for (let j: usize = 0; j < keptBytes; j += 4) {
     store<u32>(items + j, load<u32>(itemRank + (<usize>load<u32>(items + j) << 2)));
     const cell = ends + (<usize>load<u32>(userPart + (<usize>load<u32>(users + j) << 2)) << 2);
     store<i32>(cell, load<i32>(cell) + 1);
@@ -117,14 +117,14 @@ export function mf_partition(
     sum += load<i32>(ends + g);
     store<i32>(ends + g, sum);
   }
-  for (let j: usize = 0; j < kept; j += 4) {
+  for (let j: usize = 0; j < keptBytes; j += 4) {
     const u = load<u32>(users + j);
     const cell = next + (<usize>load<u32>(userPart + (<usize>u << 2)) << 2);
-    const place = <usize>load<i32>(cell) << 2;
+    const position = <usize>load<i32>(cell) << 2;
     store<i32>(cell, load<i32>(cell) + 1);
-    store<u32>(user + place, u);
-    store<u32>(item + place, load<u32>(items + j));
-    store<u32>(value + place, load<u32>(values + j));
+    store<u32>(user + position, u);
+    store<u32>(item + position, load<u32>(items + j));
+    store<u32>(value + position, load<u32>(values + j));
   }
 }
 
@@ -169,7 +169,7 @@ export function mf_lay_out(
 
 /**
  * Writes the ratings of a segment to their runs: the item's number within its part (u16), and (r − mean)·scale as
- * f32. If step ≠ 0, the rating is the byte (r − mean)/step instead, and `mean` is the least rating.
+ * f32. If step ≠ 0, the rating is the byte (r − mean)/step instead, and `mean` is the minimum rating.
  */
 export function mf_place(
   count: i32, G: i32, firstUser: i32, mean: f64, scale: f64, step: f64,
@@ -180,12 +180,12 @@ export function mf_place(
     const i = load<i32>(item + j);
     const b = load<i32>(itemPart + (<usize>i << 2));
     const cell = cells + (<usize>((load<i32>(user + j) - firstUser) * G + b) << 2);
-    const place = <usize>load<i32>(cell);
-    store<i32>(cell, <i32>place + 1);
-    store<u16>(ix + (place << 1), <u16>(i - load<i32>(itemStarts + (<usize>b << 2))));
-    const above = <f64>load<f32>(value + j) - mean;
-    if (step != 0) store<u8>(values + place, <u8>nearest(above / step));
-    else store<f32>(values + (place << 2), <f32>(above * scale));
+    const position = <usize>load<i32>(cell);
+    store<i32>(cell, <i32>position + 1);
+    store<u16>(ix + (position << 1), <u16>(i - load<i32>(itemStarts + (<usize>b << 2))));
+    const centered = <f64>load<f32>(value + j) - mean;
+    if (step != 0) store<u8>(values + position, <u8>nearest(centered / step));
+    else store<f32>(values + (position << 2), <f32>(centered * scale));
   }
 }
 
@@ -195,9 +195,9 @@ export function mf_item_sums(
 ): void {
   const valueBytes: usize = code ? 1 : 4;
   for (let run = 0; run < runCount; run++) {
-    for (let left = load<i32>(runs, 4); left > 0; left--) {
+    for (let remaining = load<i32>(runs, 4); remaining > 0; remaining--) {
       const cell = sums + (<usize>load<u16>(ix) << 3);
-      store<f64>(cell, load<f64>(cell) + <f64>value1(code, values));
+      store<f64>(cell, load<f64>(cell) + <f64>loadValue(code, values));
       ix += 2;
       values += valueBytes;
     }
@@ -213,9 +213,9 @@ export function mf_user_sums(
   const valueBytes: usize = code ? 1 : 4;
   for (let run = 0; run < runCount; run++) {
     let sum: f64 = 0;
-    for (let left = load<i32>(runs, 4); left > 0; left--) {
+    for (let remaining = load<i32>(runs, 4); remaining > 0; remaining--) {
       const itemBias = load<f32>(items + <usize>load<u16>(ix) * <usize>rowBytes, 4);
-      sum += <f64>(value1(code, values) - itemBias);
+      sum += <f64>(loadValue(code, values) - itemBias);
       ix += 2;
       values += valueBytes;
     }
@@ -234,18 +234,18 @@ export function mf_start_rows(
 ): void {
   const counts = ids + (<usize>n << 2);
   for (let row = 0; row < n; row++) {
-    const place = rows + <usize>row * <usize>rowBytes;
+    const address = rows + <usize>row * <usize>rowBytes;
     const id = load<i32>(ids + (<usize>row << 2));
-    memory.fill(place, 0, rowBytes);
+    memory.fill(address, 0, rowBytes);
     // Rows without ratings have factors of 0, which add no noise to predictions.
     const learned = load<i32>(counts + (<usize>row << 2)) > 0 ? lanes : 0;
     for (let lane = 0; lane < learned; lane++) {
-      store<f32>(place + (<usize>lane << 2), spread * bell(seed, <u32>id * <u32>lanes + <u32>lane) * <f32>1.7320508);
+      store<f32>(address + (<usize>lane << 2), spread * approxNormal(seed, <u32>id * <u32>lanes + <u32>lane) * <f32>1.7320508);
     }
     if (one < 0) continue;
     const rated = <f64>load<i32>(counts + (<usize>row << 2)), sum = load<f64>(sums + (<usize>row << 3));
-    store<f32>(place + (<usize>one << 2), 1);
-    store<f32>(place + (<usize>(1 - one) << 2), <f32>(sum / (rated + PRIOR)));
+    store<f32>(address + (<usize>one << 2), 1);
+    store<f32>(address + (<usize>(1 - one) << 2), <f32>(sum / (rated + PRIOR)));
   }
 }
 
@@ -278,10 +278,10 @@ export function mf_penalty(
 ): f64 {
   let sum: f64 = 0;
   for (let row = 0; row < n; row++) {
-    const place = rows + <usize>row * <usize>rowBytes;
+    const address = rows + <usize>row * <usize>rowBytes;
     let squares: f64 = 0;
     for (let at = <usize>skip << 2; at < <usize>rowBytes; at += 4) {
-      const value = <f64>load<f32>(place + at);
+      const value = <f64>load<f32>(address + at);
       squares += value * value;
     }
     sum += squares * <f64>load<i32>(counts + (<usize>row << 2));
@@ -309,21 +309,21 @@ export function mf_lay(
     const next = min(last, id + 64);
     let end = out;
     for (; id < next; id++) {
-      const place = load<i32>(rank + (<usize>id << 2));
+      const position = load<i32>(rank + (<usize>id << 2));
       let low = 0, high = G;
       while (high - low > 1) {
         const middle = (low + high) >> 1;
-        if (load<i32>(starts + (<usize>middle << 2)) <= place) low = middle;
+        if (load<i32>(starts + (<usize>middle << 2)) <= position) low = middle;
         else high = middle;
       }
       const part = load<usize>(parts + (<usize>low << 2));
       if (part == 0) continue;
-      store<usize>(end, part + <usize>(place - load<i32>(starts + (<usize>low << 2))) * <usize>rowBytes + (<usize>from << 2));
+      store<usize>(end, part + <usize>(position - load<i32>(starts + (<usize>low << 2))) * <usize>rowBytes + (<usize>from << 2));
       end += bytes;
       store<i32>(list, id);
       list += 4;
     }
-    for (; out < end; out += bytes) lay(load<usize>(out), out, bytes, unit);
+    for (; out < end; out += bytes) copyScaled(load<usize>(out), out, bytes, unit);
   }
   return <i32>((list - begin) >> 2);
 }
@@ -331,7 +331,7 @@ export function mf_lay(
 /** Copies f32 values, multiplied by `unit`. */
 // @ts-ignore: decorator
 @inline
-function lay(from: usize, to: usize, bytes: usize, unit: f64): void {
+function copyScaled(from: usize, to: usize, bytes: usize, unit: f64): void {
   const units = f64x2.splat(unit);
   let at: usize = 0;
   for (; at + 16 <= bytes; at += 16) {

@@ -1,4 +1,4 @@
-// Tracks which user or item rows this host's ratings need, and copies these rows. Used when the rows are spread over
+// Tracks which user or item rows this host's ratings need, and copies these rows. Used when the rows are sharded over
 // several hosts.
 //
 //   needs   bitmap of n rows, ⌊n / 32⌋ + 1 records of { a bit per row, u32; number of needed rows before, i32 }

@@ -19,7 +19,7 @@
 import { high64, hsum, hsum64, low64, madd } from '../simd';
 import { dot64 } from './mf';
 import {
-  addMoment, addMoments, eliminate, gather, gatherBlocks, project, subtractDots, subtractRows,
+  addRightHandSide, addMoments, solveByElimination, gather, gatherBlocks, solveNonNegative, subtractDots, subtractRows,
 } from './mf-systems';
 
 /** Largest number of ratings whose rows are gathered at once. */
@@ -52,7 +52,7 @@ function squares64(count: i32, y: usize): f64 {
  */
 // @ts-ignore: decorator
 @inline
-function confident(root: f64, scaled: f64): f64 {
+function implicitLoss(root: f64, scaled: f64): f64 {
   if (root == 0) return 0;
   const w = root * root;
   return 1 + w - (2 * (1 + w) * scaled) / root + scaled * scaled;
@@ -62,7 +62,7 @@ function confident(root: f64, scaled: f64): f64 {
  * Adds the terms that do not depend on ratings to the system of block B: G for implicit feedback, the penalty, and
  * the constant lane.
  */
-function complete(b: i32, blocks: i32, B: i32, plan: usize, ridge: f32): void {
+function addConstantTerms(b: i32, blocks: i32, B: i32, plan: usize, ridge: f32): void {
   const fixed = load<i32>(plan, 16), free = load<i32>(plan, 20), base = load<usize>(plan, 56);
   const bytes = <usize>b << 2, lanes = bytes * <usize>blocks, stride = bytes + 16;
   const p = load<usize>(plan, 60), H = p + lanes, g = H + <usize>b * stride;
@@ -71,13 +71,13 @@ function complete(b: i32, blocks: i32, B: i32, plan: usize, ridge: f32): void {
     let gradient = load<f32>(g + i);
     const at = <usize>B * bytes + i;
     if (base) {
-      const line = base + (at >>> 2) * lanes;
+      const matrixRow = base + (at >>> 2) * lanes;
       let product = f32x4.splat(0);
       for (let k: usize = 0; k < lanes; k += 16) {
-        product = madd(v128.load(line + k), v128.load(p + k), product);
+        product = madd(v128.load(matrixRow + k), v128.load(p + k), product);
       }
       gradient -= hsum(product);
-      const square = line + <usize>B * bytes;
+      const square = matrixRow + <usize>B * bytes;
       for (let k: usize = 0; k < bytes; k += 16) {
         v128.store(target + k, f32x4.add(v128.load(target + k), v128.load(square + k)));
       }
@@ -98,7 +98,7 @@ function complete(b: i32, blocks: i32, B: i32, plan: usize, ridge: f32): void {
 
 /**
  * Solves blocks [from, to) of rows [first, last) of a part, one after the other. Adds two f64 to `sums`: Σ of the
- * squared errors, or of `confident`; and Σ ‖p‖², times the number of ratings if the penalty is per rating.
+ * squared errors, or of `implicitLoss`; and Σ ‖p‖², times the number of ratings if the penalty is per rating.
  *
  *   applied ≥ 0   the other side has changed block `applied`. Its deltas are first applied to the stored
  *                 `residuals`. Ratings must be unweighted
@@ -113,30 +113,30 @@ export function mf_rows(
   const fixed = load<i32>(plan, 16), free = load<i32>(plan, 20);
   const nonNegative = load<i32>(plan, 24) & 1, perRating = load<i32>(plan, 24) & 2;
   // Size of the gather buffer in bytes. If all of a row's ratings fit, they are gathered once and reused.
-  const room = <usize>load<i32>(plan, 28);
+  const gatherBytes = <usize>load<i32>(plan, 28);
   const lambda = load<f32>(plan, 32), omega = load<f32>(plan, 36);
-  const own = load<usize>(plan, 40), other = load<usize>(plan, 44);
+  const ownRows = load<usize>(plan, 40), other = load<usize>(plan, 44);
   const ownDeltas = load<usize>(plan, 48), otherDeltas = load<usize>(plan, 52);
   const bytes = <usize>b << 2, lanes = bytes * <usize>blocks;
   const stride = bytes + 16;
   // Layout of work: p, H, g, d, the diagonal, gathered rows, residuals.
   const p = load<usize>(plan, 60), H = p + lanes, g = H + <usize>b * stride, d = g + bytes;
   const diagonal = d + bytes, X = diagonal + bytes;
-  const Y = X + room;
+  const Y = X + gatherBytes;
   const weightsAt = load<usize>(part, 20), residualsAt = load<usize>(part, 24);
   let errors: f64 = 0, penalties: f64 = 0;
   for (let row = first; row < last; row++) {
     const start = <usize>load<i32>(load<usize>(part, 4) + (<usize>row << 2));
     const count = load<i32>(load<usize>(part, 8) + (<usize>row << 2)) - <i32>start;
     if (count == 0) continue;
-    const place = own + <usize>row * lanes;
-    memory.copy(p, place, lanes);
+    const address = ownRows + <usize>row * lanes;
+    memory.copy(p, address, lanes);
     const ids = load<usize>(part, 12) + (start << 2);
     const values = load<usize>(part, 16) + (start << 2);
     const weights = weightsAt ? weightsAt + (start << 2) : 0;
     const y = residualsAt ? residualsAt + (start << 2) : Y;
     const low = applied < 0 ? 0 : from;
-    const cached = <usize>count * bytes * <usize>(applied < 0 ? blocks : to - from) <= room;
+    const cached = <usize>count * bytes * <usize>(applied < 0 ? blocks : to - from) <= gatherBytes;
     if (applied < 0) memory.copy(y, values, <usize>count << 2);
     if (applied < 0 && cached) gatherBlocks(count, bytes, blocks, ids, weights, other, p, y, X);
     else if (applied < 0) {
@@ -158,11 +158,11 @@ export function mf_rows(
         const x = cached ? X + (<usize>(B - low) * <usize>count + <usize>c) * bytes : X;
         if (!cached || applied >= 0) gather(size, bytes, otherBytes, ids + skip, weights ? weights + skip : 0, rows, x);
         addMoments(size, bytes, x, H, stride);
-        addMoment(size, bytes, x, y + skip, g);
+        addRightHandSide(size, bytes, x, y + skip, g);
       }
-      complete(b, blocks, B, plan, ridge);
-      if (nonNegative) project(b, H, stride, pB, d, B == 0 ? free : -1);
-      else eliminate(b, H, stride, d, diagonal);
+      addConstantTerms(b, blocks, B, plan, ridge);
+      if (nonNegative) solveNonNegative(b, H, stride, pB, d, B == 0 ? free : -1);
+      else solveByElimination(b, H, stride, d, diagonal);
       for (let i: usize = 0; i < bytes; i += 16) {
         const step = f32x4.mul(v128.load(d + i), f32x4.splat(omega));
         v128.store(d + i, step);
@@ -174,12 +174,12 @@ export function mf_rows(
         if (!cached) gather(size, bytes, otherBytes, ids + skip, weights ? weights + skip : 0, rows, x);
         subtractDots(size, bytes, x, d, y + skip);
       }
-      memory.copy(place + <usize>B * bytes, pB, bytes);
+      memory.copy(address + <usize>B * bytes, pB, bytes);
       if (ownDeltas) memory.copy(ownDeltas + <usize>row * bytes, d, bytes);
     }
     if (weights) {
       for (let j: usize = 0; j < <usize>count << 2; j += 4) {
-        errors += confident(<f64>load<f32>(weights + j), <f64>load<f32>(values + j) - <f64>load<f32>(y + j));
+        errors += implicitLoss(<f64>load<f32>(weights + j), <f64>load<f32>(values + j) - <f64>load<f32>(y + j));
       }
     } else errors += squares64(count, y);
     let norm = squares64(<i32>(lanes >>> 2), p);
@@ -207,7 +207,7 @@ export function mf_moments(n: i32, rowBytes: i32, rows: usize, G: usize): void {
 
 /**
  * Measures the objective in f64, without changing rows, over rows [first, last) of a part. Adds two numbers to the
- * f64 at `sums`: Σ of the squared errors, or of `confident`; and Σ ‖p‖² over the lanes from `skip` on, multiplied by
+ * f64 at `sums`: Σ of the squared errors, or of `implicitLoss`; and Σ ‖p‖² over the lanes from `skip` on, multiplied by
  * the number of ratings if `perRating` is set. other = 0: no errors are computed.
  */
 export function mf_rows_error(
@@ -224,7 +224,7 @@ export function mf_rows_error(
       const score = dot64(rowBytes, p, q);
       if (load<usize>(part, 20)) {
         const root = <f64>load<f32>(load<usize>(part, 20) + j);
-        errors += confident(root, root * score);
+        errors += implicitLoss(root, root * score);
       } else {
         const error = <f64>load<f32>(load<usize>(part, 16) + j) - score;
         errors += error * error;

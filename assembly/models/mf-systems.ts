@@ -174,7 +174,7 @@ export function addMoments(m: i32, bytes: usize, x: usize, H: usize, stride: usi
 }
 
 /** g += Σ y_j x_j over m rows. */
-export function addMoment(m: i32, bytes: usize, x: usize, y: usize, g: usize): void {
+export function addRightHandSide(m: i32, bytes: usize, x: usize, y: usize, g: usize): void {
   let k: usize = 0;
   for (; k + 32 <= bytes; k += 32) {
     let a = v128.load(g + k), b = v128.load(g + k, 16);
@@ -202,7 +202,7 @@ export function addMoment(m: i32, bytes: usize, x: usize, y: usize, g: usize): v
  * d ← H⁻¹ g for b lanes, by Gaussian elimination. g is column b of H. Overwrites H's upper triangle. A lane whose pivot
  * is within rounding error of 0 gets d = 0.
  */
-export function eliminate(b: i32, H: usize, stride: usize, d: usize, diagonal: usize): void {
+export function solveByElimination(b: i32, H: usize, stride: usize, d: usize, diagonal: usize): void {
   const bytes = <usize>b << 2;
   for (let k: usize = 0; k < bytes; k += 4) {
     store<f32>(diagonal + k, load<f32>(H + (k >>> 2) * stride + k));
@@ -241,7 +241,7 @@ export function eliminate(b: i32, H: usize, stride: usize, d: usize, diagonal: u
  * Minimizes ½ dᵀHd − g·d subject to p + d ≥ 0, by 8 sweeps of coordinate descent. Lane `free` is unconstrained. g is
  * overwritten.
  */
-export function project(b: i32, H: usize, stride: usize, p: usize, d: usize, free: i32): void {
+export function solveNonNegative(b: i32, H: usize, stride: usize, p: usize, d: usize, free: i32): void {
   const bytes = <usize>b << 2;
   for (let i: usize = 0; i < bytes; i += 4) {
     store<f32>(d + i, 0);
@@ -255,8 +255,8 @@ export function project(b: i32, H: usize, stride: usize, p: usize, d: usize, fre
       const curvature = load<f32>(row + i);
       if (!(curvature > 0)) continue;
       let step = load<f32>(row + bytes) / curvature;
-      const now = load<f32>(p + i) + load<f32>(d + i);
-      if (<i32>(i >>> 2) != free) step = max<f32>(step, -now);
+      const value = load<f32>(p + i) + load<f32>(d + i);
+      if (<i32>(i >>> 2) != free) step = max<f32>(step, -value);
       if (step == 0) continue;
       store<f32>(d + i, load<f32>(d + i) + step);
       for (let j: usize = 0; j < bytes; j += 4) {

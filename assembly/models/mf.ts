@@ -16,7 +16,7 @@ import { hsum64, high64, low64, madd, sums4 } from '../simd';
  */
 // @ts-ignore: decorator
 @inline
-export function values4(code: usize, values: usize): v128 {
+export function loadValues4(code: usize, values: usize): v128 {
   if (!code) return v128.load(values);
   const bytes = v128.load32_zero(values);
   const k = f32x4.convert_i32x4_u(i32x4.extend_low_i16x8_u(i16x8.extend_low_i8x16_u(bytes)));
@@ -26,7 +26,7 @@ export function values4(code: usize, values: usize): v128 {
 /** One value, in the same form as for values4. */
 // @ts-ignore: decorator
 @inline
-export function value1(code: usize, values: usize): f32 {
+export function loadValue(code: usize, values: usize): f32 {
   if (!code) return load<f32>(values);
   return <f32>load<u8>(values) * load<f32>(code) + load<f32>(code, 4);
 }
@@ -37,13 +37,13 @@ export function value1(code: usize, values: usize): f32 {
  */
 // @ts-ignore: decorator
 @inline
-function learnedOfUser(bias: i32): v128 {
+function userLaneMask(bias: i32): v128 {
   return bias ? i32x4(-1, 0, -1, -1) : i32x4(-1, -1, -1, -1);
 }
 
 // @ts-ignore: decorator
 @inline
-function learnedOfItem(bias: i32): v128 {
+function itemLaneMask(bias: i32): v128 {
   return bias ? i32x4(0, -1, -1, -1) : i32x4(-1, -1, -1, -1);
 }
 
@@ -57,7 +57,7 @@ function learnedOfItem(bias: i32): v128 {
  */
 // @ts-ignore: decorator
 @inline
-function batch(
+function stepBatch(
   m: i32, bytes: usize, p: usize, items: usize, ix: usize, v4: v128, bases: usize,
   eta: f32, etaUser: f32, keep: v128, keepRest: v128, userLanes: v128, itemLanes: v128,
 ): v128 {
@@ -119,7 +119,7 @@ function batch(
 function decayItems(
   count: i32, bytes: usize, items: usize, decay: usize, prior: usize, weight: f32, eta: f32, bias: i32,
 ): void {
-  const lanes = learnedOfItem(bias);
+  const lanes = itemLaneMask(bias);
   for (let i = 0; i < count; i++) {
     const c = weight * load<f32>(prior + (<usize>i << 2));
     const rest = <f32>1 / (<f32>1 + eta * (c + load<f32>(decay + (<usize>i << 2))));
@@ -156,7 +156,7 @@ export function mf_block(
 ): f64 {
   const bytes = <usize>rowBytes;
   const valueBytes: usize = code ? 1 : 4;
-  const userLanes = learnedOfUser(bias), itemLanes = learnedOfItem(bias);
+  const userLanes = userLaneMask(bias), itemLanes = itemLaneMask(bias);
   let loss = f64x2.splat(0);
   let run = 0;
   for (let slice = 1; slice <= slices; slice++) {
@@ -164,7 +164,7 @@ export function mf_block(
     const end = <i32>((<i64>runCount * slice) / slices);
     for (; run < end; run++) {
       const user = <usize>load<u32>(runs);
-      let left = load<i32>(runs, 4);
+      let remaining = load<i32>(runs, 4);
       runs += 8;
       const p = users + user * bytes;
       const yb = eta * (weight * load<f32>(userPrior + (user << 2)));
@@ -173,24 +173,24 @@ export function mf_block(
       const rest4 = f32x4.splat(1 - 4 * y);
       let keep4 = rest4;
       if (bias) keep4 = f32x4.replace_lane(rest4, 0, 1 - 4 * yb);
-      for (; left >= 4; left -= 4) {
-        const e = batch(4, bytes, p, items, ix, values4(code, values), base, eta, eta, keep4, rest4, userLanes, itemLanes);
+      for (; remaining >= 4; remaining -= 4) {
+        const e = stepBatch(4, bytes, p, items, ix, loadValues4(code, values), base, eta, eta, keep4, rest4, userLanes, itemLanes);
         squares = madd(e, e, squares);
         ix += 8;
         values += valueBytes << 2;
       }
-      if (left > 0) {
-        const rest = f32x4.splat(1 - <f32>left * y);
+      if (remaining > 0) {
+        const rest = f32x4.splat(1 - <f32>remaining * y);
         let keep = rest;
-        if (bias) keep = f32x4.replace_lane(rest, 0, 1 - <f32>left * yb);
-        const v4 = values4(code, values);
+        if (bias) keep = f32x4.replace_lane(rest, 0, 1 - <f32>remaining * yb);
+        const v4 = loadValues4(code, values);
         let e = squares;
-        if (left == 3) e = batch(3, bytes, p, items, ix, v4, base, eta, eta, keep, rest, userLanes, itemLanes);
-        else if (left == 2) e = batch(2, bytes, p, items, ix, v4, base, eta, eta, keep, rest, userLanes, itemLanes);
-        else e = batch(1, bytes, p, items, ix, v4, base, eta, eta, keep, rest, userLanes, itemLanes);
+        if (remaining == 3) e = stepBatch(3, bytes, p, items, ix, v4, base, eta, eta, keep, rest, userLanes, itemLanes);
+        else if (remaining == 2) e = stepBatch(2, bytes, p, items, ix, v4, base, eta, eta, keep, rest, userLanes, itemLanes);
+        else e = stepBatch(1, bytes, p, items, ix, v4, base, eta, eta, keep, rest, userLanes, itemLanes);
         squares = madd(e, e, squares);
-        ix += <usize>left << 1;
-        values += <usize>left * valueBytes;
+        ix += <usize>remaining << 1;
+        values += <usize>remaining * valueBytes;
       }
       loss = f64x2.add(loss, f64x2.add(low64(squares), high64(squares)));
     }
@@ -224,7 +224,7 @@ export function mf_block_error(
     const length = load<i32>(runs, 4);
     runs += 8;
     for (let j = 0; j < length; j++) {
-      const error = <f64>value1(code, values) - dot64(bytes, p, items + <usize>load<u16>(ix) * bytes);
+      const error = <f64>loadValue(code, values) - dot64(bytes, p, items + <usize>load<u16>(ix) * bytes);
       sum += error * error;
       ix += 2;
       values += valueBytes;
@@ -236,7 +236,7 @@ export function mf_block_error(
 /** The row index of an id; 0 for an unknown id. */
 // @ts-ignore: decorator
 @inline
-function rowOf(id: i32, rows: usize): usize {
+function resolveRow(id: i32, rows: usize): usize {
   if (id < 0) return 0;
   return rows ? <usize>load<u32>(rows + (<usize>id << 2)) : <usize>id;
 }
@@ -256,7 +256,7 @@ export function mf_predict(
   for (let j = 0; j < count; j++) {
     const u = load<i32>(user + (<usize>j << 2)), i = load<i32>(item + (<usize>j << 2));
     let score: f64 = 0;
-    const p = users + rowOf(u, userRow) * bytes, q = items + rowOf(i, itemRow) * bytes;
+    const p = users + resolveRow(u, userRow) * bytes, q = items + resolveRow(i, itemRow) * bytes;
     if (u >= 0 && i >= 0) score = dot64(bytes, p, q);
     else if (bias && u >= 0) score = <f64>load<f32>(p);
     else if (bias && i >= 0) score = <f64>load<f32>(q, 4);

@@ -5,16 +5,16 @@
 //   panel   x₀₀ … x₁₅₀  x₀₁ … x₁₅₁  …        x_ij: number j of row i
 //
 // With many columns, gemm.ts computes the products of rows and points. ‖x‖² + ‖y‖² − 2 xy has rounding errors, so it
-// only selects candidates. Their distances are then computed as for few columns, to the same bits. For sparse points,
+// only selects candidates. Their distances are then computed as for few columns, bit-identically. For sparse points,
 // only the nonzero values are multiplied.
 import { gemm, gemm_pack } from '../linalg/gemm';
 import { log64 } from '../math';
 import { hsum, madd } from '../simd';
 
 const PANEL: usize = 16;
-/** WIDE: minimum number of columns for using gemm. SOME: number of points multiplied at once. */
-const WIDE: i32 = 32;
-const SOME: i32 = 128;
+/** Minimum number of columns for using gemm, and number of points multiplied at once. */
+const MIN_GEMM_COLUMNS: i32 = 32;
+const POINT_BLOCK: i32 = 128;
 /** Rounding error of a squared distance per column, relative to ‖x‖² + ‖y‖². */
 export const ROUNDING: f32 = 2.5e-7;
 
@@ -28,26 +28,25 @@ export function near_scale(count: i32, d: i32, centres: usize, scales: usize, ro
 }
 
 /** Writes up to 16 rows as a panel. */
-function turn(count: i32, d: i32, rows: usize, panel: usize): void {
+function transposePanel(count: i32, d: i32, rows: usize, panel: usize): void {
   for (let i = 0; i < count; i++, panel += 4) {
     for (let to = panel, end = rows + (<usize>d << 2); rows < end; rows += 4, to += PANEL << 2) store<f32>(to, load<f32>(rows));
   }
 }
 
 /** Inserts a point into a list of k entries {squared distance f32, index i32}, sorted nearest first. */
-export function enter(list: usize, k: i32, distance: f32, point: i32): void {
+export function insertNeighbour(list: usize, k: i32, distance: f32, point: i32): void {
   let at = list + (<usize>(k - 1) << 3);
   for (; at > list && load<f32>(at - 8) > distance; at -= 8) store<u64>(at, load<u64>(at - 8));
   store<f32>(at, distance);
   store<i32>(at, point, 4);
 }
 
-/** ‖x‖² */
-export function square(d: i32, x: usize): f32 {
+export function squaredNorm(d: i32, x: usize): f32 {
   let sums = f32x4.splat(0), j: usize = 0;
   for (; j < <usize>(d & ~3) << 2; j += 16) {
-    const own = v128.load(x + j);
-    sums = madd(own, own, sums);
+    const value = v128.load(x + j);
+    sums = madd(value, value, sums);
   }
   let sum = hsum(sums);
   for (; j < <usize>d << 2; j += 4) sum += load<f32>(x + j) * load<f32>(x + j);
@@ -60,7 +59,7 @@ export function square(d: i32, x: usize): f32 {
  */
 // @ts-ignore: decorator
 @inline
-function withSquare(sum: v128, x: v128): v128 {
+function addSquare(sum: v128, x: v128): v128 {
   return f32x4.add(sum, f32x4.mul(x, x));
 }
 
@@ -72,28 +71,28 @@ function hasAny(x: usize, y: usize): bool {
 }
 
 /** ‖x − y‖², added up in the same order as by near_find. Columns in which both are 0 are skipped. */
-function apart(d: i32, x: usize, y: usize): f32 {
+function squaredDistance(d: i32, x: usize, y: usize): f32 {
   let sum = f32x4.splat(0);
   for (const end = x + (<usize>d << 2); x < end; ) {
-    const some = min(end, x + 32);
-    if (some == x + 32 && !hasAny(x, y)) {
+    const chunkEnd = min(end, x + 32);
+    if (chunkEnd == x + 32 && !hasAny(x, y)) {
       x += 32;
       y += 32;
       continue;
     }
-    for (; x < some; x += 4, y += 4) {
-      const own = f32x4.sub(v128.load32_splat(x), v128.load32_splat(y));
-      sum = withSquare(sum, own);
+    for (; x < chunkEnd; x += 4, y += 4) {
+      const difference = f32x4.sub(v128.load32_splat(x), v128.load32_splat(y));
+      sum = addSquare(sum, difference);
     }
   }
   return f32x4.extract_lane(sum, 0);
 }
 
-/** Points count as sparse if fewer than 1 in RARE values are nonzero. Their zeros are then skipped. */
-const RARE: i32 = 8;
+/** Points count as sparse if fewer than 1 in SPARSE_RATIO values are nonzero. Their zeros are then skipped. */
+const SPARSE_RATIO: i32 = 8;
 
 /** Counts the nonzero values, four at a time. An incomplete last group is ignored. */
-function filled(values: usize, bytes: usize): i32 {
+function countNonzeros(values: usize, bytes: usize): i32 {
   let count = 0;
   for (const end = values + (bytes & -16); values < end; values += 16) {
     count += popcnt(i32x4.bitmask(f32x4.ne(v128.load(values), f32x4.splat(0))));
@@ -102,53 +101,53 @@ function filled(values: usize, bytes: usize): i32 {
 }
 
 /** Writes rows by column, padded with zeros to a multiple of four rows. */
-function byColumn(count: i32, d: i32, rows: usize, to: usize): void {
-  const own = <usize>(count + 3 & -4) << 2;
-  memory.fill(to, 0, <usize>d * own);
+function transposeRows(count: i32, d: i32, rows: usize, to: usize): void {
+  const columnBytes = <usize>(count + 3 & -4) << 2;
+  memory.fill(to, 0, <usize>d * columnBytes);
   for (let i = 0; i < count; i++, to += 4) {
     for (let j: usize = 0; j < <usize>d; j++, rows += 4) {
       const x = load<i32>(rows);
-      if (x) store<i32>(to + j * own, x);
+      if (x) store<i32>(to + j * columnBytes, x);
     }
   }
 }
 
-/** Writes the products of a point with `count` rows to z, zBytes apart. columns: from byColumn. Returns ‖point‖². */
-function multiplyRare(count: i32, d: i32, point: usize, columns: usize, sums: usize, z: usize, zBytes: usize): f32 {
-  const own = <usize>(count + 3 & -4) << 2, end = point + (<usize>d << 2);
+/** Writes the products of a point with `count` rows to z, zBytes apart. columns: from transposeRows. Returns ‖point‖². */
+function multiplySparse(count: i32, d: i32, point: usize, columns: usize, sums: usize, z: usize, zBytes: usize): f32 {
+  const columnBytes = <usize>(count + 3 & -4) << 2, end = point + (<usize>d << 2);
   let norm: f32 = 0;
-  memory.fill(sums, 0, own);
-  for (; point < end; point += 4, columns += own) {
+  memory.fill(sums, 0, columnBytes);
+  for (; point < end; point += 4, columns += columnBytes) {
     while (point + 16 <= end && !v128.any_true(v128.load(point))) {
       point += 16;
-      columns += own << 2;
+      columns += columnBytes << 2;
     }
     if (point >= end) break;
     const x = v128.load32_splat(point);
     if (!v128.any_true(x)) continue;
     norm += load<f32>(point) * load<f32>(point);
-    for (let i: usize = 0; i < own; i += 16) v128.store(sums + i, madd(x, v128.load(columns + i), v128.load(sums + i)));
+    for (let i: usize = 0; i < columnBytes; i += 16) v128.store(sums + i, madd(x, v128.load(columns + i), v128.load(sums + i)));
   }
   for (let i: usize = 0; i < <usize>count; i++, z += zBytes) store<f32>(z, load<f32>(sums + (i << 2)));
   return norm;
 }
 
-/** Checks `some` points, and inserts the near ones into a row's neighbour list. z: the row's dot products with them. */
-function sift(
-  d: i32, x: usize, norm: f32, some: i32, first: i32, points: usize, norms: usize, most: f32, z: usize, skip: i32, k: i32,
+/** Checks `pointCount` points, and inserts the near ones into a row's neighbour list. z: the row's dot products with them. */
+function filterCandidates(
+  d: i32, x: usize, norm: f32, pointCount: i32, first: i32, points: usize, norms: usize, maxNorm: f32, z: usize, skip: i32, k: i32,
   list: usize,
 ): void {
-  const worst = list + (<usize>(k - 1) << 3), slack = <f32>(d + 8) * ROUNDING * (norm + most) - norm;
+  const worst = list + (<usize>(k - 1) << 3), slack = <f32>(d + 8) * ROUNDING * (norm + maxNorm) - norm;
   let limit = f32x4.splat(load<f32>(worst) + slack);
-  for (let j = 0; j < some; j += 4) {
-    const at = <usize>j << 2, own = v128.load(z + at);
-    let near = i32x4.bitmask(f32x4.lt(f32x4.sub(v128.load(norms + at), f32x4.add(own, own)), limit));
+  for (let j = 0; j < pointCount; j += 4) {
+    const at = <usize>j << 2, products = v128.load(z + at);
+    let near = i32x4.bitmask(f32x4.lt(f32x4.sub(v128.load(norms + at), f32x4.add(products, products)), limit));
     if (!near) continue;
     for (; near; near &= near - 1) {
       const i = j + ctz(near);
-      if (i >= some || first + i == skip) continue;
-      const distance = apart(d, x, points + (<usize>i * <usize>d << 2));
-      if (distance < load<f32>(worst)) enter(list, k, distance, first + i);
+      if (i >= pointCount || first + i == skip) continue;
+      const distance = squaredDistance(d, x, points + (<usize>i * <usize>d << 2));
+      if (distance < load<f32>(worst)) insertNeighbour(list, k, distance, first + i);
     }
     limit = f32x4.splat(load<f32>(worst) + slack);
   }
@@ -156,32 +155,32 @@ function sift(
 
 /** Like near_find, for many columns. */
 function findWide(
-  count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
+  count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, selfIndices: usize, k: i32, lists: usize, work: usize,
 ): void {
-  const rowBytes = <usize>d << 2, zBytes = <usize>SOME << 2;
-  const norms = work + <usize>count * zBytes, panels = norms + zBytes, rest = panels + <usize>SOME * rowBytes;
+  const rowBytes = <usize>d << 2, zBytes = <usize>POINT_BLOCK << 2;
+  const norms = work + <usize>count * zBytes, panels = norms + zBytes, rest = panels + <usize>POINT_BLOCK * rowBytes;
   let isByColumn = false;
-  for (; first < last; first += SOME) {
-    const some = min(SOME, last - first), from = points + <usize>first * rowBytes;
-    let most: f32 = 0;
+  for (; first < last; first += POINT_BLOCK) {
+    const pointCount = min(POINT_BLOCK, last - first), from = points + <usize>first * rowBytes;
+    let maxNorm: f32 = 0;
     // The first 8 points decide whether the batch counts as sparse.
-    const seen = min(some, 8), isRare = count <= SOME && RARE * filled(from, <usize>seen * rowBytes) < seen * d;
-    if (isRare && !isByColumn) byColumn(count, d, rows, panels);
-    isByColumn = isRare;
-    for (let i: usize = 0; i < <usize>some; i++) {
+    const probed = min(pointCount, 8), isSparse = count <= POINT_BLOCK && SPARSE_RATIO * countNonzeros(from, <usize>probed * rowBytes) < probed * d;
+    if (isSparse && !isByColumn) transposeRows(count, d, rows, panels);
+    isByColumn = isSparse;
+    for (let i: usize = 0; i < <usize>pointCount; i++) {
       const point = from + i * rowBytes;
-      const norm = isRare ? multiplyRare(count, d, point, panels, rest, work + (i << 2), zBytes) : square(d, point);
+      const norm = isSparse ? multiplySparse(count, d, point, panels, rest, work + (i << 2), zBytes) : squaredNorm(d, point);
       store<f32>(norms + (i << 2), norm);
-      most = max(most, norm);
+      maxNorm = max(maxNorm, norm);
     }
-    if (!isRare) {
-      gemm_pack(1, d, some, <i32>rowBytes, from, panels);
-      gemm(0, 0, count, some, d, <i32>rowBytes, rows, panels, <i32>zBytes, work, rest);
+    if (!isSparse) {
+      gemm_pack(1, d, pointCount, <i32>rowBytes, from, panels);
+      gemm(0, 0, count, pointCount, d, <i32>rowBytes, rows, panels, <i32>zBytes, work, rest);
     }
     for (let i: usize = 0; i < <usize>count; i++) {
-      const x = rows + i * rowBytes, skip = own ? load<i32>(own + (i << 2)) : -1;
+      const x = rows + i * rowBytes, skip = selfIndices ? load<i32>(selfIndices + (i << 2)) : -1;
       const list = lists + i * (<usize>k << 3);
-      sift(d, x, square(d, x), some, first, from, norms, most, work + i * zBytes, skip, k, list);
+      filterCandidates(d, x, squaredNorm(d, x), pointCount, first, from, norms, maxNorm, work + i * zBytes, skip, k, list);
     }
   }
 }
@@ -194,24 +193,24 @@ function findWide(
 export function near_find(
   count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
 ): void {
-  if (d >= WIDE) {
+  if (d >= MIN_GEMM_COLUMNS) {
     findWide(count, d, rows, first, last, points, own, k, lists, work);
     return;
   }
   const rowBytes = <usize>d << 2, listBytes = <usize>k << 3;
   for (let point = first; point < last; point += <i32>PANEL) {
-    const some = min(<i32>PANEL, last - point);
-    turn(some, d, points + (<usize>point * <usize>d << 2), work);
+    const pointCount = min(<i32>PANEL, last - point);
+    transposePanel(pointCount, d, points + (<usize>point * <usize>d << 2), work);
     for (let i: usize = 0; i < <usize>count; i++) {
       let a = f32x4.splat(0), b = a, c = a, e = a, x = rows + i * rowBytes, y = work;
       for (const end = x + rowBytes; x < end; x += 4, y += PANEL << 2) {
-        const own = v128.load32_splat(x);
-        const p = f32x4.sub(own, v128.load(y)), q = f32x4.sub(own, v128.load(y, 16));
-        const r = f32x4.sub(own, v128.load(y, 32)), s = f32x4.sub(own, v128.load(y, 48));
-        a = withSquare(a, p);
-        b = withSquare(b, q);
-        c = withSquare(c, r);
-        e = withSquare(e, s);
+        const value = v128.load32_splat(x);
+        const p = f32x4.sub(value, v128.load(y)), q = f32x4.sub(value, v128.load(y, 16));
+        const r = f32x4.sub(value, v128.load(y, 32)), s = f32x4.sub(value, v128.load(y, 48));
+        a = addSquare(a, p);
+        b = addSquare(b, q);
+        c = addSquare(c, r);
+        e = addSquare(e, s);
       }
       const list = lists + i * listBytes, worst = list + listBytes - 8;
       const far = v128.load32_splat(worst);
@@ -225,32 +224,32 @@ export function near_find(
         const low = lane & 2 ? f32x4.extract_lane(four, 2) : f32x4.extract_lane(four, 0);
         const high = lane & 2 ? f32x4.extract_lane(four, 3) : f32x4.extract_lane(four, 1);
         const distance = lane & 1 ? high : low;
-        if (lane < some && point + lane != skip && distance < load<f32>(worst)) enter(list, k, distance, point + lane);
+        if (lane < pointCount && point + lane != skip && distance < load<f32>(worst)) insertNeighbour(list, k, distance, point + lane);
       }
     }
   }
 }
 
-/** Minimum weight of a vote. Without it, a neighbour as far away as `next` (see weightOf) would not count. */
-const LEAST: f32 = 1e-3;
+/** Minimum weight of a vote. Without it, a neighbour as far away as `next` (see voteWeight) would not count. */
+const MIN_VOTE_WEIGHT: f32 = 1e-3;
 
 /**
  * Weight of a vote, from its squared distance: 1 at distance 0, falling to 0 at `next`, the squared distance of the
  * first non-voting point.
  */
-function weightOf(distance: f32, next: f32): f32 {
-  return next > 0 && next < Infinity ? max<f32>(1 - sqrt<f32>(distance / next), LEAST) : 1;
+function voteWeight(distance: f32, next: f32): f32 {
+  return next > 0 && next < Infinity ? max<f32>(1 - sqrt<f32>(distance / next), MIN_VOTE_WEIGHT) : 1;
 }
 
 // @ts-ignore: decorator
 @inline
-function votesOf(weights: usize, point: i32): f32 {
+function pointWeight(weights: usize, point: i32): f32 {
   return weights ? load<f32>(weights + (<usize>point << 2)) : 1;
 }
 
 /**
  * Adds up the votes of the first `most` points in each list of k > most. The output per row is what
- * assembly/trees/judge.ts reads: K class scores, or the sum of the targets if K = 0, then the number of votes. targets:
+ * assembly/trees/predict.ts reads: K class scores, or the sum of the targets if K = 0, then the number of votes. targets:
  * one per point, i32 or f32. weights: votes per point (f32), or 0 for one vote each.
  */
 export function near_votes(
@@ -263,9 +262,9 @@ export function near_votes(
       const point = load<i32>(at, 4);
       if (point < 0) break;
       const target = targets + (<usize>point << 2), cell = K > 0 ? scores + (<usize>load<i32>(target) << 2) : scores;
-      const own = votesOf(weights, point);
-      store<f32>(cell, load<f32>(cell) + (K > 0 ? own : own * load<f32>(target)));
-      store<f32>(scores + width, load<f32>(scores + width) + own);
+      const votes = pointWeight(weights, point);
+      store<f32>(cell, load<f32>(cell) + (K > 0 ? votes : votes * load<f32>(target)));
+      store<f32>(scores + width, load<f32>(scores + width) + votes);
     }
   }
 }
@@ -274,15 +273,15 @@ export function near_votes(
  * Mean of the targets of a list's points up to `end`, as y + Σ w (y_i − y) / Σ w, where y is the first target. So the
  * mean of equal targets is exactly their value.
  */
-function meanOf(list: usize, end: usize, next: f32, targets: usize, weights: usize): f32 {
+function weightedMean(list: usize, end: usize, next: f32, targets: usize, weights: usize): f32 {
   const first = load<f32>(targets + (<usize>load<i32>(list, 4) << 2));
-  let sum: f32 = 0, all: f32 = 0;
+  let sum: f32 = 0, totalWeight: f32 = 0;
   for (; list < end && load<i32>(list, 4) >= 0; list += 8) {
-    const weight = weightOf(load<f32>(list), next) * votesOf(weights, load<i32>(list, 4));
+    const weight = voteWeight(load<f32>(list), next) * pointWeight(weights, load<i32>(list, 4));
     sum += weight * (load<f32>(targets + (<usize>load<i32>(list, 4) << 2)) - first);
-    all += weight;
+    totalWeight += weight;
   }
-  return first + sum / all;
+  return first + sum / totalWeight;
 }
 
 /**
@@ -299,18 +298,18 @@ export function near_shares(
     store<f32>(scores + width, 1);
     const end = lists + (<usize>most << 3), next = load<f32>(end);
     if (K == 0) {
-      store<f32>(scores, meanOf(lists, end, next, targets, weights));
+      store<f32>(scores, weightedMean(lists, end, next, targets, weights));
       continue;
     }
-    let all: f32 = 0, voters: f32 = 0;
+    let totalWeight: f32 = 0, voters: f32 = 0;
     for (let at = lists; at < end && load<i32>(at, 4) >= 0; at += 8, voters++) {
       const point = load<i32>(at, 4), cell = scores + (<usize>load<i32>(targets + (<usize>point << 2)) << 2);
-      const weight = weightOf(load<f32>(at), next) * votesOf(weights, point);
+      const weight = voteWeight(load<f32>(at), next) * pointWeight(weights, point);
       store<f32>(cell, load<f32>(cell) + weight);
-      all += weight;
+      totalWeight += weight;
     }
     for (let cell = scores; cell < scores + width; cell += 4) {
-      const votes = load<f32>(cell) / all * voters + prior / <f32>K;
+      const votes = load<f32>(cell) / totalWeight * voters + prior / <f32>K;
       store<f32>(cell, <f32>log64(<f64>(votes / (voters + prior))));
     }
   }

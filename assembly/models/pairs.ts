@@ -9,21 +9,21 @@ import { hsum } from '../simd';
 export function pairs_pull(
   count: i32, width: i32, pairs: usize, weight: f64, margin: f32, Z: usize, U: usize,
 ): f64 {
-  const bytes = <usize>width << 2, isApart = margin > 0;
+  const bytes = <usize>width << 2, isDissimilar = margin > 0;
   let total: f64 = 0;
   for (const end = pairs + (<usize>count << 3); pairs < end; pairs += 8) {
     const i = <usize>load<u32>(pairs) * bytes, j = <usize>load<u32>(pairs, 4) * bytes;
     let sum = f32x4.splat(0);
     for (let at: usize = 0; at < bytes; at += 16) {
-      const apart = f32x4.sub(v128.load(Z + i + at), v128.load(Z + j + at));
-      sum = f32x4.add(sum, f32x4.mul(apart, apart));
+      const difference = f32x4.sub(v128.load(Z + i + at), v128.load(Z + j + at));
+      sum = f32x4.add(sum, f32x4.mul(difference, difference));
     }
     const distance = hsum(sum);
-    if (isApart && distance >= margin) continue;
-    total += weight * <f64>(isApart ? margin - distance : distance);
-    const by = f32x4.splat(<f32>(isApart ? -2 * weight : 2 * weight));
+    if (isDissimilar && distance >= margin) continue;
+    total += weight * <f64>(isDissimilar ? margin - distance : distance);
+    const factor = f32x4.splat(<f32>(isDissimilar ? -2 * weight : 2 * weight));
     for (let at: usize = 0; at < bytes; at += 16) {
-      const step = f32x4.mul(by, f32x4.sub(v128.load(Z + i + at), v128.load(Z + j + at)));
+      const step = f32x4.mul(factor, f32x4.sub(v128.load(Z + i + at), v128.load(Z + j + at)));
       v128.store(U + i + at, f32x4.add(v128.load(U + i + at), step));
       v128.store(U + j + at, f32x4.sub(v128.load(U + j + at), step));
     }
@@ -35,18 +35,18 @@ export function pairs_pull(
 export function pairs_nearest(count: i32, choices: i32, width: i32, lists: usize, Z: usize, pairs: usize): void {
   const bytes = <usize>width << 2;
   for (const end = pairs + (<usize>count << 3); pairs < end; pairs += 8) {
-    const row = load<u32>(lists), own = Z + <usize>row * bytes;
-    let least = f32.MAX_VALUE, best = load<u32>(lists, 4);
+    const row = load<u32>(lists), anchor = Z + <usize>row * bytes;
+    let minDistance = f32.MAX_VALUE, best = load<u32>(lists, 4);
     lists += 4;
     for (let c = 0; c < choices; c++, lists += 4) {
       const other = Z + <usize>load<u32>(lists) * bytes;
       let sum = f32x4.splat(0);
       for (let at: usize = 0; at < bytes; at += 16) {
-        const apart = f32x4.sub(v128.load(own + at), v128.load(other + at));
-        sum = f32x4.add(sum, f32x4.mul(apart, apart));
+        const difference = f32x4.sub(v128.load(anchor + at), v128.load(other + at));
+        sum = f32x4.add(sum, f32x4.mul(difference, difference));
       }
       const distance = hsum(sum);
-      if (distance < least) least = distance, best = load<u32>(lists);
+      if (distance < minDistance) minDistance = distance, best = load<u32>(lists);
     }
     store<u32>(pairs, row);
     store<u32>(pairs, best, 4);

@@ -9,7 +9,7 @@ import { madd } from '../simd';
 /** x · y + sum, for vectors of type T. */
 // @ts-ignore: decorator
 @inline
-function added<T>(x: v128, y: v128, sum: v128): v128 {
+function multiplyAdd<T>(x: v128, y: v128, sum: v128): v128 {
   return sizeof<T>() == 4 ? madd(x, y, sum) : f64x2.add(sum, f64x2.mul(x, y));
 }
 
@@ -47,26 +47,26 @@ function scoreGroup<T>(
   while (columns < end) {
     let row = w + <usize>load<u32>(columns) * rowBytes;
     let x = splat<T>(values);
-    a = added<T>(x, v128.load(row), a);
-    if (V > 1) b = added<T>(x, v128.load(row, 16), b);
-    if (V > 2) c = added<T>(x, v128.load(row, 32), c);
-    if (V > 3) e = added<T>(x, v128.load(row, 48), e);
+    a = multiplyAdd<T>(x, v128.load(row), a);
+    if (V > 1) b = multiplyAdd<T>(x, v128.load(row, 16), b);
+    if (V > 2) c = multiplyAdd<T>(x, v128.load(row, 32), c);
+    if (V > 3) e = multiplyAdd<T>(x, v128.load(row, 48), e);
     row = w + <usize>load<u32>(columns, 4) * rowBytes;
     x = splatNext<T>(values);
-    a2 = added<T>(x, v128.load(row), a2);
-    if (V > 1) b2 = added<T>(x, v128.load(row, 16), b2);
-    if (V > 2) c2 = added<T>(x, v128.load(row, 32), c2);
-    if (V > 3) e2 = added<T>(x, v128.load(row, 48), e2);
+    a2 = multiplyAdd<T>(x, v128.load(row), a2);
+    if (V > 1) b2 = multiplyAdd<T>(x, v128.load(row, 16), b2);
+    if (V > 2) c2 = multiplyAdd<T>(x, v128.load(row, 32), c2);
+    if (V > 3) e2 = multiplyAdd<T>(x, v128.load(row, 48), e2);
     columns += 8;
     values += 8;
   }
   if (n & 1) {
     const row = w + <usize>load<u32>(columns) * rowBytes;
     const x = splat<T>(values);
-    a = added<T>(x, v128.load(row), a);
-    if (V > 1) b = added<T>(x, v128.load(row, 16), b);
-    if (V > 2) c = added<T>(x, v128.load(row, 32), c);
-    if (V > 3) e = added<T>(x, v128.load(row, 48), e);
+    a = multiplyAdd<T>(x, v128.load(row), a);
+    if (V > 1) b = multiplyAdd<T>(x, v128.load(row, 16), b);
+    if (V > 2) c = multiplyAdd<T>(x, v128.load(row, 32), c);
+    if (V > 3) e = multiplyAdd<T>(x, v128.load(row, 48), e);
   }
   v128.store(z, v128.add<T>(a, a2));
   if (V > 1) v128.store(z, v128.add<T>(b, b2), 16);
@@ -77,18 +77,18 @@ function scoreGroup<T>(
 /** z ← bias + Σ_j x_j W_j. */
 // @ts-ignore: decorator
 @inline
-export function scores<T>(
+export function computeScores<T>(
   n: i32, columns: usize, values: usize, w: usize, rowBytes: usize, bias: usize, z: usize,
 ): void {
   let at: usize = 0;
   for (; at + 64 <= rowBytes; at += 64) {
     scoreGroup<T>(4, n, columns, values, w + at, rowBytes, bias ? bias + at : 0, z + at);
   }
-  const left = rowBytes - at;
-  const place = bias ? bias + at : 0;
-  if (left == 48) scoreGroup<T>(3, n, columns, values, w + at, rowBytes, place, z + at);
-  else if (left == 32) scoreGroup<T>(2, n, columns, values, w + at, rowBytes, place, z + at);
-  else if (left == 16) scoreGroup<T>(1, n, columns, values, w + at, rowBytes, place, z + at);
+  const remaining = rowBytes - at;
+  const tailBias = bias ? bias + at : 0;
+  if (remaining == 48) scoreGroup<T>(3, n, columns, values, w + at, rowBytes, tailBias, z + at);
+  else if (remaining == 32) scoreGroup<T>(2, n, columns, values, w + at, rowBytes, tailBias, z + at);
+  else if (remaining == 16) scoreGroup<T>(1, n, columns, values, w + at, rowBytes, tailBias, z + at);
 }
 
 /** G_j += x_j r for one group of V vectors. */
@@ -106,10 +106,10 @@ function gradientGroup<T>(
   while (columns < end) {
     const row = g + <usize>load<u32>(columns) * rowBytes;
     const x = splat<T>(values);
-    v128.store(row, added<T>(x, a, v128.load(row)));
-    if (V > 1) v128.store(row, added<T>(x, b, v128.load(row, 16)), 16);
-    if (V > 2) v128.store(row, added<T>(x, c, v128.load(row, 32)), 32);
-    if (V > 3) v128.store(row, added<T>(x, e, v128.load(row, 48)), 48);
+    v128.store(row, multiplyAdd<T>(x, a, v128.load(row)));
+    if (V > 1) v128.store(row, multiplyAdd<T>(x, b, v128.load(row, 16)), 16);
+    if (V > 2) v128.store(row, multiplyAdd<T>(x, c, v128.load(row, 32)), 32);
+    if (V > 3) v128.store(row, multiplyAdd<T>(x, e, v128.load(row, 48)), 48);
     columns += 4;
     values += 4;
   }
@@ -125,8 +125,8 @@ export function addGradient<T>(
   for (; at + 64 <= rowBytes; at += 64) {
     gradientGroup<T>(4, n, columns, values, r + at, g + at, rowBytes);
   }
-  const left = rowBytes - at;
-  if (left == 48) gradientGroup<T>(3, n, columns, values, r + at, g + at, rowBytes);
-  else if (left == 32) gradientGroup<T>(2, n, columns, values, r + at, g + at, rowBytes);
-  else if (left == 16) gradientGroup<T>(1, n, columns, values, r + at, g + at, rowBytes);
+  const remaining = rowBytes - at;
+  if (remaining == 48) gradientGroup<T>(3, n, columns, values, r + at, g + at, rowBytes);
+  else if (remaining == 32) gradientGroup<T>(2, n, columns, values, r + at, g + at, rowBytes);
+  else if (remaining == 16) gradientGroup<T>(1, n, columns, values, r + at, g + at, rowBytes);
 }

@@ -33,8 +33,8 @@ export function mlr_dual_balance(
       const diagonal = row + (<usize>k << 3);
       store<f64>(diagonal, load<f64>(diagonal) + ak);
       for (let l = 0; l < K; l++) {
-        const place = row + (<usize>l << 3);
-        store<f64>(place, load<f64>(place) - ak * <f64>load<f32>(alpha + (<usize>l << 2)));
+        const address = row + (<usize>l << 3);
+        store<f64>(address, load<f64>(address) - ak * <f64>load<f32>(alpha + (<usize>l << 2)));
       }
     }
     alpha += rowBytes;
@@ -66,9 +66,9 @@ export function mlr_dual_rebuild(
     }
     for (let k = 0; k < K; k++) {
       const ak = <f64>load<f32>(alpha + (<usize>k << 2));
-      const mended = max<f64>(0, ak - ak * (<f64>load<f32>(correction + (<usize>k << 2)) - mean));
-      store<f32>(alpha + (<usize>k << 2), <f32>mended);
-      sum += mended;
+      const corrected = max<f64>(0, ak - ak * (<f64>load<f32>(correction + (<usize>k << 2)) - mean));
+      store<f32>(alpha + (<usize>k << 2), <f32>corrected);
+      sum += corrected;
     }
     const inverse = 1 / sum;
     for (let k = 0; k < K; k++) {

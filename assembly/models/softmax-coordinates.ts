@@ -39,11 +39,11 @@ export function softmax_enter(
   const bytes = <usize>rowBytes, last = <usize>d * bytes;
   for (let row: usize = 0; row < last; row += bytes) {
     for (let at = row; at < row + bytes; at += 16) {
-      let own = v128.load(X + at);
+      let value = v128.load(X + at);
       if (intercept) {
-        own = f64x2.sub(own, f64x2.mul(v128.load(means + at), v128.load(X + last + at - row)));
+        value = f64x2.sub(value, f64x2.mul(v128.load(means + at), v128.load(X + last + at - row)));
       }
-      v128.store(X + at, f64x2.mul(v128.load(scales + at), own));
+      v128.store(X + at, f64x2.mul(v128.load(scales + at), value));
     }
   }
 }
@@ -66,15 +66,15 @@ export function softmax_leave(
   d: i32, K: i32, rowBytes: i32, intercept: i32, factor: f64, means: usize, scales: usize, X: usize,
 ): void {
   const bytes = <usize>rowBytes, last = <usize>d * bytes;
-  const by = f64x2.splat(factor);
+  const factors = f64x2.splat(factor);
   if (intercept) {
     for (let at = last; at < last + bytes; at += 16) {
-      v128.store(X + at, f64x2.mul(by, f64x2.mul(v128.load(means + at), v128.load(X + at))));
+      v128.store(X + at, f64x2.mul(factors, f64x2.mul(v128.load(means + at), v128.load(X + at))));
     }
   }
   for (let row: usize = 0; row < last; row += bytes) {
     for (let at = row; at < row + bytes; at += 16) {
-      const value = f64x2.mul(by, f64x2.mul(v128.load(scales + at), v128.load(X + at)));
+      const value = f64x2.mul(factors, f64x2.mul(v128.load(scales + at), v128.load(X + at)));
       v128.store(X + at, value);
       if (!intercept) continue;
       const cell = X + last + at - row;
@@ -100,9 +100,9 @@ export function softmax_distance(
   for (let row: usize = 0; row < last; row += bytes) {
     for (let at: usize = 0; at < bytes; at += 16) {
       const m = v128.load(means + row + at);
-      let own = v128.load(g + row + at);
-      if (intercept) own = f64x2.sub(own, f64x2.mul(m, v128.load(g + last + at)));
-      squares = f64x2.add(squares, f64x2.mul(own, own));
+      let value = v128.load(g + row + at);
+      if (intercept) value = f64x2.sub(value, f64x2.mul(m, v128.load(g + last + at)));
+      squares = f64x2.add(squares, f64x2.mul(value, value));
       v128.store(centre + at, f64x2.add(v128.load(centre + at), f64x2.mul(m, v128.load(w + row + at))));
     }
   }

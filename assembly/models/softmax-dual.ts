@@ -17,7 +17,7 @@
 import { openRow, rowColumns, rowValues } from '../data';
 import { exp4, log4, log64 } from '../math';
 import { hsum, madd } from '../simd';
-import { addGradient, scores } from './row-products';
+import { addGradient, computeScores } from './row-products';
 
 /** The maximum of a row's K values, ignoring the padding. */
 // @ts-ignore: decorator
@@ -41,7 +41,7 @@ function lastMask(K: i32): v128 {
 /** p ← softmax(u), with 0 in the padding. Returns ln Σ e^u. */
 // @ts-ignore: decorator
 @inline
-function softmaxOf(bytes: usize, mask: v128, u: usize, p: usize): f32 {
+function computeSoftmax(bytes: usize, mask: v128, u: usize, p: usize): f32 {
   const top = maxLane(bytes, mask, u);
   const shift = f32x4.splat(top);
   let sums = f32x4.splat(0);
@@ -99,7 +99,7 @@ function newtonStep(
   for (let i: usize = 0; i < bytes; i += 16) {
     v128.store(u + i, madd(damp, v128.load(h + i), v128.load(u + i)));
   }
-  return softmaxOf(bytes, mask, u, p);
+  return computeSoftmax(bytes, mask, u, p);
 }
 
 // @ts-ignore: decorator
@@ -115,10 +115,10 @@ function dot(bytes: usize, x: usize, y: usize): f32 {
 @inline
 function negativeEntropy(bytes: usize, p: usize): f32 {
   let sum = f32x4.splat(0);
-  const least = f32x4.splat(1e-30);
+  const epsilon = f32x4.splat(1e-30);
   for (let i: usize = 0; i < bytes; i += 16) {
     const v = v128.load(p + i);
-    sum = madd(v, log4(f32x4.pmax(v, least)), sum);
+    sum = madd(v, log4(f32x4.pmax(v, epsilon)), sum);
   }
   return hsum(sum);
 }
@@ -153,7 +153,7 @@ export function mlr_dual_pass(
     const columns = rowColumns(storage, entry, pairs), values = rowValues(storage, entry, d, pairs);
     const m = load<f32>(dots + (i << 2));
     const ai = alpha + i * bytes;
-    scores<f32>(count, columns, values, w, bytes, intercept ? state : 0, z);
+    computeScores<f32>(count, columns, values, w, bytes, intercept ? state : 0, z);
     if (intercept) {
       const off = f32x4.splat(M - m);
       for (let at: usize = 0; at < bytes; at += 16) {
@@ -162,16 +162,16 @@ export function mlr_dual_pass(
       }
     }
     for (let at = <usize>K << 2; at < bytes; at += 4) store<f32>(z + at, -100);
-    const lse = softmaxOf(bytes, mask, z, p);
+    const lse = computeSoftmax(bytes, mask, z, p);
     const oldEntropy = load<f32>(negEntropy + (i << 2));
     gap += <f64>(oldEntropy - dot(bytes, ai, z) + lse);
     loss += <f64>(lse - load<f32>(z + (<usize>load<i32>(entry, 12) << 2)));
 
     const q = (load<f32>(norms + (i << 2)) + boost) * il * sigma;
     if (q > 1) {
-      const half = f32x4.splat(0.5), least = f32x4.splat(1e-12);
+      const half = f32x4.splat(0.5), epsilon = f32x4.splat(1e-12);
       for (let at: usize = 0; at < bytes; at += 16) {
-        const mid = madd(half, f32x4.add(v128.load(p + at), v128.load(ai + at)), least);
+        const mid = madd(half, f32x4.add(v128.load(p + at), v128.load(ai + at)), epsilon);
         v128.store(p + at, at + 16 < bytes ? mid : v128.and(mid, mask));
         v128.store(u + at, log4(mid));
       }
@@ -229,8 +229,8 @@ export function mlr_dual_delta(n: i32, sigma: f32, w: usize, delta: usize): void
 /** out (f64) ← after (f32) − f32(before), for an even n. `after` may lie in the second half of `out`. */
 export function mlr_dual_moved(n: i32, before: usize, after: usize, out: usize): void {
   for (let i: usize = 0; i < <usize>n << 3; i += 16) {
-    const begun = f32x4.demote_f64x2_zero(v128.load(before + i));
-    const step = f32x4.sub(v128.load64_zero(after + (i >> 1)), begun);
+    const initial = f32x4.demote_f64x2_zero(v128.load(before + i));
+    const step = f32x4.sub(v128.load64_zero(after + (i >> 1)), initial);
     v128.store(out + i, f64x2.promote_low_f32x4(step));
   }
 }

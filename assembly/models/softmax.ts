@@ -10,16 +10,16 @@ import { timesColumns, timesRows } from '../linalg/samples';
 import { exp4, exp64, log64 } from '../math';
 import { high64, hsum, low64, madd } from '../simd';
 import { isDense, openRow, rowColumns, rowValues } from '../data';
-import { addGradient, scores } from './row-products';
+import { addGradient, computeScores } from './row-products';
 
-/** OPEN: dense rows multiplied at once. FEW: with fewer rows, packing the weights for gemm does not pay off. */
-const OPEN: i32 = 128;
-const FEW: i32 = 16;
+/** Dense rows multiplied at once. Below MIN_GEMM_ROWS, packing the weights for gemm does not pay off. */
+const BLOCK_ROWS: i32 = 128;
+const MIN_GEMM_ROWS: i32 = 16;
 
 /** The score of one class. `column` is the address of the class's column in w, whose row d is the bias. */
 // @ts-ignore: decorator
 @inline
-export function scoreOf(n: i32, columns: usize, values: usize, column: usize, rowBytes: usize, d: i32): f32 {
+export function scoreClass(n: i32, columns: usize, values: usize, column: usize, rowBytes: usize, d: i32): f32 {
   let score = load<f32>(column + <usize>d * rowBytes);
   for (let j: usize = 0; j < <usize>n << 2; j += 4) {
     score += load<f32>(values + j) * load<f32>(column + <usize>load<u32>(columns + j) * rowBytes);
@@ -60,21 +60,21 @@ function residual(K: i32, rowBytes: usize, scale: v128, bias: usize, z: usize, y
     return 0;
   }
   for (let at: usize = 0; at < rowBytes; at += 16) {
-    const own = bias ? v128.load(bias + at) : f32x4.splat(0);
-    v128.store(z + at, f32x4.add(own, f32x4.mul(scale, v128.load(z + at))));
+    const intercepts = bias ? v128.load(bias + at) : f32x4.splat(0);
+    v128.store(z + at, f32x4.add(intercepts, f32x4.mul(scale, v128.load(z + at))));
   }
-  const loss = softmax(K, rowBytes, z, y), place = z + (<usize>y << 2);
-  store<f32>(place, load<f32>(place) - 1);
+  const loss = softmax(K, rowBytes, z, y), targetAddress = z + (<usize>y << 2);
+  store<f32>(targetAddress, load<f32>(targetAddress) - 1);
   return loss;
 }
 
 /** Multiplies z by weight i of `weights`, and returns the weight. Without weights, z stays, and the result is 1. */
 // @ts-ignore: decorator
 @inline
-function weigh(weights: usize, i: usize, rowBytes: usize, z: usize): f64 {
+function applyRowWeight(weights: usize, i: usize, rowBytes: usize, z: usize): f64 {
   if (!weights) return 1;
-  const c = load<f64>(weights + (i << 3)), by = f32x4.splat(<f32>c);
-  for (let at: usize = 0; at < rowBytes; at += 16) v128.store(z + at, f32x4.mul(by, v128.load(z + at)));
+  const c = load<f64>(weights + (i << 3)), factor = f32x4.splat(<f32>c);
+  for (let at: usize = 0; at < rowBytes; at += 16) v128.store(z + at, f32x4.mul(factor, v128.load(z + at)));
   return c;
 }
 
@@ -84,31 +84,31 @@ function gradientDense(
   K: i32, rowBytes: usize, intercept: i32, weights: usize, w: usize, g: usize, work: usize,
 ): f64 {
   const lanes = <i32>(rowBytes >>> 2), padded = (rowBytes + 31) & ~31, last = <usize>d * rowBytes;
-  const panels = work + <usize>OPEN * rowBytes, own = panels + <usize>d * padded, rest = own + <usize>OPEN * padded;
-  const by = f32x4.splat(scale);
+  const panels = work + <usize>BLOCK_ROWS * rowBytes, residualPanels = panels + <usize>d * padded, rest = residualPanels + <usize>BLOCK_ROWS * padded;
+  const factor = f32x4.splat(scale);
   let loss: f64 = 0, i: usize = 0;
   gemm_pack(0, d, lanes, <i32>rowBytes, w, panels);
-  for (; count > 0; count -= OPEN, directory += <usize>OPEN << 4) {
-    const rows = min(OPEN, count);
+  for (; count > 0; count -= BLOCK_ROWS, directory += <usize>BLOCK_ROWS << 4) {
+    const rows = min(BLOCK_ROWS, count);
     timesRows(storage, rows, directory, d, lanes, panels, rowBytes, work, rest);
     let entry = directory;
     for (let z = work; z < work + <usize>rows * rowBytes; z += rowBytes, entry += 16, i++) {
-      const own = residual(K, rowBytes, by, intercept ? w + last : 0, z, load<i32>(entry, 12));
-      loss += weigh(weights, i, rowBytes, z) * own;
+      const rowLoss = residual(K, rowBytes, factor, intercept ? w + last : 0, z, load<i32>(entry, 12));
+      loss += applyRowWeight(weights, i, rowBytes, z) * rowLoss;
       for (let at: usize = 0; at < rowBytes; at += 16) {
         const r = v128.load(z + at), cell = g + last + at;
         if (intercept) v128.store(cell, f32x4.add(v128.load(cell), r));
-        v128.store(z + at, f32x4.mul(by, r));
+        v128.store(z + at, f32x4.mul(factor, r));
       }
     }
-    gemm_pack(0, rows, lanes, <i32>rowBytes, work, own);
-    timesColumns(storage, rows, directory, d, lanes, own, rowBytes, g, rest);
+    gemm_pack(0, rows, lanes, <i32>rowBytes, work, residualPanels);
+    timesColumns(storage, rows, directory, d, lanes, residualPanels, rowBytes, g, rest);
   }
   return loss;
 }
 
 /**
- * Returns Σ loss over `count` rows of a directory, and adds the gradient to g, not divided by n. Rows with the target
+ * Returns Σ loss over `count` rows of a row index, and adds the gradient to g, not divided by n. Rows with the target
  * −1 are skipped. weights: one f64 per row, or 0 for weights of 1. w and g have d rows of rowBytes bytes; with
  * `intercept`, row d is the intercept's.
  * work: 2 · (d + 16) · 4 + rowBytes bytes; for dense rows as in src/models/core/work-sizes.ts.
@@ -117,7 +117,7 @@ export function mlr_gradient(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32,
   K: i32, rowBytes: i32, intercept: i32, weights: usize, w: usize, g: usize, work: usize,
 ): f64 {
-  if (count >= FEW && isDense(storage, count, directory, d, K)) {
+  if (count >= MIN_GEMM_ROWS && isDense(storage, count, directory, d, K)) {
     return gradientDense(storage, count, directory, d, scale, K, rowBytes, intercept, weights, w, g, work);
   }
   const z = work;
@@ -131,10 +131,10 @@ export function mlr_gradient(
     if (y < 0) continue;
     const n = openRow(storage, entry, d, scale, pairs);
     const columns = rowColumns(storage, entry, pairs), values = rowValues(storage, entry, d, pairs);
-    scores<f32>(n, columns, values, w, rowBytes, intercept ? w + intercepts : 0, z);
-    const own = softmax(K, rowBytes, z, y), place = z + (<usize>y << 2);
-    store<f32>(place, load<f32>(place) - 1);
-    loss += weigh(weights, i, rowBytes, z) * own;
+    computeScores<f32>(n, columns, values, w, rowBytes, intercept ? w + intercepts : 0, z);
+    const rowLoss = softmax(K, rowBytes, z, y), targetAddress = z + (<usize>y << 2);
+    store<f32>(targetAddress, load<f32>(targetAddress) - 1);
+    loss += applyRowWeight(weights, i, rowBytes, z) * rowLoss;
     addGradient<f32>(n, columns, values, z, g, rowBytes);
     if (intercept) {
       const row = g + intercepts;
@@ -306,15 +306,15 @@ export function mlr_sgd_step(
   for (; at + 64 <= bytes; at += 64) {
     stepGroup(4, count, bytes, rates, list, steps, w + at, delta + at, work + at, last ? last + at : 0);
   }
-  const left = bytes - at, place = last ? last + at : 0;
-  if (left == 48) stepGroup(3, count, bytes, rates, list, steps, w + at, delta + at, work + at, place);
-  else if (left == 32) stepGroup(2, count, bytes, rates, list, steps, w + at, delta + at, work + at, place);
-  else if (left == 16) stepGroup(1, count, bytes, rates, list, steps, w + at, delta + at, work + at, place);
+  const remaining = bytes - at, tailIntercept = last ? last + at : 0;
+  if (remaining == 48) stepGroup(3, count, bytes, rates, list, steps, w + at, delta + at, work + at, tailIntercept);
+  else if (remaining == 32) stepGroup(2, count, bytes, rates, list, steps, w + at, delta + at, work + at, tailIntercept);
+  else if (remaining == 16) stepGroup(1, count, bytes, rates, list, steps, w + at, delta + at, work + at, tailIntercept);
 }
 
 /**
  * Renumbers the columns of a mini-batch of sparse rows. `list` gets the distinct columns, in order of appearance. `out`
- * gets a directory of the same rows, whose columns (stored at `positions`) are indices into `list`.
+ * gets a row index of the same rows, whose columns (stored at `positions`) are indices into `list`.
  * marks: d × i32, all −1 on entry and return. Returns the number of distinct columns.
  */
 export function batch_columns(

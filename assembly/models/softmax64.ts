@@ -7,12 +7,12 @@ import { openRow, rowColumns, rowValues, STORAGE_F32 } from '../data';
 import { exp64x2, log1p64, log64 } from '../math';
 import { addOuter } from '../linalg/gram';
 import { hsum64 } from '../simd';
-import { addGradient, scores } from './row-products';
+import { addGradient, computeScores } from './row-products';
 
 /** Byte offset of the largest of the K scores at z. Ties go to the first. */
 // @ts-ignore: decorator
 @inline
-function largest(K: i32, z: usize): usize {
+function argMaxOffset(K: i32, z: usize): usize {
   let best: usize = 0, top = load<f64>(z);
   for (let k: usize = 8; k < <usize>K << 3; k += 8) {
     const score = load<f64>(z + k);
@@ -35,10 +35,9 @@ function exponentials(K: i32, rowBytes: usize, top: f64, z: usize): void {
   for (let at = <usize>K << 3; at < rowBytes; at += 8) store<f64>(z + at, 0);
 }
 
-/** Sum of the row at z. */
 // @ts-ignore: decorator
 @inline
-function total(rowBytes: usize, z: usize): f64 {
+function sumRow(rowBytes: usize, z: usize): f64 {
   let sum = f64x2.splat(0);
   for (let at: usize = 0; at < rowBytes; at += 16) sum = f64x2.add(sum, v128.load(z + at));
   return hsum64(sum);
@@ -47,31 +46,31 @@ function total(rowBytes: usize, z: usize): f64 {
 // @ts-ignore: decorator
 @inline
 function scale(rowBytes: usize, factor: f64, z: usize): void {
-  const by = f64x2.splat(factor);
-  for (let at: usize = 0; at < rowBytes; at += 16) v128.store(z + at, f64x2.mul(by, v128.load(z + at)));
+  const factors = f64x2.splat(factor);
+  for (let at: usize = 0; at < rowBytes; at += 16) v128.store(z + at, f64x2.mul(factors, v128.load(z + at)));
 }
 
 /** The smallest of the K scores at z. */
 // @ts-ignore: decorator
 @inline
-function smallest(K: i32, z: usize): f64 {
-  let least = load<f64>(z);
-  for (let k: usize = 8; k < <usize>K << 3; k += 8) least = min<f64>(least, load<f64>(z + k));
-  return least;
+function minScore(K: i32, z: usize): f64 {
+  let minimum = load<f64>(z);
+  for (let k: usize = 8; k < <usize>K << 3; k += 8) minimum = min<f64>(minimum, load<f64>(z + k));
+  return minimum;
 }
 
 /** Writes factor · z to `out`, as f32. */
 // @ts-ignore: decorator
 @inline
 function narrow(rowBytes: usize, factor: f64, z: usize, out: usize): void {
-  const by = f64x2.splat(factor);
+  const factors = f64x2.splat(factor);
   for (let at: usize = 0; at < rowBytes; at += 16) {
-    v128.store64_lane(out + (at >> 1), f32x4.demote_f64x2_zero(f64x2.mul(by, v128.load(z + at))), 0);
+    v128.store64_lane(out + (at >> 1), f32x4.demote_f64x2_zero(f64x2.mul(factors, v128.load(z + at))), 0);
   }
 }
 
 /**
- * G += Σ x (p − e_y)ᵀ over `count` rows of a directory; w and g have d rows, and one for the intercept. Adds Σ loss to
+ * G += Σ x (p − e_y)ᵀ over `count` rows of a row index; w and g have d rows, and one for the intercept. Adds Σ loss to
  * sums[0] and the number of misclassified rows to sums[2] (f64). Rows are weighted by `weights` (f64), if given. If
  * `chances` is given, it gets each row's p as f32, and sums[1] tracks the largest spread of a row's scores.
  * work: rowBytes + 2 (d + 16) · 4 bytes.
@@ -89,19 +88,19 @@ export function softmax_gradient(
     const n = openRow(storage, directory, d, factor, pairs);
     const columns = rowColumns(storage, directory, pairs), values = rowValues(storage, directory, d, pairs);
     directory += 16;
-    scores<f64>(n, columns, values, w, bytes, intercept ? w + last : 0, z);
-    const best = largest(K, z), top = load<f64>(z + best), target = load<f64>(z + y);
-    if (chances) store<f64>(sums, max<f64>(load<f64>(sums, 8), top - smallest(K, z)), 8);
+    computeScores<f64>(n, columns, values, w, bytes, intercept ? w + last : 0, z);
+    const best = argMaxOffset(K, z), top = load<f64>(z + best), target = load<f64>(z + y);
+    if (chances) store<f64>(sums, max<f64>(load<f64>(sums, 8), top - minScore(K, z)), 8);
     exponentials(K, bytes, top, z);
     // The other classes are summed separately from the true class, which keeps 1 − p_y and small losses accurate.
-    const own = load<f64>(z + y);
+    const targetExp = load<f64>(z + y);
     store<f64>(z + y, 0);
-    const others = total(bytes, z), sum = own + others;
+    const others = sumRow(bytes, z), sum = targetExp + others;
     loss += weight * (target == top && others <= 1 ? log1p64(others) : log64(sum) + top - target);
     wrong += weight * f64(best != y);
     if (chances) {
       narrow(bytes, 1 / sum, z, chances);
-      store<f32>(chances + (y >> 1), <f32>(own / sum));
+      store<f32>(chances + (y >> 1), <f32>(targetExp / sum));
       chances += bytes >> 1;
     }
     scale(bytes, weight / sum, z);
@@ -137,9 +136,9 @@ export function softmax_curvature(
     const n = openRow(storage, directory, d, factor, pairs);
     let columns = rowColumns(storage, directory, pairs), values = rowValues(storage, directory, d, pairs);
     directory += 16;
-    scores<f64>(n, columns, values, w, bytes, intercept ? w + last : 0, h);
-    exponentials(K, bytes, load<f64>(h + largest(K, h)), h);
-    const inverse = f64x2.splat(1 / total(bytes, h)), one = f64x2.splat(1);
+    computeScores<f64>(n, columns, values, w, bytes, intercept ? w + last : 0, h);
+    exponentials(K, bytes, load<f64>(h + argMaxOffset(K, h)), h);
+    const inverse = f64x2.splat(1 / sumRow(bytes, h)), one = f64x2.splat(1);
     const weight = weights ? v128.load64_splat(weights + (<usize>i << 3)) : one;
     for (let at: usize = 0; at < bytes; at += 16) {
       const p = f64x2.mul(inverse, v128.load(h + at));
@@ -165,7 +164,7 @@ export function softmax_curvature(
     store<f32>(values + (<usize>n << 2), 1);
     if (grams == 1) {
       // All classes share one matrix, so the row is weighted by their mean curvature, Σ h / K = (1 − Σ p²) / K.
-      addOuter(n + 1, columns, values, total(bytes, h) / K, d + 1, G);
+      addOuter(n + 1, columns, values, sumRow(bytes, h) / K, d + 1, G);
     } else {
       for (let k: usize = 0; k < <usize>grams; k++) {
         addOuter(n + 1, columns, values, load<f64>(h + (k << 3)), d + 1, G + k * matrix);
@@ -177,7 +176,7 @@ export function softmax_curvature(
 /** Probabilities of two classes, converted from f32. */
 // @ts-ignore: decorator
 @inline
-function chancesAt(at: usize): v128 {
+function loadProbabilities(at: usize): v128 {
   return f64x2.promote_low_f32x4(v128.load64_zero(at));
 }
 
@@ -196,20 +195,20 @@ export function softmax_product(
     const n = openRow(storage, directory, d, factor, pairs);
     const columns = rowColumns(storage, directory, pairs), values = rowValues(storage, directory, d, pairs);
     directory += 16;
-    scores<f64>(n, columns, values, v, bytes, v + last, a);
+    computeScores<f64>(n, columns, values, v, bytes, v + last, a);
     // In f32, Σ p is only close to 1. Dividing by it keeps H positive semidefinite.
     let mean = f64x2.splat(0), sum = mean;
     for (let at: usize = 0; at < bytes; at += 16) {
-      const p = chancesAt(chances + (at >> 1));
+      const p = loadProbabilities(chances + (at >> 1));
       mean = f64x2.add(mean, f64x2.mul(p, v128.load(a + at)));
       sum = f64x2.add(sum, p);
     }
-    const middle = f64x2.splat(hsum64(mean) / hsum64(sum)), by = f64x2.splat(weight);
+    const middle = f64x2.splat(hsum64(mean) / hsum64(sum)), factors = f64x2.splat(weight);
     for (let at: usize = 0; at < bytes; at += 16) {
-      const p = f64x2.mul(by, chancesAt(chances + (at >> 1)));
-      const own = f64x2.mul(p, f64x2.sub(v128.load(a + at), middle));
-      v128.store(a + at, own);
-      v128.store(out + last + at, f64x2.add(v128.load(out + last + at), own));
+      const p = f64x2.mul(factors, loadProbabilities(chances + (at >> 1)));
+      const term = f64x2.mul(p, f64x2.sub(v128.load(a + at), middle));
+      v128.store(a + at, term);
+      v128.store(out + last + at, f64x2.add(v128.load(out + last + at), term));
     }
     addGradient<f64>(n, columns, values, a, out, bytes);
     chances += bytes >> 1;
@@ -230,10 +229,10 @@ export function softmax_moments(
     let values = rowValues(storage, directory, d, pairs);
     directory += 16;
     for (let at: usize = 0; at < bytes; at += 16) {
-      const p = chancesAt(chances + (at >> 1));
-      const own = f64x2.mul(weight, f64x2.mul(p, f64x2.sub(one, p)));
-      v128.store(h + at, own);
-      v128.store(out + last + at, f64x2.add(v128.load(out + last + at), own));
+      const p = loadProbabilities(chances + (at >> 1));
+      const term = f64x2.mul(weight, f64x2.mul(p, f64x2.sub(one, p)));
+      v128.store(h + at, term);
+      v128.store(out + last + at, f64x2.add(v128.load(out + last + at), term));
     }
     if (power == 2) {
       for (let j: usize = 0; j < <usize>n << 2; j += 4) {

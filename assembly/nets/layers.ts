@@ -8,7 +8,7 @@
 import { exp4 } from '../math';
 import { madd } from '../simd';
 import { openRow, rowColumns, rowValues, STORAGE_F32, STORAGE_U8 } from '../data';
-import { scores } from '../models/row-products';
+import { computeScores } from '../models/row-products';
 
 const RELU: i32 = 1;
 const TANH: i32 = 2;
@@ -20,7 +20,7 @@ export function net_rows(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, means: usize, scales: usize, toBytes: i32, to: usize,
   work: usize,
 ): void {
-  const by = f32x4.splat(scale), bytes = <usize>d << 2;
+  const scales4 = f32x4.splat(scale), bytes = <usize>d << 2;
   for (; count > 0; count--, directory += 16, to += toBytes) {
     if (storage > STORAGE_F32) {
       const n = openRow(storage, directory, d, scale, work), columns = rowColumns(storage, directory, work);
@@ -39,7 +39,7 @@ export function net_rows(
         const pixels = i16x8.extend_low_i8x16_u(v128.load32_zero(x + (j >> 2)));
         value = f32x4.convert_i32x4_u(i32x4.extend_low_i16x8_u(pixels));
       } else value = v128.load(x + j);
-      value = f32x4.sub(f32x4.mul(by, value), v128.load(means + j));
+      value = f32x4.sub(f32x4.mul(scales4, value), v128.load(means + j));
       v128.store(to + j, f32x4.mul(v128.load(scales + j), value));
     }
   }
@@ -57,7 +57,7 @@ export function net_sparse(
     for (let i: usize = 0; i < <usize>n << 2; i += 4) {
       store<f32>(work + i, load<f32>(values + i) * load<f32>(scales + (<usize>load<u32>(columns + i) << 2)));
     }
-    scores<f32>(n, columns, work, W, rowBytes, 0, z);
+    computeScores<f32>(n, columns, work, W, rowBytes, 0, z);
   }
 }
 
@@ -86,8 +86,8 @@ export function net_sparse_gradient(
 /** 32 random bits for each of four indices. */
 // @ts-ignore: decorator
 @inline
-function mix4(seed: v128, place: v128): v128 {
-  let x = i32x4.add(seed, i32x4.mul(place, i32x4.splat(0x9e3779b9)));
+function mix4(seed: v128, index: v128): v128 {
+  let x = i32x4.add(seed, i32x4.mul(index, i32x4.splat(0x9e3779b9)));
   x = i32x4.mul(v128.xor(x, i32x4.shr_u(x, 16)), i32x4.splat(0x21f0aaad));
   x = i32x4.mul(v128.xor(x, i32x4.shr_u(x, 15)), i32x4.splat(0x735a2d97));
   return v128.xor(x, i32x4.shr_u(x, 15));
@@ -99,11 +99,11 @@ function mix4(seed: v128, place: v128): v128 {
  */
 // @ts-ignore: decorator
 @inline
-function maskOf(keep: f32, seed: u32, row: i32, at: usize): v128 {
-  const places = i32x4.add(i32x4.splat(<i32>(at >>> 2)), i32x4(0, 1, 2, 3));
-  const bits = i32x4.shr_u(mix4(i32x4.splat(seed + <u32>row * 0x85ebca6b), places), 8);
-  const kept = f32x4.lt(f32x4.convert_i32x4_s(bits), f32x4.splat(keep * 16777216));
-  return v128.and(kept, f32x4.splat(1 / keep));
+function dropoutMask(keep: f32, seed: u32, row: i32, at: usize): v128 {
+  const indices = i32x4.add(i32x4.splat(<i32>(at >>> 2)), i32x4(0, 1, 2, 3));
+  const bits = i32x4.shr_u(mix4(i32x4.splat(seed + <u32>row * 0x85ebca6b), indices), 8);
+  const keepMask = f32x4.lt(f32x4.convert_i32x4_s(bits), f32x4.splat(keep * 16777216));
+  return v128.and(keepMask, f32x4.splat(1 / keep));
 }
 
 /** 1 / (1 + e^−x) */
@@ -131,10 +131,9 @@ function activate(kind: i32, z: v128): v128 {
   return z;
 }
 
-/** The derivative φ'(z). */
 // @ts-ignore: decorator
 @inline
-function slope(kind: i32, z: v128): v128 {
+function activationDerivative(kind: i32, z: v128): v128 {
   const one = f32x4.splat(1);
   if (kind == RELU) return v128.and(f32x4.gt(z, f32x4.splat(0)), one);
   if (kind == TANH) {
@@ -166,7 +165,7 @@ function forward(
         v128.store(z, value);
       }
       value = activate(kind, value);
-      if (keep < 1) value = f32x4.mul(value, maskOf(keep, seed, row, at));
+      if (keep < 1) value = f32x4.mul(value, dropoutMask(keep, seed, row, at));
       v128.store(a, value);
     }
   }
@@ -191,8 +190,8 @@ export function net_activate(
 function backward(kind: i32, count: i32, rowBytes: i32, keep: f32, seed: u32, row: i32, gradient: usize, z: usize): void {
   for (const last = row + count; row < last; row++) {
     for (let at: usize = 0; at < <usize>rowBytes; at += 16, z += 16, gradient += 16) {
-      let value = f32x4.mul(v128.load(gradient), slope(kind, v128.load(z)));
-      if (keep < 1) value = f32x4.mul(value, maskOf(keep, seed, row, at));
+      let value = f32x4.mul(v128.load(gradient), activationDerivative(kind, v128.load(z)));
+      if (keep < 1) value = f32x4.mul(value, dropoutMask(keep, seed, row, at));
       v128.store(z, value);
     }
   }

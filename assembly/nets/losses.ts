@@ -12,7 +12,7 @@ const HUBER: i32 = 1;
 
 // @ts-ignore: decorator
 @inline
-function weightOf(weights: usize, i: usize): f32 {
+function rowWeight(weights: usize, i: usize): f32 {
   return weights ? load<f32>(weights + (i << 4), 12) : 1;
 }
 
@@ -25,7 +25,7 @@ export function net_classes_loss(
 ): f64 {
   let loss: f64 = 0;
   for (let i: usize = 0; i < <usize>count; i++, directory += 16, z += rowBytes) {
-    const label = load<i32>(directory, 12), c = weightOf(weights, i), own = share * c;
+    const label = load<i32>(directory, 12), c = rowWeight(weights, i), rowShare = share * c;
     if (label < 0) {
       memory.fill(z, 0, rowBytes);
       continue;
@@ -33,13 +33,13 @@ export function net_classes_loss(
     if (kind == LOGISTIC) {
       const s = <f64>load<f32>(z), e = exp64(-abs<f64>(s)), p = (s >= 0 ? 1 : e) / (1 + e);
       loss += c * (log1p64(e) + (label > 0 ? max<f64>(-s, 0) : max<f64>(s, 0)));
-      store<f32>(z, own * <f32>(p - <f64>label));
+      store<f32>(z, rowShare * <f32>(p - <f64>label));
       continue;
     }
     loss += c * softmax(K, rowBytes, z, label);
-    for (let k: usize = 0; k < <usize>K << 2; k += 4) store<f32>(z + k, own * load<f32>(z + k));
-    const right = z + (<usize>label << 2);
-    store<f32>(right, load<f32>(right) - own);
+    for (let k: usize = 0; k < <usize>K << 2; k += 4) store<f32>(z + k, rowShare * load<f32>(z + k));
+    const targetAddress = z + (<usize>label << 2);
+    store<f32>(targetAddress, load<f32>(targetAddress) - rowShare);
   }
   return loss;
 }
@@ -59,7 +59,7 @@ export function net_numbers_loss(
 ): f64 {
   let loss: f64 = 0;
   for (let i: usize = 0; i < <usize>count; i++, directory += 16, z += rowBytes) {
-    const c = weightOf(weights, i);
+    const c = rowWeight(weights, i);
     const target = <f32>((<f64>load<f32>(directory, 12) - mean) * factor);
     loss += c * errorLoss(kind, load<f32>(z) - target, share * c, z);
   }
@@ -75,9 +75,9 @@ export function net_columns_loss(
 ): f64 {
   let loss: f64 = 0;
   for (let i: usize = 0; i < <usize>count; i++, x += xBytes, z += rowBytes) {
-    const c = weightOf(weights, i), own = (share / <f32>d) * c;
+    const c = rowWeight(weights, i), rowShare = (share / <f32>d) * c;
     for (let j: usize = 0; j < <usize>d << 2; j += 4) {
-      loss += c * errorLoss(kind, load<f32>(z + j) - load<f32>(x + j), own, z + j);
+      loss += c * errorLoss(kind, load<f32>(z + j) - load<f32>(x + j), rowShare, z + j);
     }
   }
   return loss / <f64>d;
@@ -87,18 +87,18 @@ export function net_columns_loss(
 // @ts-ignore: decorator
 @inline
 function classLoss(K: usize, y: usize, share: f32, z: usize): f64 {
-  let most = load<f32>(z), sum: f64 = 0;
-  for (let k: usize = 4; k < K << 2; k += 4) most = max(most, load<f32>(z + k));
-  const own = <f64>load<f32>(z + (y << 2)) - <f64>most;
+  let maxLogit = load<f32>(z), sum: f64 = 0;
+  for (let k: usize = 4; k < K << 2; k += 4) maxLogit = max(maxLogit, load<f32>(z + k));
+  const targetLogit = <f64>load<f32>(z + (y << 2)) - <f64>maxLogit;
   for (let k: usize = 0; k < K << 2; k += 4) {
-    const e = exp64(<f64>load<f32>(z + k) - <f64>most);
+    const e = exp64(<f64>load<f32>(z + k) - <f64>maxLogit);
     store<f32>(z + k, <f32>e);
     sum += e;
   }
   const factor = <f64>share / sum;
   for (let k: usize = 0; k < K << 2; k += 4) store<f32>(z + k, <f32>(factor * <f64>load<f32>(z + k)));
   store<f32>(z + (y << 2), load<f32>(z + (y << 2)) - share);
-  return log64(sum) - own;
+  return log64(sum) - targetLogit;
 }
 
 /**
@@ -111,12 +111,12 @@ export function net_targets_loss(
 ): f64 {
   let loss: f64 = 0;
   for (let i: usize = 0; i < <usize>count; i++, directory += 16, z += rowBytes) {
-    const c = weightOf(weights, i), own = targets + <usize>load<u32>(directory, 12) * (<usize>T << 2);
+    const c = rowWeight(weights, i), rowTargets = targets + <usize>load<u32>(directory, 12) * (<usize>T << 2);
     let at = z;
     for (let t: usize = 0; t < <usize>T << 2; t += 4) {
       const K = load<i32>(sizes + t);
-      if (K > 0) loss += c * classLoss(K, load<i32>(own + t), share * c, at);
-      else loss += c * errorLoss(kind, load<f32>(at) - load<f32>(own + t), share * c, at);
+      if (K > 0) loss += c * classLoss(K, load<i32>(rowTargets + t), share * c, at);
+      else loss += c * errorLoss(kind, load<f32>(at) - load<f32>(rowTargets + t), share * c, at);
       at += <usize>max(K, 1) << 2;
     }
   }

@@ -7,9 +7,9 @@
 import { madd } from '../simd';
 
 /** Added to variances to avoid division by 0. */
-const LEAST: f32 = 1e-5;
-const TOGETHER: i32 = 512;
-const CACHED: i32 = 32;
+const EPSILON: f32 = 1e-5;
+const SUM_BLOCK_ROWS: i32 = 512;
+const CACHE_BLOCK_ROWS: i32 = 32;
 
 const PLAIN: i32 = 0;
 /** SQUARES: Σ (z − mean)², where `other` has the means. PRODUCTS: Σ z · other. */
@@ -19,7 +19,7 @@ const PRODUCTS: i32 = 2;
 /** Returns `sum` plus z, (z − mean)² or z · other, depending on `kind`. z is loaded from `at`. */
 // @ts-ignore: decorator
 @inline
-function step(kind: i32, sum: v128, at: usize, mean: v128, other: usize): v128 {
+function accumulate(kind: i32, sum: v128, at: usize, mean: v128, other: usize): v128 {
   const value = v128.load(at);
   if (kind == PLAIN) return f32x4.add(sum, value);
   if (kind == PRODUCTS) return madd(value, v128.load(at + other), sum);
@@ -31,21 +31,21 @@ function step(kind: i32, sum: v128, at: usize, mean: v128, other: usize): v128 {
 // @ts-ignore: decorator
 @inline
 function add16(kind: i32, count: i32, bytes: usize, z: usize, other: usize, to: usize): void {
-  const none = f32x4.splat(0);
-  let a = none, b = none, c = none, d = none, i = none, j = none, k = none, l = none;
+  const zero = f32x4.splat(0);
+  let a = zero, b = zero, c = zero, d = zero, i = zero, j = zero, k = zero, l = zero;
   if (kind == SQUARES) {
     i = v128.load(other);
     j = v128.load(other, 16);
     k = v128.load(other, 32);
     l = v128.load(other, 48);
   }
-  for (; count > 0; count -= TOGETHER) {
-    let e = none, f = none, g = none, h = none;
-    for (let row = min(count, TOGETHER); row > 0; row--, z += bytes) {
-      e = step(kind, e, z, i, other);
-      f = step(kind, f, z + 16, j, other);
-      g = step(kind, g, z + 32, k, other);
-      h = step(kind, h, z + 48, l, other);
+  for (; count > 0; count -= SUM_BLOCK_ROWS) {
+    let e = zero, f = zero, g = zero, h = zero;
+    for (let row = min(count, SUM_BLOCK_ROWS); row > 0; row--, z += bytes) {
+      e = accumulate(kind, e, z, i, other);
+      f = accumulate(kind, f, z + 16, j, other);
+      g = accumulate(kind, g, z + 32, k, other);
+      h = accumulate(kind, h, z + 48, l, other);
     }
     a = f32x4.add(a, e);
     b = f32x4.add(b, f);
@@ -62,13 +62,13 @@ function add16(kind: i32, count: i32, bytes: usize, z: usize, other: usize, to: 
 @inline
 function add4(kind: i32, count: i32, bytes: usize, z: usize, other: usize, to: usize): void {
   const mean = kind == SQUARES ? v128.load(other) : f32x4.splat(0);
-  let all = f32x4.splat(0);
-  for (; count > 0; count -= TOGETHER) {
-    let some = f32x4.splat(0);
-    for (let row = min(count, TOGETHER); row > 0; row--, z += bytes) some = step(kind, some, z, mean, other);
-    all = f32x4.add(all, some);
+  let total = f32x4.splat(0);
+  for (; count > 0; count -= SUM_BLOCK_ROWS) {
+    let partial = f32x4.splat(0);
+    for (let row = min(count, SUM_BLOCK_ROWS); row > 0; row--, z += bytes) partial = accumulate(kind, partial, z, mean, other);
+    total = f32x4.add(total, partial);
   }
-  v128.store(to, all);
+  v128.store(to, total);
 }
 
 /**
@@ -77,20 +77,20 @@ function add4(kind: i32, count: i32, bytes: usize, z: usize, other: usize, to: u
  */
 // @ts-ignore: decorator
 @inline
-function addUp(kind: i32, count: i32, bytes: usize, z: usize, other: usize, to: usize): void {
+function sumColumns(kind: i32, count: i32, bytes: usize, z: usize, other: usize, to: usize): void {
   let at: usize = 0;
-  const by = <usize>(kind == SQUARES ? 1 : 0);
-  for (; bytes - at >= 64; at += 64) add16(kind, count, bytes, z + at, other + by * at, to + at);
-  for (; at < bytes; at += 16) add4(kind, count, bytes, z + at, other + by * at, to + at);
+  const otherStep = <usize>(kind == SQUARES ? 1 : 0);
+  for (; bytes - at >= 64; at += 64) add16(kind, count, bytes, z + at, other + otherStep * at, to + at);
+  for (; at < bytes; at += 16) add4(kind, count, bytes, z + at, other + otherStep * at, to + at);
 }
 
 /** Writes the sum of `count` rows to `to`. */
 export function net_sums(count: i32, rowBytes: i32, D: usize, to: usize): void {
-  addUp(PLAIN, count, rowBytes, D, 0, to);
+  sumColumns(PLAIN, count, rowBytes, D, 0, to);
 }
 
-function scale(bytes: usize, by: v128, x: usize): void {
-  for (const end = x + bytes; x < end; x += 16) v128.store(x, f32x4.mul(by, v128.load(x)));
+function scale(bytes: usize, factor: v128, x: usize): void {
+  for (const end = x + bytes; x < end; x += 16) v128.store(x, f32x4.mul(factor, v128.load(x)));
 }
 
 /**
@@ -103,16 +103,16 @@ export function net_normalize(
   const bytes = <usize>rowBytes;
   if (!known) {
     const share = f32x4.splat(<f32>1 / <f32>count);
-    addUp(PLAIN, count, bytes, z, 0, moments);
+    sumColumns(PLAIN, count, bytes, z, 0, moments);
     scale(bytes, share, moments);
-    addUp(SQUARES, count, bytes, z, moments, moments + bytes);
+    sumColumns(SQUARES, count, bytes, z, moments, moments + bytes);
     scale(bytes, share, moments + bytes);
   }
-  for (; count > 0; count -= CACHED, z += <usize>CACHED * bytes, hat += <usize>CACHED * bytes) {
-    const end = <usize>min(count, CACHED) * bytes;
+  for (; count > 0; count -= CACHE_BLOCK_ROWS, z += <usize>CACHE_BLOCK_ROWS * bytes, hat += <usize>CACHE_BLOCK_ROWS * bytes) {
+    const end = <usize>min(count, CACHE_BLOCK_ROWS) * bytes;
     for (let at: usize = 0; at < bytes; at += 16) {
       const mean = v128.load(moments + at), variance = v128.load(moments + bytes + at);
-      const inverse = f32x4.div(f32x4.splat(1), f32x4.sqrt(f32x4.add(variance, f32x4.splat(LEAST))));
+      const inverse = f32x4.div(f32x4.splat(1), f32x4.sqrt(f32x4.add(variance, f32x4.splat(EPSILON))));
       const shift = v128.load(parameters + at), gain = v128.load(parameters + bytes + at);
       for (let row = at; row < end; row += bytes) {
         const value = f32x4.mul(f32x4.sub(v128.load(z + row), mean), inverse);
@@ -131,17 +131,17 @@ export function net_normalize_back(
   count: i32, rowBytes: i32, parameters: usize, moments: usize, hat: usize, D: usize, sums: usize,
 ): void {
   const share = f32x4.splat(<f32>1 / <f32>count), bytes = <usize>rowBytes;
-  addUp(PLAIN, count, bytes, D, 0, sums);
-  addUp(PRODUCTS, count, bytes, D, hat - D, sums + bytes);
-  for (; count > 0; count -= CACHED, D += <usize>CACHED * bytes, hat += <usize>CACHED * bytes) {
-    const end = <usize>min(count, CACHED) * bytes;
+  sumColumns(PLAIN, count, bytes, D, 0, sums);
+  sumColumns(PRODUCTS, count, bytes, D, hat - D, sums + bytes);
+  for (; count > 0; count -= CACHE_BLOCK_ROWS, D += <usize>CACHE_BLOCK_ROWS * bytes, hat += <usize>CACHE_BLOCK_ROWS * bytes) {
+    const end = <usize>min(count, CACHE_BLOCK_ROWS) * bytes;
     for (let at: usize = 0; at < bytes; at += 16) {
-      const variance = f32x4.add(v128.load(moments + bytes + at), f32x4.splat(LEAST));
-      const by = f32x4.div(v128.load(parameters + bytes + at), f32x4.sqrt(variance));
+      const variance = f32x4.add(v128.load(moments + bytes + at), f32x4.splat(EPSILON));
+      const factor = f32x4.div(v128.load(parameters + bytes + at), f32x4.sqrt(variance));
       const a = f32x4.mul(v128.load(sums + at), share), b = f32x4.mul(v128.load(sums + bytes + at), share);
       for (let row = at; row < end; row += bytes) {
         const off = f32x4.add(a, f32x4.mul(b, v128.load(hat + row)));
-        v128.store(D + row, f32x4.mul(by, f32x4.sub(v128.load(D + row), off)));
+        v128.store(D + row, f32x4.mul(factor, f32x4.sub(v128.load(D + row), off)));
       }
     }
   }

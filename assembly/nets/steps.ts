@@ -12,7 +12,7 @@ import { madd } from '../simd';
 /** Overwrites the gradient at G with the weight update `change`. Returns false if the update is not finite. */
 // @ts-ignore: decorator
 @inline
-function take(change: v128, apply: i32, w: usize, G: usize): bool {
+function applyChange(change: v128, apply: i32, w: usize, G: usize): bool {
   const zero = f32x4.sub(change, change); // 0 for a finite lane, NaN for the others
   if (v128.any_true(f32x4.ne(zero, zero))) return false;
   v128.store(G, change);
@@ -25,12 +25,12 @@ export function net_momentum(
 ): i32 {
   const step = f32x4.splat(-rate), keep = f32x4.splat(momentum), shrink = f32x4.splat(decay);
   for (let i = 0; i < count; i++) {
-    const number = list ? load<i32>(list + (<usize>i << 2)) : i, row = <usize>number * <usize>rowBytes;
+    const rowIndex = list ? load<i32>(list + (<usize>i << 2)) : i, row = <usize>rowIndex * <usize>rowBytes;
     for (let at = row; at < row + rowBytes; at += 16, G += 16) {
       const g = madd(shrink, v128.load(w + at), v128.load(G));
-      const speed = madd(keep, v128.load(v + at), g);
-      v128.store(v + at, speed);
-      if (!take(f32x4.mul(step, speed), apply, w + at, G)) return number;
+      const velocity = madd(keep, v128.load(v + at), g);
+      v128.store(v + at, velocity);
+      if (!applyChange(f32x4.mul(step, velocity), apply, w + at, G)) return rowIndex;
     }
   }
   return -1;
@@ -43,27 +43,27 @@ export function net_momentum(
 export function net_adam(
   count: i32, list: usize, rowBytes: i32, rate: f32, first: f32, second: f32, epsilon: f32, decay: f32, apply: i32, w: usize, v: usize, G: usize,
 ): i32 {
-  const step = f32x4.splat(-rate), least = f32x4.splat(epsilon), shrink = f32x4.splat(decay);
+  const step = f32x4.splat(-rate), epsilons = f32x4.splat(epsilon), shrink = f32x4.splat(decay);
   const keep = f32x4.splat(first), keepSquare = f32x4.splat(second);
-  const fresh = f32x4.splat(1 - first), freshSquare = f32x4.splat(1 - second);
+  const gradientWeight = f32x4.splat(1 - first), squareWeight = f32x4.splat(1 - second);
   for (let i = 0; i < count; i++) {
-    const number = list ? load<i32>(list + (<usize>i << 2)) : i, row = <usize>number * <usize>rowBytes;
+    const rowIndex = list ? load<i32>(list + (<usize>i << 2)) : i, row = <usize>rowIndex * <usize>rowBytes;
     let state = v + 2 * row;
     for (let at = row; at < row + rowBytes; at += 16, G += 16, state += 16) {
       const g = madd(shrink, v128.load(w + at), v128.load(G));
-      const mean = madd(keep, v128.load(state), f32x4.mul(fresh, g));
-      const square = madd(keepSquare, v128.load(state + rowBytes), f32x4.mul(freshSquare, f32x4.mul(g, g)));
+      const mean = madd(keep, v128.load(state), f32x4.mul(gradientWeight, g));
+      const square = madd(keepSquare, v128.load(state + rowBytes), f32x4.mul(squareWeight, f32x4.mul(g, g)));
       v128.store(state, mean);
       v128.store(state + rowBytes, square);
-      const change = f32x4.div(f32x4.mul(step, mean), f32x4.add(f32x4.sqrt(square), least));
-      if (!take(change, apply, w + at, G)) return number;
+      const change = f32x4.div(f32x4.mul(step, mean), f32x4.add(f32x4.sqrt(square), epsilons));
+      if (!applyChange(change, apply, w + at, G)) return rowIndex;
     }
   }
   return -1;
 }
 
 /**
- * Splits a directory: training rows go to the front of `to`, and held-out rows to its end, in reverse order. isHeldOut
+ * Splits a row index: training rows go to the front of `to`, and held-out rows to its end, in reverse order. isHeldOut
  * decides by each row's index in the data. Returns the number of training rows.
  */
 export function net_hold_out(count: i32, first: i32, seed: i32, limit: f64, from: usize, to: usize): i32 {

@@ -7,16 +7,16 @@
 // across · channels values. The matrix product reads them directly, so no im2col matrix is written.
 //
 // `window` is a record of i32, written by src/models/nets/windows.ts. Its last fields are offsets into `work`.
-import { addColumn, addRows, close, DEPTH, gemm, gemm_pack, HEAD, multiplyStrips, ROWS, STRIP, TILE } from '../linalg/gemm';
+import { addColumn, addRows, closeStrip, DEPTH, gemm, gemm_pack, HEAD, multiplyStrips, ROWS, STRIP, TILE } from '../linalg/gemm';
 
 /** The input image: values per pixel, pixel stride and sample stride in bytes, width and height. */
 const CHANNELS: usize = 0, PIXEL: usize = 4, SAMPLE: usize = 8, WIDTH: usize = 12, HEIGHT: usize = 16;
 /** The window: its size, its stride, and the padding at the image's left and top edge. */
 const ACROSS: usize = 20, DOWN: usize = 24, STRIDE: usize = 28, LEFT: usize = 32, TOP: usize = 36;
 /** Size of the output image, and number of samples that are copied at once. */
-const OUT_WIDTH: usize = 40, OUT_HEIGHT: usize = 44, TOGETHER: usize = 48;
+const OUT_WIDTH: usize = 40, OUT_HEIGHT: usize = 44, IMAGES_PER_COPY: usize = 48;
 /** Offsets into `work`: the windows' offsets, the products per window, the panels and the image copies. */
-const PLACES: usize = 52, PRODUCTS: usize = 56, PANELS: usize = 60, IMAGES: usize = 64;
+const WINDOW_OFFSETS: usize = 52, PRODUCTS: usize = 56, PANELS: usize = 60, IMAGES: usize = 64;
 
 // @ts-ignore: decorator
 @inline
@@ -27,26 +27,26 @@ function field(window: usize, name: usize): usize {
 /** Bytes of a row of a copied image. */
 // @ts-ignore: decorator
 @inline
-function rowOf(window: usize): usize {
+function copyRowBytes(window: usize): usize {
   return ((field(window, OUT_WIDTH) - 1) * field(window, STRIDE) + field(window, ACROSS)) * field(window, CHANNELS) << 2;
 }
 
 // @ts-ignore: decorator
 @inline
-function rowsOf(window: usize): usize {
+function copyRowCount(window: usize): usize {
   return (field(window, OUT_HEIGHT) - 1) * field(window, STRIDE) + field(window, DOWN);
 }
 
 // @ts-ignore: decorator
 @inline
-function pixelsOf(window: usize): i32 {
+function outputPixels(window: usize): i32 {
   return <i32>(field(window, OUT_WIDTH) * field(window, OUT_HEIGHT));
 }
 
 /** to ← from, or to ← to + from if `add` is set. */
 // @ts-ignore: decorator
 @inline
-function move(add: i32, bytes: usize, from: usize, to: usize): void {
+function copyOrAdd(add: i32, bytes: usize, from: usize, to: usize): void {
   let at: usize = 0;
   for (const end = bytes & ~15; at < end; at += 16) {
     const value = v128.load(from + at);
@@ -64,20 +64,20 @@ function move(add: i32, bytes: usize, from: usize, to: usize): void {
  */
 function copyImages(window: usize, count: i32, back: i32, x: usize, images: usize): void {
   const channels = field(window, CHANNELS) << 2, pixel = field(window, PIXEL), width = field(window, WIDTH);
-  const left = field(window, LEFT), top = field(window, TOP), row = rowOf(window), rows = rowsOf(window);
+  const left = field(window, LEFT), top = field(window, TOP), row = copyRowBytes(window), rows = copyRowCount(window);
   const columns = min(width, row / channels - left), last = min(field(window, HEIGHT), rows - top);
   if (!back) memory.fill(images, 0, <usize>count * rows * row);
   for (; count > 0; count--, x += field(window, SAMPLE), images += rows * row) {
     let outer = x, inner = images + top * row + left * channels;
     for (let y: usize = 0; y < last; y++, outer += width * pixel, inner += row) {
       if (pixel == channels) {
-        if (back) move(1, columns * channels, inner, outer);
-        else move(0, columns * channels, outer, inner);
+        if (back) copyOrAdd(1, columns * channels, inner, outer);
+        else copyOrAdd(0, columns * channels, outer, inner);
         continue;
       }
       for (let i: usize = 0; i < columns; i++) {
-        if (back) move(1, channels, inner + i * channels, outer + i * pixel);
-        else move(0, channels, outer + i * pixel, inner + i * channels);
+        if (back) copyOrAdd(1, channels, inner + i * channels, outer + i * pixel);
+        else copyOrAdd(0, channels, outer + i * pixel, inner + i * channels);
       }
     }
   }
@@ -89,8 +89,8 @@ function copyImages(window: usize, count: i32, back: i32, x: usize, images: usiz
  */
 function findWindows(window: usize, first: i32, count: i32, to: usize): void {
   const width = <i32>field(window, OUT_WIDTH), height = <i32>field(window, OUT_HEIGHT);
-  const row = rowOf(window), step = field(window, STRIDE) * field(window, CHANNELS) << 2;
-  let x = first % width, y = first / width % height, image = <usize>(first / width / height) * rowsOf(window);
+  const row = copyRowBytes(window), step = field(window, STRIDE) * field(window, CHANNELS) << 2;
+  let x = first % width, y = first / width % height, image = <usize>(first / width / height) * copyRowCount(window);
   let at: usize = 0;
   for (; count > 0; count--, to += 4) {
     at = (image + <usize>y * field(window, STRIDE)) * row + <usize>x * step;
@@ -99,7 +99,7 @@ function findWindows(window: usize, first: i32, count: i32, to: usize): void {
     x = 0;
     if (++y < height) continue;
     y = 0;
-    image += rowsOf(window);
+    image += copyRowCount(window);
   }
   for (let i: usize = 0; i < 12; i += 4) store<u32>(to + i, <u32>at);
 }
@@ -108,32 +108,32 @@ function findWindows(window: usize, first: i32, count: i32, to: usize): void {
 export function net_conv(
   window: usize, count: i32, x: usize, units: i32, panels: usize, rowBytes: i32, z: usize, work: usize,
 ): void {
-  const images = work + field(window, IMAGES), places = work + field(window, PLACES), pixels = pixelsOf(window);
-  const run = <i32>(field(window, ACROSS) * field(window, CHANNELS)), all = run * <i32>field(window, DOWN), below = rowOf(window);
-  const together = <i32>field(window, TOGETHER);
-  for (; count > 0; count -= together, x += <usize>together * field(window, SAMPLE)) {
-    const samples = min(count, together), last = samples * pixels;
+  const images = work + field(window, IMAGES), offsets = work + field(window, WINDOW_OFFSETS), pixels = outputPixels(window);
+  const run = <i32>(field(window, ACROSS) * field(window, CHANNELS)), weightCount = run * <i32>field(window, DOWN), rowStride = copyRowBytes(window);
+  const imagesPerCopy = <i32>field(window, IMAGES_PER_COPY);
+  for (; count > 0; count -= imagesPerCopy, x += <usize>imagesPerCopy * field(window, SAMPLE)) {
+    const samples = min(count, imagesPerCopy), last = samples * pixels;
     copyImages(window, samples, 0, x, images);
     for (let first = 0; first < last; first += ROWS) {
       const rows = min(ROWS, last - first);
-      findWindows(window, first, rows, places);
-      for (let k = 0; k < all; k += DEPTH) {
-        const depth = min(DEPTH, all - k);
+      findWindows(window, first, rows, offsets);
+      for (let k = 0; k < weightCount; k += DEPTH) {
+        const depth = min(DEPTH, weightCount - k);
         let strip = work + TILE;
-        for (let place = places, end = places + (<usize>rows << 2); place < end; place += 16, strip += STRIP) {
-          const a = images + <usize>load<u32>(place), b = images + <usize>load<u32>(place, 4);
-          const c = images + <usize>load<u32>(place, 8), d = images + <usize>load<u32>(place, 12);
+        for (let cursor = offsets, end = offsets + (<usize>rows << 2); cursor < end; cursor += 16, strip += STRIP) {
+          const a = images + <usize>load<u32>(cursor), b = images + <usize>load<u32>(cursor, 4);
+          const c = images + <usize>load<u32>(cursor, 8), d = images + <usize>load<u32>(cursor, 12);
           let at = strip + HEAD;
           for (let i = k, rest = depth; rest > 0;) {
             const column = i % run, size = min(rest, run - column);
-            const off = <usize>(i / run) * below + (<usize>column << 2);
+            const off = <usize>(i / run) * rowStride + (<usize>column << 2);
             at = addRows(size, a + off, b + off, c + off, d + off, <usize>(i - k) << 5, at);
             i += size;
             rest -= size;
           }
-          close(strip, at);
+          closeStrip(strip, at);
         }
-        multiplyStrips(rows, units, all, k, i32(k > 0), panels, rowBytes, z + <usize>first * <usize>rowBytes, work);
+        multiplyStrips(rows, units, weightCount, k, i32(k > 0), panels, rowBytes, z + <usize>first * <usize>rowBytes, work);
       }
     }
     z += <usize>last * <usize>rowBytes;
@@ -144,21 +144,21 @@ export function net_conv(
 export function net_conv_back(
   window: usize, count: i32, units: i32, rowBytes: i32, D: usize, panels: usize, G: usize, work: usize,
 ): void {
-  const images = work + field(window, IMAGES), places = work + field(window, PLACES), products = work + field(window, PRODUCTS);
-  const run = field(window, ACROSS) * field(window, CHANNELS) << 2, down = field(window, DOWN), below = rowOf(window);
+  const images = work + field(window, IMAGES), offsets = work + field(window, WINDOW_OFFSETS), products = work + field(window, PRODUCTS);
+  const run = field(window, ACROSS) * field(window, CHANNELS) << 2, down = field(window, DOWN), rowStride = copyRowBytes(window);
   // The number of columns is rounded up to whole panels. The columns after the last weight are 0.
-  const columns = (<i32>(run * down >> 2) + 7) & ~7, width = <usize>columns << 2, pixels = pixelsOf(window);
-  const together = <i32>field(window, TOGETHER);
-  for (; count > 0; count -= together, G += <usize>together * field(window, SAMPLE)) {
-    const samples = min(count, together), last = samples * pixels;
-    memory.fill(images, 0, <usize>samples * rowsOf(window) * below);
+  const columns = (<i32>(run * down >> 2) + 7) & ~7, width = <usize>columns << 2, pixels = outputPixels(window);
+  const imagesPerCopy = <i32>field(window, IMAGES_PER_COPY);
+  for (; count > 0; count -= imagesPerCopy, G += <usize>imagesPerCopy * field(window, SAMPLE)) {
+    const samples = min(count, imagesPerCopy), last = samples * pixels;
+    memory.fill(images, 0, <usize>samples * copyRowCount(window) * rowStride);
     for (let first = 0; first < last; first += ROWS) {
       const rows = min(ROWS, last - first);
       gemm(0, 0, rows, columns, units, rowBytes, D, panels, <i32>width, products, work);
-      findWindows(window, first, rows, places);
+      findWindows(window, first, rows, offsets);
       for (let i: usize = 0; i < <usize>rows; i++) {
-        let from = products + i * width, to = images + <usize>load<u32>(places + (i << 2));
-        for (let y: usize = 0; y < down; y++, from += run, to += below) move(1, run, from, to);
+        let from = products + i * width, to = images + <usize>load<u32>(offsets + (i << 2));
+        for (let y: usize = 0; y < down; y++, from += run, to += rowStride) copyOrAdd(1, run, from, to);
       }
       D += <usize>rows * <usize>rowBytes;
     }
@@ -168,29 +168,29 @@ export function net_conv_back(
 
 /** Packs a gemm strip: for each of `depth` windows, the input values under the weights [first, first + count). */
 function packWeights(
-  run: i32, below: usize, first: i32, count: i32, depth: i32, places: usize, images: usize, strip: usize,
+  run: i32, rowStride: usize, first: i32, count: i32, depth: i32, offsets: usize, images: usize, strip: usize,
 ): void {
   const b = first + min(1, count - 1), c = first + min(2, count - 1), d = first + min(3, count - 1);
-  const offA = images + <usize>(first / run) * below + (<usize>(first % run) << 2);
-  const offB = images + <usize>(b / run) * below + (<usize>(b % run) << 2);
-  const offC = images + <usize>(c / run) * below + (<usize>(c % run) << 2);
-  const offD = images + <usize>(d / run) * below + (<usize>(d % run) << 2);
+  const offA = images + <usize>(first / run) * rowStride + (<usize>(first % run) << 2);
+  const offB = images + <usize>(b / run) * rowStride + (<usize>(b % run) << 2);
+  const offC = images + <usize>(c / run) * rowStride + (<usize>(c % run) << 2);
+  const offD = images + <usize>(d / run) * rowStride + (<usize>(d % run) << 2);
   let at = strip + HEAD;
   const end = <usize>depth << 5;
   if (offD == offA + 12) {
-    for (let place: usize = 0; place < end; place += 32, places += 4) {
-      at = addColumn(at, place, v128.load(offA + <usize>load<u32>(places)));
+    for (let offset: usize = 0; offset < end; offset += 32, offsets += 4) {
+      at = addColumn(at, offset, v128.load(offA + <usize>load<u32>(offsets)));
     }
   } else {
-    for (let place: usize = 0; place < end; place += 32, places += 4) {
-      const from = <usize>load<u32>(places);
+    for (let offset: usize = 0; offset < end; offset += 32, offsets += 4) {
+      const from = <usize>load<u32>(offsets);
       let column = v128.load32_zero(offA + from);
       column = v128.load_lane<f32>(offB + from, column, 1);
       column = v128.load_lane<f32>(offC + from, column, 2);
-      at = addColumn(at, place, v128.load_lane<f32>(offD + from, column, 3));
+      at = addColumn(at, offset, v128.load_lane<f32>(offD + from, column, 3));
     }
   }
-  close(strip, at);
+  closeStrip(strip, at);
 }
 
 /**
@@ -201,22 +201,22 @@ export function net_conv_gradient(
   window: usize, add: i32, count: i32, first: i32, last: i32, x: usize, units: i32, rowBytes: i32, D: usize, G: usize,
   work: usize,
 ): void {
-  const images = work + field(window, IMAGES), places = work + field(window, PLACES), panels = work + field(window, PANELS);
-  const run = <i32>(field(window, ACROSS) * field(window, CHANNELS)), below = rowOf(window), pixels = pixelsOf(window);
-  const together = <i32>field(window, TOGETHER);
-  for (; count > 0; count -= together, x += <usize>together * field(window, SAMPLE)) {
-    const samples = min(count, together), all = samples * pixels;
+  const images = work + field(window, IMAGES), offsets = work + field(window, WINDOW_OFFSETS), panels = work + field(window, PANELS);
+  const run = <i32>(field(window, ACROSS) * field(window, CHANNELS)), rowStride = copyRowBytes(window), pixels = outputPixels(window);
+  const imagesPerCopy = <i32>field(window, IMAGES_PER_COPY);
+  for (; count > 0; count -= imagesPerCopy, x += <usize>imagesPerCopy * field(window, SAMPLE)) {
+    const samples = min(count, imagesPerCopy), pixelCount = samples * pixels;
     copyImages(window, samples, 0, x, images);
-    for (let pixel = 0; pixel < all; pixel += DEPTH) {
-      const depth = min(DEPTH, all - pixel);
-      findWindows(window, pixel, depth, places);
+    for (let pixel = 0; pixel < pixelCount; pixel += DEPTH) {
+      const depth = min(DEPTH, pixelCount - pixel);
+      findWindows(window, pixel, depth, offsets);
       gemm_pack(0, depth, units, rowBytes, D, panels);
       D += <usize>depth * <usize>rowBytes;
       for (let top = first; top < last; top += ROWS) {
         const rows = min(ROWS, last - top);
         let strip = work + TILE;
         for (let i = 0; i < rows; i += 4, strip += STRIP) {
-          packWeights(run, below, top + i, min(4, rows - i), depth, places, images, strip);
+          packWeights(run, rowStride, top + i, min(4, rows - i), depth, offsets, images, strip);
         }
         multiplyStrips(rows, units, depth, 0, add, panels, rowBytes, G + <usize>(top - first) * <usize>rowBytes, work);
       }
@@ -235,7 +235,7 @@ export function net_pool(mean: i32, window: usize, count: i32, x: usize, rowByte
       let from = x + y * stride * row;
       for (let i = field(window, OUT_WIDTH); i > 0; i--, from += stride * pixel, z += rowBytes) {
         for (let at: usize = 0; at < <usize>rowBytes; at += 16) {
-          z4(mean, from + at, across, pixel, down, row, share, z + at);
+          poolVector(mean, from + at, across, pixel, down, row, share, z + at);
         }
       }
     }
@@ -244,14 +244,14 @@ export function net_pool(mean: i32, window: usize, count: i32, x: usize, rowByte
 
 // @ts-ignore: decorator
 @inline
-function z4(
+function poolVector(
   mean: i32, from: usize, across: usize, pixel: usize, down: usize, row: usize, share: v128, z: usize,
 ): void {
   let value = mean ? f32x4.splat(0) : v128.load(from);
   for (let line = from; line < from + down; line += row) {
     for (let at = line; at < line + across; at += pixel) {
-      const own = v128.load(at);
-      value = mean ? f32x4.add(value, own) : f32x4.max(value, own);
+      const input = v128.load(at);
+      value = mean ? f32x4.add(value, input) : f32x4.max(value, input);
     }
   }
   v128.store(z, mean ? f32x4.mul(value, share) : value);
@@ -273,22 +273,22 @@ export function net_pool_back(
       for (let i = field(window, OUT_WIDTH); i > 0; i--, off += stride * pixel, D += rowBytes) {
         for (let at: usize = 0; at < <usize>rowBytes; at += 16) {
           const from = x + off + at, to = G + off + at;
-          let rest = v128.load(D + at), most = v128.load(from);
+          let rest = v128.load(D + at), maximum = v128.load(from);
           if (mean) rest = f32x4.mul(rest, share);
           else {
             for (let line = from; line < from + down; line += row) {
-              for (let p = line; p < line + across; p += pixel) most = f32x4.max(most, v128.load(p));
+              for (let p = line; p < line + across; p += pixel) maximum = f32x4.max(maximum, v128.load(p));
             }
           }
           for (let line: usize = 0; line < down; line += row) {
             for (let p = line; p < line + across; p += pixel) {
-              let own = rest;
+              let gradient = rest;
               if (!mean) {
-                const is = f32x4.eq(v128.load(from + p), most);
-                own = v128.and(rest, is);
-                rest = v128.andnot(rest, is);
+                const isMax = f32x4.eq(v128.load(from + p), maximum);
+                gradient = v128.and(rest, isMax);
+                rest = v128.andnot(rest, isMax);
               }
-              v128.store(to + p, f32x4.add(v128.load(to + p), own));
+              v128.store(to + p, f32x4.add(v128.load(to + p), gradient));
             }
           }
         }

@@ -1,8 +1,8 @@
 // Parses bags of words, one document per line: `word:count …`, optionally preceded by a label or by the number of
 // pairs. Also has the kernels that post-process parsed documents.
 import {
-  BAD_COUNT, BAD_INDEX, BAD_TERMS, HIGH_INDEX, HIGH_WORD, LOW_INDEX, NO_COLON, NO_ROOM,
-  NUMBER, finish, isBlank, lineEnd, refuse, skipBlanks, skipLine,
+  BAD_COUNT, BAD_INDEX, BAD_TERMS, HIGH_INDEX, HIGH_WORD, LOW_INDEX, NO_COLON, OUTPUT_FULL,
+  NUMBER, finish, isBlank, lineEnd, fail, skipBlanks, skipLine,
 } from './codes';
 import { storeLabel } from './labels';
 import { readNumber } from './number';
@@ -13,14 +13,14 @@ const TERMS: i32 = 2;
 
 /** Returns the value as a count: an integer in [0, countMax]. Any other value gives −1. */
 @inline
-export function countOf(value: f64, countMax: i32): i32 {
+export function toCount(value: f64, countMax: i32): i32 {
   return value >= 0 && value <= <f64>countMax && value == floor(value) ? <i32>value : -1;
 }
 
 /** Reports that the text at `at` does not have the form `word:`. p: the end of its leading digits. */
-function refuseWord(state: usize, at: usize, p: usize, line: i32): i32 {
-  const bare = p > at && (isBlank(load<u8>(p)) || lineEnd(p) != 0);
-  return refuse(state, bare ? NO_COLON : BAD_INDEX, at, line, 0);
+function failWord(state: usize, at: usize, p: usize, line: i32): i32 {
+  const lacksColon = p > at && (isBlank(load<u8>(p)) || lineEnd(p) != 0);
+  return fail(state, lacksColon ? NO_COLON : BAD_INDEX, at, line, 0);
 }
 
 /** Skips to the next blank or line end. */
@@ -55,19 +55,19 @@ export function parse_bags(
       line++;
       continue;
     }
-    if (rows >= rowsMax) return refuse(state, NO_ROOM, p, line, 0);
-    const place = target + (<usize>rows << 2), start = p;
+    if (rows >= rowsMax) return fail(state, OUTPUT_FULL, p, line, 0);
+    const labelCell = target + (<usize>rows << 2), start = p;
     let terms: f64 = 0, pairs = 0;
-    store<i32>(place, -1);
+    store<i32>(labelCell, -1);
     if (head == LABEL) {
       p = skipText(p);
-      if (!storeLabel(state, labels, labelsMax, labelBytesMax, start, p, line, 0, place)) {
+      if (!storeLabel(state, labels, labelsMax, labelBytesMax, start, p, line, 0, labelCell)) {
         return load<i32>(state);
       }
     } else if (head == TERMS) {
       p = readNumber(p, state);
       if (p == 0 || (!isBlank(load<u8>(p)) && lineEnd(p) == 0)) {
-        return refuse(state, BAD_TERMS, start, line, 0);
+        return fail(state, BAD_TERMS, start, line, 0);
       }
       terms = load<f64>(state, NUMBER);
     }
@@ -85,16 +85,16 @@ export function parse_bags(
       let d = c - 48, i: i32 = 0;
       while (d <= 9) {
         i = i * 10 + <i32>d;
-        if (i > indexMax) return refuse(state, HIGH_INDEX, at, line, 0);
+        if (i > indexMax) return fail(state, HIGH_INDEX, at, line, 0);
         d = <u32>load<u8>(++p) - 48;
       }
       if (d != 10 || p == at) {
         const colon = skipBlanks(p);
-        if (p == at || load<u8>(colon) != 58) return refuseWord(state, at, p, line);
+        if (p == at || load<u8>(colon) != 58) return failWord(state, at, p, line);
         p = colon;
       }
-      if (i < least) return refuse(state, LOW_INDEX, at, line, 0);
-      if (i > wordMax) return refuse(state, HIGH_WORD, at, line, wordMax);
+      if (i < least) return fail(state, LOW_INDEX, at, line, 0);
+      if (i > wordMax) return fail(state, HIGH_WORD, at, line, wordMax);
       p++;
       let x: i32;
       d = <u32>load<u8>(p) - 48;
@@ -104,23 +104,23 @@ export function parse_bags(
       } else {
         const countAt = skipBlanks(p);
         p = readNumber(countAt, state);
-        if (p == 0) return refuse(state, BAD_COUNT, countAt, line, 0);
+        if (p == 0) return fail(state, BAD_COUNT, countAt, line, 0);
         c = load<u8>(p);
-        x = countOf(load<f64>(state, NUMBER), countMax);
+        x = toCount(load<f64>(state, NUMBER), countMax);
         if (x < 0 || (!isBlank(c) && c != 35 && lineEnd(p) == 0)) {
-          return refuse(state, BAD_COUNT, countAt, line, 0);
+          return fail(state, BAD_COUNT, countAt, line, 0);
         }
       }
       pairs++;
       lowest = min(lowest, i);
       highest = max(highest, i);
       if (x == 0) continue;
-      if (n >= entriesMax) return refuse(state, NO_ROOM, at, line, 0);
+      if (n >= entriesMax) return fail(state, OUTPUT_FULL, at, line, 0);
       store<i32>(index + (<usize>n << 2), i);
       store<i32>(value + (<usize>n << 2), x);
       n++;
     }
-    if (head == TERMS && terms != <f64>pairs) return refuse(state, BAD_TERMS, start, line, pairs);
+    if (head == TERMS && terms != <f64>pairs) return fail(state, BAD_TERMS, start, line, pairs);
     p += skip;
     line++;
     rows++;
@@ -217,17 +217,17 @@ export function bag_rows(
 /** Sorts a document and adds up equal words. Returns the number of entries left. */
 function mergeBag(n: i32, index: usize, count: usize): i32 {
   sortBag(n, index, count);
-  let kept = 0;
+  let last = 0;
   for (let i = 1; i < n; i++) {
-    const from = <usize>i << 2, to = <usize>kept << 2;
+    const from = <usize>i << 2, to = <usize>last << 2;
     const word = load<i32>(index + from), times = load<i32>(count + from);
     if (word == load<i32>(index + to)) {
       store<i32>(count + to, load<i32>(count + to) + times);
       continue;
     }
-    kept++;
+    last++;
     store<i32>(index + to, word, 4);
     store<i32>(count + to, times, 4);
   }
-  return kept + 1;
+  return last + 1;
 }

@@ -1,7 +1,7 @@
 // Cells of delimited text: finding their ends, unquoting, missing values and hashing.
 //
-// A scan may read up to 16 bytes after the text, so readers keep this much room.
-import { MANY_FIELDS, OPEN_QUOTE, refuse } from './codes';
+// A scan may read up to 16 bytes after the text, so readers reserve this much padding.
+import { MANY_FIELDS, OPEN_QUOTE, fail } from './codes';
 
 const QUOTE: u32 = 34;
 /** Offset in `state` of the last cell's start and end, without surrounding quotes and blanks. */
@@ -10,12 +10,12 @@ const CELL: usize = 1024;
 const ENDS: usize = 1104;
 
 @inline
-export function cellAt(state: usize): usize {
+export function loadCellStart(state: usize): usize {
   return load<u32>(state, CELL);
 }
 
 @inline
-export function cellEnd(state: usize): usize {
+export function loadCellEnd(state: usize): usize {
   return load<u32>(state, CELL + 4);
 }
 
@@ -23,7 +23,7 @@ export function cellEnd(state: usize): usize {
  * Byte length of the character at p if it is a non-ASCII blank or has zero width (soft hyphen, joiner, direction mark,
  * byte order mark). Otherwise 0.
  */
-export function wideBlank(p: usize): usize {
+export function wideBlankBytes(p: usize): usize {
   const c: u32 = load<u8>(p), pair: u32 = load<u16>(p, 1);
   if (c == 0xc2) return (pair & 255) == 0xa0 || (pair & 255) == 0xad ? 2 : 0;
   // Spaces and invisible marks: U+2000 … 200F, U+2028 … 202F and U+2060 … 206F.
@@ -36,9 +36,9 @@ export function wideBlank(p: usize): usize {
 }
 
 /** Returns the first byte of [at, end) after leading blanks. */
-function behindWide(at: usize, end: usize): usize {
+function skipWideBlanks(at: usize, end: usize): usize {
   while (at < end) {
-    const bytes: usize = load<u8>(at) <= 32 ? 1 : wideBlank(at);
+    const bytes: usize = load<u8>(at) <= 32 ? 1 : wideBlankBytes(at);
     if (bytes == 0) break;
     at += bytes;
   }
@@ -46,11 +46,11 @@ function behindWide(at: usize, end: usize): usize {
 }
 
 /** Returns the end of [at, end) without trailing blanks. */
-function beforeWide(at: usize, end: usize): usize {
+function trimWideBlanks(at: usize, end: usize): usize {
   while (end > at) {
     if (load<u8>(end - 1) <= 32) end--;
-    else if (end - at >= 2 && wideBlank(end - 2) == 2) end -= 2;
-    else if (end - at >= 3 && wideBlank(end - 3) == 3) end -= 3;
+    else if (end - at >= 2 && wideBlankBytes(end - 2) == 2) end -= 2;
+    else if (end - at >= 3 && wideBlankBytes(end - 3) == 3) end -= 3;
     else break;
   }
   return end;
@@ -58,17 +58,17 @@ function beforeWide(at: usize, end: usize): usize {
 
 /** The start of a cell after trimming non-ASCII blanks. */
 @inline
-export function cellStart(at: usize, end: usize): usize {
-  return load<u8>(at) < 0xc2 ? at : behindWide(at, end);
+export function trimCellStart(at: usize, end: usize): usize {
+  return load<u8>(at) < 0xc2 ? at : skipWideBlanks(at, end);
 }
 
 /** The end of a cell after trimming non-ASCII blanks. */
 @inline
-export function cellStop(at: usize, end: usize): usize {
-  return load<u8>(end - 1) < 128 ? end : beforeWide(at, end);
+export function trimCellEnd(at: usize, end: usize): usize {
+  return load<u8>(end - 1) < 128 ? end : trimWideBlanks(at, end);
 }
 
-function keepCell(state: usize, at: usize, end: usize): void {
+function storeCellRange(state: usize, at: usize, end: usize): void {
   while (at < end && load<u8>(at) <= 32) at++;
   while (end > at && load<u8>(end - 1) <= 32) end--;
   store<u32>(state, <u32>at, CELL);
@@ -88,8 +88,8 @@ function search(p: usize, one: v128, other: v128): usize {
   return p - 16 + ctz(mask);
 }
 
-/** Sets the delimiter of cells for `textEnd`. 32 stands for blanks and tabs. */
-export function openEnds(state: usize, delimiter: u32): void {
+/** Sets the delimiter of cells for `findTextEnd`. 32 stands for blanks and tabs. */
+export function setDelimiter(state: usize, delimiter: u32): void {
   v128.store(state, i8x16.splat(<i8>delimiter), ENDS);
   v128.store(state, i8x16.splat(delimiter == 32 ? 9 : <i8>delimiter), ENDS + 16);
   v128.store(state, i8x16.splat(10), ENDS + 32);
@@ -103,35 +103,35 @@ export function isUnquoted(c: u32): bool {
 
 /** Returns the delimiter or line feed that ends the unquoted cell at p. */
 @inline
-export function textEnd(p: usize, state: usize): usize {
+export function findTextEnd(p: usize, state: usize): usize {
   const v = v128.load(p), one = i8x16.eq(v, v128.load(state, ENDS));
   const other = i8x16.eq(v, v128.load(state, ENDS + 16));
   const ends = i8x16.bitmask(v128.or(v128.or(one, other), i8x16.eq(v, v128.load(state, ENDS + 32))));
-  return ends != 0 ? p + ctz(ends) : farEnd(p + 16, state);
+  return ends != 0 ? p + ctz(ends) : findDistantEnd(p + 16, state);
 }
 
-function farEnd(p: usize, state: usize): usize {
+function findDistantEnd(p: usize, state: usize): usize {
   return search(p, v128.load(state, ENDS), v128.load(state, ENDS + 16));
 }
 
 /** The end of [at, end) without trailing blanks. */
 @inline
 export function trimmedEnd(at: usize, end: usize): usize {
-  return load<u8>(end - 1) > 32 ? end : withoutBlanks(at, end);
+  return load<u8>(end - 1) > 32 ? end : trimBlanks(at, end);
 }
 
-function withoutBlanks(at: usize, end: usize): usize {
+function trimBlanks(at: usize, end: usize): usize {
   while (end > at && load<u8>(end - 1) <= 32) end--;
   return end;
 }
 
 @inline
-export function count(at: usize): void {
+export function increment(at: usize): void {
   store<i32>(at, load<i32>(at) + 1);
 }
 
 /** The closing quote of the text at p, or the line feed if the line ends first. */
-export function quoteEnd(p: usize): usize {
+export function findClosingQuote(p: usize): usize {
   const quote = i8x16.splat(34);
   p = search(p, quote, quote);
   while (load<u8>(p) == QUOTE && load<u8>(p, 1) == QUOTE) p = search(p + 2, quote, quote);
@@ -139,7 +139,7 @@ export function quoteEnd(p: usize): usize {
 }
 
 /** Replaces doubled quotes in [at, end) by single ones, in place. A quote must follow `end`. Returns the new end. */
-export function unescaped(at: usize, end: usize): usize {
+export function unescapeQuotes(at: usize, end: usize): usize {
   const quote = i8x16.splat(34);
   let p = search(at, quote, quote), to = p;
   for (; p < end; p++, to++) {
@@ -162,29 +162,29 @@ export function readCell(p: usize, state: usize, delimiter: u32): usize {
   const other = delimiter == 32 ? i8x16.splat(9) : one;
   let end = p;
   if (c == QUOTE) {
-    const quote = quoteEnd(p + 1);
+    const quote = findClosingQuote(p + 1);
     if (load<u8>(quote) != QUOTE) return 0;
     end = quote + 1;
     c = load<u8>(end);
     while ((c == 32 && delimiter != 32) || (c == 9 && delimiter > 32) || c == 13) c = load<u8>(++end);
     if (c == delimiter || c == 10 || (delimiter == 32 && c == 9)) {
-      keepCell(state, p + 1, unescaped(p + 1, quote));
+      storeCellRange(state, p + 1, unescapeQuotes(p + 1, quote));
       return end;
     }
   }
   end = search(end, one, other);
-  keepCell(state, p, end);
+  storeCellRange(state, p, end);
   return end;
 }
 
 /** Skips the delimiter at p. A run of blanks is one delimiter. */
 @inline
 export function nextCell(p: usize, delimiter: u32): usize {
-  return delimiter != 32 ? p + 1 : behindBlanks(p);
+  return delimiter != 32 ? p + 1 : skipTrailingBlanks(p);
 }
 
 /** Skips blanks, tabs and carriage returns, so that trailing blanks do not start a cell. */
-function behindBlanks(p: usize): usize {
+function skipTrailingBlanks(p: usize): usize {
   while (load<u8>(p) == 32 || load<u8>(p) == 9 || load<u8>(p) == 13) p++;
   return p;
 }
@@ -193,26 +193,26 @@ function behindBlanks(p: usize): usize {
  * Skips empty extra cells after a row's `columns` cells, starting at p, and returns the start of the next line. If an
  * extra cell has text or an open quote, it reports an error and returns 0.
  */
-export function behindRow(p: usize, state: usize, delimiter: u32, columns: i32, line: i32): usize {
+export function skipRowEnd(p: usize, state: usize, delimiter: u32, columns: i32, line: i32): usize {
   let end = readCell(p, state, delimiter);
-  while (end != 0 && cellAt(state) == cellEnd(state)) {
+  while (end != 0 && loadCellStart(state) == loadCellEnd(state)) {
     if (load<u8>(end) == 10) return end + 1;
     p = nextCell(end, delimiter);
     end = readCell(p, state, delimiter);
   }
-  refuse(state, end == 0 ? OPEN_QUOTE : MANY_FIELDS, p, line, columns);
+  fail(state, end == 0 ? OPEN_QUOTE : MANY_FIELDS, p, line, columns);
   return 0;
 }
 
 /** True if [at, end) marks a missing label. Like isMissing, except that "-", "--" and "." are valid classes. */
-export function lacksLabel(at: usize, end: usize): bool {
+export function isMissingLabel(at: usize, end: usize): bool {
   if (!isMissing(at, end)) return false;
   const c: u32 = at == end ? 0 : load<u8>(at);
   return c != 45 && c != 46;
 }
 
 /** Packs a text of up to 8 bytes into a u64, in lower case; unused bytes are 0. Longer texts give 0. */
-export function small(at: usize, end: usize): u64 {
+export function packLowercase(at: usize, end: usize): u64 {
   const bytes = end - at;
   if (bytes == 0 || bytes > 8) return 0;
   const w = load<u64>(at) & (<u64>-1 >> (<u64>(8 - bytes) << 3));
@@ -229,7 +229,7 @@ export function isMissing(at: usize, end: usize): bool {
   const c: u32 = load<u8>(at);
   // Only cells that begin with - ? . # \ N or n are compared further.
   if (c != 45 && c != 63 && c != 46 && c != 35 && c != 92 && c != 78 && c != 110) return false;
-  switch (small(at, end)) {
+  switch (packLowercase(at, end)) {
     case 0x2d: // -
     case 0x2d2d: // --
     case 0x3f: // ?
@@ -248,8 +248,8 @@ export function isMissing(at: usize, end: usize): bool {
   }
 }
 
-/** Mask table: the 16 bytes at FIRST + 16 − n begin with n bytes of 0xff. Never written. */
-const FIRST: usize = memory.data<u8>([
+/** Mask table: the 16 bytes at PREFIX_MASKS + 16 − n begin with n bytes of 0xff. Never written. */
+const PREFIX_MASKS: usize = memory.data<u8>([
   255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255,
   0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
 ], 16);
@@ -268,17 +268,17 @@ export function hashText(at: usize, end: usize, seed: u32): u64 {
     hash = mix(mix(hash, load<u64>(at)), load<u64>(at, 8));
     at += 16;
   }
-  const rest = v128.and(v128.load(at), v128.load(FIRST + 16 - (end - at)));
+  const rest = v128.and(v128.load(at), v128.load(PREFIX_MASKS + 16 - (end - at)));
   return mix(mix(hash, i64x2.extract_lane(rest, 0)), i64x2.extract_lane(rest, 1));
 }
 
 @inline
-export function sameText(a: usize, b: usize, bytes: usize): bool {
+export function isSameText(a: usize, b: usize, bytes: usize): bool {
   for (; bytes > 16; bytes -= 16) {
     if (v128.any_true(v128.xor(v128.load(a), v128.load(b)))) return false;
     a += 16;
     b += 16;
   }
   const differ = v128.xor(v128.load(a), v128.load(b));
-  return !v128.any_true(v128.and(differ, v128.load(FIRST + 16 - bytes)));
+  return !v128.any_true(v128.and(differ, v128.load(PREFIX_MASKS + 16 - bytes)));
 }

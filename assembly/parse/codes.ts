@@ -21,7 +21,7 @@ export const BAD_INDEX: i32 = 4;
 export const NO_COLON: i32 = 5;
 export const BAD_NUMBER: i32 = 6;
 export const LARGE_NUMBER: i32 = 7;
-export const INDEX_TWICE: i32 = 8;
+export const DUPLICATE_INDEX: i32 = 8;
 export const LOW_INDEX: i32 = 9;
 export const HIGH_INDEX: i32 = 10;
 export const NO_LABEL: i32 = 11;
@@ -34,19 +34,19 @@ export const MANY_FIELDS: i32 = 17;
 export const OPEN_QUOTE: i32 = 18;
 export const AFTER_QUOTE: i32 = 19;
 export const MANY_ENTRIES: i32 = 20;
-export const NO_ROOM: i32 = 21;
+export const OUTPUT_FULL: i32 = 21;
 export const BAD_COUNT: i32 = 22;
 export const BAD_TERMS: i32 = 23;
 export const HIGH_WORD: i32 = 24;
 export const BAD_DATE: i32 = 25;
 export const ROW_ORDER: i32 = 26;
-export const TWO_READINGS: i32 = 40;
+export const AMBIGUOUS_NUMBER: i32 = 40;
 
 export const NUMBER: usize = 64;
 export const NOTES: usize = 80;
 
 /** Records the error `code` for the byte at `at`, in line `line` and field `field`. Returns the code. */
-export function refuse(state: usize, code: i32, at: usize, line: i32, field: i32): i32 {
+export function fail(state: usize, code: i32, at: usize, line: i32, field: i32): i32 {
   store<i32>(state, code);
   store<u32>(state, <u32>at, 4);
   store<i32>(state, line, 8);
@@ -92,14 +92,14 @@ export function skipBlanks(p: usize): usize {
 /** True if the line at p is a comment that begins with `sign`. 0 disables comments, and `/` stands for `//`. */
 @inline
 export function isComment(p: usize, sign: u32): bool {
-  return sign != 0 && load<u8>(p) == sign && !isCell(p, sign);
+  return sign != 0 && load<u8>(p) == sign && !isDataLine(p, sign);
 }
 
 /**
  * True if a line is data although it starts with the comment sign: a path such as /home, or a spreadsheet error (#N/A,
  * #NV, #DIV/0!, #NAME?).
  */
-function isCell(p: usize, sign: u32): bool {
+function isDataLine(p: usize, sign: u32): bool {
   let q = p + 1, c: u32 = load<u8>(q);
   if (sign == 47) return c != 47;
   if (sign != 35) return false;

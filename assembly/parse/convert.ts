@@ -107,9 +107,9 @@ export function f32_columns_to_rows(
 export function csr_row_starts(rows: i32, first: i32, counts: usize, rowStart: usize): i32 {
   let sum = 0;
   for (let r = 0; r < rows; r++) {
-    const place = <usize>r << 2, count = load<i32>(counts + place);
-    store<i32>(rowStart + place, sum);
-    store<i32>(counts + place, first + sum);
+    const offset = <usize>r << 2, count = load<i32>(counts + offset);
+    store<i32>(rowStart + offset, sum);
+    store<i32>(counts + offset, first + sum);
     sum += count;
   }
   store<i32>(rowStart + (<usize>rows << 2), sum);
@@ -135,14 +135,14 @@ export function csr_scatter(
   cursor: usize, index: usize, value: usize,
 ): i32 {
   for (let i = 0; i < n; i++) {
-    const place = <usize>i << 2;
-    const r = load<i32>(row + place) - base, c = load<i32>(column + place) - base;
+    const offset = <usize>i << 2;
+    const r = load<i32>(row + offset) - base, c = load<i32>(column + offset) - base;
     if (c >= columns) continue;
     if (<u32>r >= <u32>rows) return 1;
     const to = atomic.add<i32>(cursor + (<usize>r << 2), 1);
     if (<u32>to >= <u32>total) return 1;
     store<i32>(index + (<usize>to << 2), c);
-    store<f32>(value + (<usize>to << 2), load<f32>(x + place));
+    store<f32>(value + (<usize>to << 2), load<f32>(x + offset));
   }
   return 0;
 }
@@ -156,8 +156,8 @@ export function csr_count_entries(
 ): i32 {
   let dropped = 0;
   for (let i = 0; i < n; i++) {
-    const place = <usize>i << 2;
-    const r = load<i32>(row + place) - base, c = load<i32>(column + place) - base;
+    const offset = <usize>i << 2;
+    const r = load<i32>(row + offset) - base, c = load<i32>(column + offset) - base;
     if (<u32>r >= <u32>rows) continue;
     if (c >= columns) dropped++;
     else atomic.add<i32>(counts + (<usize>r << 2), 1);
@@ -198,8 +198,8 @@ function sortRow(n: i32, index: usize, value: usize): void {
 /** Sorts the entries of each row by column. Returns the first row in which a column occurs twice, or −1. */
 export function csr_sort_rows(rows: i32, rowStart: usize, index: usize, value: usize): i32 {
   for (let r = 0; r < rows; r++) {
-    const place = rowStart + (<usize>r << 2);
-    const first = load<i32>(place), n = load<i32>(place, 4) - first;
+    const rowCell = rowStart + (<usize>r << 2);
+    const first = load<i32>(rowCell), n = load<i32>(rowCell, 4) - first;
     const at = index + (<usize>first << 2);
     let i = 1;
     while (i < n && load<i32>(at + (<usize>i << 2)) > load<i32>(at + (<usize>(i - 1) << 2))) i++;
@@ -229,9 +229,9 @@ export function i32_scatter(
   n: i32, base: i32, rows: i32, map: usize, at: usize, from: usize, to: usize,
 ): void {
   for (let i = 0; i < n; i++) {
-    const place = <usize>i << 2, r = load<i32>(at + place) - base;
+    const offset = <usize>i << 2, r = load<i32>(at + offset) - base;
     if (<u32>r >= <u32>rows) continue;
-    const x = load<i32>(from + place);
+    const x = load<i32>(from + offset);
     store<i32>(to + (<usize>r << 2), map == 0 ? x : load<i32>(map + (<usize>x << 2)));
   }
 }

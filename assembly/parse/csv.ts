@@ -1,17 +1,17 @@
 // Parses dense rows of numbers with at most one column of labels: CSV (RFC 4180), or one value a line.
-import { quoteEnd } from './cells';
+import { findClosingQuote } from './cells';
 import {
   AFTER_QUOTE, BAD_LABEL, BAD_NUMBER, EMPTY_FIELD, FEW_FIELDS, LARGE_NUMBER,
-  MANY_FIELDS, NOTES, NO_ROOM, NUMBER, OPEN_QUOTE, finish, isBlank, lineEnd, refuse,
+  MANY_FIELDS, NOTES, OUTPUT_FULL, NUMBER, OPEN_QUOTE, finish, isBlank, lineEnd, fail,
 } from './codes';
 import { storeLabel } from './labels';
-import { afterZero, fits, readNumber, shortNumber } from './number';
+import { digitAfterZero, isFiniteF32, readNumber, parseShortNumber } from './number';
 
 const QUOTE: u32 = 34;
 
 /** Skips blanks around a field. A tab is skipped unless it is the delimiter. */
 @inline
-export function skipAround(p: usize, delimiter: u32): usize {
+export function skipPadding(p: usize, delimiter: u32): usize {
   let c: u32 = load<u8>(p);
   while (c == 32 || (c == 9 && delimiter != 9)) c = load<u8>(++p);
   return p;
@@ -19,7 +19,7 @@ export function skipAround(p: usize, delimiter: u32): usize {
 
 /** Returns the address after the closing quote of the field that opens at p, or 0 if the line ends first. */
 function skipQuoted(p: usize): usize {
-  const quote = quoteEnd(p + 1);
+  const quote = findClosingQuote(p + 1);
   return load<u8>(quote) == QUOTE ? quote + 1 : 0;
 }
 
@@ -51,14 +51,14 @@ export function parse_csv(
   const separator = i8x16.splat(<i8>delimiter);
   let p = text, line = 0, rows = 0, bytesOnly = 1, codes: u32 = -1;
   while (p < end) {
-    p = skipAround(p, delimiter);
+    p = skipPadding(p, delimiter);
     const blank = lineEnd(p);
     if (blank != 0) {
       p += blank;
       line++;
       continue;
     }
-    if (rows >= rowsMax) return refuse(state, NO_ROOM, p, line, 0);
+    if (rows >= rowsMax) return fail(state, OUTPUT_FULL, p, line, 0);
     const row = x + (<usize>rows * stride << 2);
     let k = 0;
     for (let field = 0; field < columns; field++) {
@@ -68,48 +68,48 @@ export function parse_csv(
       const first = field, last = min(next, field + keep - k);
       for (let cell = row + (<usize>k << 2); field < last; field++, cell += 4) {
         const stop = p + ctz(i8x16.bitmask(i8x16.eq(v128.load(p), separator)));
-        const value = shortNumber(p, stop);
+        const value = parseShortNumber(p, stop);
         if (value != value) break;
-        codes = min(codes, afterZero(p));
+        codes = min(codes, digitAfterZero(p));
         const v = <f32>value;
         store<f32>(cell, v);
         if (bytesOnly != 0 && !(v >= 0 && v <= 255 && v == <f32><i32>v)) bytesOnly = 0;
         p = stop + 1;
       }
       k += field - first;
-      p = skipAround(p, delimiter);
+      p = skipPadding(p, delimiter);
       let c: u32 = load<u8>(p);
       const at = p, quoted = c == QUOTE;
-      if (c == delimiter || lineEnd(p) != 0) return refuse(state, EMPTY_FIELD, p, line, field);
+      if (c == delimiter || lineEnd(p) != 0) return fail(state, EMPTY_FIELD, p, line, field);
       if (field == labelColumn) {
         p = quoted ? skipQuoted(p) : skipText(p, delimiter);
-        if (p == 0) return refuse(state, OPEN_QUOTE, at, line, field);
-        if (p == at) return refuse(state, EMPTY_FIELD, at, line, field);
-        const place = target + (<usize>rows << 2);
+        if (p == 0) return fail(state, OPEN_QUOTE, at, line, field);
+        if (p == at) return fail(state, EMPTY_FIELD, at, line, field);
+        const labelCell = target + (<usize>rows << 2);
         if (numeric != 0) {
           const inside: usize = quoted ? 1 : 0;
           if (readNumber(at + inside, state) + inside != p) {
-            return refuse(state, BAD_LABEL, at, line, field);
+            return fail(state, BAD_LABEL, at, line, field);
           }
           const label = <f32>load<f64>(state, NUMBER);
-          if (!fits(label)) return refuse(state, LARGE_NUMBER, at, line, field);
-          store<f32>(place, label);
+          if (!isFiniteF32(label)) return fail(state, LARGE_NUMBER, at, line, field);
+          store<f32>(labelCell, label);
           if (exact != 0) store<f64>(exact + (<usize>rows << 3), load<f64>(state, NUMBER));
         }
         if (
           numeric != 1 &&
-          !storeLabel(state, labels, labelsMax, labelBytesMax, at, p, line, field, place)
+          !storeLabel(state, labels, labelsMax, labelBytesMax, at, p, line, field, labelCell)
         ) {
           return load<i32>(state);
         }
       } else {
         if (quoted) p++;
-        codes = min(codes, afterZero(p));
+        codes = min(codes, digitAfterZero(p));
         p = readNumber(p, state);
-        if (p == 0) return refuse(state, BAD_NUMBER, at, line, field);
-        if (quoted && load<u8>(p++) != QUOTE) return refuse(state, BAD_NUMBER, at, line, field);
+        if (p == 0) return fail(state, BAD_NUMBER, at, line, field);
+        if (quoted && load<u8>(p++) != QUOTE) return fail(state, BAD_NUMBER, at, line, field);
         const v = <f32>load<f64>(state, NUMBER);
-        if (!fits(v)) return refuse(state, LARGE_NUMBER, at, line, field);
+        if (!isFiniteF32(v)) return fail(state, LARGE_NUMBER, at, line, field);
         if (k < keep) {
           store<f32>(row + (<usize>k << 2), v);
           if (bytesOnly != 0 && !(v >= 0 && v <= 255 && v == <f32><i32>v)) bytesOnly = 0;
@@ -121,17 +121,17 @@ export function parse_csv(
         p++;
         continue;
       }
-      const behind = p;
-      p = skipAround(p, delimiter);
+      const valueEnd = p;
+      p = skipPadding(p, delimiter);
       c = load<u8>(p);
       const ended = lineEnd(p) != 0;
-      const separated = !ended && (c == delimiter || (delimiter == 32 && p != behind));
+      const separated = !ended && (c == delimiter || (delimiter == 32 && p != valueEnd));
       if (!ended && !separated) {
         const code = quoted ? AFTER_QUOTE : BAD_NUMBER;
-        return refuse(state, code, quoted ? p : at, line, field);
+        return fail(state, code, quoted ? p : at, line, field);
       }
-      if (ended && field + 1 < columns) return refuse(state, FEW_FIELDS, p, line, field + 1);
-      if (separated && field + 1 == columns) return refuse(state, MANY_FIELDS, p, line, columns);
+      if (ended && field + 1 < columns) return fail(state, FEW_FIELDS, p, line, field + 1);
+      if (separated && field + 1 == columns) return fail(state, MANY_FIELDS, p, line, columns);
       if (separated && delimiter != 32) p++;
     }
     for (k = min(k, keep); k < stride; k++) store<f32>(row + (<usize>k << 2), 0);

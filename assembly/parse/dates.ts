@@ -4,8 +4,8 @@
 // Most texts match only one form. 04/03/2001 matches two, and the caller gets both bits. The caller decides from the
 // column's unambiguous texts, and then parses again with the other form removed from `forms`.
 import { NUMBER, isBlank } from './codes';
-import { byteAt, digitsAt, lettersAt } from './letters';
-import { WEEKDAY, wordAt } from './month-names';
+import { peekByte, countDigits, countLetters } from './letters';
+import { WEEKDAY, readDateWord } from './month-names';
 import { readNumber } from './number';
 
 /** 2001-03-04, 2001/03/04, 2001.03.04 */
@@ -37,13 +37,13 @@ const YEAR_DAYS: f64 = 365.2425;
 /** Day number of 1970-01-01 in a spreadsheet. */
 const SERIAL_EPOCH: f64 = 25569;
 
-function blanksAt(p: usize, end: usize): usize {
-  while (isBlank(byteAt(p, end))) p++;
+function skipBlanksUntil(p: usize, end: usize): usize {
+  while (isBlank(peekByte(p, end))) p++;
   return p;
 }
 
 /** The value of the n ≤ 9 digits at p. */
-function integerAt(p: usize, n: i32): i32 {
+function parseInteger(p: usize, n: i32): i32 {
   let value = 0;
   for (let i = 0; i < n; i++) value = value * 10 + <i32>load<u8>(p + i) - 48;
   return value;
@@ -51,7 +51,7 @@ function integerAt(p: usize, n: i32): i32 {
 
 /** Number of digits of the year at p, after a day and a month: 4 or 2. Returns 0 if there is no year. */
 function yearDigits(p: usize, end: usize): i32 {
-  const n = digitsAt(p, end);
+  const n = countDigits(p, end);
   return n == 4 || n == 2 ? n : 0;
 }
 
@@ -61,8 +61,8 @@ function fullYear(year: i32): i32 {
 }
 
 /** The year of n digits at p. */
-function yearAt(p: usize, n: i32): i32 {
-  const year = integerAt(p, n);
+function parseYear(p: usize, n: i32): i32 {
+  const year = parseInteger(p, n);
   return n == 4 ? year : fullYear(year);
 }
 
@@ -72,7 +72,7 @@ function threeLetters(p: usize): u32 {
 }
 
 /** Days since 1970-01-01 for a date of the Gregorian calendar, or NaN if there is no such date. */
-function daysOf(year: i32, month: i32, day: i32): f64 {
+function dateToDays(year: i32, month: i32, day: i32): f64 {
   if (year < 1 || month < 1 || month > 12 || day < 1) return NaN;
   if (day > 28) {
     const leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
@@ -86,7 +86,7 @@ function daysOf(year: i32, month: i32, day: i32): f64 {
 }
 
 /** Converts days since 1970-01-01 to a fractional year, such as 2001.25. */
-export function yearsOf(days: f64): f64 {
+export function daysToYears(days: f64): f64 {
   const z = <i32>floor(days) + 719468;
   const era = (z >= 0 ? z : z - 146096) / 146097, day = z - era * 146097;
   const y = (day - day / 1460 + day / 36524 - day / 146096) / 365;
@@ -101,21 +101,21 @@ export function yearsOf(days: f64): f64 {
  */
 function zoneMinutes(p: usize, end: usize): f64 {
   if (p == end) return 0;
-  const letters = lettersAt(p, end), name = letters == 3 ? threeLetters(p) : 0;
+  const letters = countLetters(p, end), name = letters == 3 ? threeLetters(p) : 0;
   if (name == 0x757463 || name == 0x676d74) p += 3;
   if (p == end || (name == 0x756872 && end - p == 3)) return 0;
-  const c = byteAt(p, end);
+  const c = peekByte(p, end);
   if (c == 43 || c == 45) {
     // +1 · +01 · +0100 · +01:00
-    const n = digitsAt(++p, end), few = n > 2 ? n - 2 : n;
+    const n = countDigits(++p, end), hourDigits = n > 2 ? n - 2 : n;
     if (n == 0 || n > 4) return NaN;
-    const hours = integerAt(p, few);
-    p += few;
-    if (n <= 2 && byteAt(p, end) == 58) p++;
+    const hours = parseInteger(p, hourDigits);
+    p += hourDigits;
+    if (n <= 2 && peekByte(p, end) == 58) p++;
     let minutes = 0;
     if (p != end) {
-      if (end - p != 2 || digitsAt(p, end) != 2) return NaN;
-      minutes = integerAt(p, 2);
+      if (end - p != 2 || countDigits(p, end) != 2) return NaN;
+      minutes = parseInteger(p, 2);
     }
     if (hours > 15 || minutes > 59) return NaN;
     return <f64>(c == 45 ? -hours * 60 - minutes : hours * 60 + minutes);
@@ -133,12 +133,12 @@ function zoneMinutes(p: usize, end: usize): f64 {
   // EST, EDT … PST, PDT: the names of time zones in mail (RFC 5322)
   const summer = (name & 0xffff) == 0x6474, first = name >> 16;
   if (!summer && (name & 0xffff) != 0x7374) return NaN;
-  const behind = first == 101 ? 5 : first == 99 ? 6 : first == 109 ? 7 : first == 112 ? 8 : 0;
-  return behind == 0 ? NaN : <f64>(i32(summer) - behind) * 60;
+  const hoursWest = first == 101 ? 5 : first == 99 ? 6 : first == 109 ? 7 : first == 112 ? 8 : 0;
+  return hoursWest == 0 ? NaN : <f64>(i32(summer) - hoursWest) * 60;
 }
 
 /** The end of a time zone after dropping a name in parentheses, as in +0100 (Central European Standard Time). */
-function withoutName(p: usize, end: usize): usize {
+function trimZoneName(p: usize, end: usize): usize {
   if (end == p || load<u8>(end - 1) != 41) return end;
   let open = p;
   while (open < end && load<u8>(open) != 40) open++;
@@ -148,56 +148,56 @@ function withoutName(p: usize, end: usize): usize {
 }
 
 /** The address after an am/pm marker at p (am, p.m., a. m.), or 0 if there is no marker. */
-function halfEnd(p: usize, end: usize): usize {
-  const half = byteAt(p, end) | 32;
-  if (half != 97 && half != 112) return 0;
-  p = byteAt(p + 1, end) == 46 ? blanksAt(p + 2, end) : p + 1;
-  if ((byteAt(p, end) | 32) != 109) return 0;
-  return byteAt(p + 1, end) == 46 ? p + 2 : p + 1;
+function skipMeridiem(p: usize, end: usize): usize {
+  const meridiem = peekByte(p, end) | 32;
+  if (meridiem != 97 && meridiem != 112) return 0;
+  p = peekByte(p + 1, end) == 46 ? skipBlanksUntil(p + 2, end) : p + 1;
+  if ((peekByte(p, end) | 32) != 109) return 0;
+  return peekByte(p + 1, end) == 46 ? p + 2 : p + 1;
 }
 
 /** The time of day [p, end), with its time zone, as a fraction of the day, or NaN. `plain`: colons may be missing. */
-function clockShare(p: usize, end: usize, plain: bool): f64 {
-  const n = digitsAt(p, end);
+function parseClock(p: usize, end: usize, plain: bool): f64 {
+  const n = countDigits(p, end);
   let hours = 0, minutes = 0, seconds: f64 = 0;
   if (plain && (n == 4 || n == 6)) {
-    hours = integerAt(p, 2);
-    minutes = integerAt(p + 2, 2);
-    if (n == 6) seconds = <f64>integerAt(p + 4, 2);
+    hours = parseInteger(p, 2);
+    minutes = parseInteger(p + 2, 2);
+    if (n == 6) seconds = <f64>parseInteger(p + 4, 2);
     p += n;
   } else {
     // 12:30:05, or 12.30.05 as Oracle and Germans write it
-    const sign = byteAt(p + n, end);
+    const sign = peekByte(p + n, end);
     if (n < 1 || n > 2 || (sign != 58 && sign != 46)) return NaN;
-    hours = integerAt(p, n);
+    hours = parseInteger(p, n);
     p += n + 1;
-    if (digitsAt(p, end) != 2) return NaN;
-    minutes = integerAt(p, 2);
+    if (countDigits(p, end) != 2) return NaN;
+    minutes = parseInteger(p, 2);
     p += 2;
-    if (byteAt(p, end) == sign && (sign == 58 || digitsAt(p + 1, end) == 2)) {
-      if (digitsAt(++p, end) != 2) return NaN;
-      seconds = <f64>integerAt(p, 2);
+    if (peekByte(p, end) == sign && (sign == 58 || countDigits(p + 1, end) == 2)) {
+      if (countDigits(++p, end) != 2) return NaN;
+      seconds = <f64>parseInteger(p, 2);
       p += 2;
     }
   }
-  const point = byteAt(p, end);
+  const point = peekByte(p, end);
   if (point == 46 || point == 44) {
     let unit: f64 = 1;
-    for (let more = digitsAt(++p, end); more > 0; more--) {
+    for (let more = countDigits(++p, end); more > 0; more--) {
       unit /= 10;
-      seconds += unit * <f64>integerAt(p++, 1);
+      seconds += unit * <f64>parseInteger(p++, 1);
     }
   }
-  p = blanksAt(p, end);
-  const half = byteAt(p, end) | 32, behind = halfEnd(p, end);
-  if (behind > 0) {
+  p = skipBlanksUntil(p, end);
+  const meridiem = peekByte(p, end) | 32, meridiemEnd = skipMeridiem(p, end);
+  if (meridiemEnd > 0) {
     if (hours < 1 || hours > 12) return NaN;
-    hours = (hours % 12) + (half == 112 ? 12 : 0);
-    p = blanksAt(behind, end);
+    hours = (hours % 12) + (meridiem == 112 ? 12 : 0);
+    p = skipBlanksUntil(meridiemEnd, end);
   }
   // 24:00 is allowed, as the end of the day.
   if (hours * 60 + minutes > 1440 || minutes > 59 || seconds >= 61) return NaN;
-  const zone = zoneMinutes(p, withoutName(p, end));
+  const zone = zoneMinutes(p, trimZoneName(p, end));
   return (<f64>(hours * 3600 + minutes * 60) + seconds - zone * 60) / DAY_SECONDS;
 }
 
@@ -205,25 +205,25 @@ function clockShare(p: usize, end: usize, plain: bool): f64 {
  * Parses the time after a date, as a fraction of the day. The text is empty, or a time preceded by a blank, T, comma or
  * colon.
  */
-function timeShare(p: usize, end: usize): f64 {
+function parseTimeSuffix(p: usize, end: usize): f64 {
   if (p == end) return 0;
   // Skips a point after the day, as in "2021. 3. 4."
-  if (byteAt(p, end) == 46 && byteAt(p + 1, end) - 48 > 9) p++;
+  if (peekByte(p, end) == 46 && peekByte(p + 1, end) - 48 > 9) p++;
   if (p == end) return 0;
-  const c = byteAt(p, end), letter = (c | 32) == 116;
+  const c = peekByte(p, end), letter = (c | 32) == 116;
   if (!isBlank(c) && !letter && c != 44 && c != 58) return NaN;
-  p = blanksAt(p + 1, end);
+  p = skipBlanksUntil(p + 1, end);
   // 4.3.2021 um 12:30 · 4 March 2021 at 12:30
-  const word: u32 = lettersAt(p, end) == 2 ? load<u16>(p) | 0x2020 : 0;
-  if ((word == 0x6d75 || word == 0x7461) && isBlank(byteAt(p + 2, end))) p = blanksAt(p + 2, end);
-  return clockShare(p, end, letter);
+  const word: u32 = countLetters(p, end) == 2 ? load<u16>(p) | 0x2020 : 0;
+  if ((word == 0x6d75 || word == 0x7461) && isBlank(peekByte(p + 2, end))) p = skipBlanksUntil(p + 2, end);
+  return parseClock(p, end, letter);
 }
 
 /**
  * Stores a parsed date (`days` since 1970) in the state, and returns `form`. Returns 0 if `days` is NaN or `form` is
  * not among the allowed `forms`.
  */
-function keepDays(state: usize, forms: i32, form: i32, days: f64): i32 {
+function storeDays(state: usize, forms: i32, form: i32, days: f64): i32 {
   if ((forms & form) == 0 || days != days) return 0;
   store<f64>(state, days, NUMBER);
   return form;
@@ -231,100 +231,100 @@ function keepDays(state: usize, forms: i32, form: i32, days: f64): i32 {
 
 /** Skips to the next part of a date with a month name: one separator, blanks, and the Spanish "de" or "del". */
 function nextPart(p: usize, end: usize): usize {
-  const c = byteAt(p, end);
-  p = blanksAt(c == 45 || c == 47 || c == 46 || c == 44 ? p + 1 : p, end);
-  if ((byteAt(p, end) | 32) != 100 || (byteAt(p + 1, end) | 32) != 101) return p;
-  const behind = (byteAt(p + 2, end) | 32) == 108 ? p + 3 : p + 2;
-  return isBlank(byteAt(behind, end)) ? blanksAt(behind, end) : p;
+  const c = peekByte(p, end);
+  p = skipBlanksUntil(c == 45 || c == 47 || c == 46 || c == 44 ? p + 1 : p, end);
+  if ((peekByte(p, end) | 32) != 100 || (peekByte(p + 1, end) | 32) != 101) return p;
+  const wordEnd = (peekByte(p + 2, end) | 32) == 108 ? p + 3 : p + 2;
+  return isBlank(peekByte(wordEnd, end)) ? skipBlanksUntil(wordEnd, end) : p;
 }
 
 /** The end of the day at p, which has n digits and maybe st, nd, rd or th. */
 function dayEnd(p: usize, n: i32, end: usize): usize {
   p += n;
-  return lettersAt(p, end) == 2 && (byteAt(p + 1, end) | 32) != 109 ? p + 2 : p;
+  return countLetters(p, end) == 2 && (peekByte(p + 1, end) | 32) != 109 ? p + 2 : p;
 }
 
 /** Reads Mar 4, 2001 · Mar 2001 · Mar 4 12:30:00 +0000 2001, with the month at p. */
-function monthNamed(p: usize, word: i32, end: usize, forms: i32, state: usize): i32 {
+function parseNameDay(p: usize, word: i32, end: usize, forms: i32, state: usize): i32 {
   const month = word & 15;
   if (month < 1 || month > 12) return 0;
-  const behind = p + (word >> 4);
-  p = nextPart(behind, end);
-  let n = digitsAt(p, end);
+  const wordEnd = p + (word >> 4);
+  p = nextPart(wordEnd, end);
+  let n = countDigits(p, end);
   // Spreadsheets write March 2001 as Mar-01, so the two digits are a year.
-  if (n == 2 && p + 2 == end && p == behind + 1 && load<u8>(behind) == 45) {
-    return keepDays(state, forms, MONTH_ONLY, daysOf(yearAt(p, 2), month, 1));
+  if (n == 2 && p + 2 == end && p == wordEnd + 1 && load<u8>(wordEnd) == 45) {
+    return storeDays(state, forms, MONTH_ONLY, dateToDays(parseYear(p, 2), month, 1));
   }
   if (n == 4) {
-    return p + n == end ? keepDays(state, forms, MONTH_ONLY, daysOf(integerAt(p, 4), month, 1)) : 0;
+    return p + n == end ? storeDays(state, forms, MONTH_ONLY, dateToDays(parseInteger(p, 4), month, 1)) : 0;
   }
   if (n < 1 || n > 2) return 0;
-  const day = integerAt(p, n);
+  const day = parseInteger(p, n);
   p = nextPart(dayEnd(p, n, end), end);
-  if (digitsAt(p, end) == 4) {
-    const days = daysOf(integerAt(p, 4), month, day) + timeShare(p + 4, end);
-    return keepDays(state, forms, NAME_DAY, days);
+  if (countDigits(p, end) == 4) {
+    const days = dateToDays(parseInteger(p, 4), month, day) + parseTimeSuffix(p + 4, end);
+    return storeDays(state, forms, NAME_DAY, days);
   }
   const year = end - 4;
-  if (year <= p || digitsAt(year, end) != 4 || !isBlank(load<u8>(year - 1))) return 0;
+  if (year <= p || countDigits(year, end) != 4 || !isBlank(load<u8>(year - 1))) return 0;
   let last = year;
   while (isBlank(load<u8>(last - 1))) last--;
   if (last <= p) return 0;
-  const days = daysOf(integerAt(year, 4), month, day) + clockShare(p, last, false);
-  return keepDays(state, forms, NAME_DAY, days);
+  const days = dateToDays(parseInteger(year, 4), month, day) + parseClock(p, last, false);
+  return storeDays(state, forms, NAME_DAY, days);
 }
 
 /** Reads 4 Mar 2001, whose day has n digits at p. */
-function dayNamed(p: usize, n: i32, end: usize, forms: i32, state: usize): i32 {
-  const day = integerAt(p, n);
+function parseDayName(p: usize, n: i32, end: usize, forms: i32, state: usize): i32 {
+  const day = parseInteger(p, n);
   p = nextPart(dayEnd(p, n, end), end);
-  const word = wordAt(p, end), month = word & 15;
+  const word = readDateWord(p, end), month = word & 15;
   if (month < 1 || month > 12) return 0;
   p = nextPart(p + (word >> 4), end);
   n = yearDigits(p, end);
   if (n == 0) return 0;
-  const days = daysOf(yearAt(p, n), month, day) + timeShare(p + n, end);
-  return keepDays(state, forms, DAY_NAME, days);
+  const days = dateToDays(parseYear(p, n), month, day) + parseTimeSuffix(p + n, end);
+  return storeDays(state, forms, DAY_NAME, days);
 }
 
 /** Reads 2001-03-04 and 2001-03, with the year at p. */
-function yearFirst(p: usize, end: usize, forms: i32, state: usize): i32 {
-  const separator = byteAt(p + 4, end), year = integerAt(p, 4);
-  p = blanksAt(p + 5, end);
-  let n = digitsAt(p, end);
+function parseYearFirst(p: usize, end: usize, forms: i32, state: usize): i32 {
+  const separator = peekByte(p + 4, end), year = parseInteger(p, 4);
+  p = skipBlanksUntil(p + 5, end);
+  let n = countDigits(p, end);
   if (n < 1 || n > 2) return 0;
-  const month = integerAt(p, n);
+  const month = parseInteger(p, n);
   p += n;
-  if (p == end && separator != 46) return keepDays(state, forms, MONTH_ONLY, daysOf(year, month, 1));
-  if (byteAt(p, end) != separator) return 0;
-  p = blanksAt(p + 1, end);
-  n = digitsAt(p, end);
+  if (p == end && separator != 46) return storeDays(state, forms, MONTH_ONLY, dateToDays(year, month, 1));
+  if (peekByte(p, end) != separator) return 0;
+  p = skipBlanksUntil(p + 1, end);
+  n = countDigits(p, end);
   if (n < 1 || n > 2) return 0;
-  const days = daysOf(year, month, integerAt(p, n)) + timeShare(p + n, end);
-  return keepDays(state, forms, YEAR_FIRST, days);
+  const days = dateToDays(year, month, parseInteger(p, n)) + parseTimeSuffix(p + n, end);
+  return storeDays(state, forms, YEAR_FIRST, days);
 }
 
 /** Reads 04/03/2001, 04/03/01, 03/2001 and 03.2001, which begin with n digits at p. */
-function yearLast(p: usize, n: i32, end: usize, forms: i32, state: usize): i32 {
-  const separator = byteAt(p + n, end), first = integerAt(p, n), digits = n;
-  p = blanksAt(p + n + 1, end);
-  n = digitsAt(p, end);
+function parseYearLast(p: usize, n: i32, end: usize, forms: i32, state: usize): i32 {
+  const separator = peekByte(p + n, end), first = parseInteger(p, n), digits = n;
+  p = skipBlanksUntil(p + n + 1, end);
+  n = countDigits(p, end);
   if (n == 4 && p + n == end && separator != 45) {
-    return keepDays(state, forms, MONTH_ONLY, daysOf(integerAt(p, 4), first, 1));
+    return storeDays(state, forms, MONTH_ONLY, dateToDays(parseInteger(p, 4), first, 1));
   }
-  if (n < 1 || n > 2 || byteAt(p + n, end) != separator) return 0;
-  const second = integerAt(p, n);
-  p = blanksAt(p + n + 1, end);
+  if (n < 1 || n > 2 || peekByte(p + n, end) != separator) return 0;
+  const second = parseInteger(p, n);
+  p = skipBlanksUntil(p + n + 1, end);
   n = yearDigits(p, end);
   if (n == 0) return 0;
-  const year = yearAt(p, n), time = timeShare(p + n, end);
-  let found = 0;
+  const year = parseYear(p, n), time = parseTimeSuffix(p + n, end);
+  let matched = 0;
   if (n == 2 && digits == 2) {
-    const days = daysOf(fullYear(first), second, integerAt(p, 2)) + time;
-    found = keepDays(state, forms, SHORT_YEAR_FIRST, days);
+    const days = dateToDays(fullYear(first), second, parseInteger(p, 2)) + time;
+    matched = storeDays(state, forms, SHORT_YEAR_FIRST, days);
   }
-  if (separator != 46) found |= keepDays(state, forms, MONTH_FIRST, daysOf(year, first, second) + time);
-  return found | keepDays(state, forms, DAY_FIRST, daysOf(year, second, first) + time);
+  if (separator != 46) matched |= storeDays(state, forms, MONTH_FIRST, dateToDays(year, first, second) + time);
+  return matched | storeDays(state, forms, DAY_FIRST, dateToDays(year, second, first) + time);
 }
 
 @inline
@@ -338,29 +338,29 @@ function digitBits(p: usize): i32 {
   return i8x16.bitmask(i8x16.le_u(i8x16.sub(v128.load(p), i8x16.splat(48)), i8x16.splat(9)));
 }
 
-/** Date parts for partOf: weekday (Monday = 0) and month (January = 0). Any other value selects the hour. */
+/** Date parts for extractDatePart: weekday (Monday = 0) and month (January = 0). Any other value selects the hour. */
 export const WEEKDAY_PART: i32 = 1;
 const MONTH_PART: i32 = 2;
 
 /** Converts `days` from UTC back to local time, if the date's text [p, end) has a time zone after its first colon. */
-export function localDays(days: f64, p: usize, end: usize): f64 {
+export function toLocalDays(days: f64, p: usize, end: usize): f64 {
   // Fast paths for texts without a time zone: too short to have a time, or ending in hh:mm:ss.
   if (end - p <= 10) return days;
   if ((digitBits(end - 8) & 0xff) == 0xdb && load<u8>(end - 6) == 58 && load<u8>(end - 3) == 58) return days;
   while (p < end && load<u8>(p) != 58) p++;
   if (p == end) return days;
   while (p < end && load<u8>(p) != 43 && load<u8>(p) != 45) p++;
-  const letters = p < end ? 0 : lettersAt(end - 4, end) == 4 ? 4 : lettersAt(end - 3, end) == 3 ? 3 : 0;
-  const zone = p - letters, minutes = zoneMinutes(zone, withoutName(zone, end));
+  const letters = p < end ? 0 : countLetters(end - 4, end) == 4 ? 4 : countLetters(end - 3, end) == 3 ? 3 : 0;
+  const zone = p - letters, minutes = zoneMinutes(zone, trimZoneName(zone, end));
   return minutes == minutes ? days + minutes / 1440 : days;
 }
 
-export function partOf(days: f64, part: i32): f64 {
+export function extractDatePart(days: f64, part: i32): f64 {
   const day = floor(days);
   if (day != day) return NaN;
   if (part == WEEKDAY_PART) return day + 3 - 7 * floor((day + 3) / 7);
   if (part == MONTH_PART) {
-    // Years are counted from March, as in yearsOf. Adding 2,000 eras of 400 years keeps the day number positive.
+    // Years are counted from March, as in daysToYears. Adding 2,000 eras of 400 years keeps the day number positive.
     const inEra = <u32>(<i32>day + 719468 + 2000 * 146097) % 146097;
     const y = (inEra - inEra / 1460 + inEra / 36524 - inEra / 146096) / 365;
     const month: u32 = ((5 * (inEra - (365 * y + y / 4 - y / 100)) + 2) / 153 + 2) % 12;
@@ -370,7 +370,7 @@ export function partOf(days: f64, part: i32): f64 {
 }
 
 /** Reads ` 12:30:05` or `T12:30:05` as a fraction of the day. Other texts give NaN. */
-function usualTime(p: usize, end: usize): f64 {
+function parseCommonTime(p: usize, end: usize): f64 {
   const c: u32 = load<u8>(p);
   if (end - p != 9 || (c != 32 && c != 84) || (digitBits(p) & 0x1ff) != 0x1b6) return NaN;
   if (load<u8>(p, 3) != 58 || load<u8>(p, 6) != 58) return NaN;
@@ -383,47 +383,47 @@ function usualTime(p: usize, end: usize): f64 {
  * Fast path for the most common forms, 2001-03-04 and 04.03.2001, with or without a time. Checks all digits at once.
  * Returns 0 for other texts.
  */
-function usualDate(p: usize, end: usize, forms: i32, state: usize): i32 {
+function parseCommonDate(p: usize, end: usize, forms: i32, state: usize): i32 {
   const digits = digitBits(p) & 0x3ff, first = digits == 0x36f;
   if (!first && digits != 0x3db) return 0;
   const at = p + (first ? 4 : 2), separator: u32 = load<u8>(at);
   if (separator - 45 > 2 || load<u8>(at, 3) != separator) return 0;
-  const time = end == p + 10 ? 0 : usualTime(p + 10, end);
+  const time = end == p + 10 ? 0 : parseCommonTime(p + 10, end);
   if (first) {
     const year = twoDigits(p) * 100 + twoDigits(p + 2);
-    return keepDays(state, forms, YEAR_FIRST, daysOf(year, twoDigits(p + 5), twoDigits(p + 8)) + time);
+    return storeDays(state, forms, YEAR_FIRST, dateToDays(year, twoDigits(p + 5), twoDigits(p + 8)) + time);
   }
   const a = twoDigits(p), b = twoDigits(p + 3), year = twoDigits(p + 6) * 100 + twoDigits(p + 8);
-  let found = 0;
-  if (separator != 46) found = keepDays(state, forms, MONTH_FIRST, daysOf(year, a, b) + time);
-  return found | keepDays(state, forms, DAY_FIRST, daysOf(year, b, a) + time);
+  let matched = 0;
+  if (separator != 46) matched = storeDays(state, forms, MONTH_FIRST, dateToDays(year, a, b) + time);
+  return matched | storeDays(state, forms, DAY_FIRST, dateToDays(year, b, a) + time);
 }
 
 /** Reads 20010304, 20010304T123000 or 20010304123000. n: number of leading digits. */
-function compact(p: usize, n: i32, end: usize): f64 {
-  const year = integerAt(p, 4);
+function parseCompact(p: usize, n: i32, end: usize): f64 {
+  const year = parseInteger(p, 4);
   if (year < 1600 || year > 2399) return NaN;
-  const days = daysOf(year, integerAt(p + 4, 2), integerAt(p + 6, 2));
-  return days + (n == 8 ? timeShare(p + n, end) : clockShare(p + 8, end, true));
+  const days = dateToDays(year, parseInteger(p + 4, 2), parseInteger(p + 6, 2));
+  return days + (n == 8 ? parseTimeSuffix(p + n, end) : parseClock(p + 8, end, true));
 }
 
 /** Reads a number that stands for a date. Its size decides which form it has. */
-function numbered(p: usize, end: usize, forms: i32, state: usize): i32 {
+function parseNumericDate(p: usize, end: usize, forms: i32, state: usize): i32 {
   if (readNumber(p, state) != end) return 0;
   const x = load<f64>(state, NUMBER);
   if (abs(x) < 10000) {
-    const year = floor(x), first = year >= 1 ? daysOf(<i32>year, 1, 1) : (year - 1970) * YEAR_DAYS;
-    return keepDays(state, forms, YEAR, first + (x - year) * YEAR_DAYS);
+    const year = floor(x), first = year >= 1 ? dateToDays(<i32>year, 1, 1) : (year - 1970) * YEAR_DAYS;
+    return storeDays(state, forms, YEAR, first + (x - year) * YEAR_DAYS);
   }
   if (x < 0) return 0;
-  if (x < 100000) return keepDays(state, forms, SERIAL, x - SERIAL_EPOCH);
-  let seconds = x, least: f64 = 1e8;
-  for (let i = 0; i < 3 && x >= least * 1000; i++) {
-    least *= 1000;
+  if (x < 100000) return storeDays(state, forms, SERIAL, x - SERIAL_EPOCH);
+  let seconds = x, minValue: f64 = 1e8;
+  for (let i = 0; i < 3 && x >= minValue * 1000; i++) {
+    minValue *= 1000;
     seconds /= 1000;
   }
-  if (x < least || seconds > 7.3e9) return 0;
-  return keepDays(state, forms, UNIX, seconds / DAY_SECONDS);
+  if (x < minValue || seconds > 7.3e9) return 0;
+  return storeDays(state, forms, UNIX, seconds / DAY_SECONDS);
 }
 
 /**
@@ -433,31 +433,31 @@ function numbered(p: usize, end: usize, forms: i32, state: usize): i32 {
  */
 export function date_read(p: usize, end: usize, forms: i32, state: usize): i32 {
   if (end - p >= 10) {
-    const found = usualDate(p, end, forms, state);
-    if (found != 0) return found;
+    const matched = parseCommonDate(p, end, forms, state);
+    if (matched != 0) return matched;
   }
-  p = blanksAt(p, end);
+  p = skipBlanksUntil(p, end);
   while (end > p && isBlank(load<u8>(end - 1))) end--;
-  let word = wordAt(p, end);
+  let word = readDateWord(p, end);
   if ((word & 15) == WEEKDAY) {
     p = nextPart(p + (word >> 4), end);
-    word = wordAt(p, end);
+    word = readDateWord(p, end);
   }
-  if (word > 0) return monthNamed(p, word, end, forms, state);
-  const n = digitsAt(p, end), after = byteAt(p + n, end);
+  if (word > 0) return parseNameDay(p, word, end, forms, state);
+  const n = countDigits(p, end), after = peekByte(p + n, end);
   const separated = after == 45 || after == 47 || after == 46;
   if (n == 4 && separated) {
-    const found = yearFirst(p, end, forms, state);
-    if (found != 0 || after != 46) return found;
+    const matched = parseYearFirst(p, end, forms, state);
+    if (matched != 0 || after != 46) return matched;
   }
   if ((n == 1 || n == 2) && after != 0) {
-    let found = separated ? yearLast(p, n, end, forms, state) : 0;
-    if (found == 0) found = dayNamed(p, n, end, forms, state);
-    if (found != 0) return found;
+    let matched = separated ? parseYearLast(p, n, end, forms, state) : 0;
+    if (matched == 0) matched = parseDayName(p, n, end, forms, state);
+    if (matched != 0) return matched;
   }
   if (n == 8 || (n == 14 && after == 0)) {
-    const found = keepDays(state, forms, COMPACT, compact(p, n, end));
-    if (found != 0) return found;
+    const matched = storeDays(state, forms, COMPACT, parseCompact(p, n, end));
+    if (matched != 0) return matched;
   }
-  return numbered(p, end, forms, state);
+  return parseNumericDate(p, end, forms, state);
 }

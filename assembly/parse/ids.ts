@@ -13,35 +13,35 @@
 //
 // The number of slots is a power of two. The caller makes sure that at most half of them are used.
 
-import { hashText, sameText } from './cells';
+import { hashText, isSameText } from './cells';
 
 const ENTRY_BYTES: usize = 12;
 
-function hashOf(at: usize, bytes: i32): u32 {
+function hashId(at: usize, bytes: i32): u32 {
   return <u32>hashText(at, at + bytes, 0);
 }
 
 /** Returns the entry of a text, which is added if it is new; −1 if the table is complete and does not have the text. */
-function enter(table: usize, at: usize, bytes: i32, hash: u32): i32 {
+function internId(table: usize, at: usize, bytes: i32, hash: u32): i32 {
   const mask = load<u32>(table, 4);
   const slots: usize = load<u32>(table, 8), entries: usize = load<u32>(table, 12);
   let slot = hash & mask;
   for (;;) {
-    const found = load<i32>(slots + (<usize>slot << 2)) - 1;
-    if (found < 0) break;
-    const entry = entries + <usize>found * ENTRY_BYTES;
+    const entryIndex = load<i32>(slots + (<usize>slot << 2)) - 1;
+    if (entryIndex < 0) break;
+    const entry = entries + <usize>entryIndex * ENTRY_BYTES;
     if (load<u32>(entry, 8) == hash && load<i32>(entry, 4) == bytes) {
-      if (sameText(load<u32>(entry), at, bytes)) return found;
+      if (isSameText(load<u32>(entry), at, bytes)) return entryIndex;
     }
     slot = (slot + 1) & mask;
   }
   if (load<i32>(table, 28) != 0) return -1;
   const number = load<i32>(table), entry = entries + <usize>number * ENTRY_BYTES;
-  const place: usize = load<u32>(table, 20);
-  if (place != 0) {
-    memory.copy(place, at, bytes);
-    store<u32>(table, <u32>place + bytes, 20);
-    at = place;
+  const copyTo: usize = load<u32>(table, 20);
+  if (copyTo != 0) {
+    memory.copy(copyTo, at, bytes);
+    store<u32>(table, <u32>copyTo + bytes, 20);
+    at = copyTo;
   }
   store<u32>(entry, <u32>at);
   store<i32>(entry, bytes, 4);
@@ -67,23 +67,23 @@ export function ids_slots(table: usize, slots: usize, count: u32): void {
 
 /**
  * Returns the entry of the text [at, at + bytes) in a block's table, and adds it if it is new. The slot array doubles
- * in place when it is half full, so the caller must reserve room for that.
+ * in place when it is half full, so the caller must reserve capacity for that.
  */
 @inline
-export function blockId(table: usize, at: usize, bytes: i32): i32 {
+export function internBlockId(table: usize, at: usize, bytes: i32): i32 {
   const mask = load<u32>(table, 4);
   if (<u32>load<i32>(table) << 1 > mask) ids_slots(table, load<u32>(table, 8), (mask + 1) << 1);
-  return enter(table, at, bytes, hashOf(at, bytes));
+  return internId(table, at, bytes, hashId(at, bytes));
 }
 
 /** numbers[e] ← the number of a block's entry e in the shared table, or −1 if its text is unknown. */
 export function ids_merge(block: usize, table: usize, numbers: usize): void {
   const entries: usize = load<u32>(block, 12), end = load<i32>(block);
-  const known: usize = load<u32>(table, 24);
+  const tableNumbers: usize = load<u32>(table, 24);
   for (let i = 0; i < end; i++) {
     const entry = entries + <usize>i * ENTRY_BYTES;
-    const found = enter(table, load<u32>(entry), load<i32>(entry, 4), load<u32>(entry, 8));
-    const number = known != 0 && found >= 0 ? load<i32>(known + (<usize>found << 2)) : found;
+    const entryIndex = internId(table, load<u32>(entry), load<i32>(entry, 4), load<u32>(entry, 8));
+    const number = tableNumbers != 0 && entryIndex >= 0 ? load<i32>(tableNumbers + (<usize>entryIndex << 2)) : entryIndex;
     store<i32>(numbers + (<usize>i << 2), number);
   }
 }
@@ -93,14 +93,14 @@ export function ids_lines(p: usize, end: usize, table: usize, numbers: usize): v
   while (p < end) {
     let q = p;
     while (load<u8>(q) != 10) q++;
-    store<i32>(numbers, enter(table, p, <i32>(q - p), hashOf(p, <i32>(q - p))));
+    store<i32>(numbers, internId(table, p, <i32>(q - p), hashId(p, <i32>(q - p))));
     numbers += 4;
     p = q + 1;
   }
 }
 
 /** The integer [at, at + bytes) if it is below 2^31 − 1, else −1. */
-function integerAt(at: usize, bytes: i32): i32 {
+function parseInteger(at: usize, bytes: i32): i32 {
   let value: u64 = 0;
   for (let i = 0; i < bytes; i++) {
     const d = <u32>load<u8>(at + i) - 48;
@@ -117,7 +117,7 @@ export function ids_integers(table: usize): i32 {
   for (let i = 0; i < end; i++) {
     const entry = entries + <usize>i * ENTRY_BYTES;
     const at: usize = load<u32>(entry), bytes = load<i32>(entry, 4);
-    const value = load<u8>(at) == 48 && bytes > 1 ? -1 : integerAt(at, bytes);
+    const value = load<u8>(at) == 48 && bytes > 1 ? -1 : parseInteger(at, bytes);
     if (value < 0) return 0;
     lowest = min(lowest, value);
     highest = max(highest, value);
@@ -133,7 +133,7 @@ export function ids_values(table: usize, base: i32, count: i32): void {
   const numbers: usize = load<u32>(table, 24);
   for (let i = 0; i < end; i++) {
     const entry = entries + <usize>i * ENTRY_BYTES;
-    const value = integerAt(load<u32>(entry), load<i32>(entry, 4));
+    const value = parseInteger(load<u32>(entry), load<i32>(entry, 4));
     const id = value - base;
     store<i32>(numbers + (<usize>i << 2), value >= 0 && <u32>id < <u32>count ? id : -1);
   }
@@ -144,11 +144,11 @@ export function ids_number(n: i32, table: usize, x: usize): void {
   const numbers: usize = load<u32>(table, 24);
   let next = load<i32>(table, 32);
   for (let i = 0; i < n; i++, x += 4) {
-    const place = numbers + (<usize>load<i32>(x) << 2);
-    let number = load<i32>(place);
+    const cell = numbers + (<usize>load<i32>(x) << 2);
+    let number = load<i32>(cell);
     if (number < 0) {
       number = next++;
-      store<i32>(place, number);
+      store<i32>(cell, number);
     }
     store<i32>(x, number);
   }
@@ -156,7 +156,7 @@ export function ids_number(n: i32, table: usize, x: usize): void {
 }
 
 /**
- * Writes all texts in the order of their numbers, each with a line feed. order: room for entries × i32. Returns the
+ * Writes all texts in the order of their numbers, each with a line feed. order: scratch of entries × i32. Returns the
  * number of bytes.
  */
 export function ids_texts(table: usize, order: usize, to: usize): usize {
@@ -194,20 +194,20 @@ export function ids_places(text: usize, n: i32, wanted: usize, places: usize): v
 
 /** Packs the pairs (x[i], y[i]) in which neither is −1 into `to`, 2 × i32 each. Returns their count. */
 export function i32_pairs(n: i32, x: usize, y: usize, to: usize): i32 {
-  let found = 0;
+  let count = 0;
   for (let i = 0; i < n; i++) {
     const a = load<i32>(x + (<usize>i << 2)), b = load<i32>(y + (<usize>i << 2));
     if ((a | b) < 0) continue;
-    store<i32>(to + (<usize>found << 3), a);
-    store<i32>(to + (<usize>found << 3), b, 4);
-    found++;
+    store<i32>(to + (<usize>count << 3), a);
+    store<i32>(to + (<usize>count << 3), b, 4);
+    count++;
   }
-  return found;
+  return count;
 }
 
 /** Returns the number of i with x[i] = a. */
 export function i32_count(n: i32, a: i32, x: usize): i32 {
-  let found = 0;
-  for (let i = 0; i < n; i++) found += i32(load<i32>(x + (<usize>i << 2)) == a);
-  return found;
+  let count = 0;
+  for (let i = 0; i < n; i++) count += i32(load<i32>(x + (<usize>i << 2)) == a);
+  return count;
 }

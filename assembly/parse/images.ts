@@ -7,25 +7,25 @@
 
 /** The weight of source pixel x in pixel i of the result. */
 @inline
-function weight(x: i32, i: i32, ratio: f32, reach: f32): f32 {
-  return max<f32>(0, 1 - abs((<f32>x + 0.5) - (<f32>i + 0.5) * ratio) / reach);
+function weight(x: i32, i: i32, ratio: f32, radius: f32): f32 {
+  return max<f32>(0, 1 - abs((<f32>x + 0.5) - (<f32>i + 0.5) * ratio) / radius);
 }
 
-/** The first source pixel with a weight in pixel i; `lastOf` returns the last one. */
+/** The first source pixel with a weight in pixel i; `lastSource` returns the last one. */
 @inline
-function firstOf(i: i32, ratio: f32, reach: f32): i32 {
-  return max<i32>(0, <i32>ceil((<f32>i + 0.5) * ratio - reach - 0.5));
+function firstSource(i: i32, ratio: f32, radius: f32): i32 {
+  return max<i32>(0, <i32>ceil((<f32>i + 0.5) * ratio - radius - 0.5));
 }
 @inline
-function lastOf(i: i32, size: i32, ratio: f32, reach: f32): i32 {
-  return min<i32>(size - 1, <i32>floor((<f32>i + 0.5) * ratio + reach - 0.5));
+function lastSource(i: i32, size: i32, ratio: f32, radius: f32): i32 {
+  return min<i32>(size - 1, <i32>floor((<f32>i + 0.5) * ratio + radius - 0.5));
 }
 
 /** Sum of the weights of all source pixels in pixel i. */
-function total(i: i32, size: i32, ratio: f32, reach: f32): f32 {
+function sumWeights(i: i32, size: i32, ratio: f32, radius: f32): f32 {
   let sum: f32 = 0;
-  for (let x = firstOf(i, ratio, reach), last = lastOf(i, size, ratio, reach); x <= last; x++) {
-    sum += weight(x, i, ratio, reach);
+  for (let x = firstSource(i, ratio, radius), last = lastSource(i, size, ratio, radius); x <= last; x++) {
+    sum += weight(x, i, ratio, radius);
   }
   return sum;
 }
@@ -53,31 +53,31 @@ function onWhite(at: usize): v128 {
 
 /** Adds lines of pixels, whose four channels are of type T. */
 @inline
-function add<T>(
+function addLines<T>(
   width: i32, height: i32, first: i32, rows: i32, toWidth: i32, toHeight: i32, pixels: usize, line: usize, sums: usize,
 ): void {
-  const across = <f32>width / <f32>toWidth, wide = max<f32>(1, across);
-  const down = <f32>height / <f32>toHeight, high = max<f32>(1, down);
+  const ratioX = <f32>width / <f32>toWidth, radiusX = max<f32>(1, ratioX);
+  const ratioY = <f32>height / <f32>toHeight, radiusY = max<f32>(1, ratioY);
   for (let y = first; y < first + rows; y++, pixels += <usize>width * 4 * sizeof<T>()) {
     for (let i = 0; i < toWidth; i++) {
       let sum = f32x4.splat(0);
       let weights: f32 = 0;
-      for (let x = firstOf(i, across, wide), last = lastOf(i, width, across, wide); x <= last; x++) {
-        const own = weight(x, i, across, wide);
-        weights += own;
+      for (let x = firstSource(i, ratioX, radiusX), last = lastSource(i, width, ratioX, radiusX); x <= last; x++) {
+        const weightX = weight(x, i, ratioX, radiusX);
+        weights += weightX;
         const at = pixels + <usize>x * 4 * sizeof<T>();
         const colours = sizeof<T>() == 2 ? wideOnWhite(at) : onWhite(at);
-        sum = f32x4.add(sum, f32x4.mul(f32x4.splat(own), colours));
+        sum = f32x4.add(sum, f32x4.mul(f32x4.splat(weightX), colours));
       }
       v128.store(line + (<usize>i << 4), f32x4.div(sum, f32x4.splat(weights)));
     }
     // The output lines to which this line contributes.
-    const from = max<i32>(0, <i32>floor((<f32>y + 0.5 - high) / down - 0.5));
-    const to = min<i32>(toHeight - 1, <i32>ceil((<f32>y + 0.5 + high) / down - 0.5));
+    const from = max<i32>(0, <i32>floor((<f32>y + 0.5 - radiusY) / ratioY - 0.5));
+    const to = min<i32>(toHeight - 1, <i32>ceil((<f32>y + 0.5 + radiusY) / ratioY - 0.5));
     for (let j = from; j <= to; j++) {
-      const own = weight(y, j, down, high);
-      if (own == 0) continue;
-      const share = f32x4.splat(own / total(j, height, down, high));
+      const weightY = weight(y, j, ratioY, radiusY);
+      if (weightY == 0) continue;
+      const share = f32x4.splat(weightY / sumWeights(j, height, ratioY, radiusY));
       let at = sums + <usize>j * (<usize>toWidth << 4);
       for (let i: usize = 0; i < <usize>toWidth << 4; i += 16, at += 16) {
         v128.store(at, f32x4.add(v128.load(at), f32x4.mul(share, v128.load(line + i))));
@@ -93,14 +93,14 @@ function add<T>(
 export function image_add(
   width: i32, height: i32, first: i32, rows: i32, toWidth: i32, toHeight: i32, pixels: usize, line: usize, sums: usize,
 ): void {
-  add<u8>(width, height, first, rows, toWidth, toHeight, pixels, line, sums);
+  addLines<u8>(width, height, first, rows, toWidth, toHeight, pixels, line, sums);
 }
 
 /** Like image_add, for pixels of eight bytes, two for each channel. */
 export function image_add_wide(
   width: i32, height: i32, first: i32, rows: i32, toWidth: i32, toHeight: i32, pixels: usize, line: usize, sums: usize,
 ): void {
-  add<u16>(width, height, first, rows, toWidth, toHeight, pixels, line, sums);
+  addLines<u16>(width, height, first, rows, toWidth, toHeight, pixels, line, sums);
 }
 
 /** Converts the sums of n pixels to f32, divided by `white`. image_bytes describes the channels. */

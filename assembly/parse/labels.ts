@@ -6,31 +6,31 @@
 //
 // Entries point into the input text. The slots must be 0 at the start of a block.
 
-import { cellStart, cellStop, hashText, sameText } from './cells';
-import { LONG_LABEL, MANY_LABELS, refuse } from './codes';
+import { trimCellStart, trimCellEnd, hashText, isSameText } from './cells';
+import { LONG_LABEL, MANY_LABELS, fail } from './codes';
 
 const SLOTS: usize = 64;
 const SLOT_MASK: u32 = 8191;
 const ENTRIES: usize = 64 + 8192 * 4;
 
-/** Writes the index of the label [at, end) to `place`. Returns false if it is too long or the table is full. */
+/** Writes the index of the label [at, end) to `out`. Returns false if it is too long or the table is full. */
 export function storeLabel(
   state: usize, table: usize, labelsMax: i32, labelBytesMax: i32, at: usize, end: usize, line: i32,
-  field: i32, place: usize,
+  field: i32, out: usize,
 ): bool {
   if (at < end) {
-    end = cellStop(at, end);
-    at = cellStart(at, end);
+    end = trimCellEnd(at, end);
+    at = trimCellStart(at, end);
   }
   const bytes = <i32>(end - at);
   let code = LONG_LABEL;
   if (bytes <= labelBytesMax) {
     const id = internLabel(table, labelsMax, at, bytes, line);
-    store<i32>(place, id);
+    store<i32>(out, id);
     if (id >= 0) return true;
     code = MANY_LABELS;
   }
-  refuse(state, code, at, line, field);
+  fail(state, code, at, line, field);
   return false;
 }
 
@@ -44,19 +44,19 @@ function internLabel(table: usize, labelsMax: i32, at: usize, bytes: i32, line: 
   for (;;) {
     const entry = load<i32>(table + SLOTS + (<usize>slot << 2));
     if (entry == 0) break;
-    const place = table + ENTRIES + (<usize>(entry - 1) << 4);
-    if (load<u32>(place, 12) == hash && load<i32>(place, 4) == bytes) {
-      if (sameText(load<u32>(place), at, bytes)) return entry - 1;
+    const record = table + ENTRIES + (<usize>(entry - 1) << 4);
+    if (load<u32>(record, 12) == hash && load<i32>(record, 4) == bytes) {
+      if (isSameText(load<u32>(record), at, bytes)) return entry - 1;
     }
     slot = (slot + 1) & SLOT_MASK;
   }
   const count = load<i32>(table);
   if (count >= labelsMax) return -1;
-  const place = table + ENTRIES + (<usize>count << 4);
-  store<u32>(place, <u32>at);
-  store<i32>(place, bytes, 4);
-  store<i32>(place, line, 8);
-  store<u32>(place, hash, 12);
+  const record = table + ENTRIES + (<usize>count << 4);
+  store<u32>(record, <u32>at);
+  store<i32>(record, bytes, 4);
+  store<i32>(record, line, 8);
+  store<u32>(record, hash, 12);
   store<i32>(table + SLOTS + (<usize>slot << 2), count + 1);
   store<i32>(table, count + 1);
   return count;

@@ -2,12 +2,12 @@
 import { isMissing } from './cells';
 import { csr_sort_rows, csr_twice } from './convert';
 import {
-  BAD_INDEX, BAD_LABEL, BAD_NUMBER, EMPTY_FIELD, HIGH_INDEX, INDEX_TWICE, LARGE_NUMBER, LOW_INDEX, NOTES,
-  NO_COLON, NO_LABEL, NO_ROOM, NUMBER, finish, isBlank, lineEnd, refuse, skipBlanks,
+  BAD_INDEX, BAD_LABEL, BAD_NUMBER, EMPTY_FIELD, HIGH_INDEX, DUPLICATE_INDEX, LARGE_NUMBER, LOW_INDEX, NOTES,
+  NO_COLON, NO_LABEL, OUTPUT_FULL, NUMBER, finish, isBlank, lineEnd, fail, skipBlanks,
   skipLine,
 } from './codes';
 import { storeLabel } from './labels';
-import { fits, readNumber, subtractOffset } from './number';
+import { isFiniteF32, readNumber, subtractOffset } from './number';
 
 /** Bits of the state's `notes`: irregular input that was accepted. */
 const QUERIES: i32 = 1;
@@ -34,7 +34,7 @@ function readText(p: usize, state: usize, numeric: i32, line: i32): usize {
   }
   if (isMissing(p, end)) return p;
   if (code == 0 && numeric == 0) return end;
-  refuse(state, BAD_LABEL, p, line, 0);
+  fail(state, BAD_LABEL, p, line, 0);
   return 0;
 }
 
@@ -45,8 +45,8 @@ function readLabel(p: usize, state: usize, numeric: i32, line: i32): usize {
   // A number followed by a colon, even after blanks, is a feature index: the line has no label.
   const next: u32 = load<u8>(end, 1);
   if ((next == COLON || isBlank(next)) && load<u8>(skipBlanks(end)) == COLON) return p;
-  if (fits(<f32>load<f64>(state, NUMBER))) return end;
-  refuse(state, LARGE_NUMBER, p, line, 0);
+  if (isFiniteF32(<f32>load<f64>(state, NUMBER))) return end;
+  fail(state, LARGE_NUMBER, p, line, 0);
   return 0;
 }
 
@@ -58,19 +58,19 @@ function skipMissing(p: usize): usize {
 }
 
 /** Returns the beginning of the group in the `qid:group` at p, or 0. */
-function queryAt(p: usize): usize {
+function findQueryGroup(p: usize): usize {
   if (load<u8>(p) != 113 || load<u8>(p, 1) != 105 || load<u8>(p, 2) != 100) return 0;
   p = skipBlanks(p + 3);
   return load<u8>(p) == COLON ? skipBlanks(p + 1) : 0;
 }
 
 /** Reports that the text at `at` does not have the form `index:`. p: the end of its leading digits. */
-function refuseIndex(state: usize, at: usize, p: usize, line: i32): i32 {
-  return refuse(state, p > at && isEnd(p) ? NO_COLON : BAD_INDEX, at, line, 0);
+function failIndex(state: usize, at: usize, p: usize, line: i32): i32 {
+  return fail(state, p > at && isEnd(p) ? NO_COLON : BAD_INDEX, at, line, 0);
 }
 
 /** Returns where index i occurs for the second time in the line at p. */
-function secondPlace(p: usize, i: i32): usize {
+function findDuplicate(p: usize, i: i32): usize {
   let first = true;
   for (; load<u8>(p) != 10; p++) {
     if (load<u8>(p) != COLON) continue;
@@ -91,11 +91,11 @@ function shiftedValue(p: usize, end: usize, i: i32, offset: f64, state: usize): 
     if (load<u8>(p) != COLON) continue;
     let last = p;
     while (last > first && isBlank(load<u8>(last - 1))) last--;
-    let at = last, found = 0;
-    for (let unit = 1; at > first && <u32>load<u8>(at - 1) - 48 <= 9; unit *= 10) found += unit * (<i32>load<u8>(--at) - 48);
-    if (found != i || at == last) continue;
-    const digits = skipBlanks(p + 1), behind = readNumber(digits, state);
-    return <f32>subtractOffset(load<f64>(state, NUMBER), offset, digits, behind);
+    let at = last, parsedIndex = 0;
+    for (let unit = 1; at > first && <u32>load<u8>(at - 1) - 48 <= 9; unit *= 10) parsedIndex += unit * (<i32>load<u8>(--at) - 48);
+    if (parsedIndex != i || at == last) continue;
+    const digits = skipBlanks(p + 1), digitsEnd = readNumber(digits, state);
+    return <f32>subtractOffset(load<f64>(state, NUMBER), offset, digits, digitsEnd);
   }
   return <f32>-offset;
 }
@@ -120,7 +120,7 @@ export function parse_libsvm(
 ): i32 {
   let p = text, line = 0, rows = 0, n = 0, dropped = 0, notes = 0;
   let lowest = i32.MAX_VALUE, highest = -1;
-  const shift = base == 0 ? 0 : 1, least = base == 1 ? 1 : 0;
+  const shift = base == 0 ? 0 : 1, minIndex = base == 1 ? 1 : 0;
   store<i32>(rowStart, 0);
   while (p < end) {
     p = skipBlanks(p);
@@ -133,23 +133,23 @@ export function parse_libsvm(
       line++;
       continue;
     }
-    if (rows >= rowsMax) return refuse(state, NO_ROOM, p, line, 0);
+    if (rows >= rowsMax) return fail(state, OUTPUT_FULL, p, line, 0);
     // The label.
-    const start = p, place = target + (<usize>rows << 2), query = queries + (<usize>rows << 3);
+    const start = p, labelCell = target + (<usize>rows << 2), query = queries + (<usize>rows << 3);
     if (queries != 0) store<u64>(query, 0);
     p = readLabel(p, state, labelling & 1, line);
     if (p == 0) return load<i32>(state);
     if (exact != 0) store<f64>(exact + (<usize>rows << 3), p == start ? NaN : load<f64>(state, NUMBER));
     if (p == start) {
-      if (bare == 0) return refuse(state, NO_LABEL, p, line, 0);
+      if (bare == 0) return fail(state, NO_LABEL, p, line, 0);
       if (labelling != 2) notes |= UNLABELLED;
-      store<i32>(place, -1);
+      store<i32>(labelCell, -1);
       p = skipMissing(p);
     } else if (labelling == 2) {
-      store<i32>(place, -1);
+      store<i32>(labelCell, -1);
     } else if (labelling != 0) {
-      store<f32>(place, <f32>load<f64>(state, NUMBER));
-    } else if (!storeLabel(state, labels, labelsMax, labelBytesMax, start, p, line, 0, place)) {
+      store<f32>(labelCell, <f32>load<f64>(state, NUMBER));
+    } else if (!storeLabel(state, labels, labelsMax, labelBytesMax, start, p, line, 0, labelCell)) {
       return load<i32>(state);
     }
     // The entries.
@@ -168,11 +168,11 @@ export function parse_libsvm(
       let d = c - 48, i: i32 = 0;
       while (d <= 9) {
         i = i * 10 + <i32>d;
-        if (i > indexMax) return refuse(state, HIGH_INDEX, at, line, 0);
+        if (i > indexMax) return fail(state, HIGH_INDEX, at, line, 0);
         d = <u32>load<u8>(++p) - 48;
       }
       if (d != 10 || p == at) {
-        const colon = skipBlanks(p), group = p == at ? queryAt(at) : 0;
+        const colon = skipBlanks(p), group = p == at ? findQueryGroup(at) : 0;
         if (group != 0) {
           for (p = group; !isEnd(p); ) p++;
           if (queries != 0) {
@@ -181,16 +181,16 @@ export function parse_libsvm(
           } else notes |= QUERIES;
           continue;
         }
-        if (p == at || load<u8>(colon) != COLON) return refuseIndex(state, at, p, line);
+        if (p == at || load<u8>(colon) != COLON) return failIndex(state, at, p, line);
         p = colon;
       }
       if (i <= previous) {
-        if (i == previous) return refuse(state, INDEX_TWICE, at, line, i);
+        if (i == previous) return fail(state, DUPLICATE_INDEX, at, line, i);
         ascending = false;
       }
-      if (i < least) return refuse(state, LOW_INDEX, at, line, 0);
+      if (i < minIndex) return fail(state, LOW_INDEX, at, line, 0);
       previous = i;
-      const digitsAt = ++p;
+      const valueStart = ++p;
       let x: f32;
       d = <u32>load<u8>(p) - 48;
       if (d <= 9 && load<u8>(p, 1) == 32) {
@@ -199,43 +199,43 @@ export function parse_libsvm(
         p++;
       } else {
         p = readNumber(p, state);
-        if (p == 0) p = readNumber(skipBlanks(digitsAt), state);
-        if (p == 0) return refuse(state, BAD_NUMBER, skipBlanks(digitsAt), line, 0);
+        if (p == 0) p = readNumber(skipBlanks(valueStart), state);
+        if (p == 0) return fail(state, BAD_NUMBER, skipBlanks(valueStart), line, 0);
         c = load<u8>(p);
         if (c != 32 && c != 10 && c != 9 && c != COMMENT && lineEnd(p) == 0) {
-          return refuse(state, BAD_NUMBER, skipBlanks(digitsAt), line, 0);
+          return fail(state, BAD_NUMBER, skipBlanks(valueStart), line, 0);
         }
         x = <f32>load<f64>(state, NUMBER);
-        if (!fits(x)) return refuse(state, LARGE_NUMBER, skipBlanks(digitsAt), line, 0);
+        if (!isFiniteF32(x)) return fail(state, LARGE_NUMBER, skipBlanks(valueStart), line, 0);
       }
       const column = i - shift;
       if (column >= columns) {
         dropped++;
         continue;
       }
-      if (n >= entriesMax) return refuse(state, NO_ROOM, at, line, 0);
+      if (n >= entriesMax) return fail(state, OUTPUT_FULL, at, line, 0);
       lowest = min(lowest, i);
       highest = max(highest, i);
       store<i32>(index + (<usize>n << 2), column);
       store<f32>(value + (<usize>n << 2), x);
       n++;
     }
-    const first = rowStart + (<usize>rows << 2), given = n;
+    const first = rowStart + (<usize>rows << 2), parsedEntries = n;
     for (let k = 0; k < shifted; k++) {
       const pair = offsets + (<usize>k << 4), i = <i32>load<f64>(pair);
       let entry = load<i32>(first);
       while (entry < n && load<i32>(index + (<usize>entry << 2)) != i - shift) entry++;
-      if (entry == n && n++ >= entriesMax) return refuse(state, EMPTY_FIELD, start, line, i);
+      if (entry == n && n++ >= entriesMax) return fail(state, EMPTY_FIELD, start, line, i);
       store<i32>(index + (<usize>entry << 2), i - shift);
       store<f32>(value + (<usize>entry << 2), shiftedValue(start, p, i, load<f64>(pair, 8), state));
     }
     store<i32>(first, n, 4);
-    if (!ascending || n > given) {
+    if (!ascending || n > parsedEntries) {
       if (!ascending) notes |= UNSORTED;
       if (csr_sort_rows(1, first, index, value) >= 0) {
         const from = load<i32>(first);
-        const twice = csr_twice(n - from, index + (<usize>from << 2)) + shift;
-        return refuse(state, INDEX_TWICE, secondPlace(start, twice), line, twice);
+        const duplicate = csr_twice(n - from, index + (<usize>from << 2)) + shift;
+        return fail(state, DUPLICATE_INDEX, findDuplicate(start, duplicate), line, duplicate);
       }
     }
     p += skip;

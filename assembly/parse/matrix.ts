@@ -11,13 +11,13 @@ export function triples_mirror(
   let to = n;
   let sum = load<f64>(state, 48), lowest = load<f32>(state, 56), highest = load<f32>(state, 60);
   for (let i = 0; i < n; i++) {
-    const from = <usize>i << 2, place = <usize>to << 2;
+    const from = <usize>i << 2, offset = <usize>to << 2;
     const r = load<i32>(row + from), c = load<i32>(column + from);
     if (r == c) continue;
-    store<i32>(row + place, c);
-    store<i32>(column + place, r);
+    store<i32>(row + offset, c);
+    store<i32>(column + offset, r);
     const value = sign * load<f32>(x + from);
-    store<f32>(x + place, value);
+    store<f32>(x + offset, value);
     sum += value;
     lowest = min(lowest, value);
     highest = max(highest, value);

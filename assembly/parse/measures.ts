@@ -3,9 +3,9 @@
 //
 // A text is split into a number and a unit, whose byte ranges are stored in the state. All cells of a column must have
 // the same unit.
-import { small } from './cells';
-import { dressedNumber, isDressing } from './dressed';
-import { byteAt, lettersAt } from './letters';
+import { packLowercase } from './cells';
+import { parseFormattedNumber, isAffix } from './formatted-number';
+import { peekByte, countLetters } from './letters';
 
 /** Offset in `state` of the byte ranges of the number and the unit that splitMeasure found last. */
 const PARTS: usize = 1168;
@@ -13,12 +13,12 @@ const TEXT_BYTES: usize = 48;
 export const UNIT_BYTES: usize = 16;
 
 @inline
-export function unitAt(state: usize): usize {
+export function loadUnitStart(state: usize): usize {
   return load<u32>(state, PARTS + 8);
 }
 
 @inline
-export function unitEnd(state: usize): usize {
+export function loadUnitEnd(state: usize): usize {
   return load<u32>(state, PARTS + 12);
 }
 
@@ -28,7 +28,7 @@ function isLetter(c: u32): bool {
 }
 
 /** Byte length of a comparison sign at p (< > <= >= ≤ ≥), or 0. */
-export function limitAt(p: usize, end: usize): usize {
+export function matchComparison(p: usize, end: usize): usize {
   const c: u32 = load<u8>(p);
   if (c == 60 || c == 62) return p + 1 < end && load<u8>(p, 1) == 61 ? 2 : 1;
   // ≤ and ≥ are e2 89 a4 and e2 89 a5
@@ -37,9 +37,9 @@ export function limitAt(p: usize, end: usize): usize {
 }
 
 /** True for the words ca, circa, env, etwa, about, approx, aprox and environ. */
-function isAbout(p: usize, n: i32): bool {
+function isApproxWord(p: usize, n: i32): bool {
   if (n < 2 || n > 7) return false;
-  switch (small(p, p + n)) {
+  switch (packLowercase(p, p + n)) {
     case 0x6163:
     case 0x6163726963:
     case 0x766e65:
@@ -55,13 +55,13 @@ function isAbout(p: usize, n: i32): bool {
 }
 
 /** Byte length of an approximation marker at p (~ ≈ ca. about), or 0. */
-export function aboutAt(p: usize, end: usize): usize {
-  const c = byteAt(p, end);
+export function matchApproxMarker(p: usize, end: usize): usize {
+  const c = peekByte(p, end);
   if (c == 126) return 1;
   // ≈ is e2 89 88
   if (c == 0xe2 && end - p > 2 && load<u16>(p, 1) == 0x8889) return 3;
-  const n = lettersAt(p, end), next = byteAt(p + n, end);
-  if ((next != 32 && next != 46) || !isAbout(p, n)) return 0;
+  const n = countLetters(p, end), next = peekByte(p + n, end);
+  if ((next != 32 && next != 46) || !isApproxWord(p, n)) return 0;
   return next == 46 ? n + 1 : n;
 }
 
@@ -86,24 +86,24 @@ function beginsUnit(p: usize, end: usize): bool {
 }
 
 /** The end of the unit [p, end) without a plural s, so that years and year are the same unit. */
-function withoutPlural(p: usize, end: usize): usize {
+function trimPlural(p: usize, end: usize): usize {
   const isPlural = end - p > 2 && load<u8>(end - 1) == 115 && isLetter(load<u8>(end - 2));
   return isPlural ? end - 1 : end;
 }
 
-function keepParts(state: usize, number: usize, numberEnd: usize, unit: usize, end: usize): bool {
+function storeParts(state: usize, number: usize, numberEnd: usize, unit: usize, end: usize): bool {
   while (number < numberEnd && load<u8>(number) <= 32) number++;
   while (numberEnd > number && load<u8>(numberEnd - 1) <= 32) numberEnd--;
   while (end > unit && load<u8>(end - 1) <= 32) end--;
   store<u32>(state, <u32>number, PARTS);
   store<u32>(state, <u32>numberEnd, PARTS + 4);
   store<u32>(state, <u32>unit, PARTS + 8);
-  store<u32>(state, <u32>withoutPlural(unit, end), PARTS + 12);
+  store<u32>(state, <u32>trimPlural(unit, end), PARTS + 12);
   return number < numberEnd && end - unit <= UNIT_BYTES;
 }
 
 /** The end of [at, end) without a footnote, as in 5* · 5† · 5 [a]. */
-function withoutNote(at: usize, end: usize): usize {
+function trimFootnote(at: usize, end: usize): usize {
   const c: u32 = load<u8>(end - 1);
   if (c == 42) return end - 1;
   // † and ‡ are e2 80 a0 and e2 80 a1
@@ -118,19 +118,19 @@ function withoutNote(at: usize, end: usize): usize {
 }
 
 /** Byte length of an error margin at p, with the signs around it (± 5 · +/- 0.3 %), or 0. */
-function errorAt(p: usize, end: usize): usize {
+function matchErrorMargin(p: usize, end: usize): usize {
   const first = p;
-  while (p < end && isDressing(load<u8>(p))) p++;
+  while (p < end && isAffix(load<u8>(p))) p++;
   if (end - p < 3) return 0;
   const two: u32 = load<u16>(p);
   if (two == 0xb1c2 || two == 0x2d2b) p += 2;
   else if (two == 0x2f2b && load<u8>(p, 2) == 45) p += 3;
   else return 0;
-  while (p < end && isDressing(load<u8>(p))) p++;
+  while (p < end && isAffix(load<u8>(p))) p++;
   const digits = p;
   while (p < end && (<u32>load<u8>(p) - 48 <= 9 || load<u8>(p) == 46 || load<u8>(p) == 44)) p++;
   if (p == digits) return 0;
-  while (p < end && isDressing(load<u8>(p))) p++;
+  while (p < end && isAffix(load<u8>(p))) p++;
   return p == end || beginsUnit(p, end) ? p - first : 0;
 }
 
@@ -145,12 +145,12 @@ export function splitMeasure(at: usize, end: usize, state: usize): bool {
     at += 2;
     end--;
   }
-  at += limitAt(at, end);
+  at += matchComparison(at, end);
   while (at < end && load<u8>(at) == 32) at++;
-  at += aboutAt(at, end);
+  at += matchApproxMarker(at, end);
   while (at < end && load<u8>(at) == 32) at++;
   while (end > at) {
-    const next = withoutNote(at, end);
+    const next = trimFootnote(at, end);
     if (next == end) break;
     end = next;
     while (end > at && load<u8>(end - 1) == 32) end--;
@@ -160,7 +160,7 @@ export function splitMeasure(at: usize, end: usize, state: usize): bool {
   if (at < end && isLetter(load<u8>(at))) {
     while (p < end && isLetter(load<u8>(p))) p++;
     // Skips a point after the unit: Rs.500 is 500, not 0.5.
-    return keepParts(state, p + i32(byteAt(p, end) == 46), end, at, p);
+    return storeParts(state, p + i32(peekByte(p, end) == 46), end, at, p);
   }
   let hasDigit = false;
   for (; p < end; p++) {
@@ -169,25 +169,25 @@ export function splitMeasure(at: usize, end: usize, state: usize): bool {
       continue;
     }
     if (!hasDigit) continue;
-    const error = errorAt(p, end);
-    if (error > 0) return keepParts(state, at, p, p + error, end);
+    const error = matchErrorMargin(p, end);
+    if (error > 0) return storeParts(state, at, p, p + error, end);
     if (beginsUnit(p, end)) break;
   }
-  return hasDigit && (p < end || isMarked) ? keepParts(state, at, p, p, end) : false;
+  return hasDigit && (p < end || isMarked) ? storeParts(state, at, p, p, end) : false;
 }
 
 /** Parses the number that splitMeasure found last, with this decimal sign. */
-export function splitNumber(state: usize, decimal: u32): f64 {
-  return dressedNumber(load<u32>(state, PARTS), load<u32>(state, PARTS + 4), state, decimal);
+export function parseMeasure(state: usize, decimal: u32): f64 {
+  return parseFormattedNumber(load<u32>(state, PARTS), load<u32>(state, PARTS + 4), state, decimal);
 }
 
 /** Parses [at, end) with this decimal sign, or with the other one if that fails. */
-export function eitherNumber(at: usize, end: usize, state: usize, decimal: u32): f64 {
-  const value = dressedNumber(at, end, state, decimal);
-  return value == value ? value : dressedNumber(at, end, state, 90 - decimal);
+export function parseEitherDecimal(at: usize, end: usize, state: usize, decimal: u32): f64 {
+  const value = parseFormattedNumber(at, end, state, decimal);
+  return value == value ? value : parseFormattedNumber(at, end, state, 90 - decimal);
 }
 
-/** Like eitherNumber, for the number that splitMeasure found last. */
-export function eitherSplit(state: usize, decimal: u32): f64 {
-  return eitherNumber(load<u32>(state, PARTS), load<u32>(state, PARTS + 4), state, decimal);
+/** Like parseEitherDecimal, for the number that splitMeasure found last. */
+export function parseMeasureEitherDecimal(state: usize, decimal: u32): f64 {
+  return parseEitherDecimal(load<u32>(state, PARTS), load<u32>(state, PARTS + 4), state, decimal);
 }

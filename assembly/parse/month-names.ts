@@ -31,45 +31,45 @@ const NAME_COUNT: usize = 60;
 const JUI: u32 = 0x6a7569, MAR: u32 = 0x6d6172;
 
 /** Maps UTF-8 c3 80 … 9f, and likewise c3 a0 … bf, to the unaccented letter, or to 0. Never written. */
-const PLAIN: usize = memory.data<u8>([
+const UNACCENTED: usize = memory.data<u8>([
   97, 97, 97, 97, 97, 97, 0, 99, 101, 101, 101, 101, 105, 105, 105, 105,
   0, 110, 111, 111, 111, 111, 111, 0, 0, 117, 117, 117, 117, 121, 0, 0,
 ]);
 
 /** The letter at p in lower case and without its accent, or 0 for a non-letter. Accented letters take two bytes. */
-function letterAt(p: usize, end: usize): u32 {
+function readLetter(p: usize, end: usize): u32 {
   if (p >= end) return 0;
   const c: u32 = load<u8>(p);
   if ((c | 32) - 97 <= 25) return c | 32;
   const isAccented = c == 0xc3 && p + 1 < end && (load<u8>(p, 1) & 0xc0) == 0x80;
-  return isAccented ? load<u8>(PLAIN + (load<u8>(p, 1) & 31)) : 0;
+  return isAccented ? load<u8>(UNACCENTED + (load<u8>(p, 1) & 31)) : 0;
 }
 
 /** Returns the month of a word, or WEEKDAY, by its first letters and its length; 0 for other words. */
-function nameOf(letters: u32, fourth: u32, length: i32): i32 {
+function lookUpName(letters: u32, fourth: u32, length: i32): i32 {
   if (length < 3 || length > 10) return 0;
   // juil. is July, while juin is June; mardi is a weekday, while march is a month.
   if (letters == JUI && length == 4 && fourth == 108) return 7;
   if (letters == MAR && length == 5 && fourth == 100) return WEEKDAY;
   for (let i: usize = 0; i < NAME_COUNT; i++) {
-    const name = NAMES + (i << 3), about = load<i32>(name, 4);
+    const name = NAMES + (i << 3), info = load<i32>(name, 4);
     if (load<u32>(name) != letters) continue;
-    if (length == 3 || (about & (1 << (length + 1))) != 0) return about & 15;
+    if (length == 3 || (info & (1 << (length + 1))) != 0) return info & 15;
   }
   return 0;
 }
 
 /** Returns (byte length of the word at p) << 4 | (its month, WEEKDAY or 0). Returns 0 if there is no word. */
-export function wordAt(p: usize, end: usize): i32 {
+export function readDateWord(p: usize, end: usize): i32 {
   let at = p, length = 0;
   let letters: u32 = 0, fourth: u32 = 0;
   for (;;) {
-    const letter = letterAt(at, end);
+    const letter = readLetter(at, end);
     if (letter == 0) break;
     if (length < 3) letters = (letters << 8) | letter;
     else if (length == 3) fourth = letter;
     at += load<u8>(at) == 0xc3 ? 2 : 1;
     length++;
   }
-  return (<i32>(at - p) << 4) | nameOf(letters, fourth, length);
+  return (<i32>(at - p) << 4) | lookUpName(letters, fourth, length);
 }

@@ -1,14 +1,14 @@
 // Parses ratings from delimited text, where user and item ids can be any text and the columns can be in any order.
 import {
-  BAD_NUMBER, DONE, EMPTY_FIELD, LARGE_NUMBER, MANY_FIELDS, NO_ROOM, NUMBER, TWO_READINGS, finish, isBlank,
-  isComment, refuse, skipBlanks, skipLine,
+  BAD_NUMBER, DONE, EMPTY_FIELD, LARGE_NUMBER, MANY_FIELDS, OUTPUT_FULL, NUMBER, AMBIGUOUS_NUMBER, finish, isBlank,
+  isComment, fail, skipBlanks, skipLine,
 } from './codes';
-import { isMissing, quoteEnd, unescaped } from './cells';
-import { skipAround } from './csv';
+import { isMissing, findClosingQuote, unescapeQuotes } from './cells';
+import { skipPadding } from './csv';
 import { date_read } from './dates';
-import { blockId } from './ids';
-import { fits, readNumber } from './number';
-import { knownValue } from './table';
+import { internBlockId } from './ids';
+import { isFiniteF32, readNumber } from './number';
+import { readKnownValue } from './table';
 
 const QUOTE: u32 = 34;
 const COMMA: u32 = 44;
@@ -21,13 +21,13 @@ const TO: usize = 84;
  * Offsets in `state` of the line number and error code of the first skipped line. Its address and field are stored as
  * for other errors.
  */
-const LEFT_LINE: usize = 88;
-const LEFT_CODE: usize = 92;
+const SKIPPED_LINE: usize = 88;
+const SKIPPED_CODE: usize = 92;
 const ANY_FORM: i32 = 1023;
 
 /** True for a line feed or the delimiter at p. A delimiter of 32 stands for any blank, 58 for two colons. */
 @inline
-function separates(p: usize, delimiter: u32): bool {
+function isSeparator(p: usize, delimiter: u32): bool {
   const c: u32 = load<u8>(p);
   if (c == 10) return true;
   if (delimiter == BLANK) return isBlank(c);
@@ -48,7 +48,7 @@ function fieldEnd(p: usize, delimiter: u32): usize {
       continue;
     }
     p += ctz(mask);
-    if (separates(p, delimiter)) break;
+    if (isSeparator(p, delimiter)) break;
     p++;
   }
   return p;
@@ -59,18 +59,18 @@ function fieldEnd(p: usize, delimiter: u32): usize {
  * are literal: they do not close, or other text follows.
  */
 function quotedEnd(p: usize, delimiter: u32, state: usize): usize {
-  const quote = quoteEnd(p + 1);
+  const quote = findClosingQuote(p + 1);
   if (load<u8>(quote) != QUOTE) return 0;
-  let next = skipAround(quote + 1, delimiter);
+  let next = skipPadding(quote + 1, delimiter);
   if (load<u8>(next) == 13) next++;
   if (delimiter == BLANK && next > quote + 1 && load<u8>(next) != 10) next--;
-  if (!separates(next, delimiter)) return 0;
+  if (!isSeparator(next, delimiter)) return 0;
   store<u32>(state, <u32>p + 1, FROM);
-  store<u32>(state, <u32>unescaped(p + 1, quote), TO);
+  store<u32>(state, <u32>unescapeQuotes(p + 1, quote), TO);
   return next;
 }
 
-function digits(p: usize, end: usize): bool {
+function isAllDigits(p: usize, end: usize): bool {
   for (; p < end; p++) if (<u32>load<u8>(p) - 48 > 9) return false;
   return true;
 }
@@ -80,30 +80,30 @@ function digits(p: usize, end: usize): bool {
  * known value (table.ts); NaN means "not rated".
  */
 function readValue(from: usize, to: usize, delimiter: u32, state: usize, marks: usize): i32 {
-  if (marks != 0 && knownValue(marks, from, to, state + NUMBER)) return DONE;
+  if (marks != 0 && readKnownValue(marks, from, to, state + NUMBER)) return DONE;
   let p = readNumber(from, state);
-  if (p != 0 && p < to && load<u8>(p) == COMMA && digits(p + 1, to) && to > p + 1) {
+  if (p != 0 && p < to && load<u8>(p) == COMMA && isAllDigits(p + 1, to) && to > p + 1) {
     // "3,5" is read as 3.5. "1,250" is rejected, as it may mean 1.25 or 1250. With semicolons as delimiters, a comma
     // is always a decimal sign.
-    if (delimiter != 59 && to - p == 4 && load<u8>(from) != 48) return TWO_READINGS;
+    if (delimiter != 59 && to - p == 4 && load<u8>(from) != 48) return AMBIGUOUS_NUMBER;
     store<u8>(p, 46);
     const next = readNumber(from, state);
     store<u8>(p, COMMA);
     p = next;
   }
   if (p == 0 || p != to) return BAD_NUMBER;
-  return fits(<f32>load<f64>(state, NUMBER)) ? DONE : LARGE_NUMBER;
+  return isFiniteF32(<f32>load<f64>(state, NUMBER)) ? DONE : LARGE_NUMBER;
 }
 
 /** Byte length of an id. A trailing `.0` after an integer is ignored: tables with missing cells sometimes add it. */
 @inline
 function idBytes(from: usize, to: usize): i32 {
-  const plain = to - from > 2 && load<u16>(to - 2) == 0x302e && digits(from, to - 2);
+  const plain = to - from > 2 && load<u16>(to - 2) == 0x302e && isAllDigits(from, to - 2);
   return <i32>(to - from) - (plain ? 2 : 0);
 }
 
 /** Reads the time [from, to): a number as it is, or the days of a date; NaN if the text is neither. */
-function timeAt(from: usize, to: usize, state: usize): f64 {
+function parseTime(from: usize, to: usize, state: usize): f64 {
   if (readNumber(from, state) == to) return load<f64>(state, NUMBER);
   return date_read(from, to, ANY_FORM, state) == 0 ? NaN : load<f64>(state, NUMBER);
 }
@@ -125,22 +125,22 @@ export function parse_named_ratings(
 ): i32 {
   let p = text, line = 0, rows = 0, sum: f64 = 0;
   let lowest: f32 = f32.MAX_VALUE, highest: f32 = -f32.MAX_VALUE;
-  let left = 0, gaps = 0, leftAt: usize = 0, leftField = 0;
+  let skipped = 0, incomplete = 0, skippedAt: usize = 0, skippedField = 0;
   const width: usize = delimiter == COLON ? 2 : 1;
   for (; p < end; line++) {
     if (isComment(p, comment)) {
       p = skipLine(p) + 1;
       continue;
     }
-    if (rows >= rowsMax) return refuse(state, NO_ROOM, p, line, 0);
-    const place = <usize>rows << 2;
+    if (rows >= rowsMax) return fail(state, OUTPUT_FULL, p, line, 0);
+    const offset = <usize>rows << 2;
     let missing = 7, filled = false, emptyAt: usize = 0, x: f32 = 1, time = NaN;
     let userAt: usize = 0, userBytes = 0, itemAt: usize = 0, itemBytes = 0;
-    let code = DONE, wrongAt: usize = 0, wrongField = 0;
+    let code = DONE, errorAt: usize = 0, errorField = 0;
     if (valueField < 0) missing = 3;
     if (delimiter == BLANK) p = skipBlanks(p);
     for (let field = 0;; field++) {
-      let from = skipAround(p, delimiter), to: usize = 0;
+      let from = skipPadding(p, delimiter), to: usize = 0;
       const begin = from;
       p = load<u8>(from) == QUOTE ? quotedEnd(from, delimiter, state) : 0;
       if (p != 0) {
@@ -151,9 +151,9 @@ export function parse_named_ratings(
         to = p;
       }
       while (to > from && (isBlank(load<u8>(to - 1)) || load<u8>(to - 1) == 13)) to--;
-      const isAsked = field == userField || field == itemField || field == valueField;
+      const isRequired = field == userField || field == itemField || field == valueField;
       if (to > from) filled = true;
-      if (to > from && !(isAsked && isMissing(from, to))) {
+      if (to > from && !(isRequired && isMissing(from, to))) {
         if (field == userField) {
           userAt = from;
           userBytes = idBytes(from, to);
@@ -163,23 +163,23 @@ export function parse_named_ratings(
           itemBytes = idBytes(from, to);
           missing &= 5;
         } else if (field == valueField) {
-          const found = readValue(from, to, delimiter, state, marks);
-          if (found == DONE) x = <f32>load<f64>(state, NUMBER);
+          const status = readValue(from, to, delimiter, state, marks);
+          if (status == DONE) x = <f32>load<f64>(state, NUMBER);
           else if (code == DONE) {
-            code = found;
-            wrongAt = begin;
-            wrongField = 2;
+            code = status;
+            errorAt = begin;
+            errorField = 2;
           }
           missing &= 3;
         } else if (field == timeField) {
-          time = timeAt(from, to, state);
+          time = parseTime(from, to, state);
         } else if (field >= fields && code == DONE) {
           code = MANY_FIELDS;
-          wrongAt = begin;
-          wrongField = fields;
+          errorAt = begin;
+          errorField = fields;
         }
-        if (code != DONE && lenient == 0) return refuse(state, code, wrongAt, line, wrongField);
-      } else if (emptyAt == 0 && isAsked) {
+        if (code != DONE && lenient == 0) return fail(state, code, errorAt, line, errorField);
+      } else if (emptyAt == 0 && isRequired) {
         emptyAt = begin;
       }
       if (load<u8>(p) == 10) break;
@@ -192,38 +192,38 @@ export function parse_named_ratings(
     }
     if (filled && missing != 0 && code == DONE) {
       if (emptyAt == 0) emptyAt = load<u8>(p - 1) == 13 ? p - 1 : p;
-      if (lenient == 0) return refuse(state, EMPTY_FIELD, emptyAt, line, ctz(missing));
+      if (lenient == 0) return fail(state, EMPTY_FIELD, emptyAt, line, ctz(missing));
       code = EMPTY_FIELD;
-      wrongAt = emptyAt;
-      wrongField = ctz(missing);
+      errorAt = emptyAt;
+      errorField = ctz(missing);
     }
     p++;
     if (!filled || (code == DONE && isNaN(x))) continue;
     if (code != DONE) {
-      gaps += i32(code == EMPTY_FIELD);
+      incomplete += i32(code == EMPTY_FIELD);
       // Reports the first unreadable line if there is one, else the first line with a missing field.
-      const isWorse = code != EMPTY_FIELD && left == gaps;
-      if (left++ > 0 && !isWorse) continue;
-      leftAt = wrongAt;
-      leftField = wrongField;
-      store<i32>(state, line, LEFT_LINE);
-      store<i32>(state, code, LEFT_CODE);
+      const isWorse = code != EMPTY_FIELD && skipped == incomplete;
+      if (skipped++ > 0 && !isWorse) continue;
+      skippedAt = errorAt;
+      skippedField = errorField;
+      store<i32>(state, line, SKIPPED_LINE);
+      store<i32>(state, code, SKIPPED_CODE);
       continue;
     }
-    store<i32>(user + place, blockId(users, userAt, userBytes));
-    store<i32>(item + place, blockId(items, itemAt, itemBytes));
-    store<f32>(value + place, x);
-    if (timeField >= 0) store<f64>(times + (place << 1), time);
+    store<i32>(user + offset, internBlockId(users, userAt, userBytes));
+    store<i32>(item + offset, internBlockId(items, itemAt, itemBytes));
+    store<f32>(value + offset, x);
+    if (timeField >= 0) store<f64>(times + (offset << 1), time);
     sum += x;
     lowest = min(lowest, x);
     highest = max(highest, x);
     rows++;
   }
   memory.fill(state + 20, 0, 28);
-  store<u32>(state, <u32>leftAt, 4);
-  store<i32>(state, left, 28);
-  store<i32>(state, leftField, 32);
-  store<i32>(state, gaps, 36);
+  store<u32>(state, <u32>skippedAt, 4);
+  store<i32>(state, skipped, 28);
+  store<i32>(state, skippedField, 32);
+  store<i32>(state, incomplete, 36);
   store<f64>(state, sum, 48);
   store<f32>(state, lowest, 56);
   store<f32>(state, highest, 60);

@@ -24,26 +24,26 @@ function scale(mantissa: u64, exponent: i32): f64 {
 }
 
 /** Slow path for more than 19 digits: rereads the first 19 significant ones. The rest only affect the exponent. */
-function longNumber(p: usize, exponent: i32): f64 {
+function parseLongNumber(p: usize, exponent: i32): f64 {
   let mantissa: u64 = 0;
-  let kept = 0, cut = 0, fraction = 0, behind = false;
+  let significant = 0, dropped = 0, fraction = 0, inFraction = false;
   for (;; p++) {
     const c: u32 = load<u8>(p);
-    if (c == 46 && !behind) {
-      behind = true;
+    if (c == 46 && !inFraction) {
+      inFraction = true;
       continue;
     }
     const d = c - 48;
     if (d > 9) break;
-    if (behind) fraction++;
-    if (kept == 19) {
-      cut++;
+    if (inFraction) fraction++;
+    if (significant == 19) {
+      dropped++;
       continue;
     }
     mantissa = mantissa * 10 + d;
-    if (mantissa != 0) kept++;
+    if (mantissa != 0) significant++;
   }
-  return scale(mantissa, exponent + cut - fraction);
+  return scale(mantissa, exponent + dropped - fraction);
 }
 
 /**
@@ -88,7 +88,7 @@ export function readNumber(p: usize, state: usize): usize {
     }
     if (minus) explicit = -explicit;
   }
-  const value = digits > 19 ? longNumber(first, explicit) : scale(mantissa, exponent + explicit);
+  const value = digits > 19 ? parseLongNumber(first, explicit) : scale(mantissa, exponent + explicit);
   store<f64>(state, negative ? -value : value, NUMBER);
   return p;
 }
@@ -113,7 +113,7 @@ const LANES: usize = memory.data<u32>([
   0x30303030, 0x30303030, 0x30303030, 0x30303030, 0x76767676, 0x76767676, 0x76767676, 0x76767676,
   0xa010a01, 0xa010a01, 0xa010a01, 0xa010a01, 0x10064, 0x10064, 0x10064, 0x10064, 0x12710, 0x12710, 0x12710, 0x12710,
 ], 16);
-const ZERO_DIGITS: usize = 0, OVER_NINE: usize = 16, TENS: usize = 32, HUNDREDS: usize = 48, MYRIADS: usize = 64;
+const ZERO_DIGITS: usize = 0, OVER_NINE: usize = 16, TENS: usize = 32, HUNDREDS: usize = 48, TEN_THOUSANDS: usize = 64;
 
 /** Mask of the last n of 16 bytes. */
 @inline
@@ -127,7 +127,7 @@ function sixteenDigits(d: v128): i64 {
   // Combines adjacent digits a and b into 10 a + b, which is the upper byte of (a + 256 b) · (1 + 256 · 10).
   const pairs = i16x8.shr_u(i16x8.mul(d, v128.load(LANES + TENS)), 8);
   const fours = i32x4.dot_i16x8_s(pairs, v128.load(LANES + HUNDREDS));
-  const eights = i32x4.dot_i16x8_s(i16x8.narrow_i32x4_s(fours, fours), v128.load(LANES + MYRIADS));
+  const eights = i32x4.dot_i16x8_s(i16x8.narrow_i32x4_s(fours, fours), v128.load(LANES + TEN_THOUSANDS));
   const both = i64x2.extract_lane(eights, 0);
   return (both & 0xffffffff) * 100000000 + (both >> 32);
 }
@@ -138,45 +138,45 @@ function sixteenDigits(d: v128): i64 {
  * bytes before `end`.
  */
 @inline
-export function shortNumber(at: usize, end: usize): f64 {
+export function parseShortNumber(at: usize, end: usize): f64 {
   const c: u32 = load<u8>(at), negative = u32(c == 45);
   const length = <i32>(end - at) - <i32>(negative | u32(c == 43));
   if (<u32>length > 16) return NaN;
   const zeros = v128.load(LANES + ZERO_DIGITS);
   const d = v128.and(i8x16.sub(v128.load(end - 16), zeros), lastBytes(length));
   // Finds the non-digits: adding 118 sets the highest bit of every byte above 9.
-  const others = i8x16.bitmask(i8x16.add_sat_u(d, v128.load(LANES + OVER_NINE)));
+  const nonDigits = i8x16.bitmask(i8x16.add_sat_u(d, v128.load(LANES + OVER_NINE)));
   // Number of digits after the point; 16 without a point.
-  const behind = clz((others << 1) | 1) - 15;
-  if (others != 0) {
-    if ((others & (others - 1)) != 0 || load<u8>(end - 1 - behind) != 46) return NaN;
+  const decimals = clz((nonDigits << 1) | 1) - 15;
+  if (nonDigits != 0) {
+    if ((nonDigits & (nonDigits - 1)) != 0 || load<u8>(end - 1 - decimals) != 46) return NaN;
   }
-  if (length == i32(others != 0)) return NaN;
+  if (length == i32(nonDigits != 0)) return NaN;
   const before = v128.and(i8x16.sub(v128.load(end - 17), zeros), lastBytes(length - 1));
-  const digits = v128.bitselect(d, before, lastBytes(behind));
-  const divisor = load<f64>(DIVISORS + (<usize>(behind + 17 * negative) << 3));
+  const digits = v128.bitselect(d, before, lastBytes(decimals));
+  const divisor = load<f64>(DIVISORS + (<usize>(decimals + 17 * negative) << 3));
   return <f64>sixteenDigits(digits) / divisor;
 }
 
 /** The number [at, end), or NaN. */
 @inline
-export function numberOf(at: usize, end: usize, state: usize): f64 {
-  const value = shortNumber(at, end);
-  return value == value ? value : otherNumber(at, end, state);
+export function parseNumber(at: usize, end: usize, state: usize): f64 {
+  const value = parseShortNumber(at, end);
+  return value == value ? value : parseSlowNumber(at, end, state);
 }
 
 /** Slow path for long numbers and exponents. Most texts that get here are not numbers, and are rejected early. */
-function otherNumber(at: usize, end: usize, state: usize): f64 {
+function parseSlowNumber(at: usize, end: usize, state: usize): f64 {
   const v = v128.load(at, 1), inside = (1 << min(<i32>(end - at) - 1, 16)) - 1;
-  const others = i8x16.bitmask(i8x16.gt_u(i8x16.sub(v, i8x16.splat(48)), i8x16.splat(9))) & inside;
+  const nonDigits = i8x16.bitmask(i8x16.gt_u(i8x16.sub(v, i8x16.splat(48)), i8x16.splat(9))) & inside;
   const exponents = i8x16.bitmask(i8x16.eq(v128.or(v, i8x16.splat(32)), i8x16.splat(101))) & inside;
-  if (exponents == 0 && (end - at <= 16 || (others & (others - 1)) != 0)) return NaN;
+  if (exponents == 0 && (end - at <= 16 || (nonDigits & (nonDigits - 1)) != 0)) return NaN;
   return readNumber(at, state) == end ? load<f64>(state, NUMBER) : NaN;
 }
 
 /** If the text at p begins with a zero and another digit, as in 01234, returns that digit. Otherwise above 9. */
 @inline
-export function afterZero(p: usize): u32 {
+export function digitAfterZero(p: usize): u32 {
   return rotr<u32>(<u32>load<u16>(p) - 0x3030, 8);
 }
 
@@ -200,8 +200,7 @@ export function subtractOffset(value: f64, offset: f64, at: usize, end: usize): 
   return negative ? -difference : difference;
 }
 
-/** True if the value is a finite f32. */
 @inline
-export function fits(value: f32): bool {
+export function isFiniteF32(value: f32): bool {
   return abs(value) <= f32.MAX_VALUE;
 }

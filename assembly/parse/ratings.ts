@@ -1,11 +1,11 @@
 // Parses lines of `user item value`: ratings, and the entries of Matrix Market files.
-import { countOf } from './bags';
+import { toCount } from './bags';
 import {
   BAD_COUNT, BAD_ID, BAD_LABEL, BAD_NUMBER, DONE, EMPTY_FIELD, ID_RANGE, LARGE_ID, LARGE_NUMBER,
-  MANY_ENTRIES, MANY_FIELDS, NUMBER, ROW_ORDER, finish, isBlank, lineEnd, refuse, skipBlanks, skipLine,
+  MANY_ENTRIES, MANY_FIELDS, NUMBER, ROW_ORDER, finish, isBlank, lineEnd, fail, skipBlanks, skipLine,
 } from './codes';
 import { storeLabel } from './labels';
-import { fits, readNumber } from './number';
+import { isFiniteF32, readNumber } from './number';
 
 /**
  * Separators: 0 is a comma with blanks around it; BLANKS: blanks alone; COLONS: two colons with blanks around them.
@@ -16,7 +16,7 @@ const BLANKS: i32 = 2;
 const COLONS: i32 = 3;
 
 /** True if there is an empty field between two tabs. */
-function hasGap(p: usize, end: usize): bool {
+function hasEmptyField(p: usize, end: usize): bool {
   for (; p + 1 < end; p++) if (load<u16>(p) == 0x0909) return true;
   return false;
 }
@@ -27,15 +27,15 @@ function skipSeparator(p: usize, separator: i32): usize {
   const at = p;
   p = skipBlanks(p);
   if (separator == MATRIX_MARKET) return p;
-  if (separator == BLANKS) return p - at > 1 && hasGap(at, p) ? at : p;
+  if (separator == BLANKS) return p - at > 1 && hasEmptyField(at, p) ? at : p;
   const c: u32 = load<u8>(p);
   if (separator != COLONS) return c == 44 ? skipBlanks(p + 1) : p;
   return c == 58 && load<u8>(p, 1) == 58 ? skipBlanks(p + 2) : p;
 }
 
-/** Parses the id at p into `place`. Returns the address after its separator, or 0 if the id is invalid. */
+/** Parses the id at p into `out`. Returns the address after its separator, or 0 if the id is invalid. */
 function readId(
-  p: usize, state: usize, separator: i32, least: i32, most: i32, line: i32, field: i32, place: usize,
+  p: usize, state: usize, separator: i32, minId: i32, maxId: i32, line: i32, field: i32, out: usize,
 ): usize {
   const at = p;
   let d = <u32>load<u8>(p) - 48, id: u64 = 0;
@@ -51,10 +51,10 @@ function readId(
   else if (separator != MATRIX_MARKET && p - at > 1 && load<u8>(at) == 48) code = BAD_ID;
   else if (id > 2147483646) code = LARGE_ID;
   else if (next == p && lineEnd(p) == 0) code = BAD_ID;
-  else if (<i32>id < least || <i32>id > most) code = ID_RANGE;
-  store<i32>(place, <i32>id);
+  else if (<i32>id < minId || <i32>id > maxId) code = ID_RANGE;
+  store<i32>(out, <i32>id);
   if (code == DONE) return next;
-  refuse(state, code, at, line, field);
+  fail(state, code, at, line, field);
   return 0;
 }
 
@@ -85,50 +85,50 @@ export function parse_ratings(
       line++;
       continue;
     }
-    if (n >= entriesMax) return refuse(state, MANY_ENTRIES, p, line, 0);
-    const place = <usize>n << 2, begin = p;
-    p = readId(p, state, separator, least, userMax, line, 0, user + place);
+    if (n >= entriesMax) return fail(state, MANY_ENTRIES, p, line, 0);
+    const offset = <usize>n << 2, begin = p;
+    p = readId(p, state, separator, least, userMax, line, 0, user + offset);
     if (p == 0) return load<i32>(state);
-    const u = load<i32>(user + place);
+    const u = load<i32>(user + offset);
     if (after >= 0) {
-      if (u < after) return refuse(state, ROW_ORDER, begin, line, after);
+      if (u < after) return fail(state, ROW_ORDER, begin, line, after);
       after = u;
     }
     lowUser = min(lowUser, u);
     highUser = max(highUser, u);
-    p = readId(p, state, separator, least, itemMax, line, 1, item + place);
+    p = readId(p, state, separator, least, itemMax, line, 1, item + offset);
     if (p == 0) return load<i32>(state);
-    const i = load<i32>(item + place);
+    const i = load<i32>(item + offset);
     lowItem = min(lowItem, i);
     highItem = max(highItem, i);
     let x: f32 = 1;
     if (fields == 3) {
-      if (lineEnd(p) != 0) return refuse(state, EMPTY_FIELD, p, line, 2);
+      if (lineEnd(p) != 0) return fail(state, EMPTY_FIELD, p, line, 2);
       const at = p;
       p = readNumber(p, state);
-      const wrong = labels != 0 ? BAD_LABEL : countMax != 0 ? BAD_COUNT : BAD_NUMBER;
-      if (p == 0) return refuse(state, wrong, at, line, 2);
+      const errorCode = labels != 0 ? BAD_LABEL : countMax != 0 ? BAD_COUNT : BAD_NUMBER;
+      if (p == 0) return fail(state, errorCode, at, line, 2);
       const next = skipSeparator(p, separator);
-      if (next == p && lineEnd(p) == 0 && !isBlank(load<u8>(p))) return refuse(state, wrong, at, line, 2);
+      if (next == p && lineEnd(p) == 0 && !isBlank(load<u8>(p))) return fail(state, errorCode, at, line, 2);
       x = <f32>load<f64>(state, NUMBER);
-      if (!fits(x)) return refuse(state, LARGE_NUMBER, at, line, 2);
-      if (countMax != 0 && countOf(load<f64>(state, NUMBER), countMax) < 0) {
-        return refuse(state, BAD_COUNT, at, line, 2);
+      if (!isFiniteF32(x)) return fail(state, LARGE_NUMBER, at, line, 2);
+      if (countMax != 0 && toCount(load<f64>(state, NUMBER), countMax) < 0) {
+        return fail(state, BAD_COUNT, at, line, 2);
       }
       if (labels != 0) {
-        const slot = value + place;
+        const slot = value + offset;
         if (!storeLabel(state, labels, labelsMax, labelBytesMax, at, p, line, 2, slot)) {
           return load<i32>(state);
         }
       }
       p = next;
     }
-    if (countMax != 0) store<i32>(value + place, <i32>x);
-    else if (labels == 0) store<f32>(value + place, x);
+    if (countMax != 0) store<i32>(value + offset, <i32>x);
+    else if (labels == 0) store<f32>(value + offset, x);
     sum += x;
     lowest = min(lowest, x);
     highest = max(highest, x);
-    if (separator == MATRIX_MARKET && lineEnd(p) == 0) return refuse(state, MANY_FIELDS, p, line, fields);
+    if (separator == MATRIX_MARKET && lineEnd(p) == 0) return fail(state, MANY_FIELDS, p, line, fields);
     p = skipLine(p) + 1;
     line++;
     n++;

@@ -7,23 +7,23 @@
 // finds each rating's entry. A call handles only the users [from, to). Entry arrays therefore begin at entry `base`,
 // the first entry of user `from`.
 
-const LINE: usize = 20;
+const RECORD_BYTES: usize = 20;
 const SUM: i32 = 0;
 const LATEST: i32 = 2;
 /** In `first`: the only entry of its pair. */
-const ALONE: u32 = u32.MAX_VALUE;
+const UNIQUE: u32 = u32.MAX_VALUE;
 
 /** True if the user at this address is in [from, to). */
 @inline
-function isOf(user: usize, from: i32, to: i32): bool {
+function isInRange(user: usize, from: i32, to: i32): bool {
   return load<u32>(user) - <u32>from < <u32>(to - from);
 }
 
 @inline
-function next(cursors: usize, user: usize): usize {
-  const place = cursors + (<usize>load<u32>(user) << 2);
-  const entry = load<u32>(place);
-  store<u32>(place, entry + 1);
+function advanceCursor(cursors: usize, user: usize): usize {
+  const cell = cursors + (<usize>load<u32>(user) << 2);
+  const entry = load<u32>(cell);
+  store<u32>(cell, entry + 1);
   return <usize>entry;
 }
 
@@ -33,20 +33,20 @@ function next(cursors: usize, user: usize): usize {
 //   pairs_count of each block   pairs_starts   pairs_place of each block   pairs_mark of each range of users
 //
 // cursors: (users + 1) × i32, 0 at first; pairs_starts replaces them by the users' first entries.
-// first: an i32 per entry, the index of the first entry with the same user and item, or ALONE.
+// first: an i32 per entry, the index of the first entry with the same user and item, or UNIQUE.
 
 export function pairs_count(block: usize, cursors: usize): void {
   const user: usize = load<u32>(block, 4), size = <usize>load<u32>(block) << 2;
   for (let k: usize = 0; k < size; k += 4) {
-    const place = cursors + (<usize>load<u32>(user + k) << 2);
-    store<u32>(place, load<u32>(place, 4) + 1, 4);
+    const cell = cursors + (<usize>load<u32>(user + k) << 2);
+    store<u32>(cell, load<u32>(cell, 4) + 1, 4);
   }
 }
 
 export function pairs_starts(users: i32, cursors: usize): void {
   for (let u: usize = 0; u < <usize>users; u++) {
-    const place = cursors + (u << 2);
-    store<u32>(place, load<u32>(place) + load<u32>(place, 4), 4);
+    const cell = cursors + (u << 2);
+    store<u32>(cell, load<u32>(cell) + load<u32>(cell, 4), 4);
   }
 }
 
@@ -56,8 +56,8 @@ export function pairs_place(
   const user: usize = load<u32>(block, 4), item: usize = load<u32>(block, 8);
   const size = <usize>load<u32>(block) << 2;
   for (let k: usize = 0; k < size; k += 4) {
-    if (!isOf(user + k, from, to)) continue;
-    store<u32>(first + ((next(cursors, user + k) - base) << 2), load<u32>(item + k));
+    if (!isInRange(user + k, from, to)) continue;
+    store<u32>(first + ((advanceCursor(cursors, user + k) - base) << 2), load<u32>(item + k));
   }
 }
 
@@ -72,16 +72,16 @@ export function pairs_mark(
   for (let u = <usize>from; u < <usize>to; u++) {
     const start = entry, last = load<u32>(cursors + (u << 2));
     for (; entry < last; entry++) {
-      const place = first + (<usize>(entry - base) << 2);
-      const mark = marks + (<usize>load<u32>(place) << 2);
+      const cell = first + (<usize>(entry - base) << 2);
+      const mark = marks + (<usize>load<u32>(cell) << 2);
       const before = load<u32>(mark);
       // A mark above `start` means that this user has already rated the item. Earlier users left smaller marks.
       if (before > start) {
-        store<u32>(place, before - 1);
+        store<u32>(cell, before - 1);
         store<u32>(first + (<usize>(before - 1 - base) << 2), before - 1);
         repeated++;
       } else {
-        store<u32>(place, ALONE);
+        store<u32>(cell, UNIQUE);
         store<u32>(mark, entry + 1);
       }
     }
@@ -103,9 +103,9 @@ export function pairs_add(
   const user: usize = load<u32>(block, 4), value: usize = load<u32>(block, 12);
   const time: usize = load<u32>(block, 16), size = <usize>load<u32>(block) << 2;
   for (let k: usize = 0; k < size; k += 4) {
-    if (!isOf(user + k, from, to)) continue;
-    const entry = next(cursors, user + k), leader = load<u32>(first + ((entry - base) << 2));
-    if (leader == ALONE) continue;
+    if (!isInRange(user + k, from, to)) continue;
+    const entry = advanceCursor(cursors, user + k), leader = load<u32>(first + ((entry - base) << 2));
+    if (leader == UNIQUE) continue;
     const group = <usize>(leader - base) << 3;
     if (leader == <u32>entry) {
       store<f64>(sums + group, 0);
@@ -127,9 +127,9 @@ export function pairs_add(
 
 /** Moves the cursors from the ends of the users' entries back to their starts. */
 export function pairs_turn(from: i32, to: i32, base: u32, cursors: usize): void {
-  const place = cursors + (<usize>from << 2);
-  memory.copy(place + 4, place, <usize>(to - from - 1) << 2);
-  store<u32>(place, base);
+  const cell = cursors + (<usize>from << 2);
+  memory.copy(cell + 4, cell, <usize>(to - from - 1) << 2);
+  store<u32>(cell, base);
 }
 
 /**
@@ -143,25 +143,25 @@ export function pairs_keep(
   const user: usize = load<u32>(block, 4), item: usize = load<u32>(block, 8);
   const value: usize = load<u32>(block, 12), size = <usize>load<u32>(block) << 2;
   const time: usize = load<u32>(block, 16);
-  let kept: usize = 0;
+  let outOffset: usize = 0;
   for (let k: usize = 0; k < size; k += 4) {
     let x = load<f32>(value + k);
-    if (isOf(user + k, from, to)) {
-      const entry = next(cursors, user + k);
+    if (isInRange(user + k, from, to)) {
+      const entry = advanceCursor(cursors, user + k);
       const at = entry - base, leader = load<u32>(first + (at << 2));
       if (leader == <u32>entry) {
         const sum = load<f64>(sums + (at << 3));
         x = <f32>(how == SUM || how == LATEST ? sum : sum / load<f64>(others + (at << 3)));
-      } else if (leader != ALONE) continue;
+      } else if (leader != UNIQUE) continue;
       if (x < least) continue;
     }
-    store<u32>(user + kept, load<u32>(user + k));
-    store<u32>(item + kept, load<u32>(item + k));
-    store<f32>(value + kept, x);
-    if (time) store<f64>(time + (kept << 1), load<f64>(time + (k << 1)));
-    kept += 4;
+    store<u32>(user + outOffset, load<u32>(user + k));
+    store<u32>(item + outOffset, load<u32>(item + k));
+    store<f32>(value + outOffset, x);
+    if (time) store<f64>(time + (outOffset << 1), load<f64>(time + (k << 1)));
+    outOffset += 4;
   }
-  store<u32>(block, <u32>(kept >>> 2));
+  store<u32>(block, <u32>(outOffset >>> 2));
 }
 
 /** Adds a block to `facts`, the { f64 sum, f32 minimum, f32 maximum } of all ratings. */

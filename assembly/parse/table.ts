@@ -1,30 +1,30 @@
 // Parses tables with columns of any kind. table_encode reads rows according to a plan, which TypeScript writes once the
 // column kinds are known (src/data/table/plan.ts). table_words collects the words of a column.
 import {
-  EMPTY_FIELD, LARGE_NUMBER, NO_ROOM, NUMBER, OPEN_QUOTE, finish, isComment, lineEnd,
-  refuse, skipLine,
+  EMPTY_FIELD, LARGE_NUMBER, OUTPUT_FULL, NUMBER, OPEN_QUOTE, finish, isComment, lineEnd,
+  fail, skipLine,
 } from './codes';
 import {
-  behindRow, cellAt, cellEnd, cellStart, cellStop, count, hashText, isMissing, lacksLabel, nextCell, openEnds, readCell, sameText,
-  isUnquoted, textEnd, trimmedEnd,
+  skipRowEnd, loadCellStart, loadCellEnd, trimCellStart, trimCellEnd, increment, hashText, isMissing, isMissingLabel, nextCell, setDelimiter, readCell, isSameText,
+  isUnquoted, findTextEnd, trimmedEnd,
 } from './cells';
-import { date_read, localDays, partOf } from './dates';
-import { dressedNumber } from './dressed';
-import { eitherNumber, eitherSplit, splitMeasure, unitAt, unitEnd } from './measures';
-import { hoursOf } from './times';
+import { date_read, toLocalDays, extractDatePart } from './dates';
+import { parseFormattedNumber } from './formatted-number';
+import { parseEitherDecimal, parseMeasureEitherDecimal, splitMeasure, loadUnitStart, loadUnitEnd } from './measures';
+import { parseHours } from './times';
 import { storeLabel } from './labels';
 import { log64 } from '../math';
-import { fits, numberOf, subtractOffset } from './number';
-import { western, westernAt } from './western';
+import { isFiniteF32, parseNumber, subtractOffset } from './number';
+import { toAscii, asciiBuffer } from './to-ascii';
 import { text_bag, word_documents } from './words';
 
 /** Offsets in `state` of text_bag's buffers (words.ts): `word` and `found`. */
 const WORD: usize = 2048;
-const FOUND: usize = 2032;
+const COUNTERS: usize = 2032;
 
 /** Address of a thread's `where` array in a table of words (words.ts). */
 @inline
-function marksOf(table: usize, thread: i32): usize {
+function threadPositions(table: usize, thread: i32): usize {
   return <usize>load<u32>(table, 52) + ((<usize>thread * <usize>load<u32>(table, 24)) << 2);
 }
 
@@ -34,7 +34,7 @@ export function table_words(
   thread: i32, entriesMax: i32, index: usize, counts: usize,
 ): i32 {
   let p = text, line = 0, rows = 0;
-  store<i64>(state, 0, FOUND);
+  store<i64>(state, 0, COUNTERS);
   for (; p < end; line++) {
     let first = p;
     while (load<u8>(first) == 32 || (load<u8>(first) == 9 && delimiter != 9)) first++;
@@ -45,13 +45,13 @@ export function table_words(
     if (delimiter == 32) p = first;
     for (let field = 0; load<u8>(p) != 10; field++) {
       const q = readCell(p, state, delimiter);
-      if (q == 0) return refuse(state, OPEN_QUOTE, p, line, field);
+      if (q == 0) return fail(state, OPEN_QUOTE, p, line, field);
       if (field == column) {
-        const found = text_bag(
-          cellAt(state), cellEnd(state), table, marksOf(table, thread), state + WORD, state + FOUND,
+        const wordCount = text_bag(
+          loadCellStart(state), loadCellEnd(state), table, threadPositions(table, thread), state + WORD, state + COUNTERS,
           entriesMax, index, counts,
         );
-        word_documents(found, table, index);
+        word_documents(wordCount, table, index);
       }
       p = load<u8>(q) == 10 ? q : nextCell(q, delimiter);
     }
@@ -78,11 +78,11 @@ const MINUTES: i32 = 4;
 /** Any cell, even a number, may be a code for a missing value. */
 const CODES: i32 = 8;
 /** Rows in which this cell is missing are skipped, like rows without a label. */
-const NEEDED: i32 = 16;
+const REQUIRED: i32 = 16;
 /** The label is a date. */
 const DATED: i32 = 32;
 /** A date part is one-hot encoded. */
-const APART: i32 = 64;
+const ONE_HOT: i32 = 64;
 /** The f64 in field 20 is subtracted from a number or date. The statistics are those of the differences. */
 const SHIFTED: i32 = 128;
 const SKIP: i32 = 0;
@@ -109,47 +109,49 @@ const PLAN: usize = 32;
 /** All forms of dates.ts except bare years: a stray 12 is a typo, not a year. */
 const ANY_DATE: i32 = 895;
 
-/** Values of `gaps`, for missing cells: KEEP_GAPS imputes them later, 1 skips the row, REFUSE_GAPS is an error. */
-const KEEP_GAPS: i32 = 0;
-const REFUSE_GAPS: i32 = 2;
+/**
+ * Values of `gaps`, for missing cells: IMPUTE_MISSING imputes them later, 1 skips the row, REJECT_MISSING is an error.
+ */
+const IMPUTE_MISSING: i32 = 0;
+const REJECT_MISSING: i32 = 2;
 
-/** Statistics that `table_encode` keeps, 96 bytes per record of the plan. Previous values let takeBack undo a line. */
+/** Statistics that `table_encode` keeps, 96 bytes per record of the plan. Previous values let rollBackLine undo a line. */
 //    0 f64 sum   8 f64 count of numbers   16 i32 unreadable cells
 //   20 i32 line, 24 u32 address, 28 i32 bytes of the first unreadable cell
 //   32 f64 previous sum   40 i32 line of the last number + 1
 //   48 f64 minimum   56 f64 maximum   64 f64 the last date
 //   72 f64 previous minimum   80 f64 previous maximum   88 i32, 92 i32 lines that changed them + 1
-const TALLY: usize = 96;
+const STATS_BYTES: usize = 96;
 const DATE: usize = 64;
 
 /** Adds a number from this line to its record's statistics. */
 @inline
-function addNumber(tally: usize, value: f64, line: i32): void {
-  const before = load<f64>(tally);
-  store<f64>(tally, before + value);
-  store<f64>(tally, load<f64>(tally, 8) + 1, 8);
-  store<f64>(tally, before, 32);
-  store<i32>(tally, line + 1, 40);
-  if (value < load<f64>(tally, 48)) {
-    store<f64>(tally, load<f64>(tally, 48), 72);
-    store<f64>(tally, value, 48);
-    store<i32>(tally, line + 1, 88);
+function addNumber(stats: usize, value: f64, line: i32): void {
+  const before = load<f64>(stats);
+  store<f64>(stats, before + value);
+  store<f64>(stats, load<f64>(stats, 8) + 1, 8);
+  store<f64>(stats, before, 32);
+  store<i32>(stats, line + 1, 40);
+  if (value < load<f64>(stats, 48)) {
+    store<f64>(stats, load<f64>(stats, 48), 72);
+    store<f64>(stats, value, 48);
+    store<i32>(stats, line + 1, 88);
   }
-  if (value > load<f64>(tally, 56)) {
-    store<f64>(tally, load<f64>(tally, 56), 80);
-    store<f64>(tally, value, 56);
-    store<i32>(tally, line + 1, 92);
+  if (value > load<f64>(stats, 56)) {
+    store<f64>(stats, load<f64>(stats, 56), 80);
+    store<f64>(stats, value, 56);
+    store<i32>(stats, line + 1, 92);
   }
 }
 
 /** Removes the numbers of a skipped line from the statistics, so that they do not change the means. */
-function takeBack(tallies: usize, records: i32, line: i32): void {
-  for (let tally = tallies, end = tallies + <usize>records * TALLY; tally < end; tally += TALLY) {
-    if (load<i32>(tally, 40) != line + 1) continue;
-    store<f64>(tally, load<f64>(tally, 32));
-    store<f64>(tally, load<f64>(tally, 8) - 1, 8);
-    if (load<i32>(tally, 88) == line + 1) store<f64>(tally, load<f64>(tally, 72), 48);
-    if (load<i32>(tally, 92) == line + 1) store<f64>(tally, load<f64>(tally, 80), 56);
+function rollBackLine(allStats: usize, records: i32, line: i32): void {
+  for (let stats = allStats, end = allStats + <usize>records * STATS_BYTES; stats < end; stats += STATS_BYTES) {
+    if (load<i32>(stats, 40) != line + 1) continue;
+    store<f64>(stats, load<f64>(stats, 32));
+    store<f64>(stats, load<f64>(stats, 8) - 1, 8);
+    if (load<i32>(stats, 88) == line + 1) store<f64>(stats, load<f64>(stats, 72), 48);
+    if (load<i32>(stats, 92) == line + 1) store<f64>(stats, load<f64>(stats, 80), 56);
   }
 }
 
@@ -158,10 +160,10 @@ const KNOWN_SLOTS: usize = 64;
 const KNOWN: usize = 32;
 
 /**
- * Special values of `to` for known texts in a numeric column. NOTHING: the text means a missing value. UNIT: it is the
+ * Special values of `to` for known texts in a numeric column. MISSING: the text means a missing value. UNIT: it is the
  * column's unit. VALUE: it stands for a number.
  */
-const NOTHING: i32 = -2;
+const MISSING: i32 = -2;
 const UNIT: i32 = -3;
 const VALUE: i32 = -4;
 
@@ -173,29 +175,29 @@ export function table_know(
   table: usize, column: i32, at: usize, bytes: i32, to: i32, value: f64,
 ): void {
   const mask: u64 = load<u32>(table, 4), entries = table + KNOWN_SLOTS + (<usize>(mask + 1) << 2);
-  const hash = hashText(at, at + bytes, column), found = load<i32>(table);
+  const hash = hashText(at, at + bytes, column), entryCount = load<i32>(table);
   let slot = hash & mask;
   while (load<i32>(table + KNOWN_SLOTS + (<usize>slot << 2)) != 0) slot = (slot + 1) & mask;
-  const place = entries + <usize>found * KNOWN;
-  store<u32>(place, <u32>at);
-  store<i32>(place, bytes, 4);
-  store<u64>(place, hash, 8);
-  store<i32>(place, column, 16);
-  store<i32>(place, to, 20);
-  store<f64>(place, value, 24);
-  store<i32>(table + KNOWN_SLOTS + (<usize>slot << 2), found + 1);
-  store<i32>(table, found + 1);
+  const record = entries + <usize>entryCount * KNOWN;
+  store<u32>(record, <u32>at);
+  store<i32>(record, bytes, 4);
+  store<u64>(record, hash, 8);
+  store<i32>(record, column, 16);
+  store<i32>(record, to, 20);
+  store<f64>(record, value, 24);
+  store<i32>(table + KNOWN_SLOTS + (<usize>slot << 2), entryCount + 1);
+  store<i32>(table, entryCount + 1);
 }
 
 /** Returns the entry of a text of a column, or 0 if it is unknown. */
-export function known(table: usize, column: i32, at: usize, end: usize): usize {
+export function findKnownText(table: usize, column: i32, at: usize, end: usize): usize {
   const mask: u64 = load<u32>(table, 4), entries = table + KNOWN_SLOTS + (<usize>(mask + 1) << 2);
   const hash = hashText(at, end, column), bytes = end - at;
   let slot = hash & mask, entry = load<i32>(table + KNOWN_SLOTS + (<usize>slot << 2));
   while (entry != 0) {
-    const place = entries + <usize>(entry - 1) * KNOWN;
-    if (load<u64>(place, 8) == hash && load<i32>(place, 4) == <i32>bytes) {
-      if (load<i32>(place, 16) == column && sameText(load<u32>(place), at, bytes)) return place;
+    const record = entries + <usize>(entry - 1) * KNOWN;
+    if (load<u64>(record, 8) == hash && load<i32>(record, 4) == <i32>bytes) {
+      if (load<i32>(record, 16) == column && isSameText(load<u32>(record), at, bytes)) return record;
     }
     slot = (slot + 1) & mask;
     entry = load<i32>(table + KNOWN_SLOTS + (<usize>slot << 2));
@@ -204,49 +206,49 @@ export function known(table: usize, column: i32, at: usize, end: usize): usize {
 }
 
 /** Looks up the text [at, end) under column 0, and writes its value (f64) to `to`. Returns false if it is unknown. */
-export function knownValue(table: usize, at: usize, end: usize, to: usize): bool {
-  const entry = known(table, 0, at, end);
+export function readKnownValue(table: usize, at: usize, end: usize, to: usize): bool {
+  const entry = findKnownText(table, 0, at, end);
   if (entry != 0) store<f64>(to, load<f64>(entry, 24));
   return entry != 0;
 }
 
-function noteWrong(tally: usize, at: usize, end: usize, line: i32): void {
-  if (load<i32>(tally, 16) == 0) {
-    store<i32>(tally, line, 20);
-    store<u32>(tally, <u32>at, 24);
-    store<i32>(tally, <i32>(end - at), 28);
+function recordUnreadable(stats: usize, at: usize, end: usize, line: i32): void {
+  if (load<i32>(stats, 16) == 0) {
+    store<i32>(stats, line, 20);
+    store<u32>(stats, <u32>at, 24);
+    store<i32>(stats, <i32>(end - at), 28);
   }
-  count(tally + 16);
+  increment(stats + 16);
 }
 
 /**
  * Parses the cell [at, end) as a number, or returns NaN. The cell must use the decimal sign or date form given in its
- * plan record, `todo`. With the flag RECORDED other forms are accepted too, and the given one is only tried first.
+ * plan record, `step`. With the flag RECORDED other forms are accepted too, and the given one is only tried first.
  */
-function valueOf(
-  at: usize, end: usize, todo: usize, table: usize, column: i32, state: usize,
+function parseCellValue(
+  at: usize, end: usize, step: usize, table: usize, column: i32, state: usize,
 ): f64 {
-  const form = load<i32>(todo, 8), flags = load<i32>(todo, 16), isRecorded = (flags & RECORDED) != 0;
-  const plain = western(at, end, state);
-  if (plain != 0) {
-    at = westernAt(state);
-    end = plain;
+  const form = load<i32>(step, 8), flags = load<i32>(step, 16), isRecorded = (flags & RECORDED) != 0;
+  const asciiEnd = toAscii(at, end, state);
+  if (asciiEnd != 0) {
+    at = asciiBuffer(state);
+    end = asciiEnd;
   }
-  if (load<i32>(todo) == AS_DATE || (flags & DATED) != 0) {
-    const found = date_read(at, end, form, state) != 0 || (isRecorded && date_read(at, end, ANY_DATE, state) != 0);
-    return found ? load<f64>(state, NUMBER) : NaN;
+  if (load<i32>(step) == AS_DATE || (flags & DATED) != 0) {
+    const isDate = date_read(at, end, form, state) != 0 || (isRecorded && date_read(at, end, ANY_DATE, state) != 0);
+    return isDate ? load<f64>(state, NUMBER) : NaN;
   }
-  if (!isRecorded) return dressedNumber(at, end, state, form);
-  const value = eitherNumber(at, end, state, form);
+  if (!isRecorded) return parseFormattedNumber(at, end, state, form);
+  const value = parseEitherDecimal(at, end, state, form);
   if (value == value) return value;
-  if ((flags & TIMES) != 0) return hoursOf(at, end, (flags & MINUTES) != 0);
+  if ((flags & TIMES) != 0) return parseHours(at, end, (flags & MINUTES) != 0);
   if (!splitMeasure(at, end, state)) return NaN;
-  const unit = unitAt(state), behind = unitEnd(state);
-  if (unit != behind) {
-    const entry = known(table, column, unit, behind);
+  const unit = loadUnitStart(state), unitStop = loadUnitEnd(state);
+  if (unit != unitStop) {
+    const entry = findKnownText(table, column, unit, unitStop);
     if (entry == 0 || load<i32>(entry, 20) != UNIT) return NaN;
   }
-  return eitherSplit(state, form);
+  return parseMeasureEitherDecimal(state, form);
 }
 
 /**
@@ -267,13 +269,13 @@ export function table_encode(
   labels: usize, tallies: usize, target: usize, rowStart: usize, index: usize, x: usize, ids: usize,
   exact: usize, exactFrom: i32, exactCount: i32,
 ): i32 {
-  let p = text, line = 0, rows = 0, n = 0, bytesOnly = 1, unlabelled = 0, gapped = 0;
-  store<i64>(state, 0, FOUND);
-  openEnds(state, delimiter);
-  memory.fill(tallies, 0, <usize>records * TALLY);
-  for (let tally = tallies, last = tallies + <usize>records * TALLY; tally < last; tally += TALLY) {
-    store<f64>(tally, Infinity, 48);
-    store<f64>(tally, -Infinity, 56);
+  let p = text, line = 0, rows = 0, n = 0, bytesOnly = 1, unlabelled = 0, incomplete = 0;
+  store<i64>(state, 0, COUNTERS);
+  setDelimiter(state, delimiter);
+  memory.fill(tallies, 0, <usize>records * STATS_BYTES);
+  for (let stats = tallies, last = tallies + <usize>records * STATS_BYTES; stats < last; stats += STATS_BYTES) {
+    store<f64>(stats, Infinity, 48);
+    store<f64>(stats, -Infinity, 56);
   }
   const sparse = stride == 0;
   if (sparse) store<i32>(rowStart, 0);
@@ -288,17 +290,17 @@ export function table_encode(
     }
     if (delimiter == 32) p = first;
     if (rows >= rowsMax || n + 2 * records > entriesMax) break;
-    const row = x + (<usize>rows * stride << 2), place = target + (<usize>rows << 2);
-    for (let cells = row, behind = row + (<usize>stride << 2); cells < behind; cells += 16) {
+    const row = x + (<usize>rows * stride << 2), labelCell = target + (<usize>rows << 2);
+    for (let cells = row, rowEnd = row + (<usize>stride << 2); cells < rowEnd; cells += 16) {
       v128.store(cells, i64x2.splat(0));
     }
-    store<i32>(place, -1);
+    store<i32>(labelCell, -1);
     for (let t = 0; t < exactCount; t++) store<f64>(exact + (<usize>(t * rowsMax + rows) << 3), NaN);
     const id = ids + (<usize>rows << 3), group = id + (<usize>rowsMax << 3);
     store<u64>(id, 0);
     store<u64>(group, 0);
     const entries = n;
-    let ended = false, hasLabel = labelled == 0, whole = true, isRow = true;
+    let ended = false, hasLabel = labelled == 0, isComplete = true, isRow = true;
     for (let column = 0; column < columns; column++) {
       // If a line has too few cells, the missing ones are empty.
       let at = p, last = p;
@@ -306,30 +308,30 @@ export function table_encode(
         let c: u32 = load<u8>(p), q: usize;
         if (c == 32) c = load<u8>(++at);
         if (isUnquoted(c)) {
-          q = textEnd(at, state);
+          q = findTextEnd(at, state);
           last = trimmedEnd(at, q);
         } else {
           q = readCell(p, state, delimiter);
-          if (q == 0) return refuse(state, OPEN_QUOTE, p, line, column);
-          at = cellAt(state);
-          last = cellEnd(state);
+          if (q == 0) return fail(state, OPEN_QUOTE, p, line, column);
+          at = loadCellStart(state);
+          last = loadCellEnd(state);
         }
         if (at < last) {
-          last = cellStop(at, last);
-          at = cellStart(at, last);
+          last = trimCellEnd(at, last);
+          at = trimCellStart(at, last);
         }
         ended = load<u8>(q) == 10;
         p = ended ? q : nextCell(q, delimiter);
         if (delimiter == 32) ended = load<u8>(p) == 10;
       }
       for (let record = column, next = 0; record >= 0; record = next - 1) {
-        const todo = plan + <usize>record * PLAN, tally = tallies + <usize>record * TALLY;
-        const operation = load<i32>(todo), to = load<i32>(todo, 4), form = load<i32>(todo, 8);
-        const flags = operation == AS_WORDS ? 0 : load<i32>(todo, 16);
-        next = load<i32>(todo, 28);
+        const step = plan + <usize>record * PLAN, stats = tallies + <usize>record * STATS_BYTES;
+        const operation = load<i32>(step), to = load<i32>(step, 4), form = load<i32>(step, 8);
+        const flags = operation == AS_WORDS ? 0 : load<i32>(step, 16);
+        next = load<i32>(step, 28);
         if (operation == SKIP) continue;
         if (operation == AS_ROW) {
-          if (known(table, record, at, last) != 0) isRow = false;
+          if (findKnownText(table, record, at, last) != 0) isRow = false;
           continue;
         }
         if (operation == AS_ID) {
@@ -339,82 +341,82 @@ export function table_encode(
           continue;
         }
         if (operation == AS_LABEL) {
-          if (at == last || (form == 0 && lacksLabel(at, last))) continue;
-          if (flags != 0 && known(table, record, at, last) != 0) continue;
-          if (!storeLabel(state, labels, labelsMax, labelBytesMax, at, last, line, column, place)) {
+          if (at == last || (form == 0 && isMissingLabel(at, last))) continue;
+          if (flags != 0 && findKnownText(table, record, at, last) != 0) continue;
+          if (!storeLabel(state, labels, labelsMax, labelBytesMax, at, last, line, column, labelCell)) {
             return load<i32>(state);
           }
           hasLabel = true;
           continue;
         }
         if (operation == AS_WORDS) {
-          const words: usize = load<u32>(todo, 16), map: usize = load<u32>(todo, 8), shift = load<i32>(todo, 20);
-          const found = text_bag(
-            at, last, words, marksOf(words, thread), state + WORD, state + FOUND, entriesMax - n,
+          const words: usize = load<u32>(step, 16), map: usize = load<u32>(step, 8), shift = load<i32>(step, 20);
+          const wordCount = text_bag(
+            at, last, words, threadPositions(words, thread), state + WORD, state + COUNTERS, entriesMax - n,
             index + (<usize>n << 2), x + (<usize>n << 2),
           );
-          if (found < 0) return refuse(state, NO_ROOM, at, line, column);
-          for (let i = n, all = n + found; i < all; i++) {
-            const word = load<i32>(index + (<usize>i << 2)), often = load<i32>(x + (<usize>i << 2));
-            const place = (map == 0 ? word : load<i32>(map + (<usize>word << 2))) - shift;
-            if (place < 0 || place >= load<i32>(todo, 24)) continue;
-            store<i32>(index + (<usize>n << 2), to + place);
-            store<f32>(x + (<usize>n << 2), <f32>often);
+          if (wordCount < 0) return fail(state, OUTPUT_FULL, at, line, column);
+          for (let i = n, all = n + wordCount; i < all; i++) {
+            const word = load<i32>(index + (<usize>i << 2)), occurrences = load<i32>(x + (<usize>i << 2));
+            const wordColumn = (map == 0 ? word : load<i32>(map + (<usize>word << 2))) - shift;
+            if (wordColumn < 0 || wordColumn >= load<i32>(step, 24)) continue;
+            store<i32>(index + (<usize>n << 2), to + wordColumn);
+            store<f32>(x + (<usize>n << 2), <f32>occurrences);
             n++;
           }
           continue;
         }
         const plain = form == 46 && (operation == AS_NUMBER || operation == AS_NUMBER_LABEL);
-        let value: f64 = plain ? numberOf(at, last, state) : NaN, out = to, missing = false;
+        let value: f64 = plain ? parseNumber(at, last, state) : NaN, out = to, missing = false;
         if (operation == AS_PART || operation == AS_SINCE) {
-          const date = operation == AS_SINCE ? load<i32>(todo, 20) : column;
-          value = load<f64>(tallies + <usize>date * TALLY, DATE);
-          if (operation == AS_SINCE) value -= load<f64>(tallies + <usize>form * TALLY, DATE);
-          else value = partOf(localDays(value, at, last), form);
-          if ((flags & APART) != 0) {
+          const date = operation == AS_SINCE ? load<i32>(step, 20) : column;
+          value = load<f64>(tallies + <usize>date * STATS_BYTES, DATE);
+          if (operation == AS_SINCE) value -= load<f64>(tallies + <usize>form * STATS_BYTES, DATE);
+          else value = extractDatePart(toLocalDays(value, at, last), form);
+          if ((flags & ONE_HOT) != 0) {
             if (value != value) continue;
             out += <i32>value;
             value = 1;
           }
         } else if (value != value || (flags & CODES) != 0) {
-          let entry: usize = operation == AS_TEXT || flags != 0 ? known(table, record, at, last) : 0;
-          const isCode = entry != 0 && load<i32>(entry, 20) == NOTHING;
+          let entry: usize = operation == AS_TEXT || flags != 0 ? findKnownText(table, record, at, last) : 0;
+          const isCode = entry != 0 && load<i32>(entry, 20) == MISSING;
           if (isCode) value = NaN;
           if (entry != 0 && load<i32>(entry, 20) == VALUE) value = load<f64>(entry, 24);
           if (isCode || operation != AS_TEXT) entry = 0;
           missing = isCode || (entry == 0 && value != value && isMissing(at, last));
-          if (missing && gaps != KEEP_GAPS && (flags & NEEDED) == 0) {
-            if (gaps == REFUSE_GAPS) return refuse(state, EMPTY_FIELD, at, line, column);
-            whole = false;
+          if (missing && gaps != IMPUTE_MISSING && (flags & REQUIRED) == 0) {
+            if (gaps == REJECT_MISSING) return fail(state, EMPTY_FIELD, at, line, column);
+            isComplete = false;
           }
           if (entry != 0) {
             out = load<i32>(entry, 20);
             value = load<f64>(entry, 24);
           } else if (value != value) {
             if (operation != AS_TEXT && !missing) {
-              value = valueOf(at, last, todo, table, record, state);
+              value = parseCellValue(at, last, step, table, record, state);
             }
-            if (value != value && !missing) noteWrong(tally, at, last, line);
+            if (value != value && !missing) recordUnreadable(stats, at, last, line);
             // Missing booleans are imputed with their mean later. Categories have a column for missing cells; an
             // unknown category sets no column.
             if (operation == AS_TEXT && to < 0) {
-              out = missing ? load<i32>(todo, 12) : -1;
+              out = missing ? load<i32>(step, 12) : -1;
               if (out < 0) continue;
               value = 1;
             }
           }
         }
         const filled = value == value;
-        if (operation == AS_DATE) store<f64>(tally, value, DATE);
-        if ((flags & SHIFTED) != 0) value = subtractOffset(value, load<f64>(todo, 20), at, last);
+        if (operation == AS_DATE) store<f64>(stats, value, DATE);
+        if ((flags & SHIFTED) != 0) value = subtractOffset(value, load<f64>(step, 20), at, last);
         // Skips the row if a required cell has no value. An unknown text is kept: it may be a new class.
-        if (!filled && (flags & NEEDED) != 0 && (missing || operation != AS_TEXT)) hasLabel = false;
+        if (!filled && (flags & REQUIRED) != 0 && (missing || operation != AS_TEXT)) hasLabel = false;
         if (filled) {
-          if (!fits(<f32>value)) return refuse(state, LARGE_NUMBER, at, line, column);
-          if (to >= 0) addNumber(tally, value, line);
+          if (!isFiniteF32(<f32>value)) return fail(state, LARGE_NUMBER, at, line, column);
+          if (to >= 0) addNumber(stats, value, line);
         }
         if (operation == AS_NUMBER_LABEL) {
-          store<f32>(place, <f32>value);
+          store<f32>(labelCell, <f32>value);
           if (exactCount != 0) store<f64>(exact + (<usize>rows << 3), value);
           if (filled) hasLabel = true;
           continue;
@@ -430,7 +432,7 @@ export function table_encode(
           store<f32>(x + (<usize>n << 2), v);
           n++;
         }
-        const flag = load<i32>(todo, 12);
+        const flag = load<i32>(step, 12);
         if (!filled && flag >= 0) {
           if (!sparse) store<f32>(row + (<usize>flag << 2), 1);
           else {
@@ -441,13 +443,13 @@ export function table_encode(
         }
       }
     }
-    p = ended ? p + 1 : behindRow(p, state, delimiter, columns, line);
+    p = ended ? p + 1 : skipRowEnd(p, state, delimiter, columns, line);
     if (p == 0) return load<i32>(state);
     line++;
-    if (!isRow || !hasLabel || !whole) {
-      takeBack(tallies, records, line - 1);
+    if (!isRow || !hasLabel || !isComplete) {
+      rollBackLine(tallies, records, line - 1);
       n = entries;
-      if (isRow && hasLabel) gapped++;
+      if (isRow && hasLabel) incomplete++;
       else if (isRow) unlabelled++;
       continue;
     }
@@ -456,7 +458,7 @@ export function table_encode(
   }
   store<u32>(state, <u32>p, 4);
   store<i32>(state, unlabelled, 28);
-  store<i32>(state, gapped, 36);
+  store<i32>(state, incomplete, 36);
   store<i32>(state, bytesOnly, 44);
   return finish(state, line, rows, n);
 }
@@ -494,9 +496,9 @@ export function table_weigh(
     for (let at = from; at < end; at += 4) {
       const word = load<i32>(index + at) - first;
       if (word < 0 || word >= count) continue;
-      const own = (1 + log64(<f64>load<f32>(value + at))) * <f64>load<f32>(rarity + (<usize>word << 2));
-      store<f32>(value + at, <f32>own);
-      squares += own * own;
+      const tfIdf = (1 + log64(<f64>load<f32>(value + at))) * <f64>load<f32>(rarity + (<usize>word << 2));
+      store<f32>(value + at, <f32>tfIdf);
+      squares += tfIdf * tfIdf;
     }
     const inverse = squares > 0 ? 1 / sqrt(squares) : 0;
     for (let at = from; at < end; at += 4) {
@@ -508,7 +510,7 @@ export function table_weigh(
 
 /** Loads values [j, j + 4) of a row of f32 or u8, as f32. */
 @inline
-function fourAt(row: usize, j: i32, bytes: bool): v128 {
+function loadFour(row: usize, j: i32, bytes: bool): v128 {
   if (!bytes) return v128.load(row + (<usize>j << 2));
   const four = i16x8.extend_low_i8x16_u(v128.load32_zero(row + j));
   return f32x4.convert_i32x4_s(i32x4.extend_low_i16x8_u(four));
@@ -519,7 +521,7 @@ export function table_sums(rows: i32, stride: i32, bytes: i32, x: usize, sums: u
   for (let i = 0; i < rows; i++) {
     const row = x + <usize>i * stride * (bytes != 0 ? 1 : 4);
     for (let j = 0; j < stride; j += 4) {
-      const v = fourAt(row, j, bytes != 0), sum = sums + (<usize>j << 3);
+      const v = loadFour(row, j, bytes != 0), sum = sums + (<usize>j << 3);
       const low = f64x2.promote_low_f32x4(v);
       const high = f64x2.promote_low_f32x4(i32x4.shuffle(v, v, 2, 3, 2, 3));
       v128.store(sum, f64x2.add(v128.load(sum), low));
@@ -542,15 +544,15 @@ function addWeighted(sum: usize, weight: f64, v: f64): void {
 export function table_weighted_rows(
   rows: i32, columns: i32, stride: i32, bytes: i32, x: usize, weight: i32, sums: usize,
 ): void {
-  const all = sums + (<usize>columns << 4);
+  const weightSum = sums + (<usize>columns << 4);
   for (let i = 0; i < rows; i++) {
     const row = x + <usize>i * stride * (bytes != 0 ? 1 : 4);
-    const own: f64 = bytes != 0 ? load<u8>(row + weight) : load<f32>(row + (<usize>weight << 2));
-    if (!(own > 0)) continue;
-    store<f64>(all, load<f64>(all) + own);
+    const rowWeight: f64 = bytes != 0 ? load<u8>(row + weight) : load<f32>(row + (<usize>weight << 2));
+    if (!(rowWeight > 0)) continue;
+    store<f64>(weightSum, load<f64>(weightSum) + rowWeight);
     for (let j = 0; j < columns; j++) {
       const v: f64 = bytes != 0 ? load<u8>(row + j) : load<f32>(row + (<usize>j << 2));
-      addWeighted(sums + (<usize>j << 4), own, v);
+      addWeighted(sums + (<usize>j << 4), rowWeight, v);
     }
   }
 }
@@ -559,18 +561,18 @@ export function table_weighted_rows(
 export function table_weighted_entries(
   rows: i32, columns: i32, rowStart: usize, index: usize, value: usize, weight: i32, sums: usize,
 ): void {
-  const all = sums + (<usize>columns << 4);
+  const weightSum = sums + (<usize>columns << 4);
   for (let i = 0; i < rows; i++) {
     const from = load<i32>(rowStart + (<usize>i << 2)), end = load<i32>(rowStart + (<usize>i << 2), 4);
-    let own: f64 = 0;
+    let rowWeight: f64 = 0;
     for (let at = from; at < end; at++) {
-      if (load<i32>(index + (<usize>at << 2)) == weight) own = load<f32>(value + (<usize>at << 2));
+      if (load<i32>(index + (<usize>at << 2)) == weight) rowWeight = load<f32>(value + (<usize>at << 2));
     }
-    if (!(own > 0)) continue;
-    store<f64>(all, load<f64>(all) + own);
+    if (!(rowWeight > 0)) continue;
+    store<f64>(weightSum, load<f64>(weightSum) + rowWeight);
     for (let at = from; at < end; at++) {
       const column = <usize>load<i32>(index + (<usize>at << 2));
-      addWeighted(sums + (column << 4), own, load<f32>(value + (<usize>at << 2)));
+      addWeighted(sums + (column << 4), rowWeight, load<f32>(value + (<usize>at << 2)));
     }
   }
 }

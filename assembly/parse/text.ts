@@ -1,27 +1,27 @@
 // Parses documents, one per line. The text is the whole line, or one field of a delimited line, which may also have
 // fields for a label, a date and a name. In a table of counts, each column is a word.
-import { countOf } from './bags';
-import { cellAt, cellEnd, isMissing, readCell, small } from './cells';
+import { toCount } from './bags';
+import { loadCellStart, loadCellEnd, isMissing, readCell, packLowercase } from './cells';
 import {
-  BAD_COUNT, BAD_DATE, EMPTY_FIELD, FEW_FIELDS, MANY_FIELDS, NOTES, NO_ROOM, NUMBER, OPEN_QUOTE, finish, isBlank,
-  lineEnd, refuse, skipBlanks, skipLine,
+  BAD_COUNT, BAD_DATE, EMPTY_FIELD, FEW_FIELDS, MANY_FIELDS, NOTES, OUTPUT_FULL, NUMBER, OPEN_QUOTE, finish, isBlank,
+  lineEnd, fail, skipBlanks, skipLine,
 } from './codes';
-import { DAY_FIRST, MONTH_FIRST, YEAR, date_read, yearsOf } from './dates';
+import { DAY_FIRST, MONTH_FIRST, YEAR, date_read, daysToYears } from './dates';
 import { storeLabel } from './labels';
 import { readNumber } from './number';
 import { text_bag } from './words';
 
 /** Offsets in `state` of text_bag's buffers: the counts of unknown words and invalid UTF-8 bytes, and a word. */
-const FOUND: usize = 72;
+const COUNTERS: usize = 72;
 const WORD: usize = 128;
 /** Bit of the notes for an ambiguous date. The lower bits are the date forms. */
-const EITHER: i32 = 1024;
+const AMBIGUOUS_DATE: i32 = 1024;
 /** The text `none`, which Python writes for missing values. */
 const NONE: u64 = 0x656e6f6e;
 
 @inline
 function begin(state: usize, rowStart: usize): void {
-  store<i64>(state, 0, FOUND);
+  store<i64>(state, 0, COUNTERS);
   store<i32>(state, 0, NOTES);
   store<i32>(rowStart, 0);
 }
@@ -35,12 +35,12 @@ export function parse_text(
   begin(state, rowStart);
   while (p < end) {
     const last = skipLine(p), at = <usize>n << 2;
-    if (rows >= rowsMax) return refuse(state, NO_ROOM, p, rows, 0);
-    const found = text_bag(
-      p, last, table, where, state + WORD, state + FOUND, entriesMax - n, index + at, value + at,
+    if (rows >= rowsMax) return fail(state, OUTPUT_FULL, p, rows, 0);
+    const wordCount = text_bag(
+      p, last, table, where, state + WORD, state + COUNTERS, entriesMax - n, index + at, value + at,
     );
-    if (found < 0) return refuse(state, NO_ROOM, p, rows, 0);
-    n += found;
+    if (wordCount < 0) return fail(state, OUTPUT_FULL, p, rows, 0);
+    n += wordCount;
     store<i32>(target + (<usize>rows << 2), -1);
     rows++;
     store<i32>(rowStart + (<usize>rows << 2), n);
@@ -56,12 +56,12 @@ export function parse_text(
 function readYears(p: usize, end: usize, forms: i32, state: usize): f64 {
   while (p < end && isBlank(load<u8>(p))) p++;
   while (end > p && isBlank(load<u8>(end - 1))) end--;
-  if (isMissing(p, end) || small(p, end) == NONE) return NaN;
-  const found = date_read(p, end, forms, state);
-  if (found == 0) return -Infinity;
-  const note = found == (DAY_FIRST | MONTH_FIRST) ? EITHER : found;
+  if (isMissing(p, end) || packLowercase(p, end) == NONE) return NaN;
+  const matched = date_read(p, end, forms, state);
+  if (matched == 0) return -Infinity;
+  const note = matched == (DAY_FIRST | MONTH_FIRST) ? AMBIGUOUS_DATE : matched;
   store<i32>(state, load<i32>(state, NOTES) | note, NOTES);
-  if (found != YEAR) return yearsOf(load<f64>(state, NUMBER));
+  if (matched != YEAR) return daysToYears(load<f64>(state, NUMBER));
   readNumber(p, state);
   return load<f64>(state, NUMBER);
 }
@@ -70,14 +70,16 @@ function readYears(p: usize, end: usize, forms: i32, state: usize): f64 {
 function readCount(p: usize, end: usize, countMax: i32, state: usize): i32 {
   while (p < end && isBlank(load<u8>(p))) p++;
   if (p >= end) return 0;
-  const behind = readNumber(p, state);
-  if (behind == 0 || behind > end || (behind < end && skipBlanks(behind) < end)) return -1;
-  return countOf(load<f64>(state, NUMBER), countMax);
+  const numberEnd = readNumber(p, state);
+  if (numberEnd == 0 || numberEnd > end || (numberEnd < end && skipBlanks(numberEnd) < end)) return -1;
+  return toCount(load<f64>(state, NUMBER), countMax);
 }
 
-/** Bits of `lenient`. Ignoring an invalid date or label sets the bit PASSED · DATES or PASSED · LABELS in the notes. */
+/**
+ * Bits of `lenient`. Ignoring an invalid date or label sets the bit IGNORED · DATES or IGNORED · LABELS in the notes.
+ */
 const DATES: i32 = 1, LABELS: i32 = 2;
-const PASSED: i32 = 2048;
+const IGNORED: i32 = 2048;
 
 /**
  * Parses documents from lines with `columns` fields. The fields for label, date and name are optional (−1). The text is
@@ -102,57 +104,57 @@ export function parse_documents(
       p = skipLine(p) + 1;
       continue;
     }
-    if (rows >= rowsMax) return refuse(state, NO_ROOM, p, line, 0);
-    const place = <usize>rows << 2;
-    store<i32>(target + place, -1);
-    store<f32>(dates + place, NaN);
-    store<u64>(names + (place << 1), 0);
+    if (rows >= rowsMax) return fail(state, OUTPUT_FULL, p, line, 0);
+    const offset = <usize>rows << 2;
+    store<i32>(target + offset, -1);
+    store<f32>(dates + offset, NaN);
+    store<u64>(names + (offset << 1), 0);
     for (let field = 0, word = 0; field < columns; field++) {
       const at = p, isCount = countMax != 0 && field != nameField && field != labelField;
       let times = <i32>load<u8>(p) - 48;
       // Most counts are a single digit.
       const isDigit = isCount && <u32>times <= 9 && load<u8>(p, 1) == delimiter;
       p = isDigit ? p + 1 : readCell(p, state, delimiter);
-      if (p == 0) return refuse(state, OPEN_QUOTE, at, line, field);
-      const from = cellAt(state), to = cellEnd(state), entry = <usize>n << 2;
+      if (p == 0) return fail(state, OPEN_QUOTE, at, line, field);
+      const from = loadCellStart(state), to = loadCellEnd(state), entry = <usize>n << 2;
       if (isCount) {
         if (!isDigit) times = readCount(from, to, countMax, state);
-        if (times < 0) return refuse(state, BAD_COUNT, at, line, field);
+        if (times < 0) return fail(state, BAD_COUNT, at, line, field);
         if (times > 0) {
-          if (n >= entriesMax) return refuse(state, NO_ROOM, p, line, 0);
+          if (n >= entriesMax) return fail(state, OUTPUT_FULL, p, line, 0);
           store<i32>(index + entry, word);
           store<i32>(value + entry, times);
           n++;
         }
         word++;
       } else if (field == textField) {
-        const found = text_bag(
-          from, to, table, where, state + WORD, state + FOUND, entriesMax - n, index + entry,
+        const wordCount = text_bag(
+          from, to, table, where, state + WORD, state + COUNTERS, entriesMax - n, index + entry,
           value + entry,
         );
-        if (found < 0) return refuse(state, NO_ROOM, at, line, 0);
-        n += found;
+        if (wordCount < 0) return fail(state, OUTPUT_FULL, at, line, 0);
+        n += wordCount;
       } else if (field == dateField) {
         let date = readYears(from, to, forms, state);
         if (date == -Infinity) {
-          if ((lenient & DATES) == 0) return refuse(state, BAD_DATE, at, line, field);
-          notes |= PASSED * DATES;
+          if ((lenient & DATES) == 0) return fail(state, BAD_DATE, at, line, field);
+          notes |= IGNORED * DATES;
           date = NaN;
         }
-        store<f32>(dates + place, <f32>date);
+        store<f32>(dates + offset, <f32>date);
       } else if (field == nameField) {
-        store<u32>(names + (place << 1), <u32>from);
-        store<u32>(names + (place << 1), <u32>to, 4);
+        store<u32>(names + (offset << 1), <u32>from);
+        store<u32>(names + (offset << 1), <u32>to, 4);
       } else if (field == labelField) {
         const isEmpty = to == from;
-        if (isEmpty || !storeLabel(state, labels, labelsMax, labelBytesMax, from, to, line, field, target + place)) {
-          if ((lenient & LABELS) == 0) return isEmpty ? refuse(state, EMPTY_FIELD, at, line, field) : load<i32>(state);
-          notes |= PASSED * LABELS;
+        if (isEmpty || !storeLabel(state, labels, labelsMax, labelBytesMax, from, to, line, field, target + offset)) {
+          if ((lenient & LABELS) == 0) return isEmpty ? fail(state, EMPTY_FIELD, at, line, field) : load<i32>(state);
+          notes |= IGNORED * LABELS;
         }
       }
       const ended = load<u8>(p) == 10;
-      if (ended && field + 1 < columns) return refuse(state, FEW_FIELDS, p, line, field + 1);
-      if (!ended && field + 1 == columns) return refuse(state, MANY_FIELDS, p, line, columns);
+      if (ended && field + 1 < columns) return fail(state, FEW_FIELDS, p, line, field + 1);
+      if (!ended && field + 1 == columns) return fail(state, MANY_FIELDS, p, line, columns);
       if (!ended) p++;
     }
     p = skipLine(p) + 1;

@@ -1,76 +1,76 @@
 // Reads times of day and durations as hours: 14:30 · 2:30 PM · 36:10:00.5 · 1h 20m · PT1H20M · 2 days 03:00:00
-import { small } from './cells';
-import { byteAt, digitsAt, lettersAt } from './letters';
+import { packLowercase } from './cells';
+import { peekByte, countDigits, countLetters } from './letters';
 
 /** The value of the n digits at p. */
-function integerAt(p: usize, n: i32): f64 {
+function parseInteger(p: usize, n: i32): f64 {
   let value: f64 = 0;
   for (let i = 0; i < n; i++) value = value * 10 + <f64>(<i32>load<u8>(p + i) - 48);
   return value;
 }
 
 /** The digits after the point or comma at p, as a fraction. */
-function shareAt(p: usize, end: usize): f64 {
-  const n = min(digitsAt(p + 1, end), 15);
+function parseFraction(p: usize, end: usize): f64 {
+  const n = min(countDigits(p + 1, end), 15);
   let unit: f64 = 1;
   for (let i = 0; i < n; i++) unit *= 10;
-  return integerAt(p + 1, n) / unit;
+  return parseInteger(p + 1, n) / unit;
 }
 
 /** Returns 0 for am and 12 for pm, or −1 for other words. */
-function halfOfDay(p: usize, end: usize): i32 {
-  const word = small(p, end);
+function parseMeridiem(p: usize, end: usize): i32 {
+  const word = packLowercase(p, end);
   return word == 0x6d61 || word == 0x2e6d2e61 ? 0 : word == 0x6d70 || word == 0x2e6d2e70 ? 12 : -1;
 }
 
 /** The hours of 14:30, 2:30 PM or 36:10:00.5, with n digits before the first colon. */
 function colonHours(p: usize, n: i32, end: usize, minutesFirst: bool): f64 {
-  const first = integerAt(p, n);
+  const first = parseInteger(p, n);
   p += n + 1;
-  if (digitsAt(p, end) != 2) return NaN;
-  const second = integerAt(p, 2);
+  if (countDigits(p, end) != 2) return NaN;
+  const second = parseInteger(p, 2);
   p += 2;
   let third: f64 = 0;
-  const hasThird = byteAt(p, end) == 58;
+  const hasThird = peekByte(p, end) == 58;
   if (hasThird) {
-    if (digitsAt(p + 1, end) != 2) return NaN;
-    third = integerAt(p + 1, 2);
+    if (countDigits(p + 1, end) != 2) return NaN;
+    third = parseInteger(p + 1, 2);
     p += 3;
   }
-  const point = byteAt(p, end);
-  const hasShare = point == 46 || point == 44;
-  let share: f64 = 0;
-  if (hasShare) {
-    const digits = digitsAt(p + 1, end);
+  const point = peekByte(p, end);
+  const hasFraction = point == 46 || point == 44;
+  let fraction: f64 = 0;
+  if (hasFraction) {
+    const digits = countDigits(p + 1, end);
     if (digits == 0) return NaN;
-    share = shareAt(p, end);
+    fraction = parseFraction(p, end);
     p += digits + 1;
   }
   if (second > 59 || third > 60) return NaN;
   // Only seconds can have a fraction, so 12:30.5 means minutes and seconds.
-  if (!hasThird && (minutesFirst || hasShare)) return (first * 60 + second + share) / 3600;
-  const hours = first + (second * 60 + third + share) / 3600;
-  while (byteAt(p, end) == 32) p++;
+  if (!hasThird && (minutesFirst || hasFraction)) return (first * 60 + second + fraction) / 3600;
+  const hours = first + (second * 60 + third + fraction) / 3600;
+  while (peekByte(p, end) == 32) p++;
   if (p == end) return hours;
-  const half = halfOfDay(p, end);
-  if (half < 0 || first < 1 || first > 12) return NaN;
-  return hours + <f64>half - (first == 12 ? 12 : 0);
+  const meridiem = parseMeridiem(p, end);
+  if (meridiem < 0 || first < 1 || first > 12) return NaN;
+  return hours + <f64>meridiem - (first == 12 ? 12 : 0);
 }
 
 /** Classifies a time: 1 for 1:02:15; 2 for 59:30, whose first number cannot be an hour of the day; else 0. */
-export function colonsOf(p: usize, end: usize): i32 {
-  const n = digitsAt(p, end);
-  if (n == 0 || byteAt(p + n, end) != 58) return 0;
-  if (byteAt(p + n + 3, end) == 58) return 1;
-  return integerAt(p, n) > 23 ? 2 : 0;
+export function classifyTime(p: usize, end: usize): i32 {
+  const n = countDigits(p, end);
+  if (n == 0 || peekByte(p + n, end) != 58) return 0;
+  if (peekByte(p + n + 3, end) == 58) return 1;
+  return parseInteger(p, n) > 23 ? 2 : 0;
 }
 
 /**
- * Hours per unit for the unit name [p, end), or NaN for other words. M means minutes; hoursOf rejects it before the T
+ * Hours per unit for the unit name [p, end), or NaN for other words. M means minutes; parseHours rejects it before the T
  * of an ISO duration, where it means months.
  */
 function unitHours(p: usize, end: usize): f64 {
-  switch (small(p, end)) {
+  switch (packLowercase(p, end)) {
     case 0x77: // w
     case 0x6b656577: // week
     case 0x736b656577: // weeks
@@ -107,14 +107,14 @@ function unitHours(p: usize, end: usize): f64 {
  * Parses the trimmed text [p, end), a time of day or a duration, as hours; or returns NaN. 59:30 is hours and minutes,
  * or with `minutesFirst` minutes and seconds.
  */
-export function hoursOf(p: usize, end: usize, minutesFirst: bool): f64 {
-  const negative = byteAt(p, end) == 45;
+export function parseHours(p: usize, end: usize, minutesFirst: bool): f64 {
+  const negative = peekByte(p, end) == 45;
   if (negative) p++;
-  const isPeriod = (byteAt(p, end) | 32) == 112;
+  const isPeriod = (peekByte(p, end) | 32) == 112;
   let hours: f64 = 0, parts = 0, hasTime = !isPeriod;
   if (isPeriod) p++;
   while (p < end) {
-    const c = byteAt(p, end);
+    const c = peekByte(p, end);
     if (c == 32 || (c == 44 && parts > 0)) {
       p++;
       continue;
@@ -124,30 +124,30 @@ export function hoursOf(p: usize, end: usize, minutesFirst: bool): f64 {
       p++;
       continue;
     }
-    const n = digitsAt(p, end);
+    const n = countDigits(p, end);
     if (n == 0 || n > 6) return NaN;
-    if (byteAt(p + n, end) == 58) {
+    if (peekByte(p + n, end) == 58) {
       const clock = colonHours(p, n, end, minutesFirst && parts == 0);
       return negative ? -hours - clock : hours + clock;
     }
-    let value = integerAt(p, n);
+    let value = parseInteger(p, n);
     p += n;
-    const point = byteAt(p, end), digits = point == 46 || point == 44 ? digitsAt(p + 1, end) : 0;
+    const point = peekByte(p, end), digits = point == 46 || point == 44 ? countDigits(p + 1, end) : 0;
     if (digits > 0) {
-      value += shareAt(p, end);
+      value += parseFraction(p, end);
       p += digits + 1;
     }
-    while (byteAt(p, end) == 32) p++;
+    while (peekByte(p, end) == 32) p++;
     // The units of P1DT2H are single letters.
-    const letters = isPeriod ? min(lettersAt(p, end), 1) : lettersAt(p, end);
+    const letters = isPeriod ? min(countLetters(p, end), 1) : countLetters(p, end);
     if (letters == 0) return NaN;
-    const half = parts == 0 && value >= 1 && value <= 12 ? halfOfDay(p, p + letters) : -1;
-    if (half >= 0) return p + letters == end && digits == 0 ? (value % 12) + <f64>half : NaN;
+    const meridiem = parts == 0 && value >= 1 && value <= 12 ? parseMeridiem(p, p + letters) : -1;
+    if (meridiem >= 0) return p + letters == end && digits == 0 ? (value % 12) + <f64>meridiem : NaN;
     const unit = unitHours(p, p + letters);
     if (unit != unit || (!hasTime && unit < 1)) return NaN;
     hours += value * unit;
     p += letters;
-    if (byteAt(p, end) == 46) p++;
+    if (peekByte(p, end) == 46) p++;
     parts++;
   }
   return parts == 0 ? NaN : negative ? -hours : hours;

@@ -17,18 +17,18 @@
 //
 //   JOINER   the joiner's ASCII form
 //   PARTS    up to three ASCII letters of 7 bits: "fi" for that ligature, none for a soft hyphen
-//   ALONE    the code point of a pictograph
+//   PICTOGRAPH  the code point of a pictograph
 
 // Threads synchronize in only two places. A new entry gets its number and the space for its text by atomic additions,
 // and a complete entry is put into its slot by compare-and-swap. If two threads add the same word, one of them leaves
 // an unused entry, whose `documents` stays 0. Word numbers depend on thread timing, so words are renumbered once all
 // texts are read.
 
-import { sameText } from './cells';
+import { isSameText } from './cells';
 
 const JOINER: u32 = 0x80000000;
 const PARTS: u32 = 0x40000000;
-const ALONE: u32 = 0x20000000;
+const PICTOGRAPH: u32 = 0x20000000;
 const BITS: u32 = 0x1fffffff;
 const WORD_BYTES: usize = 64;
 /** Offset in the word buffer of the previous word, which is extended in place to the bigram. */
@@ -39,23 +39,23 @@ const LETTERS_END: u32 = 0x20000;
 function internWord(table: usize, at: usize, bytes: i32, hash: u32): i32 {
   const mask = load<u32>(table, 12);
   const slots: usize = load<u32>(table, 16), entries: usize = load<u32>(table, 20);
-  let slot = (hash ^ (hash >> 15)) & mask, mine = 0, number = -1;
+  let slot = (hash ^ (hash >> 15)) & mask, newEntry = 0, number = -1;
   for (;;) {
-    const place = slots + (<usize>slot << 2);
-    let found = atomic.load<i32>(place);
-    if (found == 0) {
-      if (mine == 0) mine = addEntry(table, at, bytes, hash) + 1;
-      if (mine == 0) break;
-      found = atomic.cmpxchg<i32>(place, 0, mine);
-      if (found == 0) {
-        number = mine - 1;
+    const cell = slots + (<usize>slot << 2);
+    let occupant = atomic.load<i32>(cell);
+    if (occupant == 0) {
+      if (newEntry == 0) newEntry = addEntry(table, at, bytes, hash) + 1;
+      if (newEntry == 0) break;
+      occupant = atomic.cmpxchg<i32>(cell, 0, newEntry);
+      if (occupant == 0) {
+        number = newEntry - 1;
         break;
       }
     }
-    const entry = entries + (<usize>(found - 1) << 4);
+    const entry = entries + (<usize>(occupant - 1) << 4);
     if (load<u32>(entry, 8) == hash && load<i32>(entry, 4) == bytes) {
-      if (sameText(load<u32>(entry), at, bytes)) {
-        number = found - 1;
+      if (isSameText(load<u32>(entry), at, bytes)) {
+        number = occupant - 1;
         break;
       }
     }
@@ -87,16 +87,16 @@ function addEntry(table: usize, at: usize, bytes: i32, hash: u32): i32 {
 }
 
 @inline
-function hashed(hash: u32, c: u32): u32 {
+function hashStep(hash: u32, c: u32): u32 {
   return (hash ^ c) * 16777619;
 }
 
 /** The hash of the text [p, end). */
-function hashOf(p: usize, end: usize): u32 {
+function hashWord(p: usize, end: usize): u32 {
   let hash: u32 = 2166136261;
   while (p < end) {
     const bytes = max(width(p), 1);
-    hash = hashed(hash, bytes == 1 ? <u32>load<u8>(p) : charAt(p, bytes));
+    hash = hashStep(hash, bytes == 1 ? <u32>load<u8>(p) : decodeChar(p, bytes));
     p += bytes;
   }
   return hash;
@@ -107,7 +107,7 @@ export function words_intern(p: usize, end: usize, table: usize): void {
   while (p < end) {
     let q = p;
     while (load<u8>(q) != 10) q++;
-    if (q > p) internWord(table, p, <i32>(q - p), hashOf(p, q));
+    if (q > p) internWord(table, p, <i32>(q - p), hashWord(p, q));
     p = q + 1;
   }
 }
@@ -123,7 +123,7 @@ function bytesOfChar(p: usize, c: u32): usize {
   return (c == 0xf0 && d < 0x90) || (c == 0xf4 && d >= 0x90) ? 0 : 4;
 }
 
-function charAt(p: usize, bytes: usize): u32 {
+function decodeChar(p: usize, bytes: usize): u32 {
   const c: u32 = load<u8>(p), d: u32 = load<u8>(p, 1) & 63;
   if (bytes == 2) return ((c & 31) << 6) | d;
   const e: u32 = load<u8>(p, 2) & 63;
@@ -133,8 +133,8 @@ function charAt(p: usize, bytes: usize): u32 {
 
 /** letters[c] for the character c at p, which has `bytes` bytes. */
 @inline
-function letterAt(p: usize, bytes: usize, letters: usize): u32 {
-  const c = bytes == 1 ? <u32>load<u8>(p) : charAt(p, bytes);
+function lookUpLetter(p: usize, bytes: usize, letters: usize): u32 {
+  const c = bytes == 1 ? <u32>load<u8>(p) : decodeChar(p, bytes);
   return c < LETTERS_END ? load<u32>(letters + (<usize>c << 2)) : c;
 }
 
@@ -173,7 +173,7 @@ function nextLetter(p: usize, end: usize, letters: usize): u64 {
   for (let q = p; q < end;) {
     const bytes = width(q);
     if (bytes == 0) return 0;
-    const c = letterAt(q, bytes, letters);
+    const c = lookUpLetter(q, bytes, letters);
     q += bytes;
     if (c != PARTS) return (<u64>(q - p) << 32) | c;
   }
@@ -181,10 +181,10 @@ function nextLetter(p: usize, end: usize, letters: usize): u64 {
 }
 
 /** Skips invisible characters from p on. */
-function nextSeen(p: usize, end: usize, letters: usize): usize {
+function skipInvisible(p: usize, end: usize, letters: usize): usize {
   while (p < end) {
     const bytes = width(p);
-    if (bytes == 0 || letterAt(p, bytes, letters) != PARTS) break;
+    if (bytes == 0 || lookUpLetter(p, bytes, letters) != PARTS) break;
     p += bytes;
   }
   return p;
@@ -196,14 +196,14 @@ function signBytes(p: usize, end: usize, letters: usize): usize {
   if (c == 43) return p + 1 < end && load<u8>(p, 1) == 43 ? 2 : 0;
   if (c != 35) return 0;
   const next = <u32>nextLetter(p + 1, end, letters);
-  return next == 0 || next >= JOINER || (next & ALONE) != 0 ? 1 : 0;
+  return next == 0 || next >= JOINER || (next & PICTOGRAPH) != 0 ? 1 : 0;
 }
 
 /**
  * Skips an HTML tag or character reference, like `<br>` or `&nbsp;`, whose `<` or `&` is at p − 1. Returns p if there
  * is no such markup.
  */
-function behindMarkup(p: usize, end: usize): usize {
+function skipMarkup(p: usize, end: usize): usize {
   if (p >= end) return p;
   let c: u32 = load<u8>(p);
   if (load<u8>(p - 1) == 60) {
@@ -228,10 +228,10 @@ function behindMarkup(p: usize, end: usize): usize {
  * the new n, or −1 if the output is full.
  */
 @inline
-function counted(entry: i32, where: usize, n: i32, entriesMax: i32, index: usize, count: usize): i32 {
-  const cell = where + (<usize>entry << 2), known = load<i32>(cell);
-  if (<u32>known < <u32>n && load<i32>(index + (<usize>known << 2)) == entry) {
-    const times = count + (<usize>known << 2);
+function countWord(entry: i32, where: usize, n: i32, entriesMax: i32, index: usize, count: usize): i32 {
+  const cell = where + (<usize>entry << 2), position = load<i32>(cell);
+  if (<u32>position < <u32>n && load<i32>(index + (<usize>position << 2)) == entry) {
+    const times = count + (<usize>position << 2);
     store<i32>(times, load<i32>(times) + 1);
     return n;
   }
@@ -246,12 +246,12 @@ function counted(entry: i32, where: usize, n: i32, entriesMax: i32, index: usize
  * Returns the entry of the bigram of the previous word (`before` bytes at word + PAIR) and the word [word, at), or −1
  * if it is unknown.
  */
-function pairOf(table: usize, word: usize, at: usize, before: usize): i32 {
+function internBigram(table: usize, word: usize, at: usize, before: usize): i32 {
   const pair = word + PAIR, size = at - word;
   store<u8>(pair + before, 32);
   memory.copy(pair + before + 1, word, size);
   const end = pair + before + 1 + size;
-  return internWord(table, pair, <i32>(end - pair), hashOf(pair, end));
+  return internWord(table, pair, <i32>(end - pair), hashWord(pair, end));
 }
 
 /**
@@ -268,7 +268,7 @@ export function text_bag(
   index: usize, count: usize,
 ): i32 {
   const letters: usize = load<u32>(table, 36), stops = load<i32>(table, 40);
-  const shortest = load<i32>(table, 44), most = word + WORD_BYTES, pairs = load<i32>(table, 56) != 0;
+  const shortest = load<i32>(table, 44), wordLimit = word + WORD_BYTES, pairs = load<i32>(table, 56) != 0;
   const numbers = (load<i32>(table, 60) & 1) != 0, tags = (load<i32>(table, 60) & 2) != 0;
   let n = 0, bad = 0, unknown = 0, before: usize = 0;
   while (p < end) {
@@ -278,58 +278,58 @@ export function text_bag(
       p++;
       continue;
     }
-    let c = letterAt(p, bytes, letters);
+    let c = lookUpLetter(p, bytes, letters);
     p += bytes;
     if (c == 0) {
       const sign: u32 = load<u8>(p - 1);
-      if ((sign == 60 || sign == 38) && !tags) p = behindMarkup(p, end);
+      if ((sign == 60 || sign == 38) && !tags) p = skipMarkup(p, end);
       continue;
     }
     if (c >= JOINER || c == PARTS) continue;
     // A word begins here.
     let at = word, length = 0, hash: u32 = 2166136261, text = numbers || c > 57;
-    if ((c & ALONE) != 0) {
+    if ((c & PICTOGRAPH) != 0) {
       at = putChar(at, c & BITS);
-      hash = hashed(hash, c & BITS);
+      hash = hashStep(hash, c & BITS);
       length = shortest;
     } else for (;;) {
       if (c < 0x80) {
         store<u8>(at, c);
-        hash = hashed(hash, c);
+        hash = hashStep(hash, c);
         text = text || c > 57;
         at++;
       } else if ((c & PARTS) != 0) {
         for (let parts = c & BITS; parts != 0; parts >>= 7) {
           store<u8>(at++, parts & 127);
-          hash = hashed(hash, parts & 127);
+          hash = hashStep(hash, parts & 127);
           length++;
         }
         text = true;
         length--;
       } else {
         at = putChar(at, c);
-        hash = hashed(hash, c);
+        hash = hashStep(hash, c);
         text = true;
       }
       length++;
-      if (at > most) at = most + 1;
+      if (at > wordLimit) at = wordLimit + 1;
       let next = nextLetter(p, end, letters);
       c = <u32>next;
       if (c >= JOINER) {
-        const behind = p + <usize>(next >> 32), joiner = c & 0x7f;
-        next = nextLetter(behind, end, letters);
+        const afterJoiner = p + <usize>(next >> 32), joiner = c & 0x7f;
+        next = nextLetter(afterJoiner, end, letters);
         c = <u32>next;
-        if (c == 0 || c >= JOINER || (c & ALONE) != 0) break;
+        if (c == 0 || c >= JOINER || (c & PICTOGRAPH) != 0) break;
         store<u8>(at, joiner);
-        hash = hashed(hash, joiner);
+        hash = hashStep(hash, joiner);
         at++;
         length++;
-        p = behind;
-      } else if (c == 0 || (c & ALONE) != 0) {
+        p = afterJoiner;
+      } else if (c == 0 || (c & PICTOGRAPH) != 0) {
         if (load<u8>(at - 1) <= 57) break;
-        p = nextSeen(p, end, letters);
+        p = skipInvisible(p, end, letters);
         for (let signs = signBytes(p, end, letters); signs != 0; signs--) {
-          hash = hashed(hash, load<u8>(p));
+          hash = hashStep(hash, load<u8>(p));
           store<u8>(at++, load<u8>(p++));
           length++;
         }
@@ -337,13 +337,13 @@ export function text_bag(
       }
       p += <usize>(next >> 32);
     }
-    if (!text || length < shortest || at > most) continue;
+    if (!text || length < shortest || at > wordLimit) continue;
     const entry = internWord(table, word, <i32>(at - word), hash);
     if (entry < stops) unknown += i32(entry < 0);
-    else n = counted(entry, where, n, entriesMax, index, count);
+    else n = countWord(entry, where, n, entriesMax, index, count);
     if (pairs && n >= 0) {
-      const pair = before == 0 ? -1 : pairOf(table, word, at, before);
-      if (pair >= 0) n = counted(pair, where, n, entriesMax, index, count);
+      const pair = before == 0 ? -1 : internBigram(table, word, at, before);
+      if (pair >= 0) n = countWord(pair, where, n, entriesMax, index, count);
       before = at - word;
       memory.copy(word + PAIR, word, before);
     }

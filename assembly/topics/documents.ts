@@ -6,10 +6,9 @@
 // sampling.ts describes the plan, which has K, α and A.
 import { FACT } from './sampling';
 
-/** N_d, the number of tokens of a document. */
 // @ts-ignore: decorator
 @inline
-function length(first: i32, last: i32, count: usize): i64 {
+function countTokens(first: i32, last: i32, count: usize): i64 {
   let sum: i64 = 0;
   for (let i = first; i < last; i++) sum += load<i32>(count + (<usize>i << 2));
   return sum;
@@ -17,12 +16,12 @@ function length(first: i32, last: i32, count: usize): i64 {
 
 /** Returns the number of tokens of the longest document. rowStart: documents + 1; count: one for each entry. */
 export function topics_longest(documents: i32, rowStart: usize, count: usize): f64 {
-  let most: i64 = 0;
+  let longest: i64 = 0;
   for (let d: usize = 0; d < <usize>documents; d++) {
     const at = rowStart + (d << 2);
-    most = max(most, length(load<i32>(at), load<i32>(at, 4), count));
+    longest = max(longest, countTokens(load<i32>(at), load<i32>(at, 4), count));
   }
-  return <f64>most;
+  return <f64>longest;
 }
 
 /**
@@ -34,11 +33,11 @@ export function topics_periods(
 ): void {
   const topics = load<i32>(plan), alpha = load<f64>(plan, 32);
   for (let d: usize = 0; d < <usize>documents; d++) {
-    const line = load<i32>(period + (d << 2));
-    if (line < 0) continue;
+    const periodIndex = load<i32>(period + (d << 2));
+    if (periodIndex < 0) continue;
     const at = starts + (d << 2), first = load<i32>(at), last = load<i32>(at, 4);
-    const norm = 1 / (<f64>length(first, last, count) + alpha);
-    const sum = sums + ((<usize>line * <usize>topics) << 3), cell = norms + (<usize>line << 3);
+    const norm = 1 / (<f64>countTokens(first, last, count) + alpha);
+    const sum = sums + ((<usize>periodIndex * <usize>topics) << 3), cell = norms + (<usize>periodIndex << 3);
     store<f64>(cell, load<f64>(cell) + norm);
     for (let i = first; i < last; i++) {
       const entry = <usize>i << 2, to = sum + (<usize>load<i32>(topic + entry) << 3);
@@ -49,20 +48,20 @@ export function topics_periods(
 
 /**
  * Finds the `top` documents of each topic by θ_dk, among documents with at least `least` tokens. Ties go to the earlier
- * document. lists: one list per topic, in the layout of `insert`.
+ * document. lists: one list per topic, in the layout of `insertRanked`.
  */
 export function topics_typical(
   plan: usize, documents: i32, top: i32, least: f64, starts: usize, topic: usize, count: usize, lists: usize,
 ): void {
-  const alpha = load<f64>(plan, 32), facts = load<usize>(plan, 20);
+  const alpha = load<f64>(plan, 32), stats = load<usize>(plan, 20);
   for (let d = 0; d < documents; d++) {
     const at = starts + (<usize>d << 2), first = load<i32>(at), last = load<i32>(at, 4);
-    const tokens = <f64>length(first, last, count);
+    const tokens = <f64>countTokens(first, last, count);
     if (tokens < least || tokens == 0) continue;
     for (let i = first; i < last; i++) {
       const k = <usize>load<i32>(topic + (<usize>i << 2));
-      const n = <f64>load<i32>(count + (<usize>i << 2)) + load<f64>(facts + k * FACT);
-      insert(top, d, n / (tokens + alpha), listAt(lists, top, k));
+      const n = <f64>load<i32>(count + (<usize>i << 2)) + load<f64>(stats + k * FACT);
+      insertRanked(top, d, n / (tokens + alpha), listAddress(lists, top, k));
     }
   }
 }
@@ -70,7 +69,7 @@ export function topics_typical(
 /** Address of list k, where each list has room for `top` items. */
 // @ts-ignore: decorator
 @inline
-export function listAt(lists: usize, top: i32, k: usize): usize {
+export function listAddress(lists: usize, top: i32, k: usize): usize {
   return lists + k * (<usize>(top + 1) << 4);
 }
 
@@ -80,12 +79,12 @@ export function listAt(lists: usize, top: i32, k: usize): usize {
  */
 // @ts-ignore: decorator
 @inline
-export function insert(top: i32, item: i32, score: f64, list: usize): void {
-  const have = load<i32>(list);
-  if (have == top && load<f64>(list + (<usize>top << 4)) >= score) return;
-  let at = list + (<usize>min(have + 1, top) << 4);
+export function insertRanked(top: i32, item: i32, score: f64, list: usize): void {
+  const size = load<i32>(list);
+  if (size == top && load<f64>(list + (<usize>top << 4)) >= score) return;
+  let at = list + (<usize>min(size + 1, top) << 4);
   for (; at > list + 16 && load<f64>(at - 16) < score; at -= 16) v128.store(at, v128.load(at - 16));
   store<f64>(at, score);
   store<i32>(at, item, 8);
-  if (have < top) store<i32>(list, have + 1);
+  if (size < top) store<i32>(list, size + 1);
 }

@@ -10,29 +10,29 @@
 // So the cost of a draw depends on the word's entries and on the document's tokens. K only matters for a binary
 // search.
 //
-//   plan    i32  0 K   4 V   8 starts   12 topic   16 count   20 facts
+//   plan    i32  0 K   4 V   8 starts   12 topic   16 count   20 stats
 //           f64 24 β  32 Σα  40 the tail's sum  48 max α
-//   facts   24 bytes a topic: f64 α_k, f64 1 / (n_k + Vβ), f64 Σ_{j ≤ k} of the tail
+//   stats   24 bytes a topic: f64 α_k, f64 1 / (n_k + Vβ), f64 Σ_{j ≤ k} of the tail
 //   words   i32 n, the document's tokens      z  i32 n, their topics
 //   counts  i32 K, all 0 between documents    masses  f64, one per entry of the longest word row
 //   random  u64 state of the generator
 import { log64 } from '../math';
 import { uniform } from '../random';
 
-/** Bytes of the facts of a topic. */
+/** Bytes of the stats of a topic. */
 export const FACT: usize = 24;
 
-/** Fills `facts` and the sums in `plan`. The other fields of `plan` must be set before. alpha: K f64, totals: K i32. */
+/** Fills `stats` and the sums in `plan`. The other fields of `plan` must be set before. alpha: K f64, totals: K i32. */
 export function topics_facts(plan: usize, alpha: usize, totals: usize): void {
   const K = load<i32>(plan), beta = load<f64>(plan, 24);
   const smoothing = <f64>load<i32>(plan, 4) * beta;
   let at = load<usize>(plan, 20);
-  let sum: f64 = 0, tail: f64 = 0, most: f64 = 0;
+  let sum: f64 = 0, tail: f64 = 0, maxAlpha: f64 = 0;
   for (let k = 0; k < K; k++) {
     const a = load<f64>(alpha + (<usize>k << 3));
     const inverse = 1 / (<f64>load<i32>(totals + (<usize>k << 2)) + smoothing);
     sum += a;
-    most = max(most, a);
+    maxAlpha = max(maxAlpha, a);
     tail += a * beta * inverse;
     store<f64>(at, a);
     store<f64>(at, inverse, 8);
@@ -41,7 +41,7 @@ export function topics_facts(plan: usize, alpha: usize, totals: usize): void {
   }
   store<f64>(plan, sum, 32);
   store<f64>(plan, tail, 40);
-  store<f64>(plan, most, 48);
+  store<f64>(plan, maxAlpha, 48);
 }
 
 /** Shuffles n words; all orders are equally likely (Fisher and Yates, from the end). */
@@ -57,14 +57,14 @@ export function topics_shuffle(n: i32, words: usize, random: usize): void {
 /** β / (n_k + Vβ) of topic k. */
 // @ts-ignore: decorator
 @inline
-function background(facts: usize, beta: f64, k: i32): f64 {
-  return beta * load<f64>(facts + <usize>k * FACT, 8);
+function background(stats: usize, beta: f64, k: i32): f64 {
+  return beta * load<f64>(stats + <usize>k * FACT, 8);
 }
 
 /** Index of the first value above x among `count` ascending f64, `step` bytes apart; count − 1 if no value is. */
 // @ts-ignore: decorator
 @inline
-function above(count: i32, at: usize, step: usize, x: f64): i32 {
+function upperBound(count: i32, at: usize, step: usize, x: f64): i32 {
   let low = 0, high = count - 1;
   while (low < high) {
     const middle = (low + high) >> 1;
@@ -77,16 +77,16 @@ function above(count: i32, at: usize, step: usize, x: f64): i32 {
 /** Writes the prefix sums of (n_dk + α_k) n_kw / (n_k + Vβ) over word w's entries to `masses`. Returns the total. */
 // @ts-ignore: decorator
 @inline
-function entries(plan: usize, w: i32, counts: usize, masses: usize): f64 {
-  const starts = load<usize>(plan, 8) + (<usize>w << 2), facts = load<usize>(plan, 20);
+function accumulateWordMass(plan: usize, w: i32, counts: usize, masses: usize): f64 {
+  const starts = load<usize>(plan, 8) + (<usize>w << 2), stats = load<usize>(plan, 20);
   let topic = load<usize>(plan, 12) + (<usize>load<i32>(starts) << 2);
   let count = load<usize>(plan, 16) + (<usize>load<i32>(starts) << 2);
   const end = load<usize>(plan, 12) + (<usize>load<i32>(starts, 4) << 2);
   let sum: f64 = 0;
   while (topic < end) {
-    const k = <usize>load<i32>(topic), fact = facts + k * FACT;
-    const n = <f64>load<i32>(counts + (k << 2)) + load<f64>(fact);
-    sum += n * <f64>load<i32>(count) * load<f64>(fact, 8);
+    const k = <usize>load<i32>(topic), topicStats = stats + k * FACT;
+    const n = <f64>load<i32>(counts + (k << 2)) + load<f64>(topicStats);
+    sum += n * <f64>load<i32>(count) * load<f64>(topicStats, 8);
     store<f64>(masses, sum);
     topic += 4;
     count += 4;
@@ -97,56 +97,56 @@ function entries(plan: usize, w: i32, counts: usize, masses: usize): f64 {
 
 /**
  * Maps x in [0, q + rest + tail) to a topic; q, rest and tail are the three sums of p(z = k). `masses` has the prefix
- * sums of word w. `z` has the topics of m tokens, and token `without` is skipped.
+ * sums of word w. `z` has the topics of m tokens, and token `skipped` is skipped.
  */
 // @ts-ignore: decorator
 @inline
-function topicAt(
-  plan: usize, w: i32, m: i32, without: i32, z: usize, masses: usize, q: f64, rest: f64, x: f64,
+function findTopic(
+  plan: usize, w: i32, m: i32, skipped: i32, z: usize, masses: usize, q: f64, rest: f64, x: f64,
 ): i32 {
-  const facts = load<usize>(plan, 20), beta = load<f64>(plan, 24);
+  const stats = load<usize>(plan, 20), beta = load<f64>(plan, 24);
   if (x < q) {
     const starts = load<usize>(plan, 8) + (<usize>w << 2), first = load<i32>(starts);
-    const place = above(load<i32>(starts, 4) - first, masses, 8, x);
-    return load<i32>(load<usize>(plan, 12) + (<usize>(first + place) << 2));
+    const position = upperBound(load<i32>(starts, 4) - first, masses, 8, x);
+    return load<i32>(load<usize>(plan, 12) + (<usize>(first + position) << 2));
   }
   x -= q;
   if (x < rest) {
     for (let i = 0; i < m; i++) {
-      if (i == without) continue;
+      if (i == skipped) continue;
       const k = load<i32>(z + (<usize>i << 2));
-      x -= background(facts, beta, k);
+      x -= background(stats, beta, k);
       if (x < 0) return k;
     }
     x = 0; // Rounding error: fall back to the start of the tail.
   } else x -= rest;
-  return above(load<i32>(plan), facts + 16, FACT, x);
+  return upperBound(load<i32>(plan), stats + 16, FACT, x);
 }
 
 // @ts-ignore: decorator
 @inline
-function change(counts: usize, k: i32, by: i32): void {
+function addCount(counts: usize, k: i32, delta: i32): void {
   const at = counts + (<usize>k << 2);
-  store<i32>(at, load<i32>(at) + by);
+  store<i32>(at, load<i32>(at) + delta);
 }
 
 /** One Gibbs sweep: redraws the topics of tokens 0 … m − 1 in order. Returns Σ n_dk β / (n_k + Vβ). */
 function sweep(
   plan: usize, m: i32, words: usize, z: usize, counts: usize, masses: usize, random: usize,
 ): f64 {
-  const facts = load<usize>(plan, 20), beta = load<f64>(plan, 24), tail = load<f64>(plan, 40);
+  const stats = load<usize>(plan, 20), beta = load<f64>(plan, 24), tail = load<f64>(plan, 40);
   let rest: f64 = 0;
-  for (let i = 0; i < m; i++) rest += background(facts, beta, load<i32>(z + (<usize>i << 2)));
+  for (let i = 0; i < m; i++) rest += background(stats, beta, load<i32>(z + (<usize>i << 2)));
   for (let i = 0; i < m; i++) {
     const at = <usize>i << 2, old = load<i32>(z + at), w = load<i32>(words + at);
-    change(counts, old, -1);
-    rest = max(rest - background(facts, beta, old), 0);
-    const q = entries(plan, w, counts, masses);
+    addCount(counts, old, -1);
+    rest = max(rest - background(stats, beta, old), 0);
+    const q = accumulateWordMass(plan, w, counts, masses);
     const x = uniform(random) * (q + rest + tail);
-    const k = topicAt(plan, w, m, i, z, masses, q, rest, x);
+    const k = findTopic(plan, w, m, i, z, masses, q, rest, x);
     store<i32>(z + at, k);
-    change(counts, k, 1);
-    rest += background(facts, beta, k);
+    addCount(counts, k, 1);
+    rest += background(stats, beta, k);
   }
   return rest;
 }
@@ -162,32 +162,32 @@ export function topics_fold(
   touched: usize, masses: usize, random: usize,
 ): i32 {
   assert(samples > 0);
-  const facts = load<usize>(plan, 20), beta = load<f64>(plan, 24), tail = load<f64>(plan, 40);
+  const stats = load<usize>(plan, 20), beta = load<f64>(plan, 24), tail = load<f64>(plan, 40);
   let rest: f64 = 0;
   for (let i = 0; i < n; i++) {
     const at = <usize>i << 2, w = load<i32>(words + at);
-    const q = entries(plan, w, counts, masses);
+    const q = accumulateWordMass(plan, w, counts, masses);
     const x = uniform(random) * (q + rest + tail);
-    const k = topicAt(plan, w, i, -1, z, masses, q, rest, x);
+    const k = findTopic(plan, w, i, -1, z, masses, q, rest, x);
     store<i32>(z + at, k);
-    change(counts, k, 1);
-    rest += background(facts, beta, k);
+    addCount(counts, k, 1);
+    rest += background(stats, beta, k);
   }
-  let found = 0;
+  let topicCount = 0;
   for (let s = 0; s < burn + samples; s++) {
     sweep(plan, n, words, z, counts, masses, random);
     if (s < burn) continue;
     for (let i = 0; i < n; i++) {
       const k = load<i32>(z + (<usize>i << 2)), sum = sums + (<usize>k << 2);
       if (load<i32>(sum) == 0) {
-        store<i32>(touched + (<usize>found << 2), k);
-        found++;
+        store<i32>(touched + (<usize>topicCount << 2), k);
+        topicCount++;
       }
       store<i32>(sum, load<i32>(sum) + 1);
     }
   }
   for (let i = 0; i < n; i++) store<i32>(counts + (<usize>load<i32>(z + (<usize>i << 2)) << 2), 0);
-  return found;
+  return topicCount;
 }
 
 /** Sets the sums of `count` listed topics back to 0. */
@@ -204,12 +204,12 @@ export function topics_clear(count: i32, touched: usize, sums: usize): void {
 export function topics_score(
   plan: usize, n: i32, counted: i32, samples: i32, count: i32, words: usize, touched: usize, sums: usize,
 ): f64 {
-  const facts = load<usize>(plan, 20), beta = load<f64>(plan, 24);
+  const stats = load<usize>(plan, 20), beta = load<f64>(plan, 24);
   const share = 1 / <f64>samples, norm = 1 / (<f64>counted + load<f64>(plan, 32));
   let base = load<f64>(plan, 40);
   for (let i = 0; i < count; i++) {
     const k = load<i32>(touched + (<usize>i << 2));
-    base += share * <f64>load<i32>(sums + (<usize>k << 2)) * background(facts, beta, k);
+    base += share * <f64>load<i32>(sums + (<usize>k << 2)) * background(stats, beta, k);
   }
   let total: f64 = 0;
   for (let j = 0; j < n; j++) {
@@ -217,9 +217,9 @@ export function topics_score(
     const last = load<i32>(starts, 4);
     let p = base;
     for (let i = load<i32>(starts); i < last; i++) {
-      const k = <usize>load<i32>(load<usize>(plan, 12) + (<usize>i << 2)), fact = facts + k * FACT;
-      const m = share * <f64>load<i32>(sums + (k << 2)) + load<f64>(fact);
-      p += m * <f64>load<i32>(load<usize>(plan, 16) + (<usize>i << 2)) * load<f64>(fact, 8);
+      const k = <usize>load<i32>(load<usize>(plan, 12) + (<usize>i << 2)), topicStats = stats + k * FACT;
+      const m = share * <f64>load<i32>(sums + (k << 2)) + load<f64>(topicStats);
+      p += m * <f64>load<i32>(load<usize>(plan, 16) + (<usize>i << 2)) * load<f64>(topicStats, 8);
     }
     total += log64(p * norm);
   }
@@ -235,25 +235,25 @@ export function topics_mixture(
   plan: usize, n: i32, samples: i32, count: i32, threshold: f64, touched: usize, sums: usize,
   out: usize,
 ): i32 {
-  const facts = load<usize>(plan, 20), norm = 1 / (<f64>n + load<f64>(plan, 32));
+  const stats = load<usize>(plan, 20), norm = 1 / (<f64>n + load<f64>(plan, 32));
   const share = 1 / <f64>samples;
-  const all = load<f64>(plan, 48) * norm >= threshold;
-  const candidates = all ? load<i32>(plan) : count;
-  let found = 0;
+  const includesAll = load<f64>(plan, 48) * norm >= threshold;
+  const candidates = includesAll ? load<i32>(plan) : count;
+  let topicCount = 0;
   for (let i = 0; i < candidates; i++) {
-    const k = all ? i : load<i32>(touched + (<usize>i << 2));
-    const m = share * <f64>load<i32>(sums + (<usize>k << 2)) + load<f64>(facts + <usize>k * FACT);
+    const k = includesAll ? i : load<i32>(touched + (<usize>i << 2));
+    const m = share * <f64>load<i32>(sums + (<usize>k << 2)) + load<f64>(stats + <usize>k * FACT);
     if (m * norm < threshold) continue;
-    const at = out + (<usize>found << 3);
+    const at = out + (<usize>topicCount << 3);
     store<i32>(at, k);
     store<f32>(at, <f32>(m * norm), 4);
-    found++;
+    topicCount++;
   }
-  return found;
+  return topicCount;
 }
 
-/** Resampling step: overwrites each particle that has no offspring with a copy of one that has several. */
-function replace(
+/** Overwrites each particle that has no offspring with a copy of one that has several. */
+function resample(
   plan: usize, m: i32, particles: i32, offspring: usize, counts: usize, z: usize, stride: usize,
 ): void {
   const countBytes = <usize>load<i32>(plan) << 2;
@@ -261,14 +261,14 @@ function replace(
   for (let r = 0; r < particles; r++) {
     if (load<i32>(offspring + (<usize>r << 2)) != 0) continue;
     while (load<i32>(offspring + (<usize>parent << 2)) < 2) parent++;
-    change(offspring, parent, -1);
-    const own = counts + <usize>r * countBytes, from = z + <usize>parent * stride;
+    addCount(offspring, parent, -1);
+    const particleCounts = counts + <usize>r * countBytes, from = z + <usize>parent * stride;
     const to = z + <usize>r * stride;
-    for (let i: usize = 0; i < <usize>m << 2; i += 4) store<i32>(own + (<usize>load<i32>(to + i) << 2), 0);
+    for (let i: usize = 0; i < <usize>m << 2; i += 4) store<i32>(particleCounts + (<usize>load<i32>(to + i) << 2), 0);
     for (let i: usize = 0; i < <usize>m << 2; i += 4) {
       const k = load<i32>(from + i);
       store<i32>(to + i, k);
-      change(own, k, 1);
+      addCount(particleCounts, k, 1);
     }
   }
 }
@@ -292,20 +292,20 @@ export function topics_left_to_right(
   const weights = work + (<usize>K << 3);
   const offspring = weights + (<usize>particles << 3), counts = offspring + (<usize>particles << 2);
   const countBytes = <usize>K << 2, stride = <usize>n << 2;
-  const z = counts + <usize>particles * countBytes, even = 1 / <f64>particles;
-  for (let r = 0; r < particles; r++) store<f64>(weights + (<usize>r << 3), even);
+  const z = counts + <usize>particles * countBytes, uniformWeight = 1 / <f64>particles;
+  for (let r = 0; r < particles; r++) store<f64>(weights + (<usize>r << 3), uniformWeight);
   let total: f64 = 0;
   for (let i = 0; i < n; i++) {
     const w = load<i32>(words + (<usize>i << 2)), norm = 1 / (<f64>i + alpha);
     let sum: f64 = 0;
     for (let r = 0; r < particles; r++) {
-      const own = counts + <usize>r * countBytes, topics = z + <usize>r * stride;
-      const rest = sweep(plan, i, words, topics, own, work, random);
-      const q = entries(plan, w, own, work), all = q + rest + tail;
-      const k = topicAt(plan, w, i, -1, topics, work, q, rest, uniform(random) * all);
+      const particleCounts = counts + <usize>r * countBytes, topics = z + <usize>r * stride;
+      const rest = sweep(plan, i, words, topics, particleCounts, work, random);
+      const q = accumulateWordMass(plan, w, particleCounts, work), mass = q + rest + tail;
+      const k = findTopic(plan, w, i, -1, topics, work, q, rest, uniform(random) * mass);
       store<i32>(topics + (<usize>i << 2), k);
-      change(own, k, 1);
-      const weight = load<f64>(weights + (<usize>r << 3)) * all * norm;
+      addCount(particleCounts, k, 1);
+      const weight = load<f64>(weights + (<usize>r << 3)) * mass * norm;
       store<f64>(weights + (<usize>r << 3), weight);
       sum += weight;
     }
@@ -321,19 +321,19 @@ export function topics_left_to_right(
     let next = 0, reached: f64 = 0;
     for (let r = 0; r < particles; r++) {
       reached += load<f64>(weights + (<usize>r << 3));
-      let born = 0;
+      let children = 0;
       for (; next < particles; next++) {
-        if (r < particles - 1 && (offset + <f64>next) * even >= reached) break;
-        born++;
+        if (r < particles - 1 && (offset + <f64>next) * uniformWeight >= reached) break;
+        children++;
       }
-      store<i32>(offspring + (<usize>r << 2), born);
-      store<f64>(weights + (<usize>r << 3), even);
+      store<i32>(offspring + (<usize>r << 2), children);
+      store<f64>(weights + (<usize>r << 3), uniformWeight);
     }
-    replace(plan, i + 1, particles, offspring, counts, z, stride);
+    resample(plan, i + 1, particles, offspring, counts, z, stride);
   }
   for (let r = 0; r < particles; r++) {
-    const own = counts + <usize>r * countBytes, topics = z + <usize>r * stride;
-    for (let i: usize = 0; i < stride; i += 4) store<i32>(own + (<usize>load<i32>(topics + i) << 2), 0);
+    const particleCounts = counts + <usize>r * countBytes, topics = z + <usize>r * stride;
+    for (let i: usize = 0; i < stride; i += 4) store<i32>(particleCounts + (<usize>load<i32>(topics + i) << 2), 0);
   }
   return total;
 }

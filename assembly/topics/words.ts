@@ -2,7 +2,7 @@
 // src/models/topics/shared/trained-topics.ts: starts (V + 1), topic and count (one for each entry). The plan
 // (sampling.ts) holds their addresses.
 import { log64 } from '../math';
-import { insert, listAt } from './documents';
+import { insertRanked, listAddress } from './documents';
 import { FACT } from './sampling';
 
 /** Writes the sum of each word's counts to `out`, f64. */
@@ -24,13 +24,13 @@ export function topics_word_totals(words: i32, starts: usize, count: usize, out:
  * lift. Ties go to the earlier word. words: number of words in the plan's arrays. totals: an f64 per word.
  *
  *   slot    topics × i32: the index of a topic's list, or −1 to skip the topic
- *   lists   in the layout of `insert`
+ *   lists   in the layout of `insertRanked`
  */
 export function topics_top(
   plan: usize, words: i32, top: i32, least: f64, lambda: f64, tokens: f64, slot: usize, totals: usize, lists: usize,
 ): void {
   const starts = load<usize>(plan, 8), topic = load<usize>(plan, 12), count = load<usize>(plan, 16);
-  const facts = load<usize>(plan, 20), beta = load<f64>(plan, 24);
+  const stats = load<usize>(plan, 20), beta = load<f64>(plan, 24);
   for (let w = 0; w < words; w++) {
     const at = starts + (<usize>w << 2), last = load<i32>(at, 4);
     const total = load<f64>(totals + (<usize>w << 3));
@@ -41,8 +41,8 @@ export function topics_top(
       const list = load<i32>(slot + (k << 2));
       if (list < 0) continue;
       const n = <f64>load<i32>(count + entry);
-      const r = log64((n + beta) * load<f64>(facts + k * FACT, 8)) + common;
-      insert(top, w, r, listAt(lists, top, list));
+      const r = log64((n + beta) * load<f64>(stats + k * FACT, 8)) + common;
+      insertRanked(top, w, r, listAddress(lists, top, list));
     }
   }
 }
@@ -59,25 +59,25 @@ export function topics_overlap(
   plan: usize, slots: i32, slot: usize, work: usize, sums: usize, products: usize,
 ): void {
   const words = load<i32>(plan, 4), starts = load<usize>(plan, 8), topic = load<usize>(plan, 12);
-  const count = load<usize>(plan, 16), facts = load<usize>(plan, 20), beta = load<f64>(plan, 24);
+  const count = load<usize>(plan, 16), stats = load<usize>(plan, 20), beta = load<f64>(plan, 24);
   for (let w = 0; w < words; w++) {
     const at = starts + (<usize>w << 2), last = load<i32>(at, 4);
-    let found = work;
+    let listEnd = work;
     for (let i = load<i32>(at); i < last; i++) {
       const entry = <usize>i << 2, k = <usize>load<i32>(topic + entry);
       const s = load<i32>(slot + (k << 2));
       if (s < 0) continue;
-      const share = load<f64>(facts + k * FACT, 8), n = <f64>load<i32>(count + entry);
+      const share = load<f64>(stats + k * FACT, 8), n = <f64>load<i32>(count + entry);
       const d = sqrt((n + beta) * share) - sqrt(beta * share);
       const sum = sums + (<usize>s << 3);
       store<f64>(sum, load<f64>(sum) + d);
-      store<f64>(found, d);
-      store<i32>(found, s, 8);
-      found += 16;
+      store<f64>(listEnd, d);
+      store<i32>(listEnd, s, 8);
+      listEnd += 16;
     }
-    for (let a = work; a < found; a += 16) {
+    for (let a = work; a < listEnd; a += 16) {
       const j = load<i32>(a, 8), d = load<f64>(a);
-      for (let b = a; b < found; b += 16) {
+      for (let b = a; b < listEnd; b += 16) {
         const k = load<i32>(b, 8);
         const cell = products + (<usize>(min(j, k) * slots + max(j, k)) << 3);
         store<f64>(cell, load<f64>(cell) + d * load<f64>(b));
@@ -102,28 +102,28 @@ export function topics_cooccur(
 ): void {
   for (let d = 0; d < documents; d++) {
     const row = rowStart + (<usize>d << 2), last = load<i32>(row, 4);
-    let found: usize = 0;
+    let touchedBytes: usize = 0;
     for (let i = load<i32>(row); i < last; i++) {
       const w = load<i32>(index + (<usize>i << 2));
       if (<u32>w >= <u32>words) continue;
       const at = starts + (<usize>w << 2), end = load<i32>(at, 4);
       for (let p = load<i32>(at); p < end; p++) {
-        const place = load<i32>(places + (<usize>p << 2));
-        const mask = masks + (<usize>(place >> 5) << 2), bits = load<i32>(mask);
+        const code = load<i32>(places + (<usize>p << 2));
+        const mask = masks + (<usize>(code >> 5) << 2), bits = load<i32>(mask);
         if (bits == 0) {
-          store<i32>(touched + found, place >> 5);
-          found += 4;
+          store<i32>(touched + touchedBytes, code >> 5);
+          touchedBytes += 4;
         }
-        store<i32>(mask, bits | (1 << (place & 31)));
+        store<i32>(mask, bits | (1 << (code & 31)));
       }
     }
-    for (let t: usize = 0; t < found; t += 4) {
+    for (let t: usize = 0; t < touchedBytes; t += 4) {
       const k = <usize>load<i32>(touched + t), mask = masks + (k << 2);
       const table = counts + ((k * <usize>(top * top)) << 2);
       for (let a = load<i32>(mask); a != 0; a &= a - 1) {
-        const line = table + (<usize>(ctz(a) * top) << 2);
+        const tableRow = table + (<usize>(ctz(a) * top) << 2);
         for (let b = a; b != 0; b &= b - 1) {
-          const cell = line + (<usize>ctz(b) << 2);
+          const cell = tableRow + (<usize>ctz(b) << 2);
           atomic.add<i32>(cell, 1);
         }
       }

@@ -17,7 +17,7 @@ export const MISSING: i32 = 255;
 /** Appends x to `values` at the cursor `end`, and advances the cursor. If `values` is 0, it only counts. */
 // @ts-ignore: decorator
 @inline
-function take(x: f32, end: usize, values: usize): void {
+function appendValue(x: f32, end: usize, values: usize): void {
   const at = load<i32>(end);
   store<i32>(end, at + 1);
   if (values) store<f32>(values + (<usize>at << 2), x == x ? x : f32.NaN);
@@ -36,14 +36,14 @@ export function trees_values(
     if (storage == STORAGE_U8 || storage == STORAGE_F32) {
       for (let j = first; j < last; j++) {
         const x = scale * (storage == STORAGE_U8 ? <f32>load<u8>(row + j) : load<f32>(row + (<usize>j << 2)));
-        if (x != 0) take(x, ends + (<usize>(j - first) << 2), values);
+        if (x != 0) appendValue(x, ends + (<usize>(j - first) << 2), values);
       }
       continue;
     }
-    const own = load<usize>(entry, 4), end = <usize>load<i32>(entry, 8) << 2;
+    const rowValues = load<usize>(entry, 4), end = <usize>load<i32>(entry, 8) << 2;
     for (let at: usize = 0; at < end; at += 4) {
-      const j = load<i32>(row + at), x = scale * load<f32>(own + at);
-      if (j >= first && j < last && x != 0) take(x, ends + (<usize>(j - first) << 2), values);
+      const j = load<i32>(row + at), x = scale * load<f32>(rowValues + at);
+      if (j >= first && j < last && x != 0) appendValue(x, ends + (<usize>(j - first) << 2), values);
     }
   }
 }
@@ -57,11 +57,11 @@ function sortKeys(count: i32, keys: usize, other: usize, counts: usize): void {
       const cell = counts + (<usize>((load<u32>(keys + i) >> shift) & 2047) << 2);
       store<u32>(cell, load<u32>(cell) + 4);
     }
-    let place: u32 = 0;
+    let offset: u32 = 0;
     for (let cell = counts; cell < counts + 8192; cell += 4) {
-      const own = load<u32>(cell);
-      store<u32>(cell, place);
-      place += own;
+      const bucketBytes = load<u32>(cell);
+      store<u32>(cell, offset);
+      offset += bucketBytes;
     }
     for (let i: usize = 0; i < end; i += 4) {
       const key = load<u32>(keys + i), cell = counts + (<usize>((key >> shift) & 2047) << 2);
@@ -69,29 +69,29 @@ function sortKeys(count: i32, keys: usize, other: usize, counts: usize): void {
       store<u32>(other + to, key);
       store<u32>(cell, to + 4);
     }
-    const keep = keys;
+    const swap = keys;
     keys = other;
-    other = keep;
+    other = swap;
   }
 }
 
 /** Converts a float's bits to a key that sorts like the float, with NaN last. */
 // @ts-ignore: decorator
 @inline
-function keyOf(bits: i32): u32 {
+function toSortKey(bits: i32): u32 {
   return <u32>bits ^ (<u32>(bits >> 31) | 0x80000000);
 }
 
 // @ts-ignore: decorator
 @inline
-function valueOf(key: u32): f32 {
+function fromSortKey(key: u32): f32 {
   return reinterpret<f32>(key >> 31 ? key ^ 0x80000000 : ~key);
 }
 
 /** The midpoint of a < b, or a if the midpoint rounds to b. */
 // @ts-ignore: decorator
 @inline
-function between(a: f32, b: f32): f32 {
+function midpoint(a: f32, b: f32): f32 {
   const middle = <f32>(0.5 * (<f64>a + <f64>b));
   return middle < b ? middle : a;
 }
@@ -100,10 +100,10 @@ function between(a: f32, b: f32): f32 {
  * Writes each distinct value of the sorted keys with its count, 8 bytes each. `zeros` is the count of the value 0,
  * which the keys omit. Returns the number of distinct values.
  */
-function distinct(count: i32, keys: usize, zeros: i32, to: usize): i32 {
+function countDistinct(count: i32, keys: usize, zeros: i32, to: usize): i32 {
   let n = 0, at = to;
   for (let i = 0; i < count || zeros > 0; ) {
-    const x = i < count ? valueOf(load<u32>(keys + (<usize>i << 2))) : f32.NaN;
+    const x = i < count ? fromSortKey(load<u32>(keys + (<usize>i << 2))) : f32.NaN;
     if (zeros > 0 && !(x < 0)) {
       store<f32>(at, 0);
       store<i32>(at, zeros, 4);
@@ -111,7 +111,7 @@ function distinct(count: i32, keys: usize, zeros: i32, to: usize): i32 {
     } else {
       if (x != x) break;
       const first = i;
-      while (i < count && valueOf(load<u32>(keys + (<usize>i << 2))) == x) i++;
+      while (i < count && fromSortKey(load<u32>(keys + (<usize>i << 2))) == x) i++;
       store<f32>(at, x);
       store<i32>(at, i - first, 4);
     }
@@ -122,7 +122,7 @@ function distinct(count: i32, keys: usize, zeros: i32, to: usize): i32 {
 }
 
 /** Tails get smaller bins only above this many rows. With fewer rows, all bins are small anyway. */
-const MANY: i32 = 10_000;
+const TAIL_MIN_ROWS: i32 = 10_000;
 /** Growth of bin sizes in the tails: a bin that is r rows away from the nearer end holds 1 + GROWTH × r rows. */
 const GROWTH: f64 = 0.3;
 
@@ -131,13 +131,13 @@ const GROWTH: f64 = 0.3;
  * of this sum. A value's weight is its count, scaled up in both tails, so that extreme values get their own bins. In
  * heavy-tailed columns, extreme values lie furthest apart.
  */
-function weigh(n: i32, all: i32, most: i32, pairs: usize): f64 {
-  const usual = <f64>all / most;
+function weightTails(n: i32, total: i32, maxBins: i32, pairs: usize): f64 {
+  const meanBinRows = <f64>total / maxBins;
   let sum: f64 = 0, before = 0;
   for (let i = 0; i < n; i++, pairs += 8) {
-    const count = load<i32>(pairs, 4), apart = min(before, all - before - count);
-    const times = all > MANY ? max<f64>(1, usual / (1 + GROWTH * <f64>apart)) : 1;
-    store<f32>(pairs, <f32>(<f64>count * times), 4);
+    const count = load<i32>(pairs, 4), endDistance = min(before, total - before - count);
+    const factor = total > TAIL_MIN_ROWS ? max<f64>(1, meanBinRows / (1 + GROWTH * <f64>endDistance)) : 1;
+    store<f32>(pairs, <f32>(<f64>count * factor), 4);
     sum += <f64>load<f32>(pairs, 4);
     before += count;
   }
@@ -151,25 +151,25 @@ function weigh(n: i32, all: i32, most: i32, pairs: usize): f64 {
  */
 export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, cuts: usize, work: usize): i32 {
   const other = work + 8192, pairs = other + (<usize>count << 2);
-  for (let i: usize = 0; i < <usize>count << 2; i += 4) store<u32>(values + i, keyOf(load<i32>(values + i)));
+  for (let i: usize = 0; i < <usize>count << 2; i += 4) store<u32>(values + i, toSortKey(load<i32>(values + i)));
   sortKeys(count, values, other, work);
   // After an odd number of passes, the sorted keys are in `other`.
-  const n = distinct(count, other, zeros, pairs);
+  const n = countDistinct(count, other, zeros, pairs);
   for (let i: usize = 0; i < 1024; i += 4) store<f32>(cuts + i, f32.POSITIVE_INFINITY);
-  let all = 0;
-  for (let i = 0; i < n; i++) all += load<i32>(pairs + (<usize>i << 3), 4);
-  if (n == 1) return all < count + zeros ? 2 : 1;
-  let rest = weigh(n, all, most, pairs), own: f64 = 0, bins = most, cut = cuts;
+  let total = 0;
+  for (let i = 0; i < n; i++) total += load<i32>(pairs + (<usize>i << 3), 4);
+  if (n == 1) return total < count + zeros ? 2 : 1;
+  let rest = weightTails(n, total, most, pairs), binWeight: f64 = 0, bins = most, cut = cuts;
   for (let i = 0; i < n - 1; i++) {
     const pair = pairs + (<usize>i << 3);
-    own += <f64>load<f32>(pair, 4);
+    binWeight += <f64>load<f32>(pair, 4);
     // A bin is full when it has its share of the remaining weight, or when the next value alone would fill a bin.
-    const isFull = own * bins >= rest || <f64>load<f32>(pair, 12) * bins >= rest;
+    const isFull = binWeight * bins >= rest || <f64>load<f32>(pair, 12) * bins >= rest;
     if (bins == 1 || (n > most && !isFull)) continue;
-    store<f32>(cut, between(load<f32>(pair), load<f32>(pair, 8)));
+    store<f32>(cut, midpoint(load<f32>(pair), load<f32>(pair, 8)));
     cut += 4;
-    rest -= own;
-    own = 0;
+    rest -= binWeight;
+    binWeight = 0;
     bins--;
   }
   return <i32>((cut - cuts) >>> 2) + 1;
@@ -178,7 +178,7 @@ export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, cut
 /** The bin of a number, by a branchless binary search in 8 steps. */
 // @ts-ignore: decorator
 @inline
-function search(x: f32, cuts: usize): i32 {
+function searchBin(x: f32, cuts: usize): i32 {
   let at = cuts;
   at += select<usize>(512, 0, load<f32>(at, 508) < x);
   at += select<usize>(256, 0, load<f32>(at, 252) < x);
@@ -193,8 +193,8 @@ function search(x: f32, cuts: usize): i32 {
 
 // @ts-ignore: decorator
 @inline
-export function binOf(x: f32, kind: i32, cuts: usize): i32 {
-  if (kind > 0) return search(x, cuts);
+export function findBin(x: f32, kind: i32, cuts: usize): i32 {
+  if (kind > 0) return searchBin(x, cuts);
   return x >= 0 && x < <f32>-kind ? <i32>x : MISSING;
 }
 
@@ -204,7 +204,7 @@ function fillDense(
   width: usize, table: usize,
 ): void {
   if (storage == STORAGE_U8) {
-    for (let byte = 0; byte < 256; byte++) store<u8>(table + byte, binOf(scale * <f32>byte, kind, cuts));
+    for (let byte = 0; byte < 256; byte++) store<u8>(table + byte, findBin(scale * <f32>byte, kind, cuts));
     for (; count > 0; count--, directory += 16, to += width) {
       store<u8>(to, load<u8>(table + load<u8>(load<usize>(directory) + column)));
     }
@@ -212,7 +212,7 @@ function fillDense(
   }
   const from = <usize>column << 2;
   for (; count > 0; count--, directory += 16, to += width) {
-    store<u8>(to, binOf(scale * load<f32>(load<usize>(directory) + from), kind, cuts));
+    store<u8>(to, findBin(scale * load<f32>(load<usize>(directory) + from), kind, cuts));
   }
 }
 
@@ -224,12 +224,12 @@ export function trees_bins(
   const groupBytes = <usize>n * <usize>width, isDense = storage == STORAGE_U8 || storage == STORAGE_F32;
   for (let j = 0; j < d; j++) {
     const to = bins + <usize>(j / width) * groupBytes + <usize>first * <usize>width + <usize>(j % width);
-    const kind = load<i32>(kinds + (<usize>j << 2)), own = cuts + (<usize>j << 10);
+    const kind = load<i32>(kinds + (<usize>j << 2)), columnCuts = cuts + (<usize>j << 10);
     if (isDense) {
-      fillDense(storage, count, directory, scale, j, kind, own, to, width, work);
+      fillDense(storage, count, directory, scale, j, kind, columnCuts, to, width, work);
       continue;
     }
-    const zero = binOf(0, kind, own);
+    const zero = findBin(0, kind, columnCuts);
     if (width == 1) memory.fill(to, <u8>zero, count);
     else for (let i: usize = 0; i < <usize>count; i++) store<u8>(to + i * width, zero);
   }
@@ -239,7 +239,7 @@ export function trees_bins(
     for (let at: usize = 0; at < end; at += 4) {
       const j = load<i32>(row + at), kind = load<i32>(kinds + (<usize>j << 2));
       const to = bins + <usize>(j / width) * groupBytes + <usize>i * <usize>width + <usize>(j % width);
-      store<u8>(to, binOf(scale * load<f32>(values + at), kind, cuts + (<usize>j << 10)));
+      store<u8>(to, findBin(scale * load<f32>(values + at), kind, cuts + (<usize>j << 10)));
     }
   }
 }
@@ -250,8 +250,8 @@ export function trees_bins(
  */
 export function trees_weights(count: i32, directory: usize, classes: usize, rows: usize, weights: usize): void {
   for (let i: usize = 0; i < <usize>count << 2; i += 4) {
-    const own: f32 = classes ? load<f32>(classes + (<usize>load<i32>(directory + (i << 2), 12) << 2)) : 1;
+    const classWeight: f32 = classes ? load<f32>(classes + (<usize>load<i32>(directory + (i << 2), 12) << 2)) : 1;
     const x: f32 = rows ? load<f32>(rows + i) : 1;
-    store<f32>(weights + i, x > 0 ? own * x : 0);
+    store<f32>(weights + i, x > 0 ? classWeight * x : 0);
   }
 }

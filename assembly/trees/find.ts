@@ -21,24 +21,24 @@ function clamp(value: f64, job: usize): f64 {
 /** Twice the loss reduction of a leaf with these sums. */
 // @ts-ignore: decorator
 @inline
-function worth(G: f64, H: f64, bounds: i32, job: usize): f64 {
+function leafGain(G: f64, H: f64, bounds: i32, job: usize): f64 {
   if (!bounds) return G * G / H;
   const value = clamp(-G / H, job);
   return -value * (2 * G + H * value);
 }
 
 /**
- * Records the split whose left side has the sums `left`, if it is the best so far. more: added to λ. chance: the gain
- * expected by chance, which is subtracted.
+ * Records the split whose left side has the sums `left`, if it is the best so far. `extraLambda` is added to λ.
+ * `noiseGain`, the gain expected by chance, is subtracted.
  */
 // @ts-ignore: decorator
 @inline
-function offer(job: usize, left: i64, all: i64, more: f64, chance: f64, sign: i32, bounds: i32): bool {
-  const g = load<f64>(job), h = load<f64>(job, 8), lambda = load<f64>(job, 16) + more, least = load<f64>(job, 24);
-  const HL = h * <f64><u32>left, HR = h * <f64><u32>(all - left);
-  if (HL < least || HR < least) return false;
-  const GL = g * <f64><i32>(left >> 32), GR = g * <f64><i32>((all - left) >> 32);
-  const gain = worth(GL, HL + lambda, bounds, job) + worth(GR, HR + lambda, bounds, job) - chance;
+function offerSplit(job: usize, left: i64, total: i64, extraLambda: f64, noiseGain: f64, sign: i32, bounds: i32): bool {
+  const g = load<f64>(job), h = load<f64>(job, 8), lambda = load<f64>(job, 16) + extraLambda, minHessian = load<f64>(job, 24);
+  const HL = h * <f64><u32>left, HR = h * <f64><u32>(total - left);
+  if (HL < minHessian || HR < minHessian) return false;
+  const GL = g * <f64><i32>(left >> 32), GR = g * <f64><i32>((total - left) >> 32);
+  const gain = leafGain(GL, HL + lambda, bounds, job) + leafGain(GR, HR + lambda, bounds, job) - noiseGain;
   if (!(gain > load<f64>(job, GAIN))) return false;
   if (sign != 0 && <f64>sign * (clamp(-GR / (HR + lambda), job) - clamp(-GL / (HL + lambda), job)) < 0) return false;
   store<f64>(job, gain, GAIN);
@@ -49,7 +49,7 @@ function offer(job: usize, left: i64, all: i64, more: f64, chance: f64, sign: i3
 
 // @ts-ignore: decorator
 @inline
-function note(job: usize, column: i32, bin: i32, missingLeft: i32, isSet: i32): void {
+function recordSplit(job: usize, column: i32, bin: i32, missingLeft: i32, isSet: i32): void {
   store<i32>(job, column, 88);
   store<i32>(job, bin, 92);
   store<i32>(job, missingLeft, 96);
@@ -60,7 +60,7 @@ function note(job: usize, column: i32, bin: i32, missingLeft: i32, isSet: i32): 
 const UNKNOWN: i32 = 2;
 
 /** Safety factor for f32 rounding: there are about ten errors of 6e-8 each, and no cancellation. */
-const ROOM: f64 = 1 - 1e-5;
+const ROUNDING_MARGIN: f64 = 1 - 1e-5;
 
 /**
  * Extracts H as f32 from four cells, two in a and two in b. Each cell is the sum of one side of a split. The lowest bit
@@ -68,105 +68,105 @@ const ROOM: f64 = 1 - 1e-5;
  */
 // @ts-ignore: decorator
 @inline
-function curvatures(a: v128, b: v128): v128 {
+function extractHessians(a: v128, b: v128): v128 {
   const halves = i32x4.shr_u(v128.shuffle<i32>(a, b, 0, 2, 4, 6), 1);
   return f32x4.mul(f32x4.convert_i32x4_s(halves), f32x4.splat(2));
 }
 
-/** Like `curvatures`, but extracts G. */
+/** Like `extractHessians`, but extracts G. */
 // @ts-ignore: decorator
 @inline
-function slopes(a: v128, b: v128): v128 {
+function extractGradients(a: v128, b: v128): v128 {
   return f32x4.convert_i32x4_s(v128.shuffle<i32>(a, b, 1, 3, 5, 7));
 }
 
 /**
- * Prefilter for `offer`: true if one of four splits may beat the best so far. a and b hold the sums of their left
+ * Prefilter for `offerSplit`: true if one of four splits may beat the best so far. a and b hold the sums of their left
  * sides, in the units of the cells. It uses f32 and no divisions, and rules out most bins. Rounding can only make H
  * smaller, and so the gain larger, so no better split is missed.
  */
 // @ts-ignore: decorator
 @inline
-function mayGain(a: v128, b: v128, all: v128, most: v128, lambda: v128, least: v128): bool {
-  const c = i64x2.sub(all, a), d = i64x2.sub(all, b), GL = slopes(a, b), GR = slopes(c, d);
-  const HL = curvatures(a, b), HR = curvatures(c, d), L = f32x4.add(HL, lambda), R = f32x4.add(HR, lambda);
+function mayGain(a: v128, b: v128, total: v128, bestGain: v128, lambda: v128, minHessian: v128): bool {
+  const c = i64x2.sub(total, a), d = i64x2.sub(total, b), GL = extractGradients(a, b), GR = extractGradients(c, d);
+  const HL = extractHessians(a, b), HR = extractHessians(c, d), L = f32x4.add(HL, lambda), R = f32x4.add(HR, lambda);
   const gain = f32x4.add(f32x4.mul(f32x4.mul(GL, GL), R), f32x4.mul(f32x4.mul(GR, GR), L));
-  const isLess = f32x4.lt(gain, f32x4.mul(most, f32x4.mul(L, R)));
-  return v128.any_true(v128.andnot(f32x4.ge(f32x4.min(HL, HR), least), isLess));
+  const isLess = f32x4.lt(gain, f32x4.mul(bestGain, f32x4.mul(L, R)));
+  return v128.any_true(v128.andnot(f32x4.ge(f32x4.min(HL, HR), minHessian), isLess));
 }
 
 /** Tries the split between a non-empty bin and the previous non-empty bin. */
 function tryBin(
-  job: usize, column: i32, bin: i32, cells: usize, left: i64, all: i64, way: i32, sign: i32, bounds: i32,
+  job: usize, column: i32, bin: i32, cells: usize, left: i64, total: i64, direction: i32, sign: i32, bounds: i32,
 ): void {
   if (load<i64>(cells + (<usize>bin << 3)) == 0) return;
   let before = bin - 1;
   while (before >= 0 && load<i64>(cells + (<usize>before << 3)) == 0) before--;
-  if (before >= 0 && offer(job, left, all, 0, 0, sign, bounds)) note(job, column, (before + bin - 1) >> 1, way, 0);
+  if (before >= 0 && offerSplit(job, left, total, 0, 0, sign, bounds)) recordSplit(job, column, (before + bin - 1) >> 1, direction, 0);
 }
 
 /** Tries the splits of a column of numbers, with missing values on the right, then on the left. */
-function findNumber(
-  job: usize, column: i32, bins: i32, cells: usize, missing: i64, all: i64, sign: i32, bounds: i32,
+function findNumericSplit(
+  job: usize, column: i32, bins: i32, cells: usize, missing: i64, total: i64, sign: i32, bounds: i32,
 ): void {
-  const g = load<f64>(job), h = load<f64>(job, 8), share = ROOM * h / (g * g), both = i64x2.splat(all), none = i64x2.splat(0);
-  const lambda = f32x4.splat(<f32>(load<f64>(job, 16) / h)), least = f32x4.splat(<f32>(ROOM * load<f64>(job, 24) / h - 2));
-  for (let way = 0; way < (missing != 0 ? 2 : 1); way++) {
-    const said = missing != 0 ? way : UNKNOWN;
-    let before = i64x2.splat(way ? missing : 0), most = f32x4.splat(<f32>(share * load<f64>(job, GAIN)));
+  const g = load<f64>(job), h = load<f64>(job, 8), gainScale = ROUNDING_MARGIN * h / (g * g), totals = i64x2.splat(total), none = i64x2.splat(0);
+  const lambda = f32x4.splat(<f32>(load<f64>(job, 16) / h)), minHessian = f32x4.splat(<f32>(ROUNDING_MARGIN * load<f64>(job, 24) / h - 2));
+  for (let direction = 0; direction < (missing != 0 ? 2 : 1); direction++) {
+    const missingLeft = missing != 0 ? direction : UNKNOWN;
+    let before = i64x2.splat(direction ? missing : 0), bestGain = f32x4.splat(<f32>(gainScale * load<f64>(job, GAIN)));
     for (let bin = 0; bin < bins; bin += 4) {
-      const from = cells + (<usize>bin << 3), two = v128.load(from), more = v128.load(from, 16);
+      const from = cells + (<usize>bin << 3), two = v128.load(from), nextTwo = v128.load(from, 16);
       const a = i64x2.add(before, v128.shuffle<i64>(none, two, 0, 2));
       before = i64x2.add(before, i64x2.add(two, v128.shuffle<i64>(two, two, 1, 0)));
-      const b = i64x2.add(before, v128.shuffle<i64>(none, more, 0, 2));
-      before = i64x2.add(before, i64x2.add(more, v128.shuffle<i64>(more, more, 1, 0)));
-      if (!bounds && !mayGain(a, b, both, most, lambda, least)) continue;
-      tryBin(job, column, bin, cells, i64x2.extract_lane(a, 0), all, said, sign, bounds);
-      if (bin + 1 < bins) tryBin(job, column, bin + 1, cells, i64x2.extract_lane(a, 1), all, said, sign, bounds);
-      if (bin + 2 < bins) tryBin(job, column, bin + 2, cells, i64x2.extract_lane(b, 0), all, said, sign, bounds);
-      if (bin + 3 < bins) tryBin(job, column, bin + 3, cells, i64x2.extract_lane(b, 1), all, said, sign, bounds);
-      most = f32x4.splat(<f32>(share * load<f64>(job, GAIN)));
+      const b = i64x2.add(before, v128.shuffle<i64>(none, nextTwo, 0, 2));
+      before = i64x2.add(before, i64x2.add(nextTwo, v128.shuffle<i64>(nextTwo, nextTwo, 1, 0)));
+      if (!bounds && !mayGain(a, b, totals, bestGain, lambda, minHessian)) continue;
+      tryBin(job, column, bin, cells, i64x2.extract_lane(a, 0), total, missingLeft, sign, bounds);
+      if (bin + 1 < bins) tryBin(job, column, bin + 1, cells, i64x2.extract_lane(a, 1), total, missingLeft, sign, bounds);
+      if (bin + 2 < bins) tryBin(job, column, bin + 2, cells, i64x2.extract_lane(b, 0), total, missingLeft, sign, bounds);
+      if (bin + 3 < bins) tryBin(job, column, bin + 3, cells, i64x2.extract_lane(b, 1), total, missingLeft, sign, bounds);
+      bestGain = f32x4.splat(<f32>(gainScale * load<f64>(job, GAIN)));
     }
-    if (!way && missing != 0 && offer(job, all - missing, all, 0, 0, sign, bounds)) note(job, column, MISSING - 1, 0, 0);
+    if (!direction && missing != 0 && offerSplit(job, total - missing, total, 0, 0, sign, bounds)) recordSplit(job, column, MISSING - 1, 0, 0);
   }
 }
 
 /**
  * 2/π, the gain per category that a categorical split gets by pure chance, in units of the noise variance. (The best
  * set takes all categories with a mean above 0, and E|z| = √(2/π) for a standard normal z.) This gain is subtracted to
- * limit overfitting. The first FREE categories are exempt, because numeric splits gain about that much by chance too.
+ * limit overfitting. The first FREE_CATEGORIES are exempt, because numeric splits gain about that much by chance too.
  */
-const CHANCE: f64 = 0.6366197723675814;
-const FREE: f64 = 5;
+const NOISE_GAIN: f64 = 0.6366197723675814;
+const FREE_CATEGORIES: f64 = 5;
 
 /**
  * Tries the splits of a categorical column, with categories sorted by mean. Missing values count as a category.
  * work: 2304 bytes.
  */
-function findSet(
-  job: usize, column: i32, bins: i32, cells: usize, missing: i64, all: i64, smoothing: f64, bounds: i32, work: usize,
+function findCategoricalSplit(
+  job: usize, column: i32, bins: i32, cells: usize, missing: i64, total: i64, smoothing: f64, bounds: i32, work: usize,
 ): void {
   const g = load<f64>(job), h = load<f64>(job, 8), order = work + 2048;
   let n: usize = 0;
   for (let code = 0; code <= MISSING; code++) {
     if (code == bins) code = MISSING;
-    const own = code == MISSING ? missing : load<i64>(cells + (<usize>code << 3));
-    if (own == 0) continue;
-    const mean = g * <f64><i32>(own >> 32) / (h * <f64><u32>own + smoothing);
+    const cell = code == MISSING ? missing : load<i64>(cells + (<usize>code << 3));
+    if (cell == 0) continue;
+    const mean = g * <f64><i32>(cell >> 32) / (h * <f64><u32>cell + smoothing);
     store<f64>(work + (<usize>code << 3), mean);
     let at = order + n++;
     for (; at > order && load<f64>(work + (<usize>load<u8>(at - 1) << 3)) > mean; at--) store<u8>(at, load<u8>(at - 1));
     store<u8>(at, <u8>code);
   }
-  const chance = CHANCE * load<f64>(job, NOISE) * max(<f64>n - FREE, 0);
+  const noiseGain = NOISE_GAIN * load<f64>(job, NOISE) * max(<f64>n - FREE_CATEGORIES, 0);
   let left: i64 = 0, best: usize = 0;
   for (let i: usize = 0; i + 1 < n; i++) {
     const code = <i32>load<u8>(order + i);
     left += code == MISSING ? missing : load<i64>(cells + (<usize>code << 3));
-    if (offer(job, left, all, smoothing, chance, 0, bounds)) best = i + 1;
+    if (offerSplit(job, left, total, smoothing, noiseGain, 0, bounds)) best = i + 1;
   }
   if (best == 0) return;
-  note(job, column, 0, missing != 0 ? 0 : UNKNOWN, 1);
+  recordSplit(job, column, 0, missing != 0 ? 0 : UNKNOWN, 1);
   memory.fill(job + 104, 0, 32);
   for (let i: usize = 0; i < best; i++) {
     const code = <i32>load<u8>(order + i), word = job + 104 + (<usize>(code >> 5) << 2);
@@ -184,21 +184,21 @@ export function boost_find(
   count: i32, columns: usize, kinds: usize, signs: usize, size: i32, cells: usize, least: f64, smoothing: f64, job: usize,
   work: usize,
 ): void {
-  const columnBytes = <usize>size << 3, behind = columnBytes - 8;
+  const columnBytes = <usize>size << 3, missingOffset = columnBytes - 8;
   const first = cells + <usize>load<i32>(columns) * columnBytes, end = cellBytes(kinds, load<i32>(columns));
-  let all = load<i64>(first + behind);
-  for (let cell: usize = 0; cell < end; cell += 8) all += load<i64>(first + cell);
-  const G = load<f64>(job) * <f64><i32>(all >> 32), H = load<f64>(job, 8) * <f64><u32>all, lambda = load<f64>(job, 16);
-  const bounds = i32(signs != 0), own = H + lambda > 0 ? worth(G, H + lambda, bounds, job) : 0;
-  store<f64>(job, own + least, GAIN);
+  let total = load<i64>(first + missingOffset);
+  for (let cell: usize = 0; cell < end; cell += 8) total += load<i64>(first + cell);
+  const G = load<f64>(job) * <f64><i32>(total >> 32), H = load<f64>(job, 8) * <f64><u32>total, lambda = load<f64>(job, 16);
+  const bounds = i32(signs != 0), parentGain = H + lambda > 0 ? leafGain(G, H + lambda, bounds, job) : 0;
+  store<f64>(job, parentGain + least, GAIN);
   store<f64>(job, G, 56);
   store<f64>(job, H, 64);
-  note(job, -1, 0, 0, 0);
+  recordSplit(job, -1, 0, 0, 0);
   for (let i = 0; i < count; i++) {
     const column = load<i32>(columns + (<usize>i << 2)), kind = load<i32>(kinds + (<usize>column << 2));
-    const from = cells + <usize>column * columnBytes, missing = load<i64>(from + behind);
-    if (kind < 0) findSet(job, column, -kind, from, missing, all, smoothing, bounds, work);
-    else findNumber(job, column, kind, from, missing, all, signs ? load<i32>(signs + (<usize>column << 2)) : 0, bounds);
+    const from = cells + <usize>column * columnBytes, missing = load<i64>(from + missingOffset);
+    if (kind < 0) findCategoricalSplit(job, column, -kind, from, missing, total, smoothing, bounds, work);
+    else findNumericSplit(job, column, kind, from, missing, total, signs ? load<i32>(signs + (<usize>column << 2)) : 0, bounds);
   }
-  store<f64>(job, load<f64>(job, GAIN) - own, GAIN);
+  store<f64>(job, load<f64>(job, GAIN) - parentGain, GAIN);
 }

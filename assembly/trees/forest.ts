@@ -4,23 +4,23 @@
 //   │ rows of an open node │ … │        a split      │ left │ right │ … │
 import { uniform } from '../random';
 import { MISSING } from './bins';
-import { isCategory, ranksOf, readBins, readCodes, tryCodes } from './codes';
+import { isCategory, columnRanks, readBins, readCodes, tryCodes } from './codes';
 import {
-  ALL, BIN, CLASSES, CODES, COLUMN, COLUMNS, CUTS, DEPTH, DIRECTORY, LEAST, MISSING_WAY, NODES, NODE_COUNT, NOTES, OPEN, ORDER, OWN_ROWS,
-  OWN_TARGETS, OWN_WEIGHTS, PLACED, PLACES, RANDOM, ROWS, SCORE, SPARE, SQUARES, STACK, STARTS, TARGETS, TARGET_COUNT, TOP, TRIES, WEIGHT,
-  WEIGHTS, WORDS, WORD_COUNT, field, place,
+  TOTALS, BIN, CLASSES, CODES, COLUMN, COLUMNS, CUTS, DEPTH, DIRECTORY, MIN_WEIGHT, MISSING_SIDE, NODES, NODE_COUNT, NODE_STATS, OPEN, ORDER, TREE_ROWS,
+  TREE_TARGETS, TREE_WEIGHTS, HAS_POSITIONS, POSITIONS, RANDOM, ROWS, SCORE, SPARE, SQUARES, STACK, STARTS, TARGETS, TARGET_COUNT, TOP, TRIES, WEIGHT,
+  WEIGHTS, WORDS, WORD_COUNT, field, fieldAddress,
 } from './job';
-import { hasMissing, partListed, searchListed } from './listed';
-import { closeSeveral, openSeveral } from './several';
+import { hasMissing, partitionSparse, searchSparse } from './sparse-split';
+import { writeMultiTargetLeaf, sumMultiTarget } from './multi-target';
 import { rankCategories } from './split';
 import { CATEGORY, CLASS, MISSING_LEFT, MIXTURE } from './walk';
 
-/** Binary search: the first of n rows whose cumulative weight, in `ends` (f64), exceeds `share`. */
-function drawn(n: i32, ends: usize, share: f64): i32 {
+/** Binary search: the first of n rows whose cumulative weight, in `ends` (f64), exceeds `target`. */
+function searchCumulative(n: i32, ends: usize, target: f64): i32 {
   let first = 0, last = n - 1;
   while (first < last) {
     const middle = (first + last) >> 1;
-    if (load<f64>(ends + (<usize>middle << 3)) > share) last = middle;
+    if (load<f64>(ends + (<usize>middle << 3)) > target) last = middle;
     else first = middle + 1;
   }
   return first;
@@ -31,10 +31,10 @@ function drawn(n: i32, ends: usize, share: f64): i32 {
  * uniformly. Otherwise it draws `draws` rows by weight; `ends` holds the cumulative weights (f64).
  */
 function drawRows(job: usize, counts: usize, ends: usize, draws: i32): void {
-  const n = field(job, ROWS), all = ends ? load<f64>(ends + (<usize>(n - 1) << 3)) : <f64>n;
+  const n = field(job, ROWS), totalWeight = ends ? load<f64>(ends + (<usize>(n - 1) << 3)) : <f64>n;
   memory.fill(counts, 0, <usize>n << 2);
   for (let i = ends ? draws : n; i > 0; i--) {
-    const share = uniform(job + RANDOM) * all, at = counts + (<usize>(ends ? drawn(n, ends, share) : <i32>share) << 2);
+    const target = uniform(job + RANDOM) * totalWeight, at = counts + (<usize>(ends ? searchCumulative(n, ends, target) : <i32>target) << 2);
     store<i32>(at, load<i32>(at) + 1);
   }
 }
@@ -43,27 +43,27 @@ function drawRows(job: usize, counts: usize, ends: usize, draws: i32): void {
 export function forest_begin(job: usize, counts: usize, bag: usize, ends: usize, draws: i32): void {
   const n = field(job, ROWS);
   drawRows(job, counts, ends, draws);
-  const rows = place(job, OWN_ROWS), targets = place(job, OWN_TARGETS), weights = place(job, OWN_WEIGHTS);
+  const rows = fieldAddress(job, TREE_ROWS), targets = fieldAddress(job, TREE_TARGETS), weights = fieldAddress(job, TREE_WEIGHTS);
   // With several targets, a random one of them decides the order of categories.
-  const T = field(job, TARGET_COUNT), own = T > 0 ? <i32>(uniform(job + RANDOM) * <f64>T) : 0;
-  const labels = T > 0 ? place(job, TARGETS) + (<usize>own << 2) : place(job, DIRECTORY) + 12;
+  const T = field(job, TARGET_COUNT), orderTarget = T > 0 ? <i32>(uniform(job + RANDOM) * <f64>T) : 0;
+  const labels = T > 0 ? fieldAddress(job, TARGETS) + (<usize>orderTarget << 2) : fieldAddress(job, DIRECTORY) + 12;
   const labelBytes: usize = T > 0 ? <usize>T << 2 : 16;
-  const places = place(job, PLACES);
-  if (places) memory.fill(places, 255, <usize>n << 2);
+  const positions = fieldAddress(job, POSITIONS);
+  if (positions) memory.fill(positions, 255, <usize>n << 2);
   let m: usize = 0;
   for (let i = 0; i < n; i++) {
-    const at = <usize>i << 2, times = load<i32>(counts + at), weight = load<f32>(place(job, WEIGHTS) + at);
+    const at = <usize>i << 2, times = load<i32>(counts + at), weight = load<f32>(fieldAddress(job, WEIGHTS) + at);
     if (times == 0 || !(weight > 0)) continue;
     const byte = bag + (i >> 3);
     store<u8>(byte, load<u8>(byte) | (<u8>1 << <u8>(i & 7)));
     store<i32>(rows + m, i);
     store<i32>(targets + m, load<i32>(labels + <usize>i * labelBytes));
     store<f32>(weights + m, <f32>times * weight);
-    if (places) store<i32>(places + at, <i32>(m >>> 2));
+    if (positions) store<i32>(positions + at, <i32>(m >>> 2));
     m += 4;
   }
-  store<i32>(job + PLACED, i32(places != 0));
-  const entry = place(job, STACK);
+  store<i32>(job + HAS_POSITIONS, i32(positions != 0));
+  const entry = fieldAddress(job, STACK);
   store<i32>(entry, 0);
   store<i32>(entry, 0, 4);
   store<i32>(entry, <i32>(m >>> 2), 8);
@@ -72,25 +72,25 @@ export function forest_begin(job: usize, counts: usize, bag: usize, ends: usize,
   store<i32>(job + NODE_COUNT, 1);
   store<i32>(job + WORD_COUNT, 0);
   // Categories are ranked once per tree, because a single node has too few rows to rank them reliably.
-  const all = <i32>(m >>> 2), order = place(job, ORDER);
-  let isOpen = false;
+  const rowCount = <i32>(m >>> 2), order = fieldAddress(job, ORDER);
+  let hasTotals = false;
   for (let i = 0; i < field(job, COLUMNS); i++) {
     const column = load<i32>(order + (<usize>i << 2));
     if (!isCategory(job, column)) continue;
-    if (!isOpen) open(job, 0, all);
-    isOpen = true;
-    readBins(job, column, 0, all);
-    rankCategories(job, all, ranksOf(job, column));
+    if (!hasTotals) sumNode(job, 0, rowCount);
+    hasTotals = true;
+    readBins(job, column, 0, rowCount);
+    rankCategories(job, rowCount, columnRanks(job, column));
   }
 }
 
 /** Computes a node's totals. Returns true if its rows do not all have the same target. */
-function open(job: usize, lo: i32, m: i32): bool {
-  const K = field(job, CLASSES), all = place(job, ALL);
-  const targets = place(job, OWN_TARGETS) + (<usize>lo << 2), weights = place(job, OWN_WEIGHTS) + (<usize>lo << 2);
+function sumNode(job: usize, lo: i32, m: i32): bool {
+  const K = field(job, CLASSES), totals = fieldAddress(job, TOTALS);
+  const targets = fieldAddress(job, TREE_TARGETS) + (<usize>lo << 2), weights = fieldAddress(job, TREE_WEIGHTS) + (<usize>lo << 2);
   const end = <usize>m << 2, first = m > 0 ? load<i32>(targets) : 0;
   let W: f64 = 0, squares: f64 = 0, differs = false, top = first;
-  if (K > 0) for (let i: usize = 0; i < end; i += 4) store<f64>(all + (<usize>load<i32>(targets + i) << 3), 0);
+  if (K > 0) for (let i: usize = 0; i < end; i += 4) store<f64>(totals + (<usize>load<i32>(targets + i) << 3), 0);
   for (let i: usize = 0; i < end; i += 4) {
     const y = load<i32>(targets + i), w = <f64>load<f32>(weights + i);
     differs = differs || y != first;
@@ -99,14 +99,14 @@ function open(job: usize, lo: i32, m: i32): bool {
       squares += w * <f64>reinterpret<f32>(y);
       continue;
     }
-    const cell = all + (<usize>y << 3), own = load<f64>(cell);
-    squares += w * (own + own + w);
-    store<f64>(cell, own + w);
+    const cell = totals + (<usize>y << 3), classWeight = load<f64>(cell);
+    squares += w * (classWeight + classWeight + w);
+    store<f64>(cell, classWeight + w);
   }
   if (K > 0) {
     for (let i: usize = 0; i < end; i += 4) {
       const y = load<i32>(targets + i);
-      if (load<f64>(all + (<usize>y << 3)) > load<f64>(all + (<usize>top << 3))) top = y;
+      if (load<f64>(totals + (<usize>y << 3)) > load<f64>(totals + (<usize>top << 3))) top = y;
     }
   }
   store<f64>(job + WEIGHT, W);
@@ -120,22 +120,21 @@ function open(job: usize, lo: i32, m: i32): bool {
  * constant, the node becomes a leaf: splitting a few rows that differ only in rare columns would fit noise. Returns the
  * number of examined columns.
  */
-function search(job: usize, lo: i32, m: i32): i32 {
-  const d = field(job, COLUMNS), tries = field(job, TRIES), order = place(job, ORDER);
+function searchSplit(job: usize, lo: i32, m: i32): i32 {
+  const d = field(job, COLUMNS), tries = field(job, TRIES), order = fieldAddress(job, ORDER);
   store<f64>(job + SCORE, -1);
-  let looked = 0, tried = 0;
+  let examined = 0, tried = 0;
   for (let t = 0; t < d && tried < tries && (t < tries || tried > 0); t++) {
     const a = order + (<usize>t << 2), b = a + (<usize>(uniform(job + RANDOM) * <f64>(d - t)) << 2), column = load<i32>(b);
     store<i32>(b, load<i32>(a));
     store<i32>(a, column);
-    looked++;
+    examined++;
     if (tryCodes(job, column, lo, m)) tried++;
   }
-  return looked;
+  return examined;
 }
 
-/** Makes the open node a leaf. */
-function closeNode(job: usize, node: usize, lo: i32, m: i32, differs: bool): void {
+function writeLeaf(job: usize, node: usize, lo: i32, m: i32, differs: bool): void {
   const K = field(job, CLASSES), W = load<f64>(job + WEIGHT);
   store<i32>(node, -1);
   store<i32>(node, 0, 8);
@@ -146,12 +145,12 @@ function closeNode(job: usize, node: usize, lo: i32, m: i32, differs: bool): voi
   }
   store<i32>(node, field(job, TOP), 4);
   if (!differs) return;
-  const list = field(job, WORD_COUNT), targets = place(job, OWN_TARGETS) + (<usize>lo << 2), all = place(job, ALL);
-  const words = place(job, WORDS) + (<usize>list << 2);
+  const list = field(job, WORD_COUNT), targets = fieldAddress(job, TREE_TARGETS) + (<usize>lo << 2), totals = fieldAddress(job, TOTALS);
+  const words = fieldAddress(job, WORDS) + (<usize>list << 2);
   store<i32>(node, list, 4);
   let n = 0;
   for (let i: usize = 0; i < <usize>m << 2; i += 4) {
-    const k = load<i32>(targets + i), cell = all + (<usize>k << 3), weight = load<f64>(cell);
+    const k = load<i32>(targets + i), cell = totals + (<usize>k << 3), weight = load<f64>(cell);
     if (weight == 0) continue;
     store<i32>(words + (<usize>n << 3), k, 4);
     store<f32>(words + (<usize>n << 3), <f32>(weight / W), 8);
@@ -165,28 +164,28 @@ function closeNode(job: usize, node: usize, lo: i32, m: i32, differs: bool): voi
 /** Direction of missing values if the node's rows have none. They are then sent to the side with more rows. */
 const UNKNOWN: i32 = 2;
 
-/** True if the split can use the column's sparse entries: PLACES is up to date, and the column is numeric. */
+/** True if the split can use the column's sparse entries: POSITIONS is up to date, and the column is numeric. */
 // @ts-ignore: decorator
 @inline
-function isListed(job: usize, column: i32): bool {
-  return field(job, PLACED) != 0 && !isCategory(job, column);
+function usesSparseEntries(job: usize, column: i32): bool {
+  return field(job, HAS_POSITIONS) != 0 && !isCategory(job, column);
 }
 
 /**
- * Writes the best split into a node. Unless isListed, it also leaves the rows' codes in CODES. Returns the largest code
+ * Writes the best split into a node. Unless usesSparseEntries, it also leaves the rows' codes in CODES. Returns the largest code
  * that goes left.
  */
 function writeSplit(job: usize, node: usize, lo: i32, m: i32): i32 {
-  const column = field(job, COLUMN), bin = field(job, BIN), flags = field(job, MISSING_WAY) ? MISSING_LEFT : 0;
-  const misses = isListed(job, column) ? hasMissing(job, column, lo, m) : (readCodes(job, column, lo, m) & 255) == MISSING;
-  if (!misses) store<i32>(job + MISSING_WAY, UNKNOWN);
+  const column = field(job, COLUMN), bin = field(job, BIN), flags = field(job, MISSING_SIDE) ? MISSING_LEFT : 0;
+  const anyMissing = usesSparseEntries(job, column) ? hasMissing(job, column, lo, m) : (readCodes(job, column, lo, m) & 255) == MISSING;
+  if (!anyMissing) store<i32>(job + MISSING_SIDE, UNKNOWN);
   store<i32>(node, column);
   if (!isCategory(job, column)) {
-    store<f32>(node, load<f32>(place(job, CUTS) + (<usize>column << 10) + (<usize>bin << 2)), 4);
+    store<f32>(node, load<f32>(fieldAddress(job, CUTS) + (<usize>column << 10) + (<usize>bin << 2)), 4);
     store<i32>(node, flags, 12);
     return bin;
   }
-  const ranks = ranksOf(job, column), at = field(job, WORD_COUNT), set = place(job, WORDS) + (<usize>at << 2);
+  const ranks = columnRanks(job, column), at = field(job, WORD_COUNT), set = fieldAddress(job, WORDS) + (<usize>at << 2);
   memory.fill(set, 0, 32);
   for (let code = 0; code < MISSING; code++) {
     const word = set + ((code >> 5) << 2);
@@ -199,12 +198,12 @@ function writeSplit(job: usize, node: usize, lo: i32, m: i32): i32 {
 }
 
 /** Partitions the node's rows between its children. Returns the number of rows on the left. */
-function part(job: usize, lo: i32, m: i32, bin: i32): i32 {
-  const column = field(job, COLUMN), missingLeft = field(job, MISSING_WAY) != 0;
-  if (isListed(job, column)) return partListed(job, column, bin, missingLeft, lo, m);
-  const codes = place(job, CODES), from = <usize>lo << 2;
-  const rows = place(job, OWN_ROWS) + from, targets = place(job, OWN_TARGETS) + from;
-  const weights = place(job, OWN_WEIGHTS) + from, spare = place(job, SPARE), size = <usize>m << 2;
+function partitionRows(job: usize, lo: i32, m: i32, bin: i32): i32 {
+  const column = field(job, COLUMN), missingLeft = field(job, MISSING_SIDE) != 0;
+  if (usesSparseEntries(job, column)) return partitionSparse(job, column, bin, missingLeft, lo, m);
+  const codes = fieldAddress(job, CODES), from = <usize>lo << 2;
+  const rows = fieldAddress(job, TREE_ROWS) + from, targets = fieldAddress(job, TREE_TARGETS) + from;
+  const weights = fieldAddress(job, TREE_WEIGHTS) + from, spare = fieldAddress(job, SPARE), size = <usize>m << 2;
   let left: usize = 0, right: usize = 0;
   for (let i = 0; i < m; i++) {
     const code = <i32>load<u8>(codes + i), at = <usize>i << 2;
@@ -223,8 +222,8 @@ function part(job: usize, lo: i32, m: i32, bin: i32): i32 {
   memory.copy(rows + left, spare, right);
   memory.copy(targets + left, spare + size, right);
   memory.copy(weights + left, spare + size + size, right);
-  const places = place(job, PLACES);
-  for (let i = 0; i < m && field(job, PLACED) != 0; i++) store<i32>(places + (<usize>load<u32>(rows + (<usize>i << 2)) << 2), lo + i);
+  const positions = fieldAddress(job, POSITIONS);
+  for (let i = 0; i < m && field(job, HAS_POSITIONS) != 0; i++) store<i32>(positions + (<usize>load<u32>(rows + (<usize>i << 2)) << 2), lo + i);
   return <i32>(left >>> 2);
 }
 
@@ -232,40 +231,40 @@ function part(job: usize, lo: i32, m: i32, bin: i32): i32 {
 // @ts-ignore: decorator
 @inline
 function push(job: usize, node: i32, first: i32, last: i32, level: i32): void {
-  const open = field(job, OPEN), entry = place(job, STACK) + (<usize>open << 4);
+  const openCount = field(job, OPEN), entry = fieldAddress(job, STACK) + (<usize>openCount << 4);
   store<i32>(entry, node);
   store<i32>(entry, first, 4);
   store<i32>(entry, last, 8);
   store<i32>(entry, level, 12);
-  store<i32>(job + OPEN, open + 1);
+  store<i32>(job + OPEN, openCount + 1);
 }
 
 /** Grows a tree until it is complete or `budget` cells were processed. Returns the number of open nodes. */
 export function forest_grow(job: usize, budget: i32): i32 {
   while (field(job, OPEN) > 0 && budget > 0) {
-    const top = field(job, OPEN) - 1, entry = place(job, STACK) + (<usize>top << 4);
+    const top = field(job, OPEN) - 1, entry = fieldAddress(job, STACK) + (<usize>top << 4);
     const node = load<i32>(entry), lo = load<i32>(entry, 4), hi = load<i32>(entry, 8), level = load<i32>(entry, 12);
-    const m = hi - lo, to = place(job, NODES) + (<usize>node << 4), note = place(job, NOTES) + (<usize>node << 3);
+    const m = hi - lo, to = fieldAddress(job, NODES) + (<usize>node << 4), stats = fieldAddress(job, NODE_STATS) + (<usize>node << 3);
     store<i32>(job + OPEN, top);
-    const T = field(job, TARGET_COUNT), differs = T > 0 ? openSeveral(job, lo, m) : open(job, lo, m);
+    const T = field(job, TARGET_COUNT), differs = T > 0 ? sumMultiTarget(job, lo, m) : sumNode(job, lo, m);
     const W = load<f64>(job + WEIGHT), squares = load<f64>(job + SQUARES);
-    store<f32>(note, 0);
-    store<f32>(note, <f32>W, 4);
-    const ends = !differs || level == field(job, DEPTH) || W < 2 * <f64>load<f32>(job + LEAST);
-    const cells = <i64>m * max(T, 1), looked = ends ? 0 : place(job, STARTS) ? searchListed(job, lo, m) : cells * search(job, lo, m);
-    budget = <i32>max<i64>(0, <i64>budget - cells - looked - 16);
-    if (ends || load<f64>(job + SCORE) < 0) {
-      if (T > 0) closeSeveral(job, to, lo, m);
-      else closeNode(job, to, lo, m, differs);
+    store<f32>(stats, 0);
+    store<f32>(stats, <f32>W, 4);
+    const isLeaf = !differs || level == field(job, DEPTH) || W < 2 * <f64>load<f32>(job + MIN_WEIGHT);
+    const cells = <i64>m * max(T, 1), examined = isLeaf ? 0 : fieldAddress(job, STARTS) ? searchSparse(job, lo, m) : cells * searchSplit(job, lo, m);
+    budget = <i32>max<i64>(0, <i64>budget - cells - examined - 16);
+    if (isLeaf || load<f64>(job + SCORE) < 0) {
+      if (T > 0) writeMultiTargetLeaf(job, to, lo, m);
+      else writeLeaf(job, to, lo, m, differs);
       continue;
     }
-    const own = T > 0 || field(job, CLASSES) > 0 ? squares / W : squares * squares / W;
-    store<f32>(note, <f32>max<f64>(0, load<f64>(job + SCORE) - own));
-    const child = field(job, NODE_COUNT), bin = writeSplit(job, to, lo, m), middle = lo + part(job, lo, m, bin);
+    const parentScore = T > 0 || field(job, CLASSES) > 0 ? squares / W : squares * squares / W;
+    store<f32>(stats, <f32>max<f64>(0, load<f64>(job + SCORE) - parentScore));
+    const child = field(job, NODE_COUNT), bin = writeSplit(job, to, lo, m), middle = lo + partitionRows(job, lo, m, bin);
     store<i32>(to, child, 8);
     store<i32>(job + NODE_COUNT, child + 2);
     const isLarger = middle - lo > hi - middle;
-    if (isLarger && field(job, MISSING_WAY) == UNKNOWN) store<i32>(to, load<i32>(to, 12) | MISSING_LEFT, 12);
+    if (isLarger && field(job, MISSING_SIDE) == UNKNOWN) store<i32>(to, load<i32>(to, 12) | MISSING_LEFT, 12);
     // The smaller child is split next, which keeps the stack short.
     if (isLarger) push(job, child, lo, middle, level + 1);
     push(job, child + 1, middle, hi, level + 1);

@@ -1,9 +1,9 @@
 // Gradients of boosted trees (Friedman 2001; Chen and Guestrin 2016). They are quantized to integers by stochastic
-// rounding, which is unbiased. The gradient g and the curvature h of a row are packed into one i64:
+// rounding, which is unbiased. The gradient g and the hessian h of a row are packed into one i64:
 //
 //   cell = g · 2^32 + h        |Σ g| < 2^31, Σ h < 2^32: cells add up exactly, in any order, on any number of threads
 //
-// The losses of scores s, with the gradient and the curvature of a row:
+// The losses of scores s, with the gradient and the hessian of a row:
 //
 //   1 softmax    −log p_y                                            p_k − [y = k]    2 p_k (1 − p_k)
 //   2 logistic   −log p_y                                            p − y            p (1 − p)
@@ -13,7 +13,7 @@
 //   6 Tweedie    half the deviance of μ = e^s, of power ρ            b − a            (ρ − 1) a + (2 − ρ) b
 //
 // with a = y μ^(1 − ρ) and b = μ^(2 − ρ): Poisson's for ρ = 1, gamma's for ρ = 2.
-import { ALL_MIXED, exp64, exp64x2, isHeldOut, log64, mix } from '../math';
+import { HASH_RANGE, exp64, exp64x2, isHeldOut, log64, mix } from '../math';
 import { hsum64 } from '../simd';
 
 const SOFTMAX: i32 = 1;
@@ -24,12 +24,12 @@ const TWEEDIE: i32 = 6;
 
 // Rows are processed 64 at a time. `work` holds five f64 arrays for them:
 //   0            the weights in this boosting round        NOISE    the noise for stochastic rounding
-//   ERROR, SUM   the loss: ERROR, plus ln SUM if SUM > 0   LEARNT   a mask, 0 for held-out rows
+//   ERROR, SUM   the loss: ERROR, plus ln SUM if SUM > 0   TRAIN_MASK   a mask, 0 for held-out rows
 const BLOCK: i32 = 64;
 const NOISE: usize = 512;
 const ERROR: usize = 1024;
 const SUM: usize = 1536;
-const LEARNT: usize = 2048;
+const TRAIN_MASK: usize = 2048;
 /**
  * After the arrays: Σ loss, Σ weight, the product of SUMs, and the mask of the second lane. Each has one lane for
  * training rows and one for held-out rows, which avoids an unpredictable branch.
@@ -42,11 +42,11 @@ const NUMBERS: usize = memory.data<f64>([1, 0.5, 1e-6, 1e250, 1048576, 675539944
  * Byte offsets in NUMBERS. UNIT is 2^20: as an f64, its last bit is worth 2^−32. MAGIC is 1.5 · 2^52: adding it to an
  * integer-valued f64 leaves that integer in the lowest bits.
  */
-const ONE: usize = 0, HALF: usize = 8, LEAST: usize = 16, HUGE: usize = 24, UNIT: usize = 32, MAGIC: usize = 40;
+const ONE: usize = 0, HALF: usize = 8, MIN_HESSIAN: usize = 16, HUGE: usize = 24, UNIT: usize = 32, MAGIC: usize = 40;
 const FACTORS: usize = memory.data<u32>([0x21f0aaad, 0x735a2d97, 0x9e3779b9, 0x9e3779b1, 4]);
 
 @inline
-function both(constant: usize): v128 {
+function splatConstant(constant: usize): v128 {
   return v128.load64_splat(NUMBERS + constant);
 }
 
@@ -56,17 +56,17 @@ function toFraction(bits: u32): f64 {
   return <f64>bits * (1.0 / 4294967296.0);
 }
 
-/** Rounds a gradient and a curvature to a cell. */
+/** Rounds a gradient and a hessian to a cell. */
 // @ts-ignore: decorator
 @inline
-function cellOf(g: f64, h: f64, gScale: f64, hScale: f64, noise: f64): i64 {
+function quantize(g: f64, h: f64, gScale: f64, hScale: f64, noise: f64): i64 {
   return (<i64>floor<f64>(g * gScale + noise) << 32) + <i64>floor<f64>(h * hScale + noise);
 }
 
-/** Rounds two gradients and curvatures to cells. */
+/** Rounds two gradients and hessians to cells. */
 // @ts-ignore: decorator
 @inline
-function cellsOf(g: v128, h: v128, gScale: v128, hScale: v128, noise: v128, magic: v128): v128 {
+function quantizePair(g: v128, h: v128, gScale: v128, hScale: v128, noise: v128, magic: v128): v128 {
   const G = f64x2.add(f64x2.floor(f64x2.add(f64x2.mul(g, gScale), noise)), magic);
   const H = f64x2.add(f64x2.floor(f64x2.add(f64x2.mul(h, hScale), noise)), magic);
   return i64x2.add(i64x2.shl(G, 32), i64x2.sub(H, magic));
@@ -80,13 +80,13 @@ function mix4(z: v128, a: v128, b: v128): v128 {
   return v128.xor(z, i32x4.shr_u(z, 15));
 }
 
-/** Writes weight, noise and LEARNT mask of two rows to `work`, from the two lower lanes of the arguments. */
+/** Writes weight, noise and TRAIN_MASK of two rows to `work`, from the two lower lanes of the arguments. */
 @inline
-function drawTwo(weights: usize, learnt: v128, counts: v128, noise: v128, unit: v128, work: usize): void {
-  const own = f64x2.promote_low_f32x4(v128.load64_zero(weights));
-  v128.store(work, v128.and(own, i64x2.extend_low_i32x4_s(counts)));
+function drawTwo(weights: usize, trainMask: v128, counts: v128, noise: v128, unit: v128, work: usize): void {
+  const rowWeights = f64x2.promote_low_f32x4(v128.load64_zero(weights));
+  v128.store(work, v128.and(rowWeights, i64x2.extend_low_i32x4_s(counts)));
   v128.store(work, f64x2.sub(v128.or(i64x2.extend_low_i32x4_u(noise), unit), unit), NOISE);
-  v128.store(work, i64x2.extend_low_i32x4_s(learnt), LEARNT);
+  v128.store(work, i64x2.extend_low_i32x4_s(trainMask), TRAIN_MASK);
 }
 
 @inline
@@ -95,20 +95,20 @@ function upperHalf(x: v128): v128 {
 }
 
 /** Writes the weights and noise of rows [first, last), and of up to three more. Sampling: see `boost_gradients`. */
-function drawRows(first: i32, last: i32, weights: usize, seed: u32, turn: u32, held: f64, sample: f64, work: usize): void {
-  const isMixed = held < ALL_MIXED, a = v128.load32_splat(FACTORS), b = v128.load32_splat(FACTORS, 4), unit = both(UNIT);
-  const limit = i32x4.splat(<i32><i64>min(ceil(isMixed ? held : held - ALL_MIXED), ALL_MIXED - 1));
-  const drawn = i32x4.splat(<i32><i64>(min(ceil(sample), ALL_MIXED) - 1)), any = i32x4.splat(-i32(sample > 0));
+function drawRows(first: i32, last: i32, weights: usize, seed: u32, round: u32, holdout: f64, sample: f64, work: usize): void {
+  const isMixed = holdout < HASH_RANGE, a = v128.load32_splat(FACTORS), b = v128.load32_splat(FACTORS, 4), unit = splatConstant(UNIT);
+  const limit = i32x4.splat(<i32><i64>min(ceil(isMixed ? holdout : holdout - HASH_RANGE), HASH_RANGE - 1));
+  const sampleLimit = i32x4.splat(<i32><i64>(min(ceil(sample), HASH_RANGE) - 1)), any = i32x4.splat(-i32(sample > 0));
   const four = v128.load32_splat(FACTORS, 16), golden = v128.load32_splat(FACTORS, 8), scatter = v128.load32_splat(FACTORS, 12);
-  const fixed = i32x4.splat(seed), turned = i32x4.splat(seed + turn * 0x85ebca6b);
+  const fixed = i32x4.splat(seed), roundSeed = i32x4.splat(seed + round * 0x85ebca6b);
   let rows = i32x4.add(i32x4.splat(first), i32x4(0, 1, 2, 3));
   for (let i = first; i < last; i += 4, work += 32, rows = i32x4.add(rows, four)) {
-    const spread = i32x4.mul(rows, golden), bits = mix4(i32x4.add(turned, spread), a, b);
-    const learnt = isMixed ? i32x4.ge_u(mix4(i32x4.add(fixed, spread), a, b), limit) : i32x4.lt_s(rows, limit);
-    const counts = v128.and(v128.and(i32x4.le_u(bits, drawn), any), learnt);
-    const noise = i32x4.mul(bits, scatter), own = weights + (<usize>i << 2);
-    drawTwo(own, learnt, counts, noise, unit, work);
-    drawTwo(own + 8, upperHalf(learnt), upperHalf(counts), upperHalf(noise), unit, work + 16);
+    const hashed = i32x4.mul(rows, golden), bits = mix4(i32x4.add(roundSeed, hashed), a, b);
+    const trainMask = isMixed ? i32x4.ge_u(mix4(i32x4.add(fixed, hashed), a, b), limit) : i32x4.lt_s(rows, limit);
+    const counts = v128.and(v128.and(i32x4.le_u(bits, sampleLimit), any), trainMask);
+    const noise = i32x4.mul(bits, scatter), rowWeights = weights + (<usize>i << 2);
+    drawTwo(rowWeights, trainMask, counts, noise, unit, work);
+    drawTwo(rowWeights + 8, upperHalf(trainMask), upperHalf(counts), upperHalf(noise), unit, work + 16);
   }
 }
 
@@ -116,36 +116,36 @@ function drawRows(first: i32, last: i32, weights: usize, seed: u32, turn: u32, h
 function softmaxRows(
   count: i32, scores: usize, directory: usize, K: i32, gScale: f64, hScale: f64, to: usize, treeBytes: usize, work: usize,
 ): void {
-  const all = <usize>K << 2;
-  for (let i: usize = 0, own = scores; i < <usize>count; i++, own += all) {
-    let most = v128.load32_splat(own), sum: f64 = 0, k: usize = 0, cell = to + (i << 3);
-    for (let at: usize = 4; at < all; at += 4) most = f32x4.pmax(most, v128.load32_splat(own + at));
-    const top = f64x2.promote_low_f32x4(most);
+  const rowBytes = <usize>K << 2;
+  for (let i: usize = 0, rowScores = scores; i < <usize>count; i++, rowScores += rowBytes) {
+    let maxScore = v128.load32_splat(rowScores), sum: f64 = 0, k: usize = 0, cell = to + (i << 3);
+    for (let at: usize = 4; at < rowBytes; at += 4) maxScore = f32x4.pmax(maxScore, v128.load32_splat(rowScores + at));
+    const top = f64x2.promote_low_f32x4(maxScore);
     // The exponentials are stored temporarily in the output cells.
-    for (; k + 4 < all; k += 8, cell += treeBytes << 1) {
-      const e = exp64x2(f64x2.sub(f64x2.promote_low_f32x4(v128.load64_zero(own + k)), top));
+    for (; k + 4 < rowBytes; k += 8, cell += treeBytes << 1) {
+      const e = exp64x2(f64x2.sub(f64x2.promote_low_f32x4(v128.load64_zero(rowScores + k)), top));
       store<f64>(cell, f64x2.extract_lane(e, 0));
       store<f64>(cell + treeBytes, f64x2.extract_lane(e, 1));
       sum += hsum64(e);
     }
-    if (k < all) {
-      const e = f64x2.extract_lane(exp64x2(f64x2.sub(f64x2.promote_low_f32x4(v128.load32_splat(own + k)), top)), 0);
+    if (k < rowBytes) {
+      const e = f64x2.extract_lane(exp64x2(f64x2.sub(f64x2.promote_low_f32x4(v128.load32_splat(rowScores + k)), top)), 0);
       store<f64>(cell, e);
       sum += e;
     }
     const y = <usize>load<i32>(directory + (i << 4), 12);
-    store<f64>(work + (i << 3), f64x2.extract_lane(top, 0) - <f64>load<f32>(own + (y << 2)), ERROR);
+    store<f64>(work + (i << 3), f64x2.extract_lane(top, 0) - <f64>load<f32>(rowScores + (y << 2)), ERROR);
     store<f64>(work + (i << 3), sum, SUM);
   }
-  const one = both(ONE), least = both(LEAST), magic = both(MAGIC), gs = f64x2.splat(gScale), hs = f64x2.splat(hScale);
+  const one = splatConstant(ONE), minHessian = splatConstant(MIN_HESSIAN), magic = splatConstant(MAGIC), gs = f64x2.splat(gScale), hs = f64x2.splat(hScale);
   for (; count > 0; count -= 2, directory += 32, to += 16, work += 16) {
     const y = f64x2.convert_low_i32x4_s(v128.load32_lane(directory + 28, v128.load32_zero(directory + 12), 1));
-    const share = f64x2.div(one, v128.load(work, SUM)), v = v128.load(work), noise = v128.load(work, NOISE);
+    const inverseSum = f64x2.div(one, v128.load(work, SUM)), v = v128.load(work), noise = v128.load(work, NOISE);
     for (let k = 0, c = f64x2.splat(0), cell = to; k < K; k++, c = f64x2.add(c, one), cell += treeBytes) {
-      const p = f64x2.mul(count > 1 ? v128.load(cell) : v128.load64_zero(cell), share);
+      const p = f64x2.mul(count > 1 ? v128.load(cell) : v128.load64_zero(cell), inverseSum);
       const g = f64x2.mul(v, f64x2.sub(p, v128.and(one, f64x2.eq(c, y))));
-      const h = f64x2.mul(v, f64x2.pmax(f64x2.mul(f64x2.add(p, p), f64x2.sub(one, p)), least));
-      storeCells(cell, cellsOf(g, h, gs, hs, noise, magic), count > 1);
+      const h = f64x2.mul(v, f64x2.pmax(f64x2.mul(f64x2.add(p, p), f64x2.sub(one, p)), minHessian));
+      storeCells(cell, quantizePair(g, h, gs, hs, noise, magic), count > 1);
     }
   }
 }
@@ -166,14 +166,14 @@ function logisticRows(
     const s = f64x2.promote_low_f32x4(v128.load64_zero(scores + (i << 2)));
     v128.store(work + (i << 3), exp64x2(f64x2.neg(f64x2.abs(s))), SUM);
   }
-  const one = both(ONE), zero = f64x2.splat(0), least = both(LEAST), magic = both(MAGIC);
+  const one = splatConstant(ONE), zero = f64x2.splat(0), minHessian = splatConstant(MIN_HESSIAN), magic = splatConstant(MAGIC);
   for (; count > 0; count -= 2, scores += 8, directory += 32, to += 16, work += 16) {
     const s = f64x2.promote_low_f32x4(v128.load64_zero(scores)), e = v128.load(work, SUM);
     const y = f64x2.convert_low_i32x4_s(v128.load32_lane(directory + 28, v128.load32_zero(directory + 12), 1));
     const sum = f64x2.add(one, e), p = f64x2.div(v128.bitselect(one, e, f64x2.ge(s, zero)), sum);
     const v = v128.load(work), noise = v128.load(work, NOISE);
-    const h = f64x2.mul(v, f64x2.pmax(f64x2.mul(p, f64x2.sub(one, p)), least));
-    const cells = cellsOf(f64x2.mul(v, f64x2.sub(p, y)), h, f64x2.splat(gScale), f64x2.splat(hScale), noise, magic);
+    const h = f64x2.mul(v, f64x2.pmax(f64x2.mul(p, f64x2.sub(one, p)), minHessian));
+    const cells = quantizePair(f64x2.mul(v, f64x2.sub(p, y)), h, f64x2.splat(gScale), f64x2.splat(hScale), noise, magic);
     storeCells(to, cells, count > 1);
     v128.store(work, f64x2.pmax(v128.bitselect(f64x2.neg(s), s, f64x2.ne(y, zero)), zero), ERROR);
     v128.store(work, sum, SUM);
@@ -187,7 +187,7 @@ function huberRows(
   for (; count > 0; count--, scores += 4, directory += 16, to += 8, work += 8) {
     const r = base + <f64>load<f32>(scores) - <f64>load<f32>(directory, 12), size = abs<f64>(r);
     const v = load<f64>(work), g = v * min(max(r, -delta), delta);
-    store<i64>(to, cellOf(g, v, gScale, hScale, load<f64>(work, NOISE)));
+    store<i64>(to, quantize(g, v, gScale, hScale, load<f64>(work, NOISE)));
     store<f64>(work, size <= delta ? 0.5 * r * r : delta * (size - 0.5 * delta), ERROR);
     store<f64>(work, 0, SUM);
   }
@@ -196,95 +196,95 @@ function huberRows(
 /** e^x */
 // @ts-ignore: decorator
 @inline
-function power(x: f64): f64 {
+function signedExp(x: f64): f64 {
   return x > 0 ? 1 / exp64(-x) : exp64(x);
 }
 
 /**
  * Computes the cells of `count` rows for the Tweedie loss. Targets are at least 0, and the score is the logarithm of
- * the prediction. Adds upper bounds of Σ |gradient| and Σ curvature to `sizes` (f64); they hold for any subsample.
+ * the prediction. Adds upper bounds of Σ |gradient| and Σ hessian to `sizes` (f64); they hold for any subsample.
  */
 function tweedieRows(
   count: i32, scores: usize, directory: usize, weights: usize, gScale: f64, hScale: f64, base: f64, rho: f64, sizes: usize,
   to: usize, work: usize,
 ): void {
   const p = 1 - rho, q = 2 - rho;
-  let slopes = load<f64>(sizes), curves = load<f64>(sizes, 8);
+  let gradientSum = load<f64>(sizes), hessianSum = load<f64>(sizes, 8);
   for (; count > 0; count--, scores += 4, directory += 16, weights += 4, to += 8, work += 8) {
     const y = <f64>load<f32>(directory, 12), s = base + <f64>load<f32>(scores);
-    const a = p == 0 ? y : y * power(p * s), b = q == 0 ? 1 : power(q * s), h = q * b - p * a;
+    const a = p == 0 ? y : y * signedExp(p * s), b = q == 0 ? 1 : signedExp(q * s), h = q * b - p * a;
     const v = load<f64>(work), w = <f64>load<f32>(weights);
-    store<i64>(to, cellOf(v * (b - a), v * h, gScale, hScale, load<f64>(work, NOISE)));
-    slopes += w * (a + b);
-    curves += w * h;
+    store<i64>(to, quantize(v * (b - a), v * h, gScale, hScale, load<f64>(work, NOISE)));
+    gradientSum += w * (a + b);
+    hessianSum += w * h;
     let loss = b;
     if (q == 0) loss = a - 1 - log64(y) + s;
-    else if (p != 0) loss = b / q - a / p + (y > 0 ? power(q * log64(y)) / p / q : 0);
+    else if (p != 0) loss = b / q - a / p + (y > 0 ? signedExp(q * log64(y)) / p / q : 0);
     else if (y > 0) loss += y * (log64(y) - s) - y;
     store<f64>(work, loss, ERROR);
     store<f64>(work, 0, SUM);
   }
-  store<f64>(sizes, slopes);
-  store<f64>(sizes, curves, 8);
+  store<f64>(sizes, gradientSum);
+  store<f64>(sizes, hessianSum, 8);
 }
 
 /**
  * Computes the cells of `count` rows for the squared loss (alpha 0), or for the quantile alpha. `range` (2 f64) tracks
  * the minimum and maximum of y − s.
  */
-function numberRows(
+function squaredOrQuantileRows(
   count: i32, scores: usize, directory: usize, gScale: f64, hScale: f64, base: f64, alpha: f64, range: usize, to: usize,
   work: usize,
 ): void {
-  let least = v128.load64_splat(range), most = v128.load64_splat(range, 8);
-  const half = both(HALF), magic = both(MAGIC);
+  let minResidual = v128.load64_splat(range), maxResidual = v128.load64_splat(range, 8);
+  const half = splatConstant(HALF), magic = splatConstant(MAGIC);
   for (; count > 0; count -= 2, scores += 8, directory += 32, to += 16, work += 16) {
     const y = f64x2.promote_low_f32x4(v128.load32_lane(directory + 28, v128.load32_zero(directory + 12), 1));
     const s = f64x2.promote_low_f32x4(v128.load64_zero(scores)), r = f64x2.sub(f64x2.add(f64x2.splat(base), s), y);
-    const slope = v128.bitselect(f64x2.splat(-alpha), f64x2.splat(1 - alpha), f64x2.lt(r, f64x2.splat(0)));
-    const v = v128.load(work), g = f64x2.mul(v, alpha > 0 ? slope : r);
-    storeCells(to, cellsOf(g, v, f64x2.splat(gScale), f64x2.splat(hScale), v128.load(work, NOISE), magic), count > 1);
-    v128.store(work, f64x2.mul(alpha > 0 ? slope : f64x2.mul(half, r), r), ERROR);
+    const gradient = v128.bitselect(f64x2.splat(-alpha), f64x2.splat(1 - alpha), f64x2.lt(r, f64x2.splat(0)));
+    const v = v128.load(work), g = f64x2.mul(v, alpha > 0 ? gradient : r);
+    storeCells(to, quantizePair(g, v, f64x2.splat(gScale), f64x2.splat(hScale), v128.load(work, NOISE), magic), count > 1);
+    v128.store(work, f64x2.mul(alpha > 0 ? gradient : f64x2.mul(half, r), r), ERROR);
     v128.store(work, f64x2.splat(0), SUM);
-    const rest = f64x2.neg(count > 1 ? r : f64x2.splat(f64x2.extract_lane(r, 0)));
-    least = f64x2.pmin(least, rest);
-    most = f64x2.pmax(most, rest);
+    const residual = f64x2.neg(count > 1 ? r : f64x2.splat(f64x2.extract_lane(r, 0)));
+    minResidual = f64x2.pmin(minResidual, residual);
+    maxResidual = f64x2.pmax(maxResidual, residual);
   }
-  store<f64>(range, min(f64x2.extract_lane(least, 0), f64x2.extract_lane(least, 1)));
-  store<f64>(range, max(f64x2.extract_lane(most, 0), f64x2.extract_lane(most, 1)), 8);
+  store<f64>(range, min(f64x2.extract_lane(minResidual, 0), f64x2.extract_lane(minResidual, 1)));
+  store<f64>(range, max(f64x2.extract_lane(maxResidual, 0), f64x2.extract_lane(maxResidual, 1)), 8);
 }
 
 /** ln x, not inlined: its code would take registers from a loop that seldom needs it. */
-function logOf(x: f64): f64 {
+function logOutlined(x: f64): f64 {
   return log64(x);
 }
 
-function logsOf(x: v128): v128 {
-  return f64x2(logOf(f64x2.extract_lane(x, 0)), logOf(f64x2.extract_lane(x, 1)));
+function logPair(x: v128): v128 {
+  return f64x2(logOutlined(f64x2.extract_lane(x, 0)), logOutlined(f64x2.extract_lane(x, 1)));
 }
 
 /** Adds the losses and weights of `count` rows to the TOTALS. */
 function addLosses(count: i32, weights: usize, work: usize): void {
-  const ones = both(ONE), limit = both(HUGE), second = v128.load(work, TOTALS + 48), totals = work;
-  let losses = v128.load(work, TOTALS), weighed = v128.load(work, TOTALS + 16), products = v128.load(work, TOTALS + 32);
+  const ones = splatConstant(ONE), limit = splatConstant(HUGE), second = v128.load(work, TOTALS + 48), totals = work;
+  let losses = v128.load(work, TOTALS), weightSums = v128.load(work, TOTALS + 16), products = v128.load(work, TOTALS + 32);
   for (; count > 0; count--, weights += 4, work += 8) {
     const w = f64x2.promote_low_f32x4(v128.load32_splat(weights)), sum = v128.load64_splat(work, SUM);
-    const lane = v128.xor(v128.load64_splat(work, LEARNT), second);
+    const lane = v128.xor(v128.load64_splat(work, TRAIN_MASK), second);
     let error = v128.load64_splat(work, ERROR);
     if (load<i64>(work, SUM) > 0) {
       // For rows of weight 1, Σ ln SUM is computed as ln Π SUM. The logarithm is taken only when the product gets huge.
       if (load<i32>(weights) == reinterpret<i32>(<f32>1)) products = f64x2.mul(products, v128.bitselect(sum, ones, lane));
-      else error = f64x2.add(error, f64x2.splat(logOf(load<f64>(work, SUM))));
+      else error = f64x2.add(error, f64x2.splat(logOutlined(load<f64>(work, SUM))));
       if (i64x2.bitmask(f64x2.gt(products, limit)) != 0) {
-        losses = f64x2.add(losses, logsOf(products));
+        losses = f64x2.add(losses, logPair(products));
         products = ones;
       }
     }
     losses = f64x2.add(losses, v128.and(f64x2.mul(w, error), lane));
-    weighed = f64x2.add(weighed, v128.and(w, lane));
+    weightSums = f64x2.add(weightSums, v128.and(w, lane));
   }
   v128.store(totals, losses, TOTALS);
-  v128.store(totals, weighed, TOTALS + 16);
+  v128.store(totals, weightSums, TOTALS + 16);
   v128.store(totals, products, TOTALS + 32);
 }
 
@@ -303,45 +303,45 @@ export function boost_gradients(
   held: f64, sample: f64, gScale: f64, hScale: f64, base: f64, shape: f64, gradients: usize, sums: usize, work: usize,
 ): void {
   memory.fill(work + TOTALS, 0, 32);
-  v128.store(work, both(ONE), TOTALS + 32);
+  v128.store(work, splatConstant(ONE), TOTALS + 32);
   v128.store(work, i64x2(0, -1), TOTALS + 48);
   store<f64>(sums, link == TWEEDIE ? 0 : f64.POSITIVE_INFINITY, 32);
   store<f64>(sums, link == TWEEDIE ? 0 : f64.NEGATIVE_INFINITY, 40);
   for (let from = first; from < last; from += BLOCK) {
-    const count = min(BLOCK, last - from), own = scores + <usize>from * (<usize>K << 2);
+    const count = min(BLOCK, last - from), rowScores = scores + <usize>from * (<usize>K << 2);
     const targets = directory + (<usize>from << 4), to = gradients + (<usize>from << 3);
     drawRows(from, from + count, weights, seed, turn, held, sample, work);
-    if (link == LOGISTIC) logisticRows(count, own, targets, gScale, hScale, to, work);
-    else if (link == HUBER) huberRows(count, own, targets, gScale, hScale, base, shape, to, work);
+    if (link == LOGISTIC) logisticRows(count, rowScores, targets, gScale, hScale, to, work);
+    else if (link == HUBER) huberRows(count, rowScores, targets, gScale, hScale, base, shape, to, work);
     else if (link == TWEEDIE) {
       const rows = weights + (<usize>from << 2);
-      tweedieRows(count, own, targets, rows, gScale, hScale, base, shape, sums + 32, to, work);
+      tweedieRows(count, rowScores, targets, rows, gScale, hScale, base, shape, sums + 32, to, work);
     } else if (link != SOFTMAX) {
-      numberRows(count, own, targets, gScale, hScale, base, link == QUANTILE ? shape : 0, sums + 32, to, work);
-    } else softmaxRows(count, own, targets, K, gScale, hScale, to, <usize>n << 3, work);
+      squaredOrQuantileRows(count, rowScores, targets, gScale, hScale, base, link == QUANTILE ? shape : 0, sums + 32, to, work);
+    } else softmaxRows(count, rowScores, targets, K, gScale, hScale, to, <usize>n << 3, work);
     addLosses(count, weights + (<usize>from << 2), work);
   }
-  const losses = v128.load(work, TOTALS), weighed = v128.load(work, TOTALS + 16), rest = logsOf(v128.load(work, TOTALS + 32));
+  const losses = v128.load(work, TOTALS), weightSums = v128.load(work, TOTALS + 16), rest = logPair(v128.load(work, TOTALS + 32));
   store<f64>(sums, load<f64>(sums) + f64x2.extract_lane(losses, 0) + f64x2.extract_lane(rest, 0));
-  store<f64>(sums, load<f64>(sums, 8) + f64x2.extract_lane(weighed, 0), 8);
+  store<f64>(sums, load<f64>(sums, 8) + f64x2.extract_lane(weightSums, 0), 8);
   store<f64>(sums, load<f64>(sums, 16) + f64x2.extract_lane(losses, 1) + f64x2.extract_lane(rest, 1), 16);
-  store<f64>(sums, load<f64>(sums, 24) + f64x2.extract_lane(weighed, 1), 24);
+  store<f64>(sums, load<f64>(sums, 24) + f64x2.extract_lane(weightSums, 1), 24);
 }
 
-/** Replaces slopes and curvatures of rows [first, last) (f32 each, from assembly/trees/rank.ts) by cells. */
+/** Replaces gradients and hessians of rows [first, last) (f32 each, from assembly/trees/rank.ts) by cells. */
 export function boost_cells(
   first: i32, last: i32, seed: u32, turn: u32, sample: f64, gScale: f64, hScale: f64, gradients: usize,
 ): void {
   for (let i = first; i < last; i++) {
     const at = gradients + (<usize>i << 3), bits = mix(seed + turn * 0x85ebca6b, i), noise = toFraction(bits * 0x9e3779b1);
     const g = <f64>load<f32>(at), h = <f64>load<f32>(at, 4);
-    store<i64>(at, <f64>bits < sample ? cellOf(g, h, gScale, hScale, noise) : 0);
+    store<i64>(at, <f64>bits < sample ? quantize(g, h, gScale, hScale, noise) : 0);
   }
 }
 
 /**
  * Weighted histogram of y − s over a leaf's rows. `cells` (258 u64) has an underflow bin, 256 bins of width `step`
- * starting at `from`, and an overflow bin. The weights are the rows' integer curvatures, which add up exactly.
+ * starting at `from`, and an overflow bin. The weights are the rows' integer hessians, which add up exactly.
  */
 export function boost_spread(
   count: i32, rows: usize, gradients: usize, directory: usize, scores: usize, base: f64, from: f64, step: f64, cells: usize,

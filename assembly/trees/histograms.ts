@@ -2,7 +2,7 @@
 //
 // For each column, a histogram has `size` cells, a power of two. The last cell is for missing values, so a cell's
 // index is bin & (size − 1), also for the missing bin 255.
-import { TO_FRONT } from '../front';
+import { TO_FRONT } from '../compaction';
 import { MISSING } from './bins';
 
 /**
@@ -92,18 +92,18 @@ function addZeros(width: usize, to: usize, zeros: usize): void {
 // Rows that are scattered in memory are gathered first, so that their cache misses overlap. Their gradients go to
 // `work` + 64, followed by their bins, 64 bytes per row.
 const GATHERED: i32 = 128;
-/** Gathering is faster if at most 1 in APART rows belongs to the node. */
-const APART: i32 = 6;
-const OWN_BINS: usize = 64 + 1024;
+/** Gathering is faster if at most 1 in GATHER_SPARSITY rows belongs to the node. */
+const GATHER_SPARSITY: i32 = 6;
+const GATHERED_BINS: usize = 64 + 1024;
 
 /** Gathers up to `GATHERED` rows. */
 // @ts-ignore: decorator
 @inline
 function gather(rows: usize, end: usize, gradients: usize, bins: usize, stride: usize, width: usize, work: usize): void {
-  for (let own = work + OWN_BINS; rows < end; rows += 4, own += 64, work += 8) {
+  for (let gathered = work + GATHERED_BINS; rows < end; rows += 4, gathered += 64, work += 8) {
     const row = <usize>load<u32>(rows), from = bins + row * stride;
     store<i64>(work, load<i64>(gradients + (row << 3)), 64);
-    for (let at: usize = 0; at < width; at += 8) store<u64>(own + at, load<u64>(from + at));
+    for (let at: usize = 0; at < width; at += 8) store<u64>(gathered + at, load<u64>(from + at));
   }
 }
 
@@ -116,22 +116,22 @@ export function boost_fill(
   work: usize,
 ): void {
   const end = rows + (<usize>count << 2), stride = <usize>width, column = <usize>size << 3;
-  const isApart = count > 0 && load<i32>(end - 4) - load<i32>(rows) >= APART * count;
+  const isScattered = count > 0 && load<i32>(end - 4) - load<i32>(rows) >= GATHER_SPARSITY * count;
   for (let group = 0; group < d; group += width, bins += <usize>n * stride, cells += stride * column) {
-    const across = <usize>min(width, d - group);
+    const groupWidth = <usize>min(width, d - group);
     memory.fill(work, 0, 64);
     for (let from = rows; from < end; from += GATHERED << 2) {
       const to = min(end, from + (GATHERED << 2));
-      if (isApart) gather(from, to, gradients, bins, stride, across, work);
-      let own = work + OWN_BINS, cell = work + 64;
-      for (let at = from; at < to; at += 4, own += 64, cell += 8) {
-        const row = <usize>load<u32>(at), g = load<i64>(isApart ? cell : gradients + (row << 3));
-        const codes = isApart ? own : bins + row * stride;
-        if (size == 256) addWide(codes, across, g, cells, work);
-        else addNarrow(codes, across, g, cells, column);
+      if (isScattered) gather(from, to, gradients, bins, stride, groupWidth, work);
+      let gathered = work + GATHERED_BINS, cell = work + 64;
+      for (let at = from; at < to; at += 4, gathered += 64, cell += 8) {
+        const row = <usize>load<u32>(at), g = load<i64>(isScattered ? cell : gradients + (row << 3));
+        const codes = isScattered ? gathered : bins + row * stride;
+        if (size == 256) addWide(codes, groupWidth, g, cells, work);
+        else addNarrow(codes, groupWidth, g, cells, column);
       }
     }
-    if (size == 256) addZeros(across, cells, work);
+    if (size == 256) addZeros(groupWidth, cells, work);
   }
 }
 
@@ -172,8 +172,8 @@ export function boost_merge(
   d: i32, kinds: usize, size: i32, parts: i32, from: usize, partBytes: i32, to: usize, parent: usize,
 ): void {
   // Merges two cells at a time. A column's last pair is always merged, as it includes the cell for missing values.
-  const column = <usize>size << 3, missing = column - 16, up: usize = parent ? column : 0;
-  for (let j = 0; j < d; j++, from += column, to += column, parent += up) {
+  const column = <usize>size << 3, missing = column - 16, parentStride: usize = parent ? column : 0;
+  for (let j = 0; j < d; j++, from += column, to += column, parent += parentStride) {
     for (let cell: usize = 0, end = min(cellBytes(kinds, j), missing); cell < end; cell += 16) {
       mergeCells(parts, from + cell, partBytes, to + cell, parent ? parent + cell : 0);
     }

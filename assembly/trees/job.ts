@@ -14,29 +14,29 @@ export const CUTS: usize = 28;
 export const DIRECTORY: usize = 32;
 export const WEIGHTS: usize = 36;
 // The tree's rows, sorted by leaf, 4 bytes each: their indices, copies of their targets and weights, and scratch space.
-export const OWN_ROWS: usize = 40;
-export const OWN_TARGETS: usize = 44;
-export const OWN_WEIGHTS: usize = 48;
+export const TREE_ROWS: usize = 40;
+export const TREE_TARGETS: usize = 44;
+export const TREE_WEIGHTS: usize = 48;
 export const SPARE: usize = 52;
 // Open nodes, 16 bytes each: node, first row, last row, level.
 export const STACK: usize = 56;
 export const OPEN: usize = 60;
 // Scratch buffers. ORDER: the columns, shuffled. CELLS: a histogram. CODES: a byte per row. SORTED: 4 bytes per row.
-// LEFT and ALL: an f64 per class.
+// LEFT and TOTALS: an f64 per class.
 export const ORDER: usize = 64;
 export const CELLS: usize = 68;
 export const CODES: usize = 72;
 export const SORTED: usize = 76;
 export const LEFT: usize = 80;
-export const ALL: usize = 84;
+export const TOTALS: usize = 84;
 // The tree: nodes and words (walk.ts), and {gain, weight of its rows} (f32) for each node.
 export const NODES: usize = 88;
-export const NOTES: usize = 92;
+export const NODE_STATS: usize = 92;
 export const WORDS: usize = 96;
 export const NODE_COUNT: usize = 100;
 export const WORD_COUNT: usize = 104;
 /** Minimum weight of a leaf (f32). */
-export const LEAST: usize = 108;
+export const MIN_WEIGHT: usize = 108;
 /** State of the random generator (u64). */
 export const RANDOM: usize = 112;
 // The best split so far: its score (f64), column, bin, and whether missing values go left. WEIGHT: Σ weights of the
@@ -44,32 +44,32 @@ export const RANDOM: usize = 112;
 export const SCORE: usize = 120;
 export const COLUMN: usize = 128;
 export const BIN: usize = 132;
-export const MISSING_WAY: usize = 136;
+export const MISSING_SIDE: usize = 136;
 export const WEIGHT: usize = 144;
 /** Classification: Σ (weight of a class)². Regression: Σ weight · target. TOP: the most frequent class. */
 export const SQUARES: usize = 152;
 export const TOP: usize = 160;
 /** 256 bytes for each column: the rank of each category by its mean in the tree's rows. */
 export const RANKS: usize = 164;
-/** With several targets (several.ts): the targets of each row, and their count. The count is 0 for a single target. */
+/** With several targets (multi-target.ts): the targets of each row, and their count. The count is 0 for a single target. */
 export const TARGETS: usize = 168;
 export const TARGET_COUNT: usize = 172;
-// Sparse rows (listed.ts) use these instead of BINS: row starts, entries, and each column's bin for 0 (sparse.ts).
+// Sparse rows (sparse-split.ts) use these instead of BINS: row starts, entries, and each column's bin for 0 (sparse.ts).
 export const STARTS: usize = 176;
 export const ENTRIES: usize = 180;
-export const USUAL: usize = 184;
+export const ZERO_BINS: usize = 184;
 // The sparse entries again, stored by column: the column starts (columns + 1 u32), then each entry's row (u32) and
 // bin (u8).
 export const COLUMN_STARTS: usize = 188;
 export const COLUMN_ROWS: usize = 192;
 export const COLUMN_BINS: usize = 196;
-/** Index of each row in OWN_ROWS (i32), or −1 if the row is not in the tree's sample. Not updated in small nodes. */
-export const PLACES: usize = 200;
-/** 1 if PLACES is up to date for the rows of the open node. */
-export const PLACED: usize = 204;
-// Scratch buffers. TALLIES: 8 bytes per column. FOUND: 4 bytes per column. LISTED: 4 bytes per entry.
+/** Index of each row in TREE_ROWS (i32), or −1 if the row is not in the tree's sample. Not updated in small nodes. */
+export const POSITIONS: usize = 200;
+/** 1 if POSITIONS is up to date for the rows of the open node. */
+export const HAS_POSITIONS: usize = 204;
+// Scratch buffers. TALLIES: 8 bytes per column. VARYING: 4 bytes per column. LISTED: 4 bytes per entry.
 export const TALLIES: usize = 208;
-export const FOUND: usize = 212;
+export const VARYING: usize = 212;
 export const LISTED: usize = 216;
 
 // @ts-ignore: decorator
@@ -80,6 +80,6 @@ export function field(job: usize, name: usize): i32 {
 
 // @ts-ignore: decorator
 @inline
-export function place(job: usize, name: usize): usize {
+export function fieldAddress(job: usize, name: usize): usize {
   return load<usize>(job + name);
 }

@@ -1,26 +1,26 @@
 // Pairwise ranking (Burges 2010, "From RankNet to LambdaRank to LambdaMART"). Rows come in groups, and group g begins
 // at row starts[g]. The metric depends on the order of a group's rows by score, down to position `top`:
 //
-//   NDCG = Σ gain(y_i) d(place of i) / the same of the best order        gain(y) = 2^y − 1, d(p) = 1 / log2(p + 2)
+//   NDCG = Σ gain(y_i) d(rank of i) / the same of the best order        gain(y) = 2^y − 1, d(p) = 1 / log2(p + 2)
 //
 // and d = 0 from `top` on. Each pair with y_i > y_j pulls its two rows apart. Δ is the change of NDCG if they swapped
 // places:
 //
-//   loss Δ ln(1 + exp(s_j − s_i))       slope of s_i: −Δ ρ, of s_j: Δ ρ, of both curvature Δ ρ (1 − ρ), ρ = 1 / (1 + exp(s_i − s_j))
+//   loss Δ ln(1 + exp(s_j − s_i))       gradient of s_i: −Δ ρ, of s_j: Δ ρ, of both hessian Δ ρ (1 − ρ), ρ = 1 / (1 + exp(s_i − s_j))
 import { exp64, exp64x2, isHeldOut, log64, mix } from '../math';
 import { hsum64 } from '../simd';
 
 // @ts-ignore: decorator
 @inline
-function gainOf(directory: usize, row: i32): f64 {
+function relevanceGain(directory: usize, row: i32): f64 {
   // 2^y is computed as 1 / exp(−y ln 2), because exp64 takes no positive argument.
   return 1 / exp64(-0.6931471805599453 * <f64>load<f32>(directory + (<usize>row << 4), 12)) - 1;
 }
 
 // @ts-ignore: decorator
 @inline
-function discountOf(place: i32): f64 {
-  return 0.6931471805599453 / log64(<f64>(place + 2));
+function rankDiscount(position: i32): f64 {
+  return 0.6931471805599453 / log64(<f64>(position + 2));
 }
 
 /** True if row a comes before row b: by score, and in random order if the scores are equal. */
@@ -47,36 +47,36 @@ function listBest(first: i32, last: i32, top: i32, numbers: usize, stride: usize
 }
 
 /** The DCG of the listed rows, in their order: Σ gain · discount. */
-function worthOf(count: i32, list: usize, directory: usize): f64 {
+function computeDcg(count: i32, list: usize, directory: usize): f64 {
   let sum: f64 = 0;
-  for (let place = 0; place < count; place++) {
-    sum += gainOf(directory, load<i32>(list + (<usize>place << 2))) * discountOf(place);
+  for (let position = 0; position < count; position++) {
+    sum += relevanceGain(directory, load<i32>(list + (<usize>position << 2))) * rankDiscount(position);
   }
   return sum;
 }
 
 /**
- * Computes slopes and curvatures from the pairs of a group. `list` has the group's top rows. `work` has five arrays:
- * score, gain, discount, slope and curvature of each row.
+ * Computes gradients and hessians from the pairs of a group. `list` has the group's top rows. `work` has five arrays:
+ * score, gain, discount, gradient and hessian of each row.
  */
 function addPairs(first: i32, m: i32, count: i32, list: usize, ideal: f64, directory: usize, scores: usize, work: usize): void {
-  const bytes = (<usize>m + 1 & ~1) << 3, gains = work + bytes, discounts = gains + bytes, slopes = discounts + bytes, curves = slopes + bytes;
+  const bytes = (<usize>m + 1 & ~1) << 3, gains = work + bytes, discounts = gains + bytes, gradients = discounts + bytes, hessians = gradients + bytes;
   memory.fill(work, 0, bytes * 5);
   for (let i = 0; i < m; i++) {
     const at = <usize>i << 3;
     store<f64>(work + at, <f64>load<f32>(scores + (<usize>(first + i) << 2)));
-    store<f64>(gains + at, gainOf(directory, first + i));
+    store<f64>(gains + at, relevanceGain(directory, first + i));
   }
-  for (let place = 0; place < count; place++) {
-    store<f64>(discounts + (<usize>(load<i32>(list + (<usize>place << 2)) - first) << 3), discountOf(place));
+  for (let position = 0; position < count; position++) {
+    store<f64>(discounts + (<usize>(load<i32>(list + (<usize>position << 2)) - first) << 3), rankDiscount(position));
   }
   // An odd row count is padded with one row. Its discount is infinite, so its pairs add nothing.
   if (m & 1) store<f64>(discounts + (<usize>m << 3), f64.POSITIVE_INFINITY);
   const inverse = f64x2.splat(1 / ideal), one = f64x2.splat(1);
-  for (let place = 0; place < count; place++) {
-    const own = <usize>(load<i32>(list + (<usize>place << 2)) - first) << 3;
-    const s = f64x2.splat(load<f64>(work + own)), gain = f64x2.splat(load<f64>(gains + own)), d = f64x2.splat(load<f64>(discounts + own));
-    let slope = f64x2.splat(0), curve = f64x2.splat(0);
+  for (let position = 0; position < count; position++) {
+    const rowOffset = <usize>(load<i32>(list + (<usize>position << 2)) - first) << 3;
+    const s = f64x2.splat(load<f64>(work + rowOffset)), gain = f64x2.splat(load<f64>(gains + rowOffset)), d = f64x2.splat(load<f64>(discounts + rowOffset));
+    let gradient = f64x2.splat(0), hessian = f64x2.splat(0);
     for (let j: usize = 0; j < bytes; j += 16) {
       const gap = f64x2.sub(gain, v128.load(gains + j)), drop = f64x2.sub(d, v128.load(discounts + j));
       // Pairs with higher-ranked rows are already counted. Their `drop` is negative, so the max skips them.
@@ -85,25 +85,25 @@ function addPairs(first: i32, m: i32, count: i32, list: usize, ideal: f64, direc
       const sign = v128.and(gap, f64x2.splat(-0.0)), ahead = v128.xor(f64x2.sub(s, v128.load(work + j)), sign);
       const e = exp64x2(f64x2.neg(f64x2.abs(ahead))), behind = f64x2.lt(ahead, f64x2.splat(0));
       const rho = f64x2.div(v128.bitselect(one, e, behind), f64x2.add(one, e)), pull = f64x2.mul(delta, rho);
-      const own = v128.xor(pull, sign), bend = f64x2.mul(pull, f64x2.sub(one, rho));
-      slope = f64x2.sub(slope, own);
-      curve = f64x2.add(curve, bend);
-      v128.store(slopes + j, f64x2.add(v128.load(slopes + j), own));
-      v128.store(curves + j, f64x2.add(v128.load(curves + j), bend));
+      const pairGradient = v128.xor(pull, sign), pairHessian = f64x2.mul(pull, f64x2.sub(one, rho));
+      gradient = f64x2.sub(gradient, pairGradient);
+      hessian = f64x2.add(hessian, pairHessian);
+      v128.store(gradients + j, f64x2.add(v128.load(gradients + j), pairGradient));
+      v128.store(hessians + j, f64x2.add(v128.load(hessians + j), pairHessian));
     }
-    store<f64>(slopes + own, load<f64>(slopes + own) + hsum64(slope));
-    store<f64>(curves + own, load<f64>(curves + own) + hsum64(curve));
+    store<f64>(gradients + rowOffset, load<f64>(gradients + rowOffset) + hsum64(gradient));
+    store<f64>(hessians + rowOffset, load<f64>(hessians + rowOffset) + hsum64(hessian));
   }
 }
 
 /**
- * Writes slope and curvature (f32 each) of the rows of groups [first, last) to `pairs`, multiplied by the rows'
+ * Writes gradient and hessian (f32 each) of the rows of groups [first, last) to `pairs`, multiplied by the rows'
  * weights. Held-out groups get 0; `isHeldOut` decides by a group's first row. Groups without any gain are left out of
  * all sums.
  *
  *   sums   f64 accumulators: Σ (1 − NDCG) and count of the training groups; the same for the
- *          held-out groups; Σ |slope| and Σ curvature of the rows
- *   work   4 bytes for each place up to `top`, rounded up to 16, then 40 bytes for each row of the largest
+ *          held-out groups; Σ |gradient| and Σ hessian of the rows
+ *   work   4 bytes for each rank up to `top`, rounded up to 16, then 40 bytes for each row of the largest
  *          group and one more
  */
 export function rank_pairs(
@@ -111,55 +111,55 @@ export function rank_pairs(
   sums: usize, work: usize,
 ): void {
   const rest = work + ((<usize>top << 2) + 15 & ~15);
-  let loss: f64 = 0, count: f64 = 0, heldLoss: f64 = 0, heldCount: f64 = 0, slopes: f64 = 0, curves: f64 = 0;
+  let loss: f64 = 0, count: f64 = 0, holdoutLoss: f64 = 0, holdoutCount: f64 = 0, gradientSum: f64 = 0, hessianSum: f64 = 0;
   for (let g = first; g < last; g++) {
     const from = load<i32>(starts + (<usize>g << 2)), end = load<i32>(starts + (<usize>g << 2), 4), m = end - from;
-    const ideal = worthOf(listBest(from, end, top, directory + 12, 16, work), work, directory);
-    const isHeld = isHeldOut(seed, from, held), listed = listBest(from, end, top, scores, 4, work);
-    const worth = worthOf(listed, work, directory), counts = ideal > 0;
+    const ideal = computeDcg(listBest(from, end, top, directory + 12, 16, work), work, directory);
+    const isHoldout = isHeldOut(seed, from, held), listed = listBest(from, end, top, scores, 4, work);
+    const dcg = computeDcg(listed, work, directory), hasGain = ideal > 0;
     memory.fill(pairs + (<usize>from << 3), 0, <usize>m << 3);
-    if (!counts) continue;
-    if (isHeld) {
-      heldLoss += 1 - worth / ideal;
-      heldCount++;
+    if (!hasGain) continue;
+    if (isHoldout) {
+      holdoutLoss += 1 - dcg / ideal;
+      holdoutCount++;
       continue;
     }
-    loss += 1 - worth / ideal;
+    loss += 1 - dcg / ideal;
     count++;
     addPairs(from, m, listed, work, ideal, directory, scores, rest);
-    const slope = rest + 3 * ((<usize>m + 1 & ~1) << 3), curve = slope + ((<usize>m + 1 & ~1) << 3);
+    const gradient = rest + 3 * ((<usize>m + 1 & ~1) << 3), hessian = gradient + ((<usize>m + 1 & ~1) << 3);
     for (let i = 0; i < m; i++) {
       const w = <f64>load<f32>(weights + (<usize>(from + i) << 2)), to = pairs + (<usize>(from + i) << 3);
-      const a = w * load<f64>(slope + (<usize>i << 3)), b = w * load<f64>(curve + (<usize>i << 3));
+      const a = w * load<f64>(gradient + (<usize>i << 3)), b = w * load<f64>(hessian + (<usize>i << 3));
       store<f32>(to, <f32>a);
       store<f32>(to, <f32>b, 4);
-      slopes += abs<f64>(a);
-      curves += b;
+      gradientSum += abs<f64>(a);
+      hessianSum += b;
     }
   }
   store<f64>(sums, load<f64>(sums) + loss);
   store<f64>(sums, load<f64>(sums, 8) + count, 8);
-  store<f64>(sums, load<f64>(sums, 16) + heldLoss, 16);
-  store<f64>(sums, load<f64>(sums, 24) + heldCount, 24);
-  store<f64>(sums, load<f64>(sums, 32) + slopes, 32);
-  store<f64>(sums, load<f64>(sums, 40) + curves, 40);
+  store<f64>(sums, load<f64>(sums, 16) + holdoutLoss, 16);
+  store<f64>(sums, load<f64>(sums, 24) + holdoutCount, 24);
+  store<f64>(sums, load<f64>(sums, 32) + gradientSum, 32);
+  store<f64>(sums, load<f64>(sums, 40) + hessianSum, 40);
 }
 
 /**
  * Adds Σ NDCG of groups [first, last) to `sums` (f64), then the number of groups with any gain. There is a score
- * every `stride` bytes. work: 4 bytes for each place up to `top`.
+ * every `stride` bytes. work: 4 bytes for each rank up to `top`.
  */
 export function rank_score(
   first: i32, last: i32, starts: usize, top: i32, directory: usize, scores: usize, stride: usize, sums: usize, work: usize,
 ): void {
-  let all: f64 = 0, count: f64 = 0;
+  let ndcgSum: f64 = 0, count: f64 = 0;
   for (let g = first; g < last; g++) {
     const from = load<i32>(starts + (<usize>g << 2)), end = load<i32>(starts + (<usize>g << 2), 4);
-    const ideal = worthOf(listBest(from, end, top, directory + 12, 16, work), work, directory);
+    const ideal = computeDcg(listBest(from, end, top, directory + 12, 16, work), work, directory);
     if (!(ideal > 0)) continue;
-    all += worthOf(listBest(from, end, top, scores, stride, work), work, directory) / ideal;
+    ndcgSum += computeDcg(listBest(from, end, top, scores, stride, work), work, directory) / ideal;
     count++;
   }
-  store<f64>(sums, load<f64>(sums) + all);
+  store<f64>(sums, load<f64>(sums) + ndcgSum);
   store<f64>(sums, load<f64>(sums, 8) + count, 8);
 }

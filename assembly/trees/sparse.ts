@@ -2,9 +2,9 @@
 //
 //   entry = column · 256 + bin        ascending; row i has entries[starts[i]] … entries[starts[i + 1] − 1]
 //
-// In all other columns the row is in the column's usual bin, the bin that holds 0. In a histogram (histograms.ts), the
-// usual bin is computed as the total minus all other bins. Integer sums are exact, so the result equals a dense sum.
-import { binOf } from './bins';
+// In all other columns the row is in the column's zero bin, the bin that holds 0. In a histogram (histograms.ts), the
+// zero bin is computed as the total minus all other bins. Integer sums are exact, so the result equals a dense sum.
+import { findBin } from './bins';
 import { cellBytes } from './histograms';
 
 /**
@@ -12,14 +12,14 @@ import { cellBytes } from './histograms';
  * (u8, d).
  */
 export function sparse_open(n: i32, directory: usize, starts: usize, d: i32, kinds: usize, cuts: usize, usual: usize): void {
-  let all: u32 = 0;
+  let total: u32 = 0;
   for (let i = 0; i < n; i++, directory += 16, starts += 4) {
-    store<u32>(starts, all);
-    all += load<u32>(directory, 8);
+    store<u32>(starts, total);
+    total += load<u32>(directory, 8);
   }
-  store<u32>(starts, all);
+  store<u32>(starts, total);
   for (let j: usize = 0; j < <usize>d; j++) {
-    store<u8>(usual + j, binOf(0, load<i32>(kinds + (j << 2)), cuts + (j << 10)));
+    store<u8>(usual + j, findBin(0, load<i32>(kinds + (j << 2)), cuts + (j << 10)));
   }
 }
 
@@ -32,7 +32,7 @@ export function sparse_bins(
     const row = load<usize>(directory), values = load<usize>(directory, 4), end = <usize>load<i32>(directory, 8) << 2;
     for (let at: usize = 0; at < end; at += 4, to += 4) {
       const j = load<u32>(row + at), kind = load<i32>(kinds + (<usize>j << 2));
-      store<u32>(to, j << 8 | binOf(scale * load<f32>(values + at), kind, cuts + (<usize>j << 10)));
+      store<u32>(to, j << 8 | findBin(scale * load<f32>(values + at), kind, cuts + (<usize>j << 10)));
     }
   }
 }
@@ -44,10 +44,10 @@ export function sparse_fill(
   const last = <u32>size - 1, shift = ctz(<u32>size);
   let sum = load<i64>(total);
   for (const end = rows + (<usize>count << 2); rows < end; rows += 4) {
-    const row = <usize>load<u32>(rows), g = load<i64>(gradients + (row << 3)), own = starts + (row << 2);
-    const behind = entries + (<usize>load<u32>(own, 4) << 2);
+    const row = <usize>load<u32>(rows), g = load<i64>(gradients + (row << 3)), rowStart = starts + (row << 2);
+    const rowEnd = entries + (<usize>load<u32>(rowStart, 4) << 2);
     sum += g;
-    for (let at = entries + (<usize>load<u32>(own) << 2); at < behind; at += 4) {
+    for (let at = entries + (<usize>load<u32>(rowStart) << 2); at < rowEnd; at += 4) {
       const entry = load<u32>(at), cell = cells + (<usize>((entry >> 8 << shift) | (entry & last)) << 3);
       store<i64>(cell, load<i64>(cell) + g);
     }
@@ -55,44 +55,44 @@ export function sparse_fill(
   store<i64>(total, sum);
 }
 
-/** Sets the usual bin of each column to `total` minus the sum of the other bins. */
+/** Sets the zero bin of each column to `total` minus the sum of the other bins. */
 export function sparse_rest(d: i32, kinds: usize, usual: usize, size: i32, cells: usize, total: usize): void {
-  const all = load<i64>(total), behind = <usize>(size - 1) << 3;
+  const sum = load<i64>(total), missingOffset = <usize>(size - 1) << 3;
   for (let j = 0; j < d; j++, cells += <usize>size << 3) {
-    const own = cells + (<usize>load<u8>(usual + <usize>j) << 3);
-    let rest = all - load<i64>(cells + behind);
-    store<i64>(own, 0);
-    for (let cell = cells, end = cells + min(cellBytes(kinds, j), behind); cell < end; cell += 8) rest -= load<i64>(cell);
-    store<i64>(own, rest);
+    const zeroCell = cells + (<usize>load<u8>(usual + <usize>j) << 3);
+    let rest = sum - load<i64>(cells + missingOffset);
+    store<i64>(zeroCell, 0);
+    for (let cell = cells, end = cells + min(cellBytes(kinds, j), missingOffset); cell < end; cell += 8) rest -= load<i64>(cell);
+    store<i64>(zeroCell, rest);
   }
 }
 
 /**
- * Finds a row's bin in a column by binary search of its entries. `own` points to the row's start index. Returns
- * `other` if the row has no entry in the column.
+ * Finds a row's bin in a column by binary search of its entries. `rowStart` points to the row's start index. Returns
+ * `zeroBin` if the row has no entry in the column.
  */
 // @ts-ignore: decorator
 @inline
-export function binAt(own: usize, entries: usize, column: i32, other: u8): u8 {
-  const wanted = <u32>column << 8, behind = load<u32>(own, 4);
-  let first = load<u32>(own), last = behind;
+export function findSparseBin(rowStart: usize, entries: usize, column: i32, zeroBin: u8): u8 {
+  const key = <u32>column << 8, rowEnd = load<u32>(rowStart, 4);
+  let first = load<u32>(rowStart), last = rowEnd;
   while (first < last) {
     const middle = (first + last) >>> 1;
-    if (load<u32>(entries + (<usize>middle << 2)) < wanted) first = middle + 1;
+    if (load<u32>(entries + (<usize>middle << 2)) < key) first = middle + 1;
     else last = middle;
   }
-  const entry = first < behind ? load<u32>(entries + (<usize>first << 2)) : 0;
-  return first < behind && entry >> 8 == <u32>column ? <u8>entry : other;
+  const entry = first < rowEnd ? load<u32>(entries + (<usize>first << 2)) : 0;
+  return first < rowEnd && entry >> 8 == <u32>column ? <u8>entry : zeroBin;
 }
 
 /** codes[row] ← the row's bin in a column, for some rows. */
 export function sparse_column(
   count: i32, rows: usize, starts: usize, entries: usize, column: i32, usual: usize, codes: usize,
 ): void {
-  const other = load<u8>(usual + <usize>column);
+  const zeroBin = load<u8>(usual + <usize>column);
   for (const end = rows + (<usize>count << 2); rows < end; rows += 4) {
     const row = <usize>load<u32>(rows);
-    store<u8>(codes + row, binAt(starts + (row << 2), entries, column, other));
+    store<u8>(codes + row, findSparseBin(starts + (row << 2), entries, column, zeroBin));
   }
 }
 
@@ -110,10 +110,10 @@ export function sparse_turn(
     const count = columnStarts + (<usize>(load<u32>(at) >> 8) << 2);
     store<u32>(count, load<u32>(count, 8) + 1, 8);
   }
-  let all: u32 = 0;
+  let total: u32 = 0;
   for (let at = columnStarts, last = at + (<usize>(d + 2) << 2); at < last; at += 4) {
-    all += load<u32>(at);
-    store<u32>(at, all);
+    total += load<u32>(at);
+    store<u32>(at, total);
   }
   for (let i = 0, at = entries; i < n; i++, starts += 4) {
     for (const last = entries + (<usize>load<u32>(starts, 4) << 2); at < last; at += 4) {

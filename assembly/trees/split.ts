@@ -7,14 +7,14 @@
 // left bin by bin. Small nodes sort their rows; large ones fill a histogram. Missing values are tried on both sides.
 import { MISSING } from './bins';
 import {
-  ALL, BIN, CELLS, CLASSES, CODES, COLUMN, LEAST, LEFT, MISSING_WAY, OWN_TARGETS, OWN_WEIGHTS, SCORE, SORTED, SQUARES,
-  TOP, WEIGHT, field, place,
+  TOTALS, BIN, CELLS, CLASSES, CODES, COLUMN, MIN_WEIGHT, LEFT, MISSING_SIDE, TREE_TARGETS, TREE_WEIGHTS, SCORE, SORTED, SQUARES,
+  TOP, WEIGHT, field, fieldAddress,
 } from './job';
 
 /** The last bin. After a split at this bin, all values that are not missing go left. */
-export const LAST: i32 = 254;
+export const LAST_BIN: i32 = 254;
 /** Up to this many rows are sorted by insertion. */
-const FEW: i32 = 32;
+const INSERTION_SORT_MAX: i32 = 32;
 
 /**
  * The score of a split. For classes, a and b are Σ L_k² and Σ R_k². For numbers, a is Σ_L w y, and `sum` is Σ w y
@@ -22,25 +22,25 @@ const FEW: i32 = 32;
  */
 // @ts-ignore: decorator
 @inline
-export function scoreOf(K: i32, a: f64, b: f64, sum: f64, L: f64, R: f64): f64 {
+export function splitScore(K: i32, a: f64, b: f64, sum: f64, L: f64, R: f64): f64 {
   return K > 0 ? a / L + b / R : a * a / L + (sum - a) * (sum - a) / R;
 }
 
 /** Records a candidate split, whose last left bin is `bin`, if its score is the best so far. */
 // @ts-ignore: decorator
 @inline
-export function offer(job: usize, column: i32, score: f64, bin: i32, missingLeft: i32): void {
+export function offerSplit(job: usize, column: i32, score: f64, bin: i32, missingLeft: i32): void {
   if (!(score > load<f64>(job + SCORE))) return;
   store<f64>(job + SCORE, score);
   store<i32>(job + COLUMN, column);
   store<i32>(job + BIN, bin);
-  store<i32>(job + MISSING_WAY, missingLeft);
+  store<i32>(job + MISSING_SIDE, missingLeft);
 }
 
 /** Sorts the node's rows, numbered 0 to m − 1, by their codes. */
-export function sortRows(job: usize, m: i32, least: i32, most: i32): void {
-  const codes = place(job, CODES), sorted = place(job, SORTED);
-  if (m <= FEW) {
+export function sortRows(job: usize, m: i32, minCode: i32, maxCode: i32): void {
+  const codes = fieldAddress(job, CODES), sorted = fieldAddress(job, SORTED);
+  if (m <= INSERTION_SORT_MAX) {
     for (let i = 0; i < m; i++) {
       const key = (<u32>load<u8>(codes + i) << 8) | i;
       let at = sorted + (<usize>i << 2);
@@ -50,20 +50,20 @@ export function sortRows(job: usize, m: i32, least: i32, most: i32): void {
     for (let i: usize = 0; i < <usize>m << 2; i += 4) store<u32>(sorted + i, load<u32>(sorted + i) & 255);
     return;
   }
-  const counts = place(job, CELLS);
-  memory.fill(counts, 0, <usize>(most - least + 1) << 2);
+  const counts = fieldAddress(job, CELLS);
+  memory.fill(counts, 0, <usize>(maxCode - minCode + 1) << 2);
   for (let i = 0; i < m; i++) {
-    const cell = counts + (<usize>(load<u8>(codes + i) - least) << 2);
+    const cell = counts + (<usize>(load<u8>(codes + i) - minCode) << 2);
     store<u32>(cell, load<u32>(cell) + 4);
   }
   let next: u32 = 0;
-  for (let code = least; code <= most; code++) {
-    const cell = counts + (<usize>(code - least) << 2), own = load<u32>(cell);
+  for (let code = minCode; code <= maxCode; code++) {
+    const cell = counts + (<usize>(code - minCode) << 2), bucketBytes = load<u32>(cell);
     store<u32>(cell, next);
-    next += own;
+    next += bucketBytes;
   }
   for (let i = 0; i < m; i++) {
-    const cell = counts + (<usize>(load<u8>(codes + i) - least) << 2), to = load<u32>(cell);
+    const cell = counts + (<usize>(load<u8>(codes + i) - minCode) << 2), to = load<u32>(cell);
     store<u32>(sorted + to, i);
     store<u32>(cell, to + 4);
   }
@@ -71,9 +71,9 @@ export function sortRows(job: usize, m: i32, least: i32, most: i32): void {
 
 /** Tries the splits between rows in the order of their codes. Rows from `present` on have missing values. */
 function scanRows(job: usize, column: i32, lo: i32, m: i32, present: i32, missingLeft: i32): void {
-  const codes = place(job, CODES), sorted = place(job, SORTED), left = place(job, LEFT), all = place(job, ALL);
-  const targets = place(job, OWN_TARGETS) + (<usize>lo << 2), weights = place(job, OWN_WEIGHTS) + (<usize>lo << 2);
-  const W = load<f64>(job + WEIGHT), least = <f64>load<f32>(job + LEAST), K = field(job, CLASSES);
+  const codes = fieldAddress(job, CODES), sorted = fieldAddress(job, SORTED), left = fieldAddress(job, LEFT), totals = fieldAddress(job, TOTALS);
+  const targets = fieldAddress(job, TREE_TARGETS) + (<usize>lo << 2), weights = fieldAddress(job, TREE_WEIGHTS) + (<usize>lo << 2);
+  const W = load<f64>(job + WEIGHT), minWeight = <f64>load<f32>(job + MIN_WEIGHT), K = field(job, CLASSES);
   const sum = load<f64>(job + SQUARES), last = present - 1;
   if (K > 0) for (let i: usize = 0; i < <usize>m << 2; i += 4) store<f64>(left + (<usize>load<i32>(targets + i) << 3), 0);
   let a: f64 = 0, b = sum, L: f64 = 0;
@@ -81,64 +81,64 @@ function scanRows(job: usize, column: i32, lo: i32, m: i32, present: i32, missin
   for (let i = missingLeft ? present - m : 0; i < present; i++) {
     const at = <usize>load<u32>(sorted + (<usize>(i < 0 ? i + m : i) << 2)), w = <f64>load<f32>(weights + (at << 2));
     if (K > 0) {
-      const k = <usize>load<i32>(targets + (at << 2)) << 3, own = load<f64>(left + k), rest = load<f64>(all + k) - own;
-      a += w * (own + own + w);
+      const k = <usize>load<i32>(targets + (at << 2)) << 3, leftWeight = load<f64>(left + k), rest = load<f64>(totals + k) - leftWeight;
+      a += w * (leftWeight + leftWeight + w);
       b -= w * (rest + rest - w);
-      store<f64>(left + k, own + w);
+      store<f64>(left + k, leftWeight + w);
     } else a += w * <f64>load<f32>(targets + (at << 2));
     L += w;
     const R = W - L;
-    if (i < 0 || L < least || R < least) continue;
+    if (i < 0 || L < minWeight || R < minWeight) continue;
     if (i == last) {
-      if (present < m && !missingLeft) offer(job, column, scoreOf(K, a, b, sum, L, R), LAST, 0);
+      if (present < m && !missingLeft) offerSplit(job, column, splitScore(K, a, b, sum, L, R), LAST_BIN, 0);
       return;
     }
     const code = <i32>load<u8>(codes + at), next = <i32>load<u8>(codes + load<u32>(sorted + (<usize>(i + 1) << 2)));
-    if (next != code) offer(job, column, scoreOf(K, a, b, sum, L, R), (code + next - 1) >> 1, missingLeft);
+    if (next != code) offerSplit(job, column, splitScore(K, a, b, sum, L, R), (code + next - 1) >> 1, missingLeft);
   }
 }
 
 /**
- * Fills the cells of a histogram from bin `least` on. For classes, a cell has K f32; for numbers, {Σ weight · number,
+ * Fills the cells of a histogram from bin `minCode` on. For classes, a cell has K f32; for numbers, {Σ weight · number,
  * Σ weight} (f64).
  */
-function fillCells(job: usize, lo: i32, m: i32, least: i32, most: i32): void {
-  const codes = place(job, CODES), cells = place(job, CELLS), K = <usize>field(job, CLASSES);
-  const targets = place(job, OWN_TARGETS) + (<usize>lo << 2), weights = place(job, OWN_WEIGHTS) + (<usize>lo << 2);
-  const range = <usize>(most - least + 1);
+function fillCells(job: usize, lo: i32, m: i32, minCode: i32, maxCode: i32): void {
+  const codes = fieldAddress(job, CODES), cells = fieldAddress(job, CELLS), K = <usize>field(job, CLASSES);
+  const targets = fieldAddress(job, TREE_TARGETS) + (<usize>lo << 2), weights = fieldAddress(job, TREE_WEIGHTS) + (<usize>lo << 2);
+  const range = <usize>(maxCode - minCode + 1);
   memory.fill(cells, 0, K > 0 ? range * K << 2 : range << 4);
   if (K > 0) {
-    const from = cells - (<usize>least * K << 2);
+    const from = cells - (<usize>minCode * K << 2);
     for (let i: usize = 0; i < <usize>m; i++) {
       const cell = from + (<usize>load<u8>(codes + i) * K + <usize>load<i32>(targets + (i << 2)) << 2);
       store<f32>(cell, load<f32>(cell) + load<f32>(weights + (i << 2)));
     }
     return;
   }
-  const from = cells - (<usize>least << 4);
+  const from = cells - (<usize>minCode << 4);
   for (let i: usize = 0; i < <usize>m; i++) {
     const cell = from + (<usize>load<u8>(codes + i) << 4), w = <f64>load<f32>(weights + (i << 2));
-    const own = f64x2.replace_lane(f64x2.splat(w), 0, w * <f64>load<f32>(targets + (i << 2)));
-    v128.store(cell, f64x2.add(v128.load(cell), own));
+    const sums = f64x2.replace_lane(f64x2.splat(w), 0, w * <f64>load<f32>(targets + (i << 2)));
+    v128.store(cell, f64x2.add(v128.load(cell), sums));
   }
 }
 
 /** Tries the splits between the cells of a histogram. `missing`: address of the cell for missing values, or 0. */
-function scanCells(job: usize, column: i32, least: i32, last: i32, missing: usize, missingLeft: i32): void {
-  const left = place(job, LEFT), all = place(job, ALL), K = field(job, CLASSES), sum = load<f64>(job + SQUARES);
-  const W = load<f64>(job + WEIGHT), limit = <f64>load<f32>(job + LEAST), cellBytes: usize = K > 0 ? <usize>K << 2 : 16;
+function scanCells(job: usize, column: i32, minCode: i32, last: i32, missing: usize, missingLeft: i32): void {
+  const left = fieldAddress(job, LEFT), totals = fieldAddress(job, TOTALS), K = field(job, CLASSES), sum = load<f64>(job + SQUARES);
+  const W = load<f64>(job + WEIGHT), minWeight = <f64>load<f32>(job + MIN_WEIGHT), cellBytes: usize = K > 0 ? <usize>K << 2 : 16;
   if (K > 0) memory.fill(left, 0, <usize>K << 3);
   let a: f64 = 0, b = sum, L: f64 = 0, before = -1;
-  for (let code = missingLeft ? least - 1 : least; code <= last; code++) {
-    const cell = code < least ? missing : place(job, CELLS) + <usize>(code - least) * cellBytes;
+  for (let code = missingLeft ? minCode - 1 : minCode; code <= last; code++) {
+    const cell = code < minCode ? missing : fieldAddress(job, CELLS) + <usize>(code - minCode) * cellBytes;
     const wasA = a, wasB = b, wasL = L;
     if (K > 0) {
       for (let k: usize = 0; k < <usize>K; k++) {
-        const w = <f64>load<f32>(cell + (k << 2)), at = k << 3, own = load<f64>(left + at);
-        const rest = load<f64>(all + at) - own;
-        a += w * (own + own + w);
+        const w = <f64>load<f32>(cell + (k << 2)), at = k << 3, leftWeight = load<f64>(left + at);
+        const rest = load<f64>(totals + at) - leftWeight;
+        a += w * (leftWeight + leftWeight + w);
         b -= w * (rest + rest - w);
-        store<f64>(left + at, own + w);
+        store<f64>(left + at, leftWeight + w);
         L += w;
       }
     } else {
@@ -146,14 +146,14 @@ function scanCells(job: usize, column: i32, least: i32, last: i32, missing: usiz
       L += load<f64>(cell, 8);
     }
     // Splits are only between bins that have rows.
-    if (code < least || L == wasL) continue;
-    if (before >= 0 && wasL >= limit && W - wasL >= limit) {
-      offer(job, column, scoreOf(K, wasA, wasB, sum, wasL, W - wasL), (before + code - 1) >> 1, missingLeft);
+    if (code < minCode || L == wasL) continue;
+    if (before >= 0 && wasL >= minWeight && W - wasL >= minWeight) {
+      offerSplit(job, column, splitScore(K, wasA, wasB, sum, wasL, W - wasL), (before + code - 1) >> 1, missingLeft);
     }
     before = code;
   }
-  if (missing && !missingLeft && L >= limit && W - L >= limit) {
-    offer(job, column, scoreOf(K, a, b, sum, L, W - L), LAST, 0);
+  if (missing && !missingLeft && L >= minWeight && W - L >= minWeight) {
+    offerSplit(job, column, splitScore(K, a, b, sum, L, W - L), LAST_BIN, 0);
   }
 }
 
@@ -163,8 +163,8 @@ function scanCells(job: usize, column: i32, least: i32, last: i32, missing: usiz
  * ranks: 256 bytes.
  */
 export function rankCategories(job: usize, m: i32, ranks: usize): void {
-  const codes = place(job, CODES), cells = place(job, CELLS), K = field(job, CLASSES), top = field(job, TOP);
-  const targets = place(job, OWN_TARGETS), weights = place(job, OWN_WEIGHTS);
+  const codes = fieldAddress(job, CODES), cells = fieldAddress(job, CELLS), K = field(job, CLASSES), top = field(job, TOP);
+  const targets = fieldAddress(job, TREE_TARGETS), weights = fieldAddress(job, TREE_WEIGHTS);
   memory.fill(cells, 0, 4096);
   for (let i: usize = 0; i < <usize>m; i++) {
     const cell = cells + (<usize>load<u8>(codes + i) << 4), w = <f64>load<f32>(weights + (i << 2));
@@ -188,26 +188,26 @@ export function rankCategories(job: usize, m: i32, ranks: usize): void {
   for (let i: usize = 0; i < n; i++) store<u8>(ranks + load<u8>(order + i), <u8>i);
 }
 
-/** Scans the histogram of bins `least` to `most`. If there are missing values, tries them on both sides. */
-function scanBoth(job: usize, column: i32, least: i32, most: i32): void {
-  const K = field(job, CLASSES), hasMissing = most == MISSING, last = hasMissing ? LAST : most;
-  const missing = place(job, CELLS) + <usize>(MISSING - least) * (K > 0 ? <usize>K << 2 : 16);
-  scanCells(job, column, least, last, hasMissing ? missing : 0, 0);
-  if (hasMissing) scanCells(job, column, least, last, missing, 1);
+/** Scans the histogram of bins `minCode` to `maxCode`. If there are missing values, tries them on both sides. */
+function scanHistogram(job: usize, column: i32, minCode: i32, maxCode: i32): void {
+  const K = field(job, CLASSES), hasMissing = maxCode == MISSING, last = hasMissing ? LAST_BIN : maxCode;
+  const missing = fieldAddress(job, CELLS) + <usize>(MISSING - minCode) * (K > 0 ? <usize>K << 2 : 16);
+  scanCells(job, column, minCode, last, hasMissing ? missing : 0, 0);
+  if (hasMissing) scanCells(job, column, minCode, last, missing, 1);
 }
 
-/** Tries the splits by a column. CODES has the node's bins, which are between `least` and `most`. */
-export function tryColumn(job: usize, column: i32, lo: i32, m: i32, least: i32, most: i32): void {
-  const K = field(job, CLASSES), range = most - least + 1;
-  const sorts = K > 0 ? <i64>range * K > 4 * <i64>m : m <= FEW;
+/** Tries the splits by a column. CODES has the node's bins, which are between `minCode` and `maxCode`. */
+export function tryColumn(job: usize, column: i32, lo: i32, m: i32, minCode: i32, maxCode: i32): void {
+  const K = field(job, CLASSES), range = maxCode - minCode + 1;
+  const sorts = K > 0 ? <i64>range * K > 4 * <i64>m : m <= INSERTION_SORT_MAX;
   if (!sorts) {
-    fillCells(job, lo, m, least, most);
-    scanBoth(job, column, least, most);
+    fillCells(job, lo, m, minCode, maxCode);
+    scanHistogram(job, column, minCode, maxCode);
     return;
   }
-  sortRows(job, m, least, most);
+  sortRows(job, m, minCode, maxCode);
   let present = m;
-  const codes = place(job, CODES), sorted = place(job, SORTED);
+  const codes = fieldAddress(job, CODES), sorted = fieldAddress(job, SORTED);
   while (present > 0 && load<u8>(codes + load<u32>(sorted + (<usize>(present - 1) << 2))) == MISSING) present--;
   scanRows(job, column, lo, m, present, 0);
   if (present < m) scanRows(job, column, lo, m, present, 1);

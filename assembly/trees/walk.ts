@@ -37,7 +37,7 @@ function goesRight(x: f32, node: usize, flags: i32, words: usize): i32 {
  */
 // @ts-ignore: decorator
 @inline
-function leafOf(tree: usize, row: usize, marks: usize, scale: f32, words: usize): usize {
+function findLeaf(tree: usize, row: usize, marks: usize, scale: f32, words: usize): usize {
   let node = tree, column = load<i32>(node);
   while (column >= 0) {
     const isZero = marks != 0 && !((load<u32>(marks + (<usize>(column >> 5) << 2)) >> (column & 31)) & 1);
@@ -58,33 +58,33 @@ function leafOf(tree: usize, row: usize, marks: usize, scale: f32, words: usize)
 /** Adds the values of a leaf to the scores of a row. */
 // @ts-ignore: decorator
 @inline
-function add(leaf: usize, words: usize, own: usize, scores: usize): void {
-  const flags = load<i32>(leaf, 12), place = <usize>load<i32>(leaf, 4) << 2;
+function addLeaf(leaf: usize, words: usize, treeScore: usize, scores: usize): void {
+  const flags = load<i32>(leaf, 12), offset = <usize>load<i32>(leaf, 4) << 2;
   if (flags & MIXTURE) {
-    const list = words + place, end = list + (<usize>load<i32>(list) << 3);
+    const list = words + offset, end = list + (<usize>load<i32>(list) << 3);
     for (let at = list; at < end; at += 8) {
       const cell = scores + (<usize>load<i32>(at, 4) << 2);
       store<f32>(cell, load<f32>(cell) + load<f32>(at, 8));
     }
     return;
   }
-  const cell = flags & CLASS ? scores + place : own;
+  const cell = flags & CLASS ? scores + offset : treeScore;
   store<f32>(cell, load<f32>(cell) + (flags & CLASS ? 1 : load<f32>(leaf, 4)));
 }
 
-/** Unpacks rows to `to`, d f32 each; dense f32 rows are not copied. Writes each row's address to `places` (u32). */
-function openRows(storage: i32, count: i32, directory: usize, d: i32, places: usize, to: usize, pairs: usize): void {
+/** Unpacks rows to `to`, d f32 each; dense f32 rows are not copied. Writes each row's address to `addresses` (u32). */
+function unpackDenseRows(storage: i32, count: i32, directory: usize, d: i32, addresses: usize, to: usize, pairs: usize): void {
   const rowBytes = <usize>d << 2;
-  for (const end = places + (<usize>count << 2); places < end; places += 4, directory += 16) {
+  for (const end = addresses + (<usize>count << 2); addresses < end; addresses += 4, directory += 16) {
     if (storage == STORAGE_F32) {
-      store<usize>(places, load<usize>(directory));
+      store<usize>(addresses, load<usize>(directory));
       continue;
     }
     const values = pairs + (<usize>(d + 16) << 2);
     const n = <usize>unpackDense(storage, d, load<usize>(directory), 1, pairs, values) << 2;
     memory.fill(to, 0, rowBytes);
     for (let j: usize = 0; j < n; j += 4) store<f32>(to + (<usize>load<u32>(pairs + j) << 2), load<f32>(values + j));
-    store<usize>(places, to);
+    store<usize>(addresses, to);
     to += rowBytes;
   }
 }
@@ -97,15 +97,15 @@ function markBytes(d: i32): usize {
 }
 
 /**
- * Like openRows, for sparse rows. `marks` gets a bit for each column with a value. The other columns are not written,
+ * Like unpackDenseRows, for sparse rows. `marks` gets a bit for each column with a value. The other columns are not written,
  * which keeps them out of the CPU caches.
  */
-function openEntries(count: i32, directory: usize, d: i32, places: usize, to: usize, marks: usize): void {
-  const rowBytes = <usize>d << 2, own = markBytes(d);
-  memory.fill(marks, 0, <usize>count * own);
-  for (const end = places + (<usize>count << 2); places < end; places += 4, directory += 16, to += rowBytes, marks += own) {
+function unpackSparseRows(count: i32, directory: usize, d: i32, addresses: usize, to: usize, marks: usize): void {
+  const rowBytes = <usize>d << 2, marksStride = markBytes(d);
+  memory.fill(marks, 0, <usize>count * marksStride);
+  for (const end = addresses + (<usize>count << 2); addresses < end; addresses += 4, directory += 16, to += rowBytes, marks += marksStride) {
     const columns = load<usize>(directory), values = load<usize>(directory, 4), last = <usize>load<i32>(directory, 8) << 2;
-    store<usize>(places, to);
+    store<usize>(addresses, to);
     for (let at: usize = 0; at < last; at += 4) {
       const column = load<u32>(columns + at), word = marks + (<usize>(column >> 5) << 2);
       store<u32>(word, load<u32>(word) | (<u32>1 << (column & 31)));
@@ -128,20 +128,20 @@ export function trees_score(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, trees: i32, starts: usize, nodes: usize,
   words: usize, bags: usize, bagBytes: i32, row: i32, scores: usize, work: usize,
 ): void {
-  const places = work, rows = places + ((<usize>count << 2) + 15 & ~15), stride = <usize>(K + 1) << 2;
-  const behind = rows + <usize>count * (<usize>d << 2), isListed = storage > STORAGE_F32, own = markBytes(d);
-  if (isListed) openEntries(count, directory, d, places, rows, behind);
-  else openRows(storage, count, directory, d, places, rows, behind);
+  const addresses = work, rows = addresses + ((<usize>count << 2) + 15 & ~15), stride = <usize>(K + 1) << 2;
+  const rowsEnd = rows + <usize>count * (<usize>d << 2), isSparse = storage > STORAGE_F32, marksStride = markBytes(d);
+  if (isSparse) unpackSparseRows(count, directory, d, addresses, rows, rowsEnd);
+  else unpackDenseRows(storage, count, directory, d, addresses, rows, rowsEnd);
   for (let t = 0; t < trees; t++) {
     const start = starts + (<usize>t << 3), tree = nodes + (<usize>load<i32>(start) << 4), score = <usize>(t % K) << 2;
     const bag = bags + <usize>t * <usize>bagBytes, lists = words + (<usize>load<i32>(start, 4) << 2);
     for (let i = 0; i < count; i++) {
       if (bags && (load<u8>(bag + ((row + i) >> 3)) >> ((row + i) & 7)) & 1) continue;
-      const to = scores + <usize>i * stride, judges = to + (<usize>K << 2);
-      const x = load<usize>(places + (<usize>i << 2));
-      const leaf = isListed ? leafOf(tree, x, behind + <usize>i * own, scale, lists) : leafOf(tree, x, 0, scale, lists);
-      add(leaf, lists, to + score, to);
-      store<f32>(judges, load<f32>(judges) + 1);
+      const to = scores + <usize>i * stride, voters = to + (<usize>K << 2);
+      const x = load<usize>(addresses + (<usize>i << 2));
+      const leaf = isSparse ? findLeaf(tree, x, rowsEnd + <usize>i * marksStride, scale, lists) : findLeaf(tree, x, 0, scale, lists);
+      addLeaf(leaf, lists, to + score, to);
+      store<f32>(voters, load<f32>(voters) + 1);
     }
   }
 }

@@ -27,8 +27,8 @@ function fromF16(h: v128): v128 {
   const exponent = v128.and(magnitude, i32x4.splat(0x0f800000));
   const normal = i32x4.add(magnitude, i32x4.splat(0x38000000));
   const special = i32x4.add(normal, i32x4.splat(0x38000000));
-  const least = i32x4.splat(0x38800000); // 2^−14
-  const small = f32x4.sub(v128.or(magnitude, least), least);
+  const minNormal = i32x4.splat(0x38800000); // 2^−14
+  const small = f32x4.sub(v128.or(magnitude, minNormal), minNormal);
   const value = v128.bitselect(special, normal, i32x4.eq(exponent, i32x4.splat(0x0f800000)));
   const bits = v128.bitselect(small, value, i32x4.eq(exponent, i32x4.splat(0)));
   return v128.or(bits, i32x4.shl(v128.and(h, i32x4.splat(0x8000)), 16));

@@ -2,7 +2,7 @@
 
 /**
  * Writes first + i to `out` for every i < n whose mark equals `wanted`. If `wanted` is 0, any nonzero mark matches.
- * `clear` resets the matching marks to 0. `out` needs room for n numbers. Returns how many were written.
+ * `clear` resets the matching marks to 0. `out` must hold n numbers. Returns how many were written.
  */
 export function marks_list(
   n: i32, first: i32, wanted: i32, clear: i32, marks: usize, out: usize,
@@ -56,12 +56,12 @@ export function marks_of_rows(count: i32, rowBytes: i32, values: usize, marks: u
 export function rows_within(
   count: i32, first: i32, last: i32, rows: usize, outRows: usize, outPicks: usize,
 ): i32 {
-  let found: usize = 0;
+  let outOffset: usize = 0;
   for (let i = 0; i < count; i++) {
     const row = load<i32>(rows + (<usize>i << 2));
-    store<i32>(outRows + found, row);
-    store<i32>(outPicks + found, i);
-    found += <usize>select<i32>(4, 0, row >= first && row < last);
+    store<i32>(outRows + outOffset, row);
+    store<i32>(outPicks + outOffset, i);
+    outOffset += <usize>select<i32>(4, 0, row >= first && row < last);
   }
-  return <i32>(found >>> 2);
+  return <i32>(outOffset >>> 2);
 }

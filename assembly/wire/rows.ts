@@ -4,14 +4,14 @@
 
 // @ts-ignore: decorator
 @inline
-function numberAt(list: usize, i: i32): i32 {
+function resolveIndex(list: usize, i: i32): i32 {
   return list ? load<i32>(list + (<usize>i << 2)) : i;
 }
 
 // @ts-ignore: decorator
 @inline
-function rowPlace(base: usize, rowBytes: i32, list: usize, i: i32): usize {
-  return base + <usize>numberAt(list, i) * <usize>rowBytes;
+function rowAddress(base: usize, rowBytes: i32, list: usize, i: i32): usize {
+  return base + <usize>resolveIndex(list, i) * <usize>rowBytes;
 }
 
 /** out[i] ← the number of nonzero values in row i. The test is bitwise, so −0 counts as nonzero. */
@@ -21,7 +21,7 @@ export function rows_nonzeros(
   const zero = i32x4.splat(0);
   const body = <usize>(columns & ~3) << 2;
   for (let i = 0; i < count; i++) {
-    const row = rowPlace(base, rowBytes, rows, i);
+    const row = rowAddress(base, rowBytes, rows, i);
     let sums = zero;
     let at: usize = 0;
     for (; at < body; at += 16) sums = i32x4.sub(sums, i32x4.ne(v128.load(row + at), zero));
@@ -40,7 +40,7 @@ export function rows_pack(
   const body = <usize>(columns & ~3) << 2;
   const end = <usize>columns << 2;
   for (let i = 0; i < count; i++) {
-    const row = rowPlace(base, rowBytes, rows, i);
+    const row = rowAddress(base, rowBytes, rows, i);
     let at: usize = 0;
     if (take) {
       for (; at < body; at += 16) {
@@ -111,8 +111,8 @@ export function rows_add(
   picks: usize, rows: usize, values: usize, base: usize,
 ): i32 {
   for (let i = 0; i < count; i++) {
-    const row = rowPlace(base, rowBytes, rows, i);
-    const source = rowPlace(values, valueBytes, picks, i);
+    const row = rowAddress(base, rowBytes, rows, i);
+    const source = rowAddress(values, valueBytes, picks, i);
     if (isFloat) {
       if (addFloats(columns, source, row) >= 0) return i;
     } else addIntegers(columns, source, row);
@@ -125,7 +125,7 @@ export function rows_set(
   count: i32, columns: i32, rowBytes: i32, rows: usize, values: usize, base: usize,
 ): void {
   for (let i = 0; i < count; i++) {
-    copy(columns, values, rowPlace(base, rowBytes, rows, i));
+    copy(columns, values, rowAddress(base, rowBytes, rows, i));
     values += <usize>columns << 2;
   }
 }
@@ -142,7 +142,7 @@ export function entries_pack(
   const zero = i32x4.splat(0);
   const body = columns & ~3;
   for (let i = 0; i < count; i++) {
-    const row = rowPlace(base, rowBytes, rows, i);
+    const row = rowAddress(base, rowBytes, rows, i);
     for (let j = 0; j < columns; j += 4) {
       const at = row + (<usize>j << 2);
       let mask = 0;
@@ -176,7 +176,7 @@ export function entries_add(
   columns: usize, values: usize, base: usize,
 ): i32 {
   for (let i = 0; i < count; i++) {
-    const row = rowPlace(base, rowBytes, rows, i);
+    const row = rowAddress(base, rowBytes, rows, i);
     if (set) memory.fill(row, 0, rowBytes);
     const end = columns + (<usize>load<i32>(counts + (<usize>i << 2)) << 2);
     for (; columns < end; columns += 4, values += 4) {
@@ -194,7 +194,7 @@ export function entries_add(
 /** out[i] ← the number of entries of sparse row i. */
 export function sparse_counts(count: i32, rows: usize, directory: usize, out: usize): void {
   for (let i = 0; i < count; i++) {
-    store<i32>(out + (<usize>i << 2), load<i32>(rowPlace(directory, 16, rows, i), 4));
+    store<i32>(out + (<usize>i << 2), load<i32>(rowAddress(directory, 16, rows, i), 4));
   }
 }
 
@@ -203,7 +203,7 @@ export function sparse_pack(
   take: i32, count: i32, rows: usize, directory: usize, outColumns: usize, outValues: usize,
 ): void {
   for (let i = 0; i < count; i++) {
-    const entry = rowPlace(directory, 16, rows, i);
+    const entry = rowAddress(directory, 16, rows, i);
     const columns = load<usize>(entry) << 4;
     const n = load<i32>(entry, 4);
     copy(n, columns, outColumns);
@@ -223,8 +223,8 @@ export function rows_importance(
   deltas: usize, base: usize, out: usize,
 ): void {
   for (let i = 0; i < count; i++) {
-    let delta = rowPlace(deltas, rowBytes, rows, i);
-    let value = rowPlace(base, rowBytes, rows, i);
+    let delta = rowAddress(deltas, rowBytes, rows, i);
+    let value = rowAddress(base, rowBytes, rows, i);
     let sum: f32 = 0;
     for (let j = 0; j < columns; j++, delta += 4, value += 4) {
       const d = isFloat ? load<f32>(delta) : <f32>load<i32>(delta);
@@ -255,7 +255,7 @@ export function rows_plan(
   let left = room;
   while (i < count) {
     const n = load<i32>(counts + (<usize>i << 2));
-    const row = rows ? numberAt(rows, i) : first + i;
+    const row = rows ? resolveIndex(rows, i) : first + i;
     if (n == 0 && skip) {
       i++;
       continue;
@@ -275,7 +275,7 @@ export function rows_plan(
     while (i + run < count) {
       const m = load<i32>(counts + (<usize>(i + run) << 2));
       if (8 + m * (4 + width) < rowCost || (m == 0 && skip)) break;
-      if (rows && numberAt(rows, i + run) != row + run) break;
+      if (rows && resolveIndex(rows, i + run) != row + run) break;
       run++;
     }
     if (run >= 8) {
@@ -293,7 +293,7 @@ export function rows_plan(
       const cost = 4 + rowCost + (listed ? 0 : 32);
       if (cost > left) break;
       left -= cost;
-      store<i32>(list + (<usize>(listed++) << 2), rows ? numberAt(rows, i) : first + i);
+      store<i32>(list + (<usize>(listed++) << 2), rows ? resolveIndex(rows, i) : first + i);
     }
     if (i < end) break;
   }

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { createPrng } from '../../src/base/prng.ts';
 import { parameter } from '../bench.ts';
 
-type Wanted = { readonly seed?: number; readonly documents?: number };
+type CorpusOptions = { readonly seed?: number; readonly documents?: number };
 
 /**
  * Documents as libsvm lines: each has a few topics, a topic has words of its own; the label, of
@@ -12,7 +12,7 @@ type Wanted = { readonly seed?: number; readonly documents?: number };
  */
 export function generateDocuments(
   path: string,
-  { seed = 1, documents = parameter('documents', 300, 60_000) }: Wanted = {},
+  { seed = 1, documents = parameter('documents', 300, 60_000) }: CorpusOptions = {},
 ): string {
   const prng = createPrng(seed);
   const [words, topics] = [parameter('words', 400, 20_000), parameter('topics', 10, 100)];

@@ -4,7 +4,7 @@ import { createMemory } from '../../src/engine/memory/arena.ts';
 import {
   chooseVariant,
   compileKernels,
-  instantiate,
+  instantiateKernels,
   type KernelVariant,
 } from '../../src/engine/memory/kernels.ts';
 
@@ -20,7 +20,7 @@ export const f32 = new Float32Array(memory.buffer);
 export const i32 = new Int32Array(memory.buffer);
 
 export const kernels = new Map(
-  series.map((variant) => [variant, instantiate(compileKernels(variant), memory)]),
+  series.map((variant) => [variant, instantiateKernels(compileKernels(variant), memory)]),
 );
 
 let next = 65536;
@@ -29,15 +29,15 @@ let next = 65536;
  * Room for `size` bytes, zeroed, on cache lines of its own. One line is left free after it, as
  * malloc leaves one: arrays a multiple of 4 KiB apart would make loads wait for unrelated stores.
  */
-export function room(size: number): number {
+export function allocate(size: number): number {
   const at = next;
   next = (at + size + 127) & ~63;
   if (next > BYTES) throw new Error('the benchmark’s memory is full');
   return at;
 }
 
-export function place(values: Float32Array | Int32Array | Uint16Array | Uint8Array): number {
-  const at = room(values.byteLength);
+export function copyToMemory(values: Float32Array | Int32Array | Uint16Array | Uint8Array): number {
+  const at = allocate(values.byteLength);
   bytes.set(new Uint8Array(values.buffer, values.byteOffset, values.byteLength), at);
   return at;
 }

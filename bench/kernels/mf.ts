@@ -1,6 +1,6 @@
 // One pass of mf_block over a block whose rows fit the second cache, without biases; per rating.
 import { parameter, type Case } from '../bench.ts';
-import { kernels, place, sequence, series } from './memory.ts';
+import { kernels, copyToMemory, sequence, series } from './memory.ts';
 
 export function mfCases(): Case[] {
   const users = parameter('users', 10, 1000);
@@ -22,13 +22,13 @@ function mfCase(build: (typeof series)[number], K: number, users: number, items:
       values.push(uniform());
     }
   }
-  const numbers = (n: number, value: number) => place(new Float32Array(n).fill(value));
+  const numbers = (n: number, value: number) => copyToMemory(new Float32Array(n).fill(value));
   const at = {
-    runs: place(Int32Array.from(runs)),
-    ix: place(Uint16Array.from(ix)),
-    values: place(Float32Array.from([...values, 0, 0, 0])),
-    p: place(floats(users * K)),
-    q: place(floats(items * K)),
+    runs: copyToMemory(Int32Array.from(runs)),
+    ix: copyToMemory(Uint16Array.from(ix)),
+    values: copyToMemory(Float32Array.from([...values, 0, 0, 0])),
+    p: copyToMemory(floats(users * K)),
+    q: copyToMemory(floats(items * K)),
     userDecay: numbers(users, 0.01),
     userPrior: numbers(users, 0),
     base: numbers(items, 1),

@@ -1,7 +1,7 @@
 // Loss and gradient of mlr: images of digits dense and sparse, and text-like rows of 100 entries
 // over a weight matrix that fits the cache and one that does not.
 import { parameter, type Case } from '../bench.ts';
-import { i32, kernels, place, room, sequence, series } from './memory.ts';
+import { i32, kernels, copyToMemory, allocate, sequence, series } from './memory.ts';
 
 type Bits = ReturnType<typeof sequence>;
 
@@ -18,9 +18,9 @@ function weights({ uniform }: Bits, d: number, K: number): Float32Array {
 type Sparse = { columns: number[]; values: number[]; target: number };
 
 function csrDirectory(rows: readonly Sparse[]): number {
-  const at = room(rows.length * 16);
+  const at = allocate(rows.length * 16);
   rows.forEach(({ columns, values, target }, i) => {
-    const entry = [place(Int32Array.from(columns)), place(Float32Array.from(values))];
+    const entry = [copyToMemory(Int32Array.from(columns)), copyToMemory(Float32Array.from(values))];
     i32.set([...entry, columns.length, target], at / 4 + 4 * i);
   });
   return at;
@@ -31,8 +31,8 @@ type Shape = { name: string; storage: number; rows: number; d: number; K: number
 function gradientCases(shape: Shape, directory: number, w: Float32Array): Case[] {
   const { name, storage, rows, d, K, unit } = shape;
   const rowBytes = ((K + 3) & ~3) * 4;
-  const [wAt, g] = [place(w), room(d * rowBytes)];
-  const work = room(2 * (d + 16) * 4 + rowBytes);
+  const [wAt, g] = [copyToMemory(w), allocate(d * rowBytes)];
+  const work = allocate(2 * (d + 16) * 4 + rowBytes);
   return series.map((build) => {
     const { mlr_gradient } = kernels.get(build)!;
     const scale = storage === 0 ? Math.fround(1 / 255) : 1;
@@ -47,7 +47,7 @@ export function imageCases(): Case[] {
   const rows = parameter('images', 4, 256);
   const source = sequence(3);
   const { bits } = source;
-  const dense = room(rows * 16);
+  const dense = allocate(rows * 16);
   const sparse = Array.from({ length: rows }, (_, i): Sparse => {
     const pixels = new Uint8Array(784);
     const columns: number[] = [];
@@ -59,7 +59,7 @@ export function imageCases(): Case[] {
       values.push(Math.fround(1 / 255) * pixels[j]!);
     }
     const target = bits() % 10;
-    i32.set([place(pixels), 0, 0, target], dense / 4 + 4 * i);
+    i32.set([copyToMemory(pixels), 0, 0, target], dense / 4 + 4 * i);
     return { columns, values, target };
   });
   const w = weights(source, 784, 10);

@@ -48,7 +48,7 @@ export function numbersText(bytes: number): string {
 const CITIES = ['Paris', 'Oslo', 'Rome', 'New York', 'Buenos Aires', 'Kyoto', 'Lagos', 'Lima'];
 const PLANS = ['basic', 'premium', 'enterprise', 'trial'];
 
-/** A table of customers: an identifier, numbers, categories, a date and a time, with gaps. */
+/** A table of customers: an identifier, numbers, categories, a date and a time, with missing cells. */
 export function customersText(bytes: number): string {
   const { bits, uniform } = sequence(10);
   const below = (n: number) => bits() % n;

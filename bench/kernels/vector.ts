@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { variants } from '../../build/compile-kernel.mjs';
 import { compile } from '../../build/kernels.mjs';
 import { parameter, type Case } from '../bench.ts';
-import { f32, kernels, memory, place, sequence, series } from './memory.ts';
+import { f32, kernels, memory, copyToMemory, sequence, series } from './memory.ts';
 
 const cacheLength = parameter('cacheLength', 64, 4096);
 const memoryLength = parameter('memoryLength', 128, 1 << 22);
@@ -18,7 +18,7 @@ export function vectorCases(): Case[] {
     return series.flatMap((name): Case[] => {
       const { f32_dot, f32_axpy } = kernels.get(name)!;
       const { floats } = sequence(1);
-      const [x, y] = [place(floats(n)), place(floats(n))];
+      const [x, y] = [copyToMemory(floats(n)), copyToMemory(floats(n))];
       const dot = () => f32_dot(n, x, y);
       const before = dot();
       const axpy = () => f32_axpy(n, Math.fround(1e-4), x, y);
@@ -38,10 +38,10 @@ type Ladder = Record<
 >;
 
 const ladders = new Map<string, Ladder>();
-const fileOf = (path: string) => fileURLToPath(new URL(path, import.meta.url));
+const resolvePath = (path: string) => fileURLToPath(new URL(path, import.meta.url));
 for (const name of series) {
-  const output = fileOf(`../bench/ladder.${name}.wasm`);
-  await compile(fileOf('../../assembly/bench/ladder.ts'), output, variants[name]);
+  const output = resolvePath(`../bench/ladder.${name}.wasm`);
+  await compile(resolvePath('../../assembly/bench/ladder.ts'), output, variants[name]);
   const module = new WebAssembly.Module(readFileSync(output));
   const { exports } = new WebAssembly.Instance(module, { env: { memory } });
   ladders.set(name, exports as Ladder);
@@ -51,8 +51,8 @@ export function expCases(): Case[] {
   const n = cacheLength;
   return series.map((name) => {
     const { floats } = sequence(2);
-    const x = place(floats(n).map((value) => 20 * value - 10));
-    const y = place(floats(n));
+    const x = copyToMemory(floats(n).map((value) => 20 * value - 10));
+    const y = copyToMemory(floats(n));
     const run = () => ladders.get(name)!.exp_all(n, x, y);
     run();
     const checksum = f32.subarray(y / 4, y / 4 + n).reduce((total, value) => total + value, 0);
@@ -65,7 +65,7 @@ export const ladderSteps = ['scalar', '4 scalar sums', '1 vector', '2 vectors', 
 /** One case a step and build; named by the step. */
 export function ladderCases(): Case[] {
   const { floats } = sequence(1);
-  const [x, y] = [place(floats(cacheLength)), place(floats(cacheLength))];
+  const [x, y] = [copyToMemory(floats(cacheLength)), copyToMemory(floats(cacheLength))];
   return series.flatMap((name) => {
     const { dot_scalar, dot_scalar_4, dot_simd, dot_simd_2 } = ladders.get(name)!;
     const { f32_dot } = kernels.get(name)!;

@@ -8,7 +8,7 @@ import type { Usage } from '../programs/usage.ts';
 /** A file of the build. */
 export const built = (file: string) => fileURLToPath(new URL(`./${file}`, import.meta.url));
 
-export type Used = {
+export type ResourceUsage = {
   /** Undefined: the hosts had no memory for it. */
   readonly done: Done | undefined;
   /** Peak memory of each host, the largest first. */
@@ -18,7 +18,7 @@ export type Used = {
 };
 
 /** Trains, and saves the model in `folder`/model. @throws if it fails for another reason than memory */
-export function trainOn(hosts: number, args: readonly string[], folder: string): Used {
+export function trainOn(hosts: number, args: readonly string[], folder: string): ResourceUsage {
   process.stderr.write(`${args.join(' ')} on ${hosts} …\n`);
   const usage = mkdtempSync(join(folder, 'usage-'));
   const job = ['train', ...args, '--threads', '1', '--out', join(folder, 'model'), '--json'];

@@ -1,4 +1,4 @@
-// Principal components, non-negative factors and dictionaries against scikit-learn, in turns: images, and patches
+// Principal components, non-negative factors and dictionaries against scikit-learn, interleaved: images, and patches
 // of 8 × 8 pixels. Each result stands beside its time; dictionaries are compared with codes by the exact lasso.
 //
 // PERPETUUM_BENCH_IMAGES and PERPETUUM_BENCH_LABELS name idx files, compressed by gzip; PYTHON a Python with scikit-learn;

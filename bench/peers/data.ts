@@ -52,16 +52,16 @@ export type Problem = {
   readonly places?: { readonly rows: Int32Array; readonly starts: Int32Array };
 };
 
-type Made = { readonly text: string | readonly string[]; readonly problem: Problem };
+type GeneratedData = { readonly text: string | readonly string[]; readonly problem: Problem };
 type Recipe = {
   readonly format: 'libsvm' | 'csv';
   readonly from: readonly string[];
-  readonly make: (files: readonly string[]) => Made;
+  readonly make: (files: readonly string[]) => GeneratedData;
 };
 
-const textOf = (file: string) =>
+const readText = (file: string) =>
   (file.endsWith('.gz') ? gunzipSync(readFileSync(file)) : readFileSync(file)).toString('latin1');
-const linesOf = (file: string) => textOf(file).trimEnd().split('\n');
+const readLines = (file: string) => readText(file).trimEnd().split('\n');
 
 function writeBinary(file: string, { rows, columns, y, values, places }: Problem): void {
   const head = new Int32Array([rows, columns, places === undefined ? -1 : values.length, 0]);
@@ -113,11 +113,15 @@ function sparse(lines: readonly string[], columns: number): Problem {
 }
 
 /** Rows of numbers as CSV, the label last, and the same numbers by column. */
-function dense(rows: number, columns: number, rowOf: (i: number) => readonly string[]): Made {
+function dense(
+  rows: number,
+  columns: number,
+  parseRow: (i: number) => readonly string[],
+): GeneratedData {
   const [y, values] = [new Float64Array(rows), new Float64Array(rows * columns)];
   const parts: string[] = [];
   for (let i = 0; i < rows; i++) {
-    const cells = rowOf(i);
+    const cells = parseRow(i);
     for (let j = 0; j < columns; j++) values[j * rows + i] = Number(cells[j]);
     y[i] = Number(cells[columns]);
     parts.push(`${cells.join(',')}\n`);
@@ -125,18 +129,18 @@ function dense(rows: number, columns: number, rowOf: (i: number) => readonly str
   return { text: parts, problem: { rows, columns, y, values } };
 }
 
-function libsvm(lines: readonly string[]): Made {
+function libsvm(lines: readonly string[]): GeneratedData {
   const last = (line: string) => Number(/(\d+):\S+\s*$/.exec(line)?.[1] ?? 0);
   const columns = lines.reduce((most, line) => Math.max(most, last(line)), 0);
   return { text: lines.map((line) => `${line.trim()}\n`), problem: sparse(lines, columns) };
 }
 
 /** Genes in rows, `value, call` of each sample last; samples in rows here, columns standardised. */
-function golub([train, independent, actual]: readonly string[]): Made {
+function golub([train, independent, actual]: readonly string[]): GeneratedData {
   const genes: number[][] = [];
   const patients: number[] = [];
   for (const file of [train!, independent!]) {
-    const [head, ...lines] = linesOf(file).map((line) => line.trim().split(','));
+    const [head, ...lines] = readLines(file).map((line) => line.trim().split(','));
     const ids = head!.filter((cell) => /^\d+$/.test(cell)).map(Number);
     patients.push(...ids);
     lines.forEach((cells, gene) => {
@@ -144,7 +148,9 @@ function golub([train, independent, actual]: readonly string[]): Made {
       genes[gene] = [...(genes[gene] ?? []), ...ids.map((_, k) => Number(calls[2 * k]))];
     });
   }
-  const kinds = new Map(linesOf(actual!).map((line) => line.trim().split(',') as [string, string]));
+  const kinds = new Map(
+    readLines(actual!).map((line) => line.trim().split(',') as [string, string]),
+  );
   const sign = patients.map((id) => (kinds.get(String(id)) === 'ALL' ? 1 : -1));
   const n = patients.length;
   const mean = (of: readonly number[]) => of.reduce((sum, value) => sum + value, 0) / n;
@@ -161,7 +167,7 @@ function golub([train, independent, actual]: readonly string[]): Made {
 }
 
 /** Columns of an AR(½) process, a tenth of them in the truth (at most 50), signal : noise 3. */
-function autoregressive(rows: number, columns: number): Made {
+function autoregressive(rows: number, columns: number): GeneratedData {
   const { uniform, below } = createPrng(4);
   const normal = () => Math.sqrt(-2 * Math.log(1 - uniform())) * Math.cos(2 * Math.PI * uniform());
   const truth = new Map<number, number>();
@@ -182,7 +188,7 @@ function autoregressive(rows: number, columns: number): Made {
 }
 
 /** Few features in a sample, popular ones more often; a label of either kind. */
-function generated(rows: number, columns: number, labels: 'number' | 'sign'): Made {
+function generated(rows: number, columns: number, labels: 'number' | 'sign'): GeneratedData {
   const { uniform, below } = createPrng(5);
   const lines = Array.from({ length: rows }, () => {
     const picked = Array.from({ length: 8 }, () => Math.floor(columns * uniform() ** 2));
@@ -196,7 +202,7 @@ function generated(rows: number, columns: number, labels: 'number' | 'sign'): Ma
 }
 
 /** Rows of a dozen ones, popular columns more often, of which few are positive. */
-function clicks(rows: number, columns: number): Made {
+function clicks(rows: number, columns: number): GeneratedData {
   const { uniform } = createPrng(6);
   const weights = Array.from({ length: columns }, () => uniform() - 0.5);
   const samples = Array.from({ length: rows }, () => {
@@ -206,16 +212,16 @@ function clicks(rows: number, columns: number): Made {
     return { cells, score };
   });
   const least = samples.map(({ score }) => score).sort((a, b) => b - a)[Math.ceil(0.03 * rows)]!;
-  const labelOf = (score: number) => (score > least ? '+1' : '-1');
+  const toLabel = (score: number) => (score > least ? '+1' : '-1');
   return libsvm(
     samples.map(
-      ({ cells, score }) => `${labelOf(score)} ${cells.map((j) => `${j + 1}:1`).join(' ')}`,
+      ({ cells, score }) => `${toLabel(score)} ${cells.map((j) => `${j + 1}:1`).join(' ')}`,
     ),
   );
 }
 
 /** Rows of random words, common ones more often; a tenth of the words depend on the row's class. */
-function texts(rows: number, columns: number): Made {
+function texts(rows: number, columns: number): GeneratedData {
   const { uniform, below } = createPrng(8);
   const weights = Array.from({ length: columns }, () => (uniform() < 0.1 ? uniform() - 0.5 : 0));
   const lines = Array.from({ length: rows }, () => {
@@ -231,7 +237,11 @@ function texts(rows: number, columns: number): Made {
 }
 
 /** Dense rows about the places of ten classes, which overlap. Classes come in their order at first. */
-function ten(rows: number, columns: number, nameOf: (own: number) => string = String): Made {
+function ten(
+  rows: number,
+  columns: number,
+  nameOf: (own: number) => string = String,
+): GeneratedData {
   const { uniform, below } = createPrng(7);
   const places = Array.from({ length: 10 }, () =>
     Array.from({ length: columns }, () => uniform() - 0.5),
@@ -247,7 +257,7 @@ function ten(rows: number, columns: number, nameOf: (own: number) => string = St
 }
 
 /** Few samples of many genes that a dozen causes move; the label follows 20 of them. */
-function genes(rows: number, columns: number): Made {
+function genes(rows: number, columns: number): GeneratedData {
   const { uniform, below } = createPrng(8);
   const normal = () => Math.sqrt(-2 * Math.log(1 - uniform())) * Math.cos(2 * Math.PI * uniform());
   const list = <T>(length: number, make: () => T) => Array.from({ length }, make);
@@ -264,24 +274,24 @@ function genes(rows: number, columns: number): Made {
 }
 
 const recipes: Record<string, Recipe> = {
-  size: { format: 'libsvm', from: ['size.train.svm.gz'], make: ([f]) => libsvm(linesOf(f!)) },
+  size: { format: 'libsvm', from: ['size.train.svm.gz'], make: ([f]) => libsvm(readLines(f!)) },
   debbin: {
     format: 'libsvm',
     from: ['sections.train.svm.gz', 'sections.train.binary-labels.gz'],
     make([samples, labels]) {
-      const signs = linesOf(labels!).map((label) => label.trim());
-      return libsvm(linesOf(samples!).map((line, i) => line.replace(/^\S+/, signs[i]!)));
+      const signs = readLines(labels!).map((label) => label.trim());
+      return libsvm(readLines(samples!).map((line, i) => line.replace(/^\S+/, signs[i]!)));
     },
   },
   sections: {
     format: 'libsvm',
     from: ['sections.train.svm.gz'],
-    make: ([f]) => libsvm(linesOf(f!)),
+    make: ([f]) => libsvm(readLines(f!)),
   },
   a9a: {
     format: 'libsvm',
     from: [fileURLToPath(new URL('../../examples/data/a9a.gz', import.meta.url))],
-    make: ([f]) => libsvm(linesOf(f!)),
+    make: ([f]) => libsvm(readLines(f!)),
   },
   golub: {
     format: 'csv',
@@ -294,12 +304,12 @@ const recipes: Record<string, Recipe> = {
     format: 'csv',
     from: ['ar.csv'],
     make([file]) {
-      const lines = linesOf(file!);
-      const rowOf = (i: number) => {
+      const lines = readLines(file!);
+      const parseRow = (i: number) => {
         const [label, ...cells] = lines[i]!.trim().split(',');
         return [...cells, label!];
       };
-      return dense(lines.length, rowOf(0).length - 1, rowOf);
+      return dense(lines.length, parseRow(0).length - 1, parseRow);
     },
   },
   dense: { format: 'csv', from: [], make: () => autoregressive(50_000, 500) },

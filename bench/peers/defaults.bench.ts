@@ -7,12 +7,12 @@
 //
 // Tables take turns in two halves: `tuned` may be looked at when a default is chosen, `judged` says whether it was right.
 // The tables come with Debian's r-cran-* packages, scores of peers from python3-sklearn and python3-xgboost: see scripts/.
-// PERPETUUM_BENCH_ROWS chooses what is measured (kept.ts): rows are called `defaults MODEL TABLE`, peers `defaults peers TABLE`
+// PERPETUUM_BENCH_ROWS chooses what is measured (result-cache.ts): rows are called `defaults MODEL TABLE`, peers `defaults peers TABLE`
 // and `defaults MLP TABLE`.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert } from '../../src/base/assert.ts';
-import { parse } from '../../src/apps/cli/arguments/parse.ts';
+import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import type { JobHooks } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train.ts';
 import { catalogue } from '../../src/models/catalogue.ts';
@@ -20,7 +20,7 @@ import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { smoke, table as print } from '../bench.ts';
 import { work } from './data.ts';
 import { run, scripts } from './images.ts';
-import { rowsOf } from './kept.ts';
+import { loadOrMeasure } from './result-cache.ts';
 
 const folds = smoke ? 2 : 5;
 
@@ -90,7 +90,7 @@ async function ours(model: Model, { label }: Table, files: ReturnType<typeof spl
   const scores: Score[] = [];
   for (const [train, test] of files) {
     const line = ['train', model, train, '--test', test, '--label', label, '--threads', '1'];
-    const request = parse(line, catalogue);
+    const request = parseCommandLine(line, catalogue);
     assert(request.kind === 'job' && request.job.command === 'train', 'the line is a training');
     const { metrics } = await trainJob(request.job, hooks);
     scores.push([metrics['accuracy'] ?? metrics['r2'] ?? NaN, metrics['logLoss'] ?? null]);
@@ -108,37 +108,42 @@ function behind(own: readonly Score[], peer: readonly Score[]): number {
   return middle / Math.max(spread, 1e-3);
 }
 
-type Found = { readonly table: Table; readonly scores: ReadonlyMap<string, readonly Score[]> };
+type TableScores = {
+  readonly table: Table;
+  readonly scores: ReadonlyMap<string, readonly Score[]>;
+};
 
-const found: Found[] = [];
-for (const table of (await rowsOf('defaults tables', exported)) ?? []) {
+const results: TableScores[] = [];
+for (const table of (await loadOrMeasure('defaults tables', exported)) ?? []) {
   const files = split(table);
   const scores = new Map<string, readonly Score[]>();
   const others = table.numbers ? forClasses : forNumbers;
   for (const model of models.filter((name) => !others.includes(name))) {
-    const own = await rowsOf(`defaults ${model} ${table.name}`, () => ours(model, table, files));
+    const own = await loadOrMeasure(`defaults ${model} ${table.name}`, () =>
+      ours(model, table, files),
+    );
     if (own !== undefined) scores.set(model, own);
   }
   for (const group of smoke ? [] : ['peers', 'MLP']) {
-    const peers = await rowsOf(`defaults ${group} ${table.name}`, () => {
+    const peers = await loadOrMeasure(`defaults ${group} ${table.name}`, () => {
       const args = [group, table.label, table.numbers ? 'number' : 'class', ...files.flat()];
       const output = run('/usr/bin/python3', [`${scripts}defaults.py`, ...args], 1);
       return JSON.parse(output) as Record<string, readonly Score[]>;
     });
     for (const [name, own] of Object.entries(peers ?? {})) scores.set(name, own);
   }
-  if (scores.size > 0) found.push({ table, scores });
+  if (scores.size > 0) results.push({ table, scores });
 }
 
-const scoreOf = (scores: readonly Score[]) => mean(scores.map(([score]) => score));
+const meanScore = (scores: readonly Score[]) => mean(scores.map(([score]) => score));
 
-function report(half: string, own: readonly Found[]): void {
+function report(half: string, own: readonly TableScores[]): void {
   const names = [...new Set(own.flatMap(({ scores }) => [...scores.keys()]))];
   const rows = names.map((name) => {
     const at = own.filter(({ scores }) => scores.has(name));
     const ranks = at.map(({ scores }) => {
-      const mine = scoreOf(scores.get(name)!);
-      return 1 + [...scores.values()].filter((other) => scoreOf(other) > mine).length;
+      const mine = meanScore(scores.get(name)!);
+      return 1 + [...scores.values()].filter((other) => meanScore(other) > mine).length;
     });
     const losses = at.flatMap(({ scores }) => scores.get(name)!.map(([, loss]) => loss ?? NaN));
     const known = losses.filter((loss) => !Number.isNaN(loss));
@@ -170,16 +175,16 @@ function report(half: string, own: readonly Found[]): void {
 
 report(
   'tuned',
-  found.filter((_, i) => i % 2 === 0),
+  results.filter((_, i) => i % 2 === 0),
 );
-if (found.length > 1)
+if (results.length > 1)
   report(
     'judged',
-    found.filter((_, i) => i % 2 === 1),
+    results.filter((_, i) => i % 2 === 1),
   );
-const names = [...new Set(found.flatMap(({ scores }) => [...scores.keys()]))];
-const line = ({ table, scores }: Found) => [
+const names = [...new Set(results.flatMap(({ scores }) => [...scores.keys()]))];
+const line = ({ table, scores }: TableScores) => [
   table.name,
-  ...names.map((name) => (scores.has(name) ? scoreOf(scores.get(name)!).toFixed(3) : '')),
+  ...names.map((name) => (scores.has(name) ? meanScore(scores.get(name)!).toFixed(3) : '')),
 ];
-print('scores', ['', ...names], found.map(line));
+print('scores', ['', ...names], results.map(line));

@@ -6,7 +6,7 @@
 //             peers then still write their models, as text, which is not counted
 //
 // LIBPMF names omp-pmf-train, LIBMF mf-train (a build with AVX). PERPETUUM_BENCH_DATA names the folder of
-// {ml100k,synth-ml10m}.{tr,te}.txt; PERPETUUM_BENCH_ROWS the measurements (kept.ts).
+// {ml100k,synth-ml10m}.{tr,te}.txt; PERPETUUM_BENCH_ROWS the measurements (result-cache.ts).
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { createPrng } from '../../src/base/prng.ts';
 import { digits, smoke, table } from '../bench.ts';
 import { work } from './data.ts';
-import { read, rowsOf, write } from './kept.ts';
+import { read, loadOrMeasure, write } from './result-cache.ts';
 import { median, rounds, timed, type Seconds } from './measure.ts';
 
 const lambda = '0.05';
@@ -237,8 +237,12 @@ function passesMax(program: string, { name }: Files): number {
   return name === 'ml100k' ? 12 : 6;
 }
 
-/** Results of peers are kept; those of Perpetuum are not, as each build is another program. */
-async function errorsOf(solver: Solver, files: Files, rank: number): Promise<readonly number[]> {
+/** Results of peers are cached; those of Perpetuum are not, as each build is another program. */
+async function measureErrors(
+  solver: Solver,
+  files: Files,
+  rank: number,
+): Promise<readonly number[]> {
   const name = `errors ${files.name} ${rank} ${solver.name}`;
   const before = solver.name.startsWith('perpetuum') ? undefined : read<number[]>(name);
   if (before !== undefined) return before;
@@ -252,7 +256,7 @@ async function errorsOf(solver: Solver, files: Files, rank: number): Promise<rea
 async function measure(files: Files, { rank, rmse: stated }: Goal): Promise<string[][]> {
   const lines: { solver: Solver; rmse: number; passes: number; reached: number }[] = [];
   for (const solver of solvers) {
-    const errors = await errorsOf(solver, files, rank);
+    const errors = await measureErrors(solver, files, rank);
     for (const rmse of stated) {
       const at = errors.findIndex((error) => error <= rmse);
       lines.push({
@@ -294,7 +298,7 @@ function generate(): Files {
   return { name: 'generated', train: train!, test: test! };
 }
 
-function filesOf(name: string): Files | undefined {
+function prepareFiles(name: string): Files | undefined {
   if (name === 'generated') return generate();
   const [train, test] = ['tr', 'te'].map((part) => join(originals, `${name}.${part}.txt`));
   if (existsSync(train!)) return { name, train: train!, test: test! };
@@ -303,10 +307,10 @@ function filesOf(name: string): Files | undefined {
 }
 
 for (const name of smoke ? ['generated'] : ['ml100k', 'synth-ml10m']) {
-  const files = filesOf(name);
+  const files = prepareFiles(name);
   for (const goal of files === undefined ? [] : goals[name]!) {
     const title = `factors ${name} rank ${goal.rank}`;
-    const kept = await rowsOf(title, () => measure(files!, goal));
+    const kept = await loadOrMeasure(title, () => measure(files!, goal));
     const header = ['test RMSE', 'program', 'whole process, s', 'load, s', 'training, s'];
     if (kept !== undefined)
       table(`${name}, rank ${goal.rank}, 2 threads`, [...header, 'passes', 'reached'], kept);

@@ -11,7 +11,7 @@ import { work } from './data.ts';
 
 const { PERPETUUM_BENCH_IMAGES: images, PERPETUUM_BENCH_LABELS: labels } = process.env;
 
-function made(): readonly [string, string] {
+function generateImages(): readonly [string, string] {
   const prng = createPrng(1);
   const head = (...sizes: number[]) => {
     const bytes = Buffer.alloc(4 + 4 * sizes.length);
@@ -29,7 +29,7 @@ function made(): readonly [string, string] {
 
 /** Undefined: none are named. */
 export function imageFiles(): readonly [string, string] | undefined {
-  if (smoke) return made();
+  if (smoke) return generateImages();
   if (images !== undefined && labels !== undefined) return [images, labels];
   console.log('LEFT OUT: PERPETUUM_BENCH_IMAGES and _LABELS name no images\n');
   return undefined;

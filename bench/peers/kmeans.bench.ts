@@ -1,4 +1,4 @@
-// K-means against scikit-learn and ml-kmeans: the same number of passes, in turns. perpetuum's time has its
+// K-means against scikit-learn and ml-kmeans: the same number of passes, interleaved. perpetuum's time has its
 // seeding in it; scikit-learn begins with rows drawn by chance, which costs nothing. The inertia is beside
 // the time. ml-kmeans has a tenth of the rows.
 //
@@ -13,7 +13,7 @@ import { cli, imageFiles, run, scripts } from './images.ts';
 
 const { PYTHON } = process.env;
 const folder = process.env['PERPETUUM_BENCH_ML_KMEANS'];
-const [clusters, passes, turns] = [
+const [clusters, passes, rounds] = [
   parameter('clusters', 5, 100),
   parameter('passes', 3, 20),
   parameter('turns', 1, 3),
@@ -22,7 +22,7 @@ const [clusters, passes, turns] = [
 type Result = { readonly train: number; readonly inertia: number };
 
 /** The first images of the files. */
-function cut(files: readonly string[], rows: number): readonly string[] {
+function truncateFiles(files: readonly string[], rows: number): readonly string[] {
   return files.map((file, i) => {
     const bytes = gunzipSync(readFileSync(file));
     const head = 4 + 4 * bytes[3]!;
@@ -54,7 +54,11 @@ function ours(files: readonly string[], { threads, passes, seed }: Run): Result 
 
 const rows: string[][] = [];
 
-function tell(name: string, { threads, passes }: Omit<Run, 'seed'>, results: readonly Result[]) {
+function printResults(
+  name: string,
+  { threads, passes }: Omit<Run, 'seed'>,
+  results: readonly Result[],
+) {
   if (results.length === 0) return;
   const least = Math.min(...results.map(({ train }) => train));
   const mean = results.reduce((sum, { inertia }) => sum + inertia, 0) / results.length;
@@ -66,25 +70,25 @@ const files = imageFiles();
 if (files !== undefined) {
   for (const threads of smoke ? [2] : [1, 2]) {
     const [own, peer]: [Result[], Result[]] = [[], []];
-    for (let seed = 1; seed <= turns; seed++) {
+    for (let seed = 1; seed <= rounds; seed++) {
       own.push(ours(files, { threads, passes, seed }));
       if (PYTHON === undefined || smoke) continue;
       const args = [`${scripts}kmeans.py`, files[0], clusters, passes, seed].map(String);
       peer.push(JSON.parse(run(PYTHON, args, threads)) as Result);
     }
-    tell('perpetuum', { threads, passes }, own);
-    tell('scikit-learn', { threads, passes }, peer);
+    printResults('perpetuum', { threads, passes }, own);
+    printResults('scikit-learn', { threads, passes }, peer);
   }
   if (folder !== undefined && !smoke) {
-    const few = cut(files, 6000);
+    const few = truncateFiles(files, 6000);
     const [own, peer]: [Result[], Result[]] = [[], []];
-    for (let seed = 1; seed <= turns; seed++) {
+    for (let seed = 1; seed <= rounds; seed++) {
       own.push(ours(few, { threads: 2, passes, seed }));
       const args = [`${scripts}kmeans.mjs`, folder, few[0]!, clusters, passes, seed].map(String);
       peer.push(JSON.parse(run(process.execPath, args, 1)) as Result);
     }
-    tell('perpetuum, 6,000 rows', { threads: 2, passes }, own);
-    tell('ml-kmeans, 6,000 rows', { threads: 1, passes }, peer);
+    printResults('perpetuum, 6,000 rows', { threads: 2, passes }, own);
+    printResults('ml-kmeans, 6,000 rows', { threads: 1, passes }, peer);
   }
   const head = ['', 'threads', 'passes', 'training, s', 'inertia'];
   table(`k-means: ${clusters} clusters`, head, rows);

@@ -4,16 +4,16 @@
 //   one λ    λmax/20 and λmax/100
 //   path     100 values from λmax to λmax/100, the worst gap of them
 //
-// Data: data.ts. Selection of rows: PERPETUUM_BENCH_ROWS (kept.ts).
+// Data: data.ts. Selection of rows: PERPETUUM_BENCH_ROWS (result-cache.ts).
 import { smoke } from '../bench.ts';
 import { prepare, readProblem, type DataSet, type Problem } from './data.ts';
-import { lambdaMax, lassoGap } from './judge.ts';
-import { rowsOf } from './kept.ts';
-import { measureCase, type Case, type Ran, type Verdict } from './measure.ts';
-import { between, glmnetPeer, ourProgram, pythonPeer } from './programs.ts';
+import { lambdaMax, lassoGap } from './objectives.ts';
+import { loadOrMeasure } from './result-cache.ts';
+import { measureCase, type Case, type RunOutput, type Verdict } from './measure.ts';
+import { toleranceRange, glmnetPeer, ourProgram, pythonPeer } from './programs.ts';
 import { footnote, report } from './report.ts';
 
-const wanted = 1e-6;
+const targetGap = 1e-6;
 /** Values of a path; the last is a hundredth of the first. */
 const steps = smoke ? 5 : 100;
 
@@ -35,7 +35,7 @@ const grids: readonly Grid[] = [
 ];
 
 const problems = new Map<string, Problem>();
-function problemOf(data: DataSet): Problem {
+function loadProblem(data: DataSet): Problem {
   const problem = problems.get(data.name) ?? readProblem(data);
   problems.clear(); // one at a time: they are large
   problems.set(data.name, problem);
@@ -43,14 +43,14 @@ function problemOf(data: DataSet): Problem {
 }
 
 /** Steps of our path that are evaluated: each by a run that ends there, on the same grid. */
-const judgedSteps = [0.1, 0.25, 0.5, 0.75, 1].map((part) => Math.ceil(part * (steps - 1)));
+const evaluatedSteps = [0.1, 0.25, 0.5, 0.75, 1].map((part) => Math.ceil(part * (steps - 1)));
 
-function caseOf(name: string, data: DataSet, grid: Grid): Case {
-  const problem = problemOf(data);
+function createCase(name: string, data: DataSet, grid: Grid): Case {
+  const problem = loadProblem(data);
   const top = lambdaMax(problem);
   const lambdas = grid.of.map((share) => share * top);
   const path = lambdas.length > 1;
-  const each = ({ coefficients, steps: given }: Pick<Ran, 'coefficients' | 'steps'>) => {
+  const each = ({ coefficients, steps: given }: Pick<RunOutput, 'coefficients' | 'steps'>) => {
     const at = given ?? lambdas.map((_, k) => k);
     const width = coefficients.length / at.length;
     return at.map((step, k) => {
@@ -59,7 +59,7 @@ function caseOf(name: string, data: DataSet, grid: Grid): Case {
     });
   };
   const args = ['lasso', ...grid.ours, '--no-intercept'];
-  const prefixes = judgedSteps.map((step) => ({
+  const prefixes = evaluatedSteps.map((step) => ({
     step,
     args: [
       'lasso',
@@ -74,19 +74,19 @@ function caseOf(name: string, data: DataSet, grid: Grid): Case {
   // The best known objective: that of Perpetuum at a hundredth of the wanted gap.
   const best = ourProgram(2, args, ours).run(1e-8, undefined)!;
   const known = new Map(each(best).map(({ step, objective }) => [step, objective]));
-  const judge = (ran: Pick<Ran, 'coefficients' | 'steps'>): Verdict => {
+  const evaluate = (ran: Pick<RunOutput, 'coefficients' | 'steps'>): Verdict => {
     const found = each(ran);
     const over = found.map(({ step, objective }) => objective - (known.get(step) ?? Infinity));
     return { error: Math.max(...found.map(({ gap }) => gap)), excess: Math.max(...over) };
   };
-  const job = { data, lambdas, tolerances: between(3, 10) };
+  const job = { data, lambdas, tolerances: toleranceRange(3, 10) };
   const programs = [
     ...[1, 2].map((threads) => ourProgram(threads, args, ours)),
     ...pythonPeer('celer', 'celer-lasso', job),
     ...pythonPeer('scikit-learn', 'sklearn-lasso', job),
     ...glmnetPeer(job),
   ];
-  return { name, wanted, judge, programs };
+  return { name, wanted: targetGap, judge: evaluate, programs };
 }
 
 const sets = smoke ? ['smoke dense', 'smoke sparse'] : ['size', 'golub', 'genes', 'dense', 'ar'];
@@ -98,7 +98,7 @@ for (const set of sets) {
       break;
     }
     const name = `lasso ${set} ${grid.title}`;
-    const kept = await rowsOf(name, () => measureCase(caseOf(name, data, grid)));
+    const kept = await loadOrMeasure(name, () => measureCase(createCase(name, data, grid)));
     if (kept !== undefined) report(`${set}, ${grid.title}`, kept);
   }
 }

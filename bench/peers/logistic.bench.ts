@@ -2,16 +2,16 @@
 // loading, C = 1 (λ = 1/n), no intercept, each stopping at the loosest of its tolerances with which
 // the judge finds an objective within 1e-5 of the optimum.
 //
-// Data: data.ts. Selection of rows: PERPETUUM_BENCH_ROWS (kept.ts).
+// Data: data.ts. Selection of rows: PERPETUUM_BENCH_ROWS (result-cache.ts).
 import { smoke } from '../bench.ts';
 import { prepare, readProblem, type DataSet } from './data.ts';
-import { logisticObjective } from './judge.ts';
-import { rowsOf } from './kept.ts';
-import { measureCase, type Case, type Program, type Ran, type Verdict } from './measure.ts';
-import { between, liblinearPeer, ourProgram, pythonPeer } from './programs.ts';
+import { logisticObjective } from './objectives.ts';
+import { loadOrMeasure } from './result-cache.ts';
+import { measureCase, type Case, type Program, type RunOutput, type Verdict } from './measure.ts';
+import { toleranceRange, liblinearPeer, ourProgram, pythonPeer } from './programs.ts';
 import { footnote, report } from './report.ts';
 
-const wanted = 1e-5;
+const targetExcess = 1e-5;
 
 type Penalty = 'l1' | 'l2';
 
@@ -24,7 +24,7 @@ const optima: Record<string, number> = {
 };
 
 function peers(penalty: Penalty, data: DataSet, n: number): Program[] {
-  const job = { data, lambdas: [1 / n], tolerances: between(0, 7) };
+  const job = { data, lambdas: [1 / n], tolerances: toleranceRange(0, 7) };
   if (penalty === 'l2')
     return [
       ...liblinearPeer(0, { data }),
@@ -38,7 +38,7 @@ function peers(penalty: Penalty, data: DataSet, n: number): Program[] {
   ];
 }
 
-function caseOf(name: string, data: DataSet, penalty: Penalty): Case {
+function createCase(name: string, data: DataSet, penalty: Penalty): Case {
   const problem = readProblem(data);
   const [n, lambda] = [problem.rows, 1 / problem.rows];
   const args = ['logistic', '--lambda', String(lambda), '--no-intercept'];
@@ -53,14 +53,14 @@ function caseOf(name: string, data: DataSet, penalty: Penalty): Case {
   const optimum =
     known === undefined ? objective(ours(1, []).run(1e-9, undefined)!.coefficients) : known / n;
   const programs = [
-    ...[undefined, 1, 2].map((threads) => ours(threads, between(2, 6))),
+    ...[undefined, 1, 2].map((threads) => ours(threads, toleranceRange(2, 6))),
     ...peers(penalty, data, n),
   ];
-  const judge = ({ coefficients }: Pick<Ran, 'coefficients'>): Verdict => {
+  const evaluate = ({ coefficients }: Pick<RunOutput, 'coefficients'>): Verdict => {
     const excess = objective(coefficients) / optimum - 1;
     return { error: excess, excess };
   };
-  return { name, wanted, judge, programs };
+  return { name, wanted: targetExcess, judge: evaluate, programs };
 }
 
 for (const set of smoke ? ['smoke signs'] : ['debbin', 'a9a', 'clicks', 'tenth', 'texts']) {
@@ -71,7 +71,7 @@ for (const set of smoke ? ['smoke signs'] : ['debbin', 'a9a', 'clicks', 'tenth',
       break;
     }
     const name = `logistic ${set} ${penalty}`;
-    const kept = await rowsOf(name, () => measureCase(caseOf(name, data, penalty)));
+    const kept = await loadOrMeasure(name, () => measureCase(createCase(name, data, penalty)));
     if (kept !== undefined) report(`${set}, ${penalty.toUpperCase()}`, kept);
   }
 }

@@ -5,12 +5,12 @@
 //   round 1  a b c    round 2  a b c    round 3  a b c        who needs long is not run again:
 //                                                             the run that chose is its figure
 //
-// Selection of rows: kept.ts.
+// Selection of rows: result-cache.ts.
 import { spawnSync } from 'node:child_process';
 import { parameter } from '../bench.ts';
-import { read, write } from './kept.ts';
+import { read, write } from './result-cache.ts';
 
-/** Rounds of all programs in turns. */
+/** Interleaved rounds of all programs. */
 export const rounds = parameter('rounds', 1, 3);
 /** A run of a peer may take this much processor time, and four times as long on a busy machine. */
 const limitSeconds = 60;
@@ -26,7 +26,7 @@ export type Seconds = {
   readonly cpu: number;
 };
 
-export type Ran = Seconds & {
+export type RunOutput = Seconds & {
   readonly coefficients: Float64Array;
   /** For a path: the values that the coefficients are for; by default all. */
   readonly steps?: readonly number[] | undefined;
@@ -46,17 +46,17 @@ export type Program = {
   /** From loose to tight. */
   readonly tolerances: readonly number[];
   /** Undefined: it took longer than `limit` seconds. */
-  readonly run: (tolerance: number, limit: number | undefined) => Ran | undefined;
+  readonly run: (tolerance: number, limit: number | undefined) => RunOutput | undefined;
 };
 
 export type Case = {
   readonly name: string;
   readonly wanted: number;
-  readonly judge: (ran: Pick<Ran, 'coefficients' | 'steps'>) => Verdict;
+  readonly judge: (ran: Pick<RunOutput, 'coefficients' | 'steps'>) => Verdict;
   readonly programs: readonly Program[];
 };
 
-/** Time and memory of a program; without seconds it did not reach the wanted error. */
+/** Time and memory of a program; without seconds it did not reach the target error. */
 export type Row = {
   readonly program: string;
   readonly tolerance: number;
@@ -67,7 +67,7 @@ export type Row = {
   readonly once?: boolean;
 };
 
-export type Kept = { readonly when: string; readonly rows: readonly Row[] };
+export type CaseResult = { readonly when: string; readonly rows: readonly Row[] };
 
 /**
  * Runs a program and counts its processor time: the shell's `times`. `limit`: seconds of it, by
@@ -98,7 +98,7 @@ export function timed(
   return { stdout: done.stdout, wall, cpu: total };
 }
 
-const secondsOf = ({ wall, load, train, cpu }: Seconds): Seconds => ({ wall, load, train, cpu });
+const pickSeconds = ({ wall, load, train, cpu }: Seconds): Seconds => ({ wall, load, train, cpu });
 
 /** One run, judged; undefined when it took too long. */
 function attempt(name: string, { judge }: Case, program: Program, tolerance: number) {
@@ -110,7 +110,7 @@ function attempt(name: string, { judge }: Case, program: Program, tolerance: num
   const words = [verdict.error, verdict.excess].map((value) => value.toExponential(1)).join(', ');
   const line = `${name} ${program.name} ${tolerance}: ${words} in ${ran.cpu.toFixed(2)} s`;
   process.stderr.write(`  ${line}\n`);
-  return { program: program.name, tolerance, verdict, nonzeros, seconds: secondsOf(ran) };
+  return { program: program.name, tolerance, verdict, nonzeros, seconds: pickSeconds(ran) };
 }
 
 /**
@@ -153,7 +153,7 @@ function choose(of: Case, program: Program): readonly Row[] {
 export const median = (runs: readonly Seconds[]): Seconds =>
   [...runs].sort((a, b) => a.wall - b.wall)[(runs.length - 1) >> 1]!;
 
-export function measureCase(of: Case): Kept {
+export function measureCase(of: Case): CaseResult {
   const chosen = of.programs.flatMap((program) =>
     choose(of, program).map((row) => ({ program, row })),
   );
@@ -162,7 +162,7 @@ export function measureCase(of: Case): Kept {
     for (const { program, row } of chosen) {
       if (row.seconds === undefined || row.seconds.cpu > longSeconds) continue;
       const ran = program.run(row.tolerance, undefined)!;
-      runs.set(row, [...(runs.get(row) ?? []), secondsOf(ran)]);
+      runs.set(row, [...(runs.get(row) ?? []), pickSeconds(ran)]);
     }
   }
   const rows = chosen.map(({ row }) => {

@@ -11,7 +11,7 @@ import { gunzipSync } from 'node:zlib';
 import { digits, parameter, smoke, table } from '../bench.ts';
 import { generateDocuments } from '../corpora/generate.ts';
 import { work } from './data.ts';
-import { rowsOf } from './kept.ts';
+import { loadOrMeasure } from './result-cache.ts';
 import { timed } from './measure.ts';
 
 const cli = fileURLToPath(new URL('./cli.js', import.meta.url));
@@ -103,7 +103,7 @@ function programs(): readonly Program[] {
   return [perpetuum(2, 20), ...own, ...peers];
 }
 
-function place(): void {
+function writeCorpus(): void {
   // Not everybody can do with documents without words.
   const text = (file: string) => {
     const bytes = readFileSync(file);
@@ -119,10 +119,10 @@ function place(): void {
   writeFileSync(test, text(process.env['PERPETUUM_BENCH_LABELLED_TEST'] ?? generated(3)));
 }
 
-place();
+writeCorpus();
 const rows: string[][] = [];
 for (const { name, threads, sweeps, command, result } of programs()) {
-  const ran = await rowsOf(`medlda ${name} threads ${threads} sweeps ${sweeps}`, (): Ran => {
+  const ran = await loadOrMeasure(`medlda ${name} threads ${threads} sweeps ${sweeps}`, (): Ran => {
     const { stdout, wall } = timed(command)!;
     return { ...result(stdout), wall };
   });

@@ -3,14 +3,14 @@
 // between trainings of two lengths, which leaves out everything else.
 //
 // PERPETUUM_BENCH_IMAGES and PERPETUUM_BENCH_LABELS name idx files, compressed by gzip, and with _TEST_IMAGES and
-// _TEST_LABELS those to test on; PYTHON a Python with PyTorch. Selection of rows: PERPETUUM_BENCH_ROWS (kept.ts).
+// _TEST_LABELS those to test on; PYTHON a Python with PyTorch. Selection of rows: PERPETUUM_BENCH_ROWS (result-cache.ts).
 import { digits, parameter, smoke, table } from '../bench.ts';
 import { cli, imageFiles, run, scripts } from './images.ts';
-import { rowsOf } from './kept.ts';
+import { loadOrMeasure } from './result-cache.ts';
 
 const { PYTHON } = process.env;
 const { PERPETUUM_BENCH_TEST_IMAGES: images, PERPETUUM_BENCH_TEST_LABELS: labels } = process.env;
-const [turns, few, many] = [
+const [rounds, few, many] = [
   parameter('turns', 1, 2),
   parameter('few', 1, 1),
   parameter('many', 2, 4),
@@ -43,7 +43,7 @@ const layers = {
 } as const;
 
 /** Seconds of a pass. */
-function passOf(model: Model, files: readonly string[], threads: number): number {
+function timePass(model: Model, files: readonly string[], threads: number): number {
   const [short, long] = [few, many].map((passes) => {
     const how = [...layers[model], ...same, '--optimizer', 'momentum'];
     return train(model, files, threads, [...how, '--passes', String(passes)]).seconds.train;
@@ -54,8 +54,8 @@ function passOf(model: Model, files: readonly string[], threads: number): number
 /** Passes of both, in turns. */
 function compare(model: Model, files: readonly string[], threads: number): string[] {
   const [own, peer]: [number[], number[]] = [[], []];
-  for (let turn = 0; turn < turns; turn++) {
-    own.push(passOf(model, files, threads));
+  for (let turn = 0; turn < rounds; turn++) {
+    own.push(timePass(model, files, threads));
     if (PYTHON === undefined || smoke) continue;
     const args = [`${scripts}torch_nets.py`, ...files, String(threads), '2', model];
     const { seconds } = JSON.parse(run(PYTHON, args, threads)) as { seconds: number[] };
@@ -66,7 +66,11 @@ function compare(model: Model, files: readonly string[], threads: number): strin
 }
 
 /** Accuracy of a training with the defaults. */
-function judge(model: Model, files: readonly string[], judged: readonly string[]): string[] {
+function measureAccuracy(
+  model: Model,
+  files: readonly string[],
+  judged: readonly string[],
+): string[] {
   const own = model === 'dnn' ? layers.dnn : [];
   const { passes, metrics, seconds } = train(model, files, 2, [...own, ...judged]);
   const accuracy = `${(100 * (metrics['accuracy'] ?? 0)).toFixed(2)} %`;
@@ -79,7 +83,7 @@ if (files !== undefined) {
     const rows: string[][] = [];
     for (const threads of smoke ? [2] : [1, 2]) {
       const make = () => compare(model, files, threads);
-      const row = smoke ? make() : await rowsOf(`nets, ${model}, threads ${threads}`, make);
+      const row = smoke ? make() : await loadOrMeasure(`nets, ${model}, threads ${threads}`, make);
       if (row !== undefined) rows.push(row);
     }
     table(`${model}: a pass over all rows, in seconds`, ['threads', 'perpetuum', 'PyTorch'], rows);
@@ -88,7 +92,9 @@ if (files !== undefined) {
     const judged = ['--test', images, '--test', labels];
     const rows: string[][] = [];
     for (const model of ['dnn', 'cnn'] as const) {
-      const row = await rowsOf(`nets, ${model}, defaults`, () => judge(model, files, judged));
+      const row = await loadOrMeasure(`nets, ${model}, defaults`, () =>
+        measureAccuracy(model, files, judged),
+      );
       if (row !== undefined) rows.push(row);
     }
     const names = ['model', 'right of the test', 'passes', 'seconds'];

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { smoke } from '../bench.ts';
 import { work, type DataSet } from './data.ts';
-import { timed, type Program, type Ran } from './measure.ts';
+import { timed, type Program, type RunOutput } from './measure.ts';
 
-const here = fileURLToPath(new URL('../../bench/peers/scripts/', import.meta.url));
+const scriptFolder = fileURLToPath(new URL('../../bench/peers/scripts/', import.meta.url));
 const cli = fileURLToPath(new URL('./cli.js', import.meta.url));
 const python = '/usr/bin/python3';
 const celer = process.env['CELER'];
@@ -20,20 +20,20 @@ const env = {
 };
 
 /** 10⁻ᵃ, 3·10⁻ᵃ⁻¹, … 10⁻ᵇ */
-export function between(a: number, b: number): readonly number[] {
+export function toleranceRange(a: number, b: number): readonly number[] {
   const steps = Array.from({ length: 2 * (b - a) + 1 }, (_, i) => a + i / 2);
   return steps.map((power) => Number((10 ** -power).toPrecision(1)));
 }
 
-const said = new Set<string>();
+const reportedMissing = new Set<string>();
 
 /** True if a peer is installed; reports missing ones once. */
-export function there(peer: string, command: readonly string[], hint: string): boolean {
+export function isInstalled(peer: string, command: readonly string[], hint: string): boolean {
   if (smoke) return false;
   const done = spawnSync(command[0]!, command.slice(1), { env: { ...process.env, ...env } });
   if (done.status === 0) return true;
-  if (!said.has(peer)) console.log(`LEFT OUT: ${peer} is not installed (${hint})\n`);
-  said.add(peer);
+  if (!reportedMissing.has(peer)) console.log(`LEFT OUT: ${peer} is not installed (${hint})\n`);
+  reportedMissing.add(peer);
   return false;
 }
 
@@ -52,7 +52,7 @@ type Times = { readonly load: number; readonly train: number; readonly wall: num
 function scripted(
   done: { stdout: string; cpu: number } | undefined,
   started: number,
-): Ran | undefined {
+): RunOutput | undefined {
   if (done === undefined) return undefined;
   const line = done.stdout.split('\n').find((text) => text.startsWith('{'));
   if (line === undefined) throw new Error(`no result after ${started}: ${done.stdout}`);
@@ -70,12 +70,12 @@ export function pythonPeer(
   const isCeler = solver.startsWith('celer');
   const imports = isCeler ? 'import celer, pandas' : 'import sklearn, pandas';
   const hint = isCeler ? 'CELER names its folder' : 'Debian: python3-sklearn, python3-pandas';
-  if (!there(isCeler ? 'celer' : 'scikit-learn', [python, '-c', imports], hint)) return [];
+  if (!isInstalled(isCeler ? 'celer' : 'scikit-learn', [python, '-c', imports], hint)) return [];
   const { text, format } = data;
   const run = (tolerance: number, limit: number | undefined) => {
     const started = Date.now() / 1000;
     const job = { solver, text, format, lambdas, tolerance, started, out: scratch };
-    const command = [python, `${here}linear.py`, JSON.stringify(job)];
+    const command = [python, `${scriptFolder}linear.py`, JSON.stringify(job)];
     return scripted(timed(command, { limit, env }), started);
   };
   return [{ name, ours: false, tolerances, run }];
@@ -83,14 +83,14 @@ export function pythonPeer(
 
 export function glmnetPeer({ data, lambdas }: Work): Program[] {
   const probe = ['Rscript', '-e', 'library(glmnet)'];
-  if (!there('glmnet', probe, 'Debian: r-cran-glmnet')) return [];
+  if (!isInstalled('glmnet', probe, 'Debian: r-cran-glmnet')) return [];
   const run = (tolerance: number, limit: number | undefined) => {
     const started = Date.now() / 1000;
     const numbers = [lambdas.join(','), String(tolerance), String(started)];
-    const command = ['Rscript', `${here}glmnet.R`, data.binary, ...numbers, scratch];
+    const command = ['Rscript', `${scriptFolder}glmnet.R`, data.binary, ...numbers, scratch];
     return scripted(timed(command, { limit, env }), started);
   };
-  return [{ name: 'glmnet', ours: false, tolerances: between(5, 18), run }];
+  return [{ name: 'glmnet', ours: false, tolerances: toleranceRange(5, 18), run }];
 }
 
 /**
@@ -123,7 +123,7 @@ export function liblinearPeer(
   solver: number,
   { data, more = [] }: { data: DataSet; more?: readonly string[] },
 ): Program[] {
-  if (!there('liblinear', ['which', 'liblinear-train'], 'Debian: liblinear-tools')) return [];
+  if (!isInstalled('liblinear', ['which', 'liblinear-train'], 'Debian: liblinear-tools')) return [];
   const model = join(work, 'liblinear.model');
   const call = (epsilon: number, limit?: number) => {
     const options = ['-s', String(solver), '-c', '1', '-e', String(epsilon), '-q', ...more];
@@ -138,7 +138,7 @@ export function liblinearPeer(
     const coefficients = liblinearWeights(model);
     return { wall, cpu, load, train: Math.max(0, wall - load), coefficients };
   };
-  return [{ name: `liblinear -s ${solver}`, ours: false, tolerances: between(0, 6), run }];
+  return [{ name: `liblinear -s ${solver}`, ours: false, tolerances: toleranceRange(0, 6), run }];
 }
 
 /** The float32 tensor of a saved model that is not its intercept. */
@@ -166,7 +166,7 @@ type OurWork = {
   readonly prefixes?: readonly { readonly step: number; readonly args: readonly string[] }[];
 };
 
-/** `perpetuum train`, with as many threads as it likes, or so many; the model is saved only to be judged, not when it is timed. */
+/** `perpetuum train`, with as many threads as it likes, or so many; the model is saved only to be evaluated, not when it is timed. */
 export function ourProgram(
   threads: number | undefined,
   args: readonly string[],
@@ -189,14 +189,14 @@ export function ourProgram(
     call(tolerance, [...line, '--out', out]);
     return savedWeights(out);
   };
-  const coefficientsAt = (tolerance: number) => {
+  const solveCoefficients = (tolerance: number) => {
     const all = (prefixes ?? [{ args }]).map((prefix) => saved(tolerance, prefix.args));
     const joined = new Float64Array(all.length * all[0]!.length);
     all.forEach((weights, k) => joined.set(weights, k * weights.length));
     return joined;
   };
   const run = (tolerance: number) => {
-    const coefficients = known.get(tolerance) ?? coefficientsAt(tolerance);
+    const coefficients = known.get(tolerance) ?? solveCoefficients(tolerance);
     known.set(tolerance, coefficients);
     const { seconds, wall, cpu } = call(tolerance, args);
     const steps = prefixes?.map(({ step }) => step);

@@ -13,7 +13,7 @@ import { smoke, table } from '../bench.ts';
 import { work } from './data.ts';
 import { cli, run } from './images.ts';
 
-const places = 10;
+const topK = 10;
 
 type Rating = { readonly user: number; readonly item: number; readonly rating: number };
 type Split = {
@@ -90,9 +90,9 @@ function ndcg(
     if (has.size === 0 || liked[user]!.size === 0) return [];
     const scores = scoresOf(user);
     const offered = [...scores.keys()].filter((item) => !has.has(item));
-    const top = offered.sort((a, b) => scores[b]! - scores[a]!).slice(0, places);
+    const top = offered.sort((a, b) => scores[b]! - scores[a]!).slice(0, topK);
     const hits = top.map((item, place) => (liked[user]!.has(item) ? gain(place) : 0));
-    const most = Array.from({ length: Math.min(places, liked[user]!.size) }, (_, i) => gain(i));
+    const most = Array.from({ length: Math.min(topK, liked[user]!.size) }, (_, i) => gain(i));
     return [sum(hits) / sum(most)];
   });
   return sum(found) / found.length;
@@ -137,7 +137,7 @@ function factors({ train, test }: Split): Readonly<Record<string, number>> {
 }
 
 /** Users who mostly choose items of their own group. */
-function made(): string {
+function generateRatings(): string {
   const prng = createPrng(2);
   const file = join(work, 'made.csv');
   const lines = Array.from({ length: 2000 }, () => {
@@ -151,7 +151,7 @@ function made(): string {
 }
 
 const named = process.env['PERPETUUM_BENCH_RATINGS']?.split(',') ?? [];
-const files = smoke ? [made()] : named;
+const files = smoke ? [generateRatings()] : named;
 if (files.length === 0) console.log('LEFT OUT: PERPETUUM_BENCH_RATINGS names no files\n');
 const rows = files.map((file) => {
   const data = split(readFileSync(file, 'utf8'));

@@ -6,17 +6,17 @@
 //   score      accuracy or R² on other rows; where there is no label, what the model minimizes, a row
 //   stopped    the program took more than a minute of a process, or two on the clock
 //
-// PERPETUUM_BENCH_ROWS chooses what is measured (kept.ts): rows are called `shapes MODEL SHAPE`.
+// PERPETUUM_BENCH_ROWS chooses what is measured (result-cache.ts): rows are called `shapes MODEL SHAPE`.
 import { fileURLToPath } from 'node:url';
 import { digits, parameter, smoke, table } from '../bench.ts';
-import { rowsOf } from './kept.ts';
+import { loadOrMeasure } from './result-cache.ts';
 import { timed } from './measure.ts';
-import { there } from './programs.ts';
-import { filesOf, shapes, sizesOf, type Shape } from './shapes/make.ts';
+import { isInstalled } from './programs.ts';
+import { prepareShapeFiles, shapes, getShapeSizes, type Shape } from './shapes/make.ts';
 
 const cli = fileURLToPath(new URL('./cli.js', import.meta.url));
 const script = fileURLToPath(new URL('../../bench/peers/scripts/shapes.py', import.meta.url));
-const turns = parameter('turns', 1, 2);
+const rounds = parameter('turns', 1, 2);
 /** Programs that take longer are not run again. */
 const longSeconds = 10;
 /** Processor seconds after which a peer is stopped, and seconds after which our own program stops itself. */
@@ -57,8 +57,8 @@ const models: Readonly<Record<string, Model>> = {
 type Run = { readonly cpu: number; readonly train: number; readonly score: number | null };
 
 function ours(model: string, label: Label, shape: Shape): Run | undefined {
-  const { train, test } = filesOf(shape, label === 'amount');
-  const isTable = sizesOf(shape).entries === undefined;
+  const { train, test } = prepareShapeFiles(shape, label === 'amount');
+  const isTable = getShapeSizes(shape).entries === undefined;
   const columns = {
     kind: ['--label', 'kind', '--drop', 'amount'],
     amount: ['--label', 'amount'],
@@ -76,13 +76,13 @@ function ours(model: string, label: Label, shape: Shape): Run | undefined {
     metrics: Record<string, number>;
     objective: number;
   };
-  const { rows } = sizesOf(shape);
+  const { rows } = getShapeSizes(shape);
   const score = metrics['accuracy'] ?? metrics['r2'] ?? metrics['explained'] ?? objective / rows;
   return { cpu: done.cpu, train: seconds.train, score };
 }
 
 function peers(model: string, label: Label, shape: Shape): Run | undefined {
-  const { train, test } = filesOf(shape, label === 'amount');
+  const { train, test } = prepareShapeFiles(shape, label === 'amount');
   const clusters = shape === 'classes' ? ['250'] : [];
   const command = ['/usr/bin/python3', script, model, train, test, label, ...clusters];
   const done = timed(command, { limit: limitSeconds });
@@ -92,7 +92,7 @@ function peers(model: string, label: Label, shape: Shape): Run | undefined {
 }
 
 const python = ['/usr/bin/python3', '-c', 'import sklearn, xgboost, pandas'];
-const hasPeers = there(
+const hasPeers = isInstalled(
   'scikit-learn and XGBoost',
   python,
   'Debian: python3-sklearn, python3-xgboost, python3-pandas',
@@ -102,19 +102,19 @@ const chosen = smoke ? (['tiny', 'zeros'] as const) : shapes;
 const names = smoke ? ['logistic', 'kmeans'] : Object.keys(models);
 
 /** The peer of a model that takes data of the shape. */
-function peerOf(model: string, shape: Shape): string | undefined {
+function findPeer(model: string, shape: Shape): string | undefined {
   const { peer, isDense = false } = models[model]!;
-  return isDense && sizesOf(shape).entries !== undefined ? undefined : peer;
+  return isDense && getShapeSizes(shape).entries !== undefined ? undefined : peer;
 }
 
 type Measured = { readonly own: Run | null; readonly peer: Run | null };
 
 function measure(model: string, shape: Shape): Measured {
   const { label } = models[model]!;
-  const peer = peerOf(model, shape);
+  const peer = findPeer(model, shape);
   const programs = [ours, ...(peer === undefined || !hasPeers ? [] : [peers])];
   const best = programs.map((): Run | undefined => undefined);
-  for (let turn = 0; turn < turns; turn++) {
+  for (let turn = 0; turn < rounds; turn++) {
     programs.forEach((program, i) => {
       const before = best[i];
       if (turn > 0 && (before === undefined || before.cpu > longSeconds)) return;
@@ -128,10 +128,10 @@ function measure(model: string, shape: Shape): Measured {
 for (const shape of chosen) {
   const rows: string[][] = [];
   for (const model of names) {
-    const peer = peerOf(model, shape);
+    const peer = findPeer(model, shape);
     // Two classes only.
     if (model === 'logistic' && shape === 'classes') continue;
-    const found = await rowsOf(`shapes ${model} ${shape}`, () => measure(model, shape));
+    const found = await loadOrMeasure(`shapes ${model} ${shape}`, () => measure(model, shape));
     if (found === undefined) continue;
     const cells = (run: Run | null) =>
       run === null
@@ -143,7 +143,7 @@ for (const shape of chosen) {
     rows.push([model, ...cells(found.own), isCompared ? peer : 'none here', ...theirs, ratio]);
   }
   if (rows.length === 0) continue;
-  const { rows: count, columns } = sizesOf(shape);
+  const { rows: count, columns } = getShapeSizes(shape);
   const head = ['', 'process', 'training', 'score', 'peer', 'process', 'training', 'score'];
   table(
     `${shape}: ${count.toLocaleString('en')} × ${columns.toLocaleString('en')}`,

@@ -6,16 +6,16 @@
 //   58 classes    one margin for all: -s 4
 //   numbers       |error| − 0.1: -s 13        squared: -s 11 (primal), -s 12 (dual)
 //
-// Data: data.ts. Selection of rows: PERPETUUM_BENCH_ROWS (kept.ts).
+// Data: data.ts. Selection of rows: PERPETUUM_BENCH_ROWS (result-cache.ts).
 import { smoke } from '../bench.ts';
 import { prepare, readProblem, type DataSet } from './data.ts';
-import { marginObjective, restObjective } from './judge.ts';
-import { rowsOf } from './kept.ts';
-import { measureCase, type Case, type Ran, type Verdict } from './measure.ts';
-import { between, liblinearPeer, ourProgram } from './programs.ts';
+import { marginObjective, restObjective } from './objectives.ts';
+import { loadOrMeasure } from './result-cache.ts';
+import { measureCase, type Case, type RunOutput, type Verdict } from './measure.ts';
+import { toleranceRange, liblinearPeer, ourProgram } from './programs.ts';
 import { footnote, report } from './report.ts';
 
-const wanted = 1e-4;
+const targetExcess = 1e-4;
 
 type Loss = {
   readonly title: string;
@@ -51,7 +51,7 @@ const many: readonly Loss[] = [
   },
 ];
 
-function caseOf(name: string, data: DataSet, loss: Loss): Case {
+function createCase(name: string, data: DataSet, loss: Loss): Case {
   const problem = readProblem(data);
   const lambda = 1 / problem.rows;
   const epsilon = loss.epsilon === undefined ? [] : ['--epsilon', String(loss.epsilon)];
@@ -67,14 +67,14 @@ function caseOf(name: string, data: DataSet, loss: Loss): Case {
   const optimum = objective(ours(2, []).run(1e-6, undefined)!.coefficients);
   const more = loss.epsilon === undefined ? [] : ['-p', String(loss.epsilon)];
   const programs = [
-    ...[undefined, 1, 2].map((threads) => ours(threads, between(2, 5))),
+    ...[undefined, 1, 2].map((threads) => ours(threads, toleranceRange(2, 5))),
     ...loss.peers.flatMap((solver) => liblinearPeer(solver, { data, more })),
   ];
-  const judge = ({ coefficients }: Pick<Ran, 'coefficients'>): Verdict => {
+  const evaluate = ({ coefficients }: Pick<RunOutput, 'coefficients'>): Verdict => {
     const excess = objective(coefficients) / optimum - 1;
     return { error: excess, excess };
   };
-  return { name, wanted, judge, programs };
+  return { name, wanted: targetExcess, judge: evaluate, programs };
 }
 
 const sets: readonly (readonly [string, readonly Loss[]])[] = smoke
@@ -100,7 +100,7 @@ for (const [set, losses] of sets) {
       break;
     }
     const name = `svm ${set} ${loss.title}`;
-    const kept = await rowsOf(name, () => measureCase(caseOf(name, data, loss)));
+    const kept = await loadOrMeasure(name, () => measureCase(createCase(name, data, loss)));
     if (kept !== undefined) report(`${set}, ${loss.title}`, kept);
   }
 }

@@ -44,7 +44,7 @@ function ours([train, test]: Files, ...more: readonly string[]): Result {
   return { seconds: seconds.total, accuracy: metrics.accuracy };
 }
 
-function rowsOf(files: Files): string[][] {
+function measureRows(files: Files): string[][] {
   const results = new Map([
     ['mlr', ours(files)],
     ['mlr --no-tf-idf', ours(files, '--no-tf-idf')],
@@ -61,4 +61,8 @@ function rowsOf(files: Files): string[][] {
 if (PYTHON === undefined) console.log('LEFT OUT: PYTHON names no Python with scikit-learn\n');
 const [train, test] = smoke ? [] : (named?.split(',') ?? []);
 const sets = [speeches(), ...(train && test ? [[train, test] as const] : [])];
-table('Classes of texts, one thread', ['', '', 'right, %', 's with reading'], sets.flatMap(rowsOf));
+table(
+  'Classes of texts, one thread',
+  ['', '', 'right, %', 's with reading'],
+  sets.flatMap(measureRows),
+);

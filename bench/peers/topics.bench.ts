@@ -6,16 +6,22 @@
 //              (topics/likelihood.ts), beside the one that it printed last
 //
 // PERPETUUM_BENCH_CORPUS names a corpus (formats: corpora/bags.ts), topics/programs.ts has the names of peers,
-// PERPETUUM_BENCH_ROWS chooses pieces (kept.ts).
+// PERPETUUM_BENCH_ROWS chooses pieces (result-cache.ts).
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { digits, smoke, table } from '../bench.ts';
 import { readBags, writeCounts, writeWords, type Bags } from '../corpora/bags.ts';
 import { generateDocuments } from '../corpora/generate.ts';
 import { work } from './data.ts';
-import { rowsOf } from './kept.ts';
-import { likelihoodOf } from './topics/likelihood.ts';
-import { peers, perpetuum, type Place, type Program, type Setting } from './topics/programs.ts';
+import { loadOrMeasure } from './result-cache.ts';
+import { computeLogLikelihood } from './topics/likelihood.ts';
+import {
+  peers,
+  perpetuum,
+  type CorpusFiles,
+  type Program,
+  type Setting,
+} from './topics/programs.ts';
 import { sample, secondsTo, type Sampled } from './topics/run.ts';
 
 type Goal = {
@@ -50,7 +56,7 @@ async function measure(program: Program, given: Setting, { place, bags }: Corpus
   const { points, ended } = sampled;
   const last = points.at(-1);
   const judged = ended
-    ? likelihoodOf({ ...setting, vocabulary }, program.counts(place, setting))
+    ? computeLogLikelihood({ ...setting, vocabulary }, program.counts(place, setting))
     : undefined;
   const off = Math.abs((judged ?? NaN) - (last?.likelihood ?? NaN));
   if (program.ours && ended && !(off < 1e-8))
@@ -62,7 +68,7 @@ async function measure(program: Program, given: Setting, { place, bags }: Corpus
   return { ...sampled, program: program.name, ...(judged !== undefined && { judged }) };
 }
 
-type Corpus = { readonly bags: Bags; readonly place: Place };
+type Corpus = { readonly bags: Bags; readonly place: CorpusFiles };
 
 function corpus(): Corpus {
   const folder = join(work, 'topics');
@@ -92,19 +98,27 @@ async function piece(ours: Program, peer: Program | undefined, given: Setting, o
 const seconds = (value: number | undefined) => (value === undefined ? '–' : digits(value));
 
 /** The shorter time of a program's runs to a log-likelihood. */
-function least(runs: readonly Run[], program: string, likelihood: number): number | undefined {
+function minSecondsTo(
+  runs: readonly Run[],
+  program: string,
+  likelihood: number,
+): number | undefined {
   const own = runs.filter((run) => run.program === program);
   const times = own.map(({ points }) => secondsTo(points, likelihood));
   return times.reduce((a, b) => (a === undefined || (b !== undefined && b < a) ? b : a), undefined);
 }
 
 /** A program's line in a piece; a peer's has its time as a multiple of Perpetuum's. */
-function lineOf(runs: readonly Run[], program: string, { goal, tokens }: LineOf): string[] {
+function formatLine(
+  runs: readonly Run[],
+  program: string,
+  { goal, tokens }: LineOptions,
+): string[] {
   const [first] = runs;
   const own = runs.filter((run) => run.program === program).sort((a, b) => a.wall - b.wall)[0]!;
   const cells = goal.likelihoods.map((likelihood) => {
-    const time = least(runs, program, likelihood);
-    const ours = least(runs, first!.program, likelihood);
+    const time = minSecondsTo(runs, program, likelihood);
+    const ours = minSecondsTo(runs, first!.program, likelihood);
     const ratio = program === first!.program || !time || !ours ? '' : ` (${digits(time / ours)} ×)`;
     return `${seconds(time)}${ratio}`;
   });
@@ -122,7 +136,7 @@ function lineOf(runs: readonly Run[], program: string, { goal, tokens }: LineOf)
     (own.bytes / 2 ** 20).toFixed(0),
   ];
 }
-type LineOf = { readonly goal: Goal; readonly tokens: number };
+type LineOptions = { readonly goal: Goal; readonly tokens: number };
 
 const ours = perpetuum('perpetuum');
 const of = corpus();
@@ -137,10 +151,10 @@ for (const goal of goals) {
     const lines: string[][] = [];
     for (const peer of named.length === 0 ? [undefined] : named) {
       const name = `topics ${topics} threads ${threads} ${peer?.name ?? 'alone'}`;
-      const runs = await rowsOf(name, () => piece(ours, peer, setting, of));
+      const runs = await loadOrMeasure(name, () => piece(ours, peer, setting, of));
       if (runs === undefined) continue;
       const programs = [...new Set(runs.map((run) => run.program))];
-      lines.push(...programs.map((program) => lineOf(runs, program, { goal, tokens })));
+      lines.push(...programs.map((program) => formatLine(runs, program, { goal, tokens })));
     }
     const header = [
       'program',

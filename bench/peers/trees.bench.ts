@@ -1,11 +1,11 @@
-// Trees against XGBoost, scikit-learn and ranger on the same tables, whole processes with loading: in turns, the
+// Trees against XGBoost, scikit-learn and ranger on the same tables, whole processes with loading: interleaved, the
 // fastest of each, with the accuracy on held-out rows beside it. Boosting: turns of depth 6, η = 0.1. Forests: 100
 // trees. Processor time is that of all threads; memory is the peak of the process, if GNU time is installed. Last
 // comes the time of a forest for one row in the caller's thread.
 //
 // PERPETUUM_BENCH_DATA names the folder of the originals (letter/, adult/). Peers are those of Debian:
 // python3-xgboost, python3-sklearn with python3-pandas, r-cran-ranger. Selection of rows: PERPETUUM_BENCH_ROWS
-// (kept.ts).
+// (result-cache.ts).
 import { closeSync, existsSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -14,13 +14,13 @@ import { digits, parameter, smoke, table } from '../bench.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { close, RandomForest } from '../../src/index.ts';
 import { work } from './data.ts';
-import { rowsOf } from './kept.ts';
+import { loadOrMeasure } from './result-cache.ts';
 import { timed } from './measure.ts';
 
 const cli = fileURLToPath(new URL('./cli.js', import.meta.url));
 const scripts = fileURLToPath(new URL('../../bench/peers/scripts/', import.meta.url));
 const originals = process.env['PERPETUUM_BENCH_DATA'] ?? '';
-const [turns, trees] = [parameter('turns', 1, 2), parameter('trees', 5, 100)];
+const [rounds, trees] = [parameter('turns', 1, 2), parameter('trees', 5, 100)];
 /** Programs that take longer are not run again. */
 const longSeconds = 10;
 
@@ -45,13 +45,13 @@ const put = (name: string, lines: readonly string[]): string => {
   return path;
 };
 
-const linesOf = (file: string) =>
+const readLines = (file: string) =>
   gunzipSync(readFileSync(join(originals, file)))
     .toString('latin1')
     .split('\n');
 
 /** Two blobs, for a smoke run. */
-function made(): Table {
+function generateTable(): Table {
   const prng = createPrng(1);
   const lines = Array.from({ length: 120 }, (_, i) => {
     return `${i % 2 ? 'a' : 'b'},${(i % 2) + prng.uniform()},${prng.uniform()}`;
@@ -61,7 +61,7 @@ function made(): Table {
 }
 
 function letter(): Table {
-  const lines = linesOf('letter/letter.csv.gz').filter((line) => line !== '');
+  const lines = readLines('letter/letter.csv.gz').filter((line) => line !== '');
   const [train, test] = [lines.slice(0, 16_000), lines.slice(16_000)];
   return {
     name: 'letter',
@@ -76,7 +76,7 @@ function letter(): Table {
 function adult(): Table {
   // The test file begins with a remark, and its labels end with a full stop.
   const rows = (file: string) =>
-    linesOf(file).flatMap((line) => (/^\d/.test(line) ? [line.replace(/\.$/, '')] : []));
+    readLines(file).flatMap((line) => (/^\d/.test(line) ? [line.replace(/\.$/, '')] : []));
   const train = put('adult.csv', rows('adult/adult.data.gz'));
   const test = put('adult.t.csv', rows('adult/adult.test.gz'));
   const programs = ['perpetuum', 'XGBoost', 'scikit-learn', 'ranger'];
@@ -166,12 +166,12 @@ type Run = {
 const gnuTime = '/usr/bin/time';
 const memoryFile = join(work, 'memory');
 
-function runOf(command: readonly string[]): Run {
+function runTimed(command: readonly string[]): Run {
   const watched = existsSync(gnuTime) ? [gnuTime, '-f', '%M', '-o', memoryFile] : [];
   const { stdout, wall, cpu } = timed([...watched, ...command])!;
   const memory = watched.length > 0 ? Number(readFileSync(memoryFile, 'utf8')) / 1024 : NaN;
-  const told = (name: string) => Number(new RegExp(`"${name}": ?([\\d.]+)`).exec(stdout)?.[1]);
-  return { wall, cpu, train: told('train'), accuracy: told('accuracy'), memory };
+  const readField = (name: string) => Number(new RegExp(`"${name}": ?([\\d.]+)`).exec(stdout)?.[1]);
+  return { wall, cpu, train: readField('train'), accuracy: readField('accuracy'), memory };
 }
 
 type Measured = { readonly when: string; readonly runs: readonly (readonly [string, Run])[] };
@@ -179,11 +179,11 @@ type Measured = { readonly when: string; readonly runs: readonly (readonly [stri
 function measure(of: Table): Measured {
   const chosen = programs.filter(([name]) => of.programs.some((own) => name.startsWith(own)));
   const runs = new Map<string, Run>();
-  for (let turn = 0; turn < turns; turn++) {
+  for (let turn = 0; turn < rounds; turn++) {
     for (const [name, command] of chosen) {
       const best = runs.get(name);
       if (best !== undefined && best.wall > longSeconds) continue;
-      const run = runOf(command(of));
+      const run = runTimed(command(of));
       if (best === undefined || run.wall < best.wall) runs.set(name, run);
     }
   }
@@ -194,13 +194,13 @@ const isThere = existsSync(join(originals, 'letter/letter.csv.gz'));
 if (!smoke && !isThere)
   console.log('LEFT OUT: PERPETUUM_BENCH_DATA names no folder with letter/\n');
 const sets: readonly (readonly [string, () => Table])[] = smoke
-  ? [['smoke', made]]
+  ? [['smoke', generateTable]]
   : [
       ...(isThere ? [['letter', letter] as const, ['adult', adult] as const] : []),
       ['million', million],
     ];
 for (const [name, make] of sets) {
-  const kept = await rowsOf(`trees ${name}`, () => measure(make()));
+  const kept = await loadOrMeasure(`trees ${name}`, () => measure(make()));
   if (kept === undefined) continue;
   const rows = kept.runs.map(([program, { wall, cpu, accuracy, memory }]) => {
     const most = Number.isFinite(memory) ? String(Math.round(memory)) : '–';
@@ -218,18 +218,18 @@ const shapes = smoke
 /** Ours and XGBoost. */
 const growers = programs.slice(0, smoke ? 1 : 2);
 
-function tableOf([rows, columns, count]: (typeof shapes)[number], threads: number): Table {
+function createTable([rows, columns, count]: (typeof shapes)[number], threads: number): Table {
   const name = `${rows}x${columns}`;
   const train = writeNumbers(name, '', rows, columns);
   const test = writeNumbers(name, '.t', 100, columns);
   return { name, train, test, label: 0, trees: count, threads, growsAll: true, programs: [] };
 }
 
-/** The least of what `of` says about runs of some commands, in turns. */
-function leastOf(commands: readonly (readonly string[])[], of: 'cpu' | 'train'): number[] {
+/** The minimum of field `of` over interleaved runs of some commands. */
+function measureMinimum(commands: readonly (readonly string[])[], of: 'cpu' | 'train'): number[] {
   const least = commands.map(() => Infinity);
-  for (let turn = 0; turn < turns; turn++) {
-    commands.forEach((command, i) => (least[i] = Math.min(least[i]!, runOf(command)[of])));
+  for (let turn = 0; turn < rounds; turn++) {
+    commands.forEach((command, i) => (least[i] = Math.min(least[i]!, runTimed(command)[of])));
   }
   return least;
 }
@@ -239,38 +239,38 @@ function leastOf(commands: readonly (readonly string[])[], of: 'cpu' | 'train'):
  * So the start, loading and bins are left out, and other work on the machine counts little.
  */
 function growing(shape: (typeof shapes)[number]): readonly number[] {
-  const own = tableOf(shape, 1);
+  const own = createTable(shape, 1);
   const commands = growers.flatMap(([, command]) => [command(own), command({ ...own, trees: 1 })]);
-  const least = leastOf(commands, 'cpu');
+  const least = measureMinimum(commands, 'cpu');
   return growers.map((_, i) => least[2 * i]! - least[2 * i + 1]!);
 }
 
 /** Seconds of training with two threads. */
 const training = (shape: (typeof shapes)[number]): readonly number[] =>
-  leastOf(
-    growers.map(([, command]) => command(tableOf(shape, 2))),
+  measureMinimum(
+    growers.map(([, command]) => command(createTable(shape, 2))),
     'train',
   );
 
-const alone = [
+const treeTimings = [
   ['trees alone, processor seconds of one thread', 'trees alone', growing],
   ['training with bins, seconds with two threads', 'trees trained', training],
 ] as const;
-for (const [title, kept, measured] of alone) {
+for (const [title, kept, measured] of treeTimings) {
   const found: string[][] = [];
   for (const shape of shapes) {
     const [rows, columns, count] = shape;
     const name = `${rows.toLocaleString('en')} × ${columns}, ${count} trees`;
-    const seconds = await rowsOf(`${kept} ${name}`, () => measured(shape));
+    const seconds = await loadOrMeasure(`${kept} ${name}`, () => measured(shape));
     if (seconds !== undefined) found.push([name, ...seconds.map(digits)]);
   }
   table(title, ['', 'perpetuum', 'XGBoost hist'], found);
 }
 
-/** Microseconds of a prediction of one row, the least of some rounds. */
+/** Microseconds of a prediction of one row, the minimum of some rounds. */
 async function oneRow(): Promise<number> {
   const prng = createPrng(3);
-  const lines = smoke ? [] : linesOf('letter/letter.csv.gz').filter((line) => line !== '');
+  const lines = smoke ? [] : readLines('letter/letter.csv.gz').filter((line) => line !== '');
   const cells = lines.map((line) => line.split(','));
   const X = smoke
     ? Array.from({ length: 60 }, () => [prng.uniform(), prng.uniform()])
@@ -287,7 +287,7 @@ async function oneRow(): Promise<number> {
   return least;
 }
 if (smoke || isThere) {
-  const found = await rowsOf('trees one row', oneRow);
+  const found = await loadOrMeasure('trees one row', oneRow);
   if (found !== undefined) {
     table(
       `one row by a forest of ${trees} trees on letter`,

@@ -10,7 +10,7 @@ type Push = {
   rows(): { readonly count: number };
 };
 
-const pairsOf = ({ options: { vectors }, prng, rows }: Push) =>
+const drawPairs = ({ options: { vectors }, prng, rows }: Push) =>
   Array.from({ length: rows().count }, () => [prng.below(vectors), prng.below(vectors)] as const);
 
 export const program = defineSamples({
@@ -20,10 +20,10 @@ export const program = defineSamples({
   tables: ({ options: { vectors: rows } }) => [
     { name: 'vectors', rows, columns, access: 'rows', cacheRows: 50_000, initial: () => first },
   ],
-  reads: (ctx) => ({ vectors: pairsOf(ctx).flat() }),
+  reads: (ctx) => ({ vectors: drawPairs(ctx).flat() }),
   push(ctx) {
     const vectors = ctx.table('vectors');
-    for (const [one, other] of pairsOf(ctx)) {
+    for (const [one, other] of drawPairs(ctx)) {
       const step = vectors.get(other).map((value) => 0.01 * value);
       vectors.inc(one, step);
     }

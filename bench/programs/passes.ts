@@ -2,7 +2,11 @@
 // a. Reports the cost of a pass for each worker, the least of each partition's passes, and the median time from
 // pass to pass.
 import { partitionRows } from '../../src/models/core/parallel/rows.ts';
-import { addColumns, dots, openColumns } from '../../src/models/linear/shared/columns.ts';
+import {
+  addColumns,
+  computeColumnDots,
+  loadColumns,
+} from '../../src/models/linear/shared/columns.ts';
 import type { Columns } from '../../src/models/linear/shared/column-file.ts';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
 import {
@@ -12,9 +16,14 @@ import {
 } from '../../src/engine/program/program.ts';
 
 type Options = { readonly repeats: number };
-type Own = { readonly columns: Columns; readonly v: number; readonly a: number; leastMs: number };
+type PartitionState = {
+  readonly columns: Columns;
+  readonly v: number;
+  readonly a: number;
+  leastMs: number;
+};
 type State = {
-  readonly own: Map<number, Own>;
+  readonly own: Map<number, PartitionState>;
   readonly starts: number[];
   /** Partitions of this worker that are done with the last pass. */
   ended: number;
@@ -23,9 +32,9 @@ type State = {
 /** The first pass builds the columns. */
 const warmup = 1;
 
-function open({ state, ...ctx }: PushContext<Options, State>, partition: number): Own {
+function open({ state, ...ctx }: PushContext<Options, State>, partition: number): PartitionState {
   const data = ctx.data as Samples;
-  const columns = openColumns(ctx, data, partitionRows(data.rows, ctx.partitions, partition));
+  const columns = loadColumns(ctx, data, partitionRows(data.rows, ctx.partitions, partition));
   const v = ctx.arena.allocate((columns.length + 2) * 8);
   const a = ctx.arena.allocate((columns.columns + 2) * 8);
   const own = { columns, v, a, leastMs: Infinity };
@@ -53,7 +62,7 @@ export const program = defineProgram<Options, PartitionWork, State>({
     arena.f64.fill(1e-3, v / 8, v / 8 + columns.rows);
     const start = performance.now();
     if (clock >= warmup && state.starts.length <= clock - warmup) state.starts.push(start);
-    dots(ctx, columns, { list: 'all', v, out: a });
+    computeColumnDots(ctx, columns, { list: 'all', v, out: a });
     addColumns(ctx, columns, { list: 'all', a, v });
     own.leastMs = Math.min(own.leastMs, performance.now() - start);
     if (clock + 1 === ctx.options.repeats + warmup && ++state.ended === state.own.size) report(ctx);

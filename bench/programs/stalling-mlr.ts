@@ -16,7 +16,7 @@ const pause = new Int32Array(new SharedArrayBuffer(4));
 const sleep = (ms: number) => void (ms > 0 && Atomics.wait(pause, 0, 0, ms));
 
 /** Milliseconds that `worker` stalls from `nowMs` on. */
-function stallOf({ hosts, stallMs }: Options, worker: number, nowMs: number): number {
+function computeStallMs({ hosts, stallMs }: Options, worker: number, nowMs: number): number {
   if (stallMs === 0) return 0;
   const window = Math.floor(nowMs / stallMs);
   if (window % 2 === 1) return 0;
@@ -28,7 +28,7 @@ export const program = defineProgram<Options, PartitionWork, State>({
   ...mlrSgd,
   name: 'stalling-mlr',
   push(ctx, work) {
-    sleep(stallOf(ctx.options, ctx.worker, Date.now()));
+    sleep(computeStallMs(ctx.options, ctx.worker, Date.now()));
     sleep(ctx.options.pushMs);
     mlrSgd.push(ctx, work);
   },

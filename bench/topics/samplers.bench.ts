@@ -65,7 +65,7 @@ function write(bags: readonly Bag[], together: number): { path: string; length: 
 
 type Point = { readonly pass: number; readonly seconds: number; readonly likelihood: number };
 
-const secondsOf = () => process.cpuUsage().user / 1e6;
+const cpuSeconds = () => process.cpuUsage().user / 1e6;
 
 /** Log-likelihoods by processor time after the first pass, which is the same for both samplers. */
 async function curve(
@@ -87,9 +87,9 @@ async function curve(
       if (event.kind !== 'progress' || stop.signal.aborted) return;
       const { pass, logLikelihood } = event.values;
       if (pass === undefined) return;
-      began ??= secondsOf();
+      began ??= cpuSeconds();
       if (logLikelihood === undefined) return;
-      const seconds = secondsOf() - began;
+      const seconds = cpuSeconds() - began;
       points.push({ pass, seconds, likelihood: logLikelihood });
       if (seconds >= enough && points.length >= 4) stop.abort();
     },

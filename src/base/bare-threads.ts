@@ -3,12 +3,12 @@
 import type { WorkerOptions } from 'node:worker_threads';
 
 /** Options for readable stacks and for profiles. */
-const useful = /^--(enable-source-maps|(cpu|heap)-prof(-[a-z]+=.*)?)$/;
+const inheritedOptions = /^--(enable-source-maps|(cpu|heap)-prof(-[a-z]+=.*)?)$/;
 
 /** Options of such a thread. It gets no environment, since NODE_OPTIONS may name a loader, too. */
-export function bareThread(): WorkerOptions {
+export function bareThreadOptions(): WorkerOptions {
   const { execArgv, permission } = process as NodeJS.Process & { readonly permission?: unknown };
   // Under Node's permission model the options must be inherited: without them the thread would be unrestricted.
   if (permission !== undefined) return {};
-  return { execArgv: execArgv.filter((option) => useful.test(option)), env: {} };
+  return { execArgv: execArgv.filter((option) => inheritedOptions.test(option)), env: {} };
 }

@@ -10,7 +10,7 @@ const units: Readonly<Record<string, number>> = {
 };
 
 /** Bytes of `8G`, `512M` or `0.5g`. `name`: the option with the text, for messages. @throws ERR_CONFIG */
-export function bytesOf(name: string, text: string): number {
+export function parseByteSize(name: string, text: string): number {
   const [, value = '', unit = ''] = /^(\d+(?:\.\d+)?) ?([kmgt]?)(?:i?b)?$/i.exec(text.trim()) ?? [];
   const bytes = Math.floor(Number(value) * (units[unit.toLowerCase()] ?? 1));
   if (value !== '' && bytes > 0) return bytes;

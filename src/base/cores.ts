@@ -3,20 +3,20 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { ownAllowance } from './allowance.ts';
+import { getResourceLimits } from './resource-limits.ts';
 
 /**
  * Number of cores to use when each gets the same work. Picks the n fastest cores, with the n that maximises
  * n × (speed of the slowest of them).
  */
-export function worthwhile(speeds: readonly number[]): number {
+export function chooseCoreCount(speeds: readonly number[]): number {
   const sorted = [...speeds].sort((a, b) => b - a);
   const sums = sorted.map((speed, i) => speed * (i + 1));
   return sums.lastIndexOf(Math.max(...sums)) + 1;
 }
 
 /** Number of performance cores of an Apple processor, from the output of `sysctl hw`. */
-export function performanceCores(text: string): number | undefined {
+export function parsePerformanceCores(text: string): number | undefined {
   const levels = new Map<string, { name?: string; logicalcpu?: string }>();
   for (const [, level = '', key = '', value = ''] of text.matchAll(
     /^hw\.(perflevel\d+)\.(name|logicalcpu): (.*)$/gm,
@@ -29,18 +29,18 @@ export function performanceCores(text: string): number | undefined {
   return fast.reduce((sum, [, { logicalcpu }]) => sum + Number(logicalcpu), 0) || undefined;
 }
 
-function onLinux(): number | undefined {
+function countLinuxFastCores(): number | undefined {
   const speeds: number[] = [];
   const file = () => `/sys/devices/system/cpu/cpu${speeds.length}/cpu_capacity`;
   while (existsSync(file())) speeds.push(Number(readFileSync(file(), 'utf8')));
-  return speeds.length === 0 ? undefined : worthwhile(speeds);
+  return speeds.length === 0 ? undefined : chooseCoreCount(speeds);
 }
 
-function ask(): number | undefined {
+function countFastCores(): number | undefined {
   try {
-    if (process.platform === 'linux') return onLinux();
+    if (process.platform === 'linux') return countLinuxFastCores();
     if (process.platform !== 'darwin' || process.arch !== 'arm64') return undefined;
-    return performanceCores(
+    return parsePerformanceCores(
       execFileSync('/usr/sbin/sysctl', ['hw'], {
         encoding: 'utf8',
         timeout: 1000,
@@ -52,15 +52,15 @@ function ask(): number | undefined {
   }
 }
 
-let known: { readonly count: number | undefined } | undefined;
+let cached: { readonly count: number | undefined } | undefined;
 
 /** Cores that this process may keep busy. A container's CPU quota may be lower than the machine's core count. */
 export function usableCores(): number {
-  return Math.min(availableParallelism(), Math.max(1, Math.ceil(ownAllowance().cores)));
+  return Math.min(availableParallelism(), Math.max(1, Math.ceil(getResourceLimits().cores)));
 }
 
 /** The usable cores without the slow ones, which would delay the others. */
 export function usefulCores(): number {
-  known ??= { count: ask() };
-  return Math.min(usableCores(), known.count ?? Infinity);
+  cached ??= { count: countFastCores() };
+  return Math.min(usableCores(), cached.count ?? Infinity);
 }

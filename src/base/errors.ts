@@ -39,7 +39,7 @@ export function exitCodeOf(code: ErrorCode): number {
 }
 
 /** Machine-readable details of an error, besides its code. */
-type Remedy = {
+type ErrorDetails = {
   /** If one process has too little memory: the number of processes on this machine that the job would fit into. */
   readonly hosts?: number | undefined;
   /** If a host ran out of memory: the bytes that would be in use had the allocation succeeded. */
@@ -52,7 +52,7 @@ export class SystemError extends Error {
   readonly hosts: number | undefined;
   readonly wantedBytes: number | undefined;
 
-  constructor(code: ErrorCode, message: string, options?: ErrorOptions & Remedy) {
+  constructor(code: ErrorCode, message: string, options?: ErrorOptions & ErrorDetails) {
     super(message, options);
     this.name = 'SystemError';
     this.code = code;
@@ -62,7 +62,7 @@ export class SystemError extends Error {
 }
 
 /** An error as data: structured clone between threads drops an error's class, name and code. */
-export type Fault = Remedy & {
+export type Fault = ErrorDetails & {
   readonly code: ErrorCode;
   readonly message: string;
   readonly stack?: string;
@@ -77,7 +77,7 @@ const FIELDS_SHOWN = 5;
 const TEXT_SHOWN = 100;
 
 /** A value as messages show it: `{ status: 404 }`, `[ 1, 2 ]`. It may be any object, so `toString` is not called. */
-function shown(value: unknown, isInside = false): string {
+function formatValue(value: unknown, isNested = false): string {
   if (typeof value === 'string') return `'${value.slice(0, TEXT_SHOWN)}'`;
   if (typeof value === 'function') return 'a function';
   if (typeof value !== 'object' || value === null) return String(value);
@@ -85,7 +85,7 @@ function shown(value: unknown, isInside = false): string {
   const entries = Object.entries(isList ? value.slice(0, FIELDS_SHOWN + 1) : value);
   const fields = entries.slice(0, FIELDS_SHOWN + 1).map(([name, field]: [string, unknown], i) => {
     if (i === FIELDS_SHOWN) return '…';
-    const text = isInside ? '…' : shown(field, true);
+    const text = isNested ? '…' : formatValue(field, true);
     return isList ? text : `${name}: ${text}`;
   });
   const [open, close] = isList ? '[]' : '{}';
@@ -94,41 +94,41 @@ function shown(value: unknown, isInside = false): string {
 }
 
 /** @throws ERR_CONFIG */
-export function refuse(rule: string): never {
+export function throwConfigError(rule: string): never {
   throw new SystemError('ERR_CONFIG', rule);
 }
 
-/** `found`: any value from a caller or a request. */
-export function configError(rule: string, found: unknown): SystemError {
+/** `value`: any value from a caller or a request. */
+export function configError(rule: string, value: unknown): SystemError {
   return new SystemError(
     'ERR_CONFIG',
-    `${rule}, got ${typeof found === 'string' ? found : shown(found)}`,
+    `${rule}, got ${typeof value === 'string' ? value : formatValue(value)}`,
   );
 }
 
-/** Text of a thrown value that is not an Error: an object with its fields. */
-function textOf(thrown: unknown): string {
+/** Describes a thrown value that is not an Error. An object is shown with its fields. */
+function describeThrown(thrown: unknown): string {
   if (typeof thrown !== 'object' || thrown === null) return String(thrown);
   const { message } = thrown as { message?: unknown };
-  return typeof message === 'string' ? message : shown(thrown);
+  return typeof message === 'string' ? message : formatValue(thrown);
 }
 
-/** Adds the place of the error to the first line of a message; advice is in the lines below. */
-export function withPlace(message: string, place: string): string {
+/** Adds the location of the error to the first line of a message; advice is in the lines below. */
+export function withLocation(message: string, location: string): string {
   const [first = '', ...more] = message.split('\n');
-  return [`${first} (${place})`, ...more].join('\n');
+  return [`${first} (${location})`, ...more].join('\n');
 }
 
 /** Turns any thrown value into a Fault. `fallback` is the code of values without one. */
 export function toFault(thrown: unknown, fallback: ErrorCode = 'ERR_INTERNAL'): Fault {
-  if (!(thrown instanceof Error)) return { code: fallback, message: textOf(thrown) };
-  const own = 'code' in thrown && isErrorCode(thrown.code) ? thrown.code : fallback;
-  const { hosts, wantedBytes }: Remedy = thrown instanceof SystemError ? thrown : {};
-  const remedy = {
+  if (!(thrown instanceof Error)) return { code: fallback, message: describeThrown(thrown) };
+  const code = 'code' in thrown && isErrorCode(thrown.code) ? thrown.code : fallback;
+  const { hosts, wantedBytes }: ErrorDetails = thrown instanceof SystemError ? thrown : {};
+  const details = {
     ...(hosts !== undefined && { hosts }),
     ...(wantedBytes !== undefined && { wantedBytes }),
   };
-  const fault = { code: own, message: thrown.message, ...remedy };
+  const fault = { code: code, message: thrown.message, ...details };
   return thrown.stack === undefined ? fault : { ...fault, stack: thrown.stack };
 }
 

@@ -5,13 +5,13 @@ export const f32Max = 3.4028234663852886e38;
 
 /** Indices of the `count` largest values above 0, the largest first. Ties keep their order. */
 export function largestIndices(values: Float32Array, count: number): readonly number[] {
-  const found: number[] = [];
+  const indices: number[] = [];
   values.forEach((value, index) => {
-    if (value <= 0 || (found.length === count && value <= values[found[count - 1]!]!)) return;
-    let place = found.length;
-    while (place > 0 && values[found[place - 1]!]! < value) place -= 1;
-    found.splice(place, 0, index);
-    found.length = Math.min(found.length, count);
+    if (value <= 0 || (indices.length === count && value <= values[indices[count - 1]!]!)) return;
+    let position = indices.length;
+    while (position > 0 && values[indices[position - 1]!]! < value) position -= 1;
+    indices.splice(position, 0, index);
+    indices.length = Math.min(indices.length, count);
   });
-  return found;
+  return indices;
 }

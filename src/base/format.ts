@@ -1,12 +1,12 @@
 // Numbers as people read them.
 
 /** 6 significant digits, without trailing zeros. */
-export function numberText(value: number): string {
+export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return String(value);
   return String(Number(value.toPrecision(6)));
 }
 
-export function bytesText(bytes: number): string {
+export function formatBytes(bytes: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB'];
   let value = bytes;
   let unit = 0;
@@ -17,16 +17,16 @@ export function bytesText(bytes: number): string {
   return `${unit === 0 ? value : value.toFixed(1)} ${units[unit] ?? ''}`;
 }
 
-export function secondsText(seconds: number): string {
+export function formatSeconds(seconds: number): string {
   return seconds < 10 ? `${seconds.toFixed(2)} s` : `${seconds.toFixed(1)} s`;
 }
 
-export function percentText(share: number): string {
-  return `${(100 * share).toFixed(2)} %`;
+export function formatPercent(fraction: number): string {
+  return `${(100 * fraction).toFixed(2)} %`;
 }
 
-/** True if a metric of this name is a share, which reads better as a percentage. */
-function isShare(name: string): boolean {
+/** True if a metric of this name is a fraction, which reads better as a percentage. */
+function isFractionMetric(name: string): boolean {
   return /(accuracy|precision|recall|errorrate|error-rate)$/i.test(name);
 }
 
@@ -34,16 +34,18 @@ function isShare(name: string): boolean {
 export const metricLabel = (name: string): string =>
   name === 'meanDistance' ? 'meanSquaredDistance' : name;
 
-export function metricText(name: string, value: number): string {
-  return isShare(name) && value >= 0 && value <= 1 ? percentText(value) : numberText(value);
+export function formatMetric(name: string, value: number): string {
+  return isFractionMetric(name) && value >= 0 && value <= 1
+    ? formatPercent(value)
+    : formatNumber(value);
 }
 
 /** `pass 3 of 10, objective 0.3251`: a pass and its total become one phrase. */
-export function valuesText(values: Readonly<Record<string, number>>): string {
+export function formatValues(values: Readonly<Record<string, number>>): string {
   const { passes } = values;
   const parts = Object.entries(values).flatMap(([name, value]) => {
     if (name === 'passes' && 'pass' in values) return [];
-    const text = metricText(name, value);
+    const text = formatMetric(name, value);
     return [
       name === 'pass' && passes !== undefined ? `pass ${text} of ${passes}` : `${name} ${text}`,
     ];
@@ -52,36 +54,36 @@ export function valuesText(values: Readonly<Record<string, number>>): string {
 }
 
 /** Number of visible letters. */
-export const widthOf = (text: string) => [...text].length;
+export const textWidth = (text: string) => [...text].length;
 
 /** Lines with aligned columns. Columns in `left` (by default the first) are left-aligned, the others right-aligned. */
-export function alignedLines(
+export function alignColumns(
   rows: readonly (readonly string[])[],
   left: ReadonlySet<number> = new Set([0]),
 ): readonly string[] {
   const widths = (rows[0] ?? []).map((_, i) =>
-    Math.max(...rows.map((row) => widthOf(row[i] ?? ''))),
+    Math.max(...rows.map((row) => textWidth(row[i] ?? ''))),
   );
   const padded = (cell: string, i: number) => {
-    const blanks = ' '.repeat(widths[i]! - widthOf(cell));
+    const blanks = ' '.repeat(widths[i]! - textWidth(cell));
     return left.has(i) ? cell + blanks : blanks + cell;
   };
   return rows.map((row) => row.map(padded).join('  ').trimEnd());
 }
 
 /** Aligned columns, indented. */
-export const tableText = (...table: Parameters<typeof alignedLines>): string =>
-  alignedLines(...table)
+export const formatTable = (...table: Parameters<typeof alignColumns>): string =>
+  alignColumns(...table)
     .map((line) => `  ${line}\n`)
     .join('');
 
 /** Quotes an argument for PowerShell and cmd, or for other shells. */
-export function quoted(argument: string, windows: boolean): string {
+export function quoteArgument(argument: string, windows: boolean): string {
   // Use double quotes on Windows: file names cannot contain them, and cmd does not support single quotes.
   if (windows) return /^[\w+=:./\\~-]+$/.test(argument) ? argument : `"${argument}"`;
   return /^[\w@%+=:,./~-]+$/.test(argument) ? argument : `'${argument.replaceAll("'", `'\\''`)}'`;
 }
 
 /** Quotes an argument for the shells of this machine. */
-export const shellText = (argument: string): string =>
-  quoted(argument, process.platform === 'win32');
+export const quoteForShell = (argument: string): string =>
+  quoteArgument(argument, process.platform === 'win32');

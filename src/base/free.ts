@@ -2,18 +2,18 @@
 // more than sending or saving them.
 
 /** A closed port: a buffer that is transferred to it is gone. */
-let nowhere: { postMessage(message: undefined, transfer: ArrayBuffer[]): void } | undefined;
+let closedPort: { postMessage(message: undefined, transfer: ArrayBuffer[]): void } | undefined;
 
 /** Shorter buffers are not worth the call, and may be part of a pool. */
-const shortBytes = 16 * 1024;
+const minFreedBytes = 16 * 1024;
 
 /** Frees the buffer under `bytes`, unless it is shared. All its views become empty: nobody else may have one. */
-export function free({ buffer, length }: Uint8Array): void {
-  if (length < shortBytes || !(buffer instanceof ArrayBuffer)) return;
-  if (nowhere === undefined) {
+export function freeBuffer({ buffer, length }: Uint8Array): void {
+  if (length < minFreedBytes || !(buffer instanceof ArrayBuffer)) return;
+  if (closedPort === undefined) {
     const { port1 } = new MessageChannel();
     port1.close();
-    nowhere = port1;
+    closedPort = port1;
   }
-  nowhere.postMessage(undefined, [buffer]);
+  closedPort.postMessage(undefined, [buffer]);
 }

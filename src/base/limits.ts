@@ -11,15 +11,15 @@ export const limits = {
   processBytes: 96 * MiB,
   threadBytes: 16 * MiB,
   /** Files of at least this size may not fit into memory, so their rows are counted before loading. */
-  measuredBytes: 256 * MiB,
+  rowCountThresholdBytes: 256 * MiB,
   /** Maximum size of one file of a saved model. A larger model is split into several. */
   partBytes: 1024 * MiB,
-  /** If the state that is spread over the hosts is larger than this, each host saves its part in separate files. */
-  filedStateBytes: 64 * MiB,
+  /** If the sharded state is larger than this, each host saves its shard in separate files. */
+  shardedCheckpointBytes: 64 * MiB,
   /** Tables of a saved program up to this size are read into memory; rows of larger ones are read when they are used. */
   residentBytes: 64 * MiB,
   /** While a host updates its own model rows, it holds about this many bytes of other hosts' rows at a time. */
-  nearBytes: 64 * MiB,
+  remoteRowCacheBytes: 64 * MiB,
   /** Partitions of a data-parallel run. */
   partitionsMax: 1000,
   /** Threads that read files: more would leave less than 3.5 GiB for the data. */
@@ -46,7 +46,7 @@ export const limits = {
   /** Bytes of the description of a table that is created during a run. */
   createdTableBytes: 2048,
   /** Maximum size of a user's kernel module, which is stored in the model.json of a saved network. */
-  ownKernelsBytes: 256 * KiB,
+  customKernelsBytes: 256 * KiB,
   /** Bytes of one wasm32 memory: the most a host process can address. */
   memoryBytes: 4096 * MiB,
   /** Bytes of text per parse task. Data blocks follow the chunks, so this also determines the number of blocks. */
@@ -75,14 +75,14 @@ export const limits = {
   remoteSilenceMs: 30_000,
   /**
    * Initial and maximum backoff before a request is retried. A request is given up if fewer than `remoteProgressBytes`
-   * have arrived within `remotePatienceMs`.
+   * have arrived within `remoteStallMs`.
    */
   remotePauseMinMs: 200,
   remotePauseMaxMs: 10_000,
-  remotePatienceMs: 60_000,
+  remoteStallMs: 60_000,
   remoteProgressBytes: 64 * KiB,
   /** Bytes of an error response's body that are searched for the reason. */
-  remoteRefusalBytes: 16 * KiB,
+  remoteErrorBodyBytes: 16 * KiB,
   /** Maximum images per data set, pixels per image, and length of an image's longer side. */
   imagesMax: 1_000_000,
   imagePixelsMax: 50_000_000,
@@ -107,7 +107,7 @@ export const limits = {
   /** Largest payload of table rows: one row of a sparse table with all its entries. */
   wireBytesMax: 4 * MiB,
   /** Batch size for saving a model: this many bytes of rows are gathered from all hosts at a time. */
-  savedBytes: 4 * MiB,
+  saveBatchBytes: 4 * MiB,
   /** Rows are shuffled across hosts in rounds of about this many bytes, over all hosts together. */
   shuffleRoundBytes: 8 * MiB,
   /** Size of a message with predictions for rank 0, and of all that a host computes before its turn to send. */
@@ -116,13 +116,13 @@ export const limits = {
   /** Maximum columns of a table with a reducer. A reducer needs whole rows, so a row must fit into one payload. */
   reducedColumnsMax: 65_536,
   /**
-   * Held-out evaluation needs at least `triedRowsMin` rows. It runs by default only if the data has at most
-   * `triedCellsMax` cells and trains within `triedMs`. Below `crossedRows` rows, cross-validation is used.
+   * Held-out evaluation needs at least `holdoutRowsMin` rows. It runs by default only if the data has at most
+   * `holdoutCellsMax` cells and trains within `holdoutMs`. Below `crossValidationRows` rows, cross-validation is used.
    */
-  triedRowsMin: 20,
-  triedCellsMax: 10_000_000,
-  triedMs: 30_000,
-  crossedRows: 1_000,
+  holdoutRowsMin: 20,
+  holdoutCellsMax: 10_000_000,
+  holdoutMs: 30_000,
+  crossValidationRows: 1_000,
   /**
    * Limits for explaining a model by its predictions: rows, cells, columns and time. If the time runs out, the result
    * says how many columns were explained.
@@ -159,20 +159,20 @@ export const limits = {
   hostExitMs: 150,
   /** A SIGTERM or SIGHUP that repeats within this time counts as the same request. */
   signalEchoMs: 1_000,
-  /** Maximum pieces of output, 64 kB each, queued for a slow reader. The job pauses while the queue is full. */
-  outputPiecesMax: 32,
-  /** Time from a stop request until the guardian kills the host process. */
+  /** Maximum chunks of output, 64 kB each, queued for a slow reader. The job pauses while the queue is full. */
+  outputChunksMax: 32,
+  /** Time from a stop request until the process monitor kills the host process. */
   killGraceMs: 1_500,
   /** If a job is asked to end before it has a model, its next run may train this long, and then finishes its pass. */
   lastRunMs: 10_000,
   /** Time that a training has after its deadline to finish its pass and save its model. */
   lastPassMs: 30_000,
   /** Delay before a failed save of a model is retried. */
-  saveAgainMs: 2_000,
+  saveRetryMs: 2_000,
   /** Grace period for computing metrics, after a run that was asked to end has saved its model. */
   lastScoresMs: 10_000,
   /** A host without threads yields to the event loop after computing for this long. */
-  turnMs: 10,
+  timeSliceMs: 10,
   /**
    * A job whose files total at most this size runs in the command's own process: starting another would take longer
    * than threads save. Such a job uses no threads unless it asks for several.
@@ -183,14 +183,14 @@ export const limits = {
   /** `smallJobBytes` for jobs that need few passes over the rows. */
   quickJobBytes: 8 * 1024 * 1024,
   /** Up to this total file size, the requested workers share one thread: threads would only wait for each other. */
-  turnsBytes: 1024,
+  singleThreadBytes: 1024,
   smallJobFiles: 32,
   /** Time that idle threads of the library are kept for the next fit or prediction. */
   idleThreadsMs: 10_000,
-  /** Interval of the heartbeat that a host process sends to its guardian or launcher. */
+  /** Interval of the heartbeat that a host process sends to its process monitor or launcher. */
   aliveMs: 1_000,
   /** Interval at which the lock on a model's folder is renewed, and the silence after which its owner counts as dead. */
-  lockBeatMs: 1_000,
+  lockHeartbeatMs: 1_000,
   lockSilenceMs: 5_000,
   /** Time that `save` waits for a folder that another run has locked. Enough for a save, but not for a training. */
   saveWaitMs: 60_000,
@@ -213,7 +213,7 @@ export const limits = {
   /** Interval at which the connections to a page are checked for these limits. */
   pageCheckMs: 500,
   /** Interval between updates of the dashboard, and the page's delay before it reconnects. */
-  pageBeatMs: 250,
+  pageUpdateMs: 250,
   pageRetryMs: 1_000,
   /** Size of the backlog kept for dashboards that are opened late, and the maximum unread data per dashboard. */
   pageBacklogBytes: 4 * MiB,
@@ -244,7 +244,7 @@ export const limits = {
   gateSpins: 20_000,
   /** Header of one frame between hosts, MessagePack. */
   frameHeaderBytesMax: 32 * KiB,
-  /** Payload of one frame between hosts: larger data is sent in pieces. */
+  /** Payload of one frame between hosts: larger data is sent in chunks. */
   framePayloadBytesMax: 32 * MiB,
   /** Data that a host accepts from one peer before its listener has consumed it. */
   windowBytes: 64 * MiB,
@@ -264,9 +264,9 @@ export const limits = {
   silenceMs: 5_000,
   /** A peer without any sign of life for this long is lost. */
   peerTimeoutMs: 12_000,
-  /** A peer is lost when its port was closed for `refusedMs`. Hosts that wait for a peer check the port every `knockMs`. */
+  /** A peer is lost when its port was closed for `refusedMs`. Hosts that wait for a peer check the port every `portProbeMs`. */
   refusedMs: 1_000,
-  knockMs: 250,
+  portProbeMs: 250,
   /** Initial and maximum backoff before reconnecting. It doubles with each attempt, and ends at a tick of the session. */
   reconnectMinMs: 20,
   reconnectMaxMs: 1_000,
@@ -297,9 +297,9 @@ export const limits = {
    * A thread is sampled only after it has worked this long, since starting the profiler takes about 40 ms. The first
    * worker is sampled at once: it is representative of the others.
    */
-  profileWorthMs: 3_000,
+  profileMinWorkMs: 3_000,
   /** Initial interval at which samples are collected and the profiler restarts. A restart takes about 50 ms. */
-  profileChapterMs: 60_000,
+  profileSegmentMs: 60_000,
   /** Time that threads have to assemble their profiles. */
   profileAnswerMs: 5_000,
   /** Limits of one thread's profile: runs of consecutive equal stacks, and distinct stacks. */
@@ -307,8 +307,8 @@ export const limits = {
   profileNodesMax: 65_536,
   /** Approximate size of a core's private cache. Kernel data up to this size counts as cached. */
   cacheBytes: 1 * MiB,
-  /** Number of a program's own kernels that the live view times separately. */
-  ownKernelSlots: 256,
+  /** Number of custom kernels that the live view times separately. */
+  customKernelSlots: 256,
   /** Timeout for benchmarking a kernel. All its sizes together normally take a second or two. */
   kernelTimesMs: 120_000,
 } as const;
@@ -332,7 +332,7 @@ assert(limits.reducedColumnsMax * 8 < limits.wireBytes, 'a payload holds a reduc
 assert(limits.ringBytes >= 4 * limits.messageBytesMax, 'a ring holds several messages');
 // A waiting thread must notice a stop request well within its grace period.
 assert(limits.gateWaitMs * 4 <= limits.stopGraceMs, 'a waiter wakes inside the grace');
-// A stop escalates if a step fails: threads are terminated, then the host exits, then the guardian kills it.
+// A stop escalates if a step fails: threads are terminated, then the host exits, then the monitor kills it.
 assert(limits.stopGraceMs < limits.hostExitMs, 'the host waits for its threads');
 assert(limits.hostExitMs < limits.killGraceMs, 'the guardian waits for its host');
 // A frame must fit into the receiver's window and the sender's queue, or it is never sent.
@@ -343,5 +343,5 @@ assert(limits.sendHardBytes >= limits.sendSoftBytes + frameBytesMax, 'who asked 
 assert(limits.heartbeatMs * 3 <= limits.silenceMs, 'one late heartbeat breaks no connection');
 assert(limits.silenceMs * 2 < limits.peerTimeoutMs, 'a half-open connection costs no peer');
 assert(limits.reconnectMaxMs + limits.handshakeMs < limits.peerTimeoutMs, 'there is a second try');
-assert(limits.lockBeatMs * 4 <= limits.lockSilenceMs, 'one late beat frees no lock');
+assert(limits.lockHeartbeatMs * 4 <= limits.lockSilenceMs, 'one late beat frees no lock');
 assert(limits.aliveMs * 4 <= limits.hostSilenceMs, 'one lost beat is not silence');

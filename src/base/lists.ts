@@ -1,51 +1,52 @@
 // Helpers for short lists, such as task results: sums, extremes and grouping.
 
-type Of<T> = (item: T) => number;
+type Selector<T> = (item: T) => number;
 
-export const sumOf = <T>(items: readonly T[], of: Of<T> = Number): number =>
-  items.reduce((sum, item) => sum + of(item), 0);
+export const sumBy = <T>(items: readonly T[], select: Selector<T> = Number): number =>
+  items.reduce((sum, item) => sum + select(item), 0);
 
-export const leastOf = <T>(items: readonly T[], of: Of<T>): number =>
-  items.reduce((least, item) => Math.min(least, of(item)), Infinity);
+export const minBy = <T>(items: readonly T[], select: Selector<T>): number =>
+  items.reduce((min, item) => Math.min(min, select(item)), Infinity);
 
 /** The largest number, and at least `floor`. */
-export const mostOf = <T>(items: readonly T[], of: Of<T>, floor = -Infinity): number =>
-  items.reduce((most, item) => Math.max(most, of(item)), floor);
+export const maxBy = <T>(items: readonly T[], select: Selector<T>, floor = -Infinity): number =>
+  items.reduce((max, item) => Math.max(max, select(item)), floor);
 
 /** The numbers from 0 to `count` − 1. */
 export const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
 
 /** Indices of the items that pass a test. */
-export const where = <T>(items: readonly T[], test: (item: T, i: number) => boolean): number[] =>
-  items.flatMap((item, i) => (test(item, i) ? [i] : []));
+export const findIndices = <T>(
+  items: readonly T[],
+  test: (item: T, i: number) => boolean,
+): number[] => items.flatMap((item, i) => (test(item, i) ? [i] : []));
 
-export function countUp<Key>(counts: Map<Key, number>, key: Key, by = 1): void {
+export function incrementCount<Key>(counts: Map<Key, number>, key: Key, by = 1): void {
   counts.set(key, (counts.get(key) ?? 0) + by);
 }
 
-/** How often each key occurs. */
-export function countsOf<Key>(keys: Iterable<Key>): Map<Key, number> {
+export function countOccurrences<Key>(keys: Iterable<Key>): Map<Key, number> {
   const counts = new Map<Key, number>();
-  for (const key of keys) countUp(counts, key);
+  for (const key of keys) incrementCount(counts, key);
   return counts;
 }
 
 /** Groups items by key, keeping their order. */
-export function groupsOf<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key): Map<Key, T[]> {
+export function groupBy<T, Key>(items: Iterable<T>, getKey: (item: T) => Key): Map<Key, T[]> {
   const groups = new Map<Key, T[]>();
   for (const item of items) {
-    const key = keyOf(item);
+    const key = getKey(item);
     if (groups.get(key)?.push(item) === undefined) groups.set(key, [item]);
   }
   return groups;
 }
 
 /** The first texts of a list, for a message: `a, b, …`. */
-export const someOf = (texts: readonly string[], most = 5): string =>
-  texts.slice(0, most).join(', ') + (texts.length > most ? ', …' : '');
+export const formatTruncatedList = (texts: readonly string[], limit = 5): string =>
+  texts.slice(0, limit).join(', ') + (texts.length > limit ? ', …' : '');
 
 /** Like Promise.all, but waits until all have settled. @throws the first rejection in array order */
-export async function inOrder<T>(works: readonly Promise<T>[]): Promise<T[]> {
-  await Promise.allSettled(works);
-  return Promise.all(works);
+export async function awaitAllSettled<T>(promises: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(promises);
+  return Promise.all(promises);
 }

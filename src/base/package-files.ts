@@ -10,13 +10,13 @@ type Embedded = typeof import('./embedded.js');
 let embedded: Embedded | undefined;
 
 /** URL of a file beside this code. Undefined if it is missing, or in a CommonJS bundle, which has no import.meta. */
-function beside(path: string): URL | undefined {
+function findSibling(path: string): URL | undefined {
   const here = import.meta.url as string | undefined;
   const url = here === undefined ? undefined : new URL(path, here);
   return url !== undefined && existsSync(url) ? url : undefined;
 }
 
-function missing(path: string, cause?: unknown): SystemError {
+function missingFileError(path: string, cause?: unknown): SystemError {
   const rule = `a file of the package perpetuum is not beside its code: ${path}`;
   const remedy = 'install the package again; where a bundler took it into a program, leave it out';
   const how = 'esbuild --external:perpetuum, or ssr.external in the settings of Vite';
@@ -25,37 +25,39 @@ function missing(path: string, cause?: unknown): SystemError {
 
 /** Loads embedded.js if the files are not on disk; else returns undefined. @throws ERR_CONFIG if both are missing */
 export function findPackageFiles(): Promise<void> | undefined {
-  if (embedded !== undefined || beside('./worker-actor.cjs') !== undefined) return undefined;
+  if (embedded !== undefined || findSibling('./worker-actor.cjs') !== undefined) return undefined;
   return import('./embedded.js').then(
-    (found) => {
-      embedded = found;
+    (loaded) => {
+      embedded = loaded;
     },
     (error: unknown) => {
-      throw missing('embedded.js', error);
+      throw missingFileError('embedded.js', error);
     },
   );
 }
 
-function copyOf(path: string): Buffer {
+function readEmbedded(path: string): Buffer {
   const copy = embedded?.read(path);
-  if (copy === undefined) throw missing(path);
+  if (copy === undefined) throw missingFileError(path);
   return copy;
 }
 
 /** Files that few runs need are compressed in the package. */
-const packed = (path: string) => beside(`${path}.br`);
+const findCompressed = (path: string) => findSibling(`${path}.br`);
 
 /** True if the package has this optional file. */
 export function hasPackageFile(path: string): boolean {
-  return (beside(path) ?? packed(path)) !== undefined || embedded?.has(path) === true;
+  return (findSibling(path) ?? findCompressed(path)) !== undefined || embedded?.has(path) === true;
 }
 
 /** The contents of a file by its path relative to the code. @throws ERR_CONFIG when it is missing. */
 export function readPackageFile(path: string): Buffer {
-  const url = beside(path);
+  const url = findSibling(path);
   if (url !== undefined) return readFileSync(url);
-  const small = packed(path);
-  return small === undefined ? copyOf(path) : brotliDecompressSync(readFileSync(small));
+  const compressed = findCompressed(path);
+  return compressed === undefined
+    ? readEmbedded(path)
+    : brotliDecompressSync(readFileSync(compressed));
 }
 
 /** Code that a thread runs: a file, or a program as text. @throws ERR_CONFIG when it is missing. */
@@ -63,7 +65,7 @@ export function threadEntry(path: string): {
   readonly entry: URL | string;
   readonly eval: boolean;
 } {
-  const url = beside(path);
+  const url = findSibling(path);
   if (url !== undefined) return { entry: url, eval: false };
-  return { entry: copyOf(path).toString(), eval: true };
+  return { entry: readEmbedded(path).toString(), eval: true };
 }

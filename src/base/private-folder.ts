@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { SystemError } from './errors.ts';
 
 /** Makes the folder if it does not exist. @throws ERR_CONFIG when somebody else has made it */
-export function privateFolder(directory = tmpdir()): string {
+export function ensurePrivateFolder(directory = tmpdir()): string {
   const { uid } = userInfo();
   const path = join(directory, `perpetuum-${uid}`);
   mkdirSync(path, { recursive: true, mode: 0o700 });
-  const about = lstatSync(path);
-  const isOurs = uid < 0 || (about.uid === uid && (about.mode & 0o077) === 0);
-  if (about.isDirectory() && isOurs) return path;
+  const stats = lstatSync(path);
+  const isOurs = uid < 0 || (stats.uid === uid && (stats.mode & 0o077) === 0);
+  if (stats.isDirectory() && isOurs) return path;
   const rule = `${path} must be a folder that nobody but you can open`;
   throw new SystemError('ERR_CONFIG', `${rule}\nremove it, or set TMPDIR to another folder`);
 }

@@ -3,7 +3,7 @@
 import { limits } from './limits.ts';
 import { createPrng, type Prng } from './prng.ts';
 
-/** Randomness of one push: a stream of its own for every partition and clock. */
-export function pushPrng(seed: number, partition: number, clock: number): Prng {
+/** The generator of one push. Every partition and clock has a separate stream. */
+export function createPushPrng(seed: number, partition: number, clock: number): Prng {
   return createPrng(seed, Math.imul(clock, limits.partitionsMax + 1) + partition + 1);
 }

@@ -1,4 +1,4 @@
-// Cuts a sequence into contiguous ranges of nearly equal length: rows over partitions, partitions over workers,
+// Splits a sequence into contiguous ranges of nearly equal length: rows over partitions, partitions over workers,
 // table rows over hosts. One rule, so that all agree.
 import { assert } from './assert.ts';
 
@@ -6,16 +6,16 @@ import { assert } from './assert.ts';
 export type Range = { readonly first: number; readonly last: number };
 
 /** Part `part` of `parts` of the range 0 … count. */
-export function rangeOf(count: number, parts: number, part: number): Range {
-  const at = (p: number) => Math.floor((count * p) / parts);
-  return { first: at(part), last: at(part + 1) };
+export function splitRange(count: number, parts: number, part: number): Range {
+  const boundary = (p: number) => Math.floor((count * p) / parts);
+  return { first: boundary(part), last: boundary(part + 1) };
 }
 
-/** The part that contains `item`: the inverse of rangeOf. */
-export function partOf(count: number, parts: number, item: number): number {
+/** The part that contains `item`: the inverse of splitRange. */
+export function findPartIndex(count: number, parts: number, item: number): number {
   assert(item >= 0 && item < count, 'the item is one of them');
   let part = Math.min(parts - 1, Math.floor((item * parts) / count));
-  while (rangeOf(count, parts, part).last <= item) part += 1;
-  while (rangeOf(count, parts, part).first > item) part -= 1;
+  while (splitRange(count, parts, part).last <= item) part += 1;
+  while (splitRange(count, parts, part).first > item) part -= 1;
   return part;
 }

@@ -6,7 +6,7 @@ import { attempt } from './attempt.ts';
  * The fields of /proc/PID/stat from the third on; undefined except on Linux. The second field is the program's name in
  * parentheses. It may contain any character, so parsing starts after the last ")".
  */
-export const statOf = (pid: number): readonly string[] | undefined =>
+export const readProcStat = (pid: number): readonly string[] | undefined =>
   attempt(() => {
     const text = readFileSync(`/proc/${pid}/stat`, 'latin1');
     return text.slice(text.lastIndexOf(')') + 2).split(' ');
@@ -19,5 +19,5 @@ export function isRunning(pid: number): boolean {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false;
   }
-  return statOf(pid)?.[0] !== 'Z';
+  return readProcStat(pid)?.[0] !== 'Z';
 }

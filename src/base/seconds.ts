@@ -4,7 +4,7 @@ import { SystemError } from './errors.ts';
 const units: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 
 /** Seconds of `60s`, `10m`, `2h` or `90`. `name`: the option that has this text. @throws ERR_CONFIG */
-export function secondsOf(name: string, text: string): number {
+export function parseSeconds(name: string, text: string): number {
   const [, value = '', unit = ''] = /^(\d+(?:\.\d+)?)([smh]?)$/.exec(text) ?? [];
   const seconds = Number(value) * (units[unit] ?? 1);
   if (value !== '' && seconds > 0) return seconds;

@@ -7,12 +7,12 @@ export const warningSignals = ['SIGUSR1', 'SIGUSR2'] as const;
 export type WarningSignal = (typeof warningSignals)[number];
 
 /** Exit codes of a training that a signal or the deadline ends early, after its current pass. */
-export const earlyEnds = { SIGHUP: 129, SIGTERM: 143, deadline: 124 } as const;
-export type EarlyEnd = keyof typeof earlyEnds;
+export const earlyEndCodes = { SIGHUP: 129, SIGTERM: 143, deadline: 124 } as const;
+export type EarlyEnd = keyof typeof earlyEndCodes;
 
 /** The signal or deadline that this exit code stands for. */
-export function earlyEndOf(code: number): EarlyEnd | undefined {
-  return (Object.keys(earlyEnds) as EarlyEnd[]).find((by) => earlyEnds[by] === code);
+export function findEarlyEnd(code: number): EarlyEnd | undefined {
+  return (Object.keys(earlyEndCodes) as EarlyEnd[]).find((cause) => earlyEndCodes[cause] === code);
 }
 
 /** Exit code of a program whose output was closed. */

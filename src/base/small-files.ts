@@ -2,7 +2,7 @@
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { limits } from './limits.ts';
-import { isGzip, packingOf } from './packings.ts';
+import { isGzip, detectPackedFormat } from './packed-formats.ts';
 
 /**
  * Minimum compression ratio assumed for a gzip file. The file may have several members, and its trailer gives the size
@@ -11,12 +11,12 @@ import { isGzip, packingOf } from './packings.ts';
 const gzipRatio = 3;
 
 /** Unpacked size of a file; Infinity if the format does not state it. */
-function plainBytes(path: string, size: number): number {
+function estimateUnpackedBytes(path: string, size: number): number {
   const file = openSync(path, 'r');
   try {
     const bytes = Buffer.alloc(10);
-    const beginning = bytes.toString('latin1', 0, readSync(file, bytes));
-    if (packingOf(beginning) !== undefined) return Infinity;
+    const head = bytes.toString('latin1', 0, readSync(file, bytes));
+    if (detectPackedFormat(head) !== undefined) return Infinity;
     if (!isGzip(bytes) || size < bytes.length) return size;
     readSync(file, bytes, 0, 4, size - 4);
     return Math.max(bytes.readUInt32LE(0), gzipRatio * size);
@@ -26,7 +26,7 @@ function plainBytes(path: string, size: number): number {
 }
 
 /** The file itself, or a folder's files: at most `smallJobFiles` + 1, enough to see that there are too many. */
-function filesOf(path: string): readonly string[] {
+function listFiles(path: string): readonly string[] {
   if (!statSync(path).isDirectory()) return [path];
   return readdirSync(path)
     .slice(0, limits.smallJobFiles + 1)
@@ -37,15 +37,15 @@ function filesOf(path: string): readonly string[] {
  * Total unpacked size of files, including the files in folders. Infinity if there are more than `smallJobFiles`, or if
  * a file's size is unknown or cannot be read.
  */
-export function bytesToRead(paths: readonly string[]): number {
+export function estimateInputBytes(paths: readonly string[]): number {
   try {
-    const files = paths.flatMap(filesOf);
+    const files = paths.flatMap(listFiles);
     if (files.length > limits.smallJobFiles) return Infinity;
     let bytes = 0;
     for (const path of files) {
-      const found = statSync(path);
-      if (!found.isFile()) return Infinity;
-      bytes += plainBytes(path, found.size);
+      const stats = statSync(path);
+      if (!stats.isFile()) return Infinity;
+      bytes += estimateUnpackedBytes(path, stats.size);
     }
     return bytes;
   } catch {
@@ -53,6 +53,6 @@ export function bytesToRead(paths: readonly string[]): number {
   }
 }
 
-/** True if files have at most this many bytes together. */
-export const areSmall = (paths: readonly string[], most: number): boolean =>
-  bytesToRead(paths) <= most;
+/** True if files have at most this many bytes in total. */
+export const isInputSmall = (paths: readonly string[], maxBytes: number): boolean =>
+  estimateInputBytes(paths) <= maxBytes;

@@ -3,7 +3,7 @@
 export type Steps<T = void> = Generator<void, T>;
 
 /** Runs the generator to its end, and returns its result. */
-export function takeAll<T>(steps: Iterator<void, T>): T {
+export function runToCompletion<T>(steps: Iterator<void, T>): T {
   for (;;) {
     const { value, done } = steps.next();
     if (done === true) return value;

@@ -1,7 +1,7 @@
 // "Did you mean": the known word nearest to a mistyped one.
 
 /** Edit distance from `a` to `b`: insertions, deletions, replacements, and swaps of adjacent letters. */
-function distance(a: string, b: string): number {
+function editDistance(a: string, b: string): number {
   const rows: number[][] = [Array.from({ length: b.length + 1 }, (_, j) => j)];
   const at = (i: number, j: number) => rows[i]?.[j] ?? Infinity;
   for (let i = 1; i <= a.length; i++) {
@@ -18,23 +18,23 @@ function distance(a: string, b: string): number {
 }
 
 /** The nearest of `words`, or undefined if none is similar enough. */
-export function nearest(wrong: string, words: readonly string[]): string | undefined {
-  const lower = wrong.toLowerCase();
-  const begun = words.find((word) => lower.length >= 3 && word.startsWith(lower));
-  if (begun !== undefined) return begun;
+export function findNearestWord(typed: string, words: readonly string[]): string | undefined {
+  const lower = typed.toLowerCase();
+  const prefixMatch = words.find((word) => lower.length >= 3 && word.startsWith(lower));
+  if (prefixMatch !== undefined) return prefixMatch;
   // A single letter must match exactly, since one edit would turn it into any other.
-  const tolerated = wrong.length < 2 ? 0 : Math.max(1, Math.floor(wrong.length / 3));
+  const maxEdits = typed.length < 2 ? 0 : Math.max(1, Math.floor(typed.length / 3));
   let best: string | undefined;
-  let least = tolerated + 1;
+  let minEdits = maxEdits + 1;
   for (const word of words) {
-    const edits = distance(lower, word.toLowerCase());
-    if (edits < least) [best, least] = [word, edits];
+    const edits = editDistance(lower, word.toLowerCase());
+    if (edits < minEdits) [best, minEdits] = [word, edits];
   }
   return best;
 }
 
 /** `: did you mean X?`, or an empty text. */
-export function didYouMean(wrong: string, words: readonly string[], prefix = ''): string {
-  const word = nearest(wrong, words);
+export function didYouMean(typed: string, words: readonly string[], prefix = ''): string {
+  const word = findNearestWord(typed, words);
   return word === undefined ? '' : `: did you mean ${prefix}${word}?`;
 }

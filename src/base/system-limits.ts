@@ -11,6 +11,6 @@ const remedies: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** `text`: the message of an error. Undefined if it names no limit. */
-export function limitRemedy(text: string): string | undefined {
+export function findLimitRemedy(text: string): string | undefined {
   return remedies.find(([pattern]) => pattern.test(text))?.[1];
 }

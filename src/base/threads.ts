@@ -1,13 +1,13 @@
 // The number of worker threads. The command line, the library and jobs all need it, so it is in `base`.
 import { totalmem } from 'node:os';
-import { ownAllowance } from './allowance.ts';
+import { getResourceLimits } from './resource-limits.ts';
 import { usefulCores } from './cores.ts';
 import { SystemError } from './errors.ts';
 import { limits } from './limits.ts';
-import { bytesToRead } from './small-files.ts';
+import { estimateInputBytes } from './small-files.ts';
 
 /** Resources that a process may use. */
-type Means = {
+type Resources = {
   /** Cores that are worth a thread. */
   readonly cores: number;
   /** Memory of the machine, or the limit of the container if that is less. */
@@ -17,46 +17,46 @@ type Means = {
 };
 
 /** Memory of a run on this many threads without data. */
-export const emptyBytes = (threads: number): number =>
+export const estimateOverheadBytes = (threads: number): number =>
   limits.processBytes + threads * limits.threadBytes;
 
 /** One worker per core. Fewer if threads would take over half of the memory, or if there is too little data. */
-export function threadsFor({ cores, bytes, fileBytes = Infinity }: Means): number {
-  const fitting = Math.floor((bytes / 2 - limits.processBytes) / limits.threadBytes);
-  const busy = Math.ceil(fileBytes / limits.slowJobBytes);
-  return Math.max(1, Math.min(cores, fitting, busy, limits.workersMax));
+export function chooseThreadCount({ cores, bytes, fileBytes = Infinity }: Resources): number {
+  const maxByMemory = Math.floor((bytes / 2 - limits.processBytes) / limits.threadBytes);
+  const maxByData = Math.ceil(fileBytes / limits.slowJobBytes);
+  return Math.max(1, Math.min(cores, maxByMemory, maxByData, limits.workersMax));
 }
 
 /** Default thread count for a job that reads `files`. If the list is empty, the data size counts as unknown. */
 export function defaultThreads(files: readonly string[] = []): number {
-  return threadsFor({
+  return chooseThreadCount({
     cores: usefulCores(),
-    bytes: Math.min(totalmem(), ownAllowance().bytes),
-    ...(files.length > 0 && { fileBytes: bytesToRead(files) }),
+    bytes: Math.min(totalmem(), getResourceLimits().bytes),
+    ...(files.length > 0 && { fileBytes: estimateInputBytes(files) }),
   });
 }
 
 /** Number of workers, at most `threads`, that have enough to do in a step. `stepNs`: time of the step on one thread. */
-const busyWorkers = (stepNs: number, threads: number): number =>
+const countBusyWorkers = (stepNs: number, threads: number): number =>
   Math.max(1, Math.min(threads, Math.floor(stepNs / limits.workerStepNs)));
 
 /**
  * Number of workers, at most `threads`, for a run. `stepNs`: time of a step on one thread. More workers are not always
  * faster: all wait for each other at the end of a step, and each has to load the code of the run.
  */
-export function workersFor(stepNs: number, threads: number): number {
-  return stepNs < limits.sharedStepNs ? 1 : busyWorkers(stepNs, threads);
+export function chooseWorkerCount(stepNs: number, threads: number): number {
+  return stepNs < limits.sharedStepNs ? 1 : countBusyWorkers(stepNs, threads);
 }
 
 /**
  * Number of workers, at most `threads`, for a run of short steps. `stepNs`: time of a step on one thread. Returns 1
  * unless extra workers save more time than they take to start.
  */
-export function workersForShortSteps(
+export function chooseWorkersForShortSteps(
   { steps, stepNs }: Readonly<Record<'steps' | 'stepNs', number>>,
   threads: number,
 ): number {
-  const workers = busyWorkers(stepNs, threads);
+  const workers = countBusyWorkers(stepNs, threads);
   const savedNs = steps * (stepNs - stepNs / workers);
   return savedNs < limits.workerStartNs ? 1 : workers;
 }

@@ -1,14 +1,14 @@
 // The hosts that take part in a job, as one of them sees it. All run the same job, and exchange the values that
 // they have to agree on.
 import { SystemError } from './errors.ts';
-import { rangeOf, type Range } from './ranges.ts';
+import { splitRange, type Range } from './ranges.ts';
 
 /**
  * Restricts an `allGather` to one receiver or one sender.
  * `only`: rank of the only host that needs the bytes. All other hosts are sent the bytes in `others` instead.
  * `from`: rank of the only host whose bytes are needed. The loss of any other host is then ignored.
  */
-export type Receivers = {
+export type GatherOptions = {
   readonly only?: number;
   readonly others?: Uint8Array;
   readonly from?: number;
@@ -26,7 +26,11 @@ export type World = {
    * `bytes` may be detached, and this host's own entry may be empty.
    * @throws ERR_PEER_LOST when a host whose bytes are needed is gone.
    */
-  allGather(name: string, bytes: Uint8Array, receivers?: Receivers): Promise<readonly Uint8Array[]>;
+  allGather(
+    name: string,
+    bytes: Uint8Array,
+    options?: GatherOptions,
+  ): Promise<readonly Uint8Array[]>;
   /**
    * Reads `bytes` bytes at offset `from` of a file that only rank 0 has. Returns fewer only at the end of the file.
    * Rank 0 answers at any time, independent of its own job.
@@ -35,8 +39,7 @@ export type World = {
   readRemote(path: string, from: number, bytes: number): Promise<Uint8Array>;
 };
 
-/** The world of a single host. */
-export function soloWorld(threads: number): World {
+export function singleHostWorld(threads: number): World {
   return {
     rank: 0,
     size: 1,
@@ -46,27 +49,30 @@ export function soloWorld(threads: number): World {
   };
 }
 
-const leastPartitions = 16;
+const minPartitions = 16;
 
-/** Default number of partitions; every worker has at least one. `least`: smallest number that the model allows. */
-export function partitionsFor(
+/** Default number of partitions; every worker has at least one. `min`: smallest number that the model allows. */
+export function defaultPartitionCount(
   { threads, partitions }: Pick<World, 'threads' | 'partitions'>,
-  least = leastPartitions,
+  min = minPartitions,
 ): number {
-  return partitions ?? Math.max(least, workersOf(threads));
+  return partitions ?? Math.max(min, countWorkers(threads));
 }
 
-function workersOf(threads: readonly number[]): number {
+function countWorkers(threads: readonly number[]): number {
   return threads.reduce((sum, n) => sum + n, 0);
 }
 
 /** The partitions [first, last), out of `partitions`, that belong to the workers of host `rank`. */
-export function partitionsOf(
+export function hostPartitionRange(
   { threads }: Pick<World, 'threads'>,
   partitions: number,
   rank: number,
 ): Range {
-  const of = (worker: number) => rangeOf(partitions, workersOf(threads), worker);
-  const next = workersOf(threads.slice(0, rank + 1));
-  return { first: of(workersOf(threads.slice(0, rank))).first, last: of(next - 1).last };
+  const workerRange = (worker: number) => splitRange(partitions, countWorkers(threads), worker);
+  const next = countWorkers(threads.slice(0, rank + 1));
+  return {
+    first: workerRange(countWorkers(threads.slice(0, rank))).first,
+    last: workerRange(next - 1).last,
+  };
 }

@@ -14,42 +14,44 @@ export type DataFile = {
 };
 
 /** The regular files of a path, in an order that does not depend on the system. */
-async function* filesOf(path: string): AsyncGenerator<{ path: string; bytes: number }> {
-  const found = await stat(path);
-  if (found.isFile()) yield { path, bytes: found.size };
-  if (!found.isDirectory()) return;
-  for (const name of (await readdir(path)).sort()) yield* filesOf(join(path, name));
+async function* walkFiles(path: string): AsyncGenerator<{ path: string; bytes: number }> {
+  const stats = await stat(path);
+  if (stats.isFile()) yield { path, bytes: stats.size };
+  if (!stats.isDirectory()) return;
+  for (const name of (await readdir(path)).sort()) yield* walkFiles(join(path, name));
 }
 
-async function hashOf(path: string, signal: AbortSignal): Promise<string> {
+async function hashFile(path: string, signal: AbortSignal): Promise<string> {
   const hash = createHash('sha256');
   await pipeline(createReadStream(path), hash, { signal });
   return hash.digest('hex');
 }
 
 /** Computes the size and SHA-256 of `path`. For a folder, it hashes a list with each file's hash and name. */
-async function measure(path: string, signal: AbortSignal): Promise<DataFile> {
+async function fingerprint(path: string, signal: AbortSignal): Promise<DataFile> {
   let bytes = 0;
   const hashes: string[] = [];
-  for await (const file of filesOf(path)) {
+  for await (const file of walkFiles(path)) {
     bytes += file.bytes;
-    hashes.push(`${await hashOf(file.path, signal)} ${file.path.slice(path.length)}\n`);
+    hashes.push(`${await hashFile(file.path, signal)} ${file.path.slice(path.length)}\n`);
   }
   const [first] = hashes;
   if (first === undefined) return { path, bytes: null, sha256: null };
-  const alone = hashes.length === 1 && first.endsWith(' \n');
-  const sha256 = alone ? first.trim() : createHash('sha256').update(hashes.join('')).digest('hex');
+  const isSingleFile = hashes.length === 1 && first.endsWith(' \n');
+  const sha256 = isSingleFile
+    ? first.trim()
+    : createHash('sha256').update(hashes.join('')).digest('hex');
   return { path, bytes, sha256 };
 }
 
 /** Hashes the files one at a time, since the run needs the disk too. */
-export async function measureFiles(
+export async function fingerprintFiles(
   paths: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly DataFile[]> {
   const files: DataFile[] = [];
   for (const path of paths) {
-    files.push(await measure(path, signal).catch(() => ({ path, bytes: null, sha256: null })));
+    files.push(await fingerprint(path, signal).catch(() => ({ path, bytes: null, sha256: null })));
   }
   return files;
 }

@@ -2,7 +2,7 @@
 // (`SampleBlock.exact`). Metrics use these, and a training subtracts the labels' offset from them before it rounds.
 import type { Arena } from '../engine/memory/arena.ts';
 import type { SampleBlock, Samples } from '../engine/dataset/dataset.ts';
-import { sumOf } from '../base/lists.ts';
+import { sumBy } from '../base/lists.ts';
 
 /** The numeric labels of a block, without a copy. */
 export function viewLabels(
@@ -15,7 +15,7 @@ export function viewLabels(
 
 /** A copy of the numeric labels of this host's rows. */
 export function readExactLabels(arena: Arena, { blocks }: Pick<Samples, 'blocks'>): Float64Array {
-  const labels = new Float64Array(sumOf(blocks, ({ rows }) => rows));
+  const labels = new Float64Array(sumBy(blocks, ({ rows }) => rows));
   let row = 0;
   for (const block of blocks) {
     labels.set(viewLabels(arena, block), row);
@@ -25,8 +25,8 @@ export function readExactLabels(arena: Arena, { blocks }: Pick<Samples, 'blocks'
 }
 
 /** Copies labels into the arena as f64, and returns their address. */
-export function placeExactLabels(arena: Arena, labels: ArrayLike<number>): number {
-  const at = arena.allocate(labels.length * 8 + 16);
-  arena.f64.set(labels, at / 8);
-  return at;
+export function allocateExactLabels(arena: Arena, labels: ArrayLike<number>): number {
+  const address = arena.allocate(labels.length * 8 + 16);
+  arena.f64.set(labels, address / 8);
+  return address;
 }

@@ -1,25 +1,25 @@
 // Reports how a file is read, before a training: format, separators, names, and the use of each column.
 import { SystemError } from '../base/errors.ts';
-import { dayText } from '../base/day-text.ts';
+import { formatDay } from '../base/format-day.ts';
 import { probeFiles, parseFiles } from './load/files.ts';
-import { withSession, type Host, type Session } from './load/session.ts';
-import { imagesNamed, samplesIn, withTexts } from './load-samples.ts';
-import { plainRange, distinctNumbers, type ColumnFacts } from './table/facts.ts';
-import type { Judgement } from './table/judgement.ts';
-import { hasOneNumber } from './table/plan.ts';
-import { examine, type ExaminedTable } from './table/examine.ts';
-import { completePlacing } from './table/study.ts';
-import { reasonOf } from './table/reasons.ts';
-import { placeOf, type CellForm, type Reason } from '../engine/dataset/schema.ts';
+import { withSession, type LoadHost, type Session } from './load/session.ts';
+import { findListedImages, loadSamplesInSession, addDefaultTextColumn } from './load-samples.ts';
+import { plainRange, estimateDistinctNumbers, type ColumnStats } from './table/column-stats.ts';
+import type { ColumnType } from './table/column-type.ts';
+import { isConstantNumber } from './table/plan.ts';
+import { inferTable, type InferredTable } from './table/infer-types.ts';
+import { completeMapping } from './table/infer-schema.ts';
+import { describeDropReason } from './table/reasons.ts';
+import { toColumnRef, type CellFormat, type IgnoreReason } from '../engine/dataset/schema.ts';
 import type { CsvShape, Format, Probe } from './probe/shapes.ts';
 import type { SamplesOptions } from './load/sample-options.ts';
-import { someOf } from '../base/lists.ts';
-import { candidates, hasRoles } from './probe/roles.ts';
-import { hasIntegers, present } from './table/numbers.ts';
-import { labelDoubt } from './table/default-label.ts';
-import { cellDoubts, tallied, type Tallied } from './table/doubts.ts';
+import { formatTruncatedList } from '../base/lists.ts';
+import { findRoleCandidates, hasUserAndItem } from './probe/roles.ts';
+import { hasIntegers, countPresent } from './table/numbers.ts';
+import { warnOfGuessedLabel } from './table/default-label.ts';
+import { warnOfUnreadCells, sumTallies, type FeatureTally } from './table/warnings.ts';
 import { planRows } from './table/load.ts';
-import { alikeText } from './load/classes.ts';
+import { describeSimilarLabels } from './load/classes.ts';
 
 export type InspectedColumn = {
   readonly name: string;
@@ -60,7 +60,7 @@ export type Inspection = {
 };
 
 const COMMONEST = 4;
-const kinds: Readonly<Record<Judgement['kind'], string>> = {
+const kinds: Readonly<Record<ColumnType['kind'], string>> = {
   number: 'numbers',
   date: 'dates',
   truth: 'truth values',
@@ -71,23 +71,23 @@ const kinds: Readonly<Record<Judgement['kind'], string>> = {
   out: 'texts',
 };
 /** Hints on which option includes a column that was left out. */
-const remedies: Partial<Readonly<Record<Reason, string>>> = {
+const remedies: Partial<Readonly<Record<IgnoreReason, string>>> = {
   identifier: '; --numeric or --categorical takes it in',
   text: '; --text takes its words in',
 };
 
-function numberUse({ decimal, unit, times }: CellForm): string {
+function describeNumberUse({ decimal, unit, times }: CellFormat): string {
   if (times !== undefined) return 'hours';
   const measured = unit === undefined ? '' : ` in ${unit}`;
   return `a number${measured}${decimal === ',' ? ' with a decimal comma' : ''}`;
 }
 
-function useOf(column: ColumnFacts, judgement: Judgement): string {
-  const marks = hasOneNumber(column, judgement) ? ', which a second column marks' : '';
+function describeUse(column: ColumnStats, inferred: ColumnType): string {
+  const marks = isConstantNumber(column, inferred) ? ', which a second column marks' : '';
   const filled = column.missing > 0 ? `, missing cells become its mean${marks}` : '';
-  switch (judgement.kind) {
+  switch (inferred.kind) {
     case 'number':
-      return `${numberUse(judgement.form)}${filled}`;
+      return `${describeNumberUse(inferred.form)}${filled}`;
     case 'date':
       return `days since 1970${filled}`;
     case 'truth':
@@ -95,31 +95,31 @@ function useOf(column: ColumnFacts, judgement: Judgement): string {
     case 'words':
       return 'a column for each word';
     case 'numbers':
-      return `${judgement.count} numbers in each cell, a column for each`;
+      return `${inferred.count} numbers in each cell, a column for each`;
     case 'choices':
-      return `several choices in a cell, a column for each: ${judgement.choices.slice(0, COMMONEST).join(', ')}`;
+      return `several choices in a cell, a column for each: ${inferred.choices.slice(0, COMMONEST).join(', ')}`;
     case 'category': {
-      const count = (judgement.categories ?? []).length + (column.missing > 0 ? 1 : 0);
+      const count = (inferred.categories ?? []).length + (column.missing > 0 ? 1 : 0);
       return `${count} columns of 0 and 1${column.missing > 0 ? ', one for missing cells' : ''}`;
     }
     case 'out':
-      return `left out: ${reasonOf(column, judgement.why)}${remedies[judgement.why] ?? ''}`;
+      return `left out: ${describeDropReason(column, inferred.why)}${remedies[inferred.why] ?? ''}`;
   }
 }
 
 function inspectColumn(
-  column: ColumnFacts,
-  judgement: Judgement,
-  { isLabel, all, measured }: { isLabel: boolean; all: number; measured: Tallied | undefined },
+  column: ColumnStats,
+  inferred: ColumnType,
+  { isLabel, all, measured }: { isLabel: boolean; all: number; measured: FeatureTally | undefined },
 ): InspectedColumn {
   const { name, at, rows, numbers, texts, many, odd } = column;
-  const isDate = judgement.kind === 'date';
-  const isNumber = judgement.kind === 'number' || (!isDate && numbers > 0 && texts.size === 0);
+  const isDate = inferred.kind === 'date';
+  const isNumber = inferred.kind === 'number' || (!isDate && numbers > 0 && texts.size === 0);
   const missing = measured === undefined ? column.missing : all - measured.count;
   const { least, largest, sum } = measured ?? plainRange(column);
   const mean = sum / (measured?.count ?? numbers);
   const commonest = [...texts].sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1));
-  const kind = judgement.kind === 'out' && isNumber ? 'numbers' : kinds[judgement.kind];
+  const kind = inferred.kind === 'out' && isNumber ? 'numbers' : kinds[inferred.kind];
   const showTexts = !isNumber && !isDate && texts.size > 0;
   return {
     name,
@@ -131,12 +131,12 @@ function inspectColumn(
       ...(!many && { distinct: texts.size }),
       commonest: commonest.slice(0, COMMONEST).map(([text, cells]) => ({ text, cells })),
     }),
-    ...(isDate && measured && { dates: { first: dayText(least), last: dayText(largest) } }),
+    ...(isDate && measured && { dates: { first: formatDay(least), last: formatDay(largest) } }),
     ...(isDate && odd !== undefined && { sample: odd.text.split(/[",;\t|]/)[0] || odd.text }),
-    role: isLabel ? 'label' : judgement.kind === 'out' ? 'out' : 'feature',
+    role: isLabel ? 'label' : inferred.kind === 'out' ? 'out' : 'feature',
     use: isLabel
       ? 'the label: what is to be predicted; --label names another'
-      : useOf(column, judgement),
+      : describeUse(column, inferred),
   };
 }
 
@@ -150,88 +150,96 @@ const rowsMin = 100;
 /** Seconds from 1970 to 1990. */
 const firstTime = 631_152_000;
 
-const areWhole = (column: ColumnFacts): boolean =>
-  column.numbers === present(column) && column.missing === 0 && hasIntegers(column);
+const isIntegerColumn = (column: ColumnStats): boolean =>
+  column.numbers === countPresent(column) && column.missing === 0 && hasIntegers(column);
 
 /** True if a column looks like ids: integers from 0 or 1, with many distinct values that repeat across rows. */
-function areIds(column: ColumnFacts): boolean {
+function isIdColumn(column: ColumnStats): boolean {
   const { least, largest } = plainRange(column);
-  const isWide = distinctNumbers(column) > levelsMax && largest > levelsMax;
-  return areWhole(column) && (least === 0 || least === 1) && isWide && largest < column.rows;
+  const isWide = estimateDistinctNumbers(column) > levelsMax && largest > levelsMax;
+  return isIntegerColumn(column) && (least === 0 || least === 1) && isWide && largest < column.rows;
 }
 
 /**
  * True if a table looks like ratings, from which ordinary models learn little. With a header, the column names decide.
  * Without one, the columns must fit the usual order: user, item, rating, time.
  */
-export function areRatings(columns: readonly ColumnFacts[], isNamed: boolean): boolean {
+export function looksLikeRatings(columns: readonly ColumnStats[], isNamed: boolean): boolean {
   if (isNamed) {
     const names = columns.map(({ heading }) => heading);
-    const isRated = candidates('rating', names).best.length > 0;
-    return columns.length <= columnsMax && hasRoles(names) && isRated;
+    const isRated = findRoleCandidates('rating', names).best.length > 0;
+    return columns.length <= columnsMax && hasUserAndItem(names) && isRated;
   }
   const [user, item, rating, time, ...others] = columns;
   if (user === undefined || item === undefined || rating === undefined) return false;
-  const isScale = rating.numbers === rating.rows && distinctNumbers(rating) <= levelsMax;
-  const isTimed = time === undefined || (areWhole(time) && plainRange(time).least >= firstTime);
-  const areUsual = others.length === 0 && user.rows >= rowsMin && isScale && isTimed;
-  return areUsual && areIds(user) && areIds(item);
+  const isScale = rating.numbers === rating.rows && estimateDistinctNumbers(rating) <= levelsMax;
+  const isTimed =
+    time === undefined || (isIntegerColumn(time) && plainRange(time).least >= firstTime);
+  const fitsLayout = others.length === 0 && user.rows >= rowsMin && isScale && isTimed;
+  return fitsLayout && isIdColumn(user) && isIdColumn(item);
 }
 
 /** Reads the columns of numbers and dates as a training reads them; dates are days since 1970. */
-async function measure(
+async function measureColumns(
   session: Session,
   probe: Probe,
-  { profiled, columns, judged, habits, codes }: ExaminedTable,
+  { profiled, columns, judged: types, locale, codes }: InferredTable,
 ) {
-  const own = columns.flatMap((column) => {
-    const judgement = judged.get(column.at);
-    if (judgement?.kind !== 'number' && judgement?.kind !== 'date') return [];
-    return [{ kind: judgement.kind, ...placeOf(column), form: judgement.form }];
+  const numeric = columns.flatMap((column) => {
+    const inferred = types.get(column.at);
+    if (inferred?.kind !== 'number' && inferred?.kind !== 'date') return [];
+    return [{ kind: inferred.kind, ...toColumnRef(column), form: inferred.form }];
   });
-  const features = own.map((feature, to) => ({ feature: { ...feature, to }, field: feature.at }));
-  const { placing, oddRowDoubts: odd } = completePlacing(probe, profiled, {
+  const features = numeric.map((feature, to) => ({
+    feature: { ...feature, to },
+    field: feature.at,
+  }));
+  const { mapping, rowWarnings: odd } = completeMapping(probe, profiled, {
     features,
-    habits,
+    locale,
     codes,
   });
-  if (own.length === 0) return { rows: columns[0]?.rows ?? 0, cells: [], odd };
-  const stride = Math.ceil(own.length / 4) * 4;
-  const form = { columns: own.length, stride, labelled: false, gaps: 'fill' } as const;
-  const [plan] = await planRows(session, [probe], placing, form);
+  if (numeric.length === 0) return { rows: columns[0]?.rows ?? 0, cells: [], odd };
+  const stride = Math.ceil(numeric.length / 4) * 4;
+  const form = { columns: numeric.length, stride, labelled: false, gaps: 'fill' } as const;
+  const [plan] = await planRows(session, [probe], mapping, form);
   const parsed = await parseFiles(session, [{ ...plan!, measured: true }], 'shared');
-  return { rows: parsed.rows, cells: tallied(parsed, columns.length, placing), odd };
+  return { rows: parsed.rows, cells: sumTallies(parsed, columns.length, mapping), odd };
 }
 
 /** Inspects a table: the use of each column. */
 async function inspectTable(session: Session, probe: Probe, options: SamplesOptions) {
   const shape = probe.shape as CsvShape;
-  const examined = await examine(session, [probe], options, () => true);
-  const { columns, label, targets, judged, doubts } = examined;
-  const { rows, cells, odd } = await measure(session, probe, examined);
-  const measured = new Map(cells.map((own) => [own.feature.at, own]));
+  const examined = await inferTable(session, [probe], options, () => true);
+  const { columns, label, targets, judged: types, doubts } = examined;
+  const { rows, cells, odd } = await measureColumns(session, probe, examined);
+  const measured = new Map(cells.map((stats) => [stats.feature.at, stats]));
   const isGuessed = options.label === undefined || options.label === 'last';
-  const isPassed = columns.some(({ at, missing, rows }) => at > (label?.at ?? 0) && missing < rows);
-  const notLast = isPassed && { notLast: true as const };
-  const guess = label && labelDoubt(probe, { name: label.name, isGuessed, ...notLast });
-  const alike = label && !label.many ? alikeText([...label.texts.keys()]) : undefined;
+  const hasLaterColumn = columns.some(
+    ({ at, missing, rows }) => at > (label?.at ?? 0) && missing < rows,
+  );
+  const notLast = hasLaterColumn && { notLast: true as const };
+  const labelWarning =
+    label && warnOfGuessedLabel(probe, { name: label.name, isGuessed, ...notLast });
+  const similarWarning =
+    label && !label.many ? describeSimilarLabels([...label.texts.keys()]) : undefined;
   return {
     rows,
     names: shape.hasHeader,
-    ...(areRatings(columns, shape.hasHeader) && { ratings: true as const }),
+    ...(looksLikeRatings(columns, shape.hasHeader) && { ratings: true as const }),
     facts: [],
     doubts: [
-      ...(guess ?? []),
+      ...(labelWarning ?? []),
       ...doubts,
       ...odd,
-      ...cellDoubts(cells, {}),
-      ...(alike === undefined ? [] : [alike]),
+      ...warnOfUnreadCells(cells, {}),
+      ...(similarWarning === undefined ? [] : [similarWarning]),
     ],
     delimiter: String.fromCharCode(shape.delimiter),
     columns: columns.map((column) => {
-      const judgement = judged.get(column.at) ?? { kind: 'out', why: 'asked' };
+      const inferred = types.get(column.at) ?? { kind: 'out', why: 'asked' };
       const isLabel = column.at === label?.at || targets.includes(column.at);
-      return inspectColumn(column, judgement, {
+      return inspectColumn(column, inferred, {
         isLabel,
         all: rows,
         measured: measured.get(column.at),
@@ -242,16 +250,16 @@ async function inspectTable(session: Session, probe: Probe, options: SamplesOpti
 
 /** Inspects any other format. */
 async function inspectSamples(session: Session, path: string, options: SamplesOptions) {
-  const samples = await samplesIn(session, [path], options);
+  const samples = await loadSamplesInSession(session, [path], options);
   const { rows, columns, nonzeros, classes, base, image } = samples;
-  const some = someOf(classes, 8);
+  const classList = formatTruncatedList(classes, 8);
   const sizes = [
     `${columns} columns, the first is number ${base}`,
     `${nonzeros} entries, ${(nonzeros / rows).toFixed(1)} a row`,
   ];
   const facts = [
     ...(image ? [] : sizes),
-    `${classes.length} labels: ${some}`,
+    `${classes.length} labels: ${classList}`,
     ...(samples.notes ?? []),
   ];
   return { rows, facts, doubts: samples.warnings };
@@ -261,24 +269,24 @@ async function inspectSamples(session: Session, path: string, options: SamplesOp
 export function inspectFile(
   path: string,
   options: SamplesOptions,
-  host: Host,
+  host: LoadHost,
 ): Promise<Inspection> {
-  const { format: asked, delimiter, header } = options;
+  const { format: requested, delimiter, header } = options;
   return withSession(host, options, async (session) => {
-    const ask = { purpose: 'samples', format: asked, delimiter, header } as const;
-    const [probe] = await probeFiles(session, [path], ask);
+    const request = { purpose: 'samples', format: requested, delimiter, header } as const;
+    const [probe] = await probeFiles(session, [path], request);
     if (probe.format === 'idx' || probe.format === 'mtx') {
       const rule = `${path} is ${probe.format}: its data and its labels are two files`;
       throw new SystemError('ERR_DATA', `${rule}; perpetuum train reads them together`);
     }
-    const named = probe.format === 'csv' && (await imagesNamed(session, [path], options));
+    const named = probe.format === 'csv' && (await findListedImages(session, [path], options));
     const format = named ? 'images' : probe.format;
     // Inspecting an image needs no class.
     const unlabelled = probe.format === 'images' && { labels: 'none' as const };
-    const found =
+    const details =
       format === 'csv'
-        ? await inspectTable(session, probe, withTexts(options, probe))
+        ? await inspectTable(session, probe, addDefaultTextColumn(options, probe))
         : await inspectSamples(session, path, { ...options, ...unlabelled });
-    return { path, format, was: [...session.texts.of(path).was], ...found };
+    return { path, format, was: [...session.texts.of(path).was], ...details };
   });
 }

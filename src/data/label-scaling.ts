@@ -3,7 +3,7 @@
 //
 //   scale    half the interquartile range; for losses with a log link, the median of the positive labels
 //   offset   a round number near the median, if the labels lie so far from 0 that 32 bits would lose their differences
-import { joined } from '../base/joined.ts';
+import { concatArrays } from '../base/concat.ts';
 import { sortWeighted } from '../base/weighted-quantile.ts';
 import type { Arena } from '../engine/memory/arena.ts';
 import type { LabelScaling, Samples } from '../engine/dataset/dataset.ts';
@@ -53,7 +53,7 @@ export async function sampleLabels(
     const hosts = await gather(new Uint8Array(Float64Array.from(local).buffer));
     // A copy is aligned.
     const parts = hosts.map((bytes) => new Float64Array(Uint8Array.from(bytes).buffer));
-    return joined(parts, Float64Array);
+    return concatArrays(parts, Float64Array);
   };
   return {
     labels: await gatherNumbers(labels),

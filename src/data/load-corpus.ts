@@ -2,23 +2,23 @@
 import { statSync } from 'node:fs';
 import { SystemError } from '../base/errors.ts';
 import { loadBags } from './corpus/bags.ts';
-import { documentColumns, hasCounts } from './corpus/columns.ts';
-import { excerptsOf } from './corpus/excerpts.ts';
+import { findDocumentColumns, hasCounts } from './corpus/columns.ts';
+import { readExcerpts } from './corpus/excerpts.ts';
 import { loadTexts } from './corpus/texts.ts';
 import type { Corpus } from '../engine/dataset/dataset.ts';
-import { imageName } from './images/header.ts';
-import { gatherTexts, TEXTS } from './open/look.ts';
-import { classFolder } from './open/parts.ts';
-import { isFolder, namedFiles, type NamedFile } from './open/paths.ts';
-import { isPipe } from './open/pipe.ts';
+import { imageNamePattern } from './images/header.ts';
+import { combineTexts, TEXT_FOLDER } from './convert/detect-format.ts';
+import { findClassFolder } from './convert/splits.ts';
+import { isFolder, expandPaths, type NamedFile } from './convert/paths.ts';
+import { isPipe } from './convert/pipe.ts';
 import { extendClasses } from './load/classes.ts';
-import { freeBytes } from '../engine/dataset/spill/places.ts';
+import { resetSpillFile } from '../engine/dataset/spill/locations.ts';
 import { probeFiles, requireFormat } from './load/files.ts';
-import { withSession, type Host, type Session } from './load/session.ts';
+import { withSession, type LoadHost, type Session } from './load/session.ts';
 import type { CsvShape, Format, Probes } from './probe/shapes.ts';
 import type { CorpusOptions } from './corpus/options.ts';
-import { finish, type LoadedCorpus } from './corpus/blocks.ts';
-import { sumOf } from '../base/lists.ts';
+import { finishCorpus, type LoadedCorpus } from './corpus/blocks.ts';
+import { sumBy } from '../base/lists.ts';
 import type { Preprocessing } from './preprocessing.ts';
 
 export type { LoadedCorpus } from './corpus/blocks.ts';
@@ -41,82 +41,84 @@ const FORMATS: readonly Format[] = ['bow', 'lda-c', 'libsvm', 'mtx', 'text', 'cs
 export async function loadCorpus(
   paths: readonly string[],
   options: CorpusOptions,
-  host: Host,
+  host: LoadHost,
 ): Promise<LoadedCorpus> {
   const { format, spill } = options;
   if (format !== undefined) requireFormat(format, FORMATS, 'corpora');
   return withSession(host, options, async (session) => {
-    if (spill === undefined) return read(session, paths, options);
-    return read(await session.spilling(spill.directory), paths, options);
+    if (spill === undefined) return readCorpus(session, paths, options);
+    return readCorpus(await session.spillTo(spill.directory), paths, options);
   });
 }
 
 /** Each file's folder, as the class of its document. Undefined if the folders do not stand for classes. */
-function foldersOf(
+function listClassFolders(
   files: readonly NamedFile[],
   { folderClasses = false, like }: CorpusOptions,
 ): readonly string[] | undefined {
-  const folders = files.flatMap(({ name, folder }) => (folder && classFolder(name)) ?? []);
+  const folders = files.flatMap(({ name, folder }) => (folder && findClassFolder(name)) ?? []);
   const areClasses = new Set(folders).size > 1 || like?.classes !== undefined;
   return folderClasses && areClasses && folders.length === files.length ? folders : undefined;
 }
 
 /** Combines text files into a table, with one file per document. */
-async function gatherFiles(
+async function combineTextFiles(
   session: Session,
   paths: readonly string[],
   options: CorpusOptions,
 ): Promise<readonly string[]> {
   const [first = ''] = paths;
-  const all = await namedFiles(paths, session.files.homeOf);
-  const isPicture = ({ folder, name }: NamedFile) => folder !== undefined && imageName.test(name);
-  const files = all.filter((file) => !isPicture(file));
-  const left = all.filter(isPicture).map(({ name }) => name);
+  const all = await expandPaths(paths, session.files.originalPath);
+  const isImageFile = ({ folder, name }: NamedFile) =>
+    folder !== undefined && imageNamePattern.test(name);
+  const files = all.filter((file) => !isImageFile(file));
+  const skipped = all.filter(isImageFile).map(({ name }) => name);
   if (files.length === 0) {
-    const found = left.length > 0 ? 'images' : 'none';
-    throw new SystemError('ERR_DATA', `${first}: the folder has no files of text; found ${found}`);
+    const actual = skipped.length > 0 ? 'images' : 'none';
+    throw new SystemError('ERR_DATA', `${first}: the folder has no files of text; found ${actual}`);
   }
   if (options.documents === 'lines') return files.map(({ path }) => path);
-  const folders = foldersOf(files, options);
+  const folders = listClassFolders(files, options);
   const names = folders === undefined ? ['name'] : ['name', 'label'];
   const texts = files.map(({ path, name }, i) => {
     return { path, cells: folders === undefined ? [name] : [name, folders[i]] };
   });
-  await gatherTexts(session, first, { names, files: texts, left });
+  await combineTexts(session, first, { names, files: texts, skipped });
   return [first];
 }
 
 /** The input files, with one document per line, and whether they hold word counts instead of text. */
-type Input = { readonly areCounts: boolean; readonly probes: Probes };
+type CorpusInput = { readonly areCounts: boolean; readonly probes: Probes };
 
-async function inputOf(
+async function probeCorpus(
   session: Session,
   paths: readonly string[],
   options: CorpusOptions,
-): Promise<Input> {
+): Promise<CorpusInput> {
   const { delimiter, header, textColumn, like, documents } = options;
   const format = textColumn === undefined ? options.format : 'csv';
   // Rank 0 decides for all hosts whether each file is one document. If so, it combines the files into a table.
-  const lines = await session.byFirst(async () => {
-    if (paths.length === 0 || session.texts.of(paths[0]!).was.has(TEXTS)) return paths.slice(0, 1);
+  const lines = await session.broadcast(async () => {
+    if (paths.length === 0 || session.texts.of(paths[0]!).was.has(TEXT_FOLDER))
+      return paths.slice(0, 1);
     const folders = await Promise.all(
       paths.filter((path) => !session.given.has(path)).map(isFolder),
     );
     const areFiles = folders.includes(true) || documents === 'files';
-    return areFiles ? gatherFiles(session, paths, options) : paths;
+    return areFiles ? combineTextFiles(session, paths, options) : paths;
   });
   // When predicting, every line is read, including lines below the table.
-  const ask = {
+  const request = {
     format,
     delimiter,
     header,
     everyLine: like !== undefined && options.extend !== true,
   };
-  const probes = await probeFiles(session, lines, { ...ask, purpose: 'corpus' });
+  const probes = await probeFiles(session, lines, { ...request, purpose: 'corpus' });
   const [first] = probes;
   requireFormat(first.format, FORMATS, 'corpora');
   if (first.format === 'text' && probes.length > 1 && documents === undefined) {
-    return inputOf(session, paths, { ...options, documents: 'files' });
+    return probeCorpus(session, paths, { ...options, documents: 'files' });
   }
   const isText = first.format === 'text' || (first.format === 'csv' && !hasCounts(first, options));
   return { areCounts: !isText, probes };
@@ -127,34 +129,38 @@ const areSets = (classes: readonly string[]): boolean =>
   classes.some((text) => text.includes(',')) &&
   classes.every((text) => /^[^\s,]+(,[^\s,]+)*$/.test(text));
 
-function labelColumnOf(input: Input, options: CorpusOptions): Pick<Corpus, 'labelColumn'> {
+function describeLabelColumn(
+  input: CorpusInput,
+  options: CorpusOptions,
+): Pick<Corpus, 'labelColumn'> {
   const [probe] = input.probes;
   if (probe.format !== 'csv' || probe.isTexts === true) return {};
   const { names, fields: columns } = probe.shape as CsvShape;
-  const { labelField: at } = documentColumns(probe, options);
+  const { labelField: at } = findDocumentColumns(probe, options);
   return at < 0 ? {} : { labelColumn: { name: names[at] ?? '', at, columns } };
 }
 
-/** Reads the batch of a warm start on its own terms, and appends its new words and classes to the saved ones. */
+/** Reads the batch of a warm start independently, and appends its new words and classes to the saved ones. */
 async function extendCorpus(
   session: Session,
   paths: readonly string[],
-  { like, ...given }: CorpusOptions,
+  { like, ...baseOptions }: CorpusOptions,
 ): Promise<Preprocessing<'corpus'>> {
   const saved = like!;
   const { arena, spill } = session;
-  const input = await inputOf(session, paths, { ...given, like });
+  const input = await probeCorpus(session, paths, { ...baseOptions, like });
   const [probe] = input.probes;
-  const at = probe.format === 'csv' ? documentColumns(probe, { ...given, like }).labelField : -1;
+  const at =
+    probe.format === 'csv' ? findDocumentColumns(probe, { ...baseOptions, like }).labelField : -1;
   const options = {
-    ...given,
+    ...baseOptions,
     phrases: false,
     ...(at >= 0 && saved.labelColumn && { label: String(at) }),
   };
   const mark = arena.mark();
   const batch = await (input.areCounts ? loadBags : loadTexts)(session, input.probes, options);
   arena.release(mark);
-  if (spill !== undefined) freeBytes(spill);
+  if (spill !== undefined) resetSpillFile(spill);
   const classes = extendClasses(saved.classes ?? [], batch.classes);
   if (saved.vocabulary.length === 0) {
     return {
@@ -167,29 +173,31 @@ async function extendCorpus(
   return { ...saved, classes, vocabulary, words: vocabulary.length };
 }
 
-async function read(
+async function readCorpus(
   session: Session,
   paths: readonly string[],
-  given: CorpusOptions,
+  baseOptions: CorpusOptions,
 ): Promise<LoadedCorpus> {
   const known =
-    given.like && given.extend === true ? await extendCorpus(session, paths, given) : given.like;
+    baseOptions.like && baseOptions.extend === true
+      ? await extendCorpus(session, paths, baseOptions)
+      : baseOptions.like;
   const { classes: _, ...withoutClasses } = known ?? ({} as Preprocessing<'corpus'>);
-  const options = { ...given, like: known?.sets ? withoutClasses : known };
-  const input = await inputOf(session, paths, options);
+  const options = { ...baseOptions, like: known?.sets ? withoutClasses : known };
+  const input = await probeCorpus(session, paths, options);
   if (input.areCounts && options.phrases === true) {
     const rule = '--phrases needs texts: counts do not say which words stand side by side';
     throw new SystemError('ERR_CONFIG', `${paths[0]}: ${rule}`);
   }
-  session.expect(sumOf(input.probes, ({ bytes }) => bytes));
+  session.setTotalBytes(sumBy(input.probes, ({ bytes }) => bytes));
   const load = input.areCounts ? loadBags : loadTexts;
   const raw = await load(session, input.probes, options);
   const corpus = {
-    ...(await finish(session, input.probes[0], raw)),
-    ...labelColumnOf(input, options),
+    ...(await finishCorpus(session, input.probes[0], raw)),
+    ...describeLabelColumn(input, options),
   };
   const hasSets = known === undefined ? areSets(corpus.classes) : known.sets === true;
-  return given.several === true && hasSets ? { ...corpus, sets: true } : corpus;
+  return baseOptions.several === true && hasSets ? { ...corpus, sets: true } : corpus;
 }
 
 /**
@@ -200,15 +208,15 @@ export function loadExcerpts(
   paths: readonly string[],
   options: CorpusOptions,
   documents: readonly number[],
-  host: Omit<Host, 'world'>,
+  host: Omit<LoadHost, 'world'>,
 ): Promise<ReadonlyMap<number, string>> {
   return withSession(host, options, async (session) => {
     if (paths.some((path) => isPipe(path, statSync(path, { throwIfNoEntry: false })))) {
       return new Map();
     }
-    const { areCounts, probes } = await inputOf(session, paths, options);
+    const { areCounts, probes } = await probeCorpus(session, paths, options);
     if (areCounts) return new Map();
     const ascending = documents.toSorted((a, b) => a - b);
-    return excerptsOf(session, probes, ascending, options);
+    return readExcerpts(session, probes, ascending, options);
   });
 }

@@ -1,27 +1,32 @@
 // Ratings from files: triples `user item rating`, or a Matrix Market coordinate matrix. Every host reads all ratings:
 // a host can tell which ratings it needs only after counting the ratings of each user and item.
 import type { RatingNames, Ratings } from '../engine/dataset/dataset.ts';
-import { leastOf, mostOf, sumOf } from '../base/lists.ts';
+import { minBy, maxBy, sumBy } from '../base/lists.ts';
 import { extendRatings } from './load/extend-ids.ts';
 import { probeFiles, requireFormat, requireRows } from './load/files.ts';
-import { houseRows, isDecided } from './load/housing.ts';
-import { entriesOf } from './load/ids.ts';
-import { readIntegers, readNamed, spanOf, unknownIdWarnings } from './load/rating-ids.ts';
+import { applySpillPolicy, maySpill } from './load/spill-policy.ts';
+import { countIdEntries } from './load/ids.ts';
+import {
+  readIntegerIds,
+  readTextIds,
+  computeIdRange,
+  unknownIdWarnings,
+} from './load/rating-ids.ts';
 import type { RatingsOptions } from './load/rating-options.ts';
 import {
-  haveIntegers,
-  integerPlan,
-  isOfPairs,
-  namedPlans,
+  hasIntegerIds,
+  createIntegerIdPlan,
+  isPairsFile,
+  createTextIdPlans,
   type Side,
 } from './load/rating-plans.ts';
-import { withSession, type Host, type Session } from './load/session.ts';
-import { completed } from './load/shares.ts';
-import { mergedNotes, type Way } from './pairs.ts';
-import { spanMax } from './probe/ratings.ts';
-import { timesFrom } from './probe/roles.ts';
+import { withSession, type LoadHost, type Session } from './load/session.ts';
+import { describeSpillFile } from './load/shares.ts';
+import { describeMerge, type MergeMode } from './merge-pairs.ts';
+import { maxIdSpan } from './probe/ratings.ts';
+import { MIN_TIMESTAMP } from './probe/roles.ts';
 import type { Format, RatingsShape, Probes } from './probe/shapes.ts';
-import { freeBytes } from '../engine/dataset/spill/places.ts';
+import { resetSpillFile } from '../engine/dataset/spill/locations.ts';
 
 export type LoadedRatings = Ratings & {
   readonly format: Format;
@@ -39,7 +44,7 @@ function columnNames({ names, columns: { user, item, rating } }: RatingsShape): 
 /** Frees the memory and the spill space of an abandoned attempt to read the files. */
 function discard({ arena, spill }: Session, mark: number): void {
   arena.release(mark);
-  if (spill !== undefined) freeBytes(spill);
+  if (spill !== undefined) resetSpillFile(spill);
 }
 
 /** All ratings of the files. `timed`: with their times. */
@@ -51,18 +56,18 @@ async function readAll(
 ): Promise<LoadedRatings> {
   const { arena, spill } = session;
   const mark = arena.mark();
-  const mayBeIntegers = !timed && haveIntegers(probes, options);
-  const integers = mayBeIntegers ? await readIntegers(session, probes, options) : undefined;
+  const mayBeIntegers = !timed && hasIntegerIds(probes, options);
+  const integers = mayBeIntegers ? await readIntegerIds(session, probes, options) : undefined;
   if (integers === undefined) discard(session, mark);
   const { parsed, skipped, user, item } =
-    integers ?? (await readNamed(session, probes, options, timed));
+    integers ?? (await readTextIds(session, probes, options, timed));
   const { pieces, rows: count } = parsed;
   const [{ format, shape, path }] = probes;
-  const minimum = leastOf(pieces, (piece) => piece.minimum);
+  const minimum = minBy(pieces, (piece) => piece.minimum);
   const warnings = new Set(
     probes.flatMap((p) => (p.shape?.kind === 'ratings' ? p.shape.notes : [])),
   );
-  if (minimum >= timesFrom && shape?.kind === 'ratings') {
+  if (minimum >= MIN_TIMESTAMP && shape?.kind === 'ratings') {
     warnings.add(
       `${path}: ratings of ${minimum} and more look like times; --rating names a column`,
     );
@@ -78,73 +83,84 @@ async function readAll(
     ...(user.texts && { userIds: user.texts }),
     ...(item.texts && { itemIds: item.texts }),
     ...(shape?.kind === 'ratings' && { columns: columnNames(shape) }),
-    mean: sumOf(pieces, ({ sum }) => sum) / count,
+    mean: sumBy(pieces, ({ sum }) => sum) / count,
     minimum,
-    maximum: mostOf(pieces, ({ maximum }) => maximum),
+    maximum: maxBy(pieces, ({ maximum }) => maximum),
     blocks: pieces.map(({ rows, target, index, value, x: time }) => {
       return { count: rows, user: target, item: index, value, ...(time !== 0 && { time }) };
     }),
-    ...(spill && { spill: { ...completed(spill), arrayBytes: spill.arrayBytes ?? 0 } }),
+    ...(spill && { spill: { ...describeSpillFile(spill), arrayBytes: spill.arrayBytes ?? 0 } }),
     notes: [],
     warnings: [...warnings, ...skipped, ...(await unknownIdWarnings(session, parsed, options))],
   };
 }
 
 /**
- * Reads ratings, and merges repeated (user, item) pairs by `way`. If `way` is undefined and a pair repeats, the files
+ * Reads ratings, and merges repeated (user, item) pairs by `mergeMode`. If `mergeMode` is undefined and a pair repeats, the files
  * are read again with their times, and the latest rating counts.
  */
 async function readMerged(
   session: Session,
   probes: Probes,
   options: RatingsOptions,
-  way?: Way,
+  mergeMode?: MergeMode,
 ): Promise<LoadedRatings> {
   const { arena, spill, control } = session;
   const beforeReading = arena.mark();
-  const data = await readAll(session, probes, options, way === 'latest');
+  const data = await readAll(session, probes, options, mergeMode === 'latest');
   const beforeMerging = arena.mark();
-  const paired = await session.ask({ kind: 'pairs', control, data, way, room: spill?.room });
+  const paired = await session.ask({
+    kind: 'pairs',
+    control,
+    data,
+    mode: mergeMode,
+    capacity: spill?.budgetBytes,
+  });
   arena.release(beforeMerging);
   if (paired === 'refused') {
     discard(session, beforeReading);
     return readMerged(session, probes, options, 'latest');
   }
   const { seen, merged } = paired;
-  if (merged === undefined || way === undefined) return { ...data, seen };
+  if (merged === undefined || mergeMode === undefined) return { ...data, seen };
   const { repeated: _r, returned: _, ...ratings } = merged;
   requireRows(ratings.count, probes[0].path);
-  return { ...data, ...ratings, seen, notes: mergedNotes(merged, way) };
+  return { ...data, ...ratings, seen, notes: describeMerge(merged, mergeMode) };
 }
 
 /**
- * Returns the session to read the ratings in: one that spills to a file, if `housing` asks for it. The numbers of
+ * Returns the session to read the ratings in: one that spills to a file, if `spillPolicy` asks for it. The numbers of
  * ratings, users and items are estimated from a few chunks.
  */
-async function houseRatings(
+async function planRatingSpill(
   session: Session,
   probes: Probes,
   options: RatingsOptions,
   areEvents: boolean,
 ) {
-  if (!isDecided(probes, options.housing)) return session;
+  if (!maySpill(probes, options.spillPolicy)) return session;
   const mark = session.arena.mark();
   const named =
-    !haveIntegers(probes, options) && (await namedPlans(session, probes, options, false));
-  const plans = named ? named.plans : probes.map((probe) => integerPlan(probe, options));
-  const housed = await houseRows(session, plans, options.housing, ({ pieces, rows: count }) => {
-    const sizeOf = (side: Side) => {
-      if (named) return entriesOf(session, named.tables[side]);
-      // If the range of the ids is too wide, they are numbered like texts, and their count is not known yet.
-      const { size } = spanOf(pieces, side);
-      return size > 0 && size <= spanMax(count) ? size : 1;
-    };
-    const unmeasured = { userBase: 0, itemBase: 0, mean: 0, minimum: 0, maximum: 0 };
-    const sides = { users: sizeOf('user'), items: sizeOf('item') };
-    return { kind: 'ratings', count, ...sides, ...unmeasured, areEvents };
-  });
+    !hasIntegerIds(probes, options) && (await createTextIdPlans(session, probes, options, false));
+  const plans = named ? named.plans : probes.map((probe) => createIntegerIdPlan(probe, options));
+  const loadSession = await applySpillPolicy(
+    session,
+    plans,
+    options.spillPolicy,
+    ({ pieces, rows: count }) => {
+      const estimateIdCount = (side: Side) => {
+        if (named) return countIdEntries(session, named.tables[side]);
+        // If the range of the ids is too wide, they are numbered like texts, and their count is not known yet.
+        const { size } = computeIdRange(pieces, side);
+        return size > 0 && size <= maxIdSpan(count) ? size : 1;
+      };
+      const unmeasured = { userBase: 0, itemBase: 0, mean: 0, minimum: 0, maximum: 0 };
+      const sides = { users: estimateIdCount('user'), items: estimateIdCount('item') };
+      return { kind: 'ratings', count, ...sides, ...unmeasured, areEvents };
+    },
+  );
   session.arena.release(mark);
-  return housed;
+  return loadSession;
 }
 
 /**
@@ -163,7 +179,7 @@ async function houseRatings(
 export async function loadRatings(
   paths: readonly string[],
   options: RatingsOptions,
-  host: Host,
+  host: LoadHost,
 ): Promise<LoadedRatings> {
   const { like, extend } = options;
   if (like === undefined || extend !== true) return readFiles(paths, options, host, like?.columns);
@@ -171,30 +187,30 @@ export async function loadRatings(
   return extendRatings(host.arena, batch, like);
 }
 
-/** `usual`: the columns that the training data was read from. */
+/** `trainedColumns`: the columns that the training data was read from. */
 async function readFiles(
   paths: readonly string[],
   options: RatingsOptions,
-  host: Host,
-  usual: RatingNames | undefined,
+  host: LoadHost,
+  trainedColumns: RatingNames | undefined,
 ): Promise<LoadedRatings> {
   const { delimiter, header, columns: roles, repeated, unknown } = options;
   // Accept the format csv as an alias: ratings are read as a table by default.
   const format = options.format === 'csv' ? 'ratings' : options.format;
   if (format !== undefined) requireFormat(format, ['ratings', 'mtx'], 'ratings');
-  const hints = { roles, unknown, counts: repeated === 'sum', usual };
-  const ask = { purpose: 'ratings', format, delimiter, header, ...hints } as const;
+  const hints = { roles, unknown, counts: repeated === 'sum', usual: trainedColumns };
+  const request = { purpose: 'ratings', format, delimiter, header, ...hints } as const;
   return withSession(host, options, async (session) => {
-    const probes = await probeFiles(session, paths, ask);
+    const probes = await probeFiles(session, paths, request);
     requireFormat(probes[0].format, ['ratings', 'mtx'], 'ratings');
-    session.expect(sumOf(probes, ({ bytes }) => bytes));
+    session.setTotalBytes(sumBy(probes, ({ bytes }) => bytes));
     // Lines without a rating are events: the rating of a pair is its number of lines.
-    const areEvents = options.values === 'optional' && probes.every(isOfPairs);
-    const housed = await houseRatings(session, probes, options, areEvents);
-    if (areEvents) return { ...(await readMerged(housed, probes, options, 'sum')), areEvents };
-    if (repeated === undefined) return readAll(housed, probes, options);
-    if (repeated === 'sum') return readMerged(housed, probes, options, 'sum');
+    const areEvents = options.values === 'optional' && probes.every(isPairsFile);
+    const loadSession = await planRatingSpill(session, probes, options, areEvents);
+    if (areEvents) return { ...(await readMerged(loadSession, probes, options, 'sum')), areEvents };
+    if (repeated === undefined) return readAll(loadSession, probes, options);
+    if (repeated === 'sum') return readMerged(loadSession, probes, options, 'sum');
     const hasTimes = probes.every(({ shape }) => shape?.kind === 'ratings' && shape.time >= 0);
-    return readMerged(housed, probes, options, hasTimes ? undefined : 'mean');
+    return readMerged(loadSession, probes, options, hasTimes ? undefined : 'mean');
   });
 }

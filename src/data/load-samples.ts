@@ -4,37 +4,45 @@
 //   pool:        head      parse kernels                                      renumber, widen
 import { attempt } from '../base/attempt.ts';
 import { SystemError } from '../base/errors.ts';
-import { headOf } from '../base/files/bytes.ts';
-import { listedImages, type ListedImage } from './images/table.ts';
+import { readFirstBytes } from '../base/files/bytes.ts';
+import { readImageList, type ListedImage } from './images/table.ts';
 import { probeFiles, requireFormat } from './load/files.ts';
-import { withSession, type Host, type Session } from './load/session.ts';
-import { textColumn } from './open/parts.ts';
-import { cellName, mapColumns, ownColumns, type Schema } from '../engine/dataset/schema.ts';
+import { withSession, type LoadHost, type Session } from './load/session.ts';
+import { textColumn } from './convert/splits.ts';
+import {
+  sourceColumnName,
+  mapColumns,
+  uniqueBySourceColumn,
+  type Schema,
+} from '../engine/dataset/schema.ts';
 import type { Format, Probe } from './probe/shapes.ts';
 import type { SamplesOptions, LoadedSamples } from './load/sample-options.ts';
 import type { IdxArrays } from './tasks.ts';
-import { sumOf } from '../base/lists.ts';
+import { sumBy } from '../base/lists.ts';
 import { clearWeightColumn } from '../engine/dataset/rows/columns.ts';
-import { tellIdle } from './open/look.ts';
+import { warnOfNoEffect } from './convert/detect-format.ts';
 import { checkOffsetFormat, findLostDigits, subtractsOffsets } from './load/rounded-formats.ts';
 import { listOffsets } from './offsets/saved.ts';
 
-export type { Host, Watch } from './load/session.ts';
+export type { LoadHost, LoadOptions } from './load/session.ts';
 
 const FORMATS: readonly Format[] = ['libsvm', 'csv', 'mtx', 'idx', 'images'];
 
 /** The column names expected in the header of a later file. */
-function namesOf({ features, leftOut, label }: Schema): string[] {
-  const own = ownColumns(features).map((feature) => ({ ...feature, name: cellName(feature) }));
-  const all = [...own, ...leftOut, ...(label === null ? [] : [label])];
+function listExpectedNames({ features, leftOut, label }: Schema): string[] {
+  const sourceColumns = uniqueBySourceColumn(features).map((feature) => ({
+    ...feature,
+    name: sourceColumnName(feature),
+  }));
+  const all = [...sourceColumns, ...leftOut, ...(label === null ? [] : [label])];
   return all.map(({ name, heading = name }) => heading).filter((heading) => heading !== '');
 }
 
 /** Valid column counts of a later file: as in the training data, without the label, or without unused columns. */
-function widthsOf({ fields, features, label }: Schema): number[] {
-  const own = ownColumns(features);
-  const needed = own.filter(({ aside }) => aside !== true).length;
-  return [fields, ...(label === null ? [] : [fields - 1]), own.length, needed];
+function listValidWidths({ fields, features, label }: Schema): number[] {
+  const sourceColumns = uniqueBySourceColumn(features);
+  const needed = sourceColumns.filter(({ aside }) => aside !== true).length;
+  return [fields, ...(label === null ? [] : [fields - 1]), sourceColumns.length, needed];
 }
 
 /** Groups are a column of a table, or the qid of libsvm. @throws ERR_CONFIG */
@@ -53,12 +61,12 @@ const HEAD_BYTES = 256;
 /** True if a file is a NumPy array with one number per row, judging by the shape in its header. */
 function isVector(path: string): boolean {
   // Errors are ignored here: the loader reports folders and unreadable files later.
-  const text = attempt(() => headOf(path, HEAD_BYTES).toString('latin1')) ?? '';
+  const text = attempt(() => readFirstBytes(path, HEAD_BYTES).toString('latin1')) ?? '';
   return text.startsWith('\x93NUMPY') && /'shape': *\(\d+, *(1,?)?\)/.test(text);
 }
 
 /** Decides which NumPy arrays are converted to idx. As with idx, a second file may hold the labels. */
-async function arraysIn(
+async function chooseIdxArrays(
   { files }: Session,
   paths: readonly string[],
   { format = 'idx', like }: SamplesOptions,
@@ -67,31 +75,31 @@ async function arraysIn(
   const isTable = like?.schema !== undefined || like?.columnOffsets !== undefined;
   if (like !== undefined && !isTable) return 'all';
   const [data = '', labels = ''] = paths;
-  const hasLabels = paths.length === 2 && isVector(await files.fetched(labels, HEAD_BYTES));
+  const hasLabels = paths.length === 2 && isVector(await files.fetchFile(labels, HEAD_BYTES));
   if (!hasLabels) return isTable ? undefined : 'images';
   if (isTable) return 'tables';
   // idx has 32-bit floats: columns that need an offset must stay a table.
-  const { hasFarColumn } = await import('./open/tables/far-array.ts');
-  return hasFarColumn(await files.fetched(data)) ? 'tables' : 'all';
+  const { hasFarColumn } = await import('./convert/tables/far-array.ts');
+  return hasFarColumn(await files.fetchFile(data)) ? 'tables' : 'all';
 }
 
 /** Image files listed in a table; undefined for other data. Only rank 0 reads the table; other ranks get []. */
-export async function imagesNamed(
-  { world, talk, given, tell }: Session,
+export async function findListedImages(
+  { world, comm, given, notify }: Session,
   paths: readonly string[],
   options: SamplesOptions,
 ): Promise<readonly ListedImage[] | undefined> {
   const { format = 'images', group, like } = options;
   const isTable = like !== undefined && like.image === undefined;
   if (format !== 'images' || group !== undefined || isTable || given.size > 0) return undefined;
-  const doubt = (text: string) => tell({ text, doubt: true });
-  const own = world.rank === 0 ? await listedImages(paths, options, doubt) : undefined;
-  const [found = false] = await talk.exchange(own !== undefined);
-  return found ? (own ?? []) : undefined;
+  const warn = (text: string) => notify({ text, doubt: true });
+  const listed = world.rank === 0 ? await readImageList(paths, options, warn) : undefined;
+  const [isImageList = false] = await comm.allGather(listed !== undefined);
+  return isImageList ? (listed ?? []) : undefined;
 }
 
 /** Adds a default --text for a folder of texts or a file of labelled texts, so that users need not name the column. */
-export function withTexts(options: SamplesOptions, { isTexts }: Probe): SamplesOptions {
+export function addDefaultTextColumn(options: SamplesOptions, { isTexts }: Probe): SamplesOptions {
   const { like, table } = options;
   return isTexts === true && like === undefined
     ? { ...options, table: { text: [textColumn], ...table } }
@@ -99,19 +107,27 @@ export function withTexts(options: SamplesOptions, { isTexts }: Probe): SamplesO
 }
 
 /** @throws ERR_CONFIG if storage on disk was requested for a format whose rows are always in memory */
-function checkHousing({ path }: Pick<Probe, 'path'>, format: Format, { housing }: SamplesOptions) {
-  if (housing?.option === undefined || format === 'libsvm' || format === 'csv') return;
-  const rule = `${housing.option} is for tables and libsvm`;
+function checkSpillSupported(
+  { path }: Pick<Probe, 'path'>,
+  format: Format,
+  { spillPolicy }: SamplesOptions,
+) {
+  if (spillPolicy?.option === undefined || format === 'libsvm' || format === 'csv') return;
+  const rule = `${spillPolicy.option} is for tables and libsvm`;
   throw new SystemError('ERR_CONFIG', `${rule}, ${path} is ${format}: leave it out`);
 }
 
 /** Warns about column or image options that have no effect on this format. */
-function tellOthers(session: Session, { path, format }: Probe, options: SamplesOptions): void {
+function warnOfUnusedOptions(
+  session: Session,
+  { path, format }: Probe,
+  options: SamplesOptions,
+): void {
   const { table: { joinCase: _, ...table } = {}, label, imageSize } = options;
   const columns = { ...table, label: label === 'last' ? undefined : label };
   if (format !== 'csv')
-    tellIdle(session, path, columns, `columns are in tables, this is ${format}`);
-  if (format !== 'images') tellIdle(session, path, { imageSize }, `this is ${format}`);
+    warnOfNoEffect(session, path, columns, `columns are in tables, this is ${format}`);
+  if (format !== 'images') warnOfNoEffect(session, path, { imageSize }, `this is ${format}`);
 }
 
 /** The loader of each format except images. Its code is imported on first use. */
@@ -122,11 +138,11 @@ const loaders = {
   idx: async () => (await import('./load/idx-samples.ts')).loadIdx,
 };
 
-const loadImages = async (...given: Parameters<typeof import('./images/load.ts').loadImages>) =>
-  (await import('./images/load.ts')).loadImages(...given);
+const loadImages = async (...args: Parameters<typeof import('./images/load.ts').loadImages>) =>
+  (await import('./images/load.ts')).loadImages(...args);
 
 /** Loads samples within an open session. */
-export async function samplesIn(
+export async function loadSamplesInSession(
   session: Session,
   paths: readonly string[],
   options: SamplesOptions,
@@ -156,9 +172,9 @@ function clearSavedWeights({ arena }: Session, samples: LoadedSamples, options: 
   if (extend !== true || like?.weightColumn === undefined) {
     return clearWeightColumn(arena, samples, like);
   }
-  const places =
+  const columnMap =
     like.schema && samples.schema && mapColumns(like.schema, samples.schema, like.columns);
-  const moved = { weightColumn: places?.[like.weightColumn] ?? like.weightColumn };
+  const moved = { weightColumn: columnMap?.[like.weightColumn] ?? like.weightColumn };
   return clearWeightColumn(arena, { ...samples, ...moved }, moved);
 }
 
@@ -167,12 +183,12 @@ async function readSamples(
   paths: readonly string[],
   options: SamplesOptions,
 ): Promise<LoadedSamples> {
-  const { format, delimiter, header, like, compared = false, tableAlone = compared } = options;
+  const { format, delimiter, header, like, compared = false, dropsFooter = compared } = options;
   const schema = like?.schema;
   if (format !== undefined) requireFormat(format, FORMATS, 'samples');
-  const named = await imagesNamed(session, paths, options);
+  const named = await findListedImages(session, paths, options);
   if (named !== undefined) {
-    checkHousing({ path: paths[0] ?? '' }, 'images', options);
+    checkSpillSupported({ path: paths[0] ?? '' }, 'images', options);
     return loadImages(session, paths, { ...options, named });
   }
   const probes = await probeFiles(session, paths, {
@@ -180,22 +196,22 @@ async function readSamples(
     format,
     delimiter,
     header,
-    arrays: await arraysIn(session, paths, options),
-    everyLine: like !== undefined && !tableAlone,
-    names: schema?.named === true ? namesOf(schema) : undefined,
+    arrays: await chooseIdxArrays(session, paths, options),
+    everyLine: like !== undefined && !dropsFooter,
+    names: schema?.named === true ? listExpectedNames(schema) : undefined,
     isUnnamed: schema?.named === false,
-    columns: schema && widthsOf(schema),
+    columns: schema && listValidWidths(schema),
   });
   const [first] = probes;
   requireFormat(first.format, FORMATS, 'samples');
-  session.expect(sumOf(probes, ({ bytes }) => bytes));
+  session.setTotalBytes(sumBy(probes, ({ bytes }) => bytes));
   checkGroup(first, options);
-  checkHousing(first, first.format, options);
+  checkSpillSupported(first, first.format, options);
   checkOffsetFormat(first, options);
-  tellOthers(session, first, options);
+  warnOfUnusedOptions(session, first, options);
   if (first.format === 'images') return loadImages(session, paths, options);
   const load = await loaders[first.format as keyof typeof loaders]();
-  const complete = withTexts(options, first);
+  const complete = addDefaultTextColumn(options, first);
   const samples =
     options.rowColumns === undefined || (compared && options.extend !== true)
       ? await clearSavedWeights(session, await load(session, probes, complete), options)
@@ -224,7 +240,7 @@ async function readSamples(
 export function loadSamples(
   paths: readonly string[],
   options: SamplesOptions,
-  host: Host,
+  host: LoadHost,
 ): Promise<LoadedSamples> {
-  return withSession(host, options, (session) => samplesIn(session, paths, options));
+  return withSession(host, options, (session) => loadSamplesInSession(session, paths, options));
 }

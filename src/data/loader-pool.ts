@@ -1,12 +1,12 @@
 // The pool of loader threads. It uses piscina, since its tasks are one-shot (parse a chunk, renumber blocks). Threads
-// share the host's memory; a task and its answer are small plain data. If a host's own workers are enough,
-// helper-pool.ts replaces this pool, and no further thread has to start.
+// share the host's memory; a task and its result are small plain data. If a host's own workers are enough,
+// worker-loader-pool.ts replaces this pool, and no further thread has to start.
 import { Piscina } from 'piscina';
 import { assert } from '../base/assert.ts';
 import { limits } from '../base/limits.ts';
 import type { Arena } from '../engine/memory/arena.ts';
 import type { LoaderData } from './parse/thread.ts';
-import type { Failure, LoaderTask, ResultOf } from './tasks.ts';
+import type { TaskFailure, LoaderTask, TaskResult } from './tasks.ts';
 
 export type LoaderPoolOptions = {
   /** The arena that the loader threads read into. They use its end as scratch memory until the pool closes. */
@@ -23,8 +23,8 @@ export type LoaderPoolOptions = {
 export type LoaderPool = {
   readonly threads: number;
   readonly chunkBytes: number;
-  /** Queues a task; an error is part of the answer. */
-  run<T extends LoaderTask>(task: T): Promise<ResultOf<T> | Failure>;
+  /** Queues a task; an error is part of the result. */
+  run<T extends LoaderTask>(task: T): Promise<TaskResult<T> | TaskFailure>;
   /** Ends the threads; loads in progress fail. */
   close(): Promise<void>;
 };
@@ -41,13 +41,13 @@ export function createLoaderPool(options: LoaderPoolOptions): LoaderPool {
   assert(chunkBytes >= 1 && chunkBytes <= limits.chunkBytes, 'scratch holds a chunk');
   arena.reserveScratch(threads);
   const claimed = new SharedArrayBuffer(4);
-  const own: LoaderData = { memory, module, layout, threads, claimed };
+  const loaderData: LoaderData = { memory, module, layout, threads, claimed };
   const piscina = new Piscina<LoaderTask, never>({
     filename: new URL('./loader-actor.cjs', import.meta.url).href,
     name: 'runTask',
     minThreads: threads,
     maxThreads: threads,
-    workerData: { ...own, ...(meters && { metering: meters.metering }) },
+    workerData: { ...loaderData, ...(meters && { metering: meters.metering }) },
     // A thread that blocks between its tasks cannot answer requests for its meter.
     ...(meters && { atomics: 'disabled' }),
   });

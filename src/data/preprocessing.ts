@@ -31,20 +31,20 @@ type Variants = {
 export type Preprocessing<Kind extends Dataset['kind']> = Variants[Kind];
 
 type WithFacts = { readonly facts: Readonly<Record<string, unknown>> };
-type PlacedTensor = {
+type ResidentTensor = {
   readonly name: string;
   readonly shape: readonly number[];
   readonly at: number;
 };
 
 /** What is needed of a saved model. The text ids of ratings are tensors, which must be in the host's memory. */
-type Saved = {
+type SavedModelParts = {
   readonly samples: WithFacts;
   readonly corpus: WithFacts;
-  readonly ratings: WithFacts & { readonly tensors: readonly PlacedTensor[] };
+  readonly ratings: WithFacts & { readonly tensors: readonly ResidentTensor[] };
 };
 
-function extractIds({ facts, tensors }: Saved['ratings']): Variants['ratings'] {
+function extractIds({ facts, tensors }: SavedModelParts['ratings']): Variants['ratings'] {
   const { users, items, userBase, itemBase, columns } = facts as unknown as Ratings;
   const findIds = (name: 'userIds' | 'itemIds') => {
     const ids = tensors.find((tensor) => tensor.name === name);
@@ -54,7 +54,7 @@ function extractIds({ facts, tensors }: Saved['ratings']): Variants['ratings'] {
   return { users, items, userBase, itemBase, ...(columns && { columns }), ...texts };
 }
 
-/** The place of the weight column. Earlier releases marked it only in the schema, as a number that files may lack. */
+/** The index of the weight column. Earlier releases marked it only in the schema, as a number that files may lack. */
 export function findWeightColumn(facts: WithFacts['facts']) {
   const { schema, exposure } = facts as Pick<Samples, 'schema'> & { readonly exposure?: number };
   const [target] = (facts['targets'] ?? []) as readonly WithFacts[];
@@ -65,7 +65,9 @@ export function findWeightColumn(facts: WithFacts['facts']) {
   return (facts['weightColumn'] as number | undefined) ?? column?.to;
 }
 
-const extractors: { readonly [Kind in keyof Saved]: (saved: Saved[Kind]) => Variants[Kind] } = {
+const extractors: {
+  readonly [Kind in keyof SavedModelParts]: (saved: SavedModelParts[Kind]) => Variants[Kind];
+} = {
   samples: ({ facts }) =>
     ({
       ...facts,
@@ -80,5 +82,5 @@ const extractors: { readonly [Kind in keyof Saved]: (saved: Saved[Kind]) => Vari
 /** The preprocessing that a model was saved with. */
 export const extractPreprocessing = <Kind extends Dataset['kind']>(
   kind: Kind,
-  saved: Saved[Kind],
+  saved: SavedModelParts[Kind],
 ): Preprocessing<Kind> => extractors[kind](saved);

@@ -3,7 +3,7 @@
 //
 //   main                                      loader thread
 //   probe    path                  ------>    what the file is, where its data begins
-//   open     a wrapped file        ------>    what was in it, in a file of this process's own, which is probed next
+//   open     a wrapped file        ------>    what was in it, in a temporary file, which is probed next
 //   parse    chunk k of a file     ------>    blocks in the arena, or the first violation in it
 //   images   rows of an idx file   ------>    a block in the arena
 //   measure  files of images       ------>    their sizes
@@ -17,16 +17,16 @@
 //
 // All tasks and their results are listed first. Their types follow in the same order.
 import type { Range } from '../base/ranges.ts';
-import type { Rules } from './parse/rules.ts';
-import type { FileForm, Probe, MtxShape } from './probe/shapes.ts';
+import type { ParseRules } from './parse/rules.ts';
+import type { FileFormatOptions, Probe, MtxShape } from './probe/shapes.ts';
 import type { ErrorCode } from '../base/errors.ts';
 import type { ImageShape, RatingNames, SampleBlock } from '../engine/dataset/dataset.ts';
 import type { Violation } from './parse/codes.ts';
-import type { SpillFile } from '../engine/dataset/spill/places.ts';
+import type { SpillFile } from '../engine/dataset/spill/locations.ts';
 import type { ByteSource } from '../base/files/bytes.ts';
-import type { Packing } from '../base/packings.ts';
+import type { PackedFormat } from '../base/packed-formats.ts';
 import type { NamedArguments, KernelName } from '../engine/memory/signatures.ts';
-import type { Paired, Pairs } from './pairs.ts';
+import type { MergeResult, MergeOptions } from './merge-pairs.ts';
 import { readerArguments } from '../engine/memory/reader-arguments.ts';
 
 export type LoaderTask =
@@ -49,7 +49,7 @@ type Results = {
     | { readonly kind: 'probe'; readonly probe: Probe }
     /** A file that an `open` task must unwrap before it can be parsed. */
     | ({ readonly kind: 'wrapped' } & Wrapped);
-  readonly open: Opened;
+  readonly open: ConversionResult;
   readonly parse: ParseResult;
   /** Offset of the rows; 0 if the file ends before them. */
   readonly images: number;
@@ -63,24 +63,24 @@ type Results = {
   readonly ids: { readonly table: number; readonly entries: number };
   /** Return values of the steps; 0 for a step that returns nothing. */
   readonly steps: readonly number[];
-  readonly pairs: Paired | 'refused';
+  readonly pairs: MergeResult | 'refused';
   readonly rows: readonly Readonly<Record<'rows' | 'first' | 'nonzeros' | 'rowStart', number>>[];
 };
 
 /** An error without a line and column: an unreadable file, full memory. */
-export type Failure = {
+export type TaskFailure = {
   readonly kind: 'failure';
   readonly code: ErrorCode;
   readonly message: string;
   readonly stack?: string;
 };
 
-export type ResultOf<T extends LoaderTask> = Results[T['kind']];
-export type LoaderResult = Results[LoaderTask['kind']] | Failure;
+export type TaskResult<T extends LoaderTask> = Results[T['kind']];
+export type LoaderResult = Results[LoaderTask['kind']] | TaskFailure;
 
 /** Indices of the flags in a load's control block, which its tasks get as `control`. */
 export const controlCell = {
-  /** 1: stop, the result is not wanted any more. */
+  /** 1: stop, the result is not needed any more. */
   cancel: 0,
   /** 1: a value that does not fit u8 was seen, so dense blocks are f32 from now on. */
   wide: 1,
@@ -97,14 +97,14 @@ export const CONTROL_BYTES = 16;
 export type IdxArrays = 'images' | 'all' | 'tables';
 
 /** Finds the format of a file from its first bytes. The optional fields are hints from options and training data. */
-export type ProbeTask = FileForm & {
+export type ProbeTask = FileFormatOptions & {
   readonly kind: 'probe';
   readonly path: string;
   /** Where the file is on disk, if not at `path`. */
   readonly place?: string | undefined;
   /** In-memory text that a program passes instead of a file. */
   readonly text?: SharedArrayBuffer | undefined;
-  /** Bit flags for what is already known about the text (open/oddities.ts). */
+  /** Bit flags for what is already known about the text (convert/text-flags.ts). */
   readonly known?: number | undefined;
   /** True if every line must become a row, including lines below a table. */
   readonly everyLine?: boolean | undefined;
@@ -130,14 +130,14 @@ export type ProbeTask = FileForm & {
 
 /** The format that a file must be unwrapped from before parsing. Detected by its first bytes, never by its name. */
 export type Wrapping =
-  /** Text with oddities (oddities.ts), or in an encoding that was named. */
+  /** Text with anomalies (text-flags.ts), or in an encoding that was named. */
   | 'text'
   | 'utf-16le'
   | 'utf-16be'
   | 'utf-32le'
   | 'utf-32be'
   | 'gzip'
-  | Packing
+  | PackedFormat
   | 'json'
   | 'arff'
   | 'npy'
@@ -163,7 +163,7 @@ export type Wrapped = {
 };
 
 /** The user's options for opening files. */
-export type Opening = {
+export type OpenOptions = {
   /** Encoding of text that is not UTF-8; detected when absent. */
   readonly encoding?: string | undefined;
   /** Name or number, from 1, of the sheet of a workbook; the first one when absent. */
@@ -172,7 +172,7 @@ export type Opening = {
 
 /** Unwraps a file into another one that parsers can read. */
 export type OpenTask = Wrapped &
-  Opening & {
+  OpenOptions & {
     readonly kind: 'open';
     readonly arrays?: IdxArrays | undefined;
     /** What the file is read as: samples, ratings or a corpus. */
@@ -186,20 +186,20 @@ export type OpenTask = Wrapped &
   };
 
 /** A guess that is reported to the user. `doubt` is true if another guess would have been plausible. */
-export type Note = { readonly text: string; readonly doubt: boolean };
+export type LoadNote = { readonly text: string; readonly doubt: boolean };
 
 /** The result of an `open` task: the bytes of another file, plain text, or a table as comma-separated values. */
-export type Opened = {
+export type ConversionResult = {
   readonly content: 'bytes' | 'text' | 'table';
   /** For a table: true if its first line has the names of the columns. */
   readonly names?: boolean;
   /** Original format of the file, for messages: `bzip2`, `windows-1252`. */
   readonly was: string;
-  readonly notes: readonly Note[];
+  readonly notes: readonly LoadNote[];
 };
 
 /** The part of a file that has its data, which is read in chunks. */
-export type Source = {
+export type ChunkSource = {
   readonly path: string;
   /** In-memory text that a program passes instead of a file. */
   readonly text?: SharedArrayBuffer | undefined;
@@ -211,7 +211,7 @@ export type Source = {
   /** Number of parts in which a chunk is read, one after the other. */
   readonly parts?: number;
   readonly control: SharedArrayBuffer;
-  /** One i32 of flags for oddities: features of the text that parsers cannot read (open/oddities.ts). */
+  /** One i32 of flags for anomalies: features of the text that parsers cannot read (convert/text-flags.ts). */
   readonly odd?: SharedArrayBuffer;
 };
 
@@ -248,10 +248,10 @@ export type Sink =
 /** Parses one chunk of a file. */
 export type ParseTask = {
   readonly kind: 'parse';
-  readonly source: Source;
+  readonly source: ChunkSource;
   /** Number of the chunk. */
   readonly chunk: number;
-  readonly rules: Rules;
+  readonly rules: ParseRules;
   readonly sink: Sink;
   /** Blocks to keep, by their numbers among the task's blocks; all when absent. */
   readonly keep?: Range;
@@ -266,11 +266,11 @@ export type ParseTask = {
  */
 export type BlockLabels = { readonly texts: string; readonly places: Int32Array };
 
-export function labelTexts({ texts, places }: BlockLabels): string[] {
+export function splitLabelTexts({ texts, places }: BlockLabels): string[] {
   return places.length === 0 ? [] : texts.split('\n');
 }
 
-/** Column statistics of one chunk (table/records.ts), and its distinct texts. */
+/** Column statistics of one chunk (table/column-stats.ts), and its distinct texts. */
 export type ChunkProfile = {
   readonly facts: Uint8Array;
   /** Distinct texts, one per line. `places` has each text's column, and its count in that column. */
@@ -296,9 +296,9 @@ export type Tallies = {
 };
 
 /** One parsed block. Ratings use target for users, index for items, value for ratings and x for times. */
-export type Piece = SampleBlock & {
+export type ParsedBlock = SampleBlock & {
   /** False: its values were not kept, and its offsets are 0. */
-  readonly kept: boolean;
+  readonly isStored: boolean;
   readonly storage: 'u8' | 'f32' | 'csr' | 'triples';
   readonly labels: BlockLabels;
   readonly lowest: number;
@@ -313,7 +313,7 @@ export type Piece = SampleBlock & {
   readonly dates: number;
   /** For samples: the group name of each row, one per line. */
   readonly groups: string;
-  /** For a table: facts about its columns, or the outcome of reading their cells. */
+  /** For a table: statistics of its columns, or the outcome of reading their cells. */
   readonly profile?: ChunkProfile;
   readonly tallies?: Tallies;
 };
@@ -331,7 +331,7 @@ export type ParseResult = {
   readonly notes: number;
   /** Every value is an integer in 0..255. */
   readonly bytesOnly: boolean;
-  readonly pieces: readonly Piece[];
+  readonly pieces: readonly ParsedBlock[];
   /** Ratings: the first of the lines that were left out. */
   readonly left?: Violation;
   readonly violation?: Violation;
@@ -340,7 +340,7 @@ export type ParseResult = {
 /** Reads some rows of an idx file. */
 export type ImagesTask = {
   readonly kind: 'images';
-  readonly source: Source;
+  readonly source: ChunkSource;
   readonly floats: boolean;
   readonly rowBytes: number;
   /** Bytes from one row to the next. */
@@ -411,14 +411,14 @@ export type IdsTask = {
   readonly complete: boolean;
 };
 
-/** Kernels that can be called directly as a `Step`: all reader kernels except the line parsers. */
+/** Kernels that can be called directly as a `KernelStep`: all reader kernels except the line parsers. */
 type StepKernel = Exclude<
   keyof typeof readerArguments,
   `parse_${string}` | 'table_profile' | 'table_words' | 'table_encode'
 >;
 
 /** One kernel call over blocks that are already in the arena, with named arguments. `sums` makes several calls. */
-export type Step =
+export type KernelStep =
   | { [K in StepKernel]: { readonly op: K } & NamedArguments<K> }[StepKernel]
   /** Computes the column sums of dense blocks, into `stride` × f64. `blocks` is a flat list of (rows, x) pairs. */
   | ({ readonly op: 'sums'; readonly blocks: readonly number[] } & Readonly<
@@ -428,13 +428,16 @@ export type Step =
 export type StepsTask = {
   readonly kind: 'steps';
   readonly control: SharedArrayBuffer;
-  readonly steps: readonly Step[];
-  /** The file that may hold the rows' values: see ../engine/dataset/spill/places.ts. */
+  readonly steps: readonly KernelStep[];
+  /** The file that may hold the rows' values: see ../engine/dataset/spill/locations.ts. */
   readonly spill?: SpillFile | undefined;
 };
 
 /** Merges repeated ratings of the same user and item into one. */
-export type PairsTask = Pairs & { readonly kind: 'pairs'; readonly control: SharedArrayBuffer };
+export type PairsTask = MergeOptions & {
+  readonly kind: 'pairs';
+  readonly control: SharedArrayBuffer;
+};
 
 /** Splits sparse rows into blocks by their entry counts, and replaces each row's count by its write cursor. */
 export type RowsTask = {

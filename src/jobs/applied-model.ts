@@ -1,15 +1,15 @@
 // Loads a saved model into a host, for jobs that apply it to data: predict, evaluate, explain, recommend, topics.
 import { unreachable } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
-import { soloWorld } from '../base/world.ts';
+import { singleHostWorld } from '../base/world.ts';
 import type { Dataset } from '../engine/dataset/dataset.ts';
 import type { Session, TrainedModel } from '../models/core/model.ts';
-import type { ReadsRows } from '../models/store/saved.ts';
-import { unusedWith } from '../models/core/unused.ts';
+import type { OnDiskSelector } from '../models/store/saved.ts';
+import { listUnusedForSavedModel } from '../models/core/unused.ts';
 import { loadModels, type AnyModel } from '../models/registry.ts';
 import type { JobHost } from '../engine/supervisor/host.ts';
-import { openSession, withHost } from './housing.ts';
-import { readCorpus, readRatings, readSamples, withLoaders, type Reading } from './input.ts';
+import { createSession, withHost } from './job-host.ts';
+import { readCorpus, readRatings, readSamples, withLoaders, type ReadContext } from './input.ts';
 import type { JobHooks, PredictJob } from './job.ts';
 import { openModel } from './saved-model.ts';
 import { extractPreprocessing } from '../data/preprocessing.ts';
@@ -24,31 +24,31 @@ export const withModel = <T>(
   { modelDirectory, threads, typed = [] }: Pick<PredictJob, 'modelDirectory' | 'threads' | 'typed'>,
   hooks: JobHooks,
   use: (applied: AppliedModel) => Promise<T>,
-  readsRows?: ReadsRows,
+  readsRows?: OnDiskSelector,
 ): Promise<T> =>
   withHost({ threads, makeHost: hooks.makeHost }, async (host) => {
     const opened = await openModel(modelDirectory, host.arena, readsRows);
-    const session = openSession(host, hooks, soloWorld(threads));
-    unusedWith(opened.model, typed).forEach(session.warn);
+    const session = createSession(host, hooks, singleHostWorld(threads));
+    listUnusedForSavedModel(opened.model, typed).forEach(session.warn);
     return use({ ...opened, host, session });
   });
 
-/** The error for a model that a command does not support. `can` tests for support. `other`: advice to append. */
-export async function notAble(
+/** The error for a model that a command does not support. `advice` is appended to the message. */
+export async function unsupportedModelError(
   directory: string,
   { model }: TrainedModel,
-  can: (model: AnyModel) => boolean,
-  other = '',
+  supports: (model: AnyModel) => boolean,
+  advice = '',
 ): Promise<SystemError> {
-  const able = (await loadModels()).filter(can).map(({ name }) => name);
-  const rule = `${directory} must hold a model of ${able.join(' or ')}, got ${model}`;
-  return new SystemError('ERR_CONFIG', rule + other);
+  const supported = (await loadModels()).filter(supports).map(({ name }) => name);
+  const rule = `${directory} must hold a model of ${supported.join(' or ')}, got ${model}`;
+  return new SystemError('ERR_CONFIG', rule + advice);
 }
 
 /** Reads data with the classes and columns of the model's training data. */
-export function readAs(
+export function readForModel(
   kind: Dataset['kind'],
-  reading: Reading,
+  reading: ReadContext,
   { paths, trained }: { readonly paths: readonly string[]; readonly trained: TrainedModel },
 ): Promise<Dataset> {
   switch (kind) {
@@ -63,14 +63,14 @@ export function readAs(
   }
 }
 
-/** Like `readAs`, but starts loader threads just for these files. */
-export const readFiles = (
-  reading: Omit<Reading, 'pool'>,
+/** Like `readForModel`, but starts loader threads just for these files. */
+export const readFilesForModel = (
+  reading: Omit<ReadContext, 'pool'>,
   paths: readonly string[],
   { model, trained }: Pick<AppliedModel, 'model' | 'trained'>,
 ): Promise<Dataset> =>
   withLoaders(
     reading.host,
-    (pool) => readAs(model.input, { ...reading, pool }, { paths, trained }),
+    (pool) => readForModel(model.input, { ...reading, pool }, { paths, trained }),
     paths,
   );

@@ -1,51 +1,51 @@
 // `train auto`: picks the model that suits the data best, and continues the job as if it had been requested.
 import type { Choice, Chooser } from '../models/auto/model.ts';
 import type { Model, TrainRequest } from '../models/core/model.ts';
-import { defaultsOf, type ModelOptions } from '../models/core/options.ts';
+import { listDefaults, type ModelOptions } from '../models/core/options.ts';
 import type { Samples } from '../engine/dataset/dataset.ts';
-import { openSession } from './housing.ts';
+import { createSession } from './job-host.ts';
 import type { TrainJob } from './job.ts';
-import { readFor, type Read } from './reading.ts';
-import type { Loaded } from './train-result.ts';
+import { readTrainingData, type TrainingData } from './training-data.ts';
+import type { LoadedTraining } from './train-result.ts';
 
 /** The job as if `model` had been asked for. */
-const jobWith = (job: TrainJob, { name, options }: Model<Samples>, given: ModelOptions) =>
-  ({ ...job, model: name, options: { ...defaultsOf(options), ...given } }) as TrainJob;
+const retargetJob = (job: TrainJob, { name, options }: Model<Samples>, overrides: ModelOptions) =>
+  ({ ...job, model: name, options: { ...listDefaults(options), ...overrides } }) as TrainJob;
 
 /** `request`: the part of the training request that is the same for all models. */
-export async function withChoice(
+export async function selectBestModel(
   { choose }: Chooser,
-  loaded: Omit<Loaded, 'model'>,
+  loaded: Omit<LoadedTraining, 'model'>,
   request: TrainRequest<Samples>,
-): Promise<Loaded> {
+): Promise<LoadedTraining> {
   const { job, host, world, hooks, allHooks } = loaded;
-  allHooks.onEndable?.((by) => host.endEarly?.(by));
+  allHooks.onCanEndEarly?.((by) => host.endEarly?.(by));
   const { task = 'auto', weights } = job.options;
-  let coded: Promise<Read> | undefined;
+  let coded: Promise<TrainingData> | undefined;
   /**
    * Reads the table again for tree models, which take categories and missing cells as they are. All other models
    * share `loaded`.
    */
-  const readAs = (model: Model<Samples>): Promise<Read> | Read => {
+  const readForModel = (model: Model<Samples>): Promise<TrainingData> | TrainingData => {
     if (model.coded !== true || request.data.schema === undefined) return loaded;
     const quiet = { ...hooks, onEvent: () => undefined };
-    const own = {
-      job: jobWith(job, model, { task, ...(weights !== undefined && { weights }) }),
+    const context = {
+      job: retargetJob(job, model, { task, ...(weights !== undefined && { weights }) }),
       hooks: quiet,
       world,
     };
-    return (coded ??= readFor(host, model, own));
+    return (coded ??= readTrainingData(host, model, context));
   };
-  const chosen: Choice = await choose(openSession(host, hooks, world), {
+  const chosen: Choice = await choose(createSession(host, hooks, world), {
     ...request,
-    rowsFor: async (model) => (await readAs(model)).data as Samples,
+    rowsFor: async (model) => (await readForModel(model)).data as Samples,
   });
   const { model, options, data } = chosen;
   return {
     ...loaded,
-    ...(await readAs(model)),
+    ...(await readForModel(model)),
     data,
-    job: jobWith(job, model, options),
+    job: retargetJob(job, model, options),
     model,
     chosen,
   };

@@ -1,15 +1,19 @@
 // The explain job: explains a saved model, or its prediction for a row.
 import { SystemError } from '../base/errors.ts';
 import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
-import { modelIn, targetsIn } from '../models/core/targets.ts';
+import { selectTarget, listTargetNames } from '../models/core/targets.ts';
 import { explainModel } from '../models/explain/explain.ts';
 import type { Explanation } from '../models/explain/explanation.ts';
-import { readFiles, withModel, type AppliedModel } from './applied-model.ts';
+import { readFilesForModel, withModel, type AppliedModel } from './applied-model.ts';
 import type { ExplainJob, JobDone, JobHooks } from './job.ts';
-import { termsOf } from './reading.ts';
+import { selectTableOptions } from './training-data.ts';
 
 /** The error for a model of texts or ratings: it points to `topics` or `recommend`. */
-function otherCommand(directory: string, name: string, input: Exclude<Dataset['kind'], 'samples'>) {
+function wrongCommandError(
+  directory: string,
+  name: string,
+  input: Exclude<Dataset['kind'], 'samples'>,
+) {
   const command = { corpus: 'topics', ratings: 'recommend' }[input];
   const rule = `${directory} holds ${name}, which has no columns to explain`;
   return new SystemError('ERR_CONFIG', `${rule}: use perpetuum ${command} ${directory}`);
@@ -18,22 +22,29 @@ function otherCommand(directory: string, name: string, input: Exclude<Dataset['k
 /** Explains a model that is already loaded. @throws ERR_CONFIG, and the errors of `explainModel` */
 export async function explainTrained(
   { host, session, model, trained: saved }: Omit<AppliedModel, 'card' | 'sealed'>,
-  { modelDirectory, data: paths, ask, input: given }: Omit<ExplainJob, 'command' | 'threads'>,
+  {
+    modelDirectory,
+    data: paths,
+    ask,
+    input: inputOptions,
+  }: Omit<ExplainJob, 'command' | 'threads'>,
   hooks: JobHooks,
 ): Promise<Explanation> {
-  const isOne = targetsIn(saved.facts) === undefined;
+  const isSingleTarget = listTargetNames(saved.facts) === undefined;
   // With several targets, the label names the one to explain.
-  const trained = isOne ? saved : modelIn(saved, given.label).trained;
-  if (model.input !== 'samples') throw otherCommand(modelDirectory, trained.model, model.input);
+  const trained = isSingleTarget ? saved : selectTarget(saved, inputOptions.label).trained;
+  if (model.input !== 'samples')
+    throw wrongCommandError(modelDirectory, trained.model, model.input);
   const reading = {
     host,
     hooks,
-    input: isOne ? given : { ...given, label: 'last' },
+    input: isSingleTarget ? inputOptions : { ...inputOptions, label: 'last' },
     // The user selects rows to explain by their line numbers in the file.
-    tableAlone: ask.row === undefined && ask.rows === undefined,
-    ...termsOf(model, trained.facts),
+    dropsFooter: ask.row === undefined && ask.rows === undefined,
+    ...selectTableOptions(model, trained.facts),
   };
-  const data = paths.length > 0 ? await readFiles(reading, paths, { model, trained }) : undefined;
+  const data =
+    paths.length > 0 ? await readFilesForModel(reading, paths, { model, trained }) : undefined;
   return explainModel(session, { model, trained }, { ...ask, data: data as Samples | undefined });
 }
 

@@ -1,46 +1,51 @@
 // Reads a job's input into a host's memory. The pool of loader threads exists only while the input is read.
 import { unreachable } from '../base/assert.ts';
 import type { Corpus, Dataset, Ratings, Samples, Labelling } from '../engine/dataset/dataset.ts';
-import { codesOf } from '../data/table/codes.ts';
-import { ownColumns } from '../engine/dataset/schema.ts';
-import { helperPool } from '../data/helper-pool.ts';
+import { parseMissingCodes } from '../data/table/codes.ts';
+import { uniqueBySourceColumn } from '../engine/dataset/schema.ts';
+import { createWorkerLoaderPool } from '../data/worker-loader-pool.ts';
 import type { LoaderPool } from '../data/loader-pool.ts';
-import type { Housing } from '../data/load/housing.ts';
+import type { SpillPolicy } from '../data/load/spill-policy.ts';
 import { loadSamples } from '../data/load-samples.ts';
-import type { Watch } from '../data/load/session.ts';
-import type { FileForm } from '../data/probe/shapes.ts';
+import type { LoadOptions } from '../data/load/session.ts';
+import type { FileFormatOptions } from '../data/probe/shapes.ts';
 import { usableCores } from '../base/cores.ts';
 import { limits } from '../base/limits.ts';
-import { bytesToRead } from '../base/small-files.ts';
-import { loadersBeside } from '../engine/memory/layout.ts';
+import { estimateInputBytes } from '../base/small-files.ts';
+import { countFittingLoaders } from '../engine/memory/layout.ts';
 import type { World } from '../base/world.ts';
 import type { Session, TrainedModel } from '../models/core/model.ts';
 import type { JobHost } from '../engine/supervisor/host.ts';
-import { notLastUse } from './spill.ts';
-import { loadEither } from './either-labels.ts';
-import { countText, rowsText } from '../models/metrics/words.ts';
+import { withSpillCleanupOnError } from './spill.ts';
+import { loadInferringLabels } from './infer-labels.ts';
+import { formatCount, formatRowCount } from '../models/metrics/format.ts';
 import type { InputOptions, JobHooks } from './job.ts';
-import { labelNote, uniqueLabelsWarning } from './label-note.ts';
+import { formatLabelNote, uniqueLabelsWarning } from './label-note.ts';
 import type { SamplesOptions } from '../data/load/sample-options.ts';
 import type { CorpusOptions } from '../data/corpus/options.ts';
 import type { RatingsOptions } from '../data/load/rating-options.ts';
 import { extractPreprocessing, type Preprocessing } from '../data/preprocessing.ts';
 
 /** Number of loader threads: one per core, up to `limits.loadersMax`. `hosts`: number of hosts sharing the cores. */
-export function loaderThreads(hosts = 1): number {
+export function countLoaderThreads(hosts = 1): number {
   return Math.max(1, Math.min(limits.loadersMax, Math.floor(usableCores() / hosts)));
 }
 
 /** Uses the host's workers as loaders if there are enough for files of this size; otherwise starts new threads. */
-async function openPool(host: JobHost, paths: readonly string[] | undefined): Promise<LoaderPool> {
+async function createPool(
+  host: JobHost,
+  paths: readonly string[] | undefined,
+): Promise<LoaderPool> {
   const { arena, module } = host;
-  const room = loadersBeside(arena.layout, arena.mark());
-  const most = Math.max(1, Math.min(host.loaders, room));
+  const capacity = countFittingLoaders(arena.layout, arena.mark());
+  const threadsMax = Math.max(1, Math.min(host.loaders, capacity));
   // At most one thread per chunk: more would be idle.
-  const chunks = paths === undefined ? most : Math.ceil(bytesToRead(paths) / limits.chunkBytes);
-  const threads = Math.max(1, Math.min(most, chunks));
+  const chunks =
+    paths === undefined ? threadsMax : Math.ceil(estimateInputBytes(paths) / limits.chunkBytes);
+  const threads = Math.max(1, Math.min(threadsMax, chunks));
   const helpers = host.threads >= threads ? host.errands() : undefined;
-  if (helpers !== undefined && helpers.threads <= room) return helperPool(helpers, arena);
+  if (helpers !== undefined && helpers.threads <= capacity)
+    return createWorkerLoaderPool(helpers, arena);
   // Imported lazily, so that small jobs do not pay for loading piscina.
   const { createLoaderPool } = await import('../data/loader-pool.ts');
   const meters = host.meters?.loaders();
@@ -53,7 +58,7 @@ export async function withLoaders<T>(
   body: (pool: LoaderPool) => Promise<T>,
   paths?: readonly string[],
 ): Promise<T> {
-  const pool = await openPool(host, paths);
+  const pool = await createPool(host, paths);
   try {
     return await body(pool);
   } finally {
@@ -62,15 +67,15 @@ export async function withLoaders<T>(
 }
 
 /** Context for reading files, with the options that the model and the job determine. */
-export type Reading = Pick<
+export type ReadContext = Pick<
   SamplesOptions,
   | 'partitions'
   | 'whole'
-  | 'housing'
+  | 'spillPolicy'
   | 'ids'
   | 'compared'
   | 'extend'
-  | 'tableAlone'
+  | 'dropsFooter'
   | 'coded'
   | 'group'
   | 'rowColumns'
@@ -88,13 +93,16 @@ export type Reading = Pick<
     /** Directory to spill training documents to. Documents to be scored stay in memory. */
     readonly spill?: { readonly directory: string };
     /** Decides, given the training data, whether the test set is kept in memory or on disk. */
-    readonly testHousing?: (train: Dataset) => Housing | undefined;
+    readonly testSpillPolicy?: (train: Dataset) => SpillPolicy | undefined;
     /** Kind of the samples' labels; classes by default. */
     readonly labels?: Labelling | 'either' | undefined;
   };
 
 /** Options that are the same for all kinds of data. */
-export function watching({ hooks, input }: Pick<Reading, 'hooks' | 'input'>): Watch & FileForm {
+export function createReadOptions({
+  hooks,
+  input,
+}: Pick<ReadContext, 'hooks' | 'input'>): LoadOptions & FileFormatOptions {
   const { format, delimiter, header, opening } = input;
   return {
     format,
@@ -108,36 +116,47 @@ export function watching({ hooks, input }: Pick<Reading, 'hooks' | 'input'>): Wa
   };
 }
 
-const placeOf = ({ host, pool, world }: Reading) => ({ arena: host.arena, pool, world });
+const toLoaderContext = ({ host, pool, world }: ReadContext) => ({
+  arena: host.arena,
+  pool,
+  world,
+});
 
-function tell({ hooks }: Reading, facts: string, warnings: readonly string[]): void {
-  hooks.onEvent({ kind: 'facts', text: facts });
+function emitNotes({ hooks }: ReadContext, notes: string, warnings: readonly string[]): void {
+  hooks.onEvent({ kind: 'facts', text: notes });
   for (const text of warnings) hooks.onEvent({ kind: 'warning', text });
 }
 
 /** `3,333 rows × 19 columns, as 330 numbers`: each category and each word takes one number. */
-function sizeOf({ rows, columns, schema }: Samples): string {
-  const inFile = schema === undefined ? columns : ownColumns(schema.features).length;
-  const numbers = inFile === columns ? '' : `, as ${countText(columns)} numbers`;
-  const fields = `${countText(inFile)} ${inFile === 1 ? 'column' : 'columns'}`;
-  return `${rowsText(rows)} × ${fields}${numbers}`;
+function formatShape({ rows, columns, schema }: Samples): string {
+  const inFile = schema === undefined ? columns : uniqueBySourceColumn(schema.features).length;
+  const numbers = inFile === columns ? '' : `, as ${formatCount(columns)} numbers`;
+  const fields = `${formatCount(inFile)} ${inFile === 1 ? 'column' : 'columns'}`;
+  return `${formatRowCount(rows)} × ${fields}${numbers}`;
 }
 
 export async function readSamples(
-  reading: Reading,
+  context: ReadContext,
   paths: readonly string[],
   like?: Preprocessing<'samples'>,
 ): Promise<Samples> {
-  const { label: wanted, table, imageSize } = reading.input;
-  const options = { ...reading, ...watching(reading), label: wanted, table, imageSize, like };
-  const known = like && (like.classes.length > 0 ? 'class' : 'number');
-  const labels = reading.labels === 'either' ? known : (reading.labels ?? 'class');
+  const { label: labelColumn, table, imageSize } = context.input;
+  const options = {
+    ...context,
+    ...createReadOptions(context),
+    label: labelColumn,
+    table,
+    imageSize,
+    like,
+  };
+  const savedKind = like && (like.classes.length > 0 ? 'class' : 'number');
+  const labels = context.labels === 'either' ? savedKind : (context.labels ?? 'class');
   const samples =
     labels === undefined
-      ? await loadEither(paths, options, placeOf(reading))
-      : await loadSamples(paths, { ...options, labels }, placeOf(reading));
-  const size = sizeOf(samples);
-  const entries = samples.storage === 'csr' ? `, ${countText(samples.nonzeros)} nonzeros` : '';
+      ? await loadInferringLabels(paths, options, toLoaderContext(context))
+      : await loadSamples(paths, { ...options, labels }, toLoaderContext(context));
+  const size = formatShape(samples);
+  const entries = samples.storage === 'csr' ? `, ${formatCount(samples.nonzeros)} nonzeros` : '';
   const { length } = samples.classes;
   const named = {
     class: length === 0 ? '' : `, ${length} ${length === 1 ? 'class' : 'classes'}`,
@@ -147,51 +166,51 @@ export async function readSamples(
   const text = `${paths[0]}: ${size}${entries}${samples.label === undefined ? named : ''}`;
   const path = paths[0] ?? '';
   const { label } = samples;
-  const learnt = like === undefined ? labelsOf(samples) : [];
-  const predicted = learnt.map((own) => labelNote(path, own, own.classes));
+  const targets = like === undefined ? listTargets(samples) : [];
+  const predicted = targets.map((target) => formatLabelNote(path, target, target.classes));
   const unique = label && like === undefined ? uniqueLabelsWarning(path, label, samples) : [];
-  const facts = [text, ...predicted, ...(samples.notes ?? [])];
-  tell(reading, facts.join('\n'), [...samples.warnings, ...unique]);
+  const notes = [text, ...predicted, ...(samples.notes ?? [])];
+  emitNotes(context, notes.join('\n'), [...samples.warnings, ...unique]);
   return samples;
 }
 
 /** The target columns of a training set. */
-function labelsOf({ label, targets, classes }: Samples) {
+function listTargets({ label, targets, classes }: Samples) {
   if (label !== undefined) return [{ ...label, classes }];
   return (targets ?? []).map((target) => ({ ...target, isGuessed: false }));
 }
 
 export async function readRatings(
-  reading: Reading,
+  context: ReadContext,
   paths: readonly string[],
   like?: Preprocessing<'ratings'>,
 ): Promise<Ratings> {
-  const { input, values, repeated } = reading;
+  const { input, values, repeated } = context;
   const codes = input.table?.missingValues;
   const options = {
-    ...reading,
-    ...watching(reading),
+    ...context,
+    ...createReadOptions(context),
     columns: input.columns,
-    unknown: codes && codesOf(codes),
-    repeated: like === undefined || reading.extend === true ? repeated : undefined,
+    unknown: codes && parseMissingCodes(codes),
+    repeated: like === undefined || context.extend === true ? repeated : undefined,
     like,
   };
   const { loadRatings } = await import('../data/load-ratings.ts');
-  const ratings = await loadRatings(paths, options, placeOf(reading));
+  const ratings = await loadRatings(paths, options, toLoaderContext(context));
   const { users, items } = ratings.seen ?? ratings;
-  const size = `${countText(users)} users × ${countText(items)} items`;
+  const size = `${formatCount(users)} users × ${formatCount(items)} items`;
   const what = values === 'ignored' ? 'pairs' : 'ratings';
   const names = Object.values(ratings.columns ?? {}).filter((name) => !/^\d+$/.test(name));
   const columns = names.length === 0 ? '' : ` (${names.join(', ')})`;
-  const text = `${paths[0]}: ${countText(ratings.count)} ${what}, ${size}${columns}`;
-  tell(reading, [text, ...ratings.notes].join('\n'), ratings.warnings);
+  const text = `${paths[0]}: ${formatCount(ratings.count)} ${what}, ${size}${columns}`;
+  emitNotes(context, [text, ...ratings.notes].join('\n'), ratings.warnings);
   return ratings;
 }
 
-function documentsBy(reading: Reading): CorpusOptions {
-  const { partitions, whole, several, labels, input } = reading;
+function createCorpusOptions(context: ReadContext): CorpusOptions {
+  const { partitions, whole, several, labels, input } = context;
   return {
-    ...watching(reading),
+    ...createReadOptions(context),
     ...input.corpus,
     partitions,
     whole,
@@ -202,19 +221,19 @@ function documentsBy(reading: Reading): CorpusOptions {
 }
 
 export async function readCorpus(
-  reading: Reading,
+  context: ReadContext,
   paths: readonly string[],
   like?: Preprocessing<'corpus'>,
 ): Promise<Corpus> {
-  const { extend } = reading;
-  const spill = like === undefined || extend === true ? reading.spill : undefined;
-  const options = { ...documentsBy(reading), like, extend, spill };
+  const { extend } = context;
+  const spill = like === undefined || extend === true ? context.spill : undefined;
+  const options = { ...createCorpusOptions(context), like, extend, spill };
   const { loadCorpus } = await import('../data/load-corpus.ts');
-  const corpus = await loadCorpus(paths, options, placeOf(reading));
-  const documents = `${countText(corpus.documents)} documents`;
-  const words = `${countText(corpus.words)} words, ${countText(corpus.tokens)} tokens`;
-  const place = corpus.spill === undefined ? '' : ', read into a file';
-  tell(reading, `${paths[0]}: ${documents}, ${words}${place}`, corpus.warnings);
+  const corpus = await loadCorpus(paths, options, toLoaderContext(context));
+  const documents = `${formatCount(corpus.documents)} documents`;
+  const words = `${formatCount(corpus.words)} words, ${formatCount(corpus.tokens)} tokens`;
+  const spillNote = corpus.spill === undefined ? '' : ', read into a file';
+  emitNotes(context, `${paths[0]}: ${documents}, ${words}${spillNote}`, corpus.warnings);
   return corpus;
 }
 
@@ -234,7 +253,7 @@ export function withExcerpts(
   const hooks = { signal, remote, onEvent: () => undefined };
   const excerpts = (documents: readonly number[]) =>
     withLoaders(host, async (pool) => {
-      const options = documentsBy({ host, pool, hooks, input });
+      const options = createCorpusOptions({ host, pool, hooks, input });
       const { loadExcerpts } = await import('../data/load-corpus.ts');
       return loadExcerpts(data, options, documents, { arena: host.arena, pool });
     });
@@ -242,7 +261,7 @@ export function withExcerpts(
 }
 
 /** Extends the session so that models can read other files with the columns of the training data. */
-export function withRows(
+export function withRowReader(
   session: Session,
   { input, data }: { readonly input: InputOptions; readonly data: Dataset },
 ): Session {
@@ -259,23 +278,26 @@ export function withRows(
 }
 
 /** Reads a training set, and a test set with the same classes and columns. */
-async function readTwo<Like extends object, T extends Dataset & Like>(
-  read: (reading: Reading, paths: readonly string[], like?: Like) => Promise<T>,
-  { reading, data, test }: Pair,
+async function readPair<Like extends object, T extends Dataset & Like>(
+  read: (context: ReadContext, paths: readonly string[], like?: Like) => Promise<T>,
+  { reading: context, data, test }: TrainTestInput,
   saved?: Like,
 ): Promise<{ data: T; test: T | undefined }> {
   const batch = saved && { extend: true, compared: true };
-  const train = await read({ ...reading, ...batch }, data, saved);
+  const train = await read({ ...context, ...batch }, data, saved);
   if (test.length === 0) return { data: train, test: undefined };
-  const { housing: _, testHousing, ...rest } = reading;
-  const housing = testHousing?.(train);
-  const compared = { ...rest, compared: true, ...(housing && { housing }) };
-  const warn = (text: string) => reading.hooks.onEvent({ kind: 'warning', text });
-  return { data: train, test: await notLastUse(train, warn, () => read(compared, test, train)) };
+  const { spillPolicy: _, testSpillPolicy, ...rest } = context;
+  const spillPolicy = testSpillPolicy?.(train);
+  const compared = { ...rest, compared: true, ...(spillPolicy && { spillPolicy }) };
+  const warn = (text: string) => context.hooks.onEvent({ kind: 'warning', text });
+  return {
+    data: train,
+    test: await withSpillCleanupOnError(train, warn, () => read(compared, test, train)),
+  };
 }
 
-type Pair = {
-  readonly reading: Reading;
+type TrainTestInput = {
+  readonly reading: ReadContext;
   readonly data: readonly string[];
   readonly test: readonly string[];
   /** The model of a warm start. `data` is read with its preprocessing, and extends it. */
@@ -283,18 +305,18 @@ type Pair = {
 };
 
 /** Reads the kind of data that a model needs, and a test set with the same classes and columns. */
-export function readBoth(
+export function readTrainAndTest(
   kind: Dataset['kind'],
-  pair: Pair,
+  input: TrainTestInput,
 ): Promise<{ data: Dataset; test: Dataset | undefined }> {
-  const { from } = pair;
+  const { from } = input;
   switch (kind) {
     case 'samples':
-      return readTwo(readSamples, pair, from && extractPreprocessing(kind, from));
+      return readPair(readSamples, input, from && extractPreprocessing(kind, from));
     case 'ratings':
-      return readTwo(readRatings, pair, from && extractPreprocessing(kind, from));
+      return readPair(readRatings, input, from && extractPreprocessing(kind, from));
     case 'corpus':
-      return readTwo(readCorpus, pair, from && extractPreprocessing(kind, from));
+      return readPair(readCorpus, input, from && extractPreprocessing(kind, from));
     default:
       return unreachable(kind);
   }

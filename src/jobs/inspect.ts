@@ -2,29 +2,29 @@
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import { inspectFile, type Inspection } from '../data/inspect.ts';
-import { isLasting } from './read-again.ts';
-import { withHost } from './housing.ts';
-import { readSamples, watching, withLoaders, type Reading } from './input.ts';
+import { isRereadable } from './read-again.ts';
+import { withHost } from './job-host.ts';
+import { readSamples, createReadOptions, withLoaders, type ReadContext } from './input.ts';
 import type { InspectJob, JobDone, JobHooks } from './job.ts';
-import { tellingTexts } from './telling-columns.ts';
+import { findLeakageWarnings } from './leakage.ts';
 
 /** Error codes for bad rows or options. `inspect` ignores them here, because a training reports them. */
-const ofTraining = ['ERR_CONFIG', 'ERR_DATA', 'ERR_LIMIT'];
+const trainingErrorCodes = ['ERR_CONFIG', 'ERR_DATA', 'ERR_LIMIT'];
 
 /** Reads the whole table as a training would, and returns warnings of label leakage. Empty if it cannot be read. */
-async function doubtsOfRows(
-  reading: Reading,
+async function checkLeakage(
+  reading: ReadContext,
   { path, rows, columns = [] }: Inspection,
 ): Promise<readonly string[]> {
   const { input, hooks, host } = reading;
   if (!columns.some(({ role }) => role === 'label')) return [];
-  if (rows * columns.length > limits.triedCellsMax) return [];
-  if (!isLasting(path, { given: input.opening?.given, remote: hooks.remote })) return [];
+  if (rows * columns.length > limits.holdoutCellsMax) return [];
+  if (!isRereadable(path, { given: input.opening?.given, remote: hooks.remote })) return [];
   const mark = host.arena.mark();
   try {
-    return tellingTexts(host.arena, await readSamples(reading, [path]));
+    return findLeakageWarnings(host.arena, await readSamples(reading, [path]));
   } catch (error) {
-    if (error instanceof SystemError && ofTraining.includes(error.code)) return [];
+    if (error instanceof SystemError && trainingErrorCodes.includes(error.code)) return [];
     throw error;
   } finally {
     host.arena.release(mark);
@@ -40,9 +40,9 @@ export function inspectJob(job: InspectJob, hooks: JobHooks): Promise<JobDone> {
       async (pool) => {
         const { input } = job;
         const { label, table, imageSize } = input;
-        const own = { ...watching({ hooks, input }), onProgress: undefined };
-        const options = { ...own, label, table, imageSize, several: true };
-        const reading: Reading = {
+        const readOptions = { ...createReadOptions({ hooks, input }), onProgress: undefined };
+        const options = { ...readOptions, label, table, imageSize, several: true };
+        const reading: ReadContext = {
           host,
           pool,
           hooks: quiet,
@@ -53,9 +53,9 @@ export function inspectJob(job: InspectJob, hooks: JobHooks): Promise<JobDone> {
         };
         const files = [];
         for (const path of job.data) {
-          const found = await inspectFile(path, options, { arena: host.arena, pool });
-          const more = await doubtsOfRows(reading, found);
-          files.push({ ...found, doubts: [...found.doubts, ...more] });
+          const inspection = await inspectFile(path, options, { arena: host.arena, pool });
+          const leakage = await checkLeakage(reading, inspection);
+          files.push({ ...inspection, doubts: [...inspection.doubts, ...leakage] });
         }
         return { command: 'inspect', files } as const;
       },

@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { isProgramPath } from '../base/program-path.ts';
 import { isLanguage } from '../data/corpus/stop-words.ts';
-import { absolutePath, isAddress, refuseAddress, shownAddress } from '../base/files/address.ts';
+import { absolutePath, isAddress, requireLocalPath, redactAddress } from '../base/files/address.ts';
 import type { ModelOptions } from '../models/core/options.ts';
 import type { InputOptions, Job, JobHooks, TrainJob } from './job.ts';
 
@@ -11,14 +11,14 @@ import type { InputOptions, Job, JobHooks, TrainJob } from './job.ts';
 type Rename = (path: string, option?: string) => string;
 
 /** The file of validation rows for early stopping, if there is one. */
-export const validationFiles = ({ validation }: ModelOptions): readonly string[] =>
+export const listValidationFiles = ({ validation }: ModelOptions): readonly string[] =>
   typeof validation === 'string' ? [validation] : [];
 
 /** Options of models that name a file of rows. */
 const fileOptions = ['validation', 'centers'];
 
 /** Applies `rename` to the file paths in a model's options. */
-export function renamedOptions<O extends ModelOptions>(options: O, rename: Rename): O {
+export function mapOptionPaths<O extends ModelOptions>(options: O, rename: Rename): O {
   const named = Object.entries(options).map(([name, value]) => {
     const isFile = fileOptions.includes(name) && typeof value === 'string';
     return [name, isFile ? rename(value, name) : value];
@@ -26,20 +26,20 @@ export function renamedOptions<O extends ModelOptions>(options: O, rename: Renam
   return Object.fromEntries(named) as O;
 }
 
-function renamedInput(input: InputOptions, rename: Rename): InputOptions {
+function mapInputPaths(input: InputOptions, rename: Rename): InputOptions {
   const { corpus } = input;
   if (corpus === undefined) return input;
   const { vocabulary, stopWords } = corpus;
   const isFile = stopWords !== undefined && stopWords !== 'none' && !isLanguage(stopWords);
-  const own = {
+  const files = {
     ...(vocabulary !== undefined && { vocabulary: rename(vocabulary, 'vocabulary') }),
     ...(isFile && { stopWords: rename(stopWords, 'stopWords') }),
   };
-  return { ...input, corpus: { ...corpus, ...own } };
+  return { ...input, corpus: { ...corpus, ...files } };
 }
 
 /** Applies `rename` to the path of every file that the job reads. */
-export function renamed<J extends Job>(job: J, rename: Rename): J {
+export function mapJobPaths<J extends Job>(job: J, rename: Rename): J {
   const list = (paths: readonly string[]) => paths.map((path) => rename(path));
   return {
     ...job,
@@ -48,15 +48,15 @@ export function renamed<J extends Job>(job: J, rename: Rename): J {
     ...('ratings' in job && job.ratings && { ratings: list(job.ratings) }),
     ...('ranking' in job &&
       job.ranking && { ranking: { ...job.ranking, seen: list(job.ranking.seen) } }),
-    ...('input' in job && { input: renamedInput(job.input, rename) }),
-    ...('options' in job && { options: renamedOptions(job.options, rename) }),
+    ...('input' in job && { input: mapInputPaths(job.input, rename) }),
+    ...('options' in job && { options: mapOptionPaths(job.options, rename) }),
   };
 }
 
 /** Paths of the files that a job reads, besides a saved model. */
-export function pathsOf(job: Job): readonly string[] {
+export function listJobPaths(job: Job): readonly string[] {
   const paths: string[] = [];
-  renamed(job, (path) => {
+  mapJobPaths(job, (path) => {
     paths.push(path);
     return path;
   });
@@ -64,9 +64,9 @@ export function pathsOf(job: Job): readonly string[] {
 }
 
 /** Paths of the files that options name, by option. */
-export function optionPaths(job: Job): ReadonlyMap<string, string> {
+export function listOptionPaths(job: Job): ReadonlyMap<string, string> {
   const paths = new Map<string, string>();
-  renamed(job, (path, option) => {
+  mapJobPaths(job, (path, option) => {
     if (option !== undefined) paths.set(option, path);
     return path;
   });
@@ -74,14 +74,14 @@ export function optionPaths(job: Job): ReadonlyMap<string, string> {
 }
 
 /** The job as it is logged: without credentials in URLs. */
-export const shownJob = <J extends Job>(job: J): J => renamed(job, shownAddress);
+export const redactJob = <J extends Job>(job: J): J => mapJobPaths(job, redactAddress);
 
 /**
  * The job in a form that can be saved and rerun from any folder: paths are absolute, URLs have no credentials, and the
  * host's place in the cluster is left out.
  */
-export function absoluteJob(given: TrainJob): TrainJob {
-  const job = renamed(shownJob(given), absolutePath);
+export function toPortableJob(original: TrainJob): TrainJob {
+  const job = mapJobPaths(redactJob(original), absolutePath);
   const { cluster: _, record: __, checkpoint: ___, model, spill, warmStart, ...rest } = job;
   return {
     ...rest,
@@ -92,20 +92,20 @@ export function absoluteJob(given: TrainJob): TrainJob {
 }
 
 /** True if the job's program reads its files itself. It then gets the URLs unchanged. */
-async function readsItself(job: Job): Promise<boolean> {
+async function readsOwnFiles(job: Job): Promise<boolean> {
   if (job.command !== 'train' || !isProgramPath(job.model)) return false;
-  const { userModel } = await import('./user-program.ts');
-  const model = await userModel(job.model).catch(() => undefined);
+  const { loadUserModel } = await import('./user-program.ts');
+  const model = await loadUserModel(job.model).catch(() => undefined);
   return model?.readsFiles === true;
 }
 
-type Reading = Pick<JobHooks, 'signal' | 'remote'>;
+type RemoteHooks = Pick<JobHooks, 'signal' | 'remote'>;
 
 /**
  * Opens the URLs among `paths`, and runs `body`. `rename` maps each URL to the name to use for its file.
  * @throws ERR_DATA, ERR_CONFIG if a file cannot be read
  */
-export async function withRemote<H extends Reading, T>(
+export async function withRemote<H extends RemoteHooks, T>(
   paths: readonly string[],
   hooks: H,
   body: (rename: Rename, hooks: H) => Promise<T>,
@@ -123,16 +123,18 @@ export async function withRemote<H extends Reading, T>(
 }
 
 /** Opens the job's remote files, and runs the job. @throws ERR_DATA, ERR_CONFIG if a file cannot be read */
-export async function withAddresses<J extends Job, T>(
+export async function withRemoteFiles<J extends Job, T>(
   job: J,
   hooks: JobHooks,
   run: (job: J, hooks: JobHooks) => Promise<T>,
 ): Promise<T> {
-  const paths = pathsOf(job);
+  const paths = listJobPaths(job);
   const address = paths.find(isAddress);
-  if (address === undefined || (await readsItself(job))) return run(job, hooks);
+  if (address === undefined || (await readsOwnFiles(job))) return run(job, hooks);
   if ('record' in job && job.record !== undefined) {
-    refuseAddress(address, `--record: ${address}`, 'a replay reads it again: download it');
+    requireLocalPath(address, `--record: ${address}`, 'a replay reads it again: download it');
   }
-  return withRemote(paths, hooks, (rename, own) => run(renamed(job, rename), own));
+  return withRemote(paths, hooks, (rename, remoteHooks) =>
+    run(mapJobPaths(job, rename), remoteHooks),
+  );
 }

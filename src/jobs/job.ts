@@ -1,35 +1,35 @@
-// Jobs, their events and their results, as plain data. The guardian sends one Job to a host process over IPC. It
+// Jobs, their events and their results, as plain data. The monitor sends one Job to a host process over IPC. It
 // receives JobEvents, then one JobDone or one fault.
-import type { Cluster, Factor, TopicsAsk, TopicsListing } from '../models/core/listings.ts';
+import type { Cluster, Factor, TopicsQuery, TopicsListing } from '../models/core/listings.ts';
 import type { Explanation, ExplainRequest } from '../models/explain/explanation.ts';
 import type { EarlyEnd } from '../base/signals.ts';
 import type { Evaluation } from '../models/core/evaluate.ts';
-import type { Keeping, Session, TrainOutcome } from '../models/core/model.ts';
+import type { Checkpointer, Session, TrainOutcome } from '../models/core/model.ts';
 import type { Metrics, ModelOptions } from '../models/core/options.ts';
-import type { ClusterPlace } from '../base/place.ts';
+import type { ClusterConfig } from '../base/cluster-config.ts';
 import type { Dataset, RatingNames } from '../engine/dataset/dataset.ts';
-import type { Watch } from '../data/load-samples.ts';
+import type { LoadOptions } from '../data/load-samples.ts';
 import type { Inspection } from '../data/inspect.ts';
-import type { FileForm } from '../data/probe/shapes.ts';
+import type { FileFormatOptions } from '../data/probe/shapes.ts';
 import type { RemoteFiles } from '../base/files/address.ts';
-import type { Wish } from '../models/metrics/operating-point.ts';
+import type { ThresholdSpec } from '../models/metrics/operating-point.ts';
 import type { LinkStatistics } from '../engine/transport/network.ts';
 import type { HostStatus, ScheduleEvent } from '../engine/program/events.ts';
 import type { ThreadProfile } from '../engine/runtime/meter/thread-profile.ts';
-import type { Sending } from '../engine/runtime/plan.ts';
+import type { SendOptions } from '../engine/runtime/plan.ts';
 import type { HostOptions, JobHost } from '../engine/supervisor/host.ts';
 import type { Consistency, Policy } from '../engine/parameter-server/freshness.ts';
-import type { Judged } from '../engine/simulator/judge.ts';
-import type { Glance } from './glance.ts';
-import type { Learnt } from './learnt.ts';
+import type { ObjectivePoint } from '../engine/simulator/objective.ts';
+import type { Preview } from './preview.ts';
+import type { DataSummary } from './data-summary.ts';
 import type { NetworkOptions } from '../engine/simulator/options.ts';
 import type { VirtualRun } from '../engine/simulator/simulated-runs.ts';
 import type { SamplesOptions, TableOptions } from '../data/load/sample-options.ts';
 import type { CorpusOptions, TextOptions } from '../data/corpus/options.ts';
-import type { Opening } from '../data/tasks.ts';
-import type { HeldBack, Unseen } from './unseen-types.ts';
+import type { OpenOptions } from '../data/tasks.ts';
+import type { HoldoutSpec, HoldoutEvaluation } from './holdout-types.ts';
 
-export type InputOptions = FileForm & {
+export type InputOptions = FileFormatOptions & {
   /** CSV: name or number of the label column, or `last`. */
   readonly label: string;
   /** Types and roles of a table's columns. */
@@ -37,13 +37,13 @@ export type InputOptions = FileForm & {
   /** Size to which images are scaled. */
   readonly imageSize?: SamplesOptions['imageSize'];
   /** How to open compressed and converted files. `given`: input that is passed as text in memory. */
-  readonly opening?: Opening & Pick<Watch, 'given'>;
-  readonly corpus?: CorpusReading;
+  readonly opening?: OpenOptions & Pick<LoadOptions, 'given'>;
+  readonly corpus?: CorpusInputOptions;
   /** Names or numbers of the columns of ratings. */
   readonly columns?: RatingNames;
 };
 
-type CorpusReading = Pick<
+type CorpusInputOptions = Pick<
   CorpusOptions,
   'vocabulary' | 'documents' | 'textColumn' | 'dateColumn' | 'nameColumn' | keyof TextOptions
 >;
@@ -79,9 +79,9 @@ export type TrainJob = {
   /** Options of the model, checked against its OptionSpecs. */
   readonly options: ModelOptions;
   /** This host's place in a multi-host run; absent for a single host. */
-  readonly cluster?: ClusterPlace | undefined;
+  readonly cluster?: ClusterConfig | undefined;
   /** How deltas are sent between hosts. Default: at full precision, without delay. */
-  readonly sending?: Sending | undefined;
+  readonly sending?: SendOptions | undefined;
   /** Directory and interval for checkpoints. `fresh`: do not resume from an existing checkpoint. */
   readonly checkpoint?: {
     readonly directory: string;
@@ -98,14 +98,14 @@ export type TrainJob = {
   readonly legacyWeights?: true;
   /** Why this training fits no column offsets, although its model allows them. */
   readonly needsOrigin?: string | undefined;
-  /** Standardise the columns of a table if their units differ: see alike.ts. */
+  /** Standardise the columns of a table if their units differ: see standardize.ts. */
   readonly alike?: true | undefined;
   /** Columns with the group and the time of each row. */
   readonly apart?: { readonly group?: string; readonly time?: string };
   /** Rows of the training data that are held out to evaluate the model; none when absent. */
-  readonly heldBack?: HeldBack | undefined;
+  readonly heldBack?: HoldoutSpec | undefined;
   /** The class of interest, and the threshold for it. */
-  readonly wish?: Wish | undefined;
+  readonly wish?: ThresholdSpec | undefined;
   /** The run is watched: every host reports its state several times a second. */
   readonly watched?: boolean | undefined;
   /** The run is profiled: every thread reports its times at its end. */
@@ -115,7 +115,7 @@ export type TrainJob = {
 };
 
 /** Common part of the jobs that apply a saved model to data. */
-type Scoring = {
+type ScoringJob = {
   readonly modelDirectory: string;
   readonly data: readonly string[];
   readonly threads: number;
@@ -126,7 +126,7 @@ type Scoring = {
   readonly typed?: readonly string[] | undefined;
 };
 
-export type PredictJob = Scoring & {
+export type PredictJob = ScoringJob & {
   readonly command: 'predict';
   /** File to write, one prediction a line; undefined is standard output. */
   readonly out: string | undefined;
@@ -134,14 +134,14 @@ export type PredictJob = Scoring & {
   /** Output format; plain lines by default. */
   readonly as?: 'csv' | 'jsonl' | undefined;
   /** If set, returns a preview of this many rows instead of writing a line for every row. */
-  readonly glance?: number | undefined;
+  readonly previewRows?: number | undefined;
   /** For csv: do not escape cells that a spreadsheet would evaluate as formulas. */
   readonly raw?: boolean | undefined;
   /** Inverse transform: the input holds codes, and the reconstructed rows are written. */
   readonly inverse?: boolean | undefined;
 };
 
-export type EvaluateJob = Scoring & {
+export type EvaluateJob = ScoringJob & {
   readonly command: 'evaluate';
   /** HTML file to write, and the command line that it shows. */
   readonly page?: { readonly file: string; readonly command: string } | undefined;
@@ -180,23 +180,23 @@ export type ConvertJob = {
   readonly to: string;
 };
 
-export type ExplainJob = Omit<Scoring, 'memory'> & {
+export type ExplainJob = Omit<ScoringJob, 'memory'> & {
   readonly command: 'explain';
   /** Rows to explain the model with. If they have labels, the explanation shows the loss without each column. */
   readonly data: readonly string[];
   readonly ask: Omit<ExplainRequest<never>, 'data'>;
 };
 
-export type TopicsJob = Omit<Scoring, 'memory'> & {
+export type TopicsJob = Omit<ScoringJob, 'memory'> & {
   readonly command: 'topics';
   /** The training documents, for their names and dates. If empty, documents are shown by number. */
   readonly data: readonly string[];
-  readonly ask: TopicsAsk;
+  readonly ask: TopicsQuery;
   readonly page: { readonly file: string; readonly title: string } | undefined;
 };
 
 /** Recommends items to users, by a saved model of ratings. */
-export type RecommendJob = Scoring & {
+export type RecommendJob = ScoringJob & {
   readonly command: 'recommend';
   readonly users: readonly string[];
   /** Instead of users: items to find similar items for. */
@@ -285,11 +285,11 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   /** The components, for models that compute the share of each. */
   readonly factors?: readonly Factor[];
   /** The predicted column, and the columns that it is predicted from. */
-  readonly learnt?: Learnt;
+  readonly learnt?: DataSummary;
   /** If several models were tried: the best, with its options. */
   readonly chosen?: { readonly model: string; readonly options: ModelOptions };
   /** Quality of the model on unseen rows. */
-  readonly unseen?: Unseen;
+  readonly unseen?: HoldoutEvaluation;
   readonly modelHash: string;
   /** p99 delay of the supervisor's event loop while training, milliseconds. */
   readonly eventLoopLagP99Ms: number;
@@ -318,7 +318,7 @@ export type SimulatedPolicy = Policy &
      * The objective of the global model over the whole training, computed from the owners' rows. Empty if the program
      * has no objective.
      */
-    readonly objectives: readonly Judged[];
+    readonly objectives: readonly ObjectivePoint[];
     /** End time of each pass, and its mean loss at the parameter values that the workers read. */
     readonly passes: readonly { readonly seconds: number; readonly loss: number }[];
     readonly modelHash: string;
@@ -356,7 +356,7 @@ export type JobDone =
       readonly rows: number;
       readonly out: string | null;
       /** The preview, if the job asked for one. */
-      readonly glance?: Glance;
+      readonly preview?: Preview;
     }
   | (Evaluation & {
       readonly command: 'evaluate';
@@ -376,24 +376,24 @@ export type Trained = {
   readonly data: Dataset;
   readonly outcome: TrainOutcome;
   readonly end: Pick<TrainDone, 'passes' | 'stoppedEarly'>;
-  readonly unseen: Unseen | undefined;
+  readonly unseen: HoldoutEvaluation | undefined;
 };
 
 export type JobHooks = {
   onEvent(event: JobEvent): void;
   readonly signal: AbortSignal;
   /** Resolves when standard output can take more text, or when the job is stopped. */
-  outputRoom?(): Promise<void>;
+  outputDrained?(): Promise<void>;
   /**
-   * Called once the job can end early, with a function that requests it. `ask` returns the reason if it refuses.
+   * Called once the job can end early, with a function that requests it. `request` returns the reason if it refuses.
    * Otherwise it returns undefined, and the job finishes with its current state.
    */
-  onEndable?(ask: (by: EarlyEnd) => string | undefined): void;
+  onCanEndEarly?(request: (by: EarlyEnd) => string | undefined): void;
   /** If the job has a checkpoint folder, called with a function that requests a checkpoint after the current pass. */
-  onKeepable?(ask: () => void): void;
+  onCanCheckpoint?(request: () => void): void;
   onTrained?(trained: Trained): Promise<void>;
   /** Saves the checkpoints of the job's runs, and returns the one to resume from. */
-  readonly keeping?: Keeping | undefined;
+  readonly checkpointer?: Checkpointer | undefined;
   /** The job's remote files: see job-files.ts. */
   readonly remote?: RemoteFiles | undefined;
   /** Creates the job's host. Default: a host with threads. */

@@ -4,17 +4,18 @@ import type { LabelChoice } from '../engine/dataset/dataset.ts';
 const SHOWN = 4;
 const SHOWN_CHARACTERS = 20;
 
-const cut = (text: string) =>
+const truncate = (text: string) =>
   [...text].length > SHOWN_CHARACTERS
     ? `${[...text].slice(0, SHOWN_CHARACTERS - 1).join('')}…`
     : text;
 
-function classesText(classes: readonly string[]): string {
-  const some = classes.slice(0, SHOWN).map(cut).join(', ') + (classes.length > SHOWN ? ', …' : '');
-  return `as ${classes.length} ${classes.length === 1 ? 'class' : 'classes'} (${some})`;
+function formatClasses(classes: readonly string[]): string {
+  const examples =
+    classes.slice(0, SHOWN).map(truncate).join(', ') + (classes.length > SHOWN ? ', …' : '');
+  return `as ${classes.length} ${classes.length === 1 ? 'class' : 'classes'} (${examples})`;
 }
 
-const columnOf = ({ name, at }: LabelChoice) =>
+const formatColumn = ({ name, at }: LabelChoice) =>
   at < 0 ? 'the labels' : name === '' ? `column ${at}` : `"${name}"`;
 
 /** Warns if every row has a different class, as with names or customer numbers. */
@@ -24,18 +25,22 @@ export function uniqueLabelsWarning(
   { classes, rows }: { readonly classes: readonly string[]; readonly rows: number },
 ): readonly string[] {
   if (label.labels !== 'class' || rows < 3 || classes.length < rows) return [];
-  const column = columnOf(label);
+  const column = formatColumn(label);
   return [
     `${path}: ${column} is different in every row, so rows of a class have nothing in common; --label names the column to predict`,
   ];
 }
 
 /** `customers.csv: predicts "churned", the last column, as 2 classes (no, yes); --label names another column` */
-export function labelNote(path: string, choice: LabelChoice, classes: readonly string[]): string {
+export function formatLabelNote(
+  path: string,
+  choice: LabelChoice,
+  classes: readonly string[],
+): string {
   const { isGuessed, notLast, labels, unit, why } = choice;
-  const place = isGuessed && notLast !== true ? ', the last column,' : '';
+  const position = isGuessed && notLast !== true ? ', the last column,' : '';
   const numbers = unit === undefined ? 'as numbers' : `as numbers, in ${unit}`;
-  const how = labels === 'class' ? classesText(classes) : numbers;
+  const kind = labels === 'class' ? formatClasses(classes) : numbers;
   // The reason quotes times in seconds, so it is left out if the label has another unit.
   const reason = why === undefined || unit !== undefined ? '' : `, since ${why}`;
   const [task, others] =
@@ -45,5 +50,5 @@ export function labelNote(path: string, choice: LabelChoice, classes: readonly s
     ...(why === undefined ? [] : [`--task ${task} predicts ${others}`]),
   ];
   const remedy = remedies.length === 0 ? '' : `; ${remedies.join(', ')}`;
-  return `${path}: predicts ${columnOf(choice)}${place} ${how}${reason}${remedy}`;
+  return `${path}: predicts ${formatColumn(choice)}${position} ${kind}${reason}${remedy}`;
 }

@@ -2,38 +2,42 @@
 // data in the form that the model needs.
 import { SystemError } from '../base/errors.ts';
 import { isProgramPath } from '../base/program-path.ts';
-import { together } from '../base/together.ts';
-import { soloWorld, type World } from '../base/world.ts';
+import { collective } from '../base/collective.ts';
+import { singleHostWorld, type World } from '../base/world.ts';
 import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
-import type { Wish } from '../models/metrics/operating-point.ts';
+import type { ThresholdSpec } from '../models/metrics/operating-point.ts';
 import { catalogue } from '../models/catalogue.ts';
-import { checkBeginning } from '../models/core/begin.ts';
+import { checkWarmStart } from '../models/core/warm-start-checks.ts';
 import type { Model, TrainRequest, LooseModel } from '../models/core/model.ts';
 import { reserveFolder, type ModelFolder } from '../models/store/model-folder.ts';
-import { unusedLines } from '../models/core/unused.ts';
+import { listUnusedWarnings } from '../models/core/unused.ts';
 import type { Chooser } from '../models/auto/model.ts';
 import { findModel, loadModels } from '../models/registry.ts';
 import type { JobHost } from '../engine/supervisor/host.ts';
-import { policyOfHosts } from '../engine/parameter-server/freshness.ts';
-import type { Begun } from './checkpoint/checkpoint.ts';
-import { otherCut } from './cut.ts';
-import { tellingTexts } from './telling-columns.ts';
-import { openSession, worldOf } from './housing.ts';
+import { adaptPolicyToHosts } from '../engine/parameter-server/freshness.ts';
+import type { ResumeInfo } from './checkpoint/checkpoint.ts';
+import { choosePartitionCount } from './partition-count.ts';
+import { findLeakageWarnings } from './leakage.ts';
+import { createSession, joinWorld } from './job-host.ts';
 import type { JobHooks, TrainDone, TrainJob } from './job.ts';
-import { withParts } from './parts.ts';
-import { readFor, type Read, type Trainable } from './reading.ts';
-import type { FirstModel } from './saved-model.ts';
+import { resolveSplitFolder } from './split-folder.ts';
+import { readTrainingData, type TrainingData, type Trainable } from './training-data.ts';
+import type { WarmStartModel } from './saved-model.ts';
 import { removeSpill } from './spill.ts';
-import type { Loaded } from './train-result.ts';
-import { checkHeldBack, checkHolding, idleTimeText } from './unseen.ts';
+import type { LoadedTraining } from './train-result.ts';
+import {
+  checkEvaluationPossible,
+  checkHoldoutAllowed,
+  formatUnusedTimeWarning,
+} from './holdout-evaluation.ts';
 
 async function resolveModel(name: string): Promise<Trainable | Chooser> {
   if (name === 'auto') return (await import('../models/auto/model.ts')).auto;
-  const found = await findModel(name);
-  if (found !== undefined) return found as unknown as Trainable;
-  if (isProgramPath(name)) return (await import('./user-program.ts')).userModel(name);
-  const known = catalogue.map((model) => model.name).join(', ');
-  const rule = `the model must be one of ${known}, or the path of a program (.js, .mjs, .ts)`;
+  const builtIn = await findModel(name);
+  if (builtIn !== undefined) return builtIn as unknown as Trainable;
+  if (isProgramPath(name)) return (await import('./user-program.ts')).loadUserModel(name);
+  const names = catalogue.map((model) => model.name).join(', ');
+  const rule = `the model must be one of ${names}, or the path of a program (.js, .mjs, .ts)`;
   throw new SystemError('ERR_CONFIG', `${rule}, got "${name}"`);
 }
 
@@ -41,43 +45,49 @@ async function checkSpill({ spill, options }: TrainJob, model: LooseModel): Prom
   if (spill === undefined) return;
   if (model.mustNotSpill === undefined) {
     const models = await loadModels();
-    const can = models.filter(({ mustNotSpill }) => mustNotSpill).map(({ name }) => name);
-    const rule = `--spill is for ${can.join(', ')}`;
+    const supported = models.filter(({ mustNotSpill }) => mustNotSpill).map(({ name }) => name);
+    const rule = `--spill is for ${supported.join(', ')}`;
     throw new SystemError('ERR_CONFIG', `${rule}; ${model.name} keeps its data in memory`);
   }
-  const why = model.mustNotSpill(options);
-  if (why !== undefined) throw new SystemError('ERR_CONFIG', `--spill: ${why} in memory`);
+  const reason = model.mustNotSpill(options);
+  if (reason !== undefined) throw new SystemError('ERR_CONFIG', `--spill: ${reason} in memory`);
 }
 
 /** Rank 0 reports for all hosts. Other ranks report only program output and progress. */
-function hooksOf(world: World, hooks: JobHooks): JobHooks {
+function filterHooks(world: World, hooks: JobHooks): JobHooks {
   if (world.rank === 0) return hooks;
-  const told = new Set(['log', 'load', 'progress']);
-  return { ...hooks, onEvent: (event) => told.has(event.kind) && hooks.onEvent(event) };
+  const forwardedKinds = new Set(['log', 'load', 'progress']);
+  return { ...hooks, onEvent: (event) => forwardedKinds.has(event.kind) && hooks.onEvent(event) };
 }
 
 /** The checkpoints to resume from, if the job has a folder for them. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
-async function statesOf(job: TrainJob, world: World, hooks: JobHooks): Promise<Begun | undefined> {
+async function findCheckpoints(
+  job: TrainJob,
+  world: World,
+  hooks: JobHooks,
+): Promise<ResumeInfo | undefined> {
   const { checkpoint } = job;
   if (checkpoint === undefined) return undefined;
-  const { findStates } = await import('./checkpoint/checkpoint.ts');
-  return findStates({ ...job, checkpoint }, { world, hooks });
+  const { loadResumeInfo } = await import('./checkpoint/checkpoint.ts');
+  return loadResumeInfo({ ...job, checkpoint }, { world, hooks });
 }
 
 /** The job for a resumed training. Options that were not given keep the defaults of the original run. */
-function asBegun(typedJob: TrainJob, begun: Begun | undefined): TrainJob {
-  const { typed } = typedJob;
+function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined): TrainJob {
+  const { typed } = requestedJob;
   const job = {
-    ...typedJob,
-    ...(begun?.from !== undefined && { warmStart: begun.from }),
-    ...(begun?.legacyWeights && { legacyWeights: true as const }),
-    ...(begun?.hasOffsets === false && { needsOrigin: 'the checkpoint was begun without offsets' }),
+    ...requestedJob,
+    ...(resumed?.from !== undefined && { warmStart: resumed.from }),
+    ...(resumed?.legacyWeights && { legacyWeights: true as const }),
+    ...(resumed?.hasOffsets === false && {
+      needsOrigin: 'the checkpoint was begun without offsets',
+    }),
   };
   // Library calls have no `typed` list, so every option with a value counts as given.
-  const isGiven = (name: string) => typed?.includes(name) ?? job.options[name] !== undefined;
-  const kept = Object.entries(begun?.defaults ?? {}).filter(([name]) => !isGiven(name));
-  if (kept.length === 0) return job;
-  const options = { ...job.options, ...Object.fromEntries(kept) } as TrainJob['options'];
+  const isExplicit = (name: string) => typed?.includes(name) ?? job.options[name] !== undefined;
+  const inherited = Object.entries(resumed?.defaults ?? {}).filter(([name]) => !isExplicit(name));
+  if (inherited.length === 0) return job;
+  const options = { ...job.options, ...Object.fromEntries(inherited) } as TrainJob['options'];
   return { ...job, options };
 }
 
@@ -87,7 +97,7 @@ async function reserveFolders(
   { rank }: World,
 ): Promise<readonly ModelFolder[]> {
   if (record !== undefined) {
-    await (await import('./recording-files.ts')).checkRecord(record);
+    await (await import('./recording-files.ts')).prepareRecordingFolder(record);
   }
   if (out === undefined || rank > 0) return [];
   const folder = await reserveFolder(out);
@@ -95,166 +105,204 @@ async function reserveFolders(
   try {
     return [folder, await reserveFolder(outElse)];
   } catch (thrown) {
-    folder.leave();
+    folder.release();
     throw thrown;
   }
 }
 
-export function requestOf(
-  { job, world }: Pick<Loaded, 'job' | 'world'>,
-  { from, ...read }: Pick<Loaded, 'data' | 'test' | 'validation' | 'from'>,
+export function createTrainingRequest(
+  { job, world }: Pick<LoadedTraining, 'job' | 'world'>,
+  { from, ...datasets }: Pick<LoadedTraining, 'data' | 'test' | 'validation' | 'from'>,
 ): TrainRequest<never> {
   const { consistency, staleness, partitions, passes, tolerance, seed, audit, options } = job;
-  const given = { consistency, staleness };
+  const requested = { consistency, staleness };
   const isLoose = job.byHosts === true && world.size > 1;
-  const policy = isLoose ? policyOfHosts(given, world.size) : given;
+  const policy = isLoose ? adaptPolicyToHosts(requested, world.size) : requested;
   const run = { options, policy, partitions, passes, tolerance, seed, audit };
-  return { ...read, ...run, ...(from && { from }) } as unknown as TrainRequest<never>;
+  return { ...datasets, ...run, ...(from && { from }) } as unknown as TrainRequest<never>;
 }
 
-export type Asked = {
+export type LoadRequest = {
   readonly job: TrainJob;
   readonly hooks: JobHooks;
   /** The hosts of the job. Default: the hosts that this host has joined. */
-  readonly given: World | undefined;
+  readonly explicitWorld: World | undefined;
   readonly startMs: number;
   /** Folders to release when the job ends, with or without an error. */
-  readonly folders: Pick<ModelFolder, 'leave'>[];
+  readonly folders: Pick<ModelFolder, 'release'>[];
 };
 
 /** Opens the warm-start model, if any, on every host. */
-async function firstModel(
+async function openWarmStart(
   { warmStart, options }: TrainJob,
   model: LooseModel,
-  place: { readonly world: World; readonly arena: JobHost['arena'] },
-): Promise<FirstModel | undefined> {
+  context: { readonly world: World; readonly arena: JobHost['arena'] },
+): Promise<WarmStartModel | undefined> {
   if (warmStart === undefined) return undefined;
-  const { openFirstModel } = await import('./saved-model.ts');
-  return openFirstModel(warmStart, place, (trained) => checkBeginning(model, options, trained));
+  const { openWarmStartModel } = await import('./saved-model.ts');
+  return openWarmStartModel(warmStart, context, (trained) =>
+    checkWarmStart(model, options, trained),
+  );
 }
 
 /** The requested threshold or costs for two classes; undefined without a request. */
-export function wishFor({ wish }: TrainJob, data: Dataset): Wish | undefined {
+export function resolveThresholdSpec({ wish }: TrainJob, data: Dataset): ThresholdSpec | undefined {
   if (wish?.threshold === undefined && wish?.costs === undefined) return undefined;
   const label = 'wanted' in data ? data.wanted : undefined;
   return { ...wish, ...(label !== undefined && { label }) };
 }
 
 /** The steps before the data is read: joins the hosts, finds checkpoints and model, and adapts the job to them. */
-async function begin(host: JobHost, { job: typed, hooks, given, folders }: Asked) {
+async function prepareJob(
+  host: JobHost,
+  { job: requestedJob, hooks, explicitWorld, folders }: LoadRequest,
+) {
   host.wake();
-  const joined = await worldOf(host, typed, hooks);
-  const begun = await statesOf(typed, given ?? joined, hooks);
-  if (begun) folders.push(begun);
-  const continued = asBegun(typed, begun);
-  const world = begun?.world ?? given ?? joined;
-  const { model, job } = await together(world, 'model', async (talk) => {
-    const found = await resolveModel(continued.model);
+  const joined = await joinWorld(host, requestedJob, hooks);
+  const resumed = await findCheckpoints(requestedJob, explicitWorld ?? joined, hooks);
+  if (resumed) folders.push(resumed);
+  const continued = applyResumeInfo(requestedJob, resumed);
+  const world = resumed?.world ?? explicitWorld ?? joined;
+  const { model, job } = await collective(world, 'model', async (comm) => {
+    const resolved = await resolveModel(continued.model);
     folders.push(...(await reserveFolders(continued, world)));
-    return { model: found, job: await withParts(continued, { model: found, world, talk, hooks }) };
+    return {
+      model: resolved,
+      job: await resolveSplitFolder(continued, { model: resolved, world, comm, hooks }),
+    };
   });
   await checkSpill(job, model);
-  const from = await firstModel(job, model, { world, arena: host.arena });
-  checkHolding(job.heldBack, world, from);
-  return { job, begun, world, model, from };
+  const from = await openWarmStart(job, model, { world, arena: host.arena });
+  checkHoldoutAllowed(job.heldBack, world, from);
+  return { job, resumed, world, model, from };
 }
 
-type Opened = Awaited<ReturnType<typeof begin>>;
+type PreparedJob = Awaited<ReturnType<typeof prepareJob>>;
 
 /** Warns of problems in the data, and sets the job's word weighting and column scaling. */
-async function settle(
+async function tunePreprocessing(
   host: JobHost,
-  { job, begun, world, model, from }: Opened,
-  { hooks, read }: { readonly hooks: JobHooks; readonly read: Read },
-): Promise<{ readonly job: TrainJob; readonly read: Read }> {
+  { job, resumed, world, model, from }: PreparedJob,
+  { hooks, read }: { readonly hooks: JobHooks; readonly read: TrainingData },
+): Promise<{ readonly job: TrainJob; readonly read: TrainingData }> {
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
   // TypeScript cannot know that the data has the kind that the model reads.
-  const asked = { ...job, typed: job.typed ?? [], data: read.data as Samples };
-  unusedLines(model, asked).forEach(warn);
-  if (world.size === 1) tellingTexts(host.arena, read.data).forEach(warn);
-  const trialOf = (by: TrainJob, data: Samples) => ({
+  const usage = { ...job, typed: job.typed ?? [], data: read.data as Samples };
+  listUnusedWarnings(model, usage).forEach(warn);
+  if (world.size === 1) findLeakageWarnings(host.arena, read.data).forEach(warn);
+  const createTrial = (trialJob: TrainJob, data: Samples) => ({
     model: model as unknown as Model<Samples>,
-    request: requestOf({ job: by, world }, { data, test: undefined, from }),
+    request: createTrainingRequest({ job: trialJob, world }, { data, test: undefined, from }),
   });
-  const weighing = model.weighsWords === true ? await import('./word-weights.ts') : undefined;
-  const weighed = (await weighing?.withWeighedWords(
+  const wordWeights = model.weighsWords === true ? await import('./word-weights.ts') : undefined;
+  const weighted = (await wordWeights?.chooseWordWeighting(
     host,
-    { job, hooks, world, model, from, trialOf },
+    { job, hooks, world, model, from, createTrial },
     read,
   )) ?? { job, read };
   // A resumed training keeps its original scaling.
-  const isOpen = begun?.defaults['standardize'] === undefined;
-  if (weighed.job.options['standardize'] !== false || !isOpen) return weighed;
+  const isUndecided = resumed?.defaults['standardize'] === undefined;
+  if (weighted.job.options['standardize'] !== false || !isUndecided) return weighted;
   // So does a warm start.
   const standardize = from?.options['standardize'];
   if (job.alike === true && typeof standardize === 'boolean') {
     return {
-      ...weighed,
-      job: { ...weighed.job, options: { ...weighed.job.options, standardize } },
+      ...weighted,
+      job: { ...weighted.job, options: { ...weighted.job.options, standardize } },
     };
   }
-  const { withAlikeColumns } = await import('./alike.ts');
-  const session = openSession(host, hooks, world);
-  const { data } = weighed.read;
-  return { ...weighed, job: await withAlikeColumns(session, weighed.job, { model, data }) };
+  const { resolveStandardize } = await import('./standardize.ts');
+  const session = createSession(host, hooks, world);
+  const { data } = weighted.read;
+  return { ...weighted, job: await resolveStandardize(session, weighted.job, { model, data }) };
 }
 
 /** The steps after the data is read. */
-async function complete(host: JobHost, asked: Asked, opened: Opened, raw: Read): Promise<Loaded> {
-  const { hooks: allHooks, startMs } = asked;
-  const { begun, world, model, from } = opened;
-  const hooks = hooksOf(world, allHooks);
-  const idle = idleTimeText(opened.job, world, from);
-  if (idle) hooks.onEvent({ kind: 'warning', text: idle });
-  const { job, read } = await settle(host, opened, { hooks, read: raw });
+async function finishLoading(
+  host: JobHost,
+  loadRequest: LoadRequest,
+  prepared: PreparedJob,
+  raw: TrainingData,
+): Promise<LoadedTraining> {
+  const { hooks: allHooks, startMs } = loadRequest;
+  const { resumed, world, model, from } = prepared;
+  const hooks = filterHooks(world, allHooks);
+  const timeWarning = formatUnusedTimeWarning(prepared.job, world, from);
+  if (timeWarning) hooks.onEvent({ kind: 'warning', text: timeWarning });
+  const { job, read } = await tunePreprocessing(host, prepared, { hooks, read: raw });
   const loadedMs = performance.now();
-  const loaded = { job, begun, allHooks, hooks, host, world, ...read, from, startMs, loadedMs };
-  const request = requestOf({ job, world }, { ...read, from });
+  const loaded = { job, resumed, allHooks, hooks, host, world, ...read, from, startMs, loadedMs };
+  const request = createTrainingRequest({ job, world }, { ...read, from });
   const trial = { model, request, heldBack: job.heldBack };
-  checkHeldBack(openSession(host, hooks, world), trial, wishFor(job, read.data));
+  checkEvaluationPossible(
+    createSession(host, hooks, world),
+    trial,
+    resolveThresholdSpec(job, read.data),
+  );
   if (!('choose' in model)) return { ...loaded, model };
-  const { withChoice } = await import('./choose.ts');
-  return withChoice(model, loaded, request);
+  const { selectBestModel } = await import('./choose.ts');
+  return selectBestModel(model, loaded, request);
 }
 
 /** Makes rank 0 the only host of a training, and reopens the checkpoints for that single host. */
-async function takeOver(host: JobHost, { hooks, folders }: Asked, opened: Opened): Promise<Opened> {
-  const why = `${opened.model.name} is faster on one host with data of this size`;
-  const text = `${why}: rank 0 trains alone; --partitions N would use all hosts`;
+async function switchToSingleHost(
+  host: JobHost,
+  { hooks, folders }: LoadRequest,
+  prepared: PreparedJob,
+): Promise<PreparedJob> {
+  const reason = `${prepared.model.name} is faster on one host with data of this size`;
+  const text = `${reason}: rank 0 trains alone; --partitions N would use all hosts`;
   hooks.onEvent({ kind: 'facts', text });
-  const world = soloWorld(host.threads);
-  opened.begun?.leave();
-  const begun = await statesOf(opened.job, world, { ...hooks, onEvent: () => undefined });
-  if (begun) folders.push(begun);
-  return { ...opened, begun, world: begun?.world ?? world };
+  const world = singleHostWorld(host.threads);
+  prepared.resumed?.release();
+  const resumed = await findCheckpoints(prepared.job, world, {
+    ...hooks,
+    onEvent: () => undefined,
+  });
+  if (resumed) folders.push(resumed);
+  return { ...prepared, resumed, world: resumed?.world ?? world };
 }
 
 /** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */
-export async function withLoaded(
+export async function withLoadedTraining(
   host: JobHost,
-  asked: Asked,
-  train: (loaded: Loaded) => Promise<TrainDone>,
+  loadRequest: LoadRequest,
+  train: (loaded: LoadedTraining) => Promise<TrainDone>,
 ): Promise<TrainDone> {
-  const opened = await begin(host, asked);
-  const { job, begun, world, model, from } = opened;
-  const hooks = hooksOf(world, asked.hooks);
+  const prepared = await prepareJob(host, loadRequest);
+  const { job, resumed, world, model, from } = prepared;
+  const hooks = filterHooks(world, loadRequest.hooks);
   const mark = host.arena.mark();
-  const read = await readFor(host, model, { job, hooks, world, from });
-  const partitions = await otherCut({ job, model, world, host, hooks }, { read, begun });
-  if (partitions === undefined) return train(await complete(host, asked, opened, read));
+  const loaded = await readTrainingData(host, model, { job, hooks, world, from });
+  const partitions = await choosePartitionCount(
+    { job, model, world, host, hooks },
+    { loaded, resumed },
+  );
+  if (partitions === undefined)
+    return train(await finishLoading(host, loadRequest, prepared, loaded));
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
-  for (const data of [read.data, read.test]) await removeSpill(data, warn);
+  for (const data of [loaded.data, loaded.test]) await removeSpill(data, warn);
   host.arena.release(mark);
-  const trainAgain = async (again: Opened) => {
+  const reloadAndTrain = async (updated: PreparedJob) => {
     const quiet = { ...hooks, onEvent: () => undefined };
-    const rows = await readFor(host, model, { job, hooks: quiet, world: again.world, from });
-    return train(await complete(host, asked, again, rows));
+    const rows = await readTrainingData(host, model, {
+      job,
+      hooks: quiet,
+      world: updated.world,
+      from,
+    });
+    return train(await finishLoading(host, loadRequest, updated, rows));
   };
   if (partitions > 1) {
-    const cut = { ...world, partitions };
-    return trainAgain({ ...opened, world: cut, begun: begun && { ...begun, world: cut } });
+    const repartitioned = { ...world, partitions };
+    return reloadAndTrain({
+      ...prepared,
+      world: repartitioned,
+      resumed: resumed && { ...resumed, world: repartitioned },
+    });
   }
-  const { onFirstHost } = await import('./first-host.ts');
-  const alone = async () => trainAgain(await takeOver(host, asked, opened));
-  return onFirstHost(host, { world, hooks: asked.hooks }, alone);
+  const { runOnRankZero } = await import('./rank-zero.ts');
+  const trainSingleHost = async () =>
+    reloadAndTrain(await switchToSingleHost(host, loadRequest, prepared));
+  return runOnRankZero(host, { world, hooks: loadRequest.hooks }, trainSingleHost);
 }

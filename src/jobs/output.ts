@@ -1,29 +1,29 @@
 // Writes the lines of a job's result to standard output or a file.
 import { SystemError } from '../base/errors.ts';
-import { openWhole, type WholeFile } from '../base/files/file.ts';
+import { openAtomicFile, type AtomicFile } from '../base/files/atomic-file.ts';
 import type { JobHooks } from './job.ts';
 
-/** Lines are joined into pieces of about this size. Each piece is one message or write. */
-const pieceChars = 1 << 16;
+/** Lines are joined into chunks of about this size. Each chunk is one message or write. */
+const chunkChars = 1 << 16;
 
-function* inPieces(lines: Iterable<string>): Generator<string> {
-  let piece = '';
+function* toChunks(lines: Iterable<string>): Generator<string> {
+  let chunk = '';
   for (const line of lines) {
-    piece += line + '\n';
-    if (piece.length < pieceChars) continue;
-    yield piece;
-    piece = '';
+    chunk += line + '\n';
+    if (chunk.length < chunkChars) continue;
+    yield chunk;
+    chunk = '';
   }
-  if (piece !== '') yield piece;
+  if (chunk !== '') yield chunk;
 }
 
 /** Destination of the text. */
-type Sink = Pick<WholeFile, 'write' | 'finish' | 'discard'>;
+type Sink = Pick<AtomicFile, 'write' | 'finish' | 'discard'>;
 
-const toOutput = (hooks: JobHooks): Sink => ({
+const createStdoutSink = (hooks: JobHooks): Sink => ({
   async write(text) {
     hooks.onEvent({ kind: 'output', text: String(text) });
-    await hooks.outputRoom?.();
+    await hooks.outputDrained?.();
   },
   finish: () => Promise.resolve(),
   discard: () => Promise.resolve(),
@@ -33,13 +33,14 @@ const toOutput = (hooks: JobHooks): Sink => ({
 export async function withOutput<T>(
   out: string | undefined,
   hooks: JobHooks,
-  body: (give: (lines: Iterable<string>) => Promise<void>) => Promise<T>,
+  body: (write: (lines: Iterable<string>) => Promise<void>) => Promise<T>,
 ): Promise<T> {
   // Opened before any input is read, so that a bad path fails at once.
-  const sink = out === undefined ? toOutput(hooks) : await openWhole(out, `--out ${out}`);
+  const sink =
+    out === undefined ? createStdoutSink(hooks) : await openAtomicFile(out, `--out ${out}`);
   try {
     const result = await body(async (lines) => {
-      for (const text of inPieces(lines)) {
+      for (const text of toChunks(lines)) {
         await sink.write(text);
         await new Promise((resolve) => setImmediate(resolve));
         if (hooks.signal.aborted) throw new SystemError('ERR_ABORTED', 'the output was stopped');

@@ -1,25 +1,30 @@
 // The predict and evaluate jobs: apply a saved model to new data.
 import { basename, dirname, resolve } from 'node:path';
 import { SystemError } from '../base/errors.ts';
-import { countOf, type Dataset, type Ratings, type Samples } from '../engine/dataset/dataset.ts';
-import { partsOf } from '../engine/dataset/rows/parts.ts';
-import { writeFailure } from '../base/files/failure.ts';
-import { makeFolder, writeWhole } from '../base/files/file.ts';
-import { predictRows, evaluateModel, type Drawn } from '../models/core/evaluate.ts';
+import {
+  countRecords,
+  type Dataset,
+  type Ratings,
+  type Samples,
+} from '../engine/dataset/dataset.ts';
+import { iterateParts } from '../engine/dataset/rows/parts.ts';
+import { toWriteError } from '../base/files/failure.ts';
+import { makeFolder, writeFileAtomic } from '../base/files/atomic-file.ts';
+import { predictRows, evaluateModel, type ReportWithCurves } from '../models/core/evaluate.ts';
 import type { Codes, Model, Session, TrainedModel } from '../models/core/model.ts';
 import { restoreUnits, type CodePredictions } from '../models/core/predictions.ts';
-import { requireOne } from '../models/core/targets.ts';
+import { requireSingleTarget } from '../models/core/targets.ts';
 import { loadModels } from '../models/registry.ts';
-import { readFiles, withModel, type AppliedModel } from './applied-model.ts';
-import { openGlance } from './glance.ts';
-import { readRatings, readSamples, withLoaders, type Reading } from './input.ts';
+import { readFilesForModel, withModel, type AppliedModel } from './applied-model.ts';
+import { createPreviewCollector } from './preview.ts';
+import { readRatings, readSamples, withLoaders, type ReadContext } from './input.ts';
 import type { EvaluateJob, JobDone, JobHooks, PredictJob } from './job.ts';
-import { rankingRoom, scoredHousing } from './memory/scored.ts';
+import { computeRankingBudget, createScoringSpillPolicy } from './memory/scoring.ts';
 import { withOutput } from './output.ts';
-import { predictionLines, type PredictionForm, type RowNames } from './predictions.ts';
-import { termsOf } from './reading.ts';
+import { formatPredictions, type PredictionFormat, type RowNames } from './predictions.ts';
+import { selectTableOptions } from './training-data.ts';
 import { predictsByRows } from './saved-model.ts';
-import { lastUse } from './spill.ts';
+import { withSpillCleanup } from './spill.ts';
 import { extractPreprocessing, type Preprocessing } from '../data/preprocessing.ts';
 
 /** The model and the data of a job. The kind of data is known only at run time, so it is typed `never`. */
@@ -28,30 +33,31 @@ type Scored = Omit<AppliedModel, 'model'> & {
   readonly data: never;
 };
 
-type HowRead = Omit<Reading, 'host' | 'pool' | 'input'>;
+type ReadOptions = Omit<ReadContext, 'host' | 'pool' | 'input'>;
 
 /** Reads the rows of a job, and hands them to `use` with the model. */
 async function withRows<T>(
   job: PredictJob | EvaluateJob,
   applied: AppliedModel,
-  how: HowRead,
+  readOptions: ReadOptions,
   use: (scored: Scored) => Promise<T>,
 ): Promise<T> {
   const { host, session, model } = applied;
-  const housing = scoredHousing({ ...applied, job });
-  const reading = { host, input: job.input, ...(housing && { housing }), ...how };
+  const spillPolicy = createScoringSpillPolicy({ ...applied, job });
+  const reading = { host, input: job.input, ...(spillPolicy && { spillPolicy }), ...readOptions };
   const read = async () => {
-    if (!('inverse' in job) || job.inverse !== true) return readFiles(reading, job.data, applied);
-    const facts = await codeFacts(applied);
+    if (!('inverse' in job) || job.inverse !== true)
+      return readFilesForModel(reading, job.data, applied);
+    const preprocessing = await createCodeSchema(applied);
     return withLoaders(
       host,
-      (pool) => readSamples({ ...reading, pool, labels: 'none' }, job.data, facts),
+      (pool) => readSamples({ ...reading, pool, labels: 'none' }, job.data, preprocessing),
       job.data,
     );
   };
   const data = await read();
   const scored = { ...applied, model: model as unknown as Model<never>, data: data as never };
-  return lastUse(data, session.warn, () => use(scored));
+  return withSpillCleanup(data, session.warn, () => use(scored));
 }
 
 /** @throws ERR_CONFIG if a saved model cannot predict. Checked early, before the data is read. */
@@ -59,8 +65,8 @@ export function checkPredicts(
   { noPredictions }: Pick<Model<never>, 'noPredictions'>,
   { facts }: TrainedModel,
 ): void {
-  const why = noPredictions?.(facts);
-  if (why !== undefined) throw new SystemError('ERR_CONFIG', why);
+  const reason = noPredictions?.(facts);
+  if (reason !== undefined) throw new SystemError('ERR_CONFIG', reason);
 }
 
 function checkProbabilities(
@@ -68,9 +74,9 @@ function checkProbabilities(
   { name, noProbabilities: why }: Pick<Model<never>, 'name' | 'noProbabilities'>,
   { facts }: TrainedModel,
 ): void {
-  const found = typeof why === 'function' ? why(facts) : why;
-  if (!probabilities || found === undefined) return;
-  const rule = `${name} gives no probabilities: ${found}`;
+  const reason = typeof why === 'function' ? why(facts) : why;
+  if (!probabilities || reason === undefined) return;
+  const rule = `${name} gives no probabilities: ${reason}`;
   throw new SystemError('ERR_CONFIG', `${rule}; leave --probabilities out`);
 }
 
@@ -79,7 +85,7 @@ const isImplicit = ({ facts }: TrainedModel) =>
   ((facts['fit'] as { readonly confidence?: number } | undefined)?.confidence ?? 0) > 0;
 
 /** Reads the ratings that the model was trained on. @throws ERR_CONFIG if it is not a model of ratings */
-async function seenRatings(
+async function readTrainingRatings(
   job: EvaluateJob,
   { host, trained, model }: AppliedModel,
   hooks: JobHooks,
@@ -98,13 +104,13 @@ async function seenRatings(
   }
   const { seen } = ranking;
   const quiet = { ...hooks, onEvent: () => undefined };
-  const housing = scoredHousing({ model, trained, host, job });
+  const spillPolicy = createScoringSpillPolicy({ model, trained, host, job });
   const reading = {
     host,
     hooks: quiet,
     input,
     values: 'ignored',
-    ...(housing && { housing }),
+    ...(spillPolicy && { spillPolicy }),
   } as const;
   return withLoaders(
     host,
@@ -132,11 +138,13 @@ function requireLabels({ data: [path] }: EvaluateJob, data: Dataset): void {
 }
 
 /** Warns if the model is evaluated on files that it was trained on. Files are compared by path. */
-function warnOfLearnt({ data }: EvaluateJob, { card, session }: AppliedModel): void {
-  const learnt = card.training['data'];
-  const known = data.filter((path) => Array.isArray(learnt) && learnt.includes(path));
-  if (known.length === 0) return;
-  const files = known.join(', ');
+function warnIfTrainingData({ data }: EvaluateJob, { card, session }: AppliedModel): void {
+  const trainingFiles = card.training['data'];
+  const overlap = data.filter(
+    (path) => Array.isArray(trainingFiles) && trainingFiles.includes(path),
+  );
+  if (overlap.length === 0) return;
+  const files = overlap.join(', ');
   session.warn(`the model was trained on ${files}: how good it is there says little of new rows`);
 }
 
@@ -144,23 +152,23 @@ export function evaluateJob(job: EvaluateJob, hooks: JobHooks): Promise<JobDone>
   const evaluate = async (applied: AppliedModel): Promise<JobDone> => {
     const { host, session, trained } = applied;
     checkPredicts(applied.model, trained);
-    const terms = termsOf(applied.model, trained.facts);
-    const isLabelled = terms.labels !== 'none';
-    if (isLabelled) warnOfLearnt(job, applied);
+    const tableOptions = selectTableOptions(applied.model, trained.facts);
+    const isLabelled = tableOptions.labels !== 'none';
+    if (isLabelled) warnIfTrainingData(job, applied);
     const values = isImplicit(trained) ? ('optional' as const) : ('needed' as const);
-    const how = { hooks, values, compared: true, ...terms };
-    return withRows(job, applied, how, async ({ model, data }) => {
-      const seen = await seenRatings(job, applied, hooks);
-      return lastUse(seen, session.warn, async () => {
+    const readOptions = { hooks, values, compared: true, ...tableOptions };
+    return withRows(job, applied, readOptions, async ({ model, data }) => {
+      const seen = await readTrainingRatings(job, applied, hooks);
+      return withSpillCleanup(seen, session.warn, async () => {
         if (isLabelled) requireLabels(job, data);
-        if (job.page) requireOne(trained.facts, '--page');
-        const rows = countOf(data);
-        let drawn: Drawn | undefined;
-        const hears = {
-          room: rankingRoom(host, job, rows),
-          ...(job.page && { onDrawn: (found: Drawn) => (drawn = found) }),
+        if (job.page) requireSingleTarget(trained.facts, '--page');
+        const rows = countRecords(data);
+        let drawn: ReportWithCurves | undefined;
+        const listeners = {
+          maxBytes: computeRankingBudget(host, job, rows),
+          ...(job.page && { onCurves: (charts: ReportWithCurves) => (drawn = charts) }),
         };
-        const evaluation = await evaluateModel(session, model, trained, data, hears);
+        const evaluation = await evaluateModel(session, model, trained, data, listeners);
         if (job.page) await writePage(job, job.page, { model: trained.model, drawn });
         const { top = 10 } = job.ranking ?? {};
         const ranked =
@@ -178,7 +186,7 @@ export function evaluateJob(job: EvaluateJob, hooks: JobHooks): Promise<JobDone>
 async function writePage(
   { modelDirectory, data }: EvaluateJob,
   { file, command }: NonNullable<EvaluateJob['page']>,
-  { model, drawn }: { readonly model: string; readonly drawn: Drawn | undefined },
+  { model, drawn }: { readonly model: string; readonly drawn: ReportWithCurves | undefined },
 ): Promise<void> {
   const what = `--page ${file}`;
   if (drawn === undefined) {
@@ -187,17 +195,17 @@ async function writePage(
   }
   const about = `${basename(modelDirectory)} (${model}) on ${data.map((path) => basename(path)).join(', ')}`;
   // Imported lazily, because the module includes the page's script.
-  const { judgedPage } = await import('../models/metrics/page/html.ts');
+  const { renderEvaluationPage } = await import('../models/metrics/page/html.ts');
   try {
     await makeFolder(dirname(resolve(file)));
-    await writeWhole(file, what, [judgedPage({ about, command, ...drawn })]);
+    await writeFileAtomic(file, what, [renderEvaluationPage({ about, command, ...drawn })]);
   } catch (cause) {
-    throw writeFailure(what, cause);
+    throw toWriteError(what, cause);
   }
 }
 
 /** Returns a lookup from row index to row name. Rows must be requested in ascending order. */
-function openNames(parts: NonNullable<Samples['ids']>['parts']): (row: number) => string {
+function createNameLookup(parts: NonNullable<Samples['ids']>['parts']): (row: number) => string {
   let [at, first] = [0, 0];
   let names: readonly string[] | undefined;
   return (row) => {
@@ -213,11 +221,11 @@ function openNames(parts: NonNullable<Samples['ids']>['parts']): (row: number) =
 }
 
 /** The names that the rows have in their file, if these were read. */
-function namesOf(data: Dataset, first: number): RowNames | undefined {
+function findRowNames(data: Dataset, first: number): RowNames | undefined {
   if (data.kind === 'samples' && data.ids !== undefined) {
     const { column, parts, always } = data.ids;
-    const nameOf = openNames(parts);
-    return { columns: [column], of: (row) => [nameOf(first + row)], ...(always && { always }) };
+    const lookupName = createNameLookup(parts);
+    return { columns: [column], of: (row) => [lookupName(first + row)], ...(always && { always }) };
   }
   if (data.kind !== 'corpus' || data.names.length === 0) return undefined;
   const { names } = data;
@@ -225,21 +233,21 @@ function namesOf(data: Dataset, first: number): RowNames | undefined {
 }
 
 /** A model that turns rows into codes, which `--inverse` reads. */
-type Coded = { readonly model: Pick<Model<never>, 'codes'>; readonly trained: TrainedModel };
+type CodedModel = { readonly model: Pick<Model<never>, 'codes'>; readonly trained: TrainedModel };
 
 /** @throws ERR_CONFIG for a model without codes */
-async function codesOf({ model, trained }: Coded): Promise<Codes<Samples>> {
+async function requireCodes({ model, trained }: CodedModel): Promise<Codes<Samples>> {
   const { codes } = model;
   if (codes !== undefined) return codes;
-  const able = (await loadModels()).filter((one) => one.codes !== undefined);
-  const names = able.map(({ name }) => name).join(', ');
+  const supported = (await loadModels()).filter((candidate) => candidate.codes !== undefined);
+  const names = supported.map(({ name }) => name).join(', ');
   const rule = `--inverse is for models that turn rows into codes: ${names}`;
   throw new SystemError('ERR_CONFIG', `${rule}; got ${trained.model}`);
 }
 
 /** The schema of a file of codes, with the column names that `predict --as csv` writes. */
-async function codeFacts(applied: Coded): Promise<Preprocessing<'samples'>> {
-  const { name = 'code', columns } = (await codesOf(applied)).of(applied.trained.facts);
+async function createCodeSchema(applied: CodedModel): Promise<Preprocessing<'samples'>> {
+  const { name = 'code', columns } = (await requireCodes(applied)).of(applied.trained.facts);
   const features = Array.from({ length: columns }, (_, at) => {
     return { kind: 'number', name: `${name}${at}`, at, to: at, mean: 0 } as const;
   });
@@ -251,18 +259,18 @@ async function codeFacts(applied: Coded): Promise<Preprocessing<'samples'>> {
 /** Reconstructs rows from their codes, and names their columns. */
 async function restoreRows(
   session: Session,
-  applied: Coded,
+  applied: CodedModel,
   data: Samples,
 ): Promise<CodePredictions> {
   const { trained } = applied;
-  const found = await (await codesOf(applied)).restore(session, trained, data);
+  const restored = await (await requireCodes(applied)).restore(session, trained, data);
   const { columnNames, base } = trained.facts as Pick<Samples, 'columnNames' | 'base'>;
-  const names = Array.from({ length: found.columns }, (_, j) => columnNames[j] ?? `${j + base}`);
-  return { ...restoreUnits(found, trained.facts), names };
+  const names = Array.from({ length: restored.columns }, (_, j) => columnNames[j] ?? `${j + base}`);
+  return { ...restoreUnits(restored, trained.facts), names };
 }
 
 /** Warns if a spreadsheet would not open the output file as the user expects. */
-function tellOfSpreadsheets({ out, as }: PredictJob, data: Dataset, { warn }: Session): void {
+function warnAboutSpreadsheets({ out, as }: PredictJob, data: Dataset, { warn }: Session): void {
   if (out === undefined) return;
   if (/\.(xlsx?|ods)$/i.test(out)) {
     warn(`${out} will be plain text, not a workbook: spreadsheets open --as csv --out FILE.csv`);
@@ -276,7 +284,7 @@ function tellOfSpreadsheets({ out, as }: PredictJob, data: Dataset, { warn }: Se
 const groupBy = () => undefined;
 
 export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =>
-  withOutput(job.out, hooks, (give) =>
+  withOutput(job.out, hooks, (write) =>
     withModel(
       job,
       hooks,
@@ -284,15 +292,25 @@ export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =
         const { session, trained } = applied;
         checkPredicts(applied.model, trained);
         checkProbabilities(job, applied.model, trained);
-        const { as = 'lines', raw = false, probabilities, inverse, glance: most } = job;
-        const glance = most === undefined ? undefined : openGlance(most, trained);
-        const ids = as !== 'lines' || glance !== undefined;
-        const terms = termsOf({ ...applied.model, groupBy }, trained.facts);
-        const how = { hooks, ids, values: 'ignored' as const, everyLine: true, ...terms };
-        return withRows(job, applied, how, async ({ model, data }) => {
-          const all = data as Dataset;
-          tellOfSpreadsheets(job, all, session);
-          const parts = all.kind === 'corpus' ? [[0, all] as const] : partsOf(session.host, all);
+        const { as = 'lines', raw = false, probabilities, inverse, previewRows: previewRows } = job;
+        const preview =
+          previewRows === undefined ? undefined : createPreviewCollector(previewRows, trained);
+        const ids = as !== 'lines' || preview !== undefined;
+        const tableOptions = selectTableOptions({ ...applied.model, groupBy }, trained.facts);
+        const readOptions = {
+          hooks,
+          ids,
+          values: 'ignored' as const,
+          everyLine: true,
+          ...tableOptions,
+        };
+        return withRows(job, applied, readOptions, async ({ model, data }) => {
+          const dataset = data as Dataset;
+          warnAboutSpreadsheets(job, dataset, session);
+          const parts =
+            dataset.kind === 'corpus'
+              ? [[0, dataset] as const]
+              : iterateParts(session.host, dataset);
           for (const [first, part] of parts) {
             const predictions =
               inverse === true
@@ -300,18 +318,23 @@ export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =
                 : await predictRows(session, model, trained, part as never, {
                     probabilities: probabilities || ids,
                   });
-            const names = namesOf(all, first);
-            const form: PredictionForm = {
+            const names = findRowNames(dataset, first);
+            const form: PredictionFormat = {
               as,
               raw,
               probabilities,
               follows: first > 0,
             };
-            if (glance === undefined) await give(predictionLines(predictions, form, names));
-            else glance.add(predictions, names, first);
+            if (preview === undefined) await write(formatPredictions(predictions, form, names));
+            else preview.add(predictions, names, first);
           }
-          const shown = glance && { glance: glance.end() };
-          return { command: 'predict', rows: countOf(all), out: job.out ?? null, ...shown };
+          const shown = preview && { preview: preview.end() };
+          return {
+            command: 'predict',
+            rows: countRecords(dataset),
+            out: job.out ?? null,
+            ...shown,
+          };
         });
       },
       predictsByRows,

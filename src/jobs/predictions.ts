@@ -7,18 +7,18 @@
 //
 // csv and jsonl include the names of the rows in their file, the prediction, and its probabilities.
 import { printable } from '../base/printable.ts';
-import { dayText } from '../base/day-text.ts';
+import { formatDay } from '../base/format-day.ts';
 import { csvCell } from '../base/files/csv.ts';
-import { chanceName } from '../models/metrics/wanted.ts';
+import { probabilityHeader } from '../models/metrics/positive-class.ts';
 import type {
-  Beside,
+  ExtraColumn,
   CodePredictions,
   NumberPredictions,
   Predictions,
   TargetPredictions,
 } from '../models/core/predictions.ts';
 
-export type PredictionForm = {
+export type PredictionFormat = {
   readonly as: 'lines' | 'csv' | 'jsonl';
   /** For plain lines: the probability of every class instead of the class. */
   readonly probabilities: boolean;
@@ -43,12 +43,12 @@ type Table = {
   readonly name: string | undefined;
   readonly value: (row: number) => string | number;
   /** Extra columns after the prediction, such as the bounds of an interval. */
-  readonly beside: readonly Beside[];
+  readonly beside: readonly ExtraColumn[];
   /** Names of the columns with probabilities, or with the numbers of a code; empty if there are none. */
   readonly classes: readonly string[];
   readonly probabilities: (row: number) => readonly number[];
   /** Significant digits of these numbers; by default those of a probability. */
-  readonly places?: number;
+  readonly precision?: number;
 };
 
 const digits = { probability: 6, share: 4, f32: 6, f64: 9 } as const;
@@ -57,7 +57,7 @@ const digits = { probability: 6, share: 4, f32: 6, f64: 9 } as const;
 const countCodeDigits = ({ values }: CodePredictions) =>
   values instanceof Float32Array ? digits.f32 : 15;
 
-const rounded = (value: number, places: number) => Number(value.toPrecision(places));
+const round = (value: number, precision: number) => Number(value.toPrecision(precision));
 
 /** Significant digits of predicted numbers. 17 identify any f64. */
 const countDigits = ({ values, offsetDigits = 0 }: NumberPredictions): number =>
@@ -65,23 +65,26 @@ const countDigits = ({ values, offsetDigits = 0 }: NumberPredictions): number =>
 
 type OnePrediction = Exclude<Predictions, TargetPredictions>;
 
-function tableOf(predictions: OnePrediction): Table {
+function toTable(predictions: OnePrediction): Table {
   switch (predictions.kind) {
     case 'numbers': {
       const { values, ends, dated, beside = [] } = predictions;
-      const places = countDigits(predictions);
-      const endAt = (name: 'low' | 'high'): Beside => {
-        return { name, of: (row) => rounded(ends![name][row]!, places) };
+      const precision = countDigits(predictions);
+      const createBoundColumn = (name: 'low' | 'high'): ExtraColumn => {
+        return { name, of: (row) => round(ends![name][row]!, precision) };
       };
       const value = (row: number) =>
-        dated ? dayText(values[row]!) : rounded(values[row] ?? NaN, places);
+        dated ? formatDay(values[row]!) : round(values[row] ?? NaN, precision);
       const none = { classes: [], probabilities: () => [] };
       return {
         rows: values.length,
         name: 'prediction',
         value,
         ...none,
-        beside: ends === undefined ? beside : [endAt('low'), endAt('high'), ...beside],
+        beside:
+          ends === undefined
+            ? beside
+            : [createBoundColumn('low'), createBoundColumn('high'), ...beside],
       };
     }
     case 'classes': {
@@ -101,8 +104,8 @@ function tableOf(predictions: OnePrediction): Table {
         value: () => '',
         beside: [],
         classes: names ?? Array.from({ length: columns }, (_, i) => `${name}${i}`),
-        probabilities: (row) => codeOf(predictions, row),
-        places: countCodeDigits(predictions),
+        probabilities: (row) => readCode(predictions, row),
+        precision: countCodeDigits(predictions),
       };
     }
     case 'topics': {
@@ -121,46 +124,46 @@ function tableOf(predictions: OnePrediction): Table {
   }
 }
 
-const codeOf = ({ columns, values }: CodePredictions, row: number) =>
+const readCode = ({ columns, values }: CodePredictions, row: number) =>
   Array.from(values.subarray(row * columns, (row + 1) * columns));
 
 const topicNames = (topics: number) => Array.from({ length: topics }, (_, k) => `topic${k}`);
 
 /** A prediction is one line of text, so line breaks in a label are escaped. */
-const oneLine = (label: string) => (/[\r\n]/.test(label) ? printable(label) : label);
+const escapeLineBreaks = (label: string) => (/[\r\n]/.test(label) ? printable(label) : label);
 
 /** Formats plain lines directly, without building a `Table`. */
 function* plainLines(predictions: OnePrediction): Generator<string> {
   switch (predictions.kind) {
     case 'numbers': {
       const { values, ends, dated } = predictions;
-      const places = countDigits(predictions);
-      if (dated) for (const value of values) yield dayText(value);
+      const precision = countDigits(predictions);
+      if (dated) for (const value of values) yield formatDay(value);
       else if (ends !== undefined) {
         const cells = [values, ends.low, ends.high] as const;
         for (const row of values.keys()) {
-          yield cells.map((of) => of[row]!.toPrecision(places)).join(' ');
+          yield cells.map((of) => of[row]!.toPrecision(precision)).join(' ');
         }
       } else if (values instanceof Float64Array) {
-        for (const value of values) yield value.toPrecision(places);
-      } else for (const value of values) yield String(rounded(value, places));
+        for (const value of values) yield value.toPrecision(precision);
+      } else for (const value of values) yield String(round(value, precision));
       return;
     }
     case 'classes': {
-      const lines = predictions.classes.map(oneLine);
+      const lines = predictions.classes.map(escapeLineBreaks);
       for (const index of predictions.best) yield lines[index] ?? '';
       return;
     }
     case 'codes': {
       for (let row = 0; row * predictions.columns < predictions.values.length; row++) {
-        const code = codeOf(predictions, row);
-        yield code.map((value) => rounded(value, countCodeDigits(predictions))).join(' ');
+        const code = readCode(predictions, row);
+        yield code.map((value) => round(value, countCodeDigits(predictions))).join(' ');
       }
       return;
     }
     case 'topics': {
       const { documents, of } = predictions;
-      const share = (value: number) => rounded(value, digits.share);
+      const share = (value: number) => round(value, digits.share);
       for (let d = 0; d < documents; d++) {
         yield of(d)
           .map((entry) => `${entry.topic}:${share(entry.share)}`)
@@ -173,7 +176,7 @@ function* plainLines(predictions: OnePrediction): Generator<string> {
 
 /** Tab-separated probabilities below a header. No cell contains a tab. */
 function* tabbedLines(predictions: OnePrediction, follows: boolean): Generator<string> {
-  const { rows, value, classes, probabilities } = tableOf(predictions);
+  const { rows, value, classes, probabilities } = toTable(predictions);
   const labelled = predictions.kind === 'classes';
   if (!follows) yield [...(labelled ? ['label'] : []), ...classes.map(printable)].join('\t');
   for (let row = 0; row < rows; row++) {
@@ -183,7 +186,7 @@ function* tabbedLines(predictions: OnePrediction, follows: boolean): Generator<s
 }
 
 /** Names of the id columns, with `_id` appended if a name is already taken. */
-function freeNames(names: RowNames | undefined, taken: readonly string[]): readonly string[] {
+function dedupeIdNames(names: RowNames | undefined, taken: readonly string[]): readonly string[] {
   return (names?.columns ?? []).map((name) => (taken.includes(name) ? `${name}_id` : name));
 }
 
@@ -194,71 +197,71 @@ type Columns = {
 };
 
 /** Columns for the prediction, the extra columns, and one for each probability. */
-function columnsOfOne({
+function toColumns({
   rows,
   name,
   value,
   classes,
   probabilities,
   beside,
-  places = digits.probability,
+  precision = digits.probability,
 }: Table): Columns {
   const names = [...(name === undefined ? [] : [name]), ...beside.map((column) => column.name)];
   return {
     rows,
     columns: [...names, ...classes],
     cells(row) {
-      const shares = probabilities(row).map((share) => rounded(share, places));
+      const shares = probabilities(row).map((share) => round(share, precision));
       const first = name === undefined ? [] : [value(row)];
       return [...first, ...beside.map(({ of }) => of(row)), ...shares];
     },
   };
 }
 
-const withoutShares = { classes: [], probabilities: () => [] };
+const noProbabilities = { classes: [], probabilities: () => [] };
 
 /** Several targets have their columns side by side: price, city, city=Oslo, city=Rome. */
-export function columnsOf(predictions: Predictions, probabilities: boolean): Columns {
-  if (predictions.kind !== 'targets') return columnsOfOne(tableOf(predictions));
-  const each = predictions.targets.map(({ name: target, found }) => {
-    const table = { ...tableOf(found), ...(!probabilities && withoutShares) };
-    const own = columnsOfOne({
+export function toPredictionColumns(predictions: Predictions, probabilities: boolean): Columns {
+  if (predictions.kind !== 'targets') return toColumns(toTable(predictions));
+  const perTarget = predictions.targets.map(({ name: target, found }) => {
+    const table = { ...toTable(found), ...(!probabilities && noProbabilities) };
+    const targetColumns = toColumns({
       ...table,
       classes: table.classes.map((name) => `${target}=${name}`),
     });
-    const named = own.columns.map((name, i) => {
+    const named = targetColumns.columns.map((name, i) => {
       if (i === 0) return target;
       return i <= table.beside.length ? `${target} ${name}` : name;
     });
-    return { ...own, columns: named };
+    return { ...targetColumns, columns: named };
   });
   return {
-    rows: each[0]?.rows ?? 0,
-    columns: each.flatMap(({ columns }) => columns),
-    cells: (row) => each.flatMap(({ cells }) => cells(row)),
+    rows: perTarget[0]?.rows ?? 0,
+    columns: perTarget.flatMap(({ columns }) => columns),
+    cells: (row) => perTarget.flatMap(({ cells }) => cells(row)),
   };
 }
 
 /** Several targets as tab-separated lines below a header. */
 function* targetLines(
   predictions: TargetPredictions,
-  { probabilities, follows }: PredictionForm,
+  { probabilities, follows }: PredictionFormat,
 ): Generator<string> {
-  const { rows, columns, cells } = columnsOf(predictions, probabilities);
-  const line = (all: readonly (string | number)[]) => all.map((one) => printable(String(one)));
+  const { rows, columns, cells } = toPredictionColumns(predictions, probabilities);
+  const line = (all: readonly (string | number)[]) => all.map((cell) => printable(String(cell)));
   if (follows !== true) yield line(columns).join('\t');
   for (let row = 0; row < rows; row++) yield line(cells(row)).join('\t');
 }
 
 /** Appends the probability of the class of interest as the last column, unless it is last already. */
-function endingInChance(table: Columns, predictions: Predictions): Columns {
+function appendPositiveProbability(table: Columns, predictions: Predictions): Columns {
   if (predictions.kind !== 'classes' || predictions.probabilities === undefined) return table;
   const { classes, wanted = -1 } = predictions;
   if (wanted < 0 || wanted === classes.length - 1) return table;
   const at = table.columns.length - classes.length + wanted;
   return {
     rows: table.rows,
-    columns: [...table.columns, chanceName(classes[wanted])],
+    columns: [...table.columns, probabilityHeader(classes[wanted])],
     cells(row) {
       const cells = table.cells(row);
       return [...cells, cells[at]!];
@@ -269,16 +272,16 @@ function endingInChance(table: Columns, predictions: Predictions): Columns {
 function* csvLines(
   predictions: Predictions,
   names: RowNames | undefined,
-  { raw, follows }: PredictionForm,
+  { raw, follows }: PredictionFormat,
 ): Generator<string> {
-  const table = columnsOf(predictions, true);
-  const { rows, columns, cells } = endingInChance(table, predictions);
+  const table = toPredictionColumns(predictions, true);
+  const { rows, columns, cells } = appendPositiveProbability(table, predictions);
   const cell = (text: string | number) =>
     typeof text === 'number' ? String(text) : csvCell(text, raw);
   // A single empty cell is quoted, because most readers skip an empty line.
   const record = (cells: readonly string[]) => cells.join(',') || '""';
-  const own = freeNames(names, columns);
-  if (follows !== true) yield record([...own, ...columns].map(cell));
+  const idColumns = dedupeIdNames(names, columns);
+  if (follows !== true) yield record([...idColumns, ...columns].map(cell));
   for (let row = 0; row < rows; row++) {
     yield record([...(names?.of(row) ?? []), ...cells(row)].map(cell));
   }
@@ -289,20 +292,24 @@ function* jsonTargets(
   { targets }: TargetPredictions,
   names: RowNames | undefined,
 ): Generator<string> {
-  const each = targets.map(({ name, found }) => ({ ...tableOf(found), name }));
-  const own = freeNames(names, [...each.map(({ name }) => name), 'intervals', 'probabilities']);
+  const perTarget = targets.map(({ name, found }) => ({ ...toTable(found), name }));
+  const idColumns = dedupeIdNames(names, [
+    ...perTarget.map(({ name }) => name),
+    'intervals',
+    'probabilities',
+  ]);
   // Written by hand, since an object would move numeric keys to the front.
   const object = (members: readonly (readonly [name: string, text: string])[]) =>
     `{${members.map(([name, text]) => `${JSON.stringify(name)}:${text}`).join(',')}}`;
-  for (let row = 0; row < (each[0]?.rows ?? 0); row++) {
-    const ids = (names?.of(row) ?? []).map((id, i) => [own[i]!, JSON.stringify(id)] as const);
-    const values = each.map(({ name, value }) => [name, JSON.stringify(value(row))] as const);
-    const ends = each.flatMap(({ name, beside }) => {
+  for (let row = 0; row < (perTarget[0]?.rows ?? 0); row++) {
+    const ids = (names?.of(row) ?? []).map((id, i) => [idColumns[i]!, JSON.stringify(id)] as const);
+    const values = perTarget.map(({ name, value }) => [name, JSON.stringify(value(row))] as const);
+    const ends = perTarget.flatMap(({ name, beside }) => {
       const cells = beside.map(({ of }) => of(row));
       return cells.length === 0 ? [] : [[name, JSON.stringify(cells)] as const];
     });
-    const shares = each.flatMap(({ name, classes, probabilities }) => {
-      const all = probabilities(row).map((share) => String(rounded(share, digits.probability)));
+    const shares = perTarget.flatMap(({ name, classes, probabilities }) => {
+      const all = probabilities(row).map((share) => String(round(share, digits.probability)));
       return all.length === 0 ? [] : [[name, object(all.map((x, k) => [classes[k]!, x]))] as const];
     });
     yield object([
@@ -315,17 +322,17 @@ function* jsonTargets(
 }
 
 function* jsonLines(predictions: OnePrediction, names: RowNames | undefined): Generator<string> {
-  const { rows, name, value, classes, probabilities, beside } = tableOf(predictions);
+  const { rows, name, value, classes, probabilities, beside } = toTable(predictions);
   const others = beside.map((column) => column.name);
   const taken = name === undefined ? ['code'] : [name, 'probabilities', ...others];
-  const own = freeNames(names, taken);
+  const idColumns = dedupeIdNames(names, taken);
   // Written by hand, since an object would move numeric keys to the front.
   const member = (key: string) => `${JSON.stringify(key)}:`;
-  const [ids, keys] = [own.map(member), classes.map(member)];
+  const [ids, keys] = [idColumns.map(member), classes.map(member)];
   for (let row = 0; row < rows; row++) {
     const members = (names?.of(row) ?? []).map((id, i) => `${ids[i]}${JSON.stringify(id)}`);
     if (predictions.kind === 'codes') {
-      const code = probabilities(row).map((x) => rounded(x, countCodeDigits(predictions)));
+      const code = probabilities(row).map((x) => round(x, countCodeDigits(predictions)));
       members.push(member('code') + JSON.stringify(code));
     } else members.push(member(name!) + JSON.stringify(value(row)));
     for (const column of beside) {
@@ -333,7 +340,7 @@ function* jsonLines(predictions: OnePrediction, names: RowNames | undefined): Ge
     }
     if (name !== undefined && classes.length > 0) {
       const shares = probabilities(row).map((share, i) => {
-        return keys[i] + JSON.stringify(rounded(share, digits.probability));
+        return keys[i] + JSON.stringify(round(share, digits.probability));
       });
       members.push(`"probabilities":{${shares.join(',')}}`);
     }
@@ -342,30 +349,34 @@ function* jsonLines(predictions: OnePrediction, names: RowNames | undefined): Ge
 }
 
 /** Prefixes each line with the name of its row and a tab. */
-function* namedLines(lines: Iterable<string>, names: RowNames, headed: boolean): Generator<string> {
-  let row = headed ? -1 : 0;
+function* namedLines(
+  lines: Iterable<string>,
+  names: RowNames,
+  hasHeader: boolean,
+): Generator<string> {
+  let row = hasHeader ? -1 : 0;
   for (const line of lines) {
-    const own = row < 0 ? names.columns : names.of(row);
-    yield [...own.map(printable), line].join('\t');
+    const idColumns = row < 0 ? names.columns : names.of(row);
+    yield [...idColumns.map(printable), line].join('\t');
     row += 1;
   }
 }
 
 /** The predictions as lines of text, without trailing line breaks. */
-export function predictionLines(
+export function formatPredictions(
   predictions: Predictions,
-  form: PredictionForm,
+  format: PredictionFormat,
   names?: RowNames,
 ): Iterable<string> {
-  const { follows = false } = form;
-  if (form.as === 'csv') return csvLines(predictions, names, form);
+  const { follows = false } = format;
+  if (format.as === 'csv') return csvLines(predictions, names, format);
   if (predictions.kind === 'targets') {
-    if (form.as === 'jsonl') return jsonTargets(predictions, names);
-    const lines = targetLines(predictions, form);
+    if (format.as === 'jsonl') return jsonTargets(predictions, names);
+    const lines = targetLines(predictions, format);
     return names?.always === true ? namedLines(lines, names, !follows) : lines;
   }
-  if (form.as === 'jsonl') return jsonLines(predictions, names);
-  const table = form.probabilities && !['numbers', 'codes'].includes(predictions.kind);
+  if (format.as === 'jsonl') return jsonLines(predictions, names);
+  const table = format.probabilities && !['numbers', 'codes'].includes(predictions.kind);
   const lines = table ? tabbedLines(predictions, follows) : plainLines(predictions);
   return names?.always === true ? namedLines(lines, names, table && !follows) : lines;
 }

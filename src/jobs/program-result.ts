@@ -2,18 +2,19 @@
 import { SystemError } from '../base/errors.ts';
 import type { Dataset, Labelling } from '../engine/dataset/dataset.ts';
 import type { Arena } from '../engine/memory/arena.ts';
-import { areNumbers } from '../models/core/labels.ts';
+import { hasNumericClasses } from '../models/core/labels.ts';
 import type { Session, Tensor } from '../models/core/model.ts';
 import type { ModelOptions } from '../models/core/options.ts';
 import type { RunResult } from '../engine/supervisor/host.ts';
-import { sparseRow } from '../engine/parameter-server/sparse-rows.ts';
+import { locateSparseRow } from '../engine/parameter-server/sparse-rows.ts';
 
 type Table = RunResult['plan']['tables'][number];
 
 /** The tables that the program declared. Names of the runtime's own tables begin with #. */
-const ownTables = ({ plan }: RunResult) => plan.tables.filter(({ name }) => !name.startsWith('#'));
+const listUserTables = ({ plan }: RunResult) =>
+  plan.tables.filter(({ name }) => !name.startsWith('#'));
 
-const typeOf = ({ type }: Table) => (type === 'i32' ? { type: 'I32' as const } : {});
+const typeField = ({ type }: Table) => (type === 'i32' ? { type: 'I32' as const } : {});
 
 /** Bytes and rows to process in one step. The thread yields to the event loop between steps. */
 const [stepBytes, stepRows] = [2 ** 24, 2 ** 12];
@@ -27,13 +28,13 @@ function* denseTensor({ host: { kernels } }: Session, table: Table): Generator<v
   const { own, base: at } = cache ?? { own: { first: 0, last: rows }, base: table.at };
   const count = own.last - own.first;
   const bytes = columns * 4;
-  const most = bytes === rowBytes ? 0 : Math.ceil(stepBytes / rowBytes);
-  for (let row = 0; row < count && most > 0; row += most) {
+  const rowsPerStep = bytes === rowBytes ? 0 : Math.ceil(stepBytes / rowBytes);
+  for (let row = 0; row < count && rowsPerStep > 0; row += rowsPerStep) {
     const [from, to] = [at + row * rowBytes, at + row * bytes];
-    kernels.rows_repack(Math.min(most, count - row), bytes, rowBytes, bytes, from, to);
+    kernels.rows_repack(Math.min(rowsPerStep, count - row), bytes, rowBytes, bytes, from, to);
     yield;
   }
-  return { name, shape: [rows, columns], at, ...(cache && { own }), ...typeOf(table) };
+  return { name, shape: [rows, columns], at, ...(cache && { own }), ...typeField(table) };
 }
 
 /** A sparse table as compressed rows: row r has the entries from rowStart[r] up to rowStart[r + 1]. */
@@ -43,14 +44,14 @@ function* sparseTensors({ host: { arena } }: Session, table: Table): Generator<v
   let total = 0;
   for (let row = 0; row < rows; row++) {
     arena.i32[rowStart / 4 + row] = total;
-    total += sparseRow(arena, table, row).count;
+    total += locateSparseRow(arena, table, row).count;
     if (row % stepRows === 0) yield;
   }
   arena.i32[rowStart / 4 + rows] = total;
   const [columns, values] = [arena.allocate(4 * total), arena.allocate(4 * total)];
   let done = 0;
   for (let row = 0; row < rows; row++) {
-    const { count, ...from } = sparseRow(arena, table, row);
+    const { count, ...from } = locateSparseRow(arena, table, row);
     arena.u8.copyWithin(columns + 4 * done, from.columns, from.columns + 4 * count);
     arena.u8.copyWithin(values + 4 * done, from.values, from.values + 4 * count);
     done += count;
@@ -59,14 +60,14 @@ function* sparseTensors({ host: { arena } }: Session, table: Table): Generator<v
   return [
     { name: `${name}.rowStart`, shape: [rows + 1], at: rowStart, type: 'I32' },
     { name: `${name}.columns`, shape: [total], at: columns, type: 'I32' },
-    { name: `${name}.values`, shape: [total], at: values, ...typeOf(table) },
+    { name: `${name}.values`, shape: [total], at: values, ...typeField(table) },
   ];
 }
 
 /** All tables of the program. */
-export function* tensorsOf(session: Session, run: RunResult): Generator<void, Tensor[]> {
+export function* tablesToTensors(session: Session, run: RunResult): Generator<void, Tensor[]> {
   const tensors: Tensor[] = [];
-  for (const table of ownTables(run)) {
+  for (const table of listUserTables(run)) {
     if (table.layout === 'sparse') tensors.push(...(yield* sparseTensors(session, table)));
     else tensors.push(yield* denseTensor(session, table));
   }
@@ -78,7 +79,7 @@ function* isEmpty({ i32 }: Arena, table: Table): Generator<void, boolean> {
   const end = (at + rows * rowBytes) / 4;
   for (let from = at / 4; from < end; from += stepBytes / 4) {
     const words = i32.subarray(from, Math.min(end, from + stepBytes / 4));
-    // The second word of a sparse row's directory entry is its number of entries.
+    // The second word of a sparse row's index entry is its number of entries.
     if (words.some((word, i) => word !== 0 && (layout === 'dense' || i % 4 === 1))) return false;
     yield;
   }
@@ -86,7 +87,7 @@ function* isEmpty({ i32 }: Arena, table: Table): Generator<void, boolean> {
 }
 
 /** Warns of a run without pushes, and of tables that no push has changed. */
-export function* remarkOnRun(
+export function* warnAboutRun(
   { host: { arena }, warn }: Session,
   run: RunResult,
 ): Generator<void, void> {
@@ -94,10 +95,10 @@ export function* remarkOnRun(
     warn('no push has run: the program says that it lasts 0 clocks');
     return;
   }
-  for (const table of ownTables(run)) {
+  for (const table of listUserTables(run)) {
     if (table.cache !== undefined || !(yield* isEmpty(arena, table))) continue;
-    const why = 'a push changes it with inc; what get returns is a copy';
-    warn(`table "${table.name}" has nothing but zeros: ${why}`);
+    const hint = 'a push changes it with inc; what get returns is a copy';
+    warn(`table "${table.name}" has nothing but zeros: ${hint}`);
   }
 }
 
@@ -108,14 +109,14 @@ const areRenumbered = (classes: readonly string[]) =>
   classes.some((name, i) => Number(name) !== i);
 
 /** Warns if numeric labels were read as classes although the program did not ask for that. */
-export function remarkOnLabels(
+export function warnAboutLabels(
   { warn }: Session,
   data: Dataset,
   declared: Labelling | undefined,
 ): void {
   if (data.kind !== 'samples' || data.labels === 'number') return;
   const { classes } = data;
-  if (areNumbers(data)) {
+  if (hasNumericClasses(data)) {
     const what = `the labels are ${classes.length} different numbers, each read as a class`;
     warn(`${what}\nfor numbers to predict the program needs labels: 'number'`);
   } else if (declared === undefined && areRenumbered(classes)) {
@@ -125,15 +126,18 @@ export function remarkOnLabels(
 }
 
 /** Runs a program. If it diverges, the error names the numeric options as possible causes. */
-export async function tellCause<T>(options: ModelOptions, run: () => Promise<T>): Promise<T> {
+export async function withDivergenceHint<T>(
+  options: ModelOptions,
+  run: () => Promise<T>,
+): Promise<T> {
   try {
     return await run();
   } catch (error) {
     const numbers = Object.entries(options).filter(([, value]) => typeof value === 'number');
-    const given = numbers.map(([name, value]) => `--set ${name}=${String(value)}`).join(' ');
-    const grew = error instanceof SystemError && error.code === 'ERR_NOT_FINITE';
-    if (!grew || given === '') throw error;
-    const message = `${error.message}\nthe cause may be ${given}`;
+    const settings = numbers.map(([name, value]) => `--set ${name}=${String(value)}`).join(' ');
+    const diverged = error instanceof SystemError && error.code === 'ERR_NOT_FINITE';
+    if (!diverged || settings === '') throw error;
+    const message = `${error.message}\nthe cause may be ${settings}`;
     throw new SystemError(error.code, message, { cause: error });
   }
 }

@@ -1,31 +1,31 @@
-// A record on disk, with one folder per host: record.json holds the job and its outcome, and record.bin the
-// concatenated tapes.
+// A recording on disk, with one folder per host: record.json holds the job and its outcome, and record.bin the
+// concatenated replay logs.
 import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { access, readdir, readFile, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SystemError } from '../base/errors.ts';
-import { refuseAddress } from '../base/files/address.ts';
-import { writeFailure } from '../base/files/failure.ts';
-import { makeFolder, writeWhole } from '../base/files/file.ts';
-import type { RunRecord } from '../engine/runtime/record/run-record.ts';
+import { requireLocalPath } from '../base/files/address.ts';
+import { toWriteError } from '../base/files/failure.ts';
+import { makeFolder, writeFileAtomic } from '../base/files/atomic-file.ts';
+import type { RunRecording } from '../engine/runtime/record/run-recording.ts';
 
 /** Format version of record.json. */
 const formatVersion = 1;
 
-/** Byte range of a tape in record.bin. */
-type Piece = readonly [from: number, to: number];
-type RunPlace =
+/** Byte range of a replay log in record.bin. */
+type ByteRange = readonly [from: number, to: number];
+type RunLayout =
   | { readonly kind: 'plain'; readonly scheduled: boolean }
   | {
       readonly kind: 'timed';
-      readonly tickets: Piece;
-      readonly workers: readonly Piece[];
-      readonly inputs: Piece | null;
+      readonly tickets: ByteRange;
+      readonly workers: readonly ByteRange[];
+      readonly inputs: ByteRange | null;
     };
 
 /** A host's metadata about its run. `Job` is the job as the user gave it. */
-export type RecordCard<Job> = {
+export type RecordingHeader<Job> = {
   readonly version: string;
   readonly variant: string;
   readonly rank: number;
@@ -36,113 +36,118 @@ export type RecordCard<Job> = {
   readonly modelHash: string;
 };
 
-type Saved<Job> = RecordCard<Job> & {
+type SavedRecording<Job> = RecordingHeader<Job> & {
   readonly format: number;
-  readonly runs: readonly RunPlace[];
+  readonly runs: readonly RunLayout[];
   readonly sha256: string;
 };
 
-export type HostRecord<Job> = RecordCard<Job> & { readonly runs: readonly RunRecord[] };
+export type HostRecording<Job> = RecordingHeader<Job> & { readonly runs: readonly RunRecording[] };
 
 const sha256 = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex');
 
-function refuse(path: string, why: string, cause?: unknown): SystemError {
+function recordingError(path: string, reason: string, cause?: unknown): SystemError {
   const next = 'perpetuum train --record DIR writes a record';
-  return new SystemError('ERR_DATA', `${path}: ${why}\n${next}`, { cause });
+  return new SystemError('ERR_DATA', `${path}: ${reason}\n${next}`, { cause });
 }
 
-export function sizesOf(paths: readonly string[]): Promise<RecordCard<never>['files']> {
+export function readFileSizes(paths: readonly string[]): Promise<RecordingHeader<never>['files']> {
   return Promise.all(paths.map(async (path) => ({ path, bytes: (await stat(path)).size })));
 }
 
-/** Creates the folder for records and checks that it is writable. @throws ERR_CONFIG, ERR_LIMIT */
-export async function checkRecord(directory: string): Promise<void> {
-  refuseAddress(directory, `--record ${directory}`, 'name a folder');
+/** Creates the folder for recordings and checks that it is writable. @throws ERR_CONFIG, ERR_LIMIT */
+export async function prepareRecordingFolder(directory: string): Promise<void> {
+  requireLocalPath(directory, `--record ${directory}`, 'name a folder');
   try {
     await makeFolder(resolve(directory));
     await access(directory, constants.W_OK);
   } catch (cause) {
-    throw writeFailure(`--record ${directory}`, cause);
+    throw toWriteError(`--record ${directory}`, cause);
   }
 }
 
-/** Writes the record of host `card.rank` under `directory`. @throws ERR_CONFIG, ERR_LIMIT */
-export async function saveRecord<Job>(
+/** Writes the recording of host `header.rank` under `directory`. @throws ERR_CONFIG, ERR_LIMIT */
+export async function saveRecording<Job>(
   directory: string,
-  card: RecordCard<Job>,
-  runs: readonly RunRecord[],
+  header: RecordingHeader<Job>,
+  runs: readonly RunRecording[],
 ): Promise<void> {
-  const pieces: Uint8Array[] = [];
-  let at = 0;
-  const place = (bytes: Uint8Array): Piece => {
-    pieces.push(bytes);
-    const from = at;
-    at += bytes.length;
-    return [from, at];
+  const chunks: Uint8Array[] = [];
+  let offset = 0;
+  const append = (bytes: Uint8Array): ByteRange => {
+    chunks.push(bytes);
+    const from = offset;
+    offset += bytes.length;
+    return [from, offset];
   };
-  const places = runs.map((run): RunPlace =>
+  const layouts = runs.map((run): RunLayout =>
     run.kind === 'plain'
       ? run
       : {
           kind: 'timed',
-          tickets: place(run.tickets),
-          workers: run.workers.map(place),
-          inputs: run.inputs ? place(run.inputs) : null,
+          tickets: append(run.tickets),
+          workers: run.workers.map(append),
+          inputs: run.inputs ? append(run.inputs) : null,
         },
   );
-  const bytes = Buffer.concat(pieces);
-  const saved: Saved<Job> = {
+  const bytes = Buffer.concat(chunks);
+  const saved: SavedRecording<Job> = {
     format: formatVersion,
-    ...card,
-    runs: places,
+    ...header,
+    runs: layouts,
     sha256: sha256(bytes),
   };
-  const folder = join(resolve(directory), `host-${card.rank}`);
+  const folder = join(resolve(directory), `host-${header.rank}`);
   const what = `--record ${directory}`;
   await makeFolder(folder).catch((cause: unknown) => {
-    throw writeFailure(what, cause);
+    throw toWriteError(what, cause);
   });
-  await writeWhole(join(folder, 'record.bin'), what, [bytes]);
-  await writeWhole(join(folder, 'record.json'), what, [`${JSON.stringify(saved, null, 2)}\n`]);
+  await writeFileAtomic(join(folder, 'record.bin'), what, [bytes]);
+  await writeFileAtomic(join(folder, 'record.json'), what, [`${JSON.stringify(saved, null, 2)}\n`]);
 }
 
-async function loadHost<Job>(folder: string): Promise<HostRecord<Job>> {
+async function loadHost<Job>(folder: string): Promise<HostRecording<Job>> {
   const path = join(folder, 'record.json');
   const parsed = await readFile(path, 'utf8').then(
-    (text) => JSON.parse(text) as Partial<Saved<Job>>,
+    (text) => JSON.parse(text) as Partial<SavedRecording<Job>>,
     (cause: unknown) => {
-      throw refuse(path, 'cannot be read: it is missing, or no record', cause);
+      throw recordingError(path, 'cannot be read: it is missing, or no record', cause);
     },
   );
   if (parsed.format !== formatVersion) {
-    throw refuse(path, `must have format ${formatVersion}, got ${String(parsed.format)}`);
+    throw recordingError(path, `must have format ${formatVersion}, got ${String(parsed.format)}`);
   }
-  const saved = parsed as Saved<Job>;
+  const saved = parsed as SavedRecording<Job>;
   const bytes = await readFile(join(folder, 'record.bin'));
   if (sha256(bytes) !== saved.sha256) {
-    throw refuse(join(folder, 'record.bin'), 'is not what was recorded: its check sum differs');
+    throw recordingError(
+      join(folder, 'record.bin'),
+      'is not what was recorded: its check sum differs',
+    );
   }
-  const piece = ([from, to]: Piece) => new Uint8Array(bytes.subarray(from, to));
-  const runs = saved.runs.map((run): RunRecord =>
+  const slice = ([from, to]: ByteRange) => new Uint8Array(bytes.subarray(from, to));
+  const runs = saved.runs.map((run): RunRecording =>
     run.kind === 'plain'
       ? run
       : {
           kind: 'timed',
-          tickets: piece(run.tickets),
-          workers: run.workers.map(piece),
-          inputs: run.inputs ? piece(run.inputs) : undefined,
+          tickets: slice(run.tickets),
+          workers: run.workers.map(slice),
+          inputs: run.inputs ? slice(run.inputs) : undefined,
         },
   );
   return { ...saved, runs };
 }
 
-/** The records of all hosts of a run, by rank. @throws ERR_DATA when one is missing or changed. */
-export async function loadRecords<Job>(directory: string): Promise<readonly HostRecord<Job>[]> {
+/** The recordings of all hosts of a run, by rank. @throws ERR_DATA when one is missing or changed. */
+export async function loadRecordings<Job>(
+  directory: string,
+): Promise<readonly HostRecording<Job>[]> {
   const names = await readdir(directory).catch((cause: unknown) => {
-    throw refuse(directory, 'cannot be read', cause);
+    throw recordingError(directory, 'cannot be read', cause);
   });
   const count = names.filter((name) => /^host-\d+$/.test(name)).length;
-  if (count === 0) throw refuse(directory, 'has no folder host-0');
+  if (count === 0) throw recordingError(directory, 'has no folder host-0');
   const hosts = await Promise.all(
     Array.from({ length: count }, (_, rank) => loadHost<Job>(join(directory, `host-${rank}`))),
   );
@@ -151,7 +156,7 @@ export async function loadRecords<Job>(directory: string): Promise<readonly Host
     const same = host.modelHash === first?.modelHash && host.threads.length === count;
     if (same && host.rank === rank) continue;
     const rule = `needs the records of all ${host.threads.length} hosts of one run`;
-    throw refuse(
+    throw recordingError(
       directory,
       `${rule}, but host-${rank} belongs to another run, or some hosts are missing`,
     );

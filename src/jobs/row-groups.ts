@@ -4,7 +4,7 @@ import type { CategoryColumn, CodeColumn } from '../engine/dataset/schema.ts';
 import type { Arena } from '../engine/memory/arena.ts';
 import { readTrueLabels } from '../models/core/evaluate.ts';
 import type { Session } from '../models/core/model.ts';
-import { rowsHere } from '../models/core/parallel/rows.ts';
+import { countLocalRows } from '../models/core/parallel/rows.ts';
 
 /** A column whose categories group the rows. */
 export type Grouping = CategoryColumn | CodeColumn;
@@ -12,23 +12,25 @@ export type Grouping = CategoryColumn | CodeColumn;
 /** A range of `width` columns that starts at column `to`. */
 type Columns = { readonly to: number; readonly width: number };
 
-const columnsOf = (column: Grouping): Columns => {
+const toColumnRange = (column: Grouping): Columns => {
   return { to: column.to, width: column.kind === 'code' ? 1 : column.categories.length };
 };
 
 /** The view of the arena that has the cell type of `data`. */
-export const cellsIn = ({ f32, u8 }: Arena, { storage }: Samples): Float32Array | Uint8Array =>
-  storage === 'u8' ? u8 : f32;
+export const selectCellView = (
+  { f32, u8 }: Arena,
+  { storage }: Samples,
+): Float32Array | Uint8Array => (storage === 'u8' ? u8 : f32);
 
 /**
- * Visits the cells of a range of columns, numbered from 0 within the range. `place`: the cell's index in `cellsIn`. In
+ * Visits the cells of a range of columns, numbered from 0 within the range. `index`: the cell's index in `selectCellView`. In
  * sparse rows, only stored cells are visited.
  */
 export function visitCells(
   { i32 }: Arena,
   data: Samples,
   { to, width }: Columns,
-  visit: (row: number, column: number, place: number) => void,
+  visit: (row: number, column: number, index: number) => void,
 ): void {
   let row = 0;
   for (const block of data.blocks) {
@@ -49,15 +51,15 @@ export function visitCells(
 }
 
 /** The category of each row on this host. A row without a category gets a unique negative number. */
-export function categoriesOf(arena: Arena, data: Samples, column: Grouping): Int32Array {
-  const found = Int32Array.from({ length: data.rows }, (_, row) => -1 - row);
-  const cells = cellsIn(arena, data);
-  visitCells(arena, data, columnsOf(column), (row, category, place) => {
-    const value = cells[place]!;
-    if (column.kind === 'code' && !Number.isNaN(value)) found[row] = value;
-    if (column.kind === 'category' && value > 0) found[row] = category;
+export function readCategories(arena: Arena, data: Samples, column: Grouping): Int32Array {
+  const categories = Int32Array.from({ length: data.rows }, (_, row) => -1 - row);
+  const cells = selectCellView(arena, data);
+  visitCells(arena, data, toColumnRange(column), (row, category, index) => {
+    const value = cells[index]!;
+    if (column.kind === 'code' && !Number.isNaN(value)) categories[row] = value;
+    if (column.kind === 'category' && value > 0) categories[row] = category;
   });
-  return found;
+  return categories;
 }
 
 /** Converts u8 rows to f32, which can hold NaN for missing cells. */
@@ -73,19 +75,19 @@ function asFloats(arena: Arena, data: Samples): Samples {
 }
 
 /** Marks the column's category as unknown in all rows, as a saved model would read a new one. Changes `data`. */
-export function forgetCategories(arena: Arena, data: Samples, column: Grouping): Samples {
+export function maskCategories(arena: Arena, data: Samples, column: Grouping): Samples {
   const isCode = column.kind === 'code';
   const rows = isCode && data.storage === 'u8' ? asFloats(arena, data) : data;
-  const unseen = isCode ? NaN : 0;
-  const cells = cellsIn(arena, rows);
-  visitCells(arena, rows, columnsOf(column), (_row, _category, place) => {
-    cells[place] = unseen;
+  const unknown = isCode ? NaN : 0;
+  const cells = selectCellView(arena, rows);
+  visitCells(arena, rows, toColumnRange(column), (_row, _category, index) => {
+    cells[index] = unknown;
   });
   return rows;
 }
 
 /** Yields each row of a block as 32-bit words; for a sparse row, its indices and its values. */
-function* wordsOf({ i32 }: Arena, { storage, stride }: Samples, block: SampleBlock) {
+function* iterateRowWords({ i32 }: Arena, { storage, stride }: Samples, block: SampleBlock) {
   const words = storage === 'u8' ? stride / 4 : stride;
   for (let row = 0; row < block.rows; row++) {
     if (storage !== 'csr') {
@@ -99,7 +101,7 @@ function* wordsOf({ i32 }: Arena, { storage, stride }: Samples, block: SampleBlo
 }
 
 /** A 53-bit hash of 32-bit words. */
-function keyOf(parts: readonly Int32Array[]): number {
+function hashWords(parts: readonly Int32Array[]): number {
   let [a, b] = [0x811c9dc5, 0x2f0b4c47];
   for (const part of parts) {
     // An indexed loop: rows can be long, and an iterator is several times slower.
@@ -114,24 +116,24 @@ function keyOf(parts: readonly Int32Array[]): number {
 }
 
 /** A hash of the cells of each row on this host. */
-function keysOf(arena: Arena, data: Samples): Float64Array {
-  const keys = new Float64Array(rowsHere(data));
+function hashLocalRows(arena: Arena, data: Samples): Float64Array {
+  const keys = new Float64Array(countLocalRows(data));
   let row = 0;
   for (const block of data.blocks) {
-    for (const cells of wordsOf(arena, data, block)) keys[row++] = keyOf(cells);
+    for (const cells of iterateRowWords(arena, data, block)) keys[row++] = hashWords(cells);
   }
   return keys;
 }
 
 /** Counts of duplicate rows with the same label, and with a different label. */
-export type Copies = { same: number; other: number };
+export type DuplicateCounts = { same: number; other: number };
 
 /** Maps each row to the first row with the same cells, which may be the row itself. Also counts the duplicates. */
-export function firstCopies(arena: Arena, data: Samples) {
+export function groupDuplicates(arena: Arena, data: Samples) {
   const labels = readTrueLabels(arena, data);
   const first = new Map<number, number>();
-  const copies: Copies = { same: 0, other: 0 };
-  const groups = Int32Array.from(keysOf(arena, data), (key, row) => {
+  const copies: DuplicateCounts = { same: 0, other: 0 };
+  const groups = Int32Array.from(hashLocalRows(arena, data), (key, row) => {
     const known = first.get(key);
     if (known === undefined) first.set(key, row);
     else copies[labels[known] === labels[row] ? 'same' : 'other'] += 1;
@@ -148,7 +150,7 @@ export async function hashRows(
   { host: { arena }, world }: Pick<Session, 'host' | 'world'>,
   data: Samples,
 ): Promise<HashedRows> {
-  const local = { keys: keysOf(arena, data), labels: readTrueLabels(arena, data) };
+  const local = { keys: hashLocalRows(arena, data), labels: readTrueLabels(arena, data) };
   if (world.size === 1) return local;
   const { streamRows } = await import('../models/core/stream-rows.ts');
   const length = world.rank === 0 ? data.rows : 0;
@@ -165,21 +167,21 @@ export async function hashRows(
   return { keys, labels };
 }
 
-/** Number of rows of `data` that have an equal row in `learnt`, and the number to expect by chance. */
-export function copiesIn(data: HashedRows, learnt: HashedRows) {
-  const { labels } = learnt;
+/** Number of rows of `data` that have an equal row in `train`, and the number to expect by chance. */
+export function countOverlap(data: HashedRows, train: HashedRows) {
+  const { labels } = train;
   const known = new Map<number, { readonly label: number; rows: number }>();
-  learnt.keys.forEach((key, row) => {
-    const own = known.get(key) ?? { label: labels[row]!, rows: 0 };
-    own.rows += 1;
-    known.set(key, own);
+  train.keys.forEach((key, row) => {
+    const entry = known.get(key) ?? { label: labels[row]!, rows: 0 };
+    entry.rows += 1;
+    known.set(key, entry);
   });
-  let twins = 0;
-  for (const { rows } of known.values()) twins += rows > 1 ? rows : 0;
-  const copies: Copies = { same: 0, other: 0 };
+  let duplicated = 0;
+  for (const { rows } of known.values()) duplicated += rows > 1 ? rows : 0;
+  const copies: DuplicateCounts = { same: 0, other: 0 };
   data.keys.forEach((key, row) => {
-    const own = known.get(key);
-    if (own !== undefined) copies[own.label === data.labels[row] ? 'same' : 'other'] += 1;
+    const entry = known.get(key);
+    if (entry !== undefined) copies[entry.label === data.labels[row] ? 'same' : 'other'] += 1;
   });
-  return { copies, byChance: (twins / Math.max(1, learnt.keys.length)) * data.keys.length };
+  return { copies, byChance: (duplicated / Math.max(1, train.keys.length)) * data.keys.length };
 }

@@ -1,10 +1,10 @@
-// Runs one job in this process; the host process calls it for the guardian. The code of all jobs except train is
+// Runs one job in this process; the host process calls it for the monitor. The code of all jobs except train is
 // imported lazily, which makes small jobs faster.
-import { withAddresses } from './job-files.ts';
+import { withRemoteFiles } from './job-files.ts';
 import type { Job, JobDone, JobHooks } from './job.ts';
 import { trainJob } from './train.ts';
 
-async function runHere(job: Job, hooks: JobHooks): Promise<JobDone> {
+async function dispatchJob(job: Job, hooks: JobHooks): Promise<JobDone> {
   switch (job.command) {
     case 'train':
       return { command: 'train', result: await trainJob(job, hooks) };
@@ -35,4 +35,4 @@ async function runHere(job: Job, hooks: JobHooks): Promise<JobDone> {
 
 /** @throws the job's errors (ERR_DATA, ERR_CONFIG, ERR_NOT_FINITE, …); ERR_ABORTED when `hooks.signal` fires */
 export const runJob = (job: Job, hooks: JobHooks): Promise<JobDone> =>
-  withAddresses(job, hooks, runHere);
+  withRemoteFiles(job, hooks, dispatchJob);

@@ -2,30 +2,30 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { SystemError } from '../base/errors.ts';
-import { together, type Talk } from '../base/together.ts';
+import { collective, type Communicator } from '../base/collective.ts';
 import type { World } from '../base/world.ts';
 import { isAddress } from '../base/files/address.ts';
-import { bytesOf } from '../models/store/tensors.ts';
+import { tensorBytes } from '../models/store/tensors.ts';
 import type { Arena } from '../engine/memory/arena.ts';
-import { loadModel, type LoadedModel, type ReadsRows } from '../models/store/saved.ts';
-import { checkStored } from '../models/store/stored.ts';
+import { loadModel, type LoadedModel, type OnDiskSelector } from '../models/store/saved.ts';
+import { validateSavedModel } from '../models/store/stored.ts';
 import type { Tensor, TrainedModel } from '../models/core/model.ts';
-import { modelsIn, targetsIn } from '../models/core/targets.ts';
+import { splitTargets, listTargetNames } from '../models/core/targets.ts';
 import { findModel, type AnyModel } from '../models/registry.ts';
 
 /** Path of a saved model's program: as it was given, or in or beside the model's folder. */
-async function programAt(directory: string, path: string): Promise<string> {
+async function locateProgram(directory: string, path: string): Promise<string> {
   const folder = resolve(directory);
-  const places = [path, join(dirname(folder), basename(path)), join(folder, basename(path))];
-  for (const place of places) {
-    if (await stat(place).catch(() => undefined)) return place;
+  const candidates = [path, join(dirname(folder), basename(path)), join(folder, basename(path))];
+  for (const candidate of candidates) {
+    if (await stat(candidate).catch(() => undefined)) return candidate;
   }
   const rule = `${directory} was trained by ${path}, which is not there`;
   const remedy = `put the program back, or beside the folder ${directory}`;
   throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
 }
 
-async function modelOf(directory: string, trained: TrainedModel): Promise<AnyModel> {
+async function resolveModel(directory: string, trained: TrainedModel): Promise<AnyModel> {
   const { program } = trained.facts;
   if (program === '') {
     const rule = `${directory} was trained by a program that is in no file of its own`;
@@ -37,8 +37,8 @@ async function modelOf(directory: string, trained: TrainedModel): Promise<AnyMod
     throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
   }
   if (typeof program === 'string') {
-    const { userModel } = await import('./user-program.ts');
-    return userModel(await programAt(directory, program));
+    const { loadUserModel } = await import('./user-program.ts');
+    return loadUserModel(await locateProgram(directory, program));
   }
   const model = await findModel(trained.model);
   if (model !== undefined) return model;
@@ -50,79 +50,81 @@ async function modelOf(directory: string, trained: TrainedModel): Promise<AnyMod
  * Returns a test of whether large tensors may stay on disk, because the model reads only a few of their rows. A
  * built-in model whose card has no checksum is read in full.
  */
-const readsBy =
-  (which: 'predictsByRows' | 'recommendsByRows'): ReadsRows =>
+const createLazyReadTest =
+  (which: 'predictsByRows' | 'recommendsByRows'): OnDiskSelector =>
   async ({ card: { model, facts }, sealed }) =>
     'program' in facts || (sealed && (await findModel(model))?.[which]) || false;
-export const predictsByRows = readsBy('predictsByRows');
-export const recommendsByRows = readsBy('recommendsByRows');
+export const predictsByRows = createLazyReadTest('predictsByRows');
+export const recommendsByRows = createLazyReadTest('recommendsByRows');
 
 /** @throws ERR_CHECKPOINT if this version does not know the model, or if it was changed after it was saved */
 export async function openModel(
   directory: string,
   arena: Arena,
-  readsRows?: ReadsRows,
+  readsRows?: OnDiskSelector,
 ): Promise<LoadedModel & { readonly model: AnyModel }> {
   const loaded = await loadModel(directory, arena, readsRows);
   const { trained, sealed } = loaded;
-  const model = await modelOf(directory, trained);
+  const model = await resolveModel(directory, trained);
   const { rules } = model;
-  const all = targetsIn(trained.facts) ? modelsIn(trained).map((own) => own.trained) : [trained];
-  for (const own of sealed || rules === undefined ? [] : all) {
-    checkStored(directory, own, { arena, rules: rules! });
+  const all = listTargetNames(trained.facts)
+    ? splitTargets(trained).map((target) => target.trained)
+    : [trained];
+  for (const target of sealed || rules === undefined ? [] : all) {
+    validateSavedModel(directory, target, { arena, rules: rules! });
   }
   return { ...loaded, model };
 }
 
 /** Bytes that rank 0 sends in one round. */
-const pieceBytes = 4 * 1024 * 1024;
+const chunkBytes = 4 * 1024 * 1024;
 
 /** Broadcasts a tensor from rank 0 to the other hosts. */
-async function receive(
-  { gather }: Talk,
+async function broadcastTensor(
+  { gather }: Communicator,
   { rank, arena }: { readonly rank: number; readonly arena: Arena },
   tensor: Tensor,
 ): Promise<Tensor> {
-  const bytes = bytesOf(tensor);
+  const bytes = tensorBytes(tensor);
   // Kernels read texts 8 bytes at a time, so they need padding at the end.
   const at = rank === 0 ? tensor.at : arena.allocate(bytes + 8);
-  for (let done = 0; done < bytes; done += pieceBytes) {
-    const [from, to] = [at + done, at + Math.min(bytes, done + pieceBytes)];
-    const [piece] = await gather(rank === 0 ? arena.u8.slice(from, to) : new Uint8Array(0));
-    if (rank > 0) arena.u8.set(piece!, from);
+  for (let done = 0; done < bytes; done += chunkBytes) {
+    const [from, to] = [at + done, at + Math.min(bytes, done + chunkBytes)];
+    const [chunk] = await gather(rank === 0 ? arena.u8.slice(from, to) : new Uint8Array(0));
+    if (rank > 0) arena.u8.set(chunk!, from);
   }
   return { ...tensor, at };
 }
 
 /** The model of a warm start, with the options that it was trained with. */
-export type FirstModel = TrainedModel & Pick<LoadedModel['card'], 'options'>;
+export type WarmStartModel = TrainedModel & Pick<LoadedModel['card'], 'options'>;
 
 /**
  * Loads the model in `directory` on rank 0, calls `check` on it, and sends it to all hosts. If its tensors stay on
  * disk, each host opens it instead, and so needs the folder.
  * @throws ERR_CHECKPOINT if it is not a model; ERR_LIMIT if a host has too little memory for it; errors of `check`
  */
-export function openFirstModel(
+export function openWarmStartModel(
   directory: string,
   { world, arena }: { readonly world: World; readonly arena: Arena },
   check: (trained: TrainedModel) => void,
-): Promise<FirstModel> {
+): Promise<WarmStartModel> {
   const { rank, size } = world;
-  const open = async (): Promise<FirstModel> => {
+  const open = async (): Promise<WarmStartModel> => {
     const { trained, card } = await openModel(directory, arena);
     return { ...trained, options: card.options };
   };
-  return together(world, 'first model', async (talk) => {
-    const own = rank === 0 ? await open() : undefined;
-    if (own !== undefined) check(own);
-    if (size === 1) return own!;
-    const isLarge = own?.tensors.some(({ files }) => files !== undefined);
-    const [first] = await talk.exchange(isLarge ? 'large' : (own ?? null));
-    if (first === 'large') return own ?? (await open());
-    const trained = first as FirstModel;
+  return collective(world, 'first model', async (comm) => {
+    const local = rank === 0 ? await open() : undefined;
+    if (local !== undefined) check(local);
+    if (size === 1) return local!;
+    const isLarge = local?.tensors.some(({ files }) => files !== undefined);
+    const [first] = await comm.allGather(isLarge ? 'large' : (local ?? null));
+    if (first === 'large') return local ?? (await open());
+    const trained = first as WarmStartModel;
     const tensors: Tensor[] = [];
     for (const tensor of trained.tensors) {
-      tensors.push(await receive(talk, { rank, arena }, tensor));
+      tensors.push(await broadcastTensor(comm, { rank, arena }, tensor));
     }
     return { ...trained, tensors };
   }).catch((cause: unknown) => {

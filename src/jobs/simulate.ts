@@ -8,11 +8,15 @@ import { createMemory } from '../engine/memory/arena.ts';
 import { limits } from '../base/limits.ts';
 import { compileKernels } from '../engine/memory/kernels.ts';
 import type { Policy } from '../engine/parameter-server/freshness.ts';
-import { allDone, openHosts, sumLags } from '../engine/simulator/job-hosts.ts';
+import { awaitAllHosts, createJobHosts, sumLags } from '../engine/simulator/job-hosts.ts';
 import { simulateRun, type Cluster, type VirtualRun } from '../engine/simulator/simulated-runs.ts';
-import { judge, type Judged } from '../engine/simulator/judge.ts';
-import { networkFaults, pushMsOf, transientOf } from '../engine/simulator/options.ts';
-import { plainSending } from '../engine/runtime/plan.ts';
+import { evaluateObservations, type ObjectivePoint } from '../engine/simulator/objective.ts';
+import {
+  parseNetworkFaults,
+  parsePushMs,
+  parseTransientStraggler,
+} from '../engine/simulator/options.ts';
+import { defaultSendOptions } from '../engine/runtime/plan.ts';
 import type { JobHost } from '../engine/supervisor/host.ts';
 import type { JobHooks, SimulatedPolicy, SimulateDone, SimulateJob, TrainDone } from './job.ts';
 import { trainJob } from './train.ts';
@@ -27,7 +31,7 @@ type Simulated = {
   readonly done: TrainDone;
   readonly run: VirtualRun;
   readonly passes: Pass[];
-  readonly objectives: readonly Judged[];
+  readonly objectives: readonly ObjectivePoint[];
   /** True if the programs have a schedule. The result is then the same under every policy. */
   readonly scheduled: boolean;
 };
@@ -41,20 +45,20 @@ type Simulation = {
 };
 
 /** Formats a policy as on the command line: `essp:4`. */
-function policyText({ consistency, staleness }: Policy): string {
+function formatPolicy({ consistency, staleness }: Policy): string {
   return consistency === 'bsp' || consistency === 'async'
     ? consistency
     : `${consistency}:${staleness}`;
 }
 
-function clusterOf({ hosts, threads, network, push, seed, train }: SimulateJob): Cluster {
+function createCluster({ hosts, threads, network, push, seed, train }: SimulateJob): Cluster {
   return {
     threads: Array.from({ length: hosts }, () => threads),
-    faults: networkFaults(network, hosts),
-    transient: transientOf(network.straggler),
-    pushMs: pushMsOf(push),
+    faults: parseNetworkFaults(network, hosts),
+    transient: parseTransientStraggler(network.straggler),
+    pushMs: parsePushMs(push),
     seed,
-    sending: train.sending ?? plainSending,
+    sending: train.sending ?? defaultSendOptions,
   };
 }
 
@@ -68,9 +72,9 @@ function addReport(passes: Pass[], values: Readonly<Record<string, number>>, now
   sum.rows += rows;
 }
 
-const sumOf = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0);
+const sumValues = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0);
 
-function hashOf(traceHashes: readonly string[]): string {
+function combineHashes(traceHashes: readonly string[]): string {
   const hash = createHash('sha256');
   for (const traceHash of traceHashes) hash.update(traceHash);
   return hash.digest('hex').slice(0, 16);
@@ -80,27 +84,27 @@ function hashOf(traceHashes: readonly string[]): string {
 function joinRuns(runs: readonly VirtualRun[]): VirtualRun {
   const [first] = runs;
   if (first !== undefined && runs.length === 1) return first;
-  const seconds = sumOf(runs.map((run) => run.seconds));
-  const waited = sumOf(runs.map((run) => run.waited * run.seconds));
+  const seconds = sumValues(runs.map((run) => run.seconds));
+  const waited = sumValues(runs.map((run) => run.waited * run.seconds));
   return {
     seconds,
     waited: seconds > 0 ? waited / seconds : 0,
-    clocks: sumOf(runs.map(({ clocks }) => clocks)),
+    clocks: sumValues(runs.map(({ clocks }) => clocks)),
     lags: sumLags(runs.map(({ lags }) => lags)),
-    bytesSent: sumOf(runs.map(({ bytesSent }) => bytesSent)),
-    traceHash: hashOf(runs.map(({ traceHash }) => traceHash)),
+    bytesSent: sumValues(runs.map(({ bytesSent }) => bytesSent)),
+    traceHash: combineHashes(runs.map(({ traceHash }) => traceHash)),
     pushesMs: runs.flatMap(({ pushesMs }) => pushesMs),
   };
 }
 
-/** Trains under one policy. `speaks`: whether the hosts print notes about the data. */
+/** Trains under one policy. `printsNotes`: whether the hosts print notes about the data. */
 async function simulatePolicy(
   { job, hooks, cluster, module, memories }: Simulation,
   policy: Policy,
-  speaks: boolean,
+  printsNotes: boolean,
 ): Promise<Simulated> {
   const passes: Pass[] = [];
-  const objectives: Judged[] = [];
+  const objectives: ObjectivePoint[] = [];
   const runs: VirtualRun[] = [];
   let scheduled = true;
   const { signal } = hooks;
@@ -110,15 +114,15 @@ async function simulatePolicy(
       clock,
       values: { staleness: policy.staleness, virtualSeconds: Math.round(nowMs / 100) / 10 },
     });
-  const hosts = openHosts({
+  const hosts = createJobHosts({
     createTaskRunner: createInlineLoader,
     threads: cluster.threads,
     module,
     memories,
     check: true,
-    async runAll(asked) {
+    async runAll(hostRuns) {
       const earlierMs = runs.reduce((sum, { seconds }) => sum + 1000 * seconds, 0);
-      const observes = asked.every(({ hooks: { objective } }) => objective !== undefined);
+      const observes = hostRuns.every(({ hooks: { objective } }) => objective !== undefined);
       const options = { ...cluster, module, run: runs.length + 1, signal, observes };
       const { results, virtual, observations } = await simulateRun(
         {
@@ -129,28 +133,28 @@ async function simulatePolicy(
             onEvent(event.clock, earlierMs + nowMs);
           },
         },
-        asked,
+        hostRuns,
       );
       runs.push(virtual);
-      for (const judged of await judge(asked, results, { observations, signal })) {
-        objectives.push({ ...judged, seconds: earlierMs / 1000 + judged.seconds });
+      for (const point of await evaluateObservations(hostRuns, results, { observations, signal })) {
+        objectives.push({ ...point, seconds: earlierMs / 1000 + point.seconds });
       }
-      scheduled &&= asked.every(({ program }) => program.schedule !== undefined);
+      scheduled &&= hostRuns.every(({ program }) => program.schedule !== undefined);
       return results;
     },
   });
-  const own = { threads: job.threads, byWork: undefined, byHosts: false, out: undefined };
-  const train = { ...job.train, ...policy, ...own };
-  const told = (host: JobHost, rank: number): JobHooks => ({
+  const overrides = { threads: job.threads, byWork: undefined, byHosts: false, out: undefined };
+  const train = { ...job.train, ...policy, ...overrides };
+  const createHooks = (host: JobHost, rank: number): JobHooks => ({
     signal,
     makeHost: () => host,
     onEvent(event) {
-      const said = event.kind === 'load' || event.kind === 'facts' || event.kind === 'warning';
-      if (rank === 0 && speaks && said) hooks.onEvent(event);
+      const isNote = event.kind === 'load' || event.kind === 'facts' || event.kind === 'warning';
+      if (rank === 0 && printsNotes && isNote) hooks.onEvent(event);
     },
   });
-  const jobs = hosts.map((host, rank) => trainJob(train, told(host, rank)));
-  const [done] = await allDone(jobs);
+  const jobs = hosts.map((host, rank) => trainJob(train, createHooks(host, rank)));
+  const [done] = await awaitAllHosts(jobs);
   if (done === undefined || runs.length === 0) {
     const rule = `simulate needs a model that trains on all hosts, and ${train.model} does not`;
     throw new SystemError('ERR_CONFIG', `${rule}\ntrain mlr or mf`);
@@ -158,13 +162,16 @@ async function simulatePolicy(
   return { done, run: joinRuns(runs), passes, objectives, scheduled };
 }
 
-const meanOf = (histogram: readonly number[]) => {
-  const count = sumOf(histogram);
+const computeMeanLag = (histogram: readonly number[]) => {
+  const count = sumValues(histogram);
   const sum = histogram.reduce((total, n, lag) => total + n * lag, 0);
   return count === 0 ? 0 : sum / count;
 };
 
-function rowOf(policy: Policy, { done, run, passes, objectives }: Simulated): SimulatedPolicy {
+function createPolicyRow(
+  policy: Policy,
+  { done, run, passes, objectives }: Simulated,
+): SimulatedPolicy {
   const { seconds, clocks, waited, lags, bytesSent, traceHash } = run;
   return {
     ...policy,
@@ -172,7 +179,7 @@ function rowOf(policy: Policy, { done, run, passes, objectives }: Simulated): Si
     seconds,
     objective: done.objective,
     clocks,
-    meanStaleness: meanOf(lags),
+    meanStaleness: computeMeanLag(lags),
     stalenessHistogram: lags,
     objectives,
     waited,
@@ -184,9 +191,9 @@ function rowOf(policy: Policy, { done, run, passes, objectives }: Simulated): Si
 }
 
 /** The time at which a sampled curve first reached the target, by linear interpolation. */
-function crossing(course: readonly Judged[], target: number): number | null {
-  const at = course.findIndex(({ objective }) => objective <= target);
-  const [before, now] = [course[at - 1], course[at]];
+function findCrossingTime(curve: readonly ObjectivePoint[], target: number): number | null {
+  const at = curve.findIndex(({ objective }) => objective <= target);
+  const [before, now] = [curve[at - 1], curve[at]];
   if (now === undefined || before === undefined) return now?.seconds ?? null;
   const share = (before.objective - target) / (before.objective - now.objective);
   return before.seconds + share * (now.seconds - before.seconds);
@@ -196,10 +203,10 @@ function crossing(course: readonly Judged[], target: number): number | null {
  * Sets the time at which the global model reached the target. If a program reports losses but no objective, that is the
  * end of the first pass whose mean loss is at or below the target.
  */
-function reached(row: SimulatedPolicy, target: number | null): SimulatedPolicy {
+function addTimeToTarget(row: SimulatedPolicy, target: number | null): SimulatedPolicy {
   if (target === null) return row;
   if (row.objectives.length > 0) {
-    return { ...row, secondsToObjective: crossing(row.objectives, target) };
+    return { ...row, secondsToObjective: findCrossingTime(row.objectives, target) };
   }
   const pass = row.passes.find(({ loss }) => loss <= target);
   const end = row.objective <= target ? row.seconds : null;
@@ -207,7 +214,7 @@ function reached(row: SimulatedPolicy, target: number | null): SimulatedPolicy {
 }
 
 /** Slightly above the objective that bsp reaches. */
-function targetOf(rows: readonly SimulatedPolicy[]): number | null {
+function computeDefaultTarget(rows: readonly SimulatedPolicy[]): number | null {
   const bsp = rows.find(({ consistency }) => consistency === 'bsp');
   const last = bsp?.objectives.at(-1)?.objective ?? bsp?.passes.at(-1)?.loss;
   return last === undefined || Number.isNaN(last) ? null : targetShare * last;
@@ -219,11 +226,11 @@ function median(values: readonly number[]): number {
 }
 
 /** bsp comes first, because the others are compared with it. */
-function policiesOf({ policies, objective }: SimulateJob): readonly Policy[] {
+function orderPolicies({ policies, objective }: SimulateJob): readonly Policy[] {
   const bsp: Policy = { consistency: 'bsp', staleness: 0 };
   const others = policies.filter(({ consistency }) => consistency !== 'bsp');
-  const asked = others.length < policies.length || objective === undefined;
-  return asked ? [bsp, ...others] : others;
+  const includesBsp = others.length < policies.length || objective === undefined;
+  return includesBsp ? [bsp, ...others] : others;
 }
 
 /**
@@ -232,7 +239,7 @@ function policiesOf({ policies, objective }: SimulateJob): readonly Policy[] {
  * @throws ERR_CONFIG for a model whose program does not run on all hosts; errors of the job
  */
 export async function simulateJob(job: SimulateJob, hooks: JobHooks): Promise<SimulateDone> {
-  const cluster = clusterOf(job);
+  const cluster = createCluster(job);
   setMaxListeners(0, hooks.signal); // each host listens
   // No fused multiply-add: it differs between machines, so traces would not be comparable.
   const module = compileKernels('release');
@@ -240,21 +247,21 @@ export async function simulateJob(job: SimulateJob, hooks: JobHooks): Promise<Si
   const simulation = { job, hooks, cluster, module, memories };
   const rows: SimulatedPolicy[] = [];
   const pushesMs: number[] = [];
-  for (const policy of policiesOf(job)) {
+  for (const policy of orderPolicies(job)) {
     const fromMs = performance.now();
     const simulated = await simulatePolicy(simulation, policy, rows.length === 0);
-    const row = rowOf(policy, simulated);
+    const row = createPolicyRow(policy, simulated);
     rows.push(row);
     pushesMs.push(...simulated.run.pushesMs);
     const [virtual, real] = [row.seconds, (performance.now() - fromMs) / 1000];
     const text = `${virtual.toFixed(2)} virtual seconds (${real.toFixed(1)} real)`;
-    hooks.onEvent({ kind: 'facts', text: `${policyText(policy)}: ${text}` });
+    hooks.onEvent({ kind: 'facts', text: `${formatPolicy(policy)}: ${text}` });
     if (!simulated.scheduled) continue;
-    const why = 'its program has a schedule, which no policy changes: it is simulated once';
-    hooks.onEvent({ kind: 'facts', text: `${job.train.model}: ${why}` });
+    const reason = 'its program has a schedule, which no policy changes: it is simulated once';
+    hooks.onEvent({ kind: 'facts', text: `${job.train.model}: ${reason}` });
     break;
   }
-  const target = job.objective ?? targetOf(rows);
+  const target = job.objective ?? computeDefaultTarget(rows);
   return {
     model: job.train.model,
     hosts: job.hosts,
@@ -263,7 +270,7 @@ export async function simulateJob(job: SimulateJob, hooks: JobHooks): Promise<Si
     target,
     pushMs: cluster.pushMs,
     measuredPushMs: median(pushesMs),
-    policies: rows.map((row) => reached(row, target)),
-    traceHash: hashOf(rows.map(({ traceHash }) => traceHash)),
+    policies: rows.map((row) => addTimeToTarget(row, target)),
+    traceHash: combineHashes(rows.map(({ traceHash }) => traceHash)),
   };
 }

@@ -18,7 +18,7 @@ const quickModels: ReadonlySet<string> = new Set([
 const slowModels: ReadonlySet<string> = new Set(['auto', 'cnn', 'dnn', 'lda', 'medlda']);
 
 /** Option values that make a quick model take many passes or updates. */
-const slowly: Readonly<Record<string, unknown>> = {
+const slowOptions: Readonly<Record<string, unknown>> = {
   kernel: 'rbf',
   solver: 'sgd',
   updates: 'independent',
@@ -35,11 +35,11 @@ export type Work = {
 };
 
 /** Total size of files up to which threads would cost more time than they save. */
-export function threadlessBytes({ command, model = '', options = {} }: Work): number {
+export function computeInlineBytesLimit({ command, model = '', options = {} }: Work): number {
   if (quickCommands.has(command)) return limits.quickJobBytes;
   if (slowModels.has(model)) return limits.slowJobBytes;
   const isSlow =
     Boolean(options['path']) ||
-    Object.entries(slowly).some(([name, value]) => options[name] === value);
+    Object.entries(slowOptions).some(([name, value]) => options[name] === value);
   return quickModels.has(model) && !isSlow ? limits.quickJobBytes : limits.smallJobBytes;
 }

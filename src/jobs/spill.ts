@@ -11,13 +11,13 @@ export async function removeSpill(data: Dataset | undefined, warn: Warn): Promis
   try {
     await closeSpill(data.spill);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    warn(`${dirname(data.spill.path)} could not be removed (${why}): nobody needs it any more`);
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    warn(`${dirname(data.spill.path)} could not be removed (${reason}): nobody needs it any more`);
   }
 }
 
 /** Runs `body`, then removes the data's spill files. */
-export async function lastUse<T>(
+export async function withSpillCleanup<T>(
   data: Dataset | undefined,
   warn: Warn,
   body: () => Promise<T>,
@@ -30,7 +30,11 @@ export async function lastUse<T>(
 }
 
 /** Runs `body`, and removes the data's spill files only if it fails. */
-export async function notLastUse<T>(data: Dataset, warn: Warn, body: () => Promise<T>): Promise<T> {
+export async function withSpillCleanupOnError<T>(
+  data: Dataset,
+  warn: Warn,
+  body: () => Promise<T>,
+): Promise<T> {
   try {
     return await body();
   } catch (thrown) {

@@ -1,6 +1,11 @@
 // The topics job: lists the topics of a saved model.
 import type { Corpus } from '../engine/dataset/dataset.ts';
-import { notAble, readFiles, withModel, type AppliedModel } from './applied-model.ts';
+import {
+  unsupportedModelError,
+  readFilesForModel,
+  withModel,
+  type AppliedModel,
+} from './applied-model.ts';
 import { withExcerpts } from './input.ts';
 import type { JobDone, JobHooks, TopicsJob } from './job.ts';
 import { predictsByRows } from './saved-model.ts';
@@ -12,11 +17,16 @@ export function topicsJob(job: TopicsJob, hooks: JobHooks): Promise<JobDone> {
     const { host, session, trained, model } = applied;
     const { topics } = model;
     if (topics === undefined) {
-      const other = model.input === 'samples' ? `: use perpetuum explain ${modelDirectory}` : '';
-      throw await notAble(modelDirectory, trained, (one) => one.topics !== undefined, other);
+      const advice = model.input === 'samples' ? `: use perpetuum explain ${modelDirectory}` : '';
+      throw await unsupportedModelError(
+        modelDirectory,
+        trained,
+        (candidate) => candidate.topics !== undefined,
+        advice,
+      );
     }
-    const listWith = (own: typeof session, data?: Corpus) =>
-      topics(own, trained, { ask, page, data });
+    const listWith = (activeSession: typeof session, data?: Corpus) =>
+      topics(activeSession, trained, { ask, page, data });
     if (paths.length === 0) {
       return { command: 'topics', model: trained.model, listing: await listWith(session) };
     }
@@ -25,7 +35,7 @@ export function topicsJob(job: TopicsJob, hooks: JobHooks): Promise<JobDone> {
       ...hooks,
       onEvent: (event) => event.kind !== 'warning' && hooks.onEvent(event),
     };
-    const data = (await readFiles({ host, hooks: quiet, input }, paths, applied)) as Corpus;
+    const data = (await readFilesForModel({ host, hooks: quiet, input }, paths, applied)) as Corpus;
     const reading = { data: paths, input, remote: hooks.remote };
     const listing = await listWith(withExcerpts(session, reading), data);
     return { command: 'topics', model: trained.model, listing };

@@ -1,27 +1,27 @@
-// Results of a training: the saved model, the record of the run, and the facts that are printed.
+// Results of a training: the saved model, the recording of the run, and the summary that is printed.
 import { limits } from '../base/limits.ts';
-import { toldByFirst } from '../base/together.ts';
+import { broadcast } from '../base/collective.ts';
 import type { World } from '../base/world.ts';
 import type { Dataset } from '../engine/dataset/dataset.ts';
 import type { Choice } from '../models/auto/model.ts';
 import type { TrainedModel } from '../models/core/model.ts';
-import { isSpread } from '../models/store/windows.ts';
+import { isShardedModel } from '../models/store/windows.ts';
 import type { Host, JobHost } from '../engine/supervisor/host.ts';
-import { absoluteJob } from './job-files.ts';
-import { withThreads } from './housing.ts';
-import type { Begun, Checkpoint } from './checkpoint/checkpoint.ts';
+import { toPortableJob } from './job-files.ts';
+import { asThreadedHost } from './job-host.ts';
+import type { ResumeInfo, Checkpoint } from './checkpoint/checkpoint.ts';
 import type { JobHooks, TrainDone, Trained, TrainJob } from './job.ts';
-import { learntFrom } from './learnt.ts';
-import type { Trainable } from './reading.ts';
-import type { Saving } from './saving.ts';
+import { summarizeData } from './data-summary.ts';
+import type { Trainable } from './training-data.ts';
+import type { ModelSaver } from './model-saver.ts';
 
 declare const PERPETUUM_VERSION: string;
 
 /** A training whose data is loaded into its host's memory. */
-export type Loaded = {
+export type LoadedTraining = {
   readonly job: TrainJob;
   /** The checkpoints to resume from, if the job has a folder for them. */
-  readonly begun: Begun | undefined;
+  readonly resumed: ResumeInfo | undefined;
   /** Hooks of this process: every rank reports its own status and profile to them. */
   readonly allHooks: JobHooks;
   /** Hooks for messages that rank 0 sends for all hosts. */
@@ -40,8 +40,8 @@ export type Loaded = {
 };
 
 /** A trained model, before anything is saved. */
-export type Learnt = Omit<Trained, 'data'> & {
-  readonly saving: Saving;
+export type FitResult = Omit<Trained, 'data'> & {
+  readonly saver: ModelSaver;
   readonly trainedMs: number;
   /** Delay of the event loop during the training. */
   readonly lagMs: number;
@@ -49,50 +49,51 @@ export type Learnt = Omit<Trained, 'data'> & {
 
 const seconds = (fromMs: number, toMs: number) => (toMs - fromMs) / 1000;
 
-/** Saves the host's record, if one was asked for. */
-async function writeRecord(job: TrainJob, host: Host, modelHash: string): Promise<void> {
+/** Saves the host's recording, if one was asked for. */
+async function writeRecording(job: TrainJob, host: Host, modelHash: string): Promise<void> {
   const { record } = job;
   if (record === undefined) return;
-  const { saveRecord, sizesOf } = await import('./recording-files.ts');
-  const own = absoluteJob(job);
+  const { saveRecording, readFileSizes } = await import('./recording-files.ts');
+  const portable = toPortableJob(job);
   const { variant, records, world } = host;
   const card = {
     version: PERPETUUM_VERSION,
     variant,
     rank: world.rank,
     threads: world.threads,
-    job: own,
-    files: world.rank === 0 ? await sizesOf([...own.data, ...own.test]) : [],
+    job: portable,
+    files: world.rank === 0 ? await readFileSizes([...portable.data, ...portable.test]) : [],
     modelHash,
   };
-  await saveRecord(record, card, records);
+  await saveRecording(record, card, records);
 }
 
 /** Bytes that this host sent, in total and per link. */
-async function trafficOf(host: JobHost): Promise<Pick<TrainDone, 'bytesSent' | 'links'>> {
+async function readTraffic(host: JobHost): Promise<Pick<TrainDone, 'bytesSent' | 'links'>> {
   const links = await host.linkStatistics();
   return { bytesSent: links.reduce((sum, link) => sum + link.bytesSent, 0), links };
 }
 
-/** Facts of the result, without times and hash. */
-async function factsOf(
-  { job, model, data, world, chosen }: Loaded,
-  { session, outcome, end, unseen }: Learnt,
+/** The result, without times and hash. */
+async function summarizeResult(
+  { job, model, data, world, chosen }: LoadedTraining,
+  { session, outcome, end, unseen }: FitResult,
 ) {
   // A user's program need not predict the label.
-  const learnt = 'program' in outcome.trained.facts ? undefined : learntFrom(data, outcome.trained);
-  const most = limits.clustersShown;
-  const clusters = await model.clusters?.(session, outcome.trained, { data: undefined, most });
+  const dataSummary =
+    'program' in outcome.trained.facts ? undefined : summarizeData(data, outcome.trained);
+  const max = limits.clustersShown;
+  const clusters = await model.clusters?.(session, outcome.trained, { data: undefined, most: max });
   // The topics of nmf already show its factors.
-  const isShared = 'shares' in outcome.trained.facts && outcome.topics === undefined;
-  const { describeFactors } = isShared ? await import('../models/explain/factors.ts') : {};
-  const factors = describeFactors?.(session, model, outcome.trained, most);
-  const { trained: _, policy, workers: threads, ...told } = outcome;
+  const hasShares = 'shares' in outcome.trained.facts && outcome.topics === undefined;
+  const { describeFactors } = hasShares ? await import('../models/explain/factors.ts') : {};
+  const factors = describeFactors?.(session, model, outcome.trained, max);
+  const { trained: _, policy, workers: threads, ...reported } = outcome;
   return {
     model: chosen === undefined ? job.model : 'auto',
-    ...told,
+    ...reported,
     ...end,
-    ...(learnt && { learnt }),
+    ...(dataSummary && { learnt: dataSummary }),
     ...(chosen && { chosen: { model: job.model, options: chosen.options } }),
     ...(unseen && { unseen }),
     ...(clusters && { clusters }),
@@ -104,25 +105,25 @@ async function factsOf(
   };
 }
 
-/** Saves the model and the record; returns the result of rank 0, on all hosts. */
-export async function conclude(
-  loaded: Loaded,
-  learnt: Learnt,
+/** Saves the model and the recording; returns the result of rank 0, on all hosts. */
+export async function finishTraining(
+  loaded: LoadedTraining,
+  fitResult: FitResult,
   checkpoint: Checkpoint | undefined,
 ): Promise<TrainDone> {
   const { job, allHooks, host, world, startMs, loadedMs } = loaded;
-  const { session, saving, outcome, end, unseen, trainedMs, lagMs } = learnt;
-  const facts = await factsOf(loaded, learnt);
-  const save = () => saving.finish({ ...outcome, ...end, unseen });
-  // If the model's rows are spread over the hosts, every host takes part in saving it.
-  const saved = isSpread(outcome.trained) ? await save() : undefined;
-  const done = await toldByFirst(world, async (): Promise<TrainDone> => {
+  const { session, saver, outcome, end, unseen, trainedMs, lagMs } = fitResult;
+  const summary = await summarizeResult(loaded, fitResult);
+  const save = () => saver.finish({ ...outcome, ...end, unseen });
+  // If the model's rows are sharded across the hosts, every host takes part in saving it.
+  const saved = isShardedModel(outcome.trained) ? await save() : undefined;
+  const done = await broadcast(world, async (): Promise<TrainDone> => {
     // Read before the model is saved: nothing may fail after that, even if a lost host stops the run.
-    const traffic = await trafficOf(host);
+    const traffic = await readTraffic(host);
     allHooks.onEvent({ kind: 'finished' });
     const { modelHash, out } = saved ?? (await save());
     return {
-      ...facts,
+      ...summary,
       seconds: {
         load: seconds(startMs, loadedMs),
         train: seconds(loadedMs, trainedMs),
@@ -139,9 +140,9 @@ export async function conclude(
   // that, the run restarts from the last checkpoint.
   await checkpoint?.end(end.stoppedEarly === undefined);
   for (const profile of (await host.meters?.end()) ?? []) allHooks.onEvent(profile);
-  const threaded = job.record === undefined ? undefined : await withThreads(host);
+  const threaded = job.record === undefined ? undefined : await asThreadedHost(host);
   if (threaded && done.stoppedEarly === undefined) {
-    await writeRecord(job, threaded, done.modelHash);
+    await writeRecording(job, threaded, done.modelHash);
   } else if (threaded) {
     session.warn('not recorded: a run that was ended early cannot be replayed');
   }

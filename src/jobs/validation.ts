@@ -3,35 +3,35 @@ import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
 import type { Session } from '../models/core/model.ts';
 import type { ModelOptions } from '../models/core/options.ts';
 import type { InputOptions } from './job.ts';
-import { readSamples, withLoaders, type Reading } from './input.ts';
-import { renamedOptions, validationFiles, withRemote } from './job-files.ts';
+import { readSamples, withLoaders, type ReadContext } from './input.ts';
+import { mapOptionPaths, listValidationFiles, withRemote } from './job-files.ts';
 
 /** Reads the validation rows with the classes and columns of `data`; undefined if no file is named. */
 export async function readValidation(
-  reading: Reading,
+  reading: ReadContext,
   options: ModelOptions,
   data: Dataset,
 ): Promise<Samples | undefined> {
-  const files = validationFiles(options);
+  const files = listValidationFiles(options);
   if (files.length === 0) return undefined;
-  // `housing` (memory or disk) applies only to the training data.
-  const { housing: _, ...rest } = reading;
+  // The spill policy applies only to the training data.
+  const { spillPolicy: _, ...rest } = reading;
   return readSamples({ ...rest, compared: true }, files, data as Samples);
 }
 
 /** Like `readValidation`, for a training whose data is already in the host's memory. */
-export function readBeside(
+export function readValidationOnHost(
   { host, signal }: Session,
-  how: Omit<Reading, 'host' | 'pool' | 'hooks' | 'input'> & Pick<InputOptions, 'table'>,
+  readOptions: Omit<ReadContext, 'host' | 'pool' | 'hooks' | 'input'> & Pick<InputOptions, 'table'>,
   { options, data }: { readonly options: ModelOptions; readonly data: Samples },
 ): Promise<Samples | undefined> {
-  const { table, ...terms } = how;
+  const { table, ...tableOptions } = readOptions;
   const quiet = { signal, onEvent: () => undefined };
   const input = { label: 'last', table };
-  return withRemote(validationFiles(options), quiet, (rename, hooks) => {
-    const own = renamedOptions(options, rename);
+  return withRemote(listValidationFiles(options), quiet, (rename, hooks) => {
+    const localOptions = mapOptionPaths(options, rename);
     return withLoaders(host, (pool) =>
-      readValidation({ ...terms, host, pool, hooks, input }, own, data),
+      readValidation({ ...tableOptions, host, pool, hooks, input }, localOptions, data),
     );
   });
 }

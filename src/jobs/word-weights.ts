@@ -2,25 +2,25 @@
 import { limits } from '../base/limits.ts';
 import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
 import type { World } from '../base/world.ts';
-import { countText } from '../models/metrics/words.ts';
-import { decisiveOf, worthOf } from '../models/metrics/worth.ts';
-import { weightOf } from '../models/core/weighing.ts';
+import { formatCount } from '../models/metrics/format.ts';
+import { choosePrimaryMetric, signedScore } from '../models/metrics/compare.ts';
+import { weightOf } from '../models/core/sample-weights.ts';
 import { pickSampleRows } from '../models/core/row-sample.ts';
 import { takeSamples } from '../models/core/subset.ts';
 import type { JobHost } from '../engine/supervisor/host.ts';
-import { measureTraining } from './held-back.ts';
-import { openSession } from './housing.ts';
+import { measureHoldout } from './holdout.ts';
+import { createSession } from './job-host.ts';
 import type { JobHooks, TrainJob } from './job.ts';
-import { readFor, type Read } from './reading.ts';
-import type { FirstModel } from './saved-model.ts';
+import { readTrainingData, type TrainingData } from './training-data.ts';
+import type { WarmStartModel } from './saved-model.ts';
 import type { LooseModel } from '../models/core/model.ts';
 
 /** Range of row counts for the trial. Fewer rows tell too little; more take too long to read a second time. */
 const [rowsMin, rowsMax] = [200, 50_000];
 /** Maximum number of rows in a trial. */
-const triedMax = 4000;
+const trialRowsMax = 4000;
 /** Loose stopping rules for a trial: predictions settle long before the objective converges. */
-const rough = { tolerance: 0.01, passes: 40 };
+const looseStopping = { tolerance: 0.01, passes: 40 };
 /**
  * The penalty for tf-idf, as λ × rows. It is weak because tf-idf values are small and need large weights. On held-out
  * posts of 20 Newsgroups, 0.01 gave a lower log loss than the λ used for counts.
@@ -29,20 +29,20 @@ const penalty = 0.01;
 /** Options by which the user sets a penalty. */
 const penalties = ['lambdaRatio', 'path'];
 
-type Trial = Parameters<typeof measureTraining<Samples>>[1];
+type Trial = Parameters<typeof measureHoldout<Samples>>[1];
 
-type Loading = {
+type WeightingContext = {
   readonly job: TrainJob;
   readonly hooks: JobHooks;
   readonly world: World;
   readonly model: LooseModel;
-  readonly from: FirstModel | undefined;
+  readonly from: WarmStartModel | undefined;
   /** The model and request for a training on `data`. */
-  trialOf(job: TrainJob, data: Samples): Omit<Trial, 'how'>;
+  createTrial(job: TrainJob, data: Samples): Omit<Trial, 'how'>;
 };
 
 /** True if the options do not fix the word weighting, and a single host can try both counts and tf-idf. */
-function isOpen({ job, world }: Loading, data: Dataset): data is Samples {
+function canTryTfIdf({ job, world }: WeightingContext, data: Dataset): data is Samples {
   if (job.alike !== true || world.size > 1 || data.kind !== 'samples') return false;
   const { input, typed = [], warmStart, checkpoint } = job;
   const isDecided =
@@ -55,7 +55,7 @@ function isOpen({ job, world }: Loading, data: Dataset): data is Samples {
 }
 
 /** A warm start keeps the model's tf-idf weights, and with them its penalty, unless the options set another one. */
-function keepPenalty({ job, from }: Loading, data: Dataset): TrainJob {
+function keepPenalty({ job, from }: WeightingContext, data: Dataset): TrainJob {
   const lambda = from?.options['lambda'];
   if (typeof lambda !== 'number' || job.alike !== true || data.kind !== 'samples') return job;
   const isTfIdf = data.schema?.features.some((feature) => 'rarity' in feature) === true;
@@ -64,41 +64,49 @@ function keepPenalty({ job, from }: Loading, data: Dataset): TrainJob {
 }
 
 /** Returns the job and its data, switched to tf-idf if a trial shows that this is better. */
-export async function withWeighedWords(
+export async function chooseWordWeighting(
   host: JobHost,
-  loading: Loading,
-  read: Read,
-): Promise<{ readonly job: TrainJob; readonly read: Read }> {
-  const { job, hooks, world, model, trialOf } = loading;
+  context: WeightingContext,
+  read: TrainingData,
+): Promise<{ readonly job: TrainJob; readonly read: TrainingData }> {
+  const { job, hooks, world, model, createTrial } = context;
   const { data } = read;
-  if (!isOpen(loading, data)) return { job: keepPenalty(loading, data), read };
+  if (!canTryTfIdf(context, data)) return { job: keepPenalty(context, data), read };
   const { arena } = host;
-  const count = Math.min(data.rows, triedMax);
+  const count = Math.min(data.rows, trialRowsMax);
   const rows = pickSampleRows(arena, data, count);
-  const how = { asked: false, ...(count < limits.crossedRows ? { folds: 3 } : { share: 0.2 }) };
-  const judge = async (by: TrainJob, all: Samples) => {
+  const split = {
+    asked: false,
+    ...(count < limits.crossValidationRows ? { folds: 3 } : { share: 0.2 }),
+  };
+  const evaluate = async (trialJob: TrainJob, all: Samples) => {
     const mark = arena.mark();
-    const trial = trialOf({ ...by, ...rough }, takeSamples(arena, all, rows));
-    const { metrics } = await measureTraining(openSession(host, hooks, world), { ...trial, how });
+    const trial = createTrial({ ...trialJob, ...looseStopping }, takeSamples(arena, all, rows));
+    const { metrics } = await measureHoldout(createSession(host, hooks, world), {
+      ...trial,
+      how: split,
+    });
     arena.release(mark);
     return metrics;
   };
-  const plain = await judge(job, data);
+  const countMetrics = await evaluate(job, data);
   const mark = arena.mark();
   const table = { ...job.input.table, tfIdf: true };
   const options = { ...job.options, lambda: penalty / weightOf(data) };
-  const weighed: TrainJob = { ...job, options, input: { ...job.input, table } };
+  const tfIdfJob: TrainJob = { ...job, options, input: { ...job.input, table } };
   const quiet = { ...hooks, onEvent: () => undefined };
-  const again = await readFor(host, model, { job: weighed, hooks: quiet, world });
-  const rare = await judge(weighed, again.data as Samples);
-  const by = decisiveOf(plain);
-  if (!(worthOf(rare, by) > worthOf(plain, by))) {
+  const reloaded = await readTrainingData(host, model, { job: tfIdfJob, hooks: quiet, world });
+  const tfIdfMetrics = await evaluate(tfIdfJob, reloaded.data as Samples);
+  const metric = choosePrimaryMetric(countMetrics);
+  if (!(signedScore(tfIdfMetrics, metric) > signedScore(countMetrics, metric))) {
     arena.release(mark);
     return { job, read };
   }
-  const [now, before] = [rare, plain].map((metrics) => (metrics[by] ?? 0).toFixed(3));
-  const rule = `words count by their rarity (tf-idf): ${by} ${now} instead of ${before}`;
-  const text = `${rule} in a trial on ${countText(count)} rows; --no-tf-idf counts all alike`;
+  const [now, before] = [tfIdfMetrics, countMetrics].map((metrics) =>
+    (metrics[metric] ?? 0).toFixed(3),
+  );
+  const rule = `words count by their rarity (tf-idf): ${metric} ${now} instead of ${before}`;
+  const text = `${rule} in a trial on ${formatCount(count)} rows; --no-tf-idf counts all alike`;
   hooks.onEvent({ kind: 'facts', text });
-  return { job: weighed, read: again };
+  return { job: tfIdfJob, read: reloaded };
 }

@@ -23,6 +23,6 @@ const all: readonly CatalogueEntry[] = [auto, ...(await loadModels())];
 
 /** All models, in the order of the registry. */
 export const catalogue = all.map((model) => {
-  const known = fields.filter((field) => model[field] !== undefined);
-  return Object.fromEntries(known.map((field) => [field, model[field]])) as CatalogueEntry;
+  const defined = fields.filter((field) => model[field] !== undefined);
+  return Object.fromEntries(defined.map((field) => [field, model[field]])) as CatalogueEntry;
 });

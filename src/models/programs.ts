@@ -1,33 +1,36 @@
 // The built-in programs by name, for plans. Each thread loads only the code of the programs that it runs.
 import type { AnyProgram } from '../engine/program/program.ts';
 
-const places: Readonly<Record<string, () => Promise<AnyProgram>>> = {
+const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   kmeans: async () => (await import('./clusters/lloyd.ts')).kmeansProgram,
   'column-moments': async () => (await import('./core/parallel/moments.ts')).columnMoments,
-  'occurring-columns': async () => (await import('./core/occurring.ts')).occurringColumns,
+  'occurring-columns': async () =>
+    (await import('./core/non-empty-columns.ts')).nonEmptyColumnsProgram,
   'boost-grow': async () => (await import('./trees/boosting/program.ts')).boostGrow,
   'forest-grow': async () => (await import('./trees/forest/program.ts')).forestGrow,
-  'lasso-solve': async () => (await import('./linear/solvers/working-set/program.ts')).lassoSolve,
+  'lasso-solve': async () =>
+    (await import('./linear/solvers/working-set/program.ts')).workingSetProgram,
   'lda-rotation': async () => (await import('./topics/lda/program.ts')).ldaRotation,
   'linear-phases': async () =>
-    (await import('./linear/solvers/scheduled-cd/program.ts')).linearPhases,
+    (await import('./linear/solvers/scheduled-cd/program.ts')).scheduledCdProgram,
   'linear-score': async () => (await import('./linear/shared/score.ts')).linearScore,
-  logistic: async () => (await import('./linear/solvers/newton/program.ts')).logisticSolve,
-  'likeness-rows': async () => (await import('./linear/svm/kernel/program.ts')).likenessRows,
-  'turn-points': async () => (await import('./linear/svm/kernel/program.ts')).turnPoints,
-  margin: async () => (await import('./linear/solvers/dual-svm/program.ts')).marginSolve,
+  logistic: async () => (await import('./linear/solvers/newton/program.ts')).newtonProgram,
+  'likeness-rows': async () => (await import('./linear/svm/kernel/program.ts')).rbfRows,
+  'turn-points': async () => (await import('./linear/svm/kernel/program.ts')).whitenPoints,
+  margin: async () => (await import('./linear/solvers/dual-svm/program.ts')).dualSvmProgram,
   'medlda-rotation': async () => (await import('./topics/medlda/program.ts')).medldaRotation,
   'mf-predict': async () => (await import('./factors/mf/predict.ts')).mfPredict,
-  'mf-rank': async () => (await import('./factors/mf/rank-here.ts')).mfRank,
+  'mf-rank': async () => (await import('./factors/mf/evaluate-ranking.ts')).mfRank,
   'mf-recommend': async () => (await import('./factors/mf/recommend.ts')).mfRecommend,
   'mf-rows': async () => (await import('./factors/mf/rows/program.ts')).mfRows,
   'mf-sgd': async () => (await import('./factors/mf/sgd.ts')).mfSgd,
   'mlr-batch': async () => (await import('./linear/solvers/softmax-batch/program.ts')).mlrBatch,
   'mlr-evaluate': async () => (await import('./linear/mlr/evaluate.ts')).mlrEvaluate,
   'mlr-sgd': async () => (await import('./linear/solvers/sgd/program.ts')).mlrSgd,
-  'neighbours-entries': async () => (await import('./neighbours/listed.ts')).neighboursEntries,
+  'neighbours-entries': async () =>
+    (await import('./neighbours/sparse-points.ts')).neighboursEntries,
   'neighbours-find': async () => (await import('./neighbours/program.ts')).neighboursFind,
-  'neighbours-place': async () => (await import('./core/parallel/points.ts')).neighboursPlace,
+  'neighbours-place': async () => (await import('./core/parallel/points.ts')).appendPointsProgram,
   'net-score': async () => (await import('./nets/predict.ts')).netScore,
   'net-train': async () => (await import('./nets/program.ts')).netTrain,
   dml: async () => (await import('./factors/dml/program.ts')).dmlProgram,
@@ -36,11 +39,11 @@ const places: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'standardize-columns': async () =>
     (await import('./linear/shared/scaled-rows.ts')).standardizeColumns,
   subspace: async () => (await import('./factors/pca/subspace.ts')).subspaceProgram,
-  'topics-read': async () => (await import('./topics/shared/inference.ts')).topicsRead,
+  'topics-read': async () => (await import('./topics/shared/inference.ts')).inferenceProgram,
   'trees-bins': async () => (await import('./trees/bins.ts')).treesBins,
   'trees-score': async () => (await import('./trees/score.ts')).treesScore,
 };
 
 export async function findProgram(name: string): Promise<AnyProgram | undefined> {
-  return Object.hasOwn(places, name) ? places[name]?.() : undefined;
+  return Object.hasOwn(loaders, name) ? loaders[name]?.() : undefined;
 }

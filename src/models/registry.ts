@@ -1,5 +1,5 @@
 // The library's models by name. The code of a model is loaded when the model is first used. For the command line and
-// help, catalogue.ts has the facts about all models.
+// help, catalogue.ts has the descriptions of all models.
 import type { Corpus, Ratings, Samples } from '../engine/dataset/dataset.ts';
 import type { Model } from './core/model.ts';
 
@@ -10,7 +10,7 @@ export type AnyModel = Model<Samples> | Model<Ratings> | Model<Corpus>;
  * All models except `auto`, which chooses among some of them. The most common ones come first, as `perpetuum models`
  * lists the models in this order.
  */
-const places: Readonly<Record<string, () => Promise<AnyModel>>> = {
+const loaders: Readonly<Record<string, () => Promise<AnyModel>>> = {
   logistic: async () => (await import('./linear/logistic/model.ts')).logistic,
   mlr: async () => (await import('./linear/mlr/model.ts')).mlr,
   lasso: async () => (await import('./linear/lasso/model.ts')).lasso,
@@ -18,7 +18,7 @@ const places: Readonly<Record<string, () => Promise<AnyModel>>> = {
   'random-forest': async () => (await import('./trees/forest/model.ts')).randomForest,
   boosting: async () => (await import('./trees/boosting/model.ts')).boosting,
   svm: async () => (await import('./linear/svm/model.ts')).svm,
-  svr: async () => (await import('./linear/svm/numbers.ts')).svr,
+  svr: async () => (await import('./linear/svm/svr.ts')).svr,
   neighbours: async () => (await import('./neighbours/model.ts')).neighbours,
   dnn: async () => (await import('./nets/dnn.ts')).dnn,
   kmeans: async () => (await import('./clusters/kmeans.ts')).kmeans,
@@ -33,10 +33,10 @@ const places: Readonly<Record<string, () => Promise<AnyModel>>> = {
 };
 
 export async function findModel(name: string): Promise<AnyModel | undefined> {
-  return Object.hasOwn(places, name) ? places[name]?.() : undefined;
+  return Object.hasOwn(loaders, name) ? loaders[name]?.() : undefined;
 }
 
 /** All models, with their code. */
 export function loadModels(): Promise<readonly AnyModel[]> {
-  return Promise.all(Object.values(places).map((load) => load()));
+  return Promise.all(Object.values(loaders).map((load) => load()));
 }

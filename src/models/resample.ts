@@ -1,9 +1,9 @@
 // Stratified resampling by sample weights: a row from each equal part of the list in which rows are repeated by weight.
 // It lets code that treats all rows alike follow the weights. With whole weights, the result is that of repeated rows.
 import { createPrng } from '../base/prng.ts';
-import { cellsOf, type Samples } from '../engine/dataset/dataset.ts';
+import { countCells, type Samples } from '../engine/dataset/dataset.ts';
 import type { Arena } from '../engine/memory/arena.ts';
-import { countWeights } from './core/weighing.ts';
+import { countWeights } from './core/sample-weights.ts';
 import { takeSamples } from './core/subset.ts';
 
 /** Fractional weights are resolved to this many rows for a weight of 1. */
@@ -17,10 +17,10 @@ export function countRepeatedRows(weights: Float64Array): number {
   return weights.every(Number.isInteger) ? total : Math.ceil(RESOLUTION * total);
 }
 
-/** The indices of at most `most` rows, ascending. */
-export function resampleRows(weights: Float64Array, most: number = ROWS_MAX): Int32Array {
+/** The indices of at most `maxRows` rows, ascending. */
+export function resampleRows(weights: Float64Array, maxRows: number = ROWS_MAX): Int32Array {
   const total = weights.reduce((sum, weight) => sum + weight, 0);
-  const rows = new Int32Array(Math.min(most, countRepeatedRows(weights)));
+  const rows = new Int32Array(Math.min(maxRows, countRepeatedRows(weights)));
   const isComplete = rows.length === total;
   const prng = createPrng(weights.length);
   for (let i = 0, row = 0, end = weights[0]!; i < rows.length; i++) {
@@ -38,7 +38,7 @@ export const getResamplingWeights = (arena: Arena, data: Samples): Float64Array 
 
 /** The size of a resample whose rows are copied. */
 export const limitResample = (data: Samples): number =>
-  Math.max(data.rows, Math.min(ROWS_MAX, Math.floor((CELLS_MAX * data.rows) / cellsOf(data))));
+  Math.max(data.rows, Math.min(ROWS_MAX, Math.floor((CELLS_MAX * data.rows) / countCells(data))));
 
 /** A copy of the given rows, without weights. */
 export function takeUnweighted(arena: Arena, data: Samples, rows: Int32Array): Samples {
@@ -47,7 +47,11 @@ export function takeUnweighted(arena: Arena, data: Samples, rows: Int32Array): S
 }
 
 /** Rows without weights that stand for the given ones, which must all be on this host. */
-export function resampleSamples(arena: Arena, data: Samples, most = limitResample(data)): Samples {
+export function resampleSamples(
+  arena: Arena,
+  data: Samples,
+  maxRows = limitResample(data),
+): Samples {
   const weights = getResamplingWeights(arena, data);
-  return weights === undefined ? data : takeUnweighted(arena, data, resampleRows(weights, most));
+  return weights === undefined ? data : takeUnweighted(arena, data, resampleRows(weights, maxRows));
 }

@@ -1,12 +1,12 @@
 // The axes of charts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { axesOf } from '../../src/base/chart/frame.ts';
-import { linear } from '../../src/base/chart/scale.ts';
+import { renderAxes } from '../../src/base/chart/frame.ts';
+import { linearScale } from '../../src/base/chart/scale.ts';
 
 function numbersBelow(to: number): readonly string[] {
-  const y = { scale: { ...linear({ from: 0, to: 1 }), ticks: [] } };
-  const drawn = axesOf({ x: { scale: linear({ from: 0, to }) }, y });
+  const y = { scale: { ...linearScale({ from: 0, to: 1 }), ticks: [] } };
+  const drawn = renderAxes({ x: { scale: linearScale({ from: 0, to }) }, y });
   return Array.from(drawn.matchAll(/class="tick"[^>]*>([^<]*)/g), ([, text]) => text!);
 }
 

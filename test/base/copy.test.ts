@@ -1,4 +1,4 @@
-// Bytes are copied to and from shared memory at any place, and nowhere else.
+// Bytes are copied to and from shared memory at any address, and nowhere else.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { copyBytes } from '../../src/base/copy.ts';

@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { performanceCores, usefulCores, worthwhile } from '../../src/base/cores.ts';
+import { parsePerformanceCores, usefulCores, chooseCoreCount } from '../../src/base/cores.ts';
 import { defaultThreads } from '../../src/base/threads.ts';
 
 test('cores: the number that does most work if all get equal parts', () => {
@@ -14,7 +14,7 @@ test('cores: the number that does most work if all get equal parts', () => {
     [[512, 1024, 512, 1024], 4],
     [[100, 900, 1000, 900, 100], 3],
   ] as const) {
-    assert.is(worthwhile(speeds), count, speeds.join(' '));
+    assert.is(chooseCoreCount(speeds), count, speeds.join(' '));
   }
 });
 
@@ -30,10 +30,10 @@ const sysctl = (...levels: readonly (readonly [string | undefined, number])[]) =
   ].join('\n');
 
 test('cores: on Apple, all but the efficient ones count', () => {
-  assert.is(performanceCores(sysctl(['Performance', 8], ['Efficiency', 2])), 8);
-  assert.is(performanceCores(sysctl(['Super', 6], ['Performance', 12])), 18);
-  assert.is(performanceCores(sysctl([undefined, 4], [undefined, 4])), 4);
-  assert.is(performanceCores(sysctl()), undefined, 'one kind of cores');
+  assert.is(parsePerformanceCores(sysctl(['Performance', 8], ['Efficiency', 2])), 8);
+  assert.is(parsePerformanceCores(sysctl(['Super', 6], ['Performance', 12])), 18);
+  assert.is(parsePerformanceCores(sysctl([undefined, 4], [undefined, 4])), 4);
+  assert.is(parsePerformanceCores(sysctl()), undefined, 'one kind of cores');
 });
 
 test('cores: at least one, and none that this process may not use', () => {

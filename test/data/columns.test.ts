@@ -1,17 +1,23 @@
 // Columns with equal names, or without a name: options and later files tell them apart.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { failureOf, put, samplesOf, startHost, type Plain } from '../helpers/loading.ts';
+import {
+  captureLoadError,
+  put,
+  loadPlainSamples,
+  startHost,
+  type PlainLoad,
+} from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
 const host = startHost(1);
 test.after(() => host.close());
 
 const read = (text: string, options: SamplesOptions = {}) =>
-  samplesOf(host, [put(host, text)], options);
+  loadPlainSamples(host, [put(host, text)], options);
 const refusal = (text: string, options: SamplesOptions) =>
-  failureOf(host, () => read(text, options));
-const valuesOf = (got: Plain) => got.data.map(({ values }) => values);
+  captureLoadError(host, () => read(text, options));
+const listValues = (got: PlainLoad) => got.data.map(({ values }) => values);
 
 const scores = 'score,group,score,final\n1,q,0.5,a\n2,r,0.25,b\n3,q,0.125,a\n';
 
@@ -24,15 +30,15 @@ test('columns with equal names: a later file has them in the same order, perhaps
     [2, 0, 1, 0.25],
     [3, 1, 0, 0.125],
   ];
-  assert.equal(valuesOf(train), rows);
+  assert.equal(listValues(train), rows);
   const same = await read(scores, { like: train });
-  assert.equal(valuesOf(same), rows);
+  assert.equal(listValues(same), rows);
   assert.equal(same.warnings, []);
   const moved = await read('final,score,score,group\na,1,0.5,q\nb,2,0.25,r\n', { like: train });
-  assert.equal(valuesOf(moved), rows.slice(0, 2));
+  assert.equal(listValues(moved), rows.slice(0, 2));
   assert.match(moved.warnings.join(), /another order.*named "score"/);
   const renamed = await read('group,score.1,score\nq,0.5,1\n', { like: train });
-  assert.equal(valuesOf(renamed), rows.slice(0, 1), 'as pandas writes them');
+  assert.equal(listValues(renamed), rows.slice(0, 1), 'as pandas writes them');
 });
 
 test('columns of one name: a file that lacks one of them is refused', async () => {
@@ -46,11 +52,11 @@ test('columns of one name: the label may be one of them, and be missing later', 
   const train = await read('score,a,score\n1,5,x\n2,6,y\n1,7,x\n');
   assert.equal(train.classes, ['x', 'y']);
   const bare = await read('score,a\n2,6\n', { like: train });
-  assert.equal(valuesOf(bare), [[2, 6]]);
+  assert.equal(listValues(bare), [[2, 6]]);
   assert.match(bare.warnings.join(), /this file has 1/);
   const first = await read('score,a,score\nx,5,1\ny,6,2\nx,7,1\n', { label: '0' });
   assert.equal(first.classes, ['x', 'y']);
-  assert.equal(valuesOf(await read('a,score\n6,2\n', { like: first })), [[6, 2]]);
+  assert.equal(listValues(await read('a,score\n6,2\n', { like: first })), [[6, 2]]);
 });
 
 test('columns without a name are told apart by their order', async () => {
@@ -61,8 +67,8 @@ test('columns without a name are told apart by their order', async () => {
     [2, 0.25, 9.5],
     [3, 0.5, 8.5],
   ];
-  assert.equal(valuesOf(train), rows);
-  assert.equal(valuesOf(await read(text, { like: train })), rows);
+  assert.equal(listValues(train), rows);
+  assert.equal(listValues(await read(text, { like: train })), rows);
   const { code, message } = await refusal('depth,,flow\n1,0.5,a\n', { like: train });
   assert.is(code, 'ERR_DATA');
   assert.match(message, /2 columns without a name, this file has 1/);
@@ -99,7 +105,7 @@ test('a model that was saved with equal names takes them in their order', async 
     ['x', 'y', 'x'],
   );
   const again = await read('x,y,x\n7,8,9\n', { like: { ...train, schema: old } });
-  assert.equal(valuesOf(again), [[7, 8, 9]]);
+  assert.equal(listValues(again), [[7, 8, 9]]);
 });
 
 test.run();

@@ -3,9 +3,9 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { corpusOf } from '../helpers/corpus.ts';
-import { failureOf, gzipMembers, put, withChunks } from '../helpers/loading.ts';
-import { closeShares, hostAt, reasons } from '../helpers/shares.ts';
+import { loadPlainCorpus } from '../helpers/corpus.ts';
+import { captureLoadError, gzipMembers, put, withChunks } from '../helpers/loading.ts';
+import { closeShares, getTestHost, reasons } from '../helpers/shares.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
 import { some } from '../helpers/long.ts';
 import type { CorpusOptions } from '../../src/data/corpus/options.ts';
@@ -75,19 +75,25 @@ for (const [name, text, place, words, found, options = {}] of cases) {
   test(`corpus: ${name}: refused at ${place}`, async () => {
     for (const chunkBytes of some([7, 64, 1 << 20], 2)) {
       for (const content of some([text, gzipMembers(text, 2)], 1)) {
-        const path = put(hostAt(), content, 'bad.data');
-        const small = withChunks(hostAt(), chunkBytes);
-        const { code, message } = await failureOf(hostAt(), () => corpusOf(small, [path], options));
+        const path = put(getTestHost(), content, 'bad.data');
+        const small = withChunks(getTestHost(), chunkBytes);
+        const { code, message } = await captureLoadError(getTestHost(), () =>
+          loadPlainCorpus(small, [path], options),
+        );
         assert.is(code, 'ERR_DATA', message);
         assert.ok(message.startsWith(`bad.data:${place}: `), message);
         assert.ok(message.includes(words) && message.includes(`; found ${found}`), message);
       }
-      const path = put(hostAt(), text, 'bad.data');
-      const alone = await failureOf(hostAt(), () =>
-        corpusOf(withChunks(hostAt(), chunkBytes), [path], options),
+      const path = put(getTestHost(), text, 'bad.data');
+      const alone = await captureLoadError(getTestHost(), () =>
+        loadPlainCorpus(withChunks(getTestHost(), chunkBytes), [path], options),
       );
       const all = await onAll(fakeWorlds(2), (world) =>
-        corpusOf({ ...withChunks(hostAt(world.rank), chunkBytes), world }, [path], options),
+        loadPlainCorpus(
+          { ...withChunks(getTestHost(world.rank), chunkBytes), world },
+          [path],
+          options,
+        ),
       );
       const wanted = `${alone.code} ${alone.message}`;
       assert.equal(await reasons(all), [wanted, wanted]);
@@ -96,20 +102,22 @@ for (const [name, text, place, words, found, options = {}] of cases) {
 }
 
 const failed = async (text: string, options: CorpusOptions, name = 'data') => {
-  const path = put(hostAt(), text, name);
-  const { code, message } = await failureOf(hostAt(), () => corpusOf(hostAt(), [path], options));
+  const path = put(getTestHost(), text, name);
+  const { code, message } = await captureLoadError(getTestHost(), () =>
+    loadPlainCorpus(getTestHost(), [path], options),
+  );
   return `${code} ${message}`;
 };
 
 test('corpus: words beyond the vocabulary, whether the first one is 0 or 1', async () => {
-  const vocabulary = put(hostAt(), 'one\ntwo\nthree\n');
+  const vocabulary = put(getTestHost(), 'one\ntwo\nthree\n');
   const options = { ...libsvm, vocabulary };
   assert.match(
     await failed('1:1 2:1\n2:1 4:1\n', options),
     /data:2:5: a word is at most 3: .* 3 words/,
   );
   assert.match(await failed('1:1 3:1\n0:1\n', options), /data:1:5: a word is at most 2: .*"3:1"/);
-  const good = await corpusOf(hostAt(), [put(hostAt(), '1:1 3:1\n')], options);
+  const good = await loadPlainCorpus(getTestHost(), [put(getTestHost(), '1:1 3:1\n')], options);
   assert.equal([good.words, good.base, good.vocabulary], [3, 1, ['one', 'two', 'three']]);
   assert.match(
     await failed('2\n4\n1\n1 1 1\n', { vocabulary }),
@@ -119,13 +127,13 @@ test('corpus: words beyond the vocabulary, whether the first one is 0 or 1', asy
 
 test('corpus: files that are no vocabulary are refused', async () => {
   const load = (content: string) => {
-    const vocabulary = put(hostAt(), content, 'words');
+    const vocabulary = put(getTestHost(), content, 'words');
     return failed('0:1\n', { vocabulary });
   };
   assert.match(await load('a\nb\na\n'), /words:3:1: a word stands once.*line 1 too; found "a"/);
   assert.match(await load('a\n\nb\n'), /words:2:1: a vocabulary has a word on each line/);
   assert.match(await load('\n'), /words:1:1: the vocabulary has no words/);
-  const missing = await failed('0:1\n', { vocabulary: join(hostAt().folder, 'nowhere') });
+  const missing = await failed('0:1\n', { vocabulary: join(getTestHost().folder, 'nowhere') });
   assert.match(missing, /^ERR_DATA nowhere: there is no such file$/);
 });
 
@@ -140,9 +148,11 @@ test('corpus: empty corpora are refused', async () => {
     await failed('cat\ndog\n', {}),
     /no word of the corpus is left; found 2 .*, 2 tokens; --min-df \(2\) and --max-df/,
   );
-  const folder = join(hostAt().folder, 'empty');
+  const folder = join(getTestHost().folder, 'empty');
   mkdirSync(folder);
-  const { message } = await failureOf(hostAt(), () => corpusOf(hostAt(), [folder]));
+  const { message } = await captureLoadError(getTestHost(), () =>
+    loadPlainCorpus(getTestHost(), [folder]),
+  );
   assert.match(message, /the folder has no files/);
 });
 

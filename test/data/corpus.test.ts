@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { corpusOf } from '../helpers/corpus.ts';
+import { loadPlainCorpus } from '../helpers/corpus.ts';
 import { put } from '../helpers/loading.ts';
 import { closeHosts, everyWay, host } from '../helpers/ways.ts';
 import type { CorpusOptions } from '../../src/data/corpus/options.ts';
@@ -27,17 +27,17 @@ const lines = (rows: readonly string[]) => rows.join('\n') + '\n';
 const bare = (bags: readonly Bag[], base = 0) => lines(bags.map((bag) => pairs(bag, base)));
 const ldac = (bags: readonly Bag[]) => lines(bags.map((bag) => `${bag.length} ${pairs(bag, 0)}`));
 const libsvm = (bags: readonly Bag[]) => lines(bags.map((bag, d) => `${d % 3} ${pairs(bag, 1)}`));
-const entriesOf = (bags: readonly Bag[]) =>
+const formatEntries = (bags: readonly Bag[]) =>
   bags.flatMap((bag, d) => bag.map(([word, n]) => `${d + 1} ${word + 1} ${n}`));
-const bow = (bags: readonly Bag[], words: number, entries = entriesOf(bags)) =>
+const bow = (bags: readonly Bag[], words: number, entries = formatEntries(bags)) =>
   lines([String(bags.length), String(words), String(entries.length), ...entries]);
 const MTX = '%%MatrixMarket matrix coordinate integer general\n% documents × words\n';
-const mtx = (bags: readonly Bag[], words: number, entries = entriesOf(bags)) =>
+const mtx = (bags: readonly Bag[], words: number, entries = formatEntries(bags)) =>
   `${MTX}${bags.length} ${words} ${lines([String(entries.length), ...entries])}`;
 
 const WORDS = 40;
 const bags = randomBags(3, 90, WORDS);
-const wanted = bags.map((bag) => bag.flat());
+const expected = bags.map((bag) => bag.flat());
 const tokens = bags.flat().reduce((sum, [, n]) => sum + n, 0);
 
 const forms: readonly (readonly [format: string, text: string, base: number])[] = [
@@ -51,11 +51,11 @@ const forms: readonly (readonly [format: string, text: string, base: number])[] 
 
 for (const [format, text, base] of forms) {
   test(`${format} is recognised and gives the documents, whatever chunks and threads (${text.slice(0, 9).trim()})`, async () => {
-    await everyWay(text, (at, path) => corpusOf(at, [path]));
-    const got = await corpusOf(host(), [put(host(), text)]);
+    await everyWay(text, (at, path) => loadPlainCorpus(at, [path]));
+    const got = await loadPlainCorpus(host(), [put(host(), text)]);
     assert.equal(
       got.data.map(({ bag }) => bag),
-      wanted,
+      expected,
     );
     const { documents, words, nonzeros } = got;
     assert.equal(
@@ -74,13 +74,13 @@ test('documents of a thousand words are recognised by their counts', async () =>
     ['lda-c', ldac(long)],
     ['libsvm', libsvm(long)],
   ] as const) {
-    const got = await corpusOf(host(), [put(host(), text)]);
+    const got = await loadPlainCorpus(host(), [put(host(), text)]);
     assert.equal([got.format, got.documents, got.tokens], [format, 3, 3003]);
   }
 });
 
 test('labels of counts are kept', async () => {
-  const got = await corpusOf(host(), [put(host(), libsvm(bags))]);
+  const got = await loadPlainCorpus(host(), [put(host(), libsvm(bags))]);
   assert.equal(got.classes, ['0', '1', '2']);
   assert.equal(
     got.data.map(({ label }) => label),
@@ -90,31 +90,35 @@ test('labels of counts are kept', async () => {
 
 test('entries of documents may come in any order', async () => {
   const prng = createPrng(1);
-  const keyed = entriesOf(bags).map((entry) => ({ entry, key: prng.uint32() }));
+  const keyed = formatEntries(bags).map((entry) => ({ entry, key: prng.uint32() }));
   const shuffled = keyed.sort((a, b) => a.key - b.key).map(({ entry }) => entry);
   for (const text of [bow(bags, WORDS, shuffled), mtx(bags, WORDS, shuffled)]) {
-    const got = await corpusOf(host(), [put(host(), text)]);
+    const got = await loadPlainCorpus(host(), [put(host(), text)]);
     assert.equal(
       got.data.map(({ bag }) => bag),
-      wanted,
+      expected,
     );
   }
 });
 
-async function bagsIn(text: string, options: CorpusOptions = {}) {
-  const got = await corpusOf(host(), [put(host(), text)], options);
+async function loadBags(text: string, options: CorpusOptions = {}) {
+  const got = await loadPlainCorpus(host(), [put(host(), text)], options);
   return got.data.map(({ bag }) => bag);
 }
 
 test('words in any order are sorted, and words that stand twice summed up', async () => {
-  assert.equal(await bagsIn('3:1 0:2 3:4 1:1\n\n0:1 0:1 0:1\n'), [[0, 2, 1, 1, 3, 5], [], [0, 3]]);
-  assert.equal(await bagsIn('2 1 4\n', { format: 'lda-c' }).catch(() => 'refused'), 'refused');
-  assert.equal(await bagsIn('2\n3\n4\n2 3 1\n2 1 5\n1 2 1\n2 3 2\n'), [
+  assert.equal(await loadBags('3:1 0:2 3:4 1:1\n\n0:1 0:1 0:1\n'), [
+    [0, 2, 1, 1, 3, 5],
+    [],
+    [0, 3],
+  ]);
+  assert.equal(await loadBags('2 1 4\n', { format: 'lda-c' }).catch(() => 'refused'), 'refused');
+  assert.equal(await loadBags('2\n3\n4\n2 3 1\n2 1 5\n1 2 1\n2 3 2\n'), [
     [1, 1],
     [0, 5, 2, 3],
   ]);
   const long = Array.from({ length: 2000 }, (_, i) => (i * 7919) % 1999);
-  const [bag = []] = await bagsIn(`${long.map((word) => `${word}:1`).join(' ')}\n`);
+  const [bag = []] = await loadBags(`${long.map((word) => `${word}:1`).join(' ')}\n`);
   assert.equal(bag.length, 2 * 1999);
   assert.equal(
     bag.filter((_, i) => i % 2 === 0),
@@ -131,7 +135,7 @@ test('stop words of counts are left out where the words are known', async () => 
     bag.flatMap(([w, n]) => (w % 5 === 0 ? [] : [number.get(vocabulary[w]!)!, n])),
   );
   for (const [, text] of forms) {
-    const got = await corpusOf(host(), [put(host(), text)], options);
+    const got = await loadPlainCorpus(host(), [put(host(), text)], options);
     assert.equal(
       got.data.map(({ bag }) => bag),
       left,
@@ -140,7 +144,7 @@ test('stop words of counts are left out where the words are known', async () => 
     assert.not(got.warnings.some((line) => line.includes('left out')));
   }
   let message = '';
-  await corpusOf(host(), [put(host(), bare(bags))], { stopWords: 'english' }).catch(
+  await loadPlainCorpus(host(), [put(host(), bare(bags))], { stopWords: 'english' }).catch(
     (error: unknown) => (message = String(error)),
   );
   assert.match(message, '--stop-words of counts needs --vocabulary');

@@ -1,7 +1,7 @@
 // The column that is predicted where no option names one: the last, unless its cells cannot be an answer.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { put, samplesOf, startHost } from '../helpers/loading.ts';
+import { put, loadPlainSamples, startHost } from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
 const host = startHost(1);
@@ -53,7 +53,7 @@ const cells: Readonly<Record<string, (i: number) => string | number>> = {
 async function chosen(header: string, options: SamplesOptions = {}) {
   const names = header.split(',');
   const rows = Array.from({ length: ROWS }, (_, i) => names.map((name) => cells[name]!(i)).join());
-  const got = await samplesOf(host, [put(host, `${header}\n${rows.join('\n')}\n`)], options);
+  const got = await loadPlainSamples(host, [put(host, `${header}\n${rows.join('\n')}\n`)], options);
   return { name: got.label?.name, notLast: got.label?.notLast, told: got.warnings.join('\n') };
 }
 

@@ -4,19 +4,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { probe } from '../../src/data/probe/probe.ts';
+import { probeFile } from '../../src/data/probe/probe.ts';
 import type { CsvShape } from '../../src/data/probe/shapes.ts';
 import type { ProbeTask } from '../../src/data/tasks.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-dialects-'));
 test.after(() => rmSync(folder, { recursive: true }));
 
-type Said = Partial<ProbeTask>;
+type ProbeOptions = Partial<ProbeTask>;
 
-function look(lines: readonly string[] | string | Buffer, said: Said = {}) {
+function detectDialect(lines: readonly string[] | string | Buffer, said: ProbeOptions = {}) {
   const path = join(folder, 'table');
   writeFileSync(path, Array.isArray(lines) ? `${lines.join('\n')}\n` : (lines as string | Buffer));
-  const result = probe({ kind: 'probe', purpose: 'samples', path, ...said });
+  const result = probeFile({ kind: 'probe', purpose: 'samples', path, ...said });
   assert.is(result.kind, 'probe', JSON.stringify(result));
   const found = (result as { readonly probe: { readonly dataLine: number } }).probe;
   const { fields, names, doubts, delimiter } = (found as unknown as { shape: CsvShape }).shape;
@@ -24,7 +24,12 @@ function look(lines: readonly string[] | string | Buffer, said: Said = {}) {
 }
 
 const model = { names: ['town', 'price'], columns: [2, 1] };
-const single: readonly (readonly [string, readonly string[], names: readonly string[], Said?])[] = [
+const single: readonly (readonly [
+  string,
+  readonly string[],
+  names: readonly string[],
+  ProbeOptions?,
+])[] = [
   ['towns', ['town', 'New York', 'Paris', 'San Francisco'], ['town']],
   ['towns of two words', ['town', 'New York', 'Los Angeles', 'San Francisco'], ['town']],
   ['towns without a name', ['New York', 'Paris', 'San Francisco', 'Rome'], []],
@@ -52,7 +57,7 @@ const single: readonly (readonly [string, readonly string[], names: readonly str
 
 for (const [name, lines, names, said] of single) {
   test(`one column: ${name}`, () => {
-    const found = look(lines, said);
+    const found = detectDialect(lines, said);
     assert.equal([found.fields, found.names, found.row], [1, names, names.length + 1]);
   });
 }
@@ -62,7 +67,7 @@ const several: readonly (readonly [
   readonly string[],
   names: readonly string[],
   row: number,
-  Said?,
+  ProbeOptions?,
 ])[] = [
   [
     'a title above texts',
@@ -196,7 +201,7 @@ const several: readonly (readonly [
 
 for (const [name, lines, names, row, said] of several) {
   test(`several columns: ${name}`, () => {
-    const found = look(lines, said);
+    const found = detectDialect(lines, said);
     assert.equal([found.names, found.row], [names, row]);
     assert.ok(found.fields > 1 && [0, found.fields].includes(names.length));
   });
@@ -218,7 +223,7 @@ for (const [name, by] of [
       ['"height"', '"my region"', '"dose"'].join(by),
       ...rows.map((row, i) => [`"${i + 1}"`, ...row].join(by)),
     ];
-    const { delimiter, names, row } = look(lines);
+    const { delimiter, names, row } = detectDialect(lines);
     assert.equal([delimiter, names, row], [by, ['', 'height', 'my region', 'dose'], 2]);
   });
 }
@@ -226,14 +231,14 @@ for (const [name, by] of [
 test('one column: what stands above an empty line is a title, cells further down may be missing', () => {
   for (const gap of ['', '""']) {
     const towns = ['town', 'New York', 'Rome', 'Paris', 'Oslo'];
-    const titled = look(['Towns of March', gap, ...towns]);
+    const titled = detectDialect(['Towns of March', gap, ...towns]);
     assert.equal([titled.names, titled.row], [['town'], 4]);
     assert.match(titled.doubts.join(), /above the table/);
-    const gaps = look([...towns, gap, 'Rome', gap, 'Paris']);
+    const gaps = detectDialect([...towns, gap, 'Rome', gap, 'Paris']);
     assert.equal([gaps.names, gaps.row], [['town'], 2]);
-    const first = look(['town', gap, ...towns.slice(1)]);
+    const first = detectDialect(['town', gap, ...towns.slice(1)]);
     assert.equal([first.names, first.doubts.length], [['town'], 1]);
-    assert.is(look(['New York', gap, ...towns.slice(2)]).row, 1);
+    assert.is(detectDialect(['New York', gap, ...towns.slice(2)]).row, 1);
   }
 });
 
@@ -245,7 +250,7 @@ test('names of texts that go over several lines are found, and the text is writt
     [['review,mood', ...rows.map((row) => `${row},good`)], ','],
   ] as const) {
     writeFileSync(path, lines.join('\n'));
-    const found = probe({ kind: 'probe', purpose: 'samples', path });
+    const found = probeFile({ kind: 'probe', purpose: 'samples', path });
     const wrapped = { kind: 'wrapped', wrapping: 'text' };
     assert.equal(found, { ...wrapped, delimiter: delimiter.charCodeAt(0) });
   }
@@ -260,9 +265,9 @@ test('wide tables: a first line of any length, whatever separates and ends the l
     ] as const) {
       // Cells of different lengths: no two lines have the same fields in the same characters.
       const rows = [1, 22, 333].map((value) => names.map(() => value * 1.5).join(by));
-      const found = look([names.join(by), ...rows].join(end));
+      const found = detectDialect([names.join(by), ...rows].join(end));
       assert.equal([found.delimiter, found.fields, found.row], [by, columns, 2]);
-      const bare = look(rows.join(end));
+      const bare = detectDialect(rows.join(end));
       assert.equal([bare.delimiter, bare.fields, bare.names], [by, columns, []]);
     }
   }
@@ -276,7 +281,7 @@ const foreign = [
 for (const lines of foreign) {
   test(`Vowpal Wabbit's format is named: ${lines[0]}`, () => {
     const rule = /table:1:1: this is Vowpal Wabbit's format.*libsvm.*; found "/;
-    assert.throws(() => look(lines), rule);
+    assert.throws(() => detectDialect(lines), rule);
   });
 }
 

@@ -2,8 +2,8 @@
 // columns are words.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { corpusOf, type PlainCorpus } from '../helpers/corpus.ts';
-import { failureOf, put } from '../helpers/loading.ts';
+import { loadPlainCorpus, type PlainCorpus } from '../helpers/corpus.ts';
+import { captureLoadError, put } from '../helpers/loading.ts';
 import { closeHosts, everyWay, host } from '../helpers/ways.ts';
 import type { CorpusOptions } from '../../src/data/corpus/options.ts';
 
@@ -11,20 +11,20 @@ test.after(closeHosts);
 
 const all: CorpusOptions = { stopWords: 'none', minDocuments: 1 };
 const load = (text: string, options: CorpusOptions = all) =>
-  corpusOf(host(), [put(host(), text)], options);
+  loadPlainCorpus(host(), [put(host(), text)], options);
 
 const texts = ['the old river', 'a river in spring', 'old trees, old walls'];
 const words = ['in old river spring the trees walls'];
 
 /** Words of the corpus, and its years without the share of the year. */
-const seen = ({ vocabulary, dates = [] }: PlainCorpus) => ({
+const summarize = ({ vocabulary, dates = [] }: PlainCorpus) => ({
   words: vocabulary.join(' '),
   years: dates.map((date) => (date === null ? null : Math.floor(date))),
 });
 
 function refused(text: string, options = all) {
   const path = put(host(), text, 'table');
-  return failureOf(host(), () => corpusOf(host(), [path], options)).then(
+  return captureLoadError(host(), () => loadPlainCorpus(host(), [path], options)).then(
     ({ code, message }) => `${code} ${message}`,
   );
 }
@@ -49,9 +49,9 @@ for (const [form, dates, said] of dated) {
   test(`dates of documents: ${form}`, async () => {
     const text = `date,text\n${texts.map((words, i) => `${dates[i]},"${words}"\n`).join('')}`;
     const got = await load(text);
-    assert.equal(seen(got), { words: words.join(), years: [2001, 2009, 2021] });
+    assert.equal(summarize(got), { words: words.join(), years: [2001, 2009, 2021] });
     assert.match(got.warnings.join('|'), said ?? /^$/);
-    await everyWay(text, (at, path) => corpusOf(at, [path], all));
+    await everyWay(text, (at, path) => loadPlainCorpus(at, [path], all));
   });
 }
 
@@ -63,7 +63,7 @@ test('documents: notes and separators below a table are none', async () => {
     assert.match(got.warnings.join(), below.startsWith(',') ? /^$/ : /1 line is below the table/);
     if (below.startsWith('`')) continue;
     const path = put(host(), `id,text,stars\n${rows}${below}`);
-    const later = await corpusOf(host(), [path], { ...all, like: got });
+    const later = await loadPlainCorpus(host(), [path], { ...all, like: got });
     assert.is(later.documents, 9 + below.split('\n').length - 1, 'a prediction for each line');
   }
 });
@@ -72,12 +72,12 @@ test('documents: a cell that is no date or label counts as missing where nobody 
   const text =
     'date,label,text\n2001-03-04,a,the old river\nsoon,,a river in spring\n2009-05-06,b,old trees\n';
   const got = await load(text);
-  assert.equal(seen(got).years, [2001, null, 2009]);
+  assert.equal(summarize(got).years, [2001, null, 2009]);
   assert.equal([got.classes, got.documents], [['a', 'b'], 3]);
   const said = got.warnings.join('\n');
   assert.match(said, /"date".* not dates.*--date-column date/);
   assert.match(said, /"label".* not labels.*--label label/);
-  await everyWay(text, (at, path) => corpusOf(at, [path], all));
+  await everyWay(text, (at, path) => loadPlainCorpus(at, [path], all));
   assert.match(
     await refused(text, { ...all, dateColumn: 'date' }),
     /:3:1: column "date": .*"soon"/,
@@ -124,11 +124,11 @@ test('texts: a table of one column has a document in each cell, as inspect count
   ] as const) {
     const got = await load(text);
     assert.equal([got.documents, got.vocabulary.includes('comment')], [documents, false], text);
-    await everyWay(text, (at, path) => corpusOf(at, [path], all));
+    await everyWay(text, (at, path) => loadPlainCorpus(at, [path], all));
   }
 });
 
-test('texts: the column is found by its name, else by the longest texts, which is said', async () => {
+test('texts: the column is found by its name, else by the longest texts, which is reported', async () => {
   const rows = texts.map((text, i) => ['ham', 'spam', 'ham'][i] + '\t' + text);
   const wanted = words.join();
   const named = await load(`kind\tmessage\n${rows.join('\n')}\n`);
@@ -175,7 +175,7 @@ test('tables of counts: documents in rows, words in the header', async () => {
       bags,
     );
     assert.equal(got.names, [[], ['0', '1', '2'], ['a', 'b', 'c'], ['a', 'b', 'c']][i]);
-    await everyWay(text, (at, path) => corpusOf(at, [path], all));
+    await everyWay(text, (at, path) => loadPlainCorpus(at, [path], all));
   }
   const labelled = await load('doc,kind,river,old\na,x,2,0\nb,y,0,1\n');
   assert.equal(

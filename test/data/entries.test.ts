@@ -2,8 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { comparable, corpusOf, spilledCorpusOf } from '../helpers/corpus.ts';
-import { failureOf, put } from '../helpers/loading.ts';
+import { comparable, loadPlainCorpus, loadSpilledCorpus } from '../helpers/corpus.ts';
+import { captureLoadError, put } from '../helpers/loading.ts';
 import { closeHosts, everyWay, host } from '../helpers/ways.ts';
 import type { CorpusOptions } from '../../src/data/corpus/options.ts';
 
@@ -32,7 +32,7 @@ const sized = `${DOCUMENTS}\n${WORDS}\n${entries.length}\n${text(entries)}`;
 
 async function load(content: string, options: CorpusOptions = {}) {
   const { warnings: _, ...got } = comparable(
-    await corpusOf(host(), [put(host(), content)], options),
+    await loadPlainCorpus(host(), [put(host(), content)], options),
   );
   return got;
 }
@@ -51,9 +51,9 @@ for (const [name, content] of forms) {
     const wanted = await load(sized);
     assert.equal([wanted.documents, wanted.words], [DOCUMENTS, WORDS]);
     assert.equal(await load(content), wanted);
-    await everyWay(content, (at, path) => corpusOf(at, [path]));
+    await everyWay(content, (at, path) => loadPlainCorpus(at, [path]));
     if (name === 'with counts of 0') return;
-    const spilled = comparable(await spilledCorpusOf(host(), [put(host(), content)]));
+    const spilled = comparable(await loadSpilledCorpus(host(), [put(host(), content)]));
     assert.equal(spilled.data, wanted.data);
   });
 }
@@ -77,7 +77,7 @@ test('entries: words may be numbered from 0, also in documents to be scored', as
 
 test('entries: document numbers with large gaps are refused before memory is filled', async () => {
   const path = put(host(), '1 1 1\n900000000 2 1\n', 'gaps');
-  const { code, message } = await failureOf(host(), () => corpusOf(host(), [path]));
+  const { code, message } = await captureLoadError(host(), () => loadPlainCorpus(host(), [path]));
   assert.match(`${code} ${message}`, /^ERR_DATA gaps: documents are numbered from 1.*900000000/);
 });
 
@@ -86,7 +86,9 @@ test('entries: a vocabulary may have words that no document has', async () => {
   const got = await load('1 1 2\n2 3 1\n', { vocabulary });
   assert.equal([got.words, got.vocabulary], [4, ['a', 'b', 'c', 'd']]);
   const path = put(host(), '1 1 2\n2 5 1\n', 'much');
-  const { message } = await failureOf(host(), () => corpusOf(host(), [path], { vocabulary }));
+  const { message } = await captureLoadError(host(), () =>
+    loadPlainCorpus(host(), [path], { vocabulary }),
+  );
   assert.match(message, /the vocabulary must have the 5 words .*; found 4/);
 });
 

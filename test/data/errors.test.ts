@@ -9,11 +9,11 @@ import type { LoaderPool } from '../../src/data/loader-pool.ts';
 import { idxFile } from '../helpers/data-oracle.ts';
 import { ARRAY, libsvm, MTX, ratings, samples } from '../helpers/data-violations.ts';
 import {
-  failureOf,
+  captureLoadError,
   gzipMembers,
   put,
-  ratingsOf,
-  samplesOf,
+  loadPlainRatings,
+  loadPlainSamples,
   startHost,
   withChunks,
 } from '../helpers/loading.ts';
@@ -35,7 +35,7 @@ for (const [name, text, place, words, found, given = {}] of samples) {
       for (const [form, content] of some(forms, 2)) {
         const paths = [put(host, content, 'bad.data')];
         if (y !== undefined) paths.push(put(host, y, 'y.data'));
-        const failure = await failureOf(host, () => samplesOf(small, paths, options));
+        const failure = await captureLoadError(host, () => loadPlainSamples(small, paths, options));
         const which = `${form}, chunks of ${chunkBytes}: ${failure.code} ${failure.message}`;
         assert.is(failure.code, 'ERR_DATA', which);
         assert.ok(failure.message.startsWith(`bad.data:${place}: `), which);
@@ -50,8 +50,9 @@ for (const [name, text, place, words, found] of ratings) {
   test(`ratings: ${name}: refused at ${place}`, async () => {
     for (const chunkBytes of some([7, 1000], 1)) {
       const path = put(host, text, 'bad.data');
-      const load = () => ratingsOf(withChunks(host, chunkBytes), [path], { format: 'ratings' });
-      const { code, message } = await failureOf(host, load);
+      const load = () =>
+        loadPlainRatings(withChunks(host, chunkBytes), [path], { format: 'ratings' });
+      const { code, message } = await captureLoadError(host, load);
       assert.is(code, 'ERR_DATA', message);
       assert.ok(message.startsWith(`bad.data:${place}: `), message);
       assert.ok(message.includes(words) && message.includes(`; found ${found}`), message);
@@ -63,7 +64,9 @@ test('the first violation in the file wins, whatever the timing (200 violations,
   const good = '1 1:1 2:1\n'.repeat(30);
   const path = put(host, good + '1 5:oops\n' + '1 2:1 1:1\n'.repeat(200), 'bad.data');
   for (let round = 0; round < 20; round++) {
-    const failure = await failureOf(host, () => samplesOf(withChunks(host, 64), [path]));
+    const failure = await captureLoadError(host, () =>
+      loadPlainSamples(withChunks(host, 64), [path]),
+    );
     assert.ok(failure.message.startsWith('bad.data:31:5: '), failure.message);
   }
 });
@@ -86,7 +89,9 @@ test('a violation that is found late still wins over later ones, and ends the lo
       return result;
     },
   };
-  const { message } = await failureOf(host, () => samplesOf({ ...host, pool }, [path]));
+  const { message } = await captureLoadError(host, () =>
+    loadPlainSamples({ ...host, pool }, [path]),
+  );
   assert.ok(message.startsWith('bad.data:31:5: '), message);
   assert.ok(started < 20, `${started} of 300 tasks were started`);
 });
@@ -96,7 +101,7 @@ test('in a second file lines count from its own start', async () => {
     put(host, '1 1:1\n'.repeat(50), 'good.data'),
     put(host, '1 1:1\n1 x\n', 'bad.data'),
   ];
-  const failure = await failureOf(host, () => samplesOf(withChunks(host, 64), paths));
+  const failure = await captureLoadError(host, () => loadPlainSamples(withChunks(host, 64), paths));
   assert.ok(failure.message.startsWith('bad.data:2:3: '), failure.message);
 });
 
@@ -104,8 +109,8 @@ test('a damaged gzip file is refused', async () => {
   const whole = gzipMembers('1 1:1 2:2\n'.repeat(5000), 1);
   const garbage = Buffer.concat([Buffer.of(0x1f, 0x8b), Buffer.from('nothing')]);
   for (const content of [whole.subarray(0, whole.length - 9), garbage]) {
-    const { code, message } = await failureOf(host, () =>
-      samplesOf(host, [put(host, content, 'cut.gz')]),
+    const { code, message } = await captureLoadError(host, () =>
+      loadPlainSamples(host, [put(host, content, 'cut.gz')]),
     );
     assert.is(code, 'ERR_DATA');
     assert.match(message, /^cut\.gz: the compressed file is damaged or cut off; fetch it again/);
@@ -120,10 +125,10 @@ longTest('a line beyond the limit is refused, after the violations before it', a
     (text: string) => gzipMembers(text, 1),
   ]) {
     const path = put(host, pack(`1 1:1\n1 2:2\n${line}\n1 1:1\n`), 'long.data');
-    const failure = await failureOf(host, () => samplesOf(host, [path], libsvm));
+    const failure = await captureLoadError(host, () => loadPlainSamples(host, [path], libsvm));
     assert.ok(failure.message.startsWith('long.data:3:1: a line has at most'), failure.message);
     const before = put(host, pack(`1 1:1\n1 x\n${long}`), 'long.data');
-    const first = await failureOf(host, () => samplesOf(host, [before], libsvm));
+    const first = await captureLoadError(host, () => loadPlainSamples(host, [before], libsvm));
     assert.ok(first.message.startsWith('long.data:2:3: '), first.message);
   }
 });
@@ -132,15 +137,15 @@ test('too many classes are refused at the first label too many, within and acros
   const text = Array.from({ length: limits.classesMax + 5 }, (_, i) => `${i} 1:1\n`).join('');
   const path = put(host, text, 'many.data');
   for (const chunkBytes of [1000, 1 << 20]) {
-    const { message } = await failureOf(host, () =>
-      samplesOf(withChunks(host, chunkBytes), [path]),
+    const { message } = await captureLoadError(host, () =>
+      loadPlainSamples(withChunks(host, chunkBytes), [path]),
     );
     assert.ok(
       message.startsWith(`many.data:${limits.classesMax + 1}:1: there are at most 4096`),
       message,
     );
   }
-  const got = await samplesOf(host, [path], { labels: 'number' });
+  const got = await loadPlainSamples(host, [path], { labels: 'number' });
   assert.is(got.rows, limits.classesMax + 5);
 });
 
@@ -158,7 +163,7 @@ test('labels of a matrix: their number, their shape, a row without one', async (
   ];
   for (const [text = '', wanted = ''] of table) {
     const y = put(host, text, 'y.mtx');
-    const { code, message } = await failureOf(host, () => samplesOf(host, [x, y]));
+    const { code, message } = await captureLoadError(host, () => loadPlainSamples(host, [x, y]));
     assert.is(code, 'ERR_DATA', wanted);
     assert.ok(message.startsWith(wanted), message);
   }
@@ -182,8 +187,8 @@ test('labels of images: their number and their size', async () => {
     ],
   ] as const;
   for (const [bytes, wanted] of table) {
-    const { message } = await failureOf(host, () =>
-      samplesOf(host, [x, put(host, bytes, 'y.idx')]),
+    const { message } = await captureLoadError(host, () =>
+      loadPlainSamples(host, [x, put(host, bytes, 'y.idx')]),
     );
     assert.ok(message.startsWith(wanted), message);
   }
@@ -222,7 +227,7 @@ test('files that cannot be read are refused by name, options by name, rule and v
     [[put(host, idxFile([1, 1], Buffer.of(1)))], {}, 'ERR_CONFIG', /images and then labels/],
   ];
   for (const [paths, options, code, words] of table) {
-    const failure = await failureOf(host, () => samplesOf(host, paths, options));
+    const failure = await captureLoadError(host, () => loadPlainSamples(host, paths, options));
     assert.is(failure.code, code, failure.message);
     assert.match(failure.message, words);
   }

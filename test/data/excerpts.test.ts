@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadExcerpts } from '../../src/data/load-corpus.ts';
-import { excerptOf } from '../../src/data/corpus/excerpts.ts';
+import { createExcerpt } from '../../src/data/corpus/excerpts.ts';
 import { put, type TestHost } from '../helpers/loading.ts';
 import { closeHosts, everyWay, host } from '../helpers/ways.ts';
 import type { CorpusOptions } from '../../src/data/corpus/options.ts';
@@ -25,7 +25,7 @@ const texts = [
   long,
   'the last one',
 ];
-const wanted = [
+const expectedTexts = [
   ...texts.slice(0, 3),
   `${family.repeat(200)}…`,
   `${accented.normalize('NFC').repeat(200)}…`,
@@ -34,11 +34,13 @@ const wanted = [
   texts[8]!,
 ];
 /** In another order, without one of them. */
-const asked = [8, 3, 0, 1, 2, 4, 5, 7];
+const requested = [8, 3, 0, 1, 2, 4, 5, 7];
 
 const read = async (at: TestHost, path: string, options: CorpusOptions = {}) =>
-  Object.fromEntries(await loadExcerpts([path], options, asked, at));
-const expected = Object.fromEntries(asked.map((document) => [document, wanted[document]!]));
+  Object.fromEntries(await loadExcerpts([path], options, requested, at));
+const expected = Object.fromEntries(
+  requested.map((document) => [document, expectedTexts[document]!]),
+);
 
 const quoted = (text: string) => `"${text.replaceAll('"', '""')}"`;
 const table = (lines: readonly string[]) =>
@@ -78,15 +80,15 @@ test('excerpts: files of a folder, documents of several files; none of counts', 
   });
   assert.equal(await read(host(), folder), expected);
   const parts = [texts.slice(0, 4), texts.slice(4)].map((part) => put(host(), table(part)));
-  assert.equal(Object.fromEntries(await loadExcerpts(parts, {}, asked, host())), expected);
+  assert.equal(Object.fromEntries(await loadExcerpts(parts, {}, requested, host())), expected);
   assert.is((await loadExcerpts(paths.slice(0, 2), {}, [1], host())).get(1), texts[1]);
   const bags = put(host(), '0 1:2 5:1\n1 2:3\n');
   assert.is((await loadExcerpts([bags], {}, [0], host())).size, 0);
 });
 
 test('excerpts: a text that was cut between two bytes loses no half of a character', () => {
-  assert.is(excerptOf('one two thr\ufffd', false), 'one two thr…');
-  assert.is(excerptOf(' one \n\t two ', true), 'one two');
+  assert.is(createExcerpt('one two thr\ufffd', false), 'one two thr…');
+  assert.is(createExcerpt(' one \n\t two ', true), 'one two');
 });
 
 test.run();

@@ -2,31 +2,39 @@
 // and in a program.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openRows } from '../../src/models/anywhere/rows.ts';
+import { createRowEncoder } from '../../src/models/anywhere/rows.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { inspectFile } from '../../src/data/inspect.ts';
-import { lineText } from '../../src/data/open/tables/cells.ts';
-import type { ColumnFacts } from '../../src/data/table/facts.ts';
-import { mayHaveCode } from '../../src/data/table/far-values.ts';
-import { cellName, ownColumns } from '../../src/engine/dataset/schema.ts';
-import { numbersOf, put, samplesOf, startHost, type Plain } from '../helpers/loading.ts';
+import { formatCsvRow } from '../../src/data/convert/tables/cells.ts';
+import type { ColumnStats } from '../../src/data/table/column-stats.ts';
+import { mayHaveCode } from '../../src/data/table/sentinels.ts';
+import { sourceColumnName, uniqueBySourceColumn } from '../../src/engine/dataset/schema.ts';
+import {
+  toDenseRows,
+  put,
+  loadPlainSamples,
+  startHost,
+  type PlainLoad,
+} from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
 const host = startHost(2);
 test.after(() => host.close());
 
 const read = (text: string, options: SamplesOptions = {}) =>
-  samplesOf(host, [put(host, text)], { labels: 'none', header: true, ...options });
+  loadPlainSamples(host, [put(host, text)], { labels: 'none', header: true, ...options });
 const table = (names: readonly string[], rows: readonly (readonly string[])[]) =>
-  `${[names, ...rows].map((cells) => lineText(cells)).join('\n')}\n`;
+  `${[names, ...rows].map((cells) => formatCsvRow(cells)).join('\n')}\n`;
 
 /** Rows of a table as the numbers of a model, each read by the reader of single rows. */
-function rowsAlone(train: Plain, rows: readonly (readonly string[])[]): number[][] {
+function encodeSingleRows(train: PlainLoad, rows: readonly (readonly string[])[]): number[][] {
   const { schema, columns } = train;
   assert.ok(schema);
-  const read = openRows(schema, columns);
+  const read = createRowEncoder(schema, columns);
   return rows.map((cells) => [
-    ...read(Object.fromEntries(schema.features.map((own) => [cellName(own), cells[own.at]]))),
+    ...read(
+      Object.fromEntries(schema.features.map((own) => [sourceColumnName(own), cells[own.at]])),
+    ),
   ]);
 }
 
@@ -75,17 +83,17 @@ test('a file, its rows in files of their own and single rows are the same number
       return names.map((name) => ways[name]!(random.uniform(), i));
     });
     const train = await read(table(names, rows));
-    assert.equal(ownColumns(train.schema!.features).map(cellName), names);
-    const wanted = numbersOf(train);
-    assert.equal(numbersOf(await read(table(names, rows), { like: train })), wanted, 'the file');
-    rowsAlone(train, rows).forEach((row, i) => {
+    assert.equal(uniqueBySourceColumn(train.schema!.features).map(sourceColumnName), names);
+    const wanted = toDenseRows(train);
+    assert.equal(toDenseRows(await read(table(names, rows), { like: train })), wanted, 'the file');
+    encodeSingleRows(train, rows).forEach((row, i) => {
       const wrong = row.findIndex((x, column) => !Object.is(x, wanted[i]![column]));
       const found = `row ${i}, ${train.columnNames[wrong]}: ${row[wrong]}, not ${wanted[i]![wrong]}`;
       assert.is(wrong, -1, found);
     });
     for (const i of [0, 7, 20]) {
       const alone = await read(table(names, [rows[i]!]), { like: train });
-      assert.equal(numbersOf(alone), [wanted[i]], `row ${i} in a file`);
+      assert.equal(toDenseRows(alone), [wanted[i]], `row ${i} in a file`);
     }
   }
 });
@@ -141,7 +149,7 @@ for (const [name, texts, numbers] of columns) {
     assert.equal(got.columnNames, ['size', 'side']);
     numbers.forEach((x, i) => assert.is(got.data[i]?.values[0], Math.fround(x), texts[i]));
     const later = await read(table(['size', 'side'], rows), { like: got });
-    assert.equal(numbersOf(later), numbersOf(got));
+    assert.equal(toDenseRows(later), toDenseRows(got));
   });
 }
 
@@ -175,16 +183,19 @@ test('codes are no prices in rand, though one cell has another text', async () =
   assert.equal(got.columnNames.slice(0, 2), ['zone=R0', 'zone=R1']);
 });
 
-test('numbers that mean different things in one column are told', async () => {
-  const told = async (write: (i: number) => string) => {
+test('numbers that mean different things in one column are reported', async () => {
+  const loadWarnings = async (write: (i: number) => string) => {
     const rows = Array.from({ length: 40 }, (_, i) => [write(i), `${i % 3}.5`]);
     return (await read(table(['size', 'side'], rows))).warnings.join();
   };
   const percent = (i: number) => (i % 2 ? `${1 + i}%` : `0.${10 + i}`);
-  assert.match(await told(percent), /"size": "2%" stands beside shares up to 0.48/);
-  assert.match(await told((i) => `${'$€'[i % 2]} ${i}`), /"size": amounts in \$ and € count alike/);
+  assert.match(await loadWarnings(percent), /"size": "2%" stands beside shares up to 0.48/);
+  assert.match(
+    await loadWarnings((i) => `${'$€'[i % 2]} ${i}`),
+    /"size": amounts in \$ and € count alike/,
+  );
   const either = (i: number) => `${i % 4}${i < 20 ? '.' : ','}${125 + i}`;
-  assert.match(await told(either), /"size": some cells have a decimal point and others/);
+  assert.match(await loadWarnings(either), /"size": some cells have a decimal point and others/);
   for (const write of [
     (i: number) => `${i}%`,
     (i: number) => (i % 2 ? `${i} %` : `${i}.5`),
@@ -192,11 +203,11 @@ test('numbers that mean different things in one column are told', async () => {
     (i: number) => `${i % 4},${125 + i}`,
     (i: number) => `${i % 4}.${125 + i}`,
   ]) {
-    assert.not.match(await told(write), /write all cells in one way/, write(1));
+    assert.not.match(await loadWarnings(write), /write all cells in one way/, write(1));
   }
 });
 
-test('marks of missing values are told, and what nobody can read is, with its place', async () => {
+test('marks of missing values are reported, as are unreadable cells, with their position', async () => {
   const rows = Array.from({ length: 40 }, (_, i) => {
     return [i % 4 === 1 ? '..' : String(i * 1.5), `2021-03-${two(1 + (i % 28))}`, `${i % 3}`];
   });
@@ -234,8 +245,8 @@ test('codes for missing values are missing wherever they stand, in later files a
     [30, 1, 0, 0, 2],
   ];
   const got = await read(table(['age', 'side', 'x'], later), { like: train });
-  assert.equal([numbersOf(got), got.warnings], [wanted, []]);
-  assert.equal(rowsAlone(train, later), wanted);
+  assert.equal([toDenseRows(got), got.warnings], [wanted, []]);
+  assert.equal(encodeSingleRows(train, later), wanted);
 });
 
 test('inspect points at codes far from all other numbers', async () => {
@@ -266,7 +277,7 @@ test('a column is looked at again for codes only where one end may be far from a
       least: Math.min(...numbers),
       largest: Math.max(...numbers),
     };
-    return mayHaveCode({ numberBits, plain, grouped: range } as unknown as ColumnFacts);
+    return mayHaveCode({ numberBits, plain, grouped: range } as unknown as ColumnStats);
   };
   const from18 = (last: number) => Array.from({ length: last - 17 }, (_, i) => 18 + i);
   assert.is(mayHave(from18(99)), false);
@@ -301,9 +312,9 @@ test('three digits behind a point are thousands only where every number can have
   assert.equal(points.warnings, []);
 });
 
-test('a later file that is written in another way than the training data is told', async () => {
+test('a later file that is written in another way than the training data is reported', async () => {
   const names = ['area', 'income', 'built'];
-  const rowsOf = (cells: (i: number) => readonly string[]) =>
+  const createRows = (cells: (i: number) => readonly string[]) =>
     table(
       names,
       Array.from({ length: 30 }, (_, i) => cells(i)),
@@ -313,27 +324,27 @@ test('a later file that is written in another way than the training data is told
     `${5000 + i * 37}`,
     `2021-${two(1 + (i % 12))}-${two(1 + (i % 28))}`,
   ];
-  const train = await read(rowsOf(plain));
-  const laterOf = async (cells: (i: number) => readonly string[], options: SamplesOptions = {}) =>
-    read(rowsOf(cells), { like: train, ...options });
-  assert.equal((await laterOf(plain)).warnings, []);
+  const train = await read(createRows(plain));
+  const loadLater = async (cells: (i: number) => readonly string[], options: SamplesOptions = {}) =>
+    read(createRows(cells), { like: train, ...options });
+  assert.equal((await loadLater(plain)).warnings, []);
 
   // Only the first column shows that a point separates thousands.
   const german = (i: number) => [`${20 + i},5`, thousands(5000 + i * 37, '.'), plain(i)[2]!];
-  const commas = await laterOf(german);
+  const commas = await loadLater(german);
   assert.is(commas.warnings.length, 1);
   assert.match(commas.warnings[0]!, /"income" is read with decimal points.*--decimal ","/);
-  const asked = await laterOf(german, { table: { decimal: ',' } });
+  const asked = await loadLater(german, { table: { decimal: ',' } });
   assert.equal(asked.warnings, []);
   assert.is(asked.data[0]?.values[1], 5000);
 
   const american = (i: number) => {
     return [...plain(i).slice(0, 2), `${1 + (i % 12)}/${1 + (i % 28)}/2021`];
   };
-  const months = await laterOf(american);
+  const months = await loadLater(american);
   assert.is(months.warnings.length, 1);
   assert.match(months.warnings[0]!, /"built" is read with the day first.*--no-day-first/);
-  const told = await laterOf(american, { table: { dayFirst: false } });
+  const told = await loadLater(american, { table: { dayFirst: false } });
   assert.equal(told.warnings, []);
   assert.is(told.data[1]?.values[2], Date.UTC(2021, 1, 2) / 86_400_000);
 });
@@ -347,22 +358,22 @@ test('a model without a record of forms reads files by the conventions of its ta
   });
   const old = { ...train, schema: { ...train.schema!, features } };
   const later = await read(table(['a', 'day'], [['1,5', '4 Mar 2021'], ...rows]), { like: old });
-  assert.equal(numbersOf(later)[0], [1.5, Date.UTC(2021, 2, 4) / 86_400_000]);
+  assert.equal(toDenseRows(later)[0], [1.5, Date.UTC(2021, 2, 4) / 86_400_000]);
 });
 
-test('numbers with several units are texts, with a doubt that names the units', async () => {
-  const doubtsOf = async (units: readonly string[]) => {
+test('numbers with several units are texts, with a warning that names the units', async () => {
+  const loadWarnings = async (units: readonly string[]) => {
     const rows = Array.from({ length: 40 }, (_, i) => `${1 + (i % 9)}${units[i % 2]},${i % 7}`);
     const found = await inspectFile(put(host, `size,y\n${rows.join('\n')}\n`), {}, host);
     return found.doubts.join('\n');
   };
-  assert.match(await doubtsOf([' kg', ' g']), /"size" has numbers in kg and in g.*one unit/);
+  assert.match(await loadWarnings([' kg', ' g']), /"size" has numbers in kg and in g.*one unit/);
   for (const units of [
     ['a', 'b'],
     ['st', 'nd'],
     [' kg', ' kg'],
   ]) {
-    assert.not.match(await doubtsOf(units), /numbers in/, units.join());
+    assert.not.match(await loadWarnings(units), /numbers in/, units.join());
   }
 });
 

@@ -4,11 +4,11 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { idxFile } from '../helpers/data-oracle.ts';
 import {
-  failureOf,
+  captureLoadError,
   gzipMembers,
   put,
-  ratingsOf,
-  samplesOf,
+  loadPlainRatings,
+  loadPlainSamples,
   startHost,
   withChunks,
 } from '../helpers/loading.ts';
@@ -80,12 +80,13 @@ async function check(
 ): Promise<void> {
   const small = withChunks(host, chunkBytes);
   const path = put(small, gzip ? gzipMembers(bytes, 2) : bytes, 'fuzz.data');
-  const failure = await failureOf(small, async () => {
-    if (format === 'ratings') return ratingsOf(small, [path], { format });
+  const failure = await captureLoadError(small, async () => {
+    if (format === 'ratings') return loadPlainRatings(small, [path], { format });
     const named = format === 'array' ? 'mtx' : (format as 'csv');
-    if (format === 'libsvm' || format === 'csv') return samplesOf(small, [path], { format: named });
+    if (format === 'libsvm' || format === 'csv')
+      return loadPlainSamples(small, [path], { format: named });
     const y = format === 'idx' ? idxFile([3], Buffer.from('abc')) : Y;
-    return samplesOf(small, [path, put(small, y, 'fuzz.y')], { format: named });
+    return loadPlainSamples(small, [path, put(small, y, 'fuzz.y')], { format: named });
   });
   const { code, message, stack } = failure;
   assert.ok(allowed.includes(code), `${code} ${message} ${stack}`);
@@ -127,10 +128,14 @@ test(`plain and gzip give the same data or the same error, at any chunk size (${
       const answer = async (content: string | Uint8Array, chunkBytes: number) => {
         const path = put(host, content, 'same.data');
         let data: unknown;
-        const failure = await failureOf(host, async () => {
-          const { blockRows, ...rest } = await samplesOf(withChunks(host, chunkBytes), [path], {
-            format: 'libsvm',
-          });
+        const failure = await captureLoadError(host, async () => {
+          const { blockRows, ...rest } = await loadPlainSamples(
+            withChunks(host, chunkBytes),
+            [path],
+            {
+              format: 'libsvm',
+            },
+          );
           assert.is(
             blockRows.reduce((a, b) => a + b, 0),
             rest.rows,

@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { put, samplesOf, startHost } from '../helpers/loading.ts';
+import { put, loadPlainSamples, startHost } from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
 const host = startHost(1);
@@ -20,7 +20,11 @@ async function read(
     { length: ROWS },
     (_, i) => `${cell(i)},${(i * 7) % 5},${i < 45 ? 'a' : 'b'}`,
   );
-  const got = await samplesOf(host, [put(host, `${name},x,y\n${rows.join('\n')}\n`)], options);
+  const got = await loadPlainSamples(
+    host,
+    [put(host, `${name},x,y\n${rows.join('\n')}\n`)],
+    options,
+  );
   const told = [...(got.notes ?? []), ...got.warnings].join('\n');
   return { names: got.columnNames?.filter((column) => column !== 'x'), told };
 }
@@ -39,7 +43,7 @@ test('a zero in front makes codes of a column, wherever it stands first', async 
     return `${i < 600 ? code : `0${code.slice(1)}`},${(i * 7) % 5},${i % 13}`;
   });
   const path = put(host, `region,x,y\n${rows.join('\n')}\n`);
-  const got = await samplesOf(host, [path], { labels: 'number' });
+  const got = await loadPlainSamples(host, [path], { labels: 'number' });
   assert.is(got.schema?.features[0]?.kind, 'category');
   assert.match(got.warnings.join(), /"region" has numbers with a zero in front/);
 });
@@ -82,7 +86,7 @@ test('numbers that name customers or orders are identifiers, counts are not', as
   }
 });
 
-test('a column that is left out though most cells are numbers is told', async () => {
+test('a column that is left out though most cells are numbers is reported', async () => {
   const { names, told } = await read('size', (i) => (i % 8 ? 40 + i / 8 : `see ${40 + i}`));
   assert.equal(names, []);
   assert.match(told, /"size": 78 of 90 cells are numbers.* "see 40".*--numeric size reads/);
@@ -94,7 +98,7 @@ test('an identifier that many rows share is a category', async () => {
   assert.equal((await read('shop_id', (i) => `S${i % 2}`)).names, ['shop_id=S0', 'shop_id=S1']);
 });
 
-test('a column that counts the rows is left out, whatever its name, and the option that takes it in is told', async () => {
+test('a column that counts the rows is left out, whatever its name, and the option that takes it in is named', async () => {
   const gaps = (i: number) => i + Math.floor(i / 4);
   for (const name of ['Serial No.', 'plant', 'case', 'nr', 'Unnamed: 0']) {
     for (const cell of [(i: number) => i + 1, (i: number) => i + 1000, gaps]) {
@@ -117,7 +121,7 @@ test('times and measurements that go up with the rows are kept', async () => {
 
 test('a column that counts the rows is kept where there is no other', async () => {
   const rows = Array.from({ length: 40 }, (_, i) => `${i},${i % 2}\n`).join('');
-  const got = await samplesOf(host, [put(host, `plant,y\n${rows}`)]);
+  const got = await loadPlainSamples(host, [put(host, `plant,y\n${rows}`)]);
   assert.equal(got.columnNames, ['plant']);
   assert.match(got.warnings.join(), /counts the rows; --drop/);
 });

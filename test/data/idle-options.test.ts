@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
-import { put, samplesOf, startHost } from '../helpers/loading.ts';
+import { put, loadPlainSamples, startHost } from '../helpers/loading.ts';
 
 const host = startHost(1);
 test.after(() => host.close());
@@ -38,10 +38,10 @@ const cases: readonly (readonly [name: string, text: string, SamplesOptions, idl
 ];
 
 for (const [name, text, options, idle] of cases) {
-  test(`options without an effect are told: ${name}`, async () => {
+  test(`options without an effect are reported: ${name}`, async () => {
     const told: string[] = [];
     const onNote = (note: { readonly text: string }) => void told.push(note.text);
-    const { warnings } = await samplesOf(host, [put(host, text)], { ...options, onNote });
+    const { warnings } = await loadPlainSamples(host, [put(host, text)], { ...options, onNote });
     const found = [...told, ...warnings].flatMap((own) => /(--.*) no effect/.exec(own)?.[1] ?? []);
     assert.is(found.join(), idle);
   });

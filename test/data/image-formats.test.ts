@@ -5,16 +5,20 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { decodeImage } from '../../src/data/images/decode.ts';
-import { shapeOfImage } from '../../src/data/images/header.ts';
-import { prngOf } from '../helpers/lab.ts';
+import { readImageShape } from '../../src/data/images/header.ts';
+import { createTestPrng } from '../helpers/lab.ts';
 
 const folder = 'test/testdata/images';
 const [width, height] = [9, 7];
-const places = Array.from({ length: width * height }, (_, i) => [i % width, Math.floor(i / width)]);
+const positions = Array.from({ length: width * height }, (_, i) => [
+  i % width,
+  Math.floor(i / width),
+]);
 const grey = (x: number, y: number) => [15 * (x + y), 15 * (x + y), 15 * (x + y)];
 const colour = (x: number, y: number) => [28 * x, 36 * y, 15 * (x + y)];
 
-const shapeOf = (bytes: Buffer) => shapeOfImage((at, length) => bytes.subarray(at, at + length));
+const readShape = (bytes: Buffer) =>
+  readImageShape((at, length) => bytes.subarray(at, at + length));
 
 const files = [
   ['lossless.webp', colour, 3],
@@ -32,19 +36,19 @@ const files = [
 for (const [name, pixel, channels] of files) {
   test(`images: ${name}`, async () => {
     const bytes = readFileSync(join(folder, name));
-    assert.equal(shapeOf(bytes), { width, height, channels });
+    assert.equal(readShape(bytes), { width, height, channels });
     const found = await decodeImage(bytes, false);
     assert.ok(typeof found !== 'string', `${name} is read`);
     assert.equal(
       [...found.data],
-      places.flatMap(([x = 0, y = 0]) => [...pixel(x, y), 255]),
+      positions.flatMap(([x = 0, y = 0]) => [...pixel(x, y), 255]),
     );
   });
 }
 
-test('images: TIFF of 16 bits keeps them where they are wanted', async () => {
+test('images: TIFF of 16 bits keeps them where they are requested', async () => {
   const bytes = readFileSync(join(folder, 'deep.tif'));
-  assert.equal(shapeOf(bytes), { width, height, channels: 1, depth: 16 });
+  assert.equal(readShape(bytes), { width, height, channels: 1, depth: 16 });
   const found = await decodeImage(bytes, true);
   assert.ok(typeof found !== 'string' && found.data instanceof Uint16Array, 'two bytes a channel');
   const values = found.data.filter((_, i) => i % 4 === 0);
@@ -55,7 +59,7 @@ test('images: TIFF of 16 bits keeps them where they are wanted', async () => {
 });
 
 test('images: damaged files are a reason, never an error or another size', async () => {
-  const prng = prngOf(6);
+  const prng = createTestPrng(6);
   for (const [name] of files) {
     const whole = readFileSync(join(folder, name));
     for (let turn = 0; turn < 60; turn++) {
@@ -63,7 +67,7 @@ test('images: damaged files are a reason, never an error or another size', async
         whole.subarray(0, turn % 3 ? whole.length : prng.below(whole.length)),
       );
       for (let i = 0; i < turn % 3; i++) bytes[prng.below(bytes.length)] = prng.below(256);
-      const shape = shapeOf(bytes);
+      const shape = readShape(bytes);
       if (shape === undefined || shape.width * shape.height > 1e6) continue;
       const found = await decodeImage(bytes, false);
       if (typeof found === 'string') continue;

@@ -3,10 +3,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { npyOf } from '../helpers/archives.ts';
-import { picture, pngFile, turned, type PngKind } from '../helpers/images.ts';
-import { failureOf, put, samplesOf, type Plain } from '../helpers/loading.ts';
-import { assertShares, closeShares, hostAt, loadShares, values } from '../helpers/shares.ts';
+import { createNpy } from '../helpers/archives.ts';
+import { picture, pngFile, withOrientation, type PngKind } from '../helpers/images.ts';
+import { captureLoadError, put, loadPlainSamples, type PlainLoad } from '../helpers/loading.ts';
+import { assertShares, closeShares, getTestHost, loadShares, values } from '../helpers/shares.ts';
 import { inspectFile } from '../../src/data/inspect.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
@@ -15,8 +15,8 @@ test.after(closeShares);
 let folders = 0;
 
 /** A folder with these files. */
-function folderOf(files: Readonly<Record<string, string | Uint8Array>>): string {
-  const folder = join(hostAt().folder, `images${folders++}`);
+function createFolder(files: Readonly<Record<string, string | Uint8Array>>): string {
+  const folder = join(getTestHost().folder, `images${folders++}`);
   for (const [name, content] of Object.entries(files)) {
     const path = join(folder, name);
     mkdirSync(dirname(path), { recursive: true });
@@ -26,13 +26,13 @@ function folderOf(files: Readonly<Record<string, string | Uint8Array>>): string 
 }
 
 const load = (path: string, options: SamplesOptions = { labels: 'none' }) =>
-  samplesOf(hostAt(), [path], options);
+  loadPlainSamples(getTestHost(), [path], options);
 
 /** Names of the rows. */
-const namesIn = ({ ids }: Pick<Plain, 'ids'>) => ids?.parts.map(({ lines }) => lines) ?? [];
+const listNames = ({ ids }: Pick<PlainLoad, 'ids'>) => ids?.parts.map(({ lines }) => lines) ?? [];
 
 /** Bytes of the first image. */
-const pixels = ({ data }: Plain) => data[0]!.values.map((value) => Math.round(value * 255));
+const pixels = ({ data }: PlainLoad) => data[0]!.values.map((value) => Math.round(value * 255));
 
 const two = (samples: readonly number[]) => [
   samples.slice(0, samples.length / 2),
@@ -60,7 +60,7 @@ const kinds: readonly (readonly [PngKind, pixels: readonly number[], bytes: read
 
 for (const [kind, samples, bytes] of kinds) {
   test(`images: PNG in ${kind.colours} of ${kind.depth} bits`, async () => {
-    const got = await load(put(hostAt(), pngFile(two(samples), kind)));
+    const got = await load(put(getTestHost(), pngFile(two(samples), kind)));
     assert.equal(pixels(got), bytes);
     const colour =
       kind.colours.startsWith('rgb') || (bytes.length === 6 && kind.palette !== undefined);
@@ -76,24 +76,26 @@ for (const [kind, samples, bytes] of kinds) {
 test('images: white drawings on transparent ground are seen, as black ones are', async () => {
   const draw = (value: number, ground: number) =>
     [0, 1, 2].map((y) => [0, 1, 2].flatMap((x) => (x === y ? [value, 255] : [ground, 0])));
-  const rowOf = async (rows: readonly (readonly number[])[]) => {
-    const got = await load(put(hostAt(), pngFile(rows, { colours: 'grey+alpha', depth: 8 })));
+  const loadRow = async (rows: readonly (readonly number[])[]) => {
+    const got = await load(put(getTestHost(), pngFile(rows, { colours: 'grey+alpha', depth: 8 })));
     return got.data[0]!.values.map(Math.round);
   };
   const [on, off] = [
     [1, 0, 0, 0, 1, 0, 0, 0, 1],
     [0, 1, 1, 1, 0, 1, 1, 1, 0],
   ];
-  assert.equal(await rowOf(draw(255, 255)), on);
-  assert.equal(await rowOf(draw(0, 255)), off);
-  assert.equal(await rowOf(draw(0, 0)), off);
+  assert.equal(await loadRow(draw(255, 255)), on);
+  assert.equal(await loadRow(draw(0, 255)), off);
+  assert.equal(await loadRow(draw(0, 0)), off);
 });
 
 test('images: sensors use some of 16 bits, and keep all of their values', async () => {
   const sensor = (values: readonly number[]) =>
     pngFile(two(values), { colours: 'grey', depth: 16 });
   const files = { 'a/1.png': sensor([0, 1, 2, 4000]), 'b/1.png': sensor([900, 901, 4095, 7]) };
-  const like = await samplesOf(hostAt(), [folderOf({ ...files, 'b/2.png': grey(51) })]);
+  const like = await loadPlainSamples(getTestHost(), [
+    createFolder({ ...files, 'b/2.png': grey(51) }),
+  ]);
   assert.equal([like.image?.depth, like.storage, like.scale], [12, 'f32', 1]);
   const levels = like.data.map(({ values }) => values.map((value) => Math.round(value * 4095)));
   assert.equal(levels, [
@@ -102,8 +104,8 @@ test('images: sensors use some of 16 bits, and keep all of their values', async 
     [819, 819, 819, 819],
   ]);
   // Darker ones, by themselves, mean the same to a model.
-  const dark = put(hostAt(), sensor([5, 6, 7, 8]));
-  const later = await samplesOf(hostAt(), [dark], { like });
+  const dark = put(getTestHost(), sensor([5, 6, 7, 8]));
+  const later = await loadPlainSamples(getTestHost(), [dark], { like });
   assert.equal(
     later.data[0]!.values.map((value) => Math.round(value * 4095)),
     [5, 6, 7, 8],
@@ -111,14 +113,18 @@ test('images: sensors use some of 16 bits, and keep all of their values', async 
   // Models that know of no depth were trained on bytes.
   const { depth: _, ...image } = like.image!;
   const old = { ...like, image, storage: 'u8' as const, scale: 1 / 255 };
-  const asBefore = await samplesOf(hostAt(), [put(hostAt(), sensor([0, 257, 600, 65535]))], {
-    like: old,
-  });
+  const asBefore = await loadPlainSamples(
+    getTestHost(),
+    [put(getTestHost(), sensor([0, 257, 600, 65535]))],
+    {
+      like: old,
+    },
+  );
   assert.equal([asBefore.storage, pixels(asBefore)], ['u8', [0, 1, 2, 255]]);
 });
 
 /** Colours of the corners, black or red: upper left, upper right, lower left and lower right. */
-function corners(got: Plain): string {
+function corners(got: PlainLoad): string {
   const { width, height, channels } = got.image!;
   const bytes = pixels(got);
   const at = (x: number, y: number) => {
@@ -131,7 +137,7 @@ function corners(got: Plain): string {
 
 for (const name of ['baseline.jpg', 'progressive.jpg', 'interlaced.png', 'grey.jpg']) {
   test(`images: ${name} has the pixels of the picture`, async () => {
-    const got = await load(put(hostAt(), picture(name)));
+    const got = await load(put(getTestHost(), picture(name)));
     assert.equal(got.image, { width: 24, height: 16, channels: name === 'grey.jpg' ? 1 : 3 });
     assert.is(corners(got), 'black white white red');
   });
@@ -150,7 +156,7 @@ test('images: JPEG files are turned as Exif says that the camera was held', asyn
   ];
   for (const little of [true, false]) {
     for (const [i, wanted] of seen.entries()) {
-      const file = put(hostAt(), turned(picture('baseline.jpg'), i + 1, little));
+      const file = put(getTestHost(), withOrientation(picture('baseline.jpg'), i + 1, little));
       const got = await load(file);
       assert.is(corners(got), wanted, `orientation ${i + 1}`);
       const { width, height } = got.image!;
@@ -166,7 +172,7 @@ const grey = (value: number, width = 2, height = 2) =>
   );
 
 const photos = () =>
-  folderOf({
+  createFolder({
     'cat/1.png': grey(10),
     'cat/old/2.png': grey(20),
     'dog/10.png': grey(30),
@@ -178,7 +184,7 @@ const photos = () =>
   });
 
 test('images: a folder has a class for each subfolder; what is no image is named and left out', async () => {
-  const got = await samplesOf(hostAt(), [photos()]);
+  const got = await loadPlainSamples(getTestHost(), [photos()]);
   assert.equal(got.classes, ['cat', 'dog', 'emu']);
   const rows = got.data.map(({ label, values }) => [label, Math.round(values[0]! * 255)]);
   assert.equal(rows, [
@@ -188,7 +194,7 @@ test('images: a folder has a class for each subfolder; what is no image is named
     ['dog', 40],
     ['emu', 70],
   ]);
-  assert.equal(namesIn(got), [
+  assert.equal(listNames(got), [
     'cat/1.png',
     'cat/old/2.png',
     'dog/10.png',
@@ -203,8 +209,8 @@ test('images: a folder has a class for each subfolder; what is no image is named
 
 test('images: hosts hold their rows, whichever of them finds a damaged one', async () => {
   const folder = photos();
-  const without = ({ ids, ...rest }: Plain) => ({ names: namesIn(ids ? { ids } : {}), rest });
-  const whole = without(await samplesOf(hostAt(), [folder]));
+  const without = ({ ids, ...rest }: PlainLoad) => ({ names: listNames(ids ? { ids } : {}), rest });
+  const whole = without(await loadPlainSamples(getTestHost(), [folder]));
   for (const cast of [
     [1, 1],
     [1, 2, 1],
@@ -224,36 +230,36 @@ test('images: hosts hold their rows, whichever of them finds a damaged one', asy
 });
 
 test('images: of one size they stay as they are; others become squares, large ones smaller', async () => {
-  const sizeOf = async (
+  const loadSize = async (
     sizes: readonly (readonly [number, number])[],
     options: SamplesOptions = {},
   ) => {
     const files = sizes.map(
       ([width, height], i) => [`a/${i}.png`, grey(9, width, height)] as const,
     );
-    const { image, notes, data } = await samplesOf(
-      hostAt(),
-      [folderOf(Object.fromEntries<Buffer>(files))],
+    const { image, notes, data } = await loadPlainSamples(
+      getTestHost(),
+      [createFolder(Object.fromEntries<Buffer>(files))],
       options,
     );
     assert.ok(data.every(({ values }) => values.every((value) => Math.round(value * 255) === 9)));
     return [image!.width, image!.height, notes?.join()];
   };
   assert.equal(
-    await sizeOf([
+    await loadSize([
       [96, 20],
       [96, 20],
     ]),
     [96, 20, 'images of 96 × 20 pixels in grey'],
   );
   const option = '; --image-size names another size';
-  assert.equal(await sizeOf([[200, 100]]), [
+  assert.equal(await loadSize([[200, 100]]), [
     64,
     32,
     `images of 64 × 32 pixels in grey: 1 was scaled${option}`,
   ]);
   assert.equal(
-    await sizeOf([
+    await loadSize([
       [64, 64],
       [3, 70],
     ]),
@@ -261,7 +267,7 @@ test('images: of one size they stay as they are; others become squares, large on
   );
   const imageSize = { width: 5, height: 4 };
   assert.equal(
-    await sizeOf(
+    await loadSize(
       [
         [9, 9],
         [5, 4],
@@ -273,14 +279,14 @@ test('images: of one size they stay as they are; others become squares, large on
 });
 
 test('images: later images get the size and colours of the training data', async () => {
-  const like = await samplesOf(hostAt(), [photos()]);
-  const file = put(hostAt(), picture('baseline.jpg'));
-  const got = await samplesOf(hostAt(), [file], { like });
-  assert.equal([got.image, got.unlabelled, namesIn(got)], [like.image, true, [file]]);
+  const like = await loadPlainSamples(getTestHost(), [photos()]);
+  const file = put(getTestHost(), picture('baseline.jpg'));
+  const got = await loadPlainSamples(getTestHost(), [file], { like });
+  assert.equal([got.image, got.unlabelled, listNames(got)], [like.image, true, [file]]);
   assert.equal(got.data[0]!.label, null);
-  const other = await samplesOf(
-    hostAt(),
-    [folderOf({ 'emu/1.png': grey(1, 9, 9), 'yak/1.png': grey(2) })],
+  const other = await loadPlainSamples(
+    getTestHost(),
+    [createFolder({ 'emu/1.png': grey(1, 9, 9), 'yak/1.png': grey(2) })],
     { like },
   );
   assert.equal(
@@ -295,7 +301,7 @@ for (const [what, files] of [
   ['files', { '17.0.png': grey(1), '17.png': grey(2), '63.5.png': grey(3) }],
 ] as const) {
   test(`images: ${what} whose names are numbers are numbers to predict`, async () => {
-    const got = await samplesOf(hostAt(), [folderOf(files)], { labels: 'number' });
+    const got = await loadPlainSamples(getTestHost(), [createFolder(files)], { labels: 'number' });
     assert.equal([got.labels, got.classes], ['number', []]);
     const labels = got.data.map(({ label }) => label);
     assert.equal(labels, [17, 17, 63.5]);
@@ -304,13 +310,13 @@ for (const [what, files] of [
 
 test('images: a class is the same however a system writes its letters', async () => {
   const [composed, apart] = ['café', 'café'.normalize('NFD')];
-  const like = await samplesOf(hostAt(), [
-    folderOf({ [`${apart}/1.png`]: grey(1), 'tea/1.png': grey(2) }),
+  const like = await loadPlainSamples(getTestHost(), [
+    createFolder({ [`${apart}/1.png`]: grey(1), 'tea/1.png': grey(2) }),
   ]);
   assert.equal(like.classes, [composed, 'tea']);
-  const { data, warnings } = await samplesOf(
-    hostAt(),
-    [folderOf({ [`${composed}/1.png`]: grey(1) })],
+  const { data, warnings } = await loadPlainSamples(
+    getTestHost(),
+    [createFolder({ [`${composed}/1.png`]: grey(1) })],
     { like },
   );
   assert.equal([data[0]!.label, warnings], [composed, []]);
@@ -318,15 +324,17 @@ test('images: a class is the same however a system writes its letters', async ()
 
 test('images: other formats are named, with the command that converts them', async () => {
   const avif = Buffer.from('\0\0\0\x20ftypavif', 'latin1');
-  const mixed = await samplesOf(hostAt(), [
-    folderOf({ 'a/1.png': grey(1), 'a/2.avif': avif, 'b/1.png': grey(2) }),
+  const mixed = await loadPlainSamples(getTestHost(), [
+    createFolder({ 'a/1.png': grey(1), 'a/2.avif': avif, 'b/1.png': grey(2) }),
   ]);
   assert.match(
     mixed.warnings.join(),
     /AVIF images are not read, convert them to PNG: magick .*\/\*\/\*\.avif/,
   );
-  const file = put(hostAt(), Buffer.from('\0\0\0\x18ftypheic', 'latin1'), 'a.heic');
-  const { message } = await failureOf(hostAt(), () => samplesOf(hostAt(), [file]));
+  const file = put(getTestHost(), Buffer.from('\0\0\0\x18ftypheic', 'latin1'), 'a.heic');
+  const { message } = await captureLoadError(getTestHost(), () =>
+    loadPlainSamples(getTestHost(), [file]),
+  );
   assert.match(message, /format HEIC, which is not read; convert it to PNG: magick .*a\.heic/);
 });
 
@@ -334,31 +342,31 @@ const cmyk = 'its colours are those of printers (CMYK): save it as RGB';
 const refused: readonly (readonly [string, () => readonly string[], SamplesOptions, string])[] = [
   [
     'a damaged file',
-    () => [put(hostAt(), grey(1).subarray(0, 50), 'cut.png')],
+    () => [put(getTestHost(), grey(1).subarray(0, 50), 'cut.png')],
     { labels: 'none' },
     'ERR_DATA cut.png: it is damaged or cut off',
   ],
   [
     'a JPEG file that is cut off',
-    () => [put(hostAt(), picture('baseline.jpg').subarray(0, 250), 'cut.jpg')],
+    () => [put(getTestHost(), picture('baseline.jpg').subarray(0, 250), 'cut.jpg')],
     { labels: 'none' },
     'ERR_DATA cut.jpg: it is damaged or cut off',
   ],
   [
     'colours of printers',
-    () => [put(hostAt(), picture('cmyk.jpg'), 'cmyk.jpg')],
+    () => [put(getTestHost(), picture('cmyk.jpg'), 'cmyk.jpg')],
     { labels: 'none' },
     `ERR_DATA cmyk.jpg: ${cmyk}`,
   ],
   [
     'images without a class',
-    () => [put(hostAt(), grey(1), 'one.png')],
+    () => [put(getTestHost(), grey(1), 'one.png')],
     {},
     'ERR_DATA one.png: images to learn classes from are in a subfolder',
   ],
   [
     'a folder without images',
-    () => [folderOf({ 'a/b.txt': 'x' })],
+    () => [createFolder({ 'a/b.txt': 'x' })],
     {},
     'a folder; name the data files themselves: it has no PNG, JPEG, WebP, BMP, GIF or TIFF images; found a/b.txt',
   ],
@@ -370,7 +378,7 @@ const refused: readonly (readonly [string, () => readonly string[], SamplesOptio
   ],
   [
     'a format that it is not',
-    () => [put(hostAt(), 'a,b\n1,2\n', 'a.csv')],
+    () => [put(getTestHost(), 'a,b\n1,2\n', 'a.csv')],
     { format: 'images' },
     'ERR_DATA a.csv:1:1: an image is a file of PNG',
   ],
@@ -384,8 +392,8 @@ const refused: readonly (readonly [string, () => readonly string[], SamplesOptio
 
 for (const [what, paths, options, wanted] of refused) {
   test(`images: ${what} ends with a message`, async () => {
-    const { code, message } = await failureOf(hostAt(), () =>
-      samplesOf(hostAt(), paths(), options),
+    const { code, message } = await captureLoadError(getTestHost(), () =>
+      loadPlainSamples(getTestHost(), paths(), options),
     );
     assert.ok(`${code} ${message}`.includes(wanted), `${code} ${message}`);
   });
@@ -401,14 +409,14 @@ const cells = (first: boolean, width = 3) =>
   );
 
 test('arrays: images in one .npy file, labels in another', async () => {
-  const labels = put(hostAt(), npyOf("'<i8'", [2], BigInt64Array.of(7n, 3n)));
+  const labels = put(getTestHost(), createNpy("'<i8'", [2], BigInt64Array.of(7n, 3n)));
   const files: readonly (readonly [Buffer, storage: string, scale: number])[] = [
-    [npyOf("'|u1'", [2, 2, 3, 3], Uint8Array.from(cells(false))), 'u8', 1 / 255],
-    [npyOf("'<f4'", [2, 2, 3, 3], Float32Array.from(cells(false))), 'f32', 1],
-    [npyOf("'<f8'", [2, 2, 3, 3], Float64Array.from(cells(false))), 'f32', 1],
+    [createNpy("'|u1'", [2, 2, 3, 3], Uint8Array.from(cells(false))), 'u8', 1 / 255],
+    [createNpy("'<f4'", [2, 2, 3, 3], Float32Array.from(cells(false))), 'f32', 1],
+    [createNpy("'<f8'", [2, 2, 3, 3], Float64Array.from(cells(false))), 'f32', 1],
   ];
   for (const [file, storage, scale] of files) {
-    const got = await samplesOf(hostAt(), [put(hostAt(), file), labels]);
+    const got = await loadPlainSamples(getTestHost(), [put(getTestHost(), file), labels]);
     assert.equal(got.image, { width: 3, height: 2, channels: 3 });
     assert.equal([got.storage, got.scale, got.classes], [storage, scale, ['3', '7']]);
     const rows = got.data.map(({ label, values }) => [
@@ -423,13 +431,13 @@ test('arrays: images in one .npy file, labels in another', async () => {
 });
 
 test('arrays: colours that come first, as in PyTorch, come last', async () => {
-  const labels = put(hostAt(), npyOf("'|u1'", [2], Uint8Array.of(1, 0)));
+  const labels = put(getTestHost(), createNpy("'|u1'", [2], Uint8Array.of(1, 0)));
   for (const [type, values] of [
     ["'|u1'", Uint8Array.from(cells(true, 5))],
     ["'<f4'", Float32Array.from(cells(true, 5))],
   ] as const) {
-    const file = put(hostAt(), npyOf(type, [2, 3, 2, 5], values));
-    const got = await samplesOf(hostAt(), [file, labels]);
+    const file = put(getTestHost(), createNpy(type, [2, 3, 2, 5], values));
+    const got = await loadPlainSamples(getTestHost(), [file, labels]);
     assert.equal(got.image, { width: 5, height: 2, channels: 3 });
     const found = got.data.flatMap(({ values: own }) =>
       own.map((value) => Math.round(value / got.scale)),
@@ -439,21 +447,21 @@ test('arrays: colours that come first, as in PyTorch, come last', async () => {
 });
 
 test('arrays: rows may have classes or numbers in a second array', async () => {
-  const x = put(hostAt(), npyOf("'<f8'", [3, 2], Float64Array.of(1, 2, 3, 4, 5, 6)));
-  const y = put(hostAt(), npyOf("'<f8'", [3, 1], Float64Array.of(0.5, 2, 0.5)));
-  const classes = await samplesOf(hostAt(), [x, y]);
+  const x = put(getTestHost(), createNpy("'<f8'", [3, 2], Float64Array.of(1, 2, 3, 4, 5, 6)));
+  const y = put(getTestHost(), createNpy("'<f8'", [3, 1], Float64Array.of(0.5, 2, 0.5)));
+  const classes = await loadPlainSamples(getTestHost(), [x, y]);
   assert.equal(
     classes.data.map(({ label }) => label),
     ['0.5', '2', '0.5'],
   );
-  const numbers = await samplesOf(hostAt(), [x, y], { labels: 'number' });
+  const numbers = await loadPlainSamples(getTestHost(), [x, y], { labels: 'number' });
   assert.equal([numbers.labels, numbers.classes, numbers.image], ['number', [], undefined]);
   assert.equal(numbers.data, [
     { label: 0.5, values: [1, 2] },
     { label: 2, values: [3, 4] },
     { label: 0.5, values: [5, 6] },
   ]);
-  const later = await samplesOf(hostAt(), [x], { like: classes });
+  const later = await loadPlainSamples(getTestHost(), [x], { like: classes });
   assert.equal(
     later.data.map(({ values: own }) => own),
     [
@@ -463,21 +471,29 @@ test('arrays: rows may have classes or numbers in a second array', async () => {
     ],
   );
   // Two arrays of rows are one table, as ever.
-  const table = await samplesOf(hostAt(), [x, x], { labels: 'number' });
+  const table = await loadPlainSamples(getTestHost(), [x, x], { labels: 'number' });
   assert.equal([table.rows, table.columns], [6, 1]);
 });
 
 test('arrays: missing values, and labels that are texts, end with a message', async () => {
-  const x = put(hostAt(), npyOf("'<f4'", [3, 1, 2], Float32Array.of(1, 2, 3, NaN, 5, 6)), 'x.npy');
-  const y = put(hostAt(), npyOf("'|S1'", [3], Uint8Array.of(65, 66, 65)), 'y.npy');
+  const x = put(
+    getTestHost(),
+    createNpy("'<f4'", [3, 1, 2], Float32Array.of(1, 2, 3, NaN, 5, 6)),
+    'x.npy',
+  );
+  const y = put(getTestHost(), createNpy("'|S1'", [3], Uint8Array.of(65, 66, 65)), 'y.npy');
   const fine = put(
-    hostAt(),
-    npyOf("'<f4'", [3, 1, 2], Float32Array.of(1, 2, 3, 4, 5, 6)),
+    getTestHost(),
+    createNpy("'<f4'", [3, 1, 2], Float32Array.of(1, 2, 3, 4, 5, 6)),
     'fine.npy',
   );
-  const one = await failureOf(hostAt(), () => samplesOf(hostAt(), [x], { labels: 'none' }));
+  const one = await captureLoadError(getTestHost(), () =>
+    loadPlainSamples(getTestHost(), [x], { labels: 'none' }),
+  );
   assert.match(one.message, 'x.npy: this is an array with NaN in row 1; fill in what is missing');
-  const two = await failureOf(hostAt(), () => samplesOf(hostAt(), [fine, y]));
+  const two = await captureLoadError(getTestHost(), () =>
+    loadPlainSamples(getTestHost(), [fine, y]),
+  );
   assert.match(
     two.message,
     'y.npy: this is an array of texts or dates beside one of numbers; number them',
@@ -488,12 +504,14 @@ test('images: a table that names images of two folders is refused', async () => 
   const grey = { colours: 'grey', depth: 8 } as const;
   const image = (value: number) => pngFile([[value], [value]], grey);
   const names = ['new/0', 'new/1', 'old/0', 'old/1'];
-  const folder = folderOf(Object.fromEntries(names.map((name, i) => [`${name}.png`, image(i)])));
+  const folder = createFolder(
+    Object.fromEntries(names.map((name, i) => [`${name}.png`, image(i)])),
+  );
   const read = (cells: readonly string[], from: string) => {
-    const table = put(hostAt(), `id,label\n${cells.join(',a\n')},b\n`);
-    return samplesOf(hostAt(), [table, from], {});
+    const table = put(getTestHost(), `id,label\n${cells.join(',a\n')},b\n`);
+    return loadPlainSamples(getTestHost(), [table, from], {});
   };
-  const { code, message } = await failureOf(hostAt(), () => read(['0', '1'], folder));
+  const { code, message } = await captureLoadError(getTestHost(), () => read(['0', '1'], folder));
   assert.is(code, 'ERR_DATA');
   assert.match(message, /:2:1: it may be .*new\/0\.png or .*old\/0\.png: name the folder that/);
   for (const got of [
@@ -512,30 +530,32 @@ test('images: a table that names images of two folders is refused', async () => 
 
 test('images: a table without names keeps its first row, whose image may be missing', async () => {
   const rows = 'none.png,cat\na.png,cat\nb.png,dog\n';
-  const folder = folderOf({ 'list.csv': rows, 'a.png': grey(1), 'b.png': grey(2) });
-  const { message } = await failureOf(hostAt(), () => load(join(folder, 'list.csv'), {}));
+  const folder = createFolder({ 'list.csv': rows, 'a.png': grey(1), 'b.png': grey(2) });
+  const { message } = await captureLoadError(getTestHost(), () =>
+    load(join(folder, 'list.csv'), {}),
+  );
   assert.match(message, /list\.csv:1:1: there is no image of this name/);
   // Names without their ending look like the name of a column.
   writeFileSync(join(folder, 'list.csv'), rows.replaceAll('.png', ''));
   const read = (header?: boolean) =>
-    samplesOf(hostAt(), [folder, join(folder, 'list.csv')], { header });
+    loadPlainSamples(getTestHost(), [folder, join(folder, 'list.csv')], { header });
   assert.is((await read()).rows, 2);
-  assert.match((await failureOf(hostAt(), () => read(false))).message, /list\.csv:1:1/);
+  assert.match((await captureLoadError(getTestHost(), () => read(false))).message, /list\.csv:1:1/);
 });
 
 test('images: a table may name them as Windows does', async () => {
   const files = { 'pets/a.png': grey(1), 'pets/b.png': grey(2) };
   const table = 'file,kind\npets\\a.png,cat\npets\\b.png,dog\n';
-  const folder = folderOf({ 'list.csv': table, ...files });
+  const folder = createFolder({ 'list.csv': table, ...files });
   const path = join(folder, 'list.csv');
   for (const paths of [[path], [join(folder, 'pets'), path]]) {
-    const got = await samplesOf(hostAt(), paths);
+    const got = await loadPlainSamples(getTestHost(), paths);
     assert.equal([got.rows, got.classes], [2, ['cat', 'dog']]);
   }
 });
 
 test('images: a table that names them may be saved as spreadsheets do', async () => {
-  const folder = folderOf({ 'a.png': grey(1), 'b.png': grey(2), 'c.png': grey(3) });
+  const folder = createFolder({ 'a.png': grey(1), 'b.png': grey(2), 'c.png': grey(3) });
   const path = join(folder, 'list.csv');
   const plain = 'file,kind\na.png,cat\nb.png,dog\nc.png,cat\n';
   for (const table of [
@@ -549,14 +569,14 @@ test('images: a table that names them may be saved as spreadsheets do', async ()
   ]) {
     writeFileSync(path, table);
     for (const paths of [[path], [folder, path]]) {
-      const got = await samplesOf(hostAt(), paths);
+      const got = await loadPlainSamples(getTestHost(), paths);
       const labels = got.data.map(({ label }) => label);
       assert.equal(labels, ['cat', 'dog', 'cat'], JSON.stringify(table));
     }
   }
   writeFileSync(path, `sep=,\n${plain}\nd.png,cat\n`);
   assert.match(
-    (await failureOf(hostAt(), () => load(path, {}))).message,
+    (await captureLoadError(getTestHost(), () => load(path, {}))).message,
     /list\.csv:7:1: there is/,
   );
 });
@@ -566,7 +586,7 @@ const dots = [0, 1, 2, 3, 4, 5];
 
 test('images: classes in the names of the files, but not in those that cameras give', async () => {
   const named = (nameOf: (i: number) => string) =>
-    folderOf(Object.fromEntries(dots.map((i) => [nameOf(i), dot(i)])));
+    createFolder(Object.fromEntries(dots.map((i) => [nameOf(i), dot(i)])));
   const pets = named((i) => `${i % 2 === 0 ? 'cat' : 'great_dane'}_${i}.png`);
   const train = await load(pets, {});
   assert.equal(train.classes, ['cat', 'great_dane']);
@@ -578,7 +598,7 @@ test('images: classes in the names of the files, but not in those that cameras g
   assert.ok(later.data.every(({ label }) => label === 'cat'));
   const photos = named((i) => `${i % 2 === 0 ? 'IMG' : 'DSC'}_${i}.png`);
   assert.match(
-    (await failureOf(hostAt(), () => load(photos, {}))).message,
+    (await captureLoadError(getTestHost(), () => load(photos, {}))).message,
     /a subfolder for each class/,
   );
 });
@@ -587,12 +607,16 @@ test('images: a table with a column for each class, and paths of another machine
   const files = Object.fromEntries(dots.map((i) => [`pics/p${i}.png`, dot(i)]));
   const hot = dots.map((i) => `p${i},${i % 2},${1 - (i % 2)}\n`).join('');
   const far = dots.map((i) => `/kaggle/input/pics/p${i}.png,${i % 2 === 0 ? 'rust' : 'healthy'}\n`);
-  const folder = folderOf({
+  const folder = createFolder({
     ...files,
     'hot.csv': `image_id,healthy,rust\n${hot}`,
     'far.csv': `path,state\n${far.join('')}`,
   });
-  const first = await samplesOf(hostAt(), [join(folder, 'hot.csv'), join(folder, 'pics')], {});
+  const first = await loadPlainSamples(
+    getTestHost(),
+    [join(folder, 'hot.csv'), join(folder, 'pics')],
+    {},
+  );
   const second = await load(join(folder, 'far.csv'), {});
   for (const { classes, data } of [first, second]) {
     assert.equal(classes, ['healthy', 'rust']);
@@ -605,17 +629,20 @@ test('images: a table with a column for each class, and paths of another machine
 
 test('images: classes that differ by capitals alone are joined if asked', async () => {
   const files = { 'a.png': dot(0), 'b.png': dot(1), 'c.png': dot(2) };
-  const folder = folderOf({ ...files, 'list.csv': 'file,kind\na.png,cat\nb.png,Cat\nc.png,dog\n' });
+  const folder = createFolder({
+    ...files,
+    'list.csv': 'file,kind\na.png,cat\nb.png,Cat\nc.png,dog\n',
+  });
   const path = join(folder, 'list.csv');
-  const plain = await samplesOf(hostAt(), [path]);
+  const plain = await loadPlainSamples(getTestHost(), [path]);
   assert.match(plain.warnings.join(), /differ by capitals alone \("Cat", "cat"\)/);
-  const joined = await samplesOf(hostAt(), [path], { table: { joinCase: true } });
+  const joined = await loadPlainSamples(getTestHost(), [path], { table: { joinCase: true } });
   assert.equal([joined.classes, joined.warnings], [['cat', 'dog'], []]);
 });
 
 test('images: a table that names them is inspected as images, and says if it leaves them out', async () => {
   const files = Object.fromEntries(dots.map((i) => [`p${i}.png`, dot(i)]));
-  const folder = folderOf({
+  const folder = createFolder({
     ...files,
     'two.csv': `file,kind\n${dots.map((i) => `p${i}.png,${i % 2 === 0 ? 'cat' : 'dog'}\n`).join('')}`,
     'seen.csv': `file,kind,remark\n${dots.map((i) => `p${i}.png,${i % 2 === 0 ? 'cat' : 'dog'},seen\n`).join('')}`,
@@ -624,7 +651,7 @@ test('images: a table that names them is inspected as images, and says if it lea
   const inspect = async (name: string, label?: string) => {
     const told: string[] = [];
     const onNote = ({ text }: { readonly text: string }) => void told.push(text);
-    const found = await inspectFile(join(folder, name), { label, onNote }, hostAt());
+    const found = await inspectFile(join(folder, name), { label, onNote }, getTestHost());
     return [found.format, found.rows, told.some((text) => text.includes('"file" names'))];
   };
   assert.equal(await inspect('two.csv'), ['images', 6, false]);

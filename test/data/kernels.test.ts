@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
 import {
   compileKernels,
-  instantiate,
+  instantiateKernels,
   type KernelVariant,
 } from '../../src/engine/memory/kernels.ts';
 import type { Kernels } from '../../src/engine/memory/signatures.ts';
@@ -45,7 +45,7 @@ function printedFloat(prng: Prng): string {
   return prng.below(2) === 0 ? String(value) : value.toPrecision(1 + prng.below(20));
 }
 
-function bitsOf(value: number): number {
+function toBits(value: number): number {
   const [bits = 0] = new Int32Array(new Float32Array([value]).buffer);
   return bits < 0 ? -(bits & 0x7fffffff) : bits;
 }
@@ -82,7 +82,7 @@ function parseColumn(kernels: Kernels, texts: readonly string[]): Float32Array {
 }
 
 for (const variant of variants) {
-  const kernels = instantiate(compileKernels(variant), memory);
+  const kernels = instantiateKernels(compileKernels(variant), memory);
 
   test(`numbers are within 1 ulp of Math.fround(Number(text)), nearly all exact (${variant})`, () => {
     const prng = createPrng(11);
@@ -96,7 +96,7 @@ for (const variant of variants) {
       for (const [i, text] of texts.entries()) {
         const wanted = Math.fround(Number(text));
         const got = parsed[i] ?? NaN;
-        assert.ok(Math.abs(bitsOf(got) - bitsOf(wanted)) <= 1, `${text}: ${got} for ${wanted}`);
+        assert.ok(Math.abs(toBits(got) - toBits(wanted)) <= 1, `${text}: ${got} for ${wanted}`);
         if (Object.is(got, wanted)) exact++;
         total++;
       }
@@ -210,7 +210,7 @@ function run(kernels: Kernels, which: number, end: number, room: number): number
 }
 
 test('sorting rows: any order of columns becomes ascending, a column that stands twice is found', () => {
-  const kernels = instantiate(compileKernels('release'), memory);
+  const kernels = instantiateKernels(compileKernels('release'), memory);
   const i32 = new Int32Array(memory.buffer);
   const prng = createPrng(5);
   for (let n = 0; n < 200; n++) {

@@ -1,15 +1,15 @@
 // The label of a table: which column it is, and labels that are written in several ways.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { put, samplesOf, startHost } from '../helpers/loading.ts';
+import { put, loadPlainSamples, startHost } from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
-import { corpusOf } from '../helpers/corpus.ts';
+import { loadPlainCorpus } from '../helpers/corpus.ts';
 
 const host = startHost(1);
 test.after(() => host.close());
 
 const read = (text: string, options: SamplesOptions = {}) =>
-  samplesOf(host, [put(host, text)], options);
+  loadPlainSamples(host, [put(host, text)], options);
 
 test('the label: what was decided comes with the data', async () => {
   const text = 'a,b,c\n1,2.5,x\n2,3.5,y\n';
@@ -76,10 +76,10 @@ test('labels of a first letter are those of the whole word, in later files, too'
   assert.equal(letters.warnings, [], 'n may be several words');
 });
 
-test('labels that differ by a full stop are told, also those of documents', async () => {
+test('labels that differ by a full stop are reported, also those of documents', async () => {
   assert.match((await read('a,y\n1,ok\n2,ok.\n3,bad\n')).warnings.join(), '"ok", "ok."');
   const path = put(host, 'text,label\nriver boat,tech\nriver boat,TECH\nriver boat,food\n');
-  const { warnings } = await corpusOf(host, [path], { label: 'label' });
+  const { warnings } = await loadPlainCorpus(host, [path], { label: 'label' });
   assert.match(warnings.join(), /"TECH", "tech".*write them alike/);
 });
 

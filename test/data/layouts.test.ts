@@ -2,7 +2,14 @@
 // in a file of their own.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { failureOf, numbersOf, put, ratingsOf, samplesOf, startHost } from '../helpers/loading.ts';
+import {
+  captureLoadError,
+  toDenseRows,
+  put,
+  loadPlainRatings,
+  loadPlainSamples,
+  startHost,
+} from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
 const host = startHost(2);
@@ -14,13 +21,13 @@ const text = (lines: Lines) => `${lines.map((cells) => cells.join()).join('\n')}
 
 /** Numbers, labels and names of the data in some tables. */
 async function read(tables: readonly Lines[], options: SamplesOptions = {}) {
-  const found = await samplesOf(
+  const found = await loadPlainSamples(
     host,
     tables.map((lines) => put(host, text(lines))),
     { labels: 'number', ...options },
   );
   const labels = found.data.map(({ label }) => label);
-  return { found, data: { numbers: numbersOf(found), labels, names: found.columnNames } };
+  return { found, data: { numbers: toDenseRows(found), labels, names: found.columnNames } };
 }
 
 const sales = ['North', 'South', 'West'].flatMap((region) =>
@@ -45,7 +52,7 @@ test('blanks of a pivot table are the value above them, and its sums are no rows
   assert.equal(summed.data, all.data);
 });
 
-test('a column with many gaps does not make a pivot table', async () => {
+test('a column with many missing cells does not make a pivot table', async () => {
   const marked = sales.map(([, product], i) => [i % 3 === 0 ? `x${i}` : '', product, i % 5, i]);
   const { found } = await read([[['mark', 'kind', 'size', 'price'], ...marked]]);
   assert.is(found.schema?.leftOut.find(({ name }) => name === 'mark')?.why, 'identifier');
@@ -88,7 +95,9 @@ test('an item whose name goes over several lines is one rating', async () => {
     `"Part ${i % 3}\nof it"`,
     1 + (i % 4),
   ]);
-  const ratings = await ratingsOf(host, [put(host, text([['user', 'item', 'rating'], ...lines]))]);
+  const ratings = await loadPlainRatings(host, [
+    put(host, text([['user', 'item', 'rating'], ...lines])),
+  ]);
   assert.equal([ratings.count, ratings.items, ratings.warnings], [12, 3, []]);
 });
 
@@ -122,7 +131,7 @@ test('a second table with one column has the labels of the first', async () => {
   assert.equal((await read([apart[0], numbered])).data, joined.data);
   const like = joined.found;
   assert.equal((await read(apart, { like, compared: true })).data, joined.data);
-  const short = await failureOf(host, () => read([apart[0], apart[1].slice(0, -1)]));
+  const short = await captureLoadError(host, () => read([apart[0], apart[1].slice(0, -1)]));
   assert.match(short.message, /must have a label for each row of .*; found 29 labels and 30 rows/);
 });
 

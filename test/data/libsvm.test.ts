@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { failureOf, put, samplesOf, withChunks } from '../helpers/loading.ts';
+import { captureLoadError, put, loadPlainSamples, withChunks } from '../helpers/loading.ts';
 import { closeHosts, everyWay, host } from '../helpers/ways.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
@@ -29,7 +29,11 @@ const usual = ({ label, entries }: Line) => [label, ...entries.map(pair)].join('
 const plain = join(lines.map(usual));
 
 async function load(text: string, options: SamplesOptions = {}) {
-  const { blockRows: _, warnings, ...rest } = await samplesOf(host(), [put(host(), text)], options);
+  const {
+    blockRows: _,
+    warnings,
+    ...rest
+  } = await loadPlainSamples(host(), [put(host(), text)], options);
   return { warnings, rest };
 }
 
@@ -71,7 +75,7 @@ for (const [name, text, said] of forms) {
     const numbers = await load(text, { labels: 'number' });
     assert.equal(numbers.rest, (await load(plain, { labels: 'number' })).rest);
     await everyWay(text, (at, path) =>
-      samplesOf(at, [path]).then(({ warnings: _, ...all }) => all),
+      loadPlainSamples(at, [path]).then(({ warnings: _, ...all }) => all),
     );
   });
 }
@@ -89,7 +93,7 @@ test('libsvm: labels are texts as well', async () => {
   );
 });
 
-test('libsvm: lines without a label are for predicting, and are said to be there', async () => {
+test('libsvm: lines without a label are for predicting, and are reported', async () => {
   const like = (await load(plain)).rest;
   const some = lines.filter(({ entries }) => entries.length > 0);
   const bare = join(some.map(({ entries }) => entries.map(pair).join(' ')));
@@ -104,8 +108,8 @@ test('libsvm: lines without a label are for predicting, and are said to be there
     );
     assert.equal(got.warnings, ['there are lines without a label']);
     const small = withChunks(host(), 7);
-    const { code, message } = await failureOf(small, () =>
-      samplesOf(small, [put(small, text, 'x')]),
+    const { code, message } = await captureLoadError(small, () =>
+      loadPlainSamples(small, [put(small, text, 'x')]),
     );
     assert.match(`${code} ${message}`, /^ERR_DATA x:1:1: a line begins with its label/);
   }
@@ -129,7 +133,7 @@ test('libsvm: several labels in a line are named as such, with sizes above them 
   for (const above of ['', '4 9 30\n']) {
     const text = `${above}3 0:1 4:1\n3,17,21 1:2 8:1\n5 0:1\n`;
     const path = put(host(), text, 'extreme');
-    const { message } = await failureOf(host(), () => samplesOf(host(), [path]));
+    const { message } = await captureLoadError(host(), () => loadPlainSamples(host(), [path]));
     assert.match(
       message,
       /^extreme:[23]:1: a line must have one label, .*multi-label.* found "3,17,21" \(read as/,

@@ -7,11 +7,11 @@ import type { Samples } from '../../src/engine/dataset/dataset.ts';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import { idxFile } from '../helpers/data-oracle.ts';
 import {
-  failureOf,
+  captureLoadError,
   gzipMembers,
   put,
-  ratingsOf,
-  samplesOf,
+  loadPlainRatings,
+  loadPlainSamples,
   startHost,
   withChunks,
 } from '../helpers/loading.ts';
@@ -22,9 +22,9 @@ test.after(() => host.close());
 const big = '1 1:0.25 7:3 19:0.125\n-1 2:1 3:1 4:-0.5\n'.repeat(60_000);
 
 test('like: a libsvm test set takes base, columns and classes; what is beyond is counted', async () => {
-  const train = await samplesOf(host, [put(host, '+1 1:1 3:1\n-1 2:1\n')]);
+  const train = await loadPlainSamples(host, [put(host, '+1 1:1 3:1\n-1 2:1\n')]);
   const test = put(host, '-1 1:5 2:6 4:7 9:8\n1 3:1\n3 4:4\n');
-  const got = await samplesOf(withChunks(host, 7), [test], { like: train });
+  const got = await loadPlainSamples(withChunks(host, 7), [test], { like: train });
   assert.equal(got.data, [
     { label: '-1', values: [0, 5, 1, 6] },
     { label: '1', values: [2, 1] },
@@ -35,8 +35,8 @@ test('like: a libsvm test set takes base, columns and classes; what is beyond is
     "3 entries beyond the training data's 3 columns were left out",
     'labels that the training data does not have: 3',
   ]);
-  const low = await failureOf(host, () =>
-    samplesOf(host, [put(host, '1 0:1\n', 'low')], { like: train }),
+  const low = await captureLoadError(host, () =>
+    loadPlainSamples(host, [put(host, '1 0:1\n', 'low')], { like: train }),
   );
   assert.match(low.message, /^low:1:3: indices start at 1, as in the training data/);
 });
@@ -47,9 +47,9 @@ test('text in memory is read like a file, whatever its chunks, and no file of it
   new Uint8Array(shared).set(Buffer.from(text));
   const given = new Map([[host.folder, shared]]);
   const asked = { format: 'csv', delimiter: ',', header: true } as const;
-  const expected = await samplesOf(host, [put(host, text)], asked);
+  const expected = await loadPlainSamples(host, [put(host, text)], asked);
   for (const chunk of [7, 1 << 20]) {
-    const got = await samplesOf(withChunks(host, chunk), [host.folder], { ...asked, given });
+    const got = await loadPlainSamples(withChunks(host, chunk), [host.folder], { ...asked, given });
     assert.equal(got.data, expected.data);
     assert.equal(got.columnNames, expected.columnNames);
   }
@@ -70,40 +70,40 @@ test('like: pixels in a table have the scale of the training images', async () =
 });
 
 test('like: a 0-based training set makes indices from 1 on 0-based too', async () => {
-  const train = await samplesOf(host, [put(host, '1 0:1 5:1\n-1 2:1\n')]);
-  const got = await samplesOf(host, [put(host, '1 1:5\n')], { like: train });
+  const train = await loadPlainSamples(host, [put(host, '1 0:1 5:1\n-1 2:1\n')]);
+  const got = await loadPlainSamples(host, [put(host, '1 1:5\n')], { like: train });
   assert.equal([got.data[0]?.values, got.columns, got.base], [[1, 5], 6, 0]);
 });
 
 test('like: a csv test set takes storage and classes, and may lack the label column', async () => {
-  const train = await samplesOf(host, [put(host, '0.5,2,x\n3,4,y\n')]);
-  const got = await samplesOf(host, [put(host, '1,2,y\n3,4,new\n')], { like: train });
+  const train = await loadPlainSamples(host, [put(host, '0.5,2,x\n3,4,y\n')]);
+  const got = await loadPlainSamples(host, [put(host, '1,2,y\n3,4,new\n')], { like: train });
   assert.is(got.storage, 'f32');
   assert.equal(
     got.data.map(({ label }) => label),
     ['y', null],
   );
-  const more = await samplesOf(host, [put(host, '1,2,9,y\n')], { like: train });
+  const more = await loadPlainSamples(host, [put(host, '1,2,9,y\n')], { like: train });
   assert.equal(more.data, [{ label: 'y', values: [1, 2] }]);
   assert.match(more.notes?.[0] ?? '', /1 more column than the training data had: ignored/);
-  const bare = await samplesOf(host, [put(host, '1,2\n3,4\n', 'bare')], { like: train });
+  const bare = await loadPlainSamples(host, [put(host, '1,2\n3,4\n', 'bare')], { like: train });
   assert.equal(bare.data, [
     { label: null, values: [1, 2] },
     { label: null, values: [3, 4] },
   ]);
-  const few = await failureOf(host, () =>
-    samplesOf(host, [put(host, '1\n', 'few')], { like: train }),
+  const few = await captureLoadError(host, () =>
+    loadPlainSamples(host, [put(host, '1\n', 'few')], { like: train }),
   );
   assert.match(few.message, /^few:1:1: the model was trained on 3 columns.*; found 1 column/);
-  const other = await failureOf(host, () =>
-    samplesOf(host, [put(host, '1 1:1\n', 'o')], { like: train }),
+  const other = await captureLoadError(host, () =>
+    loadPlainSamples(host, [put(host, '1 1:1\n', 'o')], { like: train }),
   );
   assert.match(other.message, /^o: the training data is dense, this file is sparse/);
 });
 
 test('like: ratings of unknown users and items are kept with index -1', async () => {
-  const train = await ratingsOf(host, [put(host, '5 10 1\n7 12 2\n')]);
-  const got = await ratingsOf(host, [put(host, '6 11 3\n4 12 4\n8 13 5\n7 99 1\n')], {
+  const train = await loadPlainRatings(host, [put(host, '5 10 1\n7 12 2\n')]);
+  const got = await loadPlainRatings(host, [put(host, '6 11 3\n4 12 4\n8 13 5\n7 99 1\n')], {
     like: train,
   });
   assert.equal(got.data, [
@@ -120,15 +120,15 @@ test('like: images and matrices take the classes and columns of the training set
   const image = (pixels: number[]) =>
     put(host, idxFile([pixels.length, 1, 1], Buffer.from(pixels)));
   const label = (labels: number[]) => put(host, idxFile([labels.length], Buffer.from(labels)));
-  const train = await samplesOf(host, [image([1, 2]), label([3, 7])]);
-  const got = await samplesOf(host, [image([5, 6, 7]), label([7, 3, 4])], { like: train });
+  const train = await loadPlainSamples(host, [image([1, 2]), label([3, 7])]);
+  const got = await loadPlainSamples(host, [image([5, 6, 7]), label([7, 3, 4])], { like: train });
   assert.equal(
     got.data.map((row) => row.label),
     ['7', '3', null],
   );
   const x = '%%MatrixMarket matrix coordinate real general\n2 4 3\n1 1 1\n1 4 2\n2 2 3\n';
-  const sparse = await samplesOf(host, [put(host, '1 1:1 2:1\n2 3:1\n')]);
-  const matrix = await samplesOf(host, [put(host, x)], { like: sparse });
+  const sparse = await loadPlainSamples(host, [put(host, '1 1:1 2:1\n2 3:1\n')]);
+  const matrix = await loadPlainSamples(host, [put(host, x)], { like: sparse });
   assert.equal(matrix.data, [
     { label: null, values: [0, 1] },
     { label: null, values: [1, 3] },
@@ -138,14 +138,14 @@ test('like: images and matrices take the classes and columns of the training set
 
 test('the format comes from the content; a name never decides, an option does', async () => {
   const detected = async (text: string, name: string) =>
-    (await samplesOf(host, [put(host, text, name)])).format;
+    (await loadPlainSamples(host, [put(host, text, name)])).format;
   assert.is(await detected('1 1:1\n', 'a.csv'), 'libsvm');
   assert.is(await detected('1,2,3\n', 'a.svm'), 'csv');
   assert.is(await detected('1\n2 5:1\n', 'b.txt'), 'libsvm');
   const path = put(host, '1 2 3\n4 5 6\n');
-  assert.is((await samplesOf(host, [path], { format: 'csv' })).columns, 2);
+  assert.is((await loadPlainSamples(host, [path], { format: 'csv' })).columns, 2);
   assert.is(
-    (await failureOf(host, () => samplesOf(host, [path], { format: 'libsvm' }))).code,
+    (await captureLoadError(host, () => loadPlainSamples(host, [path], { format: 'libsvm' }))).code,
     'ERR_DATA',
   );
 });
@@ -155,17 +155,17 @@ test('abort: a load ends with ERR_ABORTED and the pool stays usable', async () =
   const paths = [plain, put(host, gzipMembers(big, 3))];
   for (const path of paths) {
     const controller = new AbortController();
-    const load = failureOf(host, () =>
-      samplesOf(withChunks(host, 1000), [path], { signal: controller.signal }),
+    const load = captureLoadError(host, () =>
+      loadPlainSamples(withChunks(host, 1000), [path], { signal: controller.signal }),
     );
     setTimeout(() => controller.abort(), 5);
     assert.is((await load).code, 'ERR_ABORTED');
   }
-  const early = await failureOf(host, () =>
-    samplesOf(host, paths, { signal: AbortSignal.abort() }),
+  const early = await captureLoadError(host, () =>
+    loadPlainSamples(host, paths, { signal: AbortSignal.abort() }),
   );
   assert.is(early.code, 'ERR_ABORTED');
-  const after = await samplesOf(host, [plain]);
+  const after = await loadPlainSamples(host, [plain]);
   assert.is(after.rows, 120_000);
 });
 
@@ -173,7 +173,7 @@ test('progress rises and ends at the size of the text, compressed or not', async
   for (const bytes of [Buffer.from(big), gzipMembers(big, 2)]) {
     const reports: (readonly [number, number])[] = [];
     const onProgress = (done: number, total: number) => reports.push([done, total]);
-    await samplesOf(withChunks(host, 20_000), [put(host, bytes)], { onProgress });
+    await loadPlainSamples(withChunks(host, 20_000), [put(host, bytes)], { onProgress });
     assert.equal(reports.at(-1), [big.length, big.length]);
     assert.ok(reports.every(([done], i) => i === 0 || done > (reports[i - 1]?.[0] ?? 0)));
   }
@@ -206,7 +206,9 @@ test('full memory is ERR_LIMIT with what to do', async () => {
   for (const text of [header, counts]) {
     const mark = host.arena.mark();
     host.arena.allocate(600 * 2 ** 20);
-    const { code, message } = await failureOf(host, () => samplesOf(host, [put(host, text), y]));
+    const { code, message } = await captureLoadError(host, () =>
+      loadPlainSamples(host, [put(host, text), y]),
+    );
     host.arena.release(mark);
     assert.ok(code === 'ERR_LIMIT' || code === 'ERR_DATA', message);
     if (code === 'ERR_LIMIT') assert.match(message, /memory is full.*use less data/);

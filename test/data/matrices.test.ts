@@ -5,7 +5,13 @@ import { createPrng } from '../../src/base/prng.ts';
 import { idxFile, libsvmOracle } from '../helpers/data-oracle.ts';
 import { all } from '../helpers/long.ts';
 import { MTX } from '../helpers/data-violations.ts';
-import { failureOf, gzipMembers, put, samplesOf, withChunks } from '../helpers/loading.ts';
+import {
+  captureLoadError,
+  gzipMembers,
+  put,
+  loadPlainSamples,
+  withChunks,
+} from '../helpers/loading.ts';
 import { closeHosts, everyWay, host } from '../helpers/ways.ts';
 
 test.after(closeHosts);
@@ -40,8 +46,8 @@ test('mtx: an entry that stands twice is refused', async () => {
     [`${MTX}2 2 4\n2 1 1\n1 2 3\n\n1 1 5\n2 1 2\n`, 'row 2 and column 1'],
     [symmetric, 'row 2 and column 1'],
   ] as const) {
-    const load = () => samplesOf(host(), [put(host(), text, 'twice')], { labels: 'none' });
-    const { code, message } = await failureOf(host(), load);
+    const load = () => loadPlainSamples(host(), [put(host(), text, 'twice')], { labels: 'none' });
+    const { code, message } = await captureLoadError(host(), load);
     const rule = `twice: the entry of ${entry} stands in the file twice; add the two up or remove one`;
     assert.equal([code, message], ['ERR_DATA', rule]);
   }
@@ -49,7 +55,7 @@ test('mtx: an entry that stands twice is refused', async () => {
 
 test('mtx: rows that need no labels are one file', async () => {
   const paths = [put(host(), matrixText(40, 60, 8, 'row'))];
-  const { rows, warnings } = await samplesOf(host(), paths, { labels: 'none' });
+  const { rows, warnings } = await loadPlainSamples(host(), paths, { labels: 'none' });
   assert.equal([rows, warnings], [40, []]);
 });
 
@@ -61,7 +67,7 @@ for (const order of ['row', 'column', 'any'] as const) {
       host(),
       `%%MatrixMarket matrix array integer general\n40 1\n${labels.join('\n')}\n`,
     );
-    const got = await samplesOf(host(), [put(host(), text), y]);
+    const got = await loadPlainSamples(host(), [put(host(), text), y]);
     const wanted = libsvmOracle(
       labels
         .map((label, i) => {
@@ -79,7 +85,8 @@ for (const order of ['row', 'column', 'any'] as const) {
     assert.equal(got.data, wanted.data);
     assert.equal([got.columns, got.base, got.storage], [60, 1, 'csr']);
     assert.equal(got.classes, ['-1', '0', '1']);
-    if (all || order === 'any') await everyWay(text, (where, path) => samplesOf(where, [path, y]));
+    if (all || order === 'any')
+      await everyWay(text, (where, path) => loadPlainSamples(where, [path, y]));
   });
 }
 
@@ -96,14 +103,14 @@ for (const [name, value] of [
       host(),
       `%%MatrixMarket matrix coordinate real general\n21 1 21\n${entries.join('\n')}\n`,
     );
-    const got = await samplesOf(host(), [put(host(), text), y], { labels: 'number' });
+    const got = await loadPlainSamples(host(), [put(host(), text), y], { labels: 'number' });
     const wanted = targets.map((label, r) => {
       return { label, values: Array.from({ length: 5 }, (_, c) => Number(values[c * 21 + r])) };
     });
     assert.equal(got.data, wanted);
     assert.is(got.storage, name === 'bytes' ? 'u8' : 'f32');
-    await everyWay(text, (where, path) => samplesOf(where, [path, y], { labels: 'number' }));
-    const classes = await samplesOf(host(), [put(host(), text), y]);
+    await everyWay(text, (where, path) => loadPlainSamples(where, [path, y], { labels: 'number' }));
+    const classes = await loadPlainSamples(host(), [put(host(), text), y]);
     assert.equal(
       classes.data.map(({ label }) => Number(label)),
       targets,
@@ -135,7 +142,10 @@ for (const dimensions of [
         for (const pack of [(b: Buffer) => b, (b: Buffer) => gzipMembers(b, 2)]) {
           const small = withChunks(host(threads), chunkBytes);
           if (chunkBytes < rowBytes) continue;
-          const got = await samplesOf(small, [put(small, pack(images)), put(small, pack(y))]);
+          const got = await loadPlainSamples(small, [
+            put(small, pack(images)),
+            put(small, pack(y)),
+          ]);
           assert.equal(got.data, wanted);
           assert.equal([got.storage, got.columns, got.classes], ['u8', rowBytes, ['0', '4', '8']]);
           const [height, width, channels = 1] = inner;
@@ -148,7 +158,7 @@ for (const dimensions of [
 
 test('idx: images without labels, where none are needed', async () => {
   const images = [put(host(), idxFile([2, 1, 2], Buffer.of(0, 255, 255, 0)))];
-  const got = await samplesOf(host(), images, { labels: 'none' });
+  const got = await loadPlainSamples(host(), images, { labels: 'none' });
   assert.equal(
     got.data.map(({ values }) => values),
     [
@@ -156,7 +166,7 @@ test('idx: images without labels, where none are needed', async () => {
       [1, 0],
     ],
   );
-  const needed = await samplesOf(host(), images).catch((error: Error) => error);
+  const needed = await loadPlainSamples(host(), images).catch((error: Error) => error);
   assert.match((needed as Error).message, 'two files, images and then labels, got 1');
 });
 

@@ -6,8 +6,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { close, Lda } from '../../src/index.ts';
 import { lastEvent, perpetuum, withFolder } from '../helpers/command.ts';
-import { prngOf } from '../helpers/lab.ts';
-import { joinPhrases } from '../../src/data/parse/cut-words.ts';
+import { createTestPrng } from '../helpers/lab.ts';
+import { joinPhrases } from '../../src/data/parse/segment-words.ts';
 
 test.after(() => close());
 
@@ -25,7 +25,7 @@ const subjects = [
 
 /** Texts of two subjects; "interest rate" stands together, and only in those of the first. */
 function texts(): string[] {
-  const prng = prngOf(8);
+  const prng = createTestPrng(8);
   return Array.from({ length: 160 }, (_, i) => {
     const own: string[] = Array.from({ length: 12 }, () => subjects[i % 2]![prng.below(4)]!);
     if (i % 2 === 0) own.splice(prng.below(12), 0, i % 4 ? 'interest rate' : 'Interest rate');

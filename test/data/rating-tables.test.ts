@@ -1,7 +1,13 @@
 // A table with a row for each user and a column for each item gives the same ratings as a line for each rating.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { failureOf, put, ratingsOf, startHost, type TestHost } from '../helpers/loading.ts';
+import {
+  captureLoadError,
+  put,
+  loadPlainRatings,
+  startHost,
+  type TestHost,
+} from '../helpers/loading.ts';
 import type { RatingsOptions } from '../../src/data/load/rating-options.ts';
 
 let host: TestHost;
@@ -11,7 +17,8 @@ test.after(() => host.close());
 const users = ['ann', 'bob', 'cid', 'dot', 'eve'];
 const items = ['Dune', 'Game', 'Emma', 'Book', 'Ulysses', 'It', 'Ivanhoe', 'She', 'Kim'];
 /** Undefined: not rated. */
-const ratingOf = (u: number, i: number) => ((u + 2 * i) % 4 === 0 ? undefined : 1 + ((u * i) % 5));
+const makeRating = (u: number, i: number) =>
+  (u + 2 * i) % 4 === 0 ? undefined : 1 + ((u * i) % 5);
 
 function table(cell: (u: number, i: number) => string, ids: readonly string[], between = ',') {
   return users.map((_, u) => {
@@ -20,10 +27,10 @@ function table(cell: (u: number, i: number) => string, ids: readonly string[], b
   });
 }
 
-const blank = (u: number, i: number) => String(ratingOf(u, i) ?? '');
+const blank = (u: number, i: number) => String(makeRating(u, i) ?? '');
 
 async function triples(text: string, options: RatingsOptions = {}) {
-  const { data, userNames, itemNames, userBase, itemBase } = await ratingsOf(
+  const { data, userNames, itemNames, userBase, itemBase } = await loadPlainRatings(
     host,
     [put(host, text)],
     options,
@@ -33,16 +40,16 @@ async function triples(text: string, options: RatingsOptions = {}) {
   });
 }
 
-const wanted = (userOf: (u: number) => string, itemOf: (i: number) => string) =>
+const expectedRatings = (userOf: (u: number) => string, itemOf: (i: number) => string) =>
   users.flatMap((_, u) =>
     items.flatMap((_, i) => {
-      const rating = ratingOf(u, i);
+      const rating = makeRating(u, i);
       return rating === undefined ? [] : [[userOf(u), itemOf(i), rating]];
     }),
   );
 
 test('a table of users and items is read as its ratings, whatever names it has', async () => {
-  const named = wanted(
+  const named = expectedRatings(
     (u) => users[u]!,
     (i) => items[i]!,
   );
@@ -57,7 +64,7 @@ test('a table of users and items is read as its ratings, whatever names it has',
   const numbered = await triples(`name,${numbers.join()}\n${lines.join('\n')}\n`);
   assert.equal(
     numbered,
-    wanted(
+    expectedRatings(
       (u) => users[u]!,
       (i) => numbers[i]!,
     ),
@@ -74,9 +81,9 @@ test('a table of users and items is read as its ratings, whatever names it has',
 });
 
 test('Jester: no names, how many were rated, and 99 for jokes that were not', async () => {
-  const counts = users.map((_, u) => String(items.filter((_, i) => ratingOf(u, i)).length));
-  const lines = table((u, i) => String(ratingOf(u, i) ?? 99), counts);
-  const numbers = wanted(
+  const counts = users.map((_, u) => String(items.filter((_, i) => makeRating(u, i)).length));
+  const lines = table((u, i) => String(makeRating(u, i) ?? 99), counts);
+  const numbers = expectedRatings(
     (u) => String(u + 1),
     (i) => String(i + 1),
   );
@@ -84,13 +91,13 @@ test('Jester: no names, how many were rated, and 99 for jokes that were not', as
 });
 
 test('zeros in a table without blanks are refused until an option says what they mean', async () => {
-  const lines = table((u, i) => String(ratingOf(u, i) ?? 0), users);
+  const lines = table((u, i) => String(makeRating(u, i) ?? 0), users);
   const text = `user,${items.join()}\n${lines.join('\n')}\n`;
-  const named = wanted(
+  const named = expectedRatings(
     (u) => users[u]!,
     (i) => items[i]!,
   );
-  const { code, message } = await failureOf(host, () => triples(text));
+  const { code, message } = await captureLoadError(host, () => triples(text));
   assert.is(code, 'ERR_DATA');
   assert.match(
     message,
@@ -103,7 +110,7 @@ test('zeros in a table without blanks are refused until an option says what they
 
 test('a cell that is no number is named by its place in the table', async () => {
   const lines = table((u, i) => (u === 2 && i === 3 ? 'great' : blank(u, i)), users);
-  const { code, message } = await failureOf(host, () =>
+  const { code, message } = await captureLoadError(host, () =>
     triples(`user,${items.join()}\n${lines.join('\n')}\n`),
   );
   assert.is(code, 'ERR_DATA', message);

@@ -4,10 +4,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
 import {
-  failureOf,
+  captureLoadError,
   gzipMembers,
   put,
-  ratingsOf,
+  loadPlainRatings,
   startHost,
   withChunks,
   type TestHost,
@@ -19,14 +19,14 @@ test.before(() => void (host = startHost(2)));
 test.after(() => host.close());
 
 const read = (text: string, options: RatingsOptions = {}, where = host) =>
-  ratingsOf(where, [put(host, text)], options);
+  loadPlainRatings(where, [put(host, text)], options);
 
 type Line = readonly [user: string, item: string, rating: number];
 
 /** In the order in which they first stand in the lines. */
 const inOrder = (texts: readonly string[]) => [...new Set(texts)];
 
-function wanted(lines: readonly Line[]) {
+function expectedRatings(lines: readonly Line[]) {
   const users = inOrder(lines.map(([user]) => user));
   const items = inOrder(lines.map(([, item]) => item));
   const data = lines.map(([user, item, rating]) => {
@@ -48,10 +48,10 @@ test('ids of any kind are numbered as they come, whatever the chunks, threads an
   const lines = Array.from({ length: 400 }, (): Line => [id(60), id(30), prng.below(10) / 2]);
   const text = lines.map((line) => line.join(',')).join('\n');
   const plain = (quoted: string) => quoted.replace(/^"|"$/g, '').replaceAll('""', '"');
-  const { users, items, data } = wanted(lines.map(([u, i, r]) => [plain(u), plain(i), r]));
+  const { users, items, data } = expectedRatings(lines.map(([u, i, r]) => [plain(u), plain(i), r]));
   for (const chunkBytes of [40, 999, 1 << 20]) {
     for (const content of [text, gzipMembers(text, 3)]) {
-      const got = await ratingsOf(withChunks(host, chunkBytes), [put(host, content)]);
+      const got = await loadPlainRatings(withChunks(host, chunkBytes), [put(host, content)]);
       assert.equal(got.userNames, users);
       assert.equal(got.itemNames, items);
       assert.equal(got.data, data);
@@ -141,7 +141,7 @@ test('integer ids that are far apart are numbered, so that memory grows with the
   assert.equal([near.items, near.itemNames], [193_609, []]);
 });
 
-test('a header is obeyed; where it says little, options and places decide', async () => {
+test('a header is obeyed; where it says little, options and positions decide', async () => {
   const of = async (names: string, options: RatingsOptions = {}) => {
     const { data, columns, warnings } = await read(`${names}\na,b,3\na,c,4\n`, options);
     return { first: data[0], columns, warnings: warnings.length };
@@ -153,7 +153,7 @@ test('a header is obeyed; where it says little, options and places decide', asyn
   assert.is((await of('user,channel,plays')).columns?.item, 'channel');
   const asked = { user: 'reader', item: '1' };
   assert.equal((await of('reader,customer,stars', { columns: asked })).columns?.item, 'customer');
-  const { message } = await failureOf(host, () => of('a,b,c', { columns: { user: 'd' } }));
+  const { message } = await captureLoadError(host, () => of('a,b,c', { columns: { user: 'd' } }));
   assert.match(message, /--user must be the name of a column.*got "d"\n.*a, b, c/, message);
   const turned = await read('3 x u\n4 y u\n', { columns: { rating: '0', item: '1' } });
   assert.equal(
@@ -186,7 +186,7 @@ test('a test set is read in the terms of the training set', async () => {
     for (const facts of [train, { ...train, itemIds: { ...train.itemIds!, table: 0 } }]) {
       const text = 'what,who,rating\nSolaris,7,1\nSolaris,8,2\nNone,9,3\nDune,x,4\nDune,007,5\n';
       const path = put(host, text);
-      const got = await ratingsOf(host, [path], { like: facts });
+      const got = await loadPlainRatings(host, [path], { like: facts });
       const found = [
         [0, 1, 1],
         [1, 1, 2],
@@ -196,7 +196,7 @@ test('a test set is read in the terms of the training set', async () => {
       ];
       assert.equal(got.data, found);
       assert.match(got.warnings.join(), /1 ratings have a user and 1 an item that the training/);
-      const pairs = await ratingsOf(host, [put(host, 'who,what\n7,Solaris\n')], {
+      const pairs = await loadPlainRatings(host, [put(host, 'who,what\n7,Solaris\n')], {
         like: facts,
         values: 'ignored',
       });
@@ -210,7 +210,7 @@ test('a test set is read in the terms of the training set', async () => {
 test('a Matrix Market file whose size line promises far more than it has is refused at once', async () => {
   const text = '%%MatrixMarket matrix coordinate real general\n90000000 90000000 2\n1 1 1\n2 2 3\n';
   const before = host.arena.mark();
-  const { code, message } = await failureOf(host, () => read(text));
+  const { code, message } = await captureLoadError(host, () => read(text));
   assert.equal([code, host.arena.mark()], ['ERR_DATA', before]);
   assert.match(
     message,

@@ -2,11 +2,11 @@
 // prediction, and gives the same numbers in a file and alone.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openRows } from '../../src/models/anywhere/rows.ts';
+import { createRowEncoder } from '../../src/models/anywhere/rows.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { inspectFile } from '../../src/data/inspect.ts';
-import { lineText } from '../../src/data/open/tables/cells.ts';
-import { numbersOf, put, samplesOf, startHost } from '../helpers/loading.ts';
+import { formatCsvRow } from '../../src/data/convert/tables/cells.ts';
+import { toDenseRows, put, loadPlainSamples, startHost } from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
 const host = startHost(1);
@@ -32,15 +32,18 @@ const write = (columns: Readonly<Record<string, Cell>>) => {
   const rows = Array.from({ length: ROWS }, (_, i) =>
     Object.values(columns).map((cell) => cell(i)),
   );
-  const lines = [Object.keys(columns), ...rows].map((cells) => lineText(cells));
+  const lines = [Object.keys(columns), ...rows].map((cells) => formatCsvRow(cells));
   return put(host, `${lines.join('\n')}\n`);
 };
 
 /** Both readings of a table. */
-async function look(columns: Readonly<Record<string, Cell>>, options: SamplesOptions = {}) {
+async function inspectAndLoad(
+  columns: Readonly<Record<string, Cell>>,
+  options: SamplesOptions = {},
+) {
   const path = write(columns);
   const { columns: seen = [], doubts } = await inspectFile(path, options, host);
-  const train = await samplesOf(host, [path], options);
+  const train = await loadPlainSamples(host, [path], options);
   return {
     path,
     seen,
@@ -63,19 +66,19 @@ test('inspect and a training leave the same columns out, for the same reasons', 
       width: (i: number) => String((i * 3) % 19),
       ...Object.fromEntries(columns),
     };
-    const { path, seen, train, told } = await look({ ...all, churned: label });
+    const { path, seen, train, told } = await inspectAndLoad({ ...all, churned: label });
     for (const { name, missing, role } of seen) {
       const cells = Array.from({ length: ROWS }, (_, i) => all[name]?.(i) ?? 'label');
       if (role === 'feature') assert.is(missing, cells.filter((cell) => cell === '').length, name);
     }
-    const later = await samplesOf(host, [path], { labels: 'none', like: train });
-    const readRow = openRows(train.schema!, train.columns);
+    const later = await loadPlainSamples(host, [path], { labels: 'none', like: train });
+    const readRow = createRowEncoder(train.schema!, train.columns);
     const alone = Array.from({ length: ROWS }, (_, i) => {
       return [
         ...readRow(Object.fromEntries(Object.entries(all).map(([name, of]) => [name, of(i)]))),
       ];
     });
-    assert.equal(numbersOf(later), alone, 'rows of a file, and alone');
+    assert.equal(toDenseRows(later), alone, 'rows of a file, and alone');
     const out = seen.filter(({ role }) => role === 'out');
     const { leftOut = [] } = train.schema ?? {};
     assert.equal(
@@ -90,7 +93,7 @@ test('inspect and a training leave the same columns out, for the same reasons', 
 });
 
 test('days of a spreadsheet are dates where their column is named so', async () => {
-  const { seen, train } = await look(
+  const { seen, train } = await inspectAndLoad(
     {
       sale_date: kinds['sale_date']!,
       price: (i) => `${i}.5`,
@@ -103,13 +106,13 @@ test('days of a spreadsheet are dates where their column is named so', async () 
     (train.notes ?? []).join(),
     /column "sale_date" has dates up to 2021-10-23, and new rows/,
   );
-  const plain = await look({ parcels: kinds['sale_date']!, price: (i) => `${i}.5` });
+  const plain = await inspectAndLoad({ parcels: kinds['sale_date']!, price: (i) => `${i}.5` });
   assert.is(plain.seen[0]?.kind, 'numbers');
 });
 
-test('labels that differ by capitals alone are told before a training', async () => {
+test('labels that differ by capitals alone are reported before training', async () => {
   const label: Cell = (i) => ['yes', 'no', 'Yes'][i % 3]!;
-  const { doubts, train } = await look({ size: kinds['size']!, churned: label });
+  const { doubts, train } = await inspectAndLoad({ size: kinds['size']!, churned: label });
   const said = train.warnings.find((text) => text.includes('differ by capitals alone'));
   assert.ok(said !== undefined && doubts.includes(said), doubts.join('\n'));
 });
@@ -118,7 +121,7 @@ test('the part of a data set is no answer', async () => {
   const emotion: Cell = (i) => String((i * 5) % 7);
   const pixel = (at: number) => (i: number) => String((i * at) % 251);
   const pixels = Object.fromEntries([3, 5, 7, 11].map((at) => [`pixel${at}`, pixel(at)]));
-  const { seen } = await look({ emotion, ...pixels, Usage: kinds['fold']! });
+  const { seen } = await inspectAndLoad({ emotion, ...pixels, Usage: kinds['fold']! });
   assert.equal(
     seen.filter(({ role }) => role !== 'feature').map(({ name, role }) => [name, role]),
     [

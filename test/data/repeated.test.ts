@@ -2,9 +2,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
-  failureOf,
+  captureLoadError,
   put,
-  ratingsOf,
+  loadPlainRatings,
   startHost,
   withChunks,
   type TestHost,
@@ -20,7 +20,7 @@ test.after(async () => {
 });
 
 const read = (text: string, options: RatingsOptions, chunkBytes = 1 << 20) =>
-  ratingsOf(withChunks(host, chunkBytes), [put(host, text)], options);
+  loadPlainRatings(withChunks(host, chunkBytes), [put(host, text)], options);
 
 const plays = [
   ['ann', 'Dune', 3],
@@ -88,14 +88,14 @@ test('ratings in a file are those in memory, and are merged some users at a time
     const path = put(host, text(names));
     for (const repeated of [undefined, 'latest', 'sum'] as const) {
       const options = repeated === undefined ? {} : { repeated };
-      const right = await ratingsOf(withChunks(host, 700), [path], options);
+      const right = await loadPlainRatings(withChunks(host, 700), [path], options);
       assert.is(right.count === 900, repeated === undefined);
       // Arrays for a single user, for some, and for all.
-      for (const room of [1, 3000, Infinity]) {
-        const choose = () => Promise.resolve({ directory: host.folder, kept: 0, room });
-        const housing = { leastBytes: 0, choose };
+      for (const budgetBytes of [1, 3000, Infinity]) {
+        const choose = () => Promise.resolve({ directory: host.folder, kept: 0, budgetBytes });
+        const spillPolicy = { minBytes: 0, choose };
         const chunked = withChunks(host, 700);
-        assert.equal(await ratingsOf(chunked, [path], { ...options, housing }), right);
+        assert.equal(await loadPlainRatings(chunked, [path], { ...options, spillPolicy }), right);
       }
     }
   }
@@ -136,14 +136,14 @@ test('a bad cell is left out and named; more than one in a hundred are refused',
     );
   }
   const many = withBad([40, 50, 60, 70].map((k) => [k, 'u1,i1,good'] as const));
-  const { code, message } = await failureOf(host, () => read(many, {}));
+  const { code, message } = await captureLoadError(host, () => read(many, {}));
   assert.is(code, 'ERR_DATA');
   assert.match(message, /:42:7: a value must be a decimal number; found "good"/);
   const nameless = few.replace('nobody,i1', ',i1');
   assert.is((await read(nameless, { values: 'ignored' })).count, 299);
   // A prediction for each line is wanted.
   const each = { values: 'ignored', everyLine: true } as const;
-  assert.is((await failureOf(host, () => read(nameless, each))).code, 'ERR_DATA');
+  assert.is((await captureLoadError(host, () => read(nameless, each))).code, 'ERR_DATA');
 });
 
 test.run();

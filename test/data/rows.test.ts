@@ -4,11 +4,11 @@ import * as assert from 'uvu/assert';
 import { sampleRows } from '../../src/engine/dataset/rows/samples.ts';
 import type { Storage } from '../../src/engine/dataset/dataset.ts';
 import { withHost } from '../helpers/hosts.ts';
-import { integers, prngOf } from '../helpers/lab.ts';
+import { integers, createTestPrng } from '../helpers/lab.ts';
 import { placeSamples } from '../helpers/models.ts';
 
 const [rows, columns] = [23, 37];
-const prng = prngOf(5);
+const prng = createTestPrng(5);
 const values = Array.from({ length: rows }, () =>
   Array.from(integers(columns, 9, prng), (x) => Math.max(0, x - 4)),
 );

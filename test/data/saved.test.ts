@@ -3,15 +3,15 @@
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { put, samplesOf } from '../helpers/loading.ts';
+import { put, loadPlainSamples } from '../helpers/loading.ts';
 import { closeHosts, host } from '../helpers/ways.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
 test.after(closeHosts);
 
 const read = (text: string | Uint8Array, options: SamplesOptions = {}) =>
-  samplesOf(host(), [put(host(), text)], options);
-const tableOf = (name: string, cells: readonly string[]) =>
+  loadPlainSamples(host(), [put(host(), text)], options);
+const createTable = (name: string, cells: readonly string[]) =>
   `${name},size,kind\n${cells.map((cell, i) => `${cell},${i % 7},${i % 2 ? 'a' : 'b'}\n`).join('')}`;
 const days = Array.from(
   { length: 40 },
@@ -46,7 +46,7 @@ const columns: Readonly<Record<string, readonly [cells: readonly string[], kind:
 
 for (const [what, [cells, kind]] of Object.entries(columns)) {
   test(`saved: a column of ${what}`, async () => {
-    const { schema } = await read(tableOf('own', cells));
+    const { schema } = await read(createTable('own', cells));
     const own = schema!.features.filter(({ name }) => name === 'own' || name.startsWith('own'));
     assert.ok(own.length > 0 && own.every((feature) => feature.kind === kind || 'part' in feature));
   });
@@ -118,7 +118,7 @@ test('saved: ids and groups of the rows are read in one pass', async () => {
 });
 
 test('saved: rows of tabs alone are none', async () => {
-  const text = tableOf('name', days).replaceAll(',', '\t');
+  const text = createTable('name', days).replaceAll(',', '\t');
   assert.is((await read(`${text}\t\t\n\t\t\n`, { labels: 'none' })).rows, days.length);
 });
 
@@ -129,7 +129,7 @@ test('saved: shuffled rows, and their labels in a file of their own', async () =
     put(host(), `,rooms,size\n${rows.join('')}`),
     put(host(), `,price\n${order.map((i) => `${i},${i * 10}\n`).join('')}`),
   ];
-  const got = await samplesOf(host(), paths, { labels: 'number' });
+  const got = await loadPlainSamples(host(), paths, { labels: 'number' });
   assert.equal([got.rows, got.schema!.label?.name], [40, 'price']);
 });
 

@@ -5,11 +5,11 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { idxFile } from '../helpers/data-oracle.ts';
 import { ARRAY, MTX } from '../helpers/data-violations.ts';
-import { gzipMembers, put, samplesOf, withChunks } from '../helpers/loading.ts';
+import { gzipMembers, put, loadPlainSamples, withChunks } from '../helpers/loading.ts';
 import {
   assertShares,
   closeShares,
-  hostAt,
+  getTestHost,
   loadShares,
   reasons,
   values,
@@ -26,11 +26,11 @@ async function borrow(
   chunkBytes: number,
   cast: readonly number[] = [1, 1, 1],
 ): Promise<Read[]> {
-  const paths = files.map((file) => put(hostAt(), file));
-  const whole = await samplesOf(withChunks(hostAt(), chunkBytes), paths);
+  const paths = files.map((file) => put(getTestHost(), file));
+  const whole = await loadPlainSamples(withChunks(getTestHost(), chunkBytes), paths);
   const reads: Read[] = [];
   const onRead = (_: string, from: number, bytes: number) => void reads.push({ from, bytes });
-  const absent = paths.map((_, i) => join(hostAt().folder, 'absent', String(i)));
+  const absent = paths.map((_, i) => join(getTestHost().folder, 'absent', String(i)));
   const settled = await loadShares(
     cast,
     (rank) => (rank === 0 ? paths : absent),
@@ -72,14 +72,16 @@ test('borrowed: a host fetches its share and little more', async () => {
 });
 
 test('borrowed: a file that rank 0 lacks, too, is an error on all hosts', async () => {
-  const found = await reasons(await loadShares([1, 1], () => [join(hostAt().folder, 'absent')]));
+  const found = await reasons(
+    await loadShares([1, 1], () => [join(getTestHost().folder, 'absent')]),
+  );
   assert.match(found[0] ?? '', /^ERR_DATA absent: there is no such file/);
   assert.is(found[1], found[0]);
 });
 
 test('borrowed: reading that fails on rank 0 ends the load on all', async () => {
-  const path = put(hostAt(), text);
-  const absent = join(hostAt().folder, 'absent');
+  const path = put(getTestHost(), text);
+  const absent = join(getTestHost().folder, 'absent');
   const settled = await loadShares(
     [1, 1],
     (rank) => [rank === 0 ? path : absent],
@@ -95,7 +97,7 @@ test('borrowed: reading that fails on rank 0 ends the load on all', async () => 
 });
 
 test('borrowed: nothing is left behind', async () => {
-  const folder = mkdtempSync(join(hostAt().folder, 'temporary-'));
+  const folder = mkdtempSync(join(getTestHost().folder, 'temporary-'));
   const before = process.env['TMPDIR'];
   process.env['TMPDIR'] = folder;
   try {

@@ -1,13 +1,13 @@
-// Corpora on several hosts: each holds the documents of its partitions, and knows all facts.
+// Corpora on several hosts: each holds the documents of its partitions, and knows all statistics.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { partitionsOf } from '../../src/base/world.ts';
-import { corpusOf, type PlainCorpus } from '../helpers/corpus.ts';
+import { hostPartitionRange } from '../../src/base/world.ts';
+import { loadPlainCorpus, type PlainCorpus } from '../helpers/corpus.ts';
 import { gzipMembers, put, withChunks } from '../helpers/loading.ts';
-import { casts, closeShares, hostAt, values } from '../helpers/shares.ts';
+import { clusterShapes, closeShares, getTestHost, values } from '../helpers/shares.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
 import type { CorpusOptions } from '../../src/data/corpus/options.ts';
 
@@ -24,7 +24,7 @@ function assertShares(shares: readonly PlainCorpus[], whole: PlainCorpus, cast: 
   for (const [rank, share] of shares.entries()) {
     const { data: own, names: mine, dates: years = [], first, blockRows, ...same } = share;
     assert.equal(same, facts, `facts of host ${rank}`);
-    const range = partitionsOf({ threads: cast }, partitions, rank);
+    const range = hostPartitionRange({ threads: cast }, partitions, rank);
     const [from, to] = [at(range.first), at(range.last)];
     assert.equal([first, own.length], [from, to - from]);
     assert.equal([mine, years], [names.slice(from, to), dates.slice(from, to)]);
@@ -46,11 +46,15 @@ async function everyCast(
 ): Promise<PlainCorpus> {
   let whole: PlainCorpus | undefined;
   for (const chunkBytes of chunks) {
-    whole = await corpusOf(withChunks(hostAt(), chunkBytes), paths, options);
-    for (const cast of casts) {
+    whole = await loadPlainCorpus(withChunks(getTestHost(), chunkBytes), paths, options);
+    for (const cast of clusterShapes) {
       const worlds = fakeWorlds(cast.length, { threads: cast });
       const loaded = await onAll(worlds, (world) =>
-        corpusOf({ ...withChunks(hostAt(world.rank), chunkBytes), world }, paths, options),
+        loadPlainCorpus(
+          { ...withChunks(getTestHost(world.rank), chunkBytes), world },
+          paths,
+          options,
+        ),
       );
       assertShares(values(loaded), whole, cast);
     }
@@ -69,7 +73,7 @@ function countsText(seed: number, documents: number): string {
 }
 
 for (const form of ['plain', 'gzip'] as const) {
-  const pack = (text: string) => put(hostAt(), form === 'gzip' ? gzipMembers(text, 2) : text);
+  const pack = (text: string) => put(getTestHost(), form === 'gzip' ? gzipMembers(text, 2) : text);
 
   test(`shares of counts, ${form}`, async () => {
     const whole = await everyCast([pack(countsText(1, 67)), pack(countsText(2, 20))], {});
@@ -99,16 +103,16 @@ for (const form of ['plain', 'gzip'] as const) {
 }
 
 test('shares of files that are documents', async () => {
-  const folder = join(hostAt().folder, 'documents');
+  const folder = join(getTestHost().folder, 'documents');
   mkdirSync(folder);
-  for (let d = 0; d < 23; d++) put(hostAt(), `w${d % 5} w${d % 3}`, `documents/${d}.txt`);
+  for (let d = 0; d < 23; d++) put(getTestHost(), `w${d % 5} w${d % 3}`, `documents/${d}.txt`);
   const whole = await everyCast([folder], {}, [7, 1 << 20]);
   assert.equal([whole.documents, whole.words, whole.names[1]], [23, 5, '1.txt']);
 });
 
 test('shares of documents to be scored', async () => {
   const like = { words: 20, vocabulary: [], base: 0, classes: ['1', '2'] };
-  const whole = await everyCast([put(hostAt(), countsText(9, 40))], { like });
+  const whole = await everyCast([put(getTestHost(), countsText(9, 40))], { like });
   assert.match(whole.warnings.join(), /labels that the training data does not have: .* tokens of/);
 });
 

@@ -6,10 +6,16 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadSamples } from '../../src/data/load-samples.ts';
-import { together } from '../../src/base/together.ts';
+import { collective } from '../../src/base/collective.ts';
 import { samples } from '../helpers/data-violations.ts';
-import { failureOf, gzipMembers, put, samplesOf, withChunks } from '../helpers/loading.ts';
-import { closeShares, hostAt, loadShares, reasons } from '../helpers/shares.ts';
+import {
+  captureLoadError,
+  gzipMembers,
+  put,
+  loadPlainSamples,
+  withChunks,
+} from '../helpers/loading.ts';
+import { closeShares, getTestHost, loadShares, reasons } from '../helpers/shares.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
 import { some } from '../helpers/long.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
@@ -21,8 +27,8 @@ async function sameEverywhere(
   options: SamplesOptions,
   chunkBytes: number,
 ): Promise<void> {
-  const alone = await failureOf(hostAt(), () =>
-    samplesOf(withChunks(hostAt(), chunkBytes), paths, options),
+  const alone = await captureLoadError(getTestHost(), () =>
+    loadPlainSamples(withChunks(getTestHost(), chunkBytes), paths, options),
   );
   const wanted = `${alone.code} ${alone.message}`;
   assert.is.not(alone.code, 'none');
@@ -41,12 +47,12 @@ async function sameEverywhere(
 }
 
 for (const [name, text, , , , given = {}] of samples) {
-  test(`${name}: all hosts say the same`, async () => {
+  test(`${name}: all hosts report the same`, async () => {
     const { y, ...options } = given;
     for (const content of some([text, gzipMembers(text, 1)], 1)) {
       for (const chunkBytes of some([7, 1000], 1)) {
-        const paths = [put(hostAt(), text.length > 0 ? content : text, 'bad.data')];
-        if (y !== undefined) paths.push(put(hostAt(), y, 'y.data'));
+        const paths = [put(getTestHost(), text.length > 0 ? content : text, 'bad.data')];
+        if (y !== undefined) paths.push(put(getTestHost(), y, 'y.data'));
         await sameEverywhere(paths, options, chunkBytes);
       }
     }
@@ -58,28 +64,31 @@ test('violations: the first in file order wins, whichever host finds it', async 
   for (const before of [0, 1, 2, 3]) {
     const after = '1 2:1 1:1\n'.repeat(40);
     const text = `${good.repeat(before)}1 5:oops\n${after}${good}`;
-    await sameEverywhere([put(hostAt(), text, 'bad.data')], {}, 30);
+    await sameEverywhere([put(getTestHost(), text, 'bad.data')], {}, 30);
   }
 });
 
 test('violations: too many classes over all hosts', async () => {
   const text = Array.from({ length: 5000 }, (_, i) => `${i} 1:1\n`).join('');
-  await sameEverywhere([put(hostAt(), text, 'bad.data')], {}, 4000);
+  await sameEverywhere([put(getTestHost(), text, 'bad.data')], {}, 4000);
 });
 
 test('violations: the second file of two', async () => {
-  const paths = [put(hostAt(), '1 1:1\n'.repeat(50)), put(hostAt(), '1 1:1\n1 x\n', 'bad.data')];
+  const paths = [
+    put(getTestHost(), '1 1:1\n'.repeat(50)),
+    put(getTestHost(), '1 1:1\n1 x\n', 'bad.data'),
+  ];
   await sameEverywhere(paths, {}, 40);
 });
 
 test('files: no such file, a folder, no name', async () => {
-  await sameEverywhere([join(hostAt().folder, 'absent')], {}, 1000);
-  await sameEverywhere([hostAt().folder], {}, 1000);
+  await sameEverywhere([join(getTestHost().folder, 'absent')], {}, 1000);
+  await sameEverywhere([getTestHost().folder], {}, 1000);
   await sameEverywhere([], {}, 1000);
 });
 
 test('files: hosts that have different files under one name', async () => {
-  const paths = ['1 1:1\n', '1 1:1\n2 1:1\n'].map((text) => put(hostAt(), text));
+  const paths = ['1 1:1\n', '1 1:1\n2 1:1\n'].map((text) => put(getTestHost(), text));
   const found = await reasons(await loadShares([1, 1], (rank) => [paths[rank] ?? '']));
   assert.match(
     found[0] ?? '',
@@ -89,7 +98,7 @@ test('files: hosts that have different files under one name', async () => {
 });
 
 test('files: one that changes behind the probe is an error on all hosts', async () => {
-  const path = put(hostAt(), '1 1:1\n'.repeat(100), 'changing.data');
+  const path = put(getTestHost(), '1 1:1\n'.repeat(100), 'changing.data');
   const worlds = fakeWorlds(2).map((world) => ({
     ...world,
     async allGather(name: string, bytes: Uint8Array) {
@@ -102,7 +111,7 @@ test('files: one that changes behind the probe is an error on all hosts', async 
   const text = `${'1 1:1\n'.repeat(100)}${'1 1:1 2:2 3:3 4:4 5:5\n'.repeat(100)}`;
   writeFileSync(path, text);
   const settled = await onAll(worlds, (world) => {
-    const host = { ...withChunks(hostAt(world.rank), 30), world };
+    const host = { ...withChunks(getTestHost(world.rank), 30), world };
     return loadSamples([path], {}, host);
   });
   const found = await reasons(settled);
@@ -112,11 +121,11 @@ test('files: one that changes behind the probe is an error on all hosts', async 
 });
 
 test('abort: on one host ends the load on all', async () => {
-  const path = put(hostAt(), '1 1:1\n'.repeat(100));
+  const path = put(getTestHost(), '1 1:1\n'.repeat(100));
   for (const rank of [0, 1]) {
     const worlds = fakeWorlds(2);
     const settled = await onAll(worlds, (world) => {
-      const host = { ...hostAt(world.rank), world };
+      const host = { ...getTestHost(world.rank), world };
       const signal = AbortSignal.abort();
       return loadSamples([path], world.rank === rank ? { signal } : {}, host);
     });
@@ -127,9 +136,9 @@ test('abort: on one host ends the load on all', async () => {
 
 test('memory: full on one host ends the load on all', async () => {
   const text = '1 1:1 2:2 3:3\n'.repeat(1000);
-  const { arena } = hostAt(1);
+  const { arena } = getTestHost(1);
   for (const content of [text, gzipMembers(text, 1)]) {
-    const path = put(hostAt(), content);
+    const path = put(getTestHost(), content);
     const mark = arena.mark();
     // Loaders have their scratch at the end.
     arena.allocate(arena.layout.bytes - mark - limits.scratchBytes - 1024);
@@ -142,11 +151,11 @@ test('memory: full on one host ends the load on all', async () => {
 
 test('together: the fault of the lowest rank is thrown by all, whatever the round', async () => {
   const settled = await onAll(fakeWorlds(3), (world) =>
-    together(world, 'rounds', async (talk) => {
-      await talk.exchange(world.rank);
+    collective(world, 'rounds', async (talk) => {
+      await talk.allGather(world.rank);
       if (world.rank > 0) throw new Error(`host ${world.rank} fell over`);
-      await talk.exchange('more');
-      return talk.exchange('never');
+      await talk.allGather('more');
+      return talk.allGather('never');
     }),
   );
   assert.equal(await reasons(settled), Array(3).fill('ERR_INTERNAL host 1 fell over'));
@@ -154,8 +163,8 @@ test('together: the fault of the lowest rank is thrown by all, whatever the roun
 
 test('together: a fault behind the last round is a fault of all', async () => {
   const settled = await onAll(fakeWorlds(2), (world) =>
-    together(world, 'end', async (talk) => {
-      const all = await talk.exchange(world.rank);
+    collective(world, 'end', async (talk) => {
+      const all = await talk.allGather(world.rank);
       if (world.rank === 1) throw new Error('too late');
       return all;
     }),

@@ -6,21 +6,21 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { partitionsFor, type World } from '../../src/base/world.ts';
+import { defaultPartitionCount, type World } from '../../src/base/world.ts';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
 import { createLoaderPool } from '../../src/data/loader-pool.ts';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import { copyOut, putIn } from '../../src/apps/api/fitted.ts';
+import { copyModelFromHost, copyModelToHost } from '../../src/apps/api/fitted.ts';
 import { mlr } from '../../src/models/linear/mlr/model.ts';
-import { planSteps } from '../../src/models/linear/solvers/sgd/steps.ts';
-import { momentsOf } from '../../src/models/core/parallel/moments.ts';
-import { openRows } from '../../src/models/core/parallel/rows.ts';
+import { planSteps } from '../../src/models/linear/solvers/sgd/step-sizes.ts';
+import { computeMoments } from '../../src/models/core/parallel/moments.ts';
+import { buildRowIndex } from '../../src/models/core/parallel/rows.ts';
 import type { Session } from '../../src/models/core/model.ts';
 import type { JobHost } from '../../src/engine/supervisor/host.ts';
-import { prngOf } from '../helpers/lab.ts';
+import { createTestPrng } from '../helpers/lab.ts';
 import { withHost } from '../helpers/hosts.ts';
-import { requestOf, sessionOf, trainOn } from '../helpers/models.ts';
+import { createTrainRequest, createTestSession, trainOn } from '../helpers/models.ts';
 import { reasons, values, closeShares } from '../helpers/shares.ts';
 import { all } from '../helpers/long.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
@@ -39,7 +39,7 @@ function put(text: string): string {
 }
 
 function sparseText(rows: number): string {
-  const prng = prngOf(rows);
+  const prng = createTestPrng(rows);
   const line = (row: number) => {
     const columns = Array.from({ length: 30 }, (_, j) => j + 1).filter(() => prng.below(4) === 0);
     const entries = [...columns, 31 + (row % 40)].map((j) => `${j}:${prng.uniform()}`);
@@ -49,7 +49,7 @@ function sparseText(rows: number): string {
 }
 
 function denseText(rows: number): string {
-  const prng = prngOf(rows);
+  const prng = createTestPrng(rows);
   const line = () => `${prng.uniform()},${prng.uniform()},${prng.below(2) ? 'yes' : 'no'}\n`;
   return Array.from({ length: rows }, line).join('');
 }
@@ -85,7 +85,7 @@ async function onHosts<T>(
   const settled = await onAll(worlds, (world) =>
     withHost(threads[world.rank] ?? 1, async (host) => {
       const data = await loadInto(host, world, path);
-      return body({ session: { ...sessionOf(host), world }, data, world });
+      return body({ session: { ...createTestSession(host), world }, data, world });
     }),
   );
   return values(settled);
@@ -99,13 +99,13 @@ for (const [kind, textOf] of [
     const options = { lambda: 1e-3, intercept: true, batchSize: 16, learningRate: undefined };
     for (const rows of all ? [2, 700, 1500] : [700]) {
       const path = put(textOf(rows));
-      const stepsOf = async ({ session, data }: Opened) => {
+      const readSteps = async ({ session, data }: Opened) => {
         const { learningRate, steps } = await planSteps(session, data, options);
         const { f32 } = session.host.arena;
         return [learningRate, ...f32.subarray(steps / 4, steps / 4 + 4 * (data.columns + 1))];
       };
-      const [alone = []] = await onHosts([1], path, stepsOf);
-      const shared = await onHosts([1, 2, 1], path, stepsOf);
+      const [alone = []] = await onHosts([1], path, readSteps);
+      const shared = await onHosts([1, 2, 1], path, readSteps);
       assert.ok(alone.every((value) => Number.isFinite(value)) && alone[0]! > 0);
       for (const own of shared) {
         assert.equal(own, shared[0], 'the same bits on every host');
@@ -122,17 +122,22 @@ for (const [kind, textOf] of [
     for (const test of (all ? [1, 2, 300] : [2]).map((rows) => put(textOf(rows)))) {
       const [fitted, alone] = await withHost(2, async (host) => {
         const world = fakeWorlds(1, { threads: [2] })[0]!;
-        const session = { ...sessionOf(host), world };
+        const session = { ...createTestSession(host), world };
         const data = await loadInto(host, world, path);
-        const request = requestOf('mlr', data, { solver: 'sgd' }, { audit: false, passes: 2 });
+        const request = createTrainRequest(
+          'mlr',
+          data,
+          { solver: 'sgd' },
+          { audit: false, passes: 2 },
+        );
         const { trained } = await mlr.train(session, request);
-        const copy = copyOut(host, trained);
+        const copy = copyModelFromHost(host, trained);
         const scored = await loadInto(host, world, test, data);
         return [copy, await mlr.evaluate(session, trained, scored)] as const;
       });
       const metrics = await onHosts([1, 2, 1], path, async ({ session, data, world }) => {
         const scored = await loadInto(session.host, world, test, data);
-        return mlr.evaluate(session, putIn(session.host, fitted), scored);
+        return mlr.evaluate(session, copyModelToHost(session.host, fitted), scored);
       });
       for (const own of metrics) {
         assert.is(own['accuracy'], alone['accuracy']);
@@ -150,7 +155,7 @@ test('the moments of columns are those of all rows', async () => {
     [1, x, x * x].forEach((term, m) => (wanted[Number(column) - 1]![m]! += term));
   }
   const found = await onHosts([1, 2, 1], put(text), async ({ session, data }) => {
-    const { count, sum, squares } = await momentsOf(session, data);
+    const { count, sum, squares } = await computeMoments(session, data);
     return wanted.map((_, j) => [count(j), sum(j), squares(j)]);
   });
   for (const own of found) {
@@ -166,15 +171,18 @@ test('the moments of columns are those of all rows', async () => {
 test('rows: a range that does not lie here is a bug', async () => {
   await onHosts([1, 1], put(denseText(40)), async ({ session, data, world }) => {
     const elsewhere = world.rank === 0 ? { first: 10, last: 21 } : { first: 19, last: 30 };
-    assert.throws(() => openRows(session.host, data, elsewhere), /lie on this host/);
-    assert.is(openRows(session.host, data, { first: data.first, last: data.first + 20 }).count, 20);
+    assert.throws(() => buildRowIndex(session.host, data, elsewhere), /lie on this host/);
+    assert.is(
+      buildRowIndex(session.host, data, { first: data.first, last: data.first + 20 }).count,
+      20,
+    );
     return Promise.resolve();
   });
 });
 
 test('partitions: one for every worker of all hosts, 16 at least', () => {
-  assert.is(partitionsFor({ threads: [1, 2] }), 16);
-  assert.is(partitionsFor({ threads: [16, 8] }), 24);
+  assert.is(defaultPartitionCount({ threads: [1, 2] }), 16);
+  assert.is(defaultPartitionCount({ threads: [16, 8] }), 24);
 });
 
 test('labels that are more numbers than there may be classes are predicted by all hosts', async () => {

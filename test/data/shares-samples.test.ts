@@ -1,4 +1,4 @@
-// Samples on several hosts: each holds the rows of its partitions, all know the same facts, and
+// Samples on several hosts: each holds the rows of its partitions, all know the same statistics, and
 // together they hold what one host alone does.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -6,8 +6,15 @@ import { gzipSync } from 'node:zlib';
 import { createPrng } from '../../src/base/prng.ts';
 import { idxFile } from '../helpers/data-oracle.ts';
 import { ARRAY, MTX } from '../helpers/data-violations.ts';
-import { gzipMembers, put, samplesOf, withChunks } from '../helpers/loading.ts';
-import { assertShares, casts, closeShares, hostAt, loadShares, values } from '../helpers/shares.ts';
+import { gzipMembers, put, loadPlainSamples, withChunks } from '../helpers/loading.ts';
+import {
+  assertShares,
+  clusterShapes,
+  closeShares,
+  getTestHost,
+  loadShares,
+  values,
+} from '../helpers/shares.ts';
 import { some } from '../helpers/long.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
@@ -23,13 +30,13 @@ async function everyCast(
   chunkSizes: readonly number[] = CHUNKS,
 ): Promise<void> {
   const forms = {
-    plain: files.map((file) => put(hostAt(), file)),
-    gzip: files.map((file) => put(hostAt(), gzipMembers(file, 2))),
+    plain: files.map((file) => put(getTestHost(), file)),
+    gzip: files.map((file) => put(getTestHost(), gzipMembers(file, 2))),
   };
   for (const [form, paths] of Object.entries(forms)) {
     for (const chunkBytes of chunkSizes) {
-      const whole = await samplesOf(withChunks(hostAt(), chunkBytes), paths, options);
-      for (const cast of casts) {
+      const whole = await loadPlainSamples(withChunks(getTestHost(), chunkBytes), paths, options);
+      for (const cast of clusterShapes) {
         const shares = values(await loadShares(cast, () => paths, options, { chunkBytes }));
         const what = `${form}, chunks of ${chunkBytes}, hosts of ${cast.join(' ')} threads`;
         assertShares(shares, whole, cast, what);
@@ -59,15 +66,15 @@ test('tables of numbers: hosts that hold all rows know what one host does', asyn
     (_, i) => `${(i * 7) % 11},${i % 5}.5,${100 + ((i * 37) % 50)}`,
   );
   const sum = rows.reduce((all, row) => all + Number(row.split(',')[2]), 0);
-  const path = put(hostAt(), `${['a,b,price', ...rows, `1,1,${sum}`].join('\n')}\n`);
+  const path = put(getTestHost(), `${['a,b,price', ...rows, `1,1,${sum}`].join('\n')}\n`);
   const options = { labels: 'number', whole: true } as const;
-  const alone = await samplesOf(hostAt(), [path], options);
+  const alone = await loadPlainSamples(getTestHost(), [path], options);
   assert.is(alone.rows, rows.length);
   for (const share of values(await loadShares([1, 1], () => [path], options))) {
     assert.equal(share, alone);
   }
   const classes = { whole: true } as const;
-  const known = await samplesOf(hostAt(), [path], classes);
+  const known = await loadPlainSamples(getTestHost(), [path], classes);
   for (const share of values(await loadShares([1, 1], () => [path], classes))) {
     assert.equal(share.schema, known.schema);
   }
@@ -87,8 +94,8 @@ test('tables of texts: hosts know the words of all, and count each text once', a
   const text = `note,y\n${rows.join('\n')}\n`;
   const options = { table: { text: ['note'], tfIdf: true } };
   await everyCast([text], options, [100, 1 << 20]);
-  const path = put(hostAt(), text);
-  const alone = await samplesOf(hostAt(), [path], options);
+  const path = put(getTestHost(), text);
+  const alone = await loadPlainSamples(getTestHost(), [path], options);
   for (const share of values(await loadShares([1, 1], () => [path], { ...options, whole: true }))) {
     assert.equal(share.schema, alone.schema);
   }
@@ -113,9 +120,9 @@ test('libsvm: hosts hold their rows of several files', async () => {
 
 test('libsvm: plain and compressed files in one load', async () => {
   const texts = [libsvmText(1, 40, 1), libsvmText(2, 25, 1), libsvmText(3, 30, 1)];
-  const paths = texts.map((text, i) => put(hostAt(), i === 1 ? gzipSync(text) : text));
-  const whole = await samplesOf(withChunks(hostAt(), 50), paths);
-  for (const cast of casts) {
+  const paths = texts.map((text, i) => put(getTestHost(), i === 1 ? gzipSync(text) : text));
+  const whole = await loadPlainSamples(withChunks(getTestHost(), 50), paths);
+  for (const cast of clusterShapes) {
     const shares = values(await loadShares(cast, () => paths, {}, { chunkBytes: 50 }));
     assertShares(shares, whole, cast, `hosts of ${cast.join(' ')} threads`);
   }
@@ -138,7 +145,7 @@ test('libsvm: a class, a column and base 0 that one host alone sees', async () =
 });
 
 test('libsvm: test data in the terms of the training data', async () => {
-  const train = await samplesOf(hostAt(), [put(hostAt(), '+1 1:1 3:1\n-1 2:1\n')]);
+  const train = await loadPlainSamples(getTestHost(), [put(getTestHost(), '+1 1:1 3:1\n-1 2:1\n')]);
   await everyCast(['-1 1:5 2:6 4:7\n1 3:1\n3 4:4\n'.repeat(9)], { like: train }, [20]);
 });
 
@@ -164,7 +171,7 @@ test('csv: a value that is no byte makes all hosts f32, wherever it stands', asy
 });
 
 test('csv: test data without labels', async () => {
-  const train = await samplesOf(hostAt(), [put(hostAt(), '0.5,2,x\n3,4,y\n')]);
+  const train = await loadPlainSamples(getTestHost(), [put(getTestHost(), '0.5,2,x\n3,4,y\n')]);
   await everyCast(['1,2\n3,4\n'.repeat(30)], { like: train }, [30]);
 });
 
@@ -206,7 +213,7 @@ test('idx: hosts hold their rows', async () => {
 });
 
 test('partitions: the number that is asked for decides who has which rows', async () => {
-  const path = put(hostAt(), '1 1:1\n'.repeat(10));
+  const path = put(getTestHost(), '1 1:1\n'.repeat(10));
   const shares = values(await loadShares([1, 1], () => [path], { partitions: 3 }));
   assert.equal(
     shares.map(({ first, data }) => [first, data.length]),

@@ -5,28 +5,28 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { comparable, corpusOf, spilledCorpusOf } from '../helpers/corpus.ts';
+import { comparable, loadPlainCorpus, loadSpilledCorpus } from '../helpers/corpus.ts';
 import { gzipMembers, put, withChunks } from '../helpers/loading.ts';
-import { casts, closeShares, hostAt, reasons, values } from '../helpers/shares.ts';
+import { clusterShapes, closeShares, getTestHost, reasons, values } from '../helpers/shares.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
 import { some } from '../helpers/long.ts';
 import type { CorpusOptions } from '../../src/data/corpus/options.ts';
 
 test.after(closeShares);
 
-type Load = typeof corpusOf;
+type Load = typeof loadPlainCorpus;
 
 async function everyCast(path: string, options: CorpusOptions = {}) {
   for (const chunkBytes of some([7, 100, 1 << 20], 2)) {
-    for (const cast of casts) {
+    for (const cast of clusterShapes) {
       const load = async (of: Load) => {
         const hosts = await onAll(fakeWorlds(cast.length, { threads: cast }), (world) =>
-          of({ ...withChunks(hostAt(world.rank), chunkBytes), world }, [path], options),
+          of({ ...withChunks(getTestHost(world.rank), chunkBytes), world }, [path], options),
         );
         return values(hosts).map(comparable);
       };
-      const wanted = await load(corpusOf);
-      assert.equal(await load(spilledCorpusOf), wanted, `${cast.join()} chunks of ${chunkBytes}`);
+      const wanted = await load(loadPlainCorpus);
+      assert.equal(await load(loadSpilledCorpus), wanted, `${cast.join()} chunks of ${chunkBytes}`);
       assert.ok(wanted.every(({ data }) => data.length > 0));
     }
   }
@@ -55,23 +55,23 @@ const forms: readonly (readonly [name: string, text: string, options?: CorpusOpt
 
 for (const [name, text, options] of forms) {
   test(`spill: shares of ${name}`, async () => {
-    await everyCast(put(hostAt(), text), options);
-    await everyCast(put(hostAt(), gzipMembers(text, 2)), options);
+    await everyCast(put(getTestHost(), text), options);
+    await everyCast(put(getTestHost(), gzipMembers(text, 2)), options);
   });
 }
 
 test('spill: shares of files that are documents', async () => {
-  const folder = join(hostAt().folder, 'documents');
+  const folder = join(getTestHost().folder, 'documents');
   mkdirSync(folder);
-  for (let d = 0; d < 40; d++) put(hostAt(), `w${d % 5} w${d % 3}`, `documents/${d}.txt`);
+  for (let d = 0; d < 40; d++) put(getTestHost(), `w${d % 5} w${d % 3}`, `documents/${d}.txt`);
   await everyCast(folder);
 });
 
 test('spill: entries out of order are refused on all hosts', async () => {
-  const path = put(hostAt(), '9\n4\n3\n1 1 1\n8 1 1\n7 1 1\n', 'bad');
+  const path = put(getTestHost(), '9\n4\n3\n1 1 1\n8 1 1\n7 1 1\n', 'bad');
   for (const chunkBytes of [7, 1 << 20]) {
     const all = await onAll(fakeWorlds(2), (world) =>
-      spilledCorpusOf({ ...withChunks(hostAt(world.rank), chunkBytes), world }, [path]),
+      loadSpilledCorpus({ ...withChunks(getTestHost(world.rank), chunkBytes), world }, [path]),
     );
     for (const reason of await reasons(all))
       assert.match(reason, /^ERR_DATA .*bad:6:1: document numbers must ascend /);

@@ -2,7 +2,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { failureOf, put, ratingsOf, startHost, type TestHost } from '../helpers/loading.ts';
+import {
+  captureLoadError,
+  put,
+  loadPlainRatings,
+  startHost,
+  type TestHost,
+} from '../helpers/loading.ts';
 import type { RatingsOptions } from '../../src/data/load/rating-options.ts';
 
 let host: TestHost;
@@ -13,7 +19,7 @@ const events = { values: 'optional', repeated: 'sum' } as const;
 
 /** Ratings as `user item value`, sorted. */
 async function read(text: string, options: RatingsOptions = {}) {
-  const found = await ratingsOf(host, [put(host, text)], options);
+  const found = await loadPlainRatings(host, [put(host, text)], options);
   const { data, userNames, itemNames, userBase, itemBase } = found;
   const lines = data.map(([u, i, value]) => {
     return `${userNames[u] ?? u + userBase} ${itemNames[i] ?? i + itemBase} ${value}`;
@@ -43,7 +49,11 @@ test('ratings as people write them are numbers', async () => {
     scores.map((score) => score - 3),
   );
   const mixed = write((score) => (score > 3 ? `${2 * score}/10` : `${score}/5`));
-  assert.match((await failureOf(host, () => read(mixed))).message, /decimal number/, 'two scales');
+  assert.match(
+    (await captureLoadError(host, () => read(mixed))).message,
+    /decimal number/,
+    'two scales',
+  );
 });
 
 test('ratings with halves in full-width digits are numbers', async () => {
@@ -83,14 +93,14 @@ function baskets(seed: number, count = 40): string[][] {
   });
 }
 
-const pairsOf = (all: readonly (readonly string[])[], idOf: (i: number) => string | number) =>
+const listPairs = (all: readonly (readonly string[])[], idOf: (i: number) => string | number) =>
   all.flatMap((items, i) => items.map((item) => `${idOf(i)} ${item} 1`)).toSorted();
 
 test('baskets: a line or a cell has the items of a purchase, whatever stands beside them', async () => {
   for (const seed of [1, 2, 3]) {
     const all = baskets(seed);
-    const numbered = pairsOf(all, (i) => i + 1);
-    const named = pairsOf(all, (i) => `c${i}`);
+    const numbered = listPairs(all, (i) => i + 1);
+    const named = listPairs(all, (i) => `c${i}`);
     const wide = all.map((items) => [...items, '', '', ''].slice(0, 5));
     const lists = all.map((items) => JSON.stringify(items).replaceAll('"', "'"));
     const files: readonly (readonly [string, string, readonly string[]])[] = [
@@ -210,14 +220,14 @@ test('opinions in words are ratings of 1, 0 and -1', async () => {
       assert.equal(lines, ['ann Dune -1', 'ann Emma 1', 'bob Emma -1', 'eve Kim 1'], text);
     }
   }
-  const { code, message } = await failureOf(host, () =>
+  const { code, message } = await captureLoadError(host, () =>
     read('user,item,rating\na,b,fine\nc,b,so\n'),
   );
   assert.is(code, 'ERR_DATA');
   assert.match(message, /decimal number; .*found "fine"/);
 });
 
-test('codes for "not rated" leave lines out, and a doubt names them', async () => {
+test('codes for "not rated" leave lines out, and a warning names them', async () => {
   const ratings = [8, 0, 7, 10, 0, 9, 0, 5, 6, 0];
   const text = `user,book,rating\n${ratings.map((r, k) => `u${k % 3},b${k},${r}`).join('\n')}\n`;
   const all = await read(text);
@@ -237,11 +247,11 @@ const opinions = ['ann', 'bob', 'cem', 'dee', 'eve', 'fay'].flatMap((user, u) =>
 type Opinion = (typeof opinions)[number];
 const write = (names: string, lineOf: (opinion: Opinion) => string) =>
   `${names === '' ? '' : `${names}\n`}${opinions.map(lineOf).join('\n')}\n`;
-const wantedBy = (valueOf: (score: number) => number) =>
+const expectedBy = (valueOf: (score: number) => number) =>
   opinions.map(({ user, item, score }) => `${user} ${item} ${valueOf(score)}`).toSorted();
-const wanted = wantedBy(Number);
+const expected = expectedBy(Number);
 const users = [...new Set(opinions.map(({ user }) => user))];
-const scoreOf = (user: string, item: string) =>
+const findScore = (user: string, item: string) =>
   opinions.find((one) => one.user === user && one.item === item)?.score ?? '';
 
 for (const names of [
@@ -254,7 +264,7 @@ for (const names of [
 ]) {
   test(`columns are found by their names: ${names}`, async () => {
     const text = write(names, ({ user, item, score }) => [score, item, user].join());
-    assert.equal((await read(text)).lines, wanted);
+    assert.equal((await read(text)).lines, expected);
   });
 }
 
@@ -265,57 +275,57 @@ test('ratings with their scale in words, grades, and hearts', async () => {
         [user, item, form(score)].join(between),
       ),
     );
-  assert.equal((await by((score) => `${score}.0 out of 5 stars`)).lines, wanted);
-  assert.equal((await by((score) => `${score},0 von 5 Sternen`, ';')).lines, wanted);
+  assert.equal((await by((score) => `${score}.0 out of 5 stars`)).lines, expected);
+  assert.equal((await by((score) => `${score},0 von 5 Sternen`, ';')).lines, expected);
   assert.equal(
     (await by((score) => 'FDCBA'[score - 1]!)).lines,
-    wantedBy((score) => score - 1),
+    expectedBy((score) => score - 1),
   );
   const hearts = await by((score) => (score > 2 ? '❤️' : '💔'));
   assert.equal(
     hearts.lines,
-    wantedBy((score) => (score > 2 ? 1 : -1)),
+    expectedBy((score) => (score > 2 ? 1 : -1)),
   );
 });
 
 test('without names of columns, texts may stand before the rating', async () => {
   const plays = write('', ({ user, item, score }) => [user, item, 'play', score].join('\t'));
-  assert.equal((await read(plays, events)).lines, wanted);
+  assert.equal((await read(plays, events)).lines, expected);
 });
 
 test('an order says its customer on its first line only', async () => {
   const lines = users.map((user) =>
     goods
-      .filter((item) => scoreOf(user, item) !== '')
-      .map((item, i) => `${i === 0 ? user : ''},${item},${scoreOf(user, item)}`),
+      .filter((item) => findScore(user, item) !== '')
+      .map((item, i) => `${i === 0 ? user : ''},${item},${findScore(user, item)}`),
   );
   const text = `customer,article,quantity\n${lines.flat().join('\n')}\n`;
-  assert.equal((await read(text, events)).lines, wanted);
+  assert.equal((await read(text, events)).lines, expected);
 });
 
 test('tables with a column for each item: times before the names, and totals', async () => {
-  const cellsOf = (user: string) => goods.map((item) => scoreOf(user, item));
+  const listCells = (user: string) => goods.map((item) => findScore(user, item));
   const answers = users.map(
-    (user, i) => `2024/03/0${1 + i} 9:15:00 AM GMT+1,${user},${cellsOf(user).join()}\n`,
+    (user, i) => `2024/03/0${1 + i} 9:15:00 AM GMT+1,${user},${listCells(user).join()}\n`,
   );
   assert.equal(
     (await read(`Timestamp,Your name,${goods.join()}\n${answers.join('')}`)).lines,
-    wanted,
+    expected,
   );
-  const rows = users.map((user) => `${user},${cellsOf(user).join()},20\n`);
+  const rows = users.map((user) => `${user},${listCells(user).join()},20\n`);
   const total = `Grand Total,${goods.map(() => 15).join()},120\n`;
   const pivot = `Row Labels,${goods.join()},Grand Total\n${rows.join('')}${total}`;
-  assert.equal((await read(pivot, events)).lines, wanted);
+  assert.equal((await read(pivot, events)).lines, expected);
 });
 
 test('records of JSON may have a list of items, whose names have blanks', async () => {
   const orders = users.map((customer) => {
     const items = goods
-      .filter((item) => scoreOf(customer, item) !== '')
+      .filter((item) => findScore(customer, item) !== '')
       .map((item) => `old ${item}`);
     return JSON.stringify({ customer, items });
   });
-  const old = wantedBy(() => 1).map((line) => line.replace(' ', ' old '));
+  const old = expectedBy(() => 1).map((line) => line.replace(' ', ' old '));
   assert.equal((await read(`${orders.join('\n')}\n`, events)).lines, old);
 });
 

@@ -3,20 +3,20 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../src/base/limits.ts';
 import type { Range } from '../../src/base/ranges.ts';
-import { denseBlock, plainSamples, type Samples } from '../../src/engine/dataset/dataset.ts';
+import { denseBlock, sampleDefaults, type Samples } from '../../src/engine/dataset/dataset.ts';
 import { readExactLabels } from '../../src/data/exact-labels.ts';
 import { sampleRows } from '../../src/engine/dataset/rows/samples.ts';
 import { createRowPermutation } from '../../src/data/shuffle/permutation.ts';
 import { withShuffledRows } from '../../src/data/shuffle/samples.ts';
 import { openArena, type Arena } from '../../src/engine/memory/arena.ts';
 import { planLayout } from '../../src/engine/memory/layout.ts';
-import { memoryOf } from '../helpers/fuzz-hosts.ts';
+import { getHostMemory } from '../helpers/fuzz-hosts.ts';
 import { fakeWorlds } from '../helpers/worlds.ts';
 
 const seed = 5;
 
 function createArena(rank: number): Arena {
-  const memory = memoryOf(rank);
+  const memory = getHostMemory(rank);
   return openArena(memory, planLayout(1, memory.buffer.byteLength), true);
 }
 
@@ -53,7 +53,7 @@ function placeSamples(arena: Arena, shape: Pick<Samples, 'rows' | 'storage'>, ra
   });
   const target = { name: 't', at: 0, labels: 'class', classes: [] } as const;
   return {
-    ...plainSamples,
+    ...sampleDefaults,
     ...shape,
     labels: 'number',
     first: range.first,

@@ -7,10 +7,10 @@ import { loadCorpus } from '../../src/data/load-corpus.ts';
 import type { LoaderPool } from '../../src/data/loader-pool.ts';
 import { closeSpill } from '../../src/engine/dataset/spill/file.ts';
 import type { LoaderTask } from '../../src/data/tasks.ts';
-import { readBoth, type Reading } from '../../src/jobs/input.ts';
+import { readTrainAndTest, type ReadContext } from '../../src/jobs/input.ts';
 import type { JobHost } from '../../src/engine/supervisor/host.ts';
-import { corpusOf, spilledCorpusOf } from '../helpers/corpus.ts';
-import { failureOf, put, startHost, withChunks, type TestHost } from '../helpers/loading.ts';
+import { loadPlainCorpus, loadSpilledCorpus } from '../helpers/corpus.ts';
+import { captureLoadError, put, startHost, withChunks, type TestHost } from '../helpers/loading.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
 import { longTest } from '../helpers/long.ts';
 
@@ -25,7 +25,7 @@ function tapped(at: TestHost, tap: (task: LoaderTask) => LoaderTask): TestHost {
   return { ...at, pool: { ...pool, run } };
 }
 
-const spillIn = (directory: string) => ({ spill: { directory } });
+const spillOptions = (directory: string) => ({ spill: { directory } });
 const freshFolder = () => mkdtempSync(join(host.folder, 'spill-'));
 
 /** Documents of 50 different words out of 500, as lines and as entries. */
@@ -54,12 +54,14 @@ longTest('spill: corpora several times larger than the arena', async () => {
       const known = format === 'text' ? { vocabulary: put(small, 'w1\nw2\nw3\n') } : {};
       const mark = arena.mark();
       if (format !== 'text') {
-        const { code } = await failureOf(small, () => corpusOf(small, [path], options));
+        const { code } = await captureLoadError(small, () =>
+          loadPlainCorpus(small, [path], options),
+        );
         assert.is(code, 'ERR_LIMIT', 'it is too large for memory');
         arena.release(mark);
       }
       const directory = mkdtempSync(join(small.folder, 'spill-'));
-      const all = { ...options, ...known, ...spillIn(directory) };
+      const all = { ...options, ...known, ...spillOptions(directory) };
       const corpus = await loadCorpus([path], all, small);
       assert.is(corpus.documents, documents);
       assert.is(corpus.nonzeros, documents * (format === 'text' ? 3 : 50));
@@ -76,16 +78,16 @@ longTest('spill: corpora several times larger than the arena', async () => {
 test('spill: more tokens than an i32 counts', async () => {
   const text = '0:16777216 1:16777216\n'.repeat(70);
   const path = put(host, text);
-  const { code, message } = await failureOf(host, () => corpusOf(host, [path]));
+  const { code, message } = await captureLoadError(host, () => loadPlainCorpus(host, [path]));
   assert.is(code, 'ERR_LIMIT', message);
-  const got = await spilledCorpusOf(host, [path]);
+  const got = await loadSpilledCorpus(host, [path]);
   assert.is(got.tokens, 140 * 16777216);
 });
 
 test('spill: the file is private, and has no name', async () => {
   const directory = join(freshFolder(), 'not', 'there', 'yet');
   const path = put(host, '0:1\n');
-  const loads = [1, 2].map(() => loadCorpus([path], spillIn(directory), host));
+  const loads = [1, 2].map(() => loadCorpus([path], spillOptions(directory), host));
   const [one, other] = (await Promise.all(loads)).map(({ spill }) => spill!);
   assert.is.not(one!.path, other!.path);
   assert.equal(readdirSync(directory), []);
@@ -93,7 +95,9 @@ test('spill: the file is private, and has no name', async () => {
     assert.is(fstatSync(file.descriptor!).mode & 0o777, 0o600);
     await closeSpill(file);
   }
-  const { code, message } = await failureOf(host, () => loadCorpus([path], spillIn(path), host));
+  const { code, message } = await captureLoadError(host, () =>
+    loadCorpus([path], spillOptions(path), host),
+  );
   assert.is(code, 'ERR_CONFIG');
   assert.match(message, /^--spill .* cannot be written: .*a file, not a folder\n/);
 });
@@ -104,7 +108,9 @@ test('spill: nothing is left of a load that is refused or aborted, at whatever t
   const gone = () => assert.equal(readdirSync(directory), []);
   const bad = put(host, '0:1\n'.repeat(50) + '0:x\n');
   const at = withChunks(host, 7);
-  const refused = await failureOf(host, () => loadCorpus([bad], spillIn(directory), at));
+  const refused = await captureLoadError(host, () =>
+    loadCorpus([bad], spillOptions(directory), at),
+  );
   assert.is(refused.code, 'ERR_DATA');
   gone();
   for (const kind of ['probe', 'parse', 'steps'] as const) {
@@ -114,8 +120,8 @@ test('spill: nothing is left of a load that is refused or aborted, at whatever t
       if (task.kind === kind && seen++ === 0) stop.abort();
       return task;
     });
-    const options = { ...spillIn(directory), signal: stop.signal };
-    const { code } = await failureOf(host, () => loadCorpus([good], options, tap));
+    const options = { ...spillOptions(directory), signal: stop.signal };
+    const { code } = await captureLoadError(host, () => loadCorpus([good], options, tap));
     assert.equal([kind, code, seen > 0], [kind, 'ERR_ABORTED', true]);
     gone();
   }
@@ -124,7 +130,7 @@ test('spill: nothing is left of a load that is refused or aborted, at whatever t
 test('spill: a job reads what it trains on into a file, not what it is tested on', async () => {
   const path = put(host, '0:1 2:1\n0:3\n');
   const said: string[] = [];
-  const reading: Reading = {
+  const reading: ReadContext = {
     host: host as unknown as JobHost,
     pool: host.pool,
     spill: { directory: freshFolder() },
@@ -134,7 +140,7 @@ test('spill: a job reads what it trains on into a file, not what it is tested on
     },
     input: { format: undefined, label: 'last', delimiter: undefined, header: undefined },
   };
-  const { data, test } = await readBoth('corpus', { reading, data: [path], test: [path] });
+  const { data, test } = await readTrainAndTest('corpus', { reading, data: [path], test: [path] });
   assert.ok(data.kind === 'corpus' && test?.kind === 'corpus');
   assert.equal([data.spill?.bytes, data.blocks.length], [24, 1]);
   assert.equal([test.spill, test.blocks.length], [undefined, 1]);
@@ -144,7 +150,7 @@ test('spill: a job reads what it trains on into a file, not what it is tested on
 
 const full = '/dev/full'; // a file of a disk without room
 
-test('spill: a full disk is told with the path and a remedy, on all hosts', async () => {
+test('spill: a full disk is reported with the path and a remedy, on all hosts', async () => {
   if (!existsSync(full)) return;
   const directory = freshFolder();
   const path = put(host, '0:1 2:1\n0:3\n'.repeat(50));
@@ -153,15 +159,17 @@ test('spill: a full disk is told with the path and a remedy, on all hosts', asyn
       ? { ...task, spill: { path: full, end: task.spill.end } }
       : task,
   );
-  const { code, message } = await failureOf(host, () =>
-    loadCorpus([path], spillIn(directory), noRoom),
+  const { code, message } = await captureLoadError(host, () =>
+    loadCorpus([path], spillOptions(directory), noRoom),
   );
   assert.is(code, 'ERR_LIMIT');
   assert.match(message, /^\/dev\/full: data cannot be written: the disk is full\nmake room/);
   assert.equal(readdirSync(directory), []);
   const all = await onAll(fakeWorlds(2), (world) => {
     const at = world.rank === 1 ? noRoom : withChunks(host, 7);
-    return failureOf(host, () => loadCorpus([path], spillIn(directory), { ...at, world }));
+    return captureLoadError(host, () =>
+      loadCorpus([path], spillOptions(directory), { ...at, world }),
+    );
   });
   for (const one of all) {
     assert.ok(one.status === 'fulfilled' && one.value.code === 'ERR_LIMIT', JSON.stringify(one));

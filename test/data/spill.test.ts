@@ -6,8 +6,19 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../src/base/limits.ts';
 import { createPrng } from '../../src/base/prng.ts';
-import { comparable, corpusOf, spilledCorpusOf, type PlainCorpus } from '../helpers/corpus.ts';
-import { failureOf, gzipMembers, put, withChunks, type TestHost } from '../helpers/loading.ts';
+import {
+  comparable,
+  loadPlainCorpus,
+  loadSpilledCorpus,
+  type PlainCorpus,
+} from '../helpers/corpus.ts';
+import {
+  captureLoadError,
+  gzipMembers,
+  put,
+  withChunks,
+  type TestHost,
+} from '../helpers/loading.ts';
 import { closeHosts, everyWay, host } from '../helpers/ways.ts';
 import { longTest, some } from '../helpers/long.ts';
 import type { CorpusOptions } from '../../src/data/corpus/options.ts';
@@ -16,10 +27,10 @@ test.after(closeHosts);
 
 /** Holds that documents in a file are those in memory, in every way of reading. */
 async function sameEveryWay(text: string, options: CorpusOptions = {}) {
-  const wanted = await corpusOf(host(), [put(host(), text)], options);
+  const wanted = await loadPlainCorpus(host(), [put(host(), text)], options);
   let got: PlainCorpus | undefined;
   await everyWay(text, async (at: TestHost, path: string) => {
-    return (got = await spilledCorpusOf(at, [path], options));
+    return (got = await loadSpilledCorpus(at, [path], options));
   });
   assert.ok(got);
   assert.equal(comparable(got), comparable(wanted));
@@ -48,7 +59,7 @@ for (const [name, text] of counts) {
 }
 
 /** Documents as entries, `gaps` empty ones between them; the words of some in any order. */
-function entriesOf(text: string, gaps: (d: number) => number) {
+function toEntries(text: string, gaps: (d: number) => number) {
   let document = 0;
   const entries = text.split('\n').flatMap((line, d) => {
     document += 1 + gaps(d);
@@ -61,7 +72,7 @@ function entriesOf(text: string, gaps: (d: number) => number) {
 }
 
 const bow = (text: string, gaps: (d: number) => number = () => 0) => {
-  const { documents, entries } = entriesOf(text, gaps);
+  const { documents, entries } = toEntries(text, gaps);
   return `${documents}\n40\n${entries.length}\n${entries.join('')}`;
 };
 
@@ -77,7 +88,7 @@ longTest('spill: entries: documents over several chunks, and empty ones anywhere
 longTest('spill: entries: many empty documents', async () => {
   const many = 300_000;
   const text = `${2 * many}\n3\n3\n1 1 1\n${many} 2 5\n${many} 3 1\n`;
-  const got = await spilledCorpusOf(host(), [put(host(), text)]);
+  const got = await loadSpilledCorpus(host(), [put(host(), text)]);
   assert.equal([got.documents, got.empty], [2 * many, 2 * many - 2]);
   assert.ok(got.blockRows.every((documents) => documents <= 1 << 17));
   assert.equal(
@@ -87,7 +98,7 @@ longTest('spill: entries: many empty documents', async () => {
       [1, 5, 2, 1],
     ],
   );
-  const small = await spilledCorpusOf(withChunks(host(), 7), [put(host(), text)]);
+  const small = await loadSpilledCorpus(withChunks(host(), 7), [put(host(), text)]);
   assert.equal(comparable(small), comparable(got));
 });
 
@@ -96,8 +107,8 @@ test('spill: entries: out of order is refused where it stands, first violations 
     for (const chunkBytes of some([7, 12, 20, 1 << 20], 2)) {
       for (const content of [text, gzipMembers(text, 2)]) {
         const at = withChunks(host(), chunkBytes);
-        const load = () => spilledCorpusOf(at, [put(host(), content, 'bad')]);
-        const { code, message } = await failureOf(host(), load);
+        const load = () => loadSpilledCorpus(at, [put(host(), content, 'bad')]);
+        const { code, message } = await captureLoadError(host(), load);
         assert.is(code, 'ERR_DATA', message);
         assert.match(message, words);
       }
@@ -115,7 +126,7 @@ test('spill: entries: out of order is refused where it stands, first violations 
 test('spill: entries: a document with too many entries is refused', async () => {
   const most = limits.documentEntriesMax;
   const text = (n: number) => `2\n1\n${n + 1}\n${'1 1 1\n'.repeat(n)}2 1 1\n`;
-  const got = await spilledCorpusOf(host(), [put(host(), text(most))]);
+  const got = await loadSpilledCorpus(host(), [put(host(), text(most))]);
   assert.equal(
     got.data.map(({ bag }) => bag),
     [
@@ -123,8 +134,8 @@ test('spill: entries: a document with too many entries is refused', async () => 
       [0, 1],
     ],
   );
-  const load = () => spilledCorpusOf(host(), [put(host(), text(most + 1), 'long')]);
-  const { code, message } = await failureOf(host(), load);
+  const load = () => loadSpilledCorpus(host(), [put(host(), text(most + 1), 'long')]);
+  const { code, message } = await captureLoadError(host(), load);
   assert.is(code, 'ERR_LIMIT');
   assert.match(message, /^long: a document .* at most 2097152 entries; .* document 1 has 2097153$/);
 });
@@ -174,11 +185,11 @@ test('spill: each file is a document', async () => {
   const folder = join(host().folder, 'documents');
   mkdirSync(folder);
   for (let d = 0; d < 40; d++) put(host(), d === 7 ? '' : `w${d % 5} w${d % 3}`, `documents/${d}`);
-  const wanted = await corpusOf(host(), [folder]);
+  const wanted = await loadPlainCorpus(host(), [folder]);
   for (const chunkBytes of some([7, 64, 1 << 20], 2)) {
     for (const threads of [1, 4]) {
       const at = { ...host(threads), pool: { ...host(threads).pool, chunkBytes } };
-      const got = await spilledCorpusOf(at, [folder]);
+      const got = await loadSpilledCorpus(at, [folder]);
       assert.equal(comparable(got), comparable(wanted));
       assert.ok(got.warnings.includes('names of documents that are read into a file are left out'));
     }

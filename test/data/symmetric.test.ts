@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { put, ratingsOf, samplesOf, withChunks } from '../helpers/loading.ts';
+import { put, loadPlainRatings, loadPlainSamples, withChunks } from '../helpers/loading.ts';
 import { CHUNKS, closeHosts, host } from '../helpers/ways.ts';
 
 test.after(closeHosts);
@@ -11,7 +11,7 @@ const SIZE = 23;
 type Matrix = readonly (readonly number[])[];
 
 /** A symmetric matrix (sign 1), or one whose upper half is the negative of the lower. */
-function matrixOf(sign: 1 | -1): Matrix {
+function createMatrix(sign: 1 | -1): Matrix {
   const prng = createPrng(7);
   const lower = Array.from({ length: SIZE }, (_, r) =>
     Array.from({ length: r + 1 }, (_, c) => (c === r && sign < 0 ? 0 : prng.below(4))),
@@ -49,7 +49,7 @@ for (const [symmetry, sign] of [
   ['symmetric', 1],
   ['skew-symmetric', -1],
 ] as const) {
-  const matrix = matrixOf(sign);
+  const matrix = createMatrix(sign);
   for (const [layout, half, whole] of [
     [
       'coordinate',
@@ -61,13 +61,14 @@ for (const [symmetry, sign] of [
     test(`${layout} ${symmetry}: the same samples as the whole matrix`, async () => {
       for (const chunkBytes of CHUNKS) {
         const small = withChunks(host(), chunkBytes);
-        const load = (text: string) => samplesOf(small, [put(small, text), put(small, labels)]);
+        const load = (text: string) =>
+          loadPlainSamples(small, [put(small, text), put(small, labels)]);
         const [wanted, got] = [await load(whole), await load(half)];
         assert.equal(got.data, wanted.data);
         assert.equal([got.rows, got.columns, got.nonzeros], [SIZE, SIZE, wanted.nonzeros]);
         const like = { ...wanted, columns: 9 };
         const few = (text: string) =>
-          samplesOf(small, [put(small, text), put(small, labels)], { like });
+          loadPlainSamples(small, [put(small, text), put(small, labels)], { like });
         assert.equal((await few(half)).data, (await few(whole)).data);
       }
     });
@@ -75,10 +76,10 @@ for (const [symmetry, sign] of [
 }
 
 test('symmetric ratings and patterns: each entry off the diagonal counts twice', async () => {
-  const matrix = matrixOf(1);
+  const matrix = createMatrix(1);
   for (const field of ['real', 'pattern']) {
     const load = async (text: string) => {
-      const { data, ...facts } = await ratingsOf(host(), [put(host(), text)]);
+      const { data, ...facts } = await loadPlainRatings(host(), [put(host(), text)]);
       const { count, mean, users, items } = facts;
       return { count, users, items, mean: mean.toFixed(6), data: data.map(String).sort() };
     };
@@ -88,9 +89,9 @@ test('symmetric ratings and patterns: each entry off the diagonal counts twice',
 });
 
 test('unsigned-integer values are numbers as others', async () => {
-  const text = coordinate(matrixOf(1), 'unsigned-integer', 'general', false);
+  const text = coordinate(createMatrix(1), 'unsigned-integer', 'general', false);
   const paths = [put(host(), text), put(host(), labels)];
-  assert.is((await samplesOf(host(), paths)).rows, SIZE);
+  assert.is((await loadPlainSamples(host(), paths)).rows, SIZE);
 });
 
 test.run();

@@ -4,12 +4,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { inspectFile } from '../../src/data/inspect.ts';
 import {
-  failureOf,
+  captureLoadError,
   put,
-  samplesOf,
+  loadPlainSamples,
   startHost,
   withChunks,
-  type Plain,
+  type PlainLoad,
 } from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
@@ -17,11 +17,11 @@ const host = startHost(2);
 test.after(() => host.close());
 
 const read = (text: string, options: SamplesOptions = {}) =>
-  samplesOf(host, [put(host, text)], options);
-const valuesOf = (got: Plain) => got.data.map(({ values }) => values);
-const labelsOf = (got: Plain) => got.data.map(({ label }) => label);
+  loadPlainSamples(host, [put(host, text)], options);
+const listValues = (got: PlainLoad) => got.data.map(({ values }) => values);
+const listLabels = (got: PlainLoad) => got.data.map(({ label }) => label);
 /** Rows of sparse data with all their columns. */
-const wholeRows = (got: Plain) =>
+const wholeRows = (got: PlainLoad) =>
   got.data.map(({ values }) => {
     const row = new Array<number>(got.columns).fill(0);
     if (got.storage !== 'csr') return [...values];
@@ -53,7 +53,7 @@ test('columns become numbers, categories, truth values and dates; the rest is le
     [50, 1, 0, 0, 1, Math.fround(day + 4 / 3)],
     [36, 0, 0, 1, 0, day + 3],
   ]);
-  assert.equal(labelsOf(got), ['no', 'yes', 'no', 'yes']);
+  assert.equal(listLabels(got), ['no', 'yes', 'no', 'yes']);
   assert.match(
     got.notes?.[0] ?? '',
     /left out: id: few rows share a value \(.*\); notes: free text \(/,
@@ -62,15 +62,15 @@ test('columns become numbers, categories, truth values and dates; the rest is le
 
 test('where another column is named as a label is, the last one is predicted with a question', async () => {
   const lines = (header: string) => `${header}\n1,2,3\n4,5,6\n7,8,9\n`;
-  const asked = async (header: string, options: SamplesOptions = {}) => {
+  const loadWarnings = async (header: string, options: SamplesOptions = {}) => {
     const { warnings } = await read(lines(header), { labels: 'number', ...options });
     return warnings.map((text) => text.replace(/^.*?: /, ''));
   };
   const question = 'predicting the last column, "glu"; to predict "y" instead, add --label y';
-  assert.equal(await asked('y,age,glu'), [question]);
-  assert.equal(await asked('y,age,glu', { label: 'glu' }), []);
-  assert.equal(await asked('age,glu,y'), []);
-  assert.equal(await asked('y,age,target'), []);
+  assert.equal(await loadWarnings('y,age,glu'), [question]);
+  assert.equal(await loadWarnings('y,age,glu', { label: 'glu' }), []);
+  assert.equal(await loadWarnings('age,glu,y'), []);
+  assert.equal(await loadWarnings('y,age,target'), []);
 });
 
 test('a table is the same in every chunk size', async () => {
@@ -78,10 +78,10 @@ test('a table is the same in every chunk size', async () => {
     return `${i % 7 === 0 ? '' : i * 1.5},${['north', 'south', 'east', '"we""st"'][i % 4]},${i % 2}`;
   });
   const path = put(host, `x,side,y\n${rows.join('\n')}\n`);
-  const { blockRows: _, ...whole } = await samplesOf(host, [path]);
+  const { blockRows: _, ...whole } = await loadPlainSamples(host, [path]);
   assert.equal(whole.columnNames, ['x', 'side=east', 'side=north', 'side=south', 'side=we"st']);
   for (const bytes of [7, 64, 1000]) {
-    const { blockRows: __, ...got } = await samplesOf(withChunks(host, bytes), [path]);
+    const { blockRows: __, ...got } = await loadPlainSamples(withChunks(host, bytes), [path]);
     assert.equal(got, whole, `chunks of ${bytes}`);
   }
 });
@@ -119,8 +119,8 @@ for (const [name, text, options] of written) {
   test(`the same table with ${name}`, async () => {
     const want = await read(plain);
     const got = await read(text, options);
-    assert.equal(valuesOf(got), valuesOf(want));
-    assert.equal(labelsOf(got), labelsOf(want));
+    assert.equal(listValues(got), listValues(want));
+    assert.equal(listLabels(got), listLabels(want));
     assert.equal([got.storage, got.columnNames], [want.storage, want.columnNames]);
   });
 }
@@ -146,7 +146,7 @@ for (const [name, write] of [
     const text = (minus: (size: string) => string) =>
       `change,kind\n3,a\n${minus('4.5')},b\n${minus('1234')},a\n0.5,b\n`;
     const want = await read(text((size) => `-${size}`));
-    assert.equal(valuesOf(await read(text(write))), valuesOf(want));
+    assert.equal(listValues(await read(text(write))), listValues(want));
   });
 }
 
@@ -154,8 +154,8 @@ test('titles padded with delimiters, as spreadsheets write them, are left out', 
   const rows = ['tea;3,5;a', 'soup;2,5;b', 'wine;9,5;a', 'milk;1,5;b'];
   const plain = await read(`name;price;kind\n${rows.join('\n')}\n`);
   const padded = await read(`Sales of March;;\n;;\nname;price;kind\n;EUR;\n${rows.join('\n')}\n`);
-  assert.equal(valuesOf(padded), valuesOf(plain));
-  assert.equal(labelsOf(padded), labelsOf(plain));
+  assert.equal(listValues(padded), listValues(plain));
+  assert.equal(listLabels(padded), listLabels(plain));
   assert.match(padded.warnings.join('\n'), /2 lines are above the table.*\n.*line 4 has units/);
 });
 
@@ -189,7 +189,7 @@ test('categories that differ in capitals or a full stop are named', async () => 
   assert.not.match(other.warnings.join(), /count as two/);
 });
 
-test('a header of numbers is told, and --no-header reads it as a row', async () => {
+test('a header of numbers is reported, and --no-header reads it as a row', async () => {
   const text = '0,1,2,3\n5.4,3.6,1.5,0\n5.9,2.4,5.8,2\n5.4,2.7,3.6,0\n';
   const got = await read(text);
   assert.is(got.rows, 3);
@@ -197,26 +197,26 @@ test('a header of numbers is told, and --no-header reads it as a row', async () 
   assert.is((await read(text, { header: false })).rows, 4);
 });
 
-test('missing cells: they get a column of their own, or their rows are left out, or they are an error with its place', async () => {
+test('missing cells: they get a column of their own, or their rows are left out, or they are an error with its position', async () => {
   const text = 'a,b,y\n1,2,u\n,4,v\n3,6,u\n';
   const marked = await read(text, { table: { missing: 'category' } });
   assert.equal(marked.columnNames, ['a', 'a missing', 'b']);
-  assert.equal(valuesOf(marked)[1], [2, 1, 4]);
+  assert.equal(listValues(marked)[1], [2, 1, 4]);
   const dropped = await read(text, { table: { missing: 'drop' } });
-  assert.equal(valuesOf(dropped), [
+  assert.equal(listValues(dropped), [
     [1, 2],
     [3, 6],
   ]);
   assert.match(dropped.warnings.join(), /1 rows with missing cells are left out/);
-  const failure = await failureOf(host, () => read(text, { table: { missing: 'error' } }));
+  const failure = await captureLoadError(host, () => read(text, { table: { missing: 'error' } }));
   assert.match(failure.message, /:3:1: column "a": the value is missing/);
 });
 
-test('gaps of a column that has one number are marked, as they are all that it says', async () => {
+test('missing cells of a column that has one number are marked, as they are all that it says', async () => {
   const text = 'a,b,y\n1,2,u\n,4,v\n1,,u\n';
   const got = await read(text);
   assert.equal(got.columnNames, ['a', 'a missing', 'b']);
-  assert.equal(valuesOf(got)[1], [1, 1, 4]);
+  assert.equal(listValues(got)[1], [1, 1, 4]);
   assert.equal((await read(text, { table: { missing: 'mean' } })).columnNames, ['a', 'b']);
 });
 
@@ -228,7 +228,7 @@ test('columns are chosen by name or number', async () => {
   assert.equal(categories.columnNames, ['a', 'b=1', 'b=2']);
   const asked = await read('id,b,y\n1,2,u\n5,1,v\n', { table: { numeric: ['id'] } });
   assert.equal(asked.columnNames, ['id', 'b']);
-  const failure = await failureOf(host, () => read(text, { table: { drop: ['d'] } }));
+  const failure = await captureLoadError(host, () => read(text, { table: { drop: ['d'] } }));
   assert.match(failure.message, /--drop must name columns of the data.*got "d"\nit has a, b, c, y/);
 });
 
@@ -241,14 +241,14 @@ test('a cell that is no number counts as missing, with its place', async () => {
 
 test('labels: rows without one are left out of training', async () => {
   const got = await read('a,b,y\n1,2,u\n2,3,\n3,4,v\n');
-  assert.equal(labelsOf(got), ['u', 'v']);
+  assert.equal(listLabels(got), ['u', 'v']);
   assert.match(got.warnings.join(), /1 row has no label and is left out/);
   for (const text of [
     'a,b,y\n1,2,u\n2,3,NA\n3,4,"NaN"\n3,4,v\n',
     'a,b,y\n1,r,u\n2,s,NA\n3,r,?\n3,s,v\n',
   ]) {
     const some = await read(text);
-    assert.equal(labelsOf(some), ['u', 'v']);
+    assert.equal(listLabels(some), ['u', 'v']);
     assert.match(some.warnings.join(), /2 rows have no label/);
     const all = await read(text, { table: { categorical: ['y'] } });
     assert.is(all.rows, 4, 'asked for');
@@ -261,7 +261,7 @@ test('labels: rows without one are left out of training', async () => {
       [4, 2],
     );
   }
-  assert.equal(labelsOf(await read('a,y\n1,+\n2,-\n3,+\n')), ['+', '-', '+']);
+  assert.equal(listLabels(await read('a,y\n1,+\n2,-\n3,+\n')), ['+', '-', '+']);
 });
 
 test('a later file is matched by name, in any order, with more columns and without the label', async () => {
@@ -280,7 +280,9 @@ test('a later file is matched by name, in any order, with more columns and witho
     got.warnings.join(),
     /column "city": 1 cell has a value that the training data does not have, such as "Oslo"/,
   );
-  const lacking = await failureOf(host, () => read('age,city\n1,Rome\n2,Rome\n', { like: train }));
+  const lacking = await captureLoadError(host, () =>
+    read('age,city\n1,Rome\n2,Rome\n', { like: train }),
+  );
   assert.match(lacking.message, /the model needs columns "member", "joined"/);
 });
 
@@ -288,9 +290,9 @@ test('numbers alone: another order of the columns, and a label in front', async 
   const train = await read('y,a,b\nu,1,20\nv,2,10\n', { label: 'y' });
   assert.is(train.columnNames.join(), 'a,b');
   const moved = await read('b,a\n20,1\n10,2\n', { like: train });
-  assert.equal(valuesOf(moved), valuesOf(train));
+  assert.equal(listValues(moved), listValues(train));
   const bare = await read('y,a,b\nv,2,10\n', { like: train });
-  assert.equal([labelsOf(bare), valuesOf(bare)], [['v'], [[2, 10]]]);
+  assert.equal([listLabels(bare), listValues(bare)], [['v'], [[2, 10]]]);
 });
 
 test('rows have the ids of their file', async () => {
@@ -303,14 +305,14 @@ test('rows have the ids of their file', async () => {
 
 test('files that follow one another have the same columns in the same order', async () => {
   const paths = ['a,b,y\n1,2,u\n', 'b,a,y\n2,1,v\n'].map((text) => put(host, text));
-  const failure = await failureOf(host, () => samplesOf(host, paths));
+  const failure = await captureLoadError(host, () => loadPlainSamples(host, paths));
   assert.match(failure.message, /the columns must be those of .*, in the same order/);
 });
 
 test('labels that differ by a full stop are the same', async () => {
   const train = await read('a,y\n1,<=50K\n2,>50K\n');
   const got = await read('a,y\n1,<=50K.\n2,>50K.\n', { like: train });
-  assert.equal(labelsOf(got), ['<=50K', '>50K']);
+  assert.equal(listLabels(got), ['<=50K', '>50K']);
 });
 
 test('--text: the words of a column count, and later files have the same', async () => {
@@ -354,7 +356,7 @@ test('--tf-idf: rare words count more, and a text of any length as much', async 
   wholeRows(train)[0]!.forEach((x, j) => assert.ok(Math.abs(x - own[j]!) < 1e-5, `${x}`));
   const got = await read('note,size\n"blue, unknown, blue",7\n', { like: train });
   assert.equal(wholeRows(got), [[7, 1, 0, 0]]);
-  const failure = await failureOf(host, () => read(text, { table: { tfIdf: true } }));
+  const failure = await captureLoadError(host, () => read(text, { table: { tfIdf: true } }));
   assert.match(failure.message, /no column of texts was named: --text names them/);
 });
 
@@ -395,18 +397,18 @@ test('inspect: dates that are written as one number are shown as days, not round
 });
 
 test('inspect: ranges are of the numbers as they are read, whatever their signs', async () => {
-  const rangesOf = async (text: string) => {
+  const inspectRanges = async (text: string) => {
     const { columns = [] } = await inspectFile(put(host, text), {}, host);
     return columns.map(({ range }) => range && [range.least, range.largest, range.mean]);
   };
   const german = 'a;b;c\n12,5;1.234;7e-04\n3;2.000,5;0,5\n0,5;3;0,0003\n';
-  assert.equal(await rangesOf(german), [
+  assert.equal(await inspectRanges(german), [
     [0.5, 12.5, 16 / 3],
     [3, 2000.5, 3237.5 / 3],
     [0.0003, 0.5, 0.501 / 3],
   ]);
   const english = 'a,b\n"$1,234.50",1.5\n$ 3.50,2\n$2,1.234\n';
-  assert.equal(await rangesOf(english), [
+  assert.equal(await inspectRanges(english), [
     [2, 1234.5, 1240 / 3],
     [1.234, 2, 4.734 / 3],
   ]);
@@ -417,7 +419,7 @@ test('a table of times is no sparse data, and quotes stand between blanks, too',
     labels: 'number',
   });
   assert.equal(
-    [valuesOf(times), labelsOf(times)],
+    [listValues(times), listLabels(times)],
     [[[14610], [14611.5]], [39.4, 38.9].map(Math.fround)],
   );
   const quoted =
@@ -469,7 +471,7 @@ test('whole numbers with signs around them have one reading', async () => {
   assert.equal(warnings, []);
 });
 
-test('rows without a label, or left out for their gaps, have no part in the means', async () => {
+test('rows without a label, or left out for their missing cells, have no part in the means', async () => {
   for (const wide of [false, true]) {
     const towns = Array.from({ length: 6 }, (_, i) => `t${i}`);
     const lines = ['1,7,a', '1e30,5,', ',3,b', '4,2,a'].map((line, i) => {

@@ -5,8 +5,8 @@ import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { corpusOf } from '../helpers/corpus.ts';
-import { failureOf, put, withChunks } from '../helpers/loading.ts';
+import { loadPlainCorpus } from '../helpers/corpus.ts';
+import { captureLoadError, put, withChunks } from '../helpers/loading.ts';
 import { closeHosts, everyWay, host } from '../helpers/ways.ts';
 import type { CorpusOptions } from '../../src/data/corpus/options.ts';
 
@@ -15,7 +15,7 @@ test.after(closeHosts);
 const all: CorpusOptions = { format: 'text', stopWords: 'none', minDocuments: 1, minLength: 1 };
 
 /** Words of a text by regular expressions. */
-function wordsOf(text: string, shortest = 1): string[] {
+function tokenize(text: string, shortest = 1): string[] {
   const seen = text
     .normalize('NFC')
     .replaceAll(/<[a-z/!][^<>]*>|&[#a-z\d]{1,9};/gi, ' ')
@@ -33,7 +33,7 @@ function wordsOf(text: string, shortest = 1): string[] {
 }
 
 /** Documents as `word word …`, words in the order of the vocabulary. */
-function readable(got: Awaited<ReturnType<typeof corpusOf>>): string[] {
+function readable(got: Awaited<ReturnType<typeof loadPlainCorpus>>): string[] {
   return got.data.map(({ bag }) =>
     bag
       .flatMap((word, i) => {
@@ -103,27 +103,27 @@ function randomText(seed: number, lines: number): string {
 test('texts: words of any script, as a regular expression finds them', async () => {
   for (const seed of [1, 2, 3]) {
     const text = randomText(seed, 150);
-    const got = await corpusOf(host(), [put(host(), text)], all);
+    const got = await loadPlainCorpus(host(), [put(host(), text)], all);
     assert.equal(
       readable(got),
       text
         .split('\n')
         .slice(0, -1)
-        .map((line) => sorted(wordsOf(line))),
+        .map((line) => sorted(tokenize(line))),
     );
   }
 });
 
 test('texts: the same corpus whatever chunks, threads and compression', async () => {
   const text = randomText(4, 60);
-  await everyWay(text, (at, path) => corpusOf(at, [path], { ...all, minDocuments: 2 }));
+  await everyWay(text, (at, path) => loadPlainCorpus(at, [path], { ...all, minDocuments: 2 }));
 });
 
 test('texts: apostrophes and hyphens inside words, numbers that are none, signs, pictographs and what PDF files have', async () => {
   const text =
     "Don't — the ‘well-known’ rock-'n'-roll of 1984, R2D2 and 10-20; it’s -here-\n" +
     '<p class="text">C++ and C#,&nbsp;a+b</p> HTTP 404 👍👍🏽 ❤️ for the ﬁne of\u00adﬁce\n';
-  const got = await corpusOf(host(), [put(host(), text)], { ...all, minLength: 2 });
+  const got = await loadPlainCorpus(host(), [put(host(), text)], { ...all, minLength: 2 });
   assert.equal(readable(got), [
     "and don't here it's of r2d2 rock roll the well-known",
     'and c# c++ fine for http office the ❤ 👍 👍',
@@ -138,7 +138,9 @@ test('texts: stop words are those of the language, or of one that is named', asy
     english: 'The train is at the station and the soup is not on the table',
   };
   const load = (text: string, stopWords?: string) =>
-    corpusOf(host(), [put(host(), `${text}\n${text}\n`)], { ...(stopWords && { stopWords }) });
+    loadPlainCorpus(host(), [put(host(), `${text}\n${text}\n`)], {
+      ...(stopWords && { stopWords }),
+    });
   for (const [language, text] of Object.entries(texts)) {
     const { vocabulary } = await load(text);
     assert.equal(vocabulary, (await load(text, language)).vocabulary, language);
@@ -150,7 +152,7 @@ test('texts: stop words are those of the language, or of one that is named', asy
 test('texts: stop words, shortest words, rare and frequent ones', async () => {
   const text = 'The house of cards\nA house, a garden\nhouse and cards are my x\n';
   const load = async (options: CorpusOptions) => {
-    const got = await corpusOf(host(), [put(host(), text)], { format: 'text', ...options });
+    const got = await loadPlainCorpus(host(), [put(host(), text)], { format: 'text', ...options });
     assert.equal(
       got.warnings.filter((warning) => /tokens/.test(warning)),
       [],
@@ -167,7 +169,7 @@ test('texts: stop words, shortest words, rare and frequent ones', async () => {
 });
 
 test('texts: an empty line is an empty document, and the last line needs no end', async () => {
-  const got = await corpusOf(host(), [put(host(), 'one two\n\n \nthree')], all);
+  const got = await loadPlainCorpus(host(), [put(host(), 'one two\n\n \nthree')], all);
   assert.equal(readable(got), ['one two', '', '', 'three']);
   assert.is(got.empty, 2);
   assert.equal(got.warnings, ['2 of 4 documents have no word; they are kept, empty']);
@@ -184,28 +186,28 @@ test('texts: documents of a folder are read in the encoding of each', async () =
   texts.forEach(([text, encoding], i) => writeFileSync(join(folder, `${i}`), text, encoding));
   const notes: string[] = [];
   const onNote = ({ text }: { readonly text: string }) => void notes.push(text);
-  const got = await corpusOf(host(), [folder], { ...all, onNote });
+  const got = await loadPlainCorpus(host(), [folder], { ...all, onNote });
   assert.is(new Set(readable(got)).size, 1);
   assert.ok(got.vocabulary.includes('brûlée'));
   assert.match(notes[0] ?? '', /^1 documents are not UTF-8; .*--encoding/);
   writeFileSync(join(folder, '3'), '%PDF-1.7\n');
-  const { message } = await failureOf(host(), () => corpusOf(host(), [folder], all));
+  const { message } = await captureLoadError(host(), () => loadPlainCorpus(host(), [folder], all));
   assert.match(message, /a PDF; take its text out/);
 });
 
 test('texts: a word has at most 64 bytes', async () => {
   const text = `${'x'.repeat(64)} ${'y'.repeat(65)} ${'é'.repeat(32)} ${'é'.repeat(33)} z\n`;
-  const got = await corpusOf(host(), [put(host(), text)], all);
-  assert.equal(readable(got), [sorted(wordsOf(text))]);
+  const got = await loadPlainCorpus(host(), [put(host(), text)], all);
+  assert.equal(readable(got), [sorted(tokenize(text))]);
 });
 
 const train = 'apples and pears\nred apples\nred pears, ripe pears\n';
 
 test('texts: documents to be scored have the words of the training set', async () => {
-  const known = await corpusOf(host(), [put(host(), train)], { format: 'text' });
+  const known = await loadPlainCorpus(host(), [put(host(), train)], { format: 'text' });
   assert.equal(known.vocabulary, ['apples', 'pears', 'red']);
   const path = put(host(), 'Apples of the blue tree, red red\nnothing here\n');
-  const got = await corpusOf(withChunks(host(), 7), [path], { format: 'text', like: known });
+  const got = await loadPlainCorpus(withChunks(host(), 7), [path], { format: 'text', like: known });
   assert.equal(
     got.data.map(({ bag }) => bag),
     [[0, 1, 2, 2], []],
@@ -220,7 +222,7 @@ test('texts: documents to be scored have the words of the training set', async (
 test('texts: all words of a vocabulary file count, stop words too, and no others', async () => {
   const vocabulary = put(host(), 'the\npears\nnew_york\napples\n');
   const text = put(host(), 'The apples, the pears and a plum\n');
-  const got = await corpusOf(host(), [text], { format: 'text', vocabulary });
+  const got = await loadPlainCorpus(host(), [text], { format: 'text', vocabulary });
   assert.equal(
     got.data.map(({ bag }) => bag),
     [[0, 2, 1, 1, 3, 1]],
@@ -250,15 +252,15 @@ test('texts: each file of a folder, or of several files, is a document', async (
     const said: string[] = [];
     const onNote = ({ text }: { readonly text: string }) => void said.push(text);
     const options = { minDocuments: 1, onNote };
-    const got = await corpusOf(withChunks(host(), chunkBytes), [root], options);
+    const got = await loadPlainCorpus(withChunks(host(), chunkBytes), [root], options);
     assert.equal(said, ['left out, for they are no texts: b/photo.JPG']);
     assert.equal(got.names, ['a.txt', 'b/1.txt.gz', 'b/2.txt', 'b/empty']);
     assert.equal(readable(got), ['apples red', 'green pears', 'pears red', '']);
   }
   const files = ['b/2.txt', 'a.txt'].map((name) => join(root, name));
-  const two = await corpusOf(host(), files, { format: 'text', minDocuments: 1 });
+  const two = await loadPlainCorpus(host(), files, { format: 'text', minDocuments: 1 });
   assert.equal(readable(two), ['pears red', 'apples red']);
-  const lines = await corpusOf(host(), files, {
+  const lines = await loadPlainCorpus(host(), files, {
     documents: 'lines',
     minDocuments: 1,
     format: 'text',
@@ -272,8 +274,8 @@ const csv =
 
 test('texts: a column of a csv file, with dates, names and labels', async () => {
   const options = { minDocuments: 1 };
-  await everyWay(csv, (at, path) => corpusOf(at, [path], options));
-  const got = await corpusOf(host(), [put(host(), csv)], options);
+  await everyWay(csv, (at, path) => loadPlainCorpus(at, [path], options));
+  const got = await loadPlainCorpus(host(), [put(host(), csv)], options);
   assert.is(got.format, 'csv');
   assert.equal(readable(got), ['citizens fellow senate', 'citizens senate', '', 'senate']);
   assert.equal(got.names, ['Washington, first', '', 'third', 'Jefferson']);
@@ -287,7 +289,7 @@ test('texts: a column of a csv file, with dates, names and labels', async () => 
 test('texts: columns of a csv file by name and number, other delimiters', async () => {
   const text = 'when\tspeech\tby\n1790\tthe senate\tW\n1791\ta senate\tJ\n';
   const options = { textColumn: 'speech', dateColumn: '0', nameColumn: 'by', minDocuments: 1 };
-  const got = await corpusOf(host(), [put(host(), text)], options);
+  const got = await loadPlainCorpus(host(), [put(host(), text)], options);
   assert.equal(
     [readable(got), got.names, got.dates],
     [
@@ -303,7 +305,7 @@ test('texts: a column named label with too many values is left out, unless an op
   for (const chunk of [20_000, 1 << 20]) {
     const read = (options: CorpusOptions) => {
       const here = withChunks(host(), chunk);
-      return corpusOf(here, [put(host(), `label,text\n${rows}`)], options);
+      return loadPlainCorpus(here, [put(host(), `label,text\n${rows}`)], options);
     };
     const got = await read({});
     assert.equal([got.documents, got.classes], [5000, []]);
@@ -311,7 +313,7 @@ test('texts: a column named label with too many values is left out, unless an op
     assert.equal(got.warnings, [
       'column "label": left out, as more than 4096 different values are too many for classes',
     ]);
-    const { message } = await failureOf(host(), () => read({ label: 'label' }));
+    const { message } = await captureLoadError(host(), () => read({ label: 'label' }));
     assert.match(message, /there are at most 4096 classes/);
   }
 });

@@ -1,15 +1,15 @@
 // Files of unknown formats are refused as such, and data errors name the assumed format.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { corpusOf } from '../helpers/corpus.ts';
-import { failureOf, put, samplesOf } from '../helpers/loading.ts';
+import { loadPlainCorpus } from '../helpers/corpus.ts';
+import { captureLoadError, put, loadPlainSamples } from '../helpers/loading.ts';
 import { closeHosts, host } from '../helpers/ways.ts';
 
 test.after(closeHosts);
 
 async function samples(content: string | Uint8Array): Promise<string> {
   const path = put(host(), content, 'data');
-  const { code, message } = await failureOf(host(), () => samplesOf(host(), [path]));
+  const { code, message } = await captureLoadError(host(), () => loadPlainSamples(host(), [path]));
   return `${code} ${message}`;
 }
 
@@ -58,7 +58,7 @@ const unknown: readonly (readonly [name: string, content: string | Uint8Array, w
 ];
 
 for (const [name, content, words] of unknown) {
-  test(`${name} is no data: said at once`, async () => {
+  test(`${name} is no data: reported at once`, async () => {
     assert.match(await samples(content), words);
   });
 }
@@ -75,22 +75,27 @@ test('a data error names the format that was assumed, what speaks for it, and ho
     /found .* \(read as csv because 1 of its first 2 lines have 3 fields; --format/,
   );
   const path = put(host(), '1,2,a\n3,4,b,5\n', 'data');
-  const forced = await failureOf(host(), () => samplesOf(host(), [path], { format: 'csv' }));
+  const forced = await captureLoadError(host(), () =>
+    loadPlainSamples(host(), [path], { format: 'csv' }),
+  );
   assert.match(forced.message, /there are more; found "5"$/);
 });
 
 test('a corpus of binary files or pages is refused, the lines of a log are texts', async () => {
-  const load = (content: string | Uint8Array) => corpusOf(host(), [put(host(), content, 'data')]);
+  const load = (content: string | Uint8Array) =>
+    loadPlainCorpus(host(), [put(host(), content, 'data')]);
   assert.is((await load(log.join('\n'))).documents, log.length);
   for (const content of ['<html><p>old rivers</p></html>\n', Buffer.from([7, 0, 3, 4, 0, 0])]) {
-    const { message } = await failureOf(host(), () => load(content));
+    const { message } = await captureLoadError(host(), () => load(content));
     assert.match(message, /^data:1:1: this is (HTML|binary data)/);
   }
   const files = [put(host(), 'old rivers\n', 'a'), put(host(), '<html><p>old rivers</html>', 'b')];
-  const pages = await corpusOf(host(), files, { documents: 'files' });
+  const pages = await loadPlainCorpus(host(), files, { documents: 'files' });
   assert.equal(pages.vocabulary, ['old', 'rivers'], 'tags are no words');
   const bad = [...files, put(host(), Buffer.from([65, 66, 0, 1, 2]), 'c')];
-  const { message } = await failureOf(host(), () => corpusOf(host(), bad, { documents: 'files' }));
+  const { message } = await captureLoadError(host(), () =>
+    loadPlainCorpus(host(), bad, { documents: 'files' }),
+  );
   assert.match(message, /^c:1:1: a document is text, this is binary data/);
 });
 

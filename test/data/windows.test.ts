@@ -3,15 +3,15 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Range } from '../../src/base/ranges.ts';
 import {
-  countOf,
-  openWindows,
-  turnOf,
-  windowOf,
-  windowsOf,
+  countRangeRows,
+  createWindows,
+  resolveSlot,
+  findWindow,
+  countWindows,
 } from '../../src/engine/dataset/rows/windows.ts';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
 
-const rowsOf = (ranges: readonly Range[]): readonly number[] =>
+const listRows = (ranges: readonly Range[]): readonly number[] =>
   ranges.flatMap(({ first, last }) => Array.from({ length: last - first }, (_, i) => first + i));
 
 const inFile = (rows: number): Samples => ({
@@ -30,29 +30,29 @@ const inFile = (rows: number): Samples => ({
   spill: { path: '', bytes: 0 },
 });
 
-const numbers = (last: number) => rowsOf([{ first: 0, last }]);
+const numbers = (last: number) => listRows([{ first: 0, last }]);
 const sorted = (rows: readonly number[]) => [...rows].sort((a, b) => a - b);
 
-for (const [rows, steps, held] of [
+for (const [rows, steps, holdoutFraction] of [
   [5000, 100, 0.1],
   [5000, 7, 0],
   [333, 40, 0.5],
   [400, 20, 0.1],
 ] as const) {
-  test(`windows: a pass visits each row once, or holds it out (${rows} rows, ${steps} steps, ${held})`, () => {
+  test(`windows: a pass visits each row once, or holds it out (${rows} rows, ${steps} steps, ${holdoutFraction})`, () => {
     const data = inFile(rows);
-    const own = openWindows(data, { rows: { first: 0, last: rows }, steps, held });
-    const windows = windowsOf(data, steps);
+    const own = createWindows(data, { rows: { first: 0, last: rows }, steps, holdoutFraction });
+    const windows = countWindows(data, steps);
     const pass = (seed: number) =>
-      Array.from({ length: windows }, (_, window) => rowsOf(own.rowsOf(seed, window)));
+      Array.from({ length: windows }, (_, window) => listRows(own.getRanges(seed, window)));
     const visited = pass(1).flat();
-    assert.equal(sorted([...visited, ...rowsOf(own.held)]), numbers(rows));
-    assert.is(countOf(own.held), Math.floor(rows * held));
+    assert.equal(sorted([...visited, ...listRows(own.holdout)]), numbers(rows));
+    assert.is(countRangeRows(own.holdout), Math.floor(rows * holdoutFraction));
     assert.not.equal(pass(2).flat(), visited, 'another pass has another order');
     assert.equal(pass(1).flat(), visited);
     // The windows' rows are in proportion to their steps.
     pass(3).forEach((found, window) => {
-      const size = numbers(steps).filter((step) => windowOf(data, steps, step).window === window);
+      const size = numbers(steps).filter((step) => findWindow(data, steps, step).window === window);
       assert.ok(Math.abs(found.length - (visited.length * size.length) / steps) <= 1);
     });
   });
@@ -60,19 +60,21 @@ for (const [rows, steps, held] of [
 
 test('windows: their rows are brought before their steps', () => {
   const [data, steps] = [inFile(5000), 50];
-  const turns = numbers(steps + windowsOf(data, steps)).map((turn) => turnOf(data, steps, turn));
+  const turns = numbers(steps + countWindows(data, steps)).map((turn) =>
+    resolveSlot(data, steps, turn),
+  );
   let here = -1;
   const done: number[] = [];
   for (const turn of turns) {
     if ('window' in turn) assert.is(turn.window, (here += 1));
     else {
-      assert.is(windowOf(data, steps, turn.step).window, here);
+      assert.is(findWindow(data, steps, turn.step).window, here);
       done.push(turn.step);
     }
   }
   assert.equal(done, numbers(steps));
   const { spill: _, ...inMemory } = data;
-  assert.equal(turnOf(inMemory, steps, 7), { step: 7 });
+  assert.equal(resolveSlot(inMemory, steps, 7), { step: 7 });
 });
 
 test.run();

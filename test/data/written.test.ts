@@ -17,9 +17,9 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../src/base/errors.ts';
-import { writeFailure } from '../../src/base/files/failure.ts';
-import { makeFolder, openWhole, writeWhole } from '../../src/base/files/file.ts';
-import { takeLock } from '../../src/base/files/lock.ts';
+import { toWriteError } from '../../src/base/files/failure.ts';
+import { makeFolder, openAtomicFile, writeFileAtomic } from '../../src/base/files/atomic-file.ts';
+import { acquireLock } from '../../src/base/files/lock.ts';
 import { withFolder } from '../helpers/command.ts';
 
 const windows = process.platform === 'win32';
@@ -29,7 +29,7 @@ test('a file appears when it is whole; the old one stays until then', async () =
     const path = join(folder, 'predictions');
     writeFileSync(path, 'old');
     if (!windows) chmodSync(path, 0o640);
-    const file = await openWhole(path, '--out');
+    const file = await openAtomicFile(path, '--out');
     await file.write('new ');
     await file.write(Buffer.alloc(3_000_000, 'x'));
     assert.is(readFileSync(path, 'utf8'), 'old');
@@ -52,7 +52,7 @@ test('a file is flushed where handles have no sync that works, as in plug-and-pl
       throw new Error('this handle cannot flush');
     };
     try {
-      await writeWhole(path, '--out', ['new']);
+      await writeFileAtomic(path, '--out', ['new']);
     } finally {
       methods.sync = sync;
     }
@@ -68,7 +68,7 @@ test('a failure leaves what was there, and nothing else', async () => {
       yield 'new';
       throw new Error('the maker fails');
     };
-    await writeWhole(path, '--page', pieces()).then(
+    await writeFileAtomic(path, '--page', pieces()).then(
       () => assert.unreachable(),
       (error: Error) => assert.is(error.message, 'the maker fails'),
     );
@@ -82,28 +82,28 @@ test('links stay links, devices are written where they are', async () => {
     mkdirSync(join(folder, 'disk'));
     writeFileSync(join(folder, 'disk/file'), 'old');
     symlinkSync('disk/file', join(folder, 'link'));
-    await writeWhole(join(folder, 'link'), '--out', ['new']);
+    await writeFileAtomic(join(folder, 'link'), '--out', ['new']);
     assert.is(readFileSync(join(folder, 'disk/file'), 'utf8'), 'new');
     assert.equal(readdirSync(folder), ['disk', 'link']);
-    await writeWhole('/dev/null', '--out', ['gone']);
+    await writeFileAtomic('/dev/null', '--out', ['gone']);
     assert.ok(statSync('/dev/null').isCharacterDevice());
   });
 });
 
 test('errors say why a file cannot be written', async () => {
   const text = (code: string) => {
-    const error = writeFailure('--out m', Object.assign(new Error('a cause'), { code }));
+    const error = toWriteError('--out m', Object.assign(new Error('a cause'), { code }));
     return `${error.code} ${error.message}`;
   };
   assert.match(text('ENOSPC'), /^ERR_LIMIT --out m cannot be written: the disk is full\nmake room/);
   assert.match(text('EROFS'), /^ERR_CONFIG --out m cannot be written: .* read-only\n/);
   assert.match(text('ESTRANGE'), /^ERR_CONFIG --out m cannot be written: a cause\n/);
   const own = new SystemError('ERR_DATA', 'mine');
-  assert.is(writeFailure('--out m', own), own);
+  assert.is(toWriteError('--out m', own), own);
   await withFolder(async (folder) => {
     writeFileSync(join(folder, 'file'), '');
     const refused = async (path: string) =>
-      writeWhole(join(folder, path), '--out', ['x']).then(
+      writeFileAtomic(join(folder, path), '--out', ['x']).then(
         () => '',
         (error: Error) => error.message,
       );
@@ -136,14 +136,14 @@ function deadPid(): number {
 test('a lock has one holder until it is released', async () => {
   await withFolder(async (folder) => {
     const path = join(folder, 'lock');
-    const lock = await takeLock(path);
+    const lock = await acquireLock(path);
     if (!('release' in lock)) return assert.unreachable('nobody has it');
-    const second = await takeLock(path);
+    const second = await acquireLock(path);
     assert.ok(!('release' in second));
     assert.equal([second.pid, second.machine], [process.pid, hostname()]);
     lock.release();
     assert.is(existsSync(path), false);
-    const third = await takeLock(path);
+    const third = await acquireLock(path);
     if (!('release' in third)) return assert.unreachable('it was released');
     third.release();
   });
@@ -152,7 +152,7 @@ test('a lock has one holder until it is released', async () => {
 test('of many processes that find a dead lock, one gets it', async () => {
   await withFolder(async (folder) => {
     const path = join(folder, 'lock');
-    const lock = await takeLock(path);
+    const lock = await acquireLock(path);
     if (!('release' in lock)) return assert.unreachable('nobody has it');
     const own = JSON.parse(readFileSync(path, 'utf8')) as object;
     lock.release();
@@ -160,7 +160,7 @@ test('of many processes that find a dead lock, one gets it', async () => {
     for (const dead of [{ pid: deadPid() }, { started: '1' }]) {
       if ('started' in dead && process.platform !== 'linux') continue;
       writeFileSync(path, JSON.stringify({ ...own, run: 'dead', ...dead }));
-      const all = await Promise.all(Array.from({ length: 5 }, () => takeLock(path)));
+      const all = await Promise.all(Array.from({ length: 5 }, () => acquireLock(path)));
       const held = all.filter((one) => 'release' in one);
       assert.is(held.length, 1);
       for (const one of held) one.release();
@@ -175,10 +175,10 @@ test('a lock of another machine lives as long as it beats', async () => {
     writeFileSync(path, JSON.stringify({ run: 'far', pid: 1, machine: 'elsewhere' }));
     let beats = 0;
     const beat = setInterval(() => utimesSync(path, ++beats, beats), 300);
-    const found = await takeLock(path);
+    const found = await acquireLock(path);
     clearInterval(beat);
     assert.equal(found, { run: 'far', pid: 1, machine: 'elsewhere' });
-    const next = await takeLock(path);
+    const next = await acquireLock(path);
     if (!('release' in next)) return assert.unreachable('it has fallen silent');
     next.release();
   });

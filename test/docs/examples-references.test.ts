@@ -9,14 +9,14 @@ import { program as word2vec } from '../../examples/09-word2vec.ts';
 import { program as factorization } from '../../examples/10-factorization.ts';
 import { close, run } from '../../src/index.ts';
 import { withFolder } from '../helpers/command.ts';
-import { prngOf } from '../helpers/lab.ts';
+import { createTestPrng } from '../helpers/lab.ts';
 import { solveLasso } from '../oracle/lasso.ts';
 import { longTest } from '../helpers/long.ts';
 
 test.after(close);
 
 test('examples: ADMM has the weights of the lasso', async () => {
-  const prng = prngOf(3);
+  const prng = createTestPrng(3);
   const x = Array.from({ length: 240 }, () =>
     Array.from({ length: 5 }, () => prng.uniform() - 0.5),
   );
@@ -33,7 +33,7 @@ test('examples: ADMM has the weights of the lasso', async () => {
 
 test('examples: PageRank is the distribution that a step leaves as it is', () =>
   withFolder(async (folder) => {
-    const prng = prngOf(5);
+    const prng = createTestPrng(5);
     const count = 40;
     // Every fourth node has no links.
     const links = Array.from({ length: count }, (_, i) =>
@@ -55,7 +55,7 @@ test('examples: PageRank is the distribution that a step leaves as it is', () =>
 
 longTest('examples: word vectors are near those of words from the same texts', () =>
   withFolder(async (folder) => {
-    const prng = prngOf(7);
+    const prng = createTestPrng(7);
     // Four subjects with five words each; a text is about one. Words of a subject are never side by side with others.
     const words = Array.from({ length: 20 }, (_, i) => `w${'abcdefghijklmnopqrst'[i]}`);
     const texts = Array.from({ length: 400 }, (_, i) =>
@@ -64,8 +64,8 @@ longTest('examples: word vectors are near those of words from the same texts', (
     const file = join(folder, 'texts.txt');
     writeFileSync(file, texts.map((text) => text.join(' ')).join('\n'));
     const model = await run(word2vec, { data: file, options: { rate: 0.3 }, passes: 20 });
-    const countOf = (word: string) => texts.flat().filter((each) => each === word).length;
-    const counts = new Map(words.map((word) => [word, countOf(word)]));
+    const countWord = (word: string) => texts.flat().filter((each) => each === word).length;
+    const counts = new Map(words.map((word) => [word, countWord(word)]));
     const order = [...words].sort((a, b) => counts.get(b)! - counts.get(a)! || (a < b ? -1 : 1));
     const vectors = order.map((_, i) => [...model.tables['words']![i]!]);
     const cosine = (a: number[], b: number[]) =>
@@ -83,7 +83,7 @@ longTest('examples: word vectors are near those of words from the same texts', (
 );
 
 test('examples: the factors leave no more of the rows than the best ones do', async () => {
-  const prng = prngOf(8);
+  const prng = createTestPrng(8);
   // Two directions, and noise whose squares add up to 4 · 0.1² / 3 a row.
   const rows = Array.from({ length: 400 }, () => {
     const [a, b] = [prng.uniform() - 0.5, prng.uniform() - 0.5];

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parse } from '../../src/apps/cli/arguments/parse.ts';
+import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { models } from '../helpers/registry.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
 import { trainSimulated } from '../helpers/simulate.ts';
@@ -55,7 +55,7 @@ for (const name of examples) {
           const text = file.endsWith('.gz') ? example(basename(file)) : readFileSync(file, 'utf8');
           writeFileSync(data, text);
           const words = ['train', program, data, '--consistency', 'bsp'];
-          const request = parse(words, models);
+          const request = parseCommandLine(words, models);
           assert.ok(request.kind === 'job' && request.job.command === 'train');
           const found = [];
           const casts = some([[2], [1, 1], [1, 1, 1]], 2);

@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parse } from '../../src/apps/cli/arguments/parse.ts';
-import { modelsFor } from '../../src/apps/cli/program-options.ts';
+import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
+import { listAvailableModels } from '../../src/apps/cli/program-options.ts';
 import { models } from '../helpers/registry.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
 import { packageFolder } from '../helpers/command.ts';
-import { folderOf } from '../helpers/manual-files.ts';
-import { commandsOf, programsOf, readPages } from '../helpers/manual.ts';
+import { createPageFolder } from '../helpers/manual-files.ts';
+import { findCommands, findPrograms, readPages } from '../helpers/manual.ts';
 import { trainSimulated } from '../helpers/simulate.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-docs-'));
@@ -22,17 +22,17 @@ test.after(() => {
 });
 
 for (const page of readPages()) {
-  const { named } = programsOf(page);
-  const commands = commandsOf(page).inBlocks.map(({ words }) => words);
+  const { named } = findPrograms(page);
+  const commands = findCommands(page).inBlocks.map(({ words }) => words);
   for (const { path, code } of named) {
     test(`${page.path}: ${path} has the same bits on 1, 2 and 3 hosts`, async () => {
-      const own = folderOf(folder, page, path);
+      const own = createPageFolder(folder, page, path);
       process.chdir(own);
       writeFileSync(path, code);
       const isTrain = ([command, model]: readonly string[]) =>
         command === 'train' && model === `./${path}`;
       const words = [...(commands.find(isTrain) ?? []), '--consistency', 'bsp'];
-      const request = parse(words, await modelsFor(words, models));
+      const request = parseCommandLine(words, await listAvailableModels(words, models));
       assert.ok(request.kind === 'job' && request.job.command === 'train', words.join(' '));
       const found = [];
       for (const threads of [[2], [1, 1], [1, 1, 1]]) {

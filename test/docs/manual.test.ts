@@ -7,31 +7,31 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { isProgramPath } from '../../src/base/program-path.ts';
-import { commandNames, optionsOf } from '../../src/apps/cli/arguments/commands.ts';
+import { commandNames, listCommandOptions } from '../../src/apps/cli/arguments/commands.ts';
 import { commonOptions } from '../../src/apps/cli/arguments/option.ts';
-import { parse } from '../../src/apps/cli/arguments/parse.ts';
-import { resultText } from '../../src/apps/cli/result.ts';
+import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
+import { formatResult } from '../../src/apps/cli/result.ts';
 import { isAddress } from '../../src/base/files/address.ts';
 import type { JobDone, JobEvent } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
-import { modelsFor } from '../../src/apps/cli/program-options.ts';
+import { listAvailableModels } from '../../src/apps/cli/program-options.ts';
 import { trainable as models } from '../helpers/registry.ts';
 import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { packageFolder } from '../helpers/command.ts';
 import {
-  anchorsOf,
-  commandsOf,
+  listAnchors,
+  findCommands,
   isManual,
-  linksOf,
-  outputsOf,
-  programsOf,
+  findLinks,
+  findOutputs,
+  findPrograms,
   readPages,
 } from '../helpers/manual.ts';
 import type { Command, Page } from '../helpers/manual.ts';
-import { folderOf, programOf, ratings } from '../helpers/manual-files.ts';
+import { createPageFolder, joinProgram, ratings } from '../helpers/manual-files.ts';
 import { all } from '../helpers/long.ts';
 import { trainShared } from '../helpers/models.ts';
-import { isThere } from '../helpers/source-tree.ts';
+import { hasPathPrefix } from '../helpers/source-tree.ts';
 
 const pages = readPages();
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-docs-'));
@@ -59,7 +59,7 @@ function runsHere(command: Command): boolean {
 }
 
 /** Places that a reader has and the test has not, and trainings that are cut short. */
-function wordsHere({ words }: Command, page: Page): string[] {
+function adaptWords({ words }: Command, page: Page): string[] {
   const takesLong =
     !isManual(page) && words[0] === 'train' && /^((med)?lda|dnn)$/.test(words[1] ?? '');
   const short = takesLong && !words.includes('--passes') ? ['--passes', '2'] : [];
@@ -86,15 +86,16 @@ const ended = new Map<string, Map<string, Ended>>();
 const misunderstood: string[] = [];
 
 /** The job of a command, on the programs that lie in the folder. */
-const requestOf = async (words: readonly string[]) => parse(words, await modelsFor(words, models));
+const parseRequest = async (words: readonly string[]) =>
+  parseCommandLine(words, await listAvailableModels(words, models));
 
 /** Carries out a command's host process in this one; a command with several hosts is run as it is. */
-async function carryOut(command: Command, own: string, page: Page): Promise<Ended> {
-  const words = wordsHere(command, page);
+async function runCommand(command: Command, own: string, page: Page): Promise<Ended> {
+  const words = adaptWords(command, page);
   const out: string[] = [];
   const onEvent = (event: JobEvent) => event.kind === 'output' && out.push(event.text);
   try {
-    const request = await requestOf(words);
+    const request = await parseRequest(words);
     // Listeners of a run are not part of its host process.
     if (command.piped || request.kind !== 'job' || request.watch !== undefined) {
       return await run([perpetuum, ...words], own, ratings);
@@ -108,7 +109,7 @@ async function carryOut(command: Command, own: string, page: Page): Promise<Ende
         : await runJob(job, { ...hooks, makeHost: createInlineHost });
     return {
       code: 0,
-      out: out.join('') + resultText(done, job, { width: 80, details: request.view.details }),
+      out: out.join('') + formatResult(done, job, { width: 80, details: request.view.details }),
       err: '',
     };
   } catch (thrown) {
@@ -123,22 +124,22 @@ function runProgram(own: string, code: string): Promise<Ended> {
 
 /** The programs of a page, and its commands in their order. */
 async function follow(page: Page): Promise<void> {
-  const own = folderOf(folder, page, 'commands');
+  const own = createPageFolder(folder, page, 'commands');
   process.chdir(own);
   const results = new Map<string, Ended>();
   ended.set(page.path, results);
-  const { named, others } = programsOf(page);
+  const { named, others } = findPrograms(page);
   for (const { path, code } of named) writeFileSync(join(own, path), code);
-  const { inBlocks, inText } = commandsOf(page);
+  const { inBlocks, inText } = findCommands(page);
   for (const { line, words } of [...inBlocks, ...inText]) {
-    const wrong = await requestOf(words).then(() => undefined, String);
+    const wrong = await parseRequest(words).then(() => undefined, String);
     if (wrong !== undefined) misunderstood.push(`${page.path}: ${line}: ${wrong}`);
   }
   for (const command of inBlocks.filter(runsHere)) {
-    results.set(command.line, await carryOut(command, own, page));
+    results.set(command.line, await runCommand(command, own, page));
   }
   // Programs load what the commands have trained.
-  if (others.length > 0) results.set('program', await runProgram(own, programOf(others)));
+  if (others.length > 0) results.set('program', await runProgram(own, joinProgram(others)));
 }
 
 test.before(async () => {
@@ -158,7 +159,7 @@ function comparable(text: string, page: Page): string {
 test('docs: commands are understood', () => assert.equal(misunderstood, []));
 
 for (const page of pages) {
-  const { inBlocks } = commandsOf(page);
+  const { inBlocks } = findCommands(page);
 
   for (const { line, prints } of inBlocks.filter(runsHere)) {
     test(`${page.path}: ${line}`, () => {
@@ -173,19 +174,19 @@ for (const page of pages) {
     });
   }
 
-  if (isManual(page) && outputsOf(page).length > 0) {
+  if (isManual(page) && findOutputs(page).length > 0) {
     test(`${page.path}: its commands print what it shows`, () => {
       const outputs = [...ended.get(page.path)!.values()].map(({ out }) => out);
       const own = join(folder, page.path.replaceAll('/', '-'), 'commands');
       const tables = readdirSync(own).filter((name) => /^predictions/.test(name));
       const files = tables.map((name) => readFileSync(join(own, name), 'utf8'));
       const printed = comparable([...outputs, ...files].join(''), page);
-      const others = outputsOf(page).filter((text) => !printed.includes(comparable(text, page)));
+      const others = findOutputs(page).filter((text) => !printed.includes(comparable(text, page)));
       assert.equal(others, []);
     });
   }
 
-  if (programsOf(page).others.length === 0) continue;
+  if (findPrograms(page).others.length === 0) continue;
   test(`${page.path}: its programs run`, () => {
     const { code, err } = ended.get(page.path)!.get('program')!;
     assert.is(code, 0, err);
@@ -194,12 +195,12 @@ for (const page of pages) {
 
 test('docs: links lead to existing files and headings', () => {
   const wrong = pages.flatMap((page) =>
-    linksOf(page).flatMap((link) => {
+    findLinks(page).flatMap((link) => {
       const [path = '', anchor] = link.split('#');
       const target = pages.find((one) => one.path === path);
       const found =
-        anchor === undefined || target === undefined || anchorsOf(target).includes(anchor);
-      return isThere(path) && found ? [] : [`${page.path}: ${link}`];
+        anchor === undefined || target === undefined || listAnchors(target).includes(anchor);
+      return hasPathPrefix(path) && found ? [] : [`${page.path}: ${link}`];
     }),
   );
   assert.equal(wrong, []);
@@ -212,7 +213,7 @@ const foreign =
 test('docs: options that pages name exist', () => {
   const own = [
     ...commonOptions,
-    ...commandNames.flatMap(optionsOf),
+    ...commandNames.flatMap(listCommandOptions),
     ...models.flatMap((m) => m.options),
   ];
   const known = new Set(own.flatMap(({ name }) => [`--${name}`, `--no-${name}`]));

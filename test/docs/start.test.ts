@@ -8,7 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { packageFolder, withFolder } from '../helpers/command.ts';
 import { longTest } from '../helpers/long.ts';
-import { commandsOf, programsOf, readPages } from '../helpers/manual.ts';
+import { findCommands, findPrograms, readPages } from '../helpers/manual.ts';
 
 const page = readPages().find(({ path }) => path === 'docs/start.md')!;
 const [, block = ''] = /^```sh\n([^]*?)\n```$/m.exec(page.text) ?? [];
@@ -18,7 +18,7 @@ const [, fromGit = ''] = /`(npm install .*)git\+https:\/\/…`/.exec(page.text) 
 /** Runs a command to its end, and returns what it prints. */
 type Run = (program: string, ...words: readonly string[]) => string;
 
-function runIn(cwd: string, settings: Readonly<Record<string, string>>): Run {
+function createRunner(cwd: string, settings: Readonly<Record<string, string>>): Run {
   const env = { ...process.env, ...settings, npm_config_update_notifier: 'false' };
   return (program, ...words) => {
     // npm and npx are scripts on Windows.
@@ -35,14 +35,14 @@ function follow(folder: string, run: Run): void {
   const examples = join(folder, 'node_modules/perpetuum/examples');
   cpSync(examples, join(folder, 'examples'), { recursive: true });
 
-  const commands = commandsOf(page).inBlocks;
+  const commands = findCommands(page).inBlocks;
   assert.is(commands.length, 3);
   for (const { words, prints } of commands) {
     const printed = run('npx', 'perpetuum', ...words);
     const [first = ''] = prints.split('\n');
     assert.ok(printed.includes(first), `${words.join(' ')}: ${printed}`);
   }
-  const [code = ''] = programsOf(page).others;
+  const [code = ''] = findPrograms(page).others;
   writeFileSync(
     join(folder, 'program.mjs'),
     `${code.replace('model.predictOne', 'console.log(model.predictOne').replace('); //', ')); //')}`,
@@ -57,14 +57,14 @@ test('start: from the packed package to predictions in a program', () =>
     symlinkSync(packageFolder, join(home, 'perpetuum'), 'junction');
     const offline = { npm_config_cache: join(home, 'cache'), npm_config_offline: 'true' };
     // The suite has built what the archive gets.
-    const run = runIn(folder, { ...offline, npm_config_ignore_scripts: 'true' });
+    const run = createRunner(folder, { ...offline, npm_config_ignore_scripts: 'true' });
     for (const command of [pack, install]) run('npm', ...command.split(' ').slice(1));
     follow(folder, run);
   }));
 
 /** A repository with one commit: the package as it lies here. */
 function commitPackage(repository: string): void {
-  const run = runIn(packageFolder, {});
+  const run = createRunner(packageFolder, {});
   run('git', 'init', '--quiet', '--bare', repository);
   const git = (...words: readonly string[]) =>
     run('git', '--git-dir', repository, '--work-tree', packageFolder, ...words);
@@ -79,7 +79,7 @@ longTest('start: from a git URL to predictions in a program', () =>
     const [repository, folder] = [join(home, 'perpetuum.git'), join(home, 'shop')];
     commitPackage(repository);
     mkdirSync(folder);
-    const run = runIn(folder, {});
+    const run = createRunner(folder, {});
     const words = fromGit.trimEnd().split(' ').slice(1);
     run('npm', ...words, `git+${pathToFileURL(repository).href}`);
     follow(folder, run);

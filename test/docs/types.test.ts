@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { packageFolder, withFolder } from '../helpers/command.ts';
-import { programsOf, readPages, type Page } from '../helpers/manual.ts';
-import { programOf } from '../helpers/manual-files.ts';
+import { findPrograms, readPages, type Page } from '../helpers/manual.ts';
+import { joinProgram } from '../helpers/manual-files.ts';
 
 /** Parts of programs, by their first words: what stands before and behind them. */
 const parts: Readonly<Record<string, readonly [before: string, behind: string]>> = {
@@ -26,8 +26,8 @@ const parts: Readonly<Record<string, readonly [before: string, behind: string]>>
 };
 
 /** Programs by the names of their files. */
-function filesOf(page: Page): ReadonlyMap<string, string> {
-  const { named, others } = programsOf(page, ['js', 'ts']);
+function listProgramFiles(page: Page): ReadonlyMap<string, string> {
+  const { named, others } = findPrograms(page, ['js', 'ts']);
   const own = page.path.replaceAll('/', '-');
   const files = new Map(named.map(({ path, code }) => [`${own}-${path}.ts`, code]));
   const whole = others.filter((code) => {
@@ -40,8 +40,8 @@ function filesOf(page: Page): ReadonlyMap<string, string> {
     );
     return false;
   });
-  if (whole.length > 0) files.set(`${own}.ts`, programOf(whole));
-  const scripts = programsOf(page, ['html'])
+  if (whole.length > 0) files.set(`${own}.ts`, joinProgram(whole));
+  const scripts = findPrograms(page, ['html'])
     .others.join('')
     .matchAll(/<script type="module">([^]*?)<\/script>/g);
   // Pages in a browser load files by their places.
@@ -52,7 +52,7 @@ function filesOf(page: Page): ReadonlyMap<string, string> {
 }
 
 /** Programs of a release, each below the name of its file. */
-function releasedIn(file: string): readonly (readonly [string, string])[] {
+function readReleasedPrograms(file: string): readonly (readonly [string, string])[] {
   const text = readFileSync(join(packageFolder, 'test/testdata/programs', file), 'utf8');
   const found = text.matchAll(/^## (.*)\n\n```ts\n([^]*?)^```$/gm);
   return Array.from(found, ([, name, code]) => [`${file}-${name}.ts`, code!]);
@@ -87,7 +87,10 @@ test('docs: programs of the manual and of earlier releases compile', () =>
     // Kernels below docs/research are AssemblyScript.
     const pages = readPages().filter(({ path }) => !path.startsWith('docs/research/'));
     const releases = readdirSync(join(packageFolder, 'test/testdata/programs'));
-    const files = [...pages.flatMap((page) => [...filesOf(page)]), ...releases.flatMap(releasedIn)];
+    const files = [
+      ...pages.flatMap((page) => [...listProgramFiles(page)]),
+      ...releases.flatMap(readReleasedPrograms),
+    ];
     assert.ok(files.length > 60, `${files.length} programs`);
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
     writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(settings));

@@ -1,4 +1,4 @@
-// Zip files, workbooks and arrays, as small as they can be, for the tests of src/data/open.
+// Zip files, workbooks and arrays, as small as they can be, for the tests of src/data/convert.
 import { crc32, deflateRawSync } from 'node:zlib';
 
 type Entries = Readonly<Record<string, string | Uint8Array>>;
@@ -6,7 +6,7 @@ type Entries = Readonly<Record<string, string | Uint8Array>>;
 const ENCRYPTED = 1;
 
 /** Every second entry is stored as it is. */
-export function zipOf(entries: Entries, flags = 0): Buffer {
+export function createZip(entries: Entries, flags = 0): Buffer {
   const parts: Buffer[] = [];
   const directory: Buffer[] = [];
   let at = 0;
@@ -41,18 +41,18 @@ export function zipOf(entries: Entries, flags = 0): Buffer {
   return Buffer.concat([...parts, ...directory, end]);
 }
 
-export const encryptedZip = (entries: Entries) => zipOf(entries, ENCRYPTED);
+export const encryptedZip = (entries: Entries) => createZip(entries, ENCRYPTED);
 
 const XML = '<?xml version="1.0" encoding="UTF-8" standalone="yes"?>\n';
 
 /** A workbook of sheets whose rows are given as XML; style 1 is a date, 2 a time, those from 3 on have `formats`. */
-export function workbookOf(
+export function createWorkbook(
   sheets: Readonly<Record<string, string>>,
   texts: readonly string[] = [],
   properties = '',
   formats: readonly string[] = [],
 ): Buffer {
-  const own = (write: (format: string, id: number) => string) =>
+  const formatCustom = (write: (format: string, id: number) => string) =>
     formats.map((format, i) => write(format, 165 + i)).join('');
   const names = Object.keys(sheets);
   const relation = (id: string, type: string, target: string) =>
@@ -72,20 +72,20 @@ export function workbookOf(
     'xl/sharedStrings.xml': `${XML}<sst>${texts.map((text) => `<si>${text}</si>`).join('')}</sst>`,
     'xl/styles.xml':
       `${XML}<styleSheet><numFmts count="1"><numFmt numFmtId="164" formatCode="dd/mm/yyyy;@"/>` +
-      `${own((format, id) => `<numFmt numFmtId="${id}" formatCode="${format}"/>`)}</numFmts>` +
+      `${formatCustom((format, id) => `<numFmt numFmtId="${id}" formatCode="${format}"/>`)}</numFmts>` +
       '<cellXfs><xf numFmtId="0"/><xf numFmtId="164"/><xf numFmtId="21"/>' +
-      `${own((_, id) => `<xf numFmtId="${id}"/>`)}</cellXfs></styleSheet>`,
+      `${formatCustom((_, id) => `<xf numFmtId="${id}"/>`)}</cellXfs></styleSheet>`,
   };
   names.forEach((name, i) => {
     const rows = sheets[name] ?? '';
     entries[`xl/worksheets/sheet${i}.xml`] =
       `${XML}<worksheet><sheetData>${rows}</sheetData></worksheet>`;
   });
-  return zipOf(entries);
+  return createZip(entries);
 }
 
 /** An array of NumPy: a type such as `<f8`, the sizes, and the cells as they lie in memory. */
-export function npyOf(
+export function createNpy(
   type: string,
   shape: readonly number[],
   cells: ArrayBufferView,

@@ -33,7 +33,7 @@ export type Tab = {
   /** Opens a page and waits until it is loaded. */
   open(url: string, size: Size): Promise<void>;
   /** Value of an expression in the page. */
-  ask<T>(expression: string): Promise<T>;
+  evaluate<T>(expression: string): Promise<T>;
   /** Waits until an expression is true. @throws the text of the page after a minute */
   until(expression: string): Promise<void>;
   /** Presses and releases a key that the browser knows by this name, or types a character. */
@@ -75,7 +75,7 @@ async function openTab(page: Page): Promise<Tab> {
   page.on('request', (request) => requests.push(request.url()));
   // Playwright evaluates texts by `eval`, which a page's policy refuses.
   const session = await page.context().newCDPSession(page);
-  const ask = async <V>(expression: string) => {
+  const evaluate = async <V>(expression: string) => {
     const asked = { expression, returnByValue: true, awaitPromise: true };
     const { result, exceptionDetails } = await session.send('Runtime.evaluate', asked);
     if (exceptionDetails !== undefined) throw new Error(JSON.stringify(exceptionDetails));
@@ -84,7 +84,7 @@ async function openTab(page: Page): Promise<Tab> {
   return {
     complaints,
     requests,
-    ask,
+    evaluate,
     async open(url, { width, height, dark = false, print = false }) {
       await page.setViewportSize({ width, height });
       await page.emulateMedia({ colorScheme: dark ? 'dark' : 'light' });
@@ -98,14 +98,14 @@ async function openTab(page: Page): Promise<Tab> {
         for (let left = 3000; left > 0; left--) { if (${expression}) return ''; await ${pause}; }
         return document.body.innerText;
       })()`;
-      const instead = await ask<string>(loop);
+      const instead = await evaluate<string>(loop);
       if (instead !== '') throw new Error(`never ${expression}, but: ${instead.slice(0, 400)}`);
     },
     press: (key) => page.keyboard.press(key),
     screenshot: (whole = false) => page.screenshot({ fullPage: whole }),
     async barriers() {
-      await ask(readFileSync(requirePackage.resolve('axe-core/axe.min.js'), 'utf8'));
-      const { violations } = await ask<AxeResults>('axe.run()');
+      await evaluate(readFileSync(requirePackage.resolve('axe-core/axe.min.js'), 'utf8'));
+      const { violations } = await evaluate<AxeResults>('axe.run()');
       return violations
         .filter(({ impact }) => impact === 'serious' || impact === 'critical')
         .flatMap(({ id, nodes }) => nodes.map((one) => `${id}: ${one.html} ${one.failureSummary}`));

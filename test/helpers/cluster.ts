@@ -13,7 +13,7 @@ import {
   type SimulatedHostOptions,
 } from '../../src/engine/simulator/simulated-host.ts';
 import { memoryBytesFor } from './simulated-memory.ts';
-import { openVirtualNetwork } from '../../src/engine/simulator/virtual-network.ts';
+import { createVirtualNetwork } from '../../src/engine/simulator/virtual-network.ts';
 import { VirtualTime } from '../../src/engine/simulator/virtual-time.ts';
 import { noData } from './hosts.ts';
 
@@ -47,7 +47,7 @@ const module = compileKernels('release');
 export function tryCluster(program: AnyProgram, run: ClusterRun): ClusterResult {
   const { hosts: size, threads = 2, consistency, staleness = 0, seed = 3 } = run;
   const time = new VirtualTime();
-  const network = openVirtualNetwork({ size, seed: 1, time, faults: noFaults });
+  const network = createVirtualNetwork({ size, seed: 1, time, faults: noFaults });
   const pages = memoryBytesFor(threads, run.arenaBytes ?? 16 * 2 ** 20) / 65_536;
   const early = run.early ?? false;
   const encoding = run.encoding ?? 'full';
@@ -108,8 +108,7 @@ export function denseRow(arena: Arena, table: TablePlan, row: number): number[] 
   return [...words.subarray(from, from + table.columns)];
 }
 
-/** The table with that name. */
-export function tableOf(plan: RunPlan, name: string): TablePlan {
+export function findTable(plan: RunPlan, name: string): TablePlan {
   const table = plan.tables.find((candidate) => candidate.name === name);
   if (table === undefined) throw new Error(`no table ${name}`);
   return table;

@@ -15,17 +15,17 @@ export const packageFolder = fileURLToPath(new URL('../../', import.meta.url));
 /** The long suites have commands that take minutes. */
 const limitMs = all ? 600_000 : 120_000;
 
-export type Ended = {
+export type ProcessResult = {
   readonly code: number | null;
   readonly out: string;
   readonly err: string;
 };
 
-export type Started = {
+export type RunningProcess = {
   readonly child: ChildProcess;
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<ProcessResult>;
   /** Resolves when standard output contains `text`, or the process has ended. */
-  seen(text: string): Promise<void>;
+  waitForText(text: string): Promise<void>;
 };
 
 /**
@@ -37,7 +37,7 @@ export function startScript(
   args: readonly string[],
   cwd = packageFolder,
   within: readonly string[] = [],
-): Started {
+): RunningProcess {
   const [command = '', ...words] = [...within, process.execPath, script, ...args];
   const child = spawn(command, words, {
     cwd,
@@ -45,22 +45,22 @@ export function startScript(
   });
   let [out, err, over] = ['', '', false];
   const waiting = new Set<() => void>();
-  const look = () => waiting.forEach((one) => one());
+  const notify = () => waiting.forEach((one) => one());
   child.stdout?.on('data', (text: Buffer) => {
     out += text.toString();
-    look();
+    notify();
   });
   child.stderr?.on('data', (text: Buffer) => (err += text.toString()));
   const timer = setTimeout(() => child.kill('SIGKILL'), limitMs);
-  const ended = new Promise<Ended>((resolve) => {
+  const ended = new Promise<ProcessResult>((resolve) => {
     child.on('close', (code) => {
       clearTimeout(timer);
       over = true;
-      look();
+      notify();
       resolve({ code, out, err });
     });
   });
-  const seen = (text: string) =>
+  const waitForText = (text: string) =>
     new Promise<void>((resolve) => {
       const one = () => {
         if (!over && !out.includes(text)) return;
@@ -70,7 +70,7 @@ export function startScript(
       waiting.add(one);
       one();
     });
-  return { child, ended, seen };
+  return { child, ended, waitForText };
 }
 
 export const start = (args: readonly string[], cwd?: string) =>
@@ -79,7 +79,7 @@ export const start = (args: readonly string[], cwd?: string) =>
 export const perpetuum = (args: readonly string[], cwd?: string) => start(args, cwd).ended;
 
 /** The last line of --json. */
-export function lastEvent({ out }: Ended): Record<string, unknown> {
+export function lastEvent({ out }: ProcessResult): Record<string, unknown> {
   return JSON.parse(out.trimEnd().split('\n').at(-1) ?? '') as Record<string, unknown>;
 }
 
@@ -97,10 +97,10 @@ export async function isGone(pid: number): Promise<boolean> {
 }
 
 /** Entries of a folder for temporary files, without the list of runs that `perpetuum status` reads, which stays. */
-export const leftIn = (temporary: string): readonly string[] =>
+export const listLeftovers = (temporary: string): readonly string[] =>
   readdirSync(temporary).filter((name) => name !== `perpetuum-${userInfo().uid}`);
 
-/** A folder of its own, gone afterwards. */
+/** Runs `body` with a temporary folder that is removed afterwards. */
 export async function withFolder<T>(body: (folder: string) => T | Promise<T>): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-test-'));
   try {

@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadCorpus, type LoadedCorpus } from '../../src/data/load-corpus.ts';
 import type { Corpus } from '../../src/engine/dataset/dataset.ts';
-import type { Host } from '../../src/data/load/session.ts';
+import type { LoadHost } from '../../src/data/load/session.ts';
 import { closeSpill } from '../../src/engine/dataset/spill/file.ts';
-import { byteOf } from '../../src/engine/dataset/spill/places.ts';
+import { toFileOffset } from '../../src/engine/dataset/spill/locations.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { TestHost } from './loading.ts';
 import type { CorpusOptions } from '../../src/data/corpus/options.ts';
@@ -23,19 +23,19 @@ export type PlainCorpus = Omit<LoadedCorpus, 'blocks' | 'dates' | 'spill'> & {
 type Cells = Pick<Arena, 'i32'>;
 
 /** Reads words or counts where they lie; from a file with no help of a loader. */
-function openNumbers({ i32 }: Cells, { spill }: Pick<Corpus, 'spill'>) {
+function createNumberReader({ i32 }: Cells, { spill }: Pick<Corpus, 'spill'>) {
   const file = spill && readFileSync(spill.descriptor ?? spill.path);
   return (place: number, count: number): Int32Array => {
     if (file === undefined) return i32.subarray(place / 4, place / 4 + count);
-    const at = byteOf(place);
+    const at = toFileOffset(place);
     return new Int32Array(new Uint8Array(file.subarray(at, at + count * 4)).buffer);
   };
 }
 
 /** The documents of a corpus, block after block. */
-function documentsOf(arena: Cells, corpus: Pick<Corpus, 'blocks' | 'classes' | 'spill'>) {
+function readDocuments(arena: Cells, corpus: Pick<Corpus, 'blocks' | 'classes' | 'spill'>) {
   const { i32 } = arena;
-  const numbersAt = openNumbers(arena, corpus);
+  const numbersAt = createNumberReader(arena, corpus);
   return corpus.blocks.flatMap((block) => {
     const { documents, nonzeros, tokens, rowStart, target } = block;
     const [words, counts] = [block.index, block.count].map((at) => numbersAt(at, nonzeros));
@@ -55,14 +55,14 @@ function documentsOf(arena: Cells, corpus: Pick<Corpus, 'blocks' | 'classes' | '
 }
 
 /** Loads a corpus into a file, reads it back and removes it. The arena is restored. */
-export async function spilledCorpusOf(
-  host: TestHost & Pick<Host, 'world'>,
+export async function loadSpilledCorpus(
+  host: TestHost & Pick<LoadHost, 'world'>,
   paths: readonly string[],
   options: CorpusOptions = {},
 ): Promise<PlainCorpus> {
   const directory = mkdtempSync(join(host.folder, 'spill-'));
   try {
-    const corpus = await corpusOf(host, paths, { ...options, spill: { directory } });
+    const corpus = await loadPlainCorpus(host, paths, { ...options, spill: { directory } });
     if (corpus.dates !== undefined || corpus.names.length > 0) throw new Error('names in memory');
     return corpus;
   } finally {
@@ -84,8 +84,8 @@ export function comparable({
 }
 
 /** Loads a corpus, reads it back and frees it. */
-export async function corpusOf(
-  host: TestHost & Pick<Host, 'world'>,
+export async function loadPlainCorpus(
+  host: TestHost & Pick<LoadHost, 'world'>,
   paths: readonly string[],
   options: CorpusOptions = {},
 ): Promise<PlainCorpus> {
@@ -96,7 +96,7 @@ export async function corpusOf(
     const { blocks, dates, spill, ...facts } = loaded;
     const blockRows = blocks.map(({ documents }) => documents);
     const years = dates && { dates: [...dates].map((date) => (isNaN(date) ? null : date)) };
-    const data = documentsOf(arena, loaded);
+    const data = readDocuments(arena, loaded);
     if (spill !== undefined) await closeSpill(spill);
     return { ...facts, ...years, blockRows, data };
   } finally {

@@ -7,7 +7,7 @@ import { packageFolder } from './command.ts';
 const isPlain = (name: string) => /^(toString|valueOf|toLocaleString)$|^(#|__@)/.test(name);
 
 /** `name?` where it may be left out: one that becomes necessary, or uncertain, breaks programs. */
-const membersOf = (checker: Checker, type: Type) =>
+const listMembers = (checker: Checker, type: Type) =>
   checker
     .getPropertiesOfType(type)
     .filter(({ name }) => !isPlain(name))
@@ -16,7 +16,7 @@ const membersOf = (checker: Checker, type: Type) =>
       name: `${member.name}${member.flags & SymbolFlags.Optional ? '?' : ''}`,
     }));
 
-function kindOf(checker: Checker, type: Type): string {
+function classifyType(checker: Checker, type: Type): string {
   if (checker.getSignaturesOfType(type, SignatureKind.Construct).length > 0) return 'class';
   return checker.getSignaturesOfType(type, SignatureKind.Call).length > 0 ? 'function' : 'value';
 }
@@ -34,13 +34,13 @@ export function declaredLines(entry: string): readonly string[] {
       const isAlias = (symbol.flags & SymbolFlags.Alias) !== 0;
       const real = isAlias ? checker.getAliasedSymbol(symbol) : symbol;
       const isValue = (real.flags & SymbolFlags.Value) !== 0;
-      const kind = isValue ? kindOf(checker, checker.getTypeOfSymbol(real)) : 'type';
-      const members = membersOf(checker, checker.getDeclaredTypeOfSymbol(real));
+      const kind = isValue ? classifyType(checker, checker.getTypeOfSymbol(real)) : 'type';
+      const members = listMembers(checker, checker.getDeclaredTypeOfSymbol(real));
       const lines = members.flatMap(({ member, name }) => {
         // Options for reading tables are an object of their own.
         const table = symbol.name === 'FitOptions' && member.name === 'table';
         const type = checker.getNonNullableType(checker.getTypeOfSymbol(member));
-        const inner = table ? membersOf(checker, type) : [];
+        const inner = table ? listMembers(checker, type) : [];
         return [name, ...inner.map((each) => `${member.name}.${each.name}`)];
       });
       return [`${symbol.name} ${kind}`, ...lines.map((line) => `${symbol.name}.${line}`)];

@@ -3,22 +3,22 @@
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
 import {
-  phasesShape,
+  getPhasesShape,
   results,
   trace,
   type PhaseSchedule,
   type PhasesOptions,
 } from '../../src/models/linear/solvers/scheduled-cd/layout.ts';
-import { linearPhases } from '../../src/models/linear/solvers/scheduled-cd/program.ts';
+import { scheduledCdProgram } from '../../src/models/linear/solvers/scheduled-cd/program.ts';
 import type { RunRequest } from '../../src/engine/runtime/plan.ts';
 import type { Host, RunHooks } from '../../src/engine/supervisor/host.ts';
 import type { Prng } from '../../src/base/prng.ts';
 import type { Design } from '../oracle/coordinate.ts';
-import { prngOf } from './lab.ts';
+import { createTestPrng } from './lab.ts';
 import { placeSamples } from './models.ts';
 
 /** Standard normal (Box and Muller 1958). */
-function normalOf(prng: Prng): number {
+function drawNormal(prng: Prng): number {
   const radius = Math.sqrt(-2 * Math.log(1 - prng.uniform()));
   return radius * Math.cos(2 * Math.PI * prng.uniform());
 }
@@ -27,17 +27,17 @@ type Size = { readonly rows: number; readonly columns: number; readonly seed: nu
 /** By row. */
 type Rows = readonly (readonly number[])[];
 
-function rowsBy({ rows, seed }: Size, row: (prng: Prng) => number[]): Rows {
-  const prng = prngOf(seed);
+function generateRows({ rows, seed }: Size, row: (prng: Prng) => number[]): Rows {
+  const prng = createTestPrng(seed);
   return Array.from({ length: rows }, () => row(prng).map(Math.fround));
 }
 
 /** Columns j and k have correlation rho^|j − k|. */
 export function autoregressive(size: Size, rho: number): Rows {
-  return rowsBy(size, (prng) => {
-    const out = [normalOf(prng)];
+  return generateRows(size, (prng) => {
+    const out = [drawNormal(prng)];
     while (out.length < size.columns) {
-      out.push(rho * out.at(-1) + Math.sqrt(1 - rho * rho) * normalOf(prng));
+      out.push(rho * out.at(-1) + Math.sqrt(1 - rho * rho) * drawNormal(prng));
     }
     return out;
   });
@@ -45,29 +45,29 @@ export function autoregressive(size: Size, rho: number): Rows {
 
 /** Columns of one block have correlation rho, those of two have none. */
 export function blocks(size: Size, block: number, rho: number): Rows {
-  return rowsBy(size, (prng) => {
+  return generateRows(size, (prng) => {
     let common = 0;
     return Array.from({ length: size.columns }, (_, j) => {
-      if (j % block === 0) common = normalOf(prng);
-      return Math.sqrt(rho) * common + Math.sqrt(1 - rho) * normalOf(prng);
+      if (j % block === 0) common = drawNormal(prng);
+      return Math.sqrt(rho) * common + Math.sqrt(1 - rho) * drawNormal(prng);
     });
   });
 }
 
 /** Each of columns / copies columns comes `copies` times, all but the first a little disturbed. */
 export function duplicates(size: Size, copies: number): Rows {
-  return rowsBy(size, (prng) => {
+  return generateRows(size, (prng) => {
     let own = 0;
     return Array.from({ length: size.columns }, (_, j) => {
-      if (j % copies === 0) own = normalOf(prng);
-      return j % copies === 0 ? own : own + 0.4 * normalOf(prng);
+      if (j % copies === 0) own = drawNormal(prng);
+      return j % copies === 0 ? own : own + 0.4 * drawNormal(prng);
     });
   });
 }
 
 /** Counts of words: column j occurs in a share 1/(j + 2) of the rows, but all rows have some. */
 export function textLike(size: Size): Rows {
-  return rowsBy(size, (prng) => {
+  return generateRows(size, (prng) => {
     const out = Array.from({ length: size.columns }, (_, j) =>
       prng.uniform() < 2 / (j + 4) ? 1 + prng.below(3) : 0,
     );
@@ -85,20 +85,20 @@ type DesignOptions = Partial<Omit<Design, 'columns' | 'y'>> & {
 };
 
 /** Targets from some of the columns, and a penalty for them. */
-export function designOf(rows: Rows, seed: number, options: DesignOptions = {}): Design {
+export function createDesign(rows: Rows, seed: number, options: DesignOptions = {}): Design {
   const { loss = 'square', intercept = false, standardize = false, share = 0.1 } = options;
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const width = rows[0]!.length;
   const { truth = Math.max(1, Math.round(width / 10)), noise = 0.5 } = options;
   const weights = new Map<number, number>();
-  while (weights.size < truth) weights.set(prng.below(width), 2 * normalOf(prng));
+  while (weights.size < truth) weights.set(prng.below(width), 2 * drawNormal(prng));
   const scores = rows.map((row) =>
-    [...weights].reduce((sum, [j, w]) => sum + w * row[j]!, noise * normalOf(prng)),
+    [...weights].reduce((sum, [j, w]) => sum + w * row[j]!, noise * drawNormal(prng)),
   );
   const y = Float64Array.from(scores, (z) =>
     loss === 'square'
       ? Math.fround(z + (intercept ? 3 : 0))
-      : z + noise * normalOf(prng) > 0
+      : z + noise * drawNormal(prng) > 0
         ? 1
         : -1,
   );
@@ -116,7 +116,7 @@ export function designOf(rows: Rows, seed: number, options: DesignOptions = {}):
   return { columns, y, loss, l1, l2, intercept, standardize };
 }
 
-export type Ask = Partial<PhaseSchedule> & {
+export type PhasesTestOptions = Partial<PhaseSchedule> & {
   readonly storage?: 'f32' | 'csr';
   readonly partitions?: number;
   readonly pipeline?: number;
@@ -144,7 +144,7 @@ export function placeDesign(arena: Arena, design: Design, storage: 'f32' | 'csr'
   return { ...data, labels: 'number', classes: [] };
 }
 
-function optionsOf(design: Design, ask: Ask): PhasesOptions {
+function createOptions(design: Design, ask: PhasesTestOptions): PhasesOptions {
   const { kind = 'dynamic', phaseSize = 8, threshold = 0.5, squared = false } = ask;
   const { floor = 0.01, refresh = false, schedulers = 1 } = ask;
   const { pipeline = 0, tolerance = 1e-6, passes = 2000, certifyEvery = 1, damping = false } = ask;
@@ -170,14 +170,14 @@ function optionsOf(design: Design, ask: Ask): PhasesOptions {
   };
 }
 
-export function phasesRequest(data: Samples, design: Design, ask: Ask): RunRequest {
+export function phasesRequest(data: Samples, design: Design, ask: PhasesTestOptions): RunRequest {
   const { partitions = 3, seed = 1, audit = false } = ask;
   return {
     program: { builtIn: 'linear-phases' },
     userKernels: undefined,
     canary: undefined,
     data,
-    options: optionsOf(design, ask),
+    options: createOptions(design, ask),
     partitions,
     seed,
     audit,
@@ -185,20 +185,20 @@ export function phasesRequest(data: Samples, design: Design, ask: Ask): RunReque
   };
 }
 
-export type Solved = ReturnType<typeof results.read> & {
+export type Solution = ReturnType<typeof results.read> & {
   readonly v: Float64Array;
   readonly b: number;
   readonly trace: readonly ReturnType<typeof trace.read>[];
 };
 
 /** The results of a run, from the buffers of `host`. */
-export function solvedOf(
+export function readSolution(
   host: Pick<Host, 'arena'>,
   run: {
     readonly plan: { readonly buffers: Readonly<Record<string, number>> } & RunRequest;
   },
-): Solved {
-  const { variables } = phasesShape(run.plan as never);
+): Solution {
+  const { variables } = getPhasesShape(run.plan as never);
   const found = results.read({ host }, run);
   const certified = Array.from({ length: found.rows }, (_, row) => trace.read({ host }, run, row));
   const out = (run.plan.buffers['out'] ?? 0) / 8;
@@ -210,13 +210,13 @@ export function solvedOf(
 export async function solveDesign(
   host: Host,
   design: Design,
-  ask: Ask = {},
+  ask: PhasesTestOptions = {},
   hooks: RunHooks = {},
-): Promise<Solved> {
+): Promise<Solution> {
   const mark = host.arena.mark();
   const data = placeDesign(host.arena, design, ask.storage);
-  const run = await host.run(linearPhases, phasesRequest(data, design, ask), hooks);
-  const solved = solvedOf(host, run);
+  const run = await host.run(scheduledCdProgram, phasesRequest(data, design, ask), hooks);
+  const solved = readSolution(host, run);
   host.arena.release(mark);
   return solved;
 }

@@ -1,18 +1,24 @@
 // linear-phases without threads: schedule, push and pull are called here, in an order that a seed
 // draws where the runtime leaves it open. So every phase is seen, and a report may be as late as
 // the pipeline lets it be.
-import { openOwnRows } from '../../src/engine/runtime/own-rows.ts';
+import { createRowAccessors } from '../../src/engine/runtime/partition-rows.ts';
 import type { BegunPhase, Context } from '../../src/engine/program/program.ts';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
-import { linearPhases } from '../../src/models/linear/solvers/scheduled-cd/program.ts';
+import { scheduledCdProgram } from '../../src/models/linear/solvers/scheduled-cd/program.ts';
 import type { Host } from '../../src/engine/supervisor/host.ts';
 import type { Design } from '../oracle/coordinate.ts';
-import { phasesRequest, placeDesign, solvedOf, type Ask, type Solved } from './designs.ts';
+import {
+  phasesRequest,
+  placeDesign,
+  readSolution,
+  type PhasesTestOptions,
+  type Solution,
+} from './designs.ts';
 import { withHost } from './hosts.ts';
-import { prngOf } from './lab.ts';
+import { createTestPrng } from './lab.ts';
 import type { PhaseWork } from '../../src/models/linear/solvers/scheduled-cd/phase.ts';
 
-type Driven = Solved & {
+type Driven = Solution & {
   /** In order: the dispatched works, and those in flight besides. */
   readonly dispatched: readonly { readonly picked: readonly number[]; readonly flying: number[] }[];
   /** Most works that a worker was behind the scheduler. */
@@ -22,12 +28,17 @@ type Driven = Solved & {
 type Flight = { readonly works: readonly PhaseWork[]; done: number };
 
 /** A host whose memory is driven. */
-export function driving(body: (host: Host) => void): Promise<void> {
+export function withDrivenHost(body: (host: Host) => void): Promise<void> {
   return withHost(1, (host) => Promise.resolve(body(host)));
 }
 
 /** A setup over the host's memory, whose threads have nothing to do with it. */
-function contextOf(host: Host, data: Samples, design: Design, ask: Ask & { workers: number }) {
+function createContext(
+  host: Host,
+  data: Samples,
+  design: Design,
+  ask: PhasesTestOptions & { workers: number },
+) {
   const { options, partitions, seed } = phasesRequest(data, design, ask);
   const setup = {
     options: options as never,
@@ -38,7 +49,7 @@ function contextOf(host: Host, data: Samples, design: Design, ask: Ask & { worke
     hosts: [{ first: 0, last: ask.workers }],
   };
   const buffers: Record<string, number> = {};
-  for (const { name, bytes } of linearPhases.buffers?.(setup) ?? []) {
+  for (const { name, bytes } of scheduledCdProgram.buffers?.(setup) ?? []) {
     buffers[name] = host.arena.allocate(bytes);
   }
   const context: Context<never> = {
@@ -64,12 +75,12 @@ export function drive(
     workers = 2,
     late,
     ...ask
-  }: Ask & { readonly workers?: number; readonly late?: number | undefined } = {},
+  }: PhasesTestOptions & { readonly workers?: number; readonly late?: number | undefined } = {},
 ): Driven {
   const mark = host.arena.mark();
   const data = placeDesign(host.arena, design, ask.storage);
-  const { setup, context, plan } = contextOf(host, data, design, { ...ask, workers });
-  const prng = prngOf(late ?? 1);
+  const { setup, context, plan } = createContext(host, data, design, { ...ask, workers });
+  const prng = createTestPrng(late ?? 1);
   const flying = new Map<number, readonly number[]>();
   const dispatched: Driven['dispatched'][number][] = [];
   const shared = {
@@ -85,7 +96,7 @@ export function drive(
   const scheduling = {
     ...context,
     ...shared,
-    state: linearPhases.startSchedule!(context),
+    state: scheduledCdProgram.startSchedule!(context),
     pushMs: () => 0,
     resume: () => undefined,
     saving: false,
@@ -102,17 +113,17 @@ export function drive(
   const share = () => {
     throw new Error('linear-phases has a directory of its own');
   };
-  const rows = openOwnRows(host.arena, setup, { share, stateOf: () => ({}) });
+  const rows = createRowAccessors(host.arena, setup, { share, getState: () => ({}) });
   const states = Array.from({ length: workers }, (_, worker) =>
-    linearPhases.start({ ...context, ...rows, worker }),
+    scheduledCdProgram.start({ ...context, ...rows, worker }),
   );
   const behind = states.map((): { flight: Flight; work: PhaseWork }[] => []);
   const flights: Flight[] = [];
-  const depth = linearPhases.pipeline?.(setup) ?? 0;
+  const depth = scheduledCdProgram.pipeline?.(setup) ?? 0;
   let latest = 0;
   let wants = true;
   const schedule = () => {
-    const works = linearPhases.schedule!(scheduling);
+    const works = scheduledCdProgram.schedule!(scheduling);
     wants = works !== undefined;
     if (works === undefined) return;
     const flight = { works, done: 0 };
@@ -132,7 +143,7 @@ export function drive(
       createTable: () => undefined,
       end: () => undefined,
     };
-    linearPhases.push(own, work);
+    scheduledCdProgram.push(own, work);
     flight.done += 1;
   };
   for (;;) {
@@ -143,7 +154,7 @@ export function drive(
     else if (oldest.done === oldest.works.length) {
       acts.push(() => {
         flights.shift();
-        linearPhases.pull!(scheduling, []);
+        scheduledCdProgram.pull!(scheduling, []);
         wants = true;
       });
     }
@@ -152,7 +163,7 @@ export function drive(
     const pick = late === undefined ? acts.length - 1 : prng.below(acts.length);
     acts[prng.uniform() < 0.5 && late !== undefined ? 0 : pick]!();
   }
-  const solved = solvedOf(host, { plan: plan as never });
+  const solved = readSolution(host, { plan: plan as never });
   host.arena.release(mark);
   return { ...solved, dispatched, latest };
 }

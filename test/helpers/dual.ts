@@ -1,8 +1,8 @@
 // Places the dual solver's state in the lab and takes its steps.
 import * as assert from 'uvu/assert';
 import type { Storage } from '../../src/engine/dataset/dataset.ts';
-import { floats, prngOf, same, type Lab } from './lab.ts';
-import { pad, paddedOf, unpad } from './mlr.ts';
+import { floats, createTestPrng, same, type Lab } from './lab.ts';
+import { pad, padClassCount, unpad } from './mlr.ts';
 import { placeRows, type SampleRows } from './samples.ts';
 
 export type DualProblem = {
@@ -18,13 +18,13 @@ export type DualProblem = {
   readonly sigma: number;
 };
 
-export function dualOf(
+export function createDualProblem(
   rows: SampleRows,
   classes: number,
   intercept: boolean,
   step: { il: number; boost: number; sigma: number },
 ): DualProblem {
-  const prng = prngOf(classes + rows.columns);
+  const prng = createTestPrng(classes + rows.columns);
   const w = floats(rows.columns * classes, prng);
   const state = intercept ? floats(3 * classes, prng) : new Float32Array(3 * classes);
   const mean = floats(rows.columns, prng);
@@ -36,13 +36,13 @@ export function dualOf(
   return { rows, classes, intercept, w, state, mean, il, boost, sigma };
 }
 
-export const squareOf = (mean: Float32Array) => mean.reduce((total, x) => total + x * x, 0);
+export const squaredNorm = (mean: Float32Array) => mean.reduce((total, x) => total + x * x, 0);
 
 /** mlr_dual_start on guard words: it must write all that the passes read. */
 export function startDual(lab: Lab, problem: DualProblem, storage: Storage) {
   lab.reset();
   const { rows, classes, intercept, mean } = problem;
-  const [count, d, lanes] = [rows.pixels.length, rows.columns, paddedOf(classes)];
+  const [count, d, lanes] = [rows.pixels.length, rows.columns, padClassCount(classes)];
   const { code, directory, scale } = placeRows(lab, rows, storage);
   const [dots, norms, negEntropy] = [0, 1, 2].map(() => lab.output(count * 4)) as [
     number,
@@ -51,7 +51,7 @@ export function startDual(lab: Lab, problem: DualProblem, storage: Storage) {
   ];
   const alpha = lab.output(count * lanes * 4);
   const meanAt = intercept ? lab.input(mean) : 0;
-  const M = intercept ? squareOf(mean) : 0;
+  const M = intercept ? squaredNorm(mean) : 0;
   const work = lab.output(2 * (d + 16) * 4);
   const total = lab.kernels.mlr_dual_start(
     code,
@@ -97,7 +97,7 @@ export function placeDual(
 ) {
   const started = startDual(lab, problem, storage);
   const { rows, classes, intercept, il, boost, sigma } = problem;
-  const [count, d, lanes] = [rows.pixels.length, rows.columns, paddedOf(classes)];
+  const [count, d, lanes] = [rows.pixels.length, rows.columns, padClassCount(classes)];
   const w = lab.output(pad(problem.w, classes, 0));
   const state = lab.output(pad(problem.state, classes, 0));
   const work = lab.output(4 * lanes * 4 + 2 * (d + 16) * 4);
@@ -140,11 +140,11 @@ export function placeDual(
   function read(): Snapshot {
     const parts = unpadded(lab.f32(state, 3 * lanes), classes, `${label} state`);
     const duals = unpadded(lab.f32(alpha, count * lanes), classes, `${label} alpha`);
-    const cut = (i: number, from: Float32Array) => from.slice(i * classes, (i + 1) * classes);
+    const sliceRow = (i: number, from: Float32Array) => from.slice(i * classes, (i + 1) * classes);
     return {
       w: unpadded(lab.f32(w, d * lanes), classes, `${label} w`),
-      state: [cut(0, parts), cut(1, parts), cut(2, parts)],
-      alpha: rows.pixels.map((_, i) => cut(i, duals)),
+      state: [sliceRow(0, parts), sliceRow(1, parts), sliceRow(2, parts)],
+      alpha: rows.pixels.map((_, i) => sliceRow(i, duals)),
       negEntropy: lab.f32(negEntropy, count),
       dots: lab.f32(dots, count),
       norms: lab.f32(norms, count),

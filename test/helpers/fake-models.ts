@@ -38,4 +38,4 @@ export const fakeModels: readonly ModelInfo[] = [
 ];
 
 /** A request as it is sent to a host and written to logs: fields without a value are left out. */
-export const sent = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
+export const jsonRoundTrip = (value: unknown): unknown => JSON.parse(JSON.stringify(value));

@@ -49,7 +49,7 @@ function answer(server: FileServer, { path, range }: Request, response: ServerRe
   }
 }
 
-async function bodyOf(message: IncomingMessage): Promise<Buffer> {
+async function readBody(message: IncomingMessage): Promise<Buffer> {
   const pieces: Buffer[] = [];
   for await (const piece of message as AsyncIterable<Buffer>) pieces.push(piece);
   return Buffer.concat(pieces);
@@ -65,7 +65,7 @@ export async function serveFiles(
     server.requests.push(request);
     if (server.fault?.(request, response, server.requests.length) === true) return;
     if (method === 'GET') return answer(server, request, response);
-    void bodyOf(message).then((body) => {
+    void readBody(message).then((body) => {
       if (method === 'PUT') server.files.set(path, body);
       if (method === 'DELETE') server.files.delete(path);
       response.writeHead(method === 'PUT' ? 200 : 204).end();

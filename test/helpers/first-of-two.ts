@@ -1,17 +1,20 @@
 // The first of two hosts in a run: its plan, tables and control words, without threads.
-import { takeAll } from '../../src/base/steps.ts';
+import { runToCompletion } from '../../src/base/steps.ts';
 import { createMemory, openArena } from '../../src/engine/memory/arena.ts';
 import { compileKernels } from '../../src/engine/memory/kernels.ts';
 import { planLayout } from '../../src/engine/memory/layout.ts';
 import type { AnyProgram } from '../../src/engine/program/program.ts';
-import type { Stage } from '../../src/engine/runtime/context.ts';
+import type { ProgramActorContext } from '../../src/engine/runtime/context.ts';
 import { planRun } from '../../src/engine/runtime/plan.ts';
-import { openStage } from '../../src/engine/supervisor/alone.ts';
+import { createInlineContext } from '../../src/engine/supervisor/inline.ts';
 import { openControl } from '../../src/engine/parameter-server/control.ts';
 import { request } from './hosts.ts';
 
-/** The stage of its mailbox; each host has one worker. */
-export function openFirstOfTwo(program: AnyProgram, run: Parameters<typeof request>[2]): Stage {
+/** The actor context of its mailbox; each host has one worker. */
+export function createFirstOfTwo(
+  program: AnyProgram,
+  run: Parameters<typeof request>[2],
+): ProgramActorContext {
   const layout = planLayout(3, 256 * 2 ** 20);
   const arena = openArena(createMemory(layout.bytes), layout, true);
   const sending = {
@@ -21,9 +24,9 @@ export function openFirstOfTwo(program: AnyProgram, run: Parameters<typeof reque
     encoding: 'full',
   } as const;
   const place = { rank: 0, size: 2, run: 1, threads: [1, 1], sending };
-  const plan = takeAll(planRun(arena, program, request('none', {}, run), 1, place));
+  const plan = runToCompletion(planRun(arena, program, request('none', {}, run), 1, place));
   const control = openControl(arena, 1);
   control.reset();
   const host = { arena, control, plan, nowMs: () => 0 };
-  return openStage({ program, module: compileKernels('release') }, host, 2);
+  return createInlineContext({ program, module: compileKernels('release') }, host, 2);
 }

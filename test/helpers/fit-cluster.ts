@@ -1,6 +1,6 @@
 // Models trained on several hosts of this process, each with its own memory, threads and files.
 import * as assert from 'uvu/assert';
-import { helperPool } from '../../src/data/helper-pool.ts';
+import { createWorkerLoaderPool } from '../../src/data/worker-loader-pool.ts';
 import type { LoaderPool } from '../../src/data/loader-pool.ts';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
@@ -8,12 +8,12 @@ import type { ModelOptions } from '../../src/models/core/options.ts';
 import type { Model } from '../../src/models/core/model.ts';
 import type { Host } from '../../src/engine/supervisor/host.ts';
 import { withCluster } from './joined-hosts.ts';
-import { hashOf, requestOf, sessionOf } from './models.ts';
-import type { Seen } from '../../src/models/explain/fields.ts';
+import { hashTensors, createTrainRequest, createTestSession } from './models.ts';
+import type { FeatureStats } from '../../src/models/explain/fields.ts';
 
-/** Loads on the host's own workers, in pieces of that size. */
-export function poolOf(host: Host, chunkBytes: number): LoaderPool {
-  return { ...helperPool(host.errands(), host.arena), chunkBytes };
+/** Loads on the host's own workers, in chunks of that size. */
+export function createLoaderPool(host: Host, chunkBytes: number): LoaderPool {
+  return { ...createWorkerLoaderPool(host.errands(), host.arena), chunkBytes };
 }
 
 export type Fitted = {
@@ -22,7 +22,7 @@ export type Fitted = {
   readonly metrics: unknown;
   readonly clocks: number;
   /** Statistics of the columns, for models that have them. */
-  readonly seen?: Seen | undefined;
+  readonly seen?: FeatureStats | undefined;
 };
 
 type Fit = {
@@ -42,7 +42,7 @@ export async function fitSamples(
     const fitted = await Promise.all(
       hosts.map(async (host): Promise<Fitted> => {
         const { world, arena } = host;
-        const place = { arena, pool: poolOf(host, 20_000), world };
+        const place = { arena, pool: createLoaderPool(host, 20_000), world };
         const cut = {
           ...(partitions !== undefined && { partitions }),
           ...(model.labels !== undefined && { labels: model.labels }),
@@ -52,12 +52,15 @@ export async function fitSamples(
           paths.test === undefined
             ? undefined
             : await loadSamples([paths.test], { like: data, ...cut }, place);
-        const session = { ...sessionOf(host), world };
+        const session = { ...createTestSession(host), world };
         const asked = { audit: false, test: held, partitions };
-        const outcome = await model.train(session, requestOf(model.name, data, options, asked));
+        const outcome = await model.train(
+          session,
+          createTrainRequest(model.name, data, options, asked),
+        );
         const { objective, metrics, clocks } = outcome;
-        const seen = outcome.trained.facts['seen'] as Seen | undefined;
-        return { hash: hashOf(host, outcome), objective, metrics, clocks, seen };
+        const seen = outcome.trained.facts['seen'] as FeatureStats | undefined;
+        return { hash: hashTensors(host, outcome), objective, metrics, clocks, seen };
       }),
     );
     const [first] = fitted;

@@ -5,26 +5,26 @@ import type { NetworkListener } from '../../src/engine/transport/network.ts';
 import type { SimulatedHost } from '../../src/engine/simulator/simulated-host.ts';
 import { memoryBytesFor } from './simulated-memory.ts';
 import type { CreateSession, VirtualHost } from '../../src/engine/simulator/virtual-host.ts';
-import { openVirtualNetwork } from '../../src/engine/simulator/virtual-network.ts';
+import { createVirtualNetwork } from '../../src/engine/simulator/virtual-network.ts';
 import { VirtualTime } from '../../src/engine/simulator/virtual-time.ts';
-import { excuses } from '../engine/checkers/excuses.ts';
+import { listAllowedLosses } from '../engine/checkers/allowed-losses.ts';
 import type { Findings } from '../engine/checkers/findings.ts';
 import type { Progress } from '../engine/checkers/progress.ts';
-import { patience, type FuzzPlan } from './ps-plan.ts';
+import { timeouts, type FuzzPlan } from './ps-plan.ts';
 
 /** Worker threads of a host. */
 export const threadsMax = 3;
 /** Memories are expensive: seeds use them one after the other. */
 const memories: WebAssembly.Memory[] = [];
 
-export function memoryOf(rank: number): WebAssembly.Memory {
+export function getHostMemory(rank: number): WebAssembly.Memory {
   const pages = memoryBytesFor(threadsMax, 8 * 2 ** 20) / 65_536;
   memories[rank] ??= new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
   return memories[rank];
 }
 
 /** Broken replacements, which the checkers have to find. */
-export type Meddling = {
+export type FaultInjection = {
   readonly createSession?: CreateSession;
   /** Stands between the network and a host. */
   readonly meddle?: (rank: number, listener: NetworkListener) => NetworkListener;
@@ -32,8 +32,8 @@ export type Meddling = {
 
 type HostsPlan = Pick<FuzzPlan, 'seed' | 'threads' | 'faults' | 'settings'>;
 
-/** Arguments for opening hosts. */
-export type Opening = { readonly time: VirtualTime; changed(rank: number): void };
+/** Arguments for creating hosts. */
+export type HostEnvironment = { readonly time: VirtualTime; changed(rank: number): void };
 
 type Opened = {
   readonly hosts: readonly SimulatedHost[];
@@ -53,9 +53,9 @@ function resends({ faults }: HostsPlan): boolean {
 /** Runs the hosts that `open` makes; `sampled` looks at one when something has changed there. */
 export function runHosts(
   plan: HostsPlan,
-  options: Meddling,
+  options: FaultInjection,
   around: {
-    open(opening: Opening): Opened;
+    open(opening: HostEnvironment): Opened;
     sampled(rank: number, host: SimulatedHost, place: VirtualHost): void;
   },
 ) {
@@ -80,7 +80,7 @@ export function runHosts(
   };
   const { hosts, findings, progress } = around.open({ time, changed });
   const { createSession } = options;
-  const network = openVirtualNetwork({
+  const network = createVirtualNetwork({
     size,
     seed: plan.seed,
     time,
@@ -139,7 +139,7 @@ export function checkDeadline({ endMs, findings }: HostsRun, latestMs: number): 
 }
 
 /** A loss is right if the plan allows it, and if its message names the awaited host. */
-export function judgeLoss(
+export function checkLoss(
   plan: HostsPlan,
   end: {
     readonly rank: number;
@@ -156,7 +156,7 @@ export function judgeLoss(
   const named = pattern.exec(fault.message);
   if (named === null) return `${words}, which does not say who, and what was waited for`;
   const lost = Number(named[1]);
-  const excused = excuses(plan.faults, plan.threads.length, patience);
+  const excused = listAllowedLosses(plan.faults, plan.threads.length, timeouts);
   const isExcused = dead.has(lost) || excused.some(({ a, b }) => a === lost || b === lost);
   return isExcused ? undefined : `${words}, and nothing happened to it`;
 }

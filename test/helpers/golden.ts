@@ -30,11 +30,11 @@ export function runGolden(
       const answers = commands.filter((line) => !line.startsWith('#')).flatMap(answer);
       return [...commands, '----', ...answers].join('\n');
     });
-  holdGolden(`${machine}/${file}`, `${blocks.join('\n\n')}\n`);
+  assertGolden(`${machine}/${file}`, `${blocks.join('\n\n')}\n`);
 }
 
 /** Compares a text with a file of test/testdata. */
-export function holdGolden(file: string, found: string): void {
+export function assertGolden(file: string, found: string): void {
   const path = join(root, file);
   if (process.env['REWRITE'] === '1') writeFileSync(path, found);
   else assert.is(found, readFileSync(path, 'utf8'), `${file}: REWRITE=1 shows what changed`);

@@ -41,7 +41,7 @@ export async function withHost<T>(
   try {
     return await body(host);
   } finally {
-    if (idle.has(shape) || !host.rest()) await host.close();
+    if (idle.has(shape) || !host.suspend()) await host.close();
     else idle.set(shape, host);
   }
 }
@@ -72,7 +72,7 @@ export function request(
 }
 
 /** Imports a program module beside the tests. */
-export async function programOf(module: string): Promise<AnyProgram> {
+export async function importProgram(module: string): Promise<AnyProgram> {
   const loaded = (await import(new URL(`./${module}.js`, import.meta.url).href)) as {
     program: AnyProgram;
   };

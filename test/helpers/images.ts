@@ -22,13 +22,13 @@ export type PngKind = {
 };
 
 const types = { grey: 0, rgb: 2, palette: 3, 'grey+alpha': 4, 'rgb+alpha': 6 } as const;
-const channelsOf = { grey: 1, rgb: 3, palette: 1, 'grey+alpha': 2, 'rgb+alpha': 4 } as const;
+const channelCounts = { grey: 1, rgb: 3, palette: 1, 'grey+alpha': 2, 'rgb+alpha': 4 } as const;
 
 /** A PNG file of rows of samples: each channel of each pixel, from 0 to 2^depth − 1. */
 export function pngFile(rows: readonly (readonly number[])[], kind: PngKind): Buffer {
   const { colours, depth, palette } = kind;
   const head = Buffer.alloc(13);
-  head.writeUInt32BE((rows[0]?.length ?? 0) / channelsOf[colours], 0);
+  head.writeUInt32BE((rows[0]?.length ?? 0) / channelCounts[colours], 0);
   head.writeUInt32BE(rows.length, 4);
   head.set([depth, types[colours]], 8);
   const lines = rows.map((row) => {
@@ -53,8 +53,8 @@ export function picture(name: string): Buffer {
   return readFileSync(join(root, 'test/testdata/images', name));
 }
 
-/** The JPEG file with a note of how the camera was held: 1 to 8. */
-export function turned(jpeg: Buffer, orientation: number, little: boolean): Buffer {
+/** The JPEG file with an Exif orientation: 1 to 8. */
+export function withOrientation(jpeg: Buffer, orientation: number, little: boolean): Buffer {
   const exif = Buffer.alloc(40);
   const [u16, u32] = little
     ? [exif.writeUInt16LE.bind(exif), exif.writeUInt32LE.bind(exif)]

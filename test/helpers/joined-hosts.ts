@@ -3,10 +3,10 @@
 import { test } from 'uvu';
 import type { JoinOptions } from '../../src/engine/mailbox/actor.ts';
 import { Host } from '../../src/engine/supervisor/host.ts';
-import type { Sending } from '../../src/engine/runtime/plan.ts';
+import type { SendOptions } from '../../src/engine/runtime/plan.ts';
 import { base, quick } from './meshes.ts';
 
-const sending: Sending = {
+const sending: SendOptions = {
   bytesPerSecond: undefined,
   early: false,
   order: 'first',

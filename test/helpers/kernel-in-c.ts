@@ -1,6 +1,6 @@
 // What clang 14 makes of test/testdata/kernels/dot.c, byte by byte: tests need no compiler. Its lines are a program of DWARF
 // (version 5, section 6.2) that says where each line begins in the code.
-import { sized } from '../../src/engine/wasm/bytes.ts';
+import { prefixLength } from '../../src/engine/wasm/bytes.ts';
 import { smallModule, type SmallFunction } from './module.ts';
 
 const dot: SmallFunction = {
@@ -66,7 +66,7 @@ export function kernelInC(version: 4 | 5): Uint8Array {
     custom: {
       '.debug_line_str': Uint8Array.from([...text('dot.c'), ...text('.')]),
       '.debug_line': Uint8Array.from([...fixed(unit.length, 4), ...unit]),
-      name: Uint8Array.from([1, ...sized([1, 0, ...sized([...Buffer.from('dot')])])]),
+      name: Uint8Array.from([1, ...prefixLength([1, 0, ...prefixLength([...Buffer.from('dot')])])]),
     },
   });
 }

@@ -14,7 +14,7 @@ import { createMemory } from '../../src/engine/memory/arena.ts';
 import {
   chooseVariant,
   compileKernels,
-  instantiate,
+  instantiateKernels,
   type KernelVariant,
 } from '../../src/engine/memory/kernels.ts';
 import type { Kernels } from '../../src/engine/memory/signatures.ts';
@@ -43,7 +43,7 @@ export class Lab {
 
   constructor(variant: KernelVariant) {
     this.variant = variant;
-    this.kernels = instantiate(compileKernels(variant), this.#memory);
+    this.kernels = instantiateKernels(compileKernels(variant), this.#memory);
     guards.copy(this.#bytes);
   }
 
@@ -138,7 +138,7 @@ export const lengths = Array.from({ length: 68 }, (_, n) => n).filter(
   (n) => all || n < 34 || n > 62,
 );
 
-export const prngOf = (seed: number): Prng => createPrng(seed, 77);
+export const createTestPrng = (seed: number): Prng => createPrng(seed, 77);
 
 /** n values of both signs, of magnitudes from 2^−8 to 1. */
 export function floats(n: number, prng: Prng): Float32Array {
@@ -148,7 +148,7 @@ export function floats(n: number, prng: Prng): Float32Array {
 
 /** n f64 values in [−size, size). */
 export function noise(n: number, seed: number, size = 1): Float64Array {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   return Float64Array.from({ length: n }, () => size * (2 * prng.uniform() - 1));
 }
 

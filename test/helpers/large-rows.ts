@@ -1,4 +1,4 @@
-// Text of any size, made piece by piece and never held as a whole: rows of two classes, whose columns differ a
+// Text of any size, made chunk by chunk and never held as a whole: rows of two classes, whose columns differ a
 // little, and ratings.
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,8 +7,8 @@ const linesAtOnce = 20_000;
 const [zero, blank, colon, point, lineFeed] = Buffer.from('0 :.\n') as unknown as number[];
 const signs = Buffer.from('-+') as unknown as number[];
 
-/** 32 random bits for place `k` of a row. */
-function bitsAt(row: number, k: number): number {
+/** 32 random bits for position `k` of a row. */
+function hashBits(row: number, k: number): number {
   let bits = Math.imul(row + 1, 0x9e3779b1) ^ Math.imul(k + 1, 0x85ebca6b);
   bits = Math.imul(bits ^ (bits >>> 16), 0x21f0aaad);
   bits = Math.imul(bits ^ (bits >>> 15), 0x735a2d97);
@@ -49,7 +49,8 @@ function writeLines({ path, lines, lineBytes, line }: Writer): string {
   return path;
 }
 
-const widthOf = (integer: number): number => (integer < 10 ? 1 : 1 + widthOf((integer / 10) | 0));
+const countDigits = (integer: number): number =>
+  integer < 10 ? 1 : 1 + countDigits((integer / 10) | 0);
 
 type Rows = Readonly<Record<'rows' | 'each' | 'columns', number>> & {
   /** The same rows come again and again after so many. */
@@ -59,19 +60,19 @@ type Rows = Readonly<Record<'rows' | 'each' | 'columns', number>> & {
 /** Writes `rows` rows of libsvm with `each` numbers that are not 0, of `columns`; returns the path. */
 export function writeRows(folder: string, { rows, each, columns, distinct = rows }: Rows): string {
   const step = columns / each;
-  const widths = Uint8Array.from({ length: columns + 1 }, (_, column) => widthOf(column));
+  const widths = Uint8Array.from({ length: columns + 1 }, (_, column) => countDigits(column));
   return writeLines({
     path: join(folder, `rows-${rows}.libsvm`),
     lines: rows,
     lineBytes: 3 + each * (7 + widths[columns]!),
     line(text, i, from) {
       const row = i % distinct;
-      const label = bitsAt(row, -1) & 1;
+      const label = hashBits(row, -1) & 1;
       let at = from;
       text[at++] = signs[label]!;
       at = writeDigits(text, at, 1, 1);
       for (let k = 0; k < each; k++) {
-        const bits = bitsAt(row, k);
+        const bits = hashBits(row, k);
         const column = 1 + ((step * (k + (bits >>> 16) / 65_536)) | 0);
         const thousandths = 1 + ((bits & 0xffff) % 900) + (column % 7 === label ? 99 : 0);
         text[at++] = blank!;
@@ -95,19 +96,19 @@ export function writeRatings(
   folder: string,
   { ratings, users, items }: Readonly<Record<'ratings' | 'users' | 'items', number>>,
 ): string {
-  const kindOf = (id: number) => bitsAt(id, 7) & 3;
+  const pickKind = (id: number) => hashBits(id, 7) & 3;
   return writeLines({
     path: join(folder, `ratings-${ratings}.txt`),
     lines: ratings,
-    lineBytes: 4 + widthOf(users) + widthOf(items),
+    lineBytes: 4 + countDigits(users) + countDigits(items),
     line(text, i, from) {
-      const bits = bitsAt(i, 1);
-      const user = 1 + ((users * ((bitsAt(i, 0) >>> 0) / 2 ** 32)) | 0);
+      const bits = hashBits(i, 1);
+      const user = 1 + ((users * ((hashBits(i, 0) >>> 0) / 2 ** 32)) | 0);
       const item = 1 + ((items * ((bits >>> 16) / 65_536) ** 2) | 0);
-      const rating = 1 + ((kindOf(user) ^ kindOf(item)) + ((bits & 0xff) % 2));
-      let at = writeDigits(text, from, user, widthOf(user));
+      const rating = 1 + ((pickKind(user) ^ pickKind(item)) + ((bits & 0xff) % 2));
+      let at = writeDigits(text, from, user, countDigits(user));
       text[at++] = blank!;
-      at = writeDigits(text, at, item, widthOf(item));
+      at = writeDigits(text, at, item, countDigits(item));
       text[at++] = blank!;
       at = writeDigits(text, at, rating, 1);
       text[at++] = lineFeed!;

@@ -2,29 +2,29 @@
 import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { limits } from '../../src/base/limits.ts';
-import { lockName } from '../../src/jobs/checkpoint/place.ts';
+import { lockName } from '../../src/jobs/checkpoint/storage.ts';
 import type { JobEvent, TrainDone } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train.ts';
 import { withCluster } from './joined-hosts.ts';
-import { jobOf } from './resumed.ts';
+import { parseTrainJob } from './resumed.ts';
 
 /** Runs `body` where every state has files of its own, which are small. */
 export async function withLargeStates<T>(body: () => Promise<T>): Promise<T> {
-  const { filedStateBytes, partBytes } = limits;
-  Object.assign(limits, { filedStateBytes: 0, partBytes: 2 ** 12 });
+  const { shardedCheckpointBytes, partBytes } = limits;
+  Object.assign(limits, { shardedCheckpointBytes: 0, partBytes: 2 ** 12 });
   try {
     return await body();
   } finally {
-    Object.assign(limits, { filedStateBytes, partBytes });
+    Object.assign(limits, { shardedCheckpointBytes, partBytes });
   }
 }
 
-/** Trains on hosts that keep their states in a folder; `seen` hears of events on rank 0. */
-export const trainIn = (
+/** Trains on hosts that write checkpoints to a folder; `listener` gets the events of rank 0. */
+export const trainWithCheckpoints = (
   directory: string,
   line: string,
   threads: readonly number[],
-  seen: (event: JobEvent) => void = () => undefined,
+  listener: (event: JobEvent) => void = () => undefined,
 ): Promise<TrainDone> =>
   withCluster(threads, async (hosts) => {
     const checkpoint = { directory, everyMs: 0, fresh: false };
@@ -33,8 +33,8 @@ export const trainIn = (
       hosts.map((host, rank) => {
         // The hosts of this file stay for its next training.
         const makeHost = () => Object.assign(host, { close: () => Promise.resolve() });
-        const onEvent = rank === 0 ? seen : () => undefined;
-        const job = { ...jobOf(line), checkpoint, threads: threads[rank]! };
+        const onEvent = rank === 0 ? listener : () => undefined;
+        const job = { ...parseTrainJob(line), checkpoint, threads: threads[rank]! };
         return trainJob(job, { onEvent, signal, makeHost }).finally(() => {
           Reflect.deleteProperty(host, 'close');
         });
@@ -63,6 +63,6 @@ export async function trainCopying(folder: string, line: string, threads: readon
     }
   };
   const timer = setInterval(copy, 15);
-  const done = await trainIn(state, line, threads).finally(() => clearInterval(timer));
+  const done = await trainWithCheckpoints(state, line, threads).finally(() => clearInterval(timer));
   return { done, copies, isLeft: existsSync(state) };
 }

@@ -2,13 +2,19 @@
 import type { Samples, Storage } from '../../src/engine/dataset/dataset.ts';
 import type { ModelOptions } from '../../src/models/core/options.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
-import type { LassoFacts } from '../../src/models/linear/lasso/model.ts';
+import type { LassoMetadata } from '../../src/models/linear/lasso/model.ts';
 import { findModel } from './registry.ts';
 import type { Model, TrainRequest } from '../../src/models/core/model.ts';
 import type { Host } from '../../src/engine/supervisor/host.ts';
 import type { LassoProblem } from '../oracle/lasso.ts';
-import { prngOf } from './lab.ts';
-import { hashOf, placeSamples, requestOf, sessionOf, tensorOf } from './models.ts';
+import { createTestPrng } from './lab.ts';
+import {
+  hashTensors,
+  placeSamples,
+  createTrainRequest,
+  createTestSession,
+  readTensor,
+} from './models.ts';
 
 export type Regression = {
   readonly storage: Storage;
@@ -22,7 +28,7 @@ type Shape = { storage: Storage; rows: number; columns: number; seed: number; of
 
 /** Correlated columns, a few of which make the labels. */
 export function randomRegression({ storage, rows, columns, seed, offset = 0 }: Shape): Regression {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const noise = () => prng.uniform() + prng.uniform() + prng.uniform() - 1.5;
   const scale = storage === 'u8' ? Math.fround(1 / 255) : 1;
   const values = Array.from({ length: rows }, () => {
@@ -41,7 +47,10 @@ export function randomRegression({ storage, rows, columns, seed, offset = 0 }: S
   return { storage, values, y, scale };
 }
 
-export function problemOf(data: Regression, rest: Omit<LassoProblem, 'x' | 'y'>): LassoProblem {
+export function createLassoProblem(
+  data: Regression,
+  rest: Omit<LassoProblem, 'x' | 'y'>,
+): LassoProblem {
   const x = data.values.map((row) => row.map((value) => Math.fround(data.scale * value)));
   return { x, y: data.y, ...rest };
 }
@@ -59,25 +68,25 @@ function placeRegression(arena: Arena, { y, ...data }: Regression): Samples {
   return { ...placed, labels: 'number', classes: [] };
 }
 
-type Ask = ModelOptions & { readonly model?: 'lasso' | 'elastic-net' };
+type FitOptions = ModelOptions & { readonly model?: 'lasso' | 'elastic-net' };
 
 /** Trains the model; everything in the host's memory is given back. */
 export async function fit(
   host: Host,
   data: Regression,
-  { model = 'lasso', ...options }: Ask,
+  { model = 'lasso', ...options }: FitOptions,
   request: Partial<TrainRequest<Samples>> = {},
 ) {
   const mark = host.arena.mark();
   const placed = placeRegression(host.arena, data);
   const found = findModel(model) as Model<Samples>;
-  const asked = requestOf(model, placed, options, { tolerance: 1e-9, ...request });
+  const asked = createTrainRequest(model, placed, options, { tolerance: 1e-9, ...request });
   const warnings: string[] = [];
-  const session = { ...sessionOf(host), warn: (text: string) => warnings.push(text) };
+  const session = { ...createTestSession(host), warn: (text: string) => warnings.push(text) };
   const outcome = await found.train(session, { ...asked, audit: false });
-  const facts = outcome.trained.facts as LassoFacts;
-  const beta = [...tensorOf(host, outcome, 'weights')];
-  const hash = hashOf(host, outcome);
+  const facts = outcome.trained.facts as LassoMetadata;
+  const beta = [...readTensor(host, outcome, 'weights')];
+  const hash = hashTensors(host, outcome);
   const bytes = host.arena.mark() - mark;
   host.arena.release(mark);
   return { outcome, facts, beta, hash, warnings, intercept: facts.intercept, bytes };

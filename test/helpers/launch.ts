@@ -1,14 +1,14 @@
 // Launches as child processes, over hosts that print their process ids (test/programs/launch-host.ts).
 import { spawn, type ChildProcess } from 'node:child_process';
-import { built, type Ended } from './command.ts';
+import { built, type ProcessResult } from './command.ts';
 
 const limitMs = 30_000;
 
 export type Launch = {
   readonly child: ChildProcess;
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<ProcessResult>;
   /** Standard error once it contains `text`; rejects if the process ends without it. */
-  seen(text: string): Promise<string>;
+  waitForText(text: string): Promise<string>;
   /** Host processes, and on hosts behind ssh their relays. */
   pids(): readonly number[];
 };
@@ -34,22 +34,22 @@ export function startLaunch(
   );
   let [out, err, over] = ['', '', false];
   const waiting = new Set<() => void>();
-  const look = () => waiting.forEach((one) => one());
+  const notify = () => waiting.forEach((one) => one());
   child.stdout?.on('data', (text: Buffer) => (out += text.toString()));
   child.stderr?.on('data', (text: Buffer) => {
     err += text.toString();
-    look();
+    notify();
   });
   const timer = setTimeout(() => child.kill('SIGKILL'), limitMs);
-  const ended = new Promise<Ended>((resolve) => {
+  const ended = new Promise<ProcessResult>((resolve) => {
     child.on('close', (code) => {
       clearTimeout(timer);
       over = true;
-      look();
+      notify();
       resolve({ code, out, err });
     });
   });
-  const seen = (text: string) =>
+  const waitForText = (text: string) =>
     new Promise<string>((resolve, reject) => {
       const one = () => {
         if (!err.includes(text) && !over) return;
@@ -65,5 +65,5 @@ export function startLaunch(
       // A local host's parent is the launcher itself.
       [Number(host), Number(parent)].filter((pid) => pid !== child.pid),
     );
-  return { child, ended, seen, pids };
+  return { child, ended, waitForText, pids };
 }

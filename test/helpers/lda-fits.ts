@@ -1,26 +1,26 @@
 // lda trained in tests, on one host or several of this process, and the formula that it prints.
 import * as assert from 'uvu/assert';
-import { rangeOf } from '../../src/base/ranges.ts';
-import { partitionsFor, partitionsOf } from '../../src/base/world.ts';
+import { splitRange } from '../../src/base/ranges.ts';
+import { defaultPartitionCount, hostPartitionRange } from '../../src/base/world.ts';
 import type { Corpus } from '../../src/engine/dataset/dataset.ts';
 import type { Metrics, ModelOptions } from '../../src/models/core/options.ts';
-import { onAllHosts } from '../../src/models/core/exchange.ts';
+import { replicateTensors } from '../../src/models/core/exchange.ts';
 import { lda } from '../../src/models/topics/lda/model.ts';
 import type { TrainRequest } from '../../src/models/core/model.ts';
 import type { Host } from '../../src/engine/supervisor/host.ts';
 import { logGamma, type Documents } from '../oracle/lda.ts';
 import { placeCorpus } from './lda.ts';
-import { hashOf, requestOf, sessionOf } from './models.ts';
+import { hashTensors, createTrainRequest, createTestSession } from './models.ts';
 
-export type Known = { readonly documents: Documents; readonly words: number };
+export type TestCorpus = { readonly documents: Documents; readonly words: number };
 
 /** The documents of a host's parts, as a loader would place them. */
-function placeShare({ world, arena }: Host, known: Known, partitions?: number): Corpus {
+function placeShare({ world, arena }: Host, known: TestCorpus, partitions?: number): Corpus {
   const { documents: all, words } = known;
-  const cut = partitions ?? partitionsFor(world);
-  const own = partitionsOf(world, cut, world.rank);
-  const first = rangeOf(all.length, cut, own.first).first;
-  const { last } = rangeOf(all.length, cut, own.last - 1);
+  const cut = partitions ?? defaultPartitionCount(world);
+  const own = hostPartitionRange(world, cut, world.rank);
+  const first = splitRange(all.length, cut, own.first).first;
+  const { last } = splitRange(all.length, cut, own.last - 1);
   const here = placeCorpus(arena, all.slice(first, last), { words });
   return { ...here, first, documents: all.length, tokens: all.flat().length };
 }
@@ -31,10 +31,10 @@ type Hooks = {
   readonly keep?: (data: Corpus, host: Host) => Corpus;
 };
 
-/** On a host alone, or on one of those that train together. */
+/** On a single host, or on one host of a cluster. */
 export async function fitLda(
   host: Host,
-  { documents, words }: Known,
+  { documents, words }: TestCorpus,
   options: ModelOptions,
   ask: Partial<TrainRequest<Corpus>> = {},
   more: Hooks = {},
@@ -43,7 +43,7 @@ export async function fitLda(
   const mark = host.arena.mark();
   const progress: Metrics[] = [];
   const session = {
-    ...sessionOf(host),
+    ...createTestSession(host),
     world: host.world,
     onEvent(event: { kind: string; values?: Metrics }) {
       if (event.kind !== 'progress') return;
@@ -52,9 +52,9 @@ export async function fitLda(
     },
   };
   const data = keep(placeShare(host, { documents, words }, ask.partitions), host);
-  const found = await lda.train(session, requestOf('lda', data, options, ask));
+  const found = await lda.train(session, createTrainRequest('lda', data, options, ask));
   // Each of several hosts has some of the counts.
-  const trained = await onAllHosts(session, found.trained, () => true);
+  const trained = await replicateTensors(session, found.trained, () => true);
   const outcome = { ...found, trained };
   const arrays = new Map(
     outcome.trained.tensors.map(({ name, shape, at }) => [
@@ -62,14 +62,17 @@ export async function fitLda(
       host.arena.i32.slice(at / 4, at / 4 + shape[0]!),
     ]),
   );
-  const hash = hashOf(host, outcome);
+  const hash = hashTensors(host, outcome);
   host.arena.release(mark);
   return { outcome, arrays, hash, progress };
 }
 export type Fitted = Awaited<ReturnType<typeof fitLda>>;
 
 /** The formula of the model's header at the saved counts, whose sums are checked. */
-export function objectiveOf({ outcome, arrays }: Fitted, { documents, words }: Known): number {
+export function computeLdaObjective(
+  { outcome, arrays }: Fitted,
+  { documents, words }: TestCorpus,
+): number {
   const { alpha, beta } = outcome.trained.facts as { alpha: number[]; beta: number };
   const rise = (a: number, n: number) => logGamma(a + n) - logGamma(a);
   const get = (name: string) => arrays.get(name)!;

@@ -3,12 +3,12 @@
 import type { Corpus, CorpusBlock } from '../../src/engine/dataset/dataset.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import { rangeOf } from '../../src/base/ranges.ts';
+import { splitRange } from '../../src/base/ranges.ts';
 import type { Documents, Priors } from '../oracle/lda.ts';
 import type { Lab } from './lab.ts';
 
 /** A bag of words: { starts, words, counts } of documents. */
-export function bagsOf(documents: Documents) {
+export function toBags(documents: Documents) {
   const bags = documents.map((tokens) => {
     const counts = new Map<number, number>();
     for (const word of tokens) counts.set(word, (counts.get(word) ?? 0) + 1);
@@ -23,9 +23,9 @@ export function bagsOf(documents: Documents) {
 }
 
 /** Documents as a file of libsvm lines: labels, and words from 1. */
-export function libsvmOf(documents: Documents, labels?: readonly number[]): string {
+export function formatLibsvm(documents: Documents, labels?: readonly number[]): string {
   const lines = documents.map((tokens, d) => {
-    const { words, counts } = bagsOf([tokens]);
+    const { words, counts } = toBags([tokens]);
     const entries = [...words].map((word, i) => `${word + 1}:${counts[i]}`);
     return `${[labels?.[d] ?? 0, ...entries].join(' ')}\n`;
   });
@@ -46,7 +46,7 @@ export function placeCorpus(
   const blocks: CorpusBlock[] = [];
   for (let first = 0; first < documents.length; first += blockDocuments) {
     const own = documents.slice(first, first + blockDocuments);
-    const { starts, words: index, counts } = bagsOf(own);
+    const { starts, words: index, counts } = toBags(own);
     blocks.push({
       documents: own.length,
       tokens: own.flat().length,
@@ -83,13 +83,13 @@ export const samplers = ['exact', 'mh'] as const;
 type SamplerName = (typeof samplers)[number];
 
 /** Everything of parts of documents that a sampler reads and writes. */
-export type Chain = ReturnType<typeof openChain>;
+export type Chain = ReturnType<typeof createChain>;
 
 /** Tokens of a visit of a word: VISIT of assembly/lda/proposals.ts. */
 const visitTokens = 16_384;
 
 /** One part of the documents: its tokens sorted by word. */
-function openPart(
+function createPart(
   lab: Lab,
   documents: Documents,
   sizes: { readonly words: number; readonly topics: number; readonly sampler: SamplerName },
@@ -97,7 +97,7 @@ function openPart(
   const { kernels } = lab;
   const { words, topics, sampler } = sizes;
   const mh = sampler === 'mh';
-  const bags = bagsOf(documents);
+  const bags = toBags(documents);
   const [rowStart, index, count] = [bags.starts, bags.words, bags.counts].map((values) =>
     lab.input(values),
   ) as [number, number, number];
@@ -117,7 +117,7 @@ function openPart(
 }
 
 /** The plan of a sampler: words by place, as its kernel says. `aimed`: at the only part. */
-function openPlan(
+function createPlan(
   lab: Lab,
   sampler: SamplerName,
   { words, beta, alpha: { length: topics } }: Priors,
@@ -144,7 +144,7 @@ function openPlan(
   return lab.output(plan);
 }
 
-export function openChain(
+export function createChain(
   lab: Lab,
   documents: Documents,
   priors: Priors,
@@ -157,7 +157,7 @@ export function openChain(
   const padded = (topics + 31) & ~31;
   const zeros = (n: number) => lab.output(new Int32Array(n));
   const counts = zeros(words);
-  const bags = bagsOf(documents);
+  const bags = toBags(documents);
   const [rowStart, index, count] = [bags.starts, bags.words, bags.counts].map((values) =>
     lab.input(values),
   ) as [number, number, number];
@@ -169,13 +169,13 @@ export function openChain(
   const alpha32 = lab.input(Float32Array.from({ length: padded }, (_, k) => alpha[k] ?? 0));
   const alpha64 = lab.input(Float64Array.from(alpha));
   const all = Array.from({ length: parts }, (_, part) => {
-    const { first, last } = rangeOf(documents.length, parts, part);
+    const { first, last } = splitRange(documents.length, parts, part);
     const own = documents.slice(first, last);
-    const { rowOf, of } = tokensOf(own, words);
-    const placed = openPart(lab, own, { words, topics, sampler });
+    const { rowOf, of } = indexTokens(own, words);
+    const placed = createPart(lab, own, { words, topics, sampler });
     const aimed = [placed.places, placed.z, placed.starts, placed.documents];
     const shared = [rows!, lengths!, entries, alpha32, totals];
-    const plan = openPlan(lab, sampler, priors, { shared, aimed });
+    const plan = createPlan(lab, sampler, priors, { shared, aimed });
     return { ...placed, plan, own, token: (d: number, i: number) => of(rowOf(d, i)) };
   });
   const mask = (1 << bits) - 1;
@@ -215,15 +215,15 @@ export function openChain(
           lab.i32(sampler === 'mh' ? places : z, size),
           lab.i32(at, bytes / 4),
         ];
-        const topicOf = (place: number) => (sampler === 'mh' ? memory[place / 4]! & mask : place);
-        return own.map((tokens, d) => tokens.map((_, i) => topicOf(flat[token(d, i)]!)));
+        const readTopic = (place: number) => (sampler === 'mh' ? memory[place / 4]! & mask : place);
+        return own.map((tokens, d) => tokens.map((_, i) => readTopic(flat[token(d, i)]!)));
       });
     },
   };
 }
 
-/** Place of token i of document d among all tokens sorted by word, then document. */
-function tokensOf(documents: Documents, words: number) {
+/** Index of token i of document d among all tokens sorted by word, then document. */
+function indexTokens(documents: Documents, words: number) {
   const sorted: (readonly [number, number])[] = [];
   for (let w = 0; w < words; w++) {
     documents.forEach((tokens, d) => {

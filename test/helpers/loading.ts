@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { createLoaderPool, type LoaderPool } from '../../src/data/loader-pool.ts';
 import { loadRatings, type LoadedRatings } from '../../src/data/load-ratings.ts';
 import { loadSamples } from '../../src/data/load-samples.ts';
-import { openRatingReader, readerBytes } from '../../src/engine/dataset/rows/rating-reader.ts';
+import { createRatingReader, readerBytes } from '../../src/engine/dataset/rows/rating-reader.ts';
 import { createMemory, openArena, type Arena } from '../../src/engine/memory/arena.ts';
 import { chooseVariant, compileKernels } from '../../src/engine/memory/kernels.ts';
 import { planLayout } from '../../src/engine/memory/layout.ts';
@@ -64,7 +64,7 @@ export function gzipMembers(content: string | Uint8Array, members: number): Buff
 
 export type Row = { readonly label: string | number | null; readonly values: readonly number[] };
 /** All results of a load as plain values: equal loads are deeply equal. */
-export type Plain = Omit<LoadedSamples, 'blocks'> & {
+export type PlainLoad = Omit<LoadedSamples, 'blocks'> & {
   readonly blockRows: readonly number[];
   readonly data: readonly Row[];
 };
@@ -94,7 +94,7 @@ function sparseRow(
 }
 
 /** Dense rows are their values, sparse ones `column, value, column, value, …`. */
-function plainSamples(host: TestHost, loaded: LoadedSamples): Plain {
+function plainSamples(host: TestHost, loaded: LoadedSamples): PlainLoad {
   // The address of the weights differs from host to host.
   const { blocks, ...facts } = loaded.weights
     ? { ...loaded, weights: { ...loaded.weights, at: 0 } }
@@ -121,7 +121,7 @@ function plainSamples(host: TestHost, loaded: LoadedSamples): Plain {
 }
 
 /** All numbers of each row, also of sparse ones. */
-export const numbersOf = ({ data, storage, columns }: Plain): number[][] =>
+export const toDenseRows = ({ data, storage, columns }: PlainLoad): number[][] =>
   data.map(({ values }) => {
     if (storage !== 'csr') return [...values];
     const row = new Array<number>(columns).fill(0);
@@ -130,7 +130,7 @@ export const numbersOf = ({ data, storage, columns }: Plain): number[][] =>
   });
 
 /** Loads samples, reads them back and frees them. */
-export async function samplesOf(
+export async function loadPlainSamples(
   host: TestHost,
   paths: readonly string[],
   options: SamplesOptions = {},
@@ -152,7 +152,7 @@ export type PlainRatings = Omit<LoadedRatings, 'blocks' | 'userIds' | 'itemIds' 
 };
 
 /** Loads ratings, reads them back and frees them. */
-export async function ratingsOf(
+export async function loadPlainRatings(
   host: TestHost,
   paths: readonly string[],
   options: RatingsOptions = {},
@@ -162,7 +162,7 @@ export async function ratingsOf(
   try {
     const ratings = await loadRatings(paths, options, host);
     const { blocks, userIds, itemIds, spill, ...facts } = ratings;
-    const reader = openRatingReader(arena, ratings, arena.allocate(readerBytes(ratings)));
+    const reader = createRatingReader(arena, ratings, arena.allocate(readerBytes(ratings)));
     const data = blocks.flatMap((block) => {
       const { count, user, item, value } = reader.read(block);
       return Array.from({ length: count }, (_, i) => {
@@ -171,7 +171,7 @@ export async function ratingsOf(
       });
     });
     if (spill?.descriptor !== undefined) closeSync(spill.descriptor);
-    const names = (ids: LoadedRatings['userIds']) => (ids ? namesOf(host, ids) : []);
+    const names = (ids: LoadedRatings['userIds']) => (ids ? readNames(host, ids) : []);
     const [userNames, itemNames] = [names(userIds), names(itemIds)];
     const blockCounts = blocks.map(({ count }) => count);
     return { ...facts, userNames, itemNames, blockCounts, data };
@@ -181,7 +181,7 @@ export async function ratingsOf(
 }
 
 /** Ids by number. */
-function namesOf(
+function readNames(
   { arena }: TestHost,
   { at, bytes }: NonNullable<LoadedRatings['userIds']>,
 ): string[] {
@@ -191,7 +191,7 @@ function namesOf(
 }
 
 /** The error's code and message, without the folder. */
-export async function failureOf(host: TestHost, load: () => Promise<unknown>) {
+export async function captureLoadError(host: TestHost, load: () => Promise<unknown>) {
   try {
     await load();
   } catch (error) {

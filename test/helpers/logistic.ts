@@ -3,15 +3,15 @@ import type { Storage } from '../../src/engine/dataset/dataset.ts';
 import { logistic } from '../../src/models/linear/logistic/model.ts';
 import type { Host } from '../../src/engine/supervisor/host.ts';
 import { objective, type LogisticProblem } from '../oracle/logistic.ts';
-import { prngOf } from './lab.ts';
+import { createTestPrng } from './lab.ts';
 import {
   checkGap,
-  hashOf,
-  pairsOf,
+  hashTensors,
+  toPairs,
   placeSamples,
-  requestOf,
-  sessionOf,
-  tensorOf,
+  createTrainRequest,
+  createTestSession,
+  readTensor,
   type PlainSamples,
 } from './models.ts';
 
@@ -19,7 +19,7 @@ type Shape = { storage: Storage; columns: number; rows: number; seed: number };
 
 /** Rows about two centres that overlap; one label in ten is wrong. */
 export function randomSamples({ storage, columns, rows, seed }: Shape): PlainSamples {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const centre = Array.from({ length: columns }, () => prng.uniform() - 0.5);
   const targets = Array.from({ length: rows }, (_, i) => i % 2);
   const values = targets.map((k) =>
@@ -35,7 +35,7 @@ export function randomSamples({ storage, columns, rows, seed }: Shape): PlainSam
   return { storage, values, targets: noisy, columns, classes: 2, scale };
 }
 
-type Ask = {
+type SolveOptions = {
   lambda: number;
   ratio?: number;
   intercept?: boolean;
@@ -47,7 +47,7 @@ type Ask = {
   schedule?: string;
 };
 
-export async function solve(host: Host, samples: PlainSamples, ask: Ask) {
+export async function solve(host: Host, samples: PlainSamples, ask: SolveOptions) {
   const { lambda, ratio = 0, intercept = true, tolerance = 1e-6, balanced, positive = 1 } = ask;
   const { path = 0, schedule = 'dynamic' } = ask;
   const mark = host.arena.mark();
@@ -60,18 +60,21 @@ export async function solve(host: Host, samples: PlainSamples, ask: Ask) {
     schedule,
     'class-weight': balanced === true ? 'balanced' : 'none',
   };
-  const request = requestOf('logistic', data, options, { tolerance, passes: ask.passes });
-  const outcome = await logistic.train(sessionOf(host), request);
-  const weights = [...tensorOf(host, outcome, 'weights'), ...tensorOf(host, outcome, 'intercept')];
-  const hash = hashOf(host, outcome);
+  const request = createTrainRequest('logistic', data, options, { tolerance, passes: ask.passes });
+  const outcome = await logistic.train(createTestSession(host), request);
+  const weights = [
+    ...readTensor(host, outcome, 'weights'),
+    ...readTensor(host, outcome, 'intercept'),
+  ];
+  const hash = hashTensors(host, outcome);
   host.arena.release(mark);
   return { outcome, weights, hash };
 }
 
-export function problemOf(samples: PlainSamples, ask: Ask): LogisticProblem {
+export function createLogisticProblem(samples: PlainSamples, ask: SolveOptions): LogisticProblem {
   const { targets, columns } = samples;
   const { lambda, ratio = 0, intercept = true, positive = 1 } = ask;
-  const rows = pairsOf(samples);
+  const rows = toPairs(samples);
   const ones = targets.filter((target) => target === 1).length;
   const n = targets.length;
   const weights: [number, number] =

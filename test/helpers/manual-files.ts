@@ -3,9 +3,9 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { dirname, join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { createPrng } from '../../src/base/prng.ts';
-import { tensor, writeFile } from '../../src/models/interop/onnx/file.ts';
-import { openGraph } from '../../src/models/interop/onnx/graph.ts';
-import { npyOf, workbookOf } from './archives.ts';
+import { describeTensor, encodeOnnxFile } from '../../src/models/interop/onnx/file.ts';
+import { createGraph } from '../../src/models/interop/onnx/graph.ts';
+import { createNpy, createWorkbook } from './archives.ts';
 import { packageFolder } from './command.ts';
 import { idxFile } from './data-oracle.ts';
 import { pngFile } from './images.ts';
@@ -17,7 +17,7 @@ export const lines = (count: number, line: (i: number) => string) =>
   Array.from({ length: count }, (_, i) => `${line(i)}\n`).join('');
 
 const subjects = ['rivers bridges water stones boats', 'markets prices money banks trade'];
-export const textOf = (i: number) =>
+export const drawText = (i: number) =>
   Array.from({ length: 12 }, () => pick(subjects[i % 2]!.split(' '))).join(' ');
 
 const known = [
@@ -63,7 +63,7 @@ export function example(name: string): string {
 
 const [a9a, digits] = [example('a9a.gz'), example('digits.csv.gz')];
 
-const found = (count: number) =>
+const searchResults = (count: number) =>
   'query,words,age,grade\n' +
   lines(count, (i) => `q${i >> 3},${number()},${i % 7},${(i * 5) % 8 < 2 ? 2 : i % 2}`);
 const { numbers: lightgbm } = JSON.parse(
@@ -85,14 +85,14 @@ const pixels = Array.from({ length: 60 * 36 }, (_, i) => (i * (i % 7)) % 256);
 
 /** A line through two columns, as another program writes it. */
 function onnxOfLine(): Uint8Array {
-  const graph = openGraph();
+  const graph = createGraph();
   const line = [graph.constant([0.5, -2], [2, 1]), graph.constant([3])];
   graph.node('Gemm', ['table', ...line], { to: 'number' });
-  return writeFile(graph, {
+  return encodeOnnxFile(graph, {
     name: 'line',
     version: '1',
-    inputs: [tensor('table', 2)],
-    outputs: [tensor('number', 1)],
+    inputs: [describeTensor('table', 2)],
+    outputs: [describeTensor('number', 1)],
     about: {},
   });
 }
@@ -108,11 +108,11 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
   'held-out.csv': ratings,
   'iris.csv': 'width,length,species\n' + lines(12, (i) => `${i % 3},${i % 5},s${i % 3}`),
   'plays.csv': 'user,song,plays\n' + lines(12, (i) => `u${i % 4},s${i % 3},${i}`),
-  'survey.xlsx': workbookOf({ Answers: row('a', 'b') + row('1', '2') }),
+  'survey.xlsx': createWorkbook({ Answers: row('a', 'b') + row('1', '2') }),
   'a9a.gz': gzipSync(a9a),
   'digits.csv': digits,
-  'found.csv': found(80),
-  'found-later.csv': found(16),
+  'found.csv': searchResults(80),
+  'found-later.csv': searchResults(16),
   'lightgbm.txt': lightgbm.model,
   'pipeline.onnx': onnxOfLine(),
   'images.gz': gzipSync(idxFile([60, 6, 6], Buffer.from(pixels))),
@@ -124,7 +124,7 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
   'claims.csv':
     'age,region,years,claims\n' +
     lines(60, (i) => `${20 + i},${'abc'[i % 3]},${(1 + (i % 4)) / 4},${((i * 7) % 5) >> 1}`),
-  'news.tsv': lines(40, (i) => `${i % 2 === 0 ? 'rivers' : 'markets'}\t${textOf(i)}`),
+  'news.tsv': lines(40, (i) => `${i % 2 === 0 ? 'rivers' : 'markets'}\t${drawText(i)}`),
   'examples/data/a9a.gz': gzipSync(a9a),
   'examples/data/customers.csv': plainExample('customers.csv'),
   'examples/data/customers-later.csv': plainExample('customers-later.csv'),
@@ -139,8 +139,8 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
   'new.svm': lines(4, bag),
   'docword.txt': `20\n4\n40\n${lines(40, (i) => `${(i >> 1) + 1} ${(i & 1) + 1 + (i & 2)} 2`)}`,
   'vocab.txt': 'rivers\nbridges\nmarkets\nprices\n',
-  'held-out.txt': lines(8, textOf),
-  'new.txt': lines(3, textOf),
+  'held-out.txt': lines(8, drawText),
+  'new.txt': lines(3, drawText),
   ...Object.fromEntries(
     Array.from({ length: 12 }, (_, i) => [
       `photos/${i % 2 === 0 ? 'cat' : 'dog'}/${i}.png`,
@@ -148,21 +148,21 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
     ]),
   ),
   'new-photos/1.png': photo(1),
-  'images.npy': npyOf(
+  'images.npy': createNpy(
     "'|u1'",
     [12, 2, 2],
     Uint8Array.from({ length: 48 }, (_, i) => (i * 37) % 251),
   ),
-  'labels.npy': npyOf(
+  'labels.npy': createNpy(
     "'|u1'",
     [12],
     Uint8Array.from({ length: 12 }, (_, i) => i % 2),
   ),
-  'crawl.txt.gz': gzipSync(lines(40, textOf)),
+  'crawl.txt.gz': gzipSync(lines(40, drawText)),
 };
 
 /** A folder in `folder` for a page, as its reader has one who has installed the package. */
-export function folderOf(folder: string, page: Page, use: string): string {
+export function createPageFolder(folder: string, page: Page, use: string): string {
   const { path } = page;
   const own = join(folder, path.replaceAll('/', '-'), use);
   for (const name of ['node_modules', 'examples/data']) {
@@ -195,11 +195,11 @@ const people = lines(20, (i) => {
  * The programs of a page as one: each may use the variables of earlier ones, and the texts that the page mentions.
  * `await call(…); // [value]` compares the two.
  */
-export function programOf(blocks: readonly string[]): string {
+export function joinProgram(blocks: readonly string[]): string {
   const imports = /^import \{ (.*) \} from 'perpetuum';$/gm;
   const code = blocks.join('\n{\n') + '}'.repeat(blocks.length - 1);
   const names = [...code.matchAll(imports)].flatMap(([, list = '']) => list.split(', '));
-  const texts = Array.from({ length: 20 }, (_, i) => textOf(i));
+  const texts = Array.from({ length: 20 }, (_, i) => drawText(i));
   return [
     `import { ${[...new Set(names)].join(', ')} } from 'perpetuum';`,
     "import { deepEqual } from 'node:assert/strict';",

@@ -29,7 +29,7 @@ export function readPages(): readonly Page[] {
 }
 
 /** Blocks of code in one of `languages`; '' has no name. */
-function blocksOf({ text }: Page, languages: readonly string[]): readonly string[] {
+function findCodeBlocks({ text }: Page, languages: readonly string[]): readonly string[] {
   const blocks = [...text.matchAll(/^```(\w*)\n([^]*?)^```$/gm)];
   return blocks.flatMap(([, language = '', code = '']) =>
     languages.includes(language) ? [code] : [],
@@ -37,9 +37,9 @@ function blocksOf({ text }: Page, languages: readonly string[]): readonly string
 }
 
 /** Programs of a page: those whose first line is `// NAME.mjs` are there for its commands. */
-export function programsOf(page: Page, languages: readonly string[] = ['js']) {
+export function findPrograms(page: Page, languages: readonly string[] = ['js']) {
   const name = /^\/\/ (\S+\.mjs)\n/;
-  const blocks = blocksOf(page, languages);
+  const blocks = findCodeBlocks(page, languages);
   const named = blocks.flatMap((code) => {
     const [, path] = name.exec(code) ?? [];
     return path === undefined ? [] : [{ path, code }];
@@ -48,28 +48,28 @@ export function programsOf(page: Page, languages: readonly string[] = ['js']) {
 }
 
 /** Words of a shell: quotes hold blanks together. */
-const wordsOf = (line: string) =>
+const splitShellWords = (line: string) =>
   [...line.matchAll(/(?:"[^"]*"|'[^']*'|[^\s"'])+/g)].map(([word]) => word.replace(/["']/g, ''));
 
 /**
  * The command in a line of code. Three blanks or a # begin an explanation, and another program may
  * stand before it: `srun … perpetuum train …`.
  */
-function commandIn(code: string, prints = ''): Command[] {
+function parseCommand(code: string, prints = ''): Command[] {
   const line = code.replace(/^npx (?=perpetuum )/, '').replace(/ {3,}.*$| # .*$/, '');
   const at = /(?:^|(?:^|\s)(?:srun|mpi\w+|torchrun|unzip) .*?)(?=\bperpetuum )/.exec(line);
   if (at === null || line.includes('…')) return [];
   const own = line.slice(at.index + at[0].length);
-  return [{ line, words: wordsOf(own).slice(1), prints, piped: at[0].includes('| ') }];
+  return [{ line, words: splitShellWords(own).slice(1), prints, piped: at[0].includes('| ') }];
 }
 
 /** Commands of a block: each line, or, if some begin with a $, these and their output behind them. */
-function commandsIn(block: string): Command[] {
+function parseCommands(block: string): Command[] {
   const code = block.replaceAll(/ *\\\n */g, ' ');
-  if (!/^\$ /m.test(code)) return code.split('\n').flatMap((line) => commandIn(line));
+  if (!/^\$ /m.test(code)) return code.split('\n').flatMap((line) => parseCommand(line));
   return code.split(/^\$ /m).flatMap((part) => {
     const [line = '', ...printed] = part.split('\n');
-    return commandIn(line, printed.join('\n').trimEnd());
+    return parseCommand(line, printed.join('\n').trimEnd());
   });
 }
 
@@ -77,28 +77,28 @@ function commandsIn(block: string): Command[] {
 export const isManual = ({ path }: Page) => /^(README|docs\/[\w-]+)\.md$/.test(path);
 
 /** Outputs that a page shows without their commands, in the parts between its \u2026. */
-export function outputsOf(page: Page): readonly string[] {
-  const blocks = blocksOf(page, ['']).filter(
+export function findOutputs(page: Page): readonly string[] {
+  const blocks = findCodeBlocks(page, ['']).filter(
     (block) => !/^(\$ )?(npx )?(perpetuum|npm) /m.test(block),
   );
   return blocks.flatMap((block) => block.trimEnd().split(/^ *\u2026$/m)).filter(Boolean);
 }
 
 /** Commands in blocks, which are run, and those that the text shows. */
-export function commandsOf(page: Page) {
+export function findCommands(page: Page) {
   const prose = page.text.replaceAll(/^```[^]*?^```$/gm, '');
   const shown = [...prose.matchAll(/`([^`\n]+)`/g)].map(([, code = '']) => code);
   const isWhole = ({ words: [name = '', ...rest] }: Command) =>
     /[a-z]/.test(name) && rest.length > 0;
   return {
-    inBlocks: blocksOf(page, ['', 'sh']).flatMap(commandsIn),
+    inBlocks: findCodeBlocks(page, ['', 'sh']).flatMap(parseCommands),
     // `perpetuum train` is the name of a command.
-    inText: shown.flatMap((code) => commandIn(code)).filter(isWhole),
+    inText: shown.flatMap((code) => parseCommand(code)).filter(isWhole),
   };
 }
 
 /** Targets of links and pictures: paths from the root, with the part after #. */
-export function linksOf({ path, text }: Page): readonly string[] {
+export function findLinks({ path, text }: Page): readonly string[] {
   const folder = path.includes('/') ? path.slice(0, path.lastIndexOf('/') + 1) : '';
   const targets = /(?:\]\(|src(?:set)?=")(?!https?:)([^)\s"]+)[)"]/g;
   return [...text.matchAll(targets)].map(([, to = '']) => {
@@ -108,7 +108,7 @@ export function linksOf({ path, text }: Page): readonly string[] {
 }
 
 /** Headings as links name them. */
-export function anchorsOf({ text }: Page): readonly string[] {
+export function listAnchors({ text }: Page): readonly string[] {
   return [...text.matchAll(/^#+ (.+)$/gm)].map(([, title = '']) =>
     title
       .toLowerCase()

@@ -6,17 +6,17 @@ import type { Prng } from '../../src/base/prng.ts';
 import type { Documents } from '../oracle/lda.ts';
 import type { Supervised } from '../oracle/medlda.ts';
 import type { Lab } from './lab.ts';
-import { bagsOf, placeCorpus } from './lda.ts';
+import { toBags, placeCorpus } from './lda.ts';
 
 /** Everything that the kernels read and write. Documents are sorted by word. */
-export function openSupervised(lab: Lab, documents: Documents, problem: Supervised) {
+export function createSupervised(lab: Lab, documents: Documents, problem: Supervised) {
   const { kernels } = lab;
   const { words, alpha, beta, eta, targets, lambda, cost, margin } = problem;
   const [topics, classes] = [alpha.length, eta.length];
   const width = (topics + 7) & ~7;
   const size = documents.flat().length;
   const zeros = (n: number) => lab.output(new Int32Array(n));
-  const bags = bagsOf(documents);
+  const bags = toBags(documents);
   const [rowStart, index, count] = [bags.starts, bags.words, bags.counts].map((values) =>
     lab.input(values),
   ) as [number, number, number];

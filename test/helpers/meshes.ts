@@ -14,13 +14,13 @@ export const quick = {
   closeMs: 1000,
 };
 
-type Seen = {
+type MeshEvents = {
   readonly packets: { from: number; header: unknown; bytes: Buffer }[];
   readonly lost: { rank: number; fault: Fault }[];
   readonly rooms: number[];
 };
 
-export type Host = { readonly mesh: Mesh; readonly seen: Seen; readonly logs: string[] };
+export type Host = { readonly mesh: Mesh; readonly seen: MeshEvents; readonly logs: string[] };
 
 export const base: MeshOptions = {
   rank: 0,
@@ -39,7 +39,7 @@ export const base: MeshOptions = {
 };
 
 export function watch(mesh: Mesh, logs: string[] = []): Host {
-  const seen: Seen = { packets: [], lost: [], rooms: [] };
+  const seen: MeshEvents = { packets: [], lost: [], rooms: [] };
   mesh.attach({
     packet: (from, { header, payload }) => {
       seen.packets.push({ from, header, bytes: Buffer.from(payload) });

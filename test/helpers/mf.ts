@@ -11,14 +11,20 @@ import type {
 } from '../../src/models/core/model.ts';
 import type { Host } from '../../src/engine/supervisor/host.ts';
 import type { Factors, Triple } from '../oracle/factorization.ts';
-import { prngOf } from './lab.ts';
-import { hashOf, placeRatings, requestOf, sessionOf, tensorOf } from './models.ts';
+import { createTestPrng } from './lab.ts';
+import {
+  hashTensors,
+  placeRatings,
+  createTrainRequest,
+  createTestSession,
+  readTensor,
+} from './models.ts';
 
 type Shape = { readonly users: number; readonly items: number; readonly share: number };
 
 /** Ratings of three planted factors around 3.5, skewed; one in six is kept for the test. */
 export function plant({ users, items, share }: Shape, seed: number) {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const factors = (count: number) =>
     Array.from({ length: count }, () => [0, 1, 2].map(() => 2 * prng.uniform() - 1));
   const [p, q] = [factors(users), factors(items)];
@@ -56,21 +62,24 @@ export async function fit<Judged = undefined>(
   const mark = host.arena.mark();
   const objectives: number[] = [];
   const session = {
-    ...sessionOf(host),
+    ...createTestSession(host),
     onEvent(event: { kind: string; values?: Metrics }) {
       if (event.kind === 'progress') objectives.push(event.values?.['objective'] ?? NaN);
     },
   };
   const data = placeRatings(host.arena, ratings.train, ratings.known);
-  const held = () => placeRatings(host.arena, ratings.held ?? [], data);
-  const test = ratings.held && held();
-  const outcome = await mf.train(session, requestOf('mf', data, options, { test, ...ask }));
+  const placeHoldout = () => placeRatings(host.arena, ratings.held ?? [], data);
+  const test = ratings.held && placeHoldout();
+  const outcome = await mf.train(
+    session,
+    createTrainRequest('mf', data, options, { test, ...ask }),
+  );
   const [users, items, userBias, itemBias] = ['users', 'items', 'userBias', 'itemBias'].map(
-    (name) => tensorOf(host, outcome, name),
+    (name) => readTensor(host, outcome, name),
   ) as [Float32Array, Float32Array, Float32Array, Float32Array];
   const { mean, rank } = outcome.trained.facts as { mean: number; rank: number };
-  const hash = hashOf(host, outcome);
-  const judged = await judge?.(session, outcome.trained, held);
+  const hash = hashTensors(host, outcome);
+  const judged = await judge?.(session, outcome.trained, placeHoldout);
   host.arena.release(mark);
   const factors = { mean, rank, users, items, userBias, itemBias };
   return { outcome, factors, hash, objectives, judged };
@@ -82,7 +91,7 @@ export function close(got: number | undefined, want: number, relative: number, l
   assert.ok(off <= relative * Math.abs(want), `${label}: got ${got}, want ${want}`);
 }
 
-export function neverUp(objectives: readonly number[], label: string): void {
+export function assertNonIncreasing(objectives: readonly number[], label: string): void {
   for (const [pass, now] of objectives.entries()) {
     const before = objectives[pass - 1] ?? Infinity;
     assert.ok(now <= before * (1 + 1e-6), `${label}: pass ${pass + 1}: ${before} to ${now}`);

@@ -2,27 +2,27 @@
 import type { Storage } from '../../src/engine/dataset/dataset.ts';
 import { softmaxWorkBytes } from '../../src/models/core/work-sizes.ts';
 import type { Problem } from '../oracle/softmax.ts';
-import { floats, prngOf, type Lab } from './lab.ts';
-import { pairsOf, placeRows, type SampleRows } from './samples.ts';
+import { floats, createTestPrng, type Lab } from './lab.ts';
+import { listRowPairs, placeRows, type SampleRows } from './samples.ts';
 
-export const paddedOf = (classes: number) => (classes + 3) & ~3;
+export const padClassCount = (classes: number) => (classes + 3) & ~3;
 
-export function problemOf(
+export function createMlrProblem(
   rows: SampleRows,
   classes: number,
   intercept: boolean,
   seed: number,
 ): Problem {
   const { columns, targets } = rows;
-  const weights = floats((columns + (intercept ? 1 : 0)) * classes, prngOf(seed));
-  const pairs = rows.pixels.map((_, i) => pairsOf(rows, i));
+  const weights = floats((columns + (intercept ? 1 : 0)) * classes, createTestPrng(seed));
+  const pairs = rows.pixels.map((_, i) => listRowPairs(rows, i));
   return { rows: pairs, targets, columns, classes, intercept, weights };
 }
 
 /** rows × classes → rows × Kp with `padding` in between. */
 export function pad(values: ArrayLike<number>, classes: number, padding: number): Float32Array {
   const rows = values.length / classes;
-  const padded = paddedOf(classes);
+  const padded = padClassCount(classes);
   const out = new Float32Array(rows * padded).fill(padding);
   for (let row = 0; row < rows; row++) {
     for (let k = 0; k < classes; k++) out[row * padded + k] = values[row * classes + k]!;
@@ -31,7 +31,7 @@ export function pad(values: ArrayLike<number>, classes: number, padding: number)
 }
 
 export function unpad(values: Float32Array, classes: number) {
-  const padded = paddedOf(classes);
+  const padded = padClassCount(classes);
   const part = (wanted: boolean) => values.filter((_, at) => at % padded < classes === wanted);
   return { values: part(true), padding: part(false) };
 }
@@ -48,7 +48,7 @@ export function runGradient(
   lab.reset();
   const { columns, classes, intercept, weights } = problem;
   const { code, directory, scale } = placeRows(lab, rows, storage);
-  const rowBytes = paddedOf(classes) * 4;
+  const rowBytes = padClassCount(classes) * 4;
   const start = pad(before, classes, 0);
   const g = lab.output(start);
   const w = lab.input(pad(weights, classes, NaN));
@@ -84,7 +84,7 @@ export function runEvaluate(
   const { columns, classes, intercept, weights } = problem;
   const { code, directory, scale } = placeRows(lab, rows, storage);
   const count = rows.pixels.length;
-  const rowBytes = paddedOf(classes) * 4;
+  const rowBytes = padClassCount(classes) * 4;
   const w = lab.input(pad(weights, classes, NaN));
   const chosen = lab.output(count * 4);
   const probabilities = options.probabilities ? lab.output(count * classes * 4) : 0;

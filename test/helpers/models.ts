@@ -3,16 +3,21 @@
 import { fileURLToPath } from 'node:url';
 import { test as tests } from 'uvu';
 import * as assert from 'uvu/assert';
-import { soloWorld, type World } from '../../src/base/world.ts';
+import { singleHostWorld, type World } from '../../src/base/world.ts';
 import { createHash } from 'node:crypto';
 import type { Ratings, Samples, Storage } from '../../src/engine/dataset/dataset.ts';
 import type { JobEvent, JobHooks, TrainDone, TrainJob } from '../../src/jobs/job.ts';
 import type { ModelOptions } from '../../src/models/core/options.ts';
-import { copyOf, isShared, joined, rowsHere } from '../../src/models/store/windows.ts';
-import { sizeOf } from '../../src/models/store/tensors.ts';
+import {
+  copyTensor,
+  isShardedTensor,
+  assembleRows,
+  readLocalRows,
+} from '../../src/models/store/windows.ts';
+import { tensorSize } from '../../src/models/store/tensors.ts';
 import { trainJob } from '../../src/jobs/train.ts';
 import { withDefaults } from '../../src/apps/api/estimator.ts';
-import { shareHosts } from '../../src/apps/api/shared-hosts.ts';
+import { createHostPool } from '../../src/apps/api/shared-hosts.ts';
 import { isProgramPath } from '../../src/base/program-path.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { Session, TrainOutcome, TrainRequest } from '../../src/models/core/model.ts';
@@ -35,7 +40,7 @@ export type PlainSamples = {
 };
 
 /** The (column, value) pairs that a model sees: zeros left out. */
-export function pairsOf({ values, scale }: PlainSamples): Pairs[] {
+export function toPairs({ values, scale }: PlainSamples): Pairs[] {
   return values.map((row) =>
     row.flatMap((x, j) => (x === 0 ? [] : [[j, Math.fround(scale * x)] as const])),
   );
@@ -63,13 +68,13 @@ function placeBlock(arena: Arena, samples: PlainSamples, first: number, last: nu
       value: put(Float32Array.from(entries.flat(), ([, x]) => x)),
     };
   }
-  const stride = strideOf(storage, columns);
+  const stride = computeStride(storage, columns);
   const flat = new (storage === 'u8' ? Uint8Array : Float32Array)(rows * stride);
   values.forEach((row, i) => flat.set(row, i * stride));
   return { ...block, x: put(flat) };
 }
 
-const strideOf = (storage: Storage, columns: number) =>
+const computeStride = (storage: Storage, columns: number) =>
   ({ u8: (columns + 15) & ~15, f32: (columns + 3) & ~3, csr: 0 })[storage];
 
 /** Places samples in two blocks of uneven size. */
@@ -83,7 +88,7 @@ export function placeSamples(arena: Arena, samples: PlainSamples): Samples {
     storage,
     rows,
     columns,
-    stride: strideOf(storage, columns),
+    stride: computeStride(storage, columns),
     scale,
     nonzeros: blocks.reduce((sum, block) => sum + block.nonzeros, 0),
     first: 0,
@@ -94,10 +99,10 @@ export function placeSamples(arena: Arena, samples: PlainSamples): Samples {
   };
 }
 
-export function sessionOf(host: JobHost): Session {
+export function createTestSession(host: JobHost): Session {
   return {
     host,
-    world: soloWorld(host.threads),
+    world: singleHostWorld(host.threads),
     signal: new AbortController().signal,
     onProgress: () => undefined,
     onEvent: () => undefined,
@@ -106,7 +111,7 @@ export function sessionOf(host: JobHost): Session {
 }
 
 /** A train request with a model's defaults. */
-export function requestOf<Data>(
+export function createTrainRequest<Data>(
   model: string,
   data: Data,
   options: ModelOptions,
@@ -127,14 +132,14 @@ export function requestOf<Data>(
 }
 
 /** A tensor of the outcome, copied out of the host. */
-export function tensorOf(
+export function readTensor(
   host: JobHost,
   { trained }: Pick<TrainOutcome, 'trained'>,
   name: string,
 ): Float32Array {
   const found = trained.tensors.find((tensor) => tensor.name === name);
   if (found === undefined) return new Float32Array(0);
-  return new Float32Array(copyOf(host.arena, found).buffer as ArrayBuffer);
+  return new Float32Array(copyTensor(host.arena, found).buffer as ArrayBuffer);
 }
 
 /**
@@ -153,22 +158,22 @@ export function checkGap(
 }
 
 /** A hash of all tensors' bytes. `hosts`: those that trained it, each with its outcome; each may have some of the rows. */
-export function hashOfAll(
+export function hashClusterTensors(
   hosts: readonly { readonly host: JobHost; readonly outcome: TrainOutcome }[],
 ): string {
   const hash = createHash('sha256');
   hosts[0]!.outcome.trained.tensors.forEach((tensor, i) => {
-    const whole = { first: 0, last: sizeOf(tensor).rows };
-    const found = (isShared(tensor) ? hosts : hosts.slice(0, 1)).map(({ host, outcome }) =>
-      rowsHere(host.arena, outcome.trained.tensors[i]!, whole),
+    const whole = { first: 0, last: tensorSize(tensor).rows };
+    const found = (isShardedTensor(tensor) ? hosts : hosts.slice(0, 1)).map(({ host, outcome }) =>
+      readLocalRows(host.arena, outcome.trained.tensors[i]!, whole),
     );
-    hash.update(joined(found, tensor, whole));
+    hash.update(assembleRows(found, tensor, whole));
   });
   return hash.digest('hex');
 }
 
-export const hashOf = (host: JobHost, outcome: TrainOutcome): string =>
-  hashOfAll([{ host, outcome }]);
+export const hashTensors = (host: JobHost, outcome: TrainOutcome): string =>
+  hashClusterTensors([{ host, outcome }]);
 
 type FileJob = Partial<Omit<TrainJob, 'data' | 'test' | 'input'>> & {
   readonly data: string;
@@ -180,7 +185,7 @@ type FileJob = Partial<Omit<TrainJob, 'data' | 'test' | 'input'>> & {
 };
 
 /** Threads for the jobs of a file: they take longer to start than most jobs. */
-const hosts = shareHosts({ cores: 16, idleMs: 60_000 });
+const hosts = createHostPool({ cores: 16, idleMs: 60_000 });
 tests.after(() => hosts.close());
 
 /** A train job on these threads. One that is recorded has a host of its own. */
@@ -188,7 +193,7 @@ export function trainShared(job: TrainJob, hooks: JobHooks, world?: World): Prom
   if (job.record !== undefined) return trainJob(job, hooks, world);
   const { threads, consistency } = job;
   const wanted = { job: 'fit', threads, reproducible: consistency === 'bsp' } as const;
-  return hosts.use({ ...wanted, ownProgram: isProgramPath(job.model) }, hooks.signal, (host) =>
+  return hosts.use({ ...wanted, isCustomProgram: isProgramPath(job.model) }, hooks.signal, (host) =>
     trainJob(job, { ...hooks, makeHost: () => host }, world),
   );
 }
@@ -235,8 +240,8 @@ export function placeRatings(
   triples: readonly Triple[],
   known?: { readonly users: number; readonly items: number },
 ): Ratings {
-  const most = (side: 0 | 1) => triples.reduce((high, triple) => Math.max(high, triple[side]), 0);
-  const { users, items } = known ?? { users: most(0) + 1, items: most(1) + 1 };
+  const maxId = (side: 0 | 1) => triples.reduce((high, triple) => Math.max(high, triple[side]), 0);
+  const { users, items } = known ?? { users: maxId(0) + 1, items: maxId(1) + 1 };
   const cut = Math.ceil(triples.length / 3);
   const blocks = [triples.slice(0, cut), triples.slice(cut)].map((part) => {
     const put = (array: Int32Array | Float32Array, cells: Int32Array | Float32Array): number => {

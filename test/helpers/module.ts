@@ -2,8 +2,8 @@
 //
 //   (import "env" "memory" (memory 1 65536 shared))
 //   (func (export "sum") (param i32 i32) (result f32) …)
-import { list, sized, unsigned } from '../../src/engine/wasm/bytes.ts';
-import { letterCodes, type Letter } from '../../src/engine/wasm/opcodes.ts';
+import { encodeVector, prefixLength, encodeUnsigned } from '../../src/engine/wasm/bytes.ts';
+import { valueTypeCodes, type ValueType } from '../../src/engine/wasm/opcodes.ts';
 
 export type SmallFunction = {
   readonly name: string;
@@ -15,17 +15,22 @@ export type SmallFunction = {
   readonly code: readonly number[];
 };
 
-const text = (word: string): number[] => sized([...Buffer.from(word)]);
+const text = (word: string): number[] => prefixLength([...Buffer.from(word)]);
 const types = (letters: string) =>
-  list([...letters].map((letter) => [letterCodes[letter as Letter]]));
-const section = (id: number, content: readonly number[]): number[] => [id, ...sized(content)];
+  encodeVector([...letters].map((letter) => [valueTypeCodes[letter as ValueType]]));
+const section = (id: number, content: readonly number[]): number[] => [
+  id,
+  ...prefixLength(content),
+];
 
 const head = [0, 97, 115, 109, 1, 0, 0, 0];
 /** Where a module has its memory from: that of threads, a plain one, or its own. */
 const memories = {
-  shared: { 2: list([[...text('env'), ...text('memory'), 2, 3, 1, ...unsigned(65_536)]]) },
-  plain: { 2: list([[...text('env'), ...text('memory'), 2, 0, 1]]) },
-  own: { 5: list([[0, 1]]) },
+  shared: {
+    2: encodeVector([[...text('env'), ...text('memory'), 2, 3, 1, ...encodeUnsigned(65_536)]]),
+  },
+  plain: { 2: encodeVector([[...text('env'), ...text('memory'), 2, 0, 1]]) },
+  own: { 5: encodeVector([[0, 1]]) },
 };
 
 type More = {
@@ -40,14 +45,14 @@ export function smallModule(functions: readonly SmallFunction[], more: More = {}
   const { memory = 'shared', sections = {}, custom = {} } = more;
   const signatures = functions.map(({ takes, gives }) => [0x60, ...types(takes), ...types(gives)]);
   const codes = functions.map(({ locals = '', code }) => {
-    const own = [...locals].map((letter) => [1, letterCodes[letter as Letter]]);
-    return sized([...list(own), ...code, 0x0b]);
+    const own = [...locals].map((letter) => [1, valueTypeCodes[letter as ValueType]]);
+    return prefixLength([...encodeVector(own), ...code, 0x0b]);
   });
   const all: Readonly<Record<number, readonly number[]>> = {
-    1: list(signatures),
-    3: list(functions.map((_, i) => [i])),
-    7: list(functions.map(({ name }, i) => [...text(name), 0, i])),
-    10: list(codes),
+    1: encodeVector(signatures),
+    3: encodeVector(functions.map((_, i) => [i])),
+    7: encodeVector(functions.map(({ name }, i) => [...text(name), 0, i])),
+    10: encodeVector(codes),
     ...memories[memory],
     ...sections,
   };

@@ -10,40 +10,40 @@ import { spawnSync } from 'node:child_process';
 
 const PREFIX = 'perpetuum-net';
 
-type Said = { readonly status: number | null; readonly out: string; readonly err: string };
+type CommandResult = { readonly status: number | null; readonly out: string; readonly err: string };
 
-function say(command: string, words: readonly string[], input = ''): Said {
+function runCommand(command: string, words: readonly string[], input = ''): CommandResult {
   const { status, stdout, stderr, error } = spawnSync(command, words, { input, encoding: 'utf8' });
   return { status, out: stdout, err: error?.message ?? stderr };
 }
 
 /** @throws when it fails */
 function must(command: string, words: readonly string[], input = ''): string {
-  const { status, out, err } = say(command, words, input);
+  const { status, out, err } = runCommand(command, words, input);
   if (status !== 0) throw new Error(`${command} ${words.join(' ')}: ${err}`);
   return out;
 }
 
-const namesHere = () =>
-  say('ip', ['netns', 'list'])
+const listNamespaces = () =>
+  runCommand('ip', ['netns', 'list'])
     .out.split('\n')
     .map((line) => line.split(' ')[0] ?? '')
     .filter((name) => name.startsWith(`${PREFIX}-`));
 
 /** Process ids in a namespace. */
-export const pidsIn = (name: string): number[] =>
-  say('ip', ['netns', 'pids', name]).out.split('\n').filter(Boolean).map(Number);
+export const listPids = (name: string): number[] =>
+  runCommand('ip', ['netns', 'pids', name]).out.split('\n').filter(Boolean).map(Number);
 
 /** Takes a namespace away, with everything that runs in it. */
 function remove(name: string): void {
-  for (const pid of pidsIn(name)) {
+  for (const pid of listPids(name)) {
     try {
       process.kill(pid, 'SIGKILL');
     } catch {
       // It went by itself meanwhile.
     }
   }
-  say('ip', ['netns', 'del', name]);
+  runCommand('ip', ['netns', 'del', name]);
 }
 
 function isAlive(pid: number): boolean {
@@ -57,7 +57,7 @@ function isAlive(pid: number): boolean {
 
 /** Removes leftovers of tests that were killed. */
 function removeStale(): void {
-  for (const name of namesHere()) {
+  for (const name of listNamespaces()) {
     const pid = Number(name.slice(PREFIX.length + 1).split('-')[0]);
     if (!isAlive(pid)) remove(name);
   }
@@ -70,11 +70,11 @@ export function whyNoNamespaces(): string | undefined {
     ['ip', '-V'],
     ['nft', '--version'],
   ] as const) {
-    if (say(command, [word]).status !== 0) return `there is no command ${command}`;
+    if (runCommand(command, [word]).status !== 0) return `there is no command ${command}`;
   }
   removeStale();
   try {
-    openNet(1).end();
+    createNet(1).end();
   } catch (error) {
     return error instanceof Error ? error.message.trim().split('\n')[0] : String(error);
   }
@@ -83,8 +83,8 @@ export function whyNoNamespaces(): string | undefined {
 
 /** Why links cannot be made slow here; undefined when they can. */
 export function whyNoRates(): string | undefined {
-  const net = openNet(1);
-  const { status, err } = say('tc', shape(net.hosts[0]!.name, 100));
+  const net = createNet(1);
+  const { status, err } = runCommand('tc', shape(net.hosts[0]!.name, 100));
   net.end();
   return status === 0 ? undefined : `tc has no tbf here: ${err.trim()}`;
 }
@@ -130,7 +130,7 @@ type Net = { readonly hosts: readonly NetHost[]; end(): void };
 
 let nets = 0;
 
-function hostOf(base: string, index: number): NetHost {
+function createNetHost(base: string, index: number): NetHost {
   const name = `${base}-h${index}`;
   const switchName = `${base}-switch`;
   const address = `10.77.0.${index + 1}`;
@@ -159,11 +159,11 @@ function hostOf(base: string, index: number): NetHost {
 }
 
 /** A network of so many hosts: 10.77.0.1, 10.77.0.2, … @throws when the machine has none */
-function openNet(size: number): Net {
+function createNet(size: number): Net {
   removeStale();
   nets += 1;
   const base = `${PREFIX}-${process.pid}-${nets}`;
-  const hosts = Array.from({ length: size }, (_, index) => hostOf(base, index));
+  const hosts = Array.from({ length: size }, (_, index) => createNetHost(base, index));
   const names = [`${base}-switch`, ...hosts.map(({ name }) => name)];
   const end = () => {
     process.off('exit', end);
@@ -202,7 +202,7 @@ export async function withNet<T>(
   size: number,
   body: (hosts: readonly NetHost[]) => Promise<T>,
 ): Promise<T> {
-  const { hosts, end } = openNet(size);
+  const { hosts, end } = createNet(size);
   try {
     return await body(hosts);
   } finally {

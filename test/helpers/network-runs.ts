@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
-import { built, lastEvent, packageFolder, startScript, type Ended } from './command.ts';
+import { built, lastEvent, packageFolder, startScript, type ProcessResult } from './command.ts';
 import type { NetHost } from './namespaces.ts';
-import { pidsIn } from './namespaces.ts';
-import type { Started } from './command.ts';
+import { listPids } from './namespaces.ts';
+import type { RunningProcess } from './command.ts';
 
 export const digits = join(packageFolder, 'examples/data/digits.csv.gz');
 
@@ -15,14 +15,14 @@ export const endless = `mlr ${digits} --solver sgd --consistency bsp --passes 10
 export const port = 29_511;
 
 /** A secret of the tests, in a file. */
-export function secretIn(folder: string, letter = 's'): string {
+export function writeSecret(folder: string, letter = 's'): string {
   const path = join(folder, `secret-${letter}`);
   writeFileSync(path, letter.repeat(32), { mode: 0o600 });
   return path;
 }
 
 /** Options by which a host finds the others: rank 0 is the first of `hosts`. */
-export const joining = (hosts: readonly NetHost[], rank: number, more: string) =>
+export const joinArguments = (hosts: readonly NetHost[], rank: number, more: string) =>
   [
     `--host-rank ${rank} --world-size ${hosts.length}`,
     `--master ${hosts[0]!.address}:${port}`,
@@ -34,13 +34,13 @@ export function startRank(
   line: string,
   script = built('cli.js'),
   cwd = packageFolder,
-): Started {
+): RunningProcess {
   return startScript(script, `train ${line}`.split(' '), cwd, within);
 }
 
 /** `line` with `more` (--secret FILE, or --insecure) on all hosts. */
 export const startRanks = (hosts: readonly NetHost[], line: string, more: string) =>
-  hosts.map((host, rank) => startRank(host, `${line} ${joining(hosts, rank, more)} --json`));
+  hosts.map((host, rank) => startRank(host, `${line} ${joinArguments(hosts, rank, more)} --json`));
 
 export type Result = {
   readonly objective: number;
@@ -50,7 +50,7 @@ export type Result = {
 };
 
 /** The result that rank 0 prints; all others end well and print nothing. */
-export async function resultOf(ranks: readonly Started[]): Promise<Result> {
+export async function awaitResult(ranks: readonly RunningProcess[]): Promise<Result> {
   const ends = await Promise.all(ranks.map(({ ended }) => ended));
   const said = ends.map(({ err }, rank) => `rank ${rank}: ${err}`).join('');
   assert.equal(
@@ -67,16 +67,16 @@ export async function resultOf(ranks: readonly Started[]): Promise<Result> {
 
 /** The end of a host's process, and its time after `sinceMs`. */
 export async function endAfter(
-  { ended }: Started,
+  { ended }: RunningProcess,
   sinceMs: number,
-): Promise<Ended & { s: number }> {
+): Promise<ProcessResult & { s: number }> {
   const end = await ended;
   return { ...end, s: (performance.now() - sinceMs) / 1000 };
 }
 
 /** Nothing runs on the hosts any more, soon. */
-export async function nothingLeft(hosts: readonly NetHost[], ms = 5000): Promise<void> {
-  const left = () => hosts.flatMap(({ name }) => pidsIn(name));
+export async function assertNoProcesses(hosts: readonly NetHost[], ms = 5000): Promise<void> {
+  const left = () => hosts.flatMap(({ name }) => listPids(name));
   for (let waited = 0; waited < ms && left().length > 0; waited += 50) {
     await new Promise((resolve) => setTimeout(resolve, 50));
   }

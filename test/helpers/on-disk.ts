@@ -14,8 +14,8 @@ import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import { leftIn } from './command.ts';
-import { prngOf } from './lab.ts';
+import { listLeftovers } from './command.ts';
+import { createTestPrng } from './lab.ts';
 import { trainOn } from './models.ts';
 
 /** Several chunks of text. */
@@ -24,7 +24,7 @@ const columns = 40;
 /** Bytes that a training may take. */
 export const memory = 1_500_000;
 
-const { uniform, below } = prngOf(5);
+const { uniform, below } = createTestPrng(5);
 const many = <T>(count: number, make: (i: number) => T) =>
   Array.from({ length: count }, (_, i) => make(i));
 
@@ -34,7 +34,7 @@ const row = (label: number, classes: number) =>
     j % 2 === below(2) ? Number((uniform() + (j % classes === label ? 1 : 0)).toFixed(3)) : 0,
   );
 
-type Asked = {
+type SparseFileOptions = {
   readonly classes: number;
   /** Number of the first column. */
   readonly base: number;
@@ -43,7 +43,10 @@ type Asked = {
 };
 
 /** Writes libsvm; returns its path. */
-export function writeSparse(path: string, { classes, base, sorted = false }: Asked): string {
+export function writeSparse(
+  path: string,
+  { classes, base, sorted = false }: SparseFileOptions,
+): string {
   const lines = many(rows, (i) => {
     const label = sorted ? Math.floor(classes * (i / rows) ** 2) : i % classes;
     const cells = row(label, classes).flatMap((x, j) => (x === 0 ? [] : [`${j + base}:${x}`]));
@@ -78,7 +81,7 @@ export function writeRatings(path: string, ids: 'numbers' | 'names'): string {
 const descriptors = '/proc/self/fd';
 
 /** The folders of a test file, which are removed in the end. */
-export function openDisk() {
+export function createDiskFixture() {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-rows-'));
   const disk = join(folder, 'disk');
   mkdirSync(disk);
@@ -92,7 +95,7 @@ export function openDisk() {
 
   /** Temporary files, with those that this process has open although they have no name. */
   function filesLeft(): readonly string[] {
-    if (!existsSync(descriptors)) return leftIn(disk);
+    if (!existsSync(descriptors)) return listLeftovers(disk);
     const open = readdirSync(descriptors).flatMap((name) => {
       try {
         return [readlinkSync(join(descriptors, name))];
@@ -100,7 +103,7 @@ export function openDisk() {
         return []; // The one that listed them is closed.
       }
     });
-    return [...leftIn(disk), ...open.filter((path) => path.startsWith(disk))];
+    return [...listLeftovers(disk), ...open.filter((path) => path.startsWith(disk))];
   }
 
   /**

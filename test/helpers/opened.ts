@@ -1,8 +1,8 @@
-// Opens a file that parsers cannot read directly: returns its text, for the tests of src/data/open.
+// Opens a file that parsers cannot read directly: returns its text, for the tests of src/data/convert.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { open } from '../../src/data/open/opener.ts';
+import { runConversion } from '../../src/data/convert/convert.ts';
 import { CONTROL_BYTES, type OpenTask } from '../../src/data/tasks.ts';
 
 type OpenedText = {
@@ -11,7 +11,7 @@ type OpenedText = {
 };
 
 /** Opens `content` as the file `name`. @throws the error of opening it */
-export async function openedText(
+export async function openAsText(
   content: string | Uint8Array,
   how: Pick<OpenTask, 'wrapping'> & Partial<OpenTask>,
 ): Promise<OpenedText> {
@@ -22,7 +22,7 @@ export async function openedText(
     writeFileSync(to, '');
     const control = new SharedArrayBuffer(CONTROL_BYTES);
     const task = { kind: 'open', path: 'FILE', gzip: false, place, to, control } as const;
-    const { notes } = await open({ ...task, ...how });
+    const { notes } = await runConversion({ ...task, ...how });
     const text = readFileSync(to, 'utf8');
     return { lines: text.replace(/\n$/, '').split('\n'), notes: notes.map((note) => note.text) };
   } finally {
@@ -35,7 +35,7 @@ export async function openFailure(
   content: string | Uint8Array,
   how: Pick<OpenTask, 'wrapping'> & Partial<OpenTask>,
 ): Promise<string> {
-  return openedText(content, how).then(
+  return openAsText(content, how).then(
     () => 'the file was opened',
     (error: Error) => `${'code' in error ? String(error.code) : error.name} ${error.message}`,
   );

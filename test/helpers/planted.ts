@@ -14,11 +14,11 @@ function around(session: Session, step: Step, hasRoom?: () => boolean): SessionL
     get phase() {
       return session.phase;
     },
-    get hasRoom() {
-      return hasRoom?.() ?? session.hasRoom;
+    get canSend() {
+      return hasRoom?.() ?? session.canSend;
     },
-    get heldBytes() {
-      return session.heldBytes;
+    get bufferedBytes() {
+      return session.bufferedBytes;
     },
     toString: () => session.toString(),
   };
@@ -74,13 +74,13 @@ export const ignoresIncarnations: CreateSession = (config, nowMs) => {
   });
 };
 
-/** It always has room, up to the hard limit. */
-export const alwaysHasRoom: CreateSession = (config, nowMs) => {
+/** It accepts packets up to the hard limit. */
+export const ignoresBackpressure: CreateSession = (config, nowMs) => {
   const session = new Session(config, nowMs);
   return around(
     session,
     (input, atMs) => session.step(input, atMs),
-    () => session.heldBytes.sending + 512 < config.hardBytes,
+    () => session.bufferedBytes.sending + 512 < config.hardBytes,
   );
 };
 

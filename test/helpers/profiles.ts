@@ -1,6 +1,6 @@
 // Threads of a profiled run, made up: each has the stacks that it is given, one after the other.
 import type { KernelTimes } from '../../src/engine/memory/kernel-meter.ts';
-import type { RankProfile } from '../../src/tools/profiler/lanes.ts';
+import type { RankProfile } from '../../src/tools/profiler/tracks.ts';
 import type { Cause, Frame, ThreadName } from '../../src/engine/runtime/meter/thread-profile.ts';
 
 type Stack = readonly [frames: readonly Frame[], us: number];
@@ -16,7 +16,7 @@ type Thread = ThreadName & {
 const bytes = (numbers: readonly number[]) => new Uint8Array(Int32Array.from(numbers).buffer);
 
 /** A thread that lives as long as its causes and kernels together, or as its stacks. */
-export function threadOf(thread: Thread, stacks: readonly Stack[] = []): RankProfile {
+export function createThreadProfile(thread: Thread, stacks: readonly Stack[] = []): RankProfile {
   const frames: Frame[] = [['all', '', 0, 0]];
   const nodes = [-1, 0];
   const runs: number[] = [];

@@ -15,7 +15,7 @@ type Proxy = {
 
 const RECORD_BYTES_MAX = 4 * 2 ** 20;
 
-export function openProxy(targetPort: number): Promise<Proxy> {
+export function startProxy(targetPort: number): Promise<Proxy> {
   const recorded: Proxy['recorded'] = { toServer: [], toClient: [] };
   const sockets = new Set<Socket>();
   let [cuts, kept, blocked] = [0, 0, false];

@@ -1,8 +1,8 @@
-// A seed of the parameter server's fuzz: real tables, kernels, workers and members of 1 to 5 hosts over the
+// A seed of the parameter server's fuzz: real tables, kernels, workers and server nodes of 1 to 5 hosts over the
 // simulated network, while faults happen; and the checkers of their properties.
-import type { Machines } from '../../src/engine/mailbox/machines.ts';
+import type { StateMachines } from '../../src/engine/mailbox/machines.ts';
 import { compileKernels } from '../../src/engine/memory/kernels.ts';
-import { ownRows } from '../../src/engine/runtime/plan.ts';
+import { findOwnedRows } from '../../src/engine/runtime/plan.ts';
 import { BoundedMemory } from '../engine/checkers/bounded-memory.ts';
 import { FinalSums } from '../engine/checkers/final-sums.ts';
 import { Findings } from '../engine/checkers/findings.ts';
@@ -12,16 +12,16 @@ import { Progress } from '../engine/checkers/progress.ts';
 import { StalenessBound } from '../engine/checkers/staleness-bound.ts';
 import { SimulatedHost } from '../../src/engine/simulator/simulated-host.ts';
 import type { VirtualHost } from '../../src/engine/simulator/virtual-host.ts';
-import { sparseRow } from '../../src/engine/parameter-server/sparse-rows.ts';
-import { checkDeadline, judgeLoss, memoryOf, runHosts } from './fuzz-hosts.ts';
-import type { Meddling, Opening } from './fuzz-hosts.ts';
+import { locateSparseRow } from '../../src/engine/parameter-server/sparse-rows.ts';
+import { checkDeadline, checkLoss, getHostMemory, runHosts } from './fuzz-hosts.ts';
+import type { FaultInjection, HostEnvironment } from './fuzz-hosts.ts';
 import { noData } from './hosts.ts';
 import { deadlineMs, drawPlan, type FuzzPlan } from './ps-plan.ts';
 import { failureWords, fuzzProgram, isBarrier, type Report } from './ps-program.ts';
 
-export type FuzzOptions = Meddling & {
-  readonly machines?: Machines;
-  /** See MemberTuning. */
+export type FuzzOptions = FaultInjection & {
+  readonly machines?: StateMachines;
+  /** See NodeTuning. */
   readonly turnMs?: number;
 };
 
@@ -41,32 +41,32 @@ type FuzzReport = {
 const module = compileKernels('release');
 
 /** The value of a cell on host `host`. */
-function valueIn({ arena, plan }: SimulatedHost, { table, row, column }: Cell): number {
+function readCell({ arena, plan }: SimulatedHost, { table, row, column }: Cell): number {
   const spec = plan.tables[table];
   if (spec === undefined) return NaN;
   const words = spec.type === 'i32' ? arena.i32 : arena.f32;
   if (spec.layout === 'dense') return words[(spec.at + row * spec.rowBytes) / 4 + column] ?? NaN;
-  const { count, columns, values } = sparseRow(arena, spec, row);
+  const { count, columns, values } = locateSparseRow(arena, spec, row);
   const at = arena.i32.subarray(columns / 4, columns / 4 + count).indexOf(column);
   return at < 0 ? 0 : (words[values / 4 + at] ?? NaN);
 }
 
 /** True if a host has the row at the end: with a bounded cache, only its own rows. */
-function isHere({ plan }: SimulatedHost, { table, row }: Cell): boolean {
+function isResident({ plan }: SimulatedHost, { table, row }: Cell): boolean {
   const spec = plan.tables[table];
   if (spec?.cache === undefined) return true;
-  const { first, last } = ownRows(plan.cluster, spec.rows);
+  const { first, last } = findOwnedRows(plan.cluster, spec.rows);
   return row >= first && row < last;
 }
 
 /** The values of a table, row by row, and nothing that depends on where it is. */
-function bytesOf(host: SimulatedHost, table: number): Uint8Array {
+function readTableBytes(host: SimulatedHost, table: number): Uint8Array {
   const { arena, plan } = host;
   const spec = plan.tables[table];
   if (spec === undefined) return new Uint8Array(0);
   if (spec.layout === 'dense') return arena.u8.slice(spec.at, spec.at + spec.rows * spec.rowBytes);
   const rows = Array.from({ length: spec.rows }, (_, row) => {
-    const { count, columns, values } = sparseRow(arena, spec, row);
+    const { count, columns, values } = locateSparseRow(arena, spec, row);
     const bytes = (at: number) => [...arena.u8.subarray(at, at + 4 * count)];
     return [count, ...bytes(columns), ...bytes(values)];
   });
@@ -81,20 +81,23 @@ class Checkers implements Report {
   readonly #own = new OwnWrites(this.findings);
   readonly #sums = new FinalSums(this.findings);
   readonly #added = new Map<number, number>();
-  readonly #hostOf: readonly number[];
+  readonly #findHost: readonly number[];
   #clock = 0;
   reads = 0;
 
   constructor(plan: FuzzPlan, memoryBytes: number, lockStep: boolean, bounds: readonly number[]) {
     this.memory = new BoundedMemory(memoryBytes, this.findings);
-    const stalenessOf = (table: number) =>
+    const getStaleness = (table: number) =>
       isBarrier(plan, this.#clock) ? 0 : (bounds[table] ?? 0);
-    this.staleness = new StalenessBound({ stalenessOf, exact: lockStep }, this.findings);
-    this.#hostOf = plan.threads.flatMap((threads, rank) => new Array<number>(threads).fill(rank));
+    this.staleness = new StalenessBound(
+      { stalenessOf: getStaleness, exact: lockStep },
+      this.findings,
+    );
+    this.#findHost = plan.threads.flatMap((threads, rank) => new Array<number>(threads).fill(rank));
   }
 
   read(read: Parameters<Report['read']>[0]): void {
-    const whole = { ...read, host: this.#hostOf[read.worker] ?? -1 };
+    const whole = { ...read, host: this.#findHost[read.worker] ?? -1 };
     this.#clock = read.clock;
     this.reads += 1;
     this.staleness.read(whole);
@@ -102,7 +105,7 @@ class Checkers implements Report {
   }
 
   inc(inc: Parameters<Report['inc']>[0]): void {
-    const whole = { ...inc, host: this.#hostOf[inc.worker] ?? -1 };
+    const whole = { ...inc, host: this.#findHost[inc.worker] ?? -1 };
     this.staleness.incremented(whole);
     this.#own.incremented(whole);
     this.#sums.incremented(whole);
@@ -112,14 +115,14 @@ class Checkers implements Report {
   /** The tables of a host that has finished: each cell, and nothing elsewhere. */
   finished(rank: number, host: SimulatedHost): void {
     this.#sums.finished(rank, (cell) =>
-      isHere(host, cell) ? valueIn(host, cell) : this.#sums.sum(cell),
+      isResident(host, cell) ? readCell(host, cell) : this.#sums.sum(cell),
     );
     host.plan.tables.forEach(({ name, rows, columns, cache }, table) => {
       if (name.startsWith('#') || cache !== undefined) return;
       let sum = 0;
       for (let row = 0; row < rows; row++) {
         for (let column = 0; column < columns; column++) {
-          sum += valueIn(host, { table, row, column });
+          sum += readCell(host, { table, row, column });
         }
       }
       const added = this.#added.get(table) ?? 0;
@@ -135,10 +138,14 @@ function linkBytes(plan: FuzzPlan): number {
   return (plan.settings.softBytes ?? 0) + 4 * tables + 20_000;
 }
 
-function openHosts(plan: FuzzPlan, options: FuzzOptions, around: Around): readonly SimulatedHost[] {
+function createHosts(
+  plan: FuzzPlan,
+  options: FuzzOptions,
+  around: Around,
+): readonly SimulatedHost[] {
   const { seed, threads, partitions, consistency, staleness, audit, sending } = plan;
   const { epochsSpare, earlyBytes, burstBytes, faults } = plan;
-  const { machines, turnMs } = options;
+  const { machines, turnMs: sliceMs } = options;
   const request = {
     program: { builtIn: 'fuzz' },
     userKernels: undefined,
@@ -155,7 +162,7 @@ function openHosts(plan: FuzzPlan, options: FuzzOptions, around: Around): readon
     earlyBytes,
     burstBytes,
     ...(machines && { machines }),
-    ...(turnMs !== undefined && { turnMs }),
+    ...(sliceMs !== undefined && { sliceMs }),
   };
   return threads.map((_, rank) => {
     const slowdowns = faults.slowdowns.filter((slowdown) => slowdown.rank === rank);
@@ -164,7 +171,7 @@ function openHosts(plan: FuzzPlan, options: FuzzOptions, around: Around): readon
       module,
       time: around.time,
       slowdowns,
-      memory: memoryOf(rank),
+      memory: getHostMemory(rank),
       tuning,
       request,
       place: { rank, size: threads.length, run: 1, threads, sending },
@@ -177,20 +184,20 @@ function openHosts(plan: FuzzPlan, options: FuzzOptions, around: Around): readon
   });
 }
 
-type Around = Pick<Opening, 'time' | 'changed'> & { readonly report: Report };
+type Around = Pick<HostEnvironment, 'time' | 'changed'> & { readonly report: Report };
 
 /** Caches of fewer rows may be too small for the rows that the workers of a host use. */
 const smallCache = 50;
 
 /** A fault is right when its world gave a reason. */
-function judge(plan: FuzzPlan, rank: number, host: SimulatedHost, dead: ReadonlySet<number>) {
+function checkFault(plan: FuzzPlan, rank: number, host: SimulatedHost, dead: ReadonlySet<number>) {
   const { fault } = host;
   if (fault === undefined) return undefined;
   if (plan.failure !== undefined && fault.message.includes(failureWords)) return undefined;
   const smallest = Math.min(...plan.tables.map(({ cacheRows = Infinity }) => cacheRows));
   const isCacheFull = fault.code === 'ERR_LIMIT' && fault.message.includes('raise cacheRows');
   if (isCacheFull && smallest < smallCache) return undefined;
-  return judgeLoss(plan, { rank, fault, dead, waited: /clock \d+ of rank \d+/ });
+  return checkLoss(plan, { rank, fault, dead, waited: /clock \d+ of rank \d+/ });
 }
 
 export function fuzz(seed: number, options: FuzzOptions = {}): FuzzReport {
@@ -206,7 +213,7 @@ export function runPlan(plan: FuzzPlan, options: FuzzOptions = {}): FuzzReport {
     inc: (inc) => world.checkers?.inc(inc),
   };
   const sampled = (rank: number, host: SimulatedHost, place: VirtualHost) => {
-    const { batches, heldParts } = host.kept;
+    const { batches, heldParts } = host.buffered;
     const partsMax = 2 * size * (plan.tables.length + 2) * plan.partitions;
     const batchesMax = plan.staleness + plan.epochsSpare;
     if (batches > batchesMax || heldParts > partsMax) {
@@ -214,11 +221,11 @@ export function runPlan(plan: FuzzPlan, options: FuzzOptions = {}): FuzzReport {
       world.checkers?.findings.add('bounded memory', `host ${rank} keeps ${kept}`);
     }
     for (let to = 0; to < size; to++) {
-      if (to !== rank) world.checkers?.memory.sampled(rank, to, place.heldBytes(to).sending);
+      if (to !== rank) world.checkers?.memory.sampled(rank, to, place.bufferedBytes(to).sending);
     }
   };
-  const open = (around: Opening) => {
-    const hosts = openHosts(plan, options, { ...around, report });
+  const open = (around: HostEnvironment) => {
+    const hosts = createHosts(plan, options, { ...around, report });
     const [first] = hosts;
     const bounds = (first?.plan.tables ?? []).map(({ policy }) =>
       policy.consistency === 'async' ? Infinity : policy.staleness,
@@ -231,7 +238,7 @@ export function runPlan(plan: FuzzPlan, options: FuzzOptions = {}): FuzzReport {
   const { checkers } = world;
   const { findings, alive, events, trace } = ran;
   for (const { host, rank } of alive) {
-    const wrong = judge(plan, rank, host, ran.dead);
+    const wrong = checkFault(plan, rank, host, ran.dead);
     if (wrong !== undefined) findings.add('faults', wrong);
     if (host.finished && plan.exact) checkers?.finished(rank, host);
   }
@@ -246,7 +253,7 @@ export function runPlan(plan: FuzzPlan, options: FuzzOptions = {}): FuzzReport {
     faults: alive.length - ended.length,
     tables: plan.exact
       ? []
-      : ended.map(({ host }) => plan.tables.map((_, table) => bytesOf(host, table))),
+      : ended.map(({ host }) => plan.tables.map((_, table) => readTableBytes(host, table))),
     last: () => ran.last(plan),
   };
 }

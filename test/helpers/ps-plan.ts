@@ -1,13 +1,13 @@
 // Draws the plan of a seed for the parameter server's fuzz: hosts, tables, policies, sizes and faults.
 import { createPrng, type Prng } from '../../src/base/prng.ts';
 import type { Consistency } from '../../src/engine/parameter-server/freshness.ts';
-import type { Sending } from '../../src/engine/runtime/plan.ts';
+import type { SendOptions } from '../../src/engine/runtime/plan.ts';
 import {
   noFaults,
-  transientStragglers,
+  drawTransientStragglers,
   type FaultPlan,
 } from '../../src/engine/simulator/faults.ts';
-import { drawFaults } from './drawn-faults.ts';
+import { drawFaults } from './random-faults.ts';
 import type { SessionSettings } from '../../src/engine/simulator/virtual-host.ts';
 import type { TableSpec } from '../../src/engine/parameter-server/types.ts';
 
@@ -23,7 +23,7 @@ export type FuzzPlan = {
   /** Increments are integers, so that sums are exact in any order; else they have fractions. */
   readonly exact: boolean;
   readonly audit: boolean;
-  readonly sending: Sending;
+  readonly sending: SendOptions;
   readonly epochsSpare: number;
   readonly earlyBytes: number;
   readonly burstBytes: number;
@@ -39,9 +39,9 @@ export type FuzzPlan = {
   readonly pushMs: readonly number[];
 };
 
-export const patience = { peerTimeoutMs: 4000, recoveryMs: 1300 } as const;
+export const timeouts = { peerTimeoutMs: 4000, recoveryMs: 1300 } as const;
 
-export const one = <const T>(prng: Prng, values: readonly [T, ...T[]]): T =>
+export const pickOne = <const T>(prng: Prng, values: readonly [T, ...T[]]): T =>
   values[prng.below(values.length)] ?? values[0];
 
 /** Anything from `lowest` to `highest`, as likely small as large. */
@@ -52,12 +52,12 @@ const between = (prng: Prng, lowest: number, highest: number) =>
 function drawTables(prng: Prng, partitions: number): readonly TableSpec[] {
   const own: TableSpec = { name: 'own', rows: partitions, columns: 1 + prng.below(3), type: 'i32' };
   const more = Array.from({ length: prng.below(5) }, (_, i): TableSpec => {
-    const layout = one(prng, ['dense', 'dense', 'dense', 'sparse', 'sorted']);
-    const rows = 1 + prng.below(one(prng, [4, 40, 150]));
-    const columns = 1 + prng.below(one(prng, [2, 6, 20]));
-    const access = one(prng, ['snapshot', 'snapshot', 'rows', 'rows', 'none']);
+    const layout = pickOne(prng, ['dense', 'dense', 'dense', 'sparse', 'sorted']);
+    const rows = 1 + prng.below(pickOne(prng, [4, 40, 150]));
+    const columns = 1 + prng.below(pickOne(prng, [2, 6, 20]));
+    const access = pickOne(prng, ['snapshot', 'snapshot', 'rows', 'rows', 'none']);
     const staleness = prng.below(3) === 0 ? { staleness: prng.below(4) } : {};
-    const type = one(prng, ['i32', 'f32']);
+    const type = pickOne(prng, ['i32', 'f32']);
     const spec: TableSpec = { name: `t${i}`, rows, columns, layout, access, type, ...staleness };
     const isCached = layout === 'dense' && access === 'rows' && prng.below(2) === 0;
     return isCached ? { ...spec, rows: 400, columns: 2, cacheRows: 16 + prng.below(50) } : spec;
@@ -65,35 +65,35 @@ function drawTables(prng: Prng, partitions: number): readonly TableSpec[] {
   return [own, ...more];
 }
 
-export function drawSending(prng: Prng): Sending {
+export function drawSending(prng: Prng): SendOptions {
   return {
     bytesPerSecond: prng.below(3) === 0 ? Math.round(between(prng, 2e4, 2e6)) : undefined,
     early: prng.below(2) === 0,
-    order: one(prng, ['first', 'random', 'magnitude']),
-    encoding: one(prng, ['full', 'full', 'f16', 'bf16']),
+    order: pickOne(prng, ['first', 'random', 'magnitude']),
+    encoding: pickOne(prng, ['full', 'full', 'f16', 'bf16']),
   };
 }
 
 export function drawTrouble(prng: Prng, size: number, horizonMs: number): FaultPlan {
-  const { peerTimeoutMs } = patience;
+  const { peerTimeoutMs } = timeouts;
   const drawn = drawFaults(prng, { size, horizonMs, peerTimeoutMs });
   const kind = prng.below(5);
   if (kind === 0) return { ...noFaults, link: drawn.link };
   if (kind > 1) return drawn;
   const stalls = { size, stallMs: horizonMs / 8, share: prng.uniform() * 0.8 + 0.1, horizonMs };
-  return { ...noFaults, link: drawn.link, slowdowns: transientStragglers(prng, stalls) };
+  return { ...noFaults, link: drawn.link, slowdowns: drawTransientStragglers(prng, stalls) };
 }
 
 export function drawSettings(prng: Prng): Partial<SessionSettings> {
   return {
     hardBytes: 2 ** 20,
     windowBytes: 2 ** 16,
-    softBytes: one(prng, [500, 4000, 60_000]),
+    softBytes: pickOne(prng, [500, 4000, 60_000]),
     heartbeatMs: 100,
     silenceMs: 400,
     reconnectMinMs: 5,
     reconnectMaxMs: 100,
-    peerTimeoutMs: patience.peerTimeoutMs,
+    peerTimeoutMs: timeouts.peerTimeoutMs,
   };
 }
 
@@ -104,7 +104,7 @@ export function drawPlan(seed: number): FuzzPlan {
   const workers = threads.reduce((a, b) => a + b);
   const partitions = workers + prng.below(1 + Math.min(6, workers));
   const clocks = 2 + prng.below(9);
-  const consistency = one(prng, ['bsp', 'ssp', 'essp', 'essp', 'async', 'auto']);
+  const consistency = pickOne(prng, ['bsp', 'ssp', 'essp', 'essp', 'async', 'auto']);
   const staleness = consistency === 'bsp' ? 0 : prng.below(5);
   const base = between(prng, 0.05, 10);
   const slowest = prng.below(3) === 0 ? 1 + 4 * prng.uniform() : 1;
@@ -122,13 +122,13 @@ export function drawPlan(seed: number): FuzzPlan {
     exact: true,
     tables: drawTables(prng, partitions),
     audit: prng.below(3) === 0,
-    barrierEvery: one(prng, [0, 0, 3]),
+    barrierEvery: pickOne(prng, [0, 0, 3]),
     prefetches: prng.below(2) === 0,
     failure: prng.below(12) === 0 ? failure : undefined,
     sending: drawSending(prng),
-    epochsSpare: one(prng, [1, 2, 4, 8]),
-    earlyBytes: one(prng, [16, 200, 100_000]),
-    burstBytes: one(prng, [200, 2000, 50_000]),
+    epochsSpare: pickOne(prng, [1, 2, 4, 8]),
+    earlyBytes: pickOne(prng, [16, 200, 100_000]),
+    burstBytes: pickOne(prng, [200, 2000, 50_000]),
     settings: drawSettings(prng),
     faults: drawTrouble(prng, size, horizonMs),
   };
@@ -150,6 +150,6 @@ export function deadlineMs(plan: Timed, bytesSent: number): number {
   const tripsMs = 12 * (latencyMs + jitterMs) + (loss > 0 ? 500 : 0) + resendMs;
   const bytesMs =
     bytesSent / bytesPerMs + (bytesSent * 1000) / (sending.bytesPerSecond ?? Infinity);
-  const lostMs = patience.peerTimeoutMs + patience.recoveryMs;
+  const lostMs = timeouts.peerTimeoutMs + timeouts.recoveryMs;
   return last + lostMs + (clocks + 2) * (computeMs + tripsMs) + 2 * bytesMs;
 }

@@ -1,6 +1,6 @@
 // Planted bugs of the parameter server: clients and shards that do one thing wrong, around the real
 // ones. The checkers have to find each of them, or they check nothing.
-import type { ClientLike, Machines, ShardLike } from '../../src/engine/mailbox/machines.ts';
+import type { ClientLike, StateMachines, ShardLike } from '../../src/engine/mailbox/machines.ts';
 import {
   Client,
   type ClientConfig,
@@ -18,7 +18,7 @@ type ClientStep = (input: ClientInput) => readonly ClientOutput[];
 type ShardStep = (input: ShardInput) => readonly ShardOutput[];
 type Push = Extract<ShardOutput, { kind: 'push' }>;
 
-function clientWith(step: (client: Client, config: ClientConfig) => ClientStep): Machines {
+function clientWith(step: (client: Client, config: ClientConfig) => ClientStep): StateMachines {
   return {
     shard: (config) => new Shard(config),
     client(config): ClientLike {
@@ -41,7 +41,7 @@ function shardWith(
     shard: Shard,
     config: ShardConfig,
   ) => { step?: ShardStep; changed?: (outputs: readonly ShardOutput[]) => readonly ShardOutput[] },
-): Machines {
+): StateMachines {
   return {
     client: (config) => new Client(config),
     shard(config): ShardLike {

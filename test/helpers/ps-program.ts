@@ -26,7 +26,7 @@ export const failureWords = 'this push fails on purpose';
 const readsMax = 4;
 
 /** The values of a row, by column. */
-function valuesOf(view: TableView, spec: TableSpec, place: number): ArrayLike<number> {
+function readRow(view: TableView, spec: TableSpec, place: number): ArrayLike<number> {
   if ((spec.layout ?? 'dense') === 'dense') return view.get(place);
   const { columns, values } = view.getSparse(place);
   const all = new Float64Array(spec.columns);
@@ -34,7 +34,7 @@ function valuesOf(view: TableView, spec: TableSpec, place: number): ArrayLike<nu
   return all;
 }
 
-function columnsOf(prng: Prng, columns: number): readonly number[] {
+function drawColumns(prng: Prng, columns: number): readonly number[] {
   const first = prng.below(columns);
   const isOne = prng.below(2) === 0 || columns === 1;
   return isOne ? [first] : [first, (first + 1) % columns];
@@ -46,7 +46,7 @@ export function isBarrier({ barrierEvery }: FuzzPlan, clock: number): boolean {
 
 export function fuzzProgram(plan: FuzzPlan, report?: Report) {
   const { tables, clocks, exact } = plan;
-  const amountOf = (prng: Prng) => (exact ? 1 + prng.below(2) : prng.uniform() - 0.3);
+  const drawAmount = (prng: Prng) => (exact ? 1 + prng.below(2) : prng.uniform() - 0.3);
 
   const declared = (ctx: Push, table: number): readonly number[] => {
     const at = (ctx.scratch.at + 4 * readsMax * table) / 4;
@@ -64,8 +64,8 @@ export function fuzzProgram(plan: FuzzPlan, report?: Report) {
             table === 0 && i === 0 ? partition : ctx.prng.below(spec.rows),
           );
     rows.forEach((row, place) => {
-      const values = valuesOf(view, spec, spec.access === 'rows' ? place : row);
-      for (const column of columnsOf(ctx.prng, spec.columns)) {
+      const values = readRow(view, spec, spec.access === 'rows' ? place : row);
+      for (const column of drawColumns(ctx.prng, spec.columns)) {
         const at = { worker: ctx.worker, clock: ctx.clock };
         report?.read({ table, row, column, value: values[column] ?? 0, ...at });
       }
@@ -76,7 +76,7 @@ export function fuzzProgram(plan: FuzzPlan, report?: Report) {
     const spec = tables[table];
     if (spec === undefined) return;
     const view = ctx.table(spec.name);
-    const amounts = columns.map(() => (table === 0 ? 1 : amountOf(ctx.prng)));
+    const amounts = columns.map(() => (table === 0 ? 1 : drawAmount(ctx.prng)));
     columns.forEach((column, i) => {
       const at = { worker: ctx.worker, clock: ctx.clock };
       report?.inc({ table, row, column, amount: amounts[i] ?? 0, ...at });
@@ -132,7 +132,7 @@ export function fuzzProgram(plan: FuzzPlan, report?: Report) {
       tables.forEach(({ rows, columns }, table) => {
         if (table === 0) return;
         for (let n = ctx.prng.below(3); n > 0; n--) {
-          add(ctx, table, ctx.prng.below(rows), columnsOf(ctx.prng, columns));
+          add(ctx, table, ctx.prng.below(rows), drawColumns(ctx.prng, columns));
         }
       });
     },

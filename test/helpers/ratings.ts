@@ -1,6 +1,6 @@
 // Ratings for kernel tests, in chunks as a parser makes them, and the steps that sort them into
 // blocks, called as the model calls them.
-import { prngOf, type Lab } from './lab.ts';
+import { createTestPrng, type Lab } from './lab.ts';
 
 type Rating = { readonly user: number; readonly item: number; readonly value: number };
 
@@ -10,9 +10,9 @@ type RatingSet = {
   readonly chunks: readonly (readonly Rating[])[];
 };
 
-/** Skewed as ratings are: low ids have most. Values tell the place in the input. */
+/** Skewed as ratings are: low ids have most. Values encode the position in the input. */
 export function randomRatings(users: number, items: number, sizes: readonly number[]): RatingSet {
-  const prng = prngOf(users + items + sizes.length);
+  const prng = createTestPrng(users + items + sizes.length);
   const skewed = (n: number) => Math.floor(n * prng.uniform() ** 2);
   let number = 0;
   const chunks = sizes.map((size) =>
@@ -105,9 +105,14 @@ export function buildBlocks(lab: Lab, ratings: RatingSet, G: number, unit: [numb
     const cells = lab.output(new Int32Array(count * G));
     const segments = chunks.map((c, i) => {
       const from = a === 0 ? 0 : partitioned[i]!.ends[a - 1]!;
-      const place = (at: number) => at + 4 * from;
+      const offsetAddress = (at: number) => at + 4 * from;
       const length = partitioned[i]!.ends[a]! - from;
-      return { length, user: place(c.user), item: place(c.item), value: place(c.value) };
+      return {
+        length,
+        user: offsetAddress(c.user),
+        item: offsetAddress(c.item),
+        value: offsetAddress(c.value),
+      };
     });
     for (const s of segments) {
       kernels.mf_count_runs(s.length, G, firstUser, s.user, s.item, items.at.part, cells);

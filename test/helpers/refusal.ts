@@ -1,7 +1,7 @@
 // Errors of library calls, as text.
 
 /** Code and message of the error that a call ends with; `nothing` if it ends well. */
-export async function refusalOf(body: () => unknown): Promise<string> {
+export async function captureRefusal(body: () => unknown): Promise<string> {
   try {
     await body();
   } catch (error) {

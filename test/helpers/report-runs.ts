@@ -8,9 +8,9 @@ const after = (args: readonly string[], option: string) => args[args.indexOf(opt
 const moments = Array.from({ length: 21 }, (_, i) => i / 20);
 /** Distance of a model from the optimum after a share of its training. */
 const above = (share: number) => 0.5 * Math.exp(-10 * share);
-const least = 0.25;
+const minObjective = 0.25;
 
-const msOf = (time: string) => Number.parseFloat(time) * (time.endsWith('us') ? 0.001 : 1);
+const parseMs = (time: string) => Number.parseFloat(time) * (time.endsWith('us') ? 0.001 : 1);
 
 /**
  * Four times as many hosts take a quarter of the time; stalls double it where all wait for all, and there each clock also waits
@@ -20,7 +20,7 @@ function simulated(args: readonly string[], claimed: boolean): readonly Line[] {
   const hosts = Number(after(args, '--hosts'));
   const stalls = args.includes('--straggler');
   const messages = args.includes('--push')
-    ? (2 * msOf(after(args, '--latency'))) / msOf(after(args, '--push'))
+    ? (2 * parseMs(after(args, '--latency'))) / parseMs(after(args, '--push'))
     : 0;
   return after(args, '--only')
     .split(',')
@@ -35,7 +35,7 @@ function simulated(args: readonly string[], claimed: boolean): readonly Line[] {
         seconds: share * seconds,
         clocks: share * clocks,
         clocksMean: share * clocks,
-        objective: least + above(share),
+        objective: minObjective + above(share),
       }));
       const read = { stalenessHistogram, meanStaleness };
       return {
@@ -95,19 +95,24 @@ function boosting(kills: readonly number[], claimed: boolean): readonly Line[] {
   const isHit = kills.length > 0;
   const course = moments.map((share, pass) => {
     const sinceStart = share * (isHit ? 20 : 10);
-    return { event: 'clock', pass, objective: least + above(share), sinceStart };
+    return { event: 'clock', pass, objective: minObjective + above(share), sinceStart };
   });
   const modelHash = isHit && !claimed ? 'b' : 'a';
   return [...course, { event: 'done', modelHash, restarts: kills.length }];
 }
 
-function linesOf({ args, kills }: Run, claimed: boolean): readonly Line[] {
+function createLines({ args, kills }: Run, claimed: boolean): readonly Line[] {
   if (kills !== undefined) return boosting(kills, claimed);
   if (args[0] === 'simulate') return simulated(args, claimed);
   if (args.includes('lasso')) return lasso(args, claimed);
   if (args.includes('lda') && args.includes('--partitions')) return topics(args, claimed);
   return [
-    { event: 'done', objective: least, clocks: 100, seconds: { train: timed(args, claimed) } },
+    {
+      event: 'done',
+      objective: minObjective,
+      clocks: 100,
+      seconds: { train: timed(args, claimed) },
+    },
   ];
 }
 
@@ -120,7 +125,7 @@ const rates = (many: number) => ({
   randomLoads: many,
 });
 
-export function resultsOf(claimed: boolean): Results {
+export function createResults(claimed: boolean): Results {
   const machine = [{ threads: 2, one: rates(1), all: rates(2) }];
-  return { of: (run) => linesOf(run, claimed), machine };
+  return { of: (run) => createLines(run, claimed), machine };
 }

@@ -2,8 +2,8 @@
 // a simulated host that trains a real program. States go through bytes to a disk that a killed process leaves as it was.
 import { limits } from '../../src/base/limits.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import { decodeKept, encodeKept } from '../../src/jobs/checkpoint/bytes.ts';
-import { plainSending } from '../../src/engine/runtime/plan.ts';
+import { decodeSnapshot, encodeSnapshot } from '../../src/jobs/checkpoint/snapshot-codec.ts';
+import { defaultSendOptions } from '../../src/engine/runtime/plan.ts';
 import type { TrainDone } from '../../src/jobs/job.ts';
 import type { FromHost } from '../../src/jobs/launcher/channel.ts';
 import type { LauncherInput } from '../../src/jobs/launcher/launcher-machine.ts';
@@ -13,18 +13,18 @@ import {
   type RestartOutput,
 } from '../../src/jobs/launcher/restart-machine.ts';
 import { compileKernels } from '../../src/engine/memory/kernels.ts';
-import type { Kept } from '../../src/engine/program/passes.ts';
+import type { Snapshot } from '../../src/engine/program/passes.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
 import { SimulatedHost } from '../../src/engine/simulator/simulated-host.ts';
 import {
-  openVirtualNetwork,
+  createVirtualNetwork,
   type VirtualNetwork,
 } from '../../src/engine/simulator/virtual-network.ts';
 import { VirtualTime, type VirtualEvent } from '../../src/engine/simulator/virtual-time.ts';
-import { memoryOf } from './fuzz-hosts.ts';
+import { getHostMemory } from './fuzz-hosts.ts';
 import { noData } from './hosts.ts';
 import { partitions, restartsProgram, sumAfter } from './restarts-program.ts';
-import type { RankEnd } from '../../src/jobs/launcher/guardian-machine.ts';
+import type { RankEnd } from '../../src/jobs/launcher/monitor-machine.ts';
 
 /** Planted bugs, which replace correct parts, so that there is something to find. */
 export type Planted = {
@@ -44,11 +44,11 @@ const module = compileKernels('release');
 const runMsMax = 600_000;
 /** A result that is under way when a signal comes is there after so long. */
 const stopMsMax = 20;
-const killed: RankEnd = { code: null, signal: 'SIGKILL', lastWords: [] };
+const killed: RankEnd = { code: null, signal: 'SIGKILL', outputTail: [] };
 const away: RankEnd = {
   code: 255,
   signal: null,
-  lastWords: [],
+  outputTail: [],
   fault: { code: 'ERR_PEER_LOST', message: 'it cannot be reached' },
 };
 
@@ -116,8 +116,8 @@ class World {
       port: 0,
       deadlineMs: undefined,
       silentTicksMax: 5,
-      keepsStates: true,
-      ownProgram: false,
+      hasCheckpoints: true,
+      isCustomProgram: false,
       restartsMax,
     };
     this.#machine = planted.machine?.(config) ?? new RestartMachine(config);
@@ -145,10 +145,10 @@ class World {
     } catch {
       // More events than any launch has: it is judged by not having ended.
     }
-    this.#judge();
+    this.#check();
   }
 
-  #judge(): void {
+  #check(): void {
     const { passes, restartsMax } = this.plan;
     const add = (words: string) => void this.findings.push(words);
     if (this.code === undefined) return add('the launch does not end');
@@ -180,14 +180,14 @@ class World {
     });
   }
 
-  #say(rank: number, message: FromHost): void {
+  #send(rank: number, message: FromHost): void {
     if (this.#processes[rank]?.life === 'running') this.#feed({ kind: 'message', rank, message });
   }
 
   #tick(): void {
     this.time.after(limits.aliveMs, 'tick', () => {
       if (this.code !== undefined) return;
-      this.#processes.forEach((_, rank) => this.#say(rank, { kind: 'alive' }));
+      this.#processes.forEach((_, rank) => this.#send(rank, { kind: 'alive' }));
       this.#feed({ kind: 'tick' });
       this.#tick();
     });
@@ -219,7 +219,7 @@ class World {
       const message = { code: 'ERR_PEER_LOST', message: 'a host is gone' } as const;
       if (one.life !== 'running' || !one.works) return;
       this.#after(1 + this.#prng.below(40), () => {
-        this.#say(rank, { kind: 'fault', fault: message });
+        this.#send(rank, { kind: 'fault', fault: message });
         this.#after(1, () => this.#end(rank, { ...killed, code: 1, signal: null }));
       });
     });
@@ -286,7 +286,7 @@ class World {
     this.#processes[rank] = { member, life: 'running', works: false };
     const isAway = this.#attempt > 0 && this.plan.stays === member;
     this.#after(1 + this.#prng.below(50), () =>
-      isAway ? this.#end(rank, away) : this.#say(rank, { kind: 'ready' }),
+      isAway ? this.#end(rank, away) : this.#send(rank, { kind: 'ready' }),
     );
   }
 
@@ -296,23 +296,23 @@ class World {
     if (one?.life !== 'running') return;
     one.works = true;
     const listening = { kind: 'listening', host: 'h0', port: 1 } as const;
-    if (rank === 0) this.#after(5, () => this.#say(0, { kind: 'event', event: listening }));
+    if (rank === 0) this.#after(5, () => this.#send(0, { kind: 'event', event: listening }));
     if (this.#processes.every(({ works }) => works)) this.#after(20, () => this.#train());
   }
 
   #train(): void {
     if (this.#processes.some(({ life }) => life !== 'running')) return;
     const size = this.#processes.length;
-    const network = openVirtualNetwork({ size, seed: 1, time: this.time, faults: noFaults });
+    const network = createVirtualNetwork({ size, seed: 1, time: this.time, faults: noFaults });
     this.#network = network;
     const newest = this.#disk.at(-1);
-    const resume = newest && decodeKept(newest);
-    this.#processes.forEach((one, rank) => (one.host = this.#hostOf(rank, resume)));
+    const resume = newest && decodeSnapshot(newest);
+    this.#processes.forEach((one, rank) => (one.host = this.#createHost(rank, resume)));
     const places = this.#processes.map(({ host }, rank) => network.open(rank, host!));
     this.#processes.forEach(({ host }, rank) => host!.start(places[rank]!));
   }
 
-  #hostOf(rank: number, resume: Kept | undefined): SimulatedHost {
+  #createHost(rank: number, resume: Snapshot | undefined): SimulatedHost {
     const { passes, keepEveryMs, bad } = this.plan;
     const threads = this.#processes.map(() => 1);
     return new SimulatedHost({
@@ -320,9 +320,9 @@ class World {
       module,
       time: this.time,
       slowdowns: [],
-      memory: memoryOf(rank),
+      memory: getHostMemory(rank),
       pushMs: () => 10,
-      place: { rank, size: threads.length, run: 1, threads, sending: plainSending },
+      place: { rank, size: threads.length, run: 1, threads, sending: defaultSendOptions },
       request: {
         program: { builtIn: 'restarts' },
         userKernels: undefined,
@@ -341,7 +341,7 @@ class World {
       onEvent: (event) => {
         if (event.kind !== 'progress') return;
         this.#clock = event.clock;
-        this.#say(rank, { kind: 'event', event });
+        this.#send(rank, { kind: 'event', event });
         const ill = this.#processes.findIndex(({ member }) => member === bad?.member);
         if (ill >= 0 && event.values['pass'] === bad?.pass) this.#after(0, () => this.#kill(ill));
       },
@@ -349,9 +349,9 @@ class World {
     });
   }
 
-  #save(kept: Kept): void {
+  #save(kept: Snapshot): void {
     if (this.#processes[0]?.life !== 'running') return;
-    this.#disk = [...this.#disk, encodeKept(kept)].slice(-2);
+    this.#disk = [...this.#disk, encodeSnapshot(kept)].slice(-2);
   }
 
   #finish(): void {
@@ -364,7 +364,7 @@ class World {
     this.#result = first.arena.i32[(first.plan.buffers['result'] ?? 0) / 4];
     const done = { command: 'train', result: {} as TrainDone } as const;
     this.#processes.forEach((_, rank) => {
-      this.#after(1, () => this.#say(rank, { kind: 'done', done }));
+      this.#after(1, () => this.#send(rank, { kind: 'done', done }));
       this.#after(2, () => this.#end(rank, { ...killed, code: 0, signal: null }));
     });
   }

@@ -7,11 +7,11 @@ import {
   type PushContext,
 } from '../../src/engine/program/program.ts';
 import { stepwise } from '../../src/engine/program/steps.ts';
-import { onEveryPartition, type Shared } from '../../src/models/core/parallel/phases.ts';
+import { onEveryPartition, type PartitionTask } from '../../src/models/core/parallel/phases.ts';
 
 export const partitions = 6;
 
-type Work = Shared<{ readonly kind: 'pass' | 'gather'; readonly sum: number }>;
+type Work = PartitionTask<{ readonly kind: 'pass' | 'gather'; readonly sum: number }>;
 type State = { pass: number; sum: number };
 
 const mix = (a: number, b: number): number => (Math.imul(a ^ b, 0x9e3779b1) >>> 0) % 1_000_003;
@@ -58,7 +58,7 @@ export function restartsProgram(passes: number, gathers = true): AnyProgram {
     },
     push,
     ...stepwise<unknown, Work, number[]>(function* (ctx) {
-      const ask = (kind: Work['kind'], sum: number) =>
+      const runOnPartitions = (kind: Work['kind'], sum: number) =>
         onEveryPartition<Pick<Work, 'kind' | 'sum'>, number[]>(ctx, { kind, sum });
       const { sum } = yield* walkPasses<unknown, Work, number[], State>(ctx, {
         // oxlint-disable-next-line require-yield -- no worker has to do with it
@@ -66,14 +66,14 @@ export function restartsProgram(passes: number, gathers = true): AnyProgram {
           return { pass: 0, sum: 1 };
         },
         *pass(state) {
-          const cells = yield* ask('pass', state.sum);
+          const cells = yield* runOnPartitions('pass', state.sum);
           state.sum = cells.flat().reduce(mix, state.sum);
           state.pass += 1;
           ctx.report({ pass: state.pass });
           return state.pass === passes;
         },
         keeps: () => ({ cells: partitions * 4 }),
-        ...(gathers && { gather: () => ask('gather', 0) }),
+        ...(gathers && { gather: () => runOnPartitions('gather', 0) }),
       });
       ctx.arena.i32[ctx.buffer('result') / 4] = sum;
     }),

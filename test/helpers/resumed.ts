@@ -1,32 +1,36 @@
-// Trainings that are stopped after a pass and go on elsewhere: their states go through bytes, as files have them.
-import { parse } from '../../src/apps/cli/arguments/parse.ts';
+// Trainings that are stopped after a pass and resumed elsewhere: their states go through bytes, as files have them.
+import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { limits } from '../../src/base/limits.ts';
-import { decodeKept, encodeKept } from '../../src/jobs/checkpoint/bytes.ts';
-import { plainSending } from '../../src/engine/runtime/plan.ts';
+import { decodeSnapshot, encodeSnapshot } from '../../src/jobs/checkpoint/snapshot-codec.ts';
+import { defaultSendOptions } from '../../src/engine/runtime/plan.ts';
 import type { JobHooks, TrainDone, TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train.ts';
 import { createMemory } from '../../src/engine/memory/arena.ts';
 import { chooseVariant, compileKernels } from '../../src/engine/memory/kernels.ts';
-import type { Keeping } from '../../src/models/core/model.ts';
-import type { Kept } from '../../src/engine/program/passes.ts';
+import type { Checkpointer } from '../../src/models/core/model.ts';
+import type { Snapshot } from '../../src/engine/program/passes.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
-import { allDone, openHosts } from '../../src/engine/simulator/job-hosts.ts';
+import { awaitAllHosts, createJobHosts } from '../../src/engine/simulator/job-hosts.ts';
 import { simulateRun } from '../../src/engine/simulator/simulated-runs.ts';
 import { createInlineHost, createInlineLoader } from '../../src/jobs/inline-host.ts';
 import { trainable } from './registry.ts';
 
 type Makes = Parameters<typeof trainJob>[1]['makeHost'];
 
-/** Place of a training: a host with that many threads, or several simulated ones. */
-export type Place = { readonly threads: readonly number[]; readonly makeHost?: Makes };
+/** Where a training runs: a host with that many threads, or several simulated ones. */
+export type TrainingSite = { readonly threads: readonly number[]; readonly makeHost?: Makes };
 
 /** A state, and of which run of its job it is. */
-export type Taken = { readonly run: number; readonly program: string; readonly bytes: Uint8Array };
+export type TakenCheckpoint = {
+  readonly run: number;
+  readonly program: string;
+  readonly bytes: Uint8Array;
+};
 
 const memories: WebAssembly.Memory[] = [];
 
 /** Simulated hosts without faults; their memories are used by one training after the other. */
-function hostsOf(threads: readonly number[]) {
+function createHosts(threads: readonly number[]) {
   threads.forEach((_, rank) => (memories[rank] ??= createMemory(limits.memoryBytes)));
   const module = compileKernels(chooseVariant({ reproducible: true }));
   let run = 0;
@@ -37,10 +41,10 @@ function hostsOf(threads: readonly number[]) {
     transient: undefined,
     pushMs: 1,
     seed: 1,
-    sending: plainSending,
+    sending: defaultSendOptions,
   };
   const { signal } = new AbortController();
-  return openHosts({
+  return createJobHosts({
     createTaskRunner: createInlineLoader,
     threads,
     module,
@@ -53,23 +57,26 @@ function hostsOf(threads: readonly number[]) {
 }
 
 /** The job of a command line. Only the runs that make the model: it is not tried. */
-export function jobOf(line: string): TrainJob {
+export function parseTrainJob(line: string): TrainJob {
   const words = line.match(/"[^"]*"|\S+/g) ?? [];
-  const request = parse(['train', ...words.map((word) => word.replaceAll('"', ''))], trainable);
+  const request = parseCommandLine(
+    ['train', ...words.map((word) => word.replaceAll('"', ''))],
+    trainable,
+  );
   if (request.kind !== 'job' || request.job.command !== 'train') throw new Error('no training');
   const { heldBack: _, ...job } = request.job;
   return job;
 }
 
 /** Trains on a host, or on several simulated ones. */
-export async function trainAt(
+export async function trainOnSite(
   job: TrainJob,
-  { threads, makeHost = createInlineHost }: Place,
+  { threads, makeHost = createInlineHost }: TrainingSite,
   hooksOf: (rank: number) => Partial<JobHooks>,
 ): Promise<TrainDone> {
   const { signal } = new AbortController();
   const [first = 1] = threads;
-  const hosts = threads.length === 1 ? [undefined] : hostsOf(threads);
+  const hosts = threads.length === 1 ? [undefined] : createHosts(threads);
   const jobs = hosts.map((host, rank) =>
     trainJob(
       { ...job, threads: threads[rank] ?? first },
@@ -81,19 +88,24 @@ export async function trainAt(
       },
     ),
   );
-  const [done] = await allDone(jobs);
+  const [done] = await awaitAllHosts(jobs);
   return done!;
 }
 
-const train = (line: string, place: Place, keepingOf: (rank: number) => Keeping) =>
-  trainAt(jobOf(line), place, (rank) => ({ keeping: keepingOf(rank) }));
+const train = (line: string, place: TrainingSite, keepingOf: (rank: number) => Checkpointer) =>
+  trainOnSite(parseTrainJob(line), place, (rank) => ({ checkpointer: keepingOf(rank) }));
 
 /** Trains to the end, anew or from a state; returns the states on the way, if there is one every 0 ms. */
-async function trainFrom(line: string, place: Place, everyMs: number, from?: Taken) {
-  const states: Taken[] = [];
+async function trainFrom(
+  line: string,
+  place: TrainingSite,
+  everyMs: number,
+  from?: TakenCheckpoint,
+) {
+  const states: TakenCheckpoint[] = [];
   const done = await train(line, place, (rank) => {
     let runs = 0;
-    const kept = from && decodeKept(from.bytes);
+    const kept = from && decodeSnapshot(from.bytes);
     return {
       everyMs,
       hosts: kept?.hosts,
@@ -102,7 +114,8 @@ async function trainFrom(line: string, place: Place, everyMs: number, from?: Tak
       },
       begin(program) {
         const run = runs++;
-        const take = (own: Kept) => void states.push({ run, program, bytes: encodeKept(own) });
+        const take = (own: Snapshot) =>
+          void states.push({ run, program, bytes: encodeSnapshot(own) });
         return {
           resume: run === from?.run ? kept : undefined,
           keep: rank === 0 ? take : () => undefined,
@@ -114,8 +127,11 @@ async function trainFrom(line: string, place: Place, everyMs: number, from?: Tak
 }
 
 /** Trains to the end; all its states. */
-export const takeAll = (line: string, place: Place, from?: Taken) =>
+export const takeAllCheckpoints = (line: string, place: TrainingSite, from?: TakenCheckpoint) =>
   trainFrom(line, place, 0, from);
 
-export const goOn = async (line: string, place: Place, from: Taken): Promise<TrainDone> =>
-  (await trainFrom(line, place, Infinity, from)).done;
+export const resumeTraining = async (
+  line: string,
+  place: TrainingSite,
+  from: TakenCheckpoint,
+): Promise<TrainDone> => (await trainFrom(line, place, Infinity, from)).done;

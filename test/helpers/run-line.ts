@@ -1,5 +1,5 @@
 // A line of the command line as a job in this process, on a small host.
-import { parse } from '../../src/apps/cli/arguments/parse.ts';
+import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import type { JobDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { createInlineHost } from '../../src/jobs/inline-host.ts';
@@ -11,7 +11,7 @@ export async function runLine(
   line: string,
 ): Promise<{ readonly done: JobDone; readonly said: string }> {
   const words = line.split(' ').map((word) => word.replace(/^@/, `${folder}/`));
-  const request = parse(words, trainable);
+  const request = parseCommandLine(words, trainable);
   if (request.kind !== 'job') throw new Error(`${line} is no job`);
   let said = '';
   const done = await runJob(request.job, {

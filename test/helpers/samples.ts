@@ -1,7 +1,7 @@
 // Samples for kernel tests: the same rows of pixels as u8, f32 and csr storage.
 import type { Storage } from '../../src/engine/dataset/dataset.ts';
 import { storageCode } from '../../src/models/core/parallel/rows.ts';
-import { prngOf, type Lab } from './lab.ts';
+import { createTestPrng, type Lab } from './lab.ts';
 
 export const storages: readonly Storage[] = ['u8', 'f32', 'csr'];
 
@@ -22,7 +22,7 @@ export function randomRows(shape: {
   ink?: number;
 }): SampleRows {
   const { count, columns, classes, seed, ink = 0.5 } = shape;
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const pixel = (i: number) => {
     if (i === 0 || (i > 1 && prng.uniform() < 1 - ink)) return 0;
     return 1 + prng.below(255);
@@ -35,7 +35,7 @@ export function randomRows(shape: {
 }
 
 /** A row's nonzero (column, scale · value) pairs, as kernels see them. */
-export function pairsOf(rows: SampleRows, i: number): (readonly [number, number])[] {
+export function listRowPairs(rows: SampleRows, i: number): (readonly [number, number])[] {
   return [...rows.pixels[i]!].flatMap((value, j) =>
     value === 0 ? [] : [[j, Math.fround(rows.scale * value)] as const],
   );
@@ -54,7 +54,7 @@ export function placeRows(lab: Lab, rows: SampleRows, storage: Storage): Placed 
   const directory = lab.output(pixels.length * 16);
   const code = storageCode[storage];
   if (storage === 'csr') {
-    const entries = pixels.map((_, i) => pairsOf(rows, i));
+    const entries = pixels.map((_, i) => listRowPairs(rows, i));
     const starts = entries.reduce((all, row) => [...all, all.at(-1) + row.length], [0]);
     const index = lab.input(Int32Array.from(entries.flat(), ([j]) => j));
     const value = lab.input(Float32Array.from(entries.flat(), ([, x]) => x));

@@ -1,15 +1,15 @@
-// A seed of the fuzz of scheduled programs: scheduler, workers and relays of 2 to 5 hosts over the
+// A seed of the fuzz of scheduled programs: scheduler, workers and routers of 2 to 5 hosts over the
 // simulated network, while faults happen; the same program on one host without any; and checkers.
 import { compileKernels } from '../../src/engine/memory/kernels.ts';
-import { runAlone } from '../../src/engine/supervisor/alone.ts';
-import { openHostArena, SimulatedHost } from '../../src/engine/simulator/simulated-host.ts';
+import { runInline } from '../../src/engine/supervisor/inline.ts';
+import { createHostArena, SimulatedHost } from '../../src/engine/simulator/simulated-host.ts';
 import { memoryBytesFor } from './simulated-memory.ts';
 import { BoundedMemory } from '../engine/checkers/bounded-memory.ts';
 import { Findings } from '../engine/checkers/findings.ts';
 import { Partials } from '../engine/checkers/partials.ts';
 import { Progress } from '../engine/checkers/progress.ts';
-import { checkDeadline, judgeLoss, memoryOf, runHosts, threadsMax } from './fuzz-hosts.ts';
-import type { Meddling, Opening } from './fuzz-hosts.ts';
+import { checkDeadline, checkLoss, getHostMemory, runHosts, threadsMax } from './fuzz-hosts.ts';
+import type { FaultInjection, HostEnvironment } from './fuzz-hosts.ts';
 import { noData } from './hosts.ts';
 import { deadlineMs } from './ps-plan.ts';
 import { failureWords } from './ps-program.ts';
@@ -70,9 +70,9 @@ const request = ({ seed, threads }: ScheduledPlan) => ({
 
 type Run = Pick<SimulatedHost, 'arena' | 'plan'>;
 
-const resultOf = ({ arena, plan }: Run) => arena.i32[(plan.buffers['result'] ?? 0) / 4] ?? 0;
+const readResult = ({ arena, plan }: Run) => arena.i32[(plan.buffers['result'] ?? 0) / 4] ?? 0;
 
-function valueIn({ arena, plan }: Run, table: number, row: number, column: number): number {
+function readCell({ arena, plan }: Run, table: number, row: number, column: number): number {
   const spec = plan.tables[table];
   const words = spec?.type === 'i32' ? arena.i32 : arena.f32;
   return words[((spec?.at ?? 0) + row * (spec?.rowBytes ?? 0)) / 4 + column] ?? NaN;
@@ -83,20 +83,20 @@ function withoutFaults(plan: ScheduledPlan) {
   const findings = new Findings();
   const report = new Report(plan.tables, findings);
   const threads = plan.threads.reduce((a, b) => a + b);
-  const arena = openHostArena(wideMemory(), threads);
+  const arena = createHostArena(wideMemory(), threads);
   const program = scheduledProgram({ ...plan, failure: undefined }, report);
-  const run = runAlone({ arena, program, module, threads, request: request(plan) });
+  const run = runInline({ arena, program, module, threads, request: request(plan) });
   report.finished();
-  report.compare('one host', (...cell) => valueIn({ arena, plan: run.plan }, ...cell));
+  report.compare('one host', (...cell) => readCell({ arena, plan: run.plan }, ...cell));
   const values = run.plan.tables.map(({ rows, columns }, table) =>
     Array.from({ length: rows * columns }, (_, i) =>
-      valueIn({ arena, plan: run.plan }, table, Math.floor(i / columns), i % columns),
+      readCell({ arena, plan: run.plan }, table, Math.floor(i / columns), i % columns),
     ),
   );
-  return { findings, values, result: resultOf({ arena, plan: run.plan }) };
+  return { findings, values, result: readResult({ arena, plan: run.plan }) };
 }
 
-function openHosts(plan: ScheduledPlan, report: Report, around: Opening) {
+function createHosts(plan: ScheduledPlan, report: Report, around: HostEnvironment) {
   const { threads, faults, sending, burstBytes, pushMs } = plan;
   return threads.map(
     (_, rank) =>
@@ -104,7 +104,7 @@ function openHosts(plan: ScheduledPlan, report: Report, around: Opening) {
         program: scheduledProgram(plan, report),
         module,
         request: request(plan),
-        memory: memoryOf(rank),
+        memory: getHostMemory(rank),
         tuning: { burstBytes },
         time: around.time,
         slowdowns: faults.slowdowns.filter((slowdown) => slowdown.rank === rank),
@@ -131,24 +131,24 @@ function checkEnd(
   findings: Findings,
 ): void {
   const add = (words: string) => findings.add('result', `host ${rank} ends with ${words}`);
-  if (resultOf(host) !== right.result) add(`${resultOf(host)}, not with ${right.result}`);
+  if (readResult(host) !== right.result) add(`${readResult(host)}, not with ${right.result}`);
   plan.tables.forEach(({ columns, access }, table) => {
     // Tables that no push reads are on the scheduler's host alone.
     if (access === 'none' && rank > 0) return;
     const values = right.values[table] ?? [];
     const wrong = values.findIndex(
-      (value, i) => valueIn(host, table, Math.floor(i / columns), i % columns) !== value,
+      (value, i) => readCell(host, table, Math.floor(i / columns), i % columns) !== value,
     );
     if (wrong >= 0) add(`other values in table ${table} from cell ${wrong} on`);
   });
 }
 
-export function fuzzScheduled(seed: number, options: Meddling = {}): ScheduledFuzz {
+export function fuzzScheduled(seed: number, options: FaultInjection = {}): ScheduledFuzz {
   return runScheduledPlan(drawScheduled(seed), options);
 }
 
 /** Runs a plan and checks all of it. */
-export function runScheduledPlan(plan: ScheduledPlan, options: Meddling = {}): ScheduledFuzz {
+export function runScheduledPlan(plan: ScheduledPlan, options: FaultInjection = {}): ScheduledFuzz {
   const right = withoutFaults(plan);
   const { findings } = right;
   const report = new Report(plan.tables, findings);
@@ -157,11 +157,11 @@ export function runScheduledPlan(plan: ScheduledPlan, options: Meddling = {}): S
     open: (around) => ({
       findings,
       progress: new Progress(Infinity, findings),
-      hosts: openHosts(plan, report, around),
+      hosts: createHosts(plan, report, around),
     }),
     sampled(rank, _, place) {
       plan.threads.forEach((_, to) => {
-        if (to !== rank) memory.sampled(rank, to, place.heldBytes(to).sending);
+        if (to !== rank) memory.sampled(rank, to, place.bufferedBytes(to).sending);
       });
     },
   });
@@ -170,7 +170,7 @@ export function runScheduledPlan(plan: ScheduledPlan, options: Meddling = {}): S
     const { fault } = host;
     if (fault === undefined) continue;
     if (plan.failure !== undefined && fault.message.includes(failureWords)) continue;
-    const wrong = judgeLoss(plan, { rank, fault, dead: ran.dead, waited });
+    const wrong = checkLoss(plan, { rank, fault, dead: ran.dead, waited });
     if (wrong !== undefined) findings.add('faults', wrong);
   }
   const partitions = 3 * plan.threads.reduce((a, b) => a + b);

@@ -1,7 +1,7 @@
 // Draws the plan of a seed for the fuzz of scheduled programs: hosts, tables, pipeline, sizes, faults.
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import type { Sending } from '../../src/engine/runtime/plan.ts';
-import { drawSending, drawSettings, drawTrouble, one, type FuzzPlan } from './ps-plan.ts';
+import type { SendOptions } from '../../src/engine/runtime/plan.ts';
+import { drawSending, drawSettings, drawTrouble, pickOne, type FuzzPlan } from './ps-plan.ts';
 import type { TableSpec } from '../../src/engine/parameter-server/types.ts';
 
 export type ScheduledPlan = Pick<
@@ -10,15 +10,15 @@ export type ScheduledPlan = Pick<
 > & {
   /** Phases in flight before the one that is pulled next. */
   readonly pipeline: number;
-  readonly sending: Sending;
+  readonly sending: SendOptions;
   /** The push of this worker fails, at this clock or at the next one that it has work at. */
   readonly failure: { readonly worker: number; readonly clock: number } | undefined;
 };
 
 function drawTables(prng: Prng): readonly TableSpec[] {
   return Array.from({ length: 1 + prng.below(3) }, (_, i): TableSpec => {
-    const access = one(prng, ['snapshot', 'snapshot', 'rows', 'none']);
-    const type = one(prng, ['i32', 'f32']);
+    const access = pickOne(prng, ['snapshot', 'snapshot', 'rows', 'none']);
+    const type = pickOne(prng, ['i32', 'f32']);
     return { name: `t${i}`, rows: 1 + prng.below(12), columns: 1 + prng.below(6), access, type };
   });
 }
@@ -39,9 +39,9 @@ export function drawScheduled(seed: number): ScheduledPlan {
     clocks,
     pushMs,
     tables: drawTables(prng),
-    pipeline: one(prng, [0, 0, 0, 1, 2, 5]),
+    pipeline: pickOne(prng, [0, 0, 0, 1, 2, 5]),
     sending: { ...drawSending(prng), early: false },
-    burstBytes: one(prng, [200, 2000, 50_000]),
+    burstBytes: pickOne(prng, [200, 2000, 50_000]),
     failure: prng.below(12) === 0 ? failure : undefined,
     settings: drawSettings(prng),
     faults: drawTrouble(prng, size, 1.5 * clocks * base * slowest + 100),

@@ -1,21 +1,21 @@
 // Planted bugs of scheduled runs: each sits between the network and a host, and changes one kind of message between
 // relays. The checkers have to find each of them.
-import type { RelayMessage } from '../../src/engine/mailbox/messages.ts';
+import type { RouterMessage } from '../../src/engine/mailbox/messages.ts';
 import type { NetworkListener, Packet } from '../../src/engine/transport/network.ts';
 import type { CreateSession } from '../../src/engine/simulator/virtual-host.ts';
 import { Session } from '../../src/engine/transport/session.ts';
 
-type Meddle = (rank: number, listener: NetworkListener) => NetworkListener;
-type Kind = RelayMessage['kind'];
+type Interceptor = (rank: number, listener: NetworkListener) => NetworkListener;
+type Kind = RouterMessage['kind'];
 
-const kindOf = ({ header }: Packet) => (header as RelayMessage).kind;
+const packetKind = ({ header }: Packet) => (header as RouterMessage).kind;
 /** The listener's view of a payload ends with its call. */
-const copyOf = ({ header, payload }: Packet): Packet => ({ header, payload: payload.slice() });
+const copyPacket = ({ header, payload }: Packet): Packet => ({ header, payload: payload.slice() });
 
 /** A listener that hands packets on as `hand` does. */
-function meddling(
+function intercept(
   hand: (give: (packet: Packet) => void, from: number, rank: number) => (packet: Packet) => void,
-): Meddle {
+): Interceptor {
   return (rank, listener) => {
     const ways = new Map<number, (packet: Packet) => void>();
     return {
@@ -31,23 +31,24 @@ function meddling(
 }
 
 /** Every third message of a kind is dropped. */
-export const drops = (kind: Kind): Meddle =>
-  meddling((give) => {
+export const drops = (kind: Kind): Interceptor =>
+  intercept((give) => {
     let count = 0;
     return (packet) => {
-      if (kindOf(packet) === kind && (count += 1) % 3 === 0) return;
+      if (packetKind(packet) === kind && (count += 1) % 3 === 0) return;
       give(packet);
     };
   });
 
 /** Shared bytes are written only after the next message of this kind. */
-const sharesAfter = (kind: Kind, isMeant: (from: number, rank: number) => boolean): Meddle =>
-  meddling((give, from, rank) => {
+const sharesAfter = (kind: Kind, isMeant: (from: number, rank: number) => boolean): Interceptor =>
+  intercept((give, from, rank) => {
     const late: Packet[] = [];
     return (packet) => {
-      if (kindOf(packet) === 'shared' && isMeant(from, rank)) return void late.push(copyOf(packet));
+      if (packetKind(packet) === 'shared' && isMeant(from, rank))
+        return void late.push(copyPacket(packet));
       give(packet);
-      if (kindOf(packet) === kind) late.splice(0).forEach(give);
+      if (packetKind(packet) === kind) late.splice(0).forEach(give);
     };
   });
 
@@ -56,14 +57,14 @@ export const worksEarly = sharesAfter('work', (from) => from === 0);
 /** A report arrives before the deltas that belong to it. */
 export const reportsEarly = sharesAfter('report', (_, rank) => rank === 0);
 /** A flush is answered before the values that it asks for are there: they come with the next one. */
-export const flushesEarly: Meddle = meddling((give, from, rank) => {
+export const flushesEarly: Interceptor = intercept((give, from, rank) => {
   let asked: Packet[] = [];
   let late: Packet[] = [];
   return (packet) => {
-    const isHeld = kindOf(packet) === 'shared' && from > 0 && rank > 0;
-    if (isHeld) return void late.push(copyOf(packet));
+    const isHeld = packetKind(packet) === 'shared' && from > 0 && rank > 0;
+    if (isHeld) return void late.push(copyPacket(packet));
     give(packet);
-    if (kindOf(packet) !== 'flush') return;
+    if (packetKind(packet) !== 'flush') return;
     asked.forEach(give);
     asked = late;
     late = [];
@@ -74,10 +75,10 @@ export const flushesEarly: Meddle = meddling((give, from, rank) => {
 const firstLog = 8;
 
 /** The deltas of a worker are taken for those of the next one, too. */
-export const foldsTwice: Meddle = meddling((give, _, rank) => (packet) => {
+export const foldsTwice: Interceptor = intercept((give, _, rank) => (packet) => {
   give(packet);
-  if (kindOf(packet) !== 'shared' || rank > 0) return;
-  const message = packet.header as Extract<RelayMessage, { kind: 'shared' }>;
+  if (packetKind(packet) !== 'shared' || rank > 0) return;
+  const message = packet.header as Extract<RouterMessage, { kind: 'shared' }>;
   const [space = 0, from = 0, bytes = 0] = message.parts.slice(-3);
   if (space < firstLog) return;
   const payload = packet.payload.slice(-bytes);
@@ -85,13 +86,13 @@ export const foldsTwice: Meddle = meddling((give, _, rank) => (packet) => {
 });
 
 /** Two workers of a host are taken for each other. */
-export const swapsWorkers: Meddle = meddling((give) => {
+export const swapsWorkers: Interceptor = intercept((give) => {
   let held: Packet | undefined;
   return (packet) => {
-    if (kindOf(packet) !== 'report') return give(packet);
-    if (held === undefined) return void (held = copyOf(packet));
+    if (packetKind(packet) !== 'report') return give(packet);
+    if (held === undefined) return void (held = copyPacket(packet));
     const [a, b] = [held, packet].map(
-      ({ header }) => header as Extract<RelayMessage, { kind: 'report' }>,
+      ({ header }) => header as Extract<RouterMessage, { kind: 'report' }>,
     );
     held = undefined;
     if (a === undefined || b === undefined) return;

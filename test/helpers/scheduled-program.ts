@@ -116,7 +116,7 @@ export function scheduledProgram(plan: ScheduledPlan, report: ScheduledReport) {
   const fill = (words: Int32Array, value: number) => {
     words.forEach((_, i) => (words[i] = mix(value, i)));
   };
-  const tokenAt = (ctx: Push, { from, clock, way }: Omit<Token, 'value'>) => {
+  const readToken = (ctx: Push, { from, clock, way }: Omit<Token, 'value'>) => {
     const place = from * slots + (clock % slots);
     const at = {
       tokens: () => ctx.buffer('tokens'),
@@ -130,7 +130,7 @@ export function scheduledProgram(plan: ScheduledPlan, report: ScheduledReport) {
   /** Leaves a token for worker `to`. */
   const hand = (ctx: Push, { to, way, clock }: Work, value: number) => {
     const own = { from: ctx.worker, clock, way: way === 'desks' ? 'tokens' : way } as const;
-    const { from, words } = tokenAt(ctx, own);
+    const { from, words } = readToken(ctx, own);
     fill(words, value);
     if (way !== 'desks') return ctx.share(way, from, tokenWords * 4, to);
     const here = { at: words.byteOffset, bytes: tokenWords * 4 };
@@ -217,7 +217,7 @@ export function scheduledProgram(plan: ScheduledPlan, report: ScheduledReport) {
       report.wrong(`${at} does not see the board of its clock`);
     }
     for (const token of work.expect) {
-      if (holds(tokenAt(ctx, token).words, token.value)) continue;
+      if (holds(readToken(ctx, token).words, token.value)) continue;
       report.wrong(`${at} does not see the token of worker ${token.from}, clock ${token.clock}`);
     }
     const value = mix(work.salt, read(ctx), Math.round(prng.uniform() * 1e6));

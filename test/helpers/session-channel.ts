@@ -26,7 +26,7 @@ const windowBytes = 4096;
 const softBytes = 2048;
 const hardBytes = 8192;
 
-function configOf(rank: number): SessionConfig {
+function createConfig(rank: number): SessionConfig {
   const incarnations = { incarnation: 100 + rank, peerIncarnation: 101 - rank };
   const sizes = { softBytes, hardBytes, windowBytes };
   const times = { resendMs: 40, heartbeatMs: 100, silenceMs: 400, peerTimeoutMs: 60_000 };
@@ -36,7 +36,7 @@ function configOf(rank: number): SessionConfig {
 }
 
 /** A payload with the packet's number in every byte. */
-function payloadOf(rank: number, index: number, bytes: number): Uint8Array {
+function createPayload(rank: number, index: number, bytes: number): Uint8Array {
   return new Uint8Array(bytes).fill((rank * 97 + index * 31) & 255);
 }
 
@@ -49,7 +49,7 @@ export function runChannel(seed: number, packets: number, canary: Canary = 'none
   let [nowMs, order, cuts, up] = [0, 0, 0, false];
   let problem: string | undefined;
   const trace: string[] = [];
-  const sessions = [0, 1].map((rank) => new Session(configOf(rank), 0));
+  const sessions = [0, 1].map((rank) => new Session(createConfig(rank), 0));
   const sent = [0, 0];
   const got = [0, 0];
   const sizes: number[][] = [[], []];
@@ -65,12 +65,12 @@ export function runChannel(seed: number, packets: number, canary: Canary = 'none
   const feed = (rank: number, input: SessionInput) => {
     const session = sessions[rank]!;
     for (const output of session.step(input, nowMs)) act(rank, output);
-    const { sending, receiving } = session.heldBytes;
+    const { sending, receiving } = session.bufferedBytes;
     if (sending > hardBytes + 128) fail(`rank ${rank} holds ${sending} bytes to send`);
     if (receiving > windowBytes) fail(`rank ${rank} holds ${receiving} bytes received`);
   };
 
-  const cut = (why: string) => {
+  const disconnect = (why: string) => {
     if (!up) return;
     up = false;
     cuts += 1;
@@ -81,7 +81,7 @@ export function runChannel(seed: number, packets: number, canary: Canary = 'none
 
   const carry = (from: number, frame: Frame) => {
     if (!up) return;
-    if (prng.uniform() < rates.cut) cut('cut');
+    if (prng.uniform() < rates.cut) disconnect('cut');
     const dropped = canary === 'lost-ack' ? { ...frame, ack: frame.ack + 1 } : frame;
     const bad = canary === 'lost-ack' && frame.ack > 2 && prng.below(20) === 0;
     for (let copy = 0; copy < (prng.uniform() < rates.twice ? 2 : 1); copy++) {
@@ -95,7 +95,7 @@ export function runChannel(seed: number, packets: number, canary: Canary = 'none
     const { header, payload } = output.packet;
     const index = got[rank]!;
     got[rank] = index + 1;
-    const expected = payloadOf(1 - rank, index, sizes[1 - rank]![index] ?? -1 >>> 31);
+    const expected = createPayload(1 - rank, index, sizes[1 - rank]![index] ?? -1 >>> 31);
     if (header !== index) fail(`rank ${rank} got packet ${String(header)} for ${index}`);
     else if (Buffer.compare(payload, expected) !== 0) fail(`packet ${index} came changed`);
     later(prng.below(10), () => feed(rank, { kind: 'consumed', bytes: output.bytes }));
@@ -114,12 +114,13 @@ export function runChannel(seed: number, packets: number, canary: Canary = 'none
         return later(1 + prng.below(10), () => {
           if (prng.below(4) === 0) return feed(1, { kind: 'disconnected', why: 'refused' });
           up = true;
-          if (canary === 'forgets-after-cut' && cuts > 0) sessions[1] = new Session(configOf(1), 0);
+          if (canary === 'forgets-after-cut' && cuts > 0)
+            sessions[1] = new Session(createConfig(1), 0);
           feed(0, { kind: 'connected' });
           feed(1, { kind: 'connected' });
         });
       case 'drop':
-        return cut(output.why);
+        return disconnect(output.why);
       case 'lost':
         return fail(`rank ${rank}: ${output.fault.message}`);
       case 'closed':
@@ -136,13 +137,13 @@ export function runChannel(seed: number, packets: number, canary: Canary = 'none
   const offer = (rank: number) => {
     const session = sessions[rank]!;
     const count = 1 + prng.below(5);
-    for (let i = 0; i < count && sent[rank]! < packets && session.hasRoom; i++) {
+    for (let i = 0; i < count && sent[rank]! < packets && session.canSend; i++) {
       const index = sent[rank]!++;
       const bytes = prng.below(4) === 0 ? prng.below(1500) : prng.below(40);
       sizes[rank]![index] = bytes;
       feed(rank, {
         kind: 'send',
-        packet: { header: index, payload: payloadOf(rank, index, bytes) },
+        packet: { header: index, payload: createPayload(rank, index, bytes) },
       });
     }
     const done = sent[rank] === packets && got[rank] === packets;

@@ -1,14 +1,14 @@
-// The same load on one host alone and on several together, for the tests of shared loading. The parts of the hosts,
+// The same load on a single host and on several, for the tests of shared loading. The parts of the hosts,
 // one after the other, are the data of a single host.
 import * as assert from 'uvu/assert';
-import { partitionsOf, type World } from '../../src/base/world.ts';
+import { hostPartitionRange, type World } from '../../src/base/world.ts';
 import {
-  failureOf,
-  ratingsOf,
-  samplesOf,
+  captureLoadError,
+  loadPlainRatings,
+  loadPlainSamples,
   startHost,
   withChunks,
-  type Plain,
+  type PlainLoad,
   type TestHost,
 } from './loading.ts';
 import { fakeWorlds, onAll, type WorldsOptions } from './worlds.ts';
@@ -16,11 +16,11 @@ import { some } from './long.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 import type { RatingsOptions } from '../../src/data/load/rating-options.ts';
 
-const mostHosts = 4;
+const maxHosts = 4;
 const hosts: TestHost[] = [];
 
-/** Host `rank` of this process, started when it is first wanted. */
-export function hostAt(rank = 0): TestHost {
+/** Host `rank` of this process, started on first use. */
+export function getTestHost(rank = 0): TestHost {
   return (hosts[rank] ??= startHost(1));
 }
 
@@ -29,35 +29,37 @@ export async function closeShares(): Promise<void> {
 }
 
 /** Numbers of hosts, with the threads of each. */
-export const casts = some([[1, 1], [1], [1, 1, 1, 1], [1, 2, 1]], 1);
+export const clusterShapes = some([[1, 1], [1], [1, 1, 1, 1], [1, 2, 1]], 1);
 
-type Ask = WorldsOptions & { readonly chunkBytes?: number };
+type ShareOptions = WorldsOptions & { readonly chunkBytes?: number };
 
 /** A host that takes part in `world`. */
-function member(world: World, chunkBytes: number) {
-  assert.ok(world.rank < mostHosts);
-  return { ...withChunks(hostAt(world.rank), chunkBytes), world };
+function joinWorld(world: World, chunkBytes: number) {
+  assert.ok(world.rank < maxHosts);
+  return { ...withChunks(getTestHost(world.rank), chunkBytes), world };
 }
 
-/** Loads the same files on all hosts of a cast. `paths` may differ by rank. */
+/** Loads the same files on all hosts of a cluster. `paths` may differ by rank. */
 export function loadShares(
   threads: readonly number[],
   paths: (rank: number) => readonly string[],
   options: SamplesOptions = {},
-  { chunkBytes = 1 << 20, ...ask }: Ask = {},
+  { chunkBytes = 1 << 20, ...ask }: ShareOptions = {},
 ) {
   const worlds = fakeWorlds(threads.length, { ...ask, threads });
-  return onAll(worlds, (world) => samplesOf(member(world, chunkBytes), paths(world.rank), options));
+  return onAll(worlds, (world) =>
+    loadPlainSamples(joinWorld(world, chunkBytes), paths(world.rank), options),
+  );
 }
 
 export function loadRatingShares(
   threads: readonly number[],
   paths: readonly string[],
   options: RatingsOptions = {},
-  { chunkBytes = 1 << 20, ...ask }: Ask = {},
+  { chunkBytes = 1 << 20, ...ask }: ShareOptions = {},
 ) {
   const worlds = fakeWorlds(threads.length, { ...ask, threads });
-  return onAll(worlds, (world) => ratingsOf(member(world, chunkBytes), paths, options));
+  return onAll(worlds, (world) => loadPlainRatings(joinWorld(world, chunkBytes), paths, options));
 }
 
 export function values<T>(settled: readonly PromiseSettledResult<T>[]): T[] {
@@ -72,7 +74,7 @@ export function reasons(settled: readonly PromiseSettledResult<unknown>[]): Prom
   const ask = settled.map(async (result) => {
     const again = () =>
       result.status === 'rejected' ? Promise.reject(result.reason as Error) : Promise.resolve();
-    const { code, message } = await failureOf(hostAt(), again);
+    const { code, message } = await captureLoadError(getTestHost(), again);
     return `${code} ${message}`;
   });
   return Promise.all(ask);
@@ -80,8 +82,8 @@ export function reasons(settled: readonly PromiseSettledResult<unknown>[]): Prom
 
 /** The shares are the rows of the hosts' partitions, and together the rows that one host loads. */
 export function assertShares(
-  shares: readonly Plain[],
-  whole: Plain,
+  shares: readonly PlainLoad[],
+  whole: PlainLoad,
   threads: readonly number[],
   what: string,
 ): void {
@@ -100,7 +102,7 @@ export function assertShares(
   for (const [rank, share] of shares.entries()) {
     const { data: rows, blockRows: sizes, first: from, ...same } = share;
     assert.equal(same, facts, `${what}: facts of host ${rank}`);
-    const range = partitionsOf({ threads }, partitions, rank);
+    const range = hostPartitionRange({ threads }, partitions, rank);
     assert.equal([from, rows.length], [at(range.first), at(range.last) - at(range.first)], what);
     assert.ok(sizes.every((size) => size > 0) || rows.length === 0, `${what}: no empty blocks`);
   }

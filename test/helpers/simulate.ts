@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { createInlineLoader } from '../../src/jobs/inline-host.ts';
 import { test } from 'uvu';
 import { limits } from '../../src/base/limits.ts';
-import { plainSending } from '../../src/engine/runtime/plan.ts';
+import { defaultSendOptions } from '../../src/engine/runtime/plan.ts';
 import type { JobEvent, SimulateDone, SimulateJob } from '../../src/jobs/job.ts';
 import type { TrainDone, TrainJob } from '../../src/jobs/job.ts';
 import { simulateJob } from '../../src/jobs/simulate.ts';
@@ -16,8 +16,8 @@ import { specsFor } from './registry.ts';
 import { createMemory } from '../../src/engine/memory/arena.ts';
 import { compileKernels } from '../../src/engine/memory/kernels.ts';
 import type { AnyProgram } from '../../src/engine/program/program.ts';
-import { policyFrom, type Policy } from '../../src/engine/parameter-server/freshness.ts';
-import { allDone, openHosts } from '../../src/engine/simulator/job-hosts.ts';
+import { createPolicy, type Policy } from '../../src/engine/parameter-server/freshness.ts';
+import { awaitAllHosts, createJobHosts } from '../../src/engine/simulator/job-hosts.ts';
 import { simulateRun, type VirtualRun } from '../../src/engine/simulator/simulated-runs.ts';
 import type { FaultPlan } from '../../src/engine/simulator/faults.ts';
 import { exampleData } from './models.ts';
@@ -42,7 +42,7 @@ export function a9aJob(job: Partial<TrainJob> = {}): TrainJob {
     test: [],
     out: undefined,
     threads: 1,
-    ...policyFrom(),
+    ...createPolicy(),
     partitions: undefined,
     passes: 2,
     tolerance: undefined,
@@ -59,7 +59,7 @@ export function a9aJob(job: Partial<TrainJob> = {}): TrainJob {
 export function policies(text: string): Policy[] {
   return text.split(' ').map((word) => {
     const [name = '', s] = word.split(':');
-    return policyFrom(name as Policy['consistency'], s === undefined ? undefined : Number(s));
+    return createPolicy(name as Policy['consistency'], s === undefined ? undefined : Number(s));
   });
 }
 
@@ -99,14 +99,14 @@ export async function trainSimulated(
   const { signal } = new AbortController();
   const runs: VirtualRun[] = [];
   const cluster = { threads, faults, transient: undefined, pushMs: 1, seed: 1, module, signal };
-  const hosts = openHosts({
+  const hosts = createJobHosts({
     createTaskRunner: createInlineLoader,
     threads,
     module,
-    memories: threads.map((_, rank) => memoryOf(rank)),
+    memories: threads.map((_, rank) => getHostMemory(rank)),
     async runAll(asked) {
       const run = { run: runs.length + 1, onEvent: () => undefined };
-      const options = { ...cluster, sending: plainSending, ...run };
+      const options = { ...cluster, sending: defaultSendOptions, ...run };
       const own = asked.map((run) => ({ ...run, program: change(run.program, run.rank) }));
       const { results, virtual } = await simulateRun(options, own);
       runs.push(virtual);
@@ -116,14 +116,14 @@ export async function trainSimulated(
   const jobs = hosts.map((host, rank) =>
     trainJob({ ...train, threads: threads[rank] ?? 1 }, { onEvent, signal, makeHost: () => host }),
   );
-  const [done] = await allDone(jobs);
+  const [done] = await awaitAllHosts(jobs);
   if (done === undefined) throw new Error('rank 0 has a result');
   return { done, runs };
 }
 
 /** Memories of hosts, used one after the other. */
 const memories: WebAssembly.Memory[] = [];
-function memoryOf(rank: number): WebAssembly.Memory {
+function getHostMemory(rank: number): WebAssembly.Memory {
   memories[rank] ??= createMemory(limits.memoryBytes);
   return memories[rank];
 }

@@ -8,7 +8,7 @@ export type SlowProxy = { readonly port: number; chunks(): number; close(): void
 type SlowLink = { readonly delayMs: number; readonly jitterMs: number; readonly prng: Prng };
 
 /** Each direction waits `delayMs` and anything up to `jitterMs` more. */
-export function openSlowProxy(targetPort: number, link: SlowLink): Promise<SlowProxy> {
+export function startSlowProxy(targetPort: number, link: SlowLink): Promise<SlowProxy> {
   const sockets = new Set<Socket>();
   let chunks = 0;
   const forward = (from: Socket, to: Socket) => {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
-import { prngOf } from './lab.ts';
+import { createTestPrng } from './lab.ts';
 
 const words = ['river', 'bridge', 'boat', 'market', 'price', 'bank'];
 const many = <T>(count: number, make: (i: number) => T) =>
@@ -13,7 +13,7 @@ const many = <T>(count: number, make: (i: number) => T) =>
 export function smallData(name: string) {
   const folder = mkdtempSync(join(tmpdir(), `perpetuum-${name}-`));
   test.after(() => rmSync(folder, { recursive: true }));
-  const prng = prngOf(3);
+  const prng = createTestPrng(3);
   const put = (file: string, lines: readonly string[]): string => {
     const path = join(folder, file);
     writeFileSync(path, `${lines.join('\n')}\n`);

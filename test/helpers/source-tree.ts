@@ -60,7 +60,7 @@ export function readRoot(name: string): string | undefined {
 }
 
 /** Is there a file or folder of this path, or one that begins so? */
-export function isThere(path: string): boolean {
+export function hasPathPrefix(path: string): boolean {
   const folder = join(root, posix.dirname(path));
   const name = posix.basename(path);
   return existsSync(folder) && readdirSync(folder).some((found) => found.startsWith(name));
@@ -70,7 +70,7 @@ const importing = /^(?:import|export)\s+(type\s)?[^;'"]*?from\s+'([^']+)'|^impor
 const dynamic = /\bimport\('([^']+)'\)/g;
 
 /** Imports of a file: paths from the root, or the names of packages. */
-export function importsOf(file: SourceFile): readonly Import[] {
+export function listImports(file: SourceFile): readonly Import[] {
   const found: Omit<Import, 'from'>[] = [];
   for (const [, type, from, bare] of file.text.matchAll(importing)) {
     found.push({ to: from ?? bare ?? '', typeOnly: type !== undefined, late: false });

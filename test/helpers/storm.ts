@@ -4,12 +4,12 @@ import { createPrng, type Prng } from '../../src/base/prng.ts';
 import type { NetworkListener } from '../../src/engine/transport/network.ts';
 import { BoundedMemory } from '../engine/checkers/bounded-memory.ts';
 import { ExactlyOnce } from '../engine/checkers/exactly-once.ts';
-import { excuses } from '../engine/checkers/excuses.ts';
+import { listAllowedLosses } from '../engine/checkers/allowed-losses.ts';
 import { Findings } from '../engine/checkers/findings.ts';
 import type { FaultPlan } from '../../src/engine/simulator/faults.ts';
-import { drawFaults } from './drawn-faults.ts';
+import { drawFaults } from './random-faults.ts';
 import type { CreateSession, VirtualHost } from '../../src/engine/simulator/virtual-host.ts';
-import { openVirtualNetwork } from '../../src/engine/simulator/virtual-network.ts';
+import { createVirtualNetwork } from '../../src/engine/simulator/virtual-network.ts';
 import { VirtualTime } from '../../src/engine/simulator/virtual-time.ts';
 
 /** As in production, five to ten times as fast, and with queues that are full now and then. */
@@ -63,12 +63,12 @@ function sendOn(host: VirtualHost, traffic: Traffic, bursts: number): void {
   const { rank, size } = host;
   for (let n = prng.below(12); n > 0; n--) {
     const to = (rank + 1 + prng.below(size - 1)) % size;
-    if (exactlyOnce.hasLost(rank, to) || !host.hasRoom(to)) continue;
+    if (exactlyOnce.hasLost(rank, to) || !host.canSend(to)) continue;
     const number = exactlyOnce.offered(rank, to);
     const payload = exactlyOnce.payload(rank, to, number);
     memory.offered(rank, to, frameBytes(payload));
     host.send(to, { header: number, payload });
-    memory.sampled(rank, to, host.heldBytes(to).sending);
+    memory.sampled(rank, to, host.bufferedBytes(to).sending);
   }
   const delayMs = (horizonMs / 8) * prng.uniform() ** 2;
   time.after(delayMs, `traffic of ${rank}`, () => {
@@ -86,7 +86,7 @@ export function storm(seed: number, options: StormOptions = {}): Storm {
   const time = new VirtualTime({ eventsMax: 300_000 });
   const findings = new Findings();
   const exactlyOnce = new ExactlyOnce(size, findings);
-  for (const { a, b, reason } of excuses(faults, size, { peerTimeoutMs, recoveryMs })) {
+  for (const { a, b, reason } of listAllowedLosses(faults, size, { peerTimeoutMs, recoveryMs })) {
     exactlyOnce.excused(a, b, reason);
   }
   const memory = new BoundedMemory(softBytes + packetBytesMax, findings);
@@ -98,7 +98,7 @@ export function storm(seed: number, options: StormOptions = {}): Storm {
   };
   const { lost, twice, overtaking } = faults.channel;
   const resends = lost + twice + overtaking > 0;
-  const network = openVirtualNetwork({
+  const network = createVirtualNetwork({
     size,
     seed,
     time,

@@ -1,4 +1,4 @@
-// Tables as people have them, made of a seed: columns of any kind in any order, some of one name or none, gaps, a
+// Tables as people have them, made of a seed: columns of any kind in any order, some of one name or none, missing cells, a
 // label anywhere that depends on the columns. A new kind of column is one more line in `columnKinds`.
 import { createPrng, type Prng } from '../../src/base/prng.ts';
 
@@ -38,7 +38,7 @@ const columnKinds: Readonly<Record<string, (prng: Prng) => Cell>> = {
   },
 };
 
-type MadeTable = {
+type GeneratedTable = {
   /** Its origin, for messages. */
   readonly what: string;
   readonly extension: 'csv' | 'jsonl';
@@ -66,7 +66,7 @@ function drawColumn(prng: Prng, heading: string): Column {
   return { heading, kind, cells };
 }
 
-function labelOf(prng: Prng, heading: string, columns: readonly Column[]): Column {
+function createLabelColumn(prng: Prng, heading: string, columns: readonly Column[]): Column {
   const cells = Array.from({ length: ROWS }, (_, row) => {
     const sum = columns.reduce((all, { cells }, i) => all + (i + 1) * (cells[row]?.value ?? 0), 0);
     return { text: (sum + prng.below(100) / 100 + 0.005).toFixed(3), value: 0 };
@@ -88,18 +88,22 @@ function jsonLines(prng: Prng, columns: readonly Column[]): string {
   return `${lines.join('\n')}\n`;
 }
 
-export function makeTable(seed: number): MadeTable {
+export function makeTable(seed: number): GeneratedTable {
   const prng = createPrng(seed);
   const extension = prng.below(4) === 0 ? 'jsonl' : 'csv';
   const features = Array.from({ length: 2 + prng.below(5) }, (_, i) => {
     const heading = HEADINGS[prng.below(HEADINGS.length)] ?? '';
     // The first is a plain number, so that there is always something to learn from; keys of JSON are distinct.
     const column = drawColumn(prng, extension === 'csv' ? heading : `${heading}${i}`);
-    return i > 0 ? column : { ...drawColumn(prng, 'first'), ...numbersOf(prng) };
+    return i > 0 ? column : { ...drawColumn(prng, 'first'), ...drawNumbers(prng) };
   });
   const name = extension === 'csv' && prng.below(3) === 0 ? 'score' : 'result';
   const at = prng.below(features.length + 1);
-  const columns = [...features.slice(0, at), labelOf(prng, name, features), ...features.slice(at)];
+  const columns = [
+    ...features.slice(0, at),
+    createLabelColumn(prng, name, features),
+    ...features.slice(at),
+  ];
   const hasUnits = extension === 'csv' && prng.below(4) === 0;
   const line = (texts: readonly string[]) => `${texts.join(',')}\n`;
   const csv = [
@@ -126,7 +130,7 @@ export function makeTable(seed: number): MadeTable {
   };
 }
 
-function numbersOf(prng: Prng): Pick<Column, 'kind' | 'cells'> {
+function drawNumbers(prng: Prng): Pick<Column, 'kind' | 'cells'> {
   const draw = columnKinds['number'];
   return {
     kind: 'number',

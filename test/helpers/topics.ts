@@ -3,10 +3,10 @@ import type { Corpus } from '../../src/engine/dataset/dataset.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { DocTopics, WordTopics } from '../../src/models/topics/shared/trained-topics.ts';
 import type { Lab } from './lab.ts';
-import { prngOf } from './lab.ts';
+import { createTestPrng } from './lab.ts';
 
 /** Counts as rows of [topic or word, count], sparse by row. */
-export function sparseOf(rows: readonly (readonly (readonly [number, number])[])[]): DocTopics {
+export function toDocTopics(rows: readonly (readonly (readonly [number, number])[])[]): DocTopics {
   const starts = rows.reduce((all, row) => [...all, all.at(-1) + row.length], [0]);
   return {
     documents: rows.length,
@@ -17,13 +17,13 @@ export function sparseOf(rows: readonly (readonly (readonly [number, number])[])
 }
 
 /** A model out of dense counts, words × topics. */
-export function modelOf(
+export function toWordTopics(
   counts: readonly (readonly number[])[],
   alpha: readonly number[],
   beta: number,
 ): WordTopics {
   const topics = alpha.length;
-  const { starts, topic, count } = sparseOf(
+  const { starts, topic, count } = toDocTopics(
     counts.map((row) => row.flatMap((n, k) => (n > 0 ? [[k, n] as const] : []))),
   );
   const totals = Int32Array.from({ length: topics }, (_, k) => {
@@ -34,14 +34,14 @@ export function modelOf(
 
 /** Random sparse counts: about `density` of them, one word without any. */
 export function randomModel(words: number, topics: number, seed = 1, density = 0.3): WordTopics {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const counts = Array.from({ length: words }, (_, w) =>
     Array.from({ length: topics }, () => {
       return w !== 1 && prng.uniform() < density ? 1 + prng.below(9) : 0;
     }),
   );
   const alpha = Array.from({ length: topics }, () => 0.1 + prng.uniform());
-  return modelOf(counts, alpha, 0.1);
+  return toWordTopics(counts, alpha, 0.1);
 }
 
 /** The plan of assembly/topics/sampling.ts in a lab, with its facts computed. */
@@ -70,7 +70,7 @@ export function placeCorpus(
       arena.i32.set(values, at / 4);
       return at;
     };
-    const { starts, topic, count } = sparseOf(part);
+    const { starts, topic, count } = toDocTopics(part);
     return {
       documents: part.length,
       tokens: count.reduce((a, b) => a + b, 0),
@@ -102,7 +102,7 @@ export function placeCorpus(
  * of the time any word; a document is about two topics. Rows of [word, count].
  */
 export function plantedDocuments(documents: number, topics: number, seed = 1) {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   return Array.from({ length: documents }, () => {
     const own = [prng.below(topics), prng.below(topics)];
     const bag = new Map<number, number>();
@@ -128,5 +128,5 @@ export function plantedCounts(topics: number, scale: number): number[][] {
 }
 
 export function plantedModel(topics: number, scale = 1000): WordTopics {
-  return modelOf(plantedCounts(topics, scale), new Array<number>(topics).fill(0.1), 0.01);
+  return toWordTopics(plantedCounts(topics, scale), new Array<number>(topics).fill(0.1), 0.01);
 }

@@ -26,7 +26,7 @@ const workers = 3;
 const clocks = 12;
 const shared: Cell = { table: 0, row: workers, column: 0 };
 const ownCell = (worker: number): Cell => ({ table: 0, row: worker, column: 1 });
-const keyOf = ({ row, column }: Cell) => `${row} ${column}`;
+const cellKey = ({ row, column }: Cell) => `${row} ${column}`;
 
 export function runToyServer(seed: number, { staleness, exact, bug }: ToyOptions) {
   const prng = createPrng(seed);
@@ -51,12 +51,12 @@ export function runToyServer(seed: number, { staleness, exact, bug }: ToyOptions
     }
   };
   const apply = ({ amount, ...cell }: Increment) =>
-    values.set(keyOf(cell), (values.get(keyOf(cell)) ?? 0) + amount);
+    values.set(cellKey(cell), (values.get(cellKey(cell)) ?? 0) + amount);
   const read = (worker: number, clock: number, cell: Cell) => {
     const times = bug === 'forgets own deltas' ? 0 : bug === 'counts own deltas twice' ? 2 : 1;
-    let value = values.get(keyOf(cell)) ?? 0;
+    let value = values.get(cellKey(cell)) ?? 0;
     for (const delta of pending[worker] ?? []) {
-      if (keyOf(delta) === keyOf(cell)) value += times * delta.amount;
+      if (cellKey(delta) === cellKey(cell)) value += times * delta.amount;
     }
     for (const checker of checkers) checker.read({ ...cell, host: worker, worker, clock, value });
   };
@@ -95,6 +95,6 @@ export function runToyServer(seed: number, { staleness, exact, bug }: ToyOptions
   time.runUntilIdle();
   progress.idle();
   for (const checker of checkers) checker.finished();
-  if (!progress.waiting) sums.finished(0, (cell) => values.get(keyOf(cell)) ?? 0);
+  if (!progress.waiting) sums.finished(0, (cell) => values.get(cellKey(cell)) ?? 0);
   return findings;
 }

@@ -9,9 +9,9 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
-import { parse } from '../../src/apps/cli/arguments/parse.ts';
+import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { isSmallJob } from '../../src/apps/cli/small-job.ts';
-import { resultJson, resultText } from '../../src/apps/cli/result.ts';
+import { createResultEvents, formatResult } from '../../src/apps/cli/result.ts';
 import { load } from '../../src/index.ts';
 import type { Row } from '../../src/index.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
@@ -37,7 +37,7 @@ export function readTranscript(text: string): readonly Exchange[] {
 
 /** Output of a command. Small jobs run in this thread, as on the command line. */
 async function printed(words: readonly string[]): Promise<string> {
-  const request = parse(words, trainable);
+  const request = parseCommandLine(words, trainable);
   if (request.kind !== 'job' || request.watch !== undefined) {
     return (await perpetuum(words, process.cwd())).out;
   }
@@ -52,8 +52,8 @@ async function printed(words: readonly string[]): Promise<string> {
   const job = { ...request.job, threads: 1 } as typeof request.job;
   const done = await runJob(job, hooks);
   const result = request.view.json
-    ? resultJson(done).map((line) => `${JSON.stringify(line)}\n`)
-    : [resultText(done, job)];
+    ? createResultEvents(done).map((line) => `${JSON.stringify(line)}\n`)
+    : [formatResult(done, job)];
   return text + result.join('');
 }
 
@@ -72,7 +72,7 @@ export async function answerTo(asked: string): Promise<string> {
 export const isStoring = (asked: string) => /^\$ perpetuum (train|convert|launch) /.test(asked);
 
 /** Removes the folder of a log, which differs for everybody. */
-function forgetPlace(log: string): void {
+function stripLogFolder(log: string): void {
   const card = join(log, 'run.json');
   if (!existsSync(card)) return;
   const text = readFileSync(card, 'utf8');
@@ -87,7 +87,7 @@ export async function store(exchanges: readonly Exchange[]): Promise<string> {
       const [, target = ''] = /(?:--out|--log|convert \S+) (\S+)/.exec(asked) ?? [];
       rmSync(target, { recursive: true, force: true });
       await answerTo(asked);
-      forgetPlace(target);
+      stripLogFolder(target);
       blocks.push(`${asked}\n`);
     } else {
       blocks.push(`${asked}\n${await answerTo(asked)}\n`);
@@ -124,8 +124,8 @@ function holdsLine(found: string, wanted: string): boolean {
   return cells.length === others.length && cells.every(isSame);
 }
 
-/** Fails at the first line that differs from the wanted one; JSON may have more fields. */
-export function assertHolds(found: string, wanted: string): void {
+/** Fails at the first line that differs from the expected one; JSON may have more fields. */
+export function assertTranscriptMatches(found: string, wanted: string): void {
   const [lines, others] = [found.split('\n'), wanted.split('\n')];
   const at = others.findIndex((line, i) => !holdsLine(lines[i] ?? '', line));
   if (at >= 0) assert.is(lines[at], others[at], `line ${at + 1}`);

@@ -20,7 +20,7 @@ const passClocks = 10;
 type Clock = { readonly beganMs: number; readonly endedMs: number; readonly waitsFor: number };
 
 /** When every clock of every host began and ended, and whom it waited for before. */
-function timesOf({ clockMs, staleness, clocks }: Plan): readonly (readonly Clock[])[] {
+function computeClockTimes({ clockMs, staleness, clocks }: Plan): readonly (readonly Clock[])[] {
   const times: Clock[][] = clockMs.map(() => []);
   for (let c = 0; c < clocks; c++) {
     const needed = c - staleness - 1;
@@ -34,7 +34,7 @@ function timesOf({ clockMs, staleness, clocks }: Plan): readonly (readonly Clock
   return times;
 }
 
-function workerAt(times: readonly Clock[], atMs: number): WorkerStatus {
+function createWorkerStatus(times: readonly Clock[], atMs: number): WorkerStatus {
   const clock = times.filter(({ endedMs }) => endedMs <= atMs).length;
   const waited = times.reduce((sum, { beganMs }, c) => {
     const from = times[c - 1]?.endedMs ?? 0;
@@ -46,10 +46,15 @@ function workerAt(times: readonly Clock[], atMs: number): WorkerStatus {
   return { clock, doing: next ? 'push' : 'idle', waitedMs: waited };
 }
 
-function statusOf(plan: Plan, times: readonly (readonly Clock[])[], rank: number, atMs: number) {
-  const workers = [workerAt(times[rank]!, atMs)];
+function createStatus(
+  plan: Plan,
+  times: readonly (readonly Clock[])[],
+  rank: number,
+  atMs: number,
+) {
+  const workers = [createWorkerStatus(times[rank]!, atMs)];
   const { clock } = workers[0]!;
-  const hostClocks = times.map((own) => workerAt(own, atMs).clock);
+  const hostClocks = times.map((own) => createWorkerStatus(own, atMs).clock);
   const others = times.map((_, other) => other).filter((other) => other !== rank);
   const links = others.map((other) => {
     return { rank: other, bytesSent: 20_000 * clock, bytesReceived: 20_000 * hostClocks[other]! };
@@ -71,7 +76,7 @@ function statusOf(plan: Plan, times: readonly (readonly Clock[])[], rank: number
   return status;
 }
 
-export function beginOf({ clockMs, staleness, clocks }: Plan): BeginLine {
+export function createBeginLine({ clockMs, staleness, clocks }: Plan): BeginLine {
   return {
     at: 0,
     kind: 'begin',
@@ -92,14 +97,14 @@ export function beginOf({ clockMs, staleness, clocks }: Plan): BeginLine {
 }
 
 /** All lines but the last. */
-export function linesOf(plan: Plan): readonly LogLine[] {
+export function createLogLines(plan: Plan): readonly LogLine[] {
   const { clocks, loss = (pass) => 0.3 + 0.4 / pass } = plan;
-  const times = timesOf(plan);
+  const times = computeClockTimes(plan);
   const lastMs = Math.max(...times.map((own) => own.at(-1)!.endedMs));
   const events: LogLine[] = [];
   for (let ms = statusMs; ms <= lastMs; ms += statusMs) {
     times.forEach((_, rank) => {
-      events.push({ at: ms / 1000, ...statusOf(plan, times, rank, ms) });
+      events.push({ at: ms / 1000, ...createStatus(plan, times, rank, ms) });
     });
   }
   for (let pass = 1; pass <= clocks / passClocks; pass++) {
@@ -108,15 +113,15 @@ export function linesOf(plan: Plan): readonly LogLine[] {
     const at = times[0]![clock]!.endedMs / 1000;
     events.push({ at, rank: 0, kind: 'progress', clock, values });
   }
-  return [beginOf(plan), ...events.sort((a, b) => a.at - b.at)];
+  return [createBeginLine(plan), ...events.sort((a, b) => a.at - b.at)];
 }
 
-export function endOf(lines: readonly LogLine[], more: Partial<EndLine> = {}): EndLine {
+export function createEndLine(lines: readonly LogLine[], more: Partial<EndLine> = {}): EndLine {
   return { at: lines.at(-1)!.at, kind: 'end', exitCode: 0, ...more };
 }
 
 /** The result of a run that took all of its time for training. */
-export function doneOf({ clockMs, staleness, clocks }: Plan): TrainDone {
+export function createTrainDone({ clockMs, staleness, clocks }: Plan): TrainDone {
   const total = (Math.max(...clockMs) * clocks) / 1000;
   return {
     model: 'mlr',

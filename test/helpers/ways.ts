@@ -26,7 +26,7 @@ function apart(loaded: object): readonly [rest: object, blocks: unknown] {
   return [rest, blockRows ?? blockCounts];
 }
 
-/** Holds that `load` gives the same data in every way, and the same blocks for one chunk size. */
+/** Asserts that `load` gives the same data in every way, and the same blocks for one chunk size. */
 export async function everyWay(
   text: string,
   load: (host: TestHost, path: string) => Promise<object>,

@@ -4,13 +4,13 @@ import type { MessagePort } from 'node:worker_threads';
 
 export type WebContext = {
   /** Value of an expression, awaited. */
-  ask<T>(expression: string): Promise<T>;
+  evaluate<T>(expression: string): Promise<T>;
   /** Ends what keeps this process alive. */
   close(): void;
 };
 
 /** `more`: further globals. */
-export function openWebContext(script: string, more: object = {}): WebContext {
+export function createWebContext(script: string, more: object = {}): WebContext {
   const ports: MessagePort[] = [];
   const page = createContext({
     AbortController,
@@ -37,7 +37,7 @@ export function openWebContext(script: string, more: object = {}): WebContext {
   });
   runInContext(`delete globalThis.SharedArrayBuffer; ${script}`, page);
   return {
-    ask: <T>(expression: string) =>
+    evaluate: <T>(expression: string) =>
       runInContext(`(async () => (${expression}))()`, page) as Promise<T>,
     close: () => ports.forEach((port) => port.close()),
   };

@@ -2,21 +2,25 @@
 import * as assert from 'uvu/assert';
 import type { Prng } from '../../src/base/prng.ts';
 import { createMemory, openArena, type Arena } from '../../src/engine/memory/arena.ts';
-import { chooseVariant, compileKernels, instantiate } from '../../src/engine/memory/kernels.ts';
+import {
+  chooseVariant,
+  compileKernels,
+  instantiateKernels,
+} from '../../src/engine/memory/kernels.ts';
 import { planLayout } from '../../src/engine/memory/layout.ts';
 import { limits } from '../../src/base/limits.ts';
 import { openDeltaLog, type DeltaLog } from '../../src/engine/parameter-server/delta-log.ts';
-import { sparseRow } from '../../src/engine/parameter-server/sparse-rows.ts';
+import { locateSparseRow } from '../../src/engine/parameter-server/sparse-rows.ts';
 import { planTables } from '../../src/engine/parameter-server/table.ts';
-import { openView, type TableView } from '../../src/engine/parameter-server/views.ts';
-import type { TableSpec, TablePlan, FoldPlace } from '../../src/engine/parameter-server/types.ts';
+import { createTableView, type TableView } from '../../src/engine/parameter-server/views.ts';
+import type { TableSpec, TablePlan, FoldContext } from '../../src/engine/parameter-server/types.ts';
 
 const BYTES = 512 * 2 ** 20;
 const LOG_BYTES = 16 * 2 ** 20;
 
 type Bench = {
   readonly arena: Arena;
-  readonly place: FoldPlace;
+  readonly place: FoldContext;
   /** Forgets all tables and logs. */
   reset(): void;
   tables(specs: readonly TableSpec[]): readonly TablePlan[];
@@ -25,11 +29,11 @@ type Bench = {
   marks(tables: readonly TablePlan[]): number[];
 };
 
-export function openBench(): Bench {
+export function createBench(): Bench {
   const layout = planLayout(1, BYTES);
   const memory = createMemory(layout.bytes);
   const arena = openArena(memory, layout, true);
-  const kernels = instantiate(compileKernels(chooseVariant({ reproducible: true })), memory);
+  const kernels = instantiateKernels(compileKernels(chooseVariant({ reproducible: true })), memory);
   const scratchBytes = limits.runScratchBytes;
   const place = {
     arena,
@@ -70,7 +74,7 @@ export function readTable({ arena }: Bench, table: TablePlan): Model {
       return [...words.subarray(from, from + table.columns)];
     }
     const values = Array.from({ length: table.columns }, () => 0);
-    const found = sparseRow(arena, table, row);
+    const found = locateSparseRow(arena, table, row);
     for (let i = 0; i < found.count; i++) {
       const column = arena.i32[found.columns / 4 + i]!;
       if (i > 0) assert.ok(arena.i32[found.columns / 4 + i - 1]! < column, 'columns ascend');
@@ -154,7 +158,7 @@ export function randomLog(
   const incs: Inc[] = [];
   for (let n = 0; n < taste.records; n++) {
     const table = tables[prng.below(tables.length)]!;
-    const view = openView(arena, place.kernels, table);
+    const view = createTableView(arena, place.kernels, table);
     view.point(table.at, log, 0);
     const words = table.type === 'f32' ? arena.f32 : arena.i32;
     const fillRow = (row: number, at: number) => {

@@ -9,14 +9,14 @@ import * as assert from 'uvu/assert';
 import { defineSamples, load, run, train } from '../../src/index.ts';
 import {
   lastEvent,
-  leftIn,
+  listLeftovers,
   packageFolder,
   perpetuum,
   start,
   withFolder,
 } from '../helpers/command.ts';
 import { serveFiles, type FileServer } from '../helpers/file-server.ts';
-import { signatureOf } from '../oracle/signature.ts';
+import { computeSignature } from '../oracle/signature.ts';
 
 const example = (name: string) => readFileSync(join(packageFolder, 'examples/data', name));
 const customers = example('customers.csv');
@@ -28,7 +28,7 @@ function checkSignatures({ requests }: FileServer): void {
   const signed = requests.filter(({ path }) => path.startsWith('/bucket/'));
   assert.ok(signed.length > 0);
   for (const { method, path, headers } of signed) {
-    const expected = `Signature=${signatureOf({ method, path, headers }, secret)}`;
+    const expected = `Signature=${computeSignature({ method, path, headers }, secret)}`;
     assert.ok(headers.authorization?.endsWith(expected), `${method} ${path}`);
     assert.not.match(headers.authorization!, 'accept-encoding', 'gateways write it anew');
   }
@@ -59,7 +59,7 @@ async function withServer(body: (served: Served) => Promise<void>): Promise<void
     Object.assign(process.env, own);
     try {
       await body({ server, folder });
-      assert.equal(leftIn(temporary), [], 'nothing is left behind');
+      assert.equal(listLeftovers(temporary), [], 'nothing is left behind');
     } finally {
       for (const [name, value] of before) {
         if (value === undefined) delete process.env[name];
@@ -70,8 +70,8 @@ async function withServer(body: (served: Served) => Promise<void>): Promise<void
   });
 }
 
-/** All that a run has written and said. */
-function textsIn(folder: string): string {
+/** All that a run has written and printed. */
+function readAllOutput(folder: string): string {
   return readdirSync(folder, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile())
     .map((entry) => readFileSync(join(entry.parentPath, entry.name), 'latin1'))
@@ -95,7 +95,7 @@ test('addresses: a training has the model that files give, and keeps the secrets
     assert.is(found?.['modelHash'], expected?.['modelHash']);
     assert.equal(found?.['metrics'], expected?.['metrics']);
     assert.is(shared?.['modelHash'], expected?.['modelHash']);
-    const all = [remote.out, remote.err, hosts.out, hosts.err, textsIn(folder)].join('\n');
+    const all = [remote.out, remote.err, hosts.out, hosts.err, readAllOutput(folder)].join('\n');
     assert.match(all, `${server.url}/customers.csv`);
     assert.not.match(all, 'SECRET');
   }));
@@ -134,19 +134,19 @@ test('addresses: a bucket that refuses a file during a save has the old model or
       };
     };
     /** Hash of the saved model, which a load compares with its weights. */
-    const hashOf = async () => {
+    const readModelHash = async () => {
       await load(out);
       const card = Buffer.from(server.files.get('/bucket/models/churn/model.json')!).toString();
       return (JSON.parse(card) as { modelHash: string }).modelHash;
     };
-    const namesIn = () =>
+    const listNames = () =>
       [...server.files.keys()]
         .filter((path) => path.startsWith('/bucket/models/'))
         .map((path) => path.split('/').at(-1));
     refuse(/\/weights\.safetensors$/);
     const { modelHash } = await save(0.1);
-    assert.is(await hashOf(), modelHash, 'the card names complete weights');
-    assert.match(namesIn().sort().join(), /^model\.json,weights-[0-9a-f]{16}\.safetensors$/);
+    assert.is(await readModelHash(), modelHash, 'the card names complete weights');
+    assert.match(listNames().sort().join(), /^model\.json,weights-[0-9a-f]{16}\.safetensors$/);
     refuse(/\/model\.json$/);
     for (const lambda of [0.1, 0.2]) {
       const failure = await save(lambda).then(
@@ -154,15 +154,15 @@ test('addresses: a bucket that refuses a file during a save has the old model or
         (error: Error) => error.message,
       );
       assert.match(failure, /AccessDenied/);
-      assert.is(await hashOf(), modelHash, 'the old model stays');
+      assert.is(await readModelHash(), modelHash, 'the old model stays');
     }
     server.fault = undefined;
     const { modelHash: last } = await save(0.2);
-    assert.is(await hashOf(), last);
-    assert.equal(namesIn().sort(), ['model.json', 'weights.safetensors']);
+    assert.is(await readModelHash(), last);
+    assert.equal(listNames().sort(), ['model.json', 'weights.safetensors']);
   }));
 
-test('addresses: a killed training goes on from its state in a bucket', () =>
+test('addresses: a killed training resumes from its state in a bucket', () =>
   withServer(async ({ server, folder }) => {
     const data = join(packageFolder, 'examples/data/digits.csv.gz');
     const line = ['train', 'kmeans', data, '--clusters', '30', '--restarts', '40', '--json'];
@@ -207,7 +207,7 @@ export const program = defineRows({
   },
 });`;
 
-test('addresses: a program of one’s own gets the rows, or the whole address to fetch it itself', () =>
+test('addresses: a custom program gets the rows, or the whole address to fetch it itself', () =>
   withServer(async ({ server, folder }) => {
     const data = `${server.url}/customers.csv?key=SECRET`;
     const model = await run(counted, { data, target: 'churned' });
@@ -223,7 +223,7 @@ test('addresses: a program of one’s own gets the rows, or the whole address to
     assert.is(server.requests.length, asked);
   }));
 
-test('addresses: unsupported places of a model or a state are refused before the training', () =>
+test('addresses: unsupported locations of a model or a state are refused before the training', () =>
   withServer(async ({ server, folder }) => {
     const data = join(folder, 'customers.csv');
     writeFileSync(data, customers);

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parse } from '../../src/apps/cli/arguments/parse.ts';
+import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { close, Lasso, load } from '../../src/index.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from '../helpers/registry.ts';
@@ -20,8 +20,10 @@ test.after(async () => {
 });
 
 /** The scores of a command line, as typed. */
-async function metricsOf(...words: readonly string[]): Promise<Readonly<Record<string, number>>> {
-  const request = parse(words, trainable);
+async function runForMetrics(
+  ...words: readonly string[]
+): Promise<Readonly<Record<string, number>>> {
+  const request = parseCommandLine(words, trainable);
   if (request.kind !== 'job') throw new Error(`${words.join(' ')} is no job`);
   const hooks = {
     signal: new AbortController().signal,
@@ -36,12 +38,12 @@ async function metricsOf(...words: readonly string[]): Promise<Readonly<Record<s
 const seeds = Array.from({ length: all ? 400 : 16 }, (_, i) => i + 1);
 
 for (const seed of seeds) {
-  test(`tables: evaluate on the training file gives what training said (seed ${seed})`, async () => {
+  test(`tables: evaluate on the training file gives what training reported (seed ${seed})`, async () => {
     const { what, extension, text, label, rows } = makeTable(seed);
     const file = join(folder, `${seed}.${extension}`);
     const model = join(folder, `model${seed}`);
     writeFileSync(file, text);
-    const trained = await metricsOf(
+    const trained = await runForMetrics(
       'train',
       'lasso',
       file,
@@ -56,7 +58,7 @@ for (const seed of seeds) {
       const isSame = Math.abs(rmse - trainRmse) <= 1e-3 * trainRmse;
       assert.ok(isSame, `${where}: rmse ${rmse}, ${trainRmse} in training; ${what}`);
     };
-    same((await metricsOf('evaluate', model, file))['rmse'], 'command line');
+    same((await runForMetrics('evaluate', model, file))['rmse'], 'command line');
     if (rows === undefined) return;
     const loaded = await load(model, Lasso);
     same((await loaded.score(rows))['rmse'], 'library');

@@ -1,11 +1,11 @@
-// Trainings that are killed go on from their last state, with `--checkpoint`, and end with the same model.
+// Trainings that are killed resume from their last state, with `--checkpoint`, and end with the same model.
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { lastEvent, packageFolder, perpetuum, start, withFolder } from '../helpers/command.ts';
-import { childrenOf } from '../../src/tools/report/killer.ts';
+import { listChildProcesses } from '../../src/tools/report/run-command.ts';
 import { longTest } from '../helpers/long.ts';
 
 const data = join(packageFolder, 'examples/data/digits.csv.gz');
@@ -13,7 +13,7 @@ const line = ['train', 'kmeans', data, '--clusters', '30', '--restarts', '40', '
 const often = ['--checkpoint', 'state', '--every', '0.05s'];
 
 /** Oldest first. */
-const statesIn = (folder: string) => {
+const listStates = (folder: string) => {
   const path = join(folder, 'state');
   const names = existsSync(path) ? readdirSync(path) : [];
   const states = names.filter((name) => name.endsWith('.state'));
@@ -27,29 +27,30 @@ function damage(path: string): void {
 }
 
 /** Starts a training, and kills it once it has written a state that was not there. */
-async function killedIn(
+async function trainAndKill(
   folder: string,
   threads: number,
   signal: NodeJS.Signals,
   saved: readonly string[] = often,
 ): Promise<void> {
-  const before = new Set(statesIn(folder));
+  const before = new Set(listStates(folder));
   const { child, ended } = start([...line, ...saved, '--threads', `${threads}`], folder);
   let over = false;
   void ended.then(() => (over = true));
-  while (!over && statesIn(folder).every((name) => before.has(name))) await sleep(10);
+  while (!over && listStates(folder).every((name) => before.has(name))) await sleep(10);
   if (over) assert.unreachable(`it ended before it could be killed: ${(await ended).err}`);
-  if (signal === 'SIGKILL') for (const pid of childrenOf(child.pid!)) process.kill(pid, signal);
+  if (signal === 'SIGKILL')
+    for (const pid of listChildProcesses(child.pid!)) process.kill(pid, signal);
   child.kill(signal);
   await ended;
 }
 
-const whole = perpetuum(line, packageFolder).then((ended) => lastEvent(ended)['modelHash']);
+const referenceHash = perpetuum(line, packageFolder).then((ended) => lastEvent(ended)['modelHash']);
 
 test('checkpoint: killed twice, on other threads each time', () =>
   withFolder(async (folder) => {
-    await killedIn(folder, 1, 'SIGKILL');
-    await killedIn(folder, 3, 'SIGKILL');
+    await trainAndKill(folder, 1, 'SIGKILL');
+    await trainAndKill(folder, 3, 'SIGKILL');
 
     const others = ['--seed', '7', '--seeding', 'kmeans++'];
     const other = await perpetuum([...line, ...often, ...others], folder);
@@ -58,16 +59,16 @@ test('checkpoint: killed twice, on other threads each time', () =>
     assert.match(other.err, /--seeding was "parallel" and is "kmeans\+\+"/);
 
     cpSync(join(folder, 'state'), join(folder, 'damaged'), { recursive: true });
-    statesIn(folder).forEach((name) => damage(join(folder, 'damaged', name)));
+    listStates(folder).forEach((name) => damage(join(folder, 'damaged', name)));
     const none = await perpetuum([...line, '--checkpoint', 'damaged'], folder);
     assert.is(none.code, 7, none.err);
 
-    damage(join(folder, 'state', statesIn(folder).at(-1) ?? ''));
+    damage(join(folder, 'state', listStates(folder).at(-1) ?? ''));
     const ended = await perpetuum([...line, ...often, '--threads', '2'], folder);
     assert.is(ended.code, 0, ended.err);
     assert.match(ended.err, /state is not used: its check sum differs/);
     assert.match(ended.err, /goes on after pass \d+: the state of .* in state/);
-    assert.is(lastEvent(ended)['modelHash'], await whole);
+    assert.is(lastEvent(ended)['modelHash'], await referenceHash);
     assert.not(existsSync(join(folder, 'state')), 'a finished training leaves no states');
   }));
 
@@ -85,10 +86,10 @@ test('checkpoint: another training is refused in the folder from the first momen
 
 test('checkpoint: a training that is asked to end leaves its state and a model', () =>
   withFolder(async (folder) => {
-    await killedIn(folder, 1, 'SIGTERM');
-    assert.ok(statesIn(folder).length > 0);
+    await trainAndKill(folder, 1, 'SIGTERM');
+    assert.ok(listStates(folder).length > 0);
     const ended = await perpetuum([...line, ...often], folder);
-    assert.is(lastEvent(ended)['modelHash'], await whole);
+    assert.is(lastEvent(ended)['modelHash'], await referenceHash);
   }));
 
 test('checkpoint: states of another version are replaced by the model that the training has left', () =>
@@ -96,19 +97,19 @@ test('checkpoint: states of another version are replaced by the model that the t
     const saved = [...often, '--out', 'model'];
     const state = join(folder, 'state');
     const asOfLater = () => {
-      for (const name of statesIn(folder)) {
+      for (const name of listStates(folder)) {
         const bytes = readFileSync(join(state, name), 'latin1');
         writeFileSync(join(state, name), bytes.replace('"format":1', '"format":9'), 'latin1');
       }
     };
-    await killedIn(folder, 1, 'SIGKILL', saved);
+    await trainAndKill(folder, 1, 'SIGKILL', saved);
     asOfLater();
     const without = await perpetuum([...line, ...saved], folder);
     assert.is(without.code, 7, without.err);
     assert.match(without.err, /it has format 9, and this version reads 1/);
 
     rmSync(state, { recursive: true });
-    await killedIn(folder, 1, 'SIGTERM', saved);
+    await trainAndKill(folder, 1, 'SIGTERM', saved);
     const left = join(folder, 'left');
     cpSync(join(folder, 'model'), left, { recursive: true });
     asOfLater();
@@ -123,15 +124,15 @@ test('checkpoint: states of another version are replaced by the model that the t
     assert.is(lastEvent(ended)['modelHash'], lastEvent(same)['modelHash']);
   }));
 
-test('checkpoint: SIGUSR1 writes one, and the run goes on', () =>
+test('checkpoint: SIGUSR1 writes one, and the run continues', () =>
   withFolder(async (folder) => {
     if (process.platform === 'win32') return;
     const rarely = ['--checkpoint', 'state', '--every', '1h', '--threads', '1'];
     const run = start([...line, ...rarely], folder);
-    await run.seen('"clock"');
-    assert.equal(statesIn(folder), []);
+    await run.waitForText('"clock"');
+    assert.equal(listStates(folder), []);
     run.child.kill('SIGUSR1');
-    while (run.child.exitCode === null && statesIn(folder).length === 0) await sleep(10);
+    while (run.child.exitCode === null && listStates(folder).length === 0) await sleep(10);
     await sleep(100);
     run.child.kill('SIGINT');
     const ended = await run.ended;
@@ -144,10 +145,10 @@ longTest('checkpoint: states that are written leave no garbage behind (100 state
     const lines = Array.from({ length: 60_000 }, (_, user) => `${user} ${user % 499} ${user % 5}`);
     writeFileSync(join(folder, 'ratings'), lines.join('\n'));
     const job = ['train', 'mf', 'ratings', '--rank', '48', '--passes', '100', '--threads', '2'];
-    const peakOf = async (more: readonly string[]) =>
+    const measurePeak = async (more: readonly string[]) =>
       lastEvent(await perpetuum([...job, '--json', ...more], folder))['memoryBytesMax'] as number;
     const more =
-      (await peakOf(['--checkpoint', 'state', '--every', '0.001s'])) - (await peakOf([]));
+      (await measurePeak(['--checkpoint', 'state', '--every', '0.001s'])) - (await measurePeak([]));
     // V8 collects after 64 MiB on each of the two threads that hold a state; two more states are in use.
     assert.ok(more < 2e8, `${Math.round(more / 1e6)} MB more`);
   }),

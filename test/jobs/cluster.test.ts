@@ -2,22 +2,22 @@
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { limits } from '../../src/base/limits.ts';
-import { soloWorld } from '../../src/base/world.ts';
+import { singleHostWorld } from '../../src/base/world.ts';
 import { joinHosts } from '../../src/jobs/cluster.ts';
 import type { JobEvent, TrainJob } from '../../src/jobs/job.ts';
 import type { Host } from '../../src/engine/supervisor/host.ts';
 
-test('joining hosts: trouble with connections is told, but not of a run that is stopped at once', async () => {
+test('joining hosts: trouble with connections is reported, but not of a run that is stopped at once', async () => {
   const trouble = 'refused a connection from 127.0.0.1';
   const host = {
     threads: 1,
     join(_mesh: unknown, _sending: unknown, { log }: { log(text: string): void }) {
       log(trouble);
-      return Promise.resolve(soloWorld(1));
+      return Promise.resolve(singleHostWorld(1));
     },
   } as unknown as Host;
   const job = { model: 'mlr', data: [], test: [], cluster: { rankZero: {} } };
-  const told = async (isStopped: boolean) => {
+  const collectWarnings = async (isStopped: boolean) => {
     const stop = new AbortController();
     const events: JobEvent[] = [];
     const hooks = { signal: stop.signal, onEvent: (event: JobEvent) => void events.push(event) };
@@ -26,7 +26,7 @@ test('joining hosts: trouble with connections is told, but not of a run that is 
     await new Promise((resolve) => setTimeout(resolve, limits.causeGraceMs + 100));
     return events;
   };
-  const [running, stopped] = await Promise.all([told(false), told(true)]);
+  const [running, stopped] = await Promise.all([collectWarnings(false), collectWarnings(true)]);
   assert.equal(running, [{ kind: 'warning', text: trouble }]);
   assert.equal(stopped, []);
 });

@@ -55,17 +55,18 @@ const readCard = (folder: string) =>
     facts: WithOffsets;
   };
 
-const linesIn = ({ out }: { readonly out: string }) => out.trimEnd().split('\n');
+const outputLines = ({ out }: { readonly out: string }) => out.trimEnd().split('\n');
 
 for (const data of ['named.csv', 'plain.csv', 'rows.svm', 'X.npy y.npy']) {
   test(
-    `${data}: the column is learnt from`,
+    `${data}: the column is trained on`,
     withFiles(async (run, folder) => {
       await run(`train logistic ${data} --lambda 1e-4 --threads 1 --out m`);
       const { format, facts } = readCard(folder);
       assert.equal([format, listOffsets(facts)], [4, [{ column: 1, offset: BASE }]]);
-      assert.equal(linesIn(await run(`predict m ${data}`)), labels);
-      if (data === 'rows.svm') assert.equal(linesIn(await run('predict m absent.svm')), ['0', '1']);
+      assert.equal(outputLines(await run(`predict m ${data}`)), labels);
+      if (data === 'rows.svm')
+        assert.equal(outputLines(await run('predict m absent.svm')), ['0', '1']);
     }),
   );
 }
@@ -89,7 +90,7 @@ test(
   withFiles(async (run) => {
     await run('train pca plain.csv --components 3 --threads 1 --out m');
     await run('predict m plain.csv --as csv --out codes.csv');
-    const restored = linesIn(await run('predict m codes.csv --inverse --as csv')).slice(1);
+    const restored = outputLines(await run('predict m codes.csv --inverse --as csv')).slice(1);
     assert.equal(
       restored.map((line) => Math.round(Number(line.split(',').at(-2)))),
       rows.map((row) => row[1]),

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { built, isGone, lastEvent, start, startScript } from '../helpers/command.ts';
-import { childrenOf } from '../../src/tools/report/killer.ts';
+import { listChildProcesses } from '../../src/tools/report/run-command.ts';
 import { withFolder } from '../helpers/command.ts';
 import { longTest } from '../helpers/long.ts';
 import { plantedDocuments } from '../helpers/topics.ts';
@@ -24,7 +24,7 @@ function documents(folder: string): string {
 }
 
 type Card = { readonly training: Readonly<Record<string, unknown>> };
-const cardIn = (folder: string) =>
+const readTrainingCard = (folder: string) =>
   (JSON.parse(readFileSync(join(folder, 'model.json'), 'utf8')) as Card).training;
 
 test('SIGTERM: the model of the finished passes is saved and marked, exit code 143', () =>
@@ -33,13 +33,16 @@ test('SIGTERM: the model of the finished passes is saved and marked, exit code 1
     const out = join(folder, 'model');
     const lda = ['train', 'lda', data, '--topics', '5', '--json'];
     const run = start([...lda, '--passes', '1000000', '--out', out]);
-    await run.seen('"pass":5');
+    await run.waitForText('"pass":5');
     run.child.kill('SIGTERM');
     const ended = await run.ended;
     assert.is(ended.code, 143, ended.err);
     const { stoppedEarly, passes, exitCode, event, modelHash } = lastEvent(ended);
     assert.equal([event, stoppedEarly, exitCode], ['done', 'SIGTERM', 143]);
-    assert.equal([cardIn(out)['stoppedEarly'], cardIn(out)['passes']], ['SIGTERM', passes]);
+    assert.equal(
+      [readTrainingCard(out)['stoppedEarly'], readTrainingCard(out)['passes']],
+      ['SIGTERM', passes],
+    );
     assert.match(ended.err, /ERR_ABORTED stopped by SIGTERM while training.* end of the last pass/);
     const whole = await start([...lda, '--passes', String(passes)]).ended;
     assert.is(lastEvent(whole)['modelHash'], modelHash, `the model of ${String(passes)} passes`);
@@ -59,7 +62,7 @@ for (const consistency of ['bsp', 'essp', 'async']) {
     `SIGTERM to two hosts on the parameter server, ${consistency}: whole passes`,
     async () => {
       const run = start(['launch', '--local', '2', '--', ...sgd, '--consistency', consistency]);
-      await run.seen('"pass":1');
+      await run.waitForText('"pass":1');
       run.child.kill('SIGTERM');
       const ended = await run.ended;
       assert.is(ended.code, 143, ended.err);
@@ -91,7 +94,7 @@ longTest('SIGTERM to one rank of two: rank 0 hears of it, and both end', async (
       `127.0.0.1:${port}`,
     ]);
   const [zero, one] = [of('0'), of('1')];
-  await zero.seen('"pass":5');
+  await zero.waitForText('"pass":5');
   one.child.kill('SIGTERM');
   const ends = await Promise.all([zero.ended, one.ended]);
   assert.equal(
@@ -118,7 +121,7 @@ test('a run that cannot end early says so, and saves nothing', () =>
       };`,
     );
     const run = start(['train', program, a9a, '--json', '--out', out]);
-    await run.seen('"clock"');
+    await run.waitForText('"clock"');
     run.child.kill('SIGTERM');
     const ended = await run.ended;
     assert.is(ended.code, 143, ended.err);
@@ -135,9 +138,9 @@ longTest(
       const args = ['train', 'lda', data, '--topics', '5', ...endless, '--spill', spill];
       for (const how of ['twice', 'killed'] as const) {
         const run = start(args);
-        await run.seen('"clock"');
+        await run.waitForText('"clock"');
         assert.equal(readdirSync(spill), []);
-        const [host = 0] = childrenOf(run.child.pid ?? 0);
+        const [host = 0] = listChildProcesses(run.child.pid ?? 0);
         if (how === 'killed' && host > 0) process.kill(host, 'SIGKILL');
         else run.child.kill('SIGTERM');
         run.child.kill('SIGINT');
@@ -149,11 +152,11 @@ longTest(
     }),
 );
 
-longTest('SIGUSR1 and SIGUSR2: no debugger, and the run goes on', async () => {
+longTest('SIGUSR1 and SIGUSR2: no debugger, and the run continues', async () => {
   if (process.platform === 'win32') return;
   const run = startScript(built('cli.js'), [...sgd, '--deadline', '60']);
-  await run.seen('"clock"');
-  const hosts = childrenOf(run.child.pid ?? 0);
+  await run.waitForText('"clock"');
+  const hosts = listChildProcesses(run.child.pid ?? 0);
   for (const name of ['SIGUSR1', 'SIGUSR2'] as const) {
     run.child.kill(name);
     for (const pid of hosts) process.kill(pid, name);
@@ -177,12 +180,12 @@ longTest('SIGUSR1 to a host process that has not loaded yet: no debugger', async
   };
   let host: number | undefined;
   for (let tries = 0; tries < 2000 && host === undefined; tries++) {
-    host = childrenOf(run.child.pid ?? 0).find(caught);
+    host = listChildProcesses(run.child.pid ?? 0).find(caught);
     if (host === undefined) await new Promise((resolve) => setTimeout(resolve, 1));
   }
   assert.ok(host !== undefined, 'there is a host process');
   process.kill(host, 'SIGUSR1');
-  await run.seen('"clock"');
+  await run.waitForText('"clock"');
   run.child.kill('SIGINT');
   const { err } = await run.ended;
   assert.not.match(err, /Debugger listening/);

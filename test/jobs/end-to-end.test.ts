@@ -55,7 +55,7 @@ function checkDone(done: Record<string, unknown>): void {
 const lines = (text: string) => text.trimEnd().split('\n');
 
 /** The labels of the shipped files, read without any of src. */
-function labelsOf(path: string, of: (line: string) => string): string[] {
+function readLabels(path: string, of: (line: string) => string): string[] {
   return lines(gunzipSync(readFileSync(path)).toString()).map(of);
 }
 
@@ -81,7 +81,7 @@ longTest(
       assert.is(same['accuracy'], accuracy);
       assert.is(same['logLoss'], (done['metrics'] as Record<string, number>)['logLoss']);
 
-      const labels = labelsOf(a9aTest, (line) => String(Number(line.split(' ')[0])));
+      const labels = readLabels(a9aTest, (line) => String(Number(line.split(' ')[0])));
       const out = join(folder, 'predictions.txt');
       const predicted = await perpetuum(['predict', model, a9aTest, '--out', out]);
       assert.equal([predicted.code, predicted.out], [0, ''], predicted.err);
@@ -118,7 +118,7 @@ longTest('digits: train and predict a CSV file; predictions on standard output',
     assert.ok(trainAccuracy > 0.95, `accuracy ${trainAccuracy}`);
     const { code, out, err } = await perpetuum(['predict', model, digits, '--quiet']);
     assert.is(code, 0, err);
-    const labels = labelsOf(digits, (line) => line.split(',').at(-1));
+    const labels = readLabels(digits, (line) => line.split(',').at(-1));
     const right = lines(out).filter((label, i) => label === labels[i]).length;
     assert.is(lines(out).length, labels.length);
     assert.ok(Math.abs(right / labels.length - trainAccuracy) < 1e-9, `${right} right`);
@@ -168,7 +168,7 @@ longTest('demo: topics of two centuries, printed, saved, and on a page', async (
   });
 });
 
-longTest('a program of one’s own, with a kernel of its own', async () => {
+longTest('a custom program with a custom kernel', async () => {
   await withFolder(async (folder) => {
     const model = join(folder, 'm');
     const words = ['--set', 'lambda=1e-3', '--out', model, '--json', '--audit'];
@@ -200,7 +200,7 @@ test('one model hash from the command line and the library, for 1, 2 and 3 threa
   }
 });
 
-async function codeOf(work: Promise<unknown>): Promise<string> {
+async function captureErrorCode(work: Promise<unknown>): Promise<string> {
   try {
     await work;
   } catch (error) {
@@ -212,12 +212,12 @@ async function codeOf(work: Promise<unknown>): Promise<string> {
 test('train(): an AbortSignal rejects ERR_ABORTED before, while loading and while training', async () => {
   const options = { solver: 'sgd' };
   const ask = { model: 'mlr', data: a9a, passes: 1_000_000, options };
-  assert.is(await codeOf(train({ ...ask, signal: AbortSignal.abort() })), 'ERR_ABORTED');
+  assert.is(await captureErrorCode(train({ ...ask, signal: AbortSignal.abort() })), 'ERR_ABORTED');
   for (const kind of ['load', 'progress']) {
     const controller = new AbortController();
     const { signal } = controller;
     const onEvent = (event: { kind: string }) => event.kind === kind && controller.abort();
-    assert.is(await codeOf(train({ ...ask, signal, onEvent })), 'ERR_ABORTED', kind);
+    assert.is(await captureErrorCode(train({ ...ask, signal, onEvent })), 'ERR_ABORTED', kind);
   }
 });
 

@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { isGone, lastEvent, perpetuum, start, withFolder } from '../helpers/command.ts';
-import { childrenOf } from '../../src/tools/report/killer.ts';
+import { listChildProcesses } from '../../src/tools/report/run-command.ts';
 import { exampleData } from '../helpers/models.ts';
 import { longTest, some } from '../helpers/long.ts';
 
@@ -104,8 +104,8 @@ const endless = ['train', 'mlr', a9a, '--solver', 'sgd', '--passes', '1000000', 
 
 longTest('--deadline ends a long run with 124, and no process is left', async () => {
   const run = start([...endless, '--deadline', '3']);
-  await run.seen('"clock"');
-  const hosts = childrenOf(run.child.pid ?? 0);
+  await run.waitForText('"clock"');
+  const hosts = listChildProcesses(run.child.pid ?? 0);
   const ended = await run.ended;
   assert.is(ended.code, 124, ended.err);
   assert.match(ended.err, /ERR_DEADLINE --deadline 3 s passed/);
@@ -117,8 +117,8 @@ test('Ctrl-C while training ends with 130, saves nothing, and no process is left
   await withFolder(async (folder) => {
     const out = join(folder, 'm');
     const run = start([...endless, '--out', out]);
-    await run.seen('"clock"');
-    const hosts = childrenOf(run.child.pid ?? 0);
+    await run.waitForText('"clock"');
+    const hosts = listChildProcesses(run.child.pid ?? 0);
     if (existsSync('/proc/self')) assert.is(hosts.length, 1, 'one host process');
     run.child.kill('SIGINT');
     const ended = await run.ended;

@@ -14,12 +14,16 @@ import {
   perpetuum,
   startScript,
   withFolder,
-  type Ended,
+  type ProcessResult,
 } from '../helpers/command.ts';
-import { childrenOf } from '../../src/tools/report/killer.ts';
-import { prngOf } from '../helpers/lab.ts';
+import { listChildProcesses } from '../../src/tools/report/run-command.ts';
+import { createTestPrng } from '../helpers/lab.ts';
 import { all } from '../helpers/long.ts';
-import { whyNoOwnMachine, withOwnMachine, type OwnMachine } from '../helpers/own-machine.ts';
+import {
+  whyNoIsolatedMachine,
+  withIsolatedMachine,
+  type IsolatedMachine,
+} from '../helpers/isolated-machine.ts';
 
 const faults = Number(process.env['PERPETUUM_FAULTS'] ?? (all ? 200 : 2));
 const first = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
@@ -51,16 +55,16 @@ const lines = [
 /** On another number of hosts it learns something else: it goes on with as many as before. */
 const settled = [`dnn ${digits} --layers 64 --passes 30`];
 
-type Cast = { readonly hosts: number; readonly threads: number };
+type ClusterShape = { readonly hosts: number; readonly threads: number };
 
-const commandOf = (line: string, { hosts, threads }: Cast): readonly string[] => {
+const buildCommand = (line: string, { hosts, threads }: ClusterShape): readonly string[] => {
   const train = ['train', ...line.split(' '), '--consistency', 'bsp', '--json'];
   const own = [...train, '--threads', `${threads}`];
   return hosts === 1 ? own : ['launch', '--local', `${hosts}`, '--', ...own];
 };
 
 function putData(folder: string): void {
-  const prng = prngOf(7);
+  const prng = createTestPrng(7);
   const words = ['river', 'bridge', 'boat', 'market', 'price', 'bank'];
   const texts = Array.from({ length: 400 }, (_, i) => {
     const text = Array.from({ length: 30 }, () => words[prng.below(3) + 3 * (i % 2)]);
@@ -74,25 +78,25 @@ function putData(folder: string): void {
 }
 
 /** A training without a fault: the hash of its model, its last reported clock, and how long it takes. */
-type Whole = { readonly hash: unknown; readonly clock: number; readonly ms: number };
-const known = new Map<string, Promise<Whole>>();
-const wholeOf = (line: string, hosts: number) => {
+type ReferenceRun = { readonly hash: unknown; readonly clock: number; readonly ms: number };
+const known = new Map<string, Promise<ReferenceRun>>();
+const runReference = (line: string, hosts: number) => {
   const name = `${hosts} ${line}`;
   const found = known.get(name) ?? train(line, hosts);
   known.set(name, found);
   return found;
 };
 const train = (line: string, hosts: number) =>
-  withFolder(async (folder): Promise<Whole> => {
+  withFolder(async (folder): Promise<ReferenceRun> => {
     putData(folder);
-    const end = await perpetuum(commandOf(line, { hosts, threads: 2 }), folder);
+    const end = await perpetuum(buildCommand(line, { hosts, threads: 2 }), folder);
     const done = lastEvent(end);
     const { train: seconds } = done['seconds'] as { readonly train: number };
-    return { hash: done['modelHash'], clock: clockIn(end.out), ms: seconds * 1000 };
+    return { hash: done['modelHash'], clock: findLastClock(end.out), ms: seconds * 1000 };
   });
 
 /** The last clock that the events of a training name. */
-const clockIn = (out: string): number =>
+const findLastClock = (out: string): number =>
   Number([...out.matchAll(/^{"event":"clock","clock":(\d+)/gm)].at(-1)?.[1] ?? 0);
 
 const hasState = (folder: string): boolean =>
@@ -104,8 +108,8 @@ const kinds = ['kill', 'kill', 'stop', 'cut', 'full'] as const;
 
 type Case = {
   readonly line: string;
-  readonly begins: Cast;
-  readonly goesOn: Cast;
+  readonly begins: ClusterShape;
+  readonly goesOn: ClusterShape;
   readonly kind: (typeof kinds)[number];
   /** `parent`: the guardian or launcher. */
   readonly victim: 'host' | 'parent';
@@ -120,16 +124,16 @@ type Case = {
 };
 
 function drawCase(seed: number): Case {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const turn = (seed - 1) % (lines.length + settled.length);
-  const castOf = (hosts = 1 + prng.below(4)): Cast => {
+  const drawClusterShape = (hosts = 1 + prng.below(4)): ClusterShape => {
     return { hosts, threads: hosts === 1 ? 1 + prng.below(3) : 1 };
   };
-  const begins = castOf();
+  const begins = drawClusterShape();
   return {
     line: [...lines, ...settled][turn]!,
     begins,
-    goesOn: castOf(turn < lines.length ? undefined : begins.hosts),
+    goesOn: drawClusterShape(turn < lines.length ? undefined : begins.hosts),
     kind: kinds[prng.below(kinds.length)]!,
     victim: prng.below(3) === 0 ? 'parent' : 'host',
     share: prng.below(4) === 0 ? 1 : prng.uniform(),
@@ -140,7 +144,7 @@ function drawCase(seed: number): Case {
 }
 
 /** Where a training runs: on this machine, or on one whose links and disk can fail. */
-type Place = Pick<OwnMachine, 'folder' | 'within'> & Partial<OwnMachine>;
+type TrainingSite = Pick<IsolatedMachine, 'folder' | 'within'> & Partial<IsolatedMachine>;
 
 function signal(pid: number, name: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
   try {
@@ -151,7 +155,7 @@ function signal(pid: number, name: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
 }
 
 /** Starts a fault; the returned function ends it. */
-function strike({ kind }: Case, { cut, fill, heal }: Place, victim: number): () => void {
+function strike({ kind }: Case, { cut, fill, heal }: TrainingSite, victim: number): () => void {
   if (kind === 'cut') cut?.();
   else if (kind === 'full') fill?.();
   else signal(victim, kind === 'kill' ? 'SIGKILL' : 'SIGSTOP');
@@ -159,10 +163,14 @@ function strike({ kind }: Case, { cut, fill, heal }: Place, victim: number): () 
 }
 
 /** Starts a training, which meets its fault; how that ended. */
-async function meetFault(own: Case, place: Place, whole: Whole): Promise<Ended> {
+async function meetFault(
+  own: Case,
+  place: TrainingSite,
+  whole: ReferenceRun,
+): Promise<ProcessResult> {
   const { folder, within } = place;
   const saving = ['--out', 'model', '--checkpoint', 'state', '--every', '0.1s'];
-  const words = [...commandOf(own.line, own.begins), ...saving];
+  const words = [...buildCommand(own.line, own.begins), ...saving];
   const { child, ended } = startScript(built('cli.js'), words, folder, within);
   let [out, over, isRepeated] = ['', false, false];
   void ended.then(() => (over = true));
@@ -170,11 +178,11 @@ async function meetFault(own: Case, place: Place, whole: Whole): Promise<Ended> 
     out += text.toString();
     isRepeated ||= text.includes('"event":"restart"') && hasModel(folder);
   });
-  const isDue = () => clockIn(out) >= own.share * whole.clock;
+  const isDue = () => findLastClock(out) >= own.share * whole.clock;
   while (!own.isEarly && !over && !isDue()) await sleep(10);
   const wait = own.isEarly ? own.share * whole.ms : own.delayMs;
   await Promise.race([ended, sleep(wait)]);
-  const hosts = childrenOf(child.pid!);
+  const hosts = listChildProcesses(child.pid!);
   const host = hosts[Math.min(hosts.length - 1, Math.floor(own.share * hosts.length))];
   const victim = own.victim === 'parent' ? child.pid : host;
   if (!over) {
@@ -189,10 +197,10 @@ async function meetFault(own: Case, place: Place, whole: Whole): Promise<Ended> 
   return end;
 }
 
-async function check(own: Case, place: Place): Promise<void> {
+async function check(own: Case, place: TrainingSite): Promise<void> {
   const { line, begins, goesOn } = own;
   const { folder, within } = place;
-  const whole = await wholeOf(line, settled.includes(line) ? begins.hosts : 1);
+  const whole = await runReference(line, settled.includes(line) ? begins.hosts : 1);
   putData(folder);
   let end = await meetFault(own, place, whole);
   // If the launcher was killed, the test looks for the model before it repeats the command. Without hosts, a kill meets
@@ -200,7 +208,7 @@ async function check(own: Case, place: Place): Promise<void> {
   const isDone = end.code === null && hasModel(folder);
   if (end.code !== 0 && !isDone) {
     assert.not(hasModel(folder), `a saved model is a success: ${end.err}`);
-    const words = [...commandOf(line, goesOn), '--out', 'model', '--checkpoint', 'state'];
+    const words = [...buildCommand(line, goesOn), '--out', 'model', '--checkpoint', 'state'];
     end = await startScript(built('cli.js'), words, folder, within).ended;
   }
   assert.ok(isDone || end.code === 0, end.err);
@@ -209,24 +217,24 @@ async function check(own: Case, place: Place): Promise<void> {
   if (!isDone) assert.not(hasState(folder), 'a finished training leaves no states');
 }
 
-const reason = whyNoOwnMachine();
+const reason = whyNoIsolatedMachine();
 if (reason !== undefined) process.stdout.write(`SKIPPED cut links and full disks: ${reason}\n`);
 
 /** Faults that run at once. A training mostly waits for its fault to pass, or for a host to be given up. */
-const lanes = 3;
+const concurrency = 3;
 const starts: (() => Promise<void>)[] = [];
-const begun: Promise<void>[] = [];
+const started: Promise<void>[] = [];
 
 /** The test of a fault. It also begins the next faults, whose failures their own tests report. */
-function testOf(begin: () => Promise<void>) {
+function createFaultTest(begin: () => Promise<void>) {
   const turn = starts.push(begin) - 1;
   return () => {
-    for (const next of starts.slice(begun.length, turn + lanes)) {
+    for (const next of starts.slice(started.length, turn + concurrency)) {
       const running = next();
       running.catch(() => undefined);
-      begun.push(running);
+      started.push(running);
     }
-    return begun[turn];
+    return started[turn];
   };
 }
 
@@ -241,11 +249,11 @@ for (let seed = first; seed < first + faults; seed++) {
   const [model, , ...rest] = line.split(' ');
   const meet = () =>
     needsOwn
-      ? withOwnMachine((machine) => check(own, machine))
+      ? withIsolatedMachine((machine) => check(own, machine))
       : withFolder((folder) => check(own, { folder, within: [] }));
   test(
     `fault ${seed}: ${what}, ${casts.join(', then ')}: ${[model, ...rest].join(' ')}`,
-    testOf(meet),
+    createFaultTest(meet),
   );
 }
 

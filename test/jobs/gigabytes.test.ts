@@ -116,7 +116,7 @@ for (const { gigabytes, rows, which } of sizes) {
   );
 }
 
-longTest('gigabytes: 2 GB of ratings within 1 GB are learnt as well as a fifth of them', () =>
+longTest('gigabytes: 2 GB of ratings within 1 GB are learned as well as a fifth of them', () =>
   withFolder(async (own) => {
     if (!hasDisk(2, 'ratings')) return;
     const sides = { users: 100_000, items: 20_000 };

@@ -3,10 +3,10 @@
 import { basename, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openDisk, writeRatings, writeSparse, writeTable } from '../helpers/on-disk.ts';
-import { takeAll } from '../helpers/resumed.ts';
+import { createDiskFixture, writeRatings, writeSparse, writeTable } from '../helpers/on-disk.ts';
+import { takeAllCheckpoints } from '../helpers/resumed.ts';
 
-const { folder, disk, filesLeft } = openDisk();
+const { folder, disk, filesLeft } = createDiskFixture();
 const three = writeSparse(join(folder, 'three.libsvm'), { classes: 3, base: 0 });
 const two = writeSparse(join(folder, 'two.libsvm'), { classes: 2, base: 1 });
 const cells = writeTable(join(folder, 'cells.csv'));
@@ -28,8 +28,8 @@ for (const asked of [
   const [model, path, ...rest] = asked.split(' ');
   test(`hosts on disk: ${[model, basename(path!), ...rest].join(' ')}`, async () => {
     const line = `${asked} --consistency bsp`;
-    const { done } = await takeAll(line, { threads: [2, 1] });
-    const filed = await takeAll(`${line} --spill ${disk}`, { threads: [2, 1] });
+    const { done } = await takeAllCheckpoints(line, { threads: [2, 1] });
+    const filed = await takeAllCheckpoints(`${line} --spill ${disk}`, { threads: [2, 1] });
     assert.is(filed.done.modelHash, done.modelHash);
     assert.equal(filesLeft(), []);
   });
@@ -38,8 +38,8 @@ for (const asked of [
 for (const asked of [`dnn ${two} --layers 8 --passes 3`, `svm ${three} --lambda 0.01`]) {
   test(`hosts on disk: ${asked.split(' ')[0]}: as good as from memory`, async () => {
     const line = `${asked} --consistency bsp`;
-    const { done } = await takeAll(line, { threads: [1, 1] });
-    const filed = await takeAll(`${line} --spill ${disk}`, { threads: [1, 1] });
+    const { done } = await takeAllCheckpoints(line, { threads: [1, 1] });
+    const filed = await takeAllCheckpoints(`${line} --spill ${disk}`, { threads: [1, 1] });
     const ratio = filed.done.objective / done.objective;
     assert.ok(ratio < 1.1, `${ratio} times the objective`);
     assert.equal(filesLeft(), []);
@@ -48,7 +48,7 @@ for (const asked of [`dnn ${two} --layers 8 --passes 3`, `svm ${three} --lambda 
 
 test('hosts on disk: a folder that cannot be made ends the training on all hosts', async () => {
   const line = `kmeans ${two} --clusters 3 --spill ${two}/none`;
-  const thrown = await takeAll(line, { threads: [1, 1] }).then(
+  const thrown = await takeAllCheckpoints(line, { threads: [1, 1] }).then(
     () => assert.unreachable('it must fail'),
     (error: Error & { readonly code: string }) => error,
   );

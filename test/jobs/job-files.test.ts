@@ -2,15 +2,15 @@
 import { resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parse } from '../../src/apps/cli/arguments/parse.ts';
-import { absoluteJob } from '../../src/jobs/job-files.ts';
+import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
+import { toPortableJob } from '../../src/jobs/job-files.ts';
 import { trainable } from '../helpers/registry.ts';
 
 function writtenDown(line: string) {
-  const request = parse(line.split(' '), trainable);
+  const request = parseCommandLine(line.split(' '), trainable);
   if (request.kind !== 'job' || request.job.command !== 'train')
     throw new Error(`${line}: no training`);
-  return absoluteJob(request.job);
+  return toPortableJob(request.job);
 }
 
 test('a job that is written down names its files from the root, also those of options', () => {

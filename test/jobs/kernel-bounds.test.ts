@@ -1,4 +1,4 @@
-// --check: a kernel that writes outside its own memory ends the run, and the message names the place, the distance,
+// --check: a kernel that writes outside its own memory ends the run, and the message names the location, the distance,
 // the worker and the clock. Correct programs have the same result with and without it.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,7 +19,7 @@ const data = join(folder, 'data.csv');
 writeFileSync(data, '1,a\n2,b\n3,a\n4,b\n');
 
 /** A program whose worker 1 does something at clock 2, with a table of 2 × 3 and a buffer. */
-function programOf(body: string, more = ''): string {
+function writeProgram(body: string, more = ''): string {
   const path = join(folder, `program-${body.length}-${more.length}.mjs`);
   const text = `export const program = {
     name: 'own', start: () => undefined, clocks: () => 3,
@@ -42,7 +42,7 @@ const hooks = { onEvent: () => undefined, signal: new AbortController().signal }
 const train = (job: Partial<TrainJob>) =>
   trainJob(a9aJob({ data: [data], threads: 2, check: true, ...job }), hooks);
 
-async function failureOf(run: Promise<unknown>): Promise<SystemError> {
+async function captureFailure(run: Promise<unknown>): Promise<SystemError> {
   const error = await run.catch((thrown: unknown) => thrown);
   if (!(error instanceof SystemError)) throw new Error('no failure', { cause: error });
   assert.is(error.code, 'ERR_PROGRAM', error.message);
@@ -72,54 +72,54 @@ const breaches: readonly (readonly [string, string])[] = [
 ];
 
 for (const [body, words] of some(breaches, 3)) {
-  test(`bounds: ${body} is told`, async () => {
-    const { message } = await failureOf(train({ model: programOf(body), options: {} }));
+  test(`bounds: ${body} is reported`, async () => {
+    const { message } = await captureFailure(train({ model: writeProgram(body), options: {} }));
     assert.match(message, `a kernel wrote ${words}`);
     assert.match(message, '(worker 1 at clock 2)', message);
   });
 }
 
-test('bounds: a write to constants, where static variables lie, is told', async () => {
+test('bounds: a write to constants, where static variables lie, is reported', async () => {
   const body = 'kernels.f32_axpy(1, 1, scratch.at, 40_000)';
-  const { message } = await failureOf(train({ model: programOf(body), options: {} }));
+  const { message } = await captureFailure(train({ model: writeProgram(body), options: {} }));
   assert.match(message, 'a kernel wrote to address 40002, where constants and static variables');
   assert.match(message, '(worker 1 at clock 2)');
 });
 
 test('bounds: an assertion of a kernel names it', async () => {
   const body = 'kernels.topics_fold(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0)';
-  const { message } = await failureOf(train({ model: programOf(body), options: {} }));
+  const { message } = await captureFailure(train({ model: writeProgram(body), options: {} }));
   assert.match(message, 'an assertion failed in the kernel topics_fold (worker 1 at clock 2)');
 });
 
-test('bounds: a schedule that writes beside a buffer is told', async () => {
+test('bounds: a schedule that writes beside a buffer is reported', async () => {
   const more = `schedule: (ctx) => (ctx.clock < 2 ? [1] : undefined),
     pull: (ctx) => void ctx.kernels.f32_scale(11, 2, ctx.buffer('b')),`;
-  const { message } = await failureOf(train({ model: programOf('', more), options: {} }));
+  const { message } = await captureFailure(train({ model: writeProgram('', more), options: {} }));
   assert.match(message, '4 bytes behind buffer "b"');
   assert.match(message, '(the scheduler at clock 0)');
 });
 
 test('bounds: simulations check programs by themselves', async () => {
-  const model = programOf('kernels.f32_scale(5, 2, delta)');
+  const model = writeProgram('kernels.f32_scale(5, 2, delta)');
   const train = a9aJob({ model, options: {}, data: [data] });
   const run = simulate({ train, hosts: 2, policies: policies('bsp') });
-  const { message } = await failureOf(run);
+  const { message } = await captureFailure(run);
   assert.match(message, '4 bytes behind the delta of table "w", row 0');
   assert.match(message, '(worker 0 of host 1 at clock 2)');
 });
 
 test('bounds: the library checks, too', async () => {
-  const model = programOf('kernels.f32_scale(5, 2, delta)');
+  const model = writeProgram('kernels.f32_scale(5, 2, delta)');
   const run = { model, data, threads: 2 };
-  const { message } = await failureOf(trainFiles({ ...run, check: true }));
+  const { message } = await captureFailure(trainFiles({ ...run, check: true }));
   assert.match(message, '4 bytes behind the delta of table "w", row 0');
   assert.is((await trainFiles(run)).clocks, 3);
   await close();
 });
 
 test('bounds: without --check nothing is looked at', async () => {
-  const model = programOf('kernels.f32_scale(5, 2, delta)');
+  const model = writeProgram('kernels.f32_scale(5, 2, delta)');
   const done = await train({ model, options: {}, check: false });
   assert.is(done.clocks, 3);
 });
@@ -129,8 +129,8 @@ const cells = Array.from({ length: 400 }, (_, i) => `${i % 23},${(i * 7) % 31},$
 writeFileSync(ratings, `user,item,rating\n${cells.join('')}`);
 const digits = [exampleData('digits.csv.gz')];
 
-const kept = [
-  ['a program', { model: programOf(''), data: [data], options: {} }],
+const validPrograms = [
+  ['a program', { model: writeProgram(''), data: [data], options: {} }],
   ['mlr by sgd', { model: 'mlr', options: { solver: 'sgd' }, data: digits }],
   ['mlr', { model: 'mlr', options: {}, data: digits }],
   ['lasso', { model: 'lasso', options: {}, data: digits }],
@@ -140,7 +140,7 @@ const kept = [
   ['nmf', { model: 'nmf', options: {}, data: digits }],
   ['mf', { model: 'mf', options: {}, data: [ratings] }],
 ] as const;
-for (const [name, job] of some(kept, 2)) {
+for (const [name, job] of some(validPrograms, 2)) {
   test(`bounds: ${name} keeps them, and its result`, async () => {
     const run = { ...job, consistency: 'bsp' as const, staleness: 0, passes: 2 };
     const [checked, free] = [await train(run), await train({ ...run, check: false })];

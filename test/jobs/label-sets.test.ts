@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { open } from '../../src/models/anywhere/index.ts';
-import { soloWorld } from '../../src/base/world.ts';
-import { scoreSets } from '../../src/models/topics/medlda/sets.ts';
-import { prngOf } from '../helpers/lab.ts';
+import { singleHostWorld } from '../../src/base/world.ts';
+import { scoreLabelSets } from '../../src/models/topics/medlda/sets.ts';
+import { createTestPrng } from '../helpers/lab.ts';
 import { runLine } from '../helpers/run-line.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-label-sets-'));
 test.after(() => rmSync(folder, { recursive: true }));
 
-const prng = prngOf(5);
+const prng = createTestPrng(5);
 /** A document has words of each of its labels: label 3 words 11 to 15. */
 const documents = Array.from({ length: 260 }, (_, i) => {
   const labels = [1, 2, 3, 4].filter(() => prng.below(3) === 0);
@@ -27,10 +27,10 @@ const documents = Array.from({ length: 260 }, (_, i) => {
   }
   return { labels: labels.join(), counts };
 });
-const lineOf = ({ labels, counts }: (typeof documents)[number]) =>
+const formatLine = ({ labels, counts }: (typeof documents)[number]) =>
   [labels, ...[...counts].sort((a, b) => a[0] - b[0]).map((pair) => pair.join(':'))].join(' ');
 const write = (name: string, some: typeof documents) =>
-  writeFileSync(join(folder, name), `${some.map(lineOf).join('\n')}\n`);
+  writeFileSync(join(folder, name), `${some.map(formatLine).join('\n')}\n`);
 const fresh = documents.slice(200);
 write('known.svm', documents.slice(0, 200));
 write('fresh.svm', fresh);
@@ -66,10 +66,10 @@ test('medlda: a document has several labels, and so has its prediction', async (
 
 test('medlda: a label that is predicted but nowhere true counts as an F1 of 0', async () => {
   const judged = [
-    { said: [0, 1], truth: ['a'] },
-    { said: [0], truth: ['a'] },
+    { predicted: [0, 1], truth: ['a'] },
+    { predicted: [0], truth: ['a'] },
   ];
-  const { macroF1 } = await scoreSets({ world: soloWorld(1) }, ['a', 'b', 'c'], judged);
+  const { macroF1 } = await scoreLabelSets({ world: singleHostWorld(1) }, ['a', 'b', 'c'], judged);
   assert.is(macroF1, 0.5);
 });
 

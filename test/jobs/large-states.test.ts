@@ -1,4 +1,4 @@
-// Large states of trainings on several hosts: at whatever moment these are killed, the training goes on with one, two or three
+// Large states of trainings on several hosts: at whatever moment these are killed, the training resumes with one, two or three
 // hosts, to the same model. Here every state counts as large.
 import { cpSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -7,9 +7,9 @@ import * as assert from 'uvu/assert';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { withFolder } from '../helpers/command.ts';
-import { trainCopying, trainIn, withLargeStates } from '../helpers/large-states.ts';
+import { trainCopying, trainWithCheckpoints, withLargeStates } from '../helpers/large-states.ts';
 import { some } from '../helpers/long.ts';
-import { jobOf, trainAt, type Place } from '../helpers/resumed.ts';
+import { parseTrainJob, trainOnSite, type TrainingSite } from '../helpers/resumed.ts';
 import { smallData } from '../helpers/small-data.ts';
 
 const { broad, broadClasses, classes, ratings, texts } = smallData('large-states');
@@ -40,7 +40,7 @@ for (const [asked, isSame] of some(lines, 3)) {
         cpSync(copies[turn % copies.length]!, from, { recursive: true });
         const said: string[] = [];
         const hear = (event: JobEvent) => void ('text' in event && said.push(event.text));
-        const done = await trainIn(from, line, threads, hear);
+        const done = await trainWithCheckpoints(from, line, threads, hear);
         assert.match(said.join('\n'), /goes on after pass \d+/);
         if (isSame) assert.is(done.modelHash, whole.modelHash, `on ${threads.join('+')} threads`);
         else assert.ok(Math.abs(done.objective / whole.objective - 1) < 0.3, `${done.objective}`);
@@ -49,10 +49,10 @@ for (const [asked, isSame] of some(lines, 3)) {
       // A small job has a host without threads, which reads them before it begins.
       const checkpoint = { directory: join(folder, 'small'), everyMs: 3_600_000, fresh: false };
       cpSync(copies[0]!, checkpoint.directory, { recursive: true });
-      const makeHost: Place['makeHost'] = (options) =>
+      const makeHost: TrainingSite['makeHost'] = (options) =>
         createInlineHost({ ...options, variant: 'release' });
-      const job = { ...jobOf(line), checkpoint };
-      const done = await trainAt(job, { threads: [2], makeHost }, () => ({}));
+      const job = { ...parseTrainJob(line), checkpoint };
+      const done = await trainOnSite(job, { threads: [2], makeHost }, () => ({}));
       assert.is(done.modelHash, whole.modelHash, 'without threads');
     }));
 }

@@ -20,7 +20,7 @@ const models = {
 };
 
 /** Megabytes: trees keep a byte for each column of each row. */
-const limitOf = (model: string): number => (model === 'boosting' ? 1700 : 1000);
+const chooseLimit = (model: string): number => (model === 'boosting' ? 1700 : 1000);
 
 /** Models whose steps see rows in another order. */
 const stepping = { dnn: ['--passes', '1'], svm: ['--lambda', '1e-5'] };
@@ -41,7 +41,7 @@ longTest(
       const path = writeRows(own, { rows: 3_000_000, each: 50, columns: 400 });
       for (const [model, options] of Object.entries(models)) {
         const free = await train(model, path, options);
-        const limit = limitOf(model);
+        const limit = chooseLimit(model);
         const bound = await train(model, path, [...options, '--memory', `${limit}M`]);
         assert.is(bound.modelHash, free.modelHash, model);
         assert.ok(bound.memory < limit * 2 ** 20, `${model}: ${bound.memory} bytes`);
@@ -70,7 +70,7 @@ longTest(
     }),
 );
 
-test('a limit of memory does not change a model that has room', () =>
+test('a limit of memory does not change a model that fits', () =>
   withFolder(async (own) => {
     const path = writeRatings(own, { ratings: 20_000, users: 500, items: 300 });
     const options = ['--threads', '1', '--passes', '2'];

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { prngOf } from '../helpers/lab.ts';
+import { createTestPrng } from '../helpers/lab.ts';
 import { runLine } from '../helpers/run-line.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-nearest-'));
@@ -13,7 +13,7 @@ test.after(() => rmSync(folder, { recursive: true }));
 
 const run = (line: string) => runLine(folder, line);
 
-const prng = prngOf(3);
+const prng = createTestPrng(3);
 const odd = [17, 60, 101];
 /** Vibration and current go together, but in odd rows. */
 const rows = Array.from({ length: 120 }, (_, i) => {

@@ -1,7 +1,11 @@
 // Predictions in the forms that people take them in: one a line, as a table, as objects.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { predictionLines, type PredictionForm, type RowNames } from '../../src/jobs/predictions.ts';
+import {
+  formatPredictions,
+  type PredictionFormat,
+  type RowNames,
+} from '../../src/jobs/predictions.ts';
 import type { Predictions } from '../../src/models/core/predictions.ts';
 
 const classes = ['ham', 'spam, or "worse"'];
@@ -30,7 +34,10 @@ const codes: Predictions = {
   values: Float32Array.of(0.1, 2, -3, 0),
 };
 
-const form = (as: PredictionForm['as'], more: Partial<PredictionForm> = {}): PredictionForm => ({
+const form = (
+  as: PredictionFormat['as'],
+  more: Partial<PredictionFormat> = {},
+): PredictionFormat => ({
   as,
   probabilities: false,
   raw: false,
@@ -52,26 +59,28 @@ function parseCsv(text: string): string[][] {
 
 const csv = (predictions: Predictions, names?: RowNames, raw = false) =>
   parseCsv(
-    [...predictionLines(predictions, form('csv', { raw }), names)].map((l) => `${l}\n`).join(''),
+    [...formatPredictions(predictions, form('csv', { raw }), names)].map((l) => `${l}\n`).join(''),
   );
 
-test('predictions: the last column of csv has the chance of the class that one asks about', () => {
+test('predictions: the last column of csv has the probability of the positive class', () => {
   const answers = { ...labelled, classes: ['ja', 'nein'] };
   const ended = csv({ ...answers, wanted: 0 });
   assert.equal(ended[0], ['label', 'ja', 'nein', 'chance of ja']);
   assert.equal(ended[1], ['nein', '0.25', '0.75', '0.25']);
   for (const wanted of [1, -1]) assert.is(csv({ ...answers, wanted })[0]?.length, 3);
-  const plain = [...predictionLines({ ...answers, wanted: 0 }, form('lines'))];
+  const plain = [...formatPredictions({ ...answers, wanted: 0 }, form('lines'))];
   assert.equal(plain, ['nein', 'ja']);
 });
 
 const json = (predictions: Predictions, names?: RowNames) =>
-  [...predictionLines(predictions, form('jsonl'), names)].map((line) => JSON.parse(line) as object);
+  [...formatPredictions(predictions, form('jsonl'), names)].map(
+    (line) => JSON.parse(line) as object,
+  );
 
 const ids: RowNames = { columns: ['customer'], of: (row) => [['00017', '=1+1'][row]!] };
 
 test('lines: one prediction each', () => {
-  const lines = (of: Predictions) => [...predictionLines(of, form('lines'))];
+  const lines = (of: Predictions) => [...formatPredictions(of, form('lines'))];
   assert.equal(lines(labelled), [classes[1], 'ham']);
   assert.equal(lines(floats), ['3.5', '-1e-7', '0.1']);
   assert.equal(lines(doubles), ['3.50000000', '-0.333333333']);
@@ -81,15 +90,15 @@ test('lines: one prediction each', () => {
 
 test('lines: probabilities are a table, whatever the labels contain', () => {
   const odd = { ...labelled, classes: ['a\tb', 'c\nd\x1b[31m'] };
-  const lines = [...predictionLines(odd, form('lines', { probabilities: true }))];
+  const lines = [...formatPredictions(odd, form('lines', { probabilities: true }))];
   assert.equal(lines, [
     'label\ta\\tb\tc\\nd\\u001b[31m',
     'c\\nd\\u001b[31m\t0.250000\t0.750000',
     'a\\tb\t0.900000\t0.100000',
   ]);
-  const plain = [...predictionLines(odd, form('lines'))];
+  const plain = [...formatPredictions(odd, form('lines'))];
   assert.equal(plain, ['c\\nd\\u001b[31m', 'a\tb'], 'a label stays one line');
-  const dense = [...predictionLines(mixtures, form('lines', { probabilities: true }))];
+  const dense = [...formatPredictions(mixtures, form('lines', { probabilities: true }))];
   assert.equal(dense, ['topic0\ttopic1', '0.125000\t0.875000', '0.750000\t0.250000']);
 });
 

@@ -1,4 +1,4 @@
-// Common mistakes in first programs: each message has the place and advice.
+// Common mistakes in first programs: each message has the location and advice.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -324,7 +324,7 @@ test('mistakes: a training that throws measures its event loop no longer', async
   assert.is(running, 0);
 });
 
-test('mistakes: a program that is not there is told', async () => {
+test('mistakes: a program that is not there is reported', async () => {
   const job = a9aJob({ model: './nowhere.mjs', data: [data], options: {} });
   const hooks = { onEvent: () => undefined, signal: new AbortController().signal };
   const error = await trainJob(job, hooks).catch((thrown: Error) => thrown);
@@ -393,7 +393,7 @@ test('mistakes: the advice after NaN names the options that were given', async (
   assert.not.match((error as Error).message, '--learning-rate');
 });
 
-test('mistakes: an option that the program does not declare is told, with those it has', async () => {
+test('mistakes: an option that the program does not declare is reported, with those it has', async () => {
   const error = await run(short({}), { rte: 1 }).catch((thrown: Error) => thrown);
   assert.match((error as Error).message, 'the program has no option "rte"; it has rate');
 });

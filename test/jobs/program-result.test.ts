@@ -1,13 +1,13 @@
 // The tables of a finished program are saved from where they lie, in steps between which the host answers others.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { tensorsOf } from '../../src/jobs/program-result.ts';
+import { tablesToTensors } from '../../src/jobs/program-result.ts';
 import type { Session } from '../../src/models/core/model.ts';
 import type { RunResult } from '../../src/engine/supervisor/run-result.ts';
-import { openBench } from '../helpers/wire.ts';
+import { createBench } from '../helpers/wire.ts';
 
-test('program result: a table is packed in its own place, 16 MiB a step at most', () => {
-  const bench = openBench();
+test('program result: a table is packed in place, 16 MiB a step at most', () => {
+  const bench = createBench();
   const { arena, place } = bench;
   const rows = 2_000_000;
   const tables = bench.tables([{ name: 'w', rows, columns: 3 }]);
@@ -23,7 +23,7 @@ test('program result: a table is packed in its own place, 16 MiB a step at most'
   };
   const end = arena.mark();
   const session = { host: { arena, kernels } } as unknown as Session;
-  const steps = tensorsOf(session, { plan: { tables } } as unknown as RunResult);
+  const steps = tablesToTensors(session, { plan: { tables } } as unknown as RunResult);
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) {
     assert.ok(moved <= 16 * 2 ** 20, `${moved} bytes in one step`);

@@ -2,19 +2,19 @@
 import { basename, join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
-import { partsOf } from '../../src/engine/dataset/rows/parts.ts';
-import { withLoaders, type Reading } from '../../src/jobs/input.ts';
+import { iterateParts } from '../../src/engine/dataset/rows/parts.ts';
+import { withLoaders, type ReadContext } from '../../src/jobs/input.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import { readAs } from '../../src/jobs/applied-model.ts';
-import { predictionLines } from '../../src/jobs/predictions.ts';
+import { readForModel } from '../../src/jobs/applied-model.ts';
+import { formatPredictions } from '../../src/jobs/predictions.ts';
 import { recommendJob } from '../../src/jobs/recommend.ts';
 import { openModel } from '../../src/jobs/saved-model.ts';
-import { lastUse } from '../../src/jobs/spill.ts';
+import { withSpillCleanup } from '../../src/jobs/spill.ts';
 import { withHost } from '../helpers/hosts.ts';
-import { sessionOf, trainOn } from '../helpers/models.ts';
-import { openDisk, rows, writeRatings } from '../helpers/on-disk.ts';
+import { createTestSession, trainOn } from '../helpers/models.ts';
+import { createDiskFixture, rows, writeRatings } from '../helpers/on-disk.ts';
 
-const { folder, disk, filesLeft, trainFromFile } = openDisk();
+const { folder, disk, filesLeft, trainFromFile } = createDiskFixture();
 const numbers = writeRatings(join(folder, 'numbers.csv'), 'numbers');
 const names = writeRatings(join(folder, 'names.csv'), 'names');
 
@@ -70,35 +70,37 @@ test('ratings on disk: predictions and metrics of a saved model are those of rat
     const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
     const choose = () => Promise.resolve({ directory: disk, kept: 0 });
-    const filed = { housing: { leastBytes: 0, choose } };
+    const filed = { spillPolicy: { minBytes: 0, choose } };
     for (const path of [numbers, names]) {
       const out = join(folder, `${basename(path)}-model`);
       await trainOn('mf', { data: path, passes: 2, out });
       const { trained, model } = await openModel(out, host.arena);
-      const session = sessionOf(host);
-      const judge = async (housing: Pick<Reading, 'housing'>) => {
+      const session = createTestSession(host);
+      const evaluateWith = async (housing: Pick<ReadContext, 'spillPolicy'>) => {
         const read = () =>
           withLoaders(host, (pool) => {
             const reading = { host, pool, hooks, input, ...housing };
-            return readAs('ratings', reading, { paths: [path], trained }) as Promise<never>;
+            return readForModel('ratings', reading, { paths: [path], trained }) as Promise<never>;
           });
         const [data, seen] = [await read(), await read()];
         const lines: string[] = [];
-        const most = 'housing' in housing ? 3333 : Infinity;
-        for (const [first, part] of partsOf(host, data, most)) {
+        const most = 'spillPolicy' in housing ? 3333 : Infinity;
+        for (const [first, part] of iterateParts(host, data, most)) {
           const ask = { probabilities: false };
           const found = await model.predict(session, trained, part, ask);
           const form = { as: 'csv', raw: false, follows: first > 0, ...ask } as const;
-          lines.push(...predictionLines(found, form));
+          lines.push(...formatPredictions(found, form));
         }
         const metrics = await model.evaluate(session, trained, data);
         const ranked = await model.ranking?.(session, trained, { data, seen, top: 5 });
-        const judged = () => Promise.resolve({ lines, metrics, ranked });
-        return lastUse(data, assert.unreachable, () => lastUse(seen, assert.unreachable, judged));
+        const evaluation = () => Promise.resolve({ lines, metrics, ranked });
+        return withSpillCleanup(data, assert.unreachable, () =>
+          withSpillCleanup(seen, assert.unreachable, evaluation),
+        );
       };
-      const inMemory = await judge({});
+      const inMemory = await evaluateWith({});
       assert.is(inMemory.lines.length, rows + 1);
-      assert.equal(await judge(filed), inMemory);
+      assert.equal(await evaluateWith(filed), inMemory);
       assert.equal(filesLeft(), []);
     }
   }));
@@ -106,7 +108,7 @@ test('ratings on disk: predictions and metrics of a saved model are those of rat
 test('ratings on disk: recommendations leave out the same items, and no file is left', async () => {
   const out = join(folder, 'recommender');
   await trainOn('mf', { data: names, passes: 2, out });
-  const ask = async (memory: number) => {
+  const runWithMemory = async (memory: number) => {
     let [files, text] = [0, ''];
     const onEvent = (event: JobEvent) => {
       if (event.kind === 'load') files = Math.max(files, filesLeft().length);
@@ -130,10 +132,10 @@ test('ratings on disk: recommendations leave out the same items, and no file is 
     assert.equal(filesLeft(), []);
     return { files, text };
   };
-  const inMemory = await ask(1e9);
+  const inMemory = await runWithMemory(1e9);
   assert.is(inMemory.files, 0);
   assert.match(inMemory.text, /^x3\n[^]*\nx200\n[^]*\nnobody/);
-  assert.equal(await ask(100_000), { ...inMemory, files: 1 });
+  assert.equal(await runWithMemory(100_000), { ...inMemory, files: 1 });
 });
 
 test.run();

@@ -99,7 +99,7 @@ test('recommended items are compared with liked ones: train, evaluate and score 
   });
 });
 
-test('items alike, and ratings of somebody new', async () => {
+test('similar items, and ratings of somebody new', async () => {
   await withFolder(async (folder) => {
     const rows = Array.from({ length: 300 }, (_, k) => [k % 20, Math.floor(k / 20)] as const);
     const lines = rows
@@ -136,7 +136,7 @@ test('items alike, and ratings of somebody new', async () => {
   });
 });
 
-test('ratings that are all alike are called what they are; their users are known', async () => {
+test('ratings that are all equal are called what they are; their users are known', async () => {
   await withFolder(async (folder) => {
     const lines = Array.from({ length: 60 }, (_, k) => `${3 + (k % 7) * 2},i${k % 11},1`);
     writeFileSync(join(folder, 'likes.csv'), `user,item,rating\n${lines.join('\n')}\n`);

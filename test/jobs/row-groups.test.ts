@@ -2,8 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadSamples } from '../../src/data/load-samples.ts';
-import { categoriesOf, forgetCategories } from '../../src/jobs/row-groups.ts';
-import { columnOf } from '../../src/engine/dataset/rows/columns.ts';
+import { readCategories, maskCategories } from '../../src/jobs/row-groups.ts';
+import { readColumn } from '../../src/engine/dataset/rows/columns.ts';
 import { put, startHost } from '../helpers/loading.ts';
 
 const host = startHost(1, 64 * 2 ** 20);
@@ -21,12 +21,12 @@ for (const coded of [true, false]) {
     const later = await loadSamples([visits('new')], { coded, like: data }, host);
     const patient = data.schema?.features.find(({ name }) => name === 'patient');
     assert.ok(patient?.kind === 'code' || patient?.kind === 'category');
-    assert.is(new Set(categoriesOf(host.arena, data, patient)).size, 50);
-    const forgotten = forgetCategories(host.arena, data, patient);
-    assert.ok(categoriesOf(host.arena, forgotten, patient).every((category) => category < 0));
+    assert.is(new Set(readCategories(host.arena, data, patient)).size, 50);
+    const forgotten = maskCategories(host.arena, data, patient);
+    assert.ok(readCategories(host.arena, forgotten, patient).every((category) => category < 0));
     for (let column = 0; column < data.columns; column++) {
       const [own, read] = [forgotten, later].map((samples) =>
-        columnOf(host.arena, samples, column).join(),
+        readColumn(host.arena, samples, column).join(),
       );
       assert.is(own, read, `column ${column}`);
     }

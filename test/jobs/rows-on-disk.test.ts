@@ -4,30 +4,30 @@ import { basename, join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
-import { openVisits } from '../../src/engine/dataset/rows/blocks.ts';
-import { partsOf } from '../../src/engine/dataset/rows/parts.ts';
-import { readBoth, withLoaders, type Reading } from '../../src/jobs/input.ts';
+import { createRowVisitor } from '../../src/engine/dataset/rows/blocks.ts';
+import { iterateParts } from '../../src/engine/dataset/rows/parts.ts';
+import { readTrainAndTest, withLoaders, type ReadContext } from '../../src/jobs/input.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import { readAs } from '../../src/jobs/applied-model.ts';
+import { readForModel } from '../../src/jobs/applied-model.ts';
 import { evaluateJob, predictJob } from '../../src/jobs/predict.ts';
-import { predictionLines } from '../../src/jobs/predictions.ts';
-import { termsOf } from '../../src/jobs/reading.ts';
+import { formatPredictions } from '../../src/jobs/predictions.ts';
+import { selectTableOptions } from '../../src/jobs/training-data.ts';
 import { openModel } from '../../src/jobs/saved-model.ts';
-import { lastUse } from '../../src/jobs/spill.ts';
+import { withSpillCleanup } from '../../src/jobs/spill.ts';
 import { start } from '../helpers/command.ts';
 import { evaluateModel } from '../../src/models/core/evaluate.ts';
 import { withHost } from '../helpers/hosts.ts';
-import { prngOf } from '../helpers/lab.ts';
-import { sessionOf, trainOn } from '../helpers/models.ts';
-import { memory, openDisk, rows, writeSparse, writeTable } from '../helpers/on-disk.ts';
+import { createTestPrng } from '../helpers/lab.ts';
+import { createTestSession, trainOn } from '../helpers/models.ts';
+import { memory, createDiskFixture, rows, writeSparse, writeTable } from '../helpers/on-disk.ts';
 import { longTest } from '../helpers/long.ts';
 
-const { folder, disk, filesLeft, trainFromFile } = openDisk();
+const { folder, disk, filesLeft, trainFromFile } = createDiskFixture();
 const two = writeSparse(join(folder, 'two.libsvm'), { classes: 2, base: 1 });
 const three = writeSparse(join(folder, 'three.libsvm'), { classes: 3, base: 0 });
 const cells = writeTable(join(folder, 'cells.csv'));
 const amounts = writeTable(join(folder, 'amounts.csv'), ['1.5', '3']);
-const { uniform, below } = prngOf(6);
+const { uniform, below } = createTestPrng(6);
 
 /** A table with gaps and a column of categories: with many of them its rows are sparse. */
 function mixed(name: string, cities: number): string {
@@ -157,33 +157,38 @@ longTest('rows on disk: predictions and scores are those of rows in memory', () 
   withHost(2, async (host) => {
     const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
-    const kept = { leastBytes: 0, choose: () => Promise.resolve({ directory: disk, kept: 0.5 }) };
+    const kept = { minBytes: 0, choose: () => Promise.resolve({ directory: disk, kept: 0.5 }) };
     for (const [name, path, options] of scored) {
       const out = join(folder, `scored-${name}`);
       await trainOn(name, { data: path, passes: 2, options, out });
       const { trained, model } = await openModel(out, host.arena);
-      const predict = async (housing: Pick<Reading, 'housing'>) => {
+      const predict = async (housing: Pick<ReadContext, 'spillPolicy'>) => {
         const data = await withLoaders(host, (pool) => {
-          const terms = termsOf(model, trained.facts);
+          const terms = selectTableOptions(model, trained.facts);
           const reading = { host, pool, hooks, input, ...terms, ...housing };
-          return readAs('samples', reading, { paths: [path], trained });
+          return readForModel('samples', reading, { paths: [path], trained });
         });
-        return lastUse(data, assert.unreachable, async () => {
+        return withSpillCleanup(data, assert.unreachable, async () => {
           const lines: string[] = [];
-          const most = 'housing' in housing ? 3333 : Infinity;
-          for (const [first, part] of partsOf(host, data as Samples, most)) {
+          const most = 'spillPolicy' in housing ? 3333 : Infinity;
+          for (const [first, part] of iterateParts(host, data as Samples, most)) {
             const ask = { probabilities: name === 'mlr' };
-            const found = await model.predict(sessionOf(host), trained, part as never, ask);
+            const found = await model.predict(createTestSession(host), trained, part as never, ask);
             const form = { as: 'lines', raw: false, follows: first > 0, ...ask } as const;
-            lines.push(...predictionLines(found, form));
+            lines.push(...formatPredictions(found, form));
           }
-          const judged = await evaluateModel(sessionOf(host), model as never, trained, data);
+          const judged = await evaluateModel(
+            createTestSession(host),
+            model as never,
+            trained,
+            data,
+          );
           return { lines, judged };
         });
       };
       const inMemory = await predict({});
       assert.is(inMemory.lines.length, rows + (name === 'mlr' ? 1 : 0));
-      assert.equal(await predict({ housing: kept }), inMemory, name);
+      assert.equal(await predict({ spillPolicy: kept }), inMemory, name);
       assert.equal(filesLeft(), []);
     }
   }),
@@ -193,14 +198,17 @@ test('rows on disk: a thread reads range after range into the same memory', () =
   withHost(1, async (host) => {
     const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
-    const housing = { leastBytes: 0, choose: () => Promise.resolve({ directory: disk, kept: 0 }) };
+    const spillPolicy = {
+      minBytes: 0,
+      choose: () => Promise.resolve({ directory: disk, kept: 0 }),
+    };
     const { data } = await withLoaders(host, (pool) => {
-      const reading = { host, pool, hooks, input, housing };
-      return readBoth('samples', { reading, data: [two], test: [] });
+      const reading = { host, pool, hooks, input, spillPolicy };
+      return readTrainAndTest('samples', { reading, data: [two], test: [] });
     });
-    await lastUse(data, assert.unreachable, () => {
+    await withSpillCleanup(data, assert.unreachable, () => {
       const tools = { arena: host.arena, kernels: host.kernels, poll: () => undefined };
-      const visit = openVisits(tools, data as Samples, 100);
+      const visit = createRowVisitor(tools, data as Samples, 100);
       let visited = 0;
       const marks = [0, 1, 2, 3].map((quarter) => {
         const range = { first: (quarter * rows) / 4, last: ((quarter + 1) * rows) / 4 };
@@ -232,7 +240,7 @@ test('rows on disk: distances and rankings are evaluated with all rows in memory
   }
 });
 
-test('rows on disk: an evaluation without room for rankings leaves them out, and one without room for labels is refused', async () => {
+test('rows on disk: an evaluation without memory for rankings leaves them out, and one without memory for labels is refused', async () => {
   const out = join(folder, 'compared');
   await trainOn('mlr', { data: three, passes: 2, out });
   const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
@@ -291,8 +299,15 @@ test('rows on disk: models that cannot say at once what they would need, and whi
 test('rows on disk: SIGTERM ends a command with its model, and no file is left', async () => {
   const endless = ['--clusters', '20', '--restarts', '999', '--tolerance', '0'];
   const limits = ['--memory', '113M', '--threads', '1'];
-  const { child, ended, seen } = start(['train', 'kmeans', two, ...endless, ...limits, '--json']);
-  await seen('"pass":1');
+  const { child, ended, waitForText } = start([
+    'train',
+    'kmeans',
+    two,
+    ...endless,
+    ...limits,
+    '--json',
+  ]);
+  await waitForText('"pass":1');
   child.kill('SIGTERM');
   const { code, out } = await ended;
   assert.is(code, 143);

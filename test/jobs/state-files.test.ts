@@ -5,22 +5,31 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../src/base/limits.ts';
-import { rangeOf } from '../../src/base/ranges.ts';
-import { together } from '../../src/base/together.ts';
+import { splitRange } from '../../src/base/ranges.ts';
+import { collective } from '../../src/base/collective.ts';
 import type { World } from '../../src/base/world.ts';
-import { takeLock } from '../../src/base/files/lock.ts';
+import { acquireLock } from '../../src/base/files/lock.ts';
 import {
-  openFolder,
+  prepareFolder,
   readStates,
   writeState,
   type SavedState,
 } from '../../src/jobs/checkpoint/files.ts';
-import { beginFiles, lockName, withFilesIn, withStates } from '../../src/jobs/checkpoint/place.ts';
-import { checkFiles, readFiles, writeFiles } from '../../src/jobs/checkpoint/state-files.ts';
+import {
+  createPartsFolder,
+  lockName,
+  withPartsDestination,
+  withStates,
+} from '../../src/jobs/checkpoint/storage.ts';
+import {
+  verifyStateFiles,
+  readStateFiles,
+  writeStateFiles,
+} from '../../src/jobs/checkpoint/state-files.ts';
 import { createMemory, openArena } from '../../src/engine/memory/arena.ts';
 import { planLayout } from '../../src/engine/memory/layout.ts';
-import type { WeightsPlace } from '../../src/models/store/model-folder.ts';
-import type { HeldBytes } from '../../src/engine/program/passes.ts';
+import type { WeightsDestination } from '../../src/models/store/model-folder.ts';
+import type { LocalSlice } from '../../src/engine/program/passes.ts';
 import { withFolder } from '../helpers/command.ts';
 import { serveFiles } from '../helpers/file-server.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
@@ -31,28 +40,28 @@ const identity = { job: {}, kernels: 'release', data: [], program: [] };
 /** Bytes of each part; a host has pieces, and some rows of `rows`. */
 const sizes = { 'items #0': 7, 'items #1': 300_000, 'items #2': 20, rows: 600_000 } as const;
 const names = Object.keys(sizes) as (keyof typeof sizes)[];
-const valueOf = (name: string, i: number, clock: number) =>
+const hashValue = (name: string, i: number, clock: number) =>
   (Math.imul(i + clock, 0x9e3779b1) >>> 24) ^ name.length;
 
 /** The parts of a host at a clock. */
-function heldBy({ rank, size }: World, clock: number) {
+function createHostParts({ rank, size }: World, clock: number) {
   const arena = openArena(createMemory(layout.bytes), layout, true);
-  const held = names.flatMap((name, piece): HeldBytes[] => {
+  const held = names.flatMap((name, piece): LocalSlice[] => {
     const whole = sizes[name];
-    const own = name === 'rows' ? rangeOf(whole, size, rank) : { first: 0, last: whole };
+    const own = name === 'rows' ? splitRange(whole, size, rank) : { first: 0, last: whole };
     if (name !== 'rows' && piece % size !== rank) return [];
     const bytes = own.last - own.first;
     const at = arena.allocate(bytes);
-    for (let i = 0; i < bytes; i++) arena.u8[at + i] = valueOf(name, own.first + i, clock);
+    for (let i = 0; i < bytes; i++) arena.u8[at + i] = hashValue(name, own.first + i, clock);
     return [{ name, from: own.first, bytes, whole, at }];
   });
   return { arena, held };
 }
 
-type Look = () => void;
+type Observer = () => void;
 
 /** Looks at the disk before and after each step of a host. */
-const watched = (place: WeightsPlace, look: Look): WeightsPlace => ({
+const watched = (place: WeightsDestination, look: Observer): WeightsDestination => ({
   async open() {
     const file = await place.open();
     look();
@@ -75,16 +84,18 @@ async function saveFrom(
   size: number,
   directory: string,
   clock: number,
-  look: Look = () => undefined,
+  observe: Observer = () => undefined,
 ) {
   const all = await onAll(fakeWorlds(size), (world) =>
-    together(world, 'state', async (talk) => {
+    collective(world, 'state', async (comm) => {
       const { rank } = world;
-      const { arena, held } = heldBy(world, clock);
-      const crew = { arena, rank, talk };
-      const [folder = ''] = await talk.exchange(rank === 0 ? await beginFiles(directory, 0) : '');
-      return withFilesIn(directory, { folder, crew }, (place) =>
-        writeFiles(crew, held, place && watched(place, look)),
+      const { arena, held } = createHostParts(world, clock);
+      const group = { arena, rank, comm };
+      const [folder = ''] = await comm.allGather(
+        rank === 0 ? await createPartsFolder(directory, 0) : '',
+      );
+      return withPartsDestination(directory, { folder, group }, (place) =>
+        writeStateFiles(group, held, place && watched(place, observe)),
       );
     }),
   );
@@ -97,10 +108,10 @@ async function saveFrom(
   );
 }
 
-const statesIn = (directory: string, said: string[] = []) =>
+const readFolderStates = (directory: string, said: string[] = []) =>
   readStates(directory, {
-    passOver: (text) => void said.push(text),
-    check: async ({ files = [], folder }) => checkFiles({ folder, files }),
+    onSkip: (text) => void said.push(text),
+    check: async ({ files = [], folder }) => verifyStateFiles({ folder, files }),
     replace: () => Promise.resolve(false),
   });
 
@@ -108,12 +119,12 @@ const statesIn = (directory: string, said: string[] = []) =>
 async function checkValues({ folder, files = [], kept }: SavedState, worlds: readonly World[]) {
   const all = await onAll(worlds, async (world) => {
     const wanted = names.map((name) => {
-      const { first: from, last } = rangeOf(sizes[name], world.size, world.rank);
+      const { first: from, last } = splitRange(sizes[name], world.size, world.rank);
       return { name, from, bytes: last - from, into: new Uint8Array(last - from) };
     });
-    await readFiles({ world, folder, files }, wanted);
+    await readStateFiles({ world, folder, files }, wanted);
     for (const { name, from, into } of wanted) {
-      const isRight = (value: number, i: number) => value === valueOf(name, from + i, kept.clock);
+      const isRight = (value: number, i: number) => value === hashValue(name, from + i, kept.clock);
       assert.ok(into.every(isRight), `${name} on host ${world.rank}`);
     }
   });
@@ -128,8 +139,8 @@ test.after(() => void Object.assign(limits, { partBytes }));
 const withDirectory = (body: (directory: string, folder: string) => Promise<void>) =>
   withFolder(async (folder) => {
     const directory = join(folder, 'state');
-    await openFolder(directory);
-    const lock = await takeLock(join(directory, lockName));
+    await prepareFolder(directory);
+    const lock = await acquireLock(join(directory, lockName));
     try {
       await body(directory, folder);
     } finally {
@@ -141,7 +152,7 @@ test('state files: whenever hosts are killed while they save, the state before i
   withDirectory(async (directory, folder) => {
     await saveFrom(2, directory, 1);
     let count = 0;
-    const look = () => {
+    const observe = () => {
       const to = join(folder, `seen-${count}`);
       try {
         cpSync(directory, to, { recursive: true });
@@ -151,13 +162,13 @@ test('state files: whenever hosts are killed while they save, the state before i
         rmSync(to, { recursive: true, force: true });
       }
     };
-    await saveFrom(3, directory, 2, look);
+    await saveFrom(3, directory, 2, observe);
     assert.ok(count > 10, `${count} moments`);
-    look();
+    observe();
     for (let moment = 0; moment < count; moment++) {
       const seen = join(folder, `seen-${moment}`);
-      await openFolder(seen);
-      const [state] = await statesIn(seen);
+      await prepareFolder(seen);
+      const [state] = await readFolderStates(seen);
       const isLast = moment === count - 1;
       assert.is(state?.kept.clock, isLast ? 2 : 1, `at moment ${moment}`);
       const left = readdirSync(seen).filter((name) => name !== lockName);
@@ -170,7 +181,7 @@ test('state files: whenever hosts are killed while they save, the state before i
 test('state files: any number of hosts read them, of others or through rank 0', () =>
   withDirectory(async (directory) => {
     await saveFrom(3, directory, 5);
-    const [state] = await statesIn(directory);
+    const [state] = await readFolderStates(directory);
     for (const size of [1, 2, 4]) await checkValues(state!, fakeWorlds(size));
     const remote = (path: string) => path.replace('/nowhere', directory);
     const folder = state!.folder.replace(directory, '/nowhere');
@@ -182,7 +193,7 @@ test('state files: rank 0 writes for hosts that do not see the folder', () =>
   withFolder(async (directory) => {
     // Without a lock it is not the same one.
     await saveFrom(3, directory, 4);
-    const [state] = await statesIn(directory);
+    const [state] = await readFolderStates(directory);
     await checkValues(state!, fakeWorlds(2));
   }));
 
@@ -190,26 +201,26 @@ test('state files: a missing or damaged one is named, and the state before it is
   withDirectory(async (directory) => {
     for (const clock of [1, 2, 3]) await saveFrom(2, directory, clock);
     assert.is(readdirSync(directory).filter((name) => name.endsWith('.parts')).length, 2);
-    const [newest] = await statesIn(directory);
+    const [newest] = await readFolderStates(directory);
     const path = join(newest!.folder, newest!.files!.at(-1)!.file);
     const bytes = readFileSync(path);
     bytes[bytes.length - 9]! ^= 1;
     writeFileSync(path, bytes);
     const said: string[] = [];
-    const [before] = await statesIn(directory, said);
+    const [before] = await readFolderStates(directory, said);
     assert.is(before?.kept.clock, 2);
     assert.match(said.join(), `run-0-3.state is not used: ${path} is damaged`);
 
     const other = join(before!.folder, before!.files![0]!.file);
     rmSync(other);
-    const refused = await statesIn(directory).then(() => 'read', String);
+    const refused = await readFolderStates(directory).then(() => 'read', String);
     assert.match(refused, `${other} is missing`);
     assert.match(refused, '--fresh begins anew');
     // It went while the hosts read their data.
     const { folder, files = [] } = before!;
     const [world] = fakeWorlds(1);
     const wanted = names.map((name) => ({ name, from: 0, bytes: 7, into: new Uint8Array(7) }));
-    const gone = await readFiles({ world: world!, folder, files }, wanted).then(
+    const gone = await readStateFiles({ world: world!, folder, files }, wanted).then(
       () => 'read',
       String,
     );
@@ -238,7 +249,7 @@ test('state files: in a bucket, with the files of older states removed', async (
     ]);
     const [state] = await withStates(directory, { reads: true }, (folder) =>
       readStates(folder, {
-        passOver: () => undefined,
+        onSkip: () => undefined,
         replace: () => Promise.resolve(false),
       }),
     );

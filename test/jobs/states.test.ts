@@ -3,14 +3,14 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { findStates } from '../../src/jobs/checkpoint/checkpoint.ts';
+import { loadResumeInfo } from '../../src/jobs/checkpoint/checkpoint.ts';
 import { readStates, writeState } from '../../src/jobs/checkpoint/files.ts';
 import type { TrainJob } from '../../src/jobs/job.ts';
-import type { Kept } from '../../src/engine/program/passes.ts';
+import type { Snapshot } from '../../src/engine/program/passes.ts';
 import { withFolder } from '../helpers/command.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
 
-const kept: Kept = {
+const snapshot: Snapshot = {
   clock: 12,
   pass: 3,
   partitions: 4,
@@ -23,16 +23,16 @@ const card = { run: 0, program: 'lasso', partitions: 16, identity, written: 'the
 
 test('states: hosts share the rows out as the run did, if it had enough partitions for them', () =>
   withFolder(async (folder) => {
-    await writeState(folder, card, kept);
+    await writeState(folder, card, snapshot);
     const checkpoint = { directory: folder, everyMs: 1000, fresh: false };
     const job = { checkpoint } as TrainJob & { checkpoint: typeof checkpoint };
     const hooks = { onEvent: () => undefined, signal: new AbortController().signal };
     const partitionsOn = async (threads: readonly number[]) => {
       const worlds = fakeWorlds(threads.length, { threads });
-      const begun = await onAll(worlds, (world) => findStates(job, { world, hooks }));
+      const begun = await onAll(worlds, (world) => loadResumeInfo(job, { world, hooks }));
       return begun.map((one) => {
         assert.ok(one.status === 'fulfilled', JSON.stringify(one));
-        one.value.leave();
+        one.value.release();
         return one.value.world.partitions;
       });
     };
@@ -42,14 +42,14 @@ test('states: hosts share the rows out as the run did, if it had enough partitio
 
 test('states: the version that has written a state of another format is named', () =>
   withFolder(async (folder) => {
-    await writeState(folder, card, kept);
+    await writeState(folder, card, snapshot);
     const path = join(folder, readdirSync(folder)[0]!);
     const [head = '', ...rest] = readFileSync(path, 'latin1').split('\n');
     const later = { ...(JSON.parse(head) as object), format: 7, version: '9.1.0' };
     writeFileSync(path, [JSON.stringify(later), ...rest].join('\n'), 'latin1');
     let said = '';
     await readStates(folder, {
-      passOver: () => undefined,
+      onSkip: () => undefined,
       replace: () => Promise.resolve(false),
     }).catch((error: Error) => (said = error.message));
     assert.match(

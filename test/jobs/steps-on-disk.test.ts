@@ -5,9 +5,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { TrainDone } from '../../src/jobs/job.ts';
 import { trainOn } from '../helpers/models.ts';
-import { openDisk, writeSparse, writeTable } from '../helpers/on-disk.ts';
+import { createDiskFixture, writeSparse, writeTable } from '../helpers/on-disk.ts';
 
-const { folder, trainFromFile } = openDisk();
+const { folder, trainFromFile } = createDiskFixture();
 const two = writeSparse(join(folder, 'two.libsvm'), { classes: 2, base: 1 });
 const sorted = writeSparse(join(folder, 'sorted.libsvm'), { classes: 3, base: 0, sorted: true });
 const cells = writeTable(join(folder, 'cells.csv'));
@@ -39,13 +39,13 @@ for (const [model, data, options] of cases) {
 test('steps on disk: dnn learns a class and a number together, as well as from memory', async () => {
   const input = { format: undefined, label: 'class,c7', delimiter: undefined, header: undefined };
   const job = { data: cells, test: cells, passes: 6, input, options: { layers: '16' } };
-  const errorsOf = ({ unseen }: TrainDone) => {
+  const readErrors = ({ unseen }: TrainDone) => {
     const [label, number] = unseen!.targets!.map((target) => target.metrics);
     return [1 - Number(label!['accuracy']), Number(number!['rmse'])] as const;
   };
-  const errors = errorsOf(await trainOn('dnn', job));
+  const errors = readErrors(await trainOn('dnn', job));
   const filed = await trainFromFile('dnn', job);
-  errorsOf(filed).forEach((error, i) => {
+  readErrors(filed).forEach((error, i) => {
     assert.ok(error < 1.1 * errors[i]! + 0.01, `target ${i}: ${error} from disk, ${errors[i]}`);
   });
   assert.is((await trainFromFile('dnn', { ...job, threads: 1 })).modelHash, filed.modelHash);

@@ -15,7 +15,13 @@ import type { ModelCard } from '../../src/models/store/card.ts';
 import { models } from '../helpers/registry.ts';
 import { packageFolder, perpetuum, withFolder } from '../helpers/command.ts';
 import { listStoredFolders, releases } from '../helpers/releases.ts';
-import { answerTo, assertHolds, isStoring, readTranscript, store } from '../helpers/transcript.ts';
+import {
+  answerTo,
+  assertTranscriptMatches,
+  isStoring,
+  readTranscript,
+  store,
+} from '../helpers/transcript.ts';
 
 const folders = listStoredFolders().map((place) => ({
   place,
@@ -59,7 +65,7 @@ for (const { place, folder, storing } of folders) {
   for (const { asked, answer } of exchanges.filter((each) => !isStoring(each.asked))) {
     test(`${place}: ${asked}`, async () => {
       process.chdir(folder);
-      assertHolds(await answerTo(asked), answer);
+      assertTranscriptMatches(await answerTo(asked), answer);
     });
   }
 }
@@ -78,7 +84,7 @@ test('stored logs: a page shows all that they have', async () => {
     const { runs } = JSON.parse(data) as { runs: { lines: object[] }[] };
     const found = runs.flatMap(({ lines }) => lines.map((line) => JSON.stringify(line)));
     const wanted = logs.map((log) => readFileSync(join(log, 'events.jsonl'), 'utf8'));
-    assertHolds(found.join('\n'), wanted.join('').trimEnd());
+    assertTranscriptMatches(found.join('\n'), wanted.join('').trimEnd());
   });
 });
 

@@ -1,4 +1,4 @@
-// States of --checkpoint that releases have written: this version goes on from them, to the same model. A change of a
+// States of --checkpoint that releases have written: this version resumes from them, to the same model. A change of a
 // model's state shows here. STORE=COMMIT writes the checkpoints of a new release:
 //
 //   STORE=COMMIT npm test -- --only jobs-stored-states
@@ -6,14 +6,14 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { isState, openFolder, writeState } from '../../src/jobs/checkpoint/files.ts';
-import { identityOf } from '../../src/jobs/checkpoint/identity.ts';
+import { isState, prepareFolder, writeState } from '../../src/jobs/checkpoint/files.ts';
+import { computeIdentity } from '../../src/jobs/checkpoint/identity.ts';
 import type { JobHooks, TrainJob } from '../../src/jobs/job.ts';
 import { chooseVariant } from '../../src/engine/memory/kernels.ts';
-import type { Kept } from '../../src/engine/program/passes.ts';
+import type { Snapshot } from '../../src/engine/program/passes.ts';
 import { packageFolder, withFolder } from '../helpers/command.ts';
 import { trainCopying, withLargeStates } from '../helpers/large-states.ts';
-import { jobOf, trainAt } from '../helpers/resumed.ts';
+import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 
 const stored = join(packageFolder, 'test/testdata/states');
 
@@ -144,12 +144,12 @@ test.after(() => process.chdir(packageFolder));
 /** Writes the state in the middle of a training. */
 async function store(name: string): Promise<void> {
   const { line, threads = [2] } = trainings[name]!;
-  const job = jobOf(line);
-  const states: { readonly run: number; readonly program: string; readonly kept: Kept }[] = [];
-  await trainAt(job, { threads }, (rank) => {
+  const job = parseTrainJob(line);
+  const states: { readonly run: number; readonly program: string; readonly kept: Snapshot }[] = [];
+  await trainOnSite(job, { threads }, (rank) => {
     let runs = 0;
     return {
-      keeping: {
+      checkpointer: {
         everyMs: 0,
         begin(program) {
           const run = runs++;
@@ -163,14 +163,14 @@ async function store(name: string): Promise<void> {
   // The columns of these tables have names: they count alike.
   const options = { ...job.options, ...(job.alike === true && { standardize: true }) };
   const kernels = chooseVariant({ reproducible: true });
-  const identity = await identityOf({ ...job, options }, kernels, { signal });
+  const identity = await computeIdentity({ ...job, options }, kernels, { signal });
   rmSync(name, { recursive: true, force: true });
   mkdirSync(name, { recursive: true });
   const written = new Date().toISOString();
   await writeState(name, { ...own, partitions: 16, labelScaling: true, identity, written }, kept);
 }
 
-type Going = {
+type ResumeCase = {
   readonly threads?: readonly number[];
   readonly job?: TrainJob;
   /** Changes the text of the state. */
@@ -182,14 +182,14 @@ const storeFiles = (name: string, { line, threads = [2] }: Training) =>
   withLargeStates(() =>
     withFolder(async (folder) => {
       const { copies } = await trainCopying(folder, line, threads);
-      await openFolder(copies[0]!);
+      await prepareFolder(copies[0]!);
       rmSync(name, { recursive: true, force: true });
       cpSync(copies[0]!, name, { recursive: true });
     }),
   );
 
 /** Goes on from a copy of a stored state; also returns what was said. */
-const goOn = (name: string, { threads = [2], job, change = (text) => text }: Going = {}) =>
+const goOn = (name: string, { threads = [2], job, change = (text) => text }: ResumeCase = {}) =>
   withFolder(async (folder) => {
     const directory = join(folder, 'state');
     cpSync(name, directory, { recursive: true });
@@ -200,8 +200,8 @@ const goOn = (name: string, { threads = [2], job, change = (text) => text }: Goi
     const checkpoint = { directory, everyMs: 3_600_000, fresh: false };
     const said: string[] = [];
     const onEvent: JobHooks['onEvent'] = (event) => 'text' in event && said.push(event.text);
-    const own = { ...(job ?? jobOf(trainings[name]!.line)), checkpoint };
-    const done = await trainAt(own, { threads }, () => ({ onEvent }));
+    const own = { ...(job ?? parseTrainJob(trainings[name]!.line)), checkpoint };
+    const done = await trainOnSite(own, { threads }, () => ({ onEvent }));
     return { done, said: said.join('\n') };
   });
 
@@ -210,11 +210,11 @@ for (const [name, training] of Object.entries(trainings)) {
   test(`stored states: ${name}`, async () => {
     const stores = name.includes(`/${process.env['STORE']}/`);
     if (stores) await (training.filed ? storeFiles(name, training) : store(name));
-    const keeping = { everyMs: 3_600_000, hasRawLabels: true, begin: () => ({ keep() {} }) };
-    const whole = await trainAt(
-      { ...jobOf(line), partitions, ...(legacyWeights && { legacyWeights }) },
+    const checkpointer = { everyMs: 3_600_000, hasRawLabels: true, begin: () => ({ keep() {} }) };
+    const whole = await trainOnSite(
+      { ...parseTrainJob(line), partitions, ...(legacyWeights && { legacyWeights }) },
       { threads },
-      () => (training.rawLabels ? { keeping } : {}),
+      () => (training.rawLabels ? { checkpointer } : {}),
     );
     for (const place of threads.length > 1 ? [threads, [2]] : [[2]]) {
       const { done, said } = await goOn(name, { threads: place });
@@ -225,7 +225,7 @@ for (const [name, training] of Object.entries(trainings)) {
   });
 }
 
-test('stored states: one of a machine with other kernels is gone on with, and that is said', async () => {
+test('stored states: one of a machine with other kernels is resumed, with a note', async () => {
   const change = (text: string) => text.replace('"kernels":"release"', '"kernels":"relaxed"');
   const { said } = await goOn('mlr', { change });
   assert.match(said, /computed with relaxed kernels, and this machine has release ones/);
@@ -236,13 +236,13 @@ test('stored states: options that nobody gave keep the values of their release; 
   const change = (text: string) => text.replace('"continuation":true', '"continuation":false');
   const { said } = await goOn('mf', { change });
   assert.match(said, /goes on after pass/);
-  const { typed: _, ...job } = jobOf(trainings['mf']!.line);
+  const { typed: _, ...job } = parseTrainJob(trainings['mf']!.line);
   const refused = await goOn('mf', { change, job }).then(() => 'trained', String);
   assert.match(refused, /--continuation was false and is true/);
 });
 
 test('stored states: a program, which gives all options, keeps the loss that boosting had by default', async () => {
-  const { typed: _, ...job } = jobOf(trainings['boosting']!.line);
+  const { typed: _, ...job } = parseTrainJob(trainings['boosting']!.line);
   const goOnFrom = (loss: string) => {
     const change = (text: string) =>
       text.replace(/"given":.*?\],/, '').replace('"loss":"squared"', `"loss":"${loss}"`);

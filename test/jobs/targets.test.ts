@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { prngOf } from '../helpers/lab.ts';
+import { createTestPrng } from '../helpers/lab.ts';
 import { runLine } from '../helpers/run-line.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-targets-'));
 test.after(() => rmSync(folder, { recursive: true }));
 
-const prng = prngOf(3);
+const prng = createTestPrng(3);
 /** Grade and price follow from the size and a word of the text; some cells are missing. */
 const lines = Array.from({ length: 240 }, (_, i) => {
   const [size, word] = [prng.below(90), ['garden', 'cellar'][prng.below(2)]!];
@@ -44,7 +44,7 @@ const failure = (line: string) =>
     (error: Error & { code: string }) => `${error.code} ${error.message}`,
   );
 
-test('targets: rows that lack one are left out, and each is reported beside a plain guess', async () => {
+test('targets: rows that lack one are left out, and each is reported beside a baseline', async () => {
   for (const model of ['boosting', 'dnn --passes 20']) {
     const out = `@${model.split(' ')[0]}`;
     const options = '--label grade,price --text text --test @fresh.csv --quiet';

@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import { limits } from '../../src/base/limits.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { withFolder } from '../helpers/command.ts';
-import { trainIn } from '../helpers/large-states.ts';
+import { trainWithCheckpoints } from '../helpers/large-states.ts';
 import { longTest } from '../helpers/long.ts';
 import { runLine } from '../helpers/run-line.ts';
 import { smallData } from '../helpers/small-data.ts';
@@ -41,7 +41,7 @@ function check(run: typeof longTest, model: string, data = 'train.csv', rows = '
       const files = `${at(data)} --test ${at(rows)} --out ${at('model')}`;
       const [name, ...options] = model.split(' ');
       const line = [name, files, '--partitions 6', ...options].join(' ');
-      const { unseen, metrics } = await trainIn(at('state'), line, hosts);
+      const { unseen, metrics } = await trainWithCheckpoints(at('state'), line, hosts);
       const { done } = await runLine(folder, `evaluate @model ${at(rows)}`);
       if (done.command !== 'evaluate') throw new Error('evaluate has evaluated nothing');
       assert.ok(done.report ?? done.targets?.[0]?.report);
@@ -76,7 +76,7 @@ test('--test on three hosts: test rows that were trained on are counted, whereve
     const [head, ...lines] = readFileSync(data, 'utf8').trim().split('\n');
     writeFileSync(copies, [head, ...lines.slice(-30).reverse(), ''].join('\n'));
     const line = `logistic ${data} --label kind --test ${copies} --partitions 6`;
-    const { unseen } = await trainIn(join(folder, 'state'), line, hosts);
+    const { unseen } = await trainWithCheckpoints(join(folder, 'state'), line, hosts);
     assert.is(unseen?.learntFrom, 30);
   }));
 

@@ -1,10 +1,10 @@
-// Programs of a user's own, trained as the command line trains them, on one host and on several.
+// Custom programs, trained as the command line trains them, on one host and on several.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { trainJob } from '../../src/jobs/train.ts';
-import { policyFrom } from '../../src/engine/parameter-server/freshness.ts';
+import { createPolicy } from '../../src/engine/parameter-server/freshness.ts';
 import { withFolder } from '../helpers/command.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
 import { a9aJob, trainSimulated } from '../helpers/simulate.ts';
@@ -50,7 +50,7 @@ for (const input of ['samples', 'ratings', 'corpus'] as const) {
       const [model, file] = [join(folder, 'earlier.mjs'), join(folder, 'data.txt')];
       writeFileSync(model, earlier(input));
       writeFileSync(file, data[input]);
-      const job = a9aJob({ model, data: [file], options: {}, ...policyFrom('bsp') });
+      const job = a9aJob({ model, data: [file], options: {}, ...createPolicy('bsp') });
       const seen = [];
       for (const threads of hosts) {
         const { done } = await trainSimulated(job, threads, noFaults);
@@ -83,7 +83,7 @@ const ownRows = (input: keyof typeof own) => `
       if (clock < 6) for (const row of ${own[input]};
     },
   };`;
-const sumOf = (of: (i: number) => number) =>
+const expectedSum = (of: (i: number) => number) =>
   2 * Array.from({ length: 300 }, (_, i) => of(i)).reduce((sum, value) => sum + value, 0);
 const sums = {
   samples: [(i: number) => i, (i: number) => i % 3],
@@ -97,8 +97,8 @@ for (const input of ['samples', 'ratings', 'corpus'] as const) {
       const [model, file] = [join(folder, 'own.mjs'), join(folder, 'data.txt')];
       writeFileSync(model, ownRows(input));
       writeFileSync(file, data[input]);
-      const job = a9aJob({ model, data: [file], options: {}, ...policyFrom('bsp') });
-      const wanted = [600, ...sums[input].map(sumOf)];
+      const job = a9aJob({ model, data: [file], options: {}, ...createPolicy('bsp') });
+      const wanted = [600, ...sums[input].map(expectedSum)];
       for (const threads of hosts) {
         const { rows, one, other } = (await trainSimulated(job, threads, noFaults)).done.metrics;
         assert.equal([rows, one, other], wanted, `${threads.length} hosts`);

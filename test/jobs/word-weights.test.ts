@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { prngOf } from '../helpers/lab.ts';
+import { createTestPrng } from '../helpers/lab.ts';
 import { runLine } from '../helpers/run-line.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-words-'));
@@ -17,7 +17,7 @@ const read = (name: string) => readFileSync(join(folder, name), 'utf8');
 const write = (name: string, rows: readonly string[]) =>
   writeFileSync(join(folder, name), ['text,topic', ...rows, ''].join('\n'));
 
-const prng = prngOf(11);
+const prng = createTestPrng(11);
 const pick = (word: string, count: number) =>
   `${word}${String.fromCharCode(97 + prng.below(count))}`;
 /** One rare word tells the topic, among common ones that stand there often. */
@@ -28,7 +28,7 @@ const rows = Array.from({ length: 240 }, (_, i) => {
 });
 write('texts.csv', rows);
 
-test('words: they count by their rarity where held-back rows are predicted better so', async () => {
+test('words: they count by their rarity where holdout rows are predicted better so', async () => {
   const notes = await run('train logistic @texts.csv --label topic --text text --out @rare');
   assert.match(notes, /words count by their rarity \(tf-idf\): accuracy 0\.\d+ instead of 0\.\d+/);
   assert.match(read('rare/model.json'), /"rarity"/);
@@ -38,7 +38,7 @@ test('words: they count by their rarity where held-back rows are predicted bette
   assert.is(read('one.txt').trim(), read('all.txt').split('\n')[7]);
 });
 
-test('words: --no-tf-idf and a penalty of one’s own leave them as they are', async () => {
+test('words: --no-tf-idf and an explicit penalty leave them as they are', async () => {
   for (const option of ['--no-tf-idf', '--lambda 0.01']) {
     const notes = await run(
       `train logistic @texts.csv --label topic --text text ${option} --out @plain`,

@@ -2,7 +2,7 @@
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { createPrng } from '../../src/base/prng.ts';
-import { code } from '../../src/data/parse/codes.ts';
+import { parseErrorCode } from '../../src/data/parse/codes.ts';
 import { lengths, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
 
 const STATE_BYTES = 320;
@@ -30,7 +30,7 @@ function finished(rows: readonly Row[], base: number, words: number, map?: Int32
   });
 }
 
-function startsOf(rows: readonly Row[], first = 0): Int32Array {
+function computeRowStarts(rows: readonly Row[], first = 0): Int32Array {
   let sum = first;
   return Int32Array.from([first, ...rows.map((row) => (sum += row.length))]);
 }
@@ -42,7 +42,7 @@ function checkRows(lab: Lab, rows: readonly Row[], how: { base: number; map?: In
   // A block that begins inside a larger one: its entries move to the front.
   const before = 3;
   const places = [
-    startsOf(rows, before),
+    computeRowStarts(rows, before),
     Int32Array.from([...Array<number>(before).fill(1), ...entries.map(([word]) => word)]),
     Int32Array.from([...Array<number>(before).fill(1), ...entries.map(([, n]) => n)]),
   ] as const;
@@ -52,7 +52,7 @@ function checkRows(lab: Lab, rows: readonly Row[], how: { base: number; map?: In
   const wanted = finished(rows, base, 50, map);
   const n = lab.kernels.bag_rows(rows.length, base, 50, mapAt, rowStart, index, count);
   assert.is(n, wanted.flat().length);
-  same(lab.i32(rowStart, rows.length + 1), startsOf(wanted), 'starts');
+  same(lab.i32(rowStart, rows.length + 1), computeRowStarts(wanted), 'starts');
   same(
     lab.i32(index, n),
     Int32Array.from(wanted.flat(), ([word]) => word),
@@ -145,12 +145,12 @@ onEveryBuild('parse_bags: lines of counts behind nothing, a label, a number of p
     runBags(lab, content, { head, ...limits });
   const zero = { targets: [-1], rows: ['1:1'] };
   assert.equal(runBags(lab, '1:1 2:0\n', { head: 0 }), zero, 'a count of 0 is none');
-  assert.equal(refused('1:1 2:101\n', 0), { answer: code.badCount, at: 6 });
-  assert.equal(refused('2 1:1\n', 2), { answer: code.badTerms, at: 0 });
-  assert.equal(refused('1:1 0:1\n', 0, { least: 1 }), { answer: code.lowIndex, at: 4 });
-  assert.equal(refused('1:1 6:1\n', 0, { most: 5 }), { answer: code.highWord, at: 4 });
-  assert.equal(refused('1:1 1001:1\n', 0), { answer: code.highIndex, at: 4 });
-  assert.equal(refused(`${'1:1 '.repeat(21)}\n`, 0), { answer: code.noRoom, at: 80 });
+  assert.equal(refused('1:1 2:101\n', 0), { answer: parseErrorCode.badCount, at: 6 });
+  assert.equal(refused('2 1:1\n', 2), { answer: parseErrorCode.badTerms, at: 0 });
+  assert.equal(refused('1:1 0:1\n', 0, { least: 1 }), { answer: parseErrorCode.lowIndex, at: 4 });
+  assert.equal(refused('1:1 6:1\n', 0, { most: 5 }), { answer: parseErrorCode.highWord, at: 4 });
+  assert.equal(refused('1:1 1001:1\n', 0), { answer: parseErrorCode.highIndex, at: 4 });
+  assert.equal(refused(`${'1:1 '.repeat(21)}\n`, 0), { answer: parseErrorCode.noRoom, at: 80 });
 });
 
 test.run();

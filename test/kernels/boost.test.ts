@@ -62,7 +62,7 @@ function open(lab: Lab, size: number) {
   return { ...own, histogram, fill };
 }
 
-const sumOf = (some: readonly Row[]) =>
+const sumGradients = (some: readonly Row[]) =>
   some.reduce((sum, { g, h }) => ({ g: sum.g + g, h: sum.h + h }), { g: 0, h: 0 });
 
 onEveryBuild('boosting: parts of a histogram add up, and what is left is the sibling', (lab) => {
@@ -78,13 +78,15 @@ onEveryBuild('boosting: parts of a histogram add up, and what is left is the sib
     lab.kernels.boost_merge(d, kinds, size, 2, parts, width * size * 8, sum, parent);
     lab.check('histograms');
     const taken = (i: number) => (i >= 20 && i < 70) || i >= 150;
-    const cellOf = (at: number, j: number, bin: number) =>
+    const readCell = (at: number, j: number, bin: number) =>
       new BigInt64Array(lab.u8(at + (j * size + (bin & (size - 1))) * 8, 8).buffer)[0]!;
     for (let j = 0; j < d; j++) {
       for (const bin of [0, 3, bins - 1, ...(j === 2 ? [missing] : [])]) {
         for (const [at, side] of [[sum, true] as const, [parent, false] as const]) {
-          const own = sumOf(rows.filter(({ codes }, i) => codes[j] === bin && taken(i) === side));
-          const cell = cellOf(at, j, bin);
+          const own = sumGradients(
+            rows.filter(({ codes }, i) => codes[j] === bin && taken(i) === side),
+          );
+          const cell = readCell(at, j, bin);
           const found = [Number(cell >> 32n) * unit, Number(cell & 0xffffffffn) * unit];
           if (j < 10 || bin < categories)
             assert.equal(found, [own.g, own.h], `column ${j}, bin ${bin}`);
@@ -95,17 +97,19 @@ onEveryBuild('boosting: parts of a histogram add up, and what is left is the sib
 });
 
 const lambda = 0.5;
-const worth = ({ g, h }: { g: number; h: number }, more = 0) => (g * g) / (h + lambda + more);
+const leafScore = ({ g, h }: { g: number; h: number }, more = 0) => (g * g) / (h + lambda + more);
 
 onEveryBuild('boosting: the split that is found gains most of all', (lab) => {
   const size = 16;
   const { histogram, fill, kinds } = open(lab, size);
   const whole = histogram();
   fill(0, n, whole);
-  const all = sumOf(rows);
-  const gainOf = (goesLeft: (row: Row) => boolean, more = 0) => {
-    const [left, right] = [rows.filter(goesLeft), rows.filter((row) => !goesLeft(row))].map(sumOf);
-    return worth(left!, more) + worth(right!, more) - worth(all);
+  const all = sumGradients(rows);
+  const computeGain = (goesLeft: (row: Row) => boolean, more = 0) => {
+    const [left, right] = [rows.filter(goesLeft), rows.filter((row) => !goesLeft(row))].map(
+      sumGradients,
+    );
+    return leafScore(left!, more) + leafScore(right!, more) - leafScore(all);
   };
   for (const columns of [[0, 1, 3, 4], [2, 5], [10], [...Array(d).keys()]]) {
     const given = Float64Array.of(unit, unit, lambda, 1, -Infinity, Infinity);
@@ -130,7 +134,7 @@ onEveryBuild('boosting: the split that is found gains most of all', (lab) => {
         for (let set = 1; set < 2 ** categories - 1; set++) {
           best = Math.max(
             best,
-            gainOf(({ codes }) => ((set >> codes[j]!) & 1) === 1, 10),
+            computeGain(({ codes }) => ((set >> codes[j]!) & 1) === 1, 10),
           );
         }
         continue;
@@ -138,7 +142,7 @@ onEveryBuild('boosting: the split that is found gains most of all', (lab) => {
       for (const way of [true, false]) {
         for (let last = 0; last < bins; last++) {
           const goesLeft = ({ codes }: Row) => (codes[j] === missing ? way : codes[j]! <= last);
-          best = Math.max(best, gainOf(goesLeft));
+          best = Math.max(best, computeGain(goesLeft));
         }
       }
     }
@@ -199,7 +203,7 @@ onEveryBuild('boosting: gradients are the slopes of the loss', (lab) => {
     labels.forEach((y, i) => {
       directory[4 * i + 3] = link >= 3 ? new Int32Array(Float32Array.of(y).buffer)[0]! : y;
     });
-    const lossOf = (own: Float32Array) => {
+    const computeLoss = (own: Float32Array) => {
       const sums = lab.output(new Float64Array(6));
       const gradients = lab.output(many * outputs * 8);
       const places = [
@@ -225,11 +229,12 @@ onEveryBuild('boosting: gradients are the slopes of the loss', (lab) => {
         cells: new BigInt64Array(lab.u8(gradients, many * outputs * 8).buffer),
       };
     };
-    const { cells } = lossOf(scores);
+    const { cells } = computeLoss(scores);
     for (const at of [0, 1, 7 * outputs, many * outputs - 1]) {
       const [row, k] = [Math.floor(at / outputs), at % outputs];
       const step = 2 ** -6;
-      const shifted = (by: number) => lossOf(scores.map((s, i) => (i === at ? s + by : s))).loss;
+      const shifted = (by: number) =>
+        computeLoss(scores.map((s, i) => (i === at ? s + by : s))).loss;
       const slope = (shifted(step) - shifted(-step)) / 2 / step;
       close(
         Number(cells[k * many + row]! >> 32n) / 2 ** 20,

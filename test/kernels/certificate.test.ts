@@ -1,9 +1,23 @@
 // assembly/models/softmax-certificate.ts against float64, K = 2…67.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allClose, close, floats, lengths, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
-import { pad, paddedOf, problemOf, unpad } from '../helpers/mlr.ts';
-import { pairsOf, placeRows, randomRows, storages, type SampleRows } from '../helpers/samples.ts';
+import {
+  allClose,
+  close,
+  floats,
+  lengths,
+  onEveryBuild,
+  createTestPrng,
+  same,
+} from '../helpers/lab.ts';
+import { pad, padClassCount, createMlrProblem, unpad } from '../helpers/mlr.ts';
+import {
+  listRowPairs,
+  placeRows,
+  randomRows,
+  storages,
+  type SampleRows,
+} from '../helpers/samples.ts';
 import * as oracle from '../oracle/certificate.ts';
 import { divergence, negativeEntropy } from '../oracle/dual.ts';
 import { gamma, U32, U64 } from '../oracle/rounding.ts';
@@ -11,16 +25,16 @@ import * as mlr from '../oracle/softmax.ts';
 
 const classCounts = lengths.slice(2);
 const widths = [1, 5, 16, 19, 33];
-const doubles = (n: number, seed: number) => Float64Array.from(floats(n, prngOf(seed)));
+const doubles = (n: number, seed: number) => Float64Array.from(floats(n, createTestPrng(seed)));
 
-function sampleOf(classes: number): SampleRows {
+function drawRows(classes: number): SampleRows {
   const columns = widths[classes % widths.length]!;
   return randomRows({ count: 6, columns, classes, seed: classes * 100 + columns });
 }
 
 /** Distributions, one spread out, one a single class, one with a tiny entry. */
 function distributions(count: number, classes: number, seed: number): Float32Array[] {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   return Array.from({ length: count }, (_, i) => {
     const raw = Array.from({ length: classes }, () => prng.uniform() ** (1 + 4 * (i % 3)));
     if (i === 1) raw.fill(0).fill(1, 0, 1);
@@ -37,14 +51,14 @@ onEveryBuild(
   (lab) => {
     for (const K of classCounts) {
       lab.reset();
-      const rows = sampleOf(K);
+      const rows = drawRows(K);
       const count = rows.pixels.length;
       const alpha = distributions(count, K, K);
       const { directory } = placeRows(lab, rows, 'u8');
       const [rBefore, matrixBefore] = [doubles(K, 1), doubles(K * K, 2)];
       const [r, matrix] = [lab.output(rBefore), lab.output(matrixBefore)];
       const at = lab.input(pad(flatten(alpha), K, NaN));
-      lab.kernels.mlr_dual_balance(count, directory, K, paddedOf(K) * 4, at, r, matrix);
+      lab.kernels.mlr_dual_balance(count, directory, K, padClassCount(K) * 4, at, r, matrix);
       lab.check(`K=${K}`);
       const want = oracle.balance(alpha, rows.targets, K);
       const rounding = gamma(2 * count + 2, U64);
@@ -62,14 +76,14 @@ onEveryBuild('mlr_dual_rebuild: mends the duals and adds up the weights they sta
   for (const K of classCounts) {
     for (const storage of storages) {
       lab.reset();
-      const rows = sampleOf(K);
-      const [count, d, lanes] = [rows.pixels.length, rows.columns, paddedOf(K)];
+      const rows = drawRows(K);
+      const [count, d, lanes] = [rows.pixels.length, rows.columns, padClassCount(K)];
       const label = `${storage} K=${K}`;
       const alpha = distributions(count, K, K);
       // Large enough that some entries end at 0.
-      const t = floats(K, prngOf(K)).map((value) => 3 * value);
-      const dotsOf = floats(count, prngOf(K + 1));
-      const [w0, state0] = [floats(d * K, prngOf(2)), floats(3 * K, prngOf(3))];
+      const t = floats(K, createTestPrng(K)).map((value) => 3 * value);
+      const dotsOf = floats(count, createTestPrng(K + 1));
+      const [w0, state0] = [floats(d * K, createTestPrng(2)), floats(3 * K, createTestPrng(3))];
       const il = Math.fround(0.3);
       const { code, directory, scale } = placeRows(lab, rows, storage);
       const alphaAt = lab.output(pad(flatten(alpha), K, 0));
@@ -112,7 +126,7 @@ onEveryBuild('mlr_dual_rebuild: mends the duals and adds up the weights they sta
 
       const duals = { alpha: stored, targets: rows.targets };
       // The state is a table of bias, centre and shift: its "columns" 1 and 2 are 1 and m_i.
-      const features = rows.pixels.map((_, i) => pairsOf(rows, i));
+      const features = rows.pixels.map((_, i) => listRowPairs(rows, i));
       const centred = rows.pixels.map((_, i) => [[1, 1] as const, [2, dotsOf[i]!] as const]);
       const sums = [
         { rows: features, columns: d, before: w0, at: w },
@@ -134,8 +148,11 @@ onEveryBuild('mlr_dual_uncentre: w − mean·centreᵀ, and Σ mean·w of the re
   for (const rows of lengths) {
     lab.reset();
     const lanes = 4 * (1 + (rows % 5));
-    const [mean, centre] = [floats(rows, prngOf(rows)), floats(lanes, prngOf(rows + 1))];
-    const [w0, out0] = [floats(rows * lanes, prngOf(rows + 2)), doubles(lanes, rows + 3)];
+    const [mean, centre] = [
+      floats(rows, createTestPrng(rows)),
+      floats(lanes, createTestPrng(rows + 1)),
+    ];
+    const [w0, out0] = [floats(rows * lanes, createTestPrng(rows + 2)), doubles(lanes, rows + 3)];
     const [w, out] = [lab.output(w0), lab.output(out0)];
     const [meanAt, centreAt] = [lab.input(mean), lab.input(centre)];
     lab.kernels.mlr_dual_uncentre(rows, lanes * 4, meanAt, centreAt, w, out);
@@ -159,9 +176,9 @@ onEveryBuild('mlr_dual_uncentre: w − mean·centreᵀ, and Σ mean·w of the re
 onEveryBuild('mlr_dual_score: loss, rows, wrong rows, KL and balance, all storages', (lab) => {
   for (const K of classCounts) {
     for (const intercept of [false, true]) {
-      const rows = sampleOf(K);
-      const [count, d, lanes] = [rows.pixels.length, rows.columns, paddedOf(K)];
-      const problem = problemOf(rows, K, intercept, K);
+      const rows = drawRows(K);
+      const [count, d, lanes] = [rows.pixels.length, rows.columns, padClassCount(K)];
+      const problem = createMlrProblem(rows, K, intercept, K);
       const alpha = distributions(count, K, K);
       const before = [1, 100, 50, 3];
       const rBefore = doubles(K, K);

@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, close, noise, onEveryBuild } from '../helpers/lab.ts';
 import { descentWorkBytes, scaleWorkBytes } from '../../src/models/core/work-sizes.ts';
-import { pairsOf, placeRows, randomRows, storages } from '../helpers/samples.ts';
+import { listRowPairs, placeRows, randomRows, storages } from '../helpers/samples.ts';
 
 // Rows for four groups of four at once, for two groups, and three that go alone.
 const [count, k, width] = [27, 5, 8];
@@ -20,9 +20,9 @@ const gram = (s: number, t: number) =>
 const A = noise(count * k, 4, 2);
 const [G, products] = [cells(gram, width), cells((i, t) => (t === k - 1 ? 0 : A[i * k + t]!))];
 
-type Ask = { readonly positive: boolean; readonly l1: number; readonly l2: number };
+type CodeOptions = { readonly positive: boolean; readonly l1: number; readonly l2: number };
 
-const valueOf = (w: ArrayLike<number>, i: number, { l1, l2 }: Ask) => {
+const computeObjective = (w: ArrayLike<number>, i: number, { l1, l2 }: CodeOptions) => {
   let sum = 0;
   for (let t = 0; t < k; t++) {
     sum += l1 * Math.abs(w[t]!) + (l2 / 2) * w[t]! ** 2 - products[i * width + t]! * w[t]!;
@@ -44,14 +44,14 @@ for (const ask of [
     let sum = 0;
     for (let i = 0; i < count; i++) {
       const w = lab.f32(W + i * width * 4, width);
-      const least = valueOf(w, i, ask);
+      const least = computeObjective(w, i, ask);
       sum += least;
       assert.is(w[k - 1], 0, 'nothing is made of a vector of zeros');
       for (let t = 0; t < k - 1; t++) {
         for (const step of [-0.01, 0.01]) {
           const other = Array.from(w, (x, s) => (s === t ? x + step : x));
           if (ask.positive && other[t]! < 0) continue;
-          assert.ok(valueOf(other, i, ask) > least - 1e-6, `row ${i}, code ${t}`);
+          assert.ok(computeObjective(other, i, ask) > least - 1e-6, `row ${i}, code ${t}`);
         }
       }
       assert.ok(!ask.positive || w.every((x) => x >= 0));
@@ -183,7 +183,7 @@ onEveryBuild('atoms_descend: lower, and no atom is longer than 1', (lab) => {
   const start = cells((j, t) => ((j + 2 * t) % 5) / 4, d);
   const square = cells((s, t) => (s === t ? 3 : 0.5), width);
   const wanted = cells((j, t) => noise(d * width, 6, 2)[j * width + t]!, d);
-  const valueAt = (v: ArrayLike<number>) => {
+  const evaluateObjective = (v: ArrayLike<number>) => {
     let sum = 0;
     for (let j = 0; j < d; j++) {
       for (let t = 0; t < k; t++) {
@@ -203,7 +203,7 @@ onEveryBuild('atoms_descend: lower, and no atom is longer than 1', (lab) => {
       const places = [lab.input(square), positive, 1, lab.input(wanted), V] as const;
       lab.kernels.atoms_descend(d, k, width, ...places);
       const v = lab.f32(V, d * width);
-      const value = valueAt(v);
+      const value = evaluateObjective(v);
       assert.ok(value <= last + 1e-5, `sweep ${sweep}: ${value}, before ${last}`);
       last = value;
       for (let t = 0; t < k; t++) {
@@ -260,7 +260,7 @@ onEveryBuild('codes: a row of weight 2 counts as two rows in every sum', (lab) =
   const start = cells((i, t) => ((3 * i + t) % 4) / 4);
   const [g, a, more] = [lab.input(G), lab.input(products), twice(products)];
   const work = lab.output(scaleWorkBytes(width));
-  const sumsOf = (rows: number, own: number, A: number, W: number) => {
+  const computeSums = (rows: number, own: number, A: number, W: number) => {
     const S = lab.output(new Float64Array(width * width));
     const ask = [rows, k, width, g] as const;
     const scaled = lab.kernels.codes_scale(...ask, 0.1, 0.2, own, A, W, work);
@@ -269,8 +269,8 @@ onEveryBuild('codes: a row of weight 2 counts as two rows in every sum', (lab) =
     const penalty = lab.kernels.codes_penalty(rows, width, 0.1, 0.2, own, W);
     return [scaled, descended, penalty, ...lab.f64(S, width * width)];
   };
-  const found = sumsOf(count, weights, a, lab.output(start));
-  allClose(found, sumsOf(count + 1, 0, more, twice(start)), 1e-12, 'sums');
+  const found = computeSums(count, weights, a, lab.output(start));
+  allClose(found, computeSums(count + 1, 0, more, twice(start)), 1e-12, 'sums');
   lab.check('weights');
 });
 
@@ -312,7 +312,7 @@ for (const storage of storages) {
       const w = lab.f32(W, count * width);
       let want = 0;
       for (let i = 0; i < count; i++) {
-        const x = new Map(pairsOf(rows, i));
+        const x = new Map(listRowPairs(rows, i));
         for (let j = 0; j < columns; j++) {
           let y = 0;
           for (let t = 0; t < k; t++) y += w[i * width + t]! * h[j * width + t]!;

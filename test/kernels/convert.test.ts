@@ -1,9 +1,9 @@
 // assembly/parse/convert.ts against plain loops, every length 0…67.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { floats, integers, lengths, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
+import { floats, integers, lengths, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
 
-const bytes = (n: number, seed: number) => Uint8Array.from(integers(n, 256, prngOf(seed)));
+const bytes = (n: number, seed: number) => Uint8Array.from(integers(n, 256, createTestPrng(seed)));
 const indexes = (n: number) => Array.from({ length: n }, (_, i) => i);
 
 onEveryBuild('bytes_copy, bytes_zero: n bytes at any alignment, overlap allowed', (lab) => {
@@ -26,7 +26,7 @@ onEveryBuild('bytes_copy, bytes_zero: n bytes at any alignment, overlap allowed'
 onEveryBuild('i32_shift, i32_rebase, i32_remap, i32_fill, i32_find', (lab) => {
   for (const n of lengths) {
     lab.reset();
-    const x = integers(n, 40, prngOf(n));
+    const x = integers(n, 40, createTestPrng(n));
     const shifted = lab.output(x, 4);
     lab.kernels.i32_shift(n, -17, shifted);
     const less = x.map((value) => value - 17);
@@ -35,7 +35,7 @@ onEveryBuild('i32_shift, i32_rebase, i32_remap, i32_fill, i32_find', (lab) => {
     lab.kernels.i32_rebase(n, 5, 30, rebased);
     const inside = x.map((value) => (value >= 5 && value < 35 ? value - 5 : -1));
     same(lab.i32(rebased, n), inside, `rebase n=${n}`);
-    const map = integers(40, 1000, prngOf(1));
+    const map = integers(40, 1000, createTestPrng(1));
     const [mapped, mapAt] = [lab.output(x), lab.input(map)];
     lab.kernels.i32_remap(n, mapAt, mapped, mapped);
     const renamed = x.map((value) => map[value]!);
@@ -58,8 +58,11 @@ onEveryBuild(
       for (const mapped of [false, true]) {
         lab.reset();
         const [rows, base] = [20, 3];
-        const places = integers(n, 26, prngOf(n));
-        const [from, map] = [integers(n, 9, prngOf(n + 1)), integers(9, 99, prngOf(2))];
+        const places = integers(n, 26, createTestPrng(n));
+        const [from, map] = [
+          integers(n, 9, createTestPrng(n + 1)),
+          integers(9, 99, createTestPrng(2)),
+        ];
         const to = lab.output(new Int32Array(rows).fill(-1));
         const mapAt = mapped ? lab.input(map) : 0;
         lab.kernels.i32_scatter(n, base, rows, mapAt, lab.input(places), lab.input(from), to);
@@ -108,7 +111,7 @@ onEveryBuild(
     const [all, columns, stride] = [5, 4, 6];
     for (const rows of lengths.slice(1)) {
       lab.reset();
-      const values = Float32Array.from(integers(rows * all, 256, prngOf(rows)));
+      const values = Float32Array.from(integers(rows * all, 256, createTestPrng(rows)));
       const cut = Math.floor(values.length / 3);
       const wanted = new Float32Array(rows * stride);
       values.forEach((value, at) => {
@@ -140,7 +143,7 @@ onEveryBuild(
   (lab) => {
     for (const n of lengths) {
       lab.reset();
-      const counts = integers(n, 9, prngOf(n));
+      const counts = integers(n, 9, createTestPrng(n));
       const starts = counts.reduce<number[]>((sums, count) => [...sums, sums.at(-1) + count], [0]);
       const [at, rowStart] = [lab.output(counts), lab.output((n + 1) * 4)];
       const end = lab.kernels.csr_row_starts(n, 100, at, rowStart);
@@ -165,10 +168,11 @@ onEveryBuild(
     const [rows, columns, base] = [6, 10, 1];
     for (const n of lengths) {
       lab.reset();
-      const [row, column] = [integers(n, rows, prngOf(n)), integers(n, 13, prngOf(n + 1))].map(
-        (ids) => ids.map((id) => id + base),
-      ) as [Int32Array, Int32Array];
-      const x = floats(n, prngOf(n));
+      const [row, column] = [
+        integers(n, rows, createTestPrng(n)),
+        integers(n, 13, createTestPrng(n + 1)),
+      ].map((ids) => ids.map((id) => id + base)) as [Int32Array, Int32Array];
+      const x = floats(n, createTestPrng(n));
       const kept = indexes(n).filter((i) => column[i]! - base < columns);
       const [rowAt, columnAt, xAt] = [lab.input(row), lab.input(column), lab.input(x)];
       const counts = lab.output(new Int32Array(rows));
@@ -181,9 +185,9 @@ onEveryBuild(
       csr_row_starts(rows, 0, counts, lab.output((rows + 1) * 4));
       const total = kept.length;
       const [index, value] = [lab.output(total * 4), lab.output(total * 4)];
-      const place = (limit: number) =>
+      const scatter = (limit: number) =>
         csr_scatter(n, base, rows, columns, limit, rowAt, columnAt, xAt, counts, index, value);
-      assert.is(place(total), 0, `n=${n}`);
+      assert.is(scatter(total), 0, `n=${n}`);
       lab.check(`n=${n}`);
       const order = byRow.flat();
       const columnsInOrder = order.map((i) => column[i]! - base);
@@ -191,7 +195,7 @@ onEveryBuild(
       same(lab.i32(index, total), columnsInOrder, `n=${n} index`);
       same(lab.f32(value, total), valuesInOrder, `n=${n} value`);
       // The cursors stand at the ends now: a second time there is more than was counted.
-      if (total > 0) assert.is(place(0), 1, `n=${n}: more than counted`);
+      if (total > 0) assert.is(scatter(0), 1, `n=${n}: more than counted`);
       lab.check(`n=${n} refused`);
     }
   },
@@ -200,7 +204,7 @@ onEveryBuild(
 onEveryBuild('csr_twice: the first repeated column', (lab) => {
   for (const n of lengths) {
     lab.reset();
-    const sorted = integers(n, 3 * n + 1, prngOf(n)).sort();
+    const sorted = integers(n, 3 * n + 1, createTestPrng(n)).sort();
     const twice = sorted.find((value, i) => i > 0 && sorted[i - 1] === value) ?? -1;
     assert.is(lab.kernels.csr_twice(n, lab.input(sorted)), twice, `n=${n}`);
     lab.check(`n=${n}`);

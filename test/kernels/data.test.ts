@@ -1,14 +1,14 @@
 // assembly/data.ts: the row directory and the sums over it.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { integers, onEveryBuild, prngOf, same, type Lab } from '../helpers/lab.ts';
-import { pairsOf, placeRows, randomRows, storages } from '../helpers/samples.ts';
+import { integers, onEveryBuild, createTestPrng, same, type Lab } from '../helpers/lab.ts';
+import { listRowPairs, placeRows, randomRows, storages } from '../helpers/samples.ts';
 import { shuffled } from '../oracle/shuffle.ts';
 
 onEveryBuild('directory_dense: place and target of every row', (lab) => {
   for (const rows of [0, 1, 2, 9]) {
     lab.reset();
-    const targets = integers(rows, 10, prngOf(rows));
+    const targets = integers(rows, 10, createTestPrng(rows));
     const out = lab.output(rows * 16);
     lab.kernels.directory_dense(rows, 48, 4096, lab.input(targets), out);
     const want = Array.from(targets, (target, i) => [4096 + 48 * i, 0, 0, target]).flat();
@@ -21,8 +21,8 @@ onEveryBuild('directory_csr: places, length and target of every row, empty rows 
   for (const sizes of [[], [0], [3], [2, 0, 0, 5, 1], [0, 0, 4]]) {
     lab.reset();
     // A block in the middle of a longer one: its first entry is number 10.
-    const starts = Int32Array.of(10, ...sizes.map((_, i) => 10 + sumOf(sizes.slice(0, i + 1))));
-    const targets = integers(sizes.length, 10, prngOf(sizes.length));
+    const starts = Int32Array.of(10, ...sizes.map((_, i) => 10 + addUp(sizes.slice(0, i + 1))));
+    const targets = integers(sizes.length, 10, createTestPrng(sizes.length));
     const out = lab.output(sizes.length * 16);
     const [cells, targetsAt] = [lab.input(starts), lab.input(targets)];
     lab.kernels.directory_csr(sizes.length, cells, 8000, 9600, targetsAt, out);
@@ -35,7 +35,7 @@ onEveryBuild('directory_csr: places, length and target of every row, empty rows 
   }
 });
 
-const sumOf = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
+const addUp = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 
 function shuffle(lab: Lab, count: number, seed: number) {
   lab.reset();
@@ -97,7 +97,7 @@ onEveryBuild('columns_moments: count, sum and squares of nonzero values, all sto
     const before = Float64Array.from({ length: 4 * columns }, (_, at) => (at % 4 === 3 ? 0 : at));
     const want = before.slice();
     rows.pixels.forEach((_, i) => {
-      for (const [j, x] of pairsOf(rows, i))
+      for (const [j, x] of listRowPairs(rows, i))
         [1, x, x * x].forEach((v, m) => (want[4 * j + m]! += v));
     });
     for (const storage of storages) {

@@ -2,10 +2,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { compileKernels, instantiate } from '../../src/engine/memory/kernels.ts';
+import { compileKernels, instantiateKernels } from '../../src/engine/memory/kernels.ts';
 
 const memory = new WebAssembly.Memory({ initial: 256, maximum: 65536, shared: true });
-const kernels = instantiate(compileKernels('debug'), memory);
+const kernels = instantiateKernels(compileKernels('debug'), memory);
 const bytes = new Uint8Array(memory.buffer);
 const STATE = 64 * 1024;
 const TEXT = 128 * 1024;
@@ -32,12 +32,12 @@ function read(text: string, forms = all) {
   return { found, days: new Float64Array(memory.buffer)[(STATE + 64) / 8] ?? NaN };
 }
 
-const dayOf = (date: string) => Date.parse(date) / 86_400_000;
+const toDays = (date: string) => Date.parse(date) / 86_400_000;
 
 function agrees(text: string, date: string, found: number): void {
   const got = read(text);
   assert.is(got.found, found, text);
-  assert.ok(Math.abs(got.days - dayOf(date)) < 1e-8, `${text}: ${got.days}, not ${dayOf(date)}`);
+  assert.ok(Math.abs(got.days - toDays(date)) < 1e-8, `${text}: ${got.days}, not ${toDays(date)}`);
 }
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
@@ -126,11 +126,14 @@ test('years of two digits are those from 1930 to 2029, behind a day and a month'
 });
 
 test('a year of two digits stands first where that is asked for', () => {
-  const asked = (text: string) => read(text, 1024);
-  assert.equal(asked('95/01/26'), { found: 1024, days: dayOf('1995-01-26') });
-  assert.equal(asked('01-03-04 12:00'), { found: 1024, days: dayOf('2001-03-04') + 0.5 });
+  const readShortYearFirst = (text: string) => read(text, 1024);
+  assert.equal(readShortYearFirst('95/01/26'), { found: 1024, days: toDays('1995-01-26') });
+  assert.equal(readShortYearFirst('01-03-04 12:00'), {
+    found: 1024,
+    days: toDays('2001-03-04') + 0.5,
+  });
   for (const text of ['95/13/26', '1/03/04', '01/03/4', '01/03/2004']) {
-    assert.is(asked(text).found, 0, text);
+    assert.is(readShortYearFirst(text).found, 0, text);
   }
   assert.is(read('95/01/26').found, 0);
 });
@@ -142,13 +145,13 @@ test('numbers are years, days of a spreadsheet or time since 1970, by their size
   for (const zeros of ['', '000', '000000', '000000000']) {
     agrees(`983664000${zeros}`, '2001-03-04', form.unix);
   }
-  assert.ok(Math.abs(read('1998.5').days - dayOf('1998-07-02')) < 1);
+  assert.ok(Math.abs(read('1998.5').days - toDays('1998-07-02')) < 1);
   for (const text of ['123456', '20011304', '99999999999', '-36954', '12345678901234567890123']) {
     assert.is(read(text).found, 0, text);
   }
 });
 
-test('what is no date, or none of the wanted forms, is refused', () => {
+test('what is no date, or none of the allowed forms, is refused', () => {
   const none = [
     '',
     ' ',
@@ -190,7 +193,7 @@ test('what is no date, or none of the wanted forms, is refused', () => {
   for (const text of none) assert.is(read(text).found, 0, text);
   assert.is(read('2000-02-29').found, form.yearFirst);
   assert.is(read('1998', all - form.year).found, 0);
-  assert.is(read('04/03/2001', form.monthFirst).days, dayOf('2001-04-03'));
+  assert.is(read('04/03/2001', form.monthFirst).days, toDays('2001-04-03'));
   assert.is(read(' 2001-03-04\t').found, form.yearFirst);
 });
 

@@ -2,10 +2,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
-  dualOf,
+  createDualProblem,
   flat,
   placeDual,
-  squareOf,
+  squaredNorm,
   startDual,
   type DualProblem,
   type Snapshot,
@@ -17,11 +17,11 @@ import {
   lengths,
   noise,
   onEveryBuild,
-  prngOf,
+  createTestPrng,
   same,
 } from '../helpers/lab.ts';
-import { paddedOf } from '../helpers/mlr.ts';
-import { pairsOf, randomRows, storages } from '../helpers/samples.ts';
+import { padClassCount } from '../helpers/mlr.ts';
+import { listRowPairs, randomRows, storages } from '../helpers/samples.ts';
 import * as oracle from '../oracle/dual.ts';
 import { gamma, sum, U32, U64 } from '../oracle/rounding.ts';
 import { EXP4_ERROR, softmax } from '../oracle/softmax.ts';
@@ -37,31 +37,35 @@ const missedMax = 0.1;
 const visits = 6;
 const order = { a: 3, c: 2 };
 
-function sampleOf(classes: number, columns = widths[classes % widths.length]!) {
+function drawRows(classes: number, columns = widths[classes % widths.length]!) {
   return randomRows({ count: 5, columns, classes, seed: classes * 100 + columns });
 }
 
 function problemFor(classes: number, intercept: boolean): DualProblem {
   const il = rates[classes % rates.length]!;
   const sigma = 1 + (classes % 3);
-  return dualOf(sampleOf(classes), classes, intercept, { il, boost: intercept ? 2.5 : 0, sigma });
+  return createDualProblem(drawRows(classes), classes, intercept, {
+    il,
+    boost: intercept ? 2.5 : 0,
+    sigma,
+  });
 }
 
 onEveryBuild('mlr_dual_start: m_i, ‖x_i − x̄‖², e_y and entropy 0, d = 0…67', (lab) => {
   for (const d of lengths) {
     for (const intercept of [false, true]) {
       const classes = 2 + (d % 9);
-      const rows = sampleOf(classes, d);
-      const problem = dualOf(rows, classes, intercept, { il: 1, boost: 1, sigma: 1 });
+      const rows = drawRows(classes, d);
+      const problem = createDualProblem(rows, classes, intercept, { il: 1, boost: 1, sigma: 1 });
       for (const storage of storages) {
         const label = `${storage} d=${d} intercept=${intercept}`;
         const started = startDual(lab, problem, storage);
         const count = rows.pixels.length;
         const mean = intercept ? problem.mean : new Float32Array(d);
-        const M = squareOf(mean);
+        const M = squaredNorm(mean);
         let total = 0;
         rows.pixels.forEach((_, i) => {
-          const row = pairsOf(rows, i);
+          const row = listRowPairs(rows, i);
           const terms = row.map(([j, x]) => x * mean[j]!);
           const m = sum(terms);
           const squares = sum(row.map(([, x]) => x * x));
@@ -73,7 +77,7 @@ onEveryBuild('mlr_dual_start: m_i, ‖x_i − x̄‖², e_y and entropy 0, d = 0
           total += norm;
         });
         close(started.total, total, gamma(d + 9, U64) * (total + 4 * count * (d + M)), label);
-        const lanes = paddedOf(classes);
+        const lanes = padClassCount(classes);
         const alpha = Float32Array.from({ length: count * lanes }, (_, at) =>
           at % lanes === rows.targets[Math.floor(at / lanes)] ? 1 : 0,
         );
@@ -98,7 +102,7 @@ type Step = {
 /** The subproblem that the kernel met at row i, and the error of its f32 scores. */
 function met({ problem, before, i, M }: Step) {
   const { rows, classes, intercept, il, boost, sigma } = problem;
-  const row = pairsOf(rows, i);
+  const row = listRowPairs(rows, i);
   const m = before.dots[i]!;
   const state = intercept ? { state: before.state } : {};
   const { z, error } = oracle.dualScores(row, { classes, w: before.w, ...state, m, M });
@@ -262,7 +266,7 @@ onEveryBuild('mlr_dual_pass: visits to a single row end at α = softmax(z), what
 /** One row of one column, x = 1, on the given scores, α from e_0. */
 function scored(z: readonly number[], il: number): DualProblem {
   const rows = { pixels: [Uint8Array.of(1)], targets: Int32Array.of(0), columns: 1, scale: 1 };
-  const made = dualOf(rows, z.length, false, { il, boost: 0, sigma: 1 });
+  const made = createDualProblem(rows, z.length, false, { il, boost: 0, sigma: 1 });
   return { ...made, w: Float32Array.from(z) };
 }
 
@@ -305,7 +309,7 @@ onEveryBuild('mlr_dual_delta: (delta − w) / σ, three roundings, n a multiple 
   for (const n of lengths.map((length) => 4 * length)) {
     for (const sigma of [1, 3, 1.5]) {
       lab.reset();
-      const [w, delta] = [floats(n, prngOf(n)), floats(n, prngOf(n + 1))];
+      const [w, delta] = [floats(n, createTestPrng(n)), floats(n, createTestPrng(n + 1))];
       const at = lab.output(delta);
       lab.kernels.mlr_dual_delta(n, sigma, lab.input(w), at);
       lab.check(`n=${n}`);

@@ -1,18 +1,18 @@
 // assembly/linalg/gemm.ts against products in float64: sizes around those of tiles and of blocks.
 import { test } from 'uvu';
 import { gemmWorkBytes, panelBytes } from '../../src/models/core/work-sizes.ts';
-import { allClose, floats, onEveryBuild, prngOf, same, type Lab } from '../helpers/lab.ts';
+import { allClose, floats, onEveryBuild, createTestPrng, same, type Lab } from '../helpers/lab.ts';
 import { gamma } from '../oracle/rounding.ts';
 
 type Sizes = readonly [m: number, n: number, k: number];
-type Ask = { readonly a: 0 | 1; readonly b: 0 | 1; readonly add: 0 | 1 };
+type GemmFlags = { readonly a: 0 | 1; readonly b: 0 | 1; readonly add: 0 | 1 };
 
 /** Elements between the end of a row and the next one: kernels may not touch them. */
 const gap = 3;
 
 /** A matrix by rows, `transposed` or not, with gaps; three of four columns of `sparse` ones are 0. */
 function matrix(rows: number, columns: number, how: { seed: number; sparse?: boolean }) {
-  const values = floats(rows * columns, prngOf(how.seed));
+  const values = floats(rows * columns, createTestPrng(how.seed));
   const of = (i: number, j: number) => (how.sparse && j % 4 > 0 ? 0 : values[i * columns + j]!);
   const stored = (transposed: number) => {
     const [r, c] = transposed ? [columns, rows] : [rows, columns];
@@ -26,7 +26,11 @@ function matrix(rows: number, columns: number, how: { seed: number; sparse?: boo
 }
 
 /** C by our kernel, `before` in it at first, in shares of so many rows. */
-function multiply(lab: Lab, [m, n, k]: Sizes, ask: Ask & { sparse?: boolean; share?: number }) {
+function multiply(
+  lab: Lab,
+  [m, n, k]: Sizes,
+  ask: GemmFlags & { sparse?: boolean; share?: number },
+) {
   const [A, B] = [matrix(m, k, { seed: m + k, ...ask }), matrix(k, n, { seed: n })];
   const [a, b] = [A.stored(ask.a), B.stored(ask.b)];
   const before = matrix(m, n, { seed: 7 });

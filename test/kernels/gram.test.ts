@@ -1,12 +1,26 @@
 // assembly/linalg/gram.ts, and the kernels that repack and shift rows, against float64: every n = 0…67.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allClose, close, floats, lengths, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
-import { pairsOf, placeRows, randomRows, storages, type SampleRows } from '../helpers/samples.ts';
+import {
+  allClose,
+  close,
+  floats,
+  lengths,
+  onEveryBuild,
+  createTestPrng,
+  same,
+} from '../helpers/lab.ts';
+import {
+  listRowPairs,
+  placeRows,
+  randomRows,
+  storages,
+  type SampleRows,
+} from '../helpers/samples.ts';
 import * as oracle from '../oracle/gram.ts';
 import { gamma, sum, U64 } from '../oracle/rounding.ts';
 
-const doubles = (n: number, seed: number) => Float64Array.from(floats(n, prngOf(seed)));
+const doubles = (n: number, seed: number) => Float64Array.from(floats(n, createTestPrng(seed)));
 
 /** A symmetric positive definite matrix as its lower triangle; above it is NaN, which must not be read. */
 function definite(n: number): Float64Array {
@@ -19,7 +33,7 @@ function definite(n: number): Float64Array {
   });
 }
 
-const sampleOf = (columns: number): SampleRows =>
+const drawRows = (columns: number): SampleRows =>
   randomRows({ count: 7, columns, classes: 2, seed: 40 + columns });
 
 onEveryBuild('gram_correlate: correlations of centred columns, the sums gone', (lab) => {
@@ -145,13 +159,13 @@ onEveryBuild('cholesky: a pivot that is not positive gives 1 + its row', (lab) =
 
 onEveryBuild('rows_sum_columns: sums on top of what was there', (lab) => {
   for (const d of lengths) {
-    const rows = sampleOf(d);
+    const rows = drawRows(d);
     const before = doubles(d, d);
     const { length } = rows.pixels;
     const totals = Float64Array.from(before);
     const sizes = before.map(Math.abs);
     rows.pixels.forEach((_, i) => {
-      for (const [j, x] of pairsOf(rows, i)) {
+      for (const [j, x] of listRowPairs(rows, i)) {
         totals[j]! += x;
         sizes[j]! += Math.abs(x);
       }
@@ -180,8 +194,8 @@ onEveryBuild(
           [0, n + 1],
         ] as const) {
           lab.reset();
-          const source = floats(rows * from + n, prngOf(n));
-          const before = floats(rows * to + n, prngOf(n + 1));
+          const source = floats(rows * from + n, createTestPrng(n));
+          const before = floats(rows * to + n, createTestPrng(n + 1));
           const at = lab.output(before);
           lab.kernels.rows_repack(rows, n * 4, from * 4, to * 4, lab.input(source), at);
           lab.check(`n=${n}`);

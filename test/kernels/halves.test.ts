@@ -1,7 +1,7 @@
 // assembly/wire/halves.ts: all f16 and bf16 numbers, and the nearest of them to any f32.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { lengths, onEveryBuild, prngOf, type Lab } from '../helpers/lab.ts';
+import { lengths, onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
 
 const kinds = { f16: 1, bf16: 2 } as const;
 type Kind = keyof typeof kinds;
@@ -27,7 +27,7 @@ const meanings = {
   f16: Float64Array.from({ length: 65_536 }, (_, half) => meaning('f16', half)),
   bf16: Float64Array.from({ length: 65_536 }, (_, half) => meaning('bf16', half)),
 };
-const valueOf = (kind: Kind, half: number): number => meanings[kind][half] ?? NaN;
+const decodeHalf = (kind: Kind, half: number): number => meanings[kind][half] ?? NaN;
 
 /** The half nearest to a number, ties to the even one, by search over all of them. */
 function nearest(kind: Kind, value: number): number {
@@ -35,20 +35,20 @@ function nearest(kind: Kind, value: number): number {
   if (Number.isNaN(value)) return nan;
   const sign = value < 0 || Object.is(value, -0) ? 0x8000 : 0;
   const size = Math.abs(value);
-  if (size >= valueOf(kind, largest)) return sign | largest;
+  if (size >= decodeHalf(kind, largest)) return sign | largest;
   let low = 0;
   let high: number = largest; // low <= size < high
   while (high - low > 1) {
     const middle = (low + high) >> 1;
-    if (valueOf(kind, middle) <= size) low = middle;
+    if (decodeHalf(kind, middle) <= size) low = middle;
     else high = middle;
   }
-  const [below, above] = [size - valueOf(kind, low), valueOf(kind, high) - size];
+  const [below, above] = [size - decodeHalf(kind, low), decodeHalf(kind, high) - size];
   if (below !== above) return sign | (below < above ? low : high);
   return sign | (low % 2 === 0 ? low : high);
 }
 
-const bitsOf = (values: Float32Array) => new Uint32Array(values.buffer);
+const toBits = (values: Float32Array) => new Uint32Array(values.buffer);
 
 function checkEncode(lab: Lab, kind: Kind, values: Float32Array, label: string): void {
   lab.reset();
@@ -59,7 +59,7 @@ function checkEncode(lab: Lab, kind: Kind, values: Float32Array, label: string):
   values.forEach((value, i) => {
     const want = nearest(kind, value);
     const [half, left] = [halves[i]!, rest[i]!];
-    const residual = Math.fround(value - valueOf(kind, want));
+    const residual = Math.fround(value - decodeHalf(kind, want));
     const isRight = half === want && Object.is(left + 0, residual + 0);
     if (isRight || (Number.isNaN(value) && (half & 0x7fff) === want)) return;
     const found = `got ${half.toString(16)}, want ${want.toString(16)}; ${left} is left`;
@@ -75,7 +75,7 @@ for (const kind of ['f16', 'bf16'] as const) {
     lab.kernels.halves_decode(kinds[kind], halves.length, lab.input(halves), out);
     const values = lab.f32(out, halves.length);
     halves.forEach((half) => {
-      const want = valueOf(kind, half);
+      const want = decodeHalf(kind, half);
       assert.ok(
         Object.is(values[half], want),
         `${half.toString(16)}: ${values[half]}, not ${want}`,
@@ -87,12 +87,12 @@ for (const kind of ['f16', 'bf16'] as const) {
   onEveryBuild(`halves_encode: every number, and between two of them (${kind})`, (lab) => {
     const values: number[] = [];
     for (let half = 0; half < 65_536; half++) {
-      const [value, next] = [valueOf(kind, half), valueOf(kind, half + 1)];
+      const [value, next] = [decodeHalf(kind, half), decodeHalf(kind, half + 1)];
       if (!Number.isFinite(value)) continue;
       values.push(value);
       if (!Number.isFinite(next) || half % 0x8000 === shapes[kind].largest) continue;
       const middle = Math.fround((value + next) / 2);
-      const [bits] = bitsOf(Float32Array.of(middle));
+      const [bits] = toBits(Float32Array.of(middle));
       // The tie, and its two neighbours among the f32 numbers.
       values.push(middle, ...new Float32Array(Uint32Array.of(bits! - 1, bits! + 1).buffer));
     }
@@ -100,7 +100,7 @@ for (const kind of ['f16', 'bf16'] as const) {
   });
 
   onEveryBuild(`halves_encode: any bits of an f32 (${kind})`, (lab) => {
-    const prng = prngOf(16);
+    const prng = createTestPrng(16);
     const bits = Uint32Array.from({ length: 50_000 }, () => prng.uint32());
     checkEncode(lab, kind, new Float32Array(bits.buffer), 'any bits');
   });
@@ -114,7 +114,7 @@ for (const kind of ['f16', 'bf16'] as const) {
 
   onEveryBuild(`halves_encode, halves_decode: every length (${kind})`, (lab) => {
     for (const n of lengths) {
-      const prng = prngOf(n);
+      const prng = createTestPrng(n);
       checkEncode(
         lab,
         kind,
@@ -127,7 +127,7 @@ for (const kind of ['f16', 'bf16'] as const) {
       lab.kernels.halves_decode(kinds[kind], n, lab.input(halves), out);
       assert.equal(
         [...lab.f32(out, n)],
-        [...halves].map((half) => valueOf(kind, half)),
+        [...halves].map((half) => decodeHalf(kind, half)),
       );
       lab.check(`n=${n}`);
     }

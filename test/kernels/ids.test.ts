@@ -1,12 +1,12 @@
 // assembly/parse/ids.ts and named-ratings.ts: tables of ids, and ratings that name them.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { code } from '../../src/data/parse/codes.ts';
+import { parseErrorCode } from '../../src/data/parse/codes.ts';
 import { idsCell } from '../../src/data/parse/ids.ts';
 import { onEveryBuild, type Lab } from '../helpers/lab.ts';
 
 const ROOM = 64;
-const bytesOf = (text: string) => new Uint8Array(Buffer.from(text));
+const toBytes = (text: string) => new Uint8Array(Buffer.from(text));
 
 /** A table with room for ROOM ids and `slots` slots at first; texts are copied when it is shared. */
 function makeTable(lab: Lab, { slots = 128, shared = false } = {}) {
@@ -24,14 +24,14 @@ function makeTable(lab: Lab, { slots = 128, shared = false } = {}) {
 
 /** Puts lines into a table; returns the result for each. */
 function enter(lab: Lab, table: number, lines: readonly string[]): number[] {
-  const bytes = bytesOf(lines.map((line) => `${line}\n`).join(''));
+  const bytes = toBytes(lines.map((line) => `${line}\n`).join(''));
   const at = lab.input(bytes, 3);
   const numbers = lab.output(lines.length * 4);
   lab.kernels.ids_lines(at, at + bytes.length, table, numbers);
   return [...lab.i32(numbers, lines.length)];
 }
 
-function textsOf(lab: Lab, { table, cell }: ReturnType<typeof makeTable>): string {
+function readTexts(lab: Lab, { table, cell }: ReturnType<typeof makeTable>): string {
   const room = cell(idsCell.entries);
   const to = lab.output(cell(idsCell.bytes) + room);
   const bytes = lab.kernels.ids_texts(table, lab.output(room * 4), to);
@@ -44,7 +44,7 @@ onEveryBuild('ids: equal texts have one entry, whatever their length', (lab) => 
   lab.reset();
   const made = makeTable(lab, { shared: true });
   assert.equal(enter(lab, made.table, ids), [0, 1, 2, 3, 4, 5, 0, 3, 6]);
-  assert.is(textsOf(lab, made), 'a\nb\n\n12345678\n123456789\né\nb b\n');
+  assert.is(readTexts(lab, made), 'a\nb\n\n12345678\n123456789\né\nb b\n');
   made.set(idsCell.complete, 1);
   assert.equal(enter(lab, made.table, ['b', 'c', '1234567']), [1, -1, -1]);
   lab.check('ids');
@@ -90,8 +90,8 @@ onEveryBuild('ids: entries get numbers as they come in the data', (lab) => {
   lab.kernels.ids_number(2, made.table, columns[1]!);
   assert.equal([...lab.i32(columns[0]!, 3)], [0, 1, 0]);
   assert.equal([...lab.i32(columns[1]!, 2)], [2, 1]);
-  assert.is(textsOf(lab, made), 'first\nsecond\nlate\n');
-  const text = lab.input(bytesOf('first\nsecond\n\nlate\n'));
+  assert.is(readTexts(lab, made), 'first\nsecond\nlate\n');
+  const text = lab.input(toBytes('first\nsecond\n\nlate\n'));
   const places = lab.output(3 * 8);
   lab.kernels.ids_places(text, 3, lab.input(Int32Array.from([0, 2, 3])), places);
   assert.equal(
@@ -125,7 +125,7 @@ function parse(lab: Lab, text: string, [delimiter, fields, user, item, rating]: 
   // One slot at first: the block's tables double as they fill.
   const [users, items] = [makeTable(lab, { slots: 2 }), makeTable(lab, { slots: 2 })];
   // Quotes are taken out in place.
-  const bytes = bytesOf(text);
+  const bytes = toBytes(text);
   const at = lab.output(bytes);
   const state = lab.output(new Uint8Array(128));
   const [u = 0, i = 0, x = 0] = [0, 1, 2].map(() => lab.output(ROOM * 4));
@@ -158,7 +158,7 @@ function parse(lab: Lab, text: string, [delimiter, fields, user, item, rating]: 
     const shared = makeTable(lab, { shared: true });
     const numbers = lab.output(ROOM * 4);
     lab.kernels.ids_merge(side.table, shared.table, numbers);
-    return textsOf(lab, shared).split('\n');
+    return readTexts(lab, shared).split('\n');
   });
   const [us, is, xs] = [lab.i32(u, rows), lab.i32(i, rows), lab.f32(x, rows)];
   return [...xs].map((value, row) => `${names[0]![us[row]!]} ${names[1]![is[row]!]} ${value}`);
@@ -180,12 +180,12 @@ const bad: readonly (readonly [
   Rules,
   readonly [code: number, line: number, at: number],
 ])[] = [
-  ['a,b,3\n,b,3\n', plain, [code.emptyField, 1, 6]],
-  ['a,b\n', plain, [code.emptyField, 0, 3]],
-  ['a,b,x\n', plain, [code.badNumber, 0, 4]],
-  ['a,b,1e99\n', plain, [code.largeNumber, 0, 4]],
-  ['a,b,"1,250"\n', plain, [code.twoReadings, 0, 4]],
-  ['a,b,3,4\n', plain, [code.manyFields, 0, 6]],
+  ['a,b,3\n,b,3\n', plain, [parseErrorCode.emptyField, 1, 6]],
+  ['a,b\n', plain, [parseErrorCode.emptyField, 0, 3]],
+  ['a,b,x\n', plain, [parseErrorCode.badNumber, 0, 4]],
+  ['a,b,1e99\n', plain, [parseErrorCode.largeNumber, 0, 4]],
+  ['a,b,"1,250"\n', plain, [parseErrorCode.twoReadings, 0, 4]],
+  ['a,b,3,4\n', plain, [parseErrorCode.manyFields, 0, 6]],
 ];
 
 onEveryBuild('ratings with any ids: columns, quotes, blanks, comments', (lab) => {

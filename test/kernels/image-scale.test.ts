@@ -1,6 +1,6 @@
 // assembly/parse/images.ts against the formula at its top, in float64.
 import { test } from 'uvu';
-import { onEveryBuild, close, integers, prngOf } from '../helpers/lab.ts';
+import { onEveryBuild, close, integers, createTestPrng } from '../helpers/lab.ts';
 
 /** Weights of the `from` source pixels for pixel i of `to`; their sum is 1. */
 function weights(from: number, to: number, i: number): number[] {
@@ -36,7 +36,9 @@ for (const { Pixels, white, names } of depths)
     for (const [width, height, toWidth, toHeight] of sizes) {
       for (const channels of [1, 3]) {
         lab.reset();
-        const bytes = Pixels.from(integers(width * height * 4, white + 1, prngOf(width * height)));
+        const bytes = Pixels.from(
+          integers(width * height * 4, white + 1, createTestPrng(width * height)),
+        );
         bytes.forEach((_, i) => i % 12 === 3 && (bytes[i] = white));
         const pixels = lab.input(bytes);
         const line = lab.output(toWidth * 16);

@@ -2,17 +2,23 @@
 // every gradient against finite differences of the same formulas in float64.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { netOf } from '../../src/models/nets/build.ts';
-import { itemsOf } from '../../src/models/nets/description.ts';
-import { kinds, type UserKernels } from '../../src/models/nets/kinds.ts';
-import { lossOf } from '../../src/models/nets/loss.ts';
-import { padded, sampleBytes, tableRows, type Net } from '../../src/models/nets/network.ts';
-import { backward, forward, workOn } from '../../src/models/nets/pass.ts';
-import { groupsOf, pieceRows, piecesOf, roomsFor, type Part } from '../../src/models/nets/rooms.ts';
-import { allClose, close, floats, onEveryBuild, prngOf, type Lab } from '../helpers/lab.ts';
-import { openNetwork, writeFloats } from '../helpers/nets.ts';
-import { outputsOf } from '../oracle/images.ts';
-import { slopeOf, softmaxLoss } from '../oracle/nets.ts';
+import { buildNet } from '../../src/models/nets/build.ts';
+import { parseLayers } from '../../src/models/nets/description.ts';
+import { layerOps, type UserKernels } from '../../src/models/nets/kinds.ts';
+import { computeLoss } from '../../src/models/nets/loss.ts';
+import { paddedRowBytes, sampleBytes, tableRows, type Net } from '../../src/models/nets/network.ts';
+import { backward, forward, createLayerArgs } from '../../src/models/nets/pass.ts';
+import {
+  countRowGroups,
+  maxChunkRows,
+  splitIntoChunks,
+  layOutActivations,
+  type BatchPart,
+} from '../../src/models/nets/activations.ts';
+import { allClose, close, floats, onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
+import { placeNetwork, writeFloats } from '../helpers/nets.ts';
+import { computeOutputs } from '../oracle/images.ts';
+import { differentiate, softmaxLoss } from '../oracle/nets.ts';
 import { some } from '../helpers/long.ts';
 
 const [count, classes] = [4, 3];
@@ -36,23 +42,23 @@ const cases: readonly Case[] = [
 ];
 
 /** Kernels of a user's layer, z = x or w x below 0, in the place of a module. */
-function slopeIn(lab: Lab): UserKernels {
-  const rowsOf = (rows: number, units: number) => {
-    const cells = padded(units) / 4;
+function createLeakyKernels(lab: Lab): UserKernels {
+  const listRows = (rows: number, units: number) => {
+    const cells = paddedRowBytes(units) / 4;
     return Array.from({ length: rows * cells }, (_, i) => [i, i % cells] as const);
   };
   return {
     slope(rows = 0, _, units = 0, x = 0, weights = 0, z = 0) {
-      const [own, w] = [lab.f32(x, (rows * padded(units)) / 4), lab.f32(weights, units)];
-      const made = rowsOf(rows, units).map(([i, k]) => own[i]! * (own[i]! > 0 ? 1 : (w[k] ?? 0)));
+      const [own, w] = [lab.f32(x, (rows * paddedRowBytes(units)) / 4), lab.f32(weights, units)];
+      const made = listRows(rows, units).map(([i, k]) => own[i]! * (own[i]! > 0 ? 1 : (w[k] ?? 0)));
       writeFloats(lab, z, Float32Array.from(made));
       return 0;
     },
     slope_back(rows = 0, _, units = 0, x = 0, weights = 0, D = 0, G = 0, W = 0) {
-      const all = (rows * padded(units)) / 4;
+      const all = (rows * paddedRowBytes(units)) / 4;
       const [own, w, d] = [lab.f32(x, all), lab.f32(weights, units), lab.f32(D, all)];
       const [g, sums] = [lab.f32(G, all), lab.f32(W, units)];
-      for (const [i, k] of rowsOf(rows, units).filter(([, unit]) => unit < units)) {
+      for (const [i, k] of listRows(rows, units).filter(([, unit]) => unit < units)) {
         g[i]! += d[i]! * (own[i]! > 0 ? 1 : w[k]!);
         if (own[i]! < 0) sums[k]! += d[i]! * own[i]!;
       }
@@ -64,12 +70,12 @@ function slopeIn(lab: Lab): UserKernels {
 }
 
 /** Samples as the network reads them, and as pixels. */
-function placeImages(lab: Lab, net: Net, part: Part, channels: number) {
-  const all = floats(count * net.features, prngOf(9));
-  const rowBytes = padded(net.features);
+function placeImages(lab: Lab, net: Net, part: BatchPart, channels: number) {
+  const all = floats(count * net.features, createTestPrng(9));
+  const rowBytes = paddedRowBytes(net.features);
   return Array.from({ length: count }, (_, i) => {
     const own = all.subarray(i * net.features, (i + 1) * net.features);
-    writeFloats(lab, part.at + part.rooms.x + i * rowBytes, own);
+    writeFloats(lab, part.at + part.activations.x + i * rowBytes, own);
     return Array.from({ length: net.features / channels }, (__, q) => [
       ...own.subarray(q * channels, (q + 1) * channels),
     ]);
@@ -77,7 +83,13 @@ function placeImages(lab: Lab, net: Net, part: Part, channels: number) {
 }
 
 /** The gradient by all rows of a layer's table, in shares as of two threads. */
-function gradientOf(lab: Lab, net: Net, l: number, own: ReturnType<typeof workOn>, part: Part) {
+function computeGradient(
+  lab: Lab,
+  net: Net,
+  l: number,
+  own: ReturnType<typeof createLayerArgs>,
+  part: BatchPart,
+) {
   const { kind, inputs, units, rowBytes, normed, pixels } = net.layers[l]!;
   if (kind === 'own') return (_: number, k: number) => lab.f32(own.sums, units)[k]!;
   const at = lab.output(new Float32Array(((inputs + 2) * rowBytes) / 4));
@@ -89,11 +101,11 @@ function gradientOf(lab: Lab, net: Net, l: number, own: ReturnType<typeof workOn
     [middle, inputs],
   ] as const) {
     if (last > first)
-      kinds[kind].gradient(own, { first, last, panels }, at + first * rowBytes, false);
+      layerOps[kind].gradient(own, { first, last, panels }, at + first * rowBytes, false);
   }
   const bias = at + inputs * rowBytes;
   if (normed) {
-    const sums = part.at + part.rooms.moments[l]! + 2 * rowBytes;
+    const sums = part.at + part.activations.moments[l]! + 2 * rowBytes;
     writeFloats(lab, bias, lab.f32(sums, rowBytes / 2));
   } else lab.kernels.net_sums(count * pixels, rowBytes, own.z, bias);
   return (row: number, k: number) => lab.f32(at + row * rowBytes, units)[k]!;
@@ -103,14 +115,14 @@ for (const { layers: text, image, normed = false } of some(cases, 3)) {
   const [width, height, channels] = image;
   onEveryBuild(`images of ${image.join(' × ')}: ${text}`, (lab) => {
     const shape = { features: width * height * channels, outputs: classes };
-    const net = netOf(
-      { ...shape, image: { width, height, channels }, items: itemsOf(text) },
+    const net = buildNet(
+      { ...shape, image: { width, height, channels }, items: parseLayers(text) },
       { activation: 'relu', normed, keep: 1, sparse: false },
     );
-    const { tables, weights, tools } = openNetwork(lab, net, count, slopeIn(lab));
-    const rooms = roomsFor(net, count, 1);
-    const at = lab.output(new Float32Array(rooms.bytes / 4));
-    const part = { at, rooms, first: 0, count, groups: [0, count], group: 0, seed: 7 };
+    const { tables, weights, tools } = placeNetwork(lab, net, count, createLeakyKernels(lab));
+    const activations = layOutActivations(net, count, 1);
+    const at = lab.output(new Float32Array(activations.bytes / 4));
+    const part = { at, activations, first: 0, count, groups: [0, count], group: 0, seed: 7 };
     const samples = placeImages(lab, net, part, channels);
     const outputs = forward(tools, net, weights, part);
     const values = tables.map((table, l) => {
@@ -120,29 +132,35 @@ for (const { layers: text, image, normed = false } of some(cases, 3)) {
       ]);
     });
     const found = Array.from({ length: count }, (_, i) => [
-      ...lab.f32(outputs + i * padded(classes), classes),
+      ...lab.f32(outputs + i * paddedRowBytes(classes), classes),
     ]);
-    const run = () => outputsOf(samples, net.layers, values);
+    const run = () => computeOutputs(samples, net.layers, values);
     allClose(found.flat(), run().flat(), 2e-5, 'outputs');
 
     const directory = lab.input(
       Int32Array.from({ length: 4 * count }, (_, i) => (i % 4 === 3 ? (i >> 2) % classes : 0)),
     );
     const loss = { kind: 'softmax', target: 'class', mean: 0, factor: 1 } as const;
-    lossOf(lab.kernels, { net, loss, part, directory, costs: 0, share: 1 });
+    computeLoss(lab.kernels, { net, loss, part, directory, costs: 0, share: 1 });
     backward(tools, net, weights, part);
     const total = () => run().reduce((sum, z, i) => sum + softmaxLoss(z, i % classes), 0);
     net.layers.forEach((layer, l) => {
       const { inputs, units } = layer;
       if (tableRows(layer) === 0) return;
-      const gradient = gradientOf(lab, net, l, workOn(tools, net, weights, part, l), part);
+      const gradient = computeGradient(
+        lab,
+        net,
+        l,
+        createLayerArgs(tools, net, weights, part, l),
+        part,
+      );
       const free = normed && l < net.layers.length - 1 ? 2 : 1;
       const all = (inputs + free) * units;
       // Some of the many weights, and all that a channel has once.
       for (let cell = 0; cell < all; cell += cell < inputs * units ? 1 + (all >> 5) : 1) {
         const [row, k] = [Math.floor(cell / units), cell % units];
         const cells = values[l]![row]!;
-        const slope = slopeOf((value) => {
+        const slope = differentiate((value) => {
           const before = cells[k]!;
           cells[k] = value;
           const result = total();
@@ -159,11 +177,11 @@ for (const { layers: text, image, normed = false } of some(cases, 3)) {
 test('pieces: whole groups, of as many images as go through a network at once', () => {
   const image = { width: 64, height: 64, channels: 1 };
   const how = { activation: 'relu', normed: false, keep: 1, sparse: false } as const;
-  const net = netOf({ features: 4096, image, items: itemsOf('conv 16'), outputs: 2 }, how);
+  const net = buildNet({ features: 4096, image, items: parseLayers('conv 16'), outputs: 2 }, how);
   const groups = [8, 11, 14, 17, 20];
   const part = {
     at: 0,
-    rooms: roomsFor(net, 20, 4),
+    activations: layOutActivations(net, 20, 4),
     first: 8,
     count: 12,
     groups,
@@ -172,24 +190,38 @@ test('pieces: whole groups, of as many images as go through a network at once', 
   };
   assert.is(sampleBytes(net, 0), 2 ** 18);
   assert.equal(
-    piecesOf(net, part).map((piece) => [piece.first, piece.count, piece.group, piece.groups]),
+    splitIntoChunks(net, part).map((piece) => [
+      piece.first,
+      piece.count,
+      piece.group,
+      piece.groups,
+    ]),
     groups.slice(1).map((end, i) => [end - 3, 3, 5 + i, [end - 3, end]]),
   );
 });
 
-test('pieces: have room, whatever the size of the batch', () => {
+test('pieces: fit their buffers, whatever the size of the batch', () => {
   const image = { width: 28, height: 28, channels: 1 };
   for (const normed of [true, false]) {
     const how = { activation: 'relu', normed, keep: 1, sparse: false } as const;
-    const net = netOf({ features: 784, image, items: itemsOf('conv 16'), outputs: 2 }, how);
+    const net = buildNet({ features: 784, image, items: parseLayers('conv 16'), outputs: 2 }, how);
     for (let size = 1; size <= 300; size++) {
-      const all = groupsOf(net, size);
+      const all = countRowGroups(net, size);
       const groups = Array.from({ length: all + 1 }, (_, i) => Math.floor((size * i) / all));
-      const part = { at: 0, rooms: roomsFor(net, 1, 1), first: 0, count: size, group: 0, seed: 1 };
-      const largest = Math.max(...piecesOf(net, { ...part, groups }).map((own) => own.count));
+      const part = {
+        at: 0,
+        activations: layOutActivations(net, 1, 1),
+        first: 0,
+        count: size,
+        group: 0,
+        seed: 1,
+      };
+      const largest = Math.max(
+        ...splitIntoChunks(net, { ...part, groups }).map((own) => own.count),
+      );
       // The largest batch of a training may have some rows more than this one.
       for (const most of [size, size + 16]) {
-        assert.ok(largest <= pieceRows(net, most), `${largest} of ${size}, at most ${most}`);
+        assert.ok(largest <= maxChunkRows(net, most), `${largest} of ${size}, at most ${most}`);
       }
     }
   }

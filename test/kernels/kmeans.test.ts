@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { assignWorkBytes } from '../../src/models/core/work-sizes.ts';
 import { allClose, close, noise, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
-import { pairsOf, placeRows, randomRows, storages } from '../helpers/samples.ts';
+import { listRowPairs, placeRows, randomRows, storages } from '../helpers/samples.ts';
 
 const count = 11;
 const columns = 21;
@@ -15,7 +15,7 @@ const unknown = Infinity;
 const rows = randomRows({ count, columns, classes: 2, seed: 4, ink: 0.95 });
 const X = Array.from({ length: count }, (_, i) => {
   const row = new Float64Array(columns);
-  for (const [j, x] of pairsOf(rows, i)) row[j] = x;
+  for (const [j, x] of listRowPairs(rows, i)) row[j] = x;
   return row;
 });
 const scales = Float32Array.from(noise(columns, 8), (x) => Math.abs(x) + 0.5);
@@ -25,9 +25,9 @@ const mean = Float32Array.from(
 );
 const square = (a: ArrayLike<number>, b: ArrayLike<number>) =>
   Array.from(a).reduce((sum, x, j) => sum + (scales[j]! * (x - b[j]!)) ** 2, 0);
-const centresOf = (many: number, seed: number) =>
+const drawCentres = (many: number, seed: number) =>
   Float32Array.from(noise(many * columns, seed), Math.abs);
-const centreOf = (centres: Float32Array, k: number) =>
+const sliceCentre = (centres: Float32Array, k: number) =>
   centres.subarray(k * columns, (k + 1) * columns);
 
 /** Rows with their norms, and the function that assigns them to centres. */
@@ -53,7 +53,7 @@ function open(lab: Lab, storage: (typeof storages)[number]) {
 
 for (const storage of storages) {
   onEveryBuild(`kmeans: rows go to their nearest centres, ${storage}`, (lab) => {
-    const centres = centresOf(K, 5);
+    const centres = drawCentres(K, 5);
     const { s, m, norms, near, lower, nearest, assign } = open(lab, storage);
     allClose(
       lab.f64(norms, count),
@@ -61,7 +61,9 @@ for (const storage of storages) {
       1e-6,
       'norms',
     );
-    const want = X.map((x) => Array.from({ length: K }, (_, k) => square(x, centreOf(centres, k))));
+    const want = X.map((x) =>
+      Array.from({ length: K }, (_, k) => square(x, sliceCentre(centres, k))),
+    );
     const least = want.map((all) => Math.min(...all));
     const total = least.reduce((sum, x) => sum + x, 0);
     const cells = 1 + K * (columns + 1);
@@ -96,14 +98,14 @@ for (const storage of storages) {
   onEveryBuild(`kmeans: a row leaves its centre where another comes nearer, ${storage}`, (lab) => {
     const { nearest, assign } = open(lab, storage);
     const sums = lab.output(new Float64Array(1 + K * (columns + 1)));
-    const [before, after] = [centresOf(K, 5), centresOf(K, 6)];
+    const [before, after] = [drawCentres(K, 5), drawCentres(K, 6)];
     assign(before, -1, unknown, sums);
     const moved = Math.max(
-      ...Array.from({ length: K }, (_, k) => square(centreOf(before, k), centreOf(after, k))),
+      ...Array.from({ length: K }, (_, k) => square(sliceCentre(before, k), sliceCentre(after, k))),
     );
     assign(after, -1, Math.sqrt(moved), sums);
     const want = X.map((x) => {
-      const all = Array.from({ length: K }, (_, k) => square(x, centreOf(after, k)));
+      const all = Array.from({ length: K }, (_, k) => square(x, sliceCentre(after, k)));
       return all.indexOf(Math.min(...all));
     });
     same(lab.i32(nearest, count), want, 'nearest');
@@ -111,12 +113,12 @@ for (const storage of storages) {
 
   onEveryBuild(`kmeans: more centres add to those before, ${storage}`, (lab) => {
     const { near, nearest, assign } = open(lab, storage);
-    const [one, other] = [centresOf(3, 7), centresOf(4, 9)];
+    const [one, other] = [drawCentres(3, 7), drawCentres(4, 9)];
     assign(one, 0, unknown, lab.output(new Float64Array(1)));
     const total = assign(other, 3, unknown, lab.output(new Float64Array(1)));
     const all = [...one, ...other];
     const want = X.map((x) =>
-      Array.from({ length: 7 }, (_, k) => square(x, centreOf(Float32Array.from(all), k))),
+      Array.from({ length: 7 }, (_, k) => square(x, sliceCentre(Float32Array.from(all), k))),
     );
     const least = want.map((distances) => Math.min(...distances));
     allClose(lab.f32(near, count), least, 1e-4, 'near');

@@ -1,8 +1,8 @@
 // assembly/lda: both samplers against the posterior by enumeration, and counts that never get lost.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { onEveryBuild, prngOf, type Lab } from '../helpers/lab.ts';
-import { openChain, plantTopics, samplers, type Chain } from '../helpers/lda.ts';
+import { onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
+import { createChain, plantTopics, samplers, type Chain } from '../helpers/lda.ts';
 import { posterior, type Documents, type Priors } from '../oracle/lda.ts';
 import { chiSquared } from '../oracle/chi-squared.ts';
 
@@ -84,7 +84,7 @@ for (const sampler of samplers) {
   onEveryBuild(`${sampler}: long chains have the posterior of all assignments`, (lab) => {
     for (const [number, { documents, priors, parts }] of cases.entries()) {
       lab.reset();
-      const chain = openChain(lab, documents, priors, { sampler, parts });
+      const chain = createChain(lab, documents, priors, { sampler, parts });
       const want = posterior(documents, priors);
       const found = new Float64Array(want.length);
       // Proposals are not all accepted: draws are as far apart as makes them nearly independent.
@@ -106,7 +106,7 @@ for (const sampler of samplers) {
     const documents = [[0], [...new Array<number>(40).fill(0), 1, 1, 1]];
     const alpha = [3, 9, 5, 2];
     const priors = { words: 2, alpha, beta: 2 };
-    const chain = openChain(lab, documents, priors, { sampler, parts: 2 });
+    const chain = createChain(lab, documents, priors, { sampler, parts: 2 });
     for (let pass = 0; pass < 5; pass++) chain.sample(1);
     const others = chain.topicsNow()[1]!;
     const count = (topics: readonly number[], k: number) => topics.filter((z) => z === k).length;
@@ -136,11 +136,11 @@ for (const sampler of samplers) {
       [1500, 30, 3],
     ]) {
       lab.reset();
-      const prng = prngOf(topics);
+      const prng = createTestPrng(topics);
       const { documents, words } = plantTopics(prng, { topics: 4, documents: 9, length: 24 });
       const alpha = Array.from({ length: topics }, () => weight * (0.05 + prng.uniform()));
       const priors = { words, alpha, beta: 0.1 };
-      const chain = openChain(lab, documents, priors, { sampler, parts });
+      const chain = createChain(lab, documents, priors, { sampler, parts });
       for (const { end, bytes } of chain.parts) assert.is(end, bytes, 'documents fill their room');
       assert.is(chain.sample(1), chain.size, 'the first pass gives every token a topic');
       checkCounts(lab, chain, documents, priors);
@@ -161,7 +161,7 @@ for (const sampler of samplers) {
 onEveryBuild('mh: a word with more tokens than a visit', (lab) => {
   const documents = Array.from({ length: 40 }, () => new Array<number>(500).fill(0));
   const priors = { words: 1, alpha: [0.2, 0.3, 0.4], beta: 0.5 };
-  const chain = openChain(lab, documents, priors, { sampler: 'mh' });
+  const chain = createChain(lab, documents, priors, { sampler: 'mh' });
   for (let pass = 0; pass < 4; pass++) assert.ok(chain.sample(3) > 0);
   checkCounts(lab, chain, documents, priors);
   lab.check('visits');

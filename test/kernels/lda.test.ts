@@ -1,13 +1,17 @@
 // assembly/lda: the tables built from a corpus, the sums against float64, and the saved counts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, onEveryBuild, prngOf } from '../helpers/lab.ts';
-import { openChain, plantTopics, samplers } from '../helpers/lda.ts';
+import { close, onEveryBuild, createTestPrng } from '../helpers/lab.ts';
+import { createChain, plantTopics, samplers } from '../helpers/lda.ts';
 import { joint, logGamma } from '../oracle/lda.ts';
 
 onEveryBuild('lda_sample: finds a count that was lost', (lab) => {
-  const { documents, words } = plantTopics(prngOf(1), { topics: 3, documents: 9, length: 12 });
-  const chain = openChain(lab, documents, { words, alpha: [0.1, 0.1, 0.1], beta: 0.1 });
+  const { documents, words } = plantTopics(createTestPrng(1), {
+    topics: 3,
+    documents: 9,
+    length: 12,
+  });
+  const chain = createChain(lab, documents, { words, alpha: [0.1, 0.1, 0.1], beta: 0.1 });
   chain.sample(1);
   assert.ok(chain.sample(1) >= 0);
   const row = lab.i32(chain.rows, words)[2]!;
@@ -35,12 +39,12 @@ onEveryBuild('lda_documents, lda_words, lda_totals: the joint log-likelihood', (
     [40, 0.5, 150, 'mh'],
   ] as const) {
     lab.reset();
-    const prng = prngOf(topics);
+    const prng = createTestPrng(topics);
     const { documents, words } = plantTopics(prng, { topics: 5, documents: 14, length: 20 });
     const alpha = Array.from({ length: topics }, () => weight * (1 + prng.uniform()));
     const alphaSum = alpha.reduce((all, value) => all + value, 0);
     const priors = { words, alpha, beta };
-    const chain = openChain(lab, documents, priors, { sampler });
+    const chain = createChain(lab, documents, priors, { sampler });
     for (let pass = 0; pass < 3; pass++) chain.sample(4);
     const [byDocument, byWord] = [0, 1].map(() => lab.output(new Int32Array(topics)));
     const sums = lab.output(new Float64Array(4));
@@ -82,7 +86,7 @@ onEveryBuild('lda_documents, lda_words, lda_totals: the joint log-likelihood', (
 });
 
 /** (lnΓ(a + n) − lnΓ(a))', by a central difference. */
-function slope(a: number, n: number): number {
+function derivative(a: number, n: number): number {
   const h = 1e-4 * a;
   const rise = (x: number) => logGamma(x + n) - logGamma(x);
   return (rise(a + h) - rise(a - h)) / (2 * h);
@@ -92,11 +96,11 @@ for (const sampler of samplers) {
   onEveryBuild(
     `${sampler}: lda_document_slopes, lda_word_slopes, lda_total_slopes, lda_alpha`,
     (lab) => {
-      const prng = prngOf(3);
+      const prng = createTestPrng(3);
       const { documents, words } = plantTopics(prng, { topics: 3, documents: 14, length: 20 });
       const alpha = [0.3, 0.7, 1.2];
       const [alphaSum, beta] = [2.2, 0.2];
-      const chain = openChain(lab, documents, { words, alpha, beta }, { sampler });
+      const chain = createChain(lab, documents, { words, alpha, beta }, { sampler });
       for (let pass = 0; pass < 3; pass++) chain.sample(4);
       const slopes = lab.output(new Float64Array(4));
       lab.kernels.lda_document_slopes(
@@ -110,9 +114,9 @@ for (const sampler of samplers) {
       );
       const z = chain.topicsNow();
       const wanted = alpha.map((a, k) =>
-        z.reduce((all, own) => all + slope(a, own.filter((topic) => topic === k).length), 0),
+        z.reduce((all, own) => all + derivative(a, own.filter((topic) => topic === k).length), 0),
       );
-      wanted.push(documents.reduce((all, own) => all + slope(alphaSum, own.length), 0));
+      wanted.push(documents.reduce((all, own) => all + derivative(alphaSum, own.length), 0));
       const got = lab.f64(slopes, 4);
       // The difference is right to h² f'''.
       wanted.forEach((want, k) => close(got[k]!, want, 1e-6 * (1 + Math.abs(want)), `slope ${k}`));
@@ -122,7 +126,7 @@ for (const sampler of samplers) {
           const tokens = documents.flatMap((own, d) =>
             own.filter((word, i) => word === w && z[d]![i] === k),
           );
-          return slope(beta, tokens.length);
+          return derivative(beta, tokens.length);
         }),
       );
       const ofWords = pairs.reduce((all, value) => all + value, 0);
@@ -133,7 +137,7 @@ for (const sampler of samplers) {
         'words',
       );
       const totals = [...lab.i32(chain.totals, 3)];
-      const ofTotals = totals.reduce((all, n) => all + slope(words * beta, n), 0);
+      const ofTotals = totals.reduce((all, n) => all + derivative(words * beta, n), 0);
       const found = lab.kernels.lda_total_slopes(3, words * beta, chain.totals);
       close(found, ofTotals, 1e-5 * ofTotals, 'totals');
       const [next, next32] = [lab.output(Float64Array.from(alpha)), lab.output(12)];
@@ -155,7 +159,7 @@ onEveryBuild(
       [1, 3, 8].map((g) => [v, g] as const),
     )) {
       lab.reset();
-      const prng = prngOf(words);
+      const prng = createTestPrng(words);
       const counts = Int32Array.from({ length: words }, () => prng.below(20));
       const given = lab.input(counts);
       const [rows, lengths, starts] = [words + 1, words, 2 * (blocks + 1)].map((n) =>
@@ -246,8 +250,12 @@ onEveryBuild('lda_gain: differences of counts', (lab) => {
 
 for (const sampler of samplers) {
   onEveryBuild(`${sampler}: lda_export_documents, lda_export_words: what is saved`, (lab) => {
-    const { documents, words } = plantTopics(prngOf(2), { topics: 3, documents: 9, length: 12 });
-    const chain = openChain(
+    const { documents, words } = plantTopics(createTestPrng(2), {
+      topics: 3,
+      documents: 9,
+      length: 12,
+    });
+    const chain = createChain(
       lab,
       documents,
       { words, alpha: [0.2, 0.2, 0.2], beta: 0.1 },
@@ -308,7 +316,7 @@ for (const sampler of samplers) {
 }
 
 onEveryBuild('lda_pack, lda_unpack: a table comes back, and takes no more room packed', (lab) => {
-  const prng = prngOf(5);
+  const prng = createTestPrng(5);
   const large = [0, 1, 2, 0x3fff, 0x4000, 0x7fff, 0x8000, 2 ** 29, 2 ** 30 - 1];
   const any = () => (prng.below(3) > 0 ? 1 + prng.below(3) : large[prng.below(large.length)]!);
   for (const v of [0, 1, 2, 65, 300]) {

@@ -2,14 +2,14 @@
 // is in kernels-linear-gram.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allClose, close, floats, onEveryBuild, prngOf, type Lab } from '../helpers/lab.ts';
+import { allClose, close, floats, onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
 
 const count = 7;
 const stride = 8;
 
 /** A positive definite block whose values are exact in f32, with 0s, penalties and ridges. */
 function problem(lab: Lab, seed: number) {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const A = Array.from({ length: count }, () =>
     [...floats(12, prng)].map((v) => Math.round(v * 8)),
   );

@@ -1,23 +1,37 @@
 // assembly/linear/columns.ts against float64: every number of columns 0 … 67, every storage.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allClose, floats, integers, lengths, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
+import {
+  allClose,
+  floats,
+  integers,
+  lengths,
+  onEveryBuild,
+  createTestPrng,
+  same,
+} from '../helpers/lab.ts';
 import type { Lab } from '../helpers/lab.ts';
-import { pairsOf, placeRows, randomRows, storages, type SampleRows } from '../helpers/samples.ts';
+import {
+  listRowPairs,
+  placeRows,
+  randomRows,
+  storages,
+  type SampleRows,
+} from '../helpers/samples.ts';
 import type { Storage } from '../../src/engine/dataset/dataset.ts';
 import { gamma, sum, U64 } from '../oracle/rounding.ts';
 
-const doubles = (n: number, seed: number) => Float64Array.from(floats(n, prngOf(seed)));
+const doubles = (n: number, seed: number) => Float64Array.from(floats(n, createTestPrng(seed)));
 
 /** Numbers of rows around the vector width, by number of columns. */
-const rowsOf = (columns: number) => 2 + (columns % 19);
-const sampleOf = (columns: number): SampleRows =>
-  randomRows({ count: rowsOf(columns), columns, classes: 2, seed: 90 + columns });
+const chooseRowCount = (columns: number) => 2 + (columns % 19);
+const drawRows = (columns: number): SampleRows =>
+  randomRows({ count: chooseRowCount(columns), columns, classes: 2, seed: 90 + columns });
 
 /** x[j][i] as kernels see it. */
 function oracleColumns(rows: SampleRows): number[][] {
   const out = Array.from({ length: rows.columns }, () => rows.pixels.map(() => 0));
-  rows.pixels.forEach((_, i) => pairsOf(rows, i).forEach(([j, x]) => (out[j]![i] = x)));
+  rows.pixels.forEach((_, i) => listRowPairs(rows, i).forEach(([j, x]) => (out[j]![i] = x)));
   return out;
 }
 
@@ -57,7 +71,7 @@ function oracleOrder(lengthsOf: readonly number[]): number[] {
 
 onEveryBuild('columns: rows of every storage become columns, rows ascending', (lab) => {
   for (const columns of lengths) {
-    const rows = sampleOf(columns);
+    const rows = drawRows(columns);
     const want = oracleColumns(rows);
     for (const storage of storages) {
       const label = `${storage} columns=${columns}`;
@@ -112,10 +126,11 @@ onEveryBuild('columns_order: columns above the longest bucket keep their order',
 
 onEveryBuild('columns_dots, columns_add: all columns, and a list with repetitions', (lab) => {
   for (const columns of lengths) {
-    const rows = sampleOf(columns);
+    const rows = drawRows(columns);
     const x = oracleColumns(rows);
     const n = rows.pixels.length;
-    const picked = columns === 0 ? new Int32Array(0) : integers(7, columns, prngOf(columns));
+    const picked =
+      columns === 0 ? new Int32Array(0) : integers(7, columns, createTestPrng(columns));
     const every = Int32Array.from({ length: columns }, (_, j) => j);
     for (const storage of storages) {
       for (const list of [undefined, picked]) {
@@ -163,7 +178,7 @@ onEveryBuild('columns_dots, columns_add: all columns, and a list with repetition
 
 onEveryBuild('columns_moments: Σ w x and Σ w (x − c)², rows without an entry too', (lab) => {
   for (const columns of lengths) {
-    const rows = sampleOf(columns);
+    const rows = drawRows(columns);
     const x = oracleColumns(rows);
     const n = rows.pixels.length;
     for (const storage of storages) {
@@ -193,9 +208,9 @@ onEveryBuild('columns_moments: Σ w x and Σ w (x − c)², rows without an entr
         const rounding = gamma(n + 8, U64);
         // Rows without an entry are Σ w minus those with one: an absolute error of Σ w c².
         const zeros = [...c].map((value) => rounding * 2 * sum(w) * value * value);
-        const boundOf = (terms: number[]) => rounding * sum(terms.map(Math.abs));
-        allClose(lab.f64(sums, columns), first.map(sum), first.map(boundOf), label);
-        const bounds = second.map((terms, j) => boundOf(terms) + zeros[j]!);
+        const errorBound = (terms: number[]) => rounding * sum(terms.map(Math.abs));
+        allClose(lab.f64(sums, columns), first.map(sum), first.map(errorBound), label);
+        const bounds = second.map((terms, j) => errorBound(terms) + zeros[j]!);
         allClose(lab.f64(squares, columns), second.map(sum), bounds, `${label}: squares`);
       }
     }

@@ -4,15 +4,15 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { blockBytes, solveBlock } from '../../src/models/linear/shared/block.ts';
 import { gramDenseBytes, gramSumsBytes } from '../../src/models/core/work-sizes.ts';
-import { gramShare } from '../../src/models/linear/shared/gram.ts';
-import { allClose, close, floats, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
+import { assignGramRows } from '../../src/models/linear/shared/gram.ts';
+import { allClose, close, floats, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
 import type { Lab } from '../helpers/lab.ts';
 import { gamma, sum, U32 } from '../oracle/rounding.ts';
 
-const doubles = (n: number, seed: number) => Float64Array.from(floats(n, prngOf(seed)));
+const doubles = (n: number, seed: number) => Float64Array.from(floats(n, createTestPrng(seed)));
 const noPoll = () => undefined;
 
-/** A partition's columns in the lab; sparse ones without the zeros. Returns its line of places. */
+/** A partition's columns in the lab; sparse ones without the zeros. Returns its line of addresses. */
 function placePartition(lab: Lab, x: readonly Float32Array[], rows: number, dense: boolean) {
   const length = (rows + 3) & ~3;
   if (dense) {
@@ -61,7 +61,7 @@ onEveryBuild(
           const { kernels } = lab;
           // The entries of so many rows are more than a core's cache has room for.
           const sizes = [7, columns === 37 && weighted && !dense ? 6000 : 261];
-          const prng = prngOf(columns);
+          const prng = createTestPrng(columns);
           // Columns stand in the data in another order than in the slots.
           const list = Int32Array.from({ length: columns }, (_, k) => (k * 7 + 3) % columns);
           const x = sizes.map((rows) =>
@@ -97,7 +97,7 @@ onEveryBuild(
             const masks = weights && weights + 4 * from;
             const some = [partitions, places + 32 * from, masks] as const;
             for (const { first, last } of [0, 1].flatMap((own) => [
-              ...gramShare(columns, own, 2),
+              ...assignGramRows(columns, own, 2),
             ])) {
               const out = part + first * count * 4;
               const own = sums + first * gramSumsBytes(1, count);

@@ -1,12 +1,20 @@
 // assembly/linear/lasso.ts, and the small kernels of block.ts, against float64.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allClose, close, floats, lengths, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
+import {
+  allClose,
+  close,
+  floats,
+  lengths,
+  onEveryBuild,
+  createTestPrng,
+  same,
+} from '../helpers/lab.ts';
 import type { Lab } from '../helpers/lab.ts';
-import { pairsOf, placeRows, randomRows, storages } from '../helpers/samples.ts';
+import { listRowPairs, placeRows, randomRows, storages } from '../helpers/samples.ts';
 import { gamma, sum, U64 } from '../oracle/rounding.ts';
 
-const doubles = (n: number, seed: number) => Float64Array.from(floats(n, prngOf(seed)));
+const doubles = (n: number, seed: number) => Float64Array.from(floats(n, createTestPrng(seed)));
 const positive = (n: number, seed: number) => doubles(n, seed).map(Math.abs);
 
 /** Vectors of `n` variables; some u are 0, one column is constant (ω = 0). */
@@ -17,7 +25,7 @@ function variables(n: number) {
 }
 
 /** All of them, and every other one, last first. */
-const listsOf = (n: number) => [
+const createLists = (n: number) => [
   undefined,
   Int32Array.from({ length: n >> 1 }, (_, k) => 2 * ((n >> 1) - k) - 1),
 ];
@@ -27,7 +35,7 @@ function each(
   body: (n: number, list: Int32Array | undefined, chosen: readonly number[]) => void,
 ): void {
   for (const n of lengths) {
-    for (const list of listsOf(n)) {
+    for (const list of createLists(n)) {
       lab.reset();
       body(n, list, list ? [...list] : Array.from({ length: n }, (_, j) => j));
     }
@@ -39,7 +47,7 @@ onEveryBuild('targets_widen, residual_finish: residuals, masks and their sums', 
     for (const masked of [false, true]) {
       lab.reset();
       const { kernels } = lab;
-      const labels = floats(n, prngOf(n));
+      const labels = floats(n, createTestPrng(n));
       const directory = new Float32Array(4 * n);
       labels.forEach((value, i) => (directory[4 * i + 3] = value));
       const y = lab.output(n * 8);
@@ -163,11 +171,11 @@ onEveryBuild('lasso_scan, lasso_screen, lasso_violators, lasso_support: who coun
     const scan = lab.output(40);
     kernels.lasso_scan(chosen.length, at, l1, l2, ...vectors, scan);
     const live = chosen.filter((j) => omega[j]! > 0);
-    const slope = (j: number) => Math.abs(c[j]! / omega[j]! - l2 * omega[j]! * u[j]!);
+    const absGradient = (j: number) => Math.abs(c[j]! / omega[j]! - l2 * omega[j]! * u[j]!);
     const scaled = live.map((j) => Math.abs(omega[j]! * u[j]!));
     const over = live.map((j) => Math.max(0, Math.abs(c[j]!) / omega[j]! - l1) ** 2);
     const want = [
-      Math.max(0, ...live.map(slope)),
+      Math.max(0, ...live.map(absGradient)),
       sum(scaled),
       sum(scaled.map((value) => value * value)),
       sum(over),
@@ -299,8 +307,8 @@ onEveryBuild('lasso_block, lasso_changes: a block there and back', (lab) => {
 onEveryBuild('linear_scores: scores and squared errors of every storage', (lab) => {
   for (const columns of lengths) {
     const rows = randomRows({ count: 5, columns, classes: 2, seed: 60 + columns });
-    const labels = floats(5, prngOf(columns));
-    const w = floats(columns, prngOf(columns + 1));
+    const labels = floats(5, createTestPrng(columns));
+    const w = floats(columns, createTestPrng(columns + 1));
     for (const storage of storages) {
       lab.reset();
       const targets = new Int32Array(labels.buffer.slice(0));
@@ -322,7 +330,7 @@ onEveryBuild('linear_scores: scores and squared errors of every storage', (lab) 
       );
       lab.check(`${storage} ${columns}`);
       const want = rows.pixels.map(
-        (_, i) => 0.5 + sum(pairsOf(rows, i).map(([j, x]) => w[j]! * x)),
+        (_, i) => 0.5 + sum(listRowPairs(rows, i).map(([j, x]) => w[j]! * x)),
       );
       allClose(lab.f64(scores, 5), want, gamma(columns + 2, U64) * (columns + 1), storage);
       const errors = want.map((score, i) => (labels[i]! - score) ** 2);
@@ -357,7 +365,7 @@ onEveryBuild('f64_gather, f64_scatter, f64_subtract, block_gather: parts of vect
     );
     const stride = (n + 3) & ~3;
     const width = (count + 3) & ~3;
-    const G = floats(n * stride, prngOf(n));
+    const G = floats(n * stride, createTestPrng(n));
     const out = lab.output(count * width * 4);
     kernels.block_gather(count, at, stride, lab.input(G), width, out);
     const want = [...list].flatMap((a) =>

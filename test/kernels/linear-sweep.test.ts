@@ -8,7 +8,7 @@ import {
   floats,
   lengths,
   onEveryBuild,
-  prngOf,
+  createTestPrng,
   same,
   type Lab,
 } from '../helpers/lab.ts';
@@ -22,11 +22,11 @@ const length = 25;
 /** Not in order, and not all of them. */
 const listed = Int32Array.of(0, 2, 3, 8, 7, 1);
 
-const doubles = (n: number, seed: number) => Float64Array.from(floats(n, prngOf(seed)));
+const doubles = (n: number, seed: number) => Float64Array.from(floats(n, createTestPrng(seed)));
 
 /** x[p][j][i], and the partitions' lines in the lab. Column 7 is empty in sparse data. */
-function place(lab: Lab, dense: boolean) {
-  const prng = prngOf(dense ? 3 : 4);
+function placeColumns(lab: Lab, dense: boolean) {
+  const prng = createTestPrng(dense ? 3 : 4);
   const x = sizes.map((rows) =>
     Array.from({ length: columns }, (_, j) =>
       [...floats(rows, prng)].map((v) => (!dense && (j === 7 || prng.uniform() < 0.5) ? 0 : v)),
@@ -53,15 +53,15 @@ function place(lab: Lab, dense: boolean) {
   return { x, lines: lab.input(Int32Array.from(lines.flat())) };
 }
 
-/** Column j over all places of v. */
-function whole(x: readonly number[][][], j: number): number[] {
+/** Column j over all positions of v. */
+function denseColumn(x: readonly number[][][], j: number): number[] {
   const out = Array<number>(length).fill(0);
   x.forEach((part, p) => part[j]!.forEach((value, i) => (out[firsts[p]! + i] = value)));
   return out;
 }
 
 function packed(lab: Lab, dense: boolean) {
-  const { x, lines } = place(lab, dense);
+  const { x, lines } = placeColumns(lab, dense);
   const list = lab.input(listed);
   const args = [listed.length, list, 2, lines] as const;
   const count = lab.kernels.sweep_entries(...args);
@@ -122,7 +122,7 @@ onEveryBuild('lasso_sweep: coordinate descent with means, weights and a ridge', 
       const weigh = (a: readonly number[], b: readonly number[]) =>
         sum(a.map((value, i) => w[i]! * value * b[i]!));
       const ones = w.map(() => 1);
-      const every = Array.from({ length: columns }, (_, j) => whole(x, j));
+      const every = Array.from({ length: columns }, (_, j) => denseColumn(x, j));
       const means = Float64Array.from(every, (column) => weigh(column, ones) / n);
       const t = Float64Array.from(every, (column, j) => {
         const centred = column.map((value) => value - means[j]!);

@@ -2,7 +2,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, noise, onEveryBuild, type Lab } from '../helpers/lab.ts';
-import { pairsOf, placeRows, randomRows, storages, type SampleRows } from '../helpers/samples.ts';
+import {
+  listRowPairs,
+  placeRows,
+  randomRows,
+  storages,
+  type SampleRows,
+} from '../helpers/samples.ts';
 import { gramWorkBytes } from '../../src/models/core/work-sizes.ts';
 import { sigmoid } from '../oracle/logistic.ts';
 
@@ -17,7 +23,7 @@ function problem(seed: number, columns: number, { count, ink }: Size) {
   // A power of two: f32 rows are multiplied with it in f64, all others in f32.
   const rows = { ...randomRows({ count, columns, classes: 2, seed, ink }), scale: 2 ** -8 };
   const n = rows.pixels.length;
-  const pairs = rows.pixels.map((_, i) => pairsOf(rows, i));
+  const pairs = rows.pixels.map((_, i) => listRowPairs(rows, i));
   const [z, v] = [noise(n, seed + 1, 6), noise(columns + 1, seed + 3, 2)];
   return { rows, n, d: columns, pairs, z, v, y: Array.from(rows.targets, (k) => 2 * k - 1) };
 }
@@ -25,7 +31,7 @@ type Problem = ReturnType<typeof problem>;
 
 const shapes = [1, 4, 7, 33] as const;
 
-type Body = (p: Problem, place: () => Place, label: string) => void;
+type Body = (p: Problem, place: () => RowArguments, label: string) => void;
 
 /** Runs `body` for every storage and some widths, and with so many rows. */
 function everySize(lab: Lab, sizes: readonly Size[], body: Body): void {
@@ -46,7 +52,7 @@ function placeHead(lab: Lab, rows: SampleRows, storage: (typeof storages)[number
   const { code, directory, scale } = placeRows(lab, rows, storage);
   return [code, rows.pixels.length, directory, rows.columns, scale] as const;
 }
-type Place = ReturnType<typeof placeHead>;
+type RowArguments = ReturnType<typeof placeHead>;
 
 const dot = (pairs: Problem['pairs'][number], v: Float64Array) =>
   pairs.reduce((sum, [j, x]) => sum + x * v[j]!, v[v.length - 1]!);

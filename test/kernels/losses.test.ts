@@ -1,8 +1,8 @@
-// The losses of weighted rows against float64 formulas over plain arrays, and their slopes against differences.
+// The losses of weighted rows against float64 formulas over plain arrays, and their gradients against differences.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, close, noise, onEveryBuild } from '../helpers/lab.ts';
-import { pairsOf, placeRows, randomRows, storages } from '../helpers/samples.ts';
+import { listRowPairs, placeRows, randomRows, storages } from '../helpers/samples.ts';
 
 type Loss = {
   readonly name: string;
@@ -48,7 +48,7 @@ const [count, columns, step] = [11, 5, 1e-5];
 const [c0, c1] = [0.5, 2];
 
 /** Labels of the rows as kernels read them, and as formulas do. */
-function labelsOf({ code, shape }: Loss) {
+function createLabels({ code, shape }: Loss) {
   if (code === 0) {
     const targets = Int32Array.from({ length: count }, (_, i) => i % 2);
     return { targets, y: Array.from(targets, (k) => 2 * k - 1) };
@@ -63,13 +63,13 @@ function labelsOf({ code, shape }: Loss) {
 
 onEveryBuild('losses_*: sums, gradients and curvatures of weighted rows with offsets', (lab) => {
   for (const loss of losses) {
-    const { targets, y } = labelsOf(loss);
+    const { targets, y } = createLabels(loss);
     const rows = {
       ...randomRows({ count, columns, classes: 2, seed: 3, ink: 0.6 }),
       targets,
       scale: 2 ** -8,
     };
-    const pairs = y.map((_, i) => pairsOf(rows, i));
+    const pairs = y.map((_, i) => listRowPairs(rows, i));
     const w = noise(columns + 1, 4);
     const weights = Float64Array.from(y, (_, i) => i % 3);
     const offsets = noise(count, 6);

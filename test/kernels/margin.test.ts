@@ -3,7 +3,13 @@
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { allClose, close, noise, onEveryBuild, type Lab } from '../helpers/lab.ts';
-import { pairsOf, placeRows, randomRows, storages, type SampleRows } from '../helpers/samples.ts';
+import {
+  listRowPairs,
+  placeRows,
+  randomRows,
+  storages,
+  type SampleRows,
+} from '../helpers/samples.ts';
 
 const count = 23;
 const columns = 19;
@@ -39,7 +45,7 @@ const losses: readonly Loss[] = [
 ];
 
 /** Labels, costs and bounds of β of the rows; labels that are numbers are their targets' bits. */
-function rowsOf(rows: SampleRows, { wanted, squared }: Loss) {
+function describeRows(rows: SampleRows, { wanted, squared }: Loss) {
   const numbers = new Float32Array(rows.targets.buffer);
   return Array.from(rows.targets, (target, i) => {
     const y = wanted < 0 ? numbers[i]! : target === wanted ? 1 : -1;
@@ -49,7 +55,7 @@ function rowsOf(rows: SampleRows, { wanted, squared }: Loss) {
       y,
       c,
       D: squared ? 0.5 / c : 0,
-      x: pairsOf(rows, i),
+      x: listRowPairs(rows, i),
       high: wanted < 0 || y > 0 ? cap : 0,
       low: wanted < 0 || y < 0 ? -cap : 0,
     };
@@ -72,11 +78,11 @@ const next = (state: number) => {
   return (s ^ (s << 5)) >>> 0;
 };
 
-const scoreOf = (x: readonly (readonly [number, number])[], w: ArrayLike<number>) =>
+const computeScore = (x: readonly (readonly [number, number])[], w: ArrayLike<number>) =>
   x.reduce((sum, [j, value]) => sum + value * w[j]!, w[columns]!);
 
 /** The rows of a pass over a list of all, and the state that it leaves. */
-function orderOf(mixed: boolean): readonly number[] {
+function computeOrder(mixed: boolean): readonly number[] {
   const list = Array.from({ length: count }, (_, i) => i);
   let random = 77;
   return Array.from({ length: steps.groups }, (_, j) => {
@@ -96,7 +102,7 @@ function ascend(lab: Lab, loss: Loss, storage: (typeof storages)[number], mixed:
   lab.reset();
   const rows = makeRows(loss.wanted < 0);
   const placed = placeRows(lab, rows, storage);
-  const known = rowsOf(rows, loss);
+  const known = describeRows(rows, loss);
   const norms = known.map(({ x }) => x.reduce((sum, [, value]) => sum + value * value, 0));
   const [inverse, boost, lanes] = [0.7, 0.3, 1.5];
   const [start, w] = [noise(columns + 1, 3), noise(columns + 1, 3)];
@@ -132,10 +138,10 @@ function ascend(lab: Lab, loss: Loss, storage: (typeof storages)[number], mixed:
   lab.check(JSON.stringify(loss));
   const found = lab.f64(beta, count);
   let sum = 0;
-  for (const row of orderOf(mixed)) {
+  for (const row of computeOrder(mixed)) {
     const { x, y, D, low, high } = known[row]!;
     const h = lanes * inverse * (norms[row]! + boost);
-    const z = scoreOf(x, w);
+    const z = computeScore(x, w);
     const gain = (t: number) => t * (y - z) - loss.epsilon * Math.abs(t) - ((D + h) / 2) * t * t;
     const want = best(low, high, gain);
     close(found[row]!, want, 1e-6, `${JSON.stringify(loss)}: β of row ${row}`);
@@ -160,7 +166,7 @@ onEveryBuild('margin_open, margin_measure: norms, the primal and both sides of t
       lab.reset();
       const rows = makeRows(loss.wanted < 0);
       const { code, directory, scale } = placeRows(lab, rows, storage);
-      const known = rowsOf(rows, loss);
+      const known = describeRows(rows, loss);
       const work = lab.output(8 * (columns + 17));
       const [norms, sums] = [lab.output(count * 8), lab.output(new Float64Array(2))];
       const opened = [code, count, directory, columns, scale, loss.wanted] as const;
@@ -208,7 +214,7 @@ onEveryBuild('margin_open, margin_measure: norms, the primal and both sides of t
       let [value, up, down] = [0, 0, 0];
       const sum = new Float64Array(columns);
       known.forEach(({ x, y, c, high, low }, i) => {
-        const z = scoreOf(x, w);
+        const z = computeScore(x, w);
         if (mask[i] === 0) {
           close(lab.f32(scores, 4 * count)[4 * i]!, z, 1e-5, `score of row ${i}`);
           return;
@@ -246,7 +252,7 @@ onEveryBuild('classes_ascent, classes_measure: α stays in its simplex, W belong
     assert.equal([...lab.f64(counts, K)], often);
     const alpha = lab.output(count * rowBytes);
     lab.kernels.classes_begin(count, directory, K, rowBytes, costsAt, alpha);
-    const pairs = rows.pixels.map((_, i) => pairsOf(rows, i));
+    const pairs = rows.pixels.map((_, i) => listRowPairs(rows, i));
     const norms = pairs.map((x) => x.reduce((sum, [, value]) => sum + value * value, 0));
     const w = lab.output(new Float64Array((columns + 1) * padded));
     const list = lab.output(Int32Array.from({ length: count }, (_, i) => i));
@@ -356,7 +362,7 @@ onEveryBuild('interior_*: a system of what is left, and its duals', (lab) => {
       lab.reset();
       const rows = makeRows(loss.wanted < 0);
       const { code, directory, scale } = placeRows(lab, rows, storage);
-      const known = rowsOf(rows, loss);
+      const known = describeRows(rows, loss);
       const sideCells = loss.wanted < 0 ? 6 : 3;
       const w = noise(columns + 1, 4);
       const work = lab.output(8 * (columns + 17));
@@ -376,7 +382,7 @@ onEveryBuild('interior_*: a system of what is left, and its duals', (lab) => {
       const wantBeta = new Float64Array(count);
       const state = lab.f64(sides, count * sideCells);
       known.forEach(({ x, y, c }, i) => {
-        const score = scoreOf(x, w);
+        const score = computeScore(x, w);
         const signs = loss.wanted < 0 ? [1, -1] : [y];
         let [weight, slope] = [0, 0];
         signs.forEach((sign, k) => {
@@ -428,19 +434,19 @@ onEveryBuild('together_*: a whole step leads to weights that belong to their dua
     const [length, rowBytes, inner] = [(columns + 1) * cells, cells * 8, columns * cells];
     const rows = randomRows({ count, columns, classes: K, seed: 6 });
     const { code, directory, scale } = placeRows(lab, rows, storage);
-    const costOf = (target: number) => 0.5 + target;
-    const costsAt = lab.input(Float64Array.from(rows.targets, costOf));
+    const classCost = (target: number) => 0.5 + target;
+    const costsAt = lab.input(Float64Array.from(rows.targets, classCost));
     const own = [code, count, directory, columns, scale, K, rowBytes, costsAt, 0] as const;
-    const room = (size: number) => lab.output(new Float64Array(size));
-    const state = [room(count * cells), room(count), room(3 * count * cells)] as const;
+    const allocate = (size: number) => lab.output(new Float64Array(size));
+    const state = [allocate(count * cells), allocate(count), allocate(3 * count * cells)] as const;
     const work = lab.output(3 * (rowBytes + 32) + 8 * (columns + 17));
     // Padding has no weights.
     const w = noise(length, 4).map((value, i) => (i % cells < K ? value : 0));
     lab.kernels.together_begin(...own, lab.input(w), 0.7, ...state, work);
     const alpha = lab.f64(state[0], count * cells).slice();
-    const slackOf = (i: number, k: number) => {
-      const z = scoreOf(
-        pairsOf(rows, i),
+    const computeSlack = (i: number, k: number) => {
+      const z = computeScore(
+        listRowPairs(rows, i),
         w.filter((_, at) => at % cells === k),
       );
       return lab.f64(state[1], count)[i]! - z - (k === rows.targets[i] ? 0 : 1);
@@ -448,21 +454,21 @@ onEveryBuild('together_*: a whole step leads to weights that belong to their dua
     const classes = Array.from({ length: K }, (_, k) => k);
     let products = 0;
     rows.targets.forEach((target, i) => {
-      const all = classes.map((k) => alpha[i * cells + k]! * slackOf(i, k));
+      const all = classes.map((k) => alpha[i * cells + k]! * computeSlack(i, k));
       products += all.reduce((sum, value) => sum + value, 0);
       allClose(all, new Array<number>(K).fill(all[0]!), 1e-9, `α s of row ${i}`);
       const sum = classes.reduce((all, k) => all + alpha[i * cells + k]!, 0);
-      close(sum, costOf(target), 1e-9, `Σ α of row ${i}`);
+      close(sum, classCost(target), 1e-9, `Σ α of row ${i}`);
     });
 
-    const [G, r] = [room(((K * (K + 1)) / 2) * (columns + 1) ** 2), room(length)];
+    const [G, r] = [allocate(((K * (K + 1)) / 2) * (columns + 1) ** 2), allocate(length)];
     lab.kernels.together_system(...own, 0, 0, ...state, G, r, work);
-    const [A, sums, besides] = [room(length ** 2), room(6), room(2 * length)];
+    const [A, sums, besides] = [allocate(length ** 2), allocate(6), allocate(2 * length)];
     lab.kernels.together_matrix(K, rowBytes, columns, 1, l2, 0, G, A);
     assert.is(lab.kernels.cholesky(length, A), 0);
     lab.kernels.f64_axpy(inner, -l2, lab.input(w), r);
     const solve = () => {
-      const step = room(length);
+      const step = allocate(length);
       // The intercept of the last class stays.
       lab.kernels.f64_axpy(inner + K - 1, 1, r, step);
       lab.kernels.cholesky_solve_vector(length, A, step);
@@ -474,7 +480,7 @@ onEveryBuild('together_*: a whole step leads to weights that belong to their dua
     lab.kernels.f64_axpy(length, mu, besides + length * 8, r);
     const step = solve();
     lab.kernels.together_step(...own, mu, step, ...state, sums, work);
-    const end = room(length);
+    const end = allocate(length);
     lab.kernels.together_end(...own, 1, mu, ...state, end, work);
     lab.check(`${storage}, ${K} classes`);
     const there = w.map((value, i) => (i < inner ? l2 * (value + lab.f64(step, length)[i]!) : 0));
@@ -488,7 +494,7 @@ onEveryBuild('newton_*: scores, second moments and slopes of a squared loss', (l
       lab.reset();
       const rows = makeRows(loss.wanted < 0);
       const { code, directory, scale } = placeRows(lab, rows, storage);
-      const known = rowsOf(rows, loss);
+      const known = describeRows(rows, loss);
       const w = noise(columns + 1, 4);
       const length = columns + 1;
       const [work, z] = [lab.output(8 * (columns + 17)), lab.output(count * 24)];
@@ -515,7 +521,7 @@ onEveryBuild('newton_*: scores, second moments and slopes of a squared loss', (l
       const wantR = new Float64Array(length);
       let [value, slope, curvature] = [0, 0, 0];
       const duals = known.map(({ x, y, c, high, low }) => {
-        const q = scoreOf(x, w);
+        const q = computeScore(x, w);
         const error = y - q / 2;
         const over = Math.max(0, Math.abs(error) - loss.epsilon);
         if (over === 0 || (error > 0 ? high === 0 : low === 0)) return 0;

@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { U32 } from '../oracle/rounding.ts';
 
-const sourceOf = (name: string) => new URL(`../../assembly/${name}`, import.meta.url);
+const sourceUrl = (name: string) => new URL(`../../assembly/${name}`, import.meta.url);
 
 const probe = `
 import { log4 } from './math';
@@ -20,7 +20,7 @@ async function compileProbe(): Promise<(values: Float32Array) => Float32Array> {
   const { error } = await asc.main(['probe.ts', ...flags, '--enable', 'simd', '-o', 'probe.wasm'], {
     readFile(name: string) {
       if (name === 'probe.ts') return probe;
-      return ['math.ts', 'simd.ts'].includes(name) ? readFileSync(sourceOf(name), 'utf8') : null;
+      return ['math.ts', 'simd.ts'].includes(name) ? readFileSync(sourceUrl(name), 'utf8') : null;
     },
     writeFile(_: string, content: string | Uint8Array) {
       if (typeof content !== 'string') bytes = Uint8Array.from(content);

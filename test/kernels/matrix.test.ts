@@ -1,4 +1,4 @@
-// assembly/parse/matrix.ts, counts.ts and oddities.ts: halves of symmetric matrices, tables of counts, and text
+// assembly/parse/matrix.ts, counts.ts and text-flags.ts: halves of symmetric matrices, tables of counts, and text
 // that parsers cannot read.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';

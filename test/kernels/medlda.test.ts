@@ -2,9 +2,9 @@
 // tables.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allClose, close, onEveryBuild, prngOf, type Lab } from '../helpers/lab.ts';
-import { bagsOf } from '../helpers/lda.ts';
-import { openSupervised } from '../helpers/medlda.ts';
+import { allClose, close, onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
+import { toBags } from '../helpers/lda.ts';
+import { createSupervised } from '../helpers/medlda.ts';
 import { logGamma, type Documents } from '../oracle/lda.ts';
 import {
   shares,
@@ -55,11 +55,11 @@ const wide: typeof small = {
 };
 
 const words = (lab: Lab, seed: number) => {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   return lab.output(Int32Array.of(prng.uint32() | 0, prng.uint32() | 0));
 };
 
-type Opened = ReturnType<typeof openSupervised>;
+type Opened = ReturnType<typeof createSupervised>;
 function open(lab: Lab, { plan, size }: Opened, documents: number): void {
   assert.is(lab.kernels.medlda_open(0, documents, 0, 1 << 20, 1, 2, plan), size);
 }
@@ -93,9 +93,9 @@ for (const [name, { documents, problem }] of Object.entries(posteriors)) {
     `medlda_sample: long chains have the posterior of all assignments (${name})`,
     (lab) => {
       const topics = problem.alpha.length;
-      const opened = openSupervised(lab, documents, problem);
+      const opened = createSupervised(lab, documents, problem);
       open(lab, opened, documents.length);
-      const prng = prngOf(3);
+      const prng = createTestPrng(3);
       const want = supervisedPosterior(documents, problem);
       const found = new Float64Array(want.length);
       const [draws, thinning] = [lab.variant === 'debug' ? 4_000 : 40_000, 6];
@@ -136,7 +136,7 @@ onEveryBuild(
   (lab) => {
     for (const topics of [2, 7, 8, 9, 33, 100]) {
       lab.reset();
-      const prng = prngOf(topics);
+      const prng = createTestPrng(topics);
       const documents = Array.from({ length: 9 }, () =>
         Array.from({ length: prng.below(30) }, () => prng.below(11)).sort((a, b) => a - b),
       );
@@ -151,7 +151,7 @@ onEveryBuild(
         eta: [row(60), row(60), row(6)],
         lambda: documents.map(() => [1e-6, 3, 80]),
       };
-      const opened = openSupervised(lab, documents, problem);
+      const opened = createSupervised(lab, documents, problem);
       assert.is(opened.end, opened.size);
       assert.equal([...lab.i32(opened.tokens, opened.size)], documents.flat());
       open(lab, opened, documents.length);
@@ -174,7 +174,7 @@ onEveryBuild(
   'medlda_lambda: the reciprocal is inverse Gaussian; hinge loss and accuracy',
   (lab) => {
     const { documents, problem } = small;
-    const opened = openSupervised(lab, documents, problem);
+    const opened = createSupervised(lab, documents, problem);
     open(lab, opened, documents.length);
     const z = opened.topicsNow();
     const sums = lab.output(new Float64Array(2));
@@ -219,7 +219,7 @@ onEveryBuild(
 
 onEveryBuild('medlda_system, medlda_weights: the Gaussian of the weights', (lab) => {
   const { documents, problem } = small;
-  const opened = openSupervised(lab, documents, problem);
+  const opened = createSupervised(lab, documents, problem);
   open(lab, opened, documents.length);
   const z = opened.topicsNow();
   const [P, work, b] = [72, 48, 24].map((bytes) => lab.output(bytes)) as [number, number, number];
@@ -314,7 +314,7 @@ onEveryBuild('medlda_lost, medlda_export: rows that add up, and as they are save
 
 onEveryBuild('medlda_classes: the class of the greatest score, from shares', (lab) => {
   const documents = [[0, 0, 1, 4], [2, 4], [4], [1]];
-  const bags = bagsOf(documents);
+  const bags = toBags(documents);
   const [rowStart, index, count] = [bags.starts, bags.words, bags.counts].map((values) =>
     lab.input(values),
   ) as [number, number, number];

@@ -1,11 +1,11 @@
 // assembly/models/mf-choices.ts against its formulas in float64.
 import { test } from 'uvu';
-import { allClose, floats, onEveryBuild, prngOf } from '../helpers/lab.ts';
+import { allClose, floats, onEveryBuild, createTestPrng } from '../helpers/lab.ts';
 
 const gladly = (v: number) => 0.5 + v / (1 + 2 * Math.abs(v));
 
 /** User u has rated u + 1 items. */
-const listsOf = (users: number, items: number) =>
+const createLists = (users: number, items: number) =>
   Array.from({ length: users }, (_, u) =>
     Array.from({ length: u + 1 }, (__, j) => ({
       item: (u + 3 * j + (j > 3 ? 1 : 0)) % items,
@@ -14,12 +14,12 @@ const listsOf = (users: number, items: number) =>
   );
 
 onEveryBuild('mf_choice_users, mf_choice_items: sums over runs of every length', (lab) => {
-  const prng = prngOf(8);
+  const prng = createTestPrng(8);
   const [users, items, sampled] = [9, 12, 7];
-  const own = listsOf(users, items);
+  const own = createLists(users, items);
   const all = own.flat();
   const [scale, base] = [0.5, -1];
-  const xOf = ({ k }: { readonly k: number }) => gladly(scale * k + base);
+  const computeX = ({ k }: { readonly k: number }) => gladly(scale * k + base);
   for (const lanes of [4, 12]) {
     for (const isCoded of [false, true]) {
       lab.reset();
@@ -38,8 +38,8 @@ onEveryBuild('mf_choice_users, mf_choice_items: sums over runs of every length',
       own.slice(0, sampled).forEach((list, u) =>
         list.forEach((one) => {
           for (let l = 0; l < lanes; l++) {
-            ofUsers[u * lanes + l]! += xOf(one) * q[one.item * lanes + l]!;
-            ofItems[one.item * lanes + l]! += xOf(one) * p[u * lanes + l]!;
+            ofUsers[u * lanes + l]! += computeX(one) * q[one.item * lanes + l]!;
+            ofItems[one.item * lanes + l]! += computeX(one) * p[u * lanes + l]!;
           }
         }),
       );
@@ -55,9 +55,9 @@ onEveryBuild('mf_choice_users, mf_choice_items: sums over runs of every length',
 });
 
 onEveryBuild('mf_choice_rows, mf_choice_scores: rows from ratings, and back from scores', (lab) => {
-  const prng = prngOf(3);
+  const prng = createTestPrng(3);
   const [users, items, lanes] = [6, 8, 8];
-  const own = listsOf(users, items);
+  const own = createLists(users, items);
   const all = own.flat();
   // Factors are shorter than 1.
   const q = floats(items * lanes, prng).map((value) => 0.3 * Math.tanh(value));
@@ -90,7 +90,7 @@ onEveryBuild('mf_choice_rows, mf_choice_scores: rows from ratings, and back from
 });
 
 onEveryBuild('mf_choice_turn: rows times a matrix', (lab) => {
-  const prng = prngOf(4);
+  const prng = createTestPrng(4);
   const [n, lanes] = [5, 12];
   const [rows, turn] = [floats(n * lanes, prng), floats(lanes * lanes, prng)];
   const at = lab.output(rows);

@@ -2,7 +2,7 @@
 // values, moments, errors, the best of many.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allClose, floats, integers, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
+import { allClose, floats, integers, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
 import { runOrder } from '../helpers/ratings.ts';
 import { gamma, sum, U64 } from '../oracle/rounding.ts';
 
@@ -12,7 +12,7 @@ const dot = (a: readonly number[], c: readonly number[]) => sum(a.map((v, k) => 
 onEveryBuild('mf_order: ids as they come, in parts of equal cost', (lab) => {
   for (const [n, G] of [1, 2, 3, 17, 400].flatMap((n) => [1, 4, 64].map((G) => [n, G] as const))) {
     lab.reset();
-    const counts = integers(n, 20, prngOf(n)).map((count, id) => (id === 0 ? 90 : count));
+    const counts = integers(n, 20, createTestPrng(n)).map((count, id) => (id === 0 ? 90 : count));
     const { rank, order, sorted, starts: bounds } = runOrder(lab, counts, G, 0, 8).values;
     lab.check(`n=${n} G=${G}`);
     const ids = Int32Array.from(counts, (_, id) => id);
@@ -35,7 +35,7 @@ onEveryBuild('mf_order: ids as they come, in parts of equal cost', (lab) => {
 onEveryBuild('mf_row_starts, mf_place_rows: input order in each row, the pilot first', (lab) => {
   for (const [count, every] of [0, 1, 7, 500].flatMap((n) => [1, 3].map((e) => [n, e] as const))) {
     lab.reset();
-    const prng = prngOf(count);
+    const prng = createTestPrng(count);
     const [rows, others, firstRow] = [9, 13, 40];
     const row = integers(count, rows, prng).map((r) => r + firstRow);
     const other = integers(count, others, prng);
@@ -147,7 +147,7 @@ onEveryBuild('mf_moments: Σ x xᵀ of some rows', (lab) => {
     [24, 300],
   ] as const) {
     lab.reset();
-    const rows = floats(n * lanes, prngOf(n));
+    const rows = floats(n * lanes, createTestPrng(n));
     const G = lab.output(lanes * lanes * 4);
     lab.kernels.mf_moments(n, lanes * 4, lab.input(rows), G);
     lab.check(`lanes=${lanes}`);
@@ -170,7 +170,7 @@ onEveryBuild('mf_moments: Σ x xᵀ of some rows', (lab) => {
 onEveryBuild('mf_near: rows that ratings need are numbered in their order, and copied', (lab) => {
   for (const n of [1, 31, 32, 33, 64, 500]) {
     lab.reset();
-    const ids = integers(Math.ceil(n / 3), n, prngOf(n));
+    const ids = integers(Math.ceil(n / 3), n, createTestPrng(n));
     const wanted = [...new Set(ids)].sort((a, b) => a - b);
     const needs = lab.output(new Int32Array(2 * (Math.floor(n / 32) + 1)));
     const idsAt = lab.output(ids);
@@ -203,7 +203,7 @@ onEveryBuild('mf_top: the best rows that are not marked, best first', (lab) => {
     [40, 7],
   ] as const) {
     lab.reset();
-    const prng = prngOf(n);
+    const prng = createTestPrng(n);
     // Small whole numbers: scores are exact, and some are equal.
     const whole = (size: number) => floats(size, prng).map((v) => Math.round(3 * v));
     const [p, rows] = [whole(8), whole(n * 8)];
@@ -227,7 +227,7 @@ onEveryBuild('mf_rows_error: errors and norms in f64 at packed rows', (lab) => {
     [false, true].map((w) => [n, w] as const),
   )) {
     lab.reset();
-    const prng = prngOf(lanes);
+    const prng = createTestPrng(lanes);
     const [n, total] = [5, 60];
     const starts = Int32Array.of(0, 10, 10, 11, 40, total);
     const [own, other] = [floats(n * lanes, prng), floats(others * lanes, prng)];

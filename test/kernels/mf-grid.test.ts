@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, close, floats, integers, onEveryBuild, permutation } from '../helpers/lab.ts';
-import { prngOf, same, type Lab } from '../helpers/lab.ts';
+import { createTestPrng, same, type Lab } from '../helpers/lab.ts';
 import { buildBlocks, randomRatings, runOrder } from '../helpers/ratings.ts';
 import { gamma, sum, U32, U64 } from '../oracle/rounding.ts';
 import { shuffled } from '../oracle/shuffle.ts';
@@ -12,7 +12,7 @@ const total = (values: Iterable<number>) => sum(values);
 onEveryBuild('mf_count: ratings per user and item, Σ r and Σ r² added to what is there', (lab) => {
   for (const count of [0, 1, 2, 7, 67, 500]) {
     lab.reset();
-    const prng = prngOf(count);
+    const prng = createTestPrng(count);
     const [users, items] = [integers(count, 11, prng), integers(count, 13, prng)];
     const values = floats(count, prng);
     const [n, m] = [new Int32Array(11).fill(2), new Int32Array(13).fill(3)];
@@ -38,7 +38,7 @@ onEveryBuild(
     for (const [n, G] of sizes) {
       lab.reset();
       // Skewed: id 0 has as many as all others together could have.
-      const counts = integers(n, 20, prngOf(n)).map((count, id) => (id === 0 ? 40 : count));
+      const counts = integers(n, 20, createTestPrng(n)).map((count, id) => (id === 0 ? 40 : count));
       const { values } = runOrder(lab, counts, G, 12345);
       lab.check(`n=${n} G=${G}`);
       const { order, rank, sorted, starts } = values;
@@ -157,7 +157,7 @@ onEveryBuild('mf_partition: only ratings of a range of users are kept', (lab) =>
 
 /** A block of 5 users and 6 items, ix and values in run order. */
 function smallBlock(lab: Lab, lengths: readonly number[]) {
-  const prng = prngOf(lengths.length + 1);
+  const prng = createTestPrng(lengths.length + 1);
   const runs = lengths.flatMap((length, user) => (length === 0 ? [] : [user, length]));
   const count = lengths.reduce((all, length) => all + length, 0);
   const ix = Uint16Array.from(integers(count, 6, prng));
@@ -175,7 +175,7 @@ onEveryBuild('mf_item_sums, mf_user_sums: sums of a block added in f64', (lab) =
   for (const lengths of [[], [1], [3, 0, 9, 1, 4]]) {
     lab.reset();
     const block = smallBlock(lab, lengths);
-    const rows = floats(6 * 8, prngOf(3));
+    const rows = floats(6 * 8, createTestPrng(3));
     const before = Float64Array.from({ length: 6 }, (_, i) => i);
     const [itemSums, userSums] = [lab.output(before), lab.output(before)];
     const { runCount, runs, ix, values } = block;
@@ -202,7 +202,7 @@ function startRows(lab: Lab, order: Int32Array, bias: boolean) {
   lab.reset();
   const { lanes, seed, spread } = startOptions;
   const n = order.length;
-  const perId = integers(n, 50, prngOf(4));
+  const perId = integers(n, 50, createTestPrng(4));
   const counts = order.map((id) => perId[id]!);
   const sums = Float64Array.from({ length: n }, (_, i) => i / 7 - 3);
   // Two lanes of padding after the 12: they are 0.
@@ -215,7 +215,7 @@ function startRows(lab: Lab, order: Int32Array, bias: boolean) {
 
 onEveryBuild('mf_start_rows: N(0, spread²) in its first moments, biases shrunk to 0', (lab) => {
   const { lanes, spread } = startOptions;
-  const order = permutation(300, prngOf(5));
+  const order = permutation(300, createTestPrng(5));
   const plain = startRows(lab, order, false);
   const factors = [...plain.values].filter((_, at) => at % 16 < lanes);
   same(
@@ -247,11 +247,11 @@ onEveryBuild('mf_start_rows: N(0, spread²) in its first moments, biases shrunk 
 });
 
 onEveryBuild('mf_start_rows: values belong to the id, whatever its rank', (lab) => {
-  const orders = [6, 7].map((seed) => permutation(300, prngOf(seed)));
+  const orders = [6, 7].map((seed) => permutation(300, createTestPrng(seed)));
   const byId = orders.map((order) => {
     const { values } = startRows(lab, order, false);
-    const rowOf = (rank: number) => [...values.subarray(16 * rank, 16 * rank + 16)];
-    return new Map(Array.from(order, (id, rank) => [id, rowOf(rank)]));
+    const readRow = (rank: number) => [...values.subarray(16 * rank, 16 * rank + 16)];
+    return new Map(Array.from(order, (id, rank) => [id, readRow(rank)]));
   });
   for (const [id, row] of byId[0]!) assert.equal(byId[1]!.get(id), row, `${id}`);
 });
@@ -261,7 +261,7 @@ onEveryBuild('mf_rates: steps and decays as their formula, users and items', (la
   for (const items of [0, 1]) {
     for (const n of [0, 1, 9]) {
       lab.reset();
-      const counts = integers(n, 40, prngOf(n));
+      const counts = integers(n, 40, createTestPrng(n));
       const [base, decay, prior] = [0, 1, 2].map(() => lab.output(n * 4)) as [
         number,
         number,
@@ -290,8 +290,8 @@ onEveryBuild('mf_penalty: Σ count · ‖factors‖² without the skipped lanes'
     for (const skip of [0, 2]) {
       lab.reset();
       const n = 9;
-      const rows = floats(n * lanes, prngOf(lanes));
-      const counts = integers(n, 40, prngOf(2));
+      const rows = floats(n * lanes, createTestPrng(lanes));
+      const counts = integers(n, 40, createTestPrng(2));
       const [countsAt, rowsAt] = [lab.input(counts), lab.input(rows)];
       for (const some of [n, 5, 0]) {
         const squares = Array.from(counts.subarray(0, some), (count, i) => {
@@ -312,8 +312,8 @@ onEveryBuild('mf_lay: the rows that are here, in the order of ids and times a un
   const starts = Int32Array.of(0, 4, 4, 9, n);
   for (const here of [[0, 1, 2, 3], [0, 3], []]) {
     lab.reset();
-    const rows = floats(n * lanes, prngOf(3));
-    const ranks = permutation(n, prngOf(8));
+    const rows = floats(n * lanes, createTestPrng(3));
+    const ranks = permutation(n, createTestPrng(8));
     const rowsAt = lab.input(rows);
     const places = [...starts.subarray(0, 4)].map((first, part) => {
       return here.includes(part) ? rowsAt + first * lanes * 4 : 0;
@@ -340,9 +340,9 @@ onEveryBuild('mf_lay: the rows that are here, in the order of ids and times a un
         list,
         out,
       );
-      const partOf = (rank: number) => (rank < 4 ? 0 : rank < 9 ? 2 : 3);
+      const findPart = (rank: number) => (rank < 4 ? 0 : rank < 9 ? 2 : 3);
       const ids = Array.from({ length: last - first }, (_, i) => first + i).filter((id) =>
-        here.includes(partOf(ranks[id]!)),
+        here.includes(findPart(ranks[id]!)),
       );
       assert.equal([...lab.i32(list, found)], ids);
       const wanted = ids.flatMap((id) =>

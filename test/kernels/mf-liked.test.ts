@@ -1,10 +1,10 @@
 // assembly/models/mf-liked.ts against its formulas.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allClose, floats, onEveryBuild, prngOf } from '../helpers/lab.ts';
+import { allClose, floats, onEveryBuild, createTestPrng } from '../helpers/lab.ts';
 
 onEveryBuild('mf_liked: what an average user thinks of items, less where few have rated', (lab) => {
-  const prng = prngOf(4);
+  const prng = createTestPrng(4);
   for (const [users, items, rank] of [
     [5, 7, 3],
     [1, 1, 4],

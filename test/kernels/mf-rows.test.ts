@@ -1,7 +1,7 @@
 // mf_rows of assembly/models/mf-rows.ts: rows solved from their ratings.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, floats, integers, onEveryBuild, prngOf, type Lab } from '../helpers/lab.ts';
+import { close, floats, integers, onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
 import { gamma, sum, U32, U64 } from '../oracle/rounding.ts';
 
 type Case = {
@@ -19,13 +19,13 @@ type Case = {
 
 const others = 7;
 /** The gathered ratings of these rows fit, those of larger ones do not. */
-const room = 1 << 16;
+const scratchBytes = 1 << 16;
 
 /** Everything mf_rows reads, at random, in a lab; `row(id)`: lanes of the other side. */
-function place(lab: Lab, shape: Case, seed: number) {
+function placeCase(lab: Lab, shape: Case, seed: number) {
   const { b, blocks, counts, weighted, base, bias, stored } = shape;
   const { lambda = 0.3, omega = 1 } = shape;
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const n = counts.length;
   const lanes = b * blocks;
   const total = sum(counts);
@@ -55,7 +55,9 @@ function place(lab: Lab, shape: Case, seed: number) {
     ownDeltas: stored ? lab.output(n * b * 4) : 0,
     residuals: stored ? lab.output(total * 4) : 0,
     sums: lab.output(Float64Array.of(1, 2)),
-    work: lab.output(room + total * 4 + 256 * b * 4 + (b + 8) * (b + 8) * 4 + lanes * 4 + 64),
+    work: lab.output(
+      scratchBytes + total * 4 + 256 * b * 4 + (b + 8) * (b + 8) * 4 + lanes * 4 + 64,
+    ),
     plan: lab.output(64),
   };
   const startsAt = lab.input(starts);
@@ -78,18 +80,29 @@ function place(lab: Lab, shape: Case, seed: number) {
     bias ? 1 : -1,
     bias ? 0 : -1,
     (shape.nonNegative ? 1 : 0) + 2,
-    room,
+    scratchBytes,
   ]);
   new Float32Array(plan.buffer).set([lambda, omega], 8);
   plan.set([at.own, lab.input(other), at.ownDeltas, 0, base ? lab.input(G) : 0, at.work], 10);
   const planAt = lab.input(plan);
-  const lanesOf = (rows: Float32Array, row: number) => [
+  const readLanes = (rows: Float32Array, row: number) => [
     ...rows.subarray(row * lanes, (row + 1) * lanes),
   ];
   /** √w x of rating j. */
   const x = (j: number) =>
-    lanesOf(other, ids[j]!).map((v) => (weighted ? Math.fround(v * weights[j]!) : v));
-  return { at, part: lab.input(part), plan: planAt, own, x, values, starts, G, lanesOf, lanes };
+    readLanes(other, ids[j]!).map((v) => (weighted ? Math.fround(v * weights[j]!) : v));
+  return {
+    at,
+    part: lab.input(part),
+    plan: planAt,
+    own,
+    x,
+    values,
+    starts,
+    G,
+    lanesOf: readLanes,
+    lanes,
+  };
 }
 
 const dot = (a: readonly number[], c: readonly number[]) => sum(a.map((v, k) => v * c[k]!));
@@ -99,8 +112,8 @@ const absolute = (a: readonly number[]) => a.map(Math.abs);
 function checkStep(lab: Lab, shape: Case, block: number, seed: number): void {
   lab.reset();
   const { b, blocks, counts, base, bias, nonNegative, stored, lambda = 0.3, omega = 1 } = shape;
-  const placed = place(lab, shape, seed);
-  const { at, own, x, values, starts, lanesOf, lanes, G } = placed;
+  const placed = placeCase(lab, shape, seed);
+  const { at, own, x, values, starts, lanesOf: readLanes, lanes, G } = placed;
   const n = counts.length;
   const call = (first: number, last: number) =>
     lab.kernels.mf_rows(first, last, block, block + 1, -1, placed.plan, placed.part, at.sums);
@@ -111,7 +124,7 @@ function checkStep(lab: Lab, shape: Case, block: number, seed: number): void {
   const after = lab.f32(at.own, n * lanes);
   let [errors, penalties, norms] = [1, 2, 2];
   for (let row = 0; row < n; row++) {
-    const [p, q] = [lanesOf(own, row), lanesOf(after, row)];
+    const [p, q] = [readLanes(own, row), readLanes(after, row)];
     const ratings = Array.from({ length: counts[row]! }, (_, k) => starts[row]! + k);
     if (ratings.length === 0) {
       assert.equal(q, p, 'a row without ratings stays');
@@ -229,13 +242,13 @@ onEveryBuild('mf_rows: a row with more ratings than are gathered at once', (lab)
 onEveryBuild('mf_rows: residuals kept and brought up to date are those computed anew', (lab) => {
   lab.reset();
   const shape = { b: 4, blocks: 2, counts: [5, 9, 300], stored: true };
-  const { at, plan, part, starts } = place(lab, shape, 1);
+  const { at, plan, part, starts } = placeCase(lab, shape, 1);
   const total = starts[3]!;
   const { mf_rows } = lab.kernels;
   mf_rows(0, 3, 0, 0, -1, plan, part, at.sums);
   const before = lab.f32(at.residuals, total).slice();
   // The other side moved by these in block 1: the residuals must fall by p's block 1 times them.
-  const deltas = floats(others * 4, prngOf(2));
+  const deltas = floats(others * 4, createTestPrng(2));
   const words = lab.i32(plan, 16).slice();
   words[13] = lab.input(deltas);
   const moved = lab.input(words);

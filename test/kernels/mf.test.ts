@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, close, floats, integers, onEveryBuild, permutation } from '../helpers/lab.ts';
-import { prngOf, type Lab } from '../helpers/lab.ts';
+import { createTestPrng, type Lab } from '../helpers/lab.ts';
 import { mfBlock, score, type Block } from '../oracle/mf.ts';
 import { gamma, U32, U64 } from '../oracle/rounding.ts';
 
@@ -12,8 +12,8 @@ const userCount = 30;
 type Shape = { K: number; bias: boolean; slices: number; lengths: readonly number[] };
 
 /** Runs of the given lengths, each of another user; values and rows of usual size. */
-function blockOf({ K, bias, slices, lengths }: Shape, seed: number): Block {
-  const prng = prngOf(seed);
+function createBlock({ K, bias, slices, lengths }: Shape, seed: number): Block {
+  const prng = createTestPrng(seed);
   const row = (constant: number) => {
     const values = [...floats(K, prng)].map((value) => value / 4);
     if (bias) values[constant] = 1;
@@ -47,7 +47,7 @@ function blockOf({ K, bias, slices, lengths }: Shape, seed: number): Block {
   };
 }
 
-function place(lab: Lab, block: Block) {
+function placeBlock(lab: Lab, block: Block) {
   lab.reset();
   const ratings = block.runs.flatMap((run) => run.ratings);
   const runs = block.runs.flatMap((run) => [run.user, run.ratings.length]);
@@ -65,7 +65,7 @@ function place(lab: Lab, block: Block) {
 type Code = { readonly scale: number; readonly base: number; readonly steps: Uint8Array };
 
 function runBlock(lab: Lab, block: Block, coding?: Code) {
-  const at = place(lab, block);
+  const at = placeBlock(lab, block);
   const code = coding ? lab.input(Float32Array.of(coding.scale, coding.base, 0, 0)) : 0;
   if (coding) at.values = lab.input(coding.steps);
   const numbers = [block.userDecay, block.userPrior, block.base, block.decay, block.prior];
@@ -122,11 +122,11 @@ for (const bias of [false, true]) {
   onEveryBuild(`mf_block: runs of 1…9 ratings, K = 4, 8, 32, 36 (bias ${bias})`, (lab) => {
     for (const K of [4, 8, 32, 36]) {
       for (let length = 1; length <= 9; length++) {
-        const block = blockOf({ K, bias, slices: 1, lengths: [length] }, 10 * K + length);
+        const block = createBlock({ K, bias, slices: 1, lengths: [length] }, 10 * K + length);
         checkBlock(lab, block, `K=${K}, one run of ${length}`);
       }
       for (const slices of [1, 2, 3, 7]) {
-        const block = blockOf({ K, bias, slices, lengths: [3, 1, 9, 4, 2, 5] }, K + slices);
+        const block = createBlock({ K, bias, slices, lengths: [3, 1, 9, 4, 2, 5] }, K + slices);
         checkBlock(lab, block, `K=${K}, ${slices} slices`);
       }
     }
@@ -134,7 +134,7 @@ for (const bias of [false, true]) {
 }
 
 onEveryBuild('mf_block: the constant lanes stay 1, rows of others are only decayed', (lab) => {
-  const block = blockOf({ K: 8, bias: true, slices: 2, lengths: [5, 6, 7] }, 3);
+  const block = createBlock({ K: 8, bias: true, slices: 2, lengths: [5, 6, 7] }, 3);
   const { users, items } = runBlock(lab, block);
   for (let row = 0; row < userCount; row++) assert.is(users[row * 8 + 1], 1, `user ${row}`);
   for (let row = 0; row < itemCount; row++) assert.is(items[row * 8], 1, `item ${row}`);
@@ -150,7 +150,7 @@ onEveryBuild('mf_block: the constant lanes stay 1, rows of others are only decay
 });
 
 onEveryBuild('mf_block: an item that a batch holds twice gets both updates', (lab) => {
-  const block = blockOf({ K: 8, bias: true, slices: 1, lengths: [4, 4] }, 8);
+  const block = createBlock({ K: 8, bias: true, slices: 1, lengths: [4, 4] }, 8);
   const twice = block.runs.map(({ user, ratings }) => ({
     user,
     ratings: ratings.map(([item, value], j) => [j === 2 ? ratings[0]![0] : item, value] as const),
@@ -160,15 +160,15 @@ onEveryBuild('mf_block: an item that a batch holds twice gets both updates', (la
 
 onEveryBuild('mf_block: no runs only decay the items, once a slice', (lab) => {
   for (const bias of [false, true]) {
-    checkBlock(lab, blockOf({ K: 12, bias, slices: 3, lengths: [] }, 4), `bias ${bias}`);
+    checkBlock(lab, createBlock({ K: 12, bias, slices: 3, lengths: [] }, 4), `bias ${bias}`);
   }
 });
 
 onEveryBuild('mf_block, mf_block_error: coded values are the same bits as plain ones', (lab) => {
   const [scale, base] = [Math.fround(0.41), Math.fround(-2.3)];
   for (const length of [1, 2, 3, 4, 5, 9]) {
-    const block = blockOf({ K: 12, bias: true, slices: 2, lengths: [length, 7] }, length);
-    const steps = integers(length + 7, 256, prngOf(length));
+    const block = createBlock({ K: 12, bias: true, slices: 2, lengths: [length, 7] }, length);
+    const steps = integers(length + 7, 256, createTestPrng(length));
     let next = 0;
     const runs = block.runs.map(({ user, ratings }) => ({
       user,
@@ -181,7 +181,7 @@ onEveryBuild('mf_block, mf_block_error: coded values are the same bits as plain 
     assert.is(coded.loss, plain.loss);
     assert.equal([...coded.users], [...plain.users]);
     assert.equal([...coded.items], [...plain.items]);
-    const at = place(lab, { ...block, runs });
+    const at = placeBlock(lab, { ...block, runs });
     const code = lab.input(Float32Array.of(scale, base, 0, 0));
     const bytes = lab.input(Uint8Array.from(steps));
     const error = (values: number, place_: number) =>
@@ -211,8 +211,8 @@ onEveryBuild('mf_codable: star ratings are, others are not', (lab) => {
 onEveryBuild('mf_block_error: Σ (v − p·q)² in f64, rows standing still', (lab) => {
   for (const K of [4, 8, 12, 32, 36, 64]) {
     for (let length = 0; length <= 9; length++) {
-      const block = blockOf({ K, bias: true, slices: 1, lengths: [length, 3] }, K + length);
-      const at = place(lab, block);
+      const block = createBlock({ K, bias: true, slices: 1, lengths: [length, 3] }, K + length);
+      const at = placeBlock(lab, block);
       const { runs, ix, values, users, items } = at;
       const got = lab.kernels.mf_block_error(2, K * 4, runs, ix, values, users, items, 0);
       let want = 0;
@@ -257,8 +257,8 @@ onEveryBuild(
       for (const bias of [false, true]) {
         for (const count of [0, 1, 2, 5, 40]) {
           lab.reset();
-          const prng = prngOf(K + count);
-          const block = blockOf({ K, bias, slices: 1, lengths: [] }, K);
+          const prng = createTestPrng(K + count);
+          const block = createBlock({ K, bias, slices: 1, lengths: [] }, K);
           const unknown = (id: number) => (id % 5 === 4 ? -1 : id);
           const user = integers(count, userCount, prng).map(unknown);
           const item = integers(count, itemCount, prng).map(unknown);

@@ -3,17 +3,17 @@ import asc from 'assemblyscript/asc';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { instantiate } from '../../src/engine/memory/kernels.ts';
+import { instantiateKernels } from '../../src/engine/memory/kernels.ts';
 import { kernelArguments } from '../../src/engine/memory/kernel-arguments.ts';
 import { checkModule } from '../../build/compile-kernel.mjs';
 import { variants } from '../helpers/lab.ts';
 
 const helper = (name: string) => `helpers/${name}`;
-const fileOf = (name: string) => new URL(`../wasm/${name}`, import.meta.url);
+const wasmUrl = (name: string) => new URL(`../wasm/${name}`, import.meta.url);
 
 for (const variant of variants) {
   test(`kernel module: exactly the kernels of the written table (${variant})`, () => {
-    const module = new WebAssembly.Module(readFileSync(fileOf(`kernels.${variant}.wasm`)));
+    const module = new WebAssembly.Module(readFileSync(wasmUrl(`kernels.${variant}.wasm`)));
     const exported = WebAssembly.Module.exports(module).map(({ name, kind }) => `${kind} ${name}`);
     const wanted = Object.keys(kernelArguments).map((name) => `function ${name}`);
     assert.equal(
@@ -22,7 +22,7 @@ for (const variant of variants) {
       'the build reads names and arguments from the exported sources',
     );
     const memory = new WebAssembly.Memory({ initial: 16, maximum: 65536, shared: true });
-    const kernels: Record<string, unknown> = { ...instantiate(module, memory) };
+    const kernels: Record<string, unknown> = { ...instantiateKernels(module, memory) };
     for (const [name, parameters] of Object.entries(kernelArguments)) {
       const kernel = kernels[name] as (...values: number[]) => number;
       assert.is(kernel.length, parameters.length, `${name} takes ${parameters.join(', ')}`);
@@ -30,7 +30,7 @@ for (const variant of variants) {
   });
 
   test(`kernel module: no start, no state, no import but the memory (${variant})`, () => {
-    const text = readFileSync(fileOf(`kernels.${variant}.wat`), 'utf8');
+    const text = readFileSync(wasmUrl(`kernels.${variant}.wat`), 'utf8');
     checkModule(text, variant);
     assert.not.match(text, /\(func \$~lib\/rt/, 'no allocator');
   });

@@ -83,7 +83,7 @@ onEveryBuild(
       const [rows, points] = [draw(count), draw(n)];
       points.fill(0, 3 * d, 4 * d);
       const ones = lab.input(new Float32Array(d).fill(1));
-      const entriesOf = (all: Float32Array) => {
+      const placeEntries = (all: Float32Array) => {
         const at = lab.input(all);
         const length = all.length / d;
         const directory = Int32Array.from({ length: 4 * length }, (_, i) =>
@@ -106,7 +106,7 @@ onEveryBuild(
         assert.is(lab.i32(starts, length + 1)[length], entries);
         return { at, places };
       };
-      const [asked, known] = [entriesOf(rows), entriesOf(points)];
+      const [asked, known] = [placeEntries(rows), placeEntries(points)];
       const own = lab.input(Int32Array.from({ length: count }, (_, i) => (i % 2 === 0 ? -1 : i)));
       const empty = new Int32Array(2 * count * k).fill(-1);
       new Float32Array(empty.buffer).forEach((_, i, all) => i % 2 === 0 && (all[i] = Infinity));

@@ -2,15 +2,23 @@
 // differences of the same formulas in float64.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { lossOf, type Loss } from '../../src/models/nets/loss.ts';
-import { netOf } from '../../src/models/nets/build.ts';
-import { addRunning } from '../../src/models/nets/normed.ts';
-import { activations, padded, type Activation } from '../../src/models/nets/network.ts';
+import { computeLoss, type Loss } from '../../src/models/nets/loss.ts';
+import { buildNet } from '../../src/models/nets/build.ts';
+import { addRunningMoments } from '../../src/models/nets/batch-norm.ts';
+import { activations, paddedRowBytes, type Activation } from '../../src/models/nets/network.ts';
 import { backward, forward } from '../../src/models/nets/pass.ts';
-import { roomsFor } from '../../src/models/nets/rooms.ts';
-import { allClose, close, floats, onEveryBuild, prngOf, same, type Lab } from '../helpers/lab.ts';
-import { openNetwork, writeFloats } from '../helpers/nets.ts';
-import { pairsOf, placeRows, randomRows, storages } from '../helpers/samples.ts';
+import { layOutActivations } from '../../src/models/nets/activations.ts';
+import {
+  allClose,
+  close,
+  floats,
+  onEveryBuild,
+  createTestPrng,
+  same,
+  type Lab,
+} from '../helpers/lab.ts';
+import { placeNetwork, writeFloats } from '../helpers/nets.ts';
+import { listRowPairs, placeRows, randomRows, storages } from '../helpers/samples.ts';
 import * as oracle from '../oracle/nets.ts';
 
 const kinds = Object.keys(activations) as readonly Activation[];
@@ -27,10 +35,10 @@ onEveryBuild('net_activate: each bend and its slope, to 7 digits', (lab) => {
     lab.kernels.net_activate(code, 4, 64, bias, 1, 0, 0, sums, a);
     const moved = Array.from(z, (x) => x + 1);
     same(lab.f32(sums, 64), moved, 'z + b');
-    allClose(lab.f32(a, 64), moved.map(oracle.bend[kind]), 3e-6, kind);
+    allClose(lab.f32(a, 64), moved.map(oracle.activations[kind]), 3e-6, kind);
     const ones = lab.input(new Float32Array(64).fill(1));
     lab.kernels.net_activate_back(code, 4, 64, 1, 0, 0, ones, sums);
-    const slopes = moved.map((x) => oracle.slopeOf(oracle.bend[kind], x));
+    const slopes = moved.map((x) => oracle.differentiate(oracle.activations[kind], x));
     allClose(lab.f32(sums, 64), slopes, 3e-6, `slope of ${kind}`);
     lab.check(kind);
   }
@@ -54,17 +62,17 @@ onEveryBuild('net_activate: what is dropped depends on seed, row and unit alone'
 onEveryBuild('net_rows: scaled columns, whatever the storage', (lab) => {
   const [count, columns] = [9, 21];
   const rows = randomRows({ count, columns, classes: 2, seed: 3 });
-  const means = floats(columns + 16, prngOf(1));
-  const scales = floats(columns + 16, prngOf(2));
+  const means = floats(columns + 16, createTestPrng(1));
+  const scales = floats(columns + 16, createTestPrng(2));
   for (const storage of storages) {
     const { code, directory, scale } = placeRows(lab, rows, storage);
     const [m, s, work] = [lab.input(means), lab.input(scales), lab.output(8 * (columns + 16))];
-    const rowBytes = padded(columns);
+    const rowBytes = paddedRowBytes(columns);
     const to = lab.output(count * rowBytes);
     lab.kernels.net_rows(code, count, directory, columns, scale, m, s, rowBytes, to, work);
     for (let i = 0; i < count; i++) {
       const x = new Float64Array(columns);
-      for (const [j, value] of pairsOf(rows, i)) x[j] = value;
+      for (const [j, value] of listRowPairs(rows, i)) x[j] = value;
       const want = x.map((value, j) => scales[j]! * (value - means[j]!));
       allClose(lab.f32(to + i * rowBytes, columns), want, 1e-6, `${storage}, row ${i}`);
     }
@@ -76,10 +84,13 @@ onEveryBuild('net_sparse: products and gradients of sparse rows', (lab) => {
   const [count, columns, units] = [7, 30, 8];
   const rows = randomRows({ count, columns, classes: 2, seed: 8 });
   const { directory } = placeRows(lab, rows, 'csr');
-  const [scales, W] = [floats(columns, prngOf(4)), floats(columns * units, prngOf(5))];
+  const [scales, W] = [
+    floats(columns, createTestPrng(4)),
+    floats(columns * units, createTestPrng(5)),
+  ];
   const s = lab.input(scales);
   const work = lab.output(12 * (columns + 16));
-  const pairs = Array.from({ length: count }, (_, i) => pairsOf(rows, i));
+  const pairs = Array.from({ length: count }, (_, i) => listRowPairs(rows, i));
   const want = pairs.flatMap((row) =>
     Array.from({ length: units }, (_, k) =>
       row.reduce((sum, [j, x]) => sum + scales[j]! * x * W[j * units + k]!, 0),
@@ -96,7 +107,7 @@ onEveryBuild('net_sparse: products and gradients of sparse rows', (lab) => {
   const [list, positions] = [lab.output(4 * columns), lab.output(4 * count * columns)];
   const own = lab.output(16 * count);
   const found = lab.kernels.batch_columns(count, directory, marks, list, positions, own);
-  const D = floats(count * units, prngOf(6));
+  const D = floats(count * units, createTestPrng(6));
   const [first, last] = [2, found - 1];
   const G = lab.output((last - first) * 32);
   lab.kernels.net_sparse_gradient(count, own, first, last, list, s, 32, lab.input(D), G);
@@ -141,7 +152,7 @@ function checkLoss(
   close(run(place), loss([...z]), 1e-5 * (1 + Math.abs(loss([...z]))), label);
   const want = Array.from(z, (x, k) => {
     const at = (value: number) => loss(Array.from(z, (own, i) => (i === k ? value : own)));
-    return 0.5 * oracle.slopeOf(at, x);
+    return 0.5 * oracle.differentiate(at, x);
   });
   allClose(lab.f32(place, z.length), want, 1e-5, `gradient of ${label}`);
 }
@@ -212,7 +223,7 @@ onEveryBuild('losses: their sums, and gradients times the share of a row', (lab)
 });
 
 onEveryBuild('optimizers: two steps of each, on chosen rows', (lab) => {
-  const [w, g] = [floats(24, prngOf(1)), floats(8, prngOf(2))];
+  const [w, g] = [floats(24, createTestPrng(1)), floats(8, createTestPrng(2))];
   const list = lab.input(Int32Array.of(2, 0));
   for (const apply of [0, 1] as const) {
     const [weights, speed] = [lab.output(w), lab.output(new Float32Array(48))];
@@ -296,37 +307,37 @@ for (const { name, activation, normed = false, keep = 1, loss } of cases) {
     const outputs = loss.target === 'class' ? 3 : features;
     const how = { activation, normed, keep, sparse: false };
     const items = [11, 6].map((units) => ({ kind: 'dense' as const, units }));
-    const net = netOf({ features, items, outputs }, how);
-    const { tables, weights, tools } = openNetwork(lab, net, count);
+    const net = buildNet({ features, items, outputs }, how);
+    const { tables, weights, tools } = placeNetwork(lab, net, count);
     const groups = [0, 4, 8];
-    const rooms = roomsFor(net, count, 2);
-    const memory = lab.output(new Float32Array(rooms.bytes / 4));
-    const x = floats(count * features, prngOf(9));
-    const rowBytes = padded(features);
+    const activations = layOutActivations(net, count, 2);
+    const memory = lab.output(new Float32Array(activations.bytes / 4));
+    const x = floats(count * features, createTestPrng(9));
+    const rowBytes = paddedRowBytes(features);
     const view = (place: number, n: number) => lab.f32(place, n);
     const values = new Float32Array((count * rowBytes) / 4);
     x.forEach(
       (value, i) => (values[Math.floor(i / features) * (rowBytes / 4) + (i % features)] = value),
     );
-    writeFloats(lab, memory + rooms.x, values);
+    writeFloats(lab, memory + activations.x, values);
     const labels = Array.from({ length: count }, (_, i) => i % 3);
     const directory = lab.input(Int32Array.from(labels.flatMap((label) => [0, 0, 0, label])));
-    const part = { at: memory, rooms, first: 0, count, groups, group: 0, seed: 77 };
+    const part = { at: memory, activations, first: 0, count, groups, group: 0, seed: 77 };
     forward(tools, net, weights, part);
     // Dropped units, as seen in the layers' outputs.
     const masks = net.layers.map(({ units, rowBytes: own }, l) => {
-      const [a, z] = [rooms.a[l]!, rooms.z[l]!].map((room) =>
+      const [a, z] = [activations.a[l]!, activations.z[l]!].map((room) =>
         view(memory + room, (count * own) / 4),
       );
       return Array.from({ length: count }, (_, i) =>
         Array.from({ length: units }, (__, k) => {
           const cell = (i * own) / 4 + k;
-          return a![cell] === 0 && oracle.bend[activation](z![cell]!) !== 0 ? 0 : 1 / keep;
+          return a![cell] === 0 && oracle.activations[activation](z![cell]!) !== 0 ? 0 : 1 / keep;
         }),
       );
     });
     const share = 1 / count;
-    const found = lossOf(lab.kernels, { net, loss, part, directory, costs: 0, share });
+    const found = computeLoss(lab.kernels, { net, loss, part, directory, costs: 0, share });
     backward(tools, net, weights, part);
 
     const layers = net.layers.map((layer, l): oracle.OracleLayer => {
@@ -344,15 +355,15 @@ for (const { name, activation, normed = false, keep = 1, loss } of cases) {
       ...x.subarray(i * features, (i + 1) * features),
     ]);
     const total = () =>
-      oracle.outputsOf(rows, layers, groups).reduce((sum, z, i) => {
+      oracle.computeOutputs(rows, layers, groups).reduce((sum, z, i) => {
         if (loss.target === 'class') return sum + oracle.softmaxLoss(z, labels[i]!);
         return (
           sum + z.reduce((own, v, j) => own + oracle.squaredLoss(v - rows[i]![j]!), 0) / features
         );
       }, 0);
     close(found, total(), 1e-4, 'loss');
-    const slope = (cells: number[], k: number) =>
-      oracle.slopeOf((value) => {
+    const derivative = (cells: number[], k: number) =>
+      oracle.differentiate((value) => {
         const before = cells[k]!;
         cells[k] = value;
         const result = total() / count;
@@ -361,8 +372,9 @@ for (const { name, activation, normed = false, keep = 1, loss } of cases) {
       }, cells[k]!);
 
     net.layers.forEach(({ inputs, units, rowBytes: own, normed: isNormed }, l) => {
-      const D = view(memory + rooms.z[l]!, (count * own) / 4);
-      const [a, aBytes] = l === 0 ? [rooms.x, rowBytes] : [rooms.a[l - 1]!, padded(inputs)];
+      const D = view(memory + activations.z[l]!, (count * own) / 4);
+      const [a, aBytes] =
+        l === 0 ? [activations.x, rowBytes] : [activations.a[l - 1]!, paddedRowBytes(inputs)];
       const before = view(memory + a, (count * aBytes) / 4);
       for (let j = 0; j < inputs; j++) {
         for (let k = 0; k < units; k++) {
@@ -370,20 +382,20 @@ for (const { name, activation, normed = false, keep = 1, loss } of cases) {
           for (let i = 0; i < count; i++) {
             gradient += before[(i * aBytes) / 4 + j]! * D[(i * own) / 4 + k]!;
           }
-          close(gradient, slope(layers[l]!.weights[j]!, k), 1e-5, `W${l + 1} [${j},${k}]`);
+          close(gradient, derivative(layers[l]!.weights[j]!, k), 1e-5, `W${l + 1} [${j},${k}]`);
         }
       }
       for (let k = 0; k < units; k++) {
         const group = (g: number, row: number) =>
-          view(memory + rooms.moments[l]! + (4 * g + row) * own, units)[k]!;
+          view(memory + activations.moments[l]! + (4 * g + row) * own, units)[k]!;
         if (isNormed) {
           const [shift, gain] = [2, 3].map((row) => group(0, row) + group(1, row));
-          close(shift!, slope(layers[l]!.bias, k), 1e-5, `β${l + 1} [${k}]`);
-          close(gain!, slope(layers[l]!.gain!, k), 1e-5, `γ${l + 1} [${k}]`);
+          close(shift!, derivative(layers[l]!.bias, k), 1e-5, `β${l + 1} [${k}]`);
+          close(gain!, derivative(layers[l]!.gain!, k), 1e-5, `γ${l + 1} [${k}]`);
         } else {
           let sum = 0;
           for (let i = 0; i < count; i++) sum += D[(i * own) / 4 + k]!;
-          close(sum, slope(layers[l]!.bias, k), 1e-5, `b${l + 1} [${k}]`);
+          close(sum, derivative(layers[l]!.bias, k), 1e-5, `b${l + 1} [${k}]`);
         }
       }
     });
@@ -417,7 +429,7 @@ onEveryBuild('running moments: variances are those of all rows, not of a group',
   );
   const running = lab.output(Float32Array.of(1, 1, 1, 1, 2, 2, 2, 2));
   const groups = { moments, groups: 2, values: 8, rowBytes: 16 };
-  addRunning(lab.kernels, groups, { running, learningRate: 1, crews: 1, to: running });
+  addRunningMoments(lab.kernels, groups, { running, learningRate: 1, crews: 1, to: running });
   lab.check('running');
   const wanted = [1.1, 1.3, 1.3, 1.3, 2.6, 2.4, 2.4, 2.4];
   allClose(lab.f32(running, 8), wanted, 1e-6, 'running moments');

@@ -1,22 +1,22 @@
 // assembly/linear/owners.ts: every used column has one owner among its users, and each partition knows it.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
-import { integers, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
+import { integers, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
 
 /** Random columns for each partition, ascending, and what follows from them. */
 function drawn(columns: number, partitions: number) {
   const all = Array.from({ length: partitions }, (_, p) => p);
   const used = all.map((p) => {
-    const some = integers(Math.ceil(columns / (p + 1)), columns, prngOf(columns + p));
+    const some = integers(Math.ceil(columns / (p + 1)), columns, createTestPrng(columns + p));
     return [...new Set(some)].sort((a, b) => a - b);
   });
   const words = Math.ceil(columns / 32);
   const marks = new Int32Array(partitions * words);
   used.forEach((own, p) => own.forEach((j) => (marks[p * words + (j >> 5)]! |= 1 << (j & 31))));
-  const ownerOf = (j: number) =>
+  const findOwner = (j: number) =>
     all.map((step) => ((j >> 5) + step) % partitions).find((p) => used[p]!.includes(j));
   /** The columns of partition `of` that `owner` owns. */
-  const owned = (of: number, owner: number) => used[of]!.filter((j) => ownerOf(j) === owner);
+  const owned = (of: number, owner: number) => used[of]!.filter((j) => findOwner(j) === owner);
   return { all, used, words, marks, owned };
 }
 
@@ -48,10 +48,12 @@ onEveryBuild('owners of columns: counted, and placed by owner', (lab) => {
 
       const owners = [own, ...all.filter((p) => p !== own)];
       const placed = owners.flatMap((p) => owned(own, p));
-      const startOf = (p: number) =>
+      const findStart = (p: number) =>
         owners.slice(0, owners.indexOf(p)).reduce((sum, before) => sum + counts[before]!, 0);
-      const listOf = (p: number) => counts[own]! + lists.slice(0, p).flat().length;
-      const [next, listed] = [startOf, listOf].map((of) => lab.output(Int32Array.from(all, of)));
+      const findListStart = (p: number) => counts[own]! + lists.slice(0, p).flat().length;
+      const [next, listed] = [findStart, findListStart].map((of) =>
+        lab.output(Int32Array.from(all, of)),
+      );
       const ids = [...owned(own, own), ...lists.flat().map((j) => placed.indexOf(j))];
       const [places, out] = [lab.output(placed.length * 4), lab.output(ids.length * 4)];
       const later = places + used[own]!.filter((j) => j < half * 32).length * 4;

@@ -1,10 +1,18 @@
 // assembly/linear/phases.ts against float64, for every length 0 … 67.
-import { allClose, close, floats, lengths, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
-import { pairsOf, placeRows, randomRows } from '../helpers/samples.ts';
+import {
+  allClose,
+  close,
+  floats,
+  lengths,
+  onEveryBuild,
+  createTestPrng,
+  same,
+} from '../helpers/lab.ts';
+import { listRowPairs, placeRows, randomRows } from '../helpers/samples.ts';
 import { gamma, sum, U64 } from '../oracle/rounding.ts';
 import { test } from 'uvu';
 
-const doubles = (n: number, seed: number) => Float64Array.from(floats(n, prngOf(seed)));
+const doubles = (n: number, seed: number) => Float64Array.from(floats(n, createTestPrng(seed)));
 const signs = (n: number, seed: number) => doubles(n, seed).map((x) => (x > 0 ? 1 : -1));
 const total = (values: ArrayLike<number>) => sum(Array.from(values));
 const absolute = (values: ArrayLike<number>) => total(Array.from(values, Math.abs));
@@ -60,7 +68,8 @@ onEveryBuild('phase_residuals, phase_square_sums', (lab) => {
   }
 });
 
-const entropyOf = (a: number) => (a > 0 && a < 1 ? -a * Math.log(a) - (1 - a) * Math.log1p(-a) : 0);
+const binaryEntropy = (a: number) =>
+  a > 0 && a < 1 ? -a * Math.log(a) - (1 - a) * Math.log1p(-a) : 0;
 
 onEveryBuild('phase_logistic_slopes, phase_logistic_entropy', (lab) => {
   for (const n of lengths) {
@@ -88,14 +97,14 @@ onEveryBuild('phase_logistic_slopes, phase_logistic_entropy', (lab) => {
       total(a.map((x, i) => c[i]! * x * (1 - x))),
       of(1),
       of(-1),
-      total(a.map((x, i) => c[i]! * entropyOf(x))),
+      total(a.map((x, i) => c[i]! * binaryEntropy(x))),
     ];
     // exp, log and the quotient are right to some units of 2^-53, of values up to 13.
     allClose(lab.f64(sums, 6), parts, n * 13 * 30 * U64, `${n}: sums`);
     const entropy = lab.kernels.phase_logistic_entropy(n, 0.9, c0, c1, y, g);
     close(
       entropy,
-      total(want.map((x, i) => c[i]! * entropyOf((0.9 * Math.abs(x)) / c[i]!))),
+      total(want.map((x, i) => c[i]! * binaryEntropy((0.9 * Math.abs(x)) / c[i]!))),
       n * 2e-14,
       `${n}: entropy`,
     );
@@ -148,11 +157,11 @@ onEveryBuild(
   (lab) => {
     for (const columns of lengths.slice(1)) {
       const rows = randomRows({ count: 2 + (columns % 19), columns, classes: 2, seed: columns });
-      const prng = prngOf(columns);
+      const prng = createTestPrng(columns);
       const list = Int32Array.from({ length: columns }, (_, j) => j).filter(
         (j) => j === 0 || prng.uniform() < 0.6,
       );
-      const all = rows.pixels.map((_, i) => new Map(pairsOf(rows, i)));
+      const all = rows.pixels.map((_, i) => new Map(listRowPairs(rows, i)));
       for (const j of [0, list.at(-1)]) {
         lab.reset();
         const { directory } = placeRows(lab, rows, 'csr');

@@ -1,8 +1,16 @@
 // assembly/linalg/products.ts, basis.ts and eigen.ts against float64.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allClose, close, floats, noise, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
-import { pairsOf, placeRows, randomRows } from '../helpers/samples.ts';
+import {
+  allClose,
+  close,
+  floats,
+  noise,
+  onEveryBuild,
+  createTestPrng,
+  same,
+} from '../helpers/lab.ts';
+import { listRowPairs, placeRows, randomRows } from '../helpers/samples.ts';
 import { eigenpairs } from '../oracle/eigen.ts';
 import { gamma } from '../oracle/rounding.ts';
 
@@ -10,7 +18,7 @@ const [count, columns, width] = [9, 21, 16];
 const rows = randomRows({ count, columns, classes: 2, seed: 4 });
 const X = Array.from({ length: count }, (_, i) => {
   const row = new Float64Array(columns);
-  for (const [j, x] of pairsOf(rows, i)) row[j] = x;
+  for (const [j, x] of listRowPairs(rows, i)) row[j] = x;
   return row;
 });
 
@@ -24,7 +32,7 @@ for (const storage of ['u8', 'f32'] as const) {
   onEveryBuild(`rows_floats: dense rows without their origin, ${storage}`, (lab) => {
     const { code, directory, scale } = placeRows(lab, rows, storage);
     const origin = new Float32Array(24);
-    origin.set(floats(columns, prngOf(2)));
+    origin.set(floats(columns, createTestPrng(2)));
     const to = lab.output(count * 24 * 4);
     lab.kernels.rows_floats(code, count, directory, columns, scale, lab.input(origin), to);
     X.forEach((row, i) => {
@@ -37,7 +45,7 @@ for (const storage of ['u8', 'f32'] as const) {
 
 onEveryBuild('sparse_times, sparse_outer: X V, and G + Xᵀ Z', (lab) => {
   const { directory } = placeRows(lab, rows, 'csr');
-  const V = floats(columns * width, prngOf(3));
+  const V = floats(columns * width, createTestPrng(3));
   const Z = lab.output(count * width * 4);
   lab.kernels.sparse_times(count, directory, width, lab.input(V), Z);
   X.forEach((row, i) => {
@@ -59,7 +67,7 @@ onEveryBuild('sparse_times, sparse_outer: X V, and G + Xᵀ Z', (lab) => {
 });
 
 onEveryBuild('rows_shift, f64_add_floats, factor_columns', (lab) => {
-  const [z, c] = [floats(3 * 8, prngOf(1)), floats(8, prngOf(2))];
+  const [z, c] = [floats(3 * 8, createTestPrng(1)), floats(8, createTestPrng(2))];
   const [Z, totals] = [lab.output(z), lab.output(new Float64Array(8).fill(1))];
   lab.kernels.rows_shift(3, 8, lab.input(c), 0, Z, totals);
   const want = z.map((x, at) => Math.fround(x - c[at % 8]!));

@@ -1,4 +1,4 @@
-// assembly/trees/rank.ts: slopes and curvatures of all pairs, and NDCG, against the formulas in float64.
+// assembly/trees/rank.ts: gradients and hessians of all pairs, and NDCG, against the formulas in float64.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { createPrng } from '../../src/base/prng.ts';
@@ -18,17 +18,17 @@ const discount = (place: number, top: number) => (place < top ? 1 / Math.log2(pl
 
 function ranked(group: number, top: number) {
   const own = Array.from({ length: sizes[group]! }, (_, i) => starts[group]! + i);
-  const worth = (by: (row: number) => number) =>
+  const computeDcg = (by: (row: number) => number) =>
     [...own]
       .sort((a, b) => by(b) - by(a))
       .reduce((sum, row, place) => sum + gain(row) * discount(place, top), 0);
   const order = [...own].sort((a, b) => scores[b]! - scores[a]!);
   const of = (row: number) => discount(order.indexOf(row), top);
-  return { own, ideal: worth(gain), real: worth((row) => scores[row]!), of };
+  return { own, ideal: computeDcg(gain), real: computeDcg((row) => scores[row]!), of };
 }
 
 /** Groups that have any gain. */
-const judged = sizes.filter((_, group) => ranked(group, 99).ideal > 0).length;
+const scoredGroups = sizes.filter((_, group) => ranked(group, 99).ideal > 0).length;
 
 function open(lab: Lab) {
   const directory = new Float32Array(rows * 4).map((_, i) => (i % 4 === 3 ? grades[i >> 2]! : 99));
@@ -70,7 +70,7 @@ onEveryBuild('rankings: each pair pulls by what NDCG would change by', (lab) => 
         curves += weights[i]! * curve;
       }
     });
-    [loss, judged, 0, 0, slopes, curves].forEach((wanted, i) =>
+    [loss, scoredGroups, 0, 0, slopes, curves].forEach((wanted, i) =>
       close(lab.f64(sums, 6)[i]!, wanted, 1e-9, `sum ${i}, top ${top}`),
     );
   }
@@ -88,13 +88,13 @@ onEveryBuild('rankings: groups that are held out only judge', (lab) => {
   lab.check('held out');
   assert.ok(lab.f32(pairs, 2 * rows).every((x) => x === 0));
   const [loss, count, heldLoss = 0, held] = lab.f64(sums, 6);
-  assert.equal([loss, count, held], [0, 0, judged]);
+  assert.equal([loss, count, held], [0, 0, scoredGroups]);
   const score = lab.output(new Float64Array(2));
   const all = [places.starts, 5, places.directory, places.scores, 4] as const;
   lab.kernels.rank_score(0, sizes.length, ...all, score, work);
   const [ndcg = 0, scored] = lab.f64(score, 2);
-  close(ndcg, judged - heldLoss, 1e-12, 'NDCG');
-  assert.is(scored, judged);
+  close(ndcg, scoredGroups - heldLoss, 1e-12, 'NDCG');
+  assert.is(scored, scoredGroups);
 });
 
 onEveryBuild('rankings: slopes become cells in their place, of the rows that are drawn', (lab) => {

@@ -1,8 +1,8 @@
 // assembly/linalg/reduce.ts against plain arithmetic.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
-import { floats, integers, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
-import { newCell, takeIn } from '../oracle/reducers.ts';
+import { floats, integers, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
+import { newCell, applyDelta } from '../oracle/reducers.ts';
 import type { Reducer } from '../../src/engine/parameter-server/types.ts';
 
 const rows = 9;
@@ -22,7 +22,7 @@ for (const [name, reducer] of cases) {
       const table = lab.output(new Float32Array(rows * columns));
       const states = lab.output(new Uint8Array(rows * stateBytes));
       for (let clock = 0; clock < 3; clock++) {
-        const prng = prngOf(columns + clock);
+        const prng = createTestPrng(columns + clock);
         const count = 1 + prng.below(12);
         const list = integers(count, rows, prng);
         const deltas = floats(count * columns, prng);
@@ -30,7 +30,7 @@ for (const [name, reducer] of cases) {
         const seen = new Set<number>();
         list.forEach((row, i) => {
           const delta = deltas.subarray(i * columns, (i + 1) * columns);
-          takeIn(reducer, cells[row]!, delta, !seen.has(row));
+          applyDelta(reducer, cells[row]!, delta, !seen.has(row));
           seen.add(row);
         });
         const rest = [lab.input(list), lab.input(deltas), table] as const;

@@ -1,7 +1,7 @@
 // assembly/parse/repeated.ts: several ratings of a user and an item become one.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { onEveryBuild, prngOf, type Lab } from '../helpers/lab.ts';
+import { onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
 
 type Entry = {
   readonly user: number;
@@ -12,7 +12,7 @@ type Entry = {
 
 const ways = ['sum', 'mean', 'latest'] as const;
 
-function oneOf(own: readonly Entry[], way: (typeof ways)[number]): number {
+function mergeRatings(own: readonly Entry[], way: (typeof ways)[number]): number {
   const sum = own.reduce((all, { value }) => all + value, 0);
   if (way === 'sum') return Math.fround(sum);
   if (way === 'mean') return Math.fround(sum / own.length);
@@ -21,18 +21,22 @@ function oneOf(own: readonly Entry[], way: (typeof ways)[number]): number {
 }
 
 /** Pairs in the order in which they come first. */
-function wanted(entries: readonly Entry[], way: (typeof ways)[number]) {
+function expectedPairs(entries: readonly Entry[], way: (typeof ways)[number]) {
   const pairs = new Map<string, Entry[]>();
   for (const entry of entries) {
     const key = `${entry.user} ${entry.item}`;
     pairs.set(key, [...(pairs.get(key) ?? []), entry]);
   }
-  return [...pairs.values()].map((own) => [own[0]!.user, own[0]!.item, oneOf(own, way)]);
+  return [...pairs.values()].map((own) => [own[0]!.user, own[0]!.item, mergeRatings(own, way)]);
 }
 
-type Asked = { readonly users: number; readonly items: number; readonly how: number };
+type MergeOptions = { readonly users: number; readonly items: number; readonly how: number };
 
-function merge(lab: Lab, blocks: readonly (readonly Entry[])[], { users, items, how }: Asked) {
+function merge(
+  lab: Lab,
+  blocks: readonly (readonly Entry[])[],
+  { users, items, how }: MergeOptions,
+) {
   const n = blocks.flat().length;
   const places = blocks.map((block) => [
     block.length,
@@ -86,7 +90,7 @@ function merge(lab: Lab, blocks: readonly (readonly Entry[])[], { users, items, 
 }
 
 onEveryBuild('pairs: one rating of each, in the place of the first, whatever the blocks', (lab) => {
-  const prng = prngOf(3);
+  const prng = createTestPrng(3);
   const [users, items] = [9, 7];
   const entries = Array.from({ length: 120 }, (_, k) => ({
     user: prng.below(users),
@@ -100,7 +104,7 @@ onEveryBuild('pairs: one rating of each, in the place of the first, whatever the
     for (const [how, way] of ways.entries()) {
       lab.reset();
       const { repeated, found, sum } = merge(lab, blocks, { users, items, how });
-      const right = wanted(entries, way);
+      const right = expectedPairs(entries, way);
       assert.is(repeated, 120 - right.length);
       assert.equal(found, right, `${way}, blocks of ${size}`);
       assert.is(

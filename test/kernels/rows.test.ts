@@ -1,7 +1,14 @@
 // assembly/linalg/rows.ts: gathering and folding rows, and finding values that are not finite.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { floats, integers, onEveryBuild, permutation, prngOf, same } from '../helpers/lab.ts';
+import {
+  floats,
+  integers,
+  onEveryBuild,
+  permutation,
+  createTestPrng,
+  same,
+} from '../helpers/lab.ts';
 
 const rowFloats = [4, 8, 12, 20, 64];
 
@@ -19,7 +26,7 @@ onEveryBuild('rows_oldest: the least clock of listed rows outside the own range'
 onEveryBuild('f64_add_listed: a multiple of row i is added to row rows[i]', (lab) => {
   for (const width of [1, 2, 4, 20]) {
     lab.reset();
-    const prng = prngOf(width);
+    const prng = createTestPrng(width);
     const y = Float64Array.from(floats(width * 9, prng));
     const x = Float64Array.from(floats(width * 4, prng));
     const rows = Int32Array.of(7, 0, 3, 8);
@@ -37,7 +44,7 @@ onEveryBuild('rows_gather: row i of the result is row rows[i] of the table', (la
   for (const columns of rowFloats) {
     for (const count of [0, 1, 2, 7, 40]) {
       lab.reset();
-      const prng = prngOf(columns * 100 + count);
+      const prng = createTestPrng(columns * 100 + count);
       const table = floats(columns * 23, prng);
       const rows = integers(count, 23, prng);
       const out = lab.output(count * columns * 4);
@@ -53,7 +60,7 @@ onEveryBuild('rows_gather: row i of the result is row rows[i] of the table', (la
 
 onEveryBuild('f32_add_checked: adds, or names the first value that is not finite', (lab) => {
   for (let n = 0; n <= 68; n += 4) {
-    const prng = prngOf(n);
+    const prng = createTestPrng(n);
     const x = floats(n, prng);
     const y = floats(n, prng);
     const sum = x.map((value, i) => value + y[i]!);
@@ -82,7 +89,7 @@ onEveryBuild('f32_add_checked: adds, or names the first value that is not finite
 onEveryBuild('f32_rows_add, i32_rows_add: fold the rows of a range and no other', (lab) => {
   for (const columns of rowFloats) {
     for (const count of [0, 1, 5, 17]) {
-      const prng = prngOf(columns + 7 * count);
+      const prng = createTestPrng(columns + 7 * count);
       const rows = permutation(23, prng).subarray(0, count);
       for (const [first, last] of [
         [0, 23],
@@ -117,9 +124,9 @@ onEveryBuild('f32_rows_add: names the row whose delta is not finite, in its rang
   for (let bad = 0; bad < 4; bad++) {
     for (let j = 0; j < 8; j++) {
       lab.reset();
-      const values = floats(4 * 8, prngOf(bad));
+      const values = floats(4 * 8, createTestPrng(bad));
       values[bad * 8 + j] = j % 2 ? NaN : -Infinity;
-      const table = lab.output(floats(8 * 8, prngOf(9)));
+      const table = lab.output(floats(8 * 8, createTestPrng(9)));
       const [rowsAt, valuesAt] = [lab.input(rows), lab.input(values)];
       const add = (first: number, last: number) =>
         lab.kernels.f32_rows_add(4, 32, rowsAt, valuesAt, table, first, last);
@@ -135,7 +142,7 @@ onEveryBuild(
   (lab) => {
     for (const n of [0, 1, 5, 33]) {
       lab.reset();
-      const [wanted, words] = [floats(n, prngOf(n)), floats(n, prngOf(n + 1))];
+      const [wanted, words] = [floats(n, createTestPrng(n)), floats(n, createTestPrng(n + 1))];
       const to = lab.output(n * 4);
       lab.kernels.words_change(n, lab.input(wanted), lab.input(words), to);
       const old = new Int32Array(words.buffer);

@@ -1,9 +1,9 @@
 // The mini-batch step of mlr and the columns it declares (assembly/models/softmax.ts).
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allClose, floats, onEveryBuild, permutation, prngOf } from '../helpers/lab.ts';
+import { allClose, floats, onEveryBuild, permutation, createTestPrng } from '../helpers/lab.ts';
 import { same, type Lab } from '../helpers/lab.ts';
-import { pairsOf, placeRows, randomRows, type SampleRows } from '../helpers/samples.ts';
+import { listRowPairs, placeRows, randomRows, type SampleRows } from '../helpers/samples.ts';
 import { gamma } from '../oracle/rounding.ts';
 
 type Step = { length: number; mean: number; decay: number };
@@ -45,7 +45,7 @@ onEveryBuild('mlr_sgd_step: a step on centred and scaled columns, by list and in
         [true, true, true],
       ] as const) {
         lab.reset();
-        const prng = prngOf(lanes + rows);
+        const prng = createTestPrng(lanes + rows);
         const all = Array.from({ length: 50 }, (_, j): Step => {
           const mean = centred && j % 3 > 0 ? Math.fround(4 * prng.uniform() - 2) : 0;
           return { length: 2 * prng.uniform(), mean, decay: prng.uniform() };
@@ -85,7 +85,7 @@ onEveryBuild('mlr_sgd_step: a step on centred and scaled columns, by list and in
 function declared(rows: SampleRows) {
   const places = new Map<number, number>();
   const positions = rows.pixels.map((_, i) =>
-    pairsOf(rows, i).map(([column]) => {
+    listRowPairs(rows, i).map(([column]) => {
       if (!places.has(column)) places.set(column, places.size);
       return places.get(column)!;
     }),
@@ -137,7 +137,7 @@ onEveryBuild(
   'batch_columns: the gradient over the list is the gradient over all columns',
   (lab) => {
     const rows = randomRows({ count: 7, columns: 40, classes: 5, seed: 3 });
-    const weights = floats(40 * 8, prngOf(8)).map((value, at) => (at % 8 < 5 ? value : 0));
+    const weights = floats(40 * 8, createTestPrng(8)).map((value, at) => (at % 8 < 5 ? value : 0));
     const { list } = declared(rows);
     const step = (narrow: boolean) => {
       lab.reset();

@@ -7,11 +7,11 @@ import {
   floats,
   lengths,
   onEveryBuild,
-  prngOf,
+  createTestPrng,
   same,
   type Lab,
 } from '../helpers/lab.ts';
-import { problemOf, runEvaluate, runGradient } from '../helpers/mlr.ts';
+import { createMlrProblem, runEvaluate, runGradient } from '../helpers/mlr.ts';
 import { randomRows, storages, type SampleRows } from '../helpers/samples.ts';
 import * as oracle from '../oracle/softmax.ts';
 import { gamma, U32, U64 } from '../oracle/rounding.ts';
@@ -38,9 +38,9 @@ onEveryBuild(
   'mlr_gradient: loss and gradient within their bounds, K = 2…67, all storages',
   (lab) => {
     everyShape((classes, rows, intercept) => {
-      const problem = problemOf(rows, classes, intercept, classes);
+      const problem = createMlrProblem(rows, classes, intercept, classes);
       const want = oracle.gradient(problem);
-      const before = floats(want.value.length, prngOf(5));
+      const before = floats(want.value.length, createTestPrng(5));
       const label = `K=${classes} d=${rows.columns} intercept=${intercept}`;
       const runs = storages.map((storage) => runGradient(lab, rows, problem, storage, before));
       for (const { loss, values, padding } of runs) {
@@ -70,7 +70,7 @@ onEveryBuild('mlr_gradient: dense rows are products of matrices, of any size', (
     const ink = columns < 9 ? 1 : 0.95;
     const rows = randomRows({ count, columns, classes, seed: count, ink });
     rows.targets[3] = -1;
-    const problem = problemOf(rows, classes, classes % 4 > 0, count);
+    const problem = createMlrProblem(rows, classes, classes % 4 > 0, count);
     const want = oracle.gradient(problem);
     const before = new Float32Array(want.value.length);
     const runs = (['u8', 'f32'] as const).map((storage) =>
@@ -91,7 +91,7 @@ onEveryBuild('mlr_gradient: dense rows are products of matrices, of any size', (
 onEveryBuild('mlr_gradient: rows count by their weights, as many or few as there are', (lab) => {
   for (const count of [5, 150]) {
     const rows = randomRows({ count, columns: 9, classes: 3, seed: count, ink: 0.95 });
-    const problem = problemOf(rows, 3, true, 4);
+    const problem = createMlrProblem(rows, 3, true, 4);
     const before = new Float32Array(30);
     const weights = Float64Array.from({ length: count }, (_, i) => 2 * (i % 2));
     const targets = rows.targets.map((target, i) => (i % 2 === 1 ? target : -1));
@@ -108,8 +108,8 @@ onEveryBuild('mlr_gradient: rows count by their weights, as many or few as there
 onEveryBuild('mlr_gradient: a row with target −1 adds nothing', (lab) => {
   const rows = randomRows({ count: 4, columns: 9, classes: 3, seed: 4 });
   rows.targets.fill(-1);
-  const problem = problemOf(rows, 3, true, 4);
-  const before = floats(30, prngOf(6));
+  const problem = createMlrProblem(rows, 3, true, 4);
+  const before = floats(30, createTestPrng(6));
   for (const storage of storages) {
     const { loss, values } = runGradient(lab, rows, problem, storage, before);
     assert.is(loss, 0);
@@ -123,8 +123,8 @@ onEveryBuild('mlr_gradient: a row with target −1 adds nothing', (lab) => {
  */
 function checkDirection(lab: Lab, rows: SampleRows, classes: number, seed: number): void {
   const h = 2 ** -10;
-  const prng = prngOf(seed);
-  const base = problemOf(rows, classes, true, seed);
+  const prng = createTestPrng(seed);
+  const base = createMlrProblem(rows, classes, true, seed);
   const grid = Array.from(base.weights, (w) => Math.round(w / h) * h);
   const direction = grid.map(() => prng.below(3) - 1);
   const at = (step: number) => ({ ...base, weights: grid.map((w, i) => w + step * direction[i]!) });
@@ -158,7 +158,7 @@ onEveryBuild(
 
 onEveryBuild('mlr_evaluate: loss, best class, probabilities, counts, K = 2…67', (lab) => {
   everyShape((classes, rows, intercept) => {
-    const problem = problemOf(rows, classes, intercept, classes);
+    const problem = createMlrProblem(rows, classes, intercept, classes);
     const want = oracle.loss(problem);
     const all = problem.rows.map((row) => oracle.scores(problem, row).z);
     for (const storage of storages) {
@@ -196,7 +196,7 @@ onEveryBuild('exp4: relative error below 1.2e-7 on [−87, 0], seen through the 
       k === 0 ? 0 : -Math.fround(87 * ((3 * i + k) / 18000) ** 2),
     );
     const rows = oneRow(1, 0);
-    const problem = { ...problemOf(rows, 4, false, 1), weights: z };
+    const problem = { ...createMlrProblem(rows, 4, false, 1), weights: z };
     const { values } = runGradient(lab, rows, problem, 'f32', new Float32Array(4));
     const { p } = oracle.softmax(z);
     for (const k of [1, 2, 3]) {
@@ -218,7 +218,7 @@ onEveryBuild('exp64, log64: the loss of two classes is ln(1 + e^−t) to f64 pre
     const t = Math.fround(i < 2000 ? i / 1000 : 2 + ((i - 2000) / 50) ** 1.5);
     for (const target of [0, 1]) {
       const rows = oneRow(1, target);
-      const problem = { ...problemOf(rows, 2, false, 1), weights: [0, -t] };
+      const problem = { ...createMlrProblem(rows, 2, false, 1), weights: [0, -t] };
       const got = runEvaluate(lab, rows, problem, 'f32', options).sums[0]!;
       const ln = Math.log1p(Math.exp(-t));
       const want = ln + (target === 1 ? t : 0);
@@ -233,7 +233,10 @@ onEveryBuild('log64: relative error below 1e-15 at 2 … 4096 (equal scores)', (
   const options = { probabilities: false, sums: [0, 0, 0] as const };
   for (const classes of [...Array(300).keys()].map((i) => Math.floor(2 + i ** 1.458))) {
     const rows = oneRow(1, classes - 1);
-    const problem = { ...problemOf(rows, classes, false, 1), weights: new Float32Array(classes) };
+    const problem = {
+      ...createMlrProblem(rows, classes, false, 1),
+      weights: new Float32Array(classes),
+    };
     const got = runEvaluate(lab, rows, problem, 'f32', options).sums[0]!;
     close(got, Math.log(classes), oracle.LOG64_ERROR * Math.log(classes), `K=${classes}`);
   }
@@ -241,7 +244,7 @@ onEveryBuild('log64: relative error below 1e-15 at 2 … 4096 (equal scores)', (
 
 onEveryBuild('mlr: scores that differ by hundreds give certainty, not NaN', (lab) => {
   const rows = oneRow(1, 1);
-  const problem = { ...problemOf(rows, 5, false, 1), weights: [900, -900, 0, 899, -3e38] };
+  const problem = { ...createMlrProblem(rows, 5, false, 1), weights: [900, -900, 0, 899, -3e38] };
   const { loss, values } = runGradient(lab, rows, problem, 'f32', new Float32Array(5));
   close(loss, 1800 + Math.log1p(Math.exp(-1)), 1800 * gamma(2), 'loss');
   const { p } = oracle.softmax(problem.weights);

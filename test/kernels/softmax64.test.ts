@@ -2,18 +2,24 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, close, lengths, noise, onEveryBuild, type Lab } from '../helpers/lab.ts';
-import { problemOf } from '../helpers/mlr.ts';
-import { pairsOf, placeRows, randomRows, storages, type SampleRows } from '../helpers/samples.ts';
+import { createMlrProblem } from '../helpers/mlr.ts';
+import {
+  listRowPairs,
+  placeRows,
+  randomRows,
+  storages,
+  type SampleRows,
+} from '../helpers/samples.ts';
 import * as oracle from '../oracle/softmax.ts';
 import { gamma, sum, U64 } from '../oracle/rounding.ts';
 
 const classCounts = lengths.slice(2);
 const widths = [1, 5, 16, 19, 33];
 /** f64 of a row: K padded to 2. */
-const lanesOf = (classes: number) => (classes + 1) & ~1;
+const padClassCount = (classes: number) => (classes + 1) & ~1;
 
 function pad(values: ArrayLike<number>, classes: number, padding = 0): Float64Array {
-  const lanes = lanesOf(classes);
+  const lanes = padClassCount(classes);
   const out = new Float64Array((values.length / classes) * lanes).fill(padding);
   for (let at = 0; at < values.length; at++) {
     out[Math.floor(at / classes) * lanes + (at % classes)] = values[at]!;
@@ -22,7 +28,7 @@ function pad(values: ArrayLike<number>, classes: number, padding = 0): Float64Ar
 }
 
 function unpad(values: Float64Array, classes: number): number[] {
-  const lanes = lanesOf(classes);
+  const lanes = padClassCount(classes);
   const padding = values.filter((_, at) => at % lanes >= classes);
   assert.ok(
     padding.every((value) => value === 0),
@@ -31,7 +37,7 @@ function unpad(values: Float64Array, classes: number): number[] {
   return [...values].filter((_, at) => at % lanes < classes);
 }
 
-const sampleOf = (classes: number): SampleRows =>
+const drawRows = (classes: number): SampleRows =>
   randomRows({
     count: 6,
     columns: widths[classes % widths.length]!,
@@ -41,9 +47,9 @@ const sampleOf = (classes: number): SampleRows =>
 
 onEveryBuild('softmax_gradient: loss and gradient within f64 bounds, all storages', (lab) => {
   for (const K of classCounts) {
-    const rows = sampleOf(K);
+    const rows = drawRows(K);
     const intercept = K % 3 > 0;
-    const problem = problemOf(rows, K, intercept, K);
+    const problem = createMlrProblem(rows, K, intercept, K);
     const want = oracle.gradient(problem, oracle.double);
     const wrong = problem.rows.filter((row, i) => {
       const { z } = oracle.scores(problem, row);
@@ -53,7 +59,7 @@ onEveryBuild('softmax_gradient: loss and gradient within f64 bounds, all storage
     for (const storage of storages) {
       lab.reset();
       const { code, directory, scale } = placeRows(lab, rows, storage);
-      const bytes = lanesOf(K) * 8;
+      const bytes = padClassCount(K) * 8;
       const [w, g] = [lab.input(pad(problem.weights, K)), lab.output(pad(before, K))];
       const sums = lab.output(Float64Array.of(1, 0, 50));
       const work = lab.output(bytes + 2 * (rows.columns + 16) * 4);
@@ -127,17 +133,17 @@ onEveryBuild(
   'softmax_curvature: moments under p (1 − p), and Gram matrices of every step',
   (lab) => {
     for (const K of [2, 3, 4, 7, 20]) {
-      const rows = sampleOf(K);
+      const rows = drawRows(K);
       const d = rows.columns;
       const intercept = K % 2;
-      const problem = problemOf(rows, K, intercept === 1, K);
+      const problem = createMlrProblem(rows, K, intercept === 1, K);
       const curved = problem.rows.map((row) =>
         oracle.softmax(oracle.scores(problem, row).z).p.map((p) => p * (1 - p)),
       );
       const each = (of: (x: number) => number) =>
         Array.from({ length: d * K }, (_, at) => {
           const terms = rows.pixels.map((_, i) => {
-            const found = pairsOf(rows, i).find(([j]) => j === Math.floor(at / K));
+            const found = listRowPairs(rows, i).find(([j]) => j === Math.floor(at / K));
             return found === undefined ? 0 : curved[i]![at % K]! * of(found[1]);
           });
           return sum(terms);
@@ -146,17 +152,17 @@ onEveryBuild(
       const step = 2;
       const chosen = problem.rows.filter((_, i) => i % step === 0);
       const extended = chosen.map((row): oracle.Pairs => [...row, [d, 1]]);
-      const weightsOf = (of: (h: readonly number[]) => number) =>
+      const listWeights = (of: (h: readonly number[]) => number) =>
         curved.filter((_, i) => i % step === 0).map(of);
       const mean = outer(
         extended,
-        weightsOf((h) => sum(h) / K),
+        listWeights((h) => sum(h) / K),
         d + 1,
       );
       const own = mass.flatMap((_, k) =>
         outer(
           extended,
-          weightsOf((h) => h[k]!),
+          listWeights((h) => h[k]!),
           d + 1,
         ),
       );
@@ -164,7 +170,7 @@ onEveryBuild(
         for (const grams of [0, 1, K]) {
           lab.reset();
           const { code, directory, scale } = placeRows(lab, rows, storage);
-          const lanes = lanesOf(K);
+          const lanes = padClassCount(K);
           const w = lab.input(pad(problem.weights, K));
           const first = lab.output(new Float64Array((d + 1) * lanes));
           const second = lab.output(new Float64Array(d * lanes));
@@ -211,9 +217,9 @@ onEveryBuild(
 
 onEveryBuild('softmax_product, softmax_moments: the curvature at kept probabilities', (lab) => {
   for (const K of [2, 3, 4, 7, 20]) {
-    const rows = sampleOf(K);
-    const [d, count, lanes] = [rows.columns, rows.pixels.length, lanesOf(K)];
-    const problem = problemOf(rows, K, true, K);
+    const rows = drawRows(K);
+    const [d, count, lanes] = [rows.columns, rows.pixels.length, padClassCount(K)];
+    const problem = createMlrProblem(rows, K, true, K);
     const scores = problem.rows.map((row) => oracle.scores(problem, row).z);
     const p = scores.map((z) => oracle.softmax(z).p);
     const costs = noise(count, 9).map((x) => 1.5 + x);
@@ -233,7 +239,7 @@ onEveryBuild('softmax_product, softmax_moments: the curvature at kept probabilit
       const mean = sum(z.map((value, k) => value * p[i]![k]!));
       return z.map((value, k) => p[i]![k]! * (value - mean));
     });
-    const bend = (i: number, k: number) => p[i]![k]! * (1 - p[i]![k]!);
+    const hessian = (i: number, k: number) => p[i]![k]! * (1 - p[i]![k]!);
     for (const storage of storages) {
       lab.reset();
       const { code, directory, scale } = placeRows(lab, rows, storage);
@@ -267,12 +273,12 @@ onEveryBuild('softmax_product, softmax_moments: the curvature at kept probabilit
       );
       same(
         means!,
-        add((i, x, k) => x * bend(i, k)),
+        add((i, x, k) => x * hessian(i, k)),
         'Σ h x',
       );
       same(
         squares!,
-        add((i, x, k) => x * x * bend(i, k)),
+        add((i, x, k) => x * x * hessian(i, k)),
         'Σ h x²',
       );
     }
@@ -286,14 +292,14 @@ onEveryBuild('softmax_precondition: each class as logistic_precondition has one'
   const means = noise(size, 1).map((x, at) => (at < d * width ? x : 2 + x));
   const diagonal = noise(size, 2).map((x) => 3 + x);
   const r = noise(size, 3);
-  const laneOf = (values: ArrayLike<number>, k: number) =>
+  const readLane = (values: ArrayLike<number>, k: number) =>
     Float64Array.from({ length: d + 1 }, (_, j) => values[j * width + k]!);
   const want = new Float64Array(size);
   for (let k = 0; k < width; k++) {
-    const [m, D] = [lab.output(laneOf(means, k)), lab.output(laneOf(diagonal, k))];
+    const [m, D] = [lab.output(readLane(means, k)), lab.output(readLane(diagonal, k))];
     const out = lab.output(new Float64Array(d + 1));
     lab.kernels.logistic_centre(d, m, D);
-    lab.kernels.logistic_precondition(d, m, D, lab.input(laneOf(r, k)), out);
+    lab.kernels.logistic_precondition(d, m, D, lab.input(readLane(r, k)), out);
     lab.f64(out, d + 1).forEach((value, j) => (want[j * width + k] = value));
   }
   const [m, D, out] = [means, diagonal, r].map((values) => lab.output(Float64Array.from(values)));
@@ -307,8 +313,8 @@ onEveryBuild('softmax_precondition: each class as logistic_precondition has one'
 type Coordinates = { d: number; K: number; means: Float64Array; scales: Float64Array };
 
 /** Coordinates from moments of random columns, and their correct values. */
-function coordinatesOf(lab: Lab, d: number, K: number, centred: boolean): Coordinates {
-  const lanes = lanesOf(K);
+function createCoordinates(lab: Lab, d: number, K: number, centred: boolean): Coordinates {
+  const lanes = padClassCount(K);
   const [ridge, slack] = [0.3, 1e-3];
   const mass = noise(K, 1).map((value) => 1.5 + value);
   const centres = noise(d * K, 2, 3);
@@ -334,8 +340,8 @@ onEveryBuild(
       for (const d of [1, 2, 17]) {
         for (const intercept of [0, 1] as const) {
           lab.reset();
-          const { means, scales } = coordinatesOf(lab, d, K, intercept === 1);
-          const lanes = lanesOf(K);
+          const { means, scales } = createCoordinates(lab, d, K, intercept === 1);
+          const lanes = padClassCount(K);
           const rows = d + intercept;
           const label = `K=${K} d=${d} intercept=${intercept}`;
           const [m, u] = [lab.input(means), lab.input(scales)];
@@ -389,7 +395,7 @@ onEveryBuild(
     for (const K of [2, 3, 9]) {
       for (const intercept of [0, 1] as const) {
         lab.reset();
-        const [d, lanes] = [7, lanesOf(K)];
+        const [d, lanes] = [7, padClassCount(K)];
         const means = intercept ? noise(d * K, 1, 4) : new Float64Array(d * K);
         const [w, g] = [noise((d + intercept) * K, 2), noise((d + intercept) * K, 3)];
         const centre = lab.output(lanes * 8);
@@ -423,7 +429,7 @@ onEveryBuild('softmax_round: f32 weights, scores of the means as before', (lab) 
   for (const K of [2, 3, 5, 8]) {
     for (const intercept of [0, 1] as const) {
       lab.reset();
-      const [d, lanes, outLanes] = [9, lanesOf(K), (K + 3) & ~3];
+      const [d, lanes, outLanes] = [9, padClassCount(K), (K + 3) & ~3];
       const means = noise(d * K, 1, 1e6);
       const before = noise((d + intercept) * K, 2);
       const w = lab.output(pad(before, K));
@@ -449,14 +455,14 @@ onEveryBuild('softmax_round: f32 weights, scores of the means as before', (lab) 
       kept.slice(0, d * K).forEach((value, at) => assert.is(value, Math.fround(before[at]!)));
       if (!intercept) continue;
       for (let k = 0; k < K; k++) {
-        const scoreOf = (values: ArrayLike<number>) =>
+        const computeScore = (values: ArrayLike<number>) =>
           sum([
             values[d * K + k]!,
             ...Array.from({ length: d }, (_, j) => means[j * K + k]! * values[j * K + k]!),
           ]);
         // Only the intercept's own rounding is left.
         const bound = 2 ** -24 * Math.abs(kept[d * K + k]!) + 1e-9;
-        close(scoreOf(kept), scoreOf(before), bound, `${label}: score of the means`);
+        close(computeScore(kept), computeScore(before), bound, `${label}: score of the means`);
       }
     }
   }

@@ -8,7 +8,7 @@ import {
   integers,
   onEveryBuild,
   permutation,
-  prngOf,
+  createTestPrng,
   same,
   type Lab,
 } from '../helpers/lab.ts';
@@ -23,10 +23,10 @@ const float = fc.oneof(
 const integer = fc.oneof(fc.integer(), fc.constantFrom(0, 1, -1, 2 ** 31 - 1, -(2 ** 31)));
 // Few columns, so that rows meet; and the largest that a table can have.
 const column = fc.oneof(fc.nat(40), fc.nat(99_999_999));
-const entriesOf = (value: fc.Arbitrary<number>) =>
+const arbitraryEntries = (value: fc.Arbitrary<number>) =>
   fc.array(fc.tuple(column, value), { maxLength: 67 });
-const rowOf = (value: fc.Arbitrary<number>) =>
-  entriesOf(value).map((entries) => [...new Map(entries)].sort(([a], [b]) => a - b));
+const arbitraryRow = (value: fc.Arbitrary<number>) =>
+  arbitraryEntries(value).map((entries) => [...new Map(entries)].sort(([a], [b]) => a - b));
 
 const typed = (isFloat: boolean, entries: readonly Entry[]) => ({
   columns: Int32Array.from(entries, ([c]) => c),
@@ -59,7 +59,7 @@ function merge(lab: Lab, isFloat: boolean, a: readonly Entry[], b: readonly Entr
 }
 
 onEveryBuild('sparse_row_merge: sums of two rows, zeros left out (f32)', (lab) => {
-  const property = fc.property(rowOf(float), rowOf(float), (a, b) => {
+  const property = fc.property(arbitraryRow(float), arbitraryRow(float), (a, b) => {
     // Two terms at most: the f32 sum is the correctly rounded one.
     const rounded = [...sumColumns([...a, ...b], true)].map(
       ([c, sum]) => [c, Math.fround(sum.value)] as const,
@@ -80,7 +80,7 @@ onEveryBuild('sparse_row_merge: sums of two rows, zeros left out (f32)', (lab) =
 });
 
 onEveryBuild('sparse_row_merge: sums of two rows, zeros left out (i32, wrapping)', (lab) => {
-  const property = fc.property(rowOf(integer), rowOf(integer), (a, b) => {
+  const property = fc.property(arbitraryRow(integer), arbitraryRow(integer), (a, b) => {
     const want = [...sumColumns([...a, ...b], false)].filter(([, sum]) => sum.value !== 0);
     const got = merge(lab, false, a, b);
     assert.equal(
@@ -147,16 +147,18 @@ function checkSorted(lab: Lab, isFloat: boolean, entries: readonly Entry[]) {
 }
 
 onEveryBuild('entries_sort: ascending, equal columns added up (f32 and i32)', (lab) => {
-  const reals = fc.property(entriesOf(float), (entries) => checkSorted(lab, true, entries));
+  const reals = fc.property(arbitraryEntries(float), (entries) => checkSorted(lab, true, entries));
   fc.assert(reals, { seed, numRuns: 300 });
-  const ints = fc.property(entriesOf(integer), (entries) => checkSorted(lab, false, entries));
+  const ints = fc.property(arbitraryEntries(integer), (entries) =>
+    checkSorted(lab, false, entries),
+  );
   fc.assert(ints, { seed, numRuns: 300 });
 });
 
 onEveryBuild('entries_sort: every length 0…67 and 5000, with and without duplicates', (lab) => {
   for (const n of [...Array(68).keys(), 5000]) {
     for (const bound of [7, 1_000_000]) {
-      const prng = prngOf(n * 10 + bound);
+      const prng = createTestPrng(n * 10 + bound);
       const columns = integers(n, bound, prng);
       const values = floats(n, prng);
       checkSorted(
@@ -172,7 +174,7 @@ onEveryBuild('entries_rank: by value, the largest first, equal ones by column', 
   for (const isFloat of [true, false]) {
     for (const n of [...Array(68).keys(), 3000]) {
       lab.reset();
-      const prng = prngOf(n);
+      const prng = createTestPrng(n);
       const columns = permutation(n, prng);
       // Few values, so that many are equal; negative f32 bits are in the wrong order as integers.
       const values = Array.from(columns, () => prng.below(9) - 4);

@@ -6,11 +6,11 @@ import { onEveryBuild, type Lab } from '../helpers/lab.ts';
 
 const [n, d, width, csr] = [90, 21, 24, 2];
 /** Column 3 has categories, column 5 one value. */
-const kindOf = (j: number) => (j === 3 ? -4 : j === 5 ? 1 : 5);
+const columnKind = (j: number) => (j === 3 ? -4 : j === 5 ? 1 : 5);
 const bounds = [-1, 0.5, 1.5, 2.5];
 
 /** `has`: the cells with a value; by default a sixth of all. */
-function rowsOf(lab: Lab, has?: (row: number, column: number) => boolean) {
+function placeSparseRows(lab: Lab, has?: (row: number, column: number) => boolean) {
   const prng = createPrng(21);
   const rows = Array.from({ length: n }, (_unused, i) =>
     Array.from({ length: d }, (_, j) => j)
@@ -32,7 +32,7 @@ function rowsOf(lab: Lab, has?: (row: number, column: number) => boolean) {
       rows.flatMap((row, i) => (row.some(([k]) => k === j) ? [i] : [])),
     ),
     directory: lab.input(Int32Array.from(directory)),
-    kinds: lab.input(Int32Array.from({ length: d }, (_, j) => kindOf(j))),
+    kinds: lab.input(Int32Array.from({ length: d }, (_, j) => columnKind(j))),
     cuts: lab.input(cuts),
     gradients: lab.input(
       Int32Array.from({ length: 2 * n }, (_, i) =>
@@ -45,7 +45,7 @@ function rowsOf(lab: Lab, has?: (row: number, column: number) => boolean) {
 
 function both(lab: Lab, has?: (row: number, column: number) => boolean) {
   const { kernels } = lab;
-  const own = rowsOf(lab, has);
+  const own = placeSparseRows(lab, has);
   const bytes = lab.output(width * n + 16);
   const { directory, kinds, cuts } = own;
   const first = [csr, n, directory, d, 1, kinds, cuts] as const;
@@ -75,9 +75,9 @@ onEveryBuild('trees on mostly zeros: histograms are those of all columns', (lab)
     kernels.sparse_rest(d, kinds, usual, size, sparse, total);
     lab.check('sparse histograms');
     for (let j = 0; j < d; j++) {
-      for (const bin of [...Array(Math.abs(kindOf(j))).keys(), size - 1]) {
-        const cellAt = (cells: number) => [...lab.u8(cells + (j * size + bin) * 8, 8)];
-        assert.equal(cellAt(sparse), cellAt(dense), `column ${j}, bin ${bin}, ${size} cells`);
+      for (const bin of [...Array(Math.abs(columnKind(j))).keys(), size - 1]) {
+        const readCell = (cells: number) => [...lab.u8(cells + (j * size + bin) * 8, 8)];
+        assert.equal(readCell(sparse), readCell(dense), `column ${j}, bin ${bin}, ${size} cells`);
       }
     }
   }

@@ -8,20 +8,20 @@ import {
   integers,
   noise,
   onEveryBuild,
-  prngOf,
+  createTestPrng,
   same,
 } from '../helpers/lab.ts';
 import { sum } from '../oracle/rounding.ts';
 
-const factorsOf = (d: number) => noise(d, d, 3).map(Math.abs);
+const drawFactors = (d: number) => noise(d, d, 3).map(Math.abs);
 
 onEveryBuild(
   'entries_standardize: each value less its column’s shift, times its factor, rounded once',
   (lab) => {
     for (const n of [0, 1, 7, 40]) {
       lab.reset();
-      const [index, value] = [integers(n, 9, prngOf(n)), floats(n, prngOf(n + 1))];
-      const [shifts, factors] = [noise(9, 4, 2), factorsOf(9)];
+      const [index, value] = [integers(n, 9, createTestPrng(n)), floats(n, createTestPrng(n + 1))];
+      const [shifts, factors] = [noise(9, 4, 2), drawFactors(9)];
       const at = lab.output(value);
       lab.kernels.entries_standardize(
         n,
@@ -44,11 +44,11 @@ onEveryBuild(
 onEveryBuild('rows_standardize: pixels and numbers become padded rows of f32', (lab) => {
   for (const d of [1, 4, 15, 16, 33]) {
     const [rows, outStride] = [3, (d + 3) & ~3];
-    const [shifts, factors] = [noise(d, 4, 2), factorsOf(d)];
+    const [shifts, factors] = [noise(d, 4, 2), drawFactors(d)];
     for (const code of [0, 1]) {
       lab.reset();
       const stride = code === 0 ? (d + 15) & ~15 : outStride;
-      const pixels = integers(rows * stride, 256, prngOf(d));
+      const pixels = integers(rows * stride, 256, createTestPrng(d));
       const scale = Math.fround(code === 0 ? 1 / 255 : 1);
       const x =
         code === 0 ? lab.input(Uint8Array.from(pixels)) : lab.output(Float32Array.from(pixels));
@@ -83,12 +83,14 @@ for (const storage of ['rows', 'entries'] as const) {
     const [d, n] = [8, 800];
     // Column 1 is far from 0, and column 2 is constant.
     const shifts = Float64Array.of(0, 1000, 7, 0, 0, 0, 0, 0);
-    const factors = factorsOf(d).map((factor, j) => (j === 2 ? 0 : factor));
+    const factors = drawFactors(d).map((factor, j) => (j === 2 ? 0 : factor));
     const inverses = factors.map((factor) => (factor > 0 ? 1 / factor : 0));
     const index = Int32Array.from({ length: n }, (_, i) => i % d);
     for (const end of [n, 400]) {
       lab.reset();
-      const given = floats(n, prngOf(3)).map((x, i) => (i % d === 2 ? 0 : x) + shifts[i % d]!);
+      const given = floats(n, createTestPrng(3)).map(
+        (x, i) => (i % d === 2 ? 0 : x) + shifts[i % d]!,
+      );
       given[0] = -0;
       if (end < n) given[end + 2] = 8;
       const [x, corrections] = [lab.output(given), lab.output(new Uint8Array(n / 4))];
@@ -121,8 +123,11 @@ onEveryBuild('weights_restore: w · factor; scores of the means stay', (lab) => 
     for (const intercept of [false, true]) {
       lab.reset();
       const d = 11;
-      const [factors, means] = [factorsOf(d), noise(d, 3, 1e5)];
-      const [weights, intercepts] = [floats(d * K, prngOf(K)), floats(K, prngOf(9))];
+      const [factors, means] = [drawFactors(d), noise(d, 3, 1e5)];
+      const [weights, intercepts] = [
+        floats(d * K, createTestPrng(K)),
+        floats(K, createTestPrng(9)),
+      ];
       const [w, b, work] = [lab.output(weights), lab.output(intercepts), lab.output(K * 8)];
       const places = [lab.input(factors), lab.input(means), w, intercept ? b : 0, work] as const;
       lab.kernels.weights_restore(d, K, ...places);

@@ -2,11 +2,11 @@
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import type { Lab } from '../helpers/lab.ts';
-import { allClose, close, integers, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
-import { modelOf, placePlan, randomModel } from '../helpers/topics.ts';
-import { enumerate, meanOf, phiOf } from '../oracle/topics.ts';
+import { allClose, close, integers, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
+import { toWordTopics, placePlan, randomModel } from '../helpers/topics.ts';
+import { enumerate, estimateMean, computePhi } from '../oracle/topics.ts';
 
-const tiny = modelOf(
+const tiny = toWordTopics(
   [
     [9, 0, 1],
     [0, 4, 0],
@@ -86,7 +86,7 @@ for (const particles of [1, 2, 7]) {
     const estimates = Array.from({ length: 12_000 }, () =>
       Math.exp(lab.kernels.topics_left_to_right(plan, words.length, particles, at, work, random)),
     );
-    const { mean, error } = meanOf(estimates);
+    const { mean, error } = estimateMean(estimates);
     const { probability } = enumerate(tiny, words);
     assert.ok(error > 0 && error < 0.02 * probability, `error ${error} of ${probability}`);
     close(mean, probability, errors * error, 'p(w)');
@@ -97,7 +97,7 @@ for (const particles of [1, 2, 7]) {
 onEveryBuild('topics_left_to_right: unbiased where most particles are given up', (lab) => {
   // Word 0 is in all topics, word 2 in one: most particles turn out wrong, and cannot leave their
   // topic. The product of the particles' means is a third too small here.
-  const sharp = modelOf(
+  const sharp = toWordTopics(
     [0, 1, 2, 3].map((w) => [0, 1, 2].map((k) => (w === 0 || w === k + 1 ? 9 : 0))),
     [0.02, 0.02, 0.02],
     0.05,
@@ -111,7 +111,7 @@ onEveryBuild('topics_left_to_right: unbiased where most particles are given up',
   const estimates = Array.from({ length: 6000 }, () =>
     Math.exp(lab.kernels.topics_left_to_right(plan, list.length, particles, at, work, random)),
   );
-  const { mean, error } = meanOf(estimates);
+  const { mean, error } = estimateMean(estimates);
   const { probability } = enumerate(sharp, list);
   assert.ok(error < 0.02 * probability, `error ${error} of ${probability}`);
   close(mean, probability, errors * error, 'p(w)');
@@ -153,7 +153,7 @@ onEveryBuild('topics_fold: the posterior mean of θ', (lab) => {
   });
   const { theta } = enumerate(tiny, words);
   theta.forEach((want, k) => {
-    const { mean, error } = meanOf(means.map((row) => row[k]!));
+    const { mean, error } = estimateMean(means.map((row) => row[k]!));
     close(mean, want, errors * error, `θ ${k}`);
   });
   same(lab.i32(at.counts, 3), [0, 0, 0], 'counts are 0 again');
@@ -164,13 +164,13 @@ onEveryBuild('topics_fold: the posterior mean of θ', (lab) => {
 onEveryBuild('topics_score: Σ ln Σ_k θ_k φ_kw', (lab) => {
   const model = randomModel(30, 9, 2);
   const plan = placePlan(lab, model);
-  const seen = [...integers(17, 30, prngOf(4))];
+  const seen = [...integers(17, 30, createTestPrng(4))];
   const at = placeFold(lab, 9, seen);
   const found = fold(lab, plan, seen.length, at);
   const sums = lab.i32(at.sums, 9);
   const norm = seen.length + Array.from(model.alpha).reduce((a, b) => a + b);
   const theta = [...sums].map((sum, k) => (sum / 20 + model.alpha[k]!) / norm);
-  const phi = phiOf(model);
+  const phi = computePhi(model);
   const rest = [0, 1, 29, 7, 7];
   const want = rest.map((w) => Math.log(theta.reduce((p, share, k) => p + share * phi[k]![w]!, 0)));
   const scored = [plan, rest.length, seen.length, 20, found] as const;
@@ -192,7 +192,7 @@ for (const threshold of [0, 0.001, 0.05, 0.3]) {
       alpha: Float64Array.from({ length: 20 }, () => 0.1),
     };
     const plan = placePlan(lab, model);
-    const seen = [...integers(25, 30, prngOf(6))];
+    const seen = [...integers(25, 30, createTestPrng(6))];
     const at = placeFold(lab, 20, seen);
     const found = fold(lab, plan, seen.length, at);
     const theta = [...lab.i32(at.sums, 20)].map((sum) => (sum / 20 + 0.1) / (25 + 2));

@@ -2,20 +2,20 @@
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import type { Lab } from '../helpers/lab.ts';
-import { allClose, integers, onEveryBuild, prngOf, same } from '../helpers/lab.ts';
-import { placePlan, randomModel, sparseOf } from '../helpers/topics.ts';
-import { phiOf } from '../oracle/topics.ts';
+import { allClose, integers, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
+import { placePlan, randomModel, toDocTopics } from '../helpers/topics.ts';
+import { computePhi } from '../oracle/topics.ts';
 
 const model = randomModel(40, 6, 8);
 const { words, topics, beta } = model;
-const phi = phiOf(model);
+const phi = computePhi(model);
 const wordTotals = Array.from({ length: words }, (_, w) =>
   model.count.subarray(model.starts[w], model.starts[w + 1]).reduce((a, b) => a + b, 0),
 );
 const tokens = wordTotals.reduce((a, b) => a + b);
 const alphas = Array.from(model.alpha);
 const alpha = alphas.reduce((a, b) => a + b);
-/** Room for lists of `top` items, and the items of one with their scores. */
+/** Memory for lists of `top` items, and the items of one with their scores. */
 const listsFor = (lab: Lab, count: number, top: number) =>
   lab.output(new Float64Array(2 * count * (top + 1)));
 function readList(lab: Lab, lists: number, top: number, k: number) {
@@ -94,19 +94,19 @@ onEveryBuild('topics_overlap: Σ d and Σ d d of the chosen topics', (lab) => {
 });
 
 /** 50 random documents of up to 12 words of a vocabulary somewhat larger than the model's. */
-const prng = prngOf(12);
+const prng = createTestPrng(12);
 const bags = Array.from({ length: 50 }, () => {
   const list = [...new Set(integers(prng.below(13), words + 3, prng))].sort((a, b) => a - b);
   return list.map((w) => [w, 1 + prng.below(4)] as const);
 });
-const corpus = sparseOf(bags);
+const corpus = toDocTopics(bags);
 
 onEveryBuild('topics_cooccur: documents with both words of a pair', (lab) => {
   for (const top of [2, 5, 32]) {
     lab.reset();
     // Words in the lists of several topics too.
     const lists = Array.from({ length: topics }, (_, k) =>
-      [...new Set(integers(top, words, prngOf(k)))].slice(0, top),
+      [...new Set(integers(top, words, createTestPrng(k)))].slice(0, top),
     );
     const places = lists
       .flatMap((list, k) => list.map((w, rank) => ({ w, place: 32 * k + rank })))
@@ -161,7 +161,7 @@ onEveryBuild('topics_tokens: each word as often as its count, −1 beyond the ro
 });
 
 // Here the same rows are documents with counts of topics.
-const theta = sparseOf(bags.map((bag) => bag.filter(([w]) => w < topics)));
+const theta = toDocTopics(bags.map((bag) => bag.filter(([w]) => w < topics)));
 const documentTokens = bags.map((bag) =>
   bag.filter(([w]) => w < topics).reduce((sum, [, n]) => sum + n, 0),
 );

@@ -46,18 +46,18 @@ onEveryBuild(
           found.subarray(bins - 1).every((cut) => cut === Infinity),
           name,
         );
-        const binOf = (x: number) => found.findIndex((cut) => x <= cut);
+        const findBin = (x: number) => found.findIndex((cut) => x <= cut);
         if (distinct.size <= most) {
           assert.equal(
-            [...distinct].map(binOf),
+            [...distinct].map(findBin),
             [...distinct].map((_, i) => i),
             name,
           );
           continue;
         }
         const counts = new Array<number>(bins).fill(0);
-        for (const x of known) counts[binOf(x)]! += 1;
-        const shares = counts.filter((_, bin) => bin !== binOf(7) || name !== 'heavy');
+        for (const x of known) counts[findBin(x)]! += 1;
+        const shares = counts.filter((_, bin) => bin !== findBin(7) || name !== 'heavy');
         assert.ok(Math.max(...shares) <= (3 * column.length) / bins, `${name}: ${counts.join()}`);
         assert.ok(Math.min(...counts) > 0, `${name}: every bin has rows`);
       }
@@ -93,7 +93,7 @@ type Case = {
 type Row = { readonly codes: readonly number[]; readonly y: number; readonly weight: number };
 
 /** Bins of two columns of numbers and one of categories; the label depends on all of them. */
-function rowsOf({ n, K, bins, seed, low }: Case): { codes: number[]; y: number }[] {
+function drawRows({ n, K, bins, seed, low }: Case): { codes: number[]; y: number }[] {
   const prng = createPrng(seed);
   return Array.from({ length: n }, () => {
     const codes = [
@@ -111,7 +111,7 @@ function rowsOf({ n, K, bins, seed, low }: Case): { codes: number[]; y: number }
 }
 
 /** Score of a split: the sum over both sides of Σ_k W_k² / W, or (Σ w y)² / W. */
-function scoreOf(rows: readonly Row[], K: number, goesLeft: (row: Row) => boolean): number {
+function scoreSplit(rows: readonly Row[], K: number, goesLeft: (row: Row) => boolean): number {
   let score = 0;
   for (const side of [true, false]) {
     const own = rows.filter((row) => goesLeft(row) === side);
@@ -136,10 +136,10 @@ function* splits(bins: number): Generator<(row: Row) => boolean> {
   for (let set = 1; set < 31; set++) yield ({ codes }) => ((set >> codes[2]!) & 1) === 1;
 }
 
-function openJob(
+function placeJob(
   lab: Lab,
   { n, K, bins }: Case,
-  rows: ReturnType<typeof rowsOf>,
+  rows: ReturnType<typeof drawRows>,
   prng: Prng,
   /** Changes fields of the job. */
   change?: (job: Int32Array) => void,
@@ -218,9 +218,9 @@ const cases: readonly Case[] = [
 onEveryBuild('trees: a row of weight 3 is drawn as three rows are', (lab) => {
   const weights = [2, 0, 1, 3, 0, 1, 2];
   const copies = weights.flatMap((weight, row) => new Array<number>(weight).fill(row));
-  const timesOf = (n: number, ends: number) => {
+  const countDraws = (n: number, ends: number) => {
     const one = { n, K: 2, bins: 7, seed: 5 };
-    const { at, counts, bag } = openJob(lab, one, rowsOf(one), createPrng(9, 1));
+    const { at, counts, bag } = placeJob(lab, one, drawRows(one), createPrng(9, 1));
     lab.kernels.forest_begin(at, counts, bag, ends, copies.length);
     lab.check(`${n} rows`);
     return lab.i32(counts, n);
@@ -228,8 +228,8 @@ onEveryBuild('trees: a row of weight 3 is drawn as three rows are', (lab) => {
   let sum = 0;
   const ends = lab.input(Float64Array.from(weights, (weight) => (sum += weight)));
   const wanted = new Array<number>(weights.length).fill(0);
-  timesOf(copies.length, 0).forEach((times, copy) => (wanted[copies[copy]!]! += times));
-  assert.equal([...timesOf(weights.length, ends)], wanted);
+  countDraws(copies.length, 0).forEach((times, copy) => (wanted[copies[copy]!]! += times));
+  assert.equal([...countDraws(weights.length, ends)], wanted);
 });
 
 onEveryBuild(
@@ -239,8 +239,8 @@ onEveryBuild(
       const { n, K, bins } = one;
       const label = `${n} rows, ${K} classes`;
       lab.reset();
-      const data = rowsOf(one);
-      const { at, own, tree, counts, bag } = openJob(lab, one, data, createPrng(one.seed, 1));
+      const data = drawRows(one);
+      const { at, own, tree, counts, bag } = placeJob(lab, one, data, createPrng(one.seed, 1));
       lab.kernels.forest_begin(at, counts, bag, 0, 0);
       const times = lab.i32(counts, n);
       assert.is(
@@ -267,8 +267,8 @@ onEveryBuild(
       };
       assert.is(child, 1, label);
       let best = -Infinity;
-      for (const split of splits(bins)) best = Math.max(best, scoreOf(rows, K, split));
-      close(scoreOf(rows, K, goesLeft), best, 1e-9 * best, `${label}: the score of the split`);
+      for (const split of splits(bins)) best = Math.max(best, scoreSplit(rows, K, split));
+      close(scoreSplit(rows, K, goesLeft), best, 1e-9 * best, `${label}: the score of the split`);
       close(
         lab.f32(tree.notes, 1)[0]!,
         best - parentScore(rows, K),
@@ -327,7 +327,7 @@ onEveryBuild(
       const K = kind === 'numbers' ? 0 : 5;
       const cells = data.flatMap(({ own }) => own);
       const table = lab.input(K > 0 ? Int32Array.from(cells) : Float32Array.from(cells));
-      const job = openJob(lab, { n, K, bins: 40, seed: 1 }, data, createPrng(3, 1), (fields) => {
+      const job = placeJob(lab, { n, K, bins: 40, seed: 1 }, data, createPrng(3, 1), (fields) => {
         // Two columns, both tried at each split, and three levels.
         fields.set([2, K, 2, 3], 1);
         fields.set([table, 2], 42);

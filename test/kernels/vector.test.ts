@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, close, floats, integers, same } from '../helpers/lab.ts';
-import { lengths, onEveryBuild, prngOf, type Lab } from '../helpers/lab.ts';
+import { lengths, onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
 import { gamma, U32, U64 } from '../oracle/rounding.ts';
 import { dot, magnitudes } from '../oracle/vector.ts';
 
@@ -23,7 +23,7 @@ function sweep(
       [4, 8],
     ] as const) {
       lab.reset();
-      const prng = prngOf(1000 + n);
+      const prng = createTestPrng(1000 + n);
       body({ n, x: floats(n, prng), y: floats(n, prng), xShift, yShift });
       lab.check(`n=${n} shift=${xShift}`);
     }
@@ -41,7 +41,7 @@ onEveryBuild('f32_dot: within n roundings of the exact sum', (lab) => {
 onEveryBuild('f32_dot: its bits depend on n and the values, not on alignment', (lab) => {
   for (const n of lengths) {
     lab.reset();
-    const prng = prngOf(n);
+    const prng = createTestPrng(n);
     const x = floats(n, prng);
     const y = floats(n, prng);
     const first = lab.kernels.f32_dot(n, lab.input(x), lab.input(y));
@@ -104,7 +104,7 @@ onEveryBuild('i32_add: wraps like 32-bit integers', (lab) => {
   for (const n of lengths) {
     for (const shift of [0, 4]) {
       lab.reset();
-      const prng = prngOf(n);
+      const prng = createTestPrng(n);
       const [x, y] = [0, 1].map(() => integers(n, 2 ** 32, prng)) as [Int32Array, Int32Array];
       const yAt = lab.output(y, shift);
       lab.kernels.i32_add(n, lab.input(x), yAt);
@@ -121,7 +121,7 @@ onEveryBuild('i32_add: wraps like 32-bit integers', (lab) => {
 onEveryBuild('f32_finite: finds the first NaN or infinity wherever it is', (lab) => {
   for (const n of lengths) {
     lab.reset();
-    const x = floats(n, prngOf(n));
+    const x = floats(n, createTestPrng(n));
     assert.is(lab.kernels.f32_finite(n, lab.input(x)), -1, `all finite, n=${n}`);
     for (let i = 0; i < n; i += 1 + (n >> 4)) {
       const bad = Float32Array.from(x);

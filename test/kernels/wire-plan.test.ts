@@ -1,8 +1,8 @@
-// assembly/wire/rows.ts: rows_plan sends every row once, the cheapest way, in the room it is given.
+// assembly/wire/rows.ts: rows_plan sends every row once, the cheapest way, within the given capacity.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Prng } from '../../src/base/prng.ts';
-import { onEveryBuild, prngOf, type Lab } from '../helpers/lab.ts';
+import { onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
 
 type Plan = {
   looked: number;
@@ -25,7 +25,7 @@ type Request = {
   counts: Int32Array;
 };
 
-function planOf(lab: Lab, request: Request): Plan {
+function runPlan(lab: Lab, request: Request): Plan {
   lab.reset();
   const { rows, counts } = request;
   const n = counts.length;
@@ -89,16 +89,19 @@ function randomRequest(prng: Prng): Request {
 const sectionBytes = (body: number): number => (body === 0 ? 0 : 16 + ((body + 15) & ~15));
 
 onEveryBuild('rows_plan: every row once, the cheapest way, as long as there is room', (lab) => {
-  const prng = prngOf(4);
+  const prng = createTestPrng(4);
   let full = 0;
   for (let n = 0; n < 3000; n++) {
     const request = randomRequest(prng);
     const { columns, width, counts, skip, asEntries, room } = request;
-    const rowOf = (i: number) => request.rows?.[i] ?? request.first + i;
-    const plan = planOf(lab, request);
+    const rowIndex = (i: number) => request.rows?.[i] ?? request.first + i;
+    const plan = runPlan(lab, request);
     const entryBytes = (count: number) => 8 + count * (4 + width);
     const isEntries = (count: number) => asEntries || entryBytes(count) < columns * width;
-    const seen = [...counts.subarray(0, plan.looked)].map((count, i) => ({ count, row: rowOf(i) }));
+    const seen = [...counts.subarray(0, plan.looked)].map((count, i) => ({
+      count,
+      row: rowIndex(i),
+    }));
     const sent = seen.filter(({ count }) => count > 0 || !skip);
     const entries = sent.filter(({ count }) => isEntries(count));
     assert.equal(

@@ -1,4 +1,4 @@
-// assembly/wire/rows.ts and marks.ts against plain arrays.
+// assembly/wire/rows.ts and missing-markers.ts against plain arrays.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Prng } from '../../src/base/prng.ts';
@@ -9,19 +9,19 @@ import {
   lengths,
   onEveryBuild,
   permutation,
-  prngOf,
+  createTestPrng,
   same,
   type Lab,
 } from '../helpers/lab.ts';
 
 const ROWS = 23;
 const widths = [1, 2, 3, 4, 5, 7, 8, 13, 16, 33];
-const strideOf = (columns: number) => (columns + 3) & ~3;
+const paddedStride = (columns: number) => (columns + 3) & ~3;
 const range = (n: number) => Array.from({ length: n }, (_, i) => i);
 
 /** A padded table with zeros here and there, and its rows as arrays. */
-function tableOf(columns: number, prng: Prng, fill: number) {
-  const stride = strideOf(columns);
+function drawTable(columns: number, prng: Prng, fill: number) {
+  const stride = paddedStride(columns);
   const table = new Float32Array(ROWS * stride);
   const values = floats(ROWS * columns, prng).map((x) => (prng.uniform() < fill ? x : 0));
   const rows = range(ROWS).map((row) => {
@@ -40,7 +40,7 @@ function forRows(
   for (const columns of widths) {
     for (const count of [0, 1, 6, ROWS]) {
       for (const isListed of [true, false]) {
-        const prng = prngOf(columns * 100 + count);
+        const prng = createTestPrng(columns * 100 + count);
         lab.reset();
         body(columns, isListed ? permutation(ROWS, prng).subarray(0, count) : undefined, prng);
         lab.check(`${columns} columns, ${count} rows, ${isListed ? 'listed' : 'in order'}`);
@@ -51,17 +51,17 @@ function forRows(
 
 /** Rows in order begin at this one. */
 const FROM = 4;
-const namesOf = (list: Int32Array | undefined) =>
+const listRowIndices = (list: Int32Array | undefined) =>
   list ? [...list] : range(11).map((i) => FROM + i);
-const placeOf = (lab: Lab, list: Int32Array | undefined, table: number, rowBytes: number) =>
+const placeRowList = (lab: Lab, list: Int32Array | undefined, table: number, rowBytes: number) =>
   list ? ([lab.input(list), table] as const) : ([0, table + FROM * rowBytes] as const);
 
 onEveryBuild('rows_nonzeros: counts the values of a row that are not 0', (lab) => {
   forRows(lab, (columns, list, prng) => {
-    const { table, rows, rowBytes } = tableOf(columns, prng, 0.5);
-    const names = namesOf(list);
+    const { table, rows, rowBytes } = drawTable(columns, prng, 0.5);
+    const names = listRowIndices(list);
     const out = lab.output(names.length * 4);
-    const [at, base] = placeOf(lab, list, lab.input(table), rowBytes);
+    const [at, base] = placeRowList(lab, list, lab.input(table), rowBytes);
     lab.kernels.rows_nonzeros(names.length, columns, rowBytes, at, base, out);
     const want = names.map((row) => rows[row]!.filter((x) => x !== 0).length);
     same(lab.i32(out, names.length), want, 'counts');
@@ -71,11 +71,11 @@ onEveryBuild('rows_nonzeros: counts the values of a row that are not 0', (lab) =
 onEveryBuild('rows_pack: rows without padding; taken rows become 0', (lab) => {
   forRows(lab, (columns, list, prng) => {
     for (const take of [0, 1]) {
-      const { table, rows, stride, rowBytes } = tableOf(columns, prng, 0.8);
-      const names = namesOf(list);
+      const { table, rows, stride, rowBytes } = drawTable(columns, prng, 0.8);
+      const names = listRowIndices(list);
       const out = lab.output(names.length * columns * 4);
       const tableAt = lab.output(table);
-      const [at, base] = placeOf(lab, list, tableAt, rowBytes);
+      const [at, base] = placeRowList(lab, list, tableAt, rowBytes);
       lab.kernels.rows_pack(take, names.length, columns, rowBytes, at, base, out);
       const want = names.flatMap((row) => rows[row]!);
       same(lab.f32(out, want.length), want, 'packed');
@@ -87,11 +87,11 @@ onEveryBuild('rows_pack: rows without padding; taken rows become 0', (lab) => {
 
 onEveryBuild('rows_set: values to their rows, padding untouched', (lab) => {
   forRows(lab, (columns, list, prng) => {
-    const { table, stride, rowBytes } = tableOf(columns, prng, 1);
-    const names = namesOf(list);
+    const { table, stride, rowBytes } = drawTable(columns, prng, 1);
+    const names = listRowIndices(list);
     const values = floats(names.length * columns, prng);
     const tableAt = lab.output(table);
-    const [at, base] = placeOf(lab, list, tableAt, rowBytes);
+    const [at, base] = placeRowList(lab, list, tableAt, rowBytes);
     lab.kernels.rows_set(names.length, columns, rowBytes, at, lab.input(values), base);
     names.forEach((row, i) => {
       table.set(values.subarray(i * columns, (i + 1) * columns), row * stride);
@@ -102,9 +102,9 @@ onEveryBuild('rows_set: values to their rows, padding untouched', (lab) => {
 
 onEveryBuild('rows_add: picked rows of the values, f32 and i32, packed and padded', (lab) => {
   forRows(lab, (columns, list, prng) => {
-    for (const valueStride of [columns, strideOf(columns)]) {
-      const { stride, rowBytes } = tableOf(columns, prng, 1);
-      const names = namesOf(list);
+    for (const valueStride of [columns, paddedStride(columns)]) {
+      const { stride, rowBytes } = drawTable(columns, prng, 1);
+      const names = listRowIndices(list);
       const picks = list ? integers(names.length, 9, prng) : undefined;
       const table = integers(ROWS * stride, 1000, prng);
       const values = integers(Math.max(9, names.length) * valueStride, 1000, prng);
@@ -117,7 +117,7 @@ onEveryBuild('rows_add: picked rows of the values, f32 and i32, packed and padde
       for (const isFloat of [0, 1]) {
         const typed = (x: Int32Array) => (isFloat ? Float32Array.from(x) : x);
         const tableAt = lab.output(typed(table));
-        const [at, base] = placeOf(lab, list, tableAt, rowBytes);
+        const [at, base] = placeRowList(lab, list, tableAt, rowBytes);
         const bad = lab.kernels.rows_add(
           isFloat,
           names.length,
@@ -142,8 +142,8 @@ onEveryBuild('rows_add, entries_add: name the place of a row that is not finite'
     for (let bad = 0; bad < columns; bad++) {
       for (const value of [NaN, Infinity, -Infinity]) {
         lab.reset();
-        const prng = prngOf(columns);
-        const { table, rowBytes } = tableOf(columns, prng, 1);
+        const prng = createTestPrng(columns);
+        const { table, rowBytes } = drawTable(columns, prng, 1);
         const values = floats(3 * columns, prng);
         values[columns + bad] = value;
         const [rows, valuesAt] = [lab.input(Int32Array.of(9, 3, 5)), lab.input(values)];
@@ -178,8 +178,8 @@ onEveryBuild('entries_pack: columns and values that are not 0; taken rows become
       [0, 1],
       [1, 0],
     ] as const) {
-      const { table, rows, stride, rowBytes } = tableOf(columns, prng, fill);
-      const names = namesOf(list);
+      const { table, rows, stride, rowBytes } = drawTable(columns, prng, fill);
+      const names = listRowIndices(list);
       const entries = names.flatMap((row) =>
         rows[row]!.flatMap((value, column) => (value === 0 ? [] : [{ column, value }])),
       );
@@ -188,7 +188,7 @@ onEveryBuild('entries_pack: columns and values that are not 0; taken rows become
         lab.output(entries.length * 4),
       ];
       const tableAt = lab.output(table);
-      const [at, base] = placeOf(lab, list, tableAt, rowBytes);
+      const [at, base] = placeRowList(lab, list, tableAt, rowBytes);
       const n = lab.kernels.entries_pack(
         take,
         names.length,
@@ -218,8 +218,8 @@ onEveryBuild('entries_pack: columns and values that are not 0; taken rows become
 
 onEveryBuild('entries_add: adds to rows, or sets them', (lab) => {
   forRows(lab, (columns, list, prng) => {
-    const names = namesOf(list);
-    const stride = strideOf(columns);
+    const names = listRowIndices(list);
+    const stride = paddedStride(columns);
     const table = integers(ROWS * stride, 1000, prng);
     const entries = names.map(() => range(columns).filter(() => prng.uniform() < 0.4));
     const columnsAt = lab.input(Int32Array.from(entries.flat()));
@@ -235,7 +235,7 @@ onEveryBuild('entries_add: adds to rows, or sets them', (lab) => {
       for (const isFloat of [0, 1]) {
         const typed = (x: Int32Array) => (isFloat ? Float32Array.from(x) : x);
         const tableAt = lab.output(typed(table));
-        const [at, base] = placeOf(lab, list, tableAt, stride * 4);
+        const [at, base] = placeRowList(lab, list, tableAt, stride * 4);
         const bad = lab.kernels.entries_add(
           isFloat,
           set,
@@ -259,7 +259,7 @@ onEveryBuild('sparse_counts, sparse_pack: entries of sparse rows, which taking e
   for (const take of [0, 1]) {
     for (const list of [undefined, Int32Array.of(3, 0, 4), Int32Array.of()]) {
       lab.reset();
-      const prng = prngOf(take);
+      const prng = createTestPrng(take);
       const counts = [5, 0, 1, 9, 4];
       const words: number[] = [];
       const rows = counts.map((count) => {
@@ -309,7 +309,7 @@ onEveryBuild('rows_importance: the sum of relative changes', (lab) => {
   forRows(lab, (columns, list, prng) => {
     if (!list) return;
     for (const isFloat of [0, 1]) {
-      const stride = strideOf(columns);
+      const stride = paddedStride(columns);
       const [deltas, values] = [0, 1].map(() => integers(ROWS * stride, 9, prng).map((x) => x - 4));
       const typed = (x: Int32Array) => (isFloat ? Float32Array.from(x) : x);
       const out = lab.output(list.length * 4);
@@ -349,7 +349,7 @@ onEveryBuild('marks_list: numbers of marks, cleared or not', (lab) => {
         [1, 1],
       ] as const) {
         lab.reset();
-        const prng = prngOf(n);
+        const prng = createTestPrng(n);
         const marks = Uint8Array.from({ length: n }, () =>
           prng.uniform() < share ? 1 + prng.below(2) : 0,
         );
@@ -369,7 +369,7 @@ onEveryBuild('marks_list: numbers of marks, cleared or not', (lab) => {
 onEveryBuild('marks_set, marks_of_rows, rows_within', (lab) => {
   for (const count of [0, 1, 5, 17]) {
     lab.reset();
-    const prng = prngOf(count);
+    const prng = createTestPrng(count);
     const rows = integers(count, 40, prng);
     const marks = new Uint8Array(40);
     const at = lab.output(marks);

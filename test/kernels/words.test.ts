@@ -2,7 +2,7 @@
 // words over all of Unicode.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
-import { code } from '../../src/data/parse/codes.ts';
+import { parseErrorCode } from '../../src/data/parse/codes.ts';
 import { onEveryBuild, type Lab } from '../helpers/lab.ts';
 
 const WORDS_MAX = 16;
@@ -10,7 +10,7 @@ const TEXT_BYTES = 200;
 const JOINER = 0x80000000;
 const STATE_BYTES = 4096;
 const LABEL_BYTES = 64 + 8192 * 4 + 16 * 64;
-const bytesOf = (value: string) => new Uint8Array(Buffer.from(value));
+const toBytes = (value: string) => new Uint8Array(Buffer.from(value));
 
 /** A table of words over a–z, digits and é, with ' and - as joiners. */
 function makeTable(lab: Lab, { stop = '', keep = '', shortest = 1, pairs = false } = {}) {
@@ -30,7 +30,7 @@ function makeTable(lab: Lab, { stop = '', keep = '', shortest = 1, pairs = false
     Int32Array.from([...header, 0, shortest, 0, 0, pairs ? 1 : 0, pairs ? 1 : 0]),
   );
   const intern = (words: string) => {
-    const bytes = bytesOf(words);
+    const bytes = toBytes(words);
     const at = lab.input(bytes);
     lab.kernels.words_intern(at, at + bytes.length, table);
   };
@@ -38,22 +38,27 @@ function makeTable(lab: Lab, { stop = '', keep = '', shortest = 1, pairs = false
   lab.kernels.i32_fill(1, lab.i32(table, 1)[0] ?? 0, table + 40);
   intern(keep);
   lab.kernels.i32_fill(1, keep === '' ? 0 : 1, table + 48);
-  const wordOf = (entry: number) => {
+  const readWord = (entry: number) => {
     const [at = 0, bytes = 0] = lab.u32(entries + 16 * entry, 2);
     return Buffer.from(lab.u8(at, bytes)).toString();
   };
-  const documentsOf = (entry: number) => lab.i32(entries + 16 * entry + 12, 1)[0];
-  return { table, wordOf, documentsOf, where: lab.output(WORDS_MAX * 4) };
+  const countDocuments = (entry: number) => lab.i32(entries + 16 * entry + 12, 1)[0];
+  return { table, wordOf: readWord, documentsOf: countDocuments, where: lab.output(WORDS_MAX * 4) };
 }
 
 type Table = ReturnType<typeof makeTable>;
 
 /** `word:count …` of one document, and the other results of text_bag. */
-function bagOf(lab: Lab, { table, where, wordOf }: Table, content: string, room = 20) {
-  const bytes = bytesOf(content);
+function readBag(
+  lab: Lab,
+  { table, where, wordOf: readWord }: Table,
+  content: string,
+  capacity = 20,
+) {
+  const bytes = toBytes(content);
   const at = lab.input(bytes, 3);
   const [word, found] = [lab.output(224), lab.output(new Int32Array(2))];
-  const [index, count] = [lab.output(room * 4), lab.output(room * 4)];
+  const [index, count] = [lab.output(capacity * 4), lab.output(capacity * 4)];
   const end = at + bytes.length;
   const n = lab.kernels.text_bag(
     end - bytes.length,
@@ -62,7 +67,7 @@ function bagOf(lab: Lab, { table, where, wordOf }: Table, content: string, room 
     where,
     word,
     found,
-    room,
+    capacity,
     index,
     count,
   );
@@ -70,30 +75,30 @@ function bagOf(lab: Lab, { table, where, wordOf }: Table, content: string, room 
   if (n < 0) return { n };
   const entries = [...lab.i32(index, n)];
   const counts = lab.i32(count, n);
-  const bag = entries.map((entry, i) => `${wordOf(entry)}:${counts[i]}`).join(' ');
+  const bag = entries.map((entry, i) => `${readWord(entry)}:${counts[i]}`).join(' ');
   return { bag, entries, index, found: [...lab.i32(found, 2)] };
 }
 
 onEveryBuild('text_bag: words in order of appearance, counted', (lab) => {
   const table = makeTable(lab);
   assert.is(
-    bagOf(lab, table, "It's a DOG, a dog-cat -dog' 12 1é").bag,
+    readBag(lab, table, "It's a DOG, a dog-cat -dog' 12 1é").bag,
     "it's:1 a:2 dog:2 dog-cat:1 1é:1",
   );
-  assert.is(bagOf(lab, table, 'cat dog').bag, 'cat:1 dog:1', 'another document, one word known');
-  assert.is(bagOf(lab, table, '').bag, '');
-  assert.equal(bagOf(lab, table, 'dog \u0434 dog').found, [0, 0], 'no letter of this table');
-  assert.is(bagOf(lab, table, 'dog a cat', 2).n, -1, 'no room for the third word');
+  assert.is(readBag(lab, table, 'cat dog').bag, 'cat:1 dog:1', 'another document, one word known');
+  assert.is(readBag(lab, table, '').bag, '');
+  assert.equal(readBag(lab, table, 'dog \u0434 dog').found, [0, 0], 'no letter of this table');
+  assert.is(readBag(lab, table, 'dog a cat', 2).n, -1, 'no room for the third word');
 });
 
 onEveryBuild('text_bag: words side by side are entries, too, stop words among them', (lab) => {
   const table = makeTable(lab, { stop: 'not\n', shortest: 2, pairs: true });
   assert.is(
-    bagOf(lab, table, 'not a good, bad not').bag,
+    readBag(lab, table, 'not a good, bad not').bag,
     'good:1 not good:1 bad:1 good bad:1 bad not:1',
   );
   assert.is(
-    bagOf(lab, table, 'Good: not good. bad NOT').bag,
+    readBag(lab, table, 'Good: not good. bad NOT').bag,
     'good:2 good not:1 not good:1 bad:1 good bad:1 bad not:1',
   );
 });
@@ -114,7 +119,7 @@ onEveryBuild(
   'text_bag: stop words are left out, unknown words of a complete table counted',
   (lab) => {
     const table = makeTable(lab, { stop: 'the\nof\n', keep: 'dog\nnew_york\ncat\n', shortest: 2 });
-    const { bag, entries, found } = bagOf(lab, table, 'The cat of the x dog, the cow; of cows');
+    const { bag, entries, found } = readBag(lab, table, 'The cat of the x dog, the cow; of cows');
     assert.equal([bag, entries, found], ['cat:1 dog:1', [4, 2], [2, 0]]);
     assert.is(table.wordOf(3), 'new_york');
   },
@@ -123,7 +128,7 @@ onEveryBuild(
 onEveryBuild('text_bag: a table that is full says so', (lab) => {
   const table = makeTable(lab);
   const words = Array.from({ length: WORDS_MAX + 3 }, (_, i) => `w${i}`);
-  const { entries = [], found } = bagOf(lab, table, words.join(' '));
+  const { entries = [], found } = readBag(lab, table, words.join(' '));
   assert.equal([entries.length, found], [WORDS_MAX, [3, 0]]);
   assert.is(lab.i32(table.table + 8, 1)[0], 1);
   lab.reset();
@@ -132,14 +137,14 @@ onEveryBuild('text_bag: a table that is full says so', (lab) => {
     .split('')
     .map((c) => c.repeat(30))
     .join(' ');
-  assert.is(bagOf(lab, long, ten).entries?.length, Math.floor(TEXT_BYTES / 30));
+  assert.is(readBag(lab, long, ten).entries?.length, Math.floor(TEXT_BYTES / 30));
   assert.is(lab.i32(long.table + 8, 1)[0], 1);
 });
 
 onEveryBuild('word_documents, word_select: in how many documents a word is', (lab) => {
   const table = makeTable(lab, { stop: 'the\n' });
   for (const document of ['the a b c', 'b c c', 'the c']) {
-    const { entries = [], index = 0 } = bagOf(lab, table, document);
+    const { entries = [], index = 0 } = readBag(lab, table, document);
     lab.kernels.word_documents(entries.length, table.table, index);
   }
   assert.equal([0, 1, 2, 3].map(table.documentsOf), [0, 1, 2, 3]);
@@ -157,7 +162,7 @@ type Columns = readonly [text: number, label: number, date: number, forms: numbe
 function parse(lab: Lab, content: string, columns?: { n: number; of: Columns }, lenient = 0) {
   lab.reset();
   const table = makeTable(lab);
-  const bytes = bytesOf(content);
+  const bytes = toBytes(content);
   const at = lab.output(bytes);
   const state = lab.output(STATE_BYTES);
   const labels = lab.output(new Uint8Array(LABEL_BYTES));
@@ -213,10 +218,10 @@ onEveryBuild('parse_text: a line a document', (lab) => {
       [-1, -1, -1, -1],
     ],
   );
-  assert.equal(parse(lab, '\n'.repeat(11)), { answer: code.noRoom, at: 10 });
+  assert.equal(parse(lab, '\n'.repeat(11)), { answer: parseErrorCode.noRoom, at: 10 });
   const many = Array.from({ length: 16 }, (_, i) => `w${i}`).join(' ');
   assert.equal(parse(lab, `${many}\nw0 w1 w2 w3 w4\n`), {
-    answer: code.noRoom,
+    answer: parseErrorCode.noRoom,
     at: many.length + 1,
   });
 });
@@ -232,12 +237,12 @@ onEveryBuild('parse_documents: a field a document, others for label, date and na
   const none = { n: 2, of: [0, -1, -1, 1023, -1] as const };
   assert.equal(parse(lab, 'a,1\n', none).targets, [-1]);
   const refused = (line: string) => parse(lab, line, columns);
-  assert.equal(refused('1,a,b\n'), { answer: code.fewFields, at: 5 });
-  assert.equal(refused('1,a,b,c,d\n'), { answer: code.manyFields, at: 7 });
-  assert.equal(refused('1,"a,b,c\n'), { answer: code.openQuote, at: 2 });
+  assert.equal(refused('1,a,b\n'), { answer: parseErrorCode.fewFields, at: 5 });
+  assert.equal(refused('1,a,b,c,d\n'), { answer: parseErrorCode.manyFields, at: 7 });
+  assert.equal(refused('1,"a,b,c\n'), { answer: parseErrorCode.openQuote, at: 2 });
   assert.equal(parse(lab, '1,"a"b,c,d\n', columns).rows, ['a b'], 'text goes on behind a quote');
-  assert.equal(refused('x,a,b,c\n'), { answer: code.badDate, at: 0 });
-  assert.equal(refused('1,a,b,\n'), { answer: code.emptyField, at: 6 });
+  assert.equal(refused('x,a,b,c\n'), { answer: parseErrorCode.badDate, at: 0 });
+  assert.equal(refused('1,a,b,\n'), { answer: parseErrorCode.emptyField, at: 6 });
   const lenient = parse(lab, 'x,a,b,\n1801,d,e,M\n', columns, 3);
   assert.equal(lenient.targets, [-1, 0], 'an empty label is none');
   assert.equal(lenient.dates?.map(String), ['NaN', '1801'], 'nor is a text a date');
@@ -245,10 +250,10 @@ onEveryBuild('parse_documents: a field a document, others for label, date and na
 });
 
 onEveryBuild('table_words: the words of one column, and the cells that have each', (lab) => {
-  const { table, where, wordOf, documentsOf } = makeTable(lab);
+  const { table, where, wordOf: readWord, documentsOf: countDocuments } = makeTable(lab);
   lab.kernels.i32_fill(1, where, table + 52);
   const text = '1,"red, wheel wheel",x\n\n2,red,wheel\n3,,red\n';
-  const at = lab.input(bytesOf(text + '\0'.repeat(32)));
+  const at = lab.input(toBytes(text + '\0'.repeat(32)));
   const [state, index, counts] = [lab.output(4096), lab.output(80), lab.output(80)];
   const answer = lab.kernels.table_words(
     at,
@@ -266,7 +271,7 @@ onEveryBuild('table_words: the words of one column, and the cells that have each
   lab.check('table_words');
   assert.is(answer, 0);
   assert.equal(
-    [0, 1].map((entry) => `${wordOf(entry)}:${documentsOf(entry)}`),
+    [0, 1].map((entry) => `${readWord(entry)}:${countDocuments(entry)}`),
     ['red:2', 'wheel:1'],
   );
 });

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { withDefaults } from '../../src/apps/api/estimator.ts';
-import { shareHosts, type SharedHosts } from '../../src/apps/api/shared-hosts.ts';
+import { createHostPool, type HostPool } from '../../src/apps/api/shared-hosts.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import type { Job, JobDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
@@ -15,9 +15,9 @@ import { findModel, models, specsFor } from '../helpers/registry.ts';
 import { longTest } from '../helpers/long.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-addresses-'));
-const kept = { cores: 64, idleMs: 60_000 };
-const low = shareHosts(kept);
-const high = shareHosts({ ...kept, unusedBytes: 2 ** 31 });
+const poolOptions = { cores: 64, idleMs: 60_000 };
+const low = createHostPool(poolOptions);
+const high = createHostPool({ ...poolOptions, unusedBytes: 2 ** 31 });
 test.after(async () => {
   await Promise.all([low.close(), high.close()]);
   rmSync(folder, { recursive: true });
@@ -90,7 +90,7 @@ const input = {
 } as const;
 
 /** Jobs of the command line, on threads of `hosts`. */
-function doneOn(hosts: SharedHosts, threads: number, job: Job): Promise<JobDone> {
+function doneOn(hosts: HostPool, threads: number, job: Job): Promise<JobDone> {
   const { signal } = new AbortController();
   return hosts.use({ job: 'fit', threads, reproducible: true }, signal, (host) =>
     runJob(job, { signal, onEvent: () => undefined, makeHost: () => host }),
@@ -122,7 +122,7 @@ function questions(model: string, paths: readonly string[]): readonly Job[] {
 
 /** All that a model is and says. */
 async function lifeOn(
-  hosts: SharedHosts,
+  hosts: HostPool,
   { threads, partitions }: { readonly threads: number; readonly partitions: number },
   [model, kind, given = {}]: Run,
 ) {

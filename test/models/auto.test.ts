@@ -7,21 +7,21 @@ import * as assert from 'uvu/assert';
 import { Auto, AutoRegressor } from '../../src/apps/api/predicting.ts';
 import { load } from '../../src/apps/api/load.ts';
 import { train } from '../../src/apps/api/jobs.ts';
-import { bestOf, worthOf } from '../../src/models/metrics/worth.ts';
-import { candidatesFor, nameOf } from '../../src/models/auto/candidates.ts';
-import { inOrder, secondsFor } from '../../src/models/auto/trials.ts';
+import { pickBestEntry, signedScore } from '../../src/models/metrics/compare.ts';
+import { listCandidates, formatCandidate } from '../../src/models/auto/candidates.ts';
+import { orderCandidates, extrapolateSeconds } from '../../src/models/auto/trials.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { takeSamples } from '../../src/models/core/subset.ts';
 import { withHost } from '../helpers/hosts.ts';
-import { prngOf } from '../helpers/lab.ts';
-import { jobOf, trainAt } from '../helpers/resumed.ts';
+import { createTestPrng } from '../helpers/lab.ts';
+import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 import { placeSamples, trainOn, type PlainSamples } from '../helpers/models.ts';
 import { all, longTest } from '../helpers/long.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-auto-'));
 test.after(() => rmSync(folder, { recursive: true }));
 
-const prng = prngOf(2);
+const prng = createTestPrng(2);
 const draw = (count: number) => Array.from({ length: count }, () => prng.uniform());
 
 test('auto: rows of samples are the rows that were asked for, in every storage', async () => {
@@ -95,10 +95,18 @@ test('auto: without time a model learns from as many rows as there is time for',
 
 test('auto: the time of a training on all rows is that of rows, and what is the same for any', () => {
   const few = { rows: 1000, seconds: 1.25 };
-  assert.is(secondsFor(33_000, few, { rows: 5000, seconds: 2.25 }), 9.25);
-  assert.is(secondsFor(33_000, few, { rows: 5000, seconds: 1 }), 1, 'a trial was disturbed');
+  assert.is(extrapolateSeconds(33_000, few, { rows: 5000, seconds: 2.25 }), 9.25);
+  assert.is(
+    extrapolateSeconds(33_000, few, { rows: 5000, seconds: 1 }),
+    1,
+    'a trial was disturbed',
+  );
   const none = { rows: 1000, seconds: 0 };
-  assert.is(secondsFor(50_000, none, { rows: 5000, seconds: 1 }), 10, 'no more than by the share');
+  assert.is(
+    extrapolateSeconds(50_000, none, { rows: 5000, seconds: 1 }),
+    10,
+    'no more than by the share',
+  );
 });
 
 test('auto: the best is that on the folds that two have, not the one with more of them', () => {
@@ -107,7 +115,8 @@ test('auto: the best is that on the folds that two have, not the one with more o
     tested: accuracies.map((_, i) => 10 - (i % 2)),
   });
   const [quick, slow, poor] = [scored(0.86, 0.85, 0.9), scored(0.87, 0.88), scored(0.8)];
-  const best = (entries: readonly ReturnType<typeof scored>[]) => bestOf(entries, 'accuracy');
+  const best = (entries: readonly ReturnType<typeof scored>[]) =>
+    pickBestEntry(entries, 'accuracy');
   assert.is(best([scored(), quick, slow, poor]), slow);
   // Two mistakes in 19 rows each.
   const [early, late] = [scored(1, 7 / 9), scored(0.8, 1)];
@@ -115,18 +124,24 @@ test('auto: the best is that on the folds that two have, not the one with more o
   assert.is(best([late, early]), late);
   // Predictions beyond all numbers.
   assert.is(best([scored(-Infinity, 0.5), poor]), poor);
-  assert.is(worthOf({ accuracy: 1 }, 'logLoss'), -Infinity, 'scores without probabilities');
+  assert.is(signedScore({ accuracy: 1 }, 'logLoss'), -Infinity, 'scores without probabilities');
 });
 
 test('auto: trees are tried on tables of many columns, but not on texts', async () => {
   await withHost(1, (host) => {
     const values = [0, 1, 2, 3].map((i) => Array.from({ length: 2500 }, (_, j) => (i * j) % 7));
     const plain = { values, targets: [0, 1, 0, 1], columns: 2500, classes: 2, scale: 1 };
-    const namesOf = (storage: 'f32' | 'csr') =>
-      candidatesFor(placeSamples(host.arena, { storage, ...plain })).map(({ model }) => model.name);
-    assert.ok(['boosting', 'random-forest'].every((name) => namesOf('f32').includes(name)));
-    assert.not.ok(namesOf('csr').includes('boosting'));
-    const wide = candidatesFor(placeSamples(host.arena, { storage: 'f32', ...plain })).map(nameOf);
+    const listCandidateNames = (storage: 'f32' | 'csr') =>
+      listCandidates(placeSamples(host.arena, { storage, ...plain })).map(
+        ({ model }) => model.name,
+      );
+    assert.ok(
+      ['boosting', 'random-forest'].every((name) => listCandidateNames('f32').includes(name)),
+    );
+    assert.not.ok(listCandidateNames('csr').includes('boosting'));
+    const wide = listCandidates(placeSamples(host.arena, { storage: 'f32', ...plain })).map(
+      formatCandidate,
+    );
     assert.ok(wide.includes('logistic --standardize --l1-ratio 1 --lambda-ratio 0.3'), wide.join());
     return Promise.resolve();
   });
@@ -139,7 +154,7 @@ test('auto: what promises most comes first, if there is time for it', () => {
     { name: 'trees', promise: 0.87, seconds: 9 },
     { name: 'untried', promise: 0, seconds: Infinity },
   ];
-  const order = (left: number) => inOrder(entries, left).map(({ name }) => name);
+  const order = (left: number) => orderCandidates(entries, left).map(({ name }) => name);
   assert.equal(order(200), ['slow', 'trees', 'linear', 'untried']);
   assert.equal(order(20), ['trees', 'linear', 'slow', 'untried']);
   assert.equal(order(1), ['linear', 'trees', 'slow', 'untried']);
@@ -163,12 +178,12 @@ test('auto: a line goes to a linear model, of classes and of numbers', async () 
 /** The job of a command line, in a host without threads. */
 async function run(line: string) {
   const out = join(folder, 'saved');
-  const job = { ...jobOf(`${line} --out ${out}`), threads: 1 };
-  const done = await trainAt(job, { threads: [1] }, () => ({}));
+  const job = { ...parseTrainJob(`${line} --out ${out}`), threads: 1 };
+  const done = await trainOnSite(job, { threads: [1] }, () => ({}));
   return { done, card: JSON.parse(readFileSync(join(out, 'model.json'), 'utf8')) as object };
 }
 
-test('auto: the model is that of `train` with its options, also with categories and gaps', async () => {
+test('auto: the model is that of `train` with its options, also with categories and missing cells', async () => {
   // The price goes up and down with the size, which trees know.
   const rows = Array.from({ length: 300 }, (_, i) => {
     const [city, size, ...noise] = [12, 40, 99, 99, 99].map((limit) => prng.below(limit));
@@ -216,13 +231,14 @@ test('auto: the best probabilities win where few rows are of one class; --by nam
   assert.ok(heldOutAuc > 0.7, String(heldOutAuc));
   const said: string[] = [];
   const onEvent = (event: JobEvent) => void (event.kind === 'facts' && said.push(event.text));
-  const job = jobOf(`auto ${data} --folds 2 --by balanced-accuracy`);
-  await trainAt(job, { threads: [1] }, () => ({ onEvent }));
+  const job = parseTrainJob(`auto ${data} --folds 2 --by balanced-accuracy`);
+  await trainOnSite(job, { threads: [1] }, () => ({ onEvent }));
   assert.match(said.join('\n'), /^balanced accuracy \S+ %? ?\(1 fold, /m);
-  const wrong = await trainAt(jobOf(`auto ${data} --by rmse`), { threads: [1] }, () => ({})).then(
-    () => 'trained',
-    String,
-  );
+  const wrong = await trainOnSite(
+    parseTrainJob(`auto ${data} --by rmse`),
+    { threads: [1] },
+    () => ({}),
+  ).then(() => 'trained', String);
   assert.match(wrong, /--by must be one of accuracy, auc, .*, got rmse/);
 });
 
@@ -239,7 +255,7 @@ longTest('auto: a few rows are enough, of few and of very many columns', async (
   assert.ok(kinds.includes(String(model.predictOne(genes[0]!))));
 });
 
-test('auto: a budget that is over at once still gives a model; a wrong one is told', async () => {
+test('auto: a budget that is over at once still gives a model; a wrong one is reported', async () => {
   const rows = Array.from({ length: 40 }, () => draw(2));
   const labels = rows.map(([x = 0]) => x > 0.5);
   const messages: string[] = [];

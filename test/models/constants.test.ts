@@ -1,8 +1,8 @@
-// Kernels have constants at the beginning of the shared memory. A place that was never reserved is address 0: a
+// Kernels have constants at the beginning of the shared memory. A buffer that was never reserved is address 0: a
 // write there spoils all later arithmetic, so no training may change them.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parse } from '../../src/apps/cli/arguments/parse.ts';
+import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { models } from '../helpers/registry.ts';
 import { createInlineHost } from '../../src/jobs/inline-host.ts';
@@ -17,7 +17,7 @@ const ways: Readonly<Record<string, readonly string[]>> = {
   mf: ['--solver sgd', '--solver als', '--solver ccd', '--solver als --implicit'],
   logistic: ['', '--l1-ratio 1 --lambda 0.01'],
 };
-const dataOf = (name: string, input: string): string => {
+const chooseData = (name: string, input: string): string => {
   if (input === 'ratings') return ratings;
   if (input === 'corpus') return texts;
   return ['lasso', 'elastic-net', 'svr'].includes(name) ? numbers : classes;
@@ -26,8 +26,8 @@ const dataOf = (name: string, input: string): string => {
 for (const { name, input } of models.filter((model) => model.name !== 'cnn')) {
   for (const way of ways[name] ?? ['']) {
     test(`constants: ${name} ${way}`, async () => {
-      const line = ['train', name, dataOf(name, input), '--passes', '3', ...way.split(' ')];
-      const request = parse(
+      const line = ['train', name, chooseData(name, input), '--passes', '3', ...way.split(' ')];
+      const request = parseCommandLine(
         line.filter((word) => word !== ''),
         models,
       );

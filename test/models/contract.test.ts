@@ -44,7 +44,7 @@ function line(kind: Kind, i: number): string {
 }
 
 const header = { class: '', number: '', ratings: '', corpus: 'label\ttext\n' };
-const textOf = (kind: Kind, rows: number) =>
+const createText = (kind: Kind, rows: number) =>
   header[kind] + Array.from({ length: rows }, (_, i) => `${line(kind, i)}\n`).join('');
 
 const odd: Readonly<Record<Kind, readonly (readonly [string, string])[]>> = {
@@ -117,7 +117,7 @@ for (const model of models) {
     model.input === 'samples' ? (model.labels === 'number' ? 'number' : 'class') : model.input;
   const options = small[model.name] ?? {};
   const passes = kind === 'corpus' || /nn$/.test(model.name) ? 5 : undefined;
-  const data = put(textOf(kind, 60));
+  const data = put(createText(kind, 60));
   const job = { data, options, ...(passes !== undefined && { passes }) };
 
   test(`${model.name}: the same seed gives the same model on any number of threads`, async () => {
@@ -173,7 +173,7 @@ for (const model of models) {
     }
   });
 
-  test(`${model.name}: goes on from a trained model, unless that is of other data`, async () => {
+  test(`${model.name}: continues from a trained model, unless that is of other data`, async () => {
     // The test before has saved it.
     const warmStart = join(folder, model.name);
     const card = JSON.parse(readFileSync(join(warmStart, 'model.json'), 'utf8')) as Card;

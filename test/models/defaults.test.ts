@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
 import type { ModelOptions } from '../../src/models/core/options.ts';
 import { models, trainable } from '../helpers/registry.ts';
-import { pageOf } from '../../src/models/topics/shared/report/report.ts';
+import { toPageRequest } from '../../src/models/topics/shared/report/report.ts';
 import { trainOn } from '../helpers/models.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-defaults-'));
@@ -17,7 +17,7 @@ test.after(() => rmSync(folder, { recursive: true }));
 const prng = createPrng(5);
 const draw = (rows: number, columns: number) =>
   Array.from({ length: rows }, () => Array.from({ length: columns }, () => prng.uniform()));
-const numberOf = ([a = 0, b = 0, c = 0]: readonly number[]) =>
+const numericLabel = ([a = 0, b = 0, c = 0]: readonly number[]) =>
   Math.fround(3 * a - b + c / 2 + prng.uniform() / 9);
 const put = (name: string, rows: readonly (readonly (string | number)[])[]) => {
   const path = join(folder, name);
@@ -27,9 +27,9 @@ const put = (name: string, rows: readonly (readonly (string | number)[])[]) => {
 
 const rows = 60;
 const table = draw(rows, 9);
-const numbers = table.map(numberOf);
+const numbers = table.map(numericLabel);
 const amounts = numbers.map((number) => Math.fround(number + 5));
-const classOf = ([a = 0, b = 0]: readonly number[]) => (a + b / 4 > 0.6 ? 'yes' : 'no');
+const classLabel = ([a = 0, b = 0]: readonly number[]) => (a + b / 4 > 0.6 ? 'yes' : 'no');
 const ratings = Array.from({ length: 90 }, (_, i) => {
   return [i % 12, (7 * (i % 12) + Math.floor(i / 12)) % 15, 1 + prng.below(5)] as const;
 });
@@ -37,7 +37,7 @@ const words = ['river', 'boat', 'fish', 'engine', 'road', 'brake'];
 const files = {
   class: put(
     'class',
-    table.map((row) => [...row, classOf(row)]),
+    table.map((row) => [...row, classLabel(row)]),
   ),
   number: put(
     'number',
@@ -54,7 +54,7 @@ const files = {
   // Many rows for each column: errors decide about λ.
   line: put(
     'line',
-    draw(200, 3).map((row) => [...row, numberOf(row)]),
+    draw(200, 3).map((row) => [...row, numericLabel(row)]),
   ),
   chance: put(
     'chance',
@@ -62,7 +62,7 @@ const files = {
   ),
   many: put(
     'many',
-    draw(1000, 3).map((row) => [...row, classOf(row)]),
+    draw(1000, 3).map((row) => [...row, classLabel(row)]),
   ),
   letters: put(
     'letters',
@@ -70,11 +70,11 @@ const files = {
   ),
   large: put(
     'large',
-    draw(10_001, 3).map((row) => [...row, classOf(row)]),
+    draw(10_001, 3).map((row) => [...row, classLabel(row)]),
   ),
   pixels: put(
     'pixels',
-    draw(40, 28 * 28).map((row) => [...row.map((x) => Math.floor(256 * x)), classOf(row)]),
+    draw(40, 28 * 28).map((row) => [...row.map((x) => Math.floor(256 * x)), classLabel(row)]),
   ),
   words: put(
     'words',
@@ -104,10 +104,10 @@ const files = {
 const mean = (values: readonly number[]) =>
   values.reduce((sum, value) => sum + value, 0) / values.length;
 const robustDeviation = (values: readonly number[]) =>
-  0.7413 * (quantileOf(values, 0.75) - quantileOf(values, 0.25));
+  0.7413 * (computeQuantile(values, 0.75) - computeQuantile(values, 0.25));
 const deviation = (values: readonly number[]) =>
   Math.sqrt(mean(values.map((value) => (value - mean(values)) ** 2)));
-const quantileOf = (values: readonly number[], share: number) =>
+const computeQuantile = (values: readonly number[], share: number) =>
   values.toSorted((a, b) => a - b)[Math.floor(share * (values.length - 1))]!;
 const opinions = ratings.map(([, , rating]) => rating);
 
@@ -148,7 +148,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   'boosting delta': [
     {
       file: 'number',
-      stated: (quantileOf(numbers, 0.75) - quantileOf(numbers, 0.25)) / 2,
+      stated: (computeQuantile(numbers, 0.75) - computeQuantile(numbers, 0.25)) / 2,
       other: 9,
       beside: { trees: 5, loss: 'huber' },
     },
@@ -156,7 +156,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   'elastic-net delta': [
     {
       file: 'number',
-      stated: (quantileOf(numbers, 0.75) - quantileOf(numbers, 0.25)) / 2,
+      stated: (computeQuantile(numbers, 0.75) - computeQuantile(numbers, 0.25)) / 2,
       other: 0.05,
       beside: { loss: 'huber' },
     },
@@ -177,7 +177,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     { file: 'number', stated: 1, other: 9, beside: { trees: 5 } },
     {
       file: 'amounts',
-      stated: quantileOf(amounts, 0.5),
+      stated: computeQuantile(amounts, 0.5),
       other: 1,
       beside: { trees: 5, loss: 'poisson' },
     },
@@ -324,30 +324,34 @@ for (const [title, cases] of Object.entries(stated)) {
   });
 }
 
-type Facts = Readonly<Record<string, number>>;
+type Metadata = Readonly<Record<string, number>>;
 
-/** Facts of a model trained with these options. */
-async function factsOf(model: string, file: keyof typeof files, options: ModelOptions = {}) {
+/** Metadata of a model trained with these options. */
+async function trainForMetadata(
+  model: string,
+  file: keyof typeof files,
+  options: ModelOptions = {},
+) {
   const out = join(folder, model);
   await trainOn(model, { data: files[file], options, out });
-  const card = JSON.parse(readFileSync(join(out, 'model.json'), 'utf8')) as { facts: Facts };
+  const card = JSON.parse(readFileSync(join(out, 'model.json'), 'utf8')) as { facts: Metadata };
   return card.facts;
 }
 
 test('defaults that a saved model knows: λ, neighbours, nonzeros of a code', async () => {
   for (const model of ['lasso', 'elastic-net']) {
-    const ratioOf = async (file: 'chance' | 'line') => {
-      const { lambda } = await factsOf(model, file);
-      const { lambda: whole } = await factsOf(model, file, { 'lambda-ratio': 1 });
+    const computeRatio = async (file: 'chance' | 'line') => {
+      const { lambda } = await trainForMetadata(model, file);
+      const { lambda: whole } = await trainForMetadata(model, file, { 'lambda-ratio': 1 });
       return lambda! / whole!;
     };
-    const ratio = await ratioOf('chance');
+    const ratio = await computeRatio('chance');
     assert.ok(Math.abs(ratio - 0.01) < 1e-6, `${model}: ${ratio}`);
-    assert.ok((await ratioOf('line')) < 0.005, `${model}: errors are small`);
+    assert.ok((await computeRatio('line')) < 0.005, `${model}: errors are small`);
   }
-  const { neighbours = 0 } = await factsOf('neighbours', 'class');
+  const { neighbours = 0 } = await trainForMetadata('neighbours', 'class');
   assert.ok(neighbours >= 1 && neighbours <= 25, `${neighbours} neighbours`);
-  assert.is((await factsOf('sparse-coding', 'class', { atoms: 30 }))['nonzeros'], 3);
+  assert.is((await trainForMetadata('sparse-coding', 'class', { atoms: 30 }))['nonzeros'], 3);
 });
 
 test('pairs without ratings are implicit, and als learns from them', async () => {
@@ -357,7 +361,7 @@ test('pairs without ratings are implicit, and als learns from them', async () =>
 });
 
 test('the title of a page of topics, without one', () => {
-  assert.is(pageOf({ page: 'a.html', title: undefined })?.title, 'Topics');
+  assert.is(toPageRequest({ page: 'a.html', title: undefined })?.title, 'Topics');
 });
 
 test.run();

@@ -40,20 +40,20 @@ const table = Array.from({ length: 200 }, (): Row => {
 });
 
 /** Grows with a, and most of all in town; members have less. */
-const levelOf = ({ a, b, member, place }: Row) =>
+const computeLevel = ({ a, b, member, place }: Row) =>
   0.06 * (a - 50) +
   0.2 * (b - 5) -
   (member ? 1.5 : 0) +
   (place === 'town' ? 1 : 0) +
   0.8 * normal();
-const levels = table.map(levelOf);
+const levels = table.map(computeLevel);
 /** Classes from low to high; what moves rows out of the middle has no one direction. */
-const cut = (names: readonly string[], ends: readonly number[]) =>
+const labelByLevel = (names: readonly string[], ends: readonly number[]) =>
   table.map((row, i) => ({ ...row, y: names[ends.filter((end) => levels[i]! > end).length]! }));
 const labelled = {
-  two: cut(['low', 'high'], [0.8]),
-  three: cut(['low', 'middle', 'top'], [-0.7, 1]),
-  four: cut(['rare', 'less', 'more', 'top'], [-2.2, 0, 1]),
+  two: labelByLevel(['low', 'high'], [0.8]),
+  three: labelByLevel(['low', 'middle', 'top'], [-0.7, 1]),
+  four: labelByLevel(['rare', 'less', 'more', 'top'], [-2.2, 0, 1]),
 };
 
 const shownAs = (unit: Explanation['unit'], score: number) => {
@@ -61,16 +61,16 @@ const shownAs = (unit: Explanation['unit'], score: number) => {
   return unit === 'log odds' ? 1 / (1 + Math.exp(-score)) : score;
 };
 const mean = (values: readonly number[]) => values.reduce((sum, x) => sum + x, 0) / values.length;
-const oddsOf = (p: number) => Math.log(p / (1 - p));
+const logOdds = (p: number) => Math.log(p / (1 - p));
 
 /** The value of a cell by the text that an explanation has for it. */
-const cellOf = (name: string, at: string) =>
+const parseCell = (name: string, at: string) =>
   name === 'member' ? at === 'yes' : name === 'place' ? at : Number(at);
 
 /** Rows after a change such as `10 more` or `town, not woods`, and before it. */
 function changed(name: string, change: string): readonly [before: Row[], after: Row[]] {
   const [one = '', other] = change.split(', not ');
-  const put = (at: string) => table.map((row) => ({ ...row, [name]: cellOf(name, at) }));
+  const put = (at: string) => table.map((row) => ({ ...row, [name]: parseCell(name, at) }));
   if (other !== undefined) return [put(other), put(one)];
   const step = Number.parseFloat(change);
   const own = name as 'a' | 'b';
@@ -90,7 +90,7 @@ function checkCurves(
     const ends = [curve[0]!, curve.at(-1)!];
     const found: number[] = [];
     for (const { at } of ends) {
-      found.push(mean(table.map((row) => predict({ ...row, [name]: cellOf(name, at) }))));
+      found.push(mean(table.map((row) => predict({ ...row, [name]: parseCell(name, at) }))));
     }
     const said = ends.map(({ score }) => shownAs(unit, score));
     const text = `${what}, ${name}: says ${said.join(' to ')}, is ${found.join(' to ')}`;
@@ -111,7 +111,7 @@ function checkEffects(
     const [before, after] = changed(name, effect.change).map((rows) => rows.map(predict));
     const told = before!.map((x) => {
       if (unit === 'logarithm') return x * Math.exp(effect.adds);
-      return unit === 'log odds' ? shownAs(unit, oddsOf(x) + effect.adds) : x + effect.adds;
+      return unit === 'log odds' ? shownAs(unit, logOdds(x) + effect.adds) : x + effect.adds;
     });
     const [own, real] = [mean(told) - mean(before!), mean(after!) - mean(before!)];
     const text = `${what}, ${name}: ${effect.change} adds ${own}, is ${real}`;

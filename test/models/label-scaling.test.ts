@@ -7,12 +7,12 @@ import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
 import { fitLabelScaling } from '../../src/data/label-scaling.ts';
 import * as library from '../../src/index.ts';
-import { npyOf } from '../helpers/archives.ts';
+import { createNpy } from '../helpers/archives.ts';
 import { runOnnx } from '../helpers/onnx-runtimes.ts';
-import { jobOf, trainAt } from '../helpers/resumed.ts';
+import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 import { runLine } from '../helpers/run-line.ts';
 import { longTest } from '../helpers/long.ts';
-import { explanationText } from '../../src/apps/cli/explanation.ts';
+import { formatExplanation } from '../../src/apps/cli/explanation.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-label-scaling-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -32,20 +32,20 @@ function assertNear(found: number, expected: number, tolerance: number, what = '
 }
 
 const { BoostingRegressor, DnnRegressor, ElasticNet, Lasso, Svr } = library;
-const one = { threads: 1 };
-const trees = { ...one, trees: 15 };
+const oneThread = { threads: 1 };
+const trees = { ...oneThread, trees: 15 };
 const robust = {
-  'elastic-net huber': new ElasticNet({ ...one, loss: 'huber' }),
-  'svr hinge': new Svr({ ...one, loss: 'hinge' }),
+  'elastic-net huber': new ElasticNet({ ...oneThread, loss: 'huber' }),
+  'svr hinge': new Svr({ ...oneThread, loss: 'hinge' }),
   'boosting huber': new BoostingRegressor({ ...trees, loss: 'huber' }),
-  'dnn huber': new DnnRegressor({ ...one, loss: 'huber', passes: 20 }),
+  'dnn huber': new DnnRegressor({ ...oneThread, loss: 'huber', passes: 20 }),
 };
 const shiftable = {
   ...robust,
-  lasso: new Lasso(one),
+  lasso: new Lasso(oneThread),
   boosting: new BoostingRegressor(trees),
   'random-forest': new library.RandomForestRegressor(trees),
-  neighbours: new library.NeighboursRegressor(one),
+  neighbours: new library.NeighboursRegressor(oneThread),
 };
 const logLink = {
   'boosting poisson': new BoostingRegressor({ ...trees, loss: 'poisson' }),
@@ -114,8 +114,8 @@ write('x.mtx', [
   ...[0, 1].flatMap((j) => X.map((row) => String(row[j]))),
 ]);
 write('y.mtx', ['%%MatrixMarket matrix array real general\n120 1', ...far.map(String)]);
-writeFileSync(join(folder, 'x.npy'), npyOf("'<f4'", [120, 2], Float32Array.from(X.flat())));
-writeFileSync(join(folder, 'y.npy'), npyOf("'<f8'", [120], Float64Array.from(far)));
+writeFileSync(join(folder, 'x.npy'), createNpy("'<f4'", [120, 2], Float32Array.from(X.flat())));
+writeFileSync(join(folder, 'y.npy'), createNpy("'<f8'", [120], Float64Array.from(far)));
 
 async function evaluateRmse(files: string): Promise<number> {
   const { done } = await runLine(folder, `evaluate @model ${files}`);
@@ -144,7 +144,7 @@ test('label scaling: labels far from 0 keep their digits in every format, and as
 });
 
 test('label scaling: a model without an offset is scored with the labels as given', async () => {
-  const model = await new Lasso(one).fit(
+  const model = await new Lasso(oneThread).fit(
     X,
     y.map((label) => label * FAR),
   );
@@ -158,9 +158,9 @@ test('label scaling: a model without an offset is scored with the labels as give
 
 test('label scaling: several hosts fit the scaling of one, and score test rows with it', async () => {
   const file = join(folder, 'plain.csv');
-  const job = jobOf(`svr ${file} --loss hinge --test ${file} --partitions 4`);
-  const alone = await trainAt(job, { threads: [1] }, () => ({}));
-  const both = await trainAt(job, { threads: [1, 1] }, () => ({}));
+  const job = parseTrainJob(`svr ${file} --loss hinge --test ${file} --partitions 4`);
+  const alone = await trainOnSite(job, { threads: [1] }, () => ({}));
+  const both = await trainOnSite(job, { threads: [1, 1] }, () => ({}));
   assertNear(both.objective, alone.objective, 2e-3 * alone.objective);
   assertNear(both.metrics['rmse']!, alone.metrics['rmse']!, 0.01);
 });
@@ -174,7 +174,7 @@ test('label scaling: a warm start keeps the offset', async () => {
 });
 
 test('label scaling: printed predictions, intervals and explanations have the offset', async () => {
-  const model = await new Lasso({ ...one, interval: 80 }).fit(X, far);
+  const model = await new Lasso({ ...oneThread, interval: 80 }).fit(X, far);
   assertNear(model.intercept, FAR + 3.05, 0.1);
   const { value, low, high } = (await model.predictIntervals(X))[0]!;
   assert.ok(low < value && value < high && high - low < 0.2, `${low} ${value} ${high}`);
@@ -184,7 +184,7 @@ test('label scaling: printed predictions, intervals and explanations have the of
   assertNear(Number(row!.prediction), value, 1e-2);
   assertNear(mean, FAR + 4, 0.3);
   await model.save(join(folder, 'model'));
-  const text = explanationText(await model.explain(X, { row: 1 }), { width: 200, all: false });
+  const text = formatExplanation(await model.explain(X, { row: 1 }), { width: 200, all: false });
   assertNear(Number(/Row 1: ([\d.]+)/.exec(text)?.[1]), value, 0.1);
   await runLine(folder, 'predict @model @plain.csv --out @said.txt');
   const printed = readFileSync(join(folder, 'said.txt'), 'utf8').split(/\s/, 3).map(Number);

@@ -2,16 +2,16 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { shapeOfLabels } from '../../src/models/core/label-shape.ts';
-import { valuesIn } from '../../src/models/core/label-values.ts';
+import { inferLabelKind } from '../../src/models/core/label-shape.ts';
+import { toLabelValues } from '../../src/models/core/label-values.ts';
 
 type Rows = Readonly<Record<string, number>>;
 
-const valuesOf = (rows: Rows) =>
+const expandValues = (rows: Rows) =>
   Object.entries(rows)
     .map(([value, count]) => ({ value: Number(value), rows: count }))
     .sort((a, b) => a.value - b.value);
-const kindOf = (rows: Rows) => shapeOfLabels(valuesOf(rows)).kind;
+const inferKind = (rows: Rows) => inferLabelKind(expandValues(rows)).kind;
 
 /** Rows of each of many drawn values. */
 function drawn(count: number, draw: () => number): Rows {
@@ -52,7 +52,7 @@ const classes: Readonly<Record<string, Rows>> = {
   'three classes in six rows': { 1: 2, 2: 2, 3: 2 },
 };
 for (const [what, rows] of Object.entries(classes)) {
-  test(`labels are classes: ${what}`, () => assert.is(kindOf(rows), 'class'));
+  test(`labels are classes: ${what}`, () => assert.is(inferKind(rows), 'class'));
 }
 
 /** Rows of people by their years of school, of which 12 and 16 are usual. */
@@ -73,10 +73,10 @@ const school = {
 };
 
 test('labels are numbers by the name of their column: education', () => {
-  const values = valuesOf({ 8: 53, 12: 190, 14: 6, 15: 116, 16: 59, 17: 11, 18: 9, 19: 27 });
-  assert.is(shapeOfLabels(values).kind, 'class');
-  assert.is(shapeOfLabels(values, 'YearsOfEducation').kind, 'number');
-  assert.is(shapeOfLabels(values.slice(0, 4), 'education').kind, 'class', 'four levels');
+  const values = expandValues({ 8: 53, 12: 190, 14: 6, 15: 116, 16: 59, 17: 11, 18: 9, 19: 27 });
+  assert.is(inferLabelKind(values).kind, 'class');
+  assert.is(inferLabelKind(values, 'YearsOfEducation').kind, 'number');
+  assert.is(inferLabelKind(values.slice(0, 4), 'education').kind, 'class', 'four levels');
 });
 
 const numbers: Readonly<Record<string, Rows>> = {
@@ -97,14 +97,14 @@ const numbers: Readonly<Record<string, Rows>> = {
   'a number for each row': { 3: 1, 4: 1, 8: 1, 11: 1 },
 };
 for (const [what, rows] of Object.entries(numbers)) {
-  test(`labels are numbers: ${what}`, () => assert.is(kindOf(rows), 'number'));
+  test(`labels are numbers: ${what}`, () => assert.is(inferKind(rows), 'number'));
 }
 
 /** The kind of a column of 40 texts, each of which `often` rows have. */
 const kindOfTexts = (write: (i: number) => string, often = 1) => {
   const texts = new Set(Array.from({ length: 40 }, (_, i) => write(i)));
-  const values = valuesIn([...texts].map((text) => [text, often]));
-  return values && shapeOfLabels(values).kind;
+  const values = toLabelValues([...texts].map((text) => [text, often]));
+  return values && inferLabelKind(values).kind;
 };
 
 test('labels are numbers or classes in any writing: prices, weights, times', () => {

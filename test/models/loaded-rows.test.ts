@@ -8,9 +8,9 @@ import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { Model } from '../../src/models/core/model.ts';
 import type { ModelOptions } from '../../src/models/core/options.ts';
 import { withScaledRows } from '../../src/models/linear/shared/scaled-rows.ts';
-import { columnOf } from '../../src/engine/dataset/rows/columns.ts';
+import { readColumn } from '../../src/engine/dataset/rows/columns.ts';
 import { withHost } from '../helpers/hosts.ts';
-import { placeSamples, requestOf, sessionOf } from '../helpers/models.ts';
+import { placeSamples, createTrainRequest, createTestSession } from '../helpers/models.ts';
 import { models } from '../helpers/registry.ts';
 import { placeCorpus } from '../helpers/topics.ts';
 
@@ -70,8 +70,11 @@ for (const model of models.filter(
           const to = arena.mark();
           const before = hashMemory(arena, from, to);
           const options = { ...(scales && { standardize: true }), ...way };
-          const request = requestOf(model.name, data, options, { passes: 3, audit: false });
-          await model.train(sessionOf(host), request);
+          const request = createTrainRequest(model.name, data, options, {
+            passes: 3,
+            audit: false,
+          });
+          await model.train(createTestSession(host), request);
           assert.is(hashMemory(arena, from, to), before, `${storage} ${JSON.stringify(way)}`);
           arena.release(from);
         }
@@ -98,8 +101,13 @@ for (const model of models.filter(({ input }) => input === 'corpus') as readonly
       }
       const to = arena.mark();
       const before = hashMemory(arena, from, to);
-      const request = requestOf(model.name, data, { topics: 2 }, { passes: 3, audit: false });
-      await model.train(sessionOf(host), request);
+      const request = createTrainRequest(
+        model.name,
+        data,
+        { topics: 2 },
+        { passes: 3, audit: false },
+      );
+      await model.train(createTestSession(host), request);
       assert.is(hashMemory(arena, from, to), before);
     }));
 }
@@ -139,20 +147,20 @@ for (const storage of ['f32', 'csr'] as const) {
       const transform = { shifts: place(shifts), factors: place(factors), inverses };
       const checked = [0, 1, 5];
       const want = checked.map((j) =>
-        columnOf(arena, data, j).map((x) => (x - shifts[j]!) * factors[j]!),
+        readColumn(arena, data, j).map((x) => (x - shifts[j]!) * factors[j]!),
       );
-      await withScaledRows(sessionOf(host), data, transform, (scaled) => {
+      await withScaledRows(createTestSession(host), data, transform, (scaled) => {
         assert.equal(
           scaled.blocks.map((block, b) => block === blocks[b]),
           blocks.map((_, b) => b < blocks.length - 1),
         );
         checked.forEach((j, i) =>
-          assert.ok(columnOf(arena, scaled, j).every((x, row) => x === want[i]![row])),
+          assert.ok(readColumn(arena, scaled, j).every((x, row) => x === want[i]![row])),
         );
         return Promise.resolve();
       });
       assert.is(hashMemory(arena, from, to), before);
-      const failing = withScaledRows(sessionOf(host), data, transform, () =>
+      const failing = withScaledRows(createTestSession(host), data, transform, () =>
         Promise.reject(new Error('failed')),
       );
       assert.is(await failing.catch((error: Error) => error.message), 'failed');

@@ -20,7 +20,7 @@ const points = (count: number) =>
   });
 const [known, fresh] = [points(600), points(200)];
 
-test('neighbours: a ring is told from a spot, and one row is predicted as many are', async () => {
+test('neighbours: a ring is separated from a spot, and one row is predicted as many are', async () => {
   const model = await new Neighbours({ threads: 2 }).fit(known, 'kind');
   assert.ok(model.summary.objective < 0.02, `error ${model.summary.objective}`);
   const { accuracy = 0 } = await model.score(fresh);
@@ -37,7 +37,7 @@ test('neighbours: noise asks more of them than a clear rule', async () => {
       const [x, z] = [prng.uniform(), prng.uniform()];
       return { x, z, y: Math.sin(6 * x) + z + noise * (prng.uniform() - 0.5) };
     });
-  const countOf = async (noise: number) => {
+  const fitNeighbourCount = async (noise: number) => {
     const model = await new NeighboursRegressor({ threads: 1 }).fit(rows(noise), 'y');
     const truth = rows(0);
     const { rmse = 9 } = await model.score(truth);
@@ -45,7 +45,7 @@ test('neighbours: noise asks more of them than a clear rule', async () => {
     assert.ok(Math.abs(model.predictOne(truth[0]!) - found[0]!) < 1e-4);
     return { rmse, error: Math.sqrt(model.summary.objective) };
   };
-  const [clear, noisy] = [await countOf(0), await countOf(2)];
+  const [clear, noisy] = [await fitNeighbourCount(0), await fitNeighbourCount(2)];
   assert.ok(clear.rmse < 0.1 && noisy.rmse < 0.3, `${clear.rmse}, ${noisy.rmse}`);
   // Uniform noise of width 2 has a deviation of 0.577.
   assert.ok(noisy.error > 0.5 && noisy.error < 0.75, `${noisy.error}`);
@@ -144,7 +144,7 @@ test('neighbours: a row of weight 2 is two neighbours, and one of weight 0 none'
   near((await votes.predictProbabilities([asked]))[0]![0]!, votes.probabilitiesOf(asked)[0]!);
 });
 
-test('neighbours: rows of mostly zeros are kept by their entries, and found alike', async () => {
+test('neighbours: rows of mostly zeros are stored sparse, with the same neighbours', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-neighbours-'));
   const line = () => {
     const cells = Array.from({ length: 60 }, (_, j) => j).filter(() => prng.below(12) === 0);

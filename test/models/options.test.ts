@@ -8,14 +8,14 @@ import * as assert from 'uvu/assert';
 import { isInRange } from '../../src/models/core/check-option.ts';
 import type { ModelOptions, OptionSpec } from '../../src/models/core/options.ts';
 import { models } from '../helpers/registry.ts';
-import { prngOf } from '../helpers/lab.ts';
+import { createTestPrng } from '../helpers/lab.ts';
 import { trainOn } from '../helpers/models.ts';
 import { all } from '../helpers/long.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-options-'));
 test.after(() => rmSync(folder, { recursive: true }));
 
-const prng = prngOf(1);
+const prng = createTestPrng(1);
 const lines = (count: number, line: (i: number) => string) =>
   Array.from({ length: count }, (_, i) => `${line(i)}\n`).join('');
 const counts = () =>
@@ -40,8 +40,8 @@ const beside: Readonly<Record<string, ModelOptions>> = {
   'logistic --lambda-ratio': { 'l1-ratio': 0.5 },
 };
 
-/** The largest value of an option's range; with the long suites the least, too. */
-function endsOf({ name, minimum, maximum, exclusive, type }: OptionSpec): readonly number[] {
+/** The largest value of an option's range; with the long suites the smallest, too. */
+function listRangeEnds({ name, minimum, maximum, exclusive, type }: OptionSpec): readonly number[] {
   assert.ok(minimum !== undefined && maximum !== undefined, `--${name} has a range`);
   const least = exclusive === true ? (type === 'integer' ? 1 : Number.MIN_VALUE) : 0;
   return all ? [minimum + least, maximum] : [maximum];
@@ -57,7 +57,7 @@ for (const model of models) {
     const quick = model.options.filter(({ name }) => !slow.has(`${model.name} --${name}`));
     for (const option of all ? model.options : quick) {
       if (option.type !== 'number' && option.type !== 'integer') continue;
-      for (const value of endsOf(option)) {
+      for (const value of listRangeEnds(option)) {
         const label = `${model.name} --${option.name} ${value}`;
         assert.ok(isInRange(option, value), label);
         const options = { ...beside[`${model.name} --${option.name}`], [option.name]: value };

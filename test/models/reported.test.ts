@@ -3,7 +3,7 @@
 import { basename } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { jobOf, trainAt } from '../helpers/resumed.ts';
+import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 import { smallData } from '../helpers/small-data.ts';
 
 const { classes, numbers, ratings, wide } = smallData('reported');
@@ -25,7 +25,7 @@ for (const line of [
   const [model, , ...rest] = line.split(' ');
   test(`reported: ${[basename(model!), ...rest].join(' ')}`, async () => {
     const seen: number[] = [];
-    const { objective } = await trainAt(jobOf(line), { threads: [1] }, () => ({
+    const { objective } = await trainOnSite(parseTrainJob(line), { threads: [1] }, () => ({
       onEvent(event) {
         const value = event.kind === 'progress' ? event.values['objective'] : undefined;
         if (value !== undefined) seen.push(value);

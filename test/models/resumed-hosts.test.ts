@@ -1,11 +1,11 @@
-// A run on several hosts goes on after any pass, on other numbers of hosts and threads, to the same model. Hosts are
+// A run on several hosts resumes after any pass, on other numbers of hosts and threads, to the same model. Hosts are
 // simulated: no thread and no socket takes part.
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { some } from '../helpers/long.ts';
-import { goOn, takeAll } from '../helpers/resumed.ts';
+import { resumeTraining, takeAllCheckpoints } from '../helpers/resumed.ts';
 import { smallData } from '../helpers/small-data.ts';
 
 const { broad, broadClasses, classes, numbers, ratings, sparse, texts, wide } =
@@ -55,12 +55,12 @@ for (const [least, asked] of some(lines, 6)) {
   const [model, , ...rest] = asked.split(' ');
   const line = `${asked} --consistency bsp`;
   test(`resumed on hosts: ${[basename(model!), ...rest].join(' ')}`, async () => {
-    const { done, states } = await takeAll(line, { threads: [2, 1] });
+    const { done, states } = await takeAllCheckpoints(line, { threads: [2, 1] });
     assert.ok(states.length >= least, `${states.length} states`);
     const casts = [[1, 1, 2], others.test(line) ? [3, 1] : [2], [1, 2]];
     for (const [turn, threads] of casts.entries()) {
       const at = Math.floor((turn * (states.length - 1)) / 2);
-      const resumed = await goOn(line, { threads }, states[at]!);
+      const resumed = await resumeTraining(line, { threads }, states[at]!);
       const where = `after state ${at + 1} of ${states.length}, on hosts of ${threads.join('+')} threads`;
       assert.is(resumed.modelHash, done.modelHash, where);
     }
@@ -81,12 +81,12 @@ for (const asked of resting) {
   const [model, , ...rest] = asked.split(' ');
   const line = `${asked} --consistency bsp`;
   test(`resumed on hosts, from a part of each: ${[model, ...rest].join(' ')}`, async () => {
-    const { done, states } = await takeAll(line, { threads: [2, 1] });
+    const { done, states } = await takeAllCheckpoints(line, { threads: [2, 1] });
     assert.ok(states.length >= 3, `${states.length} states`);
-    const same = await goOn(line, { threads: [2, 1] }, states[1]!);
+    const same = await resumeTraining(line, { threads: [2, 1] }, states[1]!);
     assert.is(same.modelHash, done.modelHash);
     for (const threads of [[1, 1, 2], [2]]) {
-      const { objective } = await goOn(line, { threads }, states[5]!);
+      const { objective } = await resumeTraining(line, { threads }, states[5]!);
       const where = `on hosts of ${threads.join('+')} threads: ${objective}, not ${done.objective}`;
       assert.ok(Math.abs(objective - done.objective) < untrained / 50, where);
     }
@@ -95,10 +95,10 @@ for (const asked of resting) {
 
 test('resumed on hosts: with staleness, nearly the same model', async () => {
   const line = `mlr ${classes} --solver sgd --passes 60 --consistency essp --staleness 2`;
-  const { done, states } = await takeAll(line, { threads: [2, 1] });
+  const { done, states } = await takeAllCheckpoints(line, { threads: [2, 1] });
   assert.ok(states.length >= 3, `${states.length} states`);
   for (const threads of [[2, 1], [1, 1, 1], [3]]) {
-    const { objective } = await goOn(line, { threads }, states[2]!);
+    const { objective } = await resumeTraining(line, { threads }, states[2]!);
 
     assert.ok(
       Math.abs(objective / done.objective - 1) < 0.05,

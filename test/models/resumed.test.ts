@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Host } from '../../src/engine/supervisor/host.ts';
-import { goOn, takeAll, type Place } from '../helpers/resumed.ts';
+import { resumeTraining, takeAllCheckpoints, type TrainingSite } from '../helpers/resumed.ts';
 import { smallData } from '../helpers/small-data.ts';
 
 const { classes, long, numbers, ratings, sparse, texts, uneven, wide } = smallData('resumed');
@@ -60,12 +60,12 @@ const lines: readonly (readonly [least: number, line: string])[] = [
 for (const [least, line] of lines) {
   const [model, , ...rest] = line.split(' ');
   test(`resumed: ${[basename(model!), ...rest].join(' ')}`, async () => {
-    const { done, states } = await takeAll(line, { threads: [2] });
+    const { done, states } = await takeAllCheckpoints(line, { threads: [2] });
     assert.ok(states.length >= least, `${states.length} states`);
     const some = [0, Math.floor(states.length / 2), states.length - 1];
     for (const [turn, at] of [...new Set(some)].entries()) {
       const threads = [1, 3, 4][turn]!;
-      const resumed = await goOn(line, { threads: [threads] }, states[at]!);
+      const resumed = await resumeTraining(line, { threads: [threads] }, states[at]!);
       const where = `after state ${at + 1} of ${states.length}, on ${threads} threads`;
       assert.is(resumed.modelHash, done.modelHash, where);
       assert.is(resumed.objective, done.objective, where);
@@ -77,15 +77,15 @@ for (const [least, line] of lines) {
 test('resumed: lda in files keeps no state', async () => {
   const folder = join(dirname(texts), 'spill');
   const line = `lda ${texts} --topics 8 --passes 3 --spill ${folder}`;
-  const { states } = await takeAll(line, { threads: [2] });
+  const { states } = await takeAllCheckpoints(line, { threads: [2] });
   assert.is(states.length, 0);
 });
 
 test('resumed: on threads', async () => {
   const line = `kmeans ${classes} --clusters 5 --tolerance 0`;
-  const makeHost: Place['makeHost'] = (options) => new Host(options);
-  const { done, states } = await takeAll(line, { threads: [2], makeHost });
-  const resumed = await goOn(line, { threads: [3], makeHost }, states[1]!);
+  const makeHost: TrainingSite['makeHost'] = (options) => new Host(options);
+  const { done, states } = await takeAllCheckpoints(line, { threads: [2], makeHost });
+  const resumed = await resumeTraining(line, { threads: [3], makeHost }, states[1]!);
   assert.is(resumed.modelHash, done.modelHash);
 });
 

@@ -7,10 +7,10 @@ import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { planTurns, sliceBatch } from '../../src/models/nets/turns.ts';
+import { planDutyCycle, sliceBatch } from '../../src/models/nets/duty-cycle.ts';
 import type { Net } from '../../src/models/nets/network.ts';
 import { built, packageFolder } from '../helpers/command.ts';
-import { jobOf, trainAt } from '../helpers/resumed.ts';
+import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'row-order-'));
 const { uniform } = createPrng(3);
@@ -53,7 +53,8 @@ test.after(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const train = (line: string, threads = [1]) => trainAt(jobOf(line), { threads }, () => ({}));
+const train = (line: string, threads = [1]) =>
+  trainOnSite(parseTrainJob(line), { threads }, () => ({}));
 
 const dnn = 'dnn FILE --layers 64 --passes 5 --held-out 0';
 const cnn = 'cnn FILE --image 4x4 --layers "conv 4, 16" --passes 8 --held-out 0';
@@ -73,7 +74,7 @@ const divided = [
 ] as const;
 
 for (const [line, file, options, threads] of divided) {
-  test(`row order: sorted rows are learnt as well (${line}, ${file}, ${options}, threads ${threads.join()})`, async () => {
+  test(`row order: sorted rows are learned as well (${line}, ${file}, ${options}, threads ${threads.join()})`, async () => {
     const plain = await train(line.replace('FILE', `mixed-${file}`));
     const sorted = await train(`${line.replace('FILE', file)} ${options}`, [...threads]);
     const [expected, actual] = [plain, sorted].map(({ metrics }) => metrics['trainAccuracy']!);
@@ -98,9 +99,9 @@ for (const line of [
 }
 
 test('row order: crews that take turns visit each row once, and as many work in each step', () => {
-  const turns = planTurns({ layers: [{ normed: true }] } as unknown as Net, 16, 8);
-  const batches = repeat(8, (crew) =>
-    repeat(12, (step) => sliceBatch(turns, { crew, rows: 24, steps: 12, step })),
+  const turns = planDutyCycle({ layers: [{ normed: true }] } as unknown as Net, 16, 8);
+  const batches = repeat(8, (workerGroup) =>
+    repeat(12, (step) => sliceBatch(turns, { workerGroup, rows: 24, steps: 12, step })),
   );
   for (const ranges of batches) {
     const rows = ranges.flatMap(({ first, last }) => repeat(last - first, (i) => first + i));

@@ -8,7 +8,7 @@ import { sortWeighted } from '../../src/base/weighted-quantile.ts';
 import { rescaleWeights } from '../../src/data/load/weight-scale.ts';
 import * as P from '../../src/index.ts';
 import { withFolder } from '../helpers/command.ts';
-import { jobOf, trainAt } from '../helpers/resumed.ts';
+import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 import { runLine } from '../helpers/run-line.ts';
 
 test.after(() => P.close());
@@ -78,12 +78,12 @@ for (const line of lines) {
   test(`sample weights: rows of weight 0 and the unit of the weights change nothing (${line})`, async () => {
     const large = rows.map((row) => ({ ...row, w: row.w * 2 ** 20 }));
     const [plain, zeros, scaled] = await train(line, rows, withCancelled, large);
-    const learnt = ({ modelHash, facts: { names: _, sizes: __, ...facts } }: Card) => [
+    const fittedParts = ({ modelHash, facts: { names: _, sizes: __, ...facts } }: Card) => [
       modelHash,
       facts,
     ];
-    assert.equal(learnt(zeros!), learnt(plain!));
-    assert.equal(learnt(scaled!), learnt(plain!));
+    assert.equal(fittedParts(zeros!), fittedParts(plain!));
+    assert.equal(fittedParts(scaled!), fittedParts(plain!));
   });
 }
 
@@ -113,7 +113,7 @@ test('sample weights: a weight of 2 is two rows in bins, quantiles, neighbours a
 });
 
 test('sample weights: a weight of 2 is two rows in statistics, standard errors and variances', async () => {
-  const numbersIn = (fact: unknown) =>
+  const listNumbers = (fact: unknown) =>
     JSON.stringify(fact)
       .match(/-?[\d.]+(e-?\d+)?/g)!
       .map(Number);
@@ -124,7 +124,7 @@ test('sample weights: a weight of 2 is two rows in statistics, standard errors a
   for (const [line, names] of Object.entries(facts)) {
     const cards = await train(line, rows, omit(repeat(rows), 'w'));
     for (const name of names) {
-      const [found, wanted] = cards.map((card) => numbersIn(card.facts[name]));
+      const [found, wanted] = cards.map((card) => listNumbers(card.facts[name]));
       assertNear(found!, wanted!, 5e-4);
     }
   }
@@ -175,12 +175,16 @@ test('sample weights: several hosts drop the rows of weight 0 of tables and of l
     ] as const;
     for (const [ending, write, options] of formats) {
       const path = join(folder, `rows.${ending}`);
-      const hashOf = async (table: readonly Row[], threads: number[]) => {
+      const trainForHash = async (table: readonly Row[], threads: number[]) => {
         writeFileSync(path, write(table));
-        const job = jobOf(`mlr ${path} ${options} --partitions 4 --passes 5`);
-        return (await trainAt(job, { threads }, () => ({}))).modelHash;
+        const job = parseTrainJob(`mlr ${path} ${options} --partitions 4 --passes 5`);
+        return (await trainOnSite(job, { threads }, () => ({}))).modelHash;
       };
-      assert.is(await hashOf(withCancelled, [1, 1]), await hashOf(rows, [1, 1]), ending);
+      assert.is(
+        await trainForHash(withCancelled, [1, 1]),
+        await trainForHash(rows, [1, 1]),
+        ending,
+      );
     }
   }));
 
@@ -204,8 +208,8 @@ test('sample weights: auto trains and compares its candidates by the weights', a
 
 test('sample weights: counts stay, and other scales become that of rows', async () => {
   const rescale = async (...given: number[]) => {
-    const alone = <T>(local: T) => Promise.resolve([local]);
-    return (await rescaleWeights(Float64Array.from(given, Math.fround), alone)).weights;
+    const gatherSingleHost = <T>(local: T) => Promise.resolve([local]);
+    return (await rescaleWeights(Float64Array.from(given, Math.fround), gatherSingleHost)).weights;
   };
   assertNear(await rescale(2, 2, 2), [2, 2, 2], 0);
   assertNear(await rescale(512, 89, 17), [512, 89, 17], 0);

@@ -17,12 +17,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../src/base/errors.ts';
 import { limits } from '../../src/base/limits.ts';
-import { soloWorld } from '../../src/base/world.ts';
-import { openFirstModel } from '../../src/jobs/saved-model.ts';
+import { singleHostWorld } from '../../src/base/world.ts';
+import { openWarmStartModel } from '../../src/jobs/saved-model.ts';
 import { createMemory, openArena, type Arena } from '../../src/engine/memory/arena.ts';
 import { planLayout } from '../../src/engine/memory/layout.ts';
 import type { ModelCard } from '../../src/models/store/card.ts';
-import { arrivingName, reserveFolder } from '../../src/models/store/model-folder.ts';
+import { pendingWeightsName, reserveFolder } from '../../src/models/store/model-folder.ts';
 import { loadModel, saveModel } from '../../src/models/store/saved.ts';
 import { hashModel } from '../../src/models/store/weights.ts';
 import type { TrainedModel } from '../../src/models/core/model.ts';
@@ -35,7 +35,7 @@ const newArena = () => openArena(createMemory(layout.bytes), layout, true);
 /** Values that a careless copy would spoil. */
 const odd = [0, -0, 1e-45, -3.4e38, Infinity, Math.fround(0.1), NaN, 1];
 
-function modelIn(arena: Arena, shift = 0): TrainedModel {
+function placeModel(arena: Arena, shift = 0): TrainedModel {
   const place = (values: readonly number[]) => {
     const at = arena.allocate(values.length * 4);
     arena.f32.set(values, at / 4);
@@ -67,7 +67,7 @@ async function failure(work: Promise<unknown>): Promise<SystemError> {
   return assert.unreachable('it should have failed') as never;
 }
 
-const bytesOf = (arena: Arena, { tensors }: TrainedModel) =>
+const readTensorBytes = (arena: Arena, { tensors }: TrainedModel) =>
   tensors.map(({ name, shape, at, type = 'F32' }) => {
     const count = shape.reduce((a, b) => a * b, 1);
     return [name, type, shape, Buffer.from(arena.u8.slice(at, at + 4 * count)).toString('base64')];
@@ -76,13 +76,13 @@ const bytesOf = (arena: Arena, { tensors }: TrainedModel) =>
 test('a saved model comes back bit for bit', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
-    const model = modelIn(arena);
+    const model = placeModel(arena);
     const directory = join(folder, 'model');
     const hash = await saveModel(directory, arena, model, card);
     const other = newArena();
     other.allocate(1000);
     const { trained, card: read } = await loadModel(directory, other);
-    assert.equal(bytesOf(other, trained), bytesOf(arena, model));
+    assert.equal(readTensorBytes(other, trained), readTensorBytes(arena, model));
     assert.equal([trained.model, trained.facts], [model.model, model.facts]);
     const { model: name, facts } = model;
     const whole: ModelCard = { format: 1, model: name, ...card, facts, modelHash: hash };
@@ -99,7 +99,7 @@ test('texts come back as they are, whatever their length', async () => {
     const text = Buffer.from('Ärzte\nalice@example.org\n7\n');
     const at = arena.allocate(text.length);
     arena.u8.set(text, at);
-    const model = modelIn(arena);
+    const model = placeModel(arena);
     const names = { name: 'names', shape: [text.length], at, type: 'U8' as const };
     const directory = join(folder, 'm');
     await saveModel(directory, arena, { ...model, tensors: [...model.tensors, names] }, card);
@@ -108,8 +108,8 @@ test('texts come back as they are, whatever their length', async () => {
     const { shape = [], at: place = 0, type } = trained.tensors.at(-1) ?? {};
     assert.equal([shape, type], [[text.length], 'U8']);
     assert.is(Buffer.from(other.u8.slice(place, place + text.length)).toString(), text.toString());
-    assert.equal(bytesOf(other, { ...trained, tensors: trained.tensors.slice(0, -1) }), [
-      ...bytesOf(arena, model),
+    assert.equal(readTensorBytes(other, { ...trained, tensors: trained.tensors.slice(0, -1) }), [
+      ...readTensorBytes(arena, model),
     ]);
   });
 });
@@ -118,7 +118,7 @@ test('weights that another program wrote are read, if the card has their hash', 
   await withFolder(async (folder) => {
     const arena = newArena();
     const directory = join(folder, 'm');
-    const model = modelIn(arena);
+    const model = placeModel(arena);
     const hash = await saveModel(directory, arena, model, card);
     const [weights, text] = ['weights.safetensors', 'model.json'].map((name) =>
       join(directory, name),
@@ -144,14 +144,14 @@ test('weights that another program wrote are read, if the card has their hash', 
     writeFileSync(text!, JSON.stringify({ ...whole, modelHash: own }));
     const other = newArena();
     const { trained } = await loadModel(directory, other);
-    assert.equal(bytesOf(other, trained), bytesOf(arena, model));
+    assert.equal(readTensorBytes(other, trained), readTensorBytes(arena, model));
   });
 });
 
 test('weights.safetensors is what the format says, and its SHA-256 is the model hash', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
-    const hash = await saveModel(join(folder, 'm'), arena, modelIn(arena), card);
+    const hash = await saveModel(join(folder, 'm'), arena, placeModel(arena), card);
     const file = readFileSync(join(folder, 'm', 'weights.safetensors'));
     assert.is(createHash('sha256').update(file).digest('hex'), hash);
     const tensors = readSafetensors(file);
@@ -173,12 +173,12 @@ test('a model is saved over an older one; files of the user beside it stay', asy
   await withFolder(async (folder) => {
     const arena = newArena();
     const directory = join(folder, 'm');
-    await saveModel(directory, arena, modelIn(arena), card);
-    const second = await saveModel(directory, arena, modelIn(arena, 5), card);
+    await saveModel(directory, arena, placeModel(arena), card);
+    const second = await saveModel(directory, arena, placeModel(arena, 5), card);
     const read = await loadModel(directory, newArena());
     assert.equal([read.card.modelHash, read.trained.facts['shift']], [second, 5]);
     writeFileSync(join(directory, 'notes.txt'), 'mine');
-    const third = await saveModel(directory, arena, modelIn(arena, 6), card);
+    const third = await saveModel(directory, arena, placeModel(arena, 6), card);
     assert.is((await loadModel(directory, newArena())).card.modelHash, third);
     assert.is(readFileSync(join(directory, 'notes.txt'), 'utf8'), 'mine');
     assert.equal(readdirSync(folder), ['m']);
@@ -190,20 +190,20 @@ test('a save that is cut off leaves the old model or the new one, whole', async 
     const arena = newArena();
     const [old, fresh, at] = ['old', 'new', 'model'].map((name) => join(folder, name));
     const hashes = [
-      await saveModel(old!, arena, modelIn(arena, 1), card),
-      await saveModel(fresh!, arena, modelIn(arena, 2), card),
+      await saveModel(old!, arena, placeModel(arena, 1), card),
+      await saveModel(fresh!, arena, placeModel(arena, 2), card),
     ];
-    const arriving = join(at!, arrivingName(hashes[1]!));
-    const found = async () => (await loadModel(at!, newArena())).card.modelHash;
+    const arriving = join(at!, pendingWeightsName(hashes[1]!));
+    const loadHash = async () => (await loadModel(at!, newArena())).card.modelHash;
     cpSync(old!, at!, { recursive: true });
     writeFileSync(join(at!, 'weights.new-123-1'), 'half of the weights');
-    assert.is(await found(), hashes[0], 'while weights are written');
+    assert.is(await loadHash(), hashes[0], 'while weights are written');
     cpSync(join(fresh!, 'weights.safetensors'), arriving);
-    assert.is(await found(), hashes[0], 'before the card');
+    assert.is(await loadHash(), hashes[0], 'before the card');
     cpSync(join(fresh!, 'model.json'), join(at!, 'model.json'));
-    assert.is(await found(), hashes[1], 'before the weights have their name');
-    const last = await saveModel(at!, arena, modelIn(arena, 3), card);
-    assert.is(await found(), last);
+    assert.is(await loadHash(), hashes[1], 'before the weights have their name');
+    const last = await saveModel(at!, arena, placeModel(arena, 3), card);
+    assert.is(await loadHash(), last);
     assert.equal(readdirSync(at!).sort(), ['model.json', 'weights.safetensors']);
   });
 });
@@ -212,7 +212,7 @@ test('readers during a save find the old model or the new one', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
     const directory = join(folder, 'm');
-    const models = [1, 2].map((shift) => modelIn(arena, shift));
+    const models = [1, 2].map((shift) => placeModel(arena, shift));
     const hashes = new Set<string>();
     for (const model of models) hashes.add(await saveModel(directory, arena, model, card));
     let saving = true;
@@ -238,12 +238,12 @@ test('a place belongs to one run, and is gone with it when no model came', async
     const { code, message } = await failure(reserveFolder(directory));
     assert.is(code, 'ERR_CONFIG');
     assert.match(message, new RegExp(`another run \\(process ${process.pid} on .*\\) saves`));
-    place.leave();
+    place.release();
     assert.equal(readdirSync(folder), []);
     const again = await reserveFolder(directory);
     const arena = newArena();
-    await saveModel(directory, arena, modelIn(arena), card);
-    again.leave();
+    await saveModel(directory, arena, placeModel(arena), card);
+    again.release();
     assert.equal(readdirSync(directory).sort(), ['model.json', 'weights.safetensors']);
   });
 });
@@ -256,12 +256,12 @@ test("another program's model.json is not replaced, a damaged one of ours is", a
     writeFileSync(path, theirs);
     assert.match((await failure(reserveFolder(folder))).message, /another program's/);
     assert.match(
-      (await failure(saveModel(folder, arena, modelIn(arena), card))).message,
+      (await failure(saveModel(folder, arena, placeModel(arena), card))).message,
       /another/,
     );
     assert.is(readFileSync(path, 'utf8'), theirs);
     writeFileSync(path, '{"format": 1, "model": "mlr", "fac');
-    await saveModel(folder, arena, modelIn(arena), card);
+    await saveModel(folder, arena, placeModel(arena), card);
     await loadModel(folder, newArena());
   });
 });
@@ -278,7 +278,7 @@ function* leaves(value: unknown, path: readonly string[] = []): Generator<readon
 test('a card that was changed anywhere is refused; its line ends do not count', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
-    await saveModel(folder, arena, modelIn(arena), card);
+    await saveModel(folder, arena, placeModel(arena), card);
     const path = join(folder, 'model.json');
     const text = readFileSync(path, 'utf8');
     const paths = [...leaves(JSON.parse(text))].filter(([first]) => first !== 'checksum');
@@ -300,7 +300,7 @@ test('a card that was changed anywhere is refused; its line ends do not count', 
 test('--out on a folder of other files, a file, or a missing parent: nothing is lost', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
-    const save = (directory: string) => saveModel(directory, arena, modelIn(arena), card);
+    const save = (directory: string) => saveModel(directory, arena, placeModel(arena), card);
     const taken = join(folder, 'taken');
     mkdirSync(taken);
     writeFileSync(join(taken, 'weights.safetensors'), 'precious');
@@ -415,7 +415,7 @@ test('weights that are refused leave no file open, also not for rows that stay t
   const { residentBytes } = limits;
   await withFolder(async (folder) => {
     const arena = newArena();
-    await saveModel(folder, arena, modelIn(arena), card);
+    await saveModel(folder, arena, placeModel(arena), card);
     const [, flip] = damages.find(([name]) => name.startsWith('one bit'))!;
     flip(folder);
     /** The system gives a file the smallest number that is free. */
@@ -431,13 +431,13 @@ test('weights that are refused leave no file open, also not for rows that stay t
   }).finally(() => Object.assign(limits, { residentBytes }));
 });
 
-test('a first model that finds no room is refused with advice', () =>
+test('a first model that finds no space is refused with advice', () =>
   withFolder(async (folder) => {
     const arena = newArena();
-    await saveModel(folder, arena, modelIn(arena), card);
+    await saveModel(folder, arena, placeModel(arena), card);
     const full = new SystemError('ERR_LIMIT', "the host's memory is full");
     const place = {
-      world: soloWorld(1),
+      world: singleHostWorld(1),
       arena: {
         ...arena,
         allocate() {
@@ -445,7 +445,7 @@ test('a first model that finds no room is refused with advice', () =>
         },
       },
     };
-    const { code, message } = await failure(openFirstModel(folder, place, () => undefined));
+    const { code, message } = await failure(openWarmStartModel(folder, place, () => undefined));
     assert.is(code, 'ERR_LIMIT');
     assert.match(message, /^--warm-start .* no room for it\nbegin without it$/);
   }));
@@ -455,7 +455,7 @@ for (const [name, damage, words] of damages) {
     await withFolder(async (folder) => {
       const arena = newArena();
       const directory = join(folder, 'm');
-      await saveModel(directory, arena, modelIn(arena), card);
+      await saveModel(directory, arena, placeModel(arena), card);
       damage(directory);
       const { code, message } = await failure(loadModel(directory, newArena()));
       assert.is(code, 'ERR_CHECKPOINT', message);

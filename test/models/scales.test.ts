@@ -1,4 +1,4 @@
-// --standardize of models that compare rows by distances or variances: numbers count alike, and columns of 0 and 1
+// --standardize of models that compare rows by distances or variances: numbers are scaled equally, and columns of 0 and 1
 // for yes and no do not weigh more than these.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -61,7 +61,7 @@ test('kmeans: clusters are those that numbers show, with categories beside them 
 });
 
 /** Σ of the variances of all columns, as they are scaled. */
-async function varianceOf(rows: readonly Row[]): Promise<number> {
+async function sumVariances(rows: readonly Row[]): Promise<number> {
   const { summary } = await new Pca({ threads: 1, standardize: true, components: 1 }).fit(rows);
   return summary.objective / (1 - summary.metrics['explained']!);
 }
@@ -71,9 +71,9 @@ test('pca: a number has a variance of 1, a truth value that of 0 and 1', async (
   const share = rows.filter(({ member }) => member === 'yes').length / rows.length;
   const near = (found: number, expected: number) =>
     assert.ok(Math.abs(found - expected) < 1e-4, `${found}, expected ${expected}`);
-  near(await varianceOf(rows), 2 + share * (1 - share));
+  near(await sumVariances(rows), 2 + share * (1 - share));
   const counted = rows.map((row) => ({ ...row, member: Number(row.member === 'yes') }));
-  near(await varianceOf(counted), 3);
+  near(await sumVariances(counted), 3);
 });
 
 test('dml, neighbours: a row is near those of its group, not of its town', async () => {
@@ -103,8 +103,8 @@ test('neighbours, dnn: numbers count beside so many categories that a table is s
 });
 
 for (const model of ['pca', 'sparse-coding']) {
-  test(`${model}: columns of other units are told, unless they count alike`, async () => {
-    const warningsOf = async (unit: number, options: ModelOptions) => {
+  test(`${model}: columns of other units are reported, unless they are standardized`, async () => {
+    const collectWarnings = async (unit: number, options: ModelOptions) => {
       const rows = people.map(({ age, visits }) => `${age},${unit * visits}`);
       const data = join(folder, `${unit}.csv`);
       writeFileSync(data, ['age,money', ...rows, ''].join('\n'));
@@ -114,10 +114,11 @@ for (const model of ['pca', 'sparse-coding']) {
       return found.filter((text) => text.includes('times as much'));
     };
     const own = model === 'pca' ? { components: 1 } : { atoms: 2 };
-    const [told = ''] = await warningsOf(10_000, own);
+    const [told = ''] = await collectWarnings(10_000, own);
     assert.match(told, /^money varies \d+ times as much as age/);
-    assert.equal(await warningsOf(1, own), []);
-    if (model === 'pca') assert.equal(await warningsOf(10_000, { ...own, standardize: true }), []);
+    assert.equal(await collectWarnings(1, own), []);
+    if (model === 'pca')
+      assert.equal(await collectWarnings(10_000, { ...own, standardize: true }), []);
   });
 }
 

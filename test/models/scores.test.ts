@@ -1,4 +1,4 @@
-// Quality of models with their defaults on held-back rows: tables of different shape, split the same way on every
+// Quality of models with their defaults on holdout rows: tables of different shape, split the same way on every
 // run. test/testdata/tables/README.md and examples/data/README.md name their origins.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,13 +17,13 @@ test.after(async () => {
 });
 
 const shipped = (name: string) => join(packageFolder, 'examples/data', name);
-const kept = (name: string) => join(packageFolder, 'test/testdata/tables', name);
+const tablePath = (name: string) => join(packageFolder, 'test/testdata/tables', name);
 const everyFifth = (row: number) => row % 5 === 4;
 
-type Cut = { readonly isHeld: (row: number) => boolean; readonly header?: true };
+type SplitRule = { readonly isHeld: (row: number) => boolean; readonly header?: true };
 
-/** Two files of one: rows to learn from, and those that are held out. */
-function cut(file: string, { isHeld, header }: Cut): { data: string; test: string } {
+/** Splits a file into training rows and holdout rows. */
+function splitFile(file: string, { isHeld, header }: SplitRule): { data: string; test: string } {
   const lines = gunzipSync(readFileSync(file)).toString('latin1').trimEnd().split('\n');
   const names = header === undefined ? [] : lines.splice(0, 1);
   const write = (name: string, held: boolean): string => {
@@ -45,25 +45,25 @@ type Table = {
 
 const tables: Readonly<Record<string, Table>> = {
   letter: {
-    files: () => cut(kept('letter.csv.gz'), { isHeld: (row) => row >= 16_000 }),
+    files: () => splitFile(tablePath('letter.csv.gz'), { isHeld: (row) => row >= 16_000 }),
     label: 0,
     least: { 'random-forest': 0.96, boosting: 0.945 },
   },
   adult: {
-    files: () => cut(kept('adult.csv.gz'), { isHeld: (row) => row >= 32_561 }),
+    files: () => splitFile(tablePath('adult.csv.gz'), { isHeld: (row) => row >= 32_561 }),
     least: { boosting: 0.872, 'random-forest': 0.858, logistic: 0.848 },
   },
   spambase: {
-    files: () => cut(kept('spambase.csv.gz'), { isHeld: everyFifth, header: true }),
+    files: () => splitFile(tablePath('spambase.csv.gz'), { isHeld: everyFifth, header: true }),
     least: { boosting: 0.94, 'random-forest': 0.94 },
   },
   california: {
-    files: () => cut(kept('california.csv.gz'), { isHeld: everyFifth }),
+    files: () => splitFile(tablePath('california.csv.gz'), { isHeld: everyFifth }),
     metric: 'r2',
     least: { boosting: 0.8, 'random-forest': 0.79 },
   },
   digits: {
-    files: () => cut(shipped('digits.csv.gz'), { isHeld: everyFifth }),
+    files: () => splitFile(shipped('digits.csv.gz'), { isHeld: everyFifth }),
     least: { 'random-forest': 0.96, boosting: 0.94 },
   },
   a9a: {

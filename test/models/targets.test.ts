@@ -97,7 +97,7 @@ test('targets: all are predicted from the rows as they are at the call', async (
   assert.equal(await asked, before);
 });
 
-test('targets: forests and networks learn numbers together, and say the same everywhere', async () => {
+test('targets: forests and networks learn numbers together, and predict the same everywhere', async () => {
   for (const [name, least, model] of [
     ['forest', 0.9, new RandomForestRegressor({ ...options, trees: 40 })],
     ['net', 0.95, new DnnRegressor({ ...options, layers: '32', passes: 40 })],

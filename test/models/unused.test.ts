@@ -74,7 +74,7 @@ for (const model of models) {
   const passes = model.input === 'corpus' || /nn$/.test(model.name) ? 3 : undefined;
   for (const options of variants[model.name] ?? [{}]) {
     const beside = Object.entries(options).map(([name, value]) => ` --${name} ${value}`);
-    test(`${model.name}${beside.join('')}: what it ignores changes nothing, and is told`, async () => {
+    test(`${model.name}${beside.join('')}: what it ignores changes nothing, and is reported`, async () => {
       const defaults = Object.fromEntries(
         model.options.flatMap((spec) =>
           spec.default === undefined ? [] : [[spec.name, spec.default]],
@@ -133,8 +133,12 @@ test('boosting: a line for each reason, for what was given alone', async () => {
   );
 });
 
-test('options that count on some data only are told where they have no effect', async () => {
-  const toldBy = async (model: string, lines: readonly string[], typed: readonly string[]) => {
+test('options that count on some data only are reported where they have no effect', async () => {
+  const collectWarnings = async (
+    model: string,
+    lines: readonly string[],
+    typed: readonly string[],
+  ) => {
     const data = join(folder, `${model}-${lines.length}`);
     writeFileSync(data, [...lines, ''].join('\n'));
     const told: string[] = [];
@@ -145,18 +149,20 @@ test('options that count on some data only are told where they have no effect', 
   const ratings = Array.from({ length: 60 }, (_, i) => lines.ratings(i));
   const pairs = ratings.map((line) => line.replace(/,\d+$/, '')).slice(1);
   const solvers = ['subspace', 'blocks'];
-  assert.equal(await toldBy('mf', ratings, solvers), [
+  assert.equal(await collectWarnings('mf', ratings, solvers), [
     'mf ignores --subspace without --solver als or ccd',
   ]);
-  assert.equal(await toldBy('mf', pairs, solvers), ['mf ignores --blocks without --solver sgd']);
+  assert.equal(await collectWarnings('mf', pairs, solvers), [
+    'mf ignores --blocks without --solver sgd',
+  ]);
   // --group has an effect: the model is tried on groups that it has not seen.
-  assert.equal(await toldBy('boosting', ratings, ['group']), []);
-  assert.equal(await toldBy('mf', ratings, ['group']), [
+  assert.equal(await collectWarnings('boosting', ratings, ['group']), []);
+  assert.equal(await collectWarnings('mf', ratings, ['group']), [
     'mf ignores --group because it learns from ratings',
   ]);
   const [small, large] = [60, 10_001].map((length) => Array.from({ length }, lines.class));
-  assert.equal(await toldBy('boosting', small!, ['patience']), []);
-  assert.equal(await toldBy('boosting', large!, ['patience']), [
+  assert.equal(await collectWarnings('boosting', small!, ['patience']), []);
+  assert.equal(await collectWarnings('boosting', large!, ['patience']), [
     'boosting ignores --patience without --held-out',
   ]);
 });

@@ -1,4 +1,4 @@
-// Trainings that go on from a model that was cut off: with every solver they reach the result of one long run.
+// Trainings that continue from a model that was cut off: with every solver they reach the result of one long run.
 // test/models/contract.test.ts has the properties of all models.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -85,7 +85,7 @@ test('warm start: users and items are known by their ids; new ones begin as ever
   assert.ok(warm.objective < cold.objective, `${warm.objective}, without it ${cold.objective}`);
 });
 
-const factsIn = (model: string) =>
+const readMetadata = (model: string) =>
   (
     JSON.parse(readFileSync(join(model, 'model.json'), 'utf8')) as {
       facts: Record<string, unknown>;
@@ -110,8 +110,8 @@ test('warm start: a weighted batch of one month, with its columns in another ord
   );
   await trainOn('lasso', { data: year, options: { weights: 'w' }, out: warmStart });
   await trainOn('lasso', { data: march, options: { weights: 'w' }, warmStart, out });
-  const names = factsIn(warmStart)['columnNames'] as string[];
-  assert.equal(factsIn(out)['columnNames'], names.toSpliced(2, 0, 'city=Bern'));
+  const names = readMetadata(warmStart)['columnNames'] as string[];
+  assert.equal(readMetadata(out)['columnNames'], names.toSpliced(2, 0, 'city=Bern'));
 });
 
 test('warm start: medlda appends new words and classes, and still knows the absent ones', async () => {
@@ -126,7 +126,7 @@ test('warm start: medlda appends new words and classes, and still knows the abse
   const first = texts('subjects.csv', ['money', 'river']);
   await trainOn('medlda', { ...job, data: first });
   await trainOn('medlda', { ...job, data: texts('later.csv', ['chess', 'river']), warmStart });
-  const { classes, vocabulary } = factsIn(warmStart) as Record<string, string[]>;
+  const { classes, vocabulary } = readMetadata(warmStart) as Record<string, string[]>;
   assert.equal(classes, ['money', 'river', 'chess']);
   assert.equal([vocabulary![0], vocabulary![12], vocabulary!.length], ['moneya', 'chessa', 18]);
 });
@@ -177,7 +177,7 @@ test('warm start: models that do not fit are refused with advice', async () => {
   assert.match(label, /^ERR_CONFIG .*the new class "maybe"\n/);
 });
 
-longTest('warm start: two hosts, of which one has the folder, go on as one does', async () => {
+longTest('warm start: two hosts, of which one has the folder, continue as one does', async () => {
   const warmStart = join(folder, 'first');
   const data = exampleData('a9a.gz');
   const line = ['train', 'logistic', data, '--json', '--warm-start', warmStart];

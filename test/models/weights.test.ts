@@ -5,8 +5,13 @@ import type { Samples, Storage } from '../../src/engine/dataset/dataset.ts';
 import type { ModelOptions } from '../../src/models/core/options.ts';
 import type { Host } from '../../src/engine/supervisor/host.ts';
 import { withHost } from '../helpers/hosts.ts';
-import { prngOf } from '../helpers/lab.ts';
-import { placeSamples, requestOf, sessionOf, type PlainSamples } from '../helpers/models.ts';
+import { createTestPrng } from '../helpers/lab.ts';
+import {
+  placeSamples,
+  createTrainRequest,
+  createTestSession,
+  type PlainSamples,
+} from '../helpers/models.ts';
 import { findModel } from '../helpers/registry.ts';
 
 type Labels = 'class' | 'number' | 'none';
@@ -24,7 +29,7 @@ type Case = {
   readonly share?: number;
 };
 
-const whole = { 'batch-size': 1000, patience: 0, optimizer: 'momentum' } as const;
+const fullBatch = { 'batch-size': 1000, patience: 0, optimizer: 'momentum' } as const;
 
 const cases: readonly Case[] = [
   { model: 'logistic', options: {}, labels: 'class' },
@@ -98,10 +103,16 @@ const cases: readonly Case[] = [
     share: 1e-5,
   },
   { model: 'sparse-coding', options: { atoms: 4, lambda: 0.1 }, labels: 'none', share: 1e-5 },
-  { model: 'dnn', options: { ...whole, layers: '8' }, labels: 'number', passes: 4, share: 1e-5 },
   {
     model: 'dnn',
-    options: { ...whole, layers: '8', 'class-weight': 'balanced' },
+    options: { ...fullBatch, layers: '8' },
+    labels: 'number',
+    passes: 4,
+    share: 1e-5,
+  },
+  {
+    model: 'dnn',
+    options: { ...fullBatch, layers: '8', 'class-weight': 'balanced' },
     labels: 'class',
     classes: 3,
     passes: 4,
@@ -109,7 +120,7 @@ const cases: readonly Case[] = [
   },
   {
     model: 'dnn',
-    options: { ...whole, layers: '8', 'class-weight': 'balanced' },
+    options: { ...fullBatch, layers: '8', 'class-weight': 'balanced' },
     labels: 'class',
     classes: 3,
     without: 2,
@@ -120,18 +131,18 @@ const cases: readonly Case[] = [
 
 const [rows, columns] = [90, 6];
 /** The column of the weights; 0 where rows are repeated instead. */
-const own = columns - 1;
+const weightColumn = columns - 1;
 
 function randomRows(
   storage: Storage,
   { classes = 2, without }: Pick<Case, 'classes' | 'without'>,
   seed: number,
 ): PlainSamples {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const targets = Array.from({ length: rows }, (_, i) => i % classes);
   const values = targets.map((k) =>
     Array.from({ length: columns }, (_, j) => {
-      if (j === own) return k === without ? 0 : Math.floor(4 * prng.uniform());
+      if (j === weightColumn) return k === without ? 0 : Math.floor(4 * prng.uniform());
       const x = prng.uniform() + (j % classes === k ? 0.4 : 0);
       if (storage === 'u8') return Math.floor(180 * x);
       return storage === 'csr' && x < 0.5 ? 0 : Math.fround(2 * x);
@@ -142,16 +153,16 @@ function randomRows(
 
 /** Each row as often as its weight says. */
 function repeated({ values, targets, ...samples }: PlainSamples): PlainSamples {
-  const numbers = values.flatMap((row, i) => new Array<number>(row[own]!).fill(i));
+  const numbers = values.flatMap((row, i) => new Array<number>(row[weightColumn]!).fill(i));
   return {
     ...samples,
-    values: numbers.map((i) => values[i]!.map((x, j) => (j === own ? 0 : x))),
+    values: numbers.map((i) => values[i]!.map((x, j) => (j === weightColumn ? 0 : x))),
     targets: numbers.map((i) => targets[i]!),
   };
 }
 
 /** Labels that are numbers depend on the class and the first column. */
-function place({ arena }: Host, samples: PlainSamples, labels: Labels): Samples {
+function placeLabelled({ arena }: Host, samples: PlainSamples, labels: Labels): Samples {
   const data = placeSamples(arena, samples);
   if (labels === 'class') return data;
   let row = 0;
@@ -165,16 +176,24 @@ function place({ arena }: Host, samples: PlainSamples, labels: Labels): Samples 
   return { ...data, classes: [], labels };
 }
 
-async function objectiveOf(host: Host, given: Case, samples: PlainSamples, more: ModelOptions) {
+async function trainForObjective(
+  host: Host,
+  given: Case,
+  samples: PlainSamples,
+  more: ModelOptions,
+) {
   const { model, options, labels, passes, partitions } = given;
-  const data = place(host, samples, labels);
-  const request = requestOf(
+  const data = placeLabelled(host, samples, labels);
+  const request = createTrainRequest(
     model,
     data,
     { ...options, ...more },
     { tolerance: 1e-9, passes, partitions },
   );
-  const { objective, metrics } = await findModel(model)!.train(sessionOf(host), request as never);
+  const { objective, metrics } = await findModel(model)!.train(
+    createTestSession(host),
+    request as never,
+  );
   return { objective, ...metrics };
 }
 
@@ -185,8 +204,10 @@ for (const given of cases) {
     for (const storage of ['f32', 'csr'] as const) {
       await withHost(2, async (host) => {
         const samples = randomRows(storage, given, 3);
-        const weighted = await objectiveOf(host, given, samples, { weights: String(own) });
-        const wanted = await objectiveOf(host, given, repeated(samples), {});
+        const weighted = await trainForObjective(host, given, samples, {
+          weights: String(weightColumn),
+        });
+        const wanted = await trainForObjective(host, given, repeated(samples), {});
         for (const [name, value] of Object.entries(wanted)) {
           // Networks count every row once in what they say beside the objective.
           if (name === 'nonzeros' || (model === 'dnn' && name !== 'objective')) continue;

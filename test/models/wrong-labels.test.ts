@@ -9,7 +9,7 @@ import { trainOn } from '../helpers/models.ts';
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-labels-'));
 test.after(() => rmSync(folder, { recursive: true }));
 
-function fileOf(header: string, row: (i: number) => string): string {
+function writeCsv(header: string, row: (i: number) => string): string {
   const path = join(folder, 'data.csv');
   writeFileSync(path, `${header}\n${Array.from({ length: 40 }, (_, i) => `${row(i)}\n`).join('')}`);
   return path;
@@ -23,7 +23,7 @@ async function refusal(data: string): Promise<{ code?: string; message: string }
 }
 
 test('a wrong label: the message says why it was taken, and names columns with two values', async () => {
-  const data = fileOf('left,vip,days', (i) => `${i % 3 === 0 ? 'yes' : 'no'},${i % 2},${i}.5`);
+  const data = writeCsv('left,vip,days', (i) => `${i % 3 === 0 ? 'yes' : 'no'},${i % 2},${i}.5`);
   const { code, message } = await refusal(data);
   assert.is(code, 'ERR_DATA');
   assert.match(
@@ -35,7 +35,7 @@ test('a wrong label: the message says why it was taken, and names columns with t
 
 test('labels in capitals and not: the message names the option that joins them', async () => {
   const { message } = await refusal(
-    fileOf('days,left', (i) => `${i % 7},${['No', 'no', 'YES', 'yes'][i % 4]}`),
+    writeCsv('days,left', (i) => `${i % 7},${['No', 'no', 'YES', 'yes'][i % 4]}`),
   );
   assert.match(message, '--join-case makes them 2');
 });
@@ -57,13 +57,13 @@ async function decided(data: string): Promise<string> {
 }
 
 test('forests: one line says what is predicted, as what, and what changes it', async () => {
-  const prices = await decided(fileOf('size,price', (i) => `${i},${i * 3}.45`));
+  const prices = await decided(writeCsv('size,price', (i) => `${i},${i * 3}.45`));
   assert.match(prices, 'predicts "price", the last column, as numbers');
   assert.match(prices, '--label names another column, --task classification');
-  const grades = await decided(fileOf('size,grade', (i) => `${i},${1 + (i % 5)}`));
+  const grades = await decided(writeCsv('size,grade', (i) => `${i},${1 + (i % 5)}`));
   assert.match(grades, 'predicts "grade", the last column, as 5 classes (1, 2, 3, 4, …)');
   assert.match(grades, '--task regression');
-  const times = await decided(fileOf('size,took', (i) => `${i % 7},${i % 3}:${10 + i}:07`));
+  const times = await decided(writeCsv('size,took', (i) => `${i % 7},${i % 3}:${10 + i}:07`));
   assert.match(
     times,
     /"took", the last column, as numbers, in hours; --label .* --task classification/,
@@ -73,7 +73,7 @@ test('forests: one line says what is predicted, as what, and what changes it', a
 test('a label that is different in every row is questioned', async () => {
   const warnings: string[] = [];
   await trainOn('random-forest', {
-    data: fileOf('size,customer', (i) => `${i % 4},C${100 + i}`),
+    data: writeCsv('size,customer', (i) => `${i % 4},C${100 + i}`),
     options: { trees: 2 },
     onEvent: (event) => event.kind === 'warning' && warnings.push(event.text),
   });

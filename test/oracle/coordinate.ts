@@ -17,7 +17,7 @@ const dot = (a: Float64Array, b: Float64Array) => a.reduce((sum, x, i) => sum + 
 const total = (a: Float64Array) => a.reduce((sum, x) => sum + x, 0);
 
 /** Deviation of each column, about its mean or about 0; 1 where there is no deviation. */
-function scalesOf({ columns, intercept, standardize, y }: Design): number[] {
+function computeScales({ columns, intercept, standardize, y }: Design): number[] {
   return columns.map((x) => {
     const mean = intercept ? total(x) / y.length : 0;
     const square = x.reduce((sum, value) => sum + (value - mean) ** 2, 0) / y.length;
@@ -33,17 +33,17 @@ function scores({ columns, y }: Design, v: ArrayLike<number>, b: number): Float6
   return z;
 }
 
-const lossAt = (loss: Design['loss'], z: number, y: number) =>
+const computeLoss = (loss: Design['loss'], z: number, y: number) =>
   loss === 'square' ? (z - y) ** 2 / 2 : Math.max(0, -y * z) + Math.log1p(Math.exp(-Math.abs(z)));
-const slopeAt = (loss: Design['loss'], z: number, y: number) =>
+const computeGradient = (loss: Design['loss'], z: number, y: number) =>
   loss === 'square' ? z - y : -y / (1 + Math.exp(y * z));
 
 /** At unscaled coefficients v and intercept b. */
 export function objective(design: Design, v: ArrayLike<number>, b: number): number {
   const { y, loss, l1, l2 } = design;
   const z = scores(design, v, b);
-  const fit = z.reduce((sum, own, i) => sum + lossAt(loss, own, y[i]!), 0) / y.length;
-  const scales = scalesOf(design);
+  const fit = z.reduce((sum, own, i) => sum + computeLoss(loss, own, y[i]!), 0) / y.length;
+  const scales = computeScales(design);
   return scales.reduce((sum, scale, j) => {
     const w = v[j]! * scale;
     return sum + l1 * Math.abs(w) + (l2 / 2) * w * w;
@@ -51,10 +51,10 @@ export function objective(design: Design, v: ArrayLike<number>, b: number): numb
 }
 
 /** Objective minus the best of two dual points, both made feasible: a bound of the distance to the optimum. */
-export function gapAt(design: Design, v: ArrayLike<number>, b: number): number {
+export function computeGap(design: Design, v: ArrayLike<number>, b: number): number {
   const { columns, y, loss, l1, l2, intercept } = design;
   const n = y.length;
-  const theta = scores(design, v, b).map((z, i) => -slopeAt(loss, z, y[i]!));
+  const theta = scores(design, v, b).map((z, i) => -computeGradient(loss, z, y[i]!));
   if (intercept) {
     if (loss === 'square') {
       const mean = total(theta) / n;
@@ -66,7 +66,7 @@ export function gapAt(design: Design, v: ArrayLike<number>, b: number): number {
       theta.forEach((own, i) => (theta[i] = own * (least / (y[i] === 1 ? up : down))));
     }
   }
-  const scales = scalesOf(design);
+  const scales = computeScales(design);
   const pulls = columns.map((x, j) => Math.abs(dot(x, theta)) / scales[j]! / n);
   const most = Math.max(...pulls);
   const entropy = (a: number) => (a > 0 ? -a * Math.log(a) : 0);
@@ -113,7 +113,7 @@ export function optimum(
   const { columns, y, loss, l1, l2, intercept } = design;
   const n = y.length;
   const bound = loss === 'square' ? 1 : 0.25;
-  const scales = scalesOf(design);
+  const scales = computeScales(design);
   const means = columns.map((x) => (intercept ? total(x) / n : 0));
   const v = new Float64Array(columns.length);
   const z = new Float64Array(n);
@@ -128,7 +128,7 @@ export function optimum(
       let [slope, square] = [0, 0];
       for (let i = 0; i < n; i++) {
         const own = (x[i]! - centre) / scales[j]!;
-        slope += own * slopeAt(loss, z[i]!, y[i]!);
+        slope += own * computeGradient(loss, z[i]!, y[i]!);
         square += own * own;
       }
       const h = (bound * square) / n;
@@ -142,16 +142,16 @@ export function optimum(
       b -= change * centre;
     });
     if (intercept) {
-      const slope = z.reduce((sum, own, i) => sum + slopeAt(loss, own, y[i]!), 0) / n;
+      const slope = z.reduce((sum, own, i) => sum + computeGradient(loss, own, y[i]!), 0) / n;
       shift(-slope / bound);
     }
-    if (sweep % 10 === 0 && gapAt(design, v, b) <= tolerance) break;
+    if (sweep % 10 === 0 && computeGap(design, v, b) <= tolerance) break;
   }
   return { v, b, value: objective(design, v, b) };
 }
 
 /** Correlations of all pairs: Pearson's with an intercept, else the cosine. */
-export function correlationsOf({ columns, intercept, y }: Design): number[][] {
+export function computeCorrelations({ columns, intercept, y }: Design): number[][] {
   const unit = columns.map((x) => {
     const mean = intercept ? total(x) / y.length : 0;
     const centred = x.map((value) => value - mean);

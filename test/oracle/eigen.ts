@@ -15,10 +15,10 @@ export function eigenpairs(matrix: readonly (readonly number[])[]): Eigenpair[] 
         if (A[p]![q] === 0) continue;
         const angle = Math.atan2(2 * A[p]![q]!, A[q]![q]! - A[p]![p]!) / 2;
         const [c, s] = [Math.cos(angle), Math.sin(angle)];
-        const turn = (x: number, y: number) => [c * x - s * y, s * x + c * y] as const;
-        for (const row of A) [row[p], row[q]] = turn(row[p]!, row[q]!);
-        for (let j = 0; j < n; j++) [A[p]![j], A[q]![j]] = turn(A[p]![j]!, A[q]![j]!);
-        for (const row of V) [row[p], row[q]] = turn(row[p]!, row[q]!);
+        const rotate = (x: number, y: number) => [c * x - s * y, s * x + c * y] as const;
+        for (const row of A) [row[p], row[q]] = rotate(row[p]!, row[q]!);
+        for (let j = 0; j < n; j++) [A[p]![j], A[q]![j]] = rotate(A[p]![j]!, A[q]![j]!);
+        for (const row of V) [row[p], row[q]] = rotate(row[p]!, row[q]!);
       }
     }
   }

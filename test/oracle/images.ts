@@ -1,6 +1,6 @@
 // A network for images in float64, straight from its formulas: the output of each layer, pixel by pixel.
 import type { Layer } from '../../src/models/nets/network.ts';
-import { bend } from './nets.ts';
+import { activations } from './nets.ts';
 
 /** Pixels by rows, each with its channels. */
 type Pixels = readonly (readonly number[])[];
@@ -9,7 +9,7 @@ type Pixels = readonly (readonly number[])[];
 type Parameters = readonly (readonly number[])[];
 
 /** The pixels in the window of each pixel that comes out, by rows; undefined: outside the image. */
-function windowsOf({ window }: Layer, x: Pixels): (readonly number[] | undefined)[][] {
+function listWindows({ window }: Layer, x: Pixels): (readonly number[] | undefined)[][] {
   const { image, across, down, stride, left, top, width, height } = window!;
   return Array.from({ length: width * height }, (_, q) =>
     Array.from({ length: across * down }, (__, t) => {
@@ -21,7 +21,7 @@ function windowsOf({ window }: Layer, x: Pixels): (readonly number[] | undefined
   );
 }
 
-function sumsOf(layer: Layer, table: Parameters, x: Pixels): number[][] {
+function computeSums(layer: Layer, table: Parameters, x: Pixels): number[][] {
   const { kind, units, normed, inputs } = layer;
   const weigh = (values: readonly number[]) =>
     Array.from({ length: units }, (_, k) =>
@@ -30,7 +30,7 @@ function sumsOf(layer: Layer, table: Parameters, x: Pixels): number[][] {
   if (kind === 'dense') return [weigh(x.flat())];
   // The user's layer of the test: below 0 a share of its own for each channel.
   if (kind === 'own') return x.map((own) => own.map((v, k) => (v > 0 ? v : v * table[0]![k]!)));
-  return windowsOf(layer, x).map((pixels) => {
+  return listWindows(layer, x).map((pixels) => {
     if (kind === 'conv') {
       const { channels } = layer.window!.image;
       return weigh(pixels.flatMap((pixel) => pixel ?? Array<number>(channels).fill(0)));
@@ -53,7 +53,7 @@ function normalize(samples: number[][][], [shift, gain]: Parameters): void {
 }
 
 /** Outputs of the last layer for each sample; those of a group are normalized together. */
-export function outputsOf(
+export function computeOutputs(
   samples: readonly Pixels[],
   layers: readonly Layer[],
   tables: readonly Parameters[],
@@ -61,13 +61,13 @@ export function outputsOf(
   const made: Pixels[][] = [];
   layers.forEach((layer, l) => {
     const before = layer.from < 0 ? samples : made[layer.from]!;
-    const z = before.map((x) => sumsOf(layer, tables[l]!, x));
+    const z = before.map((x) => computeSums(layer, tables[l]!, x));
     if (layer.normed) normalize(z, tables[l]!.slice(layer.inputs));
     const beside = layer.plus === undefined ? undefined : made[layer.plus]!;
     made.push(
       z.map((pixels, i) =>
         pixels.map((own, q) =>
-          own.map((value, k) => bend[layer.activation](value + (beside?.[i]![q]![k] ?? 0))),
+          own.map((value, k) => activations[layer.activation](value + (beside?.[i]![q]![k] ?? 0))),
         ),
       ),
     );

@@ -52,14 +52,14 @@ export function implicitMinimum(
   const p = new Float64Array(users * rank);
   const q = Float64Array.from(start);
   const solve = (size: number, others: number, own: Float64Array, other: Float64Array) => {
-    const countOf = (row: number, j: number) =>
+    const readCount = (row: number, j: number) =>
       own === p ? all[row * items + j]! : all[j * items + row]!;
     for (let row = 0; row < size; row++) {
       const matrix = new Float64Array(rank * rank);
       const right = new Float64Array(rank);
       for (let k = 0; k < rank; k++) matrix[k * rank + k] = lambda;
       for (let j = 0; j < others; j++) {
-        const count = countOf(row, j);
+        const count = readCount(row, j);
         const c = 1 + confidence * count;
         for (let k = 0; k < rank; k++) {
           const v = other[j * rank + k]!;

@@ -49,7 +49,7 @@ export function optimum(problem: MarginProblem): number {
   const Q = products(rows, problem.columns);
   const beta = new Array<number>(n).fill(0);
   const z = new Array<number>(n).fill(0);
-  const own = (i: number, b: number) =>
+  const dualTerm = (i: number, b: number) =>
     b * labels[i]! - epsilon * Math.abs(b) - (squared ? b ** 2 / (4 * costs[i]!) : 0);
   const cap = (i: number) => (squared ? 1e3 : costs[i]!);
   const high = (i: number) => (numbers || labels[i]! > 0 ? cap(i) : 0);
@@ -60,7 +60,7 @@ export function optimum(problem: MarginProblem): number {
     const h = (Q[i]![i]! + (alone ? 0 : Q[j]![j]! - 2 * Q[i]![j]!)) / l2;
     const g = (z[i]! - (alone ? 0 : z[j]!)) / l2;
     const gain = (t: number) =>
-      own(i, beta[i]! + t) + (alone ? 0 : own(j, beta[j]! - t)) - g * t - (h / 2) * t * t;
+      dualTerm(i, beta[i]! + t) + (alone ? 0 : dualTerm(j, beta[j]! - t)) - g * t - (h / 2) * t * t;
     let [from, to] = [low(i) - beta[i]!, high(i) - beta[i]!];
     if (!alone) [from, to] = [Math.max(from, beta[j]! - high(j)), Math.min(to, beta[j]! - low(j))];
     for (let step = 0; step < 60; step++) {
@@ -85,11 +85,11 @@ export function optimum(problem: MarginProblem): number {
     if (won < 1e-14 * n) break;
   }
   const squares = beta.reduce((sum, b, i) => sum + b * z[i]!, 0) / l2;
-  return (beta.reduce((sum, b, i) => sum + own(i, b), 0) - squares / 2) / n;
+  return (beta.reduce((sum, b, i) => sum + dualTerm(i, b), 0) - squares / 2) / n;
 }
 
 /** The objective of Crammer and Singer's margin, for weights of each class and intercepts. */
-export function togetherObjective(
+export function crammerSingerObjective(
   { rows, lambda }: Pick<MarginProblem, 'rows' | 'lambda'>,
   targets: readonly number[],
   weights: readonly (readonly number[])[],

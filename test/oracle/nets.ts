@@ -15,7 +15,7 @@ export type OracleLayer = {
   readonly mask?: Matrix;
 };
 
-export const bend: Readonly<Record<Activation, (x: number) => number>> = {
+export const activations: Readonly<Record<Activation, (x: number) => number>> = {
   none: (x) => x,
   relu: (x) => Math.max(0, x),
   tanh: Math.tanh,
@@ -41,7 +41,11 @@ function normalized(z: Matrix, groups: readonly number[], { gain = [], bias }: O
 }
 
 /** Outputs of the last layer. */
-export function outputsOf(x: Matrix, layers: readonly OracleLayer[], groups: readonly number[]) {
+export function computeOutputs(
+  x: Matrix,
+  layers: readonly OracleLayer[],
+  groups: readonly number[],
+) {
   let a: Matrix = x;
   for (const layer of layers) {
     const { weights, bias, gain, activation, mask } = layer;
@@ -49,14 +53,14 @@ export function outputsOf(x: Matrix, layers: readonly OracleLayer[], groups: rea
       bias.map((b, k) => row.reduce((sum, v, j) => sum + v * weights[j]![k]!, gain ? 0 : b)),
     );
     const z = gain ? normalized(sums, groups, layer) : sums;
-    a = z.map((row, i) => row.map((v, k) => bend[activation](v) * (mask?.[i]![k] ?? 1)));
+    a = z.map((row, i) => row.map((v, k) => activations[activation](v) * (mask?.[i]![k] ?? 1)));
   }
   return a;
 }
 
 export function softmaxLoss(z: readonly number[], label: number): number {
-  const most = Math.max(...z);
-  return Math.log(z.reduce((sum, v) => sum + Math.exp(v - most), 0)) + most - z[label]!;
+  const maxScore = Math.max(...z);
+  return Math.log(z.reduce((sum, v) => sum + Math.exp(v - maxScore), 0)) + maxScore - z[label]!;
 }
 
 /** Loss of one output, for class 1 or 0. */
@@ -69,6 +73,6 @@ export const huberLoss = (error: number): number =>
   Math.abs(error) <= 1 ? error ** 2 / 2 : Math.abs(error) - 0.5;
 
 /** ∂f/∂x by central differences. */
-export function slopeOf(f: (x: number) => number, x: number, step = 1e-5): number {
+export function differentiate(f: (x: number) => number, x: number, step = 1e-5): number {
   return (f(x + step) - f(x - step)) / (2 * step);
 }

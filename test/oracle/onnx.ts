@@ -2,7 +2,7 @@
 // nothing of the writer's.
 type Fields = Map<number, (number | Uint8Array)[]>;
 
-function fieldsOf(bytes: Uint8Array): Fields {
+function parseFields(bytes: Uint8Array): Fields {
   const fields: Fields = new Map();
   let at = 0;
   const varint = () => {
@@ -31,7 +31,7 @@ function fieldsOf(bytes: Uint8Array): Fields {
 const text = (value: number | Uint8Array | undefined) =>
   Buffer.from(value as Uint8Array).toString();
 const messages = (fields: Fields, number: number) =>
-  (fields.get(number) ?? []).map((value) => fieldsOf(value as Uint8Array));
+  (fields.get(number) ?? []).map((value) => parseFields(value as Uint8Array));
 
 type Matrix = number[][];
 
@@ -63,10 +63,10 @@ const operators: Readonly<Record<string, (...inputs: Matrix[]) => Matrix>> = {
     }),
 };
 
-export function openOnnx(bytes: Uint8Array) {
-  const model = fieldsOf(bytes);
+export function readOnnxGraph(bytes: Uint8Array) {
+  const model = parseFields(bytes);
   const [graph] = messages(model, 7);
-  const nameOf = (fields: Fields) => text(fields.get(1)![0]);
+  const readName = (fields: Fields) => text(fields.get(1)![0]);
   const constants = messages(graph!, 5).map((tensor) => {
     const dims = tensor.get(1) as number[];
     const raw = Uint8Array.from(tensor.get(9)![0] as Uint8Array);
@@ -77,13 +77,13 @@ export function openOnnx(bytes: Uint8Array) {
     );
     return [text(tensor.get(8)![0]), rows] as const;
   });
-  const output = nameOf(messages(graph!, 12)[0]!);
+  const output = readName(messages(graph!, 12)[0]!);
   return {
-    input: nameOf(messages(graph!, 11)[0]!),
+    input: readName(messages(graph!, 11)[0]!),
     output,
     about: Object.fromEntries(
       messages(model, 14).map((entry) => [
-        nameOf(entry),
+        readName(entry),
         JSON.parse(text(entry.get(2)![0])) as unknown,
       ]),
     ),

@@ -8,7 +8,7 @@ type Cell = { value: number; sum: number; old: number; z: number; most: number }
 export const newCell = (): Cell => ({ value: 0, sum: 0, old: 0, z: 0, most: 0 });
 
 /** Takes one delta into a row; `fresh`: it is the row's first of its clock. */
-export function takeIn(
+export function applyDelta(
   how: Reducer | undefined,
   row: Cell[],
   delta: ArrayLike<number>,
@@ -27,11 +27,11 @@ export function takeIn(
       if (fresh) cell.old = cell.sum;
       if (d === 0) return;
       const alpha = f32(how.adaRevision.initialStep);
-      const rateOf = (z: number) => f32(alpha / f32(Math.sqrt(f32(1 + z))));
+      const computeRate = (z: number) => f32(alpha / f32(Math.sqrt(f32(1 + z))));
       const b = f32(cell.sum - cell.old);
       const revised = f32(f32(cell.z + f32(d * d)) + f32(f32(2 * d) * b));
-      const [was, after] = [rateOf(cell.most), Math.max(cell.most, revised)];
-      const rate = rateOf(after);
+      const [was, after] = [computeRate(cell.most), Math.max(cell.most, revised)];
+      const rate = computeRate(after);
       const stepped = f32(cell.value + f32(rate * d));
       cell.value = f32(stepped - f32(f32(was - rate) * b));
       cell.sum = f32(cell.sum + d);

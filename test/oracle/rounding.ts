@@ -10,7 +10,7 @@ export function gamma(n: number, u = U32): number {
   return (n * u) / (1 - n * u);
 }
 
-/** Σ values, compensated (Neumaier): the error does not grow with n, so this may judge f64 sums. */
+/** Σ values, compensated (Neumaier): the error does not grow with n, so this can check f64 sums. */
 export function sum(values: Iterable<number>): number {
   let total = 0;
   let lost = 0;

@@ -19,7 +19,7 @@ const encoded = (text: string) =>
   );
 
 /** The signature that a request should have for this secret key, by the headers that it says are signed. */
-export function signatureOf({ method, path, headers }: SignedRequest, secret: string): string {
+export function computeSignature({ method, path, headers }: SignedRequest, secret: string): string {
   const authorization = String(headers['authorization']);
   const [, scope = ''] = /Credential=[^/]+\/([^,\s]+)/.exec(authorization) ?? [];
   const [, names = ''] = /SignedHeaders=([^,\s]+)/.exec(authorization) ?? [];

@@ -4,7 +4,7 @@ import type { WordTopics } from '../../src/models/topics/shared/trained-topics.t
 const sum = (values: ArrayLike<number>) => Array.from(values).reduce((a, b) => a + b, 0);
 
 /** φ, K × V. */
-export function phiOf(model: WordTopics): number[][] {
+export function computePhi(model: WordTopics): number[][] {
   const { words, topics, starts, topic, count, totals, beta } = model;
   const phi = Array.from({ length: topics }, (_, k) => {
     return new Array<number>(words).fill(beta / (totals[k]! + words * beta));
@@ -20,7 +20,7 @@ export function phiOf(model: WordTopics): number[][] {
 
 /** p(w), and E[θ | w], by a sum over all K^n assignments. */
 export function enumerate(model: WordTopics, words: readonly number[]) {
-  const phi = phiOf(model);
+  const phi = computePhi(model);
   const { topics } = model;
   const alpha = Array.from(model.alpha);
   const norm = sum(alpha);
@@ -45,13 +45,13 @@ export function enumerate(model: WordTopics, words: readonly number[]) {
 }
 
 /** Mean, and its standard error. */
-export function meanOf(values: readonly number[]): { mean: number; error: number } {
+export function estimateMean(values: readonly number[]): { mean: number; error: number } {
   const mean = sum(values) / values.length;
   const variance = sum(values.map((value) => (value - mean) ** 2)) / (values.length - 1);
   return { mean, error: Math.sqrt(variance / values.length) };
 }
 
 /** √(1 − Σ √(a b)). */
-export function hellingerOf(a: readonly number[], b: readonly number[]): number {
+export function hellingerDistance(a: readonly number[], b: readonly number[]): number {
   return Math.sqrt(Math.max(0, 1 - sum(a.map((value, w) => Math.sqrt(value * b[w]!)))));
 }

@@ -1,4 +1,4 @@
-// Test thread: allocates pieces of random sizes from a shared arena and reports their places.
+// Test thread: allocates blocks of random sizes from a shared arena and reports their addresses.
 import { parentPort, workerData } from 'node:worker_threads';
 import { createPrng } from '../../src/base/prng.ts';
 import { openArena } from '../../src/engine/memory/arena.ts';

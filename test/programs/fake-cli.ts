@@ -1,6 +1,6 @@
 // The command line over the fake models and the fake host, for cli-process.test.ts.
 import { runCommandLine } from '../../src/apps/cli/command-line.ts';
-import { endProcess, quietStreams } from '../../src/apps/cli/streams.ts';
+import { endProcess, createSafeStreams } from '../../src/apps/cli/streams.ts';
 import { forkHost } from '../../src/jobs/launcher/fork-host.ts';
 import type { ModelInfo } from '../../src/apps/cli/arguments/request.ts';
 import { fakeModels } from '../helpers/fake-models.ts';
@@ -22,7 +22,7 @@ const lda: ModelInfo = {
 };
 
 const hostEntry = new URL('./fake-host.js', import.meta.url);
-const streams = quietStreams();
+const streams = createSafeStreams();
 const code = await runCommandLine(process.argv.slice(2), {
   models: [lda, ...fakeModels],
   hostEntry,

@@ -4,7 +4,7 @@ import { writeSync } from 'node:fs';
 import { basename } from 'node:path';
 import { limits } from '../../src/base/limits.ts';
 import { SystemError } from '../../src/base/errors.ts';
-import { serveGuardian } from '../../src/jobs/launcher/host-process.ts';
+import { serveMonitor } from '../../src/jobs/launcher/host-process.ts';
 import type { Job, JobDone, JobEvent, JobHooks, TrainDone } from '../../src/jobs/job.ts';
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
@@ -80,7 +80,7 @@ const jobs: Readonly<Record<string, (job: Job, hooks: JobHooks) => Promise<JobDo
     await forever();
     throw new Error('not reached');
   },
-  /** Does not look at the abort signal: serveGuardian ends the process. */
+  /** Does not look at the abort signal: serveMonitor ends the process. */
   async deaf(_job, hooks) {
     events(hooks, 2);
     return forever();
@@ -136,9 +136,9 @@ const jobs: Readonly<Record<string, (job: Job, hooks: JobHooks) => Promise<JobDo
   },
   /** More predictions than may be on their way. */
   async rows(job, hooks) {
-    for (let n = 0; n < 3 * limits.outputPiecesMax; n++) {
+    for (let n = 0; n < 3 * limits.outputChunksMax; n++) {
       hooks.onEvent({ kind: 'output', text: '1\n'.repeat(40_000) });
-      await hooks.outputRoom?.();
+      await hooks.outputDrained?.();
     }
     return trained(job);
   },
@@ -182,7 +182,7 @@ if (fake === 'mute') {
   writeSync(2, 'cannot load a library\n');
   process.exitCode = 7;
 } else {
-  serveGuardian({
+  serveMonitor({
     channel: process,
     exit: (code) => process.exit(code),
     runJob,

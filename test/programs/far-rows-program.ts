@@ -2,20 +2,20 @@
 import { defineSamples } from '../../src/index.ts';
 
 const groups = 500;
-const groupOf = (y: number) => Math.floor(1000 * Math.abs(y)) % groups;
+const findGroup = (y: number) => Math.floor(1000 * Math.abs(y)) % groups;
 
 export const program = defineSamples({
   name: 'far-rows',
   labels: 'number',
   passes: 6,
   tables: () => [{ name: 'means', rows: groups, columns: 2, access: 'rows', cacheRows: 64 }],
-  reads: (ctx) => ({ means: Array.from(ctx.rows(), ({ y }) => groupOf(y)) }),
+  reads: (ctx) => ({ means: Array.from(ctx.rows(), ({ y }) => findGroup(y)) }),
   push(ctx) {
     const means = ctx.table('means');
     let loss = 0;
     for (const { y } of ctx.rows()) {
-      const error = y - means.get(groupOf(y))[0]!;
-      means.inc(groupOf(y), [0.3 * error, 1]);
+      const error = y - means.get(findGroup(y))[0]!;
+      means.inc(findGroup(y), [0.3 * error, 1]);
       loss += error * error;
     }
     ctx.sum({ loss, rows: ctx.rows().count });

@@ -16,7 +16,7 @@ type Argument = Partial<Omit<MeshOptions, 'secret'>> & {
 const { kind, host, port, secret, ...more } = JSON.parse(process.argv[2] ?? '') as Argument;
 
 /** One connection that writes `bytes`; resolves when it is over. */
-const knock = (bytes: Uint8Array) =>
+const probePort = (bytes: Uint8Array) =>
   new Promise<void>((resolve) => {
     const socket = connect({ host, port }, () => socket.write(bytes));
     socket.on('error', () => undefined);
@@ -39,7 +39,7 @@ if (kind === 'mesh') {
   const prng = createPrng(9);
   // More of them than may stand at the door at a time.
   const calls = Array.from({ length: 100 }, (_, i) =>
-    knock(
+    probePort(
       Uint8Array.from({ length: kind === 'silence' ? 0 : 1 << (i % 14) }, () => prng.below(256)),
     ),
   );

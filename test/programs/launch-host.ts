@@ -1,4 +1,4 @@
-// A host process for the tests of the launcher: the real serving side, and jobs that meet at the given place: rank
+// A host process for the tests of the launcher: the real serving side, and jobs that meet at the given address: rank
 // 0 listens, the others connect and show the secret. The first DATA argument selects the action, the second the
 // rank that carries it out.
 import { createHash } from 'node:crypto';
@@ -7,23 +7,23 @@ import { writeSync } from 'node:fs';
 import { createServer, connect, type Socket } from 'node:net';
 import { basename } from 'node:path';
 import { SystemError } from '../../src/base/errors.ts';
-import type { ClusterPlace } from '../../src/base/place.ts';
-import { serveGuardian } from '../../src/jobs/launcher/host-process.ts';
+import type { ClusterConfig } from '../../src/base/cluster-config.ts';
+import { serveMonitor } from '../../src/jobs/launcher/host-process.ts';
 import type { Job, JobDone, JobHooks, TrainDone } from '../../src/jobs/job.ts';
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 const [, , folder] = process.argv;
 
-const say = (text: string) => void writeSync(2, `${text}\n`);
+const log = (text: string) => void writeSync(2, `${text}\n`);
 const forever = () => new Promise<never>(() => setInterval(() => undefined, 1000));
-const digest = (place: ClusterPlace) =>
+const digest = (place: ClusterConfig) =>
   createHash('sha256')
     .update(place.secret ?? 'none')
     .digest('hex')
     .slice(0, 8);
 
 /** Resolves when all hosts have met, with the connections to the others. */
-async function meet(place: ClusterPlace, hooks: JobHooks): Promise<readonly Socket[]> {
+async function meet(place: ClusterConfig, hooks: JobHooks): Promise<readonly Socket[]> {
   const word = `${place.runId} ${digest(place)}`;
   if (place.rank > 0) {
     const { host, port } = place.rankZero;
@@ -137,7 +137,7 @@ async function runJob(job: Job, hooks: JobHooks): Promise<JobDone> {
   const threads = 'threads' in job ? job.threads : 0;
   const rank = place?.rank ?? 0;
   size = place?.size ?? 1;
-  say(`pid ${rank} ${process.pid} ${process.ppid}`);
+  log(`pid ${rank} ${process.pid} ${process.ppid}`);
   hooks.onEvent({ kind: 'facts', text: `facts of ${rank}` });
   if (place !== undefined) {
     const { secret, ...told } = place;
@@ -163,4 +163,4 @@ async function runJob(job: Job, hooks: JobHooks): Promise<JobDone> {
   return trained(job);
 }
 
-serveGuardian({ channel: process, exit: (code) => process.exit(code), runJob, folder });
+serveMonitor({ channel: process, exit: (code) => process.exit(code), runJob, folder });

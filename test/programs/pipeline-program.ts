@@ -23,13 +23,13 @@ type Work = { readonly first: number; readonly last: number; readonly ballast: s
 type Partial = { readonly sum: number; readonly ballast: string };
 type State = { total: number; pulled: number; deepest: number; paused: boolean };
 
-const columnsOf = ({ columns = 2000 }: PipelineOptions) => columns;
+const columnCount = ({ columns = 2000 }: PipelineOptions) => columns;
 
 export const program = defineProgram<PipelineOptions, Work, null, State, Partial>({
   name: 'pipeline',
   tables: ({ options }) => [
     { name: 'pushed', rows: 3, columns: 2, type: 'i32' },
-    { name: 'pulled', rows: 1, columns: columnsOf(options) },
+    { name: 'pulled', rows: 1, columns: columnCount(options) },
   ],
   pipeline: ({ options }) => options.depth,
   conflict: (_, a, b) => (Math.abs(a - b) === 7 ? 'they are 7 apart' : undefined),
@@ -77,7 +77,7 @@ export const program = defineProgram<PipelineOptions, Work, null, State, Partial
     if (partials.some((_, worker) => !(ctx.pushMs(worker) >= 0))) throw new Error('no time');
     state.pulled += 1;
     for (const { sum } of partials) state.total += sum;
-    ctx.table('pulled').inc(0, new Array<number>(columnsOf(options)).fill(1));
+    ctx.table('pulled').inc(0, new Array<number>(columnCount(options)).fill(1));
     if (options.items !== undefined) ctx.ended(ctx.clock);
   },
 });

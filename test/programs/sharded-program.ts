@@ -2,7 +2,7 @@
 // pushes update. Every update halves a variable. Variables of one group of ten must not be updated at the same
 // time, and the largest come first.
 import { defineProgram } from '../../src/engine/program/program.ts';
-import { rangeOf } from '../../src/base/ranges.ts';
+import { splitRange } from '../../src/base/ranges.ts';
 import { createCorrelations } from '../../src/engine/scheduler/correlations.ts';
 import type { Phase, ScheduleOptions } from '../../src/engine/scheduler/schedule.ts';
 import {
@@ -36,7 +36,11 @@ type State = {
 
 const correlation = (j: number, k: number) => (j === k ? 1 : j % 10 === k % 10 ? 0.5 : 0.05);
 
-const scheduleOf = ({ variables, schedulers, depth }: ShardedOptions): ScheduleOptions => ({
+const createScheduleOptions = ({
+  variables,
+  schedulers,
+  depth,
+}: ShardedOptions): ScheduleOptions => ({
   kind: 'dynamic',
   select: 'top',
   want: 3,
@@ -53,10 +57,10 @@ export const program = defineProgram<ShardedOptions, Work, Map<number, Shard>, S
   tables: ({ options }) => [{ name: 'values', rows: options.variables, columns: 1 }],
   pipeline: ({ options }) => options.depth,
   start({ options, worker, workers }) {
-    const own = rangeOf(options.schedulers, workers, worker);
+    const own = splitRange(options.schedulers, workers, worker);
     const shards = new Map<number, Shard>();
     for (let s = own.first; s < own.last; s++) {
-      const shard = createShard(scheduleOf(options), s);
+      const shard = createShard(createScheduleOptions(options), s);
       const { first, last } = shard.range;
       shard.setPriorities(
         Float64Array.from({ length: last - first }, (_, i) => firstValue(first + i)),
@@ -67,7 +71,7 @@ export const program = defineProgram<ShardedOptions, Work, Map<number, Shard>, S
   },
   startSchedule({ options }) {
     const correlations = createCorrelations({ threshold: options.blind === true ? 0.9 : 0.1 });
-    const coordinator = createCoordinator({ ...scheduleOf(options), correlations });
+    const coordinator = createCoordinator({ ...createScheduleOptions(options), correlations });
     return { coordinator, correlations, flights: new Map(), picked: [], begun: 0 };
   },
   schedule(ctx) {
@@ -90,12 +94,12 @@ export const program = defineProgram<ShardedOptions, Work, Map<number, Shard>, S
     const done = state.begun === options.phases;
     const orders = done ? [] : coordinator.orders(prng);
     if (phase === undefined && orders.length === 0) {
-      if (flights.size === 0) ctx.report({ picked: picked.length, hash: hashOf(picked) });
+      if (flights.size === 0) ctx.report({ picked: picked.length, hash: hashNumbers(picked) });
       return undefined;
     }
     flights.set(clock, phase);
     return Array.from({ length: workers }, (_, worker) => {
-      const own = rangeOf(options.schedulers, workers, worker);
+      const own = splitRange(options.schedulers, workers, worker);
       const update = Array.from(phase?.picked ?? []).filter((_, i) => i % workers === worker);
       return {
         orders: orders.filter(({ shard }) => own.first <= shard && shard < own.last),
@@ -134,6 +138,6 @@ export const program = defineProgram<ShardedOptions, Work, Map<number, Shard>, S
   },
 });
 
-function hashOf(numbers: readonly number[]): number {
+function hashNumbers(numbers: readonly number[]): number {
   return numbers.reduce((hash, number) => (Math.imul(hash, 31) + number) >>> 0, 7);
 }

@@ -77,15 +77,15 @@ export const program = defineProgram<SharingOptions, { clock: number }, null, nu
     assert(sum.get(rows - 1)[0] === clock + 1, 'the scheduler adds one a clock');
     // Tokens go round: each clock a worker sees that of the one before it, of the clock before.
     const before = (worker + workers - 1) % workers;
-    const place = (of: number, at: number) => (at % 2) * workers + of;
-    const token = cells(ctx, 'tokens', place(before, clock + 1) * 16, 16);
+    const slotIndex = (of: number, at: number) => (at % 2) * workers + of;
+    const token = cells(ctx, 'tokens', slotIndex(before, clock + 1) * 16, 16);
     const own = ctx.table('own');
     if (clock > 0) {
       assert(
         token.every((value) => value === mark(clock - 1, before)),
         `token of ${before} at ${clock}: ${token.join()}`,
       );
-      const theirs = ctx.arena.i32[own.at / 4 + place(before, clock + 1) * 4];
+      const theirs = ctx.arena.i32[own.at / 4 + slotIndex(before, clock + 1) * 4];
       assert(theirs === mark(clock - 1, before), `row of ${before} at clock ${clock}: ${theirs}`);
     }
     sum.inc(worker % 13, [1, clock, worker]);
@@ -97,11 +97,11 @@ export const program = defineProgram<SharingOptions, { clock: number }, null, nu
     ctx.arena.i32.set([7, 2, 3], ctx.scratch.at / 4);
     const deltas = listed.incRows(ctx.scratch.at, 3) / 4;
     for (let i = 0; i < 3; i++) ctx.arena.i32[deltas + i * 4 + 3] = 1;
-    const mine = cells(ctx, 'tokens', place(worker, clock) * 16, 16).fill(mark(clock, worker));
-    ctx.arena.i32[own.at / 4 + place(worker, clock) * 4] = mine[0] ?? 0;
+    const mine = cells(ctx, 'tokens', slotIndex(worker, clock) * 16, 16).fill(mark(clock, worker));
+    ctx.arena.i32[own.at / 4 + slotIndex(worker, clock) * 4] = mine[0] ?? 0;
     const after = (worker + 1) % workers;
-    ctx.share('tokens', place(worker, clock) * 64, 64, after);
-    ctx.share('own', place(worker, clock) * 16, 16, after);
+    ctx.share('tokens', slotIndex(worker, clock) * 64, 64, after);
+    ctx.share('own', slotIndex(worker, clock) * 16, 16, after);
     cells(ctx, 'bulk', (worker * options.bulk) / 4, options.bulk / 4).fill(mark(clock, worker));
     ctx.share('bulk', worker * options.bulk, options.bulk);
     return worker * 100 + clock;

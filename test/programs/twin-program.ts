@@ -18,7 +18,7 @@ export type TwinOptions = {
 const columns = 9;
 
 /** The value that all columns of all rows share, or a complaint. */
-function whole(rows: readonly ArrayLike<number>[], what: string): number {
+function commonValue(rows: readonly ArrayLike<number>[], what: string): number {
   const [first = 0] = Array.from(rows[0] ?? []);
   for (const row of rows) {
     for (let column = 0; column < columns; column++) {
@@ -60,7 +60,7 @@ export const program = defineProgram<TwinOptions, PartitionWork, null>({
         table.get(2 * writer + 1),
       ]);
       const what = `worker ${worker} at clock ${clock} reads worker ${writer}`;
-      const seen = whole(rows, what) / own;
+      const seen = commonValue(rows, what) / own;
       if (!Number.isInteger(seen)) throw new Error(`${what}: part of a clock, ${seen} of them`);
       if (writer === worker && seen !== clock) throw new Error(`${what}: own clocks, ${seen}`);
       if (options.bound !== undefined && seen < clock - options.bound) {

@@ -1,4 +1,4 @@
-// Made data of six shapes: files of rows to train on and of others to test on.
+// Synthetic data of six shapes: files of rows to train on and of others to test on.
 //
 //   tall     200,000 rows of 10 numbers, two classes
 //   wide     300 rows of 20,000 numbers, two classes
@@ -34,7 +34,7 @@ const all = {
 export type Shape = keyof typeof all;
 export const shapes = Object.keys(all) as Shape[];
 /** A smoke run has at most 200 rows, 40 columns and 5 classes. */
-export const sizesOf = (shape: Shape): Sizes => {
+export const getShapeSizes = (shape: Shape): Sizes => {
   const sizes: Sizes = all[shape];
   if (!smoke) return sizes;
   const columns = Math.max(5, Math.min(40, sizes.columns));
@@ -58,14 +58,14 @@ function write(name: string, head: string, rows: number, lineOf: (row: number) =
 
 const testRows = (rows: number) => Math.max(100, Math.min(10_000, rows / 10));
 
-/** The place of each class in the columns that tell classes apart: at most 50 of them. */
-function placesOf({ columns, classes }: Sizes): readonly (readonly number[])[] {
+/** The centre of each class in the columns that tell classes apart: at most 50 of them. */
+function drawClassCentres({ columns, classes }: Sizes): readonly (readonly number[])[] {
   const { uniform } = createPrng(11);
   const telling = Math.min(columns, 50);
   return Array.from({ length: classes }, () => Array.from({ length: telling }, uniform));
 }
 
-function tableLine(sizes: Sizes, places: ReturnType<typeof placesOf>, prng: Prng): string {
+function tableLine(sizes: Sizes, places: ReturnType<typeof drawClassCentres>, prng: Prng): string {
   const kind = prng.below(sizes.classes);
   const place = places[kind]!;
   const x = Array.from({ length: sizes.columns }, (_, j) => {
@@ -89,9 +89,9 @@ function sparseLine(sizes: Sizes, numbers: boolean, prng: Prng): string {
 }
 
 /** Files of a shape, of rows with a class or a number to predict. */
-export function filesOf(shape: Shape, numbers: boolean): Files {
-  const sizes = sizesOf(shape);
-  const places = placesOf(sizes);
+export function prepareShapeFiles(shape: Shape, numbers: boolean): Files {
+  const sizes = getShapeSizes(shape);
+  const places = drawClassCentres(sizes);
   const file = (end: string, seed: number, rows: number) => {
     const prng = createPrng(seed);
     if (sizes.entries !== undefined) {

@@ -26,20 +26,20 @@ export type Counts = {
   readonly wordTopics: Iterable<number>;
 };
 
-const sumOf = (values: Iterable<number>, each: (value: number) => number) => {
+const sumBy = (values: Iterable<number>, each: (value: number) => number) => {
   let sum = 0;
   for (const value of values) sum += each(value);
   return sum;
 };
 
-export function likelihoodOf(
+export function computeLogLikelihood(
   { topics, alpha, beta, vocabulary }: Priors & { readonly vocabulary: number },
   counts: Counts,
 ): number {
   const [all, alphas] = [rising(vocabulary * beta), rising(topics * alpha)];
-  const documents = sumOf(counts.documentTopics, rising(alpha)) - sumOf(counts.documents, alphas);
-  const words = sumOf(counts.wordTopics, rising(beta)) - sumOf(counts.topics, all);
-  return (documents + words) / sumOf(counts.topics, (n) => n);
+  const documents = sumBy(counts.documentTopics, rising(alpha)) - sumBy(counts.documents, alphas);
+  const words = sumBy(counts.wordTopics, rising(beta)) - sumBy(counts.topics, all);
+  return (documents + words) / sumBy(counts.topics, (n) => n);
 }
 
 export type Token = readonly [word: number, topic: number];

@@ -8,8 +8,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { digits, smoke, table } from '../../bench.ts';
 import { writeCounts, writeWords, type Bags } from '../../corpora/bags.ts';
-import { rowsOf } from '../kept.ts';
-import type { Place, Program } from './programs.ts';
+import { loadOrMeasure } from '../result-cache.ts';
+import type { CorpusFiles, Program } from './programs.ts';
 import { sample } from './run.ts';
 
 type Row = {
@@ -26,13 +26,17 @@ type Row = {
 const sweeps = 5;
 const secondsMax = 150;
 
-type Of = { readonly bags: Bags; readonly folder: string; readonly threads: number };
+type MemoryOptions = { readonly bags: Bags; readonly folder: string; readonly threads: number };
 type Size = { readonly topics: number; readonly times: number };
 
-async function measure(program: Program, { topics, times }: Size, of: Of): Promise<Row> {
+async function measure(program: Program, { topics, times }: Size, of: MemoryOptions): Promise<Row> {
   const { documents, tokens } = of.bags;
   const base = join(of.folder, `${documents * times}-${tokens * times}`);
-  const place: Place = { folder: of.folder, counts: `${base}.counts`, words: `${base}.words` };
+  const place: CorpusFiles = {
+    folder: of.folder,
+    counts: `${base}.counts`,
+    words: `${base}.words`,
+  };
   if (program.reads === 'words') writeWords(place.words, of.bags, times);
   else writeCounts(place.counts, of.bags, times);
   const priors = { topics, alpha: 10 / topics, beta: 0.01, threads: of.threads };
@@ -69,7 +73,7 @@ function slope(from: Row, to: Row, { tokens, starts, words }: Bags): string[] {
 }
 
 /** Two tables: peak memory by size, and the cost of a token. */
-export async function memoryTables(programs: readonly Program[], of: Of): Promise<void> {
+export async function memoryTables(programs: readonly Program[], of: MemoryOptions): Promise<void> {
   const { bags } = of;
   const sizes: Row[] = [];
   const slopes: string[][] = [];
@@ -78,7 +82,7 @@ export async function memoryTables(programs: readonly Program[], of: Of): Promis
       const own: Row[] = [];
       for (const times of smoke ? [1, 2] : [1, 4, 16]) {
         const name = `memory ${topics} x${times} ${program.name}`;
-        const row = await rowsOf(name, () => measure(program, { topics, times }, of));
+        const row = await loadOrMeasure(name, () => measure(program, { topics, times }, of));
         if (row !== undefined) own.push(row);
       }
       own.slice(1).forEach((row, i) => slopes.push(slope(own[i]!, row, bags)));

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { smoke } from '../../bench.ts';
 import { countTokens, type Counts, type Priors, type Token } from './likelihood.ts';
-import type { Said, Sampler } from './run.ts';
+import type { ParsedLine, Sampler } from './run.ts';
 
 const cli = fileURLToPath(new URL('./cli.js', import.meta.url));
 const script = fileURLToPath(
@@ -16,7 +16,11 @@ const script = fileURLToPath(
 );
 
 /** The corpus in the forms that programs read, in a folder where they may write. */
-export type Place = { readonly folder: string; readonly counts: string; readonly words: string };
+export type CorpusFiles = {
+  readonly folder: string;
+  readonly counts: string;
+  readonly words: string;
+};
 
 export type Setting = Priors & {
   readonly threads: number;
@@ -36,9 +40,9 @@ export type Program = {
   readonly reads: 'counts' | 'words';
   /** Most sweeps of this program, by its speed. */
   readonly sweeps: (topics: number) => number;
-  readonly sampler: (place: Place, setting: Setting) => Sampler;
+  readonly sampler: (place: CorpusFiles, setting: Setting) => Sampler;
   /** The counts that a run wrote when it ended. */
-  readonly counts: (place: Place, setting: Setting) => Counts;
+  readonly counts: (place: CorpusFiles, setting: Setting) => Counts;
 };
 
 function must(command: readonly string[], env: NodeJS.ProcessEnv = {}): string {
@@ -59,7 +63,7 @@ function* assigned(file: string): Generator<readonly Token[]> {
 }
 
 /** The int32 tensors of a saved model. */
-function tensorsOf(folder: string): (name: string) => Int32Array {
+function readTensors(folder: string): (name: string) => Int32Array {
   const bytes = readFileSync(join(folder, 'weights.safetensors'));
   const length = Number(bytes.readBigUInt64LE(0));
   type Tensor = { readonly data_offsets: [number, number] };
@@ -73,7 +77,7 @@ function tensorsOf(folder: string): (name: string) => Int32Array {
 }
 
 function ourCounts(folder: string): Counts {
-  const tensor = tensorsOf(folder);
+  const tensor = readTensors(folder);
   const [starts, documentTopics] = [tensor('doc_starts'), tensor('doc_counts')];
   const documents = Array.from({ length: starts.length - 1 }, (_, d) =>
     documentTopics.subarray(starts[d], starts[d + 1]).reduce((sum, n) => sum + n, 0),
@@ -86,7 +90,7 @@ type Event = Record<string, unknown> & {
   readonly seconds?: { readonly load: number; readonly total: number };
 };
 
-function weSay(line: string): Said {
+function parsePerpetuumLine(line: string): ParsedLine {
   const { event, pass, logLikelihood, seconds } = JSON.parse(line) as Event;
   if (event === 'done' && seconds) return { kind: 'done', since: seconds.total - seconds.load };
   if (typeof pass !== 'number' || typeof logLikelihood !== 'number') return undefined;
@@ -94,7 +98,7 @@ function weSay(line: string): Said {
 }
 
 export function perpetuum(name: string, ...args: readonly string[]): Program {
-  const out = ({ folder }: Place) => join(folder, 'model');
+  const out = ({ folder }: CorpusFiles) => join(folder, 'model');
   return {
     name,
     title: name,
@@ -126,7 +130,7 @@ export function perpetuum(name: string, ...args: readonly string[]): Program {
         '--json',
         '--quiet',
       ],
-      says: weSay,
+      says: parsePerpetuumLine,
     }),
     counts: (place) => ourCounts(out(place)),
   };
@@ -134,7 +138,7 @@ export function perpetuum(name: string, ...args: readonly string[]): Program {
 
 function tomotopy(folder: string): Program {
   const python = '/usr/bin/python3';
-  const out = (place: Place) => join(place.folder, 'tomotopy.topics');
+  const out = (place: CorpusFiles) => join(place.folder, 'tomotopy.topics');
   const facts = 'import tomotopy as t; print("tomotopy", t.__version__, t.isa)';
   return {
     name: 'tomotopy',
@@ -184,7 +188,7 @@ function mallet(home: string): Program {
   // Without a command it prints its version, and that it needs one.
   const help = spawnSync(binary, { encoding: 'utf8' });
   const version = /Mallet ([\d.]+)/.exec(help.stdout + help.stderr)?.[1] ?? '';
-  const state = (place: Place) => join(place.folder, 'mallet.state.gz');
+  const state = (place: CorpusFiles) => join(place.folder, 'mallet.state.gz');
   return {
     name: 'MALLET',
     title: `MALLET ${version}`,
@@ -235,7 +239,7 @@ function mallet(home: string): Program {
 }
 
 function warp(home: string): Program {
-  const base = (place: Place) => `${place.words}.warplda`;
+  const base = (place: CorpusFiles) => `${place.words}.warplda`;
   return {
     name: 'WarpLDA',
     title: 'WarpLDA (has no versions)',

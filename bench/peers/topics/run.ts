@@ -14,7 +14,7 @@ export type Point = {
 };
 
 /** Content of a line; a point without seconds was reached when the line arrived. */
-export type Said =
+export type ParsedLine =
   | { readonly kind: 'loaded' }
   | { readonly kind: 'point'; readonly point: Omit<Point, 'seconds'> & { seconds?: number } }
   /** Sampling has ended; it began so many seconds before. */
@@ -24,7 +24,7 @@ export type Said =
 export type Sampler = {
   readonly command: readonly string[];
   readonly env?: NodeJS.ProcessEnv;
-  readonly says: (line: string) => Said;
+  readonly says: (line: string) => ParsedLine;
 };
 
 export type Sampled = {

@@ -8,7 +8,7 @@ import type { Predictions } from '../../models/core/predictions.ts';
 import { dnn } from '../../models/nets/dnn.ts';
 import type { FitOptions } from './estimator.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
-import { patternsOf } from './fitting.ts';
+import { defineUnsupervised } from './estimator-factories.ts';
 import type { Numbers } from './matrix.ts';
 import type { DnnFitOptions } from './predicting.ts';
 import { Predictor } from './predictor.ts';
@@ -16,9 +16,9 @@ import type { AnyRow } from './rows.ts';
 import type { RowChecks } from './strict.ts';
 
 /** Copies the numbers of each row out of the host's memory. */
-function codesOf(found: Predictions): number[][] {
-  assert(found.kind === 'codes', 'an autoencoder turns rows into numbers');
-  const { columns, values } = found;
+function copyCodes(predictions: Predictions): number[][] {
+  assert(predictions.kind === 'codes', 'an autoencoder turns rows into numbers');
+  const { columns, values } = predictions;
   return Array.from({ length: values.length / columns }, (_, row) =>
     Array.from(values.subarray(row * columns, (row + 1) * columns)),
   );
@@ -31,7 +31,7 @@ export class AutoencoderModel {
 
   constructor(fitted: Fitted, options: FitOptions) {
     this.summary = fitted.summary;
-    const kind = { labels: 'none', read: codesOf } as const;
+    const kind = { labels: 'none', read: copyCodes } as const;
     this.#predictor = new Predictor(this, fitted, options, kind);
   }
 
@@ -45,7 +45,7 @@ export class AutoencoderModel {
     row: R | ArrayLike<number>,
     checks: RowChecks = {},
   ): readonly number[] {
-    return this.#predictor.oneFor(row, checks).predict(row) as readonly number[];
+    return this.#predictor.prepareRowModel(row, checks).predict(row) as readonly number[];
   }
 
   /** Reconstructs rows from their codes, with a number for each column. */
@@ -65,7 +65,11 @@ export class AutoencoderModel {
 }
 
 /** Compresses each row to a few numbers, from which a network reconstructs its columns. */
-export const Autoencoder = patternsOf<DnnFitOptions, AutoencoderModel>(dnn, AutoencoderModel, {
-  task: 'autoencoder',
-});
+export const Autoencoder = defineUnsupervised<DnnFitOptions, AutoencoderModel>(
+  dnn,
+  AutoencoderModel,
+  {
+    task: 'autoencoder',
+  },
+);
 export type Autoencoder = InstanceType<typeof Autoencoder>;

@@ -1,10 +1,10 @@
 // Runs the user's callbacks during a job. They are called from timers and message handlers, where an exception would
 // end the process. This wrapper catches the exception, and fails the job with it instead.
 
-import { inPrograms, reworded } from './spelling.ts';
+import { toLibraryWording, rewordError } from './option-names.ts';
 
 /** Calls a user callback, and catches its errors. */
-type Call = (callback: () => unknown) => void;
+type SafeCall = (callback: () => unknown) => void;
 
 /**
  * Runs `body` with a signal that fires when `signal` does or when a callback fails.
@@ -12,24 +12,24 @@ type Call = (callback: () => unknown) => void;
  */
 export async function withCallbacks<T>(
   signal: AbortSignal | undefined,
-  body: (signal: AbortSignal, call: Call) => Promise<T>,
+  body: (signal: AbortSignal, call: SafeCall) => Promise<T>,
 ): Promise<T> {
   const failed = new AbortController();
   // `AbortSignal.any` avoids `addEventListener`, which makes Node warn of a leak if many fits share one signal.
-  const either = signal ? AbortSignal.any([signal, failed.signal]) : failed.signal;
+  const combined = signal ? AbortSignal.any([signal, failed.signal]) : failed.signal;
   const errors: unknown[] = [];
-  let over = false;
+  let finished = false;
   const fail = (error: unknown) => {
     errors.push(error);
     failed.abort();
   };
-  const call: Call = (callback) => {
+  const call: SafeCall = (callback) => {
     if (errors.length > 0) return;
     try {
-      const answer = callback();
-      if (!(answer instanceof Promise)) return;
-      answer.catch((error: unknown) => {
-        if (!over) fail(error);
+      const returned = callback();
+      if (!(returned instanceof Promise)) return;
+      returned.catch((error: unknown) => {
+        if (!finished) fail(error);
         // Too late to fail the job, so only warn: an unhandled rejection would end the process.
         else process.emitWarning(error instanceof Error ? error : String(error));
       });
@@ -38,12 +38,12 @@ export async function withCallbacks<T>(
     }
   };
   try {
-    const result = await body(either, call);
+    const result = await body(combined, call);
     if (errors.length === 0) return result;
   } catch (error) {
-    if (errors.length === 0) throw reworded(error, inPrograms);
+    if (errors.length === 0) throw rewordError(error, toLibraryWording);
   } finally {
-    over = true;
+    finished = true;
   }
   throw errors[0];
 }

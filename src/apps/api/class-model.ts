@@ -5,35 +5,39 @@ import type { ClassReport } from '../../models/metrics/report.ts';
 import type { Metrics } from '../../models/core/options.ts';
 import type { ClassPredictions, Predictions } from '../../models/core/predictions.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
-import { uncalibrated } from '../../models/linear/svm/calibrated.ts';
+import { explainUncalibrated } from '../../models/linear/svm/calibrated.ts';
 import type { FitOptions } from './estimator.ts';
-import type { ExplainOptions } from './explained.ts';
+import type { ExplainOptions } from './explain-request.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
 import type { AnyLabel, Label, LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
-import type { Answer, OneRow } from './one-image.ts';
+import type { Answer, OneRow } from './single-image.ts';
 import { Predictor } from './predictor.ts';
 import type { AnyRow } from './rows.ts';
-import { inSlices } from './slices.ts';
-import { inPrograms } from './spelling.ts';
+import { forEachCooperatively } from './slices.ts';
+import { toLibraryWording } from './option-names.ts';
 import type { RowChecks } from './strict.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
 async function copyRows<T>(
-  found: Predictions,
-  read: (found: ClassPredictions, row: number) => T,
+  predictions: Predictions,
+  read: (predictions: ClassPredictions, row: number) => T,
 ): Promise<T[]> {
-  assert(found.kind === 'classes', 'the model predicts classes');
-  const all: T[] = [];
-  await inSlices(found.best.length, 1, (row) => void all.push(read(found, row)));
-  return all;
+  assert(predictions.kind === 'classes', 'the model predicts classes');
+  const rows: T[] = [];
+  await forEachCooperatively(
+    predictions.best.length,
+    1,
+    (row) => void rows.push(read(predictions, row)),
+  );
+  return rows;
 }
 
 /** @throws ERR_CONFIG for a support vector machine that was not calibrated */
 function checkCalibrated({ model, facts }: Fitted): void {
-  const why = model === 'svm' ? uncalibrated(facts) : undefined;
-  if (why === undefined) return;
-  throw new SystemError('ERR_CONFIG', `svm predicts labels: ${inPrograms(why)}`);
+  const reason = model === 'svm' ? explainUncalibrated(facts) : undefined;
+  if (reason === undefined) return;
+  throw new SystemError('ERR_CONFIG', `svm predicts labels: ${toLibraryWording(reason)}`);
 }
 
 /** A fitted classifier. It is plain data: keep it as long as you like. */
@@ -50,7 +54,7 @@ export class ClassModel<L extends AnyLabel = Label> {
     this.summary = summary;
     this.#predictor = new Predictor<L>(this, fitted, options, {
       labels: 'class',
-      read: (found) => copyRows(found, ({ best }, row) => classes[best[row]!]!),
+      read: (predictions) => copyRows(predictions, ({ best }, row) => classes[best[row]!]!),
     });
   }
 
@@ -83,13 +87,13 @@ export class ClassModel<L extends AnyLabel = Label> {
     if (weights.length === 0) {
       throw configError('weightOf takes a linear model', this.#predictor.fitted.model);
     }
-    const row = this.#predictor.placeOf(column);
+    const row = this.#predictor.findColumn(column);
     const width = weights.length / this.columns.length;
-    const known = label === undefined ? -1 : this.classes.indexOf(label);
-    if (known < 0) throw configError(`label must be one of ${this.classes.join(', ')}`, label);
-    if (width > 1) return weights[row * width + known]!;
+    const classIndex = label === undefined ? -1 : this.classes.indexOf(label);
+    if (classIndex < 0) throw configError(`label must be one of ${this.classes.join(', ')}`, label);
+    if (width > 1) return weights[row * width + classIndex]!;
     // Logistic regression stores the weights of its second class. Negate them for the first class.
-    return known === 1 ? weights[row]! : -weights[row]!;
+    return classIndex === 1 ? weights[row]! : -weights[row]!;
   }
 
   /** The most likely label of every row. @throws ERR_CONFIG when X lacks columns. */
@@ -104,8 +108,8 @@ export class ClassModel<L extends AnyLabel = Label> {
   ): Promise<number[][]> {
     checkCalibrated(this.#predictor.fitted);
     const { length } = this.classes;
-    return this.#predictor.predictWith(X, { probabilities: true, checks }, (all) =>
-      copyRows(all, ({ probabilities = new Float32Array(0) }, row) =>
+    return this.#predictor.predictWith(X, { probabilities: true, checks }, (predictions) =>
+      copyRows(predictions, ({ probabilities = new Float32Array(0) }, row) =>
         Array.from(probabilities.subarray(row * length, (row + 1) * length)),
       ),
     );
@@ -122,7 +126,7 @@ export class ClassModel<L extends AnyLabel = Label> {
   /** Class probabilities of one row, computed synchronously in the caller's thread. */
   probabilitiesOf<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number[] {
     checkCalibrated(this.#predictor.fitted);
-    return this.#predictor.oneFor(row, checks).probabilities(row);
+    return this.#predictor.prepareRowModel(row, checks).probabilities(row);
   }
 
   /**
@@ -146,9 +150,9 @@ export class ClassModel<L extends AnyLabel = Label> {
    */
   explain<R extends AnyRow>(
     X?: Numbers | readonly R[],
-    asked: ExplainOptions & { readonly y?: LabelList } = {},
+    options: ExplainOptions & { readonly y?: LabelList } = {},
   ): Promise<Explanation> {
-    return this.#predictor.explain(X, asked);
+    return this.#predictor.explain(X, options);
   }
 
   /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */

@@ -2,8 +2,8 @@
 import { assert } from '../../base/assert.ts';
 import { checkOptions } from '../../models/core/check-option.ts';
 import {
-  defaultsOf,
-  givenTo,
+  listDefaults,
+  toModelOptions,
   type Metrics,
   type ModelOptions,
   type OptionSpec,
@@ -15,8 +15,8 @@ import type { Consistency } from '../../engine/parameter-server/freshness.ts';
 import { defaultThreads } from '../../base/threads.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { withCallbacks } from './callbacks.ts';
-import { threadsOfProgram } from './shared-hosts.ts';
-import { inPrograms } from './spelling.ts';
+import { sharedHostPool } from './shared-hosts.ts';
+import { toLibraryWording } from './option-names.ts';
 import type { TableOptions } from '../../data/load/sample-options.ts';
 
 /** The common part of all fitted and loaded models. */
@@ -53,37 +53,37 @@ export function predictionOptions({ threads, consistency }: FitOptions): FitOpti
  * Queues `body` to run on the program's threads. If the job has to wait, `data` is copied, so that the caller's later
  * changes to its arrays do not affect it.
  */
-export function onThreads<D, T>(
+export function runOnSharedHost<D, T>(
   job: 'fit' | 'predict',
-  options: FitOptions & { readonly ownProgram?: boolean },
+  options: FitOptions & { readonly isCustomProgram?: boolean },
   data: D,
   body: (host: JobHost, session: Session, data: D) => Promise<T>,
 ): Promise<T> {
-  const { threads = defaultThreads(), consistency, ownProgram = false } = options;
-  const wanted = { job, threads, reproducible: consistency === 'bsp', ownProgram };
+  const { threads = defaultThreads(), consistency, isCustomProgram = false } = options;
+  const hostRequest = { job, threads, reproducible: consistency === 'bsp', isCustomProgram };
   return withCallbacks(options.signal, (signal, call) => {
-    const tell = (values: Metrics) => call(() => options.onProgress?.(values));
-    let [kept, hasBegun] = [data, false];
-    const result = threadsOfProgram.use(wanted, signal, (host) => {
-      hasBegun = true;
+    const reportProgress = (values: Metrics) => call(() => options.onProgress?.(values));
+    let [snapshot, hasStarted] = [data, false];
+    const result = sharedHostPool.use(hostRequest, signal, (host) => {
+      hasStarted = true;
       const session: Session = {
         host,
         byWork: options.threads === undefined,
         world: host.world,
         signal,
-        onProgress: (_, values) => tell(values),
-        onEvent: (event) => event.kind === 'progress' && tell(event.values),
+        onProgress: (_, values) => reportProgress(values),
+        onEvent: (event) => event.kind === 'progress' && reportProgress(event.values),
         warn: () => undefined,
-        say: (text) => call(() => options.onMessage?.(inPrograms(text))),
+        say: (text) => call(() => options.onMessage?.(toLibraryWording(text))),
       };
-      return body(host, session, kept);
+      return body(host, session, snapshot);
     });
-    if (!hasBegun) kept = copyOf(data);
+    if (!hasStarted) snapshot = tryClone(data);
     return result;
   });
 }
 
-function copyOf<D>(data: D): D {
+function tryClone<D>(data: D): D {
   try {
     return structuredClone(data);
   } catch {
@@ -93,21 +93,21 @@ function copyOf<D>(data: D): D {
 }
 
 /** Options of a model: its defaults, overridden by the caller's. @throws ERR_CONFIG for an invalid value */
-export function withDefaults(specs: readonly OptionSpec[], given: ModelOptions): ModelOptions {
-  checkOptions(specs, given);
-  return { ...defaultsOf(specs), ...given };
+export function withDefaults(specs: readonly OptionSpec[], overrides: ModelOptions): ModelOptions {
+  checkOptions(specs, overrides);
+  return { ...listDefaults(specs), ...overrides };
 }
 
 /** Selects a model's options from the options of a call, and adds its defaults. @throws ERR_CONFIG */
-export function optionsOf(
+export function resolveModelOptions(
   { table, options }: { readonly table: OptionTable; readonly options: readonly OptionSpec[] },
   settings: object,
 ): ModelOptions {
-  return withDefaults(options, givenTo(table, settings));
+  return withDefaults(options, toModelOptions(table, settings));
 }
 
 /** Predicted numbers, copied out of the host. */
-export function numbersOf(predictions: Predictions): number[] {
+export function copyNumbers(predictions: Predictions): number[] {
   assert(predictions.kind === 'numbers', 'the model predicts numbers');
   return Array.from(predictions.values);
 }

@@ -1,7 +1,7 @@
 // Models that represent each row by a few numbers.
 //
 //     const model = await new Pca({ components: 2 }).fit(rows);     // objects, arrays, typed arrays
-//     const places = await model.transform(rows);                   // two numbers a row
+//     const scores = await model.transform(rows);                   // two numbers a row
 import { assert } from '../../base/assert.ts';
 import type { Metrics, Settings } from '../../models/core/options.ts';
 import type { Predictions } from '../../models/core/predictions.ts';
@@ -9,12 +9,12 @@ import { dml } from '../../models/factors/dml/model.ts';
 import { sparseCoding } from '../../models/factors/dictionary/model.ts';
 import { nmf } from '../../models/factors/nmf/model.ts';
 import { pca } from '../../models/factors/pca/model.ts';
-import { classOf } from './class-of.ts';
+import { createEstimatorClass } from './estimator-class.ts';
 import type { FitOptions } from './estimator.ts';
 import { fitRows } from './fit-rows.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
-import { patternsOf, type FitLabelled } from './fitting.ts';
-import type { Given } from './given.ts';
+import { defineUnsupervised, type FitLabelled } from './estimator-factories.ts';
+import type { InputData } from './input-data.ts';
 import type { LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import { Predictor } from './predictor.ts';
@@ -26,7 +26,7 @@ export type SparseCodingFitOptions = FitOptions & Settings<typeof sparseCoding>;
 export type PcaFitOptions = FitOptions & Settings<typeof pca>;
 
 /** Splits a flat array into rows of `columns` numbers, without copying. */
-function cut<Row extends Float32Array | Float64Array>(values: Row, columns: number): Row[] {
+function splitRows<Row extends Float32Array | Float64Array>(values: Row, columns: number): Row[] {
   return Array.from(
     { length: values.length / columns },
     (_, i) => values.subarray(i * columns, (i + 1) * columns) as Row,
@@ -34,9 +34,9 @@ function cut<Row extends Float32Array | Float64Array>(values: Row, columns: numb
 }
 
 /** Copies the numbers of each row out of the host's memory. */
-function rowsIn(found: Predictions): Float32Array[] {
-  assert(found.kind === 'codes', 'the model turns rows into numbers');
-  return cut(found.values.slice() as Float32Array, found.columns);
+function copyCodes(predictions: Predictions): Float32Array[] {
+  assert(predictions.kind === 'codes', 'the model turns rows into numbers');
+  return splitRows(predictions.values.slice() as Float32Array, predictions.columns);
 }
 
 /** A fitted model. It is plain data. */
@@ -48,14 +48,14 @@ export class FactorModel {
     this.summary = fitted.summary;
     this.#predictor = new Predictor(this, fitted, options, {
       labels: 'none',
-      read: rowsIn,
+      read: copyCodes,
     });
   }
 
   /** The factors, such as principal components or NMF parts. Each has one number per column. */
   get factors(): Float32Array[] {
     const { facts } = this.#predictor.fitted;
-    return cut(this.#predictor.floats(this.#predictor.factors), facts['features'] as number);
+    return splitRows(this.#predictor.floats(this.#predictor.factors), facts['features'] as number);
   }
 
   /** Names of the columns of `factors`: `age`, `city=Paris`. Empty if it was trained on rows of numbers. */
@@ -91,25 +91,28 @@ export class FactorModel {
 }
 
 /** Principal components: see docs/reference/factors.md. */
-export const Pca = patternsOf<PcaFitOptions, FactorModel>(pca, FactorModel);
+export const Pca = defineUnsupervised<PcaFitOptions, FactorModel>(pca, FactorModel);
 export type Pca = InstanceType<typeof Pca>;
 
 /** Non-negative factors: see docs/reference/factors.md. */
-export const Nmf = patternsOf<NmfFitOptions, FactorModel>(nmf, FactorModel);
+export const Nmf = defineUnsupervised<NmfFitOptions, FactorModel>(nmf, FactorModel);
 export type Nmf = InstanceType<typeof Nmf>;
 
 /** Dictionary learning: see docs/reference/factors.md. */
-export const SparseCoding = patternsOf<SparseCodingFitOptions, FactorModel>(
+export const SparseCoding = defineUnsupervised<SparseCodingFitOptions, FactorModel>(
   sparseCoding,
   FactorModel,
 );
 export type SparseCoding = InstanceType<typeof SparseCoding>;
 
 /** A learned distance: see docs/reference/factors.md. */
-export const Dml = classOf(
+export const Dml = createEstimatorClass(
   dml,
   (params: DmlFitOptions) => {
-    const fit: FitLabelled<LabelList, FactorModel> = async (X: Given['X'], y?: Given['y']) => {
+    const fit: FitLabelled<LabelList, FactorModel> = async (
+      X: InputData['X'],
+      y?: InputData['y'],
+    ) => {
       checkTarget(y);
       return new FactorModel(await fitRows(dml, params, { X, y }, 'class'), params);
     };

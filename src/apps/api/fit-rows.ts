@@ -1,20 +1,20 @@
 // Fits models to rows: the common part of all classes.
-import { tellingTexts } from '../../jobs/telling-columns.ts';
-import { withRows } from '../../jobs/input.ts';
+import { findLeakageWarnings } from '../../jobs/leakage.ts';
+import { withRowReader } from '../../jobs/input.ts';
 import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
 import type { Chooser } from '../../models/auto/model.ts';
 import type { Defined } from '../../models/core/define.ts';
-import { refuseNumbers } from '../../models/core/labels.ts';
+import { rejectNumericLabels } from '../../models/core/labels.ts';
 import type { Session } from '../../models/core/model.ts';
 import type { Metrics, ModelOptions, OptionTable } from '../../models/core/options.ts';
 import { selectRowColumns } from '../../models/core/row-columns.ts';
-import { savedWanted, withWanted } from '../../jobs/wanted.ts';
+import { readSavedPositiveClass, assignPositiveClass } from '../../jobs/positive-class.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
-import { optionsOf, withDefaults, type FitOptions } from './estimator.ts';
-import { findWarmStart, requestFrom, takeOut, type Fitted } from './fitted.ts';
-import { onGiven, type Given, type Placed } from './given.ts';
-import { labelFacts, type AnyLabel } from './labels.ts';
-import { warnOfUnits } from './units.ts';
+import { resolveModelOptions, withDefaults, type FitOptions } from './estimator.ts';
+import { findWarmStart, createTrainRequest, extractFitted, type Fitted } from './fitted.ts';
+import { withInputOnHost, type InputData, type LoadedInput } from './input-data.ts';
+import { createLabelMetadata, type AnyLabel } from './labels.ts';
+import { warnAboutScales } from './scale-warning.ts';
 import { explainOrigin } from '../../models/core/origin.ts';
 
 export type Learner = Defined<Samples, OptionTable>;
@@ -23,10 +23,10 @@ export type Learner = Defined<Samples, OptionTable>;
 function checkTask({ name, table }: Pick<Learner, 'name' | 'table'>, data: Samples): void {
   if (!('task' in table)) return;
   const words = name.split('-').map((word) => word.charAt(0).toUpperCase() + word.slice(1));
-  refuseNumbers(data, `${words.join('')}Regressor`);
+  rejectNumericLabels(data, `${words.join('')}Regressor`);
 }
 
-type Asked = {
+type ValidationInput = {
   readonly fit: FitOptions;
   readonly labels: Labelling;
   readonly options: ModelOptions;
@@ -34,72 +34,72 @@ type Asked = {
 };
 
 /** Reads the validation rows for early stopping, if the option `validation` names their file. */
-async function validationFor(
+async function loadValidationSet(
   session: Session,
   { coded, groupBy }: Learner,
-  { fit: { table }, labels, options, data }: Asked,
+  { fit: { table }, labels, options, data }: ValidationInput,
 ): Promise<Samples | undefined> {
   if (options['validation'] === undefined) return undefined;
-  const { readBeside } = await import('../../jobs/validation.ts');
+  const { readValidationOnHost } = await import('../../jobs/validation.ts');
   const group = groupBy?.(options);
-  const how = {
+  const loadOptions = {
     labels,
     ...(coded && { coded }),
     ...(table && { table }),
     ...(group !== undefined && { group }),
   };
-  return readBeside(session, how, { options, data });
+  return readValidationOnHost(session, loadOptions, { options, data });
 }
 
 /** A model, its options, and the rows that it learns from. */
-type Learning = {
+type TrainingInput = {
   readonly model: Learner;
   readonly options: ModelOptions;
-  readonly placed: Placed;
+  readonly loaded: LoadedInput;
   /** Metrics that are known before the training. */
   readonly metrics?: Metrics;
 };
 
 /** Chooses the best model for the rows, and reads the rows as this model needs them. */
-async function chosenFor(
+async function selectModel(
   session: Session,
   { choose }: Chooser,
-  { fit, options, placed }: Omit<Learning, 'model'> & { readonly fit: FitOptions },
-): Promise<Learning> {
-  const { again = placed } = placed;
-  const termsOf = ({ coded }: Pick<Learner, 'coded'>) => (coded === true ? again : placed);
-  const request = { ...requestFrom(session.host, fit), data: placed.data, options };
+  { fit, options, loaded }: Omit<TrainingInput, 'model'> & { readonly fit: FitOptions },
+): Promise<TrainingInput> {
+  const { again = loaded } = loaded;
+  const selectData = ({ coded }: Pick<Learner, 'coded'>) => (coded === true ? again : loaded);
+  const request = { ...createTrainRequest(session.host, fit), data: loaded.data, options };
   const { model, metrics, ...chosen } = await choose(session, {
     ...request,
-    rowsFor: (own) => Promise.resolve(termsOf(own).data),
+    rowsFor: (candidate) => Promise.resolve(selectData(candidate).data),
   });
   return {
     model,
     options: withDefaults(model.options, chosen.options),
-    placed: { ...termsOf(model), data: chosen.data },
+    loaded: { ...selectData(model), data: chosen.data },
     metrics,
   };
 }
 
-async function learn(
+async function fitModel(
   session: Session,
-  { model, options, placed, metrics }: Learning,
+  { model, options, loaded, metrics }: TrainingInput,
   { fit, labels }: { readonly fit: FitOptions; readonly labels: Labelling },
 ): Promise<Fitted> {
   const { host } = session;
-  const late = tellingTexts(host.arena, placed.data);
-  const read = { ...placed.read, warnings: [...placed.read.warnings, ...late] };
-  const data = await withWanted(
-    placed.data,
+  const leakageWarnings = findLeakageWarnings(host.arena, loaded.data);
+  const read = { ...loaded.read, warnings: [...loaded.read.warnings, ...leakageWarnings] };
+  const data = await assignPositiveClass(
+    loaded.data,
     { arena: host.arena },
-    savedWanted(findWarmStart(fit, model.name)),
+    readSavedPositiveClass(findWarmStart(fit, model.name)),
   );
-  const reading = withRows(session, { input: { label: 'last' }, data });
-  const validation = await validationFor(session, model, { fit, labels, options, data });
-  const request = { ...requestFrom(host, fit), data, validation, options };
-  const outcome = await model.train(reading, request);
+  const rowSession = withRowReader(session, { input: { label: 'last' }, data });
+  const validation = await loadValidationSet(session, model, { fit, labels, options, data });
+  const request = { ...createTrainRequest(host, fit), data, validation, options };
+  const outcome = await model.train(rowSession, request);
   const scored = { ...outcome, metrics: { ...outcome.metrics, ...metrics } };
-  return { ...takeOut(host, scored, { fit, options, read }), code: model };
+  return { ...extractFitted(host, scored, { fit, options, read }), code: model };
 }
 
 /** A warm start standardizes if its model did. */
@@ -109,20 +109,20 @@ function inheritScaling(saved: Fitted | undefined) {
 
 /** Classes of a warm start's model keep their types, also if the batch lacks them. */
 function keepLabelTypes(saved: Fitted | undefined, classes: readonly AnyLabel[]) {
-  const known = saved?.facts['labels'] as readonly AnyLabel[] | undefined;
-  return classes.map((label, k) => known?.[k] ?? label);
+  const savedLabels = saved?.facts['labels'] as readonly AnyLabel[] | undefined;
+  return classes.map((label, k) => savedLabels?.[k] ?? label);
 }
 
 /** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
 export async function fitRows(
   model: Learner | Chooser,
   fit: FitOptions,
-  given: Given,
+  input: InputData,
   labels: Labelling,
 ): Promise<Fitted> {
-  const saved = given.targets === undefined ? findWarmStart(fit, model.name) : undefined;
-  const options = optionsOf(model, { ...inheritScaling(saved), ...fit });
-  const how = {
+  const saved = input.targets === undefined ? findWarmStart(fit, model.name) : undefined;
+  const options = resolveModelOptions(model, { ...inheritScaling(saved), ...fit });
+  const loadOptions = {
     ...(saved && { like: extractPreprocessing('samples', saved), extend: true, compared: true }),
     labels,
     table: fit.table,
@@ -130,20 +130,31 @@ export async function fitRows(
     group: model.groupBy?.(options),
     ...selectRowColumns(model, options),
     needsOrigin: explainOrigin(model, options),
-    ...(Array.isArray(given.targets) && { several: given.targets as readonly string[] }),
+    ...(Array.isArray(input.targets) && { several: input.targets as readonly string[] }),
   };
-  const terms = { ...how, ...('choose' in model && { again: { ...how, coded: true } }) };
-  return onGiven({ job: 'fit', options: fit }, given, terms, async (session, placed) => {
-    const { data, classes } = placed;
-    if (saved === undefined) {
-      if (labels === 'class') checkTask(model, data);
-      warnOfUnits(model, fit, { arena: session.host.arena, data });
-    }
-    const learning =
-      'choose' in model
-        ? await chosenFor(session, model, { fit, options, placed })
-        : { model, options, placed };
-    const fitted = await learn(session, learning, { fit, labels });
-    return { ...fitted, facts: { ...fitted.facts, ...labelFacts(keepLabelTypes(saved, classes)) } };
-  });
+  const allOptions = {
+    ...loadOptions,
+    ...('choose' in model && { again: { ...loadOptions, coded: true } }),
+  };
+  return withInputOnHost(
+    { job: 'fit', options: fit },
+    input,
+    allOptions,
+    async (session, loaded) => {
+      const { data, classes } = loaded;
+      if (saved === undefined) {
+        if (labels === 'class') checkTask(model, data);
+        warnAboutScales(model, fit, { arena: session.host.arena, data });
+      }
+      const trainingInput =
+        'choose' in model
+          ? await selectModel(session, model, { fit, options, loaded })
+          : { model, options, loaded };
+      const fitted = await fitModel(session, trainingInput, { fit, labels });
+      return {
+        ...fitted,
+        facts: { ...fitted.facts, ...createLabelMetadata(keepLabelTypes(saved, classes)) },
+      };
+    },
+  );
 }

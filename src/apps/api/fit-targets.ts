@@ -1,12 +1,12 @@
 // Fits a model to several targets at once. Targets are column names if rows are objects, or lists if rows are numbers.
-import { valueOf, type Row } from '../../models/anywhere/cells.ts';
+import { lookUpColumn, type Row } from '../../models/anywhere/cells.ts';
 import { configError } from '../../base/errors.ts';
 import type { Chooser } from '../../models/auto/model.ts';
 import type { FitOptions } from './estimator.ts';
 import { fitRows, type Learner } from './fit-rows.ts';
 import type { Fitted } from './fitted.ts';
-import type { Given } from './given.ts';
-import { labelFacts, typedClasses, type LabelList } from './labels.ts';
+import type { InputData } from './input-data.ts';
+import { createLabelMetadata, restoreClassTypes, type LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import { isRows, type AnyRow, type ColumnOf } from './rows.ts';
 import { TargetsModel, type TargetModel } from './targets-model.ts';
@@ -31,8 +31,8 @@ export type FitTargets<Model extends TargetModel> = {
 };
 
 /** The distinct values of each target, by name. @throws ERR_CONFIG if `targets` has the wrong form for `X` */
-function distinctIn(
-  X: Given['X'],
+function collectDistinctLabels(
+  X: InputData['X'],
   targets: readonly string[] | TargetLists,
 ): ReadonlyMap<string, ReadonlySet<unknown>> {
   const isNamed = Array.isArray(targets);
@@ -46,28 +46,33 @@ function distinctIn(
       : "targets of rows as objects are names of columns: ['price', 'rent']";
     throw configError(rule, isNamed ? 'names' : 'lists');
   }
-  const cellsOf = (name: string) =>
+  const readCells = (name: string) =>
     isNamed
-      ? (X as readonly Row[]).map((row) => valueOf(row, name))
+      ? (X as readonly Row[]).map((row) => lookUpColumn(row, name))
       : Array.from((targets as TargetLists)[name]!);
-  return new Map(names.map((name) => [name, new Set<unknown>(cellsOf(name))]));
+  return new Map(names.map((name) => [name, new Set<unknown>(readCells(name))]));
 }
 
 /** Restores the caller's label types in each target's classes. A trained model stores all classes as strings. */
-function withLabels(fitted: Fitted, cells: ReturnType<typeof distinctIn>): Fitted {
-  type Own = { readonly name: string; readonly facts: Fitted['facts'] };
-  const targets = (fitted.facts['targets'] as readonly Own[]).map(({ name, facts }): Own => {
-    const classes = (facts['classes'] ?? fitted.facts['classes']) as readonly string[];
-    const labels = typedClasses(classes, cells.get(name) ?? []);
-    return { name, facts: { ...facts, ...labelFacts(labels) } };
-  });
+function restoreLabelTypes(
+  fitted: Fitted,
+  cells: ReturnType<typeof collectDistinctLabels>,
+): Fitted {
+  type TargetMetadata = { readonly name: string; readonly facts: Fitted['facts'] };
+  const targets = (fitted.facts['targets'] as readonly TargetMetadata[]).map(
+    ({ name, facts }): TargetMetadata => {
+      const classes = (facts['classes'] ?? fitted.facts['classes']) as readonly string[];
+      const labels = restoreClassTypes(classes, cells.get(name) ?? []);
+      return { name, facts: { ...facts, ...createLabelMetadata(labels) } };
+    },
+  );
   return { ...fitted, facts: { ...fitted.facts, targets } };
 }
 
 /** `open`: makes the fitted model of one target. */
 export async function fitTargets<Model extends TargetModel>(
   model: Learner | Chooser,
-  { X, targets }: { readonly X: Given['X']; readonly targets: readonly string[] | TargetLists },
+  { X, targets }: { readonly X: InputData['X']; readonly targets: readonly string[] | TargetLists },
   {
     options,
     labels,
@@ -75,10 +80,10 @@ export async function fitTargets<Model extends TargetModel>(
   }: {
     readonly options: FitOptions;
     readonly labels: 'class' | 'number';
-    readonly open: (own: Fitted) => Model;
+    readonly open: (fitted: Fitted) => Model;
   },
 ): Promise<TargetsModel<string, Model>> {
-  const cells = distinctIn(X, targets);
+  const cells = collectDistinctLabels(X, targets);
   const fitted = await fitRows(model, options, { X, targets }, labels);
-  return new TargetsModel(labels === 'class' ? withLabels(fitted, cells) : fitted, open);
+  return new TargetsModel(labels === 'class' ? restoreLabelTypes(fitted, cells) : fitted, open);
 }

@@ -2,12 +2,12 @@
 // save it. The command line reads and writes the same folders.
 import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
-import { sizeOf, type TensorValues } from '../../models/store/tensors.ts';
+import { tensorSize, type TensorValues } from '../../models/store/tensors.ts';
 import { openModel } from '../../jobs/saved-model.ts';
 import type { AnyModel } from '../../models/registry.ts';
 import { checkOptions } from '../../models/core/check-option.ts';
-import { openRows } from '../../models/store/filed-rows.ts';
-import { whileReserved } from '../../models/store/model-folder.ts';
+import { getTensorReader } from '../../models/store/on-disk-rows.ts';
+import { withReservedFolder } from '../../models/store/model-folder.ts';
 import type {
   Tensor,
   TrainedModel,
@@ -18,14 +18,18 @@ import type {
 import type { ModelOptions } from '../../models/core/options.ts';
 import { runOptions } from '../../models/core/run-options.ts';
 import { saveModel, type LoadedModel } from '../../models/store/saved.ts';
-import { filesOfModel, viewOf, type ModelFiles } from '../../models/store/weights.ts';
-import { copyOf } from '../../models/store/windows.ts';
+import {
+  serializeModelFiles,
+  viewTensorValues,
+  type ModelFiles,
+} from '../../models/store/weights.ts';
+import { copyTensor } from '../../models/store/windows.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
-import { policyFrom } from '../../engine/parameter-server/freshness.ts';
+import { createPolicy } from '../../engine/parameter-server/freshness.ts';
 import { withCallbacks } from './callbacks.ts';
-import { onThreads, type FitOptions } from './estimator.ts';
-import { inPrograms } from './spelling.ts';
+import { runOnSharedHost, type FitOptions } from './estimator.ts';
+import { toLibraryWording } from './option-names.ts';
 import type { LoadedSamples } from '../../data/load/sample-options.ts';
 
 declare const PERPETUUM_VERSION: string;
@@ -39,7 +43,7 @@ export type FitSummary = Pick<
   readonly notes: readonly string[];
 };
 
-const summaryOf = (
+const createSummary = (
   { objective, metrics, converged, gap, tolerance, passes, clocks }: Omit<FitSummary, 'notes'>,
   notes: readonly string[],
 ): FitSummary => ({ objective, metrics, converged, gap, tolerance, passes, clocks, notes });
@@ -55,22 +59,22 @@ export type Fitted = {
   })[];
   readonly options: Readonly<Record<string, unknown>>;
   readonly summary: FitSummary;
-  /** Other facts about the training that are saved with the model. */
+  /** Other metadata about the training that are saved with the model. */
   readonly training: Readonly<Record<string, unknown>>;
 };
 
 /** Copies a model out of the host. */
-export function copyOut(host: JobHost, { model, facts, tensors }: TrainedModel) {
+export function copyModelFromHost(host: JobHost, { model, facts, tensors }: TrainedModel) {
   const copies = tensors.map((tensor) => {
     const { name, shape, type, files } = tensor;
     const named = { name, shape, ...(type && { type }) };
     if (files) return { ...named, files, values: new Float32Array(0) };
-    return { ...named, values: copyOf(host.arena, tensor) };
+    return { ...named, values: copyTensor(host.arena, tensor) };
   });
   return { model, facts, tensors: copies };
 }
 
-type Asked = {
+type FitContext = {
   readonly fit: FitOptions;
   readonly options: ModelOptions;
   /** Notes about the training rows, and the schema of their columns. */
@@ -78,51 +82,58 @@ type Asked = {
 };
 
 /** Copies the result of a training out of its host. */
-export function takeOut(
+export function extractFitted(
   host: JobHost,
   outcome: TrainOutcome,
-  { fit, options, read }: Asked,
+  { fit, options, read }: FitContext,
 ): Fitted {
-  const notes = read === undefined ? [] : [...(read.notes ?? []), ...read.warnings].map(inPrograms);
-  const { facts, ...copy } = copyOut(host, outcome.trained);
+  const notes =
+    read === undefined ? [] : [...(read.notes ?? []), ...read.warnings].map(toLibraryWording);
+  const { facts, ...copy } = copyModelFromHost(host, outcome.trained);
   const schema = facts['schema'] ?? read?.schema;
   return {
     ...copy,
     facts: schema === undefined ? facts : { ...facts, schema },
     options,
-    summary: summaryOf(outcome, notes),
+    summary: createSummary(outcome, notes),
     training: { seed: fit.seed ?? 1, threads: host.threads, ...outcome.policy },
   };
 }
 
-function place({ arena }: JobHost, values: TensorValues, type: Tensor['type']): number {
+function copyToArena({ arena }: JobHost, values: TensorValues, type: Tensor['type']): number {
   // Kernels read texts 8 bytes at a time, so the buffer needs 8 bytes of padding.
-  const at = arena.allocate(values.byteLength + 8);
-  viewOf(arena, at, values.length, type).set(values);
-  return at;
+  const address = arena.allocate(values.byteLength + 8);
+  viewTensorValues(arena, address, values.length, type).set(values);
+  return address;
 }
 
-type Contents = Pick<Fitted, 'model' | 'facts' | 'tensors'>;
+type ModelContents = Pick<Fitted, 'model' | 'facts' | 'tensors'>;
 
 /** Copies a model's tensors into a host. */
-export function putIn(host: JobHost, { model, facts, tensors }: Contents): TrainedModel {
-  const placed = tensors.map(({ values, ...tensor }) => {
-    return { ...tensor, at: place(host, values, tensor.type) };
+export function copyModelToHost(
+  host: JobHost,
+  { model, facts, tensors }: ModelContents,
+): TrainedModel {
+  const copies = tensors.map(({ values, ...tensor }) => {
+    return { ...tensor, at: copyToArena(host, values, tensor.type) };
   });
-  return { model, facts, tensors: placed };
+  return { model, facts, tensors: copies };
 }
 
-/** A tensor of `lendTo`. A class, since V8 would keep an object literal with a getter until a full collection. */
-class LentTensor implements Tensor {
+/** A tensor of `createLazyModel`. A class, since V8 would keep an object literal with a getter until a full collection. */
+class LazyTensor implements Tensor {
   readonly name: string;
   readonly shape: Tensor['shape'];
   readonly type: NonNullable<Tensor['type']>;
   readonly #host: JobHost;
   readonly #values: TensorValues;
-  #whole: number | undefined;
-  #room = { at: 0, length: 0 };
+  #address: number | undefined;
+  #buffer = { at: 0, length: 0 };
 
-  constructor(host: JobHost, { name, shape, type = 'F32', values }: Contents['tensors'][number]) {
+  constructor(
+    host: JobHost,
+    { name, shape, type = 'F32', values }: ModelContents['tensors'][number],
+  ) {
     this.name = name;
     this.shape = shape;
     this.type = type;
@@ -131,75 +142,81 @@ class LentTensor implements Tensor {
   }
 
   get at(): number {
-    return (this.#whole ??= place(this.#host, this.#values, this.type));
+    return (this.#address ??= copyToArena(this.#host, this.#values, this.type));
   }
 
   readonly lay = ({ first, last }: Range) => {
-    const width = this.#values.length / sizeOf(this).rows;
-    const some = this.#values.subarray(first * width, last * width);
-    if (some.length > this.#room.length) {
-      this.#room = { at: place(this.#host, some, this.type), length: some.length };
-    } else viewOf(this.#host.arena, this.#room.at, some.length, this.type).set(some);
-    return this.#room;
+    const width = this.#values.length / tensorSize(this).rows;
+    const slice = this.#values.subarray(first * width, last * width);
+    if (slice.length > this.#buffer.length) {
+      this.#buffer = { at: copyToArena(this.#host, slice, this.type), length: slice.length };
+    } else viewTensorValues(this.#host.arena, this.#buffer.at, slice.length, this.type).set(slice);
+    return this.#buffer;
   };
 }
 
 /**
- * A lazy `putIn`, for calls that need few rows of a large model. `tensor.lay(range)` copies only the rows in the range.
+ * A lazy `copyModelToHost`, for calls that need few rows of a large model. `tensor.lay(range)` copies only the rows in the range.
  * The first read of `tensor.at` copies the whole tensor. The caller must not release arena memory while it uses the
  * model.
  */
-export function lendTo(host: JobHost, { model, facts, tensors }: Contents): TrainedModel {
-  const lent = tensors.map((tensor): Tensor =>
-    tensor.files ? { at: 0, ...tensor } : new LentTensor(host, tensor),
+export function createLazyModel(
+  host: JobHost,
+  { model, facts, tensors }: ModelContents,
+): TrainedModel {
+  const lazyTensors = tensors.map((tensor): Tensor =>
+    tensor.files ? { at: 0, ...tensor } : new LazyTensor(host, tensor),
   );
-  return { model, facts, tensors: lent };
+  return { model, facts, tensors: lazyTensors };
 }
 
-/** Arguments of `onModel`. `put` copies the model into the host: `putIn` (the default) or `lendTo`. */
-type Call<D> = {
+/** Arguments of `withModelOnHost`. `put` copies the model into the host: `copyModelToHost` (the default) or `createLazyModel`. */
+type ModelCall<D> = {
   readonly fitted: Fitted;
   readonly options?: FitOptions;
   readonly data?: D;
-  readonly put?: typeof putIn;
+  readonly put?: typeof copyModelToHost;
 };
 
 /** Runs `body` with the model copied into a host. `data` is captured at the time of the call. */
-export const onModel = <T, D = undefined>(
-  { fitted, options = {}, data, put = putIn }: Call<D>,
+export const withModelOnHost = <T, D = undefined>(
+  { fitted, options = {}, data, put = copyModelToHost }: ModelCall<D>,
   body: (session: Session, trained: TrainedModel, data: D) => Promise<T>,
 ): Promise<T> =>
-  onThreads('predict', options, data as D, (host, session, own) =>
-    body(session, put(host, fitted), own),
+  runOnSharedHost('predict', options, data as D, (host, session, snapshot) =>
+    body(session, put(host, fitted), snapshot),
   );
 
-const contents = new WeakMap<object, Fitted>();
+const fittedByModel = new WeakMap<object, Fitted>();
 
 /** Remembers the contents of a model object: a later fit may continue from it. */
-export function keepFitted(model: object, fitted: Fitted): Fitted {
-  contents.set(model, fitted);
+export function registerFitted(model: object, fitted: Fitted): Fitted {
+  fittedByModel.set(model, fitted);
   return fitted;
 }
 
 /** The contents of a model object; undefined for other objects. */
-export const contentsOf = (model: object): Fitted | undefined => contents.get(model);
+export const findFitted = (model: object): Fitted | undefined => fittedByModel.get(model);
 
 /** The `warmStart` model, if `model` can continue from it. Other ones are refused when the training begins. */
 export function findWarmStart({ warmStart }: FitOptions, model: string): Fitted | undefined {
-  const fitted = warmStart && contents.get(warmStart);
+  const fitted = warmStart && fittedByModel.get(warmStart);
   return fitted?.model === model && !('targets' in fitted.facts) ? fitted : undefined;
 }
 
 /** Copies the `warmStart` model, if there is one, into the host. */
-function firstModel(host: JobHost, { warmStart }: FitOptions): Pick<TrainRequest<never>, 'from'> {
+function copyWarmStart(
+  host: JobHost,
+  { warmStart }: FitOptions,
+): Pick<TrainRequest<never>, 'from'> {
   if (warmStart === undefined) return {};
-  const fitted = contents.get(warmStart);
-  if (fitted !== undefined) return { from: putIn(host, fitted) };
+  const fitted = fittedByModel.get(warmStart);
+  if (fitted !== undefined) return { from: copyModelToHost(host, fitted) };
   throw new SystemError('ERR_CONFIG', 'warmStart must be a model that fit or load has returned');
 }
 
 /** The part of a train request that comes from FitOptions. */
-export function requestFrom(
+export function createTrainRequest(
   host: JobHost,
   options: FitOptions,
 ): Omit<TrainRequest<never>, 'data' | 'options'> {
@@ -207,28 +224,28 @@ export function requestFrom(
   checkOptions(runOptions, options);
   return {
     test: undefined,
-    policy: policyFrom(consistency, staleness),
+    policy: createPolicy(consistency, staleness),
     partitions: undefined,
     audit: false,
     seed,
     passes,
     tolerance,
-    ...firstModel(host, options),
+    ...copyWarmStart(host, options),
   };
 }
 
 /** A model's float tensor of this name, or undefined. */
-export function floatsOf({ tensors }: Fitted, name: string): Float32Array | undefined {
-  const tensor = tensors.find((one) => one.name === name);
+export function readFloatTensor({ tensors }: Fitted, name: string): Float32Array | undefined {
+  const tensor = tensors.find((candidate) => candidate.name === name);
   if (tensor?.files !== undefined) {
-    const { readRows } = openRows({ ...tensor, at: 0, files: tensor.files });
-    const all = readRows({ first: 0, last: sizeOf(tensor).rows });
+    const { readRows } = getTensorReader({ ...tensor, at: 0, files: tensor.files });
+    const all = readRows({ first: 0, last: tensorSize(tensor).rows });
     return new Float32Array(all.buffer as ArrayBuffer);
   }
   return tensor?.values instanceof Float32Array ? tensor.values : undefined;
 }
 
-const cardOf = ({ options, summary, training }: Fitted) => ({
+const createModelCard = ({ options, summary, training }: Fitted) => ({
   version: PERPETUUM_VERSION,
   options,
   training: { data: [], ...summary, ...training },
@@ -237,15 +254,17 @@ const cardOf = ({ options, summary, training }: Fitted) => ({
 /** Saves a model like `perpetuum train --out`. @throws ERR_CONFIG, ERR_LIMIT */
 export async function saveFitted(directory: string, fitted: Fitted): Promise<void> {
   const save = () =>
-    onModel({ fitted }, ({ host }, trained) =>
-      saveModel(directory, host.arena, trained, cardOf(fitted)),
+    withModelOnHost({ fitted }, ({ host }, trained) =>
+      saveModel(directory, host.arena, trained, createModelCard(fitted)),
     );
-  await withCallbacks(undefined, () => whileReserved(directory, save));
+  await withCallbacks(undefined, () => withReservedFolder(directory, save));
 }
 
 /** The files of a saved model, in memory. */
-export const filesOfFitted = (fitted: Fitted): Promise<ModelFiles> =>
-  onModel({ fitted }, ({ host }, trained) => filesOfModel(host.arena, trained, cardOf(fitted)));
+export const serializeFitted = (fitted: Fitted): Promise<ModelFiles> =>
+  withModelOnHost({ fitted }, ({ host }, trained) =>
+    serializeModelFiles(host.arena, trained, createModelCard(fitted)),
+  );
 
 /** Reads a saved model; `open` checks its kind. @throws ERR_CHECKPOINT */
 export function loadFitted(
@@ -255,16 +274,16 @@ export function loadFitted(
     arena: Arena,
   ) => Promise<LoadedModel & { readonly model?: AnyModel }> = openModel,
 ): Promise<Fitted> {
-  return onThreads('predict', {}, undefined, async (host) => {
+  return runOnSharedHost('predict', {}, undefined, async (host) => {
     const { trained, card, model: code } = await open(directory, host.arena);
     const { options, training } = card;
     // Models that the command line has saved have no notes.
     const summary = training as unknown as Omit<FitSummary, 'notes'> & Partial<FitSummary>;
     return {
-      ...copyOut(host, trained),
+      ...copyModelFromHost(host, trained),
       ...(code && { code }),
       options,
-      summary: summaryOf(summary, summary.notes ?? []),
+      summary: createSummary(summary, summary.notes ?? []),
       training,
     };
   });

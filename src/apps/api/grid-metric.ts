@@ -1,7 +1,7 @@
 // Chooses the one metric by which a grid search compares all its candidates. A metric whose formula or unit an option
 // sets, such as Huber's loss with its δ, cannot compare candidates that differ in this option.
 import { configError, SystemError } from '../../base/errors.ts';
-import { decisiveOf } from '../../models/metrics/worth.ts';
+import { choosePrimaryMetric } from '../../models/metrics/compare.ts';
 import type { Metrics } from '../../models/core/options.ts';
 
 /** The options that each metric depends on. Other metrics are computed from predictions and labels alone. */
@@ -37,7 +37,8 @@ export function chooseGridMetric(
     ([name]) => others.every((metrics) => name in metrics) && !findVariedOption(grid, name),
   );
   const names = common.map(([name]) => name);
-  const metric = by ?? (decisiveOf(Object.fromEntries(common)) || decisiveOf(first));
+  const metric =
+    by ?? (choosePrimaryMetric(Object.fromEntries(common)) || choosePrimaryMetric(first));
   if (names.includes(metric)) return metric;
   const option = findVariedOption(grid, metric);
   if (option === undefined) throw configError(`by must be one of ${names.join(', ')}`, metric);

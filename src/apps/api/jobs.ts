@@ -10,25 +10,25 @@ import { findPackageFiles } from '../../base/package-files.ts';
 import { exitCodeOf, SystemError, toFault } from '../../base/errors.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { catalogue } from '../../models/catalogue.ts';
-import { policyFrom, type Consistency } from '../../engine/parameter-server/freshness.ts';
+import { createPolicy, type Consistency } from '../../engine/parameter-server/freshness.ts';
 import { defaultThreads } from '../../base/threads.ts';
 import { withCallbacks } from './callbacks.ts';
-import { onThreads, withDefaults } from './estimator.ts';
-import { threadsOfProgram } from './shared-hosts.ts';
-import { inPrograms } from './spelling.ts';
-import { warnOfUnknown } from './unknown-options.ts';
+import { runOnSharedHost, withDefaults } from './estimator.ts';
+import { sharedHostPool } from './shared-hosts.ts';
+import { toLibraryWording } from './option-names.ts';
+import { warnAboutUnknownOptions } from './unknown-options.ts';
 
 /** `everySeconds`: default 300. `fresh`: starts from scratch, even if the folder has a checkpoint. */
-type Checkpoints = {
+type CheckpointOptions = {
   readonly directory: string;
   readonly everySeconds?: number;
   readonly fresh?: boolean;
 };
 
-function checkpointOf({ checkpoint }: TrainFilesOptions): Pick<TrainJob, 'checkpoint'> {
+function parseCheckpointOptions({ checkpoint }: TrainFilesOptions): Pick<TrainJob, 'checkpoint'> {
   if (checkpoint === undefined) return {};
-  const given = typeof checkpoint === 'string' ? { directory: checkpoint } : checkpoint;
-  const { directory, everySeconds = 300, fresh = false } = given;
+  const options = typeof checkpoint === 'string' ? { directory: checkpoint } : checkpoint;
+  const { directory, everySeconds = 300, fresh = false } = options;
   if (everySeconds >= 0) return { checkpoint: { directory, everyMs: everySeconds * 1000, fresh } };
   throw new SystemError('ERR_CONFIG', `everySeconds must be a number >= 0, got ${everySeconds}`);
 }
@@ -47,7 +47,7 @@ export type TrainFilesOptions = {
   /** Directory of a saved model from which training continues. */
   readonly warmStart?: string;
   /** Folder for checkpoints: after an interruption, the same call continues from there. */
-  readonly checkpoint?: string | Checkpoints;
+  readonly checkpoint?: string | CheckpointOptions;
   readonly threads?: number;
   /** Memory limit for data and training, in bytes: rows that do not fit are read from disk. */
   readonly memory?: number;
@@ -59,7 +59,7 @@ export type TrainFilesOptions = {
   readonly audit?: boolean;
   /** New folder for a log of the run: `perpetuum view`, `diff` and `rerun` read it. */
   readonly log?: string;
-  /** Ends the run if a kernel writes outside its own memory, and reports the place; slower. */
+  /** Ends the run if a kernel writes outside its own memory, and reports the location; slower. */
   readonly check?: boolean;
   /** The model's options, as `learningRate` or as `'learning-rate'`. */
   readonly options?: ModelOptions;
@@ -67,28 +67,30 @@ export type TrainFilesOptions = {
   onEvent?(event: JobEvent): void;
 };
 
-const list = (paths: string | readonly string[] = []): readonly string[] =>
+const toList = (paths: string | readonly string[] = []): readonly string[] =>
   typeof paths === 'string' ? [paths] : paths;
 
 /** Converts the options of a request to their names on the command line. */
-function optionsFor({ model: name, options = {} }: TrainFilesOptions) {
-  const model = catalogue.find((one) => one.name === name);
+function normalizeOptions({ model: name, options = {} }: TrainFilesOptions) {
+  const model = catalogue.find((candidate) => candidate.name === name);
   // Users' programs check their options themselves.
   if (model === undefined) return { specs: [], options };
   const specs = model.options;
-  const named = Object.entries(options).map(([given, value]) => {
-    const spec = specs.find((one) => one.name === given || camelCase(one.name) === given);
-    return [spec?.name ?? given, value] as const;
+  const named = Object.entries(options).map(([key, value]) => {
+    const spec = specs.find(
+      (candidate) => candidate.name === key || camelCase(candidate.name) === key,
+    );
+    return [spec?.name ?? key, value] as const;
   });
-  const known = specs.flatMap((spec) => [camelCase(spec.name), spec.name]);
-  warnOfUnknown(model.name, known, options);
+  const validNames = specs.flatMap((spec) => [camelCase(spec.name), spec.name]);
+  warnAboutUnknownOptions(model.name, validNames, options);
   return { specs, options: Object.fromEntries(named) };
 }
 
 /** Converts messages of a job from names of the command line to names of the library. */
-function spelledEvent(event: JobEvent): JobEvent {
-  const isTold = event.kind === 'warning' || event.kind === 'facts';
-  return isTold ? { ...event, text: inPrograms(event.text) } : event;
+function translateEvent(event: JobEvent): JobEvent {
+  const hasText = event.kind === 'warning' || event.kind === 'facts';
+  return hasText ? { ...event, text: toLibraryWording(event.text) } : event;
 }
 
 /** Trains, and logs the run like `--log` if there is a folder for it. */
@@ -131,16 +133,16 @@ async function withLog(
  */
 export async function train(request: TrainFilesOptions): Promise<TrainDone> {
   checkOptions(runOptions, request);
-  const { specs, options } = optionsFor(request);
+  const { specs, options } = normalizeOptions(request);
   const job: TrainJob = {
     command: 'train',
     model: request.model,
-    data: list(request.data),
-    test: list(request.test),
+    data: toList(request.data),
+    test: toList(request.test),
     out: request.out,
     threads: request.threads ?? defaultThreads(),
     byWork: request.threads === undefined,
-    ...policyFrom(request.consistency, request.staleness),
+    ...createPolicy(request.consistency, request.staleness),
     partitions: undefined,
     passes: request.passes,
     tolerance: request.tolerance,
@@ -151,22 +153,22 @@ export async function train(request: TrainFilesOptions): Promise<TrainDone> {
     options: withDefaults(specs, options),
     ...(request.outElse !== undefined && { outElse: request.outElse }),
     ...(request.warmStart !== undefined && { warmStart: request.warmStart }),
-    ...checkpointOf(request),
+    ...parseCheckpointOptions(request),
     ...(request.memory !== undefined && { memory: request.memory }),
   };
   const { threads } = job;
-  const wanted = { job: 'fit' as const, threads, reproducible: job.consistency === 'bsp' };
-  const ownProgram = isProgramPath(job.model);
+  const hostRequest = { job: 'fit' as const, threads, reproducible: job.consistency === 'bsp' };
+  const isCustomProgram = isProgramPath(job.model);
   return withCallbacks(request.signal, (signal, call) => {
-    const onEvent = (event: JobEvent) => call(() => request.onEvent?.(spelledEvent(event)));
-    return withLog(request.log, { job, hooks: { signal, onEvent } }, async (own, hooks) => {
+    const onEvent = (event: JobEvent) => call(() => request.onEvent?.(translateEvent(event)));
+    return withLog(request.log, { job, hooks: { signal, onEvent } }, async (loggedJob, hooks) => {
       // `check` needs its own threads: the shared ones run kernels that are built without assertions.
       if (request.check === true) {
         await findPackageFiles();
-        return trainJob({ ...own, check: true }, hooks);
+        return trainJob({ ...loggedJob, check: true }, hooks);
       }
-      return threadsOfProgram.use({ ...wanted, ownProgram }, signal, (host) =>
-        trainJob(own, { ...hooks, makeHost: () => host }),
+      return sharedHostPool.use({ ...hostRequest, isCustomProgram }, signal, (host) =>
+        trainJob(loggedJob, { ...hooks, makeHost: () => host }),
       );
     });
   });
@@ -183,7 +185,7 @@ export async function train(request: TrainFilesOptions): Promise<TrainDone> {
  */
 export async function convert(from: string, to: string): Promise<void> {
   const { convertJob } = await import('../../jobs/convert.ts');
-  await onThreads('predict', { threads: 1 }, undefined, (host, { signal }) => {
+  await runOnSharedHost('predict', { threads: 1 }, undefined, (host, { signal }) => {
     const hooks = { signal, onEvent: () => undefined, makeHost: () => host };
     return convertJob({ command: 'convert', from, to }, hooks);
   });

@@ -6,9 +6,9 @@ import type { Metrics, Settings } from '../../models/core/options.ts';
 import { kmeans } from '../../models/clusters/kmeans.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
 import type { FitOptions } from './estimator.ts';
-import type { ExplainOptions } from './explained.ts';
+import type { ExplainOptions } from './explain-request.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
-import { patternsOf } from './fitting.ts';
+import { defineUnsupervised } from './estimator-factories.ts';
 import type { Numbers } from './matrix.ts';
 import { Predictor } from './predictor.ts';
 import type { AnyRow } from './rows.ts';
@@ -25,7 +25,7 @@ export class KmeansModel {
     this.summary = fitted.summary;
     this.#predictor = new Predictor(this, fitted, options, {
       labels: 'none',
-      read: (found) => (found.kind === 'classes' ? Array.from(found.best) : []),
+      read: (predictions) => (predictions.kind === 'classes' ? Array.from(predictions.best) : []),
     });
   }
 
@@ -57,9 +57,9 @@ export class KmeansModel {
   /** Describes each cluster: its centre in the columns' units, and its size in `X` or in the training data. */
   explain<R extends AnyRow>(
     X?: Numbers | readonly R[],
-    asked: Pick<ExplainOptions, 'show' | 'page'> = {},
+    options: Pick<ExplainOptions, 'show' | 'page'> = {},
   ): Promise<Explanation> {
-    return this.#predictor.explain(X, asked);
+    return this.#predictor.explain(X, options);
   }
 
   /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
@@ -69,5 +69,5 @@ export class KmeansModel {
 }
 
 /** K-means: see docs/reference/clusters.md. */
-export const Kmeans = patternsOf<KmeansFitOptions, KmeansModel>(kmeans, KmeansModel);
+export const Kmeans = defineUnsupervised<KmeansFitOptions, KmeansModel>(kmeans, KmeansModel);
 export type Kmeans = InstanceType<typeof Kmeans>;

@@ -1,8 +1,8 @@
 // Labels that the caller passes as a list: drops rows with a missing label, and finds the classes.
 import { configError } from '../../base/errors.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
-import { lacksLabel } from '../../data/missing.ts';
-import { checkNumbers, rowsOf, takeRows, type Numbers } from './matrix.ts';
+import { isMissingLabel } from '../../data/missing.ts';
+import { checkNumbers, countMatrixRows, takeRows, type Numbers } from './matrix.ts';
 
 export type Label = string | number;
 /** Types of class labels. Predictions have the same types. */
@@ -16,11 +16,11 @@ export type LabelList = object & Labels;
 export type NumberList = object & ArrayLike<number | null | undefined>;
 
 export function isMissing(label: unknown): boolean {
-  if (typeof label === 'string') return lacksLabel(label.trim());
+  if (typeof label === 'string') return isMissingLabel(label.trim());
   return label === null || label === undefined || Number.isNaN(label);
 }
 
-type Labelled = {
+type LabelledRows = {
   readonly X: Numbers;
   readonly y: Labels;
   /** Notes about rows that were left out. */
@@ -38,8 +38,12 @@ export function checkLabel(label: unknown, i: number, labels: 'class' | 'number'
 }
 
 /** Selects the rows that have a label. @throws ERR_CONFIG if labels and rows differ in number, or all labels are missing */
-export function labelled(X: Numbers, y: Labels, labels: 'class' | 'number'): Labelled {
-  const count = rowsOf(X);
+export function selectLabelledRows(
+  X: Numbers,
+  y: Labels,
+  labels: 'class' | 'number',
+): LabelledRows {
+  const count = countMatrixRows(X);
   if (y.length !== count) throw configError(`y must have ${count} labels`, y.length);
   const rows: number[] = [];
   for (let i = 0; i < count; i++) {
@@ -51,16 +55,16 @@ export function labelled(X: Numbers, y: Labels, labels: 'class' | 'number'): Lab
   if (rows.length === 0) throw configError('y must have labels', `only missing values (${count})`);
   // Checked before rows are left out, so that messages have the caller's row numbers.
   checkNumbers(X);
-  const left = count - rows.length;
+  const dropped = count - rows.length;
   const note =
-    left === 1
+    dropped === 1
       ? '1 row has no label and is left out'
-      : `${left} rows have no label and are left out`;
+      : `${dropped} rows have no label and are left out`;
   return { X: takeRows(X, rows), y: rows.map((row) => y[row]), notes: [note] };
 }
 
 /** Class order as in files: by value if all labels are numbers, else by text. */
-function classesOf(y: Labels): AnyLabel[] {
+function listClasses(y: Labels): AnyLabel[] {
   const distinct = [...new Set(Array.from(y))] as AnyLabel[];
   const numeric = distinct.every((label) => typeof label === 'number');
   if (numeric) return distinct.sort((a, b) => a - b);
@@ -69,36 +73,36 @@ function classesOf(y: Labels): AnyLabel[] {
 
 /** The known classes, followed by the labels that are none of them. */
 export const appendLabels = (known: readonly string[], y: Labels): string[] => [
-  ...new Set([...known, ...classesOf(y).map(String)]),
+  ...new Set([...known, ...listClasses(y).map(String)]),
 ];
 
 /** Converts class names back to the types of the caller's labels. Files and tables store classes as strings. */
-export function typedClasses(
+export function restoreClassTypes(
   classes: readonly string[],
   labels: Iterable<unknown>,
 ): readonly AnyLabel[] {
-  const known = new Map(Array.from(labels, (label) => [String(label).trim(), label]));
+  const labelByText = new Map(Array.from(labels, (label) => [String(label).trim(), label]));
   return classes.map((text) => {
-    const label = known.get(text);
+    const label = labelByText.get(text);
     return typeof label === 'number' || typeof label === 'boolean' ? label : text;
   });
 }
 
 /** The entry in a model's `facts` that preserves the types of its labels. Empty if all labels are strings. */
-export const labelFacts = (labels: readonly AnyLabel[]) =>
+export const createLabelMetadata = (labels: readonly AnyLabel[]) =>
   labels.every((label) => typeof label === 'string') ? {} : { labels };
 
 /** The classes of labels, and the class index of each label. */
-export function numberLabels(y: Labels) {
-  const classes = classesOf(y);
-  const number = new Map<unknown, number>(classes.map((label, index) => [label, index]));
-  return { classes, targets: Int32Array.from(y, (label) => number.get(label) ?? -1) };
+export function indexLabels(y: Labels) {
+  const classes = listClasses(y);
+  const indexByLabel = new Map<unknown, number>(classes.map((label, index) => [label, index]));
+  return { classes, targets: Int32Array.from(y, (label) => indexByLabel.get(label) ?? -1) };
 }
 
 /** The target of each label for a model with these classes, and the classes that the model lacks. */
 export function encodeLabels(y: Labels, classes: readonly string[]) {
   const targets = new Map(classes.map((name, index) => [name, index]));
-  const unknownClasses = [...new Set(classesOf(y).map(String))].filter(
+  const unknownClasses = [...new Set(listClasses(y).map(String))].filter(
     (name) => !targets.has(name),
   );
   unknownClasses.forEach((name, index) => targets.set(name, unknownClassTarget(index)));

@@ -8,18 +8,23 @@ import { configError } from '../../base/errors.ts';
 import { loadCorpus, type LoadedCorpus } from '../../data/load-corpus.ts';
 import type { Metrics, Settings } from '../../models/core/options.ts';
 import { lda } from '../../models/topics/lda/model.ts';
-import { savedTopics } from '../../models/topics/lda/saved.ts';
+import { listSavedTopics } from '../../models/topics/lda/saved.ts';
 import type { Session, TrainedModel } from '../../models/core/model.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
-import { classOf } from './class-of.ts';
-import { onThreads, optionsOf, predictionOptions, type FitOptions } from './estimator.ts';
+import { createEstimatorClass } from './estimator-class.ts';
+import {
+  runOnSharedHost,
+  resolveModelOptions,
+  predictionOptions,
+  type FitOptions,
+} from './estimator.ts';
 import {
   findWarmStart,
-  keepFitted,
-  onModel,
+  registerFitted,
+  withModelOnHost,
   saveFitted,
-  requestFrom,
-  takeOut,
+  createTrainRequest,
+  extractFitted,
   type Fitted,
   type FitSummary,
 } from './fitted.ts';
@@ -42,29 +47,33 @@ export type Topic = {
 
 const WORDS = 20;
 
-function check(texts: readonly string[]): void {
-  const odd = Array.isArray(texts) ? texts.findIndex((text) => typeof text !== 'string') : 0;
-  if (odd >= 0) throw configError(`texts[${odd}] must be a text`, texts[odd]);
+function checkTexts(texts: readonly string[]): void {
+  const invalid = Array.isArray(texts) ? texts.findIndex((text) => typeof text !== 'string') : 0;
+  if (invalid >= 0) throw configError(`texts[${invalid}] must be a text`, texts[invalid]);
 }
 
 /** Copies texts into a host as one document each, also empty ones. */
-export async function placeTexts(
+export async function loadTexts(
   host: JobHost,
   texts: readonly string[],
   options: Parameters<typeof loadCorpus>[1],
 ): Promise<LoadedCorpus> {
   const { text } = await writeTable({ rows: texts.map((text) => ({ text })) });
-  const asked = { format: 'csv' as const, delimiter: ',', header: true, textColumn: 'text' };
-  return readTable(host, text, (path, given, reader) =>
-    loadCorpus([path], { ...options, ...asked, ...given }, reader),
+  const format = { format: 'csv' as const, delimiter: ',', header: true, textColumn: 'text' };
+  return readTable(host, text, (path, source, reader) =>
+    loadCorpus([path], { ...options, ...format, ...source }, reader),
   );
 }
 
 /** Lists all topics of a model that is loaded in the session's host. */
-async function topicsOf(session: Session, trained: TrainedModel): Promise<readonly Topic[]> {
+async function listTopics(session: Session, trained: TrainedModel): Promise<readonly Topic[]> {
   const show = trained.facts['topics'] as number;
   const ask = { by: 'relevance' as const, show, words: WORDS, topic: undefined };
-  const { rows } = await savedTopics(session, trained, { ask, page: undefined, data: undefined });
+  const { rows } = await listSavedTopics(session, trained, {
+    ask,
+    page: undefined,
+    data: undefined,
+  });
   return rows;
 }
 
@@ -79,23 +88,23 @@ export class LdaModel {
   constructor(fitted: Fitted, topics: readonly Topic[], options: FitOptions) {
     this.summary = fitted.summary;
     this.topics = topics;
-    this.#fitted = keepFitted(this, fitted);
+    this.#fitted = registerFitted(this, fitted);
     this.#options = predictionOptions(options);
   }
 
   /** The shares of all topics in each text; they sum to 1. Unknown words do not count. */
   async transform(texts: readonly string[]): Promise<number[][]> {
-    check(texts);
+    checkTexts(texts);
     if (texts.length === 0) return [];
-    return this.#on(texts, async (session, trained, own) => {
+    return this.#withModel(texts, async (session, trained, snapshot) => {
       const like = extractPreprocessing('corpus', trained);
       // If no text has a known word, the loader assumes a wrong corpus and throws. Here such input is valid, so
       // append a dummy text with a known word. Its result is dropped below.
-      const texts = [...own, like.vocabulary[0] ?? ''];
-      const data = await placeTexts(session.host, texts, { like, signal: session.signal });
-      const found = await lda.predict(session, trained, data, { probabilities: true });
-      assert(found.kind === 'topics', 'the model predicts topics');
-      return own.map((_, document) => found.of(document).map(({ share }) => share));
+      const texts = [...snapshot, like.vocabulary[0] ?? ''];
+      const data = await loadTexts(session.host, texts, { like, signal: session.signal });
+      const predictions = await lda.predict(session, trained, data, { probabilities: true });
+      assert(predictions.kind === 'topics', 'the model predicts topics');
+      return snapshot.map((_, document) => predictions.of(document).map(({ share }) => share));
     });
   }
 
@@ -104,19 +113,19 @@ export class LdaModel {
    * often the words of a topic occur in the same texts, as NPMI from −1 to 1.
    */
   async score(texts: readonly string[]): Promise<Metrics> {
-    check(texts);
-    return this.#on(texts, async (session, trained, own) => {
+    checkTexts(texts);
+    return this.#withModel(texts, async (session, trained, snapshot) => {
       const like = extractPreprocessing('corpus', trained);
-      const data = await placeTexts(session.host, own, { like, signal: session.signal });
+      const data = await loadTexts(session.host, snapshot, { like, signal: session.signal });
       return lda.evaluate(session, trained, data);
     });
   }
 
-  #on<T>(
+  #withModel<T>(
     data: readonly string[],
     body: (session: Session, trained: TrainedModel, texts: readonly string[]) => Promise<T>,
   ): Promise<T> {
-    return onModel({ fitted: this.#fitted, options: this.#options, data }, body);
+    return withModelOnHost({ fitted: this.#fitted, options: this.#options, data }, body);
   }
 
   /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
@@ -127,24 +136,26 @@ export class LdaModel {
 
 /** @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words */
 async function fitLda(fit: LdaFitOptions, texts: readonly string[]): Promise<LdaModel> {
-  check(texts);
+  checkTexts(texts);
   const { stopWords, minDocuments, maxShare, minLength, phrases } = fit;
-  const options = optionsOf(lda, fit);
+  const options = resolveModelOptions(lda, fit);
   const words = { stopWords, minDocuments, maxShare, minLength, phrases };
-  return onThreads('fit', fit, texts, async (host, session, own) => {
+  return runOnSharedHost('fit', fit, texts, async (host, session, snapshot) => {
     const saved = findWarmStart(fit, lda.name);
     const batch = saved && { like: extractPreprocessing('corpus', saved), extend: true };
-    const data = await placeTexts(host, own, { ...words, ...batch, signal: session.signal });
-    const outcome = await lda.train(session, { ...requestFrom(host, fit), data, options });
-    const topics = await topicsOf(session, outcome.trained);
-    return new LdaModel(takeOut(host, outcome, { fit, options }), topics, fit);
+    const data = await loadTexts(host, snapshot, { ...words, ...batch, signal: session.signal });
+    const outcome = await lda.train(session, { ...createTrainRequest(host, fit), data, options });
+    const topics = await listTopics(session, outcome.trained);
+    return new LdaModel(extractFitted(host, outcome, { fit, options }), topics, fit);
   });
 }
 
 /** Latent Dirichlet allocation: see docs/reference/topics.md. */
-export const Lda = classOf(
+export const Lda = createEstimatorClass(
   { ...lda, more: ['stopWords', 'minDocuments', 'maxShare', 'minLength', 'phrases'] },
   (params: LdaFitOptions) => ({ fit: (texts: readonly string[]) => fitLda(params, texts) }),
-  { open: async (fitted) => new LdaModel(fitted, await onModel({ fitted }, topicsOf), {}) },
+  {
+    open: async (fitted) => new LdaModel(fitted, await withModelOnHost({ fitted }, listTopics), {}),
+  },
 );
 export type Lda = InstanceType<typeof Lda>;

@@ -2,20 +2,20 @@
 //
 //     const model = await load('churn');                // a classifier or a regressor
 //     const ratings = await load('factors', Mf);        // the class says what it is
-//     const own = await load('ridge', './ridge.mjs');   // or the program
+//     const ridge = await load('ridge', './ridge.mjs'); // or the program
 import type { Ranged } from '../../models/anywhere/row-model.ts';
 import { SystemError } from '../../base/errors.ts';
 import { findPackageFiles } from '../../base/package-files.ts';
 import { openModel, recommendsByRows } from '../../jobs/saved-model.ts';
-import { targetsIn } from '../../models/core/targets.ts';
+import { listTargetNames } from '../../models/core/targets.ts';
 import type { ClassModel } from './class-model.ts';
-import { loadingOf } from './class-of.ts';
+import { findLoadSpec } from './estimator-class.ts';
 import * as estimators from './estimators.ts';
 import { loadFitted, type Fitted } from './fitted.ts';
 import type { AnyLabel } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import type { NumberModel, WithInterval } from './number-model.ts';
-import type { Answer, OneRow } from './one-image.ts';
+import type { Answer, OneRow } from './single-image.ts';
 import type { AnyRow } from './rows.ts';
 import { loadProgramModel, type ProgramModel, type ProgramOrModule } from './run.ts';
 import type { RowChecks } from './strict.ts';
@@ -28,7 +28,7 @@ const isProgram = (type: unknown): type is ProgramOrModule =>
  * A classifier or a regressor, whichever the folder holds. The type has the members of both, so a caller who knows
  * the model needs no cast. `instanceof ClassModel` tells them apart at run time.
  */
-type Predicting = (ClassModel<AnyLabel> | NumberModel) &
+type SupervisedModel = (ClassModel<AnyLabel> | NumberModel) &
   Pick<ClassModel<AnyLabel>, 'classes' | 'predictProbabilities' | 'probabilitiesOf'> & {
     predict<R extends AnyRow>(X: Numbers | readonly R[], checks?: RowChecks): Promise<AnyLabel[]>;
     predict<R extends AnyRow>(X: Numbers | readonly R[], checks: WithInterval): Promise<Ranged[]>;
@@ -37,19 +37,19 @@ type Predicting = (ClassModel<AnyLabel> | NumberModel) &
   };
 
 /** Opens a model but leaves large tensors on disk, since a recommendation reads only the rows of a few users. */
-const openByUser: typeof openModel = (directory, arena) =>
+const openLazily: typeof openModel = (directory, arena) =>
   openModel(directory, arena, recommendsByRows);
 
 /** The estimator classes, keyed by the model name in model.json. */
-const kinds = new Map(
+const estimatorsByModel = new Map(
   Object.entries(estimators).flatMap(([name, type]) => {
-    const loading = loadingOf(type);
+    const loading = findLoadSpec(type);
     return loading === undefined ? [] : [[loading.of, { ...loading, name, type }] as const];
   }),
 );
 
-const kindOf = ({ model, facts }: Fitted) =>
-  kinds.get(`${model} ${String(facts['task'])}`) ?? kinds.get(model);
+const findEstimator = ({ model, facts }: Fitted) =>
+  estimatorsByModel.get(`${model} ${String(facts['task'])}`) ?? estimatorsByModel.get(model);
 
 /** Opens a model of several targets. @throws ERR_CONFIG unless `type` is `TargetsModel` */
 function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsModel {
@@ -57,20 +57,23 @@ function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsM
     const rule = `${directory} holds ${fitted.model} of several targets`;
     throw new SystemError('ERR_CONFIG', `${rule}: use load(…, TargetsModel)`);
   }
-  return new TargetsModel(fitted, (own) => kindOf(own)!.open(own) as TargetModel);
+  return new TargetsModel(
+    fitted,
+    (targetModel) => findEstimator(targetModel)!.open(targetModel) as TargetModel,
+  );
 }
 
 /** An estimator class whose `fit` returns a `Model`. */
-type FitterOf<Model> = new () => { fit(...data: never): Promise<Model> };
+type EstimatorClass<Model> = new () => { fit(...data: never): Promise<Model> };
 
 /**
  * Reads a model that `save` or `perpetuum train --out` wrote. `type`: the class that fits such models.
  * @throws ERR_CHECKPOINT if the directory holds no model, ERR_CONFIG if the model belongs to another class
  */
-export function load(directory: string): Promise<Predicting>;
+export function load(directory: string): Promise<SupervisedModel>;
 export function load<Model extends object>(
   directory: string,
-  type: FitterOf<Model>,
+  type: EstimatorClass<Model>,
 ): Promise<Model>;
 export function load(directory: string, type: typeof TargetsModel): Promise<TargetsModel>;
 /** Reads a model that your own program has trained. Pass the program, or its module. */
@@ -79,18 +82,19 @@ export async function load(directory: string, type?: unknown): Promise<object> {
   if (isProgram(type)) return loadProgramModel(directory, type);
   // Checked first, so that missing package files are not reported as an error in the options.
   await findPackageFiles();
-  const fitted = await loadFitted(directory, type === estimators.Mf ? openByUser : openModel);
+  const fitted = await loadFitted(directory, type === estimators.Mf ? openLazily : openModel);
   if (fitted.facts['program'] !== undefined) {
     const rule = `${directory} holds ${fitted.model}, a program of your own`;
     throw new SystemError('ERR_CONFIG', `${rule}: use load(…, program), or name its module`);
   }
-  if (targetsIn(fitted.facts) !== undefined) return openTargets(directory, fitted, type);
-  const kind = kindOf(fitted);
-  if (kind === undefined) {
+  if (listTargetNames(fitted.facts) !== undefined) return openTargets(directory, fitted, type);
+  const estimator = findEstimator(fitted);
+  if (estimator === undefined) {
     const remedy = 'use the command line: perpetuum predict';
     throw new SystemError('ERR_CONFIG', `${directory} holds ${fitted.model}: ${remedy}`);
   }
-  if (type === undefined ? kind.predicts : type === kind.type) return kind.open(fitted);
-  const rule = `${directory} holds ${fitted.model}: use load(…, ${kind.name})`;
+  if (type === undefined ? estimator.predicts : type === estimator.type)
+    return estimator.open(fitted);
+  const rule = `${directory} holds ${fitted.model}: use load(…, ${estimator.name})`;
   throw new SystemError('ERR_CONFIG', rule);
 }

@@ -9,7 +9,7 @@ import {
 import type { SamplesOptions } from '../../data/load/sample-options.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 import { type ColumnOffset } from '../../engine/dataset/dataset.ts';
-import { openCells, rowsOf, type Numbers } from './matrix.ts';
+import { createCellReader, countMatrixRows, type Numbers } from './matrix.ts';
 
 /** The range of a column, or of its values that are not outliers, if it needs an offset. */
 function findFarRange(rows: number, readValue: (row: number) => number): Interval | undefined {
@@ -36,9 +36,9 @@ export function chooseOffsets(
   if (like !== undefined) return { offsets: listOffsets(like), warnings: [] };
   const offsets: ColumnOffset[] = [];
   const warnings: string[] = [];
-  const rows = rowsOf(X);
+  const rows = countMatrixRows(X);
   if (rows === 0) return { offsets, warnings };
-  const { candidates, readCell } = openCells(X);
+  const { candidates, readCell } = createCellReader(X);
   const roles = Object.values(rowColumns).map(Number);
   for (const column of candidates) {
     const range = findFarRange(rows, (row) => readCell(row, column));

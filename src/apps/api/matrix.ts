@@ -3,7 +3,7 @@ import { configError } from '../../base/errors.ts';
 import type { SampleBlock, Samples, ColumnOffset } from '../../engine/dataset/dataset.ts';
 import { align } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { placeExactLabels } from '../../data/exact-labels.ts';
+import { allocateExactLabels } from '../../data/exact-labels.ts';
 import { upTo } from '../../base/lists.ts';
 
 /** n rows of d numbers. */
@@ -30,19 +30,19 @@ export type Numbers = Matrix | SparseMatrix | FlatMatrix;
 const isSparse = (X: Numbers): X is SparseMatrix => 'rowStart' in X;
 const isFlat = (X: Numbers): X is FlatMatrix => 'shape' in X;
 
-export function rowsOf(X: Numbers): number {
+export function countMatrixRows(X: Numbers): number {
   if (isFlat(X)) return X.shape[0];
   return isSparse(X) ? X.rowStart.length - 1 : X.length;
 }
 
-function columnsOf(X: Numbers): number {
+function countMatrixColumns(X: Numbers): number {
   if (isFlat(X)) return X.shape[1];
   return isSparse(X) ? X.columns : (X[0]?.length ?? 0);
 }
 
 export function takeRows(X: Numbers, rows: readonly number[]): Matrix | SparseMatrix {
   if (!isSparse(X)) {
-    const all = isFlat(X) ? unflat(X) : X;
+    const all = isFlat(X) ? unflatten(X) : X;
     return rows.map((row) => all[row]!);
   }
   const rowStart = [0];
@@ -56,9 +56,9 @@ export function takeRows(X: Numbers, rows: readonly number[]): Matrix | SparseMa
 }
 
 /** Reads single cells of X, before it is checked. `candidates`: the columns that may have a value in most rows. */
-export function openCells(X: Numbers) {
+export function createCellReader(X: Numbers) {
   if (!isSparse(X)) {
-    const columns = columnsOf(X);
+    const columns = countMatrixColumns(X);
     const readCell = (row: number, column: number) => {
       const cell: unknown = isFlat(X) ? X.data[row * columns + column] : X[row]?.[column];
       return typeof cell === 'number' ? cell : NaN;
@@ -78,27 +78,30 @@ export function openCells(X: Numbers) {
     }
     return 0;
   };
-  const candidates = [...new Set([...listColumns(0), ...listColumns(rowsOf(X) - 1)])];
+  const candidates = [...new Set([...listColumns(0), ...listColumns(countMatrixRows(X) - 1)])];
   return { candidates: candidates.sort((a, b) => a - b), readCell };
 }
 
 /** @throws ERR_CONFIG unless the rows have as many columns as the model */
 export function checkColumns(X: Numbers, columns: number): void {
-  if (rowsOf(X) === 0 || columnsOf(X) === columns) return;
-  throw configError(`X must have the ${columns} columns of the training data`, columnsOf(X));
+  if (countMatrixRows(X) === 0 || countMatrixColumns(X) === columns) return;
+  throw configError(
+    `X must have the ${columns} columns of the training data`,
+    countMatrixColumns(X),
+  );
 }
 
 /** The rows of a flat matrix, without a copy if it is a typed array. */
-function unflat({ data, shape: [rows, columns] }: FlatMatrix): Matrix {
+function unflatten({ data, shape: [rows, columns] }: FlatMatrix): Matrix {
   if (data.length !== rows * columns) {
     throw configError(`data must have ${rows} × ${columns} numbers, its shape`, data.length);
   }
   const { subarray } = data as Partial<Float64Array>;
-  const cut = (from: number, to: number): ArrayLike<number> =>
+  const slice = (from: number, to: number): ArrayLike<number> =>
     subarray === undefined
       ? Array.prototype.slice.call(data, from, to)
       : subarray.call(data, from, to);
-  return Array.from({ length: rows }, (_, i) => cut(i * columns, (i + 1) * columns));
+  return Array.from({ length: rows }, (_, i) => slice(i * columns, (i + 1) * columns));
 }
 
 /** @throws ERR_CONFIG unless row `i` is `columns` numbers that 32-bit floats can hold */
@@ -119,7 +122,7 @@ function checkDense(row: ArrayLike<number>, i: number, columns: number): void {
   }
 }
 
-function placeDense(arena: Arena, X: Matrix, columns: number, offsets: readonly ColumnOffset[]) {
+function copyDense(arena: Arena, X: Matrix, columns: number, offsets: readonly ColumnOffset[]) {
   const rows = X.length;
   const stride = align(columns, 4);
   const x = arena.allocate(rows * stride * 4);
@@ -146,9 +149,9 @@ function checkSparse({ columns, rowStart, index, value }: SparseMatrix): void {
     if (!(last >= first)) throw configError(`rowStart[${i + 1}] must be at least ${first}`, last);
     for (let at = first; at < last; at++) {
       const column = index[at] ?? NaN;
-      const least = at > first ? (index[at - 1] ?? 0) + 1 : 0;
-      if (!(Number.isInteger(column) && column >= least && column < columns)) {
-        throw configError(`index[${at}] must be a column from ${least} to ${columns - 1}`, column);
+      const min = at > first ? (index[at - 1] ?? 0) + 1 : 0;
+      if (!(Number.isInteger(column) && column >= min && column < columns)) {
+        throw configError(`index[${at}] must be a column from ${min} to ${columns - 1}`, column);
       }
       const x = Math.fround(value[at] ?? NaN);
       if (!Number.isFinite(x)) throw configError(`value[${at}] must be a finite number`, value[at]);
@@ -159,36 +162,36 @@ function checkSparse({ columns, rowStart, index, value }: SparseMatrix): void {
 /** @throws ERR_CONFIG if X is not a matrix of numbers */
 export function checkNumbers(X: Numbers): void {
   if (isSparse(X)) return checkSparse(X);
-  const columns = columnsOf(X);
-  (isFlat(X) ? unflat(X) : X).forEach((row, i) => checkDense(row, i, columns));
+  const columns = countMatrixColumns(X);
+  (isFlat(X) ? unflatten(X) : X).forEach((row, i) => checkDense(row, i, columns));
 }
 
 /** X minus the offsets. A column with an offset gets an entry in every row, because an absent entry is 0. */
 function shiftSparse(X: SparseMatrix, offsets: readonly ColumnOffset[]): SparseMatrix {
   const [rowStart, index, value]: [number[], number[], number[]] = [[0], [], []];
-  for (let row = 0; row < rowsOf(X); row++) {
+  for (let row = 0; row < countMatrixRows(X); row++) {
     const end = X.rowStart[row + 1]!;
     for (let at = X.rowStart[row]!, next = 0; at < end || next < offsets.length;) {
-      const [given, shifted] = [
+      const [stored, shifted] = [
         at < end ? X.index[at]! : Infinity,
         offsets[next]?.column ?? Infinity,
       ];
-      index.push(Math.min(given, shifted));
-      const cell = given <= shifted ? X.value[at++]! : 0;
-      value.push(shifted <= given ? cell - offsets[next++]!.offset : cell);
+      index.push(Math.min(stored, shifted));
+      const cell = stored <= shifted ? X.value[at++]! : 0;
+      value.push(shifted <= stored ? cell - offsets[next++]!.offset : cell);
     }
     rowStart.push(index.length);
   }
   return { columns: X.columns, rowStart, index, value };
 }
 
-function placeSparse(arena: Arena, given: SparseMatrix, offsets: readonly ColumnOffset[]) {
-  checkSparse(given);
-  const X = offsets.length === 0 ? given : shiftSparse(given, offsets);
+function copySparse(arena: Arena, matrix: SparseMatrix, offsets: readonly ColumnOffset[]) {
+  checkSparse(matrix);
+  const X = offsets.length === 0 ? matrix : shiftSparse(matrix, offsets);
   const put = (cells: Int32Array | Float32Array, values: ArrayLike<number>): number => {
-    const at = arena.allocate(Math.max(16, values.length * 4));
-    cells.set(values, at / 4);
-    return at;
+    const address = arena.allocate(Math.max(16, values.length * 4));
+    cells.set(values, address / 4);
+    return address;
   };
   const rowStart = put(arena.i32, X.rowStart);
   const block = { rowStart, index: put(arena.i32, X.index), value: put(arena.f32, X.value) };
@@ -196,7 +199,7 @@ function placeSparse(arena: Arena, given: SparseMatrix, offsets: readonly Column
 }
 
 /** Copies X into the arena. `targets`: class indices (i32, −1 for no label), or the numbers to predict. */
-export function placeMatrix(
+export function copyMatrixToArena(
   arena: Arena,
   X: Numbers,
   targets: Int32Array | Float64Array,
@@ -205,8 +208,8 @@ export function placeMatrix(
     offsets,
   }: { readonly classes: readonly string[]; readonly offsets: readonly ColumnOffset[] },
 ): Samples {
-  const rows = rowsOf(X);
-  const columns = columnsOf(X);
+  const rows = countMatrixRows(X);
+  const columns = countMatrixColumns(X);
   if (!(rows > 0 && columns > 0)) {
     throw configError('X must have rows and columns', `${rows} × ${columns}`);
   }
@@ -214,8 +217,8 @@ export function placeMatrix(
   const target = arena.allocate(rows * 4);
   (isNumber ? arena.f32 : arena.i32).set(targets, target / 4);
   const { block, ...shape } = isSparse(X)
-    ? placeSparse(arena, X, offsets)
-    : placeDense(arena, isFlat(X) ? unflat(X) : X, columns, offsets);
+    ? copySparse(arena, X, offsets)
+    : copyDense(arena, isFlat(X) ? unflatten(X) : X, columns, offsets);
   const { nonzeros } = shape;
   const empty: SampleBlock = { rows, nonzeros, target, x: 0, rowStart: 0, index: 0, value: 0 };
   return {
@@ -229,7 +232,9 @@ export function placeMatrix(
     first: 0,
     ...shape,
     columnNames: [],
-    blocks: [{ ...empty, ...block, ...(isNumber && { exact: placeExactLabels(arena, targets) }) }],
+    blocks: [
+      { ...empty, ...block, ...(isNumber && { exact: allocateExactLabels(arena, targets) }) },
+    ],
     ...(offsets.length > 0 && { columnOffsets: offsets }),
   };
 }

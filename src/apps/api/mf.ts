@@ -7,41 +7,47 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { extendRatings } from '../../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
-import { mergedNotes, mergePairs } from '../../data/pairs.ts';
+import { describeMerge, mergePairs } from '../../data/merge-pairs.ts';
 import type { Metrics, Settings } from '../../models/core/options.ts';
 import { mf } from '../../models/factors/mf/model.ts';
-import type { OwnRating, Session, TrainedModel } from '../../models/core/model.ts';
-import { numbered, sidesOf, type Id, type Ids, type Sides } from '../../models/factors/mf/ids.ts';
-import { rankHere } from '../../models/factors/mf/rank-here.ts';
-import { itemsAlike, recommend } from '../../models/factors/mf/recommend.ts';
-import { classOf } from './class-of.ts';
+import type { UserRating, Session, TrainedModel } from '../../models/core/model.ts';
 import {
-  numbersOf,
-  onThreads,
-  optionsOf,
+  createListedIdMap,
+  readIdMaps,
+  type Id,
+  type IdMap,
+  type IdMaps,
+} from '../../models/factors/mf/ids.ts';
+import { evaluateRanking } from '../../models/factors/mf/evaluate-ranking.ts';
+import { findSimilarItems, recommend } from '../../models/factors/mf/recommend.ts';
+import { createEstimatorClass } from './estimator-class.ts';
+import {
+  copyNumbers,
+  runOnSharedHost,
+  resolveModelOptions,
   predictionOptions,
   type FitOptions,
 } from './estimator.ts';
 import {
   findWarmStart,
-  floatsOf,
-  keepFitted,
-  lendTo,
-  onModel,
+  readFloatTensor,
+  registerFitted,
+  createLazyModel,
+  withModelOnHost,
   saveFitted,
-  requestFrom,
-  takeOut,
+  createTrainRequest,
+  extractFitted,
   type Fitted,
   type FitSummary,
 } from './fitted.ts';
 import {
   areEvents,
-  arraysOf,
+  toPairArrays,
   checkTriples,
-  idsOf,
-  placeRatings,
-  rowsOf,
-  triplesOf,
+  indexIds,
+  copyRatingsToArena,
+  mapIdsToRows,
+  toTriples,
   type Pair,
   type Pairs,
   type Ratable,
@@ -74,20 +80,20 @@ export type ScoreOptions = {
 export type MfFitOptions = FitOptions & Settings<typeof mf>;
 
 /** The ids of each model, with the types that the caller gave them: tensors hold them as texts. */
-const idsOfModels = new WeakMap<Fitted, Sides>();
+const idsByModel = new WeakMap<Fitted, IdMaps>();
 
 /** A fitted factorization. It is plain data. */
 export class MfModel {
   readonly summary: FitSummary;
   readonly #fitted: Fitted;
-  readonly #sides: Sides;
+  readonly #sides: IdMaps;
   readonly #options: FitOptions;
 
-  constructor(fitted: Fitted, sides: Sides, options: FitOptions) {
+  constructor(fitted: Fitted, sides: IdMaps, options: FitOptions) {
     this.summary = fitted.summary;
-    this.#fitted = keepFitted(this, fitted);
+    this.#fitted = registerFitted(this, fitted);
     this.#sides = sides;
-    idsOfModels.set(fitted, sides);
+    idsByModel.set(fitted, sides);
     this.#options = predictionOptions(options);
   }
 
@@ -104,17 +110,17 @@ export class MfModel {
   tensor(
     name: 'users' | 'items' | 'userBias' | 'itemBias' | 'userChoices' | 'itemChoices',
   ): Float32Array | undefined {
-    return floatsOf(this.#fitted, name);
+    return readFloatTensor(this.#fitted, name);
   }
 
   /** Predicted ratings, clipped to the range of the training ratings. Unknown ids get the mean. */
   async predict(pairs: Pairs | readonly Pair[]): Promise<number[]> {
-    const arrays = arraysOf(pairs);
+    const arrays = toPairArrays(pairs);
     if (arrays.users.length === 0 && arrays.items.length === 0) return [];
     const triples = { ...arrays, ratings: new Float32Array(arrays.users.length) };
-    return this.#on(triples, async (session, trained, own) => {
-      const data = placeRatings(session.host.arena, own, this.#sides);
-      return numbersOf(await mf.predict(session, trained, data, { probabilities: false }));
+    return this.#withModel(triples, async (session, trained, snapshot) => {
+      const data = copyRatingsToArena(session.host.arena, snapshot, this.#sides);
+      return copyNumbers(await mf.predict(session, trained, data, { probabilities: false }));
     });
   }
 
@@ -127,15 +133,15 @@ export class MfModel {
     { exclude, top = 10 }: ScoreOptions = {},
   ): Promise<Metrics> {
     checkCounts({ top });
-    return this.#on(triplesOf(ratings), async (session, trained, own) => {
+    return this.#withModel(toTriples(ratings), async (session, trained, snapshot) => {
       const { arena } = session.host;
-      const data = placeRatings(arena, own, this.#sides);
+      const data = copyRatingsToArena(arena, snapshot, this.#sides);
       const errors = await mf.evaluate(session, trained, data);
       if (exclude === undefined) return errors;
-      const pairs = arraysOf(exclude);
+      const pairs = toPairArrays(exclude);
       const known = { ...pairs, ratings: new Float32Array(pairs.users.length) };
-      const seen = placeRatings(arena, known, this.#sides);
-      return { ...errors, ...(await rankHere(session, trained, { data, seen, top })) };
+      const seen = copyRatingsToArena(arena, known, this.#sides);
+      return { ...errors, ...(await evaluateRanking(session, trained, { data, seen, top })) };
     });
   }
 
@@ -157,14 +163,14 @@ export class MfModel {
     checkCounts({ top, minRatings });
     const { users, items } = this.#sides;
     const isNew = typeof user === 'object' && user !== null;
-    const ratings = isNew ? ownRatings(user, items) : [];
-    const [row = -1] = isNew ? [] : rowsOf([user], users, 'user');
-    const known = [...rowsOf([...exclude], items, 'exclude')].filter((item) => item >= 0);
-    const call = { fitted: this.#fitted, options: this.#options, put: lendTo };
-    return onModel(call, async (session, trained) => {
-      const ask = { users: [{ user: row, known, ratings }], top, leastRatings: minRatings };
-      const [found] = await recommend(session, trained, ask);
-      return (found?.items ?? []).map(({ item, score }) => ({ item: items.idOf(item), score }));
+    const ratings = isNew ? selectKnownRatings(user, items) : [];
+    const [row = -1] = isNew ? [] : mapIdsToRows([user], users, 'user');
+    const known = [...mapIdsToRows([...exclude], items, 'exclude')].filter((item) => item >= 0);
+    const call = { fitted: this.#fitted, options: this.#options, put: createLazyModel };
+    return withModelOnHost(call, async (session, trained) => {
+      const query = { users: [{ user: row, known, ratings }], top, leastRatings: minRatings };
+      const [result] = await recommend(session, trained, query);
+      return (result?.items ?? []).map(({ item, score }) => ({ item: items.idOf(item), score }));
     });
   }
 
@@ -175,23 +181,26 @@ export class MfModel {
   ): Promise<Recommendation[]> {
     checkCounts({ top, minRatings });
     const { items } = this.#sides;
-    const [row = -1] = rowsOf([item], items, 'item');
+    const [row = -1] = mapIdsToRows([item], items, 'item');
     if (row < 0) {
       const rule = 'item must be an item of the training data';
       throw new SystemError('ERR_CONFIG', `${rule}, got ${JSON.stringify(item)}`);
     }
-    return this.#on(undefined, async (session, trained) => {
-      const ask = { items: [row], top, leastRatings: minRatings };
-      const [found = []] = await itemsAlike(session, trained, ask);
-      return found.map((near) => ({ item: items.idOf(near.item), score: near.score }));
+    return this.#withModel(undefined, async (session, trained) => {
+      const query = { items: [row], top, leastRatings: minRatings };
+      const [similar = []] = await findSimilarItems(session, trained, query);
+      return similar.map((neighbour) => ({
+        item: items.idOf(neighbour.item),
+        score: neighbour.score,
+      }));
     });
   }
 
-  #on<D, T>(
+  #withModel<D, T>(
     data: D,
     body: (session: Session, trained: TrainedModel, data: D) => Promise<T>,
   ): Promise<T> {
-    return onModel({ fitted: this.#fitted, options: this.#options, data }, body);
+    return withModelOnHost({ fitted: this.#fitted, options: this.#options, data }, body);
   }
 }
 
@@ -204,8 +213,8 @@ function checkCounts(counts: Readonly<Record<string, number>>): void {
 }
 
 /** Selects ratings of items that the model knows. */
-function ownRatings(ratings: readonly ItemRating[], items: Ids): OwnRating[] {
-  const known = rowsOf(
+function selectKnownRatings(ratings: readonly ItemRating[], items: IdMap): UserRating[] {
+  const known = mapIdsToRows(
     ratings.map(({ item }) => item),
     items,
     'items',
@@ -221,51 +230,54 @@ function ownRatings(ratings: readonly ItemRating[], items: Ids): OwnRating[] {
 }
 
 /** Gives the ids of a warm start the types that they had in the saved model, or else in the batch. */
-function restoreIdTypes(all: Sides, saved: Sides, batch: Sides): Sides {
-  const restore = (side: keyof Sides): Ids => {
+function restoreIdTypes(all: IdMaps, saved: IdMaps, batch: IdMaps): IdMaps {
+  const restore = (side: keyof IdMaps): IdMap => {
     const ids = all[side].texts?.map((text) => {
       const known = saved[side].rowOf(text) >= 0 ? saved[side] : batch[side];
       return known.idOf(known.rowOf(text));
     });
-    return ids ? numbered(ids) : all[side];
+    return ids ? createListedIdMap(ids) : all[side];
   };
   return { users: restore('users'), items: restore('items') };
 }
 
 /** @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges */
 async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
-  const options = optionsOf(mf, params);
-  const triples = triplesOf(ratings);
+  const options = resolveModelOptions(mf, params);
+  const triples = toTriples(ratings);
   checkTriples(triples);
   const events = areEvents(ratings);
-  return onThreads('fit', params, triples, async (host, session, own) => {
-    const sides = { users: idsOf(own.users, 'users'), items: idsOf(own.items, 'items') };
-    const placed = placeRatings(host.arena, own, sides);
-    const way = (options['implicit'] ?? events) === true ? 'sum' : 'mean';
+  return runOnSharedHost('fit', params, triples, async (host, session, snapshot) => {
+    const sides = {
+      users: indexIds(snapshot.users, 'users'),
+      items: indexIds(snapshot.items, 'items'),
+    };
+    const copied = copyRatingsToArena(host.arena, snapshot, sides);
+    const mode = (options['implicit'] ?? events) === true ? 'sum' : 'mean';
     const mark = host.arena.mark();
-    const found = mergePairs(host, { data: placed, way });
+    const mergeResult = mergePairs(host, { data: copied, mode });
     host.arena.release(mark);
-    const merged = found === 'refused' ? undefined : found.merged;
-    if (merged) mergedNotes(merged, way).forEach((note) => session.say?.(note));
-    const batch = { ...placed, ...merged, ...(events && { areEvents: true }) };
-    const request = requestFrom(host, params);
+    const merged = mergeResult === 'refused' ? undefined : mergeResult.merged;
+    if (merged) describeMerge(merged, mode).forEach((note) => session.say?.(note));
+    const batch = { ...copied, ...merged, ...(events && { areEvents: true }) };
+    const request = createTrainRequest(host, params);
     const saved = findWarmStart(params, mf.name);
     const like = saved && extractPreprocessing('ratings', request.from!);
     const data = like ? extendRatings(host.arena, batch, like) : batch;
     const outcome = await mf.train(session, { ...request, data, options });
-    const fitted = takeOut(host, outcome, { fit: params, options });
+    const fitted = extractFitted(host, outcome, { fit: params, options });
     return new MfModel(
       fitted,
-      saved ? restoreIdTypes(sidesOf(fitted), idsOfModels.get(saved)!, sides) : sides,
+      saved ? restoreIdTypes(readIdMaps(fitted), idsByModel.get(saved)!, sides) : sides,
       params,
     );
   });
 }
 
 /** Matrix factorization: see docs/reference/ratings.md. */
-export const Mf = classOf(
+export const Mf = createEstimatorClass(
   mf,
   (params: MfFitOptions) => ({ fit: (ratings: Ratable) => fitMf(params, ratings) }),
-  { open: (fitted) => new MfModel(fitted, sidesOf(fitted), {}) },
+  { open: (fitted) => new MfModel(fitted, readIdMaps(fitted), {}) },
 );
 export type Mf = InstanceType<typeof Mf>;

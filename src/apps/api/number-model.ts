@@ -5,13 +5,13 @@ import type { NumberReport } from '../../models/metrics/report.ts';
 import type { Predictions } from '../../models/core/predictions.ts';
 import type { Metrics, PathPoint } from '../../models/core/options.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
-import { numbersOf, type FitOptions } from './estimator.ts';
-import type { ExplainOptions } from './explained.ts';
+import { copyNumbers, type FitOptions } from './estimator.ts';
+import type { ExplainOptions } from './explain-request.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
 import type { NumberList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
-import type { Answer, OneRow } from './one-image.ts';
-import { Predictor, withoutInterval } from './predictor.ts';
+import type { Answer, OneRow } from './single-image.ts';
+import { Predictor, missingIntervalRule } from './predictor.ts';
 import type { AnyRow } from './rows.ts';
 import type { RowChecks } from './strict.ts';
 import { getLabelOffset } from '../../models/core/label-offset.ts';
@@ -19,10 +19,10 @@ import { getLabelOffset } from '../../models/core/label-offset.ts';
 /** Options of a prediction that also returns its interval. */
 export type WithInterval = RowChecks & { readonly interval: true };
 
-function rangesOf(predictions: Predictions): Ranged[] {
+function copyIntervals(predictions: Predictions): Ranged[] {
   const { ends } = predictions.kind === 'numbers' ? predictions : {};
-  if (ends === undefined) throw configError(withoutInterval, 'none');
-  return numbersOf(predictions).map((value, row) => {
+  if (ends === undefined) throw configError(missingIntervalRule, 'none');
+  return copyNumbers(predictions).map((value, row) => {
     return { value, low: ends.low[row]!, high: ends.high[row]! };
   });
 }
@@ -34,7 +34,7 @@ export class NumberModel {
 
   constructor(fitted: Fitted, options: FitOptions) {
     this.summary = fitted.summary;
-    const kind = { labels: 'number', read: numbersOf } as const;
+    const kind = { labels: 'number', read: copyNumbers } as const;
     this.#predictor = new Predictor(this, fitted, options, kind);
   }
 
@@ -57,7 +57,7 @@ export class NumberModel {
     if (coefficients.length === 0) {
       throw configError('weightOf takes a linear model', this.#predictor.fitted.model);
     }
-    return coefficients[this.#predictor.placeOf(column)]!;
+    return coefficients[this.#predictor.findColumn(column)]!;
   }
 
   /** Intercept of a linear model. */
@@ -90,7 +90,7 @@ export class NumberModel {
     checks: RowChecks & { readonly interval?: boolean } = {},
   ): Promise<number[] | Ranged[]> {
     if (checks.interval !== true) return this.#predictor.predict(X, checks);
-    return this.#predictor.predictWith(X, { probabilities: false, checks }, rangesOf);
+    return this.#predictor.predictWith(X, { probabilities: false, checks }, copyIntervals);
   }
 
   /**
@@ -142,9 +142,9 @@ export class NumberModel {
    */
   explain<R extends AnyRow>(
     X?: Numbers | readonly R[],
-    asked: Omit<ExplainOptions, 'label'> & { readonly y?: NumberList } = {},
+    options: Omit<ExplainOptions, 'label'> & { readonly y?: NumberList } = {},
   ): Promise<Explanation> {
-    return this.#predictor.explain(X, asked);
+    return this.#predictor.explain(X, options);
   }
 
   /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */

@@ -9,18 +9,18 @@ export type Step<Input, Output> = {
   fit(X: Input): Promise<{ transform(X: Input): Promise<Output> }>;
 };
 
-type Fitted<Output, Y, P> = {
+type FittedModel<Output, Y, P> = {
   predict(X: Output): Promise<P[]>;
   score(X: Output, y?: Y): Promise<Metrics>;
 };
 
 export type Pipeline<Input, Y, P> = {
-  fit(X: Input, y: Y): Promise<Fitted<Input, Y, P>>;
+  fit(X: Input, y: Y): Promise<FittedModel<Input, Y, P>>;
 };
 
 export function pipeline<Input, Output, Y, P>(
   step: Step<Input, Output>,
-  model: { fit(X: Output, y: Y): Promise<Fitted<Output, Y, P>> },
+  model: { fit(X: Output, y: Y): Promise<FittedModel<Output, Y, P>> },
 ): Pipeline<Input, Y, P> {
   return {
     async fit(X, y) {

@@ -11,14 +11,14 @@ import { elasticNet, lasso } from '../../models/linear/lasso/model.ts';
 import { logistic } from '../../models/linear/logistic/model.ts';
 import { mlr } from '../../models/linear/mlr/model.ts';
 import { svm } from '../../models/linear/svm/model.ts';
-import { svr } from '../../models/linear/svm/numbers.ts';
+import { svr } from '../../models/linear/svm/svr.ts';
 import { neighbours } from '../../models/neighbours/model.ts';
 import { cnn } from '../../models/nets/cnn.ts';
 import { dnn } from '../../models/nets/dnn.ts';
 import { boosting } from '../../models/trees/boosting/model.ts';
 import { randomForest } from '../../models/trees/forest/model.ts';
 import type { FitOptions } from './estimator.ts';
-import { classifierOf, regressorOf } from './fitting.ts';
+import { defineClassifier, defineRegressor } from './estimator-factories.ts';
 
 /** Options of a class; the class itself selects the task. */
 type Options<Model extends { readonly table: OptionTable }> = FitOptions &
@@ -38,80 +38,80 @@ export type DnnFitOptions = Options<typeof dnn>;
 export type CnnFitOptions = Options<typeof cnn>;
 
 /** Tries classifiers that suit the data and keeps the best: see docs/reference/commands.md. */
-export const Auto = classifierOf<AutoFitOptions>(auto);
+export const Auto = defineClassifier<AutoFitOptions>(auto);
 export type Auto = InstanceType<typeof Auto>;
 
 /** Tries models that predict numbers, and keeps the best. */
-export const AutoRegressor = regressorOf<AutoFitOptions>(auto);
+export const AutoRegressor = defineRegressor<AutoFitOptions>(auto);
 export type AutoRegressor = InstanceType<typeof AutoRegressor>;
 
 /**
  * Binary logistic regression: see docs/reference/linear.md. The positive label is the second in order: by value if both are
  * numbers, else by text.
  */
-export const Logistic = classifierOf<LogisticFitOptions>(logistic);
+export const Logistic = defineClassifier<LogisticFitOptions>(logistic);
 export type Logistic = InstanceType<typeof Logistic>;
 
 /** Multinomial logistic regression: see docs/reference/linear.md. */
-export const Mlr = classifierOf<MlrOptions>(mlr);
+export const Mlr = defineClassifier<MlrOptions>(mlr);
 export type Mlr = InstanceType<typeof Mlr>;
 
 /** Least squares with an L1 penalty: see docs/reference/linear.md. */
-export const Lasso = regressorOf<LassoFitOptions>(lasso, {});
+export const Lasso = defineRegressor<LassoFitOptions>(lasso, {});
 export type Lasso = InstanceType<typeof Lasso>;
 
 /** Least squares with L1 and L2 penalties: see docs/reference/linear.md. */
-export const ElasticNet = regressorOf<ElasticNetOptions>(elasticNet, {});
+export const ElasticNet = defineRegressor<ElasticNetOptions>(elasticNet, {});
 export type ElasticNet = InstanceType<typeof ElasticNet>;
 
 /** Support vector machines: see docs/reference/linear.md. Probabilities need `calibrationFolds`. */
-export const Svm = classifierOf<SvmFitOptions>(svm);
+export const Svm = defineClassifier<SvmFitOptions>(svm);
 export type Svm = InstanceType<typeof Svm>;
 
 /** Support vector regression: see docs/reference/linear.md. */
-export const Svr = regressorOf<SvrFitOptions>(svr, {});
+export const Svr = defineRegressor<SvrFitOptions>(svr, {});
 export type Svr = InstanceType<typeof Svr>;
 
 /** Many trees that vote for a class: see docs/reference/trees.md. */
-export const RandomForest = classifierOf<ForestFitOptions>(randomForest);
+export const RandomForest = defineClassifier<ForestFitOptions>(randomForest);
 export type RandomForest = InstanceType<typeof RandomForest>;
 
 /** The mean of many trees that predict a number. */
-export const RandomForestRegressor = regressorOf<ForestFitOptions>(randomForest);
+export const RandomForestRegressor = defineRegressor<ForestFitOptions>(randomForest);
 export type RandomForestRegressor = InstanceType<typeof RandomForestRegressor>;
 
 /** Gradient-boosted trees for classification: see docs/reference/trees.md. */
-export const Boosting = classifierOf<BoostingFitOptions>(boosting);
+export const Boosting = defineClassifier<BoostingFitOptions>(boosting);
 export type Boosting = InstanceType<typeof Boosting>;
 
 /** Gradient-boosted trees for regression. */
-export const BoostingRegressor = regressorOf<BoostingFitOptions>(boosting);
+export const BoostingRegressor = defineRegressor<BoostingFitOptions>(boosting);
 export type BoostingRegressor = InstanceType<typeof BoostingRegressor>;
 
 /** Trees whose scores rank the rows of a group, such as the results of a query: the best first. */
-export const BoostingRanker = regressorOf<BoostingFitOptions>(boosting, { task: 'ranking' });
+export const BoostingRanker = defineRegressor<BoostingFitOptions>(boosting, { task: 'ranking' });
 export type BoostingRanker = InstanceType<typeof BoostingRanker>;
 
 /** k-nearest-neighbours classification: see docs/reference/neighbours.md. */
-export const Neighbours = classifierOf<NeighboursFitOptions>(neighbours);
+export const Neighbours = defineClassifier<NeighboursFitOptions>(neighbours);
 export type Neighbours = InstanceType<typeof Neighbours>;
 
 /** k-nearest-neighbours regression: the mean target of the most similar rows. */
-export const NeighboursRegressor = regressorOf<NeighboursFitOptions>(neighbours);
+export const NeighboursRegressor = defineRegressor<NeighboursFitOptions>(neighbours);
 export type NeighboursRegressor = InstanceType<typeof NeighboursRegressor>;
 
 /** A neural network for classification: see docs/reference/nets.md. */
-export const Dnn = classifierOf<DnnFitOptions>(dnn);
+export const Dnn = defineClassifier<DnnFitOptions>(dnn);
 export type Dnn = InstanceType<typeof Dnn>;
 
 /** A neural network for regression. */
-export const DnnRegressor = regressorOf<DnnFitOptions>(dnn);
+export const DnnRegressor = defineRegressor<DnnFitOptions>(dnn);
 export type DnnRegressor = InstanceType<typeof DnnRegressor>;
 
 /** A convolutional network that classifies images, given as rows of pixels: see docs/reference/nets.md. */
-export const Cnn = classifierOf<CnnFitOptions>(cnn);
+export const Cnn = defineClassifier<CnnFitOptions>(cnn);
 export type Cnn = InstanceType<typeof Cnn>;
 
 /** A convolutional network that predicts a number from an image, given as a row of pixels. */
-export const CnnRegressor = regressorOf<CnnFitOptions>(cnn);
+export const CnnRegressor = defineRegressor<CnnFitOptions>(cnn);
 export type CnnRegressor = InstanceType<typeof CnnRegressor>;

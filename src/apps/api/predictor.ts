@@ -1,7 +1,7 @@
 // The shared core of the fitted models that take rows. Batches are predicted on worker threads. A single row, as in a
 // service's request, is predicted in the caller's thread.
 import { allModels } from '../../models/anywhere/all-models.ts';
-import { isNumbers, type Row } from '../../models/anywhere/cells.ts';
+import { isNumberArray, type Row } from '../../models/anywhere/cells.ts';
 import { openModel, type Ranged, type RowModel } from '../../models/anywhere/row-model.ts';
 import { assert } from '../../base/assert.ts';
 import { configError, SystemError } from '../../base/errors.ts';
@@ -13,29 +13,42 @@ import { restoreUnits, type Predictions } from '../../models/core/predictions.ts
 import { explainModel } from '../../models/explain/explain.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
 import { predictionOptions, type FitOptions } from './estimator.ts';
-import { requestOf, type ExplainOptions } from './explained.ts';
-import { floatsOf, keepFitted, onModel, putIn, saveFitted, type Fitted } from './fitted.ts';
-import { onGiven, type Given, type How } from './given.ts';
-import { isImageFile, onImage, type Answer, type ImageFile, type OneRow } from './one-image.ts';
+import { createExplainRequest, type ExplainOptions } from './explain-request.ts';
+import {
+  readFloatTensor,
+  registerFitted,
+  withModelOnHost,
+  copyModelToHost,
+  saveFitted,
+  type Fitted,
+} from './fitted.ts';
+import { withInputOnHost, type InputData, type InputOptions } from './input-data.ts';
+import {
+  isImageFile,
+  withImageOnHost,
+  type Answer,
+  type ImageFile,
+  type OneRow,
+} from './single-image.ts';
 import type { Numbers } from './matrix.ts';
 import { isEmpty, isRows } from './rows.ts';
-import { checkOf, type RowChecks } from './strict.ts';
+import { createRowCheck, type RowChecks } from './strict.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { listOffsets, restoreIntercept } from '../../data/offsets/saved.ts';
 
 /** Copies predictions of all rows out of the host's memory. */
-type Read<T> = (found: Predictions) => T[] | Promise<T[]>;
+type PredictionReader<T> = (predictions: Predictions) => T[] | Promise<T[]>;
 
-type Kind<P> = {
+type PredictorSpec<P> = {
   readonly labels: Labelling;
-  readonly read: Read<P>;
+  readonly read: PredictionReader<P>;
 };
 
 /** Remedy in the error of a model that was trained without `interval`. */
-export const withoutInterval = 'the model must have been trained with interval, such as 90';
+export const missingIntervalRule = 'the model must have been trained with interval, such as 90';
 
 /** Makes a model of dates predict days since 1970 instead of text, so that `predictOne` matches `predict`. */
-function inDays(fitted: Fitted): Fitted {
+function dropDateLabel(fitted: Fitted): Fitted {
   if (!predictsDates(fitted.facts)) return fitted;
   const schema: Schema = { ...(fitted.facts['schema'] as Schema), label: null };
   return { ...fitted, facts: { ...fitted.facts, schema } };
@@ -44,17 +57,17 @@ function inDays(fitted: Fitted): Fitted {
 export class Predictor<P> {
   readonly fitted: Fitted;
   /** The single-row model and its `strict` check. Both are created on first use. */
-  #one: RowModel | undefined;
-  #check: ReturnType<typeof checkOf>;
-  readonly #kind: Kind<P>;
+  #rowModel: RowModel | undefined;
+  #check: ReturnType<typeof createRowCheck>;
+  readonly #spec: PredictorSpec<P>;
   readonly #options: FitOptions;
   readonly #model: Model<Samples>;
 
   /** `owner`: the caller's model object, from which a later fit may continue. */
-  constructor(owner: object, fitted: Fitted, options: FitOptions, kind: Kind<P>) {
+  constructor(owner: object, fitted: Fitted, options: FitOptions, spec: PredictorSpec<P>) {
     assert(fitted.code !== undefined, 'a fitted model of rows is one of the library');
-    this.fitted = keepFitted(owner, fitted);
-    this.#kind = kind;
+    this.fitted = registerFitted(owner, fitted);
+    this.#spec = spec;
     this.#options = predictionOptions(options);
     this.#model = fitted.code as Model<Samples>;
   }
@@ -65,9 +78,9 @@ export class Predictor<P> {
   }
 
   /** Index of a name in `columns`. @throws ERR_CONFIG for an unknown column */
-  placeOf(column: string): number {
-    const place = this.columns.indexOf(column);
-    if (place >= 0) return place;
+  findColumn(column: string): number {
+    const index = this.columns.indexOf(column);
+    if (index >= 0) return index;
     throw configError(`column must be one of ${this.columns.join(', ')}`, column);
   }
 
@@ -95,58 +108,58 @@ export class Predictor<P> {
 
   /** The model's float tensor of this name, or an empty array. */
   floats(name: string): Float32Array {
-    return floatsOf(this.fitted, name) ?? new Float32Array(0);
+    return readFloatTensor(this.fitted, name) ?? new Float32Array(0);
   }
 
   /** @throws ERR_CONFIG when X lacks columns. */
-  predict(X: Given['X'], checks: RowChecks = {}): Promise<P[]> {
-    return this.predictWith(X, { probabilities: false, checks }, this.#kind.read);
+  predict(X: InputData['X'], checks: RowChecks = {}): Promise<P[]> {
+    return this.predictWith(X, { probabilities: false, checks }, this.#spec.read);
   }
 
   async predictWith<T>(
-    X: Given['X'],
+    X: InputData['X'],
     { probabilities, checks }: { readonly probabilities: boolean; readonly checks: RowChecks },
-    read: Read<T>,
+    read: PredictionReader<T>,
   ): Promise<T[]> {
     if (isEmpty(X)) return [];
-    const how = { check: checkOf(this.fitted, checks) };
-    return this.#on({ X }, how, async (session, trained, data) =>
+    const inputOptions = { check: createRowCheck(this.fitted, checks) };
+    return this.#withInput({ X }, inputOptions, async (session, trained, data) =>
       read(await predictRows(session, this.#model, trained, data, { probabilities })),
     );
   }
 
   /** The prediction for a row, or a promise of it for an image file. */
   predictOne<R extends OneRow>(row: R, checks: RowChecks): Answer<R, P> {
-    const found = isImageFile(row, this.fitted)
+    const prediction = isImageFile(row, this.fitted)
       ? this.#predictImage(row)
-      : this.oneFor(row, checks).predict(row);
-    return found as Answer<R, P>;
+      : this.prepareRowModel(row, checks).predict(row);
+    return prediction as Answer<R, P>;
   }
 
   #predictImage(file: ImageFile): Promise<P | undefined> {
-    const { labels, read } = this.#kind;
-    const place = { fitted: this.fitted, options: this.#options };
-    return onImage(place, file, labels, async (session, trained, data) => {
-      const ask = { probabilities: false };
-      const [first] = await read(await predictRows(session, this.#model, trained, data, ask));
+    const { labels, read } = this.#spec;
+    const call = { fitted: this.fitted, options: this.#options };
+    return withImageOnHost(call, file, labels, async (session, trained, data) => {
+      const options = { probabilities: false };
+      const [first] = await read(await predictRows(session, this.#model, trained, data, options));
       return first;
     });
   }
 
   /** Applies `checks` to the row, and returns the model that predicts single rows in the caller's thread. */
-  oneFor(row: object, checks: RowChecks): RowModel {
-    this.#one ??= openModel(inDays(this.fitted), allModels);
-    if (checks.strict === true && typeof row === 'object' && row !== null && !isNumbers(row)) {
-      (this.#check ??= checkOf(this.fitted, checks))?.(row as Row, 'row');
+  prepareRowModel(row: object, checks: RowChecks): RowModel {
+    this.#rowModel ??= openModel(dropDateLabel(this.fitted), allModels);
+    if (checks.strict === true && typeof row === 'object' && row !== null && !isNumberArray(row)) {
+      (this.#check ??= createRowCheck(this.fitted, checks))?.(row as Row, 'row');
     }
-    return this.#one;
+    return this.#rowModel;
   }
 
   /** The predicted number of a row with the ends of its interval. @throws ERR_CONFIG for a model without intervals */
   intervalOf(row: object, checks: RowChecks): Ranged {
-    const found = this.oneFor(row, checks).interval?.(row);
-    if (found !== undefined) return found;
-    throw configError(withoutInterval, 'none');
+    const interval = this.prepareRowModel(row, checks).interval?.(row);
+    if (interval !== undefined) return interval;
+    throw configError(missingIntervalRule, 'none');
   }
 
   /** Name of the tensor that holds the model's factors; '' if there is none. */
@@ -164,19 +177,26 @@ export class Predictor<P> {
     const { of, restore } = coding;
     const { columns } = of(fitted.facts);
     const like = { storage: 'f32', columns, base: 0, classes: [], scale: 1 } as const;
-    const asked = { job: 'predict', options: this.#options } as const;
-    return onGiven(asked, { X: codes }, { labels: 'none', like }, async (session, { data }) =>
-      this.#kind.read(
-        restoreUnits(await restore(session, putIn(session.host, fitted), data), fitted.facts),
-      ),
+    const call = { job: 'predict', options: this.#options } as const;
+    return withInputOnHost(
+      call,
+      { X: codes },
+      { labels: 'none', like },
+      async (session, { data }) =>
+        this.#spec.read(
+          restoreUnits(
+            await restore(session, copyModelToHost(session.host, fitted), data),
+            fitted.facts,
+          ),
+        ),
     );
   }
 
   /** Compares predictions with labels: a column of the rows, or y. Rows without a label are left out. */
-  evaluate(X: Given['X'], y?: Given['y']): Promise<Evaluation> {
-    const { labels } = this.#kind;
-    const how = { compared: true, group: this.#group };
-    return this.#on({ X, y }, how, (session, trained, data) => {
+  evaluate(X: InputData['X'], y?: InputData['y']): Promise<Evaluation> {
+    const { labels } = this.#spec;
+    const inputOptions = { compared: true, group: this.#group };
+    return this.#withInput({ X, y }, inputOptions, (session, trained, data) => {
       if (labels !== 'none' && data.unlabelled === true) {
         const rule = isRows(X)
           ? 'the rows must have the column that is predicted, or y'
@@ -189,18 +209,18 @@ export class Predictor<P> {
 
   /** Explains the model by its predictions on `X`. Without `X`, uses the model's weights or trees. */
   async explain(
-    X: Given['X'] | undefined,
-    { y, ...asked }: ExplainOptions & Pick<Given, 'y'>,
+    X: InputData['X'] | undefined,
+    { y, ...options }: ExplainOptions & Pick<InputData, 'y'>,
   ): Promise<Explanation> {
-    const request = requestOf(this.fitted, asked, X !== undefined);
+    const request = createExplainRequest(this.fitted, options, X !== undefined);
     const explain = (session: Session, trained: TrainedModel, data?: Samples) =>
       explainModel(session, { model: this.#model, trained }, { ...request, data });
     if (X === undefined) {
-      return onModel({ fitted: this.fitted, options: this.#options }, explain);
+      return withModelOnHost({ fitted: this.fitted, options: this.#options }, explain);
     }
     // Per-row explanations refer to row numbers, so unlabelled rows must not be dropped.
-    const compared = asked.row === undefined && asked.rows === undefined;
-    return this.#on({ X, y }, { compared, group: this.#group }, explain);
+    const compared = options.row === undefined && options.rows === undefined;
+    return this.#withInput({ X, y }, { compared, group: this.#group }, explain);
   }
 
   save(directory: string): Promise<void> {
@@ -213,18 +233,18 @@ export class Predictor<P> {
   }
 
   /** Passes rows to `body` in a host, converted like the training data. */
-  #on<T>(
-    given: Given,
-    how: Pick<How, 'compared' | 'check' | 'group'>,
+  #withInput<T>(
+    input: InputData,
+    inputOptions: Pick<InputOptions, 'compared' | 'check' | 'group'>,
     body: (session: Session, trained: TrainedModel, data: Samples) => Promise<T>,
   ): Promise<T> {
     const like = extractPreprocessing('samples', this.fitted);
     // A learned distance does not need labels for predictions, but is evaluated with them.
-    const isGiven = this.#kind.labels === 'none' && given.y !== undefined;
-    const labels = isGiven ? 'class' : this.#kind.labels;
-    const asked = { job: 'predict', options: this.#options } as const;
-    return onGiven(asked, given, { ...how, labels, like }, (session, { data }) =>
-      body(session, putIn(session.host, this.fitted), data),
+    const hasExtraLabels = this.#spec.labels === 'none' && input.y !== undefined;
+    const labels = hasExtraLabels ? 'class' : this.#spec.labels;
+    const call = { job: 'predict', options: this.#options } as const;
+    return withInputOnHost(call, input, { ...inputOptions, labels, like }, (session, { data }) =>
+      body(session, copyModelToHost(session.host, this.fitted), data),
     );
   }
 }

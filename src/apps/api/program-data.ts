@@ -1,19 +1,19 @@
 // Copies the data for a user's program into a host's memory. The data is a file, or any input that `fit` accepts.
 import type { Row } from '../../models/anywhere/cells.ts';
 import { configError } from '../../base/errors.ts';
-import { unreadFiles, type Dataset } from '../../engine/dataset/dataset.ts';
+import { createFileOnlySamples, type Dataset } from '../../engine/dataset/dataset.ts';
 import { withRemote } from '../../jobs/job-files.ts';
-import { readBoth, withLoaders } from '../../jobs/input.ts';
-import { readAs } from '../../jobs/applied-model.ts';
+import { readTrainAndTest, withLoaders } from '../../jobs/input.ts';
+import { readForModel } from '../../jobs/applied-model.ts';
 import type { Model, Session, TrainedModel } from '../../models/core/model.ts';
 import type { Fitted } from './fitted.ts';
-import { placeGiven } from './given.ts';
-import { sidesOf } from '../../models/factors/mf/ids.ts';
+import { loadInput } from './input-data.ts';
+import { readIdMaps } from '../../models/factors/mf/ids.ts';
 
-import { placeTexts } from './lda.ts';
+import { loadTexts } from './lda.ts';
 import type { AnyLabel } from './labels.ts';
 import type { Numbers } from './matrix.ts';
-import { idsOf, placeRatings, triplesOf, type Ratable } from './ratings.ts';
+import { indexIds, copyRatingsToArena, toTriples, type Ratable } from './ratings.ts';
 import type { LoadedSamples } from '../../data/load/sample-options.ts';
 import { extendRatings } from '../../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
@@ -24,7 +24,7 @@ export type ProgramData = string | Numbers | readonly Row[] | Ratable | readonly
 /** A list of labels, or the name of the label column. For rows as objects and rows of numbers. */
 export type Target = string | ArrayLike<AnyLabel>;
 
-export type Given = {
+export type ProgramInput = {
   readonly data: ProgramData;
   readonly target?: Target | undefined;
   /** True if predictions are compared with the labels. Rows without a label are then left out. */
@@ -32,12 +32,12 @@ export type Given = {
 };
 
 /** `known`: the model that predicts the data; absent in training. `from`: the model of a warm start. */
-type Asked = Given & {
+type LoadRequest = ProgramInput & {
   readonly known?: { fitted: Fitted; trained: TrainedModel };
   readonly from?: TrainedModel | undefined;
 };
 
-type Placed = {
+type LoadedProgramData = {
   readonly data: Dataset;
   /** Notes about rows and their columns. */
   readonly read?: Pick<LoadedSamples, 'notes' | 'warnings' | 'schema'>;
@@ -50,7 +50,11 @@ type Destination = {
   readonly model: Pick<Model<never>, 'input' | 'labels' | 'readsFiles' | 'needsOrigin'>;
 };
 
-function readFile({ session, model }: Destination, path: string, { target, known, from }: Asked) {
+function readFile(
+  { session, model }: Destination,
+  path: string,
+  { target, known, from }: LoadRequest,
+) {
   const { host, signal } = session;
   if (target !== undefined && typeof target !== 'string') {
     throw configError('target must be the name of a column of the file', typeof target);
@@ -67,18 +71,18 @@ function readFile({ session, model }: Destination, path: string, { target, known
     const read = async (pool: Parameters<Parameters<typeof withLoaders>[1]>[0]) => {
       const reading = { ...common, hooks, pool };
       if (known !== undefined)
-        return readAs(model.input, reading, { paths, trained: known.trained });
-      return (await readBoth(model.input, { reading, data: paths, test: [], from })).data;
+        return readForModel(model.input, reading, { paths, trained: known.trained });
+      return (await readTrainAndTest(model.input, { reading, data: paths, test: [], from })).data;
     };
     return withLoaders(host, read, paths);
   });
 }
 
-async function placeTable(
+async function loadTable(
   { session, model }: Destination,
   X: Numbers | readonly Row[],
-  { target: y, known, compared, from }: Asked,
-): Promise<Placed> {
+  { target: y, known, compared, from }: LoadRequest,
+): Promise<LoadedProgramData> {
   const like = known && extractPreprocessing('samples', known.fitted);
   const { labels = 'class', needsOrigin } = model;
   const batch = from && {
@@ -86,45 +90,52 @@ async function placeTable(
     extend: true,
     compared: true,
   };
-  const placed = await placeGiven(
+  const loaded = await loadInput(
     session,
     { X, y },
     { labels, like, compared, needsOrigin, ...batch },
   );
-  const { data, read, classes } = placed;
+  const { data, read, classes } = loaded;
   const isClass = like === undefined && labels === 'class' && y !== undefined;
   return { data, read, ...(isClass && { labels: classes }) };
 }
 
-function placePairs({ session }: Destination, given: Ratable, { known, from }: Asked): Placed {
-  const triples = triplesOf(given);
+function loadPairs(
+  { session }: Destination,
+  ratings: Ratable,
+  { known, from }: LoadRequest,
+): LoadedProgramData {
+  const triples = toTriples(ratings);
   const sides = known
-    ? sidesOf(known.fitted)
-    : { users: idsOf(triples.users, 'users'), items: idsOf(triples.items, 'items') };
+    ? readIdMaps(known.fitted)
+    : { users: indexIds(triples.users, 'users'), items: indexIds(triples.items, 'items') };
   const { arena } = session.host;
-  const data = placeRatings(arena, triples, sides);
+  const data = copyRatingsToArena(arena, triples, sides);
   return { data: from ? extendRatings(arena, data, extractPreprocessing('ratings', from)) : data };
 }
 
 /** Copies data in the form that the program needs. @throws ERR_CONFIG, ERR_DATA */
-export async function placeData(place: Destination, asked: Asked): Promise<Placed> {
-  const { data, known, from } = asked;
-  const { session, model } = place;
+export async function loadProgramData(
+  destination: Destination,
+  request: LoadRequest,
+): Promise<LoadedProgramData> {
+  const { data, known, from } = request;
+  const { session, model } = destination;
   if (model.readsFiles === true) {
-    if (typeof data === 'string') return { data: unreadFiles([data]) };
+    if (typeof data === 'string') return { data: createFileOnlySamples([data]) };
     throw configError('data must be a file, which the program reads itself', typeof data);
   }
-  if (typeof data === 'string') return { data: await readFile(place, data, asked) };
-  if (model.input === 'ratings') return placePairs(place, data as Ratable, asked);
+  if (typeof data === 'string') return { data: await readFile(destination, data, request) };
+  if (model.input === 'ratings') return loadPairs(destination, data as Ratable, request);
   if (model.input === 'corpus') {
     const like = known && { like: extractPreprocessing('corpus', known.fitted) };
     const batch = from && { like: extractPreprocessing('corpus', from), extend: true };
     const options = { signal: session.signal, ...like, ...batch };
-    return { data: await placeTexts(session.host, data as readonly string[], options) };
+    return { data: await loadTexts(session.host, data as readonly string[], options) };
   }
-  if (known === undefined && asked.target === undefined && model.labels !== 'none') {
+  if (known === undefined && request.target === undefined && model.labels !== 'none') {
     throw configError('target must have the labels, or the name of their column', 'none');
   }
   const rows = data as Numbers | readonly Row[];
-  return placeTable(place, rows, asked);
+  return loadTable(destination, rows, request);
 }

@@ -3,11 +3,11 @@
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Ratings } from '../../engine/dataset/dataset.ts';
-import { placeIds } from '../../data/load/ids.ts';
-import { spanMax } from '../../data/probe/ratings.ts';
+import { allocateIds } from '../../data/load/ids.ts';
+import { maxIdSpan } from '../../data/probe/ratings.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { checkId, integers, numbered } from '../../models/factors/mf/ids.ts';
-import type { Id, Ids, Sides } from '../../models/factors/mf/ids.ts';
+import { checkId, createIntegerIdMap, createListedIdMap } from '../../models/factors/mf/ids.ts';
+import type { Id, IdMap, IdMaps } from '../../models/factors/mf/ids.ts';
 
 /**
  * Parallel arrays: rating k is users[k], items[k], ratings[k]. Ids are texts or integers from 0.
@@ -27,29 +27,29 @@ export type Rating = Pair & { readonly rating: number };
 export type Ratable = Triples | readonly Rating[] | Pairs | readonly Pair[];
 
 /** Integer ids below this limit are used directly as row indices in `tensor`. Existing programs rely on it. */
-const ownRowsMax = 4_194_304;
+const directIdsMax = 4_194_304;
 
 /** The distinct user ids or item ids of all ratings. `side` says which, for messages. */
-export function idsOf(ids: ArrayLike<Id>, side: string): Ids {
+export function indexIds(ids: ArrayLike<Id>, side: string): IdMap {
   let highest = 0;
   for (let k = 0; k < ids.length; k++) {
     const id = ids[k];
     checkId(id, `${side}[${k}]`);
     highest = Math.max(highest, typeof id === 'number' ? id : Infinity);
   }
-  const most = Math.max(ownRowsMax, spanMax(ids.length));
-  if (highest < Math.min(most, limits.columnsMax)) return integers(highest + 1);
+  const limit = Math.max(directIdsMax, maxIdSpan(ids.length));
+  if (highest < Math.min(limit, limits.columnsMax)) return createIntegerIdMap(highest + 1);
   // If both 7 and '7' occur, the first one is kept.
-  const known = new Map<string, Id>();
+  const idByText = new Map<string, Id>();
   for (let k = 0; k < ids.length; k++) {
     const id = ids[k]!;
-    if (!known.has(String(id))) known.set(String(id), id);
+    if (!idByText.has(String(id))) idByText.set(String(id), id);
   }
-  return numbered([...known.values()]);
+  return createListedIdMap([...idByText.values()]);
 }
 
 /** Maps ids to row indices, −1 for unknown ids. @throws ERR_CONFIG for a value that cannot be an id */
-export function rowsOf(ids: ArrayLike<Id>, known: Ids, side: string): Int32Array {
+export function mapIdsToRows(ids: ArrayLike<Id>, known: IdMap, side: string): Int32Array {
   const rows = new Int32Array(ids.length);
   for (let k = 0; k < rows.length; k++) {
     const id = ids[k];
@@ -62,20 +62,20 @@ export function rowsOf(ids: ArrayLike<Id>, known: Ids, side: string): Int32Array
 const blockRatings = 65_536;
 
 /** Converts objects to parallel arrays. */
-export function arraysOf(pairs: Pairs | readonly Pair[]): Pairs {
+export function toPairArrays(pairs: Pairs | readonly Pair[]): Pairs {
   if ('users' in pairs) return pairs;
   return { users: pairs.map(({ user }) => user), items: pairs.map(({ item }) => item) };
 }
 
 /** True for pairs without ratings, such as purchases: each counts as 1. */
-export const areEvents = (given: Ratable): given is Pairs | readonly Pair[] =>
-  'users' in given ? !('ratings' in given) : !given.some((pair) => 'rating' in pair);
+export const areEvents = (input: Ratable): input is Pairs | readonly Pair[] =>
+  'users' in input ? !('ratings' in input) : !input.some((pair) => 'rating' in pair);
 
-export function triplesOf(given: Ratable): Triples {
-  const pairs = arraysOf(given);
-  if (areEvents(given)) return { ...pairs, ratings: new Float32Array(pairs.users.length).fill(1) };
-  if ('users' in given) return given;
-  return { ...pairs, ratings: (given as readonly Rating[]).map(({ rating }) => rating) };
+export function toTriples(input: Ratable): Triples {
+  const pairs = toPairArrays(input);
+  if (areEvents(input)) return { ...pairs, ratings: new Float32Array(pairs.users.length).fill(1) };
+  if ('users' in input) return input;
+  return { ...pairs, ratings: (input as readonly Rating[]).map(({ rating }) => rating) };
 }
 
 export function checkTriples(triples: Triples): void {
@@ -83,16 +83,16 @@ export function checkTriples(triples: Triples): void {
   const count = ratings.length;
   if (count > 0 && users.length === count && items.length === count) return;
   const rule = 'users, items and ratings must be of one length, at least 1';
-  const found = `${users.length}, ${items.length}, ${count}`;
-  throw new SystemError('ERR_CONFIG', `${rule}, got ${found}`);
+  const lengths = `${users.length}, ${items.length}, ${count}`;
+  throw new SystemError('ERR_CONFIG', `${rule}, got ${lengths}`);
 }
 
 /** Copies triples into the arena; unknown ids become −1. */
-export function placeRatings(arena: Arena, triples: Triples, known: Sides): Ratings {
+export function copyRatingsToArena(arena: Arena, triples: Triples, known: IdMaps): Ratings {
   checkTriples(triples);
   const count = triples.ratings.length;
-  const user = rowsOf(triples.users, known.users, 'users');
-  const item = rowsOf(triples.items, known.items, 'items');
+  const user = mapIdsToRows(triples.users, known.users, 'users');
+  const item = mapIdsToRows(triples.items, known.items, 'items');
   const blocks = [];
   let [sum, minimum, maximum] = [0, Infinity, -Infinity];
   for (let first = 0; first < count; first += blockRatings) {
@@ -126,7 +126,7 @@ export function placeRatings(arena: Arena, triples: Triples, known: Sides): Rati
     items: items.size,
     userBase: users.base,
     itemBase: items.base,
-    ...(users.texts !== undefined && { userIds: placeIds(arena, users.texts) }),
-    ...(items.texts !== undefined && { itemIds: placeIds(arena, items.texts) }),
+    ...(users.texts !== undefined && { userIds: allocateIds(arena, users.texts) }),
+    ...(items.texts !== undefined && { itemIds: allocateIds(arena, items.texts) }),
   };
 }

@@ -1,11 +1,20 @@
 // Input validation for services: a JSON Schema of a model's rows, and a check for cells unlike the training data.
-import { cellOf, isNumbers, isUnknown, type Row } from '../../models/anywhere/cells.ts';
-import { openRows } from '../../models/anywhere/rows.ts';
+import {
+  readCell,
+  isNumberArray,
+  isUnknownCategory,
+  type Row,
+} from '../../models/anywhere/cells.ts';
+import { createRowEncoder } from '../../models/anywhere/rows.ts';
 import { configError } from '../../base/errors.ts';
-import { cellName, ownColumns, type FeatureColumn } from '../../engine/dataset/schema.ts';
+import {
+  sourceColumnName,
+  uniqueBySourceColumn,
+  type FeatureColumn,
+} from '../../engine/dataset/schema.ts';
 import { isUnreadable } from './strict.ts';
-import { contentsOf } from './fitted.ts';
-import type { Seen } from '../../models/explain/fields.ts';
+import { findFitted } from './fitted.ts';
+import type { FeatureStats } from '../../models/explain/fields.ts';
 import { listOffsets, type WithOffsets } from '../../data/offsets/saved.ts';
 
 type JsonType = 'array' | 'boolean' | 'null' | 'number' | 'object' | 'string';
@@ -23,15 +32,16 @@ export type JsonSchema = {
   readonly maxItems?: number;
 };
 
-type Facts = WithOffsets & {
+type RowMetadata = WithOffsets & {
   readonly features: number;
-  readonly seen?: Seen;
+  readonly seen?: FeatureStats;
 };
 
 /** @throws ERR_CONFIG if the object is not a fitted model that takes rows */
-function factsOf(model: object): Facts {
-  const facts = contentsOf(model)?.facts;
-  if (facts !== undefined && typeof facts['features'] === 'number') return facts as Facts;
+function readRowMetadata(model: object): RowMetadata {
+  const metadata = findFitted(model)?.facts;
+  if (metadata !== undefined && typeof metadata['features'] === 'number')
+    return metadata as RowMetadata;
   throw configError('the model must be one of rows, as fit and load return it', model);
 }
 
@@ -76,24 +86,26 @@ function cellSchema(feature: FeatureColumn): JsonSchema {
  *     app.post('/predict', { schema: { body: jsonSchemaOf(model) } }, …)
  */
 export function jsonSchemaOf(model: object): JsonSchema {
-  const { features, schema } = factsOf(model);
+  const { features, schema } = readRowMetadata(model);
   if (schema?.named !== true) {
     return { type: 'array', items: { type: 'number' }, minItems: features, maxItems: features };
   }
-  const columns = ownColumns(schema.features).filter(({ aside }) => aside !== true);
-  const names = columns.map(cellName);
-  const inRecords = names.filter((name) => name.includes('.'));
+  const columns = uniqueBySourceColumn(schema.features).filter(({ aside }) => aside !== true);
+  const names = columns.map(sourceColumnName);
+  const nestedNames = names.filter((name) => name.includes('.'));
   return {
     type: 'object',
-    properties: Object.fromEntries(columns.map((own) => [cellName(own), cellSchema(own)])),
+    properties: Object.fromEntries(
+      columns.map((column) => [sourceColumnName(column), cellSchema(column)]),
+    ),
     required: names.filter((name) => !name.includes('.')),
     // The column `size.width` may also come as a nested object: {"size": {"width": 3}}.
-    ...(inRecords.length > 0 && {
-      allOf: inRecords.map((name) => ({
+    ...(nestedNames.length > 0 && {
+      allOf: nestedNames.map((name) => ({
         type: 'object' as const,
         anyOf: name.split('.').map((_, i, parts) => {
-          const above = parts.slice(0, parts.length - i).join('.');
-          return { type: 'object' as const, required: [above] };
+          const prefix = parts.slice(0, parts.length - i).join('.');
+          return { type: 'object' as const, required: [prefix] };
         }),
       })),
     }),
@@ -103,7 +115,7 @@ export function jsonSchemaOf(model: object): JsonSchema {
 /** Relative tolerance, since a column's minimum and maximum are saved with 7 digits. */
 const rounding = 1e-6;
 
-function isBeyond({ least, most }: Seen, column: number, x: number): boolean {
+function isOutOfRange({ least, most }: FeatureStats, column: number, x: number): boolean {
   const [low = -Infinity, high = Infinity] = [least[column], most[column]];
   const margin = rounding * Math.max(Math.abs(low), Math.abs(high));
   return x < low - margin || x > high + margin;
@@ -115,22 +127,22 @@ function isBeyond({ least, most }: Seen, column: number, x: number): boolean {
  * the model may be wrong.
  */
 export function unusualCells(model: object, row: object): readonly string[] {
-  const facts = factsOf(model);
-  const { features, schema, seen } = facts;
-  if (isNumbers(row)) {
+  const metadata = readRowMetadata(model);
+  const { features, schema, seen } = metadata;
+  if (isNumberArray(row)) {
     const shifted = Array.from(row);
-    for (const { column, offset } of listOffsets(facts)) shifted[column]! -= offset;
+    for (const { column, offset } of listOffsets(metadata)) shifted[column]! -= offset;
     const columns = Array.from({ length: features }, (_, column) => column);
-    return columns.filter((at) => seen && isBeyond(seen, at, shifted[at]!)).map(String);
+    return columns.filter((at) => seen && isOutOfRange(seen, at, shifted[at]!)).map(String);
   }
   if (schema?.named !== true) throw configError('the row must be a list of numbers', row);
-  const numbers = openRows(schema, features)(row as Row);
+  const numbers = createRowEncoder(schema, features)(row as Row);
   const unusual = schema.features.filter((feature) => {
     if ('words' in feature || feature.part !== undefined || feature.aside === true) return false;
-    const cell = cellOf(row as Row, feature.name, 'row');
-    if ('categories' in feature) return isUnknown(feature.categories, cell);
+    const cell = readCell(row as Row, feature.name, 'row');
+    if ('categories' in feature) return isUnknownCategory(feature.categories, cell);
     if (isUnreadable(feature, schema, cell)) return true;
-    return seen && isBeyond(seen, feature.to, numbers[feature.to]!);
+    return seen && isOutOfRange(seen, feature.to, numbers[feature.to]!);
   });
   return unusual.map(({ name }) => name);
 }

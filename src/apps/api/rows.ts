@@ -1,12 +1,12 @@
 // Rows as objects: `[{ age: 34, city: 'Paris', income: null }]`. They are written as a table and read like a file,
 // so that a column means the same in a program and on the command line.
-import { isNumbers, type Row } from '../../models/anywhere/cells.ts';
+import { isNumberArray, type Row } from '../../models/anywhere/cells.ts';
 import { configError } from '../../base/errors.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
 import { loadSamples } from '../../data/load-samples.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
-import { rowsOf, type Matrix, type Numbers } from './matrix.ts';
-import { inTermsOfRows, readTable, type TableText } from './table-text.ts';
+import { countMatrixRows, type Matrix, type Numbers } from './matrix.ts';
+import { toRowWording, readTable, type TableText } from './table-text.ts';
 import {
   isForTraining,
   type LoadedSamples,
@@ -23,17 +23,17 @@ export type AnyRow = object & { readonly [Symbol.iterator]?: never };
  */
 export type AnyData = Numbers | readonly (AnyRow | Row)[];
 
-type FieldOf<R> = R extends unknown ? keyof R : never;
+type FieldName<R> = R extends unknown ? keyof R : never;
 
 /** A column name of R, or a nested one such as `size.width`. Any string if the name is not known at compile time. */
 export type ColumnOf<R, T extends string> = string extends T
   ? T
-  : T & (FieldOf<R> | `${FieldOf<R> & string}.${string}`);
+  : T & (FieldName<R> | `${FieldName<R> & string}.${string}`);
 
 export function isRows(data: Numbers | readonly AnyRow[]): data is readonly AnyRow[] {
   if (!Array.isArray(data) || data.length === 0) return false;
   const [first] = data as readonly (AnyRow | Matrix[number])[];
-  return typeof first === 'object' && first !== null && !isNumbers(first);
+  return typeof first === 'object' && first !== null && !isNumberArray(first);
 }
 
 /** Run-time check for untyped data, from JavaScript or a request. @throws ERR_CONFIG unless it is a list of rows */
@@ -50,7 +50,7 @@ export function checkData(data: unknown): void {
 /** True if there are no rows. @throws ERR_CONFIG if X is not a list of rows */
 export function isEmpty(X: Numbers | readonly object[]): boolean {
   checkData(X);
-  return Array.isArray(X) ? X.length === 0 : rowsOf(X as Numbers) === 0;
+  return Array.isArray(X) ? X.length === 0 : countMatrixRows(X as Numbers) === 0;
 }
 
 /** Run-time check for callers without types. @throws ERR_CONFIG if `fit` gets nothing to predict */
@@ -85,22 +85,22 @@ export function checkNamed(like: Preprocessing<'samples'> | undefined): void {
 }
 
 /** Reads rows into a host's memory. @throws ERR_DATA `rows[2]: …` */
-export function placeRows(
+export function loadRowText(
   host: JobHost,
   { text, target }: TableText,
-  how: RowsOptions,
+  rowOptions: RowsOptions,
   signal: AbortSignal,
 ): Promise<LoadedSamples> {
-  return readTable(host, text, async (path, given, reader) => {
-    const form = { format: 'csv', delimiter: ',', header: true } as const;
-    const label = isForTraining(how) ? target : undefined;
-    const options = { ...how, ...given, ...form, signal, label };
-    const placed = await loadSamples([path], options, reader);
-    const said = (text: string) => inTermsOfRows(text).replace(`${path}: `, '');
+  return readTable(host, text, async (path, source, reader) => {
+    const format = { format: 'csv', delimiter: ',', header: true } as const;
+    const label = isForTraining(rowOptions) ? target : undefined;
+    const options = { ...rowOptions, ...source, ...format, signal, label };
+    const loaded = await loadSamples([path], options, reader);
+    const translate = (text: string) => toRowWording(text).replace(`${path}: `, '');
     return {
-      ...placed,
-      notes: (placed.notes ?? []).map(said),
-      warnings: placed.warnings.map(said),
+      ...loaded,
+      notes: (loaded.notes ?? []).map(translate),
+      warnings: loaded.warnings.map(translate),
     };
   });
 }

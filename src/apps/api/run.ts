@@ -7,28 +7,33 @@ import { fileURLToPath } from 'node:url';
 import { loadModel } from '../../models/store/saved.ts';
 import type { Model, Session, TrainedModel } from '../../models/core/model.ts';
 import type { Metrics, ModelOptions } from '../../models/core/options.ts';
-import { programModel } from '../../jobs/own-model.ts';
+import { createProgramModel } from '../../jobs/custom-model.ts';
 import { checkPredicts } from '../../jobs/predict.ts';
 import { openProgram } from '../../jobs/user-program.ts';
-import { isOwn } from '../../models/custom/define.ts';
-import { filedRows, rowList } from '../../models/custom/row-list.ts';
+import { isShortForm } from '../../models/custom/define.ts';
+import { onDiskRowList, rowList } from '../../models/custom/row-list.ts';
 import type { TrainedTables } from '../../models/custom/scorer.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
-import { runAloneOn } from '../../engine/simulator/job-hosts.ts';
+import { runSingleHost } from '../../engine/simulator/job-hosts.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { AnyLabel } from './labels.ts';
-import { onThreads, predictionOptions, type FitOptions } from './estimator.ts';
+import { runOnSharedHost, predictionOptions, type FitOptions } from './estimator.ts';
 import {
   loadFitted,
-  keepFitted,
-  putIn,
+  registerFitted,
+  copyModelToHost,
   saveFitted,
-  requestFrom,
-  takeOut,
+  createTrainRequest,
+  extractFitted,
   type Fitted,
   type FitSummary,
 } from './fitted.ts';
-import { placeData, type Given, type ProgramData, type Target } from './program-data.ts';
+import {
+  loadProgramData,
+  type ProgramInput,
+  type ProgramData,
+  type Target,
+} from './program-data.ts';
 
 export type RunOptions = FitOptions & {
   /** The path of a file, or data in memory: rows as objects, rows of numbers, ratings or texts. */
@@ -50,39 +55,39 @@ type Runnable = {
   readonly here: boolean;
 };
 
-async function runnableOf(program: ProgramOrModule): Promise<Runnable> {
+async function createRunnable(program: ProgramOrModule): Promise<Runnable> {
   if (typeof program === 'string' || program instanceof URL) {
     const path = typeof program === 'string' ? program : fileURLToPath(program);
-    return { model: programModel(await openProgram(path)) as Model<never>, here: false };
+    return { model: createProgramModel(await openProgram(path)) as Model<never>, here: false };
   }
   const origin = { source: { url: '' }, userKernels: undefined, path: '', hash: '' };
-  const input = isOwn(program) ? program.model.input : 'samples';
-  const opened = { program, remarks: [], origin, input };
-  return { model: programModel(opened) as Model<never>, here: true };
+  const input = isShortForm(program) ? program.model.input : 'samples';
+  const opened = { program, warnings: [], origin, input };
+  return { model: createProgramModel(opened) as Model<never>, here: true };
 }
 
 /** The same host, except that runs are carried out in the caller's thread. */
-function inThisThread(host: JobHost): JobHost {
+function createInlineHost(host: JobHost): JobHost {
   return {
     ...host,
     threads: 1,
     run(program, request, hooks = {}) {
-      const own = { rank: 0, arena: host.arena, program, request, hooks };
-      return Promise.resolve(runAloneOn(own, host.module, 1));
+      const inlineRun = { rank: 0, arena: host.arena, program, request, hooks };
+      return Promise.resolve(runSingleHost(inlineRun, host.module, 1));
     },
   };
 }
 
 /** Runs `body` with a host for the program. */
-function onProgram<D, T>(
+function withProgramHost<D, T>(
   job: 'fit' | 'predict',
   { here }: Runnable,
   { options, data }: { readonly options: FitOptions; readonly data: D },
   body: (session: Session, data: D) => Promise<T>,
 ): Promise<T> {
-  const asked = { ...options, ownProgram: !here, ...(here && { threads: 1 }) };
-  return onThreads(job, asked, data, (host, session, own) =>
-    body(here ? { ...session, host: inThisThread(host) } : session, own),
+  const hostOptions = { ...options, isCustomProgram: !here, ...(here && { threads: 1 }) };
+  return runOnSharedHost(job, hostOptions, data, (host, session, snapshot) =>
+    body(here ? { ...session, host: createInlineHost(host) } : session, snapshot),
   );
 }
 
@@ -97,9 +102,9 @@ export class ProgramModel {
 
   constructor(runnable: Runnable, fitted: Fitted, options: FitOptions) {
     this.summary = fitted.summary;
-    this.tables = tablesIn(fitted);
+    this.tables = extractTables(fitted);
     this.#runnable = runnable;
-    this.#fitted = keepFitted(this, fitted);
+    this.#fitted = registerFitted(this, fitted);
     this.#options = predictionOptions(options);
   }
 
@@ -111,19 +116,19 @@ export class ProgramModel {
   /** Predictions of the program for each row: a number, or a label. */
   async predict(data: ProgramData): Promise<AnyLabel[]> {
     if (Array.isArray(data) && data.length === 0) return [];
-    return this.#on({ data }, async (session, trained, placed) => {
-      const ask = { probabilities: false };
-      const found = await this.#runnable.model.predict(session, trained, placed, ask);
-      if (found.kind === 'numbers') return Array.from(found.values);
+    return this.#withData({ data }, async (session, trained, loaded) => {
+      const options = { probabilities: false };
+      const predictions = await this.#runnable.model.predict(session, trained, loaded, options);
+      if (predictions.kind === 'numbers') return Array.from(predictions.values);
       const classes = (this.#fitted.facts['labels'] ?? this.#fitted.facts['classes']) as AnyLabel[];
-      return found.kind === 'classes' ? Array.from(found.best, (i) => classes[i]!) : [];
+      return predictions.kind === 'classes' ? Array.from(predictions.best, (i) => classes[i]!) : [];
     });
   }
 
   /** Evaluates the model on labelled rows: rmse and r2, or accuracy. */
   score(data: ProgramData, target?: Target): Promise<Metrics> {
-    return this.#on({ data, target, compared: true }, (session, trained, placed) =>
-      this.#runnable.model.evaluate(session, trained, placed),
+    return this.#withData({ data, target, compared: true }, (session, trained, loaded) =>
+      this.#runnable.model.evaluate(session, trained, loaded),
     );
   }
 
@@ -132,27 +137,27 @@ export class ProgramModel {
     return saveFitted(directory, this.#fitted);
   }
 
-  #on<T>(
-    given: Given,
+  #withData<T>(
+    input: ProgramInput,
     body: (session: Session, trained: TrainedModel, data: never) => Promise<T>,
   ): Promise<T> {
     const { model } = this.#runnable;
-    const asked = { options: this.#options, data: given };
-    return onProgram('predict', this.#runnable, asked, async (session, own) => {
-      const trained = putIn(session.host, this.#fitted);
+    const call = { options: this.#options, data: input };
+    return withProgramHost('predict', this.#runnable, call, async (session, snapshot) => {
+      const trained = copyModelToHost(session.host, this.#fitted);
       checkPredicts(model, trained);
       const known = { fitted: this.#fitted, trained };
-      const { data } = await placeData({ session, model }, { ...own, known });
+      const { data } = await loadProgramData({ session, model }, { ...snapshot, known });
       return body(session, trained, data as never);
     });
   }
 }
 
-function tablesIn({ tensors }: Fitted): TrainedTables {
+function extractTables({ tensors }: Fitted): TrainedTables {
   const tables = tensors.flatMap(({ values, ...tensor }) => {
     const { name, shape, files } = tensor;
     const [rows = 0, columns = 0] = shape;
-    if (files !== undefined) return [[name, filedRows({ ...tensor, files, at: 0 })] as const];
+    if (files !== undefined) return [[name, onDiskRowList({ ...tensor, files, at: 0 })] as const];
     if (values instanceof Uint8Array) return [];
     const row = (r: number) => values.subarray(r * columns, (r + 1) * columns);
     return [[name, rowList(rows, row)] as const];
@@ -165,20 +170,20 @@ function tablesIn({ tensors }: Fitted): TrainedTables {
  * functions cannot be sent to threads. A program that is named by its module runs on all cores; each thread loads
  * the module. The result is the same. @throws ERR_CONFIG for invalid data or options; errors of the program
  */
-export async function run(program: ProgramOrModule, asked: RunOptions): Promise<ProgramModel> {
-  const { data, target, options = {}, from, ...others } = asked;
+export async function run(program: ProgramOrModule, runOptions: RunOptions): Promise<ProgramModel> {
+  const { data, target, options = {}, from, ...others } = runOptions;
   const fit = { ...others, ...(from !== undefined && { warmStart: from }) };
-  const runnable = await runnableOf(program);
+  const runnable = await createRunnable(program);
   const { model } = runnable;
-  const given = { options: fit, data: { data, target } };
-  return onProgram('fit', runnable, given, async (session, own) => {
+  const call = { options: fit, data: { data, target } };
+  return withProgramHost('fit', runnable, call, async (session, snapshot) => {
     const { host } = session;
-    const common = requestFrom(host, fit);
-    const placed = await placeData({ session, model }, { ...own, from: common.from });
-    const request = { ...common, data: placed.data as never, options };
+    const common = createTrainRequest(host, fit);
+    const loaded = await loadProgramData({ session, model }, { ...snapshot, from: common.from });
+    const request = { ...common, data: loaded.data as never, options };
     const outcome = await model.train(session, request);
-    const fitted = takeOut(host, outcome, { fit, options, read: placed.read });
-    const { labels } = placed;
+    const fitted = extractFitted(host, outcome, { fit, options, read: loaded.read });
+    const { labels } = loaded;
     const facts = labels === undefined ? fitted.facts : { ...fitted.facts, labels };
     return new ProgramModel(runnable, { ...fitted, facts }, fit);
   });
@@ -189,5 +194,9 @@ export async function loadProgramModel(
   directory: string,
   program: ProgramOrModule,
 ): Promise<ProgramModel> {
-  return new ProgramModel(await runnableOf(program), await loadFitted(directory, loadModel), {});
+  return new ProgramModel(
+    await createRunnable(program),
+    await loadFitted(directory, loadModel),
+    {},
+  );
 }

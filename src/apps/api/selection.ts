@@ -3,15 +3,15 @@
 //     const scores = await crossValidate(new Logistic({ lambda: 1e-3 }), rows, 'churned');
 //     const found = await gridSearch(new Logistic(), { lambda: [1e-4, 1e-3, 1e-2] }, rows, 'churned');
 //     found.model; found.params; found.results;
-import { isRecord, valueOf, type Row } from '../../models/anywhere/cells.ts';
+import { isRecord, lookUpColumn, type Row } from '../../models/anywhere/cells.ts';
 import { configError, SystemError } from '../../base/errors.ts';
-import { crossSplits, type Split } from '../../models/metrics/splits.ts';
-import { worthOf } from '../../models/metrics/worth.ts';
-import { rowsText } from '../../models/metrics/words.ts';
+import { createCrossValidationSplits, type Split } from '../../models/metrics/splits.ts';
+import { signedScore } from '../../models/metrics/compare.ts';
+import { formatRowCount } from '../../models/metrics/format.ts';
 import type { Metrics } from '../../models/core/options.ts';
 import { chooseGridMetric } from './grid-metric.ts';
 import { isMissing, type LabelList } from './labels.ts';
-import { rowsOf, takeRows, type Numbers } from './matrix.ts';
+import { countMatrixRows, takeRows, type Numbers } from './matrix.ts';
 import { isRows, type AnyRow, type ColumnOf } from './rows.ts';
 
 type Data = Numbers | readonly AnyRow[];
@@ -47,33 +47,33 @@ export type GridOptions = FoldOptions & {
   readonly by?: string;
 };
 
-const countOf = (X: Data) => (isRows(X) ? X.length : rowsOf(X));
+const countRows = (X: Data) => (isRows(X) ? X.length : countMatrixRows(X));
 
 /** The labels that guide the split into folds. Unlabelled data gets its row indices instead. */
-function labelsOf(X: Data, y: Target | undefined): readonly unknown[] {
-  if (typeof y === 'string' && isRows(X)) return X.map((row) => valueOf(row as Row, y));
-  return typeof y === 'object' ? valuesFor(X, y, 'y') : [...Array(countOf(X)).keys()];
+function readLabels(X: Data, y: Target | undefined): readonly unknown[] {
+  if (typeof y === 'string' && isRows(X)) return X.map((row) => lookUpColumn(row as Row, y));
+  return typeof y === 'object' ? readValues(X, y, 'y') : [...Array(countRows(X)).keys()];
 }
 
 /** Values of a column, or the given list. */
-function valuesFor<T>(X: Data, given: string | ArrayLike<T>, option: string): readonly unknown[] {
-  const n = countOf(X);
-  if (typeof given !== 'string') {
-    if (given.length !== n) throw configError(`${option} must have ${n} values`, given.length);
-    return Array.from(given);
+function readValues<T>(X: Data, source: string | ArrayLike<T>, option: string): readonly unknown[] {
+  const n = countRows(X);
+  if (typeof source !== 'string') {
+    if (source.length !== n) throw configError(`${option} must have ${n} values`, source.length);
+    return Array.from(source);
   }
-  if (!isRows(X)) throw configError(`${option} must have a value for each row`, given);
-  const values = X.map((row) => valueOf(row as Row, given));
+  if (!isRows(X)) throw configError(`${option} must have a value for each row`, source);
+  const values = X.map((row) => lookUpColumn(row as Row, source));
   if (values.every((value) => value === undefined)) {
-    throw configError(`${option} must name a column of the rows`, given);
+    throw configError(`${option} must name a column of the rows`, source);
   }
   return values;
 }
 
-function groupsFrom(X: Data, { group }: FoldOptions): Int32Array | undefined {
+function readGroups(X: Data, { group }: FoldOptions): Int32Array | undefined {
   if (group === undefined) return undefined;
   const numbers = new Map<string, number>();
-  return Int32Array.from(valuesFor(X, group, 'group'), (value, row) => {
+  return Int32Array.from(readValues(X, group, 'group'), (value, row) => {
     if (typeof value !== 'string' && typeof value !== 'number') {
       throw configError('group must have a text or a number for each row', `none in row ${row}`);
     }
@@ -83,48 +83,52 @@ function groupsFrom(X: Data, { group }: FoldOptions): Int32Array | undefined {
   });
 }
 
-function timesFrom(X: Data, { time }: FoldOptions): Float64Array | undefined {
+function readTimes(X: Data, { time }: FoldOptions): Float64Array | undefined {
   if (time === undefined) return undefined;
-  return Float64Array.from(valuesFor(X, time, 'time'), (value) => {
-    const when = typeof value === 'string' ? Date.parse(value) : Number(value ?? NaN);
-    if (Number.isFinite(when)) return when;
+  return Float64Array.from(readValues(X, time, 'time'), (value) => {
+    const timestamp = typeof value === 'string' ? Date.parse(value) : Number(value ?? NaN);
+    if (Number.isFinite(timestamp)) return timestamp;
     throw configError('time must have a number, a Date or YYYY-MM-DD for each row', value);
   });
 }
 
 /** Removes a column from a row. The column may be nested, as in `size.width`. */
-function without(row: Row, column: string): Row {
+function omitColumn(row: Row, column: string): Row {
   const others = Object.entries(row).filter(([name]) => name !== column);
   return Object.fromEntries(
     others.map(([name, cell]: [string, unknown]) => {
-      const isAbove = isRecord(cell) && column.startsWith(`${name}.`);
-      return [name, isAbove ? without(cell, column.slice(name.length + 1)) : cell];
+      const isParent = isRecord(cell) && column.startsWith(`${name}.`);
+      return [name, isParent ? omitColumn(cell, column.slice(name.length + 1)) : cell];
     }),
   ) as Row;
 }
 
 /** Drops the group column, which cannot generalise to unseen groups. Keeps it if the model ranks within its groups. */
-function withoutGroup(X: Data, { group }: FoldOptions, params: { readonly group?: unknown }): Data {
+function omitGroupColumn(
+  X: Data,
+  { group }: FoldOptions,
+  params: { readonly group?: unknown },
+): Data {
   if (typeof group !== 'string' || params.group === group || !isRows(X)) return X;
-  return X.map((row) => without(row as Row, group));
+  return X.map((row) => omitColumn(row as Row, group));
 }
 
-const part = (X: Data, y: Target | undefined, rows: Int32Array) => ({
+const selectRows = (X: Data, y: Target | undefined, rows: Int32Array) => ({
   X: isRows(X) ? Array.from(rows, (row) => X[row]!) : takeRows(X, Array.from(rows)),
   y: typeof y === 'object' ? Array.from(rows, (row) => y[row]!) : y,
 });
 
 /** The error for a fold that leaves one class to train on, though the labels have more; undefined for other folds. */
-function explainSingleClass(labels: readonly unknown[], { train, held }: Split, fold: number) {
+function explainSingleClass(labels: readonly unknown[], { train, holdout }: Split, fold: number) {
   const listLabels = (rows: Int32Array) =>
     Array.from(rows, (row) => labels[row]).flatMap((label) =>
       isMissing(label) ? [] : [String(label)],
     );
   const [only, ...others] = new Set(listLabels(train));
-  const tested = listLabels(held);
+  const tested = listLabels(holdout);
   const absent = tested.find((label) => label !== only);
   if (only === undefined || others.length > 0 || absent === undefined) return undefined;
-  const rows = rowsText(tested.filter((label) => label === absent).length);
+  const rows = formatRowCount(tested.filter((label) => label === absent).length);
   const rule = `fold ${fold} leaves only the class "${only}" to train on: it holds out the ${rows} of "${absent}"`;
   const remedy = `add rows of "${absent}", so that each fold has some to train on`;
   return new SystemError('ERR_DATA', `${rule}\n${remedy}`);
@@ -143,21 +147,24 @@ export async function crossValidate<
   options: FoldOptions = {},
 ): Promise<Metrics[]> {
   const { folds = 5, seed = 1 } = options;
-  const labels = labelsOf(X, y);
-  const facts = {
+  const labels = readLabels(X, y);
+  const rowInfo = {
     rows: labels.length,
     labels,
-    groups: groupsFrom(X, options),
-    times: timesFrom(X, options),
+    groups: readGroups(X, options),
+    times: readTimes(X, options),
   };
-  const known = withoutGroup(X, options, model.params as object);
+  const features = omitGroupColumn(X, options, model.params as object);
   const scores: Metrics[] = [];
-  for (const [fold, split] of crossSplits(facts, { folds, seed }).entries()) {
+  for (const [fold, split] of createCrossValidationSplits(rowInfo, { folds, seed }).entries()) {
     options.signal?.throwIfAborted();
-    const [train, test] = [part(known, y, split.train), part(known, y, split.held)];
+    const [train, test] = [
+      selectRows(features, y, split.train),
+      selectRows(features, y, split.holdout),
+    ];
     const fitted = await model.fit(train.X as never, train.y as never).catch((error: unknown) => {
-      const isOfData = error instanceof SystemError && error.code === 'ERR_DATA';
-      throw (isOfData && explainSingleClass(labels, split, fold + 1)) || error;
+      const isDataError = error instanceof SystemError && error.code === 'ERR_DATA';
+      throw (isDataError && explainSingleClass(labels, split, fold + 1)) || error;
     });
     const truth = typeof test.y === 'string' ? undefined : test.y;
     scores.push(await fitted.score(test.X as never, truth as never));
@@ -200,7 +207,7 @@ function* combinations<Params extends object>(
 
 type Grid<Params> = { readonly [K in keyof Params]?: readonly Params[K][] };
 
-type Found<Params, Fitted> = {
+type GridSearchResult<Params, Fitted> = {
   readonly model: Fitted;
   readonly params: Params;
   readonly results: readonly GridResult<Params>[];
@@ -221,7 +228,7 @@ export async function gridSearch<
   X: Numbers | readonly R[],
   y?: ColumnOf<R, T> | LabelList,
   options: GridOptions = {},
-): Promise<Found<Params, Fitted>> {
+): Promise<GridSearchResult<Params, Fitted>> {
   const results: GridResult<Params>[] = [];
   const values = grid as Record<string, readonly unknown[]>;
   for (const params of combinations<Params>(values)) {
@@ -234,8 +241,10 @@ export async function gridSearch<
     results.map(({ metrics }) => metrics),
     options.by,
   );
-  const value = ({ metrics }: GridResult<Params>) => worthOf(metrics, by);
-  const { params } = results.reduce((best, one) => (value(one) > value(best) ? one : best));
-  const all = withoutGroup(X, options, model.params);
-  return { model: await model.clone(params).fit(all as never, y as never), params, results };
+  const value = ({ metrics }: GridResult<Params>) => signedScore(metrics, by);
+  const { params } = results.reduce((best, result) =>
+    value(result) > value(best) ? result : best,
+  );
+  const features = omitGroupColumn(X, options, model.params);
+  return { model: await model.clone(params).fit(features as never, y as never), params, results };
 }

@@ -6,32 +6,36 @@ import { usableCores } from '../../base/cores.ts';
 import { checkThreads } from '../../base/threads.ts';
 import { chooseVariant } from '../../engine/memory/kernels.ts';
 import { Host, type JobHost } from '../../engine/supervisor/host.ts';
-import { createTurns } from './turns.ts';
+import { createCoreQueue } from './core-queue.ts';
 
-type Wanted = {
+type HostRequest = {
   /** Selects the queue. Predictions have their own, so that they do not wait for fits, which may take hours. */
   readonly job: 'fit' | 'predict';
   readonly threads: number;
   /** Gives the same bits on every machine. */
   readonly reproducible: boolean;
   /** Runs a user's program, whose modules must not stay loaded for the next job. */
-  readonly ownProgram?: boolean;
+  readonly isCustomProgram?: boolean;
 };
 
-export type SharedHosts = {
+export type HostPool = {
   /** Maximum number of rows for a fit. Absent if there is no limit. */
   readonly rowsMax?: number;
   /**
    * Runs `body` when its turn comes, synchronously if no other job is ahead. Its host is emptied afterwards.
    * @throws ERR_ABORTED when `signal` fires before that; ERR_CONFIG for an invalid number of threads
    */
-  use<T>(wanted: Wanted, signal: AbortSignal, body: (host: JobHost) => Promise<T>): Promise<T>;
+  use<T>(
+    request: HostRequest,
+    signal: AbortSignal,
+    body: (host: JobHost) => Promise<T>,
+  ): Promise<T>;
   /** Ends all threads when all pending jobs have finished. Later jobs start new ones. */
   close(): Promise<void>;
 };
 
 /** Wraps a host for one job. `close` does nothing, so that later jobs can reuse the host. */
-function lend(host: Host): JobHost {
+function borrowHost(host: Host): JobHost {
   const { arena, kernels, module, threads, loaders, world } = host;
   return {
     arena,
@@ -44,7 +48,7 @@ function lend(host: Host): JobHost {
     run: (program, request, hooks) => host.run(program, request, hooks),
     errands: () => host.errands(),
     linkStatistics: () => host.linkStatistics(),
-    report: (beganMs, tell) => host.report(beganMs, tell),
+    report: (startMs, emit) => host.report(startMs, emit),
     close: () => Promise.resolve(),
   };
 }
@@ -53,7 +57,7 @@ function lend(host: Host): JobHost {
  * `cores`: thread budget of all fits together; predictions have a second one of equal size. `idleMs`: how long an
  * idle host is kept; it does not keep the process alive. `unusedBytes`: see planLayout.
  */
-export function shareHosts({
+export function createHostPool({
   cores,
   idleMs,
   unusedBytes = 0,
@@ -61,9 +65,9 @@ export function shareHosts({
   readonly cores: number;
   readonly idleMs: number;
   readonly unusedBytes?: number;
-}): SharedHosts {
+}): HostPool {
   const idle = new Map<Host, NodeJS.Timeout>();
-  const turns = { fit: createTurns(cores), predict: createTurns(cores) };
+  const queues = { fit: createCoreQueue(cores), predict: createCoreQueue(cores) };
 
   const end = (host: Host): Promise<void> => {
     clearTimeout(idle.get(host));
@@ -71,59 +75,59 @@ export function shareHosts({
     return host.close();
   };
 
-  const take = ({ threads, reproducible, ownProgram = false }: Wanted): Host => {
+  const acquire = ({ threads, reproducible, isCustomProgram = false }: HostRequest): Host => {
     const variant = chooseVariant({ reproducible });
     const fits = (host: Host) => host.threads === threads && host.variant === variant;
-    const found = ownProgram ? undefined : [...idle.keys()].find(fits);
-    if (found === undefined)
-      return new Host({ threads, loaders: 1, variant, builtInOnly: !ownProgram, unusedBytes });
-    clearTimeout(idle.get(found));
-    idle.delete(found);
-    found.resume();
-    return found;
+    const reusable = isCustomProgram ? undefined : [...idle.keys()].find(fits);
+    if (reusable === undefined)
+      return new Host({ threads, loaders: 1, variant, builtInOnly: !isCustomProgram, unusedBytes });
+    clearTimeout(idle.get(reusable));
+    idle.delete(reusable);
+    reusable.resume();
+    return reusable;
   };
 
-  const giveBack = async (host: Host, { ownProgram = false }: Wanted): Promise<void> => {
-    if (ownProgram || !host.rest()) return host.close();
+  const release = async (host: Host, { isCustomProgram = false }: HostRequest): Promise<void> => {
+    if (isCustomProgram || !host.suspend()) return host.close();
     idle.set(host, setTimeout(() => void end(host), idleMs).unref());
     // Keep several idle hosts, since jobs with different settings may alternate. Close the oldest ones when all
     // together have more than 2 × cores threads.
-    let all = 0;
-    for (const one of [...idle.keys()].reverse()) {
-      all += one.threads;
-      if (one !== host && all > 2 * cores) void end(one);
+    let totalThreads = 0;
+    for (const idleHost of [...idle.keys()].reverse()) {
+      totalThreads += idleHost.threads;
+      if (idleHost !== host && totalThreads > 2 * cores) void end(idleHost);
     }
   };
 
   return {
-    async use(wanted, signal, body) {
-      const threads = checkThreads(wanted.threads);
-      const { take: takeTurn, end: endTurn } = turns[wanted.job];
-      const turn = takeTurn(threads, signal);
+    async use(request, signal, body) {
+      const threads = checkThreads(request.threads);
+      const { take: acquireCores, end: releaseCores } = queues[request.job];
+      const ready = acquireCores(threads, signal);
       // If no job is ahead, start synchronously, since the caller may change its arrays after the call.
-      if (turn !== undefined) await turn;
+      if (ready !== undefined) await ready;
       try {
         const files = findPackageFiles();
         if (files !== undefined) await files;
-        const host = take(wanted);
+        const host = acquire(request);
         try {
-          return await body(lend(host));
+          return await body(borrowHost(host));
         } finally {
-          await giveBack(host, wanted);
+          await release(host, request);
         }
       } finally {
-        endTurn(threads);
+        releaseCores(threads);
       }
     },
     async close() {
-      await Promise.all([turns.fit.over(), turns.predict.over()]);
+      await Promise.all([queues.fit.drained(), queues.predict.drained()]);
       await Promise.all([...idle.keys()].map(end));
     },
   };
 }
 
 /** All fits and predictions of this process. */
-export const threadsOfProgram = shareHosts({
+export const sharedHostPool = createHostPool({
   cores: usableCores(),
   idleMs: limits.idleThreadsMs,
 });
@@ -133,5 +137,5 @@ export const threadsOfProgram = shareHosts({
  * end by themselves: after some time without work, and with the process.
  */
 export function close(): Promise<void> {
-  return threadsOfProgram.close();
+  return sharedHostPool.close();
 }

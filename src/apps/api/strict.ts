@@ -1,30 +1,30 @@
 // Strict checks of a service's rows: each must look like a row of the training data.
-import { cellOf, namesIn, valueOf, type Row } from '../../models/anywhere/cells.ts';
+import { readCell, matchColumnNames, lookUpColumn, type Row } from '../../models/anywhere/cells.ts';
 import { SystemError } from '../../base/errors.ts';
-import { readerOf } from '../../data/cells/read.ts';
+import { createCellParser } from '../../data/cells/parser.ts';
 import { isMissing } from '../../data/missing.ts';
-import type { Cell } from '../../data/open/tables/cells.ts';
+import type { Cell } from '../../data/convert/tables/cells.ts';
 import type { FeatureColumn, NumberColumn, Schema } from '../../engine/dataset/schema.ts';
-import { truthValues } from '../../base/truths.ts';
-import { columnsIn } from './table-text.ts';
+import { booleanWords } from '../../base/booleans.ts';
+import { listRowColumns } from './table-text.ts';
 
 export type RowChecks = {
   /** Refuses columns and categories that the training data does not have, texts in place of numbers, and unreadable dates. */
   readonly strict?: boolean;
 };
 
-type Check = (row: Row, place: string) => void;
+type RowCheck = (row: Row, path: string) => void;
 
 /** True if a string in a number or date column cannot be parsed, and is not a marker for missing values. */
 export function isUnreadable(column: NumberColumn, schema: Schema, cell: Cell): boolean {
   if (typeof cell !== 'string') return false;
   const text = cell.trim();
-  const isGap = isMissing(text) || schema.missingValues?.includes(text) === true;
-  return !isGap && Number.isNaN(readerOf(column, schema)(text));
+  const isMissingCell = isMissing(text) || schema.missingValues?.includes(text) === true;
+  return !isMissingCell && Number.isNaN(createCellParser(column, schema)(text));
 }
 
 /** The rule for a cell of a column; undefined if any value is allowed. */
-function ruleOf(
+function createCellRule(
   feature: FeatureColumn,
   schema: Schema,
 ): ((text: string, cell: Cell) => string | undefined) | undefined {
@@ -38,13 +38,13 @@ function ruleOf(
         typeof cell === 'number' || (isText && /\d/.test(text)) ? undefined : 'a number';
     }
     case 'truth': {
-      return (text) => (truthValues.has(text) ? undefined : 'true or false');
+      return (text) => (booleanWords.has(text) ? undefined : 'true or false');
     }
     case 'category':
     case 'code': {
       const known = new Set(feature.categories);
-      const some = feature.categories.slice(0, 20).join(', ');
-      return (text) => (known.has(text) ? undefined : `one of ${some}`);
+      const examples = feature.categories.slice(0, 20).join(', ');
+      return (text) => (known.has(text) ? undefined : `one of ${examples}`);
     }
     case 'date':
       return (_, cell) =>
@@ -55,38 +55,38 @@ function ruleOf(
 }
 
 /** The check of a model's rows; undefined without `strict`. */
-export function checkOf(
+export function createRowCheck(
   { facts }: { readonly facts: Readonly<Record<string, unknown>> },
   { strict = false }: RowChecks,
-): Check | undefined {
+): RowCheck | undefined {
   const schema = facts['schema'] as Schema | undefined;
-  return strict && schema !== undefined ? strictCheck(schema) : undefined;
+  return strict && schema !== undefined ? createStrictCheck(schema) : undefined;
 }
 
 /** @throws ERR_DATA `row.city must be one of …`, from the returned function */
-function strictCheck(schema: Schema): Check {
+function createStrictCheck(schema: Schema): RowCheck {
   const { features, leftOut, label } = schema;
-  const rules = features.map((feature) => ruleOf(feature, schema));
+  const rules = features.map((feature) => createCellRule(feature, schema));
   const others = [...leftOut, ...(label ? [label] : [])].map(({ name }) => name);
-  return (row, place) => {
-    const names = namesIn(row, schema);
+  return (row, path) => {
+    const names = matchColumnNames(row, schema);
     const known = new Set([...names, ...others]);
     // A nested object may be null. Its columns then count as missing.
-    const isAbove = (name: string) =>
-      valueOf(row, name) === null && names.some((own) => own.startsWith(`${name}.`));
-    const unknown = columnsIn(row).find((name) => !known.has(name) && !isAbove(name));
+    const isNullParent = (name: string) =>
+      lookUpColumn(row, name) === null && names.some((column) => column.startsWith(`${name}.`));
+    const unknown = listRowColumns(row).find((name) => !known.has(name) && !isNullParent(name));
     if (unknown !== undefined) {
-      const rule = `${place}.${unknown} is no column of the training data`;
+      const rule = `${path}.${unknown} is no column of the training data`;
       throw new SystemError('ERR_DATA', `${rule}, which has ${[...known].join(', ')}`);
     }
     for (const [i, name] of names.entries()) {
-      const cell = cellOf(row, name, place);
+      const cell = readCell(row, name, path);
       if (cell === null || cell === undefined || cell === '') continue;
       const text = String(cell);
       const rule = rules[i]?.(text.normalize('NFC').trim(), cell);
       if (rule === undefined) continue;
-      const found = typeof cell === 'string' ? `"${text.slice(0, 40)}"` : text;
-      throw new SystemError('ERR_DATA', `${place}.${name} must be ${rule}, got ${found}`);
+      const actual = typeof cell === 'string' ? `"${text.slice(0, 40)}"` : text;
+      throw new SystemError('ERR_DATA', `${path}.${name} must be ${rule}, got ${actual}`);
     }
   };
 }

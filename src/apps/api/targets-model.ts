@@ -4,9 +4,9 @@
 //     await model.predict(others);          // [{ price: 310, rent: 12.4 }, …]
 //     model.of('price').explain();
 import type { Metrics } from '../../models/core/options.ts';
-import { modelsIn } from '../../models/core/targets.ts';
+import { splitTargets } from '../../models/core/targets.ts';
 import { configError } from '../../base/errors.ts';
-import { keepFitted, saveFitted, type Fitted, type FitSummary } from './fitted.ts';
+import { registerFitted, saveFitted, type Fitted, type FitSummary } from './fitted.ts';
 import type { LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import type { AnyRow } from './rows.ts';
@@ -25,7 +25,7 @@ export type TargetsSaid<Name extends string, Model> = Readonly<
 >;
 
 /** Makes the model of one target. */
-type Open<Model> = (fitted: Fitted) => Model;
+type ModelFactory<Model> = (fitted: Fitted) => Model;
 
 export class TargetsModel<Name extends string = string, Model extends TargetModel = TargetModel> {
   readonly targets: readonly Name[];
@@ -33,20 +33,20 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   readonly #fitted: Fitted;
   readonly #models: ReadonlyMap<Name, Model>;
 
-  constructor(fitted: Fitted, open: Open<Model>) {
-    const models = modelsIn(fitted).map(({ name, trained }) => {
+  constructor(fitted: Fitted, open: ModelFactory<Model>) {
+    const models = splitTargets(fitted).map(({ name, trained }) => {
       return [name as Name, open({ ...fitted, ...trained })] as const;
     });
     this.targets = models.map(([name]) => name);
     this.summary = fitted.summary;
-    this.#fitted = keepFitted(this, fitted);
+    this.#fitted = registerFitted(this, fitted);
     this.#models = new Map(models);
   }
 
   /** The model of one target, with its probabilities, reports and explanations. @throws ERR_CONFIG for another name */
   of(target: Name): Model {
-    const found = this.#models.get(target);
-    if (found !== undefined) return found;
+    const model = this.#models.get(target);
+    if (model !== undefined) return model;
     throw configError(`target must be one of ${this.targets.join(', ')}`, target);
   }
 
@@ -55,9 +55,9 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     X: Numbers | readonly R[],
     checks: RowChecks = {},
   ): Promise<TargetsSaid<Name, Model>[]> {
-    const said = await this.#each((model) => model.predict(X as never, checks));
-    return (said[0]?.[1] ?? []).map((_, row) => {
-      return Object.fromEntries(said.map(([name, all]) => [name, all[row]]));
+    const predictions = await this.#mapTargets((model) => model.predict(X as never, checks));
+    return (predictions[0]?.[1] ?? []).map((_, row) => {
+      return Object.fromEntries(predictions.map(([name, all]) => [name, all[row]]));
     }) as TargetsSaid<Name, Model>[];
   }
 
@@ -66,11 +66,11 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     row: R | ArrayLike<number>,
     checks: RowChecks = {},
   ): TargetsSaid<Name, Model> {
-    const said = Array.from(this.#models, ([name, model]) => [
+    const predictions = Array.from(this.#models, ([name, model]) => [
       name,
       model.predictOne(row as never, checks),
     ]);
-    return Object.fromEntries(said) as TargetsSaid<Name, Model>;
+    return Object.fromEntries(predictions) as TargetsSaid<Name, Model>;
   }
 
   /** Evaluates each target. Its true values are a column of the rows, or the list under its name in `y`. */
@@ -78,16 +78,20 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     X: Numbers | readonly R[],
     y?: Readonly<Record<Name, LabelList>>,
   ): Promise<Readonly<Record<Name, Metrics>>> {
-    const scores = await this.#each((model, name) => model.score(X as never, y?.[name] as never));
+    const scores = await this.#mapTargets((model, name) =>
+      model.score(X as never, y?.[name] as never),
+    );
     return Object.fromEntries(scores) as Record<Name, Metrics>;
   }
 
-  /** Calls `ask` for all targets concurrently, so that every model captures the rows at the time of the call. */
-  #each<T>(ask: (model: Model, name: Name) => Promise<T>): Promise<(readonly [Name, T])[]> {
-    const asked = Array.from(this.#models, async ([name, model]) => {
-      return [name, await ask(model, name)] as const;
+  /** Calls `callback` for all targets concurrently, so that every model captures the rows at the time of the call. */
+  #mapTargets<T>(
+    callback: (model: Model, name: Name) => Promise<T>,
+  ): Promise<(readonly [Name, T])[]> {
+    const pending = Array.from(this.#models, async ([name, model]) => {
+      return [name, await callback(model, name)] as const;
     });
-    return Promise.all(asked);
+    return Promise.all(pending);
   }
 
   /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */

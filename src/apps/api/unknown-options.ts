@@ -1,16 +1,16 @@
 // Warns about unknown options. They are not errors, because existing programs must keep running.
-import { nearest } from '../../base/suggest.ts';
+import { findNearestWord } from '../../base/suggest.ts';
 import type { OptionTable } from '../../models/core/options.ts';
 import type { FitOptions } from './estimator.ts';
 
-export type Known = {
+export type EstimatorSpec = {
   readonly name: string;
   readonly table: OptionTable;
   /** Valid options that are not in the table. */
   readonly more?: readonly string[];
 };
 
-const shared: Readonly<Record<keyof FitOptions, true>> = {
+const commonOptions: Readonly<Record<keyof FitOptions, true>> = {
   threads: true,
   seed: true,
   passes: true,
@@ -28,7 +28,7 @@ const shared: Readonly<Record<keyof FitOptions, true>> = {
  * Maps other libraries' option names, in lower case, to our equivalents. The warning suggests the first equivalent that
  * the model supports.
  */
-const elsewhere: Readonly<Record<string, readonly string[]>> = {
+const foreignAliases: Readonly<Record<string, readonly string[]>> = {
   alpha: ['lambda'],
   batchsize: ['batchSize'],
   c: ['lambda'],
@@ -59,27 +59,32 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
   tol: ['tolerance'],
 };
 
-const told = new Set<string>();
+const warned = new Set<string>();
 
-function meant(name: string, known: readonly string[]): string | undefined {
-  const plain = name.replace(/[_-]/g, '').toLowerCase();
-  const same = known.find((one) => one.toLowerCase() === plain);
-  const others = Object.hasOwn(elsewhere, plain) ? elsewhere[plain] : undefined;
-  return same ?? others?.find((one) => known.includes(one)) ?? nearest(name, known);
+function suggestOption(name: string, known: readonly string[]): string | undefined {
+  const normalized = name.replace(/[_-]/g, '').toLowerCase();
+  const same = known.find((option) => option.toLowerCase() === normalized);
+  const others = Object.hasOwn(foreignAliases, normalized) ? foreignAliases[normalized] : undefined;
+  return same ?? others?.find((option) => known.includes(option)) ?? findNearestWord(name, known);
 }
 
 /** All options of a class. */
-export function optionNames({ table, more = [] }: Known): readonly string[] {
-  return [...Object.keys(table), ...Object.keys(shared), ...more];
+export function listOptionNames({ table, more = [] }: EstimatorSpec): readonly string[] {
+  return [...Object.keys(table), ...Object.keys(commonOptions), ...more];
 }
 
 /** Warns once per model and unknown name. */
-export function warnOfUnknown(model: string, known: readonly string[], options: object): void {
+export function warnAboutUnknownOptions(
+  model: string,
+  known: readonly string[],
+  options: object,
+): void {
   for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || known.includes(name) || told.has(`${model} ${name}`)) continue;
-    told.add(`${model} ${name}`);
-    const found = meant(name, known);
-    const hint = found === undefined ? `it has ${known.join(', ')}` : `did you mean ${found}?`;
+    if (value === undefined || known.includes(name) || warned.has(`${model} ${name}`)) continue;
+    warned.add(`${model} ${name}`);
+    const suggestion = suggestOption(name, known);
+    const hint =
+      suggestion === undefined ? `it has ${known.join(', ')}` : `did you mean ${suggestion}?`;
     process.emitWarning(`${model} has no option ${name}, which is ignored: ${hint}`, {
       type: 'PerpetuumWarning',
       code: 'UNKNOWN_OPTION',

@@ -2,106 +2,119 @@
 // models and another host.
 import { hostname } from 'node:os';
 import { exitCodeOf, toFault, type Fault } from '../../base/errors.ts';
-import { boundText, shareOf } from '../../jobs/launcher/rank-cores.ts';
-import { startedBy } from '../../jobs/launcher/environment.ts';
-import { joinRun, type Joined, type Told } from '../../jobs/launcher/join.ts';
+import { formatBindingWarning, computeCoreShare } from '../../jobs/launcher/rank-cores.ts';
+import { findCoreAssigner } from '../../jobs/launcher/environment.ts';
+import { joinRun, type JoinedRun, type RankInfo } from '../../jobs/launcher/join.ts';
 import type { Job } from '../../jobs/job.ts';
 import type { Request } from './arguments/command.ts';
-import { parse } from './arguments/parse.ts';
+import { parseCommandLine } from './arguments/parse.ts';
 import type { JobRequest } from './arguments/request.ts';
-import { guard } from '../../jobs/launcher/guardian.ts';
-import { modelsFor } from './program-options.ts';
-import { isSmallJob, leastThreads, startSmallHost } from './small-job.ts';
-import { screenOf, type Environment } from './environment.ts';
-import { failureJson, failureText, lineWidth, Renderer } from './render.ts';
-import { watch } from './watching.ts';
+import { monitorJob } from '../../jobs/launcher/monitor.ts';
+import { listAvailableModels } from './program-options.ts';
+import { isSmallJob, countMinThreads, startSmallHost } from './small-job.ts';
+import { createScreen, type Environment } from './environment.ts';
+import { formatFailureJson, formatFailure, lineWidth, Renderer } from './render.ts';
+import { attachWatchers } from './watching.ts';
 
 declare const PERPETUUM_VERSION: string;
 
 /** The request for one host of a run that an external launcher, such as Slurm or mpirun, has started. */
-function asRank(request: JobRequest, { told, launcher }: Joined): JobRequest {
+function createRankRequest(request: JobRequest, { rankInfo, launcher }: JoinedRun): JobRequest {
   const { job, threads } = request;
   if (job.command !== 'train') return request;
   // Rank 0 prints for all hosts.
-  const view = told.rank === 0 ? {} : { quiet: true, json: false };
-  const own = { ...job, threads: threads ?? shareOf(told, launcher?.binds === true) };
-  return { ...request, job: own, view: { ...request.view, ...view } };
+  const view = rankInfo.rank === 0 ? {} : { quiet: true, json: false };
+  const rankJob = {
+    ...job,
+    threads: threads ?? computeCoreShare(rankInfo, launcher?.binds === true),
+  };
+  return { ...request, job: rankJob, view: { ...request.view, ...view } };
 }
 
 /** A warning if an external launcher has bound this training to too few cores; else undefined. */
-function coresText(job: Job, told: Told | undefined, { variables }: Environment) {
-  const by = startedBy(variables);
+function checkCoreBinding(job: Job, placement: RankInfo | undefined, { variables }: Environment) {
+  const launcher = findCoreAssigner(variables);
   // Other ranks are bound to cores like rank 0, so its message is enough.
-  if (job.command !== 'train' || by === undefined || (told?.rank ?? 0) > 0) return undefined;
+  if (job.command !== 'train' || launcher === undefined || (placement?.rank ?? 0) > 0)
+    return undefined;
   const inJob = variables['SLURM_JOB_ID'] !== undefined;
-  const isAsked = variables['SLURM_CPUS_PER_TASK'] !== undefined;
-  return boundText(by, { threads: job.threads, ranks: told?.localSize ?? 1, inJob, isAsked });
+  const hasExplicitCores = variables['SLURM_CPUS_PER_TASK'] !== undefined;
+  return formatBindingWarning(launcher, {
+    threads: job.threads,
+    ranks: placement?.localSize ?? 1,
+    inJob,
+    hasExplicitCores,
+  });
 }
 
 /** Number of predicted rows shown on a terminal, unless the command asks for a file, a format or probabilities. */
-const glanced = 10;
+const previewRows = 10;
 
-function forReader(request: JobRequest, { streams }: Environment): JobRequest {
+function addPreview(request: JobRequest, { streams }: Environment): JobRequest {
   const { job, view } = request;
   if (job.command !== 'predict' || view.json || !streams.out.isTTY) return request;
-  const hasForm = job.probabilities || (job.out ?? job.as) !== undefined;
-  return hasForm ? request : { ...request, job: { ...job, glance: glanced } };
+  const hasOutputFormat = job.probabilities || (job.out ?? job.as) !== undefined;
+  return hasOutputFormat ? request : { ...request, job: { ...job, previewRows: previewRows } };
 }
 
 async function runJob(
-  typed: JobRequest,
+  original: JobRequest,
   environment: Environment,
   command: readonly string[],
 ): Promise<number> {
-  const given = forReader(typed, environment);
-  const party = given.join && joinRun(given.join, environment.variables, hostname());
-  const small = party === undefined && isSmallJob(given);
-  const alone = small && leastThreads(given) === 1;
-  const asked = alone ? { ...given, job: { ...given.job, threads: 1 } as Job } : given;
-  const request = party ? asRank(asked, party) : asked;
+  const withPreview = addPreview(original, environment);
+  const membership =
+    withPreview.join && joinRun(withPreview.join, environment.variables, hostname());
+  const small = membership === undefined && isSmallJob(withPreview);
+  const isSingleThread = small && countMinThreads(withPreview) === 1;
+  const adjusted = isSingleThread
+    ? { ...withPreview, job: { ...withPreview.job, threads: 1 } as Job }
+    : withPreview;
+  const request = membership ? createRankRequest(adjusted, membership) : adjusted;
   const { deadlineMs, view } = request;
   const { streams } = environment;
-  const startHost = small ? () => startSmallHost(asked) : environment.startHost;
-  const renderer = new Renderer(screenOf(environment, view.noColor), view);
+  const startHost = small ? () => startSmallHost(adjusted) : environment.startHost;
+  const renderer = new Renderer(createScreen(environment, view.noColor), view);
   const { warnings = [] } = request;
   for (const text of [
-    party?.warning,
-    coresText(request.job, party?.told, environment),
+    membership?.warning,
+    checkCoreBinding(request.job, membership?.rankInfo, environment),
     ...warnings,
   ])
     if (text !== undefined) renderer.show({ kind: 'warning', text });
-  const rank = party?.told.rank ?? 0;
-  const hosts = [{ rank, host: party?.host ?? hostname() }];
+  const rank = membership?.rankInfo.rank ?? 0;
+  const hosts = [{ rank, host: membership?.host ?? hostname() }];
   const run = { hosts, rank, command, renderer };
   const { job, watcher = undefined } =
     request.job.command === 'train'
-      ? await watch(request.watch, {
+      ? await attachWatchers(request.watch, {
           ...run,
           block: renderer.isLive && !small,
           isListed: !small,
           job: request.job,
         })
       : { job: request.job };
-  let cramped: Fault | undefined;
-  const spread = party === undefined ? (fault: Fault) => void (cramped = fault) : undefined;
-  const code = await guard({
+  let memoryFault: Fault | undefined;
+  const onOutOfMemory =
+    membership === undefined ? (fault: Fault) => void (memoryFault = fault) : undefined;
+  const code = await monitorJob({
     job,
     deadlineMs,
     renderer,
     watcher,
     startHost,
     streams,
-    party,
-    spread,
+    membership,
+    spread: onOutOfMemory,
   });
-  if (cramped === undefined || given.job.command !== 'train') return code;
-  const { runSpread } = await import('./commands/launch.ts');
-  const train = { ...given, job: given.job };
-  return runSpread(train, { command, fault: cramped, renderer }, environment);
+  if (memoryFault === undefined || withPreview.job.command !== 'train') return code;
+  const { relaunchSharded } = await import('./commands/launch.ts');
+  const train = { ...withPreview, job: withPreview.job };
+  return relaunchSharded(train, { command, fault: memoryFault, renderer }, environment);
 }
 
-/** Carries out a request; returns its exit code. `line`: all arguments, as they were typed. */
-export async function carryOut(
+/** Executes a request; returns its exit code. `line`: all arguments, as they were typed. */
+export async function executeRequest(
   request: Request,
   environment: Environment,
   line: readonly string[],
@@ -109,8 +122,8 @@ export async function carryOut(
   const { out } = environment.streams;
   switch (request.kind) {
     case 'help': {
-      const { helpText } = await import('./arguments/help.ts');
-      out.write(helpText(request.topic, screenOf(environment, true).columns()));
+      const { formatHelp } = await import('./arguments/help.ts');
+      out.write(formatHelp(request.topic, createScreen(environment, true).columns()));
       return 0;
     }
     case 'version':
@@ -133,16 +146,16 @@ export async function runCommandLine(
   environment: Environment,
 ): Promise<number> {
   try {
-    const models = await modelsFor(argv, environment.models);
-    return await carryOut(parse(argv, models), environment, argv);
+    const models = await listAvailableModels(argv, environment.models);
+    return await executeRequest(parseCommandLine(argv, models), environment, argv);
   } catch (thrown) {
     const fault = toFault(thrown);
     const exitCode = exitCodeOf(fault.code);
     const verbose = argv.includes('--verbose');
-    const screen = screenOf(environment, argv.includes('--no-color'));
-    const look = { verbose, color: screen.color, ...lineWidth(screen) };
-    environment.streams.err.write(failureText(fault, look));
-    if (argv.includes('--json')) environment.streams.out.write(failureJson(fault, exitCode));
+    const screen = createScreen(environment, argv.includes('--no-color'));
+    const style = { verbose, color: screen.color, ...lineWidth(screen) };
+    environment.streams.err.write(formatFailure(fault, style));
+    if (argv.includes('--json')) environment.streams.out.write(formatFailureJson(fault, exitCode));
     return exitCode;
   }
 }

@@ -14,7 +14,7 @@ export type Environment = {
 };
 
 /** Detects what the terminal supports. Any non-empty NO_COLOR turns colour off (https://no-color.org). */
-export function screenOf({ streams, variables }: Environment, noColor: boolean): Screen {
+export function createScreen({ streams, variables }: Environment, noColor: boolean): Screen {
   const { out, err } = streams;
   const terminal = err.isTTY && variables['TERM'] !== 'dumb';
   return {

@@ -4,39 +4,39 @@
 //   last_login_days  10 more  × 1.8 (1.6 … 2)  0.059 ± 0.01          size      41 ± 3 %  ▁▁▁▄██  0.6 … 99.8
 import { printable } from '../../base/printable.ts';
 import type {
-  ColumnExplained,
+  ColumnExplanation,
   Explanation,
-  RowExplained,
+  RowExplanation,
 } from '../../models/explain/explanation.ts';
 import {
-  addsText,
+  formatContribution,
   importanceNote,
-  importanceText,
-  isFactor,
-  qualityText,
-  scoreText,
-  subjectText,
-  sureAddsText,
-  sureText,
-} from '../../models/explain/words.ts';
-import { fittedText, wrapped } from './results/aligned.ts';
-import { clustersText } from './results/clusters.ts';
-import { factorsText } from './results/factors.ts';
-import { short } from '../../models/metrics/words.ts';
+  formatImportance,
+  isMultiplicative,
+  formatQuality,
+  formatScore,
+  describeSubject,
+  formatContributionWithMargin,
+  formatWithMargin,
+} from '../../models/explain/format.ts';
+import { formatFittedTable, wrapText } from './results/text-layout.ts';
+import { formatClusters } from './results/clusters.ts';
+import { formatFactors } from './results/factors.ts';
+import { formatSignificant } from '../../models/metrics/format.ts';
 
 const bars = '▁▂▃▄▅▆▇█';
 
 type Extent = readonly [least: number, most: number];
 
 /** The lowest and the highest score of all columns: their curves share one scale. */
-function extentOf(columns: readonly ColumnExplained[]): Extent {
+function computeExtent(columns: readonly ColumnExplanation[]): Extent {
   const scores = columns.flatMap(({ curve }) => curve.map(({ score }) => score));
   return [Math.min(...scores), Math.max(...scores)];
 }
 
-function curveText({ curve }: ColumnExplained, [least, most]: Extent): string {
+function formatCurve({ curve }: ColumnExplanation, [min, max]: Extent): string {
   const level = (score: number) =>
-    most > least ? Math.round(((score - least) / (most - least)) * (bars.length - 1)) : 0;
+    max > min ? Math.round(((score - min) / (max - min)) * (bars.length - 1)) : 0;
   const line = curve.map(({ score }) => bars[level(score)]).join('');
   const [first, last] = [curve[0], curve.at(-1)];
   return first === undefined || last === undefined
@@ -45,11 +45,12 @@ function curveText({ curve }: ColumnExplained, [least, most]: Extent): string {
 }
 
 /** A table of the effect of changing each column. `all` adds minor columns, and a line for each category. */
-function effectsText(explanation: Explanation, { width, all }: Layout): string {
+function formatEffects(explanation: Explanation, { width, all }: Layout): string {
   const { columns, unit, metric, subject = '' } = explanation;
-  const what = unit === 'log odds' ? `the odds of ${printable(subject)}` : subjectText(explanation);
+  const what =
+    unit === 'log odds' ? `the odds of ${printable(subject)}` : describeSubject(explanation);
   const shown = all ? columns : columns.filter(({ minor }) => minor !== true);
-  if (shown.length === 0) return `${wrapped(`No column changes ${what} much.`, width)}\n`;
+  if (shown.length === 0) return `${wrapText(`No column changes ${what} much.`, width)}\n`;
   /** Optional cells: the coefficient in a wide terminal or with `all`, and the importance if rows have labels. */
   const lastCells = (coefficient: string, importance: string) => [
     ...(all || width >= 80 ? [coefficient] : []),
@@ -58,92 +59,107 @@ function effectsText(explanation: Explanation, { width, all }: Layout): string {
   const rows = shown.flatMap((column) => {
     const { name, effect, coefficient, categories = [] } = column;
     const { change, adds, margin } = effect ?? { change: '', adds: 0 };
-    const own = coefficient ?? adds;
-    const sure = !all || margin === undefined || adds === 0 ? undefined : (margin * own) / adds;
+    const value = coefficient ?? adds;
+    const scaledMargin =
+      !all || margin === undefined || adds === 0 ? undefined : (margin * value) / adds;
     const line = [
       printable(name),
       printable(change),
-      sureAddsText(unit, adds, margin),
-      ...lastCells(sureText(own, sure), importanceText(column)),
+      formatContributionWithMargin(unit, adds, margin),
+      ...lastCells(formatWithMargin(value, scaledMargin), formatImportance(column)),
     ];
-    const each = categories.map(({ value, coefficient: one, margin: apart }) => {
-      const cells = lastCells(sureText(one, apart), '');
-      return ['', printable(value), sureAddsText(unit, one, apart), ...cells];
-    });
-    return all ? [line, ...each] : [line];
+    const categoryLines = categories.map(
+      ({ value: category, coefficient: categoryCoefficient, margin: categoryMargin }) => {
+        const cells = lastCells(formatWithMargin(categoryCoefficient, categoryMargin), '');
+        return [
+          '',
+          printable(category),
+          formatContributionWithMargin(unit, categoryCoefficient, categoryMargin),
+          ...cells,
+        ];
+      },
+    );
+    return all ? [line, ...categoryLines] : [line];
   });
-  const isSure = shown.some(({ effect }) => effect?.margin !== undefined);
-  const factor = `${unit === 'log odds' ? 'odds' : 'mean'}${isSure ? ' (95 %)' : ''}`;
-  const does = isFactor(unit) ? factor : 'adds';
-  const head = ['column', 'change', does, ...lastCells('coefficient', 'importance')];
-  const table = fittedText([head, ...rows], { width, left: new Set([0, 1]) });
-  return `${wrapped(`What changes ${what}`, width)}\n\n${table}`;
+  const hasMargins = shown.some(({ effect }) => effect?.margin !== undefined);
+  const factor = `${unit === 'log odds' ? 'odds' : 'mean'}${hasMargins ? ' (95 %)' : ''}`;
+  const effectHeader = isMultiplicative(unit) ? factor : 'adds';
+  const head = ['column', 'change', effectHeader, ...lastCells('coefficient', 'importance')];
+  const table = formatFittedTable([head, ...rows], { width, left: new Set([0, 1]) });
+  return `${wrapText(`What changes ${what}`, width)}\n\n${table}`;
 }
 
-function curvesText(explanation: Explanation, { width }: Layout): string {
+function formatCurves(explanation: Explanation, { width }: Layout): string {
   const { columns, unit } = explanation;
-  const extent = extentOf(columns);
+  const extent = computeExtent(columns);
   const rows = columns.map((column) => [
     printable(column.name),
-    importanceText(column),
-    curveText(column, extent),
+    formatImportance(column),
+    formatCurve(column, extent),
   ]);
-  const [least, most] = extent.map((x) =>
-    scoreText(unit, x, (extent[1] - extent[0]) / 10 || Infinity),
+  const [min, max] = extent.map((x) =>
+    formatScore(unit, x, (extent[1] - extent[0]) / 10 || Infinity),
   );
-  const range = `from ${least} (▁) to ${most} (█)`;
-  const intro = `How ${subjectText(explanation)} changes with each column alone: ${range}.`;
+  const range = `from ${min} (▁) to ${max} (█)`;
+  const intro = `How ${describeSubject(explanation)} changes with each column alone: ${range}.`;
   const head = ['column', 'importance', 'by its value'];
   const left = new Set([0, head.length - 1]);
-  return `${wrapped(intro, width)}\n\n${fittedText([head, ...rows], { width, left })}`;
+  return `${wrapText(intro, width)}\n\n${formatFittedTable([head, ...rows], { width, left })}`;
 }
 
-function rowText(
-  { number, prediction, mean, score, parts }: RowExplained,
+function formatRow(
+  { number, prediction, mean, score, parts }: RowExplanation,
   { unit, subject = '', resolution }: Explanation,
   { width }: Layout,
 ): string {
-  const own = scoreText(unit, score, resolution);
-  const says =
-    unit === 'number' ? own : `${printable(prediction)}. For ${printable(subject)} it has ${own}`;
-  const head = `Row ${number}: ${says}, where a mean row has ${scoreText(unit, mean, resolution)}.`;
+  const scoreLabel = formatScore(unit, score, resolution);
+  const outcome =
+    unit === 'number'
+      ? scoreLabel
+      : `${printable(prediction)}. For ${printable(subject)} it has ${scoreLabel}`;
+  const head = `Row ${number}: ${outcome}, where a mean row has ${formatScore(unit, mean, resolution)}.`;
   const rows = parts
     .slice(0, 20)
-    .map(({ name, cell, adds }) => [addsText(unit, adds), printable(name), printable(cell)]);
-  const table = rows.length === 0 ? '' : `\n${fittedText(rows, { width, left: new Set([1, 2]) })}`;
-  return `\n${wrapped(head, width)}\n${table}`;
+    .map(({ name, cell, adds }) => [
+      formatContribution(unit, adds),
+      printable(name),
+      printable(cell),
+    ]);
+  const table =
+    rows.length === 0 ? '' : `\n${formatFittedTable(rows, { width, left: new Set([1, 2]) })}`;
+  return `\n${wrapText(head, width)}\n${table}`;
 }
 
 /** Notes below a table. */
-function notesText(explanation: Explanation, { width, all }: Layout): string {
+function formatNotes(explanation: Explanation, { width, all }: Layout): string {
   const { columns, intercept, unit, mean = 0, resolution } = explanation;
   const minor = columns.filter((column) => column.minor === true && column.effect !== undefined);
   const names = minor.map(({ name }) => printable(name));
-  const quality = qualityText(explanation);
+  const quality = formatQuality(explanation);
   const notes = [
     !all && names.length > 0 && `Hardly matter: ${names.join(', ')}.`,
     intercept !== undefined &&
-      `Intercept ${short(intercept, resolution)}; rows have ${scoreText(unit, mean, resolution)} on average.`,
+      `Intercept ${formatSignificant(intercept, resolution)}; rows have ${formatScore(unit, mean, resolution)} on average.`,
     quality !== undefined && `${quality} ${importanceNote}`,
   ].filter((note) => note !== false);
-  return notes.length === 0 ? '' : `\n${wrapped(notes.join('\n'), width)}\n`;
+  return notes.length === 0 ? '' : `\n${wrapText(notes.join('\n'), width)}\n`;
 }
 
 /** `all`: shows everything, not only the important parts. */
 export type Layout = { readonly width: number; readonly all: boolean };
 
-function mainText(explanation: Explanation, layout: Layout): string {
+function formatMain(explanation: Explanation, layout: Layout): string {
   const { columns, clusters, factors, score: what } = explanation;
-  if (clusters !== undefined) return clustersText(clusters, layout);
-  if (factors !== undefined) return factorsText(factors, { ...layout, what });
+  if (clusters !== undefined) return formatClusters(clusters, layout);
+  if (factors !== undefined) return formatFactors(factors, { ...layout, what });
   if (columns.length === 0) return 'No column decides: the model says the same of all rows.\n';
   const hasEffects = columns.some(({ effect }) => effect !== undefined);
-  const table = (hasEffects ? effectsText : curvesText)(explanation, layout);
-  return table + notesText(explanation, layout);
+  const table = (hasEffects ? formatEffects : formatCurves)(explanation, layout);
+  return table + formatNotes(explanation, layout);
 }
 
-export function explanationText(explanation: Explanation, layout: Layout): string {
+export function formatExplanation(explanation: Explanation, layout: Layout): string {
   const { row } = explanation;
-  const own = row === undefined ? '' : rowText(row, explanation, layout);
-  return mainText(explanation, layout) + own;
+  const rowPart = row === undefined ? '' : formatRow(row, explanation, layout);
+  return formatMain(explanation, layout) + rowPart;
 }

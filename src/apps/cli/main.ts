@@ -3,10 +3,10 @@
 // loaded and parsed while that process starts.
 import { existsSync } from 'node:fs';
 import { warningSignals } from '../../base/signals.ts';
-import { loadCompiled } from '../../base/compiled.ts';
-import { areSmall } from '../../base/small-files.ts';
-import { threadlessBytes } from '../../jobs/small.ts';
-import { forkAhead, forkHost } from '../../jobs/launcher/fork-host.ts';
+import { loadCompiled } from '../../base/code-cache.ts';
+import { isInputSmall } from '../../base/small-files.ts';
+import { computeInlineBytesLimit } from '../../jobs/small.ts';
+import { preforkHosts, forkHost } from '../../jobs/launcher/fork-host.ts';
 
 // Ignore the warning signals of batch systems first of all: unhandled, they open Node's debugger or end the process.
 // Long commands handle these signals (src/jobs/launcher/terminal.ts).
@@ -15,7 +15,7 @@ for (const name of warningSignals) process.on(name, () => undefined);
 declare const PERPETUUM_PROGRAM: string;
 
 /** Commands that need a host process. */
-const hosted = [
+const hostedCommands = [
   'train',
   'predict',
   'evaluate',
@@ -30,32 +30,32 @@ const hosted = [
 ];
 
 /** Maximum number of host processes started ahead. More would only slow each other down. */
-const aheadMax = 4;
+const preforkMax = 4;
 
 const argv = process.argv.slice(2);
 const hostEntry = new URL('./host-actor.cjs', import.meta.url);
-const asksOnly = argv.some((argument) =>
+const isInfoOnly = argv.some((argument) =>
   ['--help', '-h', '--version', '--dry-run'].includes(argument),
 );
 /** The arguments that name existing files. Their size decides whether the job is small, and needs no process. */
 const files = argv.filter((word) => existsSync(word));
 const [command = '', model] = argv;
-const most = threadlessBytes({ command, model });
-const isSmall = command !== 'launch' && files.length > 0 && areSmall(files, most);
+const inlineBytesMax = computeInlineBytesLimit({ command, model });
+const isSmall = command !== 'launch' && files.length > 0 && isInputSmall(files, inlineBytesMax);
 
 /** Guesses how many host processes the command will need. Unused ones are ended later. */
-function hostsNeeded(): number {
-  if (asksOnly || isSmall) return 0;
-  if (command !== 'launch') return hosted.includes(command) ? 1 : 0;
+function estimateHostCount(): number {
+  if (isInfoOnly || isSmall) return 0;
+  if (command !== 'launch') return hostedCommands.includes(command) ? 1 : 0;
   const local = Number(argv[argv.indexOf('--local') + 1]);
-  return Number.isInteger(local) && local > 0 ? Math.min(local, aheadMax) : 0;
+  return Number.isInteger(local) && local > 0 ? Math.min(local, preforkMax) : 0;
 }
 
-const ahead = forkAhead(() => forkHost(hostEntry), hostsNeeded());
+const preforked = preforkHosts(() => forkHost(hostEntry), estimateHostCount());
 const program = loadCompiled<typeof import('../../../actors/program.ts')>(
   new URL('./program.cjs', import.meta.url),
   PERPETUUM_PROGRAM,
   isSmall ? 'job' : 'guardian',
 );
 process.once('exit', program.keep);
-await program.exports.runProcess({ argv, hostEntry, ahead, variables: process.env });
+await program.exports.runProcess({ argv, hostEntry, ahead: preforked, variables: process.env });

@@ -3,30 +3,30 @@
 import { readFile } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import { isProgramPath } from '../../base/program-path.ts';
-import { commandNames, optionsOf } from './arguments/commands.ts';
+import { commandNames, listCommandOptions } from './arguments/commands.ts';
 import { commonOptions } from './arguments/option.ts';
 import type { ModelInfo } from './arguments/request.ts';
-import { ofTraining } from './arguments/train.ts';
+import { generalTrainOptions } from './arguments/train.ts';
 
-const own = [...commonOptions, ...commandNames.flatMap(optionsOf)];
-const known = new Set(own.flatMap(({ name }) => [name, `no-${name}`]));
-const ofTrain = [...commonOptions, ...ofTraining];
+const builtInOptions = [...commonOptions, ...commandNames.flatMap(listCommandOptions)];
+const known = new Set(builtInOptions.flatMap(({ name }) => [name, `no-${name}`]));
+const trainCommandOptions = [...commonOptions, ...generalTrainOptions];
 
 const isUnknown = (argument: string) => {
   const [, name] = /^--([^=]+)/.exec(argument) ?? [];
   return name !== undefined && !known.has(name);
 };
 
-const asksHelp = (argument: string) => ['--help', '-h', 'help'].includes(argument);
+const isHelpFlag = (argument: string) => ['--help', '-h', 'help'].includes(argument);
 
 /** True if the program at `path` may declare an option of `train`, as in `label: { default: … }`. */
 async function mayClash(path: string): Promise<boolean> {
   const text = await readFile(path, 'utf8').catch(() => '');
-  return ofTrain.some(({ name }) => new RegExp(`\\b${name}['"]?:\\s*\\{`).test(text));
+  return trainCommandOptions.some(({ name }) => new RegExp(`\\b${name}['"]?:\\s*\\{`).test(text));
 }
 
 /** The models that a command line may name, including the user's program if its options are needed. */
-export async function modelsFor(
+export async function listAvailableModels(
   argv: readonly string[],
   models: readonly ModelInfo[],
 ): Promise<readonly ModelInfo[]> {
@@ -34,11 +34,13 @@ export async function modelsFor(
   const trainsOther = models.some(({ name }) => argv.includes(name));
   const path = argv.includes('train') && !trainsOther ? argv.find(isProgramPath) : undefined;
   if (path === undefined) return models;
-  const isAsked = argv.some((each) => isUnknown(each) || asksHelp(each));
-  if (!isAsked && !(await mayClash(path))) return models;
-  const { userModel } = await import('../../jobs/user-program.ts');
-  const program = await userModel(path);
-  const clash = program.options.find(({ name }) => ofTrain.some((each) => each.name === name));
+  const needsOptions = argv.some((each) => isUnknown(each) || isHelpFlag(each));
+  if (!needsOptions && !(await mayClash(path))) return models;
+  const { loadUserModel } = await import('../../jobs/user-program.ts');
+  const program = await loadUserModel(path);
+  const clash = program.options.find(({ name }) =>
+    trainCommandOptions.some((each) => each.name === name),
+  );
   if (clash !== undefined) {
     const rule = `${path}: --${clash.name} is an option of perpetuum train`;
     throw new SystemError('ERR_CONFIG', `${rule}\ngive the program's option another name`);

@@ -1,16 +1,16 @@
 // Prints a run: progress and messages on standard error, results on standard output.
 //
-//   terminal   a line at the bottom, or the block of a training, rewritten in place (standing.ts)
+//   terminal   a line at the bottom, or the block of a training, rewritten in place (status-lines.ts)
 //   pipe       at most one plain line a second, and the last one
 import type { Fault } from '../../base/errors.ts';
 import type { Job, JobDone, JobEvent } from '../../jobs/job.ts';
-import type { View } from './arguments/request.ts';
-import { bytesText, secondsText, valuesText } from '../../base/format.ts';
-import type { BlockView } from '../../tools/dashboard/block.ts';
+import type { OutputFlags } from './arguments/request.ts';
+import { formatBytes, formatSeconds, formatValues } from '../../base/format.ts';
+import type { BlockView } from '../../tools/dashboard/terminal-block.ts';
 import { printable, printableLines } from '../../base/printable.ts';
-import { hanging, widthMax } from './results/aligned.ts';
-import { resultJson, resultText } from './result.ts';
-import { Standing } from './standing.ts';
+import { wrapHanging, widthMax } from './results/text-layout.ts';
+import { createResultEvents, formatResult } from './result.ts';
+import { StatusLines } from './status-lines.ts';
 
 export type Screen = {
   out(text: string): void;
@@ -34,10 +34,10 @@ export type Block = {
   lines(view: BlockView): readonly string[];
 };
 
-type Tint = 'red' | 'yellow';
-const tints: Readonly<Record<Tint, string>> = { red: '\x1b[31m', yellow: '\x1b[33m' };
+type Color = 'red' | 'yellow';
+const colorCodes: Readonly<Record<Color, string>> = { red: '\x1b[31m', yellow: '\x1b[33m' };
 
-type FailureLook = {
+type FailureStyle = {
   readonly verbose: boolean;
   readonly color: boolean;
   /** Line width in characters. Undefined means no wrapping, for output that programs read. */
@@ -45,16 +45,16 @@ type FailureLook = {
 };
 
 /** `perpetuum: ERR_DATA file:3:7: …`, the remedy below it, and the stack if it helps. */
-export function failureText(
+export function formatFailure(
   fault: Fault,
-  { verbose, color, width = Infinity }: FailureLook,
+  { verbose, color, width = Infinity }: FailureStyle,
 ): string {
   const [first = '', ...hints] = fault.message.split('\n').map(printable);
-  const wrong = hanging('perpetuum: ', `${fault.code} ${first}`, width);
+  const headline = wrapHanging('perpetuum: ', `${fault.code} ${first}`, width);
   const lines = [
-    color ? wrong.replace(fault.code, `${tints.red}${fault.code}\x1b[0m`) : wrong,
+    color ? headline.replace(fault.code, `${colorCodes.red}${fault.code}\x1b[0m`) : headline,
     // Commands are indented further, and are not wrapped.
-    ...hints.map((hint) => (hint.startsWith(' ') ? `  ${hint}` : hanging('  ', hint, width))),
+    ...hints.map((hint) => (hint.startsWith(' ') ? `  ${hint}` : wrapHanging('  ', hint, width))),
   ];
   const withStack = verbose || fault.code === 'ERR_INTERNAL';
   if (withStack && fault.stack !== undefined) {
@@ -70,23 +70,23 @@ export function lineWidth({ terminal, columns }: Screen, before = ''): { width?:
 }
 
 /** Escapes control characters in users' texts, except line breaks and tabs. */
-const onTerminal = (text: string) => text.replace(/[^\n\t]+/g, printable);
+const escapeForTerminal = (text: string) => text.replace(/[^\n\t]+/g, printable);
 
 /** `printable` is needed because JSON.stringify does not escape DEL, C1 and direction marks. */
 const jsonLine = (value: object) => `${printable(JSON.stringify(value))}\n`;
 
 /** The error event of `--json`. */
-export function failureJson(fault: Fault, exitCode: number): string {
+export function formatFailureJson(fault: Fault, exitCode: number): string {
   const { code, message } = fault;
   return jsonLine({ event: 'error', code, message, exitCode });
 }
 
 /** Names the thread that printed a program's output. Every line gets this prefix, so that tables stay aligned. */
-function speakerOf({ thread, scheduler }: Extract<JobEvent, { kind: 'log' }>): string {
+function formatThreadPrefix({ thread, scheduler }: Extract<JobEvent, { kind: 'log' }>): string {
   return scheduler === true ? '[scheduler] ' : `[worker ${thread}] `;
 }
 
-function restartFacts({
+function createRestartFields({
   restart,
   restartsMax,
   hosts,
@@ -97,21 +97,21 @@ function restartFacts({
 
 export class Renderer {
   readonly #screen: Screen;
-  readonly #view: View;
-  readonly #beganMs: number;
+  readonly #view: OutputFlags;
+  readonly #startMs: number;
   /** Makes the progress line for an elapsed time; undefined if there is no progress yet. */
   #line: ((elapsed: string) => string) | undefined;
   /** The line has changes that were not shown. */
-  #fresh = false;
+  #dirty = false;
   #drawnAtMs = -Infinity;
   /** If set, this block is shown instead of the progress line. */
   #block: Block | undefined;
-  readonly #standing = new Standing();
+  readonly #statusLines = new StatusLines();
 
-  constructor(screen: Screen, view: View) {
+  constructor(screen: Screen, view: OutputFlags) {
     this.#screen = screen;
     this.#view = view;
-    this.#beganMs = screen.nowMs();
+    this.#startMs = screen.nowMs();
   }
 
   /** `from`: name of the reporting host, which precedes every line. */
@@ -120,13 +120,13 @@ export class Renderer {
     switch (event.kind) {
       case 'load': {
         const { bytesDone, bytesTotal } = event;
-        const text = `loading ${bytesText(bytesDone)} of ${bytesText(bytesTotal)}`;
+        const text = `loading ${formatBytes(bytesDone)} of ${formatBytes(bytesTotal)}`;
         return this.#progress((elapsed) => `${text}, ${elapsed}`);
       }
       case 'progress': {
         const { clock, values } = event;
         if (json) this.#json({ event: 'clock', clock, ...values });
-        const text = `clock ${clock}, ${valuesText(values)}`;
+        const text = `clock ${clock}, ${formatValues(values)}`;
         return this.#progress((elapsed) => `${text}, ${elapsed}`);
       }
       case 'schedule': {
@@ -134,26 +134,30 @@ export class Renderer {
         return json ? this.#json({ event: kind, ...phase }) : undefined;
       }
       case 'facts':
-        this.#settle();
-        return quiet ? undefined : this.#above(`${printableLines(event.text)}\n`);
+        this.#endStage();
+        return quiet ? undefined : this.#writeAbove(`${printableLines(event.text)}\n`);
       case 'restart':
-        if (json) this.#json({ event: event.kind, ...restartFacts(event) });
+        if (json) this.#json({ event: event.kind, ...createRestartFields(event) });
         return this.show({ kind: 'warning', text: event.text }, from);
       case 'warning': {
         const text = printableLines(event.text);
-        return this.#above(`${from}perpetuum: ${this.#tint('yellow', 'warning')}: ${text}\n`);
+        return this.#writeAbove(
+          `${from}perpetuum: ${this.#colorize('yellow', 'warning')}: ${text}\n`,
+        );
       }
       case 'log':
-        return this.#above(`${event.line.replace(/^/gm, () => from + speakerOf(event))}\n`);
+        return this.#writeAbove(
+          `${event.line.replace(/^/gm, () => from + formatThreadPrefix(event))}\n`,
+        );
       case 'status':
-        return this.#block && this.#news();
+        return this.#block && this.#requestRedraw();
       case 'listening':
       case 'profile':
       case 'saved':
       case 'finished':
         return;
       case 'output':
-        return this.#out(this.#screen.outTerminal ? onTerminal(event.text) : event.text);
+        return this.#out(this.#screen.outTerminal ? escapeForTerminal(event.text) : event.text);
     }
   }
 
@@ -169,12 +173,12 @@ export class Renderer {
 
   /** Clears the progress until there is something new, or until the next tick. */
   clear(): void {
-    if (this.#screen.terminal) this.#screen.err(this.#standing.end());
+    if (this.#screen.terminal) this.#screen.err(this.#statusLines.end());
   }
 
   /** Prints a message of the command line itself. */
   note(text: string): void {
-    if (!this.#view.quiet) this.#above(`${printableLines(text)}\n`);
+    if (!this.#view.quiet) this.#writeAbove(`${printableLines(text)}\n`);
   }
 
   /** Prints an additional result, such as a profile. Like the job's own result, it is not hidden by --quiet. */
@@ -184,23 +188,23 @@ export class Renderer {
   }
 
   /** Prints output of the host process itself, unchanged. */
-  foreign(text: string): void {
-    this.#above(text);
+  passThrough(text: string): void {
+    this.#writeAbove(text);
   }
 
   /** Called about every second: the elapsed time advances even if nothing happens. */
   tick(): void {
-    if (this.#fresh || this.#screen.terminal) this.#draw();
+    if (this.#dirty || this.#screen.terminal) this.#draw();
   }
 
   result(done: JobDone, job: Job): void {
     this.#end();
-    if (this.#view.json) for (const line of resultJson(done)) this.#json(line);
+    if (this.#view.json) for (const line of createResultEvents(done)) this.#json(line);
     else {
       const { details, quiet } = this.#view;
       const { program } = this.#screen;
-      const look = { width: Math.min(this.#screen.columns(), widthMax), details, quiet, program };
-      this.#screen.out(printableLines(resultText(done, job, look)));
+      const style = { width: Math.min(this.#screen.columns(), widthMax), details, quiet, program };
+      this.#screen.out(printableLines(formatResult(done, job, style)));
     }
     if (done.command === 'predict' && done.out !== null) {
       this.note(`${done.rows} predictions written to ${done.out}`);
@@ -215,14 +219,14 @@ export class Renderer {
     this.#end();
     const { verbose } = this.#view;
     const { color } = this.#screen;
-    const text = failureText(fault, { verbose, color, ...lineWidth(this.#screen, from) });
-    this.#above(text.replace(/^(?=.)/gm, () => from));
+    const text = formatFailure(fault, { verbose, color, ...lineWidth(this.#screen, from) });
+    this.#writeAbove(text.replace(/^(?=.)/gm, () => from));
   }
 
   failure(fault: Fault, exitCode: number, from = ''): void {
     this.remark(fault, from);
     const { json } = this.#view;
-    if (json) this.#screen.out(failureJson(fault, exitCode));
+    if (json) this.#screen.out(formatFailureJson(fault, exitCode));
   }
 
   #json(value: object): void {
@@ -233,23 +237,23 @@ export class Renderer {
   #out(text: string): void {
     const { terminal, outTerminal, out, err } = this.#screen;
     if (!terminal || outTerminal !== true) return out(text);
-    err(this.#standing.end());
+    err(this.#statusLines.end());
     out(text);
     if (text.endsWith('\n')) this.#draw();
   }
 
-  #tint(tint: Tint, text: string): string {
-    return this.#screen.color ? `${tints[tint]}${text}\x1b[0m` : text;
+  #colorize(color: Color, text: string): string {
+    return this.#screen.color ? `${colorCodes[color]}${text}\x1b[0m` : text;
   }
 
   #progress(line: (elapsed: string) => string): void {
     this.#line = line;
-    this.#news();
+    this.#requestRedraw();
   }
 
   /** Redraws the progress, throttled. */
-  #news(): void {
-    this.#fresh = true;
+  #requestRedraw(): void {
+    this.#dirty = true;
     const every = this.#screen.terminal ? rewriteEveryMs : lineEveryMs;
     if (this.#screen.nowMs() - this.#drawnAtMs >= every) this.#draw();
   }
@@ -257,39 +261,39 @@ export class Renderer {
   #draw(): void {
     const lines = this.#lines();
     if (lines.length === 0) return;
-    this.#fresh = false;
+    this.#dirty = false;
     this.#drawnAtMs = this.#screen.nowMs();
-    this.#screen.err(this.#screen.terminal ? this.#standing.draw(lines) : `${lines[0]}\n`);
+    this.#screen.err(this.#screen.terminal ? this.#statusLines.draw(lines) : `${lines[0]}\n`);
   }
 
   /** The progress lines to show at the bottom of the terminal. */
   #lines(): readonly string[] {
     if (this.#view.quiet) return [];
-    const seconds = (this.#screen.nowMs() - this.#beganMs) / 1000;
+    const seconds = (this.#screen.nowMs() - this.#startMs) / 1000;
     const width = Math.max(1, this.#screen.columns() - 1);
     const { color, terminal } = this.#screen;
     if (this.#block !== undefined) return this.#block.lines({ width, color, seconds });
-    const line = this.#line?.(secondsText(seconds));
+    const line = this.#line?.(formatSeconds(seconds));
     if (line === undefined) return [];
     return [terminal ? line.slice(0, width) : line];
   }
 
   /** Ends a stage of the job. A pipe gets the stage's last progress line. */
-  #settle(): void {
-    if (!this.#screen.terminal && this.#fresh) this.#draw();
+  #endStage(): void {
+    if (!this.#screen.terminal && this.#dirty) this.#draw();
     this.#line = undefined;
-    this.#fresh = false;
+    this.#dirty = false;
   }
 
   #end(): void {
-    this.#settle();
+    this.#endStage();
     this.#block = undefined;
     this.clear();
   }
 
   /** Writes `text` above the progress, which is drawn again below it. */
-  #above(text: string): void {
+  #writeAbove(text: string): void {
     const { terminal, err } = this.#screen;
-    err(terminal ? this.#standing.above(text, this.#lines()) : text);
+    err(terminal ? this.#statusLines.above(text, this.#lines()) : text);
   }
 }

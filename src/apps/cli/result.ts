@@ -1,6 +1,12 @@
 // Prints the result of a job: as text on standard output, or as a JSON line.
-import { earlyEnds } from '../../base/signals.ts';
-import { bytesText, numberText, percentText, secondsText, tableText } from '../../base/format.ts';
+import { earlyEndCodes } from '../../base/signals.ts';
+import {
+  formatBytes,
+  formatNumber,
+  formatPercent,
+  formatSeconds,
+  formatTable,
+} from '../../base/format.ts';
 import type {
   Job,
   JobDone,
@@ -9,117 +15,117 @@ import type {
   SimulatedPolicy,
   TrainDone,
 } from '../../jobs/job.ts';
-import { explanationText } from './explanation.ts';
-import { inspectionText } from './inspection.ts';
-import { block, metricRows, type Look } from './results/aligned.ts';
-import { glanceText } from './results/glance.ts';
-import { rankingText, withoutRanking } from './results/ranking.ts';
-import { reportText, targetsText } from './results/report.ts';
-import { listingText } from './results/topics.ts';
-import { trainingText } from './results/training.ts';
-import { writtenText } from './results/written.ts';
+import { formatExplanation } from './explanation.ts';
+import { formatInspection } from './inspection.ts';
+import { formatPairs, metricRows, type OutputStyle } from './results/text-layout.ts';
+import { formatPreview } from './results/preview.ts';
+import { formatRanking, withoutRanking } from './results/ranking.ts';
+import { formatReport, formatTargets } from './results/report.ts';
+import { formatTopicListing } from './results/topics.ts';
+import { formatTraining } from './results/training.ts';
+import { formatWrittenFiles } from './results/written.ts';
 
-const usualLook: Look = { width: 80, details: false };
+const defaultStyle: OutputStyle = { width: 80, details: false };
 
 function policyName({ consistency, staleness }: SimulatedPolicy): string {
   const plain = consistency === 'bsp' || consistency === 'async';
   return plain ? consistency : `${consistency} s=${staleness}`;
 }
 
-function replayText({ model, hosts, objective, modelHash, runs }: ReplayDone): string {
+function formatReplay({ model, hosts, objective, modelHash, runs }: ReplayDone): string {
   const order = `${runs.replayed} in recorded order, ${runs.plain} that always end the same`;
   const rows = [
-    ['objective', numberText(objective)],
+    ['objective', formatNumber(objective)],
     ['model hash', `${modelHash.slice(0, 12)}, equal to the recorded one`],
     ['runs', order],
   ] as const;
-  return `${model} replayed, ${hosts} ${hosts === 1 ? 'host' : 'hosts'}\n${block(rows)}`;
+  return `${model} replayed, ${hosts} ${hosts === 1 ? 'host' : 'hosts'}\n${formatPairs(rows)}`;
 }
 
-function simulateText(done: SimulateDone): string {
+function formatSimulation(done: SimulateDone): string {
   const { hosts, threads, seed, target, policies, pushMs, measuredPushMs, traceHash } = done;
   const bsp = policies.find(({ consistency }) => consistency === 'bsp')?.secondsToObjective;
   const rows = policies.map((row) => {
     const { secondsToObjective: to } = row;
     return [
       policyName(row),
-      to === null ? 'not reached' : secondsText(to),
+      to === null ? 'not reached' : formatSeconds(to),
       to !== null && typeof bsp === 'number' && bsp > 0 ? (to / bsp).toFixed(2) : '',
-      secondsText(row.seconds),
-      Number.isNaN(row.objective) ? 'none' : numberText(row.objective),
+      formatSeconds(row.seconds),
+      Number.isNaN(row.objective) ? 'none' : formatNumber(row.objective),
       String(row.clocks),
       row.meanStaleness.toFixed(2),
-      percentText(row.waited),
-      bytesText(row.bytesSentPerHost),
+      formatPercent(row.waited),
+      formatBytes(row.bytesSentPerHost),
     ];
   });
   const head = ['policy', 'to objective', '/ bsp', 'in all', 'objective', 'clocks', 'staleness'];
-  const each = `${threads} ${threads === 1 ? 'thread' : 'threads'}`;
+  const threadsText = `${threads} ${threads === 1 ? 'thread' : 'threads'}`;
   const hasReport = policies.some(({ objectives }) => objectives.length > 0);
   const what = hasReport ? 'an objective' : 'a mean loss';
-  const goal = target === null ? 'no losses reported' : `to ${what} of ${numberText(target)}`;
-  const real = `${numberText(Number(measuredPushMs.toPrecision(3)))} ms`;
+  const goal = target === null ? 'no losses reported' : `to ${what} of ${formatNumber(target)}`;
+  const real = `${formatNumber(Number(measuredPushMs.toPrecision(3)))} ms`;
   return [
-    `${done.model} on ${hosts} simulated hosts × ${each}, seed ${seed}, ${goal}\n`,
-    tableText([[...head, 'waited', 'sent per host'], ...rows]),
-    `  times are virtual: a push takes ${numberText(pushMs)} ms, one really took ${real} here\n`,
+    `${done.model} on ${hosts} simulated hosts × ${threadsText}, seed ${seed}, ${goal}\n`,
+    formatTable([[...head, 'waited', 'sent per host'], ...rows]),
+    `  times are virtual: a push takes ${formatNumber(pushMs)} ms, one really took ${real} here\n`,
     `  trace ${traceHash}\n`,
   ].join('');
 }
 
 /** Metrics of models that are neither classifiers nor regressors. */
-function evaluationText({ model, rows, metrics }: Extract<JobDone, { command: 'evaluate' }>) {
-  const shown = block(metricRows(withoutRanking(metrics)));
-  return `${model} on ${rows} rows\n${shown}${rankingText(metrics)}`;
+function formatEvaluation({ model, rows, metrics }: Extract<JobDone, { command: 'evaluate' }>) {
+  const shown = formatPairs(metricRows(withoutRanking(metrics)));
+  return `${model} on ${rows} rows\n${shown}${formatRanking(metrics)}`;
 }
 
 /** The text for people on standard output. */
-export function resultText(done: JobDone, job: Job, look: Look = usualLook): string {
-  const text = mainText(done, job, look);
-  const written = look.quiet === true ? '' : writtenText(done);
+export function formatResult(done: JobDone, job: Job, style: OutputStyle = defaultStyle): string {
+  const text = formatMain(done, job, style);
+  const written = style.quiet === true ? '' : formatWrittenFiles(done);
   return text + (text !== '' && written !== '' ? '\n' : '') + written;
 }
 
-function mainText(done: JobDone, job: Job, look: Look): string {
+function formatMain(done: JobDone, job: Job, style: OutputStyle): string {
   switch (done.command) {
     case 'train':
-      return job.command === 'train' ? trainingText(done.result, job, look) : '';
+      return job.command === 'train' ? formatTraining(done.result, job, style) : '';
     case 'evaluate':
-      if (done.targets) return targetsText(done.targets, { ...look, details: true });
+      if (done.targets) return formatTargets(done.targets, { ...style, details: true });
       return done.report === undefined
-        ? evaluationText(done)
-        : reportText(done.report, { ...look, details: true });
+        ? formatEvaluation(done)
+        : formatReport(done.report, { ...style, details: true });
     case 'predict':
-      return done.glance === undefined ? '' : glanceText(done.glance, done.rows, look.width);
+      return done.preview === undefined ? '' : formatPreview(done.preview, done.rows, style.width);
     case 'recommend':
     case 'convert':
       return '';
     case 'inspect':
-      return done.files.map((file) => inspectionText(file, look)).join('\n');
+      return done.files.map((file) => formatInspection(file, style)).join('\n');
     case 'topics':
-      return listingText(done.listing);
+      return formatTopicListing(done.listing);
     case 'explain':
-      return explanationText(done.explanation, {
-        width: look.width,
+      return formatExplanation(done.explanation, {
+        width: style.width,
         all: job.command === 'explain' && job.ask.show !== undefined,
       });
     case 'simulate':
-      return simulateText(done.result);
+      return formatSimulation(done.result);
     case 'replay':
-      return replayText(done.result);
+      return formatReplay(done.result);
   }
 }
 
 /** The exit code if it is not 0. */
-function exitOf({ stoppedEarly }: TrainDone) {
-  return stoppedEarly === undefined ? {} : { exitCode: earlyEnds[stoppedEarly] };
+function exitCodeField({ stoppedEarly }: TrainDone) {
+  return stoppedEarly === undefined ? {} : { exitCode: earlyEndCodes[stoppedEarly] };
 }
 
 /** The final lines of `--json`. `predict` and `recommend` have none, since their output is the result. */
-export function resultJson(done: JobDone): readonly object[] {
+export function createResultEvents(done: JobDone): readonly object[] {
   switch (done.command) {
     case 'train':
-      return [{ event: 'done', ...done.result, ...exitOf(done.result) }];
+      return [{ event: 'done', ...done.result, ...exitCodeField(done.result) }];
     case 'evaluate':
     case 'convert': {
       const { command: _, ...all } = done;
@@ -146,8 +152,8 @@ export function resultJson(done: JobDone): readonly object[] {
     case 'explain': {
       const { columns, clusters = [], ...all } = done.explanation;
       const rows = columns.map((column) => ({ event: 'column', ...column }));
-      const each = clusters.map((cluster) => ({ event: 'cluster', ...cluster }));
-      return [...rows, ...each, { event: 'done', model: done.model, ...all }];
+      const clusterRows = clusters.map((cluster) => ({ event: 'cluster', ...cluster }));
+      return [...rows, ...clusterRows, { event: 'done', model: done.model, ...all }];
     }
     case 'replay':
       return [{ event: 'done', ...done.result }];

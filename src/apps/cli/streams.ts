@@ -3,20 +3,20 @@ import { fstatSync, writeSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { exitCodeOf, toFault } from '../../base/errors.ts';
 import { brokenPipeCode } from '../../base/signals.ts';
-import { writeFailure } from '../../base/files/failure.ts';
-import { failureText } from './render.ts';
+import { toWriteError } from '../../base/files/failure.ts';
+import { formatFailure } from './render.ts';
 
 export type Streams = {
   readonly out: NodeJS.WriteStream;
   readonly err: NodeJS.WriteStream;
   /** The write error of standard output, if any. A reader that closes the pipe (`| head`) does not count. */
-  readonly lost: () => Error | undefined;
+  readonly writeError: () => Error | undefined;
 };
 
 /** Time that a stopped run waits for a slow reader. */
 const flushMs = 100;
 
-const readerLeft = new Set(['EPIPE', 'EOF', 'ECONNRESET', 'ERR_STREAM_DESTROYED']);
+const closedPipeCodes = new Set(['EPIPE', 'EOF', 'ECONNRESET', 'ERR_STREAM_DESTROYED']);
 
 function writeAll(file: number, bytes: Uint8Array): Error | null {
   try {
@@ -38,13 +38,13 @@ function isFile(file: number): boolean {
 }
 
 /** Standard output and error, where closed pipes cause no crash. */
-export function quietStreams(): Streams {
+export function createSafeStreams(): Streams {
   const { stdout, stderr } = process;
-  let lost: Error | undefined;
+  let firstError: Error | undefined;
   const failed = (error: NodeJS.ErrnoException) => {
-    if (!readerLeft.has(error.code ?? '')) lost ??= error;
+    if (!closedPipeCodes.has(error.code ?? '')) firstError ??= error;
   };
-  // Without an error listener, EPIPE would crash the process with a stack trace. The guardian adds its own, too.
+  // Without an error listener, EPIPE would crash the process with a stack trace. The monitor adds its own, too.
   stdout.on('error', failed);
   stderr.on('error', () => undefined);
   if (isFile(stdout.fd)) {
@@ -55,7 +55,7 @@ export function quietStreams(): Streams {
       done(error);
     };
   }
-  return { out: stdout, err: stderr, lost: () => lost };
+  return { out: stdout, err: stderr, writeError: () => firstError };
 }
 
 /**
@@ -63,14 +63,14 @@ export function quietStreams(): Streams {
  * (128 + n) it exits almost at once, because whoever stopped it is waiting. It always calls `process.exit`, since Node
  * takes 10 ms to end by itself.
  */
-export function endProcess(code: number, { out, err, lost }: Streams): void {
+export function endProcess(code: number, { out, err, writeError }: Streams): void {
   process.exitCode = code;
   const exit = () => {
-    const error = lost();
+    const error = writeError();
     // The failure of standard output is reported only if the run has no other failure.
     if (error === undefined || ![0, brokenPipeCode].includes(code)) return process.exit(code);
-    const fault = toFault(writeFailure('standard output', error));
-    err.write(failureText(fault, { verbose: false, color: false }), () =>
+    const fault = toFault(toWriteError('standard output', error));
+    err.write(formatFailure(fault, { verbose: false, color: false }), () =>
       process.exit(exitCodeOf(fault.code)),
     );
   };

@@ -5,7 +5,7 @@ import type { TrainJob } from '../../jobs/job.ts';
 import type { WatchRequest } from './arguments/request.ts';
 import type { Renderer } from './render.ts';
 import type { Watcher } from '../../jobs/launcher/watcher.ts';
-import type { RunCard, RunFacts } from '../../tools/dashboard/run-card.ts';
+import type { RunCard, RunInfo } from '../../tools/dashboard/run-card.ts';
 import type { LineListener } from '../../tools/dashboard/run-lines.ts';
 
 export type WatchedRun = {
@@ -31,79 +31,79 @@ function clearWhenStopped(renderer: Renderer): void {
   });
 }
 
-async function listenersOf(
-  { log, dashboard, tokenFile, also }: WatchRequest,
+async function createListeners(
+  { log, dashboard, tokenFile, extraListener }: WatchRequest,
   { rank, renderer, block, isListed }: WatchedRun,
-  facts: RunFacts,
+  facts: RunInfo,
 ): Promise<readonly LineListener[]> {
-  const listeners: LineListener[] = also === undefined ? [] : [also];
+  const listeners: LineListener[] = extraListener === undefined ? [] : [extraListener];
   if (log !== undefined) {
     const { openRunLog } = await import('../../tools/dashboard/run-directory.ts');
     const warn = (text: string) => renderer.show({ kind: 'warning', text });
     listeners.push(await openRunLog({ directory: log, facts, rank, warn }));
   }
   if (block) {
-    const { TerminalBlock } = await import('../../tools/dashboard/block.ts');
-    const own = new TerminalBlock();
-    renderer.follow(own);
+    const { TerminalBlock } = await import('../../tools/dashboard/terminal-block.ts');
+    const terminalBlock = new TerminalBlock();
+    renderer.follow(terminalBlock);
     clearWhenStopped(renderer);
-    listeners.push(own);
+    listeners.push(terminalBlock);
   }
   let page: string | null = null;
   // Under an external launcher, only rank 0 has a dashboard.
   if (dashboard !== undefined && rank === 0) {
-    const { openDashboard } = await import('../../tools/dashboard/serve/dashboard.ts');
-    const opened = await openDashboard({ port: dashboard, name: facts.job.model, tokenFile });
-    renderer.foreign(`dashboard: ${opened.address}\n`);
+    const { startDashboard } = await import('../../tools/dashboard/serve/dashboard.ts');
+    const opened = await startDashboard({ port: dashboard, name: facts.job.model, tokenFile });
+    renderer.passThrough(`dashboard: ${opened.address}\n`);
     listeners.push(opened);
     page = opened.address;
   }
   if (isListed) {
-    const { listRun } = await import('../../tools/dashboard/listing/listed-run.ts');
+    const { createRunRecorder } = await import('../../tools/dashboard/listing/listed-run.ts');
     const { out } = facts.job;
-    listeners.push(listRun({ page, out: out === undefined ? null : absolutePath(out) }));
+    listeners.push(createRunRecorder({ page, out: out === undefined ? null : absolutePath(out) }));
   }
   return listeners;
 }
 
 /** Opens the log and the dashboard for the lines of a run. */
-async function watchLines(asked: WatchRequest, run: WatchedRun): Promise<Watcher> {
+async function createLineWatcher(request: WatchRequest, run: WatchedRun): Promise<Watcher> {
   const { job, hosts, command, launch } = run;
   const startedAt = new Date().toISOString();
   const facts = { job, hosts, command, startedAt, ...(launch !== undefined && { launch }) };
-  const listeners = await listenersOf(asked, run, facts);
+  const listeners = await createListeners(request, run, facts);
   const { watchRun } = await import('../../tools/dashboard/run-lines.ts');
   return watchRun({ facts, listeners, nowMs: () => performance.now() });
 }
 
 /** Profiles the run. Under an external launcher, each host writes its own files. */
-async function watchTimes(profile: string, run: WatchedRun): Promise<Watcher> {
+async function createProfileWatcher(profile: string, run: WatchedRun): Promise<Watcher> {
   const { job, hosts, rank, renderer } = run;
-  const { openCollector } = await import('../../tools/profiler/collector.ts');
-  return openCollector({
+  const { createProfileCollector } = await import('../../tools/profiler/collector.ts');
+  return createProfileCollector({
     directory: rank === 0 ? profile : join(profile, `host-${rank}`),
     model: job.model,
     hosts: hosts.length,
-    print(text, found) {
+    print(text, fields) {
       // Rank 0 prints for all hosts.
-      if (rank === 0) renderer.print(text, { event: 'profile', ...found });
+      if (rank === 0) renderer.print(text, { event: 'profile', ...fields });
     },
     warn: (text) => renderer.show({ kind: 'warning', text }),
   });
 }
 
 /** Opens the run's listeners, and returns the job with `watched` and `profiled` set. @throws ERR_CONFIG, ERR_LIMIT */
-export async function watch(
-  asked: WatchRequest | undefined,
+export async function attachWatchers(
+  request: WatchRequest | undefined,
   run: WatchedRun,
 ): Promise<{ readonly job: TrainJob; readonly watcher?: Watcher }> {
   const { job } = run;
-  const { profile, ...lines } = asked ?? {};
+  const { profile, ...lines } = request ?? {};
   const watched = run.block || run.isListed || Object.keys(lines).length > 0;
   if (!watched && profile === undefined) return { job };
   const watchers = [
-    ...(watched ? [await watchLines(lines, run)] : []),
-    ...(profile === undefined ? [] : [await watchTimes(profile, run)]),
+    ...(watched ? [await createLineWatcher(lines, run)] : []),
+    ...(profile === undefined ? [] : [await createProfileWatcher(profile, run)]),
   ];
   const profiled = profile !== undefined && { profiled: true };
   return {

@@ -2,7 +2,7 @@
 import { SystemError } from '../../base/errors.ts';
 
 /** @returns a function that throws ERR_CONFIG */
-export function absent(name: string): () => never {
+export function createNodeOnlyStub(name: string): () => never {
   return () => {
     const rule = `perpetuum/tab has no files and no threads (${name} is only in Node)`;
     throw new SystemError('ERR_CONFIG', `${rule}; filesOf has the files of a model`);

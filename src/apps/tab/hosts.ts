@@ -1,6 +1,6 @@
 // Replaces src/apps/api/shared-hosts.ts in a browser: one host without threads, which fits and predictions use in turn.
-import type { SharedHosts } from '../api/shared-hosts.ts';
-import { createTurns } from '../api/turns.ts';
+import type { HostPool } from '../api/shared-hosts.ts';
+import { createCoreQueue } from '../api/core-queue.ts';
 import { SystemError } from '../../base/errors.ts';
 import { findPackageFiles } from '../../base/package-files.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
@@ -22,48 +22,48 @@ function createMemory(): WebAssembly.Memory {
 
 let memory: WebAssembly.Memory | undefined;
 let host: JobHost | undefined;
-const turns = createTurns(1);
+const queue = createCoreQueue(1);
 
-function openHost(): JobHost {
+function createHost(): JobHost {
   memory ??= createMemory();
   // The release kernels compute the same bits in every browser.
   return createInlineHost({ threads: 1, loaders: 1, variant: 'release' }, memory);
 }
 
 /** A job that failed may have left its state in the control lines and rings below the arena. */
-function forget({ arena }: JobHost): void {
+function discardHost({ arena }: JobHost): void {
   arena.u8.fill(0, 0, arena.layout.arenaAt);
   // It is unknown how much of the memory the failed job wrote, so all of it counts as used.
   arena.release(arena.layout.bytes);
   host = undefined;
 }
 
-export const threadsOfProgram: SharedHosts = {
+export const sharedHostPool: HostPool = {
   rowsMax: 50_000,
   async use(_, signal, body) {
-    const turn = turns.take(1, signal);
-    if (turn !== undefined) await turn;
+    const ready = queue.take(1, signal);
+    if (ready !== undefined) await ready;
     try {
       await findPackageFiles();
-      const own = (host ??= openHost());
-      const mark = own.arena.mark();
+      const current = (host ??= createHost());
+      const mark = current.arena.mark();
       try {
-        const result = await body(own);
-        own.arena.release(mark);
+        const result = await body(current);
+        current.arena.release(mark);
         return result;
       } catch (error) {
-        forget(own);
+        discardHost(current);
         throw error;
       }
     } finally {
-      turns.end(1);
+      queue.end(1);
     }
   },
   async close() {
-    await turns.over();
+    await queue.drained();
     [memory, host] = [undefined, undefined];
   },
 };
 
 /** Frees the memory of this library, once all pending fits and predictions have finished. */
-export const close = (): Promise<void> => threadsOfProgram.close();
+export const close = (): Promise<void> => sharedHostPool.close();

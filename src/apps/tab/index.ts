@@ -1,6 +1,6 @@
 // perpetuum/tab: the library in a browser. It reads rows and writes no files: `filesOf` returns the files of a saved
 // model. All work is done on the thread that imports it, which should be a worker.
-import { contentsOf, filesOfFitted } from '../api/fitted.ts';
+import { findFitted, serializeFitted } from '../api/fitted.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { ModelFiles } from '../../models/store/weights.ts';
 
@@ -14,7 +14,7 @@ export type { ModelFiles };
  * @throws ERR_CONFIG if `model` is not a fitted model
  */
 export async function filesOf(model: object): Promise<ModelFiles> {
-  const fitted = contentsOf(model);
-  if (fitted !== undefined) return filesOfFitted(fitted);
+  const fitted = findFitted(model);
+  if (fitted !== undefined) return serializeFitted(fitted);
   throw new SystemError('ERR_CONFIG', 'filesOf takes a model that fit has returned');
 }

@@ -1,15 +1,14 @@
-// Replaces src/engine/runtime/keeping and src/engine/supervisor/rests.ts in a browser with no-ops: there is no folder to save a run's
-// state in or to resume from.
-import type { Kept } from '../../engine/program/passes.ts';
+// Replaces the engine's checkpointing with no-ops: a browser has no folder to save a checkpoint in.
+import type { Snapshot } from '../../engine/program/passes.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
 import type { RunRequest } from '../../engine/runtime/plan.ts';
 import type { JobHost, RunHooks, RunResult } from '../../engine/supervisor/host.ts';
 
-export const openPassKeeping = () => undefined;
-export const rests = (): boolean => false;
+export const createPassCheckpointer = () => undefined;
+export const needsPauseToSave = (): boolean => false;
 export const firstClock = (): number => 0;
 
-export const openKeeping = () => ({
+export const createCheckpointer = () => ({
   isDue: () => false,
   checkPasses: () => undefined,
   mayEnd: () => true,
@@ -17,19 +16,19 @@ export const openKeeping = () => ({
   restore: () => undefined,
 });
 
-export const openPieceWorks = () => ({
+export const createPieceTasks = () => ({
   filed: undefined,
   collect: () => [],
   sendHome: () => [],
-  forget: () => undefined,
+  dropCopies: () => undefined,
 });
-export const pieceWorkIn = () => undefined;
-export const doPieceWork = () => undefined;
+export const asPieceTask = () => undefined;
+export const runPieceTask = () => undefined;
 
-export const shareOf = (kept: Kept): Kept => kept;
-export const withFiles = shareOf;
+export const selectRankParts = (snapshot: Snapshot): Snapshot => snapshot;
+export const mergeFileParts = selectRankParts;
 
-export const runWithRests = (
+export const runWithCheckpoints = (
   { host }: { readonly host: JobHost },
   program: AnyProgram,
   request: RunRequest,

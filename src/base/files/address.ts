@@ -9,14 +9,14 @@ export type ScratchFile = { readonly place: string; readonly file: FileHandle };
 export type RemoteFile = ScratchFile & {
   readonly bytes: number;
   /** Resolves once the bytes [first, last) are in the local copy. @throws ERR_DATA, ERR_LIMIT, ERR_ABORTED */
-  bring(first: number, last: number): Promise<void>;
+  fetchRange(first: number, last: number): Promise<void>;
 };
 
 /** Remote files, keyed by the name that messages show. */
 export type RemoteFiles = ReadonlyMap<string, RemoteFile>;
 
 /** Local path of a file: its local copy if it is remote, else `path` itself. */
-export const placeAt = (remote: RemoteFiles | undefined, path: string): string =>
+export const toLocalPath = (remote: RemoteFiles | undefined, path: string): string =>
   remote?.get(path)?.place ?? path;
 
 /** A scheme needs at least two letters, to tell it from a Windows drive. */
@@ -33,19 +33,19 @@ export const absolutePath = (path: string): string => (isAddress(path) ? path : 
  * Strips the user, password and query from an address, since they may be secret. An S3 address has no query, and its
  * key may contain a question mark, which is kept. Local paths are returned unchanged.
  */
-export function shownAddress(address: string): string {
+export function redactAddress(address: string): string {
   if (!isAddress(address)) return address;
-  const open = address.replace(/^([^:/]+:\/\/)[^/?#]*@/, '$1');
-  return isS3(open) ? open : open.replace(/[?#][^]*$/, '');
+  const anonymous = address.replace(/^([^:/]+:\/\/)[^/?#]*@/, '$1');
+  return isS3(anonymous) ? anonymous : anonymous.replace(/[?#][^]*$/, '');
 }
 
 /** Strips the secrets from all addresses in a text, such as a command-line argument. */
-export const withoutSecrets = (text: string): string =>
-  text.replace(/\b[a-z][a-z\d+.-]+:\/\/\S+/gi, shownAddress);
+export const redactSecrets = (text: string): string =>
+  text.replace(/\b[a-z][a-z\d+.-]+:\/\/\S+/gi, redactAddress);
 
 /** `what`: the path as it was given, such as `--log DIR`. @throws ERR_CONFIG if it is an address */
-export function refuseAddress(path: string, what: string, remedy: string): void {
+export function requireLocalPath(path: string, what: string, remedy: string): void {
   if (!isAddress(path)) return;
-  const rule = `${withoutSecrets(what)} must be on this machine`;
+  const rule = `${redactSecrets(what)} must be on this machine`;
   throw new SystemError('ERR_CONFIG', `${rule}\n${remedy}`);
 }

@@ -4,7 +4,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 /** The path of a file, or its contents. */
 export type ByteSource = string | SharedArrayBuffer;
 
-export type Bytes = {
+export type ByteReader = {
   readonly size: number;
   /** Fills `into` from byte `at` on. Returns the number of bytes, which is smaller at the end of the file. */
   copy(into: Uint8Array, at: number): number;
@@ -16,21 +16,21 @@ export type Bytes = {
 /** Fills `into` from an open file, starting at offset `at`. Returns the bytes read: fewer at the end of the file. */
 export function readInto(file: number, into: Uint8Array, at: number): number {
   let done = 0;
-  for (let got = -1; got !== 0 && done < into.length; done += got) {
-    got = readSync(file, into, done, into.length - done, at + done);
+  for (let bytesRead = -1; bytesRead !== 0 && done < into.length; done += bytesRead) {
+    bytesRead = readSync(file, into, done, into.length - done, at + done);
   }
   return done;
 }
 
-export function openBytes(source: ByteSource): Bytes {
+export function openBytes(source: ByteSource): ByteReader {
   const text = new Uint8Array(typeof source === 'string' ? new ArrayBuffer(0) : source);
   const file = typeof source === 'string' ? openSync(source, 'r') : undefined;
   const size = file === undefined ? text.length : fstatSync(file).size;
   const copy = (into: Uint8Array, at: number): number => {
     if (file !== undefined) return readInto(file, into, at);
-    const piece = text.subarray(at, at + into.length);
-    into.set(piece);
-    return piece.length;
+    const chunk = text.subarray(at, at + into.length);
+    into.set(chunk);
+    return chunk.length;
   };
   const read = (at: number, length: number) => {
     const bytes = Buffer.alloc(Math.max(0, Math.min(length, size - at)));
@@ -39,7 +39,7 @@ export function openBytes(source: ByteSource): Bytes {
   return { size, copy, read, close: () => file !== undefined && closeSync(file) };
 }
 
-export function withBytes<R>(source: ByteSource, use: (bytes: Bytes) => R): R {
+export function withBytes<R>(source: ByteSource, use: (bytes: ByteReader) => R): R {
   const bytes = openBytes(source);
   try {
     return use(bytes);
@@ -49,25 +49,29 @@ export function withBytes<R>(source: ByteSource, use: (bytes: Bytes) => R): R {
 }
 
 /** The first bytes of a file, or fewer if it ends before. */
-export const headOf = (source: ByteSource, length: number): Buffer =>
+export const readFirstBytes = (source: ByteSource, length: number): Buffer =>
   withBytes(source, ({ read }) => read(0, length));
 
 /** @throws RangeError if the file ends before `length` bytes are read */
-export function readWhole({ read }: Pick<Bytes, 'read'>, at: number, length: number): Buffer {
+export function readExactly(
+  { read }: Pick<ByteReader, 'read'>,
+  at: number,
+  length: number,
+): Buffer {
   const bytes = read(at, length);
   if (bytes.length < length) throw new RangeError('it is cut off');
   return bytes;
 }
 
-export const PIECE_BYTES = 256 * 1024;
+export const READ_CHUNK_BYTES = 256 * 1024;
 
-/** The bytes [first, last) in pieces. */
-export function* piecesIn(
-  bytes: Bytes,
+/** Yields the bytes [first, last) in chunks. */
+export function* readChunks(
+  bytes: ByteReader,
   first = 0,
   last = bytes.size,
 ): Generator<Buffer, undefined> {
-  for (let at = first; at < last; at += PIECE_BYTES) {
-    yield readWhole(bytes, at, Math.min(PIECE_BYTES, last - at));
+  for (let at = first; at < last; at += READ_CHUNK_BYTES) {
+    yield readExactly(bytes, at, Math.min(READ_CHUNK_BYTES, last - at));
   }
 }

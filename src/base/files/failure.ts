@@ -24,7 +24,7 @@ const reasons: Readonly<Record<string, Reason>> = {
  * The error for a file that cannot be written. `what`: the file as the user named it, such as `--out model`.
  * `elsewhere`: advice on how to choose another location. A `SystemError` is returned unchanged.
  */
-export function writeFailure(
+export function toWriteError(
   what: string,
   cause: unknown,
   elsewhere = 'name another place',
@@ -37,7 +37,7 @@ export function writeFailure(
 }
 
 /** The error for a temporary file that cannot be written in `folder`, the system's temporary folder. */
-export function temporaryFailure(folder: string, cause: unknown): SystemError {
+export function toTempFileError(folder: string, cause: unknown): SystemError {
   const elsewhere = 'name another folder in the environment variable TMPDIR';
-  return writeFailure(`a temporary file in ${folder}`, cause, elsewhere);
+  return toWriteError(`a temporary file in ${folder}`, cause, elsewhere);
 }

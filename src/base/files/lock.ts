@@ -7,11 +7,10 @@ import { link, open, readFile, rename, rm, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { attempt } from '../attempt.ts';
 import { limits } from '../limits.ts';
-import { isRunning, statOf } from '../running.ts';
-import { onEarlyExit } from './file.ts';
+import { isRunning, readProcStat } from '../running.ts';
+import { onEarlyExit } from './atomic-file.ts';
 
-/** The process that holds a lock. */
-export type Holder = {
+export type LockHolder = {
   readonly run: string;
   readonly pid: number;
   /** Start time of the process, in the system's clock ticks; null if unknown. */
@@ -24,25 +23,25 @@ export type Holder = {
 export type Lock = { release(): void };
 
 /** Start time of a process, field 22 of /proc/PID/stat. It tells apart processes that reuse a process id. */
-const startOf = (pid: number): string | null => statOf(pid)?.[19] ?? null;
+const readStartTime = (pid: number): string | null => readProcStat(pid)?.[19] ?? null;
 
 /** This process as the holder of a lock. */
-export const myself = (): Holder => ({
+export const createLockHolder = (): LockHolder => ({
   run: randomUUID(),
   pid: process.pid,
-  started: startOf(process.pid),
+  started: readStartTime(process.pid),
   machine: hostname(),
   space: attempt(() => readlinkSync('/proc/self/ns/pid')) ?? null,
 });
 
 /** Parses a lock file. The result is empty while the file is still being written. */
-function parse(text: string): Partial<Holder> {
-  const found = attempt(() => JSON.parse(text) as Partial<Holder> | null);
-  return typeof found === 'object' && found !== null ? found : {};
+function parse(text: string): Partial<LockHolder> {
+  const parsed = attempt(() => JSON.parse(text) as Partial<LockHolder> | null);
+  return typeof parsed === 'object' && parsed !== null ? parsed : {};
 }
 
 /** The file's modification time. Opening the file makes a network file system refresh it from the server. */
-async function beatOf(path: string): Promise<number | undefined> {
+async function readHeartbeat(path: string): Promise<number | undefined> {
   const file = await open(path, 'r').catch(() => undefined);
   if (file === undefined) return undefined;
   const { mtimeMs } = await file.stat();
@@ -51,61 +50,61 @@ async function beatOf(path: string): Promise<number | undefined> {
 }
 
 /** True if the modification time changes before the timeout. This avoids comparing the clocks of two machines. */
-async function beats(path: string): Promise<boolean> {
-  const first = await beatOf(path);
-  for (let waited = 0; waited < limits.lockSilenceMs; waited += limits.lockBeatMs / 4) {
-    await new Promise((resolve) => setTimeout(resolve, limits.lockBeatMs / 4));
-    const now = await beatOf(path);
+async function hasHeartbeat(path: string): Promise<boolean> {
+  const first = await readHeartbeat(path);
+  for (let waited = 0; waited < limits.lockSilenceMs; waited += limits.lockHeartbeatMs / 4) {
+    await new Promise((resolve) => setTimeout(resolve, limits.lockHeartbeatMs / 4));
+    const now = await readHeartbeat(path);
     if (now === undefined) return false;
     if (now !== first) return true;
   }
   return false;
 }
 
-async function lives(path: string, { pid, started, machine, space }: Partial<Holder>) {
-  const here = myself();
-  if (pid !== undefined && machine === here.machine && space === here.space) {
+async function isHolderAlive(path: string, { pid, started, machine, space }: Partial<LockHolder>) {
+  const self = createLockHolder();
+  if (pid !== undefined && machine === self.machine && space === self.space) {
     if (!isRunning(pid)) return false;
-    const now = startOf(pid);
+    const now = readStartTime(pid);
     if (now !== null && typeof started === 'string') return now === started;
   }
-  return beats(path);
+  return hasHeartbeat(path);
 }
 
 /** Removes a stale lock. If several processes race, only one removes it, and a fresh lock is put back. */
-async function bury(path: string, dead: Partial<Holder>): Promise<void> {
+async function removeStaleLock(path: string, stale: Partial<LockHolder>): Promise<void> {
   const aside = `${path}-${randomUUID()}`;
   await rename(path, aside).catch(() => undefined);
   const moved = parse(await readFile(aside, 'utf8').catch(() => ''));
-  if (moved.run !== dead.run) await link(aside, path).catch(() => undefined);
+  if (moved.run !== stale.run) await link(aside, path).catch(() => undefined);
   await rm(aside, { force: true });
 }
 
-function hold(path: string, own: Holder): Lock {
-  const beat = setInterval(() => {
+function holdLock(path: string, holder: LockHolder): Lock {
+  const heartbeat = setInterval(() => {
     const now = new Date();
     void utimes(path, now, now).catch(() => undefined);
-  }, limits.lockBeatMs).unref();
-  const isOurs = () => parse(attempt(() => readFileSync(path, 'utf8')) ?? '').run === own.run;
+  }, limits.lockHeartbeatMs).unref();
+  const isOurs = () => parse(attempt(() => readFileSync(path, 'utf8')) ?? '').run === holder.run;
   const remove = () => isOurs() && rmSync(path, { force: true });
-  const done = onEarlyExit(remove);
+  const cancelCleanup = onEarlyExit(remove);
   return {
     release() {
-      clearInterval(beat);
-      done();
+      clearInterval(heartbeat);
+      cancelCleanup();
       remove();
     },
   };
 }
 
-async function make(path: string, own: Holder): Promise<boolean> {
+async function tryCreateLock(path: string, holder: LockHolder): Promise<boolean> {
   const file = await open(path, 'wx').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'EEXIST') return undefined;
     throw error;
   });
   if (file === undefined) return false;
   try {
-    await file.writeFile(JSON.stringify(own));
+    await file.writeFile(JSON.stringify(holder));
     return true;
   } catch (error) {
     await rm(path, { force: true });
@@ -116,29 +115,29 @@ async function make(path: string, own: Holder): Promise<boolean> {
 }
 
 /** Id of the run that holds the lock, or null. */
-export async function runOf(path: string): Promise<string | null> {
+export async function readLockRunId(path: string): Promise<string | null> {
   return parse(await readFile(path, 'utf8').catch(() => '')).run ?? null;
 }
 
 /** True if a live run holds the lock. */
-export async function isHeld(path: string): Promise<boolean> {
+export async function isLockHeld(path: string): Promise<boolean> {
   const text = await readFile(path, 'utf8').catch(() => undefined);
-  return text !== undefined && (await lives(path, parse(text)));
+  return text !== undefined && (await isHolderAlive(path, parse(text)));
 }
 
 const triesMax = 10;
 
 /** Takes the lock, or returns its holder. @throws the file system's error if the file cannot be created */
-export async function takeLock(path: string): Promise<Lock | Partial<Holder>> {
-  const own = myself();
-  let holder: Partial<Holder> = {};
+export async function acquireLock(path: string): Promise<Lock | Partial<LockHolder>> {
+  const self = createLockHolder();
+  let holder: Partial<LockHolder> = {};
   for (let tries = 0; tries < triesMax; tries++) {
-    if (await make(path, own)) return hold(path, own);
+    if (await tryCreateLock(path, self)) return holdLock(path, self);
     const text = await readFile(path, 'utf8').catch(() => undefined);
     if (text === undefined) continue; // released meanwhile
     holder = parse(text);
-    if (await lives(path, holder)) return holder;
-    await bury(path, holder);
+    if (await isHolderAlive(path, holder)) return holder;
+    await removeStaleLock(path, holder);
   }
   return holder;
 }

@@ -18,7 +18,7 @@ export function h<K extends keyof HTMLElementTagNameMap>(
 }
 
 /** Sets style properties: the page's policy refuses styles in markup. */
-export function styled<E extends HTMLElement>(
+export function setStyles<E extends HTMLElement>(
   element: E,
   properties: Readonly<Record<string, string>>,
 ): E {
@@ -26,28 +26,31 @@ export function styled<E extends HTMLElement>(
   return element;
 }
 
-/** A button that calls `press`. */
+/** A button that calls `onClick`. */
 export function button(
   attributes: Attributes,
-  press: () => void,
+  onClick: () => void,
   ...children: readonly Child[]
 ): HTMLButtonElement {
   const element = h('button', { type: 'button', ...attributes }, ...children);
-  element.addEventListener('click', press);
+  element.addEventListener('click', onClick);
   return element;
 }
 
 export const byId = (id: string): HTMLElement => document.getElementById(id)!;
 
 /** A table row with `name` as its header cell. Strings in `cells` are wrapped in `<td>`. */
-export function rowOf(name: Child, ...cells: readonly (HTMLElement | string)[]): HTMLElement {
+export function createTableRow(
+  name: Child,
+  ...cells: readonly (HTMLElement | string)[]
+): HTMLElement {
   const all = cells.map((cell) => (typeof cell === 'string' ? h('td', {}, cell) : cell));
   return h('tr', {}, h('th', { scope: 'row' }, name), ...all);
 }
 
-/** A table of rows from `rowOf`. It has no header row if `heads` is empty. */
-export function tableOf(heads: readonly string[], rows: readonly HTMLElement[]): HTMLElement {
-  const names = heads.map((name) => h('th', { scope: 'col' }, name));
+/** A table of rows from `createTableRow`. It has no header row if `headers` is empty. */
+export function createTable(headers: readonly string[], rows: readonly HTMLElement[]): HTMLElement {
+  const names = headers.map((name) => h('th', { scope: 'col' }, name));
   const head = names.length === 0 ? [] : [h('thead', {}, h('tr', {}, ...names))];
   return h('table', {}, ...head, h('tbody', {}, ...rows));
 }

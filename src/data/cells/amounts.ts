@@ -1,13 +1,13 @@
 // Numbers that the kernels do not read:
 //
-//   €60.7M · 527,7 Tsd. · 52.77 Lakh                        with a multiple
+//   €60.7M · 527,7 Tsd. · 52.77 Lakh                        with a multiplier
 //   11.0 H · 12.3 bu · 7 (p) · 5¹ · 3 ↑                     with a flag
 //   $ (5) · $ - · 2.1×10³ · 0.21D+02 · 7 1/2 · 7½ · '12     in several parts
 //   ▼ 3 % · 12.50 Dr · 2°20'O                               with a sign in another form
-import { eitherNumber } from './numbers.ts';
+import { parseNumberLenient } from './numbers.ts';
 
 /** Words for thousands, millions and so on, in lower case, with their factors. */
-const MULTIPLES: readonly (readonly [number, string])[] = [
+const MULTIPLIERS: readonly (readonly [number, string])[] = [
   [
     1e3,
     'k tsd thousand thousands thsd mil mille mila tys tis ribu rb bin hazar тыс тысяч хил nghìn ngàn 千 천',
@@ -26,7 +26,7 @@ const MULTIPLES: readonly (readonly [number, string])[] = [
   ],
 ];
 const factors = new Map(
-  MULTIPLES.flatMap(([factor, words]) => words.split(' ').map((word) => [word, factor] as const)),
+  MULTIPLIERS.flatMap(([factor, words]) => words.split(' ').map((word) => [word, factor] as const)),
 );
 /** Units of age, in hours, for columns that mix units: 2 years, 3 weeks. */
 const SPANS = [
@@ -45,7 +45,7 @@ const AMOUNT =
 /** Money in spreadsheets: $ (5) is a negative amount, and $ - is 0. */
 const ACCOUNT = /^\$ *(\(.*\)|-)$/;
 /** Numbers with a prefix that stops spreadsheets from converting them, as in '12, or in leftover quotes. */
-const KEPT = /^['"=]([-+.,\d]+)["']?$/;
+const ESCAPED_NUMBER = /^['"=]([-+.,\d]+)["']?$/;
 const POWER = /^([-+]?[\d.,]+) *(?:[x×*·] *10 *(?:\^|\*\*) *|\*\^ *|d(?=[-+]))\(?([-+]?\d+)\)?$/i;
 const RAISED_POWER = /([⁻⁺]?[⁰¹²³⁴-⁹]+)$/;
 /** Degrees, minutes and seconds: 52°31.2'N · 13°24'18"W */
@@ -63,16 +63,16 @@ const PACE = /^(\d+):([0-5]\d) *(?:min)? *\/ *(?:km|mi)$/i;
 /** Times of day that no kernel parses: 14.30 Uhr, 14h30. */
 const CLOCK = /^(\d+)(?:(?:[:.]([0-5]\d))? *Uhr| ?h ?([0-5]\d))$/i;
 /** Matches an amount with two multipliers, 10^8 and 10^4: 7억 1,000만원 */
-const TWICE = /^(\d+ ?[億亿억]) ?([\d,]+ ?[万萬만])[円元원]?$/;
+const TWO_MULTIPLIERS = /^(\d+ ?[億亿억]) ?([\d,]+ ?[万萬만])[円元원]?$/;
 const BARE = /^[-+$ ]*\d[\d.,' ]*[$% ]*$/;
 const ARROW = /^([▲△↑])|^[▼▽↓]/;
 /** Suffixes of amounts and angles: debit and credit, west and east. The first of each pair means negative. */
-const SIDES = [
+const SIGN_SUFFIX_PAIRS = [
   ['S', 'H'],
   ['DR', 'CR'],
   ['O', 'E'],
 ] as const;
-const SIDE = /(?:(?<=[.,]\d\d) *([SH])|(?<=\d) *([DC][Rr])\.?|(?<=['′’"″”°] ?)([OE]))$/;
+const SIGN_SUFFIX = /(?:(?<=[.,]\d\d) *([SH])|(?<=\d) *([DC][Rr])\.?|(?<=['′’"″”°] ?)([OE]))$/;
 const FRACTION = /^(?:([-+]?\d+)[ -])?([-+]?\d{1,2})\/(2|3|4|5|6|8|10|16|32|64)["”]?$/;
 
 export type Amount = {
@@ -85,53 +85,53 @@ export type Amount = {
 };
 
 /** A number in several parts; undefined for other texts. */
-function partsIn(text: string): Amount | undefined {
-  const whole = (digits: string) => ({ digits, factor: 1, kind: 'multiple' as const });
+function parseCompoundAmount(text: string): Amount | undefined {
+  const toAmount = (digits: string) => ({ digits, factor: 1, kind: 'multiple' as const });
   const account = ACCOUNT.exec(text)?.[1];
-  if (account !== undefined) return whole(account === '-' ? '0' : account);
-  const kept = KEPT.exec(text)?.[1];
-  if (kept !== undefined) return whole(kept);
+  if (account !== undefined) return toAmount(account === '-' ? '0' : account);
+  const escaped = ESCAPED_NUMBER.exec(text)?.[1];
+  if (escaped !== undefined) return toAmount(escaped);
   const power = POWER.exec(
     text.replace(RAISED_POWER, (raised) => `^${raised.normalize('NFKC').replace('−', '-')}`),
   );
-  if (power !== null) return whole(`${power[1]}e${power[2]}`);
+  if (power !== null) return toAmount(`${power[1]}e${power[2]}`);
   const [angle, degrees = '', minutes, seconds = 0, side = ''] = ANGLE.exec(text) ?? [];
   if (angle !== undefined) {
     const share = Number(minutes) / 60 + Number(seconds) / 3600;
-    return { ...whole(/[SW]/.test(side) ? `-${degrees}` : degrees), share };
+    return { ...toAmount(/[SW]/.test(side) ? `-${degrees}` : degrees), share };
   }
   const [pace, minute = '', second] = PACE.exec(text) ?? [];
-  if (pace !== undefined) return { ...whole(minute), share: Number(second) / 60 };
+  if (pace !== undefined) return { ...toAmount(minute), share: Number(second) / 60 };
   const [clock, hour = '', ...minutesPast] = CLOCK.exec(text) ?? [];
   if (clock !== undefined) {
     return { digits: hour, factor: 1, share: Number(minutesPast.join('')) / 60, kind: 'hours' };
   }
-  const [, most, rest] = TWICE.exec(text) ?? [];
-  if (most !== undefined) return { ...amountIn(most)!, share: amountOf(rest!, '.') };
+  const [, leading, rest] = TWO_MULTIPLIERS.exec(text) ?? [];
+  if (leading !== undefined) return { ...splitAmount(leading)!, share: parseAmount(rest!, '.') };
   const parts = text.replace(
     / *([¼-¾⅐-⅞])/,
     (_, sign: string) => ` ${sign.normalize('NFKC').replace('⁄', '/')}`,
   );
-  const [found, digits, over, under] = FRACTION.exec(parts.trim()) ?? [];
-  const share = Number(over) / Number(under);
-  if (found === undefined || !(Math.abs(share) < 1)) return undefined;
+  const [match, digits, numerator, denominator] = FRACTION.exec(parts.trim()) ?? [];
+  const share = Number(numerator) / Number(denominator);
+  if (match === undefined || !(Math.abs(share) < 1)) return undefined;
   // A bare 1/2 is ambiguous: it may also be a pair of numbers, or a grade between 1 and 2.
-  const isClear = digits !== undefined || parts !== text;
-  return { digits: digits ?? '0', factor: 1, share, kind: isClear ? 'multiple' : 'count' };
+  const isUnambiguous = digits !== undefined || parts !== text;
+  return { digits: digits ?? '0', factor: 1, share, kind: isUnambiguous ? 'multiple' : 'count' };
 }
 
-/** Splits an amount into its parts; undefined for other texts. `cell` is already converted to ASCII (western.ts). */
-export function amountIn(cell: string): Amount | undefined {
+/** Splits an amount into its parts; undefined for other texts. `cell` is already converted to ASCII (to-ascii.ts). */
+export function splitAmount(cell: string): Amount | undefined {
   if (cell.length > 40) return undefined;
   const price = cell
     .replace(REMARK, '')
     .replace(ARROW, (_, up?: string) => (up === undefined ? '-' : '+'));
   const text = price.replace(COUNTED, '').replace(AT_LEAST, '');
   if (text !== cell && BARE.test(text)) {
-    const isClear = price !== cell || /\d{3}\+$/.test(cell);
-    return { digits: text, factor: 1, kind: isClear ? 'multiple' : 'count' };
+    const isUnambiguous = price !== cell || /\d{3}\+$/.test(cell);
+    return { digits: text, factor: 1, kind: isUnambiguous ? 'multiple' : 'count' };
   }
-  const parts = partsIn(text);
+  const parts = parseCompoundAmount(text);
   if (parts !== undefined) return parts;
   const bare = text.replace(RAISED, '');
   if (bare !== text && /\d$/.test(bare)) return { digits: bare, factor: 1, kind: 'flag' };
@@ -144,25 +144,28 @@ export function amountIn(cell: string): Amount | undefined {
   return hours === undefined ? undefined : { digits, factor: hours, kind: 'span' };
 }
 
-const sideOf = (text: string) => SIDE.exec(text)?.slice(1).join('').toUpperCase();
-export const withoutSide = (text: string): string => text.replace(SIDE, '');
+const findSignSuffix = (text: string) => SIGN_SUFFIX.exec(text)?.slice(1).join('').toUpperCase();
+export const stripSignSuffix = (text: string): string => text.replace(SIGN_SUFFIX, '');
 
-/** The suffix that means negative in a column. Undefined unless the cells use exactly one pair of SIDES. */
-export function negativeIn(cells: readonly string[]): string | undefined {
-  const met = new Set(cells.map(sideOf));
-  return SIDES.find((pair) => met.size === 2 && pair.every((side) => met.has(side)))?.[0];
+/** The suffix that means negative in a column. Undefined unless the cells use exactly one pair of SIGN_SUFFIX_PAIRS. */
+export function findNegativeSuffix(cells: readonly string[]): string | undefined {
+  const suffixes = new Set(cells.map(findSignSuffix));
+  return SIGN_SUFFIX_PAIRS.find(
+    (pair) => suffixes.size === 2 && pair.every((side) => suffixes.has(side)),
+  )?.[0];
 }
 
 /**
  * Parses a number that has a multiplier, a flag or several parts; NaN for any other text. `negative`: the suffix that
  * marks negative numbers in this column.
  */
-export function amountOf(text: string, decimal: ',' | '.', negative?: string): number {
-  const size = negative === undefined ? text : withoutSide(text);
-  const { digits, factor, share = 0 } = amountIn(size) ?? { digits: size, factor: 1 };
+export function parseAmount(text: string, decimal: ',' | '.', negative?: string): number {
+  const size = negative === undefined ? text : stripSignSuffix(text);
+  const { digits, factor, share = 0 } = splitAmount(size) ?? { digits: size, factor: 1 };
   if (digits === text) return NaN;
-  const value = eitherNumber(digits, decimal) * factor + (digits.startsWith('-') ? -share : share);
-  const isNegative = negative !== undefined && sideOf(text) === negative;
+  const value =
+    parseNumberLenient(digits, decimal) * factor + (digits.startsWith('-') ? -share : share);
+  const isNegative = negative !== undefined && findSignSuffix(text) === negative;
   // Rounded, since 60.7 · 1e6 is 60700000.00000001 in floating point.
   return Number((isNegative ? -value : value).toPrecision(15));
 }

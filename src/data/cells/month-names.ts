@@ -6,17 +6,17 @@ const NAMES =
   'aug345aou1ago3,sep167set156,oct4okt4ott4out4,nov56,dec5dez5dic56,' +
   'mon3tue4wed6thu5fri3sat5sun3die5mit5don7fre4sam34son4lun2mer5jeu2ven5dim5mar3mie6jue3vie4sab3dom4';
 
-export const plainLetters = (text: string): string =>
+export const stripAccents = (text: string): string =>
   text.replace(/[À-Ýà-ý]/g, (letter) => letter.normalize('NFD')[0]!);
 
 /** 1 … 12 for a month, 13 for a weekday, NaN for another word. */
-export function nameOf(word: string): number {
-  const small = word.toLowerCase();
+export function parseMonthName(word: string): number {
+  const lower = word.toLowerCase();
   // By prefix and length alone, "juil" would match "juin", and "mardi" would match "march".
-  if (small === 'juil') return 7;
-  if (small === 'mardi') return 13;
-  const others = small.length - 3;
-  if (others < 0 || others > 7) return NaN;
-  const at = NAMES.search(`${small.slice(0, 3)}\\d*${others || '\\d'}`);
+  if (lower === 'juil') return 7;
+  if (lower === 'mardi') return 13;
+  const extraLetters = lower.length - 3;
+  if (extraLetters < 0 || extraLetters > 7) return NaN;
+  const at = NAMES.search(`${lower.slice(0, 3)}\\d*${extraLetters || '\\d'}`);
   return at < 0 ? NaN : NAMES.slice(0, at).split(',').length;
 }

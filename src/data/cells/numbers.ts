@@ -1,49 +1,49 @@
 // Parses numbers in common notations: $ 1,234.50 · 1.234,5 € · 12 % · (5) · 8.2 kg · < 0.1, by the same rules as
-// for files: assembly/parse/dressed.ts and measures.ts.
+// for files: assembly/parse/formatted-number.ts and measures.ts.
 
 /** A number as programs write it. */
-export const PLAIN = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
+export const PLAIN_NUMBER = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
 /** Blanks, currencies and percent signs around a number. */
-const DRESSING = '[ $%]*';
-const SIGNED = new RegExp(`^${DRESSING}([-+]?)${DRESSING}(.*?)([.,]-+|-?)${DRESSING}$`, 's');
-const NEGATIVE = new RegExp(`^\\(${DRESSING}(.+?)${DRESSING}\\)$`, 's');
+const DECORATION = '[ $%]*';
+const SIGNED = new RegExp(`^${DECORATION}([-+]?)${DECORATION}(.*?)([.,]-+|-?)${DECORATION}$`, 's');
+const NEGATIVE = new RegExp(`^\\(${DECORATION}(.+?)${DECORATION}\\)$`, 's');
 /** Longest text that is read as a number, date or time: some patterns take time quadratic in the length. */
-export const TEXT_LENGTH = 100;
+export const MAX_CELL_LENGTH = 100;
 
 type Decimal = ',' | '.';
-const other = { ',': '.', '.': ',' } as const;
+const otherDecimal = { ',': '.', '.': ',' } as const;
 
 /** Matches digits with thousands separators (1,234,567, or Indian 12,34,567), or plain digits with any exponent. */
-const formOf = (decimal: Decimal) => {
-  const group = `[' ${other[decimal]}]`;
+const createPatterns = (decimal: Decimal) => {
+  const group = `[' ${otherDecimal[decimal]}]`;
   const grouped = `([1-9]\\d{0,2}(${group}\\d{3})+|[1-9]\\d?(,\\d\\d)+,\\d{3})(\\${decimal}\\d*)?`;
   const plain = `(\\d+(\\${decimal}\\d*)?|\\${decimal}\\d+)(e[+-]?\\d+)?`;
   return { number: new RegExp(`^(${grouped}|${plain})$`, 'i'), group: new RegExp(group, 'g') };
 };
-const forms = { ',': formOf(','), '.': formOf('.') };
+const patterns = { ',': createPatterns(','), '.': createPatterns('.') };
 
 /** The number in a text with this decimal sign; NaN for any other text. */
-export function numberOf(text: string, decimal: Decimal): number {
-  if (decimal === '.' && PLAIN.test(text)) return Number(text);
-  if (text.length > TEXT_LENGTH) return NaN;
+export function parseNumber(text: string, decimal: Decimal): number {
+  if (decimal === '.' && PLAIN_NUMBER.test(text)) return Number(text);
+  if (text.length > MAX_CELL_LENGTH) return NaN;
   const [, inside] = NEGATIVE.exec(text) ?? [];
-  const [, before = '', digits = '', behind = ''] = SIGNED.exec(text) ?? [];
+  const [, before = '', digits = '', after = ''] = SIGNED.exec(text) ?? [];
   // In a price without cents, such as 1.299,- the sign before the hyphen must be the column's decimal sign.
-  const cents = /^[.,]/.exec(behind)?.[0];
+  const cents = /^[.,]/.exec(after)?.[0];
   if (inside === undefined && cents !== undefined && cents !== decimal) return NaN;
   // Keep a trailing sign if there is also a leading one, so that the test below rejects the text.
-  const body = inside ?? (before === '' || cents !== undefined ? digits : digits + behind);
-  const { number, group } = forms[decimal];
+  const body = inside ?? (before === '' || cents !== undefined ? digits : digits + after);
+  const { number, group } = patterns[decimal];
   if (!number.test(body)) return NaN;
   const value = Number(body.replace(group, '').replace(',', '.'));
-  const isNegative = before === '' ? behind === '-' : before === '-';
+  const isNegative = before === '' ? after === '-' : before === '-';
   return inside !== undefined || isNegative ? -value : value;
 }
 
 /** The number in a text with this decimal sign, or else with the other one. */
-export function eitherNumber(text: string, decimal: Decimal): number {
-  const value = numberOf(text, decimal);
-  return Number.isNaN(value) ? numberOf(text, other[decimal]) : value;
+export function parseNumberLenient(text: string, decimal: Decimal): number {
+  const value = parseNumber(text, decimal);
+  return Number.isNaN(value) ? parseNumber(text, otherDecimal[decimal]) : value;
 }
 
 /** A leading comparison sign, as in < 0.1. */
@@ -56,7 +56,7 @@ const NOTES = /(?: *(?:[*†‡]|\[[^[\]]*\]))+$/;
 /** Matches a unit before the number: CHF 70, Rs.500. */
 const UNIT_FIRST = /^([a-z]+)\.?(.*)$/is;
 /** An error margin after a number: 120 ± 5 kg */
-const ERROR = `${DRESSING}(?:±|\\+/?-)${DRESSING}[\\d.,]+${DRESSING}`;
+const ERROR = `${DECORATION}(?:±|\\+/?-)${DECORATION}[\\d.,]+${DECORATION}`;
 /** Matches a unit after the number: 8.2 kg. An e followed by digits is an exponent, not a unit. */
 const UNIT_LAST = new RegExp(
   `^(\\D*\\d[\\0-\x7f\u2000-\u203f]*?)(${ERROR})?((?:e(?![+-]?\\d)|[a-df-z/]|[^\\0-\x7f\u2000-\u203f]).*)?$`,
@@ -65,16 +65,16 @@ const UNIT_LAST = new RegExp(
 const MEASURE_LENGTH = 48;
 
 /** Parses a measurement such as < 0.1, ca. 5 or 8.2 kg. A unit must match the column's `unit`. */
-export function measureOf(text: string, decimal: Decimal, unit: string | undefined): number {
+export function parseMeasurement(text: string, decimal: Decimal, unit: string | undefined): number {
   if (text.length > MEASURE_LENGTH) return NaN;
   const plain = text.replace(FORMULA, '$1').replace(LIMIT, '');
   const rest = plain.replace(ABOUT, '').replace(NOTES, '');
   const first = UNIT_FIRST.exec(rest);
   const [, number = '', error, last = ''] = UNIT_LAST.exec(rest) ?? [];
   // Singular and plural are the same unit: year, years.
-  const own = (first?.[1] ?? last).replace(/[\0- ]+$/, '').replace(/(.[a-z])s$/i, '$1');
-  const isKnown = own === '' ? rest !== text || error !== undefined : own === unit;
-  return isKnown ? eitherNumber((first?.[2] ?? number).trim(), decimal) : NaN;
+  const cellUnit = (first?.[1] ?? last).replace(/[\0- ]+$/, '').replace(/(.[a-z])s$/i, '$1');
+  const isKnown = cellUnit === '' ? rest !== text || error !== undefined : cellUnit === unit;
+  return isKnown ? parseNumberLenient((first?.[2] ?? number).trim(), decimal) : NaN;
 }
 
 /** value − offset, where `value` was read from `text`. Exact for integers of 19 digits, like assembly/parse/number.ts. */

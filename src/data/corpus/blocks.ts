@@ -1,15 +1,20 @@
 // Turns parsed blocks of documents into a corpus: the last steps of every corpus reader. Words and counts may be in a
-// spill file (spill/places.ts). Threads then load them into memory for each step.
+// spill file (spill/locations.ts). Threads then load them into memory for each step.
 import { SystemError } from '../../base/errors.ts';
 import type { Corpus, CorpusBlock } from '../../engine/dataset/dataset.ts';
 import { limits } from '../../base/limits.ts';
-import { distinctLabels, type Parsed } from '../load/files.ts';
+import { distinctLabels, type ParsedFiles } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
-import { completed, rowsHere } from '../load/shares.ts';
-import { cutDocuments, cutBlocks, type RawRows } from '../../engine/dataset/rows/cut.ts';
-import { sumOf } from '../../base/lists.ts';
-import { classesIn, pickUnknownClasses, renumber, alikeText } from '../load/classes.ts';
-import { joined } from '../../base/joined.ts';
+import { describeSpillFile, localRowRange } from '../load/shares.ts';
+import { sliceDocuments, sliceBlocks, type RawRows } from '../../engine/dataset/rows/slice.ts';
+import { sumBy } from '../../base/lists.ts';
+import {
+  buildClassMap,
+  pickUnknownClasses,
+  remapTargets,
+  describeSimilarLabels,
+} from '../load/classes.ts';
+import { concatArrays } from '../../base/concat.ts';
 import type { Format, Probe } from '../probe/shapes.ts';
 
 /** A block as it was parsed; its offsets are 0 if it is on another host. */
@@ -25,40 +30,44 @@ const TOKENS_MAX = 2 ** 31 - 1;
 /** Maximum documents of a corpus: a word's document frequency is an i32. */
 const DOCUMENTS_MAX = 2 ** 31 - 1;
 
-type Labels = {
+type LabelOptions = {
   readonly known: readonly string[] | undefined;
   readonly named: boolean;
   /** Leaves out a label column with too many values. By default such a column is an error. */
   readonly optional?: boolean;
 };
 
-export async function labelledBlocks(
+export async function labelBlocks(
   session: Session,
-  { pieces, rows }: Parsed,
-  { known, named, optional = false }: Labels,
+  { pieces, rows }: ParsedFiles,
+  { known, named, optional = false }: LabelOptions,
 ) {
   const texts = await distinctLabels(pieces).catch((thrown: unknown) => {
     if (!optional) throw thrown;
   });
-  const found = texts && classesIn(texts, known);
-  // A piece keeps at most `classesMax` distinct labels, so reaching that count may mean that there are more.
-  const kept = optional && found?.classes.length === limits.classesMax ? undefined : found;
-  await renumber(session, pieces, kept?.numberOf ?? (() => -1));
+  const classMap = texts && buildClassMap(texts, known);
+  // A block keeps at most `classesMax` distinct labels, so reaching that count may mean that there are more.
+  const usable = optional && classMap?.classes.length === limits.classesMax ? undefined : classMap;
+  await remapTargets(session, pieces, usable?.toTarget ?? (() => -1));
   const hasNames = named && session.spill === undefined;
   const blocks = pieces.map(({ rows: documents, value: count, ...piece }): RawBlock => {
     const { nonzeros, target, rowStart, index, dates } = piece;
     const names = hasNames ? piece.names.split('\n') : [];
     return { documents, nonzeros, target, rowStart, index, count, dates, names };
   });
-  const { classes = [], warnings: unknown = [] } = kept ?? {};
-  const alike = !optional && !known && alikeText(classes, 'write them alike to make');
-  const warnings = alike ? [alike] : unknown;
-  const labelling = { ...(kept && pickUnknownClasses(kept)), ...(!kept && { isLeftOut: true }) };
+  const { classes = [], warnings: unknown = [] } = usable ?? {};
+  const similarWarning =
+    !optional && !known && describeSimilarLabels(classes, 'write them alike to make');
+  const warnings = similarWarning ? [similarWarning] : unknown;
+  const labelling = {
+    ...(usable && pickUnknownClasses(usable)),
+    ...(!usable && { isLeftOut: true }),
+  };
   return { documents: rows, blocks, named, classes, warnings, ...labelling };
 }
 
 /** Selects this host's documents, and returns them with the index of the first one. */
-export function ownDocuments(
+export function selectLocalDocuments(
   session: Session,
   corpus: { readonly documents: number; readonly path: string; blocks: readonly RawBlock[] },
 ) {
@@ -67,36 +76,39 @@ export function ownDocuments(
     const rule = `a corpus has at most ${DOCUMENTS_MAX} documents; train on a part of them`;
     throw new SystemError('ERR_LIMIT', `${path}: ${rule}; found ${documents}`);
   }
-  const range = rowsHere(session, documents);
-  const own = cutBlocks(blocks, {
+  const range = localRowRange(session, documents);
+  const localBlocks = sliceBlocks(blocks, {
     first: 0,
     range,
-    rowsOf: (block) => block.documents,
-    cut: (block, from, to) => ({
+    countRows: (block) => block.documents,
+    slice: (block, from, to) => ({
       ...block,
-      ...cutDocuments(session.arena, block, from, to),
+      ...sliceDocuments(session.arena, block, from, to),
       names: block.names.slice(from, to),
       dates: block.dates === 0 ? 0 : block.dates + from * 4,
     }),
   });
-  return { first: range.first, blocks: own };
+  return { first: range.first, blocks: localBlocks };
 }
 
 /** Offset of a block's first entry in `array`. A block may begin in the middle of a parsed block. */
-const firstOf = ({ arena }: Session, { rowStart }: RawRows, array: number) =>
+const firstEntryAddress = ({ arena }: Session, { rowStart }: RawRows, array: number) =>
   array + 4 * (arena.i32[rowStart / 4] ?? 0);
 
 /** Counts the document frequency of each word in the word table at address `table`. */
 export async function countDocuments(session: Session, blocks: readonly RawBlock[], table: number) {
   const step = (block: RawBlock) => ({
     n: block.nonzeros,
-    index: firstOf(session, block, block.index),
+    index: firstEntryAddress(session, block, block.index),
   });
   await session.steps(blocks.map((block) => ({ op: 'word_documents', table, ...step(block) })));
 }
 
-function tokensOf(session: Session, blocks: readonly RawRows[]) {
-  const step = (block: RawRows) => ({ n: block.nonzeros, x: firstOf(session, block, block.count) });
+function countTokens(session: Session, blocks: readonly RawRows[]) {
+  const step = (block: RawRows) => ({
+    n: block.nonzeros,
+    x: firstEntryAddress(session, block, block.count),
+  });
   return session.steps(blocks.map((block) => ({ op: 'i32_total', ...step(block) })));
 }
 
@@ -106,29 +118,37 @@ function tokensOf(session: Session, blocks: readonly RawRows[]) {
  */
 async function finishBlocks(
   session: Session,
-  own: readonly RawBlock[],
+  localBlocks: readonly RawBlock[],
   raw: RawCorpus,
   path: string,
 ) {
-  const before = sumOf(await tokensOf(session, own));
+  const before = sumBy(await countTokens(session, localBlocks));
   if (before > TOKENS_MAX && session.spill === undefined) {
     const rule = `a host holds at most ${TOKENS_MAX} tokens; use more hosts or fewer documents`;
     throw new SystemError('ERR_LIMIT', `${path}: ${rule}; found ${before}`);
   }
-  const places = own.map(({ names: _n, dates: _d, ...block }) => block);
+  const rawBlocks = localBlocks.map(({ names: _n, dates: _d, ...block }) => block);
   const rules = { op: 'bag_rows', base: raw.shift, words: raw.words, map: raw.map } as const;
-  const steps = places.map((block) => ({ ...block, ...rules, rows: block.documents }));
+  const steps = rawBlocks.map((block) => ({ ...block, ...rules, rows: block.documents }));
   const entries = await session.steps(steps);
-  const done = places.map((block, i) => ({ ...block, nonzeros: entries[i] ?? 0 }));
-  const tokens = await tokensOf(session, done);
-  const empty = sumOf(await session.steps(steps.map((step) => ({ ...step, op: 'bag_empty' }))));
+  const done = rawBlocks.map((block, i) => ({ ...block, nonzeros: entries[i] ?? 0 }));
+  const tokens = await countTokens(session, done);
+  const empty = sumBy(await session.steps(steps.map((step) => ({ ...step, op: 'bag_empty' }))));
   const blocks = done.map((block, i): CorpusBlock => ({ ...block, tokens: tokens[i] ?? 0 }));
-  return { blocks, counts: { before, tokens: sumOf(tokens), nonzeros: sumOf(entries), empty } };
+  return { blocks, counts: { before, tokens: sumBy(tokens), nonzeros: sumBy(entries), empty } };
 }
 
-type Counted = 'kind' | 'first' | 'tokens' | 'nonzeros' | 'blocks' | 'names' | 'dates' | 'spill';
+type DerivedKeys =
+  | 'kind'
+  | 'first'
+  | 'tokens'
+  | 'nonzeros'
+  | 'blocks'
+  | 'names'
+  | 'dates'
+  | 'spill';
 
-export type RawCorpus = Omit<Corpus, Counted> & {
+export type RawCorpus = Omit<Corpus, DerivedKeys> & {
   /** Blocks of all documents; the blocks of other hosts have offsets of 0. */
   readonly blocks: readonly RawBlock[];
   /** Id of the first vocabulary word in the blocks; 0 if `map` is set. */
@@ -154,50 +174,66 @@ export type LoadedCorpus = Corpus & {
   readonly warnings: readonly string[];
 };
 
-function datesOf({ arena }: Session, blocks: readonly RawBlock[]): Float64Array {
+function readDates({ arena }: Session, blocks: readonly RawBlock[]): Float64Array {
   const parts = blocks.map(({ dates, documents }) =>
     arena.f32.subarray(dates / 4, dates / 4 + documents),
   );
-  return Float64Array.from(joined(parts, Float32Array));
+  return Float64Array.from(concatArrays(parts, Float32Array));
 }
 
 /** The corpus with the documents of this host, and the counts of all hosts. */
-export async function finish(
+export async function finishCorpus(
   session: Session,
   { path, format }: Probe,
   raw: RawCorpus,
 ): Promise<LoadedCorpus> {
-  const { map: _m, shift: _s, warnings, unknown, dated, named, chosen, remedies, ...facts } = raw;
-  const { documents } = facts;
+  const {
+    map: _m,
+    shift: _s,
+    warnings,
+    unknown,
+    dated,
+    named,
+    chosen,
+    remedies,
+    ...metadata
+  } = raw;
+  const { documents } = metadata;
   const { spill } = session;
-  const own = ownDocuments(session, { ...raw, path });
-  const { counts, blocks } = await finishBlocks(session, own.blocks, raw, path);
-  const all = await session.talk.exchange(counts);
-  const total = (name: keyof typeof counts) => sumOf(all, (host) => host[name]);
-  const [had, tokens, empty] = [total('before') + unknown, total('tokens'), total('empty')];
+  const local = selectLocalDocuments(session, { ...raw, path });
+  const { counts, blocks } = await finishBlocks(session, local.blocks, raw, path);
+  const all = await session.comm.allGather(counts);
+  const total = (name: keyof typeof counts) => sumBy(all, (host) => host[name]);
+  const [originalTokens, tokens, empty] = [
+    total('before') + unknown,
+    total('tokens'),
+    total('empty'),
+  ];
   if (tokens === 0) {
-    const rule = had === 0 ? 'the corpus has no words' : 'no word of the corpus is left';
-    const remedy = had === 0 ? remedies.noWords : remedies.noneLeft;
-    const found = `${documents} ${documents === 1 ? 'document' : 'documents'}, ${had} tokens`;
-    throw new SystemError('ERR_DATA', `${path}: ${rule}; found ${found}; ${remedy}`);
+    const rule = originalTokens === 0 ? 'the corpus has no words' : 'no word of the corpus is left';
+    const remedy = originalTokens === 0 ? remedies.noWords : remedies.noneLeft;
+    const actual = `${documents} ${documents === 1 ? 'document' : 'documents'}, ${originalTokens} tokens`;
+    throw new SystemError('ERR_DATA', `${path}: ${rule}; found ${actual}; ${remedy}`);
   }
-  const beside = [...(named ? ['names'] : []), ...(dated ? ['dates'] : [])].join(' and ');
-  const lost = `${had - tokens} tokens of words that the vocabulary does not have were left out`;
+  const extras = [...(named ? ['names'] : []), ...(dated ? ['dates'] : [])].join(' and ');
+  const lost = `${originalTokens - tokens} tokens of words that the vocabulary does not have were left out`;
   return {
     kind: 'corpus',
     format,
-    ...facts,
-    first: own.first,
+    ...metadata,
+    first: local.first,
     blocks,
     tokens,
     nonzeros: total('nonzeros'),
     empty,
-    names: own.blocks.flatMap(({ names }) => names),
-    ...(spill ? { spill: completed(spill) } : dated && { dates: datesOf(session, own.blocks) }),
+    names: local.blocks.flatMap(({ names }) => names),
+    ...(spill
+      ? { spill: describeSpillFile(spill) }
+      : dated && { dates: readDates(session, local.blocks) }),
     warnings: [
       ...warnings,
-      ...(spill && beside ? [`${beside} of documents that are read into a file are left out`] : []),
-      ...(!chosen && had > tokens ? [lost] : []),
+      ...(spill && extras ? [`${extras} of documents that are read into a file are left out`] : []),
+      ...(!chosen && originalTokens > tokens ? [lost] : []),
       ...(empty > 0
         ? [`${empty} of ${documents} documents have no word; they are kept, empty`]
         : []),

@@ -10,8 +10,8 @@ const form = {
   unix: 512,
 } as const;
 /** Flag set by the text kernel: a date was read day-first, but is also valid month-first. */
-const either = 1024;
-export const anyForm = 1023;
+const AMBIGUOUS = 1024;
+export const ALL_DATE_FORMS = 1023;
 
 const numbers = [form.year, form.compact, form.serial, form.unix] as const;
 const names = {
@@ -25,26 +25,29 @@ const names = {
  * Chooses the date formats for a second pass. `notes` has the formats that the first pass found. At most one numeric
  * format stays allowed. Ambiguous dates are read month-first if all unambiguous dates are month-first.
  */
-export function formsAfter(notes: number): { readonly forms: number; readonly dates?: string } {
+export function chooseDateForms(notes: number): {
+  readonly forms: number;
+  readonly dates?: string;
+} {
   const seen = numbers.filter((bit) => (notes & bit) !== 0);
   if (seen.length > 1) {
     const others = seen.slice(1).reduce((bits, bit) => bits | bit, 0);
-    return { forms: anyForm & ~others, dates: seen.map((bit) => names[bit]).join(' and ') };
+    return { forms: ALL_DATE_FORMS & ~others, dates: seen.map((bit) => names[bit]).join(' and ') };
   }
-  const told = notes & (form.dayFirst | form.monthFirst);
-  const monthFirst = (notes & either) !== 0 && told === form.monthFirst;
-  return { forms: monthFirst ? anyForm & ~form.dayFirst : anyForm };
+  const order = notes & (form.dayFirst | form.monthFirst);
+  const monthFirst = (notes & AMBIGUOUS) !== 0 && order === form.monthFirst;
+  return { forms: monthFirst ? ALL_DATE_FORMS & ~form.dayFirst : ALL_DATE_FORMS };
 }
 
-/** Notes on the reading of ambiguous dates. */
-export function dateNotes(notes: number): string[] {
-  const told = notes & (form.dayFirst | form.monthFirst);
+/** Warnings about ambiguous dates. */
+export function listDateWarnings(notes: number): string[] {
+  const order = notes & (form.dayFirst | form.monthFirst);
   const numbered = [form.serial, form.unix].filter((bit) => (notes & bit) !== 0);
   const unclear = 'dates such as 04/03/2001 are read with the day first; 2001-03-04 is clear';
   const mixed = 'some dates have the day first, others the month; 2001-03-04 is clear';
-  const doubt = { 0: unclear, [form.dayFirst | form.monthFirst]: mixed }[told];
+  const warning = { 0: unclear, [form.dayFirst | form.monthFirst]: mixed }[order];
   return [
     ...numbered.map((bit) => `dates are read as ${names[bit]}`),
-    ...((notes & either) !== 0 && doubt !== undefined ? [doubt] : []),
+    ...((notes & AMBIGUOUS) !== 0 && warning !== undefined ? [warning] : []),
   ];
 }

@@ -2,8 +2,8 @@
 import type { Session } from '../load/session.ts';
 import { splitCells } from '../probe/cells.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
-import { documentColumns } from './columns.ts';
-import { linesOf } from './pieces.ts';
+import { findDocumentColumns } from './columns.ts';
+import { rereadLines } from './reread.ts';
 import type { CorpusOptions } from './options.ts';
 
 /** Maximum length of an excerpt in graphemes: a letter with its accents is one, and so is a family emoji. */
@@ -14,7 +14,7 @@ const EXCERPT_CHARACTERS = 40 * CHARACTERS;
 let segmenter: Intl.Segmenter | undefined;
 
 /** Shortens a text to one line. `isWhole`: `text` is the whole document, not only its start. */
-export function excerptOf(text: string, isWhole: boolean): string {
+export function createExcerpt(text: string, isWhole: boolean): string {
   segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
   const line = text.replace(/\s+/gu, ' ').trim();
   const characters: string[] = [];
@@ -29,19 +29,19 @@ export function excerptOf(text: string, isWhole: boolean): string {
 const isBlank = (line: string) => /^[ \t\r]*$/.test(line);
 
 /** How to get documents from a file: each line of plain text, or the text field of each row of a table. */
-function textsBy(probe: Probe, options: CorpusOptions) {
-  if (probe.format !== 'csv') return { first: 1, isDocument: () => true, textOf: String };
-  const { textField: text } = documentColumns(probe, options);
-  const by = String.fromCharCode((probe.shape as CsvShape).delimiter);
+function createDocumentReader(probe: Probe, options: CorpusOptions) {
+  if (probe.format !== 'csv') return { first: 1, isDocument: () => true, extractText: String };
+  const { textField: text } = findDocumentColumns(probe, options);
+  const delimiter = String.fromCharCode((probe.shape as CsvShape).delimiter);
   return {
     first: probe.dataLine,
     isDocument: (line: string) => !isBlank(line),
-    textOf: (line: string) => splitCells(line, by)[text] ?? '',
+    extractText: (line: string) => splitCells(line, delimiter)[text] ?? '',
   };
 }
 
-/** `documents`: indices of the wanted documents, ascending. */
-export async function excerptsOf(
+/** `documents`: indices of the requested documents, ascending. */
+export async function readExcerpts(
   session: Session,
   probes: readonly Probe[],
   documents: readonly number[],
@@ -50,16 +50,16 @@ export async function excerptsOf(
   const excerpts = new Map<number, string>();
   let document = 0;
   for (const probe of probes) {
-    const { first, isDocument, textOf } = textsBy(probe, options);
+    const { first, isDocument, extractText } = createDocumentReader(probe, options);
     let number = 0;
-    for await (const lines of linesOf(session, probe.path)) {
+    for await (const lines of rereadLines(session, probe.path)) {
       for (const line of lines) {
         number += 1;
         if (number < first || !isDocument(line)) continue;
         if (document === documents[excerpts.size]) {
-          const text = textOf(line);
-          const begins = text.slice(0, EXCERPT_CHARACTERS);
-          excerpts.set(document, excerptOf(begins, begins === text));
+          const text = extractText(line);
+          const prefix = text.slice(0, EXCERPT_CHARACTERS);
+          excerpts.set(document, createExcerpt(prefix, prefix === text));
         }
         document += 1;
       }

@@ -7,13 +7,13 @@ import { readAddress, readInteger } from '../../engine/memory/address.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { Session } from '../load/session.ts';
 import { countDocuments, type RawBlock } from './blocks.ts';
-import { isPair, isTag, SHORTEST, WORD } from '../parse/word.ts';
-import { piecesOf } from './pieces.ts';
-import { isLanguage, languageOf, stopWordsIn, type Language } from './stop-words.ts';
-import { vocabularyOf } from './vocabulary.ts';
+import { isBigram, isHtmlWord, MIN_WORD_LENGTH, WORD_PATTERN } from '../parse/word.ts';
+import { rereadChunks } from './reread.ts';
+import { isLanguage, detectLanguage, listStopWords, type Language } from './stop-words.ts';
+import { readVocabulary } from './vocabulary.ts';
 import type { TextOptions } from './options.ts';
-import { countUp, sumOf } from '../../base/lists.ts';
-import { filledWith } from '../../engine/memory/integer-arrays.ts';
+import { incrementCount, sumBy } from '../../base/lists.ts';
+import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 
 /** Default bounds of a word's document frequency: a minimum count, and a maximum share of all documents. */
 export const MIN_DOCUMENTS = 2;
@@ -23,36 +23,36 @@ export const MAX_SHARE = 1;
 const [sampleBytes, sampleFiles] = [1 << 16, 16];
 
 /** Detects the language from a sample of the files. Rank 0 reads them, so all hosts agree. */
-function languageIn(session: Session, paths: readonly string[]): Promise<Language> {
-  return session.byFirst(async () => {
+function detectFileLanguage(session: Session, paths: readonly string[]): Promise<Language> {
+  return session.broadcast(async () => {
     const words: string[] = [];
-    const some = paths.slice(0, sampleFiles);
-    for (const path of some) {
-      for await (const piece of piecesOf(session, path)) {
-        const text = new TextDecoder().decode(piece.subarray(0, sampleBytes / some.length));
-        words.push(...(text.toLowerCase().match(WORD) ?? []));
+    const sampledPaths = paths.slice(0, sampleFiles);
+    for (const path of sampledPaths) {
+      for await (const chunk of rereadChunks(session, path)) {
+        const text = new TextDecoder().decode(chunk.subarray(0, sampleBytes / sampledPaths.length));
+        words.push(...(text.toLowerCase().match(WORD_PATTERN) ?? []));
         break;
       }
     }
-    return languageOf(words);
+    return detectLanguage(words);
   });
 }
 
-/** Resolves the stop words. `asked` is a language, a file or 'none'; by default the language is detected. */
-export async function stopWordsOf(
+/** Resolves the stop words. `requested` is a language, a file or 'none'; by default the language is detected. */
+export async function resolveStopWords(
   session: Session,
-  asked: string | undefined,
+  requested: string | undefined,
   paths: readonly string[],
 ): Promise<readonly string[]> {
-  if (asked === 'none') return [];
-  const language = asked ?? (await languageIn(session, paths));
-  return isLanguage(language) ? stopWordsIn(language) : vocabularyOf(session, language);
+  if (requested === 'none') return [];
+  const language = requested ?? (await detectFileLanguage(session, paths));
+  return isLanguage(language) ? listStopWords(language) : readVocabulary(session, language);
 }
 
-const room = (bytes: number) => Math.min(limits.wordsMax, Math.ceil(bytes / 3 + 1024));
+const estimateWordCount = (bytes: number) => Math.min(limits.wordsMax, Math.ceil(bytes / 3 + 1024));
 
 /** Creates the word table. Returns `known`, the given vocabulary, and `stops`, the first index after the stop words. */
-export async function openLexicon(
+export async function createLexicon(
   session: Session,
   probes: readonly Pick<Probe, 'path' | 'bytes'>[],
   options: TextOptions & {
@@ -63,47 +63,52 @@ export async function openLexicon(
     readonly numbers?: boolean;
   },
 ) {
-  const { stopWords, minLength = SHORTEST, known } = options;
-  const pairs = options.pairs ?? known.some(isPair);
+  const { stopWords, minLength = MIN_WORD_LENGTH, known } = options;
+  const pairs = options.pairs ?? known.some(isBigram);
   const keep = new Set(known);
   const paths = probes.map(({ path }) => path);
-  const stop = (await stopWordsOf(session, stopWords, paths)).filter((word) => !keep.has(word));
-  const bytes = sumOf(probes, (probe) => probe.bytes);
-  const given = known.length + stop.length;
+  const stop = (await resolveStopWords(session, stopWords, paths)).filter(
+    (word) => !keep.has(word),
+  );
+  const bytes = sumBy(probes, (probe) => probe.bytes);
+  const fixedCount = known.length + stop.length;
   const table = await session.ask({
     kind: 'lexicon',
     threads: session.pool.threads,
     shortest: minLength,
-    wordsMax: known.length > 0 ? given + 1 : given + room((pairs ? 2 : 1) * bytes),
+    wordsMax:
+      known.length > 0 ? fixedCount + 1 : fixedCount + estimateWordCount((pairs ? 2 : 1) * bytes),
     pairs,
     numbers: options.numbers === true,
-    tags: known.some(isTag),
+    tags: known.some(isHtmlWord),
     stop: stop.join('\n'),
     keep: known.join('\n'),
   });
   return { table, known, stops: session.arena.i32[table / 4 + 10] ?? 0 };
 }
 
-type Lexicon = Awaited<ReturnType<typeof openLexicon>>;
+type Lexicon = Awaited<ReturnType<typeof createLexicon>>;
 
-type Found = { readonly entry: number; readonly text: string; readonly documents: number };
+type WordCount = { readonly entry: number; readonly text: string; readonly documents: number };
 
-/** Words of the table that occur in at least `least` and at most `most` of this host's documents. */
-async function wordsHere(
+/** Words of the table that occur in `minDocuments` to `maxDocuments` of this host's documents. */
+async function selectLocalWords(
   session: Session,
   { table }: Lexicon,
-  [least, most]: readonly [number, number],
-): Promise<Found[]> {
+  [minDocuments, maxDocuments]: readonly [number, number],
+): Promise<WordCount[]> {
   const { arena } = session;
   const header = arena.i32.subarray(table / 4, table / 4 + 16);
   const [entries = 0] = header;
   const to = arena.allocate(entries * 4);
-  const [count = 0] = await session.steps([{ op: 'word_select', table, least, most, to }]);
+  const [count = 0] = await session.steps([
+    { op: 'word_select', table, least: minDocuments, most: maxDocuments, to },
+  ]);
   const [entriesAt, texts] = [readAddress(arena, table + 20), readAddress(arena, table + 28)];
   // Nearly all words are ASCII, so decode the buffer once and slice the words from it.
   const bytes = Buffer.from(arena.memory.buffer, texts, header[1] ?? 0);
   const ascii = bytes.toString('latin1');
-  const foreign = /[^\0-\x7f]/;
+  const nonAscii = /[^\0-\x7f]/;
   return Array.from({ length: count }, (_, i) => {
     const entry = arena.i32[to / 4 + i] ?? 0;
     const at = entriesAt + 16 * entry;
@@ -112,22 +117,27 @@ async function wordsHere(
     const text = ascii.slice(from, end);
     return {
       entry,
-      text: foreign.test(text) ? bytes.toString('utf8', from, end) : text,
+      text: nonAscii.test(text) ? bytes.toString('utf8', from, end) : text,
       documents: readInteger(arena, at + 12),
     };
   });
 }
 
 /** Document frequency of each word, summed over all hosts. */
-async function merged({ talk }: Session, own: readonly Found[]): Promise<Map<string, number>> {
-  const all = await talk.exchange(own.map(({ text, documents }) => [text, documents] as const));
+async function mergeWordCounts(
+  { comm }: Session,
+  localWords: readonly WordCount[],
+): Promise<Map<string, number>> {
+  const all = await comm.allGather(
+    localWords.map(({ text, documents }) => [text, documents] as const),
+  );
   const documents = new Map<string, number>();
-  for (const [word, count] of all.flat()) countUp(documents, word, count);
+  for (const [word, count] of all.flat()) incrementCount(documents, word, count);
   return documents;
 }
 
-/** Numbers the words of documents. `blocks`: documents of this host; `documents`: number of documents on all hosts. */
-export async function numberWords(
+/** Assigns vocabulary indices. `blocks`: documents of this host; `documents`: number of documents on all hosts. */
+export async function assignWordIds(
   session: Session,
   lexicon: Lexicon,
   counted: Pick<TextOptions, 'minDocuments' | 'maxShare'> & {
@@ -141,7 +151,7 @@ export async function numberWords(
   const { table, known, stops } = lexicon;
   const { arena } = session;
   if (known.length > 0) return { vocabulary: known, documentsWith: [], shift: stops, map: 0 };
-  const full = await session.talk.exchange(arena.i32[table / 4 + 2] ?? 0);
+  const full = await session.comm.allGather(arena.i32[table / 4 + 2] ?? 0);
   if (full.some((flag) => flag !== 0)) {
     const rule = `texts have at most ${limits.wordsMax} different words`;
     const remedy = 'choose them with a vocabulary file, or make them longer with --min-length';
@@ -150,18 +160,22 @@ export async function numberWords(
   await countDocuments(session, counted.blocks, table);
   const { minDocuments = MIN_DOCUMENTS, maxShare = MAX_SHARE, documents } = counted;
   const { alone = session.world.size === 1 } = counted;
-  const most = Math.floor(maxShare * documents);
-  const here = await wordsHere(session, lexicon, alone ? [minDocuments, most] : [1, documents]);
+  const maxDocuments = Math.floor(maxShare * documents);
+  const localWords = await selectLocalWords(
+    session,
+    lexicon,
+    alone ? [minDocuments, maxDocuments] : [1, documents],
+  );
   const all = alone
-    ? new Map(here.map(({ text, documents: own }) => [text, own]))
-    : await merged(session, here);
+    ? new Map(localWords.map(({ text, documents: count }) => [text, count]))
+    : await mergeWordCounts(session, localWords);
   const vocabulary = [...all]
-    .filter(([, n]) => n >= minDocuments && n <= most)
+    .filter(([, n]) => n >= minDocuments && n <= maxDocuments)
     .map(([text]) => text)
     .sort();
   const numbers = new Map(vocabulary.map((word, i) => [word, i]));
-  const map = filledWith(arena, arena.i32[table / 4] ?? 0, -1);
-  for (const { entry, text } of here) arena.i32[map / 4 + entry] = numbers.get(text) ?? -1;
+  const map = allocateFilled(arena, arena.i32[table / 4] ?? 0, -1);
+  for (const { entry, text } of localWords) arena.i32[map / 4 + entry] = numbers.get(text) ?? -1;
   const documentsWith = vocabulary.map((word) => all.get(word) ?? 0);
   return { vocabulary, documentsWith, shift: 0, map };
 }

@@ -1,6 +1,6 @@
 // How corpora are read from files.
-import type { Watch } from '../load/session.ts';
-import type { FileForm } from '../probe/shapes.ts';
+import type { LoadOptions } from '../load/session.ts';
+import type { FileFormatOptions } from '../probe/shapes.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 
 /** Options that divide texts into documents and words. */
@@ -17,8 +17,8 @@ export type TextOptions = {
   readonly phrases?: boolean | undefined;
 };
 
-export type CorpusOptions = Watch &
-  FileForm &
+export type CorpusOptions = LoadOptions &
+  FileFormatOptions &
   TextOptions & {
     /**
      * Whether each file or each line is a document. Default: each file, if a folder or several files of text are

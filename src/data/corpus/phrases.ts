@@ -3,46 +3,47 @@
 //
 //   ln (p_ab / (p_a p_b)) / −ln p_ab        p: shares of all words; 0: by chance, 1: never apart
 import type { Session } from '../load/session.ts';
-import { WORD } from '../parse/word.ts';
-import { linesOf } from './pieces.ts';
-import { countUp } from '../../base/lists.ts';
+import { WORD_PATTERN } from '../parse/word.ts';
+import { rereadLines } from './reread.ts';
+import { incrementCount } from '../../base/lists.ts';
 
-/** Maximum number of pieces of text to scan, 32 MiB in all: enough to find the pairs that matter. */
-const piecesMax = 128;
-const least = 0.55;
-const countMin = 10;
+/** Maximum number of chunks of text to scan, 32 MiB in all: enough to find the pairs that matter. */
+const MAX_CHUNKS = 128;
+const MIN_NPMI = 0.55;
+const MIN_PAIR_COUNT = 10;
 
 type Counts = {
   readonly words: Map<string, number>;
   readonly pairs: Map<string, number>;
-  all: number;
+  total: number;
 };
 
 /** Counts words, and pairs with one blank between them. */
 function countLine(counts: Counts, line: string, stop: ReadonlySet<string>): void {
   let [before, end] = ['', -2];
-  for (const { 0: text, index } of line.matchAll(WORD)) {
-    counts.all += 1;
+  for (const { 0: text, index } of line.matchAll(WORD_PATTERN)) {
+    counts.total += 1;
     const word = text.toLowerCase();
     const isUsed = !stop.has(word) && /\p{L}/u.test(word) && !/[-‐+#]/.test(word);
     if (isUsed) {
-      countUp(counts.words, word);
+      incrementCount(counts.words, word);
       if (before !== '' && index === end + 1 && line[end] === ' ') {
-        countUp(counts.pairs, `${before} ${word}`);
+        incrementCount(counts.pairs, `${before} ${word}`);
       }
     }
     [before, end] = [isUsed ? word : '', index + text.length];
   }
 }
 
-function chosen({ words, pairs, all }: Counts): readonly string[] {
+function selectPhrases({ words, pairs, total }: Counts): readonly string[] {
   return [...pairs]
     .filter(([pair, count]) => {
       const [a = '', b = ''] = pair.split(' ');
-      if (count < countMin) return false;
-      const share = count / all;
+      if (count < MIN_PAIR_COUNT) return false;
+      const share = count / total;
       return (
-        Math.log((share * all * all) / (words.get(a)! * words.get(b)!)) / -Math.log(share) >= least
+        Math.log((share * total * total) / (words.get(a)! * words.get(b)!)) / -Math.log(share) >=
+        MIN_NPMI
       );
     })
     .map(([pair]) => pair);
@@ -54,16 +55,16 @@ export function findPhrases(
   paths: readonly string[],
   stopWords: readonly string[],
 ): Promise<readonly string[]> {
-  return session.byFirst(async () => {
+  return session.broadcast(async () => {
     const stop = new Set(stopWords);
-    const counts: Counts = { words: new Map(), pairs: new Map(), all: 0 };
-    let pieces = 0;
+    const counts: Counts = { words: new Map(), pairs: new Map(), total: 0 };
+    let chunks = 0;
     for (const path of paths) {
-      for await (const lines of linesOf(session, path)) {
+      for await (const lines of rereadLines(session, path)) {
         for (const line of lines) countLine(counts, line, stop);
-        if (++pieces > piecesMax) return chosen(counts);
+        if (++chunks > MAX_CHUNKS) return selectPhrases(counts);
       }
     }
-    return chosen(counts);
+    return selectPhrases(counts);
   });
 }

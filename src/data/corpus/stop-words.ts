@@ -95,19 +95,19 @@ export const languages = Object.keys(lists) as readonly Language[];
 
 export const isLanguage = (name: string): name is Language => Object.hasOwn(lists, name);
 
-export const stopWordsIn = (language: Language): readonly string[] => [
+export const listStopWords = (language: Language): readonly string[] => [
   ...new Set(lists[language].flatMap((part) => part.split(' '))),
 ];
 
 /** Distinct stop words needed to choose a language other than English. One is too few: "door" is also Dutch. */
-const differentMin = 4;
+const MIN_DISTINCT_STOP_WORDS = 4;
 
 /** The language with the most distinct stop words among `words`; English if there are too few. */
-export function languageOf(words: readonly string[]): Language {
-  const met = new Set(words);
+export function detectLanguage(words: readonly string[]): Language {
+  const distinct = new Set(words);
   const counts = languages.map((language) => {
-    return stopWordsIn(language).filter((word) => met.has(word)).length;
+    return listStopWords(language).filter((word) => distinct.has(word)).length;
   });
-  const most = Math.max(...counts);
-  return most < differentMin ? 'english' : languages[counts.indexOf(most)]!;
+  const maxCount = Math.max(...counts);
+  return maxCount < MIN_DISTINCT_STOP_WORDS ? 'english' : languages[counts.indexOf(maxCount)]!;
 }

@@ -5,28 +5,34 @@ import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import type { TextRules } from '../parse/rules.ts';
 import { parseFiles, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
-import { CUT } from '../parse/cut-words.ts';
-import { SHORTEST } from '../parse/word.ts';
-import { textNames } from '../probe/documents.ts';
-import { anyForm, dateNotes, formsAfter } from './dates.ts';
-import { documentColumns } from './columns.ts';
-import { labelledBlocks, ownDocuments, type RawCorpus } from './blocks.ts';
-import { MAX_SHARE, MIN_DOCUMENTS, numberWords, openLexicon, stopWordsOf } from './lexicon.ts';
+import { SEGMENTED_FLAG } from '../parse/segment-words.ts';
+import { MIN_WORD_LENGTH } from '../parse/word.ts';
+import { textColumnNames } from '../probe/documents.ts';
+import { ALL_DATE_FORMS, listDateWarnings, chooseDateForms } from './dates.ts';
+import { findDocumentColumns } from './columns.ts';
+import { labelBlocks, selectLocalDocuments, type RawCorpus } from './blocks.ts';
+import {
+  MAX_SHARE,
+  MIN_DOCUMENTS,
+  assignWordIds,
+  createLexicon,
+  resolveStopWords,
+} from './lexicon.ts';
 import { findPhrases } from './phrases.ts';
-import { vocabularyOf } from './vocabulary.ts';
+import { readVocabulary } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
-import { shareOf } from '../load/shares.ts';
+import { completeShare } from '../load/shares.ts';
 
 /** False for a model trained without word segmentation: each run of letters then stays one word, as in training. */
-const cutsWords = ({ like }: CorpusOptions) => like === undefined || like.cut === true;
+const segmentsWords = ({ like }: CorpusOptions) => like === undefined || like.cut === true;
 
 /** True if the user asked for labels. A label column that is only detected by its name may have missing labels. */
 const areLabelled = ({ label, folderClasses }: CorpusOptions) =>
   label !== undefined || folderClasses === true;
 
 /** The given vocabulary, from the training data or from a file. */
-async function knownWords(session: Session, { like, vocabulary }: CorpusOptions) {
-  if (like === undefined) return vocabularyOf(session, vocabulary);
+async function readKnownWords(session: Session, { like, vocabulary }: CorpusOptions) {
+  if (like === undefined) return readVocabulary(session, vocabulary);
   if (like.vocabulary.length > 0) return like.vocabulary;
   const rule = 'texts need the words of the training data, which has numbers only';
   throw new SystemError('ERR_CONFIG', `${rule}; train with --vocabulary`);
@@ -34,58 +40,61 @@ async function knownWords(session: Session, { like, vocabulary }: CorpusOptions)
 
 /**
  * Flags for the `lenient` rule: the kernel ignores invalid dates or labels (assembly/parse/text.ts). When it ignores
- * one, it reports this in `notes`, as the same flag multiplied by `PASSED`.
+ * one, it reports this in `notes`, as the same flag multiplied by `IGNORED_FACTOR`.
  */
-const passed = { dates: 1, labels: 2 };
-const PASSED = 2048;
+const lenientFlags = { dates: 1, labels: 2 };
+const IGNORED_FACTOR = 2048;
 
 /** Warns if the text column was guessed from the length of its cells. */
-function textNotes(probe: Probe, options: CorpusOptions): readonly string[] {
+function warnOfGuessedText(probe: Probe, options: CorpusOptions): readonly string[] {
   const { names, fields, doubts } = probe.shape as CsvShape;
-  const { textField: text } = documentColumns(probe, options);
+  const { textField: text } = findDocumentColumns(probe, options);
   const name = names[text] ?? '';
-  if (options.textColumn !== undefined || textNames.includes(name.toLowerCase())) return [];
+  if (options.textColumn !== undefined || textColumnNames.includes(name.toLowerCase())) return [];
   if (fields === 1) return doubts;
   const which = name === '' ? `${text} (counted from 0)` : name;
   return [`column ${which} has the longest texts and is read; --text-column names another`];
 }
 
 /** Warns of invalid dates and labels, which count as missing. `isLeftOut`: the whole label column is dropped. */
-function passedNotes(
+function warnOfInvalidCells(
   probe: Probe,
   options: CorpusOptions,
   { notes, isLeftOut }: { readonly notes: number; readonly isLeftOut: boolean },
 ): string[] {
   if (probe.format !== 'csv') return [];
   const { names } = probe.shape as CsvShape;
-  const { dateField: date, labelField: label } = documentColumns(probe, options);
-  const noteOn = (bit: number, at: number, what: string, option: string) => {
+  const { dateField: date, labelField: label } = findDocumentColumns(probe, options);
+  const warnIfIgnored = (bit: number, at: number, what: string, option: string) => {
     const name = names[at] ?? String(at);
     const rule = `column "${name}": some cells are ${what}, and count as missing`;
-    return (notes & (PASSED * bit)) === 0
+    return (notes & (IGNORED_FACTOR * bit)) === 0
       ? []
       : [`${rule}; ${option} ${name} reports the first as an error`];
   };
   const tooMany = `column "${names[label] ?? label}": left out, as more than ${limits.classesMax} different values are too many for classes`;
   return [
-    ...noteOn(passed.dates, date, 'not dates', '--date-column'),
-    ...(isLeftOut ? [tooMany] : noteOn(passed.labels, label, 'empty or not labels', '--label')),
+    ...warnIfIgnored(lenientFlags.dates, date, 'not dates', '--date-column'),
+    ...(isLeftOut
+      ? [tooMany]
+      : warnIfIgnored(lenientFlags.labels, label, 'empty or not labels', '--label')),
   ];
 }
 
 /** Builds a file's parse plan. `forms`: the allowed date formats. `dates`: names of conflicting formats, for errors. */
-function planOf(
+function createFilePlan(
   probe: Probe,
   rules: TextRules,
   options: CorpusOptions,
-  { forms, dates }: ReturnType<typeof formsAfter>,
+  { forms, dates }: ReturnType<typeof chooseDateForms>,
 ): FilePlan {
   if (probe.format !== 'csv') return { probe, rules };
   const { fields: columns, delimiter } = probe.shape as CsvShape;
   // Mixed date formats are an error: one of them is wrong, and we cannot tell which.
   const areDated = options.dateColumn !== undefined || dates !== undefined;
-  const lenient = (areDated ? 0 : passed.dates) | (areLabelled(options) ? 0 : passed.labels);
-  const fields = { delimiter, columns, ...documentColumns(probe, options), forms, lenient };
+  const lenient =
+    (areDated ? 0 : lenientFlags.dates) | (areLabelled(options) ? 0 : lenientFlags.labels);
+  const fields = { delimiter, columns, ...findDocumentColumns(probe, options), forms, lenient };
   return { probe, rules: { ...rules, fields }, wording: { dates } };
 }
 
@@ -97,33 +106,38 @@ async function readLines(
   options: CorpusOptions,
 ) {
   const [first] = probes;
-  const plansBy = (how: ReturnType<typeof formsAfter>) =>
-    probes.map((probe) => planOf(probe, rules, options, how));
-  const plans = plansBy({ forms: anyForm });
-  let found = await parseFiles(session, plans, 'shared');
-  const again = formsAfter(found.notes);
-  if (again.forms !== anyForm) found = await parseFiles(session, plansBy(again), 'shared');
-  const parsed = await shareOf(session, plans, found);
+  const createPlans = (dateForms: ReturnType<typeof chooseDateForms>) =>
+    probes.map((probe) => createFilePlan(probe, rules, options, dateForms));
+  const plans = createPlans({ forms: ALL_DATE_FORMS });
+  let result = await parseFiles(session, plans, 'shared');
+  const secondPass = chooseDateForms(result.notes);
+  if (secondPass.forms !== ALL_DATE_FORMS)
+    result = await parseFiles(session, createPlans(secondPass), 'shared');
+  const parsed = await completeShare(session, plans, result);
   const { notes, dropped: unknown } = parsed;
   const isTable = first.format === 'csv';
   const has = (field: 'dateField' | 'nameField') =>
-    isTable && probes.every((probe) => documentColumns(probe, options)[field] >= 0);
+    isTable && probes.every((probe) => findDocumentColumns(probe, options)[field] >= 0);
   const optional = isTable && !areLabelled(options);
   const labels = { known: options.like?.classes, named: has('nameField'), optional };
-  const { isLeftOut = false, ...labelled } = await labelledBlocks(session, parsed, labels);
+  const { isLeftOut = false, ...labelled } = await labelBlocks(session, parsed, labels);
   const warnings = [
-    ...(isTable ? textNotes(first, options) : []),
+    ...(isTable ? warnOfGuessedText(first, options) : []),
     ...probes.flatMap((probe) => probe.notes ?? []),
-    ...dateNotes(notes),
-    ...passedNotes(first, options, { notes, isLeftOut }),
+    ...listDateWarnings(notes),
+    ...warnOfInvalidCells(first, options, { notes, isLeftOut }),
     ...labelled.warnings,
   ];
-  const cut = (notes & CUT) !== 0 && { cut: true as const };
+  const cut = (notes & SEGMENTED_FLAG) !== 0 && { cut: true as const };
   return { ...labelled, unknown, dated: has('dateField'), ...cut, warnings };
 }
 
-function remediesOf(options: CorpusOptions, documents: number, known: boolean) {
-  const { minDocuments = MIN_DOCUMENTS, maxShare = MAX_SHARE, minLength = SHORTEST } = options;
+function formatRemedies(options: CorpusOptions, documents: number, known: boolean) {
+  const {
+    minDocuments = MIN_DOCUMENTS,
+    maxShare = MAX_SHARE,
+    minLength = MIN_WORD_LENGTH,
+  } = options;
   const single =
     '; the input is a single document: --documents says whether each line or each file is one';
   const few = `--min-df (${minDocuments}) and --max-df (${maxShare}) say in how many documents`;
@@ -136,7 +150,7 @@ function remediesOf(options: CorpusOptions, documents: number, known: boolean) {
 }
 
 /** Pairs of words that count as one word: from the known vocabulary, or found in these texts. */
-async function phrasesOf(
+async function resolvePhrases(
   session: Session,
   probes: Probes,
   known: readonly string[],
@@ -145,7 +159,7 @@ async function phrasesOf(
   const pairs = known.filter((word) => /^[^-]+-[^-]+$/.test(word));
   if (known.length > 0) return pairs.map((word) => word.replace('-', ' '));
   const paths = probes.map(({ path }) => path);
-  return findPhrases(session, paths, await stopWordsOf(session, stopWords, paths));
+  return findPhrases(session, paths, await resolveStopWords(session, stopWords, paths));
 }
 
 export async function loadTexts(
@@ -154,22 +168,22 @@ export async function loadTexts(
   options: CorpusOptions,
 ): Promise<RawCorpus> {
   const { like, stopWords, phrases: isPhrased = like?.phrases === true } = options;
-  const known = await knownWords(session, options);
-  const lexicon = await openLexicon(session, probes, { ...options, known });
+  const known = await readKnownWords(session, options);
+  const lexicon = await createLexicon(session, probes, { ...options, known });
   const phrases = isPhrased && {
-    phrases: (await phrasesOf(session, probes, known, stopWords)).join('\n'),
+    phrases: (await resolvePhrases(session, probes, known, stopWords)).join('\n'),
   };
   const rules: TextRules = {
     kind: 'text',
     table: lexicon.table,
-    cut: cutsWords(options),
+    cut: segmentsWords(options),
     ...phrases,
   };
   const read = await readLines(session, probes, rules, options);
   const all = { ...options, ...read, path: probes[0].path };
-  const { vocabulary, shift, map } = await numberWords(session, lexicon, {
+  const { vocabulary, shift, map } = await assignWordIds(session, lexicon, {
     ...all,
-    ...ownDocuments(session, all),
+    ...selectLocalDocuments(session, all),
   });
   return {
     ...read,
@@ -180,6 +194,6 @@ export async function loadTexts(
     map,
     words: vocabulary.length,
     chosen: known.length === 0 || options.extend === true,
-    remedies: remediesOf(options, read.documents, known.length > 0),
+    remedies: formatRemedies(options, read.documents, known.length > 0),
   };
 }

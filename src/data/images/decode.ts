@@ -3,23 +3,22 @@ import parsePng from 'pngjs/lib/parser-sync.js';
 import { decodeBmp } from './bmp.ts';
 import { jpegModule, openJpeg, openWebp, webpModule } from './codecs.ts';
 import { decodeGif } from './gif.ts';
-import { formatOf, WIDE_BITS, type ImageFormat } from './header.ts';
+import { detectImageFormat, WIDE_BITS, type ImageFormat } from './header.ts';
 import { decodeTiff } from './tiff.ts';
 import type { Pixels } from './pixels.ts';
 
 /** A decoder of libjpeg or libwebp, compiled to WebAssembly. */
-type Codec = { decode(bytes: Uint8Array, ...turned: readonly boolean[]): Pixels | null };
+type Codec = { decode(bytes: Uint8Array, ...orientArgs: readonly boolean[]): Pixels | null };
 
-/** Messages of the decoders about the current file. */
-const said: string[] = [];
+const decoderMessages: string[] = [];
 
-/** Returns a decode function that starts its codec lazily. `turned`: extra arguments that rotate images upright. */
-function openCodec(open: typeof openJpeg, binary: Uint8Array, turned: readonly boolean[]) {
+/** Returns a decode function that starts its codec lazily. `orientArgs`: extra arguments that rotate images upright. */
+function createDecoder(open: typeof openJpeg, binary: Uint8Array, orientArgs: readonly boolean[]) {
   let codec: Promise<Codec> | undefined;
   const start = () =>
     open({
       noInitialRun: true,
-      printErr: (text) => void said.push(text),
+      printErr: (text) => void decoderMessages.push(text),
       instantiateWasm(imports, use) {
         const module = new WebAssembly.Module(binary);
         const instance = new WebAssembly.Instance(module, imports);
@@ -29,9 +28,9 @@ function openCodec(open: typeof openJpeg, binary: Uint8Array, turned: readonly b
     });
   return async (bytes: Uint8Array): Promise<Pixels | undefined> => {
     const decoder = await (codec ??= start());
-    said.length = 0;
+    decoderMessages.length = 0;
     try {
-      return decoder.decode(bytes, ...turned) ?? undefined;
+      return decoder.decode(bytes, ...orientArgs) ?? undefined;
     } catch {
       // The decoder aborted without cleaning up its memory, so the next file gets a new one.
       codec = undefined;
@@ -40,14 +39,14 @@ function openCodec(open: typeof openJpeg, binary: Uint8Array, turned: readonly b
   };
 }
 
-const readJpeg = openCodec(openJpeg, jpegModule, [true]);
-const readWebp = openCodec(openWebp, webpModule, []);
+const readJpeg = createDecoder(openJpeg, jpegModule, [true]);
+const readWebp = createDecoder(openWebp, webpModule, []);
 
 async function decodeJpeg(bytes: Uint8Array): Promise<Pixels | string | undefined> {
   const pixels = await readJpeg(bytes);
   // libjpeg only warns about a truncated file, and fills it up with grey pixels.
-  if (said.some((text) => /premature end of jpeg/i.test(text))) return undefined;
-  const isCmyk = said.some((text) => /color conversion/i.test(text));
+  if (decoderMessages.some((text) => /premature end of jpeg/i.test(text))) return undefined;
+  const isCmyk = decoderMessages.some((text) => /color conversion/i.test(text));
   return (
     pixels ?? (isCmyk ? 'its colours are those of printers (CMYK): save it as RGB' : undefined)
   );
@@ -77,7 +76,7 @@ const decoders: Readonly<Record<ImageFormat, Decode>> = {
 
 /** Returns the upright pixels, or a string with the reason for a failure. `deep`: keep 16-bit channels. */
 export async function decodeImage(bytes: Buffer, deep: boolean): Promise<Pixels | string> {
-  const format = formatOf(bytes);
+  const format = detectImageFormat(bytes);
   try {
     return (format && (await decoders[format](bytes, deep))) ?? DAMAGED;
   } catch {

@@ -13,7 +13,7 @@ const interlaced = [
 ] as const;
 
 /** Indices of the image's rows, in the order in which the file stores them. */
-function linesOf(height: number, isInterlaced: boolean): readonly number[] {
+function listRowOrder(height: number, isInterlaced: boolean): readonly number[] {
   const passes = isInterlaced ? interlaced : ([[0, 1]] as const);
   return passes.flatMap(([first, step]) =>
     Array.from(
@@ -46,21 +46,21 @@ export function decodeGif(bytes: Buffer): Pixels | undefined {
     at = end;
   }
   if (bytes[at] !== IMAGE) return undefined;
-  const [left, top, across, down] = [1, 3, 5, 7].map((place) => bytes.readUInt16LE(at + place)) as [
-    number,
-    number,
-    number,
-    number,
-  ];
-  const own = bytes[at + 9]!;
-  const colours = own < 0x80 ? 13 : at + 10;
-  at += 10 + gifColourBytes(own);
+  const [left, top, frameWidth, frameHeight] = [1, 3, 5, 7].map((offset) =>
+    bytes.readUInt16LE(at + offset),
+  ) as [number, number, number, number];
+  const imageFlags = bytes[at + 9]!;
+  const colours = imageFlags < 0x80 ? 13 : at + 10;
+  at += 10 + gifColourBytes(imageFlags);
   const [packed] = joinBlocks(bytes, at + 1);
-  const found = unpackLzw(packed, across * down, { bits: bytes[at]!, isLowFirst: true });
-  if (found.length < across * down) return undefined;
-  for (const [row, line] of linesOf(down, (own & 0x40) !== 0).entries()) {
-    for (let x = 0; x < across && left + x < width && top + line < height; x++) {
-      const colour = found[row * across + x]!;
+  const indices = unpackLzw(packed, frameWidth * frameHeight, {
+    bits: bytes[at]!,
+    isLowFirst: true,
+  });
+  if (indices.length < frameWidth * frameHeight) return undefined;
+  for (const [row, line] of listRowOrder(frameHeight, (imageFlags & 0x40) !== 0).entries()) {
+    for (let x = 0; x < frameWidth && left + x < width && top + line < height; x++) {
+      const colour = indices[row * frameWidth + x]!;
       if (colour === transparent) continue;
       const [to, from] = [((top + line) * width + left + x) * 4, colours + 3 * colour];
       data.set([bytes[from]!, bytes[from + 1]!, bytes[from + 2]!, 255], to);

@@ -2,7 +2,7 @@
 import type { ImageShape } from '../../engine/dataset/dataset.ts';
 
 /** Reads `length` bytes at offset `at`, or fewer at the end of the file. */
-export type Reader = (at: number, length: number) => Buffer;
+export type ByteReader = (at: number, length: number) => Buffer;
 
 /** Number of leading bytes that identify the format. */
 export const MAGIC_BYTES = 12;
@@ -20,70 +20,71 @@ export type ImageFormat = keyof typeof formats;
 /** Names of the formats that are read, for messages. */
 export const imageFormats = 'PNG, JPEG, WebP, BMP, GIF or TIFF';
 /** File extensions of images, and a pattern for file names that have one. */
-export const imageEnds = 'png|jpe?g|webp|bmp|gif|tiff?';
-export const imageName = new RegExp(`\\.(${imageEnds})$`, 'i');
+export const imageExtensions = 'png|jpe?g|webp|bmp|gif|tiff?';
+export const imageNamePattern = new RegExp(`\\.(${imageExtensions})$`, 'i');
 
-const textOf = (head: Uint8Array) => Buffer.from(head.subarray(0, MAGIC_BYTES)).toString('latin1');
+const readMagic = (head: Uint8Array) =>
+  Buffer.from(head.subarray(0, MAGIC_BYTES)).toString('latin1');
 
 /** Detects a supported image format from the first bytes of a file. */
-export function formatOf(head: Uint8Array): ImageFormat | undefined {
-  const text = textOf(head);
+export function detectImageFormat(head: Uint8Array): ImageFormat | undefined {
+  const text = readMagic(head);
   return (Object.keys(formats) as ImageFormat[]).find((format) => formats[format].test(text));
 }
 
-export const isImage = (bytes: Uint8Array) => formatOf(bytes) !== undefined;
+export const isImage = (bytes: Uint8Array) => detectImageFormat(bytes) !== undefined;
 
-const others: readonly (readonly [name: string, begins: RegExp])[] = [
+const unsupportedFormats: readonly (readonly [name: string, begins: RegExp])[] = [
   ['BigTIFF', /^(II\+\0|MM\0\+)/],
   ['AVIF', /^[^]{4}ftypavi/],
   ['HEIC', /^[^]{4}ftyp(hei|hev|mif)/],
 ];
 
 /** Names a known but unsupported image format from the first bytes; undefined for anything else. */
-export function otherFormat(head: Uint8Array): string | undefined {
-  const text = textOf(head);
-  return others.find(([, begins]) => begins.test(text))?.[0];
+export function detectUnsupportedImage(head: Uint8Array): string | undefined {
+  const text = readMagic(head);
+  return unsupportedFormats.find(([, magic]) => magic.test(text))?.[0];
 }
 
 /** Advice for images in a format that is not read. */
-export const converted = (files: string) =>
+export const formatConvertHint = (files: string) =>
   `convert them to PNG: magick mogrify -format png ${files}`;
 
 /** Returns the values of a TIFF tag, or an empty list if the tag is absent. */
-export type Tags = (tag: number) => readonly number[];
+export type TiffTags = (tag: number) => readonly number[];
 
 /** Size in bytes of the TIFF field types BYTE, SHORT and LONG. */
 const numberBytes: Readonly<Record<number, 1 | 2 | 4>> = { 1: 1, 3: 2, 4: 4 };
 const countMax = 1 << 20;
 
 /** Reads the tag directory of the first image in a TIFF file; undefined if it is damaged. */
-export function tagsOf(read: Reader): Tags | undefined {
+export function readTiffTags(read: ByteReader): TiffTags | undefined {
   const head = read(0, 8);
   if (head.length < 8) return undefined;
   const isLittle = head[0] === 0x49;
-  const numberAt = (bytes: Buffer, at: number, size: 1 | 2 | 4) =>
+  const readUint = (bytes: Buffer, at: number, size: 1 | 2 | 4) =>
     isLittle ? bytes.readUIntLE(at, size) : bytes.readUIntBE(at, size);
-  const first = numberAt(head, 4, 4);
+  const first = readUint(head, 4, 4);
   const start = read(first, 2);
   if (start.length < 2) return undefined;
-  const count = numberAt(start, 0, 2);
+  const count = readUint(start, 0, 2);
   const entries = read(first + 2, 12 * count);
   if (entries.length < 12 * count) return undefined;
-  const places = new Map(
-    Array.from({ length: count }, (_, i) => [numberAt(entries, 12 * i, 2), 12 * i]),
+  const offsets = new Map(
+    Array.from({ length: count }, (_, i) => [readUint(entries, 12 * i, 2), 12 * i]),
   );
   return (tag) => {
-    const at = places.get(tag);
+    const at = offsets.get(tag);
     if (at === undefined) return [];
-    const size = numberBytes[numberAt(entries, at + 2, 2)];
-    const length = numberAt(entries, at + 4, 4);
+    const size = numberBytes[readUint(entries, at + 2, 2)];
+    const length = readUint(entries, at + 4, 4);
     if (size === undefined || length > countMax) return [];
     const isInside = size * length <= 4;
     const values = isInside
       ? entries.subarray(at + 8, at + 12)
-      : read(numberAt(entries, at + 8, 4), size * length);
+      : read(readUint(entries, at + 8, 4), size * length);
     if (values.length < size * length) return [];
-    return Array.from({ length }, (_, i) => numberAt(values, size * i, size));
+    return Array.from({ length }, (_, i) => readUint(values, size * i, size));
   };
 }
 
@@ -94,7 +95,7 @@ const areGrey = (colours: Uint8Array, bytes: number) =>
 const PALETTE = 3;
 
 /** True if all colours of a PNG's palette are grey. The palette precedes the pixel data. */
-function isGreyPalette(read: Reader): boolean {
+function isGreyPalette(read: ByteReader): boolean {
   for (let at = 33; ;) {
     const head = read(at, 8);
     if (head.length < 8) return false;
@@ -111,7 +112,7 @@ function isGreyPalette(read: Reader): boolean {
 /** Bit depth of files with two bytes per channel. */
 export const WIDE_BITS = 16;
 
-function sizeOfPng(read: Reader): ImageShape | undefined {
+function readPngShape(read: ByteReader): ImageShape | undefined {
   const head = read(0, 26);
   if (head.length < 26 || head.toString('latin1', 12, 16) !== 'IHDR') return undefined;
   const kind = head[25] ?? 0;
@@ -125,9 +126,9 @@ function sizeOfPng(read: Reader): ImageShape | undefined {
 }
 
 /** True if the Exif orientation is 5 to 8, which swaps width and height. Exif is laid out as a TIFF directory. */
-function liesOnItsSide(segment: Buffer): boolean {
+function isExifTransposed(segment: Buffer): boolean {
   if (segment.toString('latin1', 0, 6) !== 'Exif\0\0') return false;
-  const tags = tagsOf((at, length) => segment.subarray(6 + at, 6 + at + length));
+  const tags = readTiffTags((at, length) => segment.subarray(6 + at, 6 + at + length));
   return (tags?.(274)[0] ?? 1) >= 5;
 }
 
@@ -135,8 +136,8 @@ function liesOnItsSide(segment: Buffer): boolean {
 const isFrame = (marker: number) =>
   marker >= 0xc0 && marker <= 0xcf && ![0xc4, 0xc8, 0xcc].includes(marker);
 
-function sizeOfJpeg(read: Reader): ImageShape | undefined {
-  let turned = false;
+function readJpegShape(read: ByteReader): ImageShape | undefined {
+  let isTransposed = false;
   for (let at = 2; ;) {
     const head = read(at, 10);
     if (head.length < 10 || head[0] !== 0xff) return undefined;
@@ -148,14 +149,16 @@ function sizeOfJpeg(read: Reader): ImageShape | undefined {
     if (isFrame(marker)) {
       const [height, width] = [head.readUInt16BE(5), head.readUInt16BE(7)];
       const channels = head[9] === 1 ? 1 : 3;
-      return turned ? { width: height, height: width, channels } : { width, height, channels };
+      return isTransposed
+        ? { width: height, height: width, channels }
+        : { width, height, channels };
     }
-    if (marker === 0xe1) turned ||= liesOnItsSide(read(at + 4, length - 2));
+    if (marker === 0xe1) isTransposed ||= isExifTransposed(read(at + 4, length - 2));
     at += length + 2;
   }
 }
 
-function sizeOfWebp(read: Reader): ImageShape | undefined {
+function readWebpShape(read: ByteReader): ImageShape | undefined {
   const head = read(0, 30);
   if (head.length < 30) return undefined;
   const kind = head.toString('latin1', 12, 16);
@@ -166,14 +169,14 @@ function sizeOfWebp(read: Reader): ImageShape | undefined {
   return sized(1 + (bits & 0x3fff), 1 + ((bits >>> 14) & 0x3fff));
 }
 
-function sizeOfBmp(read: Reader): ImageShape | undefined {
+function readBmpShape(read: ByteReader): ImageShape | undefined {
   const head = read(0, 50);
   if (head.length < 50) return undefined;
-  const [own, bits] = [head.readUInt32LE(14), head.readUInt16LE(28)];
+  const [headerSize, bits] = [head.readUInt32LE(14), head.readUInt16LE(28)];
   // Older, shorter headers have a different layout.
-  if (own < 40) return undefined;
+  if (headerSize < 40) return undefined;
   const [width, height] = [head.readInt32LE(18), Math.abs(head.readInt32LE(22))];
-  const colours = read(14 + own, 4 * (head.readUInt32LE(46) || 2 ** Math.min(bits, 8)));
+  const colours = read(14 + headerSize, 4 * (head.readUInt32LE(46) || 2 ** Math.min(bits, 8)));
   return { width, height, channels: bits <= 8 && areGrey(colours, 4) ? 1 : 3 };
 }
 
@@ -181,7 +184,7 @@ function sizeOfBmp(read: Reader): ImageShape | undefined {
 export const gifColourBytes = (flags: number): number =>
   flags < 0x80 ? 0 : 3 * 2 ** ((flags & 7) + 1);
 
-function sizeOfGif(read: Reader): ImageShape | undefined {
+function readGifShape(read: ByteReader): ImageShape | undefined {
   const head = read(0, 13);
   if (head.length < 13) return undefined;
   const colourBytes = gifColourBytes(head[10]!);
@@ -193,8 +196,8 @@ function sizeOfGif(read: Reader): ImageShape | undefined {
   };
 }
 
-function sizeOfTiff(read: Reader): ImageShape | undefined {
-  const tags = tagsOf(read);
+function readTiffShape(read: ByteReader): ImageShape | undefined {
+  const tags = readTiffTags(read);
   if (tags === undefined) return undefined;
   const [width, height, bits, colours] = [256, 257, 258, 262].map((tag) => tags(tag)[0] ?? 0);
   const channels = colours! < 2 ? 1 : 3;
@@ -202,18 +205,18 @@ function sizeOfTiff(read: Reader): ImageShape | undefined {
   return { width: width!, height: height!, channels, ...(isWide && { depth: WIDE_BITS }) };
 }
 
-const sizes: Readonly<Record<ImageFormat, (read: Reader) => ImageShape | undefined>> = {
-  PNG: sizeOfPng,
-  JPEG: sizeOfJpeg,
-  WebP: sizeOfWebp,
-  BMP: sizeOfBmp,
-  GIF: sizeOfGif,
-  TIFF: sizeOfTiff,
+const shapeReaders: Readonly<Record<ImageFormat, (read: ByteReader) => ImageShape | undefined>> = {
+  PNG: readPngShape,
+  JPEG: readJpegShape,
+  WebP: readWebpShape,
+  BMP: readBmpShape,
+  GIF: readGifShape,
+  TIFF: readTiffShape,
 };
 
 /** Size and channels of the upright image; undefined for data that is not an image, or ends too early. */
-export function shapeOfImage(read: Reader): ImageShape | undefined {
-  const format = formatOf(read(0, MAGIC_BYTES));
-  const shape = format && sizes[format](read);
+export function readImageShape(read: ByteReader): ImageShape | undefined {
+  const format = detectImageFormat(read(0, MAGIC_BYTES));
+  const shape = format && shapeReaders[format](read);
   return shape !== undefined && shape.width > 0 && shape.height > 0 ? shape : undefined;
 }

@@ -6,45 +6,45 @@ import { extname, join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { printable } from '../../base/printable.ts';
-import { headOf, type ByteSource } from '../../base/files/bytes.ts';
-import { plainSamples, denseRows, type ImageShape } from '../../engine/dataset/dataset.ts';
+import { readFirstBytes, type ByteSource } from '../../base/files/bytes.ts';
+import { sampleDefaults, splitDenseRows, type ImageShape } from '../../engine/dataset/dataset.ts';
 import { isNumber } from '../probe/cells.ts';
-import { breather, fewLabels } from '../load/files.ts';
+import { createYielder, collectLabels } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
-import { rowsHere } from '../load/shares.ts';
+import { localRowRange } from '../load/shares.ts';
 import { requireStorage } from '../load/text-samples.ts';
-import { classFolder, partsOf, refuseParts } from '../open/parts.ts';
-import { isFolder, namedFiles, type NamedFile } from '../open/paths.ts';
+import { findClassFolder, findSplits, splitsError } from '../convert/splits.ts';
+import { isFolder, expandPaths, type NamedFile } from '../convert/paths.ts';
 import type { DecodeTask, MeasureTask } from '../tasks.ts';
-import { converted, imageFormats, MAGIC_BYTES, otherFormat } from './header.ts';
+import { formatConvertHint, imageFormats, MAGIC_BYTES, detectUnsupportedImage } from './header.ts';
 import type { ListedImage } from './table.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
-import { countsOf, someOf, sumOf, where } from '../../base/lists.ts';
-import { classesOfSamples, pickUnknownClasses } from '../load/classes.ts';
-import { placeExactLabels } from '../exact-labels.ts';
-import { labelledAt } from '../../engine/dataset/targets.ts';
+import { countOccurrences, formatTruncatedList, sumBy, findIndices } from '../../base/lists.ts';
+import { buildSampleClassMap, pickUnknownClasses } from '../load/classes.ts';
+import { allocateExactLabels } from '../exact-labels.ts';
+import { withLabelsAt } from '../../engine/dataset/targets.ts';
 
 /** `named`: images listed in a table, loaded instead of the files under the paths. */
 type ImagesOptions = SamplesOptions & { readonly named?: readonly ListedImage[] };
 
-/** Equal-sized images are not scaled if no side exceeds `KEPT_SIDE`. Otherwise the longer side becomes `USUAL_SIDE`. */
-const KEPT_SIDE = 96;
-const USUAL_SIDE = 64;
+/** Equal-sized images are not scaled if no side exceeds `MAX_UNSCALED_SIDE`. Otherwise the longer side becomes `DEFAULT_SIDE`. */
+const MAX_UNSCALED_SIDE = 96;
+const DEFAULT_SIDE = 64;
 
-type Asked = Pick<SamplesOptions, 'imageSize' | 'like'>;
+type ShapeOptions = Pick<SamplesOptions, 'imageSize' | 'like'>;
 type Size = Pick<ImageShape, 'width' | 'height'>;
 
-const sameSize = (a: Size, b: Size) => a.width === b.width && a.height === b.height;
+const isSameSize = (a: Size, b: Size) => a.width === b.width && a.height === b.height;
 
 /** Default size: the images' common size, scaled down if it is large, or a square if their sizes differ. */
-function usualSize(images: readonly Size[]): Size {
-  const [first = { width: USUAL_SIDE, height: USUAL_SIDE }] = images;
-  if (!images.every((image) => sameSize(image, first)))
-    return { width: USUAL_SIDE, height: USUAL_SIDE };
+function chooseDefaultSize(images: readonly Size[]): Size {
+  const [first = { width: DEFAULT_SIDE, height: DEFAULT_SIDE }] = images;
+  if (!images.every((image) => isSameSize(image, first)))
+    return { width: DEFAULT_SIDE, height: DEFAULT_SIDE };
   const { width, height } = first;
   const longer = Math.max(width, height);
-  if (longer <= KEPT_SIDE) return { width, height };
-  const scaled = (side: number) => Math.max(1, Math.round((side * USUAL_SIDE) / longer));
+  if (longer <= MAX_UNSCALED_SIDE) return { width, height };
+  const scaled = (side: number) => Math.max(1, Math.round((side * DEFAULT_SIDE) / longer));
   return { width: scaled(width), height: scaled(height) };
 }
 
@@ -53,10 +53,10 @@ function chooseShape(
   images: readonly ImageShape[],
   /** Bits needed for the brightest pixel; 0 if all images are 8-bit. */
   depth: number,
-  { imageSize, like }: Asked,
+  { imageSize, like }: ShapeOptions,
 ): ImageShape {
-  if (like !== undefined) return shapeLike(like, imageSize);
-  const { width, height } = imageSize ?? usualSize(images);
+  if (like !== undefined) return requireTrainedShape(like, imageSize);
+  const { width, height } = imageSize ?? chooseDefaultSize(images);
   const channels = images.some((one) => one.channels > 1) ? 3 : 1;
   const image = { width, height, channels, ...(depth > 0 && { depth }) };
   const bytes = width * height * image.channels;
@@ -65,12 +65,15 @@ function chooseShape(
   throw new SystemError('ERR_CONFIG', `--image-size ${width}x${height}: ${rule}, got ${bytes}`);
 }
 
-function shapeLike({ image }: NonNullable<Asked['like']>, asked: Asked['imageSize']): ImageShape {
+function requireTrainedShape(
+  { image }: NonNullable<ShapeOptions['like']>,
+  requested: ShapeOptions['imageSize'],
+): ImageShape {
   if (image === undefined || (image.channels !== 1 && image.channels !== 3)) {
     const rule = 'the model was not trained on images in grey or colour';
     throw new SystemError('ERR_DATA', `${rule}; give it data like that it was trained on`);
   }
-  if (asked === undefined || sameSize(asked, image)) return image;
+  if (requested === undefined || isSameSize(requested, image)) return image;
   const rule = `the model was trained on images of ${image.width} × ${image.height} pixels`;
   throw new SystemError('ERR_CONFIG', `${rule}; leave out --image-size`);
 }
@@ -79,10 +82,10 @@ function shapeLike({ image }: NonNullable<Asked['like']>, asked: Asked['imageSiz
 function describeShapes(
   images: readonly ImageShape[],
   image: ImageShape,
-  { imageSize, like }: Asked,
+  { imageSize, like }: ShapeOptions,
 ): string {
   const { width, height, channels, depth } = image;
-  const scaled = images.filter((one) => !sameSize(one, image)).length;
+  const scaled = images.filter((one) => !isSameSize(one, image)).length;
   const option =
     like === undefined && imageSize === undefined ? '; --image-size names another size' : '';
   const bits = depth === undefined ? '' : ` of ${depth} bits`;
@@ -93,7 +96,7 @@ function describeShapes(
     : `${what}: ${scaled} ${scaled === 1 ? 'was' : 'were'} scaled${option}`;
 }
 
-type Found = {
+type ImageScan = {
   readonly images: readonly ListedImage[];
   readonly image: ImageShape;
   readonly notes: readonly string[];
@@ -101,30 +104,31 @@ type Found = {
 };
 
 /** Files per measuring task, and bytes per decoding task. Either takes a few tenths of a second. */
-const MEASURED = 256;
-const DECODED_BYTES = 1 << 21;
+const FILES_PER_TASK = 256;
+const BYTES_PER_TASK = 1 << 21;
 /** Number of files sampled to find the bit depth, or to detect unsupported formats. */
-const LOOKED_AT = 32;
+const SAMPLE_FILES = 32;
 
 /** Source of a file. A file that the user named may have come through a pipe, or be in memory. */
-const sourceOf = ({ files, given }: Session, { path, folder }: NamedFile): ByteSource =>
-  folder === undefined ? (given.get(path) ?? files.placeOf(path)) : path;
+const resolveSource = ({ files, given }: Session, { path, folder }: NamedFile): ByteSource =>
+  folder === undefined ? (given.get(path) ?? files.resolvePath(path)) : path;
 
-/** The name of a file without its folders and its extension. */
-const ownName = ({ name }: NamedFile) =>
+const fileStem = ({ name }: NamedFile) =>
   name.slice(name.lastIndexOf('/') + 1).replace(/\.[a-z]+$/i, '');
 
 /** Shapes of all files; null for a file that is not an image. */
-async function measure(
+async function readShapes(
   session: Session,
   files: readonly NamedFile[],
-  how: Pick<MeasureTask, 'pixels'> = {},
+  options: Pick<MeasureTask, 'pixels'> = {},
 ): Promise<readonly (ImageShape | null)[]> {
   const { control } = session;
-  const count = how.pixels === true ? 1 : MEASURED;
+  const count = options.pixels === true ? 1 : FILES_PER_TASK;
   const tasks = Array.from({ length: Math.ceil(files.length / count) }, (_, i) => {
-    const sources = files.slice(i * count, (i + 1) * count).map((file) => sourceOf(session, file));
-    return { kind: 'measure', control, sources, ...how } as const;
+    const sources = files
+      .slice(i * count, (i + 1) * count)
+      .map((file) => resolveSource(session, file));
+    return { kind: 'measure', control, sources, ...options } as const;
   });
   return (await session.askEach(tasks)).flat();
 }
@@ -133,37 +137,39 @@ async function measure(
  * Bits needed for the brightest pixel in a sample of the 16-bit images: sensors use only 10 to 14 of the 16 bits.
  * Returns 0 if all images are 8-bit.
  */
-async function depthOf(
+async function detectBitDepth(
   session: Session,
   images: readonly NamedFile[],
   shapes: readonly ImageShape[],
 ): Promise<number> {
   const wide = images.filter((_, i) => shapes[i]!.depth !== undefined);
   if (wide.length === 0) return 0;
-  const step = Math.max(1, Math.floor(wide.length / LOOKED_AT));
+  const step = Math.max(1, Math.floor(wide.length / SAMPLE_FILES));
   const sampled = wide.filter((_, i) => i % step === 0);
-  const found = await measure(session, sampled, { pixels: true });
-  return found.reduce((most, shape) => Math.max(most, shape?.depth ?? 0), 1);
+  const measured = await readShapes(session, sampled, { pixels: true });
+  return measured.reduce((max, shape) => Math.max(max, shape?.depth ?? 0), 1);
 }
 
 /** A message that names the unsupported image formats among the files and a command to convert them, if any. */
-function foreignFormats(files: readonly NamedFile[]): string | undefined {
-  const found = new Map<string, string>();
-  for (const { path, name, folder } of files.slice(0, LOOKED_AT)) {
-    const format = existsSync(path) ? otherFormat(headOf(path, MAGIC_BYTES)) : undefined;
-    if (format === undefined || found.has(format)) continue;
+function describeUnsupported(files: readonly NamedFile[]): string | undefined {
+  const globs = new Map<string, string>();
+  for (const { path, name, folder } of files.slice(0, SAMPLE_FILES)) {
+    const format = existsSync(path)
+      ? detectUnsupportedImage(readFirstBytes(path, MAGIC_BYTES))
+      : undefined;
+    if (format === undefined || globs.has(format)) continue;
     // A glob that covers all class folders: web/*/*.webp.
     const between = Array<string>(name.split('/').length - 1).fill('*');
-    const alike = `*${extname(path)}`;
-    found.set(format, folder === undefined ? path : join(folder, ...between, alike));
+    const pattern = `*${extname(path)}`;
+    globs.set(format, folder === undefined ? path : join(folder, ...between, pattern));
   }
-  if (found.size === 0) return undefined;
-  const shown = [...found.values()].join(' ');
-  return `${[...found.keys()].join(' and ')} images are not read, ${converted(shown)}`;
+  if (globs.size === 0) return undefined;
+  const shown = [...globs.values()].join(' ');
+  return `${[...globs.keys()].join(' and ')} images are not read, ${formatConvertHint(shown)}`;
 }
 
 /** Lists all files, each labelled with its subfolder. @throws ERR_DATA */
-async function labelledFiles(
+async function listLabelledFiles(
   session: Session,
   paths: readonly string[],
   options: SamplesOptions,
@@ -171,12 +177,12 @@ async function labelledFiles(
   const { like, labels, compared } = options;
   const files: ListedImage[] = [];
   for (const path of paths) {
-    const parts = (await isFolder(path)) ? await partsOf(path) : undefined;
+    const parts = (await isFolder(path)) ? await findSplits(path) : undefined;
     // If labels are needed, the path must be a single split of a data set, such as train.
-    const isOne = labels === 'none' || (like !== undefined && compared !== true);
-    if (parts !== undefined && !isOne) throw refuseParts(parts);
-    for (const file of await namedFiles([path], session.files.homeOf)) {
-      const label = file.folder === undefined ? undefined : classFolder(file.name, parts);
+    const allowsSplits = labels === 'none' || (like !== undefined && compared !== true);
+    if (parts !== undefined && !allowsSplits) throw splitsError(parts);
+    for (const file of await expandPaths([path], session.files.originalPath)) {
+      const label = file.folder === undefined ? undefined : findClassFolder(file.name, parts);
       files.push(label === undefined ? file : { ...file, label: printable(label) });
     }
   }
@@ -188,8 +194,8 @@ const NUMBERED =
   /^(img|image|dsc[nf]?|pxl|photo|pic|picture|scan|screenshot|frame|file|foto|bild)s?$/i;
 
 /** The text before the number in the name of a file: cat.0.jpg, great_pyrenees_12.png. */
-function classIn(image: ListedImage): string | undefined {
-  const text = /^(.*\p{L}.*?)[ ._-]*\(?\d+\)?$/u.exec(ownName(image))?.[1];
+function parseClassFromName(image: ListedImage): string | undefined {
+  const text = /^(.*\p{L}.*?)[ ._-]*\(?\d+\)?$/u.exec(fileStem(image))?.[1];
   return text === undefined || NUMBERED.test(text) ? undefined : text.normalize('NFC');
 }
 
@@ -197,41 +203,41 @@ function classIn(image: ListedImage): string | undefined {
  * Takes classes from the file names if no folder or table gives any. Every class must occur in several names. With a
  * trained model, at least one of them must be a class of the model.
  */
-function labelledByNames(
+function labelByFileNames(
   images: readonly ListedImage[],
   { like, labels = 'class', compared }: SamplesOptions,
 ): readonly ListedImage[] {
-  const isAsked = like === undefined || compared === true;
-  if (labels !== 'class' || !isAsked || images.some(({ label }) => label !== undefined))
+  const needsLabels = like === undefined || compared === true;
+  if (labels !== 'class' || !needsLabels || images.some(({ label }) => label !== undefined))
     return images;
-  const classes = images.map(classIn);
-  const counts = countsOf(classes);
+  const classes = images.map(parseClassFromName);
+  const counts = countOccurrences(classes);
   const areKnown = like?.classes.some((name) => counts.has(name)) ?? counts.size > 1;
-  const isOne = counts.has(undefined) || [...counts.values()].includes(1);
-  if (!areKnown || isOne) return images;
+  const hasSingleton = counts.has(undefined) || [...counts.values()].includes(1);
+  if (!areKnown || hasSingleton) return images;
   return images.map((image, i) => ({ ...image, label: classes[i]! }));
 }
 
 /** Finds the images among the files of folders, and their common shape. @throws ERR_DATA, ERR_CONFIG, ERR_LIMIT */
-async function look(
+async function scanImages(
   session: Session,
   paths: readonly string[],
   options: ImagesOptions,
-): Promise<Found> {
-  const files = options.named ?? (await labelledFiles(session, paths, options));
+): Promise<ImageScan> {
+  const files = options.named ?? (await listLabelledFiles(session, paths, options));
   const { imagesMax } = limits;
   if (files.length > imagesMax) {
     const rule = `at most ${imagesMax} images, got ${files.length} files`;
     throw new SystemError('ERR_LIMIT', `${paths[0]}: ${rule}`);
   }
-  const measured = await measure(session, files);
+  const measured = await readShapes(session, files);
   const shapes = measured.filter((shape) => shape !== null);
-  const found = files.filter((_, i) => measured[i] !== null);
-  const images = labelledByNames(found, options);
+  const readable = files.filter((_, i) => measured[i] !== null);
+  const images = labelByFileNames(readable, options);
   const others = files.filter((_, i) => measured[i] === null);
-  const names = someOf(others.map(({ name }) => name));
-  const foreign = foreignFormats(others);
-  const convert = foreign === undefined ? '' : `; ${foreign}`;
+  const names = formatTruncatedList(others.map(({ name }) => name));
+  const unsupported = describeUnsupported(others);
+  const convert = unsupported === undefined ? '' : `; ${unsupported}`;
   const named = others.find(({ folder }) => folder === undefined);
   if (named !== undefined) {
     const rule = `this is no image that can be read (${imageFormats})${convert}`;
@@ -242,100 +248,107 @@ async function look(
     const rule = `a folder; name the data files themselves: it has no ${imageFormats} images`;
     throw new SystemError('ERR_DATA', `${paths[0]}: ${rule}; found ${what}${convert}`);
   }
-  const depth = options.like === undefined ? await depthOf(session, images, shapes) : 0;
+  const depth = options.like === undefined ? await detectBitDepth(session, images, shapes) : 0;
   const image = chooseShape(shapes, depth, options);
-  const left = `left out, for they are no images (${imageFormats}): ${names}${convert}`;
-  const classes = someOf([...new Set(images.map(({ label = '' }) => label))]);
+  const skipWarning = `left out, for they are no images (${imageFormats}): ${names}${convert}`;
+  const classes = formatTruncatedList([...new Set(images.map(({ label = '' }) => label))]);
   const byNames = `${paths[0]}: the names of the files have the classes: ${classes}`;
   return {
     images,
     image,
     notes: [describeShapes(shapes, image, options)],
-    warnings: [...(others.length === 0 ? [] : [left]), ...(images === found ? [] : [byNames])],
+    warnings: [
+      ...(others.length === 0 ? [] : [skipWarning]),
+      ...(images === readable ? [] : [byNames]),
+    ],
   };
 }
 
-type Failed = NamedFile & { readonly why: string };
+type FailedImage = NamedFile & { readonly reason: string };
 
 /** Decodes images into consecutive rows at address `x`. Damaged images are skipped. */
 async function decode(session: Session, images: readonly ListedImage[], image: ImageShape) {
   const { arena, control } = session;
-  const stride = strideOf(image);
+  const stride = computeStride(image);
   const x = arena.allocate(images.length * stride);
   const tasks: DecodeTask[] = [];
   for (let first = 0, last = 0; first < images.length; first = last) {
-    for (let bytes = 0; last < images.length && bytes < DECODED_BYTES; last++)
+    for (let bytes = 0; last < images.length && bytes < BYTES_PER_TASK; last++)
       bytes += images[last]!.bytes + 4096;
-    const sources = images.slice(first, last).map((one) => sourceOf(session, one));
+    const sources = images.slice(first, last).map((one) => resolveSource(session, one));
     tasks.push({ kind: 'decode', control, sources, image, stride, x: x + first * stride });
   }
   const reasons = (await session.askEach(tasks)).flat();
-  const kept = where(reasons, (why) => why === '');
-  const breathe = breather();
-  for (const [to, from] of kept.entries()) {
+  const decoded = findIndices(reasons, (reason) => reason === '');
+  const maybeYield = createYielder();
+  for (const [to, from] of decoded.entries()) {
     if (to === from) continue;
     arena.u8.copyWithin(x + to * stride, x + from * stride, x + (from + 1) * stride);
-    await breathe(stride >> 10);
+    await maybeYield(stride >> 10);
   }
-  const failed = reasons.flatMap((why, i): Failed[] =>
-    why === '' ? [] : [{ ...images[i]!, why }],
+  const failed = reasons.flatMap((reason, i): FailedImage[] =>
+    reason === '' ? [] : [{ ...images[i]!, reason }],
   );
-  return { x, rows: kept.map((i) => images[i]!), failed };
+  return { x, rows: decoded.map((i) => images[i]!), failed };
 }
 
 /**
  * Decodes this host's share of the images. Dropping damaged files shifts the shares, so all hosts then decode again.
  */
-async function readOwn(session: Session, { images: all, image }: Found) {
-  const { arena, world, talk } = session;
-  const failed: Failed[] = [];
+async function decodeLocalShare(session: Session, { images: all, image }: ImageScan) {
+  const { arena, world, comm } = session;
+  const failed: FailedImage[] = [];
   const mark = arena.mark();
   for (let images = all; ;) {
-    const { first, last } = rowsHere(session, images.length);
-    const own = await decode(session, images.slice(first, last), image);
-    const found = (await talk.exchange(own.failed)).flat();
-    const fresh = new Map(found.map((one) => [one.path, one]));
+    const { first, last } = localRowRange(session, images.length);
+    const local = await decode(session, images.slice(first, last), image);
+    const allFailed = (await comm.allGather(local.failed)).flat();
+    const fresh = new Map(allFailed.map((one) => [one.path, one]));
     failed.push(...fresh.values());
     images = images.filter(({ path }) => !fresh.has(path));
-    if (fresh.size === 0 || world.size === 1) return { ...own, images, first, failed };
+    if (fresh.size === 0 || world.size === 1) return { ...local, images, first, failed };
     arena.release(mark);
   }
 }
 
 /** Bytes from one row to the next. */
-const strideOf = ({ width, height, channels, depth }: ImageShape) =>
+const computeStride = ({ width, height, channels, depth }: ImageShape) =>
   Math.ceil((width * height * channels * (depth === undefined ? 1 : 4)) / 16) * 16;
 
 /** The number in the name of a folder or file: `ages/34/1.jpg`, `ages/34.jpg`. */
-function numberOf(image: ListedImage): number {
-  const text = image.label ?? ownName(image);
+function parseNumericLabel(image: ListedImage): number {
+  const text = image.label ?? fileStem(image);
   return isNumber(text) ? Number(text) : NaN;
 }
 
 const hasLabel = (image: ListedImage, isNumeric: boolean) =>
-  isNumeric ? !Number.isNaN(numberOf(image)) : image.label !== undefined;
+  isNumeric ? !Number.isNaN(parseNumericLabel(image)) : image.label !== undefined;
 
 /** @throws ERR_DATA if a training image has no class, or no number for a regression */
 function requireLabels(images: readonly ListedImage[], options: SamplesOptions): void {
   const { labels } = options;
   const isNumeric = labels === 'number';
-  const bare = images.find((image) => !hasLabel(image, isNumeric));
-  if (!isForTraining(options) || labels === 'none' || bare === undefined) return;
+  const unlabelled = images.find((image) => !hasLabel(image, isNumeric));
+  if (!isForTraining(options) || labels === 'none' || unlabelled === undefined) return;
   const rule = isNumeric
     ? 'images to learn numbers from are in folders, or have names, that are numbers: ages/34/1.jpg'
     : 'images to learn classes from are in a subfolder for each class: photos/cat/1.jpg';
   const remedy = isNumeric
     ? '--task classification predicts the folders as classes'
     : 'name the folder above these subfolders, or a table with the class beside the name of each image';
-  throw new SystemError('ERR_DATA', `${bare.path}: ${rule}; ${remedy}`);
+  throw new SystemError('ERR_DATA', `${unlabelled.path}: ${rule}; ${remedy}`);
 }
 
-function tellFailed(failed: readonly Failed[], left: number, total: number): string[] {
+function reportFailures(
+  failed: readonly FailedImage[],
+  remaining: number,
+  total: number,
+): string[] {
   const named =
-    failed.find(({ folder }) => folder === undefined) ?? (left === 0 ? failed[0] : undefined);
-  if (named !== undefined) throw new SystemError('ERR_DATA', `${named.path}: ${named.why}`);
+    failed.find(({ folder }) => folder === undefined) ?? (remaining === 0 ? failed[0] : undefined);
+  if (named !== undefined) throw new SystemError('ERR_DATA', `${named.path}: ${named.reason}`);
   if (failed.length === 0) return [];
-  const list = someOf(failed.map(({ name, why }) => `${name} (${why})`));
+  const list = formatTruncatedList(failed.map(({ name, reason }) => `${name} (${reason})`));
   return [`${failed.length} of ${total} images are left out: ${list}`];
 }
 
@@ -347,25 +360,25 @@ export async function loadImages(
   const isNumeric = options.labels === 'number';
   requireStorage(paths[0] ?? '', false, options);
   const { arena } = session;
-  const found = await session.byFirst(() => look(session, paths, options));
-  const { image, notes, warnings, images: all } = found;
+  const scan = await session.broadcast(() => scanImages(session, paths, options));
+  const { image, notes, warnings, images: all } = scan;
   requireLabels(all, options);
-  session.expect(sumOf(all, ({ bytes }) => bytes));
-  const { images, rows, x, first, failed } = await readOwn(session, found);
-  const left = tellFailed(failed, images.length, all.length);
+  session.setTotalBytes(sumBy(all, ({ bytes }) => bytes));
+  const { images, rows, x, first, failed } = await decodeLocalShare(session, scan);
+  const skipWarning = reportFailures(failed, images.length, all.length);
   const labels = images.map(({ label }) => (isNumeric ? undefined : label));
-  const classes = classesOfSamples(await fewLabels(labels, images[0]?.path ?? ''), options);
+  const classes = buildSampleClassMap(await collectLabels(labels, images[0]?.path ?? ''), options);
   const target = arena.allocate(rows.length * 4);
   for (const [i, row] of rows.entries()) {
-    if (isNumeric) arena.f32[target / 4 + i] = numberOf(row);
-    else arena.i32[target / 4 + i] = classes.numberOf(row.label);
+    if (isNumeric) arena.f32[target / 4 + i] = parseNumericLabel(row);
+    else arena.i32[target / 4 + i] = classes.toTarget(row.label);
   }
-  const stride = strideOf(image);
+  const stride = computeStride(image);
   const isDeep = image.depth !== undefined;
   const blockRows = Math.floor(limits.chunkBytes / stride) || 1;
-  const blocks = denseRows({ rows: rows.length, x, target }, stride, blockRows);
+  const blocks = splitDenseRows({ rows: rows.length, x, target }, stride, blockRows);
   return {
-    ...plainSamples,
+    ...sampleDefaults,
     format: 'images',
     storage: isDeep ? 'f32' : 'u8',
     labels: isNumeric ? 'number' : 'class',
@@ -385,8 +398,8 @@ export async function loadImages(
     },
     ...(!images.some((one) => hasLabel(one, isNumeric)) && { unlabelled: true as const }),
     blocks: isNumeric
-      ? labelledAt(blocks, target, placeExactLabels(arena, rows.map(numberOf)))
+      ? withLabelsAt(blocks, target, allocateExactLabels(arena, rows.map(parseNumericLabel)))
       : blocks,
-    warnings: [...warnings, ...left, ...classes.warnings],
+    warnings: [...warnings, ...skipWarning, ...classes.warnings],
   };
 }

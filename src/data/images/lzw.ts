@@ -2,7 +2,7 @@
 // byte.
 const codesMax = 4096;
 
-type Packing = {
+type LzwOptions = {
   /** Bits of a single value. */
   readonly bits: number;
   /** True for GIF, whose codes are packed LSB first. TIFF packs MSB first, and widens codes one code earlier. */
@@ -13,7 +13,7 @@ type Packing = {
 export function unpackLzw(
   bytes: Uint8Array,
   size: number,
-  { bits, isLowFirst }: Packing,
+  { bits, isLowFirst }: LzwOptions,
 ): Uint8Array {
   const out = new Uint8Array(size);
   const [clear, end] = [1 << bits, (1 << bits) + 1];
@@ -22,17 +22,17 @@ export function unpackLzw(
   const last = Uint8Array.from({ length: codesMax }, (_, code) => code);
   const lengths = new Int32Array(codesMax).fill(1);
   let [width, next, previous] = [bits + 1, end + 1, -1];
-  let [at, held, have, to] = [0, 0, 0, 0];
+  let [at, bitBuffer, bitCount, to] = [0, 0, 0, 0];
   while (to < size) {
-    for (; have < width; have += 8) {
+    for (; bitCount < width; bitCount += 8) {
       if (at >= bytes.length) return out.subarray(0, to);
       const byte = bytes[at++]!;
-      held = isLowFirst ? held | (byte << have) : (held << 8) | byte;
+      bitBuffer = isLowFirst ? bitBuffer | (byte << bitCount) : (bitBuffer << 8) | byte;
     }
-    have -= width;
+    bitCount -= width;
     const mask = (1 << width) - 1;
-    const code = isLowFirst ? held & mask : (held >>> have) & mask;
-    held = isLowFirst ? held >>> width : held & ((1 << have) - 1);
+    const code = isLowFirst ? bitBuffer & mask : (bitBuffer >>> bitCount) & mask;
+    bitBuffer = isLowFirst ? bitBuffer >>> width : bitBuffer & ((1 << bitCount) - 1);
     if (code === end) break;
     if (code === clear) {
       [width, next, previous] = [bits + 1, end + 1, -1];
@@ -43,8 +43,8 @@ export function unpackLzw(
     if (code > next || (isNew && previous < 0)) break;
     const known = isNew ? previous : code;
     const length = lengths[known]!;
-    for (let i = to + length - 1, one = known; i >= to; i--, one = before[one]!)
-      out[i] = last[one]!;
+    for (let i = to + length - 1, link = known; i >= to; i--, link = before[link]!)
+      out[i] = last[link]!;
     if (isNew) out[to + length] = out[to]!;
     if (previous >= 0 && next < codesMax) {
       before[next] = previous;

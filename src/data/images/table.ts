@@ -7,170 +7,176 @@ import { stat } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
 import { lastItem } from '../../base/assert.ts';
 import { attempt } from '../../base/attempt.ts';
-import { refuse, SystemError } from '../../base/errors.ts';
-import { headOf } from '../../base/files/bytes.ts';
-import { documentAt } from '../open/document.ts';
-import { isFolder, namedFiles, type NamedFile } from '../open/paths.ts';
-import { lacksLabel } from '../missing.ts';
-import { imageEnds, imageName } from './header.ts';
+import { throwConfigError, SystemError } from '../../base/errors.ts';
+import { readFirstBytes } from '../../base/files/bytes.ts';
+import { readDocument } from '../convert/document.ts';
+import { isFolder, expandPaths, type NamedFile } from '../convert/paths.ts';
+import { isMissingLabel } from '../missing.ts';
+import { imageExtensions, imageNamePattern } from './header.ts';
 import { splitCells } from '../probe/cells.ts';
 import { findDelimiter } from '../probe/delimiter.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
-import { errorAt } from '../parse/codes.ts';
-import { sumOf, where } from '../../base/lists.ts';
-import { createPlainer } from '../open/lines.ts';
+import { positionedError } from '../parse/codes.ts';
+import { sumBy, findIndices } from '../../base/lists.ts';
+import { createLineNormalizer } from '../convert/normalize-lines.ts';
 
 export type ListedImage = NamedFile & { readonly label?: string };
 
 const HEAD_BYTES = 64 * 1024;
-const namedImage = new RegExp(`\\.(${imageEnds})(["'\\s,;|]|$)`, 'i');
+const namedImage = new RegExp(`\\.(${imageExtensions})(["'\\s,;|]|$)`, 'i');
 /** A larger table is assumed not to be a list of images. */
 const TABLE_BYTES_MAX = 256 * 2 ** 20;
 /** Rows sampled to find the delimiter and the column of file names. */
-const LOOKED_AT = 50;
+const SAMPLE_ROWS = 50;
 
 /** Returns the images that a cell may refer to: several if the name occurs in several folders. */
-type Find = (cell: string) => readonly NamedFile[];
+type ImageFinder = (cell: string) => readonly NamedFile[];
 
-const withoutFolders = (name: string) => name.slice(name.lastIndexOf('/') + 1);
+const baseName = (name: string) => name.slice(name.lastIndexOf('/') + 1);
 
 /** Indexes the images under a folder by path and by bare name, since Kaggle's tables omit folder and extension. */
-async function finderIn(folder: string): Promise<Find> {
-  const whole = new Map<string, readonly NamedFile[]>();
-  const known = new Map<string, NamedFile[]>();
-  for (const file of await namedFiles([folder])) {
-    if (!imageName.test(file.name)) continue;
-    whole.set(file.name, [file]);
+async function createFolderFinder(folder: string): Promise<ImageFinder> {
+  const byPath = new Map<string, readonly NamedFile[]>();
+  const bySuffix = new Map<string, NamedFile[]>();
+  for (const file of await expandPaths([folder])) {
+    if (!imageNamePattern.test(file.name)) continue;
+    byPath.set(file.name, [file]);
     const parts = file.name.split('/');
-    const ends = parts.map((_, i) => parts.slice(i).join('/'));
-    for (const name of [...ends, lastItem(parts).replace(imageName, '')]) {
-      const alike = known.get(name);
-      if (alike === undefined) known.set(name, [file]);
-      else alike.push(file);
+    const suffixes = parts.map((_, i) => parts.slice(i).join('/'));
+    for (const name of [...suffixes, lastItem(parts).replace(imageNamePattern, '')]) {
+      const matches = bySuffix.get(name);
+      if (matches === undefined) bySuffix.set(name, [file]);
+      else matches.push(file);
     }
   }
-  return (cell) => whole.get(cell) ?? known.get(cell) ?? known.get(withoutFolders(cell)) ?? [];
+  return (cell) => byPath.get(cell) ?? bySuffix.get(cell) ?? bySuffix.get(baseName(cell)) ?? [];
 }
 
 /** Resolves paths relative to `folder`. For an absolute path from another machine, its suffixes are tried too. */
-function finderBeside(folder: string): Find {
+function createRelativeFinder(folder: string): ImageFinder {
   return (cell) => {
-    if (!imageName.test(cell)) return [];
+    if (!imageNamePattern.test(cell)) return [];
     const parts = cell.split('/');
-    const ends = isAbsolute(cell) ? parts.slice(1).map((_, i) => parts.slice(i + 1).join('/')) : [];
-    for (const name of [cell, ...ends]) {
+    const suffixes = isAbsolute(cell)
+      ? parts.slice(1).map((_, i) => parts.slice(i + 1).join('/'))
+      : [];
+    for (const name of [cell, ...suffixes]) {
       const path = isAbsolute(name) ? name : join(folder, name);
-      const found = statSync(path, { throwIfNoEntry: false });
-      if (found?.isFile() === true) return [{ path, name, folder, bytes: found.size }];
+      const stats = statSync(path, { throwIfNoEntry: false });
+      if (stats?.isFile() === true) return [{ path, name, folder, bytes: stats.size }];
     }
     return [];
   };
 }
 
 /** Wraps a finder so that it also accepts Windows paths: `images\00.png`. */
-const slashed =
-  (find: Find): Find =>
+const acceptBackslashes =
+  (find: ImageFinder): ImageFinder =>
   (cell) => {
-    const found = find(cell);
-    return found.length > 0 || !cell.includes('\\') ? found : find(cell.replaceAll('\\', '/'));
+    const matches = find(cell);
+    return matches.length > 0 || !cell.includes('\\') ? matches : find(cell.replaceAll('\\', '/'));
   };
 
 /** True if the first lines of a file name images. */
-function namesImages(path: string): boolean {
-  const lines = headOf(path, HEAD_BYTES).toString('latin1').split('\n').slice(0, 10);
+function mentionsImages(path: string): boolean {
+  const lines = readFirstBytes(path, HEAD_BYTES).toString('latin1').split('\n').slice(0, 10);
   return lines.some((line) => namedImage.test(line));
 }
 
 const hasText = (cell: string | undefined) => (cell ?? '').trim() !== '';
 
 /** Splits a table into cells, from its header on. Titles above it and notes below it are dropped. */
-async function linesOf(
+async function readTableRows(
   path: string,
   options: SamplesOptions,
-  find: Find,
-): Promise<readonly Split[]> {
-  const { text } = await documentAt(path, path, options.encoding);
-  const plain = (by?: string) => {
-    const { push, end } = createPlainer(path, by);
+  find: ImageFinder,
+): Promise<readonly TableRow[]> {
+  const { text } = await readDocument(path, path, options.encoding);
+  const plain = (delimiter?: string) => {
+    const { push, end } = createLineNormalizer(path, delimiter);
     return (push(text) + end()).split('\n');
   };
-  const by = options.delimiter ?? findDelimiter(plain().filter(hasText).slice(0, LOOKED_AT), {});
+  const delimiter =
+    options.delimiter ?? findDelimiter(plain().filter(hasText).slice(0, SAMPLE_ROWS), {});
   // Tolerate an unclosed quote: the file may not be an image list, and the table reader will report it.
-  const lines = attempt(() => plain(by)) ?? plain();
-  const all = lines.map((line, i) => ({ line: i + 1, cells: splitCells(line, by) }));
+  const lines = attempt(() => plain(delimiter)) ?? plain();
+  const all = lines.map((line, i) => ({ line: i + 1, cells: splitCells(line, delimiter) }));
   const rows = all.filter(({ cells }) => cells.some(hasText));
   // In a table of several columns, a leading or trailing line with a single cell is a title or a note.
-  const isWide = ({ cells }: Split) => cells.filter(hasText).length > 1;
-  const isImage = (cell: string) => imageName.test(cell) || find(cell).length > 0;
-  const isRow = (row: Split) => isWide(row) || row.cells.some(isImage);
+  const isWide = ({ cells }: TableRow) => cells.filter(hasText).length > 1;
+  const isImage = (cell: string) => imageNamePattern.test(cell) || find(cell).length > 0;
+  const isRow = (row: TableRow) => isWide(row) || row.cells.some(isImage);
   return rows.some(isWide)
     ? rows.slice(rows.findIndex(isRow), rows.findLastIndex(isRow) + 1)
     : rows;
 }
 
 /** The cells of a line, and its 1-based line number. */
-type Split = { readonly line: number; readonly cells: readonly string[] };
+type TableRow = { readonly line: number; readonly cells: readonly string[] };
 
 /** Index of the column of file names, or −1. */
-function fileColumn(rows: readonly Split[], find: Find): number {
-  const some = rows.slice(1, LOOKED_AT);
+function findFileColumn(rows: readonly TableRow[], find: ImageFinder): number {
+  const sample = rows.slice(1, SAMPLE_ROWS);
   const counts = (rows[0]?.cells ?? []).map(
-    (_, column) => some.filter(({ cells }) => find(cells[column] ?? '').length > 0).length,
+    (_, column) => sample.filter(({ cells }) => find(cells[column] ?? '').length > 0).length,
   );
-  const most = Math.max(...counts);
-  return most * 2 > some.length ? counts.indexOf(most) : -1;
+  const maxCount = Math.max(...counts);
+  return maxCount * 2 > sample.length ? counts.indexOf(maxCount) : -1;
 }
 
 /**
  * Returns a function that reads the label of a row; null if there is no label column, undefined if the choice is
  * ambiguous. `others`: the non-empty columns besides the file names. @throws ERR_CONFIG
  */
-function labelsBy(
+function createLabelReader(
   names: readonly string[],
   others: readonly number[],
-  rows: readonly Split[],
+  rows: readonly TableRow[],
   { label = 'last', like }: SamplesOptions,
 ) {
-  const cellAt =
+  const cellReader =
     (at: number) =>
-    ({ cells }: Split) =>
+    ({ cells }: TableRow) =>
       cells[at] ?? '';
   if (label !== 'last') {
     const at = names.includes(label) || !/^\d+$/.test(label) ? names.indexOf(label) : Number(label);
-    if (others.includes(at)) return cellAt(at);
+    if (others.includes(at)) return cellReader(at);
     const rule = `--label must be one of the columns beside the images, got "${label}"`;
-    refuse(`${rule}; they are ${others.map((i) => names[i] ?? i).join(', ')}`);
+    throwConfigError(`${rule}; they are ${others.map((i) => names[i] ?? i).join(', ')}`);
   }
-  if (others.length < 2) return others.length === 0 ? null : cellAt(others[0]!);
+  if (others.length < 2) return others.length === 0 ? null : cellReader(others[0]!);
   // Classes may be one-hot encoded: image,healthy,rust
-  const isOneOf = ({ cells }: Split) =>
-    sumOf(others, (at) => (/^[01](\.0+)?$/.test(cells[at] ?? '') ? Number(cells[at]) : NaN)) === 1;
+  const isOneHot = ({ cells }: TableRow) =>
+    sumBy(others, (at) => (/^[01](\.0+)?$/.test(cells[at] ?? '') ? Number(cells[at]) : NaN)) === 1;
   // A constant column, such as "checked", cannot be the label in training. In test data it can.
-  const varied = others.filter((at) => new Set(rows.map(cellAt(at)).filter(hasText)).size > 1);
-  if (varied.length === 1 && like === undefined && !rows.every(isOneOf)) return cellAt(varied[0]!);
-  if (names.length === 0 || !rows.every(isOneOf)) return undefined;
-  return ({ cells }: Split) => names[others.find((at) => Number(cells[at]) === 1)!]!;
+  const varied = others.filter((at) => new Set(rows.map(cellReader(at)).filter(hasText)).size > 1);
+  if (varied.length === 1 && like === undefined && !rows.every(isOneHot))
+    return cellReader(varied[0]!);
+  if (names.length === 0 || !rows.every(isOneHot)) return undefined;
+  return ({ cells }: TableRow) => names[others.find((at) => Number(cells[at]) === 1)!]!;
 }
 
 /**
  * Lists the images that a table names, or returns undefined for other data. `paths`: the table, and optionally the
- * image folder. `doubt` is called with a warning if the images are ignored. @throws ERR_DATA
+ * image folder. `warn` is called with a warning if the images are ignored. @throws ERR_DATA
  */
-export async function listedImages(
+export async function readImageList(
   paths: readonly string[],
   options: SamplesOptions,
-  doubt: (text: string) => void,
+  warn: (text: string) => void,
 ): Promise<readonly ListedImage[] | undefined> {
   const areFolders = await Promise.all(paths.map(isFolder));
   const folder = paths.find((_, i) => areFolders[i]);
   const [path, ...more] = paths.filter((_, i) => !areFolders[i]);
   if (path === undefined || more.length > 0 || paths.length > 2) return undefined;
-  const found = await stat(path).catch(() => undefined);
-  if (found?.isFile() !== true || found.size > TABLE_BYTES_MAX) return undefined;
-  if (folder === undefined ? !namesImages(path) : imageName.test(path)) return undefined;
-  const find = slashed(folder === undefined ? finderBeside(dirname(path)) : await finderIn(folder));
-  const rows = await linesOf(path, options, find);
-  const file = fileColumn(rows, find);
+  const stats = await stat(path).catch(() => undefined);
+  if (stats?.isFile() !== true || stats.size > TABLE_BYTES_MAX) return undefined;
+  if (folder === undefined ? !mentionsImages(path) : imageNamePattern.test(path)) return undefined;
+  const find = acceptBackslashes(
+    folder === undefined ? createRelativeFinder(dirname(path)) : await createFolderFinder(folder),
+  );
+  const rows = await readTableRows(path, options, find);
+  const file = findFileColumn(rows, find);
   if (file < 0) {
     if (folder === undefined) return undefined;
     const rule = `${path}: no column has the names of images in ${folder}`;
@@ -179,20 +185,20 @@ export async function listedImages(
   // A first row that contains 1.png is data, not a header, even if that image is missing.
   const { cells: top = [] } = rows[0] ?? {};
   const first = top[file] ?? '';
-  const { header: hasNames = !imageName.test(first) && find(first).length === 0 } = options;
+  const { header: hasNames = !imageNamePattern.test(first) && find(first).length === 0 } = options;
   const names = hasNames ? top : [];
   const listed = rows.slice(hasNames ? 1 : 0);
-  const others = where(
+  const others = findIndices(
     top,
     (_, at) => at !== file && listed.some(({ cells }) => hasText(cells[at])),
   );
-  const labelOf = labelsBy(names, others, listed, options);
-  if (labelOf === undefined) {
+  const readLabel = createLabelReader(names, others, listed, options);
+  if (readLabel === undefined) {
     // If no image folder is given, a table with several other columns is read as an ordinary table.
     if (folder === undefined && options.like?.image === undefined) {
-      const left = `${path}: the images that "${names[file] ?? file}" names are left out`;
+      const problem = `${path}: the images that "${names[file] ?? file}" names are left out`;
       const remedy = '--label with one of them predicts it from the images';
-      return void doubt(`${left}: the table has several other columns; ${remedy}`);
+      return void warn(`${problem}: the table has several other columns; ${remedy}`);
     }
     const rule = `${path}: one column is predicted from images, and it has several`;
     throw new SystemError('ERR_DATA', `${rule} (${names.join(', ')}); --label names it`);
@@ -205,10 +211,10 @@ export async function listedImages(
         image === undefined
           ? `there is no image of this name in ${folder ?? dirname(path)}`
           : `it may be ${image.path} or ${other?.path}: name the folder that has the images`;
-      throw errorAt(path, row.line, 1, rule, `"${name}"`);
+      throw positionedError(path, row.line, 1, rule, `"${name}"`);
     }
-    const label = labelOf?.(row);
-    if (label !== undefined && !lacksLabel(label)) return [{ ...image, label }];
+    const label = readLabel?.(row);
+    if (label !== undefined && !isMissingLabel(label)) return [{ ...image, label }];
     // As in tables, rows without a label are not used for training.
     return label !== undefined && options.like === undefined ? [] : [image];
   });

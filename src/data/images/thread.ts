@@ -4,45 +4,51 @@ import type { ImageShape } from '../../engine/dataset/dataset.ts';
 import { addProgress, isCancelled } from '../parse/stream.ts';
 import type { LoaderThread } from '../parse/thread.ts';
 import type { DecodeTask, MeasureTask } from '../tasks.ts';
-import { shapeOfImage } from './header.ts';
-import { headOf, withBytes, type ByteSource, type Bytes } from '../../base/files/bytes.ts';
+import { readImageShape } from './header.ts';
+import {
+  readFirstBytes,
+  withBytes,
+  type ByteSource,
+  type ByteReader,
+} from '../../base/files/bytes.ts';
 import type { Pixels } from './pixels.ts';
 
 /** Most files state the image's dimensions within this many leading bytes. */
 const HEAD_BYTES = 4096;
 
 /** Smallest difference from white that counts as visible, as a fraction of the full range. */
-const seenMin = 0.05;
+const MIN_VISIBLE_CONTRAST = 0.05;
 
 /** Reads a whole file into unshared memory, which the decoders require. */
-const bytesOf = (source: ByteSource): Buffer => headOf(source, Infinity);
+const readAllBytes = (source: ByteSource): Buffer => readFirstBytes(source, Infinity);
 
-function shapeOf({ read }: Bytes): ImageShape | undefined {
+function readSourceShape({ read }: ByteReader): ImageShape | undefined {
   const head = read(0, HEAD_BYTES);
-  return shapeOfImage((at, length) =>
+  return readImageShape((at, length) =>
     at + length <= head.length ? head.subarray(at, at + length) : read(at, length),
   );
 }
 
-const shapeIn = (bytes: Buffer) => shapeOfImage((at, length) => bytes.subarray(at, at + length));
+const readBufferShape = (bytes: Buffer) =>
+  readImageShape((at, length) => bytes.subarray(at, at + length));
 
 /** Bits needed for the brightest channel value. A transparent pixel counts as white. */
-function bitsOf({ data }: Pixels): number {
+function countSignificantBits({ data }: Pixels): number {
   const white = data instanceof Uint16Array ? 0xffff : 0xff;
-  let most = 1;
+  let usedBits = 1;
   for (let at = 0; at < data.length; at += 4) {
     if (data[at + 3]! < white) return 32 - Math.clz32(white);
-    most |= data[at]! | data[at + 1]! | data[at + 2]!;
+    usedBits |= data[at]! | data[at + 1]! | data[at + 2]!;
   }
-  return 32 - Math.clz32(most);
+  return 32 - Math.clz32(usedBits);
 }
 
 /** Bits needed for the brightest pixel of a file; 0 if the file is damaged or too large. */
-async function brightness(source: ByteSource, shape: ImageShape): Promise<number> {
-  if (tooLarge(shape) !== undefined) return 0;
+async function measureBitDepth(source: ByteSource, shape: ImageShape): Promise<number> {
+  if (checkImageSize(shape) !== undefined) return 0;
   const { decodeImage } = await import('./decode.ts');
-  const pixels = await decodeImage(bytesOf(source), true);
-  return typeof pixels === 'string' ? 0 : bitsOf(pixels);
+  const pixels = await decodeImage(readAllBytes(source), true);
+  return typeof pixels === 'string' ? 0 : countSignificantBits(pixels);
 }
 
 export async function measureImages(task: MeasureTask) {
@@ -50,30 +56,30 @@ export async function measureImages(task: MeasureTask) {
   const shapes: (ImageShape | null)[] = [];
   for (const source of sources) {
     if (isCancelled(control)) break;
-    const shape = withBytes(source, shapeOf);
+    const shape = withBytes(source, readSourceShape);
     if (shape === undefined) shapes.push(null);
-    else shapes.push(pixels ? { ...shape, depth: await brightness(source, shape) } : shape);
+    else shapes.push(pixels ? { ...shape, depth: await measureBitDepth(source, shape) } : shape);
   }
   return shapes;
 }
 
 /** Returns a message if the image exceeds the size limits. */
-function tooLarge({ width, height }: ImageShape): string | undefined {
+function checkImageSize({ width, height }: ImageShape): string | undefined {
   const { imagePixelsMax, imageSideMax } = limits;
   if (width * height <= imagePixelsMax && Math.max(width, height) <= imageSideMax) return undefined;
-  const most = `${imagePixelsMax / 1e6} million pixels, and ${imageSideMax} on a side`;
-  return `it has ${width} × ${height} pixels, at most ${most} are read`;
+  const limit = `${imagePixelsMax / 1e6} million pixels, and ${imageSideMax} on a side`;
+  return `it has ${width} × ${height} pixels, at most ${limit} are read`;
 }
 
 /** Transparent images normally go on white. A white drawing would vanish, so this blends it onto black. */
-function makeSeen({ data }: Pixels): void {
+function makeVisible({ data }: Pixels): void {
   const white = data instanceof Uint16Array ? 0xffff : 0xff;
   let isTransparent = false;
   for (let at = 0; at < data.length; at += 4) {
     const alpha = data[at + 3]!;
     isTransparent ||= alpha < white;
     const darkest = Math.min(data[at]!, data[at + 1]!, data[at + 2]!);
-    if ((white - darkest) * alpha > white * white * seenMin) return;
+    if ((white - darkest) * alpha > white * white * MIN_VISIBLE_CONTRAST) return;
   }
   if (!isTransparent) return;
   for (let at = 0; at < data.length; at += 4) {
@@ -92,10 +98,10 @@ function scale(thread: LoaderThread, pixels: Pixels, image: ImageShape, to: numb
   const sums = line + image.width * 16;
   const sumBytes = image.width * image.height * 16;
   const lines = sums + sumBytes;
-  const most = Math.floor((end - lines) / lineBytes);
+  const batchRows = Math.floor((end - lines) / lineBytes);
   kernels.bytes_zero(sumBytes, sums);
-  for (let first = 0; first < height; first += most) {
-    const rows = Math.min(most, height - first);
+  for (let first = 0; first < height; first += batchRows) {
+    const rows = Math.min(batchRows, height - first);
     bytes.set(all.subarray(first * lineBytes, (first + rows) * lineBytes), lines - scratch);
     const sizes = [width, height, first, rows, image.width, image.height] as const;
     if (isWide) kernels.image_add_wide(...sizes, lines, line, sums);
@@ -114,15 +120,15 @@ export async function decodeImages(thread: LoaderThread, task: DecodeTask) {
   const failed = sources.map(() => '');
   for (const [file, source] of sources.entries()) {
     if (isCancelled(control)) break;
-    const bytes = bytesOf(source);
-    const shape = shapeIn(bytes);
-    const found =
-      (shape && tooLarge(shape)) ?? (await decodeImage(bytes, image.depth !== undefined));
-    if (typeof found === 'string') failed[file] = found;
+    const bytes = readAllBytes(source);
+    const shape = readBufferShape(bytes);
+    const decoded =
+      (shape && checkImageSize(shape)) ?? (await decodeImage(bytes, image.depth !== undefined));
+    if (typeof decoded === 'string') failed[file] = decoded;
     else {
-      makeSeen(found);
+      makeVisible(decoded);
       thread.kernels.bytes_zero(stride, x + file * stride);
-      scale(thread, found, image, x + file * stride);
+      scale(thread, decoded, image, x + file * stride);
     }
     addProgress(control, bytes.length);
   }

@@ -2,7 +2,7 @@
 import { inflateSync } from 'node:zlib';
 import { limits } from '../../base/limits.ts';
 import { unpackLzw } from './lzw.ts';
-import { tagsOf, type Tags } from './header.ts';
+import { readTiffTags, type TiffTags } from './header.ts';
 import type { Pixels } from './pixels.ts';
 
 /** Maximum number of samples in an image, strip or tile. */
@@ -33,7 +33,7 @@ function unpackBits(bytes: Uint8Array, size: number): Uint8Array {
 type Unpack = (bytes: Uint8Array, size: number) => Uint8Array;
 /** Strips may be padded, up to about twice their size. */
 const inflate: Unpack = (bytes, size) => inflateSync(bytes, { maxOutputLength: 2 * size + 1024 });
-const packings: Readonly<Record<number, Unpack>> = {
+const decompressors: Readonly<Record<number, Unpack>> = {
   1: (bytes) => bytes,
   5: (bytes, size) => unpackLzw(bytes, size, { bits: 8, isLowFirst: false }),
   8: inflate,
@@ -56,21 +56,22 @@ type Layout = {
 };
 
 /** Undoes horizontal differencing (TIFF predictor 2) of one row, in place. */
-function addUp(line: Uint8Array | Uint16Array, samples: number): void {
+function undoDifferencing(line: Uint8Array | Uint16Array, samples: number): void {
   for (let i = samples; i < line.length; i++) line[i]! += line[i - samples]!;
 }
 
 /** The samples of a strip or tile, one after the other. */
-function samplesOf(
+function unpackSamples(
   bytes: Uint8Array,
-  { across, down, bits, samples, isPlanar, isLittle }: Layout,
+  { across: tileWidth, down: tileHeight, bits, samples, isPlanar, isLittle }: Layout,
   isDifferences: boolean,
 ): Uint8Array | Uint16Array {
-  const own = isPlanar ? 1 : samples;
-  const count = across * own;
-  const values = bits === 16 ? new Uint16Array(count * down) : new Uint8Array(count * down);
+  const tileSamples = isPlanar ? 1 : samples;
+  const count = tileWidth * tileSamples;
+  const values =
+    bits === 16 ? new Uint16Array(count * tileHeight) : new Uint8Array(count * tileHeight);
   const lineBytes = Math.ceil((count * bits) / 8);
-  for (let y = 0; y < down && (y + 1) * lineBytes <= bytes.length; y++) {
+  for (let y = 0; y < tileHeight && (y + 1) * lineBytes <= bytes.length; y++) {
     const line = values.subarray(y * count, (y + 1) * count);
     for (let i = 0; i < count; i++) {
       const at = y * lineBytes + ((i * bits) >> 3);
@@ -79,33 +80,34 @@ function samplesOf(
         line[i] = isLittle ? one | (other << 8) : (one << 8) | other;
       } else line[i] = (bytes[at]! >> (8 - bits - ((i * bits) & 7))) & (2 ** bits - 1);
     }
-    if (isDifferences) addUp(line, own);
+    if (isDifferences) undoDifferencing(line, tileSamples);
   }
   return values;
 }
 
 /** All samples of the picture, pixel by pixel; undefined where some are missing. */
-function readSamples(bytes: Buffer, tags: Tags, layout: Layout, unpack: Unpack) {
-  const { width, height, across, down, bits, samples, isPlanar } = layout;
+function readSamples(bytes: Buffer, tags: TiffTags, layout: Layout, unpack: Unpack) {
+  const { width, height, across: tileWidth, down: tileHeight, bits, samples, isPlanar } = layout;
   const isTiled = tags(322).length > 0;
-  const [places, sizes] = isTiled ? [tags(324), tags(325)] : [tags(273), tags(279)];
-  const [columns, rows] = [Math.ceil(width / across), Math.ceil(height / down)];
-  const own = isPlanar ? 1 : samples;
-  if (places.length < (columns * rows * samples) / own) return undefined;
+  const [offsets, sizes] = isTiled ? [tags(324), tags(325)] : [tags(273), tags(279)];
+  const [columns, rows] = [Math.ceil(width / tileWidth), Math.ceil(height / tileHeight)];
+  const tileSamples = isPlanar ? 1 : samples;
+  if (offsets.length < (columns * rows * samples) / tileSamples) return undefined;
   const all =
     bits === 16
       ? new Uint16Array(width * height * samples)
       : new Uint8Array(width * height * samples);
-  const size = Math.ceil((across * own * bits) / 8) * down;
-  for (const [i, place] of places.entries()) {
-    const packed = bytes.subarray(place, place + (sizes[i] ?? bytes.length));
-    const part = samplesOf(unpack(packed, size), layout, tags(317)[0] === 2);
+  const size = Math.ceil((tileWidth * tileSamples * bits) / 8) * tileHeight;
+  for (const [i, offset] of offsets.entries()) {
+    const packed = bytes.subarray(offset, offset + (sizes[i] ?? bytes.length));
+    const part = unpackSamples(unpack(packed, size), layout, tags(317)[0] === 2);
     const [plane, within] = [Math.floor(i / (columns * rows)), i % (columns * rows)];
-    const [left, top] = [(within % columns) * across, Math.floor(within / columns) * down];
-    for (let y = 0; y < down && top + y < height; y++) {
-      for (let x = 0; x < across && left + x < width; x++) {
+    const [left, top] = [(within % columns) * tileWidth, Math.floor(within / columns) * tileHeight];
+    for (let y = 0; y < tileHeight && top + y < height; y++) {
+      for (let x = 0; x < tileWidth && left + x < width; x++) {
         const to = ((top + y) * width + left + x) * samples + plane;
-        for (let s = 0; s < own; s++) all[to + s] = part[(y * across + x) * own + s]!;
+        for (let s = 0; s < tileSamples; s++)
+          all[to + s] = part[(y * tileWidth + x) * tileSamples + s]!;
       }
     }
   }
@@ -113,22 +115,23 @@ function readSamples(bytes: Buffer, tags: Tags, layout: Layout, unpack: Unpack) 
 }
 
 /** Returns a message if the file uses an unsupported feature. */
-function strangeness(tags: Tags, layout: Layout): string | undefined {
-  const { width, height, across, down, bits, samples } = layout;
-  const [colours = 0, packing = 1] = [tags(262)[0], tags(259)[0]];
-  const other = 'save it as PNG';
-  if (packings[packing] === undefined) return `its compression ${packing} is not read: ${other}`;
-  if (colours > palette) return `its colours are of another kind than RGB: ${other}`;
-  if ((tags(339)[0] ?? 1) !== 1) return `its pixels are no positive whole numbers: ${other}`;
-  if (![1, 2, 4, 8, 16].includes(bits)) return `its pixels have ${bits} bits: ${other}`;
-  const isEmpty = samples < (colours === 2 ? 3 : 1) || across * down === 0;
-  const cells = Math.max(width * height, across * down) * samples;
-  if (isEmpty || cells > cellsMax) return `its sizes are not those of a picture: ${other}`;
-  return (tags(274)[0] ?? 1) === 1 ? undefined : `it is stored turned: ${other}`;
+function checkSupported(tags: TiffTags, layout: Layout): string | undefined {
+  const { width, height, across: tileWidth, down: tileHeight, bits, samples } = layout;
+  const [colours = 0, compression = 1] = [tags(262)[0], tags(259)[0]];
+  const advice = 'save it as PNG';
+  if (decompressors[compression] === undefined)
+    return `its compression ${compression} is not read: ${advice}`;
+  if (colours > palette) return `its colours are of another kind than RGB: ${advice}`;
+  if ((tags(339)[0] ?? 1) !== 1) return `its pixels are no positive whole numbers: ${advice}`;
+  if (![1, 2, 4, 8, 16].includes(bits)) return `its pixels have ${bits} bits: ${advice}`;
+  const isEmpty = samples < (colours === 2 ? 3 : 1) || tileWidth * tileHeight === 0;
+  const cells = Math.max(width * height, tileWidth * tileHeight) * samples;
+  if (isEmpty || cells > cellsMax) return `its sizes are not those of a picture: ${advice}`;
+  return (tags(274)[0] ?? 1) === 1 ? undefined : `it is stored turned: ${advice}`;
 }
 
-function layoutOf(bytes: Buffer, tags: Tags): Layout {
-  const number = (tag: number, usual: number) => tags(tag)[0] ?? usual;
+function readLayout(bytes: Buffer, tags: TiffTags): Layout {
+  const number = (tag: number, fallback: number) => tags(tag)[0] ?? fallback;
   const [width, height] = [number(256, 0), number(257, 0)];
   return {
     width,
@@ -144,33 +147,34 @@ function layoutOf(bytes: Buffer, tags: Tags): Layout {
 
 /** Returns the pixels, or a string with the reason for a failure. `deep`: keep 16-bit channels. */
 export function decodeTiff(bytes: Buffer, deep: boolean): Pixels | string | undefined {
-  const tags = tagsOf((at, length) => bytes.subarray(at, at + length));
+  const tags = readTiffTags((at, length) => bytes.subarray(at, at + length));
   if (tags === undefined) return undefined;
-  const layout = layoutOf(bytes, tags);
-  const strange = strangeness(tags, layout);
-  if (strange !== undefined) return strange;
+  const layout = readLayout(bytes, tags);
+  const problem = checkSupported(tags, layout);
+  if (problem !== undefined) return problem;
   const { width, height, bits, samples } = layout;
-  const all = readSamples(bytes, tags, layout, packings[tags(259)[0] ?? 1]!);
+  const all = readSamples(bytes, tags, layout, decompressors[tags(259)[0] ?? 1]!);
   if (all === undefined) return undefined;
   const isWide = deep && bits === 16;
   const white = isWide ? 0xffff : 0xff;
   const data = isWide ? new Uint16Array(width * height * 4) : new Uint8Array(width * height * 4);
-  const most = 2 ** bits - 1;
+  const maxValue = 2 ** bits - 1;
   const [colours, table] = [tags(262)[0] ?? 1, tags(320)];
   const used = colours === 2 ? 3 : 1;
   const [alpha = 0] = samples > used ? tags(338) : [];
   for (let i = 0, from = 0; i < data.length; i += 4, from += samples) {
-    const opacity = alpha === 0 ? 1 : all[from + used]! / most;
+    const opacity = alpha === 0 ? 1 : all[from + used]! / maxValue;
     for (let c = 0; c < 3; c++) {
       const value = all[from + (used === 3 ? c : 0)]!;
-      const share =
+      const intensity =
         colours === palette
           ? ((table[c * 2 ** bits + value] ?? 0) >> 8) / 0xff
           : colours === inverted
-            ? 1 - value / most
-            : value / most;
-      const own = alpha === premultiplied && opacity > 0 ? Math.min(1, share / opacity) : share;
-      data[i + c] = Math.round(own * white);
+            ? 1 - value / maxValue
+            : value / maxValue;
+      const straight =
+        alpha === premultiplied && opacity > 0 ? Math.min(1, intensity / opacity) : intensity;
+      data[i + c] = Math.round(straight * white);
     }
     data[i + 3] = Math.round(opacity * white);
   }

@@ -1,51 +1,53 @@
 // Turns label texts into class numbers. Each block numbers its labels in order of appearance. Classes have a fixed
 // order, so each block's numbers are remapped.
 import { SystemError } from '../../base/errors.ts';
-import { lacksLabel } from '../missing.ts';
+import { isMissingLabel } from '../missing.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
 import { isNumber } from '../probe/cells.ts';
-import { labelTexts, type Step } from '../tasks.ts';
-import { breather, distinctLabels, type Parsed, type PlacedPiece } from './files.ts';
+import { splitLabelTexts, type KernelStep } from '../tasks.ts';
+import { createYielder, distinctLabels, type ParsedFiles, type LocatedBlock } from './files.ts';
 import type { SamplesOptions } from './sample-options.ts';
-import { someOf, groupsOf } from '../../base/lists.ts';
-import { placeIntegers } from '../../engine/memory/integer-arrays.ts';
+import { formatTruncatedList, groupBy } from '../../base/lists.ts';
+import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import type { Session } from './session.ts';
-import { truthPairs } from '../../base/truths.ts';
+import { booleanWordPairs } from '../../base/booleans.ts';
 
-/** Derives the classes from the labels, or uses the `known` ones. `numberOf` maps a label to its target. */
-export function classesIn(
+/** Derives the classes from the labels, or uses the `known` ones. `toTarget` maps a label to its target. */
+export function buildClassMap(
   texts: ReadonlySet<string>,
   known: readonly string[] | undefined,
   joinCase = false,
 ) {
   const numeric = areNumbers([...(known ?? texts)]);
-  const own = known?.map((text) => keyOf(text, numeric)) ?? sorted(texts, numeric);
-  const { classes, numbers } = numberClasses(own, joinCase && known === undefined);
+  const keys = known?.map((text) => toClassKey(text, numeric)) ?? sortClassKeys(texts, numeric);
+  const { classes, numbers } = indexClasses(keys, joinCase && known === undefined);
   const unknown: string[] = [];
-  const found = new Map<string | undefined, number>();
+  const targetByLabel = new Map<string | undefined, number>();
   for (const text of texts) {
-    const key = keyOf(text, numeric);
-    const number = numbers.get(key) ?? (known === undefined ? -1 : similar(text, known));
+    const key = toClassKey(text, numeric);
+    const number = numbers.get(key) ?? (known === undefined ? -1 : findSimilarClass(text, known));
     if (number < 0) unknown.push(text);
     else numbers.set(key, number);
-    found.set(text, number);
+    targetByLabel.set(text, number);
   }
-  const labels = unknown.filter((text) => !lacksLabel(text));
+  const labels = unknown.filter((text) => !isMissingLabel(text));
   const unknownClasses = classNames(new Set(labels));
   const indices = new Map(unknownClasses.map((name, index) => [name, index]));
   const areNumeric = areNumbers(labels);
   for (const text of labels) {
-    found.set(text, unknownClassTarget(indices.get(keyOf(text, areNumeric))!));
+    targetByLabel.set(text, unknownClassTarget(indices.get(toClassKey(text, areNumeric))!));
   }
-  const numberOf = (text: string | undefined) => found.get(text) ?? -1;
+  const toTarget = (text: string | undefined) => targetByLabel.get(text) ?? -1;
   const warnings =
-    unknown.length === 0 ? [] : [`labels that the training data does not have: ${someOf(unknown)}`];
-  return { classes: known ?? classes, numberOf, unknown, unknownClasses, warnings };
+    unknown.length === 0
+      ? []
+      : [`labels that the training data does not have: ${formatTruncatedList(unknown)}`];
+  return { classes: known ?? classes, toTarget, unknown, unknownClasses, warnings };
 }
 
 /** The known classes, followed by the labels that are none of them. */
 export function extendClasses(known: readonly string[], texts: Iterable<string>): string[] {
-  return [...known, ...classesIn(new Set(texts), known).unknownClasses];
+  return [...known, ...buildClassMap(new Set(texts), known).unknownClasses];
 }
 
 /** The field `unknownClasses` of a data set; absent if there are none. */
@@ -57,30 +59,30 @@ export const pickUnknownClasses = ({
 }) => (unknownClasses.length === 0 ? {} : { unknownClasses });
 
 /** Finds the classes of samples. Warns of unknown labels, and of labels that differ only in spelling. */
-export function classesOfSamples(texts: ReadonlySet<string>, options: SamplesOptions) {
+export function buildSampleClassMap(texts: ReadonlySet<string>, options: SamplesOptions) {
   const { like, table, extend } = options;
   const known = like && extend === true ? extendClasses(like.classes, texts) : like?.classes;
-  const found = classesIn(texts, known, table?.joinCase);
-  const alike = like === undefined ? alikeText(found.classes) : undefined;
-  return alike === undefined ? found : { ...found, warnings: [alike] };
+  const classMap = buildClassMap(texts, known, table?.joinCase);
+  const similarWarning = like === undefined ? describeSimilarLabels(classMap.classes) : undefined;
+  return similarWarning === undefined ? classMap : { ...classMap, warnings: [similarWarning] };
 }
 
 /** Rewrites the targets of this host's blocks from block-local label numbers to class numbers. */
-export async function renumber(
+export async function remapTargets(
   session: Session,
-  pieces: readonly PlacedPiece[],
-  numberOf: (text: string) => number,
+  pieces: readonly LocatedBlock[],
+  toTarget: (text: string) => number,
 ) {
   const { arena } = session;
   const mark = arena.mark();
-  const steps: Step[] = [];
-  const breathe = breather();
-  for (const { labels, here, rows: n, target } of pieces) {
-    const numbers = here ? labelTexts(labels).map(numberOf) : [];
-    await breathe(numbers.length);
+  const steps: KernelStep[] = [];
+  const maybeYield = createYielder();
+  for (const { labels, isLocal, rows: n, target } of pieces) {
+    const numbers = isLocal ? splitLabelTexts(labels).map(toTarget) : [];
+    await maybeYield(numbers.length);
     if (numbers.every((to, from) => to === from)) continue;
     // Unlabelled rows have target −1, so the map gets an extra entry at index −1.
-    const at = placeIntegers(arena, [-1, ...numbers]);
+    const at = allocateIntegers(arena, [-1, ...numbers]);
     steps.push({ op: 'i32_remap', n, map: at + 4, from: target, to: target });
   }
   await session.steps(steps);
@@ -88,62 +90,64 @@ export async function renumber(
 }
 
 /** Finds the classes, and rewrites the blocks' targets to class numbers. @throws ERR_DATA for too many classes */
-export async function classesOf(
+export async function assignClasses(
   session: Session,
-  pieces: readonly PlacedPiece[],
+  pieces: readonly LocatedBlock[],
   options: SamplesOptions,
 ) {
   if ((options.labels ?? 'class') !== 'class') return { classes: [], warnings: [], unknown: [] };
-  const found = classesOfSamples(await distinctLabels(pieces), options);
-  await renumber(session, pieces, found.numberOf);
-  return found;
+  const classMap = buildSampleClassMap(await distinctLabels(pieces), options);
+  await remapTargets(session, pieces, classMap.toTarget);
+  return classMap;
 }
 
 /** Words that are often shortened to their first letter. */
-const shortened = new Set([...truthPairs.flat(), 'male', 'female']);
+const abbreviatedWords = new Set([...booleanWordPairs.flat(), 'male', 'female']);
 
 /** Normalizes a label for comparison: full-width characters, whitespace, case and trailing full stops. */
-export function foldedLabel(text: string): string {
+export function normalizeLabel(text: string): string {
   const plain = text.normalize('NFKC').trim().replace(/\s+/g, ' ').toLowerCase();
   return plain.replace(/(?<=[^.]) ?\.+$/, '');
 }
 
 /**
- * Expands a one-letter label to a word of `shortened` ("y" to "yes"), if that is the only other label with this
+ * Expands a one-letter label to a word of `abbreviatedWords` ("y" to "yes"), if that is the only other label with this
  * initial. Otherwise returns the label unchanged.
  */
-function wholeWord(folded: string, others: Iterable<string>): string {
+function expandAbbreviation(folded: string, others: Iterable<string>): string {
   if (folded.length !== 1) return folded;
   const words = [...others].filter((word) => word[1] !== undefined && word.startsWith(folded));
   const [word = folded] = words;
-  return words.length === 1 && shortened.has(word) ? word : folded;
+  return words.length === 1 && abbreviatedWords.has(word) ? word : folded;
 }
 
 /**
  * Groups labels that are probably one class, such as "yes", "Yes", "YES " and "Y". Each group is sorted; most have a
  * single label.
  */
-function groupAlike(labels: readonly string[]): readonly (readonly string[])[] {
-  const words = new Set(labels.map(foldedLabel));
-  const groups = groupsOf(new Set(labels), (text) => wholeWord(foldedLabel(text), words));
+function groupSimilarLabels(labels: readonly string[]): readonly (readonly string[])[] {
+  const words = new Set(labels.map(normalizeLabel));
+  const groups = groupBy(new Set(labels), (text) =>
+    expandAbbreviation(normalizeLabel(text), words),
+  );
   return [...groups.values()].map((group) => group.sort());
 }
 
 /** A warning about labels that differ only in spelling, with the option that merges them; undefined if none do. */
-export function alikeText(
+export function describeSimilarLabels(
   labels: readonly string[],
   remedy = '--join-case makes',
 ): string | undefined {
-  const groups = groupAlike(labels);
-  const alike = groups.filter((group) => group.length > 1);
-  if (alike.length === 0) return undefined;
-  const some = alike.slice(0, 3).map((group) => group.map((text) => `"${text}"`).join(', '));
-  const which = some.join(' and ') + (alike.length > 3 ? ', …' : '');
-  const isShort = alike.some(([first = '', ...others]) => {
+  const groups = groupSimilarLabels(labels);
+  const variants = groups.filter((group) => group.length > 1);
+  if (variants.length === 0) return undefined;
+  const examples = variants.slice(0, 3).map((group) => group.map((text) => `"${text}"`).join(', '));
+  const list = examples.join(' and ') + (variants.length > 3 ? ', …' : '');
+  const isShort = variants.some(([first = '', ...others]) => {
     return first.trim().length === 1 && others.some((text) => text.trim().length > 1);
   });
-  const how = isShort ? 'capitals and short forms' : 'capitals';
-  const rule = `labels differ by ${how} alone (${which}) and are ${labels.length} classes`;
+  const difference = isShort ? 'capitals and short forms' : 'capitals';
+  const rule = `labels differ by ${difference} alone (${list}) and are ${labels.length} classes`;
   return `${rule}; ${remedy} them ${groups.length}`;
 }
 
@@ -160,38 +164,38 @@ function areNumbers(labels: readonly string[]): boolean {
 }
 
 /** "+1", "1" and "1.0" are one class when all labels are numbers. */
-function keyOf(text: string, numeric: boolean): string {
+function toClassKey(text: string, numeric: boolean): string {
   return numeric ? String(Number(text)) : text;
 }
 
-function sorted(texts: ReadonlySet<string>, numeric: boolean): string[] {
-  const keys = [...new Set([...texts].map((text) => keyOf(text, numeric)))];
+function sortClassKeys(texts: ReadonlySet<string>, numeric: boolean): string[] {
+  const keys = [...new Set([...texts].map((text) => toClassKey(text, numeric)))];
   if (numeric) return keys.sort((a, b) => Number(a) - Number(b));
   return keys.sort();
 }
 
 /** The sorted class names for the distinct texts of a column. */
 export const classNames = (texts: ReadonlySet<string>): readonly string[] =>
-  sorted(texts, areNumbers([...texts]));
+  sortClassKeys(texts, areNumbers([...texts]));
 
 /**
  * Index of the class that a label probably means, ignoring case, a trailing full stop, and "Y" versus "yes". Returns −1
  * unless exactly one class matches.
  */
-function similar(text: string, classes: readonly string[]): number {
-  const own = foldedLabel(text);
-  const names = classes.map(foldedLabel);
-  const isSame = names.includes(own);
-  const word = isSame ? own : wholeWord(own, names);
-  const like = names.flatMap((name, i) => {
-    return word === (isSame ? name : wholeWord(name, [own])) ? [i] : [];
+function findSimilarClass(text: string, classes: readonly string[]): number {
+  const normalized = normalizeLabel(text);
+  const names = classes.map(normalizeLabel);
+  const isSame = names.includes(normalized);
+  const word = isSame ? normalized : expandAbbreviation(normalized, names);
+  const matches = names.flatMap((name, i) => {
+    return word === (isSame ? name : expandAbbreviation(name, [normalized])) ? [i] : [];
   });
-  return like.length === 1 ? (like[0] ?? -1) : -1;
+  return matches.length === 1 ? (matches[0] ?? -1) : -1;
 }
 
 /** Numbers the training labels. With `joinCase`, variants share a class, named by the last (lower-case) one. */
-function numberClasses(labels: readonly string[], joinCase: boolean) {
-  const groups = joinCase ? groupAlike(labels) : labels.map((text) => [text]);
+function indexClasses(labels: readonly string[], joinCase: boolean) {
+  const groups = joinCase ? groupSimilarLabels(labels) : labels.map((text) => [text]);
   const named = groups.map((group) => ({ text: group.at(-1) ?? '', group }));
   if (joinCase) named.sort((a, b) => (a.text < b.text ? -1 : 1));
   return {
@@ -202,26 +206,29 @@ function numberClasses(labels: readonly string[], joinCase: boolean) {
 
 /**
  * Returns each row's ranking group, numbered in order of appearance.
- * @throws ERR_DATA with the text `lacks` if a row has no group
+ * @throws ERR_DATA with the text `missingMessage` if a row has no group
  */
-export async function numberGroups(
-  { pieces, rows }: Pick<Parsed, 'pieces' | 'rows'>,
-  lacks: string,
+export async function assignGroupIds(
+  { pieces, rows }: Pick<ParsedFiles, 'pieces' | 'rows'>,
+  missingMessage: string,
 ): Promise<Int32Array> {
   const numbers = new Map<string, number>();
   const groups = new Int32Array(rows);
-  const breathe = breather();
+  const maybeYield = createYielder();
   let row = 0;
   for (const { groups: names, rows: count } of pieces) {
     if (count === 0) continue;
     for (const name of names.split('\n')) {
       const number = numbers.get(name) ?? numbers.size;
       if (name === '')
-        throw new SystemError('ERR_DATA', `${lacks} in row ${row + 1}: each needs its group`);
+        throw new SystemError(
+          'ERR_DATA',
+          `${missingMessage} in row ${row + 1}: each needs its group`,
+        );
       if (number === numbers.size) numbers.set(name, number);
       groups[row++] = number;
     }
-    await breathe(count);
+    await maybeYield(count);
   }
   return groups;
 }

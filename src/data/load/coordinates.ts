@@ -7,15 +7,15 @@ import type { ParseResult, Sink } from '../tasks.ts';
 import type { TripleRules } from '../parse/rules.ts';
 import { parseFiles, type FilePlan } from './files.ts';
 import type { Session } from './session.ts';
-import { errorAt } from '../parse/codes.ts';
-import { sumOf } from '../../base/lists.ts';
+import { positionedError } from '../parse/codes.ts';
+import { sumBy } from '../../base/lists.ts';
 import { allocateCleared } from '../../engine/memory/arena.ts';
 
 /** Maximum number of rows in a block. A block also ends once it has about as many entries as a chunk of text. */
 const BLOCK_ROWS = 1 << 17;
 
-/** The plan for parsing a Matrix Market coordinate file into triples. `counts`: the values must be counts. */
-export function mtxTriples(
+/** Plans the parsing of a Matrix Market coordinate file into triples. `counts`: the values must be counts. */
+export function createMtxPlan(
   probe: Probe,
   counts = false,
 ): FilePlan & { readonly rules: TripleRules } {
@@ -23,7 +23,7 @@ export function mtxTriples(
   if (layout !== 'coordinate') {
     const what = counts ? 'a corpus is' : 'ratings are';
     const rule = `${what} a Matrix Market file in coordinate layout`;
-    throw errorAt(probe.path, 1, 1, rule, '"array"');
+    throw positionedError(probe.path, 1, 1, rule, '"array"');
   }
   return {
     probe,
@@ -44,7 +44,7 @@ export function mtxTriples(
 }
 
 /** Returns a function that gives the number of entries before a chunk, from the results of an earlier pass. */
-export function entriesBefore(
+export function createEntryOffsets(
   { pool }: Session,
   { dataAt }: Probe,
   results: readonly ParseResult[] = [],
@@ -56,7 +56,7 @@ export function entriesBefore(
 }
 
 /** Loads rows 1 … `rows` of the plan's file. Entries beyond `columns` are dropped and counted. */
-export async function placeCoordinates(
+export async function loadCoordinates(
   session: Session,
   plan: FilePlan,
   { rows, columns }: { readonly rows: number; readonly columns: number },
@@ -66,22 +66,22 @@ export async function placeCoordinates(
   const counted: Sink = { kind: 'count', counts, rows, columns };
   const { dropped, results } = await parseFiles(session, [{ ...plan, sink: () => counted }]);
   const blockEntries = Math.max(1024, pool.chunkBytes >> 3);
-  const cut = { counts, rows, blockRows: BLOCK_ROWS, blockEntries };
-  const cuts = await session.ask({ kind: 'rows', ...cut });
-  const total = sumOf(cuts, ({ nonzeros }) => nonzeros);
+  const blockLimits = { counts, rows, blockRows: BLOCK_ROWS, blockEntries };
+  const rowBlocks = await session.ask({ kind: 'rows', ...blockLimits });
+  const total = sumBy(rowBlocks, ({ nonzeros }) => nonzeros);
   const to = {
     index: session.allocateNumbers(total * 4),
     value: session.allocateNumbers(total * 4),
   };
-  const before = entriesBefore(session, plan.probe, results[0]);
+  const before = createEntryOffsets(session, plan.probe, results[0]);
   const sink = (chunk: number): Sink =>
     spill === undefined
       ? { kind: 'scatter', cursor: counts, rows, columns, total, ...to }
       : { kind: 'entries', first: before(chunk), ...to };
   await parseFiles(session, [{ ...plan, sink }]);
-  const blocks = cuts.map(({ rows, first, nonzeros, rowStart }): SampleBlock => {
-    const places = { rowStart, index: to.index + first * 4, value: to.value + first * 4 };
-    return { rows, nonzeros, target: 0, x: 0, ...places };
+  const blocks = rowBlocks.map(({ rows, first, nonzeros, rowStart }): SampleBlock => {
+    const addresses = { rowStart, index: to.index + first * 4, value: to.value + first * 4 };
+    return { rows, nonzeros, target: 0, x: 0, ...addresses };
   });
   return { blocks, nonzeros: total, dropped };
 }

@@ -1,7 +1,7 @@
 // Drops rows from freshly loaded samples, in place. All rows must be in the memory of this host.
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
-import { sumOf, upTo } from '../../base/lists.ts';
+import { sumBy, upTo } from '../../base/lists.ts';
 
 /** Moves the given rows, in ascending order, to the start of a block. */
 function compactBlock(
@@ -38,7 +38,7 @@ function dropAbsentClasses(classes: readonly string[], labels: readonly Int32Arr
   for (const part of labels) for (const label of part) occurs[label] = 1;
   if (occurs.every(Boolean)) return classes;
   let count = 0;
-  const indices = Int32Array.from(occurs, (one) => (one ? count++ : -1));
+  const indices = Int32Array.from(occurs, (flag) => (flag ? count++ : -1));
   for (const part of labels) part.forEach((label, row) => (part[row] = indices[label] ?? -1));
   return classes.filter((_, k) => occurs[k]);
 }
@@ -53,9 +53,9 @@ export function keepRows(
   for (const row of rows) isKept[row] = 1;
   let first = 0;
   const blocks = data.blocks.flatMap((block) => {
-    const kept = upTo(block.rows).filter((row) => isKept[first + row]);
+    const remaining = upTo(block.rows).filter((row) => isKept[first + row]);
     first += block.rows;
-    return kept.length === 0 ? [] : [compactBlock(arena, data, block, kept)];
+    return remaining.length === 0 ? [] : [compactBlock(arena, data, block, remaining)];
   });
   const view = (at: number, count: number) => arena.i32.subarray(at / 4, at / 4 + count);
   const targets = data.targets?.map((target) => {
@@ -65,8 +65,8 @@ export function keepRows(
     if (exact) rows.forEach((row, i) => (exact[i] = exact[row]!));
     // The classes of a table's targets are part of its schema.
     if (fixedClasses || data.schema !== undefined) return target;
-    const kept = labels.subarray(0, rows.length);
-    return { ...target, classes: dropAbsentClasses(target.classes, [kept]) };
+    const remaining = labels.subarray(0, rows.length);
+    return { ...target, classes: dropAbsentClasses(target.classes, [remaining]) };
   });
   const labels = blocks.map((block) => view(block.target, block.rows));
   const { groups, ids } = data;
@@ -75,7 +75,7 @@ export function keepRows(
   return {
     ...data,
     rows: rows.length,
-    nonzeros: sumOf(blocks, ({ nonzeros }) => nonzeros),
+    nonzeros: sumBy(blocks, ({ nonzeros }) => nonzeros),
     blocks,
     classes: fixedClasses ? data.classes : dropAbsentClasses(data.classes, labels),
     ...(targets && { targets }),

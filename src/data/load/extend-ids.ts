@@ -3,13 +3,13 @@
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { IdTexts, Ratings } from '../../engine/dataset/dataset.ts';
 import type { Preprocessing } from '../preprocessing.ts';
-import { spanMax } from '../probe/ratings.ts';
-import { ownRatingReader } from '../../engine/dataset/rows/rating-reader.ts';
-import { placeIds, type Numbered } from './ids.ts';
-import { sideIn, type Side } from './rating-plans.ts';
+import { maxIdSpan } from '../probe/ratings.ts';
+import { allocateRatingReader } from '../../engine/dataset/rows/rating-reader.ts';
+import { allocateIds, type IdMapping } from './ids.ts';
+import { selectIdMapping, type Side } from './rating-plans.ts';
 
 /** The ids of one side as texts, in the order of their rows. */
-function listIds({ u8 }: Arena, { size, base, texts }: Numbered): string[] {
+function listIds({ u8 }: Arena, { size, base, texts }: IdMapping): string[] {
   if (texts === undefined) return Array.from({ length: size }, (_, row) => String(row + base));
   const lines = Buffer.from(u8.slice(texts.at, texts.at + texts.bytes)).toString();
   return lines.split('\n').slice(0, size);
@@ -19,7 +19,7 @@ function listIds({ u8 }: Arena, { size, base, texts }: Numbered): string[] {
 export function countRatings(arena: Arena, data: Ratings): Readonly<Record<Side, Int32Array>> {
   const counts = { user: new Int32Array(data.users), item: new Int32Array(data.items) };
   const mark = arena.mark();
-  const reader = ownRatingReader(arena, data);
+  const reader = allocateRatingReader(arena, data);
   for (const block of data.blocks) {
     const { count, user, item } = reader.read(block, ['user', 'item']);
     for (let k = 0; k < count; k++) {
@@ -32,12 +32,15 @@ export function countRatings(arena: Arena, data: Ratings): Readonly<Record<Side,
 }
 
 /** `rows`: the new row of each of the batch's rows. */
-type Extended = Omit<Numbered, 'texts'> & { readonly rows: Int32Array; readonly texts?: IdTexts };
+type ExtendedIds = Omit<IdMapping, 'texts'> & {
+  readonly rows: Int32Array;
+  readonly texts?: IdTexts;
+};
 
-type Batch = { readonly ids: Numbered; readonly counts: Int32Array; readonly ratings: number };
+type IdBatch = { readonly ids: IdMapping; readonly counts: Int32Array; readonly ratings: number };
 
 /** Extends a range of integers; undefined if the batch has other ids, or ones that are too far away. */
-function extendRange(arena: Arena, saved: Numbered, { ids, counts, ratings }: Batch) {
+function extendRange(arena: Arena, saved: IdMapping, { ids, counts, ratings }: IdBatch) {
   const texts = ids.texts && listIds(arena, ids);
   if (texts?.some((id) => !/^(0|[1-9]\d{0,8})$/.test(id)) === true) return undefined;
   const values = counts.map((_, row) => (texts ? Number(texts[row]) : row + ids.base));
@@ -45,11 +48,11 @@ function extendRange(arena: Arena, saved: Numbered, { ids, counts, ratings }: Ba
   values.forEach((id, row) => {
     if (counts[row]! > 0) [base, end] = [Math.min(base, id), Math.max(end, id + 1)];
   });
-  if (end - base > saved.size + spanMax(ratings)) return undefined;
+  if (end - base > saved.size + maxIdSpan(ratings)) return undefined;
   return { base, size: end - base, rows: values.map((id) => id - base) };
 }
 
-function extendSide(arena: Arena, saved: Numbered, batch: Batch): Extended {
+function extendSide(arena: Arena, saved: IdMapping, batch: IdBatch): ExtendedIds {
   const range = saved.texts === undefined ? extendRange(arena, saved, batch) : undefined;
   if (range !== undefined) return range;
   const all = listIds(arena, saved);
@@ -57,7 +60,7 @@ function extendSide(arena: Arena, saved: Numbered, batch: Batch): Extended {
   const rows = Int32Array.from(listIds(arena, batch.ids), (id, row) =>
     batch.counts[row] === 0 ? -1 : (known.get(id) ?? all.push(id) - 1),
   );
-  return { base: 0, size: all.length, texts: placeIds(arena, all), rows };
+  return { base: 0, size: all.length, texts: allocateIds(arena, all), rows };
 }
 
 /** Rewrites the ids of `data` in place, and returns it with the extended users and items. */
@@ -68,10 +71,10 @@ export function extendRatings<Data extends Ratings>(
 ): Data {
   const counts = countRatings(arena, data);
   const [user, item] = (['user', 'item'] as const).map((side) => {
-    const batch = { ids: sideIn(data, side), counts: counts[side], ratings: data.count };
-    return extendSide(arena, sideIn(saved, side), batch);
-  }) as [Extended, Extended];
-  const reader = ownRatingReader(arena, data);
+    const batch = { ids: selectIdMapping(data, side), counts: counts[side], ratings: data.count };
+    return extendSide(arena, selectIdMapping(saved, side), batch);
+  }) as [ExtendedIds, ExtendedIds];
+  const reader = allocateRatingReader(arena, data);
   const { i32 } = arena;
   for (const block of data.blocks) {
     const read = reader.read(block, [

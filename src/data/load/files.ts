@@ -4,37 +4,37 @@ import { assert } from '../../base/assert.ts';
 import { fromFault, SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import {
-  manyClasses,
-  quoted,
-  ruleOf,
-  errorAt,
+  tooManyClassesRule,
+  quoteExcerpt,
+  describeViolation,
+  positionedError,
   type Violation,
-  type Wording,
+  type ErrorContext,
 } from '../parse/codes.ts';
-import { lookAtFiles, open, type Asked } from '../open/look.ts';
-import { assumed } from '../probe/head.ts';
+import { detectFormats, convertFile, type ProbeRequest } from '../convert/detect-format.ts';
+import { describeDetection } from '../probe/head.ts';
 import {
-  labelTexts,
+  splitLabelTexts,
   type ParseResult,
   type ParseTask,
-  type Piece,
+  type ParsedBlock,
   type Sink,
-  type Source,
+  type ChunkSource,
 } from '../tasks.ts';
 import type { Format, Probe, Probes } from '../probe/shapes.ts';
-import type { Rules } from '../parse/rules.ts';
-import { sizeOf } from './borrowed.ts';
+import type { ParseRules } from '../parse/rules.ts';
+import { statFileSize } from './file-resolver.ts';
 import type { Session } from './session.ts';
-import { sumOf, upTo } from '../../base/lists.ts';
-import { renew } from '../open/oddities.ts';
-import { askShared, isBroken } from './shared-tasks.ts';
+import { sumBy, upTo } from '../../base/lists.ts';
+import { resetTextFlags } from '../convert/text-flags.ts';
+import { runSharded, isFailedParse } from './shared-tasks.ts';
 
 /** A file, the rules for its lines, and the destination of its values. */
 export type FilePlan = {
   readonly probe: Probe;
-  readonly rules: Rules;
+  readonly rules: ParseRules;
   /** Extra details for error messages, which the probe cannot supply. */
-  readonly wording?: Pick<Wording, 'words' | 'dates'>;
+  readonly wording?: Pick<ErrorContext, 'words' | 'dates'>;
   /** Says where a task stores its values, given the task's first chunk. Default: in blocks. */
   readonly sink?: (chunk: number) => Sink;
   /** Only measure the blocks; their data is discarded. */
@@ -44,18 +44,18 @@ export type FilePlan = {
 };
 
 /** A parsed block with its position: the file, and the line that its line numbers are relative to. */
-export type PlacedPiece = Piece & {
+export type LocatedBlock = ParsedBlock & {
   readonly path: string;
   readonly firstLine: number;
-  /** Index of its task, and its index among that task's pieces. */
+  /** Index of its task, and its index among that task's blocks. */
   readonly task: number;
   readonly nth: number;
   /** The block is stored on this host. Otherwise its addresses are not valid here. */
-  readonly here: boolean;
+  readonly isLocal: boolean;
 };
 
-export type Parsed = {
-  readonly pieces: readonly PlacedPiece[];
+export type ParsedFiles = {
+  readonly pieces: readonly LocatedBlock[];
   readonly dropped: number;
   readonly broken: number;
   readonly rows: number;
@@ -63,45 +63,45 @@ export type Parsed = {
   /** Flags set by the parse kernel, ORed over all tasks. */
   readonly notes: number;
   readonly tasks: readonly ParseTask[];
-  /** Answers of the tasks, by file. */
+  /** Results of the tasks, by file. */
   readonly results: readonly (readonly ParseResult[])[];
 };
 
 /** Labels to process before yielding to the event loop: about 2 ms of work. */
-const LABELS_A_TURN = 10_000;
+const LABELS_PER_YIELD = 10_000;
 
 /**
  * Probes all files, on rank 0. Other hosts fetch a file from rank 0 if they lack it, or if rank 0 had to rewrite it. A
  * compressed file is unpacked by each host that has it.
  */
-async function lookAtAll(
+async function probeOnAllHosts(
   session: Session,
   paths: readonly string[],
-  ask: Asked,
+  request: ProbeRequest,
 ): Promise<readonly Probe[]> {
-  const { world, talk, files, texts } = session;
-  const looks = world.rank > 0 ? [] : await lookAtFiles(session, paths, ask);
-  if (world.size === 1) return looks.map(({ probe }) => probe);
-  const sizes = await Promise.all(paths.map((path) => sizeOf(files.homeOf(path))));
-  const all = await talk.exchange({ sizes, looks });
+  const { world, comm, files, texts } = session;
+  const inspections = world.rank > 0 ? [] : await detectFormats(session, paths, request);
+  if (world.size === 1) return inspections.map(({ probe }) => probe);
+  const sizes = await Promise.all(paths.map((path) => statFileSize(files.originalPath(path))));
+  const all = await comm.allGather({ sizes, looks: inspections });
   const agreed = all[0]?.looks ?? [];
-  for (const [i, { probe, size, place, packing, known }] of agreed.entries()) {
+  for (const [i, { probe, size, place: localPath, packing, known }] of agreed.entries()) {
     const { path, bytes } = probe;
     for (const [rank, host] of all.entries()) {
       const other = host.sizes[i];
       if (typeof other !== 'number' || size === undefined || other === size) continue;
       const rule = `${path}: all hosts must have the same file, or only rank 0 have it`;
-      const found = `it has ${size} bytes on rank 0 and ${other} on rank ${rank}`;
-      throw new SystemError('ERR_DATA', `${rule}; ${found}`);
+      const actual = `it has ${size} bytes on rank 0 and ${other} on rank ${rank}`;
+      throw new SystemError('ERR_DATA', `${rule}; ${actual}`);
     }
     if (world.rank === 0) continue;
-    const isOwn = sizes[i] !== 'none' && (place === undefined || packing !== undefined);
-    if (!isOwn) await files.borrow(path, bytes, place ?? path);
+    const isLocal = sizes[i] !== 'none' && (localPath === undefined || packing !== undefined);
+    if (!isLocal) await files.mirror(path, bytes, localPath ?? path);
     else if (texts.of(path).was.size === 0) {
-      files.alias(path, files.homeOf(paths[i] ?? path));
-      if (packing !== undefined) await open(session, path, { wrapping: packing });
+      files.alias(path, files.originalPath(paths[i] ?? path));
+      if (packing !== undefined) await convertFile(session, path, { wrapping: packing });
     }
-    renew(texts.of(path), known);
+    resetTextFlags(texts.of(path), known);
   }
   return agreed.map(({ probe }) => probe);
 }
@@ -110,16 +110,16 @@ async function lookAtAll(
 export async function probeFiles(
   session: Session,
   paths: readonly string[],
-  ask: Asked,
+  request: ProbeRequest,
 ): Promise<Probes> {
   if (paths.length === 0) throw new SystemError('ERR_CONFIG', 'no data file was named');
-  const [first, ...others] = await lookAtAll(session, paths, ask);
+  const [first, ...others] = await probeOnAllHosts(session, paths, request);
   assert(first !== undefined, 'every path has a probe');
   for (const other of others) {
     if (other.format === first.format) continue;
     const rule = `${other.path}: all files must have one format`;
-    const found = `${first.path} is ${first.format}, this is ${other.format}`;
-    throw new SystemError('ERR_DATA', `${rule}; ${found}; force it with the format option`);
+    const actual = `${first.path} is ${first.format}, this is ${other.format}`;
+    throw new SystemError('ERR_DATA', `${rule}; ${actual}; force it with the format option`);
   }
   return [first, ...others];
 }
@@ -131,16 +131,23 @@ export function requireFormat(format: Format, allowed: readonly Format[], what: 
   throw new SystemError('ERR_CONFIG', `format: ${rule}, got ${format}`);
 }
 
-export function sourceOf({ files, texts, pool, control, given }: Session, probe: Probe): Source {
+export function createSource(
+  { files, texts, pool, control, given }: Session,
+  probe: Probe,
+): ChunkSource {
   const { path, bytes, dataAt, endsAt = bytes } = probe;
-  const own = { path: files.placeOf(path), text: given.get(path), odd: texts.of(path).cell };
-  return { ...own, dataAt, endsAt, chunkBytes: pool.chunkBytes, control };
+  const location = {
+    path: files.resolvePath(path),
+    text: given.get(path),
+    odd: texts.of(path).cell,
+  };
+  return { ...location, dataAt, endsAt, chunkBytes: pool.chunkBytes, control };
 }
 
-export function tasksOf(session: Session, plan: FilePlan): ParseTask[] {
+export function createParseTasks(session: Session, plan: FilePlan): ParseTask[] {
   const { probe, rules, together: parts = 1, measured } = plan;
   const chunkBytes = session.pool.chunkBytes * parts;
-  const source = { ...sourceOf(session, probe), chunkBytes, parts };
+  const source = { ...createSource(session, probe), chunkBytes, parts };
   const common = {
     source,
     rules,
@@ -153,7 +160,7 @@ export function tasksOf(session: Session, plan: FilePlan): ParseTask[] {
   });
 }
 
-function wordingOf({ probe: { format, shape }, wording }: FilePlan): Wording {
+function collectErrorContext({ probe: { format, shape }, wording }: FilePlan): ErrorContext {
   if (shape?.kind === 'ratings') return { format: 'ratings', fields: shape.fields };
   return { format, ...shape, ...wording };
 }
@@ -162,13 +169,19 @@ function wordingOf({ probe: { format, shape }, wording }: FilePlan): Wording {
 export function violationError(plan: FilePlan, lines: number, violation: Violation): SystemError {
   const { probe } = plan;
   const line = probe.dataLine + lines + violation.line;
-  const found = violation.found === '' ? 'the end of the line' : quoted(violation.found);
-  const rule = ruleOf(violation, wordingOf(plan));
-  return errorAt(probe.path, line, violation.column, rule, found + assumed(probe));
+  const actual = violation.found === '' ? 'the end of the line' : quoteExcerpt(violation.found);
+  const rule = describeViolation(violation, collectErrorContext(plan));
+  return positionedError(
+    probe.path,
+    line,
+    violation.column,
+    rule,
+    actual + describeDetection(probe),
+  );
 }
 
 /** True if a task's first row index is less than the previous task's last. Neither task can see this by itself. */
-function isBehind({ pieces }: ParseResult, { rules }: FilePlan, last: number): boolean {
+function isOutOfOrder({ pieces }: ParseResult, { rules }: FilePlan, last: number): boolean {
   return 'ordered' in rules && (pieces[0]?.lowest ?? last) < last;
 }
 
@@ -176,7 +189,7 @@ function isBehind({ pieces }: ParseResult, { rules }: FilePlan, last: number): b
  * Rejects a number of entries that differs from the size line, and rows that are out of order across chunks. These
  * errors only show when the results are combined, so the offending task is rerun to get the line number.
  */
-async function checkPromise(
+async function checkEntryCount(
   session: Session,
   plan: FilePlan,
   tasks: readonly ParseTask[],
@@ -189,67 +202,67 @@ async function checkPromise(
   let last = 0;
   for (const [i, result] of results.entries()) {
     const task = tasks[i];
-    const own = result.rows - result.mirrored;
-    const tooMany = rows + own > rules.promised;
-    if (tooMany || result.violation !== undefined || isBehind(result, plan, last)) {
+    const entries = result.rows - result.mirrored;
+    const tooMany = rows + entries > rules.promised;
+    if (tooMany || result.violation !== undefined || isOutOfOrder(result, plan, last)) {
       assert(task !== undefined, 'every result has a task');
       const rest = { ...rules, promised: rules.promised - rows };
       const ordered = 'ordered' in rest ? { ...rest, ordered: last } : rest;
-      const again = await session.ask({ ...task, rules: ordered, sink: { kind: 'none' } });
-      if (again.violation !== undefined) throw violationError(plan, lines, again.violation);
+      const rerun = await session.ask({ ...task, rules: ordered, sink: { kind: 'none' } });
+      if (rerun.violation !== undefined) throw violationError(plan, lines, rerun.violation);
     }
-    rows += own;
+    rows += entries;
     lines += result.lines;
     last = result.pieces.at(-1)?.highest ?? last;
   }
   if (rows === rules.promised) return;
   const rule = `the size line promises ${rules.promised} entries, there are ${rows}`;
   const line = plan.probe.dataLine + lines;
-  throw errorAt(plan.probe.path, line, 1, rule, 'the end of the file');
+  throw positionedError(plan.probe.path, line, 1, rule, 'the end of the file');
 }
 
 /**
  * Parses the files in order, on all threads. With `whole`, each host parses everything. With `shared`, each host parses
- * its share and receives the pieces of all hosts, but without the addresses of remote pieces.
+ * its share and receives the blocks of all hosts, but without the addresses of remote blocks.
  * @throws ERR_DATA for the first violation in file order, independent of timing
  */
 export async function parseFiles(
   session: Session,
   plans: readonly FilePlan[],
-  how: 'shared' | 'whole' = 'whole',
-): Promise<Parsed> {
-  const lists = plans.map((plan) => tasksOf(session, plan));
+  mode: 'shared' | 'whole' = 'whole',
+): Promise<ParsedFiles> {
+  const lists = plans.map((plan) => createParseTasks(session, plan));
   const tasks = lists.flat();
-  const isShared = how === 'shared' && session.world.size > 1;
-  const { answers, here } = isShared
-    ? await askShared(session, tasks)
-    : { answers: await session.askAll(tasks, isBroken), here: tasks.map(() => true) };
+  const isShared = mode === 'shared' && session.world.size > 1;
+  const { answers: taskResults, isLocal } = isShared
+    ? await runSharded(session, tasks)
+    : { answers: await session.askAll(tasks, isFailedParse), isLocal: tasks.map(() => true) };
   const results: ParseResult[][] = [];
-  const pieces: PlacedPiece[] = [];
+  const pieces: LocatedBlock[] = [];
   let at = 0;
   for (const [i, plan] of plans.entries()) {
     const list = lists[i] ?? [];
     const { path, dataLine } = plan.probe;
-    const mine: ParseResult[] = [];
+    const fileResults: ParseResult[] = [];
     let lines = 0;
-    for (const [j, answer] of answers.slice(at, at + list.length).entries()) {
-      if (answer.kind === 'failure') throw fromFault(answer);
-      mine.push(answer);
-      if (answer.violation !== undefined) {
+    for (const [j, result] of taskResults.slice(at, at + list.length).entries()) {
+      if (result.kind === 'failure') throw fromFault(result);
+      fileResults.push(result);
+      if (result.violation !== undefined) {
         await distinctLabels(pieces);
-        await checkPromise(session, plan, list, mine);
-        throw violationError(plan, lines, answer.violation);
+        await checkEntryCount(session, plan, list, fileResults);
+        throw violationError(plan, lines, result.violation);
       }
       const task = at + j;
       const firstLine = dataLine + lines;
-      for (const [nth, piece] of answer.pieces.entries()) {
-        const isHere = piece.kept && here[task] === true;
-        pieces.push({ ...piece, path, firstLine, task, nth, here: isHere });
+      for (const [nth, block] of result.pieces.entries()) {
+        const isHere = block.isStored && isLocal[task] === true;
+        pieces.push({ ...block, path, firstLine, task, nth, isLocal: isHere });
       }
-      lines += answer.lines;
+      lines += result.lines;
     }
-    await checkPromise(session, plan, list, mine);
-    results.push(mine);
+    await checkEntryCount(session, plan, list, fileResults);
+    results.push(fileResults);
     at += list.length;
   }
   const all = results.flat();
@@ -257,51 +270,57 @@ export async function parseFiles(
     pieces,
     tasks,
     results,
-    dropped: sumOf(all, (result) => result.dropped),
-    broken: sumOf(all, (result) => result.broken),
-    rows: sumOf(all, (result) => result.rows),
+    dropped: sumBy(all, (result) => result.dropped),
+    broken: sumBy(all, (result) => result.broken),
+    rows: sumBy(all, (result) => result.rows),
     bytesOnly: all.every((result) => result.bytesOnly),
     notes: all.reduce((bits, result) => bits | result.notes, 0),
   };
 }
 
 export function requireRows(rows: number, path: string): void {
-  if (rows === 0) throw errorAt(path, 1, 1, 'the file has no rows', 'the end of the file');
+  if (rows === 0) throw positionedError(path, 1, 1, 'the file has no rows', 'the end of the file');
 }
 
-/** Returns a function that yields to the event loop every `LABELS_A_TURN` labels: one block can have thousands. */
-export function breather(): (labels: number) => Promise<void> {
-  let seen = 0;
+/** Returns a function that yields to the event loop every `LABELS_PER_YIELD` labels: one block can have thousands. */
+export function createYielder(): (labels: number) => Promise<void> {
+  let processed = 0;
   return async (labels) => {
-    seen += labels;
-    if (seen < LABELS_A_TURN) return;
-    seen = 0;
+    processed += labels;
+    if (processed < LABELS_PER_YIELD) return;
+    processed = 0;
     await new Promise((resolve) => setImmediate(resolve));
   };
 }
 
 /** The distinct labels of all blocks. @throws ERR_DATA at the first label beyond `limits.classesMax` */
 export async function distinctLabels(
-  pieces: readonly Pick<PlacedPiece, 'labels' | 'path' | 'firstLine'>[],
+  pieces: readonly Pick<LocatedBlock, 'labels' | 'path' | 'firstLine'>[],
 ): Promise<Set<string>> {
   const texts = new Set<string>();
-  const breathe = breather();
-  for (const piece of pieces) {
-    const { labels } = piece;
-    const mine = labelTexts(labels);
-    await breathe(mine.length);
-    for (const [i, text] of mine.entries()) {
+  const maybeYield = createYielder();
+  for (const block of pieces) {
+    const { labels } = block;
+    const blockLabels = splitLabelTexts(labels);
+    await maybeYield(blockLabels.length);
+    for (const [i, text] of blockLabels.entries()) {
       texts.add(text);
       if (texts.size <= limits.classesMax) continue;
       const [line = 0, column = 1] = labels.places.subarray(2 * i, 2 * i + 2);
-      throw errorAt(piece.path, piece.firstLine + line, column, manyClasses, quoted(text));
+      throw positionedError(
+        block.path,
+        block.firstLine + line,
+        column,
+        tooManyClassesRule,
+        quoteExcerpt(text),
+      );
     }
   }
   return texts;
 }
 
 /** Like `distinctLabels`, for labels that are not parsed from text, such as folder names. @throws ERR_DATA */
-export function fewLabels(
+export function collectLabels(
   names: readonly (string | undefined)[],
   path: string,
 ): Promise<Set<string>> {

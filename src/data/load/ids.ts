@@ -1,30 +1,33 @@
 // Maps arbitrary user or item ids of ratings to dense numbers. Loader threads insert ids into a table in order of
 // arrival (parse/ids.ts), which depends on timing. The final numbers are deterministic:
 //
-//   small integers   the id less the smallest one, as if the file had been read for integers
-//   anything else    in the order in which ids first stand in the files
+//   small integers   the id minus the smallest one, as if the file had been read for integers
+//   anything else    in order of first appearance in the files
 import { SystemError } from '../../base/errors.ts';
 import { readAddress } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
 import type { IdTexts } from '../../engine/dataset/dataset.ts';
 import { idsCell } from '../parse/ids.ts';
-import { spanMax } from '../probe/ratings.ts';
-import { withSession, type Host, type Session } from './session.ts';
-import { filledWith } from '../../engine/memory/integer-arrays.ts';
+import { maxIdSpan } from '../probe/ratings.ts';
+import { withSession, type LoadHost, type Session } from './session.ts';
+import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 
 /** The user or item column of a block: `n` numbers at address `at`. */
 export type IdColumn = { readonly n: number; readonly at: number };
 
 /** The numbering: `size` ids, either integers from `base` on, or `texts`. */
-export type Numbered = {
+export type IdMapping = {
   readonly size: number;
   readonly base: number;
   readonly texts?: IdTexts | undefined;
 };
 
 /** Creates an id table: empty, or filled with the training data's ids and closed to new ones. */
-export async function openTable(session: Session, known?: Omit<Numbered, 'base'>): Promise<number> {
+export async function createIdTable(
+  session: Session,
+  known?: Omit<IdMapping, 'base'>,
+): Promise<number> {
   const { table = 0, at = 0, bytes = 0 } = known?.texts ?? {};
   if (table !== 0) return table;
   const complete = known?.texts !== undefined;
@@ -32,35 +35,35 @@ export async function openTable(session: Session, known?: Omit<Numbered, 'base'>
   return (await session.ask({ kind: 'ids', table: 0, lines, complete })).table;
 }
 
-const cellsOf = ({ arena }: Session, table: number) =>
+const viewHeader = ({ arena }: Session, table: number) =>
   arena.i32.subarray(table / 4, table / 4 + 16);
 
-export const entriesOf = (session: Session, table: number): number =>
-  cellsOf(session, table)[idsCell.entries] ?? 0;
+export const countIdEntries = (session: Session, table: number): number =>
+  viewHeader(session, table)[idsCell.entries] ?? 0;
 
 /** Allocates the map from entries to numbers, and stores its address in the table header for the kernels. */
-function placeNumbers(session: Session, table: number): number {
-  const numbers = filledWith(session.arena, entriesOf(session, table), -1);
-  cellsOf(session, table)[idsCell.numbers] = numbers;
+function allocateIdMap(session: Session, table: number): number {
+  const numbers = allocateFilled(session.arena, countIdEntries(session, table), -1);
+  viewHeader(session, table)[idsCell.numbers] = numbers;
   return numbers;
 }
 
 /** Replaces each table entry in `columns` by its integer id minus `base`, or by −1 if the id is unknown. */
-export async function useIntegers(
+export async function remapToIntegers(
   session: Session,
   table: number,
   columns: readonly IdColumn[],
-  { base, size: count }: Pick<Numbered, 'base' | 'size'>,
+  { base, size: count }: Pick<IdMapping, 'base' | 'size'>,
 ): Promise<void> {
-  const map = placeNumbers(session, table);
+  const map = allocateIdMap(session, table);
   await session.steps([{ op: 'ids_values', table, base, count }]);
   await session.steps(columns.map(({ n, at }) => ({ op: 'i32_remap', n, map, from: at, to: at })));
 }
 
 /** The texts of a table, in the order of their numbers. */
-async function textsOf(session: Session, table: number): Promise<IdTexts> {
+async function collectIdTexts(session: Session, table: number): Promise<IdTexts> {
   const { arena } = session;
-  const head = cellsOf(session, table);
+  const head = viewHeader(session, table);
   const [entries = 0, bytes = 0] = [head[idsCell.entries], head[idsCell.bytes]];
   const order = arena.allocate(entries * 4);
   const at = arena.allocate((bytes >>> 0) + entries);
@@ -70,30 +73,30 @@ async function textsOf(session: Session, table: number): Promise<IdTexts> {
 }
 
 /** Replaces each table entry in `columns` by the final number of its id. `columns` must be in file order. */
-export async function numberIds(
+export async function assignIdIndices(
   session: Session,
   table: number,
   columns: readonly IdColumn[],
   ratings: number,
-): Promise<Numbered> {
-  const head = cellsOf(session, table);
+): Promise<IdMapping> {
+  const head = viewHeader(session, table);
   const [areIntegers = 0] = await session.steps([{ op: 'ids_integers', table }]);
   const [base = 0, highest = -1] = [head[idsCell.lowest], head[idsCell.highest]];
   const span = highest - base + 1;
-  if (areIntegers === 1 && span <= spanMax(ratings)) {
-    await useIntegers(session, table, columns, { base, size: span });
+  if (areIntegers === 1 && span <= maxIdSpan(ratings)) {
+    await remapToIntegers(session, table, columns, { base, size: span });
     return { size: span, base };
   }
-  placeNumbers(session, table);
+  allocateIdMap(session, table);
   // A single task, because entries must be numbered in order of appearance.
   const steps = columns.map(({ n, at }) => ({ op: 'ids_number', n, table, x: at }) as const);
   await session.ask({ kind: 'steps', control: session.control, steps, spill: session.spill });
-  const size = head[idsCell.given] ?? 0;
-  return { size, base: 0, texts: await textsOf(session, table) };
+  const size = head[idsCell.assigned] ?? 0;
+  return { size, base: 0, texts: await collectIdTexts(session, table) };
 }
 
 /** Copies ids into the arena, one per line. @throws ERR_CONFIG for an empty id, or one with a line break */
-export function placeIds(arena: Arena, ids: readonly string[]): IdTexts {
+export function allocateIds(arena: Arena, ids: readonly string[]): IdTexts {
   for (const id of ids) {
     if (id !== '' && !/[\r\n]/.test(id)) continue;
     const rule = 'an id is a text without line breaks, not empty';
@@ -106,34 +109,34 @@ export function placeIds(arena: Arena, ids: readonly string[]): IdTexts {
 }
 
 /** Numbers of ids among `known`; −1 for an unknown id. */
-export function numbersOf(
+export function lookUpIds(
   ids: readonly string[],
   known: { readonly size: number; readonly texts: IdTexts },
-  host: Host,
+  host: LoadHost,
 ): Promise<readonly number[]> {
   return withSession(host, {}, async (session) => {
-    const table = await openTable(session, known);
-    const lines = { ...placeIds(host.arena, ids), count: ids.length };
+    const table = await createIdTable(session, known);
+    const lines = { ...allocateIds(host.arena, ids), count: ids.length };
     const { entries } = await session.ask({ kind: 'ids', table, lines, complete: true });
     return Array.from(host.arena.i32.subarray(entries / 4, entries / 4 + ids.length));
   });
 }
 
 /** Texts of ids by their numbers. */
-export function textsByNumber(
+export function readIdTexts(
   { arena, kernels }: { readonly arena: Arena; readonly kernels: Kernels },
   known: IdTexts,
   numbers: Iterable<number>,
 ): ReadonlyMap<number, string> {
-  const wanted = Int32Array.from(new Set(numbers)).sort();
-  const at = arena.allocate(wanted.length * 12);
-  const places = at + wanted.length * 4;
-  arena.i32.set(wanted, at / 4);
-  kernels.ids_places(known.at, wanted.length, at, places);
+  const requested = Int32Array.from(new Set(numbers)).sort();
+  const at = arena.allocate(requested.length * 12);
+  const ranges = at + requested.length * 4;
+  arena.i32.set(requested, at / 4);
+  kernels.ids_places(known.at, requested.length, at, ranges);
   return new Map(
-    Array.from(wanted, (number, i) => {
-      const from = readAddress(arena, places + 8 * i);
-      const to = readAddress(arena, places + 8 * i + 4);
+    Array.from(requested, (number, i) => {
+      const from = readAddress(arena, ranges + 8 * i);
+      const to = readAddress(arena, ranges + 8 * i + 4);
       return [number, Buffer.from(arena.u8.slice(from, to)).toString()];
     }),
   );

@@ -35,7 +35,7 @@ export function chooseIndexOffsets(
 }
 
 /** Copies the offsets into the arena, as `parse_libsvm` reads them. */
-export function placeIndexOffsets(arena: Arena, offsets: readonly IndexOffset[]) {
+export function allocateIndexOffsets(arena: Arena, offsets: readonly IndexOffset[]) {
   if (offsets.length === 0) return { shifted: 0, offsets: 0 };
   const at = arena.allocate(16 * offsets.length);
   arena.f64.set(

@@ -3,40 +3,45 @@
 // Entries may come in any order, so X is read twice: first to count the entries of each row (or to check the values),
 // then to store them. In a run on several hosts, each host reads the whole file and keeps its own rows.
 import { SystemError } from '../../base/errors.ts';
-import { plainSamples, denseRows, type SampleBlock } from '../../engine/dataset/dataset.ts';
-import { quoted, errorAt } from '../parse/codes.ts';
+import { sampleDefaults, splitDenseRows, type SampleBlock } from '../../engine/dataset/dataset.ts';
+import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import type { CsvRules } from '../parse/rules.ts';
 import type { MtxShape, Probe, Probes } from '../probe/shapes.ts';
-import type { Sink, Step } from '../tasks.ts';
-import { entriesBefore, mtxTriples, placeCoordinates } from './coordinates.ts';
+import type { Sink, KernelStep } from '../tasks.ts';
+import { createEntryOffsets, createMtxPlan, loadCoordinates } from './coordinates.ts';
 import { parseFiles, type FilePlan } from './files.ts';
 import type { Session } from './session.ts';
-import { ownRows } from './shares.ts';
-import { leftOut, requireStorage } from './text-samples.ts';
+import { selectLocalRows } from './shares.ts';
+import { warnOfDroppedEntries, requireStorage } from './text-samples.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
-import { classesOf, pickUnknownClasses } from './classes.ts';
+import { assignClasses, pickUnknownClasses } from './classes.ts';
 import { allocateCleared } from '../../engine/memory/arena.ts';
-import { filledWith } from '../../engine/memory/integer-arrays.ts';
-import { labelledAt } from '../../engine/dataset/targets.ts';
-import { placeExactLabels, readExactLabels } from '../exact-labels.ts';
+import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
+import { withLabelsAt } from '../../engine/dataset/targets.ts';
+import { allocateExactLabels, readExactLabels } from '../exact-labels.ts';
 
 /** Marks a row that has no label yet. It is not a valid class index, and reads as NaN in f32. */
 const NO_LABEL = -2;
 
-const shapeOf = (probe: Probe) => probe.shape as MtxShape;
+const asMtxShape = (probe: Probe) => probe.shape as MtxShape;
 
 function sizeError(probe: Probe, rule: string): SystemError {
-  const { sizeLine, sizeText } = shapeOf(probe);
-  return errorAt(probe.path, sizeLine, 1, rule, quoted(sizeText));
+  const { sizeLine, sizeText } = asMtxShape(probe);
+  return positionedError(probe.path, sizeLine, 1, rule, quoteExcerpt(sizeText));
 }
 
 /** The plan of an array file: one value a line. */
-function arrayPlan(
+function createArrayPlan(
   probe: Probe,
-  own: Pick<CsvRules, 'labelColumn' | 'keep' | 'targets'>,
+  rules: Pick<CsvRules, 'labelColumn' | 'keep' | 'targets'>,
 ): FilePlan {
-  const form = { delimiter: 32, fields: 1, stride: own.keep, promised: shapeOf(probe).entries };
-  return { probe, rules: { kind: 'csv', ...form, ...own } };
+  const form = {
+    delimiter: 32,
+    fields: 1,
+    stride: rules.keep,
+    promised: asMtxShape(probe).entries,
+  };
+  return { probe, rules: { kind: 'csv', ...form, ...rules } };
 }
 
 type Matrix = Pick<LoadedSamples, 'storage' | 'stride' | 'nonzeros'> & {
@@ -45,34 +50,41 @@ type Matrix = Pick<LoadedSamples, 'storage' | 'stride' | 'nonzeros'> & {
 };
 
 /** Column indices of a row's entries. */
-function rowOf({ arena: { i32 } }: Session, { rowStart, index }: SampleBlock, row: number) {
+function viewRowColumns(
+  { arena: { i32 } }: Session,
+  { rowStart, index }: SampleBlock,
+  row: number,
+) {
   const [first = 0, last = 0] = i32.subarray(rowStart / 4 + row, rowStart / 4 + row + 2);
   return i32.subarray(index / 4 + first, index / 4 + last);
 }
 
 /** Reads the coordinate layout into CSR blocks, by counting sort. */
 async function readCoordinates(session: Session, probe: Probe, keep: number): Promise<Matrix> {
-  const { rows } = shapeOf(probe);
-  const placed = await placeCoordinates(session, mtxTriples(probe), { rows, columns: keep });
-  const { blocks } = placed;
-  const sorts = blocks.map((block): Step => ({ op: 'csr_sort_rows', ...block }));
-  const twice = await session.steps(sorts);
+  const { rows } = asMtxShape(probe);
+  const loaded = await loadCoordinates(session, createMtxPlan(probe), { rows, columns: keep });
+  const { blocks } = loaded;
+  const sorts = blocks.map((block): KernelStep => ({ op: 'csr_sort_rows', ...block }));
+  const duplicateRows = await session.steps(sorts);
   let before = 0;
   for (const [i, block] of blocks.entries()) {
-    const row = twice[i] ?? -1;
+    const row = duplicateRows[i] ?? -1;
     if (row >= 0) {
-      const columns = rowOf(session, block, row);
+      const columns = viewRowColumns(session, block, row);
       const column = columns.findIndex((value, at) => value === columns[at - 1]);
-      const place = [before + row + 1, columns[column]! + 1];
+      const position = [before + row + 1, columns[column]! + 1];
       // A symmetric matrix stores only its lower triangle, so report the entry with row ≥ column.
-      if (shapeOf(probe).mirror !== undefined) place.sort((a, b) => b - a);
-      const rule = `the entry of row ${place[0]} and column ${place[1]}`;
-      const next = 'add the two up or remove one';
-      throw new SystemError('ERR_DATA', `${probe.path}: ${rule} stands in the file twice; ${next}`);
+      if (asMtxShape(probe).mirror !== undefined) position.sort((a, b) => b - a);
+      const rule = `the entry of row ${position[0]} and column ${position[1]}`;
+      const remedy = 'add the two up or remove one';
+      throw new SystemError(
+        'ERR_DATA',
+        `${probe.path}: ${rule} stands in the file twice; ${remedy}`,
+      );
     }
     before += block.rows;
   }
-  return { storage: 'csr', stride: 0, ...placed };
+  return { storage: 'csr', stride: 0, ...loaded };
 }
 
 /** Reads the column-major array layout into dense rows. */
@@ -83,23 +95,23 @@ async function readArray(
   wide: boolean,
 ): Promise<Matrix> {
   const { arena, pool } = session;
-  const { rows, columns } = shapeOf(probe);
-  const plan = arrayPlan(probe, { labelColumn: -1, keep: 1, targets: 'numbers' });
+  const { rows, columns } = asMtxShape(probe);
+  const plan = createArrayPlan(probe, { labelColumn: -1, keep: 1, targets: 'numbers' });
   const none = (): Sink => ({ kind: 'none' });
   const { bytesOnly, results } = await parseFiles(session, [{ ...plan, sink: none }]);
-  const { mirror } = shapeOf(probe);
+  const { mirror } = asMtxShape(probe);
   const bytes = bytesOnly && !wide && mirror !== -1;
   const width = bytes ? 1 : 4;
   const stride = (Math.ceil((keep * width) / 16) * 16) / width;
   const x = allocateCleared(arena, rows * stride * width);
-  const before = entriesBefore(session, probe, results[0]);
+  const before = createEntryOffsets(session, probe, results[0]);
   const form = { stride, bytes: Number(bytes), x, ...(mirror !== undefined && { mirror }) };
   const sink = (chunk: number): Sink => {
     return { kind: 'columns', first: before(chunk), rows, columns: keep, ...form };
   };
   await parseFiles(session, [{ ...plan, sink }]);
   const blockRows = Math.max(1, Math.floor(Math.max(pool.chunkBytes, 1 << 14) / (stride * width)));
-  const blocks = denseRows({ rows, target: 0, x }, stride * width, blockRows);
+  const blocks = splitDenseRows({ rows, target: 0, x }, stride * width, blockRows);
   const storage = bytes ? 'u8' : 'f32';
   return { storage, stride, nonzeros: 0, blocks, dropped: (columns - keep) * rows };
 }
@@ -108,14 +120,14 @@ async function readArray(
 async function readLabels(session: Session, probe: Probe, rows: number, options: SamplesOptions) {
   const numeric = options.labels === 'number';
   const targets = numeric ? 'numbers' : 'number-texts';
-  const shape = shapeOf(probe);
+  const shape = asMtxShape(probe);
   if (shape.columns !== 1 || shape.rows !== rows) {
     throw sizeError(probe, `the labels of ${rows} rows are a matrix of ${rows} rows and 1 column`);
   }
-  let plan = arrayPlan(probe, { labelColumn: 0, keep: 0, targets });
+  let plan = createArrayPlan(probe, { labelColumn: 0, keep: 0, targets });
   if (shape.layout === 'coordinate') {
     if (shape.entries !== rows) throw sizeError(probe, 'every row must have a label');
-    const triples = mtxTriples(probe);
+    const triples = createMtxPlan(probe);
     plan = { ...triples, rules: { ...triples.rules, labels: !numeric } };
   }
   const parsed = await parseFiles(session, [plan]);
@@ -123,10 +135,10 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
   const pieces = parsed.pieces.map((piece) =>
     piece.storage === 'triples' ? { ...piece, target: piece.value, index: piece.target } : piece,
   );
-  const labelling = await classesOf(session, pieces, options);
-  const target = filledWith(session.arena, rows, NO_LABEL);
+  const labelling = await assignClasses(session, pieces, options);
+  const target = allocateFilled(session.arena, rows, NO_LABEL);
   let row = 0;
-  const steps = pieces.map(({ rows: n, target: from, index: at, storage }): Step => {
+  const steps = pieces.map(({ rows: n, target: from, index: at, storage }): KernelStep => {
     if (storage === 'triples')
       return { op: 'i32_scatter', n, base: 1, rows, map: 0, at, from, to: target };
     return { op: 'bytes_copy', n: n * 4, from, to: target + ((row += n) - n) * 4 };
@@ -140,7 +152,7 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
   const isExact = numeric && shape.layout !== 'coordinate';
   const { arena } = session;
   const exact = isExact
-    ? placeExactLabels(arena, readExactLabels(arena, { blocks: pieces }))
+    ? allocateExactLabels(arena, readExactLabels(arena, { blocks: pieces }))
     : undefined;
   return { target, exact, ...labelling };
 }
@@ -148,7 +160,7 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
 function noLabels({ arena }: Session, rows: number, { labels, like }: SamplesOptions) {
   const warnings = labels === 'none' ? [] : ['there is no file of labels'];
   return {
-    target: filledWith(arena, rows, -1),
+    target: allocateFilled(arena, rows, -1),
     exact: undefined,
     classes: like?.classes ?? [],
     warnings,
@@ -162,13 +174,13 @@ export async function loadMtx(
   options: SamplesOptions,
 ): Promise<LoadedSamples> {
   const [matrix, vector] = probes;
-  const { like, labels: wanted } = options;
-  const needsLabels = isForTraining(options) && wanted !== 'none';
+  const { like, labels: labelling } = options;
+  const needsLabels = isForTraining(options) && labelling !== 'none';
   if (probes.length > 2 || (vector === undefined && needsLabels)) {
     const rule = 'Matrix Market data is two files, the matrix and then its labels (rows × 1)';
     throw new SystemError('ERR_CONFIG', `${rule}, got ${probes.length}: ${matrix.path}`);
   }
-  const shape = shapeOf(matrix);
+  const shape = asMtxShape(matrix);
   const sparse = shape.layout === 'coordinate';
   requireStorage(matrix.path, sparse, options);
   const canGrow = like === undefined || (sparse && options.extend === true);
@@ -176,7 +188,7 @@ export async function loadMtx(
   if (!sparse && shape.columns < columns) {
     throw sizeError(matrix, `the training data has ${columns} columns`);
   }
-  session.expect(2 * matrix.bytes + (vector?.bytes ?? 0));
+  session.setTotalBytes(2 * matrix.bytes + (vector?.bytes ?? 0));
   const wide = like?.storage === 'f32';
   const data = sparse
     ? await readCoordinates(session, matrix, columns)
@@ -185,9 +197,9 @@ export async function loadMtx(
   const labels = vector
     ? await readLabels(session, vector, rows, options)
     : noLabels(session, rows, options);
-  const blocks = labelledAt(data.blocks, labels.target, labels.exact);
+  const blocks = withLabelsAt(data.blocks, labels.target, labels.exact);
   return {
-    ...plainSamples,
+    ...sampleDefaults,
     format: 'mtx',
     labels: options.labels ?? 'class',
     rows,
@@ -198,7 +210,7 @@ export async function loadMtx(
     base: sparse ? 1 : 0,
     classes: labels.classes,
     ...pickUnknownClasses(labels),
-    ...ownRows(session, blocks, { rows, stride: data.stride, storage: data.storage }),
-    warnings: [...leftOut(data.dropped, columns), ...labels.warnings],
+    ...selectLocalRows(session, blocks, { rows, stride: data.stride, storage: data.storage }),
+    warnings: [...warnOfDroppedEntries(data.dropped, columns), ...labels.warnings],
   };
 }

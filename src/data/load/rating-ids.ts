@@ -1,95 +1,101 @@
 // Parses files of ratings, and turns the ids of users and items into indices from 0. Integer ids in a narrow range are
 // shifted; other ids are numbered by a hash table (ids.ts).
 import { toFault } from '../../base/errors.ts';
-import { leastOf, mostOf, sumOf } from '../../base/lists.ts';
-import { spanMax } from '../probe/ratings.ts';
+import { minBy, maxBy, sumBy } from '../../base/lists.ts';
+import { maxIdSpan } from '../probe/ratings.ts';
 import type { Probes } from '../probe/shapes.ts';
-import type { Piece } from '../tasks.ts';
-import { parseFiles, requireRows, type Parsed } from './files.ts';
-import { numberIds, useIntegers, type Numbered, type IdColumn } from './ids.ts';
+import type { ParsedBlock } from '../tasks.ts';
+import { parseFiles, requireRows, type ParsedFiles } from './files.ts';
+import { assignIdIndices, remapToIntegers, type IdMapping, type IdColumn } from './ids.ts';
 import type { RatingsOptions } from './rating-options.ts';
-import { integerPlan, namedPlans, leftOut, sideIn, type Side } from './rating-plans.ts';
+import {
+  createIntegerIdPlan,
+  createTextIdPlans,
+  reportSkippedLines,
+  selectIdMapping,
+  type Side,
+} from './rating-plans.ts';
 import type { Session } from './session.ts';
 
 /** The user or item column of every block. */
-const idsIn = (pieces: readonly Piece[], side: Side): IdColumn[] =>
+const listIdColumns = (pieces: readonly ParsedBlock[], side: Side): IdColumn[] =>
   pieces.map(({ rows: n, target, index }) => ({ n, at: side === 'user' ? target : index }));
 
 /** The span of integer ids, from the smallest to the largest. */
-export function spanOf(pieces: readonly Piece[], side: Side): Numbered {
-  const base = leastOf(pieces, (piece) => (side === 'user' ? piece.lowest : piece.lowestItem));
-  const last = mostOf(pieces, (piece) => (side === 'user' ? piece.highest : piece.highestItem));
+export function computeIdRange(pieces: readonly ParsedBlock[], side: Side): IdMapping {
+  const base = minBy(pieces, (piece) => (side === 'user' ? piece.lowest : piece.lowestItem));
+  const last = maxBy(pieces, (piece) => (side === 'user' ? piece.highest : piece.highestItem));
   return { base, size: last - base + 1 };
 }
 
 /** Parsed ratings, whose ids are numbered. `skipped`: warnings about lines that were left out. */
-type NumberedRatings = Readonly<Record<Side, Numbered>> & {
-  readonly parsed: Parsed;
+type IndexedRatings = Readonly<Record<Side, IdMapping>> & {
+  readonly parsed: ParsedFiles;
   readonly skipped: readonly string[];
 };
 
 /** Reads ids as integers; undefined if some ids are not integers, or if they are too sparse in their range. */
-export async function readIntegers(
+export async function readIntegerIds(
   session: Session,
   probes: Probes,
   options: RatingsOptions,
-): Promise<NumberedRatings | undefined> {
+): Promise<IndexedRatings | undefined> {
   const { like } = options;
   const matrices = probes.flatMap(({ shape }) => (shape?.kind === 'mtx' ? [shape] : []));
-  const plans = probes.map((probe) => integerPlan(probe, options));
+  const plans = probes.map((probe) => createIntegerIdPlan(probe, options));
   const parsed = await parseFiles(session, plans).catch((error: unknown) => {
-    // On a data error, fall back to `readNamed`. It accepts any id, and reports the error if it is a real one.
+    // On a data error, fall back to `readTextIds`. It accepts any id, and reports the error if it is a real one.
     if (matrices.length > 0 || toFault(error).code !== 'ERR_DATA') throw error;
   });
   if (parsed === undefined) return undefined;
   const { pieces, rows } = parsed;
   requireRows(rows, probes[0].path);
-  const sideOf = (side: Side): Numbered => {
-    if (like !== undefined) return sideIn(like, side);
-    if (matrices.length === 0) return spanOf(pieces, side);
-    return { base: 1, size: mostOf(matrices, (one) => (side === 'user' ? one.rows : one.columns)) };
+  const resolveSide = (side: Side): IdMapping => {
+    if (like !== undefined) return selectIdMapping(like, side);
+    if (matrices.length === 0) return computeIdRange(pieces, side);
+    return { base: 1, size: maxBy(matrices, (one) => (side === 'user' ? one.rows : one.columns)) };
   };
-  const read = { user: sideOf('user'), item: sideOf('item'), parsed, skipped: [] };
-  const isSparse = Math.max(read.user.size, read.item.size) > spanMax(rows);
+  const read = { user: resolveSide('user'), item: resolveSide('item'), parsed, skipped: [] };
+  const isSparse = Math.max(read.user.size, read.item.size) > maxIdSpan(rows);
   if (isSparse && like === undefined && matrices.length === 0) return undefined;
   for (const side of ['user', 'item'] as const) {
     const step = { op: 'i32_rebase', base: read[side].base, count: read[side].size } as const;
-    await session.steps(idsIn(pieces, side).map(({ n, at }) => ({ ...step, n, x: at })));
+    await session.steps(listIdColumns(pieces, side).map(({ n, at }) => ({ ...step, n, x: at })));
   }
   return read;
 }
 
 /** Reads ids of any kind, and maps them to indices: the training data's with `like`, else new ones. */
-export async function readNamed(
+export async function readTextIds(
   session: Session,
   probes: Probes,
   options: RatingsOptions,
   timed: boolean,
-): Promise<NumberedRatings> {
-  const { plans, tables } = await namedPlans(session, probes, options, timed);
+): Promise<IndexedRatings> {
+  const { plans, tables } = await createTextIdPlans(session, probes, options, timed);
   const parsed = await parseFiles(session, plans);
-  const skipped = leftOut(plans, parsed);
+  const skipped = reportSkippedLines(plans, parsed);
   requireRows(parsed.rows, probes[0].path);
-  const numbered = async (side: Side) => {
-    const ids = idsIn(parsed.pieces, side);
-    if (options.like === undefined) return numberIds(session, tables[side], ids, parsed.rows);
-    const known = sideIn(options.like, side);
-    if (known.texts === undefined) await useIntegers(session, tables[side], ids, known);
+  const indexSide = async (side: Side) => {
+    const ids = listIdColumns(parsed.pieces, side);
+    if (options.like === undefined) return assignIdIndices(session, tables[side], ids, parsed.rows);
+    const known = selectIdMapping(options.like, side);
+    if (known.texts === undefined) await remapToIntegers(session, tables[side], ids, known);
     return known;
   };
-  return { parsed, skipped, user: await numbered('user'), item: await numbered('item') };
+  return { parsed, skipped, user: await indexSide('user'), item: await indexSide('item') };
 }
 
 /** A warning about ids that the training data does not have. */
 export async function unknownIdWarnings(
   session: Session,
-  { pieces }: Parsed,
+  { pieces }: ParsedFiles,
   { like, values }: RatingsOptions,
 ) {
   if (like === undefined) return [];
   const count = async (side: Side) => {
-    const ids = idsIn(pieces, side);
-    return sumOf(
+    const ids = listIdColumns(pieces, side);
+    return sumBy(
       await session.steps(ids.map(({ n, at }) => ({ op: 'i32_count', n, a: -1, x: at }))),
     );
   };

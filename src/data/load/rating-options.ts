@@ -1,12 +1,12 @@
 // How ratings are read from files.
 import type { RatingNames } from '../../engine/dataset/dataset.ts';
-import type { FileForm } from '../probe/shapes.ts';
-import type { Housing } from './housing.ts';
-import type { Watch } from './session.ts';
+import type { FileFormatOptions } from '../probe/shapes.ts';
+import type { SpillPolicy } from './spill-policy.ts';
+import type { LoadOptions } from './session.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 
-export type RatingsOptions = Watch &
-  FileForm & {
+export type RatingsOptions = LoadOptions &
+  FileFormatOptions & {
     /** Names or indices of the columns. By default they are detected by name or position. */
     readonly columns?: RatingNames | undefined;
     /** Use of the values: required (default), optional (1 if absent), or ignored (all 1). */
@@ -25,5 +25,5 @@ export type RatingsOptions = Watch &
     /** With `like`: the ratings are the batch of a warm start. Their new users and items are appended. */
     readonly extend?: boolean | undefined;
     /** Decides where the ratings are stored; in memory when absent. */
-    readonly housing?: Housing | undefined;
+    readonly spillPolicy?: SpillPolicy | undefined;
   };

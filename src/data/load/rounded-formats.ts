@@ -31,13 +31,13 @@ export function findLostDigits(
 ): readonly string[] {
   if (block === undefined || block.rows === 0 || storage === 'u8' || spill) return [];
   const { rows, x, rowStart, index, value } = block;
-  const startAt = (row: number) => i32[rowStart / 4 + row]!;
+  const rowOffset = (row: number) => i32[rowStart / 4 + row]!;
   const listColumns = (row: number) =>
-    i32.subarray(index / 4 + startAt(row), index / 4 + startAt(row + 1));
+    i32.subarray(index / 4 + rowOffset(row), index / 4 + rowOffset(row + 1));
   const readCell = (row: number, column: number) => {
     if (storage === 'f32') return f32[x / 4 + row * stride + column]!;
     const entry = listColumns(row).indexOf(column);
-    return entry < 0 ? 0 : f32[value / 4 + startAt(row) + entry]!;
+    return entry < 0 ? 0 : f32[value / 4 + rowOffset(row) + entry]!;
   };
   const candidates = storage === 'f32' ? upTo(columns) : [...listColumns(0).subarray(0, 1000)];
   return candidates.flatMap((column) => {

@@ -1,15 +1,15 @@
 // Takes sample weights and exposures out of a training set as it is loaded, so that no model can learn from them.
 //
 //   --weights COLUMN    → Samples.weights; rows of weight 0 are dropped. A table with a header loses the column. Data
-//                         whose columns go by position keeps its place, with zeros: Samples.weightColumn.
-//   --exposure COLUMN   → Samples.offsets, its logarithm. The place stays, with zeros: predictions read it in later data.
+//                         whose columns go by position keeps it, zeroed: Samples.weightColumn.
+//   --exposure COLUMN   → Samples.offsets, its logarithm. The column stays, zeroed: predictions read it in later data.
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { sumOf } from '../../base/lists.ts';
+import { sumBy } from '../../base/lists.ts';
 import {
   clearColumn,
-  columnOf,
+  readColumn,
   findColumn,
   removeColumn,
 } from '../../engine/dataset/rows/columns.ts';
@@ -19,7 +19,7 @@ import { rescaleWeights, sumWeights, type Gather } from './weight-scale.ts';
 
 export type RowColumnOptions = Pick<SamplesOptions, 'rowColumns' | 'weightRules' | 'like'>;
 
-type Context = { readonly arena: Arena; readonly gather: Gather };
+type RowColumnContext = { readonly arena: Arena; readonly gather: Gather };
 
 const isWeight = (value: number) => value >= 0 && value < Infinity;
 const isPositive = (value: number) => value > 0 && value < Infinity;
@@ -33,26 +33,26 @@ function describeInvalid(
   const isValid = option === 'weights' ? isWeight : isPositive;
   const row = values.findIndex((value) => !isValid(value));
   if (row < 0) return undefined;
-  const found = Number.isNaN(values[row]) ? 'has none' : `has ${values[row]}`;
+  const actual = Number.isNaN(values[row]) ? 'has none' : `has ${values[row]}`;
   const rule = `each row needs a number ${option === 'weights' ? 'from 0 on' : 'above 0'}`;
-  return `--${option} ${name}: row ${(rowNumbers?.[row] ?? first + row) + 1} ${found}; ${rule}`;
+  return `--${option} ${name}: row ${(rowNumbers?.[row] ?? first + row) + 1} ${actual}; ${rule}`;
 }
 
 /** The weights of this host's rows; invalid ones are 0. */
 const readWeights = (arena: Arena, data: Samples, column: number) =>
-  Float64Array.from(columnOf(arena, data, column), (weight) => (isWeight(weight) ? weight : 0));
+  Float64Array.from(readColumn(arena, data, column), (weight) => (isWeight(weight) ? weight : 0));
 
 /**
  * Checks the weights of all hosts. `rows`: the rows of this host that have a positive weight. `dropped`: the number of
  * other rows on all hosts. @throws ERR_CONFIG without the column, ERR_DATA for invalid weights
  */
 export async function checkWeights(
-  { arena, gather }: Context,
+  { arena, gather }: RowColumnContext,
   data: Samples,
   { rowColumns, weightRules }: RowColumnOptions,
 ) {
   const name = rowColumns!['weights']!;
-  const values = columnOf(arena, data, findColumn(data, name, 'weights'));
+  const values = readColumn(arena, data, findColumn(data, name, 'weights'));
   const rows = Int32Array.from(values.keys()).filter((row) => isPositive(values[row]!));
   const invalid = describeInvalid(data, values, { option: 'weights', name }) ?? '';
   const hosts = await gather({ invalid, rows: rows.length });
@@ -60,7 +60,7 @@ export async function checkWeights(
   if (message !== undefined && weightRules?.dropsInvalid !== true) {
     throw new SystemError('ERR_DATA', message);
   }
-  const positive = sumOf(hosts, (host) => host.rows);
+  const positive = sumBy(hosts, (host) => host.rows);
   if (positive === 0) {
     const rule = 'all rows weigh 0; some need a weight above 0';
     throw new SystemError('ERR_DATA', `--weights ${name}: ${rule}`);
@@ -81,7 +81,7 @@ export function describeWeights({ weights }: Samples, dropped: number): string[]
 }
 
 /** Copies a number for each row into the host's memory, and returns its address. */
-export function placeRowValues(arena: Arena, values: ArrayLike<number>): number {
+export function allocateRowValues(arena: Arena, values: ArrayLike<number>): number {
   const at = arena.allocate(values.length * 8 + 16);
   arena.f64.set(values, at / 8);
   return at;
@@ -98,33 +98,33 @@ function reserveColumn(arena: Arena, data: Samples, column: number): Samples {
 }
 
 async function takeWeights(
-  { arena, gather }: Context,
+  { arena, gather }: RowColumnContext,
   data: Samples,
   { rowColumns, weightRules, like }: RowColumnOptions,
 ): Promise<Samples> {
   const name = rowColumns?.['weights'];
   if (name === undefined) return data;
   const column = findColumn(data, name, 'weights');
-  const given = readWeights(arena, data, column);
+  const rawWeights = readWeights(arena, data, column);
   const isLegacy = weightRules?.legacy === true;
-  const { weights, unit } = await rescaleWeights(given, gather);
-  const counts = isLegacy ? given : weights;
+  const { weights, unit } = await rescaleWeights(rawWeights, gather);
+  const counts = isLegacy ? rawWeights : weights;
   const sum = await sumWeights(counts, gather);
   const areWhole = (await gather(weights.every(Number.isInteger))).every(Boolean);
   const scale = isLegacy ? ({ legacy: true } as const) : { unit, areWhole };
   // A column that is the exposure too is read from later data.
   const isExposed = name === rowColumns?.['exposure'];
-  const hasPlace = isExposed || like?.schema?.features.some((feature) => feature.name === name);
-  const isRemoved = data.schema?.named === true && data.columns > 1 && !hasPlace && !isLegacy;
+  const keepsColumn = isExposed || like?.schema?.features.some((feature) => feature.name === name);
+  const isRemoved = data.schema?.named === true && data.columns > 1 && !keepsColumn && !isLegacy;
   const rest = isRemoved
     ? removeColumn(arena, data, column)
     : { ...reserveColumn(arena, data, column), ...(!isExposed && { weightColumn: column }) };
-  return { ...rest, weights: { at: placeRowValues(arena, counts), total: sum, sum, ...scale } };
+  return { ...rest, weights: { at: allocateRowValues(arena, counts), total: sum, sum, ...scale } };
 }
 
 /** The logarithms of the exposures in a column. @throws ERR_DATA unless all are positive */
 export function readOffsets(arena: Arena, data: Samples, column: number): Float64Array {
-  const values = columnOf(arena, data, column);
+  const values = readColumn(arena, data, column);
   const name = data.columnNames[column] ?? String(column + data.base);
   const invalid = describeInvalid(data, values, { option: 'exposure', name });
   if (invalid !== undefined) throw new SystemError('ERR_DATA', invalid);
@@ -133,7 +133,7 @@ export function readOffsets(arena: Arena, data: Samples, column: number): Float6
 
 /** Moves weights and exposures out of the columns of rows in memory. @throws ERR_CONFIG, ERR_DATA */
 export async function takeRowColumns(
-  context: Context,
+  context: RowColumnContext,
   data: Samples,
   options: RowColumnOptions,
 ): Promise<Samples> {
@@ -144,23 +144,23 @@ export async function takeRowColumns(
   if (offsets) {
     const exposureColumn = findColumn(rest, exposure, 'exposure');
     const reserved = reserveColumn(arena, rest, exposureColumn);
-    rest = { ...reserved, offsets: placeRowValues(arena, offsets), exposureColumn };
+    rest = { ...reserved, offsets: allocateRowValues(arena, offsets), exposureColumn };
   }
   if (data.storage !== 'csr') return rest;
-  const entries = await gather(sumOf(rest.blocks, ({ nonzeros }) => nonzeros));
-  return { ...rest, nonzeros: sumOf(entries, (count) => count) };
+  const entries = await gather(sumBy(rest.blocks, ({ nonzeros }) => nonzeros));
+  return { ...rest, nonzeros: sumBy(entries, (count) => count) };
 }
 
 /** Drops the rows of weight 0 from a training set of one host, and takes out its weights and exposures. */
 export async function prepareLocalRows(arena: Arena, data: Samples, options: RowColumnOptions) {
-  const context: Context = { arena, gather: (local) => Promise.resolve([local]) };
+  const context: RowColumnContext = { arena, gather: (local) => Promise.resolve([local]) };
   if (options.rowColumns?.['weights'] === undefined) {
     return { data: await takeRowColumns(context, data, options), notes: [], warnings: [] };
   }
   const { rows, dropped, warnings } = await checkWeights(context, data, options);
   const fixedClasses = options.like !== undefined;
-  const kept =
+  const remaining =
     dropped === 0 ? data : { ...keepRows(arena, data, { rows, fixedClasses }), rowNumbers: rows };
-  const taken = await takeRowColumns(context, kept, options);
+  const taken = await takeRowColumns(context, remaining, options);
   return { data: taken, notes: describeWeights(taken, dropped), warnings };
 }

@@ -1,21 +1,21 @@
 // How samples are read from files, and what the reading returns.
 import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
-import type { FileForm, Format } from '../probe/shapes.ts';
-import type { Housing } from './housing.ts';
-import type { Watch } from './session.ts';
+import type { FileFormatOptions, Format } from '../probe/shapes.ts';
+import type { SpillPolicy } from './spill-policy.ts';
+import type { LoadOptions } from './session.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 
-export type SamplesOptions = Watch &
-  FileForm & {
+export type SamplesOptions = LoadOptions &
+  FileFormatOptions & {
     /** CSV: name or 0-based number of the label column, or 'last' (default). */
     readonly label?: string | undefined;
     /**
-     * CSV: several columns to predict. If true, `label` may be a comma-separated list. Unless `labels` is set, `kindOf`
+     * CSV: several columns to predict. If true, `label` may be a comma-separated list. Unless `labels` is set, `inferTargetKind`
      * decides for each column between classes and numbers.
      */
     readonly several?: boolean | readonly string[] | undefined;
-    /** CSV: with `kindOf`, a label with fractions is a number to predict, not a class. */
-    readonly kindOf?: KindOf | undefined;
+    /** CSV: with `inferTargetKind`, a label with fractions is a number to predict, not a class. */
+    readonly inferTargetKind?: InferTargetKind | undefined;
     /**
      * 'class' (default): labels are texts, targets are i32 indices into `classes`.
      * 'number': labels are numbers to predict, targets are f32 and there are no classes.
@@ -25,7 +25,7 @@ export type SamplesOptions = Watch &
     /** CSV, with `like`: predictions are compared with the labels, so rows without one are left out. */
     readonly compared?: boolean | undefined;
     /** CSV, with `like`: also drop notes and totals below the table. By default every line gets a prediction. */
-    readonly tableAlone?: boolean | undefined;
+    readonly dropsFooter?: boolean | undefined;
     /** CSV: column types and other settings that cannot be inferred from the file. */
     readonly table?: TableOptions | undefined;
     /**
@@ -52,13 +52,13 @@ export type SamplesOptions = Watch &
     /** With `like`: the rows are the batch of a warm start. Their new categories, words and classes are appended. */
     readonly extend?: boolean | undefined;
     /** Decides where rows of libsvm and tables are stored; in memory when absent. */
-    readonly housing?: Housing | undefined;
+    readonly spillPolicy?: SpillPolicy | undefined;
   };
 
 export type WeightRules = {
   /** Rows with a missing or negative weight are dropped with a warning; by default they are an error. */
   readonly dropsInvalid?: boolean;
-  /** For a checkpoint of an earlier release: all rows and the column's place stay, and weights are not rescaled. */
+  /** For a checkpoint of an earlier release: all rows and the column stay, and weights are not rescaled. */
   readonly legacy?: boolean;
 };
 
@@ -101,7 +101,7 @@ export type TableOptions = {
 };
 
 /** Decides whether a column holds classes or numbers, given the row count of each distinct text. */
-export type KindOf = (
+export type InferTargetKind = (
   name: string,
   texts: ReadonlyMap<string, number>,
 ) => { readonly kind: 'class' | 'number'; readonly why: string };

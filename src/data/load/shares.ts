@@ -2,92 +2,103 @@
 // are small: every host receives all of them and continues as if it had run every task. A host keeps the rows of its
 // workers' partitions. Blocks are parsed whole, and those at the ends of a share are trimmed by adjusting offsets.
 import { fromFault, SystemError } from '../../base/errors.ts';
-import { rangeOf, type Range } from '../../base/ranges.ts';
-import { partitionsOf } from '../../base/world.ts';
+import { splitRange, type Range } from '../../base/ranges.ts';
+import { hostPartitionRange } from '../../base/world.ts';
 import type { DataFile, SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
-import { takeBytes, type SpillFile } from '../../engine/dataset/spill/places.ts';
-import { cutSamples } from '../../engine/dataset/rows/cut.ts';
-import { parseFiles, requireRows, type Parsed, type PlacedPiece, type FilePlan } from './files.ts';
+import { reserveFileBytes, type SpillFile } from '../../engine/dataset/spill/locations.ts';
+import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
+import {
+  parseFiles,
+  requireRows,
+  type ParsedFiles,
+  type LocatedBlock,
+  type FilePlan,
+} from './files.ts';
 import type { Session } from './session.ts';
-import { isBroken } from './shared-tasks.ts';
+import { isFailedParse } from './shared-tasks.ts';
 
 /** The range of rows that this host holds, out of `rows` in total. */
-export function rowsHere({ world, partitions, whole }: Session, rows: number): Range {
+export function localRowRange({ world, partitions, whole }: Session, rows: number): Range {
   if (whole) return { first: 0, last: rows };
-  const { first, last } = partitionsOf(world, partitions, world.rank);
-  const at = (partition: number) => rangeOf(rows, partitions, partition).first;
-  return { first: at(first), last: at(last) };
+  const { first, last } = hostPartitionRange(world, partitions, world.rank);
+  const firstRow = (partition: number) => splitRange(rows, partitions, partition).first;
+  return { first: firstRow(first), last: firstRow(last) };
 }
 
 /** Gathers a value from each host, for summing. If every host holds all rows, returns only this host's value. */
-export async function ofOwnRows<T>({ world, talk, whole }: Session, own: T): Promise<readonly T[]> {
-  return world.size === 1 || whole ? [own] : talk.exchange(own);
+export async function gatherShards<T>(
+  { world, comm, whole }: Session,
+  local: T,
+): Promise<readonly T[]> {
+  return world.size === 1 || whole ? [local] : comm.allGather(local);
 }
 
-/** The pieces that hold rows of this host and were parsed elsewhere. */
-function missing(pieces: readonly PlacedPiece[], range: Range): PlacedPiece[] {
+/** The blocks that hold rows of this host and were parsed elsewhere. */
+function findMissingBlocks(pieces: readonly LocatedBlock[], range: Range): LocatedBlock[] {
   let first = 0;
-  return pieces.filter(({ rows, here }) => {
+  return pieces.filter(({ rows, isLocal }) => {
     first += rows;
-    return !here && first > range.first && first - rows < range.last;
+    return !isLocal && first > range.first && first - rows < range.last;
   });
 }
 
 /** Parses locally the blocks that contain rows of this host but were assigned to another host. */
-async function fetchRows(session: Session, parsed: Parsed): Promise<Parsed> {
-  const lacking = missing(parsed.pieces, rowsHere(session, parsed.rows));
-  const wanted = new Map<number, { first: number; last: number }>();
+async function fetchRows(session: Session, parsed: ParsedFiles): Promise<ParsedFiles> {
+  const lacking = findMissingBlocks(parsed.pieces, localRowRange(session, parsed.rows));
+  const rangeByTask = new Map<number, { first: number; last: number }>();
   for (const { task, nth } of lacking) {
-    const { first } = wanted.get(task) ?? { first: nth };
-    wanted.set(task, { first, last: nth + 1 });
+    const { first } = rangeByTask.get(task) ?? { first: nth };
+    rangeByTask.set(task, { first, last: nth + 1 });
   }
-  const numbers = [...wanted.keys()];
-  const tasks = [...wanted].map(([number, keep]) => ({ ...parsed.tasks[number]!, keep }));
-  const answers = await session.askAll(tasks, isBroken);
-  const fresh = new Map(answers.map((answer, i) => [numbers[i], answer]));
-  const pieces = parsed.pieces.map((piece): PlacedPiece => {
-    const answer = fresh.get(piece.task);
-    if (answer === undefined || piece.here) return piece;
-    if (answer.kind === 'failure') throw fromFault(answer);
-    const found = answer.pieces[piece.nth];
-    if (found?.rows !== piece.rows || found.nonzeros !== piece.nonzeros) {
-      throw new SystemError('ERR_DATA', `${piece.path}: the file changed while it was read`);
+  const numbers = [...rangeByTask.keys()];
+  const tasks = [...rangeByTask].map(([number, keep]) => ({ ...parsed.tasks[number]!, keep }));
+  const results = await session.askAll(tasks, isFailedParse);
+  const fresh = new Map(results.map((result, i) => [numbers[i], result]));
+  const pieces = parsed.pieces.map((block): LocatedBlock => {
+    const result = fresh.get(block.task);
+    if (result === undefined || block.isLocal) return block;
+    if (result.kind === 'failure') throw fromFault(result);
+    const reparsed = result.pieces[block.nth];
+    if (reparsed?.rows !== block.rows || reparsed.nonzeros !== block.nonzeros) {
+      throw new SystemError('ERR_DATA', `${block.path}: the file changed while it was read`);
     }
-    return found.kept ? { ...piece, ...found, here: true } : piece;
+    return reparsed.isStored ? { ...block, ...reparsed, isLocal: true } : block;
   });
   return { ...parsed, pieces };
 }
 
 /** Parses files so that this host has the blocks with its rows. @throws ERR_DATA also for files without rows */
-export async function parseShare(session: Session, plans: readonly FilePlan[]): Promise<Parsed> {
-  return shareOf(session, plans, await parseFiles(session, plans, 'shared'));
+export async function parseShare(
+  session: Session,
+  plans: readonly FilePlan[],
+): Promise<ParsedFiles> {
+  return completeShare(session, plans, await parseFiles(session, plans, 'shared'));
 }
 
 /** Like `parseShare`, for callers that have already parsed the files because they need to inspect the results. */
-export function shareOf(session: Session, plans: readonly FilePlan[], parsed: Parsed) {
+export function completeShare(session: Session, plans: readonly FilePlan[], parsed: ParsedFiles) {
   requireRows(parsed.rows, plans[0]?.probe.path ?? '');
   return fetchRows(session, parsed);
 }
 
-/** Describes a finished spill file for its readers. */
-export const completed = ({ path, descriptor, end }: SpillFile): DataFile => ({
+export const describeSpillFile = ({ path, descriptor, end }: SpillFile): DataFile => ({
   path,
   ...(descriptor !== undefined && { descriptor }),
-  bytes: takeBytes({ end }, 0),
+  bytes: reserveFileBytes({ end }, 0),
 });
 
 /** Trims the blocks to this host's rows. Also returns the index of the host's first row. */
-export function ownRows(
+export function selectLocalRows(
   session: Session,
   blocks: readonly SampleBlock[],
   { rows, ...data }: Pick<Samples, 'rows' | 'stride' | 'storage'>,
 ): Pick<Samples, 'first' | 'blocks' | 'spill'> {
   const { arena, spill: file } = session;
-  const range = rowsHere(session, rows);
+  const range = localRowRange(session, rows);
   const all = { ...data, first: 0, blocks };
   return {
     first: range.first,
-    blocks: cutSamples(arena, all, range),
-    ...(file && { spill: completed(file) }),
+    blocks: sliceSamples(arena, all, range),
+    ...(file && { spill: describeSpillFile(file) }),
   };
 }

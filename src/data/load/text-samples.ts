@@ -1,20 +1,20 @@
 // Samples from libsvm and CSV text.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { plainSamples, type Labelling, type SampleBlock } from '../../engine/dataset/dataset.ts';
+import { sampleDefaults, type Labelling, type SampleBlock } from '../../engine/dataset/dataset.ts';
 import type { Probe } from '../probe/shapes.ts';
-import type { Step } from '../tasks.ts';
-import { numberGroups, classesOf, pickUnknownClasses } from './classes.ts';
-import type { PlacedPiece } from './files.ts';
-import { houseRows, type Sampled } from './housing.ts';
+import type { KernelStep } from '../tasks.ts';
+import { assignGroupIds, assignClasses, pickUnknownClasses } from './classes.ts';
+import type { LocatedBlock } from './files.ts';
+import { applySpillPolicy, type ChunkSample } from './spill-policy.ts';
 import type { Session } from './session.ts';
-import { ownRows, parseShare } from './shares.ts';
+import { selectLocalRows, parseShare } from './shares.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
-import { mostOf, sumOf } from '../../base/lists.ts';
-import { chooseIndexOffsets, placeIndexOffsets } from './libsvm-offsets.ts';
+import { maxBy, sumBy } from '../../base/lists.ts';
+import { chooseIndexOffsets, allocateIndexOffsets } from './libsvm-offsets.ts';
 
 /** Keeps only the sizes and addresses of a parsed block. */
-export const blockOf = ({
+export const toSampleBlock = ({
   rows,
   nonzeros,
   target,
@@ -45,7 +45,7 @@ export function requireStorage(path: string, sparse: boolean, options: SamplesOp
   throw new SystemError('ERR_DATA', `${rule}; convert it to the format of the training data`);
 }
 
-export const leftOut = (dropped: number, columns: number): string[] =>
+export const warnOfDroppedEntries = (dropped: number, columns: number): string[] =>
   dropped === 0
     ? []
     : [`${dropped} entries beyond the training data's ${columns} columns were left out`];
@@ -59,17 +59,17 @@ const notes = [
 ] as const;
 
 /** The warning about ignored `qid` entries is only given in training. */
-const libsvmNotes = (found: number, isTraining: boolean): string[] =>
+const listLibsvmWarnings = (flags: number, isTraining: boolean): string[] =>
   notes
     .slice(isTraining ? 0 : 1)
-    .flatMap(([bits, text]) => ((found & bits) === bits ? [text] : []));
+    .flatMap(([bits, text]) => ((flags & bits) === bits ? [text] : []));
 
-/** The fields common to all sketches. A sketch estimates the size of the samples before they are loaded. */
-export const sketched = (
-  { rows, nonzeros, classes }: Pick<Sampled, 'rows' | 'nonzeros' | 'classes'>,
+/** The fields common to all size estimates of samples. */
+export const baseSizeEstimate = (
+  { rows, nonzeros, classes }: Pick<ChunkSample, 'rows' | 'nonzeros' | 'classes'>,
   labels: Labelling,
 ) => ({
-  ...plainSamples,
+  ...sampleDefaults,
   labels,
   rows,
   nonzeros,
@@ -78,7 +78,7 @@ export const sketched = (
 
 /** Loads libsvm files. Indices are 0-based if any index is 0, else 1-based. */
 export async function loadLibsvm(
-  given: Session,
+  initialSession: Session,
   probes: readonly Probe[],
   options: SamplesOptions,
 ): Promise<LoadedSamples> {
@@ -89,7 +89,7 @@ export async function loadLibsvm(
   const isTraining = isForTraining(options);
   const rules = {
     kind: 'libsvm' as const,
-    ...placeIndexOffsets(given.arena, offsets),
+    ...allocateIndexOffsets(initialSession.arena, offsets),
     base: like === undefined ? (-1 as const) : like.base === 0 ? (0 as const) : (1 as const),
     columns: isTraining ? limits.columnsMax + 1 : like!.columns,
     labels,
@@ -97,26 +97,26 @@ export async function loadLibsvm(
     queries: group !== undefined,
   };
   const plans = probes.map((probe) => ({ probe, rules }));
-  const session = await houseRows(given, plans, options.housing, (found) => {
-    const highest = mostOf(found.pieces, (piece) => piece.highest, 0);
+  const session = await applySpillPolicy(initialSession, plans, options.spillPolicy, (sample) => {
+    const highest = maxBy(sample.pieces, (piece) => piece.highest, 0);
     const sparse = { storage: 'csr', stride: 0, base: 1, columns: highest } as const;
-    return { ...sketched(found, labels), ...sparse };
+    return { ...baseSizeEstimate(sample, labels), ...sparse };
   });
   const parsed = await parseShare(session, plans);
   const { pieces, rows } = parsed;
   const base = like?.base ?? (pieces.some(({ lowest }) => lowest === 0) ? 0 : 1);
-  const highest = mostOf(pieces, (piece) => piece.highest, base - 1);
+  const highest = maxBy(pieces, (piece) => piece.highest, base - 1);
   const columns = Math.max(like?.columns ?? 0, isTraining ? highest - base + 1 : 0);
-  const merged = await classesOf(session, pieces, options);
+  const merged = await assignClasses(session, pieces, options);
   // The kernel assumed 1-based indices, so correct them if they turn out to be 0-based.
-  const shifted = base === 0 && like === undefined ? pieces.filter(({ here }) => here) : [];
+  const shifted = base === 0 && like === undefined ? pieces.filter(({ isLocal }) => isLocal) : [];
   await session.steps(
     shifted.map(({ nonzeros: n, index: x }) => ({ op: 'i32_shift', n, delta: 1, x })),
   );
-  const blocks = pieces.map(blockOf);
+  const blocks = pieces.map(toSampleBlock);
   const columnOffsets = offsets.map(({ index, offset }) => ({ column: index - base, offset }));
   return {
-    ...plainSamples,
+    ...sampleDefaults,
     ...(offsets.length > 0 && { columnOffsets }),
     format: 'libsvm',
     storage: 'csr',
@@ -124,15 +124,17 @@ export async function loadLibsvm(
     columns,
     base,
     rows,
-    ...ownRows(session, blocks, { rows, stride: 0, storage: 'csr' }),
-    nonzeros: sumOf(pieces, (piece) => piece.nonzeros),
+    ...selectLocalRows(session, blocks, { rows, stride: 0, storage: 'csr' }),
+    nonzeros: sumBy(pieces, (piece) => piece.nonzeros),
     classes: merged.classes,
     ...pickUnknownClasses(merged),
-    ...(group !== undefined && { groups: await numberGroups(parsed, `${path} has no qid: entry`) }),
+    ...(group !== undefined && {
+      groups: await assignGroupIds(parsed, `${path} has no qid: entry`),
+    }),
     warnings: [
       ...probes.flatMap(({ notes = [] }) => notes),
-      ...libsvmNotes(parsed.notes, isTraining),
-      ...leftOut(parsed.dropped, columns),
+      ...listLibsvmWarnings(parsed.notes, isTraining),
+      ...warnOfDroppedEntries(parsed.dropped, columns),
       ...merged.warnings,
       ...warnings,
     ],
@@ -146,20 +148,20 @@ export function denseLayout(columns: number, wide: boolean) {
 }
 
 /** Brings all blocks to one storage type: u8 if every value is an integer in 0..255, else f32. */
-export async function denseBlocks(
+export async function unifyDenseBlocks(
   session: Session,
-  pieces: readonly PlacedPiece[],
+  pieces: readonly LocatedBlock[],
   columns: number,
 ) {
   const { storage, stride } = denseLayout(columns, session.isWide());
   const shape = { columns, fromStride: denseLayout(columns, false).stride, toStride: stride };
-  const steps: Step[] = [];
+  const steps: KernelStep[] = [];
   const blocks = pieces.map((piece) => {
-    const { rows, x: from, here } = piece;
-    if (!here || storage === 'u8' || piece.storage !== 'u8') return blockOf(piece);
+    const { rows, x: from, isLocal } = piece;
+    if (!isLocal || storage === 'u8' || piece.storage !== 'u8') return toSampleBlock(piece);
     const to = session.allocateNumbers(rows * stride * 4);
     steps.push({ op: 'u8_to_f32_rows', ...shape, rows, from, to });
-    return blockOf({ ...piece, x: to });
+    return toSampleBlock({ ...piece, x: to });
   });
   await session.steps(steps);
   return { storage, stride, blocks };

@@ -17,7 +17,7 @@ export type Gather = <T>(local: T) => Promise<readonly T[]>;
 
 const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b));
 
-const isWhole = (x: number) => Math.abs(x - Math.round(x)) <= ROUNDING * x;
+const isNearInteger = (x: number) => Math.abs(x - Math.round(x)) <= ROUNDING * x;
 
 /** Sums over all hosts. The order of addition depends on their number: rounding to f32 removes the bits that differ. */
 export async function sumWeights(weights: Float64Array, gather: Gather): Promise<number> {
@@ -26,22 +26,23 @@ export async function sumWeights(weights: Float64Array, gather: Gather): Promise
 }
 
 /** The weights on the scale of rows, and `unit`, the given weight that counts as one row. Some must be positive. */
-export async function rescaleWeights(given: Float64Array, gather: Gather) {
-  const positive = given.filter((weight) => weight > 0);
+export async function rescaleWeights(rawWeights: Float64Array, gather: Gather) {
+  const positive = rawWeights.filter((weight) => weight > 0);
   const hosts = await gather({
     rows: positive.length,
-    smallest: positive.reduce((least, weight) => Math.min(least, weight), Number.MAX_VALUE),
+    smallest: positive.reduce((min, weight) => Math.min(min, weight), Number.MAX_VALUE),
     divisor: positive.every(Number.isInteger) ? positive.reduce(gcd, 0) : -1,
   });
-  const mean = (await sumWeights(given, gather)) / hosts.reduce((all, { rows }) => all + rows, 0);
+  const mean =
+    (await sumWeights(rawWeights, gather)) / hosts.reduce((all, { rows }) => all + rows, 0);
   const divisors = hosts.map(({ divisor }) => divisor);
   const areCounts =
     !divisors.includes(-1) && divisors.reduce(gcd) < DIVISOR_MAX && mean <= COUNT_MAX;
-  if (areCounts || (mean >= MEAN_MIN && mean <= MEAN_MAX)) return { weights: given, unit: 1 };
+  if (areCounts || (mean >= MEAN_MIN && mean <= MEAN_MAX)) return { weights: rawWeights, unit: 1 };
   const smallest = Math.min(...hosts.map((host) => host.smallest));
-  const areMultiples = await gather(positive.every((weight) => isWhole(weight / smallest)));
+  const areMultiples = await gather(positive.every((weight) => isNearInteger(weight / smallest)));
   if (mean <= MEAN_MAX * smallest && areMultiples.every(Boolean)) {
-    return { weights: given.map((weight) => Math.round(weight / smallest)), unit: smallest };
+    return { weights: rawWeights.map((weight) => Math.round(weight / smallest)), unit: smallest };
   }
-  return { weights: given.map((weight) => weight / mean), unit: mean };
+  return { weights: rawWeights.map((weight) => weight / mean), unit: mean };
 }

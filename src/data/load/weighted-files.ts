@@ -3,25 +3,33 @@
 import { toFault } from '../../base/errors.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 import type { Probes } from '../probe/shapes.ts';
-import { shapeOf } from '../table/profile.ts';
-import { weightsIn } from '../table/weighted-means.ts';
+import { asCsvShape } from '../table/profile.ts';
+import { findWeightField } from '../table/weighted-means.ts';
 import { keepRows } from './drop-rows.ts';
 import { checkWeights, describeWeights, takeRowColumns } from './row-columns.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import type { Session } from './session.ts';
-import { ofOwnRows, ownRows } from './shares.ts';
+import { gatherShards, selectLocalRows } from './shares.ts';
 
-type Load = (session: Session, probes: Probes, options: SamplesOptions) => Promise<LoadedSamples>;
-type Files = { readonly load: Load; readonly probes: Probes; readonly options: SamplesOptions };
-type Like = Preprocessing<'samples'>;
+type SampleLoader = (
+  session: Session,
+  probes: Probes,
+  options: SamplesOptions,
+) => Promise<LoadedSamples>;
+type WeightedLoad = {
+  readonly load: SampleLoader;
+  readonly probes: Probes;
+  readonly options: SamplesOptions;
+};
+type SamplePreprocessing = Preprocessing<'samples'>;
 
 const createContext = (session: Session) => ({
   arena: session.arena,
-  gather: <T>(local: T) => ofOwnRows(session, local),
+  gather: <T>(local: T) => gatherShards(session, local),
 });
 
 /** Makes the preprocessing of an earlier model read the weight column: it is appended, if the model lacks it. */
-function addWeightFeature(like: Like, name: string): Like {
+function addWeightFeature(like: SamplePreprocessing, name: string): SamplePreprocessing {
   const { schema, columns } = like;
   if (schema?.named !== true || schema.features.some((feature) => feature.name === name)) {
     return like;
@@ -39,20 +47,29 @@ function addWeightFeature(like: Like, name: string): Like {
 }
 
 /** Reads the files without their rows of weight 0. The parsers of tables skip them; other formats are compacted. */
-async function loadPositive(session: Session, { load, probes, options }: Files) {
+async function loadPositive(session: Session, { load, probes, options }: WeightedLoad) {
   const isTable = probes[0].format === 'csv';
-  const weightField = isTable ? weightsIn(probes[0], options) : -1;
-  const skipping = probes.map((probe) => ({ ...probe, shape: { ...shapeOf(probe), weightField } }));
+  const weightField = isTable ? findWeightField(probes[0], options) : -1;
+  const skipping = probes.map((probe) => ({
+    ...probe,
+    shape: { ...asCsvShape(probe), weightField },
+  }));
   const reader = isTable ? session : { ...session, whole: true };
   const data = await load(reader, isTable ? (skipping as unknown as Probes) : probes, options);
   const { rows, dropped, warnings } = await checkWeights(createContext(reader), data, options);
   // A row of a table is still here if its weight is invalid, or 0 in a rare notation.
   if (dropped === 0 || (!reader.whole && session.world.size > 1)) return { data, warnings };
-  const kept = keepRows(session.arena, data, { rows, fixedClasses: options.like !== undefined });
-  return { data: { ...data, ...kept, ...ownRows(session, kept.blocks, kept) }, warnings };
+  const remaining = keepRows(session.arena, data, {
+    rows,
+    fixedClasses: options.like !== undefined,
+  });
+  return {
+    data: { ...data, ...remaining, ...selectLocalRows(session, remaining.blocks, remaining) },
+    warnings,
+  };
 }
 
-async function loadWeighted(session: Session, files: Files) {
+async function loadWeighted(session: Session, files: WeightedLoad) {
   const { load, probes, options } = files;
   const { arena } = session;
   const isLegacy = options.weightRules?.legacy === true;
@@ -64,8 +81,8 @@ async function loadWeighted(session: Session, files: Files) {
   });
   const checked = all && (await checkWeights(createContext(session), all, options));
   // Rows that a table has lost with a warning, such as those without a label, may weigh 0 too.
-  const isDoubtful = probes[0].format === 'csv' && all?.warnings.length !== 0;
-  if (all && checked && ((checked.dropped === 0 && !isDoubtful) || isLegacy)) {
+  const hasWarnings = probes[0].format === 'csv' && all?.warnings.length !== 0;
+  if (all && checked && ((checked.dropped === 0 && !hasWarnings) || isLegacy)) {
     return { data: all, dropped: 0, warnings: checked.warnings };
   }
   arena.release(mark);
@@ -82,7 +99,10 @@ async function loadWeighted(session: Session, files: Files) {
 }
 
 /** @throws as `load`; ERR_CONFIG if a named column is absent, ERR_DATA for its invalid values */
-export async function loadWithRowColumns(session: Session, files: Files): Promise<LoadedSamples> {
+export async function loadWithRowColumns(
+  session: Session,
+  files: WeightedLoad,
+): Promise<LoadedSamples> {
   const { load, probes, options } = files;
   const name = options.rowColumns?.['weights'];
   const like = name !== undefined && options.like && addWeightFeature(options.like, name);

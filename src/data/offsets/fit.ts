@@ -15,21 +15,21 @@ const SMALL_INTEGERS = 2 ** 16;
 /** Share of a sample, at each end, that may be outliers. */
 export const OUTLIER_SHARE = 0.1;
 
-const sizeOf = ({ least, largest }: Interval) => Math.max(Math.abs(least), Math.abs(largest));
+const magnitude = ({ least, largest }: Interval) => Math.max(Math.abs(least), Math.abs(largest));
 const hasIntegerEnds = ({ least, largest }: Interval) =>
   Number.isInteger(least) && Number.isInteger(largest);
 
-/** True if a column with these values among its own may need an offset. A small, exact constant is no sign of that. */
+/** True if a column that contains these values may need an offset. A small, exact constant does not. */
 function mayBeFar(range: Interval): boolean {
   const { least, largest } = range;
   if (least === largest) return Math.abs(least) >= SMALL_INTEGERS || Math.fround(least) !== least;
-  return largest > least && sizeOf(range) >= FAR_RATIO * (largest - least);
+  return largest > least && magnitude(range) >= FAR_RATIO * (largest - least);
 }
 
 /** The offset for values in this range: a round number near its middle. Undefined if they need none. */
 export function fitOffset(range: Interval): number | undefined {
   if (!mayBeFar(range)) return undefined;
-  const [size, width] = [sizeOf(range), range.largest - range.least];
+  const [size, width] = [magnitude(range), range.largest - range.least];
   const middle = range.least + width / 2;
   // Integers beyond float64 may differ even if their range seems to be empty.
   if (size >= FLOAT64_INTEGERS) return middle;
@@ -54,19 +54,25 @@ const SAMPLED_ROWS = 201;
  * that for an ordinary column.
  */
 export function sampleColumn(rows: number, readValue: (row: number) => number) {
-  const readAt = (share: number) => readValue(Math.round(share * (rows - 1)));
+  const readAtFraction = (share: number) => readValue(Math.round(share * (rows - 1)));
   const areClose = (a: number, b: number) =>
     mayBeFar({ least: Math.min(a, b), largest: Math.max(a, b) });
-  if (!areClose(readAt(0.2), readAt(0.6)) && !areClose(readAt(0.4), readAt(0.8))) return undefined;
+  if (
+    !areClose(readAtFraction(0.2), readAtFraction(0.6)) &&
+    !areClose(readAtFraction(0.4), readAtFraction(0.8))
+  )
+    return undefined;
   const count = Math.min(rows, SAMPLED_ROWS);
-  const sample = Array.from({ length: count }, (_, i) => readAt(i / Math.max(1, count - 1)));
+  const sample = Array.from({ length: count }, (_, i) =>
+    readAtFraction(i / Math.max(1, count - 1)),
+  );
   const range = findCentralRange(sample);
   return mayBeFar(range) ? range : undefined;
 }
 
 /** True if rounding to 32 bits changes values of this range. */
 export const losesDigits = (range: Interval): boolean =>
-  sizeOf(range) > FLOAT32_INTEGERS || !hasIntegerEnds(range);
+  magnitude(range) > FLOAT32_INTEGERS || !hasIntegerEnds(range);
 
 /** The warning for a column far from zero that gets no offset. `reason`: why it gets none. */
 export function describeLostDigits(column: string, range: Interval, reason: string): string {

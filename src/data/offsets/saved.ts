@@ -35,4 +35,5 @@ export const restoreIntercept = (
   intercept: number,
   offsets: readonly ColumnOffset[],
   readWeight: (column: number) => number,
-): number => offsets.reduce((sum, own) => sum - readWeight(own.column) * own.offset, intercept);
+): number =>
+  offsets.reduce((sum, entry) => sum - readWeight(entry.column) * entry.offset, intercept);

@@ -2,6 +2,6 @@
 import type { ChunkProfile } from '../tasks.ts';
 
 /** The column statistics that a task has accumulated so far. */
-export type Profile = Pick<ChunkProfile, 'facts' | 'odds'> & {
-  readonly told: Pick<ChunkProfile, 'texts' | 'places'>[];
+export type ProfileAccumulator = Pick<ChunkProfile, 'facts' | 'odds'> & {
+  readonly textCounts: Pick<ChunkProfile, 'texts' | 'places'>[];
 };

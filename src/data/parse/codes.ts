@@ -2,7 +2,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 
-export const code = {
+export const parseErrorCode = {
   badLabel: 1,
   longLabel: 2,
   manyLabels: 3,
@@ -47,8 +47,8 @@ export type Violation = {
   readonly field: number;
 };
 
-/** Facts about the file that the descriptions use. */
-export type Wording = {
+/** Details of the file that the descriptions use. */
+export type ErrorContext = {
   readonly format: string;
   readonly fields?: number;
   readonly names?: readonly string[];
@@ -63,12 +63,12 @@ export type Wording = {
 };
 
 /** Name of a line's field in messages: "age", or 3 (counted from 0). */
-export function fieldName({ names }: Pick<Wording, 'names'>, field: number): string {
+export function formatFieldName({ names }: Pick<ErrorContext, 'names'>, field: number): string {
   const name = names?.[field] ?? '';
-  return name === '' ? `${field} (counted from 0)` : quoted(name);
+  return name === '' ? `${field} (counted from 0)` : quoteExcerpt(name);
 }
 
-function number(found: string): string {
+function describeBadNumber(found: string): string {
   if (/^["+-]*(nan|inf)/i.test(found))
     return 'a value must be finite; remove or replace the sample';
   if (/^(""|\?|na|n\/a|null|none)$/i.test(found)) {
@@ -77,12 +77,11 @@ function number(found: string): string {
   return 'a value must be a decimal number';
 }
 
-export const manyClasses =
+export const tooManyClassesRule =
   `there are at most ${limits.classesMax} classes; ` +
   'to predict numbers, train lasso, or boosting with --task regression';
 
-/** The message for an invalid label. */
-function label(found: string): string {
+function describeBadLabel(found: string): string {
   if (!found.includes(',')) return 'a label must be a number, alone before the first blank';
   const remedy = 'train one model per label, on files whose label is 1 where a line has it, else 0';
   return `a line must have one label, without a comma; for multi-label data, ${remedy}`;
@@ -90,8 +89,7 @@ function label(found: string): string {
 
 const countRule = `a count must be a positive integer, at most ${limits.countMax}`;
 
-/** The message for an invalid count. */
-function countOf(found: string): string {
+function describeBadCount(found: string): string {
   const isShare = /^\+?\d*\.?\d+(e[+-]?\d+)?$/i.test(found) && !Number.isInteger(Number(found));
   if (!isShare) return countRule;
   return `${countRule}; weights such as tf-idf are not counts: save the raw counts instead`;
@@ -99,103 +97,112 @@ function countOf(found: string): string {
 
 const idWords = ['a user id', 'an item id', 'a rating'];
 
-function idRange(field: number, { format, rows, columns }: Wording): string {
+function describeIdRange(field: number, { format, rows, columns }: ErrorContext): string {
   const names = format === 'bow' ? ['document', 'word'] : ['row', 'column'];
   const last = field === 0 ? rows : columns;
   return `the ${names[field]} must be between 1 and the ${last} that the size line promises`;
 }
 
-function fieldNumber(found: string, field: number, wording: Wording): string {
-  const what = number(found);
-  if (wording.format !== 'csv') return what;
+function describeBadField(found: string, field: number, context: ErrorContext): string {
+  const what = describeBadNumber(found);
+  if (context.format !== 'csv') return what;
   const isText = what.endsWith('number');
   const remedy = isText
     ? '; features are numbers: encode the text as numbers or drop the column'
     : '';
-  return `column ${fieldName(wording, field)}: ${what}${remedy}`;
+  return `column ${formatFieldName(context, field)}: ${what}${remedy}`;
 }
 
-const fieldsText = (count = 0) => `${count} field${count === 1 ? '' : 's'}`;
+const formatFieldCount = (count = 0) => `${count} field${count === 1 ? '' : 's'}`;
 
-function dateRule(wording: Wording, field: number): string {
-  const { dates } = wording;
-  const usual = 'a date is a year, YYYY-MM-DD, 4 Mar 2001 or another usual form';
-  const rule = dates === undefined ? usual : `a date is as the others of the column, ${dates}`;
-  return `column ${fieldName(wording, field)}: ${rule}; where there is none, leave the field empty`;
+function describeBadDate(context: ErrorContext, field: number): string {
+  const { dates } = context;
+  const defaultRule = 'a date is a year, YYYY-MM-DD, 4 Mar 2001 or another usual form';
+  const rule =
+    dates === undefined ? defaultRule : `a date is as the others of the column, ${dates}`;
+  return `column ${formatFieldName(context, field)}: ${rule}; where there is none, leave the field empty`;
 }
 
-type Say = (violation: Violation, wording: Wording) => string;
+type Describer = (violation: Violation, context: ErrorContext) => string;
 
-const isMatrix = ({ format }: Wording) => format === 'mtx' || format === 'bow';
+const isMatrix = ({ format }: ErrorContext) => format === 'mtx' || format === 'bow';
 
-function emptyField({ field }: Violation, wording: Wording): string {
-  if (isMatrix(wording)) return 'an entry is missing a number';
-  if (wording.format === 'ratings') {
+function describeEmptyField({ field }: Violation, context: ErrorContext): string {
+  if (isMatrix(context)) return 'an entry is missing a number';
+  if (context.format === 'ratings') {
     return `user item rating expected; ${idWords[field]} is missing`;
   }
-  return `column ${fieldName(wording, field)}: the value is missing; fill it in or remove the row`;
+  return `column ${formatFieldName(context, field)}: the value is missing; fill it in or remove the row`;
 }
 
-const rules: Readonly<Record<number, Say>> = {
-  [code.badLabel]: ({ found }) => label(found),
-  [code.longLabel]: () => `a label has at most ${limits.labelBytesMax} bytes`,
-  [code.manyLabels]: () => manyClasses,
-  [code.badIndex]: () => 'index:value expected, the index a non-negative integer',
-  [code.noColon]: () => 'index:value expected, the colon is missing',
-  [code.badNumber]: ({ found, field }, wording) => fieldNumber(found, field, wording),
-  [code.largeNumber]: () => 'a value must fit a 32-bit float (below 3.4e38)',
-  [code.indexTwice]: ({ field }) =>
+const describers: Readonly<Record<number, Describer>> = {
+  [parseErrorCode.badLabel]: ({ found }) => describeBadLabel(found),
+  [parseErrorCode.longLabel]: () => `a label has at most ${limits.labelBytesMax} bytes`,
+  [parseErrorCode.manyLabels]: () => tooManyClassesRule,
+  [parseErrorCode.badIndex]: () => 'index:value expected, the index a non-negative integer',
+  [parseErrorCode.noColon]: () => 'index:value expected, the colon is missing',
+  [parseErrorCode.badNumber]: ({ found, field }, context) =>
+    describeBadField(found, field, context),
+  [parseErrorCode.largeNumber]: () => 'a value must fit a 32-bit float (below 3.4e38)',
+  [parseErrorCode.indexTwice]: ({ field }) =>
     `an index stands once in a line, ${field} is there twice; add the two up or remove one`,
-  [code.lowIndex]: () => 'indices start at 1, as in the training data',
-  [code.highIndex]: () => `an index is at most ${limits.columnsMax}`,
-  [code.noLabel]: () =>
+  [parseErrorCode.lowIndex]: () => 'indices start at 1, as in the training data',
+  [parseErrorCode.highIndex]: () => `an index is at most ${limits.columnsMax}`,
+  [parseErrorCode.noLabel]: () =>
     'a line begins with its label, this one has none; to predict, none is needed',
-  [code.badId]: ({ field }, wording) =>
-    isMatrix(wording)
+  [parseErrorCode.badId]: ({ field }, context) =>
+    isMatrix(context)
       ? 'row and column must be integers, separated by blanks'
       : `${idWords[field]} must be a non-negative integer; a tab, comma, blank or :: separates`,
-  [code.largeId]: () => 'an id is below 2147483647',
-  [code.idRange]: ({ field }, wording) => idRange(field, wording),
-  [code.emptyField]: emptyField,
-  [code.fewFields]: ({ field }, { fields }) =>
-    `${fieldsText(fields)} expected as in the first row, there are ${field}`,
-  [code.manyFields]: (_, wording) =>
-    isMatrix(wording)
+  [parseErrorCode.largeId]: () => 'an id is below 2147483647',
+  [parseErrorCode.idRange]: ({ field }, context) => describeIdRange(field, context),
+  [parseErrorCode.emptyField]: describeEmptyField,
+  [parseErrorCode.fewFields]: ({ field }, { fields }) =>
+    `${formatFieldCount(fields)} expected as in the first row, there are ${field}`,
+  [parseErrorCode.manyFields]: (_, context) =>
+    isMatrix(context)
       ? 'nothing may follow the entry on its line'
-      : `${fieldsText(wording.fields)} expected as in the first row, there are more`,
-  [code.openQuote]: () => 'a quoted field must be closed on its line',
-  [code.afterQuote]: () => 'a delimiter or the line end must follow a closing quote',
-  [code.manyEntries]: (_, { entries }) =>
+      : `${formatFieldCount(context.fields)} expected as in the first row, there are more`,
+  [parseErrorCode.openQuote]: () => 'a quoted field must be closed on its line',
+  [parseErrorCode.afterQuote]: () => 'a delimiter or the line end must follow a closing quote',
+  [parseErrorCode.manyEntries]: (_, { entries }) =>
     `the size line promises ${entries} entries, there are more`,
-  [code.badCount]: ({ found, field }, wording) =>
-    wording.format === 'csv'
-      ? `column ${fieldName(wording, field)}: ${countOf(found)}`
-      : countOf(found),
-  [code.badTerms]: ({ field }) =>
+  [parseErrorCode.badCount]: ({ found, field }, context) =>
+    context.format === 'csv'
+      ? `column ${formatFieldName(context, field)}: ${describeBadCount(found)}`
+      : describeBadCount(found),
+  [parseErrorCode.badTerms]: ({ field }) =>
     `a line is \`M word:count …\` with M pairs; the pairs here are ${field}`,
-  [code.highWord]: ({ field }, { words }) =>
+  [parseErrorCode.highWord]: ({ field }, { words }) =>
     `a word is at most ${field}: the vocabulary has ${words} words`,
-  [code.badDate]: ({ field }, wording) => dateRule(wording, field),
-  [code.rowOrder]: ({ field }) =>
+  [parseErrorCode.badDate]: ({ field }, context) => describeBadDate(context, field),
+  [parseErrorCode.rowOrder]: ({ field }) =>
     `document numbers must ascend when the data is kept on disk; the previous one is ${field}: ` +
     'sort the lines by document, or read them into memory, where any order works',
-  [code.twoReadings]: () => 'a comma may separate decimals or thousands here; write 1250 or 1.250',
-  [code.other]: () => 'the file changed while it was read',
-  [code.longLine]: () => `a line has at most ${limits.lineBytesMax} bytes`,
+  [parseErrorCode.twoReadings]: () =>
+    'a comma may separate decimals or thousands here; write 1250 or 1.250',
+  [parseErrorCode.other]: () => 'the file changed while it was read',
+  [parseErrorCode.longLine]: () => `a line has at most ${limits.lineBytesMax} bytes`,
 };
 
 /** The violated rule and advice. */
-export function ruleOf(violation: Violation, wording: Wording): string {
-  return rules[violation.code]?.(violation, wording) ?? 'unreadable';
+export function describeViolation(violation: Violation, context: ErrorContext): string {
+  return describers[violation.code]?.(violation, context) ?? 'unreadable';
 }
 
 /** Truncates, escapes and quotes a text for a message. */
-export function quoted(text: string): string {
+export function quoteExcerpt(text: string): string {
   const short = text.length > 40 ? `${text.slice(0, 40)}…` : text;
   return JSON.stringify(short);
 }
 
 /** The error `file:line:column: rule; found "text"`. */
-export function errorAt(path: string, line: number, column: number, rule: string, found: string) {
+export function positionedError(
+  path: string,
+  line: number,
+  column: number,
+  rule: string,
+  found: string,
+) {
   return new SystemError('ERR_DATA', `${path}:${line}:${column}: ${rule}; found ${found}`);
 }

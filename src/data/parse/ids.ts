@@ -4,11 +4,11 @@
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import type { IdsTask } from '../tasks.ts';
-import type { NamedRules } from './rules.ts';
-import { runKernel, type Lines, type Output } from './kernel.ts';
-import { outputs, type LoaderThread } from './thread.ts';
+import type { TextIdRules } from './rules.ts';
+import { runKernel, type LineBatch, type KernelOutput } from './kernel.ts';
+import { createOutputAllocator, type LoaderThread } from './thread.ts';
 
-/** Word offsets in a table's header. The kernels use only the cells before `room`. */
+/** Word offsets in a table's header. The kernels use only the cells before `capacity`. */
 export const idsCell = {
   entries: 0,
   mask: 1,
@@ -18,10 +18,10 @@ export const idsCell = {
   text: 5,
   numbers: 6,
   complete: 7,
-  given: 8,
+  assigned: 8,
   lowest: 9,
   highest: 10,
-  room: 11,
+  capacity: 11,
   textEnd: 12,
   lock: 13,
 } as const;
@@ -34,20 +34,20 @@ const TEXT_BYTES = 1 << 20;
 /** Padding after the texts, which are compared 16 bytes at a time. */
 const SLACK = 16;
 
-function open({ arena, u32 }: LoaderThread): number {
+function createTable({ arena, u32 }: LoaderThread): number {
   const table = arena.allocate(HEAD_BYTES);
   u32.fill(0, table / 4, (table + HEAD_BYTES) / 4);
   return table;
 }
 
 /** Hash slots for this many entries: the smallest power of two that is at least twice as large. */
-const slotsFor = (entries: number) => 2 ** Math.ceil(Math.log2(2 * entries));
+const countSlots = (entries: number) => 2 ** Math.ceil(Math.log2(2 * entries));
 
-/** Makes room for `count` entries more, and for `bytes` of their texts. */
+/** Reserves space for `count` more entries, and for `bytes` of their texts. */
 function reserve(thread: LoaderThread, table: number, count: number, bytes: number): void {
   const { arena, kernels, u32 } = thread;
   const head = u32.subarray(table / 4, (table + HEAD_BYTES) / 4);
-  const [entries = 0, room = 0] = [head[idsCell.entries], head[idsCell.room]];
+  const [entries = 0, capacity = 0] = [head[idsCell.entries], head[idsCell.capacity]];
   const [text = 0, textEnd = 0] = [head[idsCell.text], head[idsCell.textEnd]];
   if (textEnd - text < bytes + SLACK) {
     const size = Math.max(TEXT_BYTES, bytes + SLACK);
@@ -55,18 +55,18 @@ function reserve(thread: LoaderThread, table: number, count: number, bytes: numb
     head.set([at], idsCell.text);
     head.set([at + size], idsCell.textEnd);
   }
-  if (entries + count <= room) return;
-  const more = Math.max(2 * room, entries + count, ENTRIES_MIN);
-  const at = arena.allocate(more * ENTRY_BYTES);
+  if (entries + count <= capacity) return;
+  const newCapacity = Math.max(2 * capacity, entries + count, ENTRIES_MIN);
+  const at = arena.allocate(newCapacity * ENTRY_BYTES);
   kernels.bytes_copy(entries * ENTRY_BYTES, head[idsCell.entriesAt] ?? 0, at);
   head.set([at], idsCell.entriesAt);
-  head.set([more], idsCell.room);
-  const slots = slotsFor(more);
+  head.set([newCapacity], idsCell.capacity);
+  const slots = countSlots(newCapacity);
   kernels.ids_slots(table, arena.allocate(slots * 4), slots);
 }
 
 /** Runs `section` while no other thread writes to the table. */
-function locked(thread: LoaderThread, table: number, section: () => void): void {
+function withLock(thread: LoaderThread, table: number, section: () => void): void {
   const { i32 } = thread.arena;
   const lock = table / 4 + idsCell.lock;
   const deadlineMs = performance.now() + limits.pushTimeoutMs;
@@ -92,7 +92,7 @@ function merge(
   const [count = 0, bytes = 0] = [u32[block / 4], u32[block / 4 + idsCell.bytes]];
   if (u32[table / 4 + idsCell.complete] === 1) kernels.ids_merge(block, table, numbers);
   else {
-    locked(thread, table, () => {
+    withLock(thread, table, () => {
       reserve(thread, table, count, bytes);
       kernels.ids_merge(block, table, numbers);
     });
@@ -101,24 +101,28 @@ function merge(
 }
 
 /** Parses ratings with arbitrary ids. */
-export function runNamed(lines: Lines, rules: NamedRules): Output | undefined {
+export function parseTextIdRatings(lines: LineBatch, rules: TextIdRules): KernelOutput | undefined {
   const { thread, task, begin, end } = lines;
   const { kernels, u32 } = thread;
-  const place = outputs(thread);
+  const allocate = createOutputAllocator(thread);
   // A row takes at least 4 bytes, and only the last row can extend past the chunk.
   const rowsMax = Math.min(((end - begin) >> 2) + 1, (task.source.chunkBytes >> 2) + 2);
-  const [target, index, value] = [place(rowsMax * 4), place(rowsMax * 4), place(rowsMax * 4)];
-  const numbers = place(rowsMax * 4);
-  const blockTable = () => {
-    const table = place(HEAD_BYTES);
-    const slots = place(slotsFor(rowsMax) * 4);
+  const [target, index, value] = [
+    allocate(rowsMax * 4),
+    allocate(rowsMax * 4),
+    allocate(rowsMax * 4),
+  ];
+  const numbers = allocate(rowsMax * 4);
+  const createBlockTable = () => {
+    const table = allocate(HEAD_BYTES);
+    const slots = allocate(countSlots(rowsMax) * 4);
     u32.fill(0, table / 4, (table + HEAD_BYTES) / 4);
-    u32[table / 4 + idsCell.entriesAt] = place(rowsMax * ENTRY_BYTES);
-    kernels.ids_slots(table, slots, Math.min(ENTRIES_MIN, slotsFor(rowsMax)));
+    u32[table / 4 + idsCell.entriesAt] = allocate(rowsMax * ENTRY_BYTES);
+    kernels.ids_slots(table, slots, Math.min(ENTRIES_MIN, countSlots(rowsMax)));
     return table;
   };
-  const [users, items] = [blockTable(), blockTable()];
-  const times = rules.timeField < 0 ? 0 : place(rowsMax * 8);
+  const [users, items] = [createBlockTable(), createBlockTable()];
+  const times = rules.timeField < 0 ? 0 : allocate(rowsMax * 8);
   const out = { rowsMax, users, items, user: target, item: index, value, times };
   const n = runKernel(lines, 'parse_named_ratings', { ...rules, ...out })?.rows;
   if (n === undefined) return undefined;
@@ -131,10 +135,10 @@ export function runNamed(lines: Lines, rules: NamedRules): Output | undefined {
   return { target, index, value, times };
 }
 
-export function enterIds(thread: LoaderThread, task: IdsTask) {
+export function insertIds(thread: LoaderThread, task: IdsTask) {
   const { arena, kernels, u32 } = thread;
   const { at, bytes, count } = task.lines;
-  const table = task.table === 0 ? open(thread) : task.table;
+  const table = task.table === 0 ? createTable(thread) : task.table;
   const entries = arena.allocate(count * 4);
   reserve(thread, table, count, bytes);
   kernels.ids_lines(at, at + bytes, table, entries);

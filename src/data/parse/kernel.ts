@@ -2,37 +2,37 @@
 // texts.
 import { limits } from '../../base/limits.ts';
 import { assert } from '../../base/assert.ts';
-import { code, type Violation } from './codes.ts';
-import { call, LABEL_ENTRIES, LABEL_ENTRY_BYTES, type LoaderThread } from './thread.ts';
+import { parseErrorCode, type Violation } from './codes.ts';
+import { callParseKernel, LABEL_ENTRIES, LABEL_ENTRY_BYTES, type LoaderThread } from './thread.ts';
 import type { KernelName, NamedArguments } from '../../engine/memory/signatures.ts';
-import type { BlockLabels, ParseResult, ParseTask, Piece } from '../tasks.ts';
+import type { BlockLabels, ParseResult, ParseTask, ParsedBlock } from '../tasks.ts';
 import { denseBlock } from '../../engine/dataset/dataset.ts';
 import { readAddress } from '../../engine/memory/address.ts';
 import { readerArguments } from '../../engine/memory/reader-arguments.ts';
-import type { Profile } from './chunk-profile.ts';
+import type { ProfileAccumulator } from './chunk-profile.ts';
 
 /** The mutable result of a parse task in progress. */
-export type Progress = { -readonly [Field in keyof ParseResult]: ParseResult[Field] } & {
-  pieces: Piece[];
+export type ParseProgress = { -readonly [Field in keyof ParseResult]: ParseResult[Field] } & {
+  pieces: ParsedBlock[];
   /** Row of the latest entry, used to check that rows ascend. */
   last: number;
   /** Column statistics, when a table is being profiled. */
-  profile?: Profile;
+  profile?: ProfileAccumulator;
 };
 
 /** Complete lines for a task to parse. [begin, end) is their address range in the thread's scratch. */
-export type Lines = {
+export type LineBatch = {
   readonly thread: LoaderThread;
   readonly task: ParseTask;
   readonly begin: number;
   readonly end: number;
-  readonly done: Progress;
+  readonly done: ParseProgress;
 };
 
 const LINE_FEED = 10;
 
 /** Reads the state that the last kernel left (assembly/parse/codes.ts). Some offsets differ in meaning by kernel. */
-export function stateOf({ arena, state }: LoaderThread) {
+export function readKernelState({ arena, state }: LoaderThread) {
   const i32 = (at: number) => arena.i32[(state + at) / 4]!;
   const [minimum = 0, maximum = 0] = arena.f32.subarray(state / 4 + 14);
   const ids = { lowest: i32(20), highest: i32(24), lowestItem: i32(36), highestItem: i32(40) };
@@ -55,9 +55,16 @@ export function stateOf({ arena, state }: LoaderThread) {
 }
 
 /** Arguments that `runKernel` passes itself. Booleans reach a kernel as 1 and 0. */
-type Passed = 'text' | 'end' | 'state' | 'thread' | 'labels' | 'labelsMax' | 'labelBytesMax';
-type Given<K extends KernelName> = Record<
-  Exclude<keyof NamedArguments<K>, Passed>,
+type ImplicitArguments =
+  | 'text'
+  | 'end'
+  | 'state'
+  | 'thread'
+  | 'labels'
+  | 'labelsMax'
+  | 'labelBytesMax';
+type ExplicitArguments<K extends KernelName> = Record<
+  Exclude<keyof NamedArguments<K>, ImplicitArguments>,
   number | boolean
 >;
 
@@ -66,9 +73,9 @@ type Given<K extends KernelName> = Record<
  * `takesLabels`: false if the kernel must not fill the label table.
  */
 export function runKernel<K extends keyof typeof readerArguments>(
-  lines: Lines,
+  lines: LineBatch,
   name: K,
-  given: Given<K>,
+  args: ExplicitArguments<K>,
   takesLabels = true,
 ) {
   const { thread, task, begin: text, end, done } = lines;
@@ -77,7 +84,7 @@ export function runKernel<K extends keyof typeof readerArguments>(
   thread.kernels.bytes_zero(LABEL_ENTRIES, thread.labels);
   const labels = takesLabels ? thread.labels : 0;
   const all: object = {
-    ...given,
+    ...args,
     text,
     end,
     state,
@@ -86,37 +93,47 @@ export function runKernel<K extends keyof typeof readerArguments>(
     labelsMax,
     labelBytesMax,
   };
-  const answer = call(thread, name, all as NamedArguments<K>);
-  const found = stateOf(thread);
-  if (answer === 0) return found;
-  const isFull = answer === code.noRoom;
+  const status = callParseKernel(thread, name, all as NamedArguments<K>);
+  const kernelState = readKernelState(thread);
+  if (status === 0) return kernelState;
+  const isFull = status === parseErrorCode.noRoom;
   assert(!isFull || 'promised' in task.rules, 'a kernel has room for what a chunk can hold');
-  done.violation = violationOf(lines, {
-    code: isFull ? code.manyEntries : answer,
-    line: found.lines,
+  done.violation = readViolation(lines, {
+    code: isFull ? parseErrorCode.manyEntries : status,
+    line: kernelState.lines,
   });
   return undefined;
 }
 
 /** Adds the lines and rows that a kernel has read to the task's totals. */
-export function advance({ done }: Lines, { lines, rows }: Record<'lines' | 'rows', number>): void {
+export function advance(
+  { done }: LineBatch,
+  { lines, rows }: Record<'lines' | 'rows', number>,
+): void {
   done.lines += lines;
   done.rows += rows;
 }
 
 /** The text of some scratch bytes, on one line. */
-export function textAt({ bytes, scratch }: LoaderThread, at: number, length: number): string {
+export function readScratchText(
+  { bytes, scratch }: LoaderThread,
+  at: number,
+  length: number,
+): string {
   return bytes.toString('utf8', at - scratch, at - scratch + length).replaceAll('\n', ' ');
 }
 
 /** 1-based column of an address, in bytes from the start of its line. */
-function columnOf({ thread: { bytes, scratch }, begin }: Lines, at: number): number {
+function computeColumn({ thread: { bytes, scratch }, begin }: LineBatch, at: number): number {
   const feed = at <= begin ? -1 : bytes.lastIndexOf(LINE_FEED, at - 1 - scratch);
   return at - scratch - Math.max(feed, begin - scratch - 1);
 }
 
 /** The offending text for an error message: from `at` to the next delimiter or the end of the line. */
-function foundAt({ thread: { bytes, scratch }, task: { rules } }: Lines, at: number): string {
+function extractOffendingText(
+  { thread: { bytes, scratch }, task: { rules } }: LineBatch,
+  at: number,
+): string {
   const [line = ''] = bytes.toString('utf8', at - scratch, at - scratch + 200).split(/\r*\n/, 1);
   if (line === '') return '';
   if (rules.kind === 'libsvm' || rules.kind === 'bags') return /^\S*/.exec(line)?.[0] ?? '';
@@ -127,15 +144,24 @@ function foundAt({ thread: { bytes, scratch }, task: { rules } }: Lines, at: num
   return line.split(delimiter, 1)[0]?.trim() || line.slice(0, 1);
 }
 
-/** Builds a violation at the position that the last kernel recorded. `own.line` is relative to `lines`. */
-export function violationOf(lines: Lines, own: Pick<Violation, 'code' | 'line'>): Violation {
-  const { at, field } = stateOf(lines.thread);
-  const line = lines.done.lines + own.line;
-  return { ...own, line, column: columnOf(lines, at), found: foundAt(lines, at), field };
+/** Builds a violation at the position that the last kernel recorded. `error.line` is relative to `lines`. */
+export function readViolation(
+  lines: LineBatch,
+  error: Pick<Violation, 'code' | 'line'>,
+): Violation {
+  const { at, field } = readKernelState(lines.thread);
+  const line = lines.done.lines + error.line;
+  return {
+    ...error,
+    line,
+    column: computeColumn(lines, at),
+    found: extractOffendingText(lines, at),
+    field,
+  };
 }
 
 /** The kernel's label table as texts. */
-export function readLabels(lines: Lines): BlockLabels {
+export function readLabels(lines: LineBatch): BlockLabels {
   const { u32, labels, bytes, scratch } = lines.thread;
   const keepsQuotes = ['csv', 'libsvm'].includes(lines.task.rules.kind);
   const count = u32[labels / 4] ?? 0;
@@ -144,7 +170,7 @@ export function readLabels(lines: Lines): BlockLabels {
     const entry = (labels + LABEL_ENTRIES + i * LABEL_ENTRY_BYTES) / 4;
     const at = u32[entry] ?? 0;
     const end = at + (u32[entry + 1] ?? 0);
-    places.set([lines.done.lines + (u32[entry + 2] ?? 0), columnOf(lines, at)], 2 * i);
+    places.set([lines.done.lines + (u32[entry + 2] ?? 0), computeColumn(lines, at)], 2 * i);
     const raw = bytes.toString('utf8', at - scratch, end - scratch);
     return keepsQuotes && raw.startsWith('"') ? raw.slice(1, -1).replaceAll('""', '"').trim() : raw;
   });
@@ -152,7 +178,7 @@ export function readLabels(lines: Lines): BlockLabels {
 }
 
 /** Addresses of a kernel's output in scratch. */
-export type Output = Record<'target' | 'value', number> & {
+export type KernelOutput = Record<'target' | 'value', number> & {
   readonly rowStart?: number;
   readonly index?: number;
   /** Documents from a table: dates (rows × f32) and names (rows × 2 u32). */
@@ -168,23 +194,22 @@ export type Output = Record<'target' | 'value', number> & {
 };
 
 /** Allocates the output arrays for sparse rows. */
-export const sparseRows = (
-  place: (bytes: number) => number,
+export const allocateSparseRows = (
+  allocate: (bytes: number) => number,
   rowsMax: number,
   entriesMax: number,
 ) => ({
   rowsMax,
   entriesMax,
-  target: place(rowsMax * 4),
-  rowStart: place((rowsMax + 1) * 4),
-  index: place(entriesMax * 4),
-  value: place(entriesMax * 4),
+  target: allocate(rowsMax * 4),
+  rowStart: allocate((rowsMax + 1) * 4),
+  index: allocate(entriesMax * 4),
+  value: allocate(entriesMax * 4),
 });
 
-/** A block without rows or values. */
-export const emptyPiece: Piece = {
+export const emptyParsedBlock: ParsedBlock = {
   ...denseBlock({ rows: 0, target: 0, x: 0 }),
-  kept: false,
+  isStored: false,
   storage: 'u8',
   labels: { texts: '', places: new Int32Array(0) },
   lowest: 0,

@@ -51,7 +51,7 @@ export type TripleRules = {
   readonly shift?: Shift;
 };
 /** Ratings of users and items with any ids; fields are numbered from 0. */
-export type NamedRules = Pick<RatingsShape, 'delimiter' | 'comment' | 'fields'> & {
+export type TextIdRules = Pick<RatingsShape, 'delimiter' | 'comment' | 'fields'> & {
   readonly kind: 'named';
   readonly userField: number;
   readonly itemField: number;
@@ -76,7 +76,7 @@ export type BagRules = BagShape & {
 export type TextRules = {
   readonly kind: 'text';
   readonly table: number;
-  /** Segment scripts without spaces (cut-words.ts). False for older models, which treat a run as one word. */
+  /** Segment scripts without spaces (segment-words.ts). False for older models, which treat a run as one word. */
   readonly cut: boolean;
   /** Word pairs to join into one word, one `a b` per line: see phrases.ts. */
   readonly phrases?: string;
@@ -97,11 +97,10 @@ export type TextFields = {
   /** Flags that make invalid dates or labels count as missing: see assembly/parse/text.ts. */
   readonly lenient: number;
 };
-/** The form of a table's lines. */
-export type LineForm = Pick<CsvShape, 'delimiter' | 'comment' | 'fields' | 'weightField'>;
+export type LineFormat = Pick<CsvShape, 'delimiter' | 'comment' | 'fields' | 'weightField'>;
 
 /** Rules for profiling the columns of a table: no values are kept (assembly/parse/profile.ts). */
-export type ProfileRules = LineForm & {
+export type ProfileRules = LineFormat & {
   readonly kind: 'profile';
   /** Columns whose numbers are also counted as texts. */
   readonly asTexts: readonly number[];
@@ -111,13 +110,13 @@ export type ProfileRules = LineForm & {
   readonly missing: number;
 };
 /** Rules for counting the words of one column into a word table. */
-export type WordsRules = LineForm & {
+export type WordsRules = LineFormat & {
   readonly kind: 'words';
   readonly field: number;
   readonly table: number;
 };
 /** Rules for converting the rows of a table by a plan. Addresses are in this host's memory. */
-export type TableRules = LineForm & {
+export type TableRules = LineFormat & {
   readonly kind: 'table';
   /** Number of records in the plan: one per field, plus any extra ones. */
   readonly records: number;
@@ -130,7 +129,7 @@ export type TableRules = LineForm & {
   readonly labelled: boolean;
   /** Rows with missing cells are filled in later, left out, or refused. */
   readonly gaps: 'fill' | 'drop' | 'refuse';
-  /** Text fields to segment, because their script may lack spaces: see cut-words.ts. */
+  /** Text fields to segment, because their script may lack spaces: see segment-words.ts. */
   readonly cut: readonly number[];
   /** Whether a column is kept as row ids, and whether one is kept as ranking groups. */
   readonly ids: boolean;
@@ -138,11 +137,11 @@ export type TableRules = LineForm & {
   /** Number of labels that are also kept in f64: 1 for a numeric label, or the number of targets, the last columns. */
   readonly exactCount: number;
 };
-export type Rules =
+export type ParseRules =
   | LibsvmRules
   | CsvRules
   | TripleRules
-  | NamedRules
+  | TextIdRules
   | BagRules
   | TextRules
   | ProfileRules

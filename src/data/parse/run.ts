@@ -8,29 +8,29 @@ import type {
   ParseResult,
   ParseTask,
   RowsTask,
-  ResultOf,
+  TaskResult,
 } from '../tasks.ts';
 import { decodeImages, measureImages } from '../images/thread.ts';
-import { parseLines, violationAt } from './chunk.ts';
-import { profilePiece, profileLines } from './profile.ts';
-import { openKnown, countWords, encodeLines } from './table.ts';
-import { code } from './codes.ts';
-import { probe } from '../probe/probe.ts';
-import { enterIds } from './ids.ts';
-import { openLexicon } from './text.ts';
-import { unreadableText } from '../open/unreadable.ts';
-import { addProgress, isCancelled, goOn } from './stream.ts';
+import { parseLines, createViolation } from './chunk.ts';
+import { toProfileBlock, profileLines } from './profile.ts';
+import { createKnownTable, countWords, encodeLines } from './table.ts';
+import { parseErrorCode } from './codes.ts';
+import { probeFile } from '../probe/probe.ts';
+import { insertIds } from './ids.ts';
+import { createWordTable } from './text.ts';
+import { formatReadError } from '../convert/unreadable.ts';
+import { addProgress, isCancelled, throwIfCancelled } from './stream.ts';
 import type { LoaderThread } from './thread.ts';
-import { readChunk } from './window.ts';
+import { readChunk } from './read-chunk.ts';
 import { withBytes } from '../../base/files/bytes.ts';
-import type { Lines, Progress } from './kernel.ts';
-import { noteOddities } from '../open/oddities.ts';
-import { mergePairs } from '../pairs.ts';
-import { runSteps } from './in-file.ts';
+import type { LineBatch, ParseProgress } from './kernel.ts';
+import { checkTextAnomalies } from '../convert/text-flags.ts';
+import { mergePairs } from '../merge-pairs.ts';
+import { runSteps } from './steps.ts';
 import { blankZeroWeights } from './zero-weights.ts';
-import { withWords } from './cut-words.ts';
+import { segmentLines } from './segment-words.ts';
 
-function parseAll(lines: Lines): void {
+function parseAll(lines: LineBatch): void {
   const { rules } = lines.task;
   blankZeroWeights(lines);
   if (rules.kind === 'table') encodeLines(lines, rules);
@@ -42,7 +42,7 @@ function parseAll(lines: Lines): void {
 function parse(thread: LoaderThread, task: ParseTask): ParseResult {
   const { source, chunk } = task;
   const none = { lines: 0, rows: 0, dropped: 0, broken: 0, mirrored: 0, notes: 0, last: 0 };
-  const done: Progress = { kind: 'parsed', ...none, bytesOnly: true, pieces: [] };
+  const done: ParseProgress = { kind: 'parsed', ...none, bytesOnly: true, pieces: [] };
   const { parts = 1 } = source;
   const part = { ...source, chunkBytes: source.chunkBytes / parts };
   withBytes(source.text ?? source.path, (file) => {
@@ -50,26 +50,35 @@ function parse(thread: LoaderThread, task: ParseTask): ParseResult {
       const read = readChunk(thread, file, part, i);
       if (read === undefined) continue;
       const { begin, end, tooLong } = read;
-      noteOddities(thread, task, begin, end);
-      if (isCancelled(source.control)) done.violation = violationAt(done, code.stopped);
-      else if (begin < end) parseAll(withWords({ thread, task, begin, end, done }));
+      checkTextAnomalies(thread, task, begin, end);
+      if (isCancelled(source.control))
+        done.violation = createViolation(done, parseErrorCode.stopped);
+      else if (begin < end) parseAll(segmentLines({ thread, task, begin, end, done }));
       if (!tooLong) continue;
-      done.violation ??= violationAt(done, code.longLine, `${limits.lineBytesMax} bytes and more`);
+      done.violation ??= createViolation(
+        done,
+        parseErrorCode.longLine,
+        `${limits.lineBytesMax} bytes and more`,
+      );
     }
   });
   addProgress(source.control, source.chunkBytes);
   const { last: _, profile, ...result } = done;
-  return profile === undefined ? result : { ...result, pieces: [profilePiece(profile, done.rows)] };
+  return profile === undefined
+    ? result
+    : { ...result, pieces: [toProfileBlock(profile, done.rows)] };
 }
 
 /** Reads rows of an idx file into the arena, zero-padded to `stride`. Returns their address, or 0 on a short read. */
-function images(thread: LoaderThread, task: ImagesTask): number {
+function readIdxRows(thread: LoaderThread, task: ImagesTask): number {
   const { source, floats, rowBytes, stride, firstRow, rows } = task;
   const { arena, kernels, bytes, scratch, text } = thread;
   const [at, length] = [text - scratch, rows * rowBytes];
   const from = source.dataAt + firstRow * rowBytes;
-  const got = withBytes(source.path, ({ copy }) => copy(bytes.subarray(at, at + length), from));
-  if (got < length) return 0;
+  const bytesRead = withBytes(source.path, ({ copy }) =>
+    copy(bytes.subarray(at, at + length), from),
+  );
+  if (bytesRead < length) return 0;
   // idx files are big-endian.
   if (floats) bytes.subarray(at, at + length).swap32();
   const x = arena.allocate(rows * stride);
@@ -79,14 +88,14 @@ function images(thread: LoaderThread, task: ImagesTask): number {
 }
 
 /** Splits rows into blocks with similar numbers of entries, and turns the row counts into write cursors. */
-function cutRows(thread: LoaderThread, task: RowsTask) {
+function partitionRows(thread: LoaderThread, task: RowsTask) {
   const { kernels, arena } = thread;
   const blocks = [];
   let first = 0;
   for (let row = 0; row < task.rows;) {
     const counts = task.counts + row * 4;
-    const most = Math.min(task.blockRows, task.rows - row);
-    const rows = kernels.csr_take_rows(most, task.blockEntries, counts);
+    const maxRows = Math.min(task.blockRows, task.rows - row);
+    const rows = kernels.csr_take_rows(maxRows, task.blockEntries, counts);
     const rowStart = arena.allocate((rows + 1) * 4);
     const next = kernels.csr_row_starts(rows, first, counts, rowStart);
     blocks.push({ rows, first, nonzeros: next - first, rowStart });
@@ -96,37 +105,41 @@ function cutRows(thread: LoaderThread, task: RowsTask) {
   return blocks;
 }
 
-type Run<Task extends LoaderTask> = (
+type TaskHandler<Task extends LoaderTask> = (
   thread: LoaderThread,
   task: Task,
-) => ResultOf<Task> | Promise<ResultOf<Task>>;
+) => TaskResult<Task> | Promise<TaskResult<Task>>;
 
-const runs: { readonly [Task in LoaderTask as Task['kind']]: Run<Task> } = {
-  probe: (_, task) => probe(task),
-  open: async (_, task) => (await import('../open/opener.ts')).open(task),
+const handlers: { readonly [Task in LoaderTask as Task['kind']]: TaskHandler<Task> } = {
+  probe: (_, task) => probeFile(task),
+  open: async (_, task) => (await import('../convert/convert.ts')).runConversion(task),
   parse,
-  images,
+  images: readIdxRows,
   measure: (_, task) => measureImages(task),
   decode: decodeImages,
   steps: runSteps,
-  pairs: (thread, task) => mergePairs(thread, task, () => goOn(task.control)),
-  rows: cutRows,
-  ids: enterIds,
-  lexicon: openLexicon,
-  known: openKnown,
+  pairs: (thread, task) => mergePairs(thread, task, () => throwIfCancelled(task.control)),
+  rows: partitionRows,
+  ids: insertIds,
+  lexicon: createWordTable,
+  known: createKnownTable,
 };
 
-function pathOf(task: LoaderTask): string {
+function findTaskPath(task: LoaderTask): string {
   return 'source' in task ? task.source.path : 'path' in task ? task.path : 'memory';
 }
 
 /** Runs a task. Errors are returned as results, because a thrown error loses its code between threads. */
 export async function runLoaderTask(thread: LoaderThread, task: LoaderTask): Promise<LoaderResult> {
   try {
-    return await (runs[task.kind] as Run<LoaderTask>)(thread, task);
+    return await (handlers[task.kind] as TaskHandler<LoaderTask>)(thread, task);
   } catch (error) {
     if (error instanceof Error && 'syscall' in error) {
-      return { kind: 'failure', code: 'ERR_DATA', message: unreadableText(pathOf(task), error) };
+      return {
+        kind: 'failure',
+        code: 'ERR_DATA',
+        message: formatReadError(findTaskPath(task), error),
+      };
     }
     return { kind: 'failure', ...toFault(error) };
   }

@@ -2,9 +2,9 @@
 import { limits } from '../../base/limits.ts';
 import type { LexiconTask } from '../tasks.ts';
 import type { TextRules } from './rules.ts';
-import { plainText, WORD } from './word.ts';
-import { sparseRows, runKernel, type Lines, type Output } from './kernel.ts';
-import { outputs, type LoaderThread } from './thread.ts';
+import { stripInvisibles, WORD_PATTERN } from './word.ts';
+import { allocateSparseRows, runKernel, type LineBatch, type KernelOutput } from './kernel.ts';
+import { createOutputAllocator, type LoaderThread } from './thread.ts';
 
 const { countMax, lineBytesMax } = limits;
 /** Bytes reserved per word: more than the average word length of any language that separates its words. */
@@ -20,15 +20,15 @@ const SHORT_WORDS = 1 << 17;
 const [JOINER, PARTS, ALONE] = [0x80000000, 0x40000000, 0x20000000];
 
 /** The role of a code point in a word: see assembly/parse/words.ts. */
-function letterOf(code: number): number {
+function classifyCodePoint(code: number): number {
   const text = String.fromCodePoint(code);
   if (text === "'" || text === '’') return JOINER + 39;
   if (text === '-' || text === '‐') return JOINER + 45;
-  const plain = plainText(text);
+  const plain = stripInvisibles(text);
   if (plain !== text) {
     return [...plain].reduce((bits, c, i) => bits + c.charCodeAt(0) * 2 ** (7 * i), PARTS);
   }
-  if (text.search(WORD) < 0) return 0;
+  if (text.search(WORD_PATTERN) < 0) return 0;
   return /[\p{L}\p{M}\p{N}]/u.test(text) ? text.toLowerCase().codePointAt(0)! : ALONE + code;
 }
 
@@ -40,7 +40,7 @@ function intern(thread: LoaderThread, table: number, words: string): void {
   thread.kernels.words_intern(at, at + text.length, table);
 }
 
-export function openLexicon(thread: LoaderThread, task: LexiconTask): number {
+export function createWordTable(thread: LoaderThread, task: LexiconTask): number {
   const { arena, kernels, u32 } = thread;
   const { wordsMax, threads, shortest } = task;
   const table = arena.allocate(HEADER_BYTES);
@@ -66,7 +66,7 @@ export function openLexicon(thread: LoaderThread, task: LexiconTask): number {
   };
   u32.set(Object.values(header), table / 4);
   kernels.bytes_zero(slots * 4, header.slots);
-  for (let c = 0; c < LETTERS; c++) u32[header.letters / 4 + c] = letterOf(c);
+  for (let c = 0; c < LETTERS; c++) u32[header.letters / 4 + c] = classifyCodePoint(c);
   intern(thread, table, task.stop);
   u32[table / 4 + 10] = u32[table / 4] ?? 0;
   intern(thread, table, task.keep);
@@ -74,25 +74,31 @@ export function openLexicon(thread: LoaderThread, task: LexiconTask): number {
   return table;
 }
 
-function whereOf({ u32, number }: LoaderThread, table: number): number {
+function threadIndexAddress({ u32, number }: LoaderThread, table: number): number {
   const [entriesMax = 0, at = 0] = [u32[table / 4 + 6], u32[table / 4 + 13]];
   return at + number * entriesMax * 4;
 }
 
-const entriesFor = (bytes: number, chunkBytes: number) =>
+const estimateEntries = (bytes: number, chunkBytes: number) =>
   Math.min((bytes >> 1) + 1, (chunkBytes >> 1) + Math.ceil(lineBytesMax / 5) + SHORT_WORDS);
 
 /** Parses documents: whole lines, or lines with a text field. */
-export function runText(lines: Lines, { table, fields }: TextRules): Output | undefined {
+export function runText(lines: LineBatch, { table, fields }: TextRules): KernelOutput | undefined {
   const { thread, task, begin, end } = lines;
   const { chunkBytes } = task.source;
-  const place = outputs(thread);
+  const allocate = createOutputAllocator(thread);
   // A row has at least a byte for each of its fields. All rows but the last lie inside the chunk.
   const rowsMax = Math.floor(Math.min(end - begin, chunkBytes) / (fields?.columns ?? 1)) + 2;
-  const entriesMax = fields?.counts ? (end - begin + 1) >> 1 : entriesFor(end - begin, chunkBytes);
-  const rows = { ...sparseRows(place, rowsMax, entriesMax), table, where: whereOf(thread, table) };
+  const entriesMax = fields?.counts
+    ? (end - begin + 1) >> 1
+    : estimateEntries(end - begin, chunkBytes);
+  const rows = {
+    ...allocateSparseRows(allocate, rowsMax, entriesMax),
+    table,
+    where: threadIndexAddress(thread, table),
+  };
   if (fields === undefined) return runKernel(lines, 'parse_text', rows) && rows;
-  const all = { ...rows, dates: place(rowsMax * 4), names: place(rowsMax * 8) };
-  const most = fields.counts ? countMax : 0;
-  return runKernel(lines, 'parse_documents', { ...fields, ...all, countMax: most }) && all;
+  const all = { ...rows, dates: allocate(rowsMax * 4), names: allocate(rowsMax * 8) };
+  const maxCount = fields.counts ? countMax : 0;
+  return runKernel(lines, 'parse_documents', { ...fields, ...all, countMax: maxCount }) && all;
 }

@@ -7,9 +7,9 @@
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import { openArena } from '../../engine/memory/arena.ts';
-import { instantiate, type MeterKernels } from '../../engine/memory/kernels.ts';
-import { scratchAt, type Layout } from '../../engine/memory/layout.ts';
-import { callsBy } from '../../engine/memory/named.ts';
+import { instantiateKernels, type MeterKernels } from '../../engine/memory/kernels.ts';
+import { scratchAddress, type Layout } from '../../engine/memory/layout.ts';
+import { createNamedCaller } from '../../engine/memory/named.ts';
 import { readerArguments } from '../../engine/memory/reader-arguments.ts';
 
 export type LoaderData = {
@@ -24,7 +24,9 @@ export type LoaderData = {
 /** Measures the thread's kernel calls in a profiled run. */
 type Meter = { readonly kernels: MeterKernels };
 
-type Ground = Pick<LoaderData, 'memory' | 'module' | 'layout'> & { readonly meter?: Meter };
+type LoaderResources = Pick<LoaderData, 'memory' | 'module' | 'layout'> & {
+  readonly meter?: Meter;
+};
 
 const KiB = 1024;
 const LABELS_AT = 4 * KiB;
@@ -39,20 +41,23 @@ assert(limits.lineBytesMax >= limits.chunkBytes, 'a line inside a chunk is never
 assert(LABELS_AT + LABEL_ENTRIES + 4096 * LABEL_ENTRY_BYTES < TEXT_AT, 'the label table fits');
 
 /** Claims a scratch slot and instantiates the kernels: once per thread of a pool. */
-export function openLoader(data: LoaderData, meter?: Meter): LoaderThread {
+export function claimLoaderThread(data: LoaderData, meter?: Meter): LoaderThread {
   const slot = Atomics.add(new Int32Array(data.claimed), 0, 1);
   assert(slot < data.threads, 'a loader thread that died is not replaced');
-  const ground = { ...data, ...(meter && { meter }) };
-  return loaderOn(ground, slot);
+  const resources = { ...data, ...(meter && { meter }) };
+  return createLoaderThread(resources, slot);
 }
 
 /** Creates loader `number` (0-based) of the pool. No other thread uses its scratch while the pool is open. */
-export function loaderOn({ memory, module, layout, meter }: Ground, number: number) {
-  const scratch = scratchAt(layout, number);
+export function createLoaderThread(
+  { memory, module, layout, meter }: LoaderResources,
+  number: number,
+) {
+  const scratch = scratchAddress(layout, number);
   return {
     number,
     arena: openArena(memory, layout),
-    kernels: instantiate(module, memory, meter?.kernels),
+    kernels: instantiateKernels(module, memory, meter?.kernels),
     u32: new Uint32Array(memory.buffer),
     /** The scratch as a Buffer; index it with an address minus `scratch`. */
     bytes: Buffer.from(memory.buffer, scratch, limits.scratchBytes),
@@ -66,25 +71,25 @@ export function loaderOn({ memory, module, layout, meter }: Ground, number: numb
   } as const;
 }
 
-export type LoaderThread = ReturnType<typeof loaderOn>;
+export type LoaderThread = ReturnType<typeof createLoaderThread>;
 
-/** Copies scratch bytes to a place of their own in the arena. */
-export function keep(thread: LoaderThread, from: number, bytes: number): number {
+/** Copies scratch bytes to a new allocation in the arena. */
+export function copyToArena(thread: LoaderThread, from: number, bytes: number): number {
   const to = thread.arena.allocate(bytes);
   thread.kernels.bytes_copy(bytes, from, to);
   return to;
 }
 
 /** Returns a bump allocator for the output part of the scratch. */
-export function outputs(thread: LoaderThread): (bytes: number) => number {
+export function createOutputAllocator(thread: LoaderThread): (bytes: number) => number {
   let at = thread.textEnd;
   return (bytes) => {
-    const place = at;
+    const address = at;
     at += Math.ceil(bytes / 16) * 16;
     assert(at <= thread.end, 'scratch holds one parse task');
-    return place;
+    return address;
   };
 }
 
 /** Calls a kernel with its arguments by name. */
-export const call = callsBy(readerArguments);
+export const callParseKernel = createNamedCaller(readerArguments);

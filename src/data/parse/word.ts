@@ -2,27 +2,27 @@
 // (assembly/parse/words.ts).
 
 /** Matches a word: don't, well-known, 404, c++, c#, 👍. Arrows and symbols such as © and ™ are not words. */
-export const WORD =
+export const WORD_PATTERN =
   /[\p{L}\p{M}\p{N}]+(?:['’\-‐][\p{L}\p{M}\p{N}]+)*(?:(?<!\d)(?:\+\+|#(?![\p{L}\p{M}\p{N}])))?|(?![\0-\u25ff])\p{Extended_Pictographic}/gu;
 
 /**
  * Removes invisible characters (soft hyphen, word joiner, variation selector, BOM), and expands the ligatures that PDF
  * files have.
  */
-export const plainText = (text: string): string =>
+export const stripInvisibles = (text: string): string =>
   text
     .replace(/\u00ad|\u2060|\ufe0f|\ufeff/g, '')
     .replace(/[\ufb00-\ufb06]/g, (sign) => sign.normalize('NFKC'));
 
 /** True for words that only occur in HTML markup. If a vocabulary has one, its texts were read with their tags. */
-export const isTag = (word: string): boolean => /^(nbsp|href|br|div)$/.test(word);
+export const isHtmlWord = (word: string): boolean => /^(nbsp|href|br|div)$/.test(word);
 /** Removes HTML tags and entities. */
-export const withoutTags = (text: string): string =>
+export const stripHtml = (text: string): string =>
   text.replace(/<[a-z/!][^<>]*>|&[#a-z\d]{1,9};/gi, ' ');
 
 /** Default: a word has two letters or more. */
-export const SHORTEST = 2;
+export const MIN_WORD_LENGTH = 2;
 /** True for a pictograph, and for a word of at least two characters. */
-export const isLong = (word: string): boolean => /..|[^\p{L}\p{M}\p{N}]/u.test(word);
+export const isLongEnough = (word: string): boolean => /..|[^\p{L}\p{M}\p{N}]/u.test(word);
 /** True for a bigram, which word tables store with a space in between. */
-export const isPair = (word: string): boolean => word.includes(' ');
+export const isBigram = (word: string): boolean => word.includes(' ');

@@ -1,7 +1,7 @@
 // Blanks the lines of a table whose weight is 0, before a kernel parses them. No pass over the table then sees their
 // categories, words or labels, and the other lines keep their numbers.
-import type { Lines } from './kernel.ts';
-import type { LineForm } from './rules.ts';
+import type { LineBatch } from './kernel.ts';
+import type { LineFormat } from './rules.ts';
 
 const [TAB, LINE_FEED, BLANK, QUOTE] = [9, 10, 32, 34];
 const ZERO = /^[\s"]*[-+]?(0+[.,]?0*|[.,]0+)(e[-+]?\d+)?[\s"%]*$/i;
@@ -29,8 +29,8 @@ function readField(
   return '';
 }
 
-export function blankZeroWeights(lines: Lines): void {
-  const { delimiter, weightField: field } = lines.task.rules as LineForm;
+export function blankZeroWeights(lines: LineBatch): void {
+  const { delimiter, weightField: field } = lines.task.rules as LineFormat;
   if (field === undefined) return;
   const { bytes, scratch } = lines.thread;
   for (let start = lines.begin - scratch; start < lines.end - scratch;) {

@@ -1,20 +1,20 @@
 // Splits the first lines of a table into cells and classifies them. Only `src/data/probe` uses these kinds;
 // src/data/table determines the column types from the whole file.
-import { amountIn } from '../cells/amounts.ts';
-import { PLAIN } from '../cells/numbers.ts';
-import { western } from '../cells/western.ts';
+import { splitAmount } from '../cells/amounts.ts';
+import { PLAIN_NUMBER } from '../cells/numbers.ts';
+import { toAscii } from '../cells/to-ascii.ts';
 import { isMissing } from '../missing.ts';
 import { upTo } from '../../base/lists.ts';
 
 /** A formatted ("dressed") number: 1.234,5 · 1 234,5 · $1,234.50 · 12 % */
-const DRESSED =
+const FORMATTED_NUMBER =
   /^[$€£¥]? ?[+-]?(\d+|\d{1,3}([.,'’ \u00a0\u202f]\d{3})+)([.,]\d+)?(e[+-]?\d+)? ?[%$€£¥]?$/i;
 const DATE = /^\d{1,4}[-/.]\d{1,2}([-/.]\d{1,4})?([ T]\d{1,2}:\d{2}.*)?$/;
 
-export const isNumber = (text: string): boolean => PLAIN.test(text);
+export const isNumber = (text: string): boolean => PLAIN_NUMBER.test(text);
 
 /** 2024-03-04 01:00:00+01:00 · 4. März 2021 · Mar 4, 2021 */
-const MOMENT = new RegExp(
+const DATE_TIME = new RegExp(
   '^(\\p{L}{2,9}\\.?,? )?(\\d{1,4}[-/.]\\d{1,2}[-/.]\\d{1,4}\\.?|\\d{1,2}[. ]+\\p{L}{3,10}\\.?,? \\d{4}|\\p{L}{3,10}\\.? \\d{1,2},? \\d{4})' +
     ',?([ T]+\\d{1,2}:\\d{2}(:\\d{2}([.,]\\d+)?)?)? ?([ap]\\.?m\\.?|z|utc|gmt)? ?([+-]\\d{2}:?(\\d{2})?)?$',
   'iu',
@@ -22,53 +22,53 @@ const MOMENT = new RegExp(
 const TIME = /^\d{1,2}:\d{2}(:\d{2})? ?([ap]\.?m\.?)?$/i;
 
 /** Maximum length of a date or time. */
-const MOMENT_LENGTH = 80;
+const MAX_DATE_LENGTH = 80;
 
 /** True for a date or a time. These may contain spaces and commas. */
-export function isMoment(text: string): boolean {
+export function isDateOrTime(text: string): boolean {
   // Reject words and numbers early: compiling the pattern takes longer than reading a small file.
-  if (text.length > MOMENT_LENGTH || !/\d\D+\d/.test(text) || isNumber(text)) return false;
-  return MOMENT.test(text) || TIME.test(text);
+  if (text.length > MAX_DATE_LENGTH || !/\d\D+\d/.test(text) || isNumber(text)) return false;
+  return DATE_TIME.test(text) || TIME.test(text);
 }
 
 /** True if `name` is a survey question: it ends in "?", and the cells below it do not. */
 export const isQuestion = (name: string, below: readonly string[]): boolean =>
   name.endsWith('?') && below.length > 1 && !below.some((text) => text.endsWith('?'));
 
-export type Rows = readonly (readonly string[])[];
+export type CellRows = readonly (readonly string[])[];
 
 /** The cells of a column; '' where a row is too short. */
-export const cellsAt = (rows: Rows, column: number): string[] =>
+export const selectColumn = (rows: CellRows, column: number): string[] =>
   rows.map((row) => row[column] ?? '');
-export const columnsOf = (rows: Rows, columns: number): Rows =>
-  upTo(columns).map((at) => cellsAt(rows, at));
+export const transposeRows = (rows: CellRows, columns: number): CellRows =>
+  upTo(columns).map((at) => selectColumn(rows, at));
 
 /** The cells of a column that are not missing. */
-export const filledAt = (rows: Rows, column: number): string[] =>
-  cellsAt(rows, column).filter(isFilled);
+export const selectFilledCells = (rows: CellRows, column: number): string[] =>
+  selectColumn(rows, column).filter(isFilled);
 export const isFilled = (cell: string): boolean => !isMissing(cell);
 
 /** True for a number, however it is written. */
-export const isAmount = (cell: string): boolean => /^(number|dressed)$/.test(kindOf(cell));
+export const isAmount = (cell: string): boolean => /^(number|dressed)$/.test(classifyCell(cell));
 
 export type CellKind = 'number' | 'dressed' | 'date' | 'missing' | 'text';
 
-export const isText = (cell: string): boolean => kindOf(cell) === 'text';
+export const isText = (cell: string): boolean => classifyCell(cell) === 'text';
 
-export function kindOf(cell: string): CellKind {
+export function classifyCell(cell: string): CellKind {
   if (isNumber(cell)) return 'number';
   if (isMissing(cell)) return 'missing';
-  if (DRESSED.test(cell)) return 'dressed';
+  if (FORMATTED_NUMBER.test(cell)) return 'dressed';
   if (DATE.test(cell)) return 'date';
   if (!/\p{Nd}/u.test(cell)) return 'text';
   // Non-Western digits, and amounts with a unit: ۱۲۳, 13.2 H
-  const text = western(cell);
-  if (amountIn(text) !== undefined || DRESSED.test(text)) return 'dressed';
+  const text = toAscii(cell);
+  if (splitAmount(text) !== undefined || FORMATTED_NUMBER.test(text)) return 'dressed';
   return DATE.test(text) ? 'date' : 'text';
 }
 
 /** Patterns for a quoted cell, by delimiter. They match the surrounding whitespace, unless that is the delimiter. */
-const quotedBy: Readonly<Record<string, RegExp>> = {
+const quotedCellPatterns: Readonly<Record<string, RegExp>> = {
   ' ': /"((?:[^"]|"")*)"/y,
   '\t': /[ \ufeff]*"((?:[^"]|"")*)" */y,
 };
@@ -78,7 +78,7 @@ export function splitCells(line: string, delimiter: string): string[] {
   if (delimiter === ' ') line = line.trim().replace(/[ \t]+/g, ' ');
   if (!line.includes('"')) return line.split(delimiter).map((cell) => cell.trim());
   const cells: string[] = [];
-  const quotedCell = quotedBy[delimiter] ?? /[ \t\ufeff]*"((?:[^"]|"")*)"[ \t]*/y;
+  const quotedCell = quotedCellPatterns[delimiter] ?? /[ \t\ufeff]*"((?:[^"]|"")*)"[ \t]*/y;
   for (let at = 0; at <= line.length;) {
     quotedCell.lastIndex = at;
     const quoted = quotedCell.exec(line);

@@ -1,27 +1,27 @@
 // Settings for the reader of a CSV file, from its first lines.
 import type { CsvShape } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
-import { columnsOf, isNumber } from './cells.ts';
+import { transposeRows, isNumber } from './cells.ts';
 import { readDialect, type Dialect } from './dialect.ts';
-import { findBelow } from './below.ts';
+import { findFooter } from './footer.ts';
 import {
-  dataError,
-  firstAndLast,
-  headLines,
-  tableLines,
-  beginOf,
-  withoutLines,
-  type Head,
+  headError,
+  readFirstAndLastLines,
+  readHeadLines,
+  readTableLines,
+  findDataStart,
+  retryOrFailEmpty,
+  type FileHead,
 } from './head.ts';
-import { someOf, where } from '../../base/lists.ts';
-import { layerOf } from './layout.ts';
+import { formatTruncatedList, findIndices } from '../../base/lists.ts';
+import { detectLayout } from './layout.ts';
 import { sampleColumn } from '../offsets/fit.ts';
 
 /**
  * Makes column names unique by numbering the repeats, as pandas and R do: score, group, score.1. Empty names stay
  * empty.
  */
-export function distinctNames(headings: readonly string[]): readonly string[] {
+export function deduplicateNames(headings: readonly string[]): readonly string[] {
   const taken = new Set(headings);
   if (taken.size === headings.length) return headings;
   const seen = new Map<string, number>();
@@ -38,14 +38,17 @@ export function distinctNames(headings: readonly string[]): readonly string[] {
   });
 }
 
-function equalNames(headings: readonly string[], names: readonly string[]): string | undefined {
+function describeDuplicateNames(
+  headings: readonly string[],
+  names: readonly string[],
+): string | undefined {
   const renamed = names.filter((name, at) => name !== headings[at]);
   const [first] = renamed;
   if (first === undefined) return undefined;
   const heading = headings[names.indexOf(first)] ?? '';
   const count = headings.filter((other) => other === heading).length;
-  const some = someOf(renamed);
-  return `${count} columns are named "${heading}": all but the first get a number (${some})`;
+  const list = formatTruncatedList(renamed);
+  return `${count} columns are named "${heading}": all but the first get a number (${list})`;
 }
 
 /** Maximum fields per row. The parser's scratch must hold a chunk's rows plus one more, at 4 bytes per field. */
@@ -63,12 +66,12 @@ const RISING_ROWS = 20;
 
 const isPlain = (cell: string) => isNumber(cell) && !/^0\d/.test(cell);
 /** True if a numeric column has fractional values, and more than two distinct values. */
-function areMeasured(cells: readonly string[]): boolean {
+function areContinuous(cells: readonly string[]): boolean {
   const values = new Set<number>();
   const hasFractions = cells.some((cell) => /^-?\d*\.\d*[1-9]$/.test(cell));
   return hasFractions && cells.some((cell) => values.add(Number(cell)).size > 2);
 }
-const areRising = (cells: readonly string[]) =>
+const areAscending = (cells: readonly string[]) =>
   cells.length >= RISING_ROWS &&
   cells.every((cell, i) => /^\d+$/.test(cell) && (i === 0 || Number(cell) > Number(cells[i - 1])));
 
@@ -82,41 +85,41 @@ function findNarrow(columns: readonly (readonly string[])[], texts: ReadonlySet<
 }
 
 /** Checks the first rows for signs that the table is not just plain numbers. */
-function firstFacts({ rows, columns, delimiter }: Dialect) {
-  const all = columnsOf(rows, columns);
+function scanFirstRows({ rows, columns, delimiter }: Dialect) {
+  const all = transposeRows(rows, columns);
   const has = (test: RegExp) => rows.some((row) => row.some((cell) => test.test(cell)));
-  const texts = where(all, (cells) => !cells.every(isPlain));
+  const texts = findIndices(all, (cells) => !cells.every(isPlain));
   const others = new Set(texts.filter((at) => !all[at]!.every(isNumber)));
   const narrow = findNarrow(all, others);
   return {
     texts,
     ...(narrow.length > 0 && { narrow }),
-    rising: where(all, areRising),
-    measured: where(all, (cells, at) => !others.has(at) && areMeasured(cells)),
+    rising: findIndices(all, areAscending),
+    measured: findIndices(all, (cells, at) => !others.has(at) && areContinuous(cells)),
     ...((has(CODE) || (delimiter === ';' && has(THOUSANDS))) && { unclear: true as const }),
   };
 }
 
 /** Null when the head is too short to hold the first line. */
-export function csvShape(head: Head, task: ProbeTask) {
-  const [line] = headLines(head, 1);
-  if (line === undefined) return withoutLines(head);
-  const lines = tableLines(head);
+export function probeCsv(head: FileHead, task: ProbeTask) {
+  const [line] = readHeadLines(head, 1);
+  if (line === undefined) return retryOrFailEmpty(head);
+  const lines = readTableLines(head);
   const dialect = readDialect(lines, task);
   const { columns, first, comment } = dialect;
   if (columns > FIELDS_MAX) {
     const rule = `a row has at most ${FIELDS_MAX} fields; store wide data as libsvm`;
-    throw dataError(head, line, 1, rule, `${columns} fields`);
+    throw headError(head, line, 1, rule, `${columns} fields`);
   }
   if (first === undefined && !head.whole) return null;
   // Samples need distinct column names. In a corpus the names are words, which may repeat.
-  const names = task.purpose === 'samples' ? distinctNames(dialect.names) : dialect.names;
-  const alike = equalNames(dialect.names, names);
-  const begin = beginOf(head, lines, first);
+  const names = task.purpose === 'samples' ? deduplicateNames(dialect.names) : dialect.names;
+  const duplicateWarning = describeDuplicateNames(dialect.names, names);
+  const begin = findDataStart(head, lines, first);
   const everyLine = task.everyLine === true;
-  const below = findBelow(firstAndLast(head, begin.dataAt), dialect, everyLine);
-  const found = below?.doubts ?? [];
-  const isTold = task.purpose === 'corpus' && !everyLine && found.length > 0;
+  const footer = findFooter(readFirstAndLastLines(head, begin.dataAt), dialect, everyLine);
+  const footerWarnings = footer?.warnings ?? [];
+  const reportsFooter = task.purpose === 'corpus' && !everyLine && footerWarnings.length > 0;
   const shape: CsvShape = {
     kind: 'csv',
     delimiter: dialect.delimiter.charCodeAt(0),
@@ -125,23 +128,23 @@ export function csvShape(head: Head, task: ProbeTask) {
     names,
     headings: dialect.names,
     hasHeader: dialect.names.length > 0,
-    ...firstFacts(dialect),
+    ...scanFirstRows(dialect),
     doubts: [
       ...dialect.doubts,
-      ...(alike === undefined ? [] : [alike]),
-      ...(everyLine ? [] : found),
+      ...(duplicateWarning === undefined ? [] : [duplicateWarning]),
+      ...(everyLine ? [] : footerWarnings),
     ],
-    ...(everyLine && found.length > 0 && { totals: found }),
+    ...(everyLine && footerWarnings.length > 0 && { totals: footerWarnings }),
   };
   // In-memory rows from a program are always one sample each, so they need no layout.
   const layer =
-    task.purpose === 'samples' && task.text === undefined ? layerOf(dialect, task) : undefined;
-  const endsAt = everyLine ? undefined : below?.endsAt;
+    task.purpose === 'samples' && task.text === undefined ? detectLayout(dialect, task) : undefined;
+  const endsAt = everyLine ? undefined : footer?.endsAt;
   return {
     ...begin,
     shape,
     ...(endsAt !== undefined && { endsAt }),
-    ...(isTold && { notes: found }),
+    ...(reportsFooter && { notes: footerWarnings }),
     ...(layer && { layout: { layer, delimiter: dialect.delimiter } }),
   };
 }

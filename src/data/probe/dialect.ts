@@ -7,11 +7,18 @@
 //   ;€;pieces                   units
 //   tea;3,20;17                 rows
 import { SystemError } from '../../base/errors.ts';
-import { kindOf, splitCells, isFilled } from './cells.ts';
-import { findDelimiter, usualCells, type Known } from './delimiter.ts';
+import { classifyCell, splitCells, isFilled } from './cells.ts';
+import { findDelimiter, findCommonWidth, type TableHints } from './delimiter.ts';
 import type { HeadLine } from './head.ts';
-import { findNames, isRule, judgeHeader, linesAbout, namesBeside, type Split } from './names.ts';
-import { someOf } from '../../base/lists.ts';
+import {
+  findHeader,
+  isRule,
+  inferHeader,
+  countMetadataLines,
+  isHeaderWithoutIndex,
+  type SplitLine,
+} from './header.ts';
+import { formatTruncatedList } from '../../base/lists.ts';
 
 export type Dialect = {
   readonly delimiter: string;
@@ -21,7 +28,7 @@ export type Dialect = {
   /** The first row; undefined if the lines end before it. */
   readonly first: HeadLine | undefined;
   /** Lines of the table, from the header on. */
-  readonly lines: readonly Split[];
+  readonly lines: readonly SplitLine[];
   readonly rows: readonly (readonly string[])[];
   /** The sign that begins comment lines; '' if there are none. */
   readonly comment: string;
@@ -32,23 +39,23 @@ export type Dialect = {
 /** Matches the start of a comment, but not spreadsheet errors such as #N/A and #DIV/0!. */
 const COMMENT = /^\s*(#(?!N\/A|NV\b|\p{Lu}+[\d/]*[!?])|%|\/\/|\+(?=--[-+]*\+\s*$))/u;
 
-const split = (lines: readonly HeadLine[], delimiter: string): Split[] =>
+const split = (lines: readonly HeadLine[], delimiter: string): SplitLine[] =>
   lines.map((line) => ({ line, cells: splitCells(line.text, delimiter) }));
 
 /** Maximum number of title lines above a single-column table. There, the cell count cannot tell a title from a row. */
 const TITLES = 3;
 
 /** True if a line with a comment sign looks like the row `other`: as many cells, and no space after the sign. */
-function isLike(text: string, other: string): boolean {
+function looksLikeRow(text: string, other: string): boolean {
   if (/^\s*(#|%|\/\/)\s/.test(text)) return false;
-  const [cells, wanted] = [text, other].map((line) => line.split(/[,;\t|]/).length);
-  return cells === wanted && (cells! > 1 || !/\S\s+\S/.test(text));
+  const [cells, expected] = [text, other].map((line) => line.split(/[,;\t|]/).length);
+  return cells === expected && (cells! > 1 || !/\S\s+\S/.test(text));
 }
 
 /** Separates the table's `lines` from leading `comments`. Also returns the comment `sign` and a `sep=` delimiter. */
-export function sortLines(all: readonly HeadLine[]) {
-  const said = /^\s*"?sep=(.)"?\s*$/i.exec(all[0]?.text ?? '')?.[1];
-  const lines = said === undefined ? all : all.slice(1);
+export function separateComments(all: readonly HeadLine[]) {
+  const declared = /^\s*"?sep=(.)"?\s*$/i.exec(all[0]?.text ?? '')?.[1];
+  const lines = declared === undefined ? all : all.slice(1);
   // If most lines begin with a comment sign, the sign is part of the data: #ff0000,12,…
   const marked = lines.filter(({ text }) => COMMENT.test(text)).length;
   const isRow = ({ text }: HeadLine) => 2 * marked > lines.length || !COMMENT.test(text);
@@ -56,59 +63,60 @@ export function sortLines(all: readonly HeadLine[]) {
   const comments = lines.slice(0, lines.some(isRow) ? start : lines.length);
   // If no comments precede the table, a line that starts with #ai may be a row rather than a comment.
   const [first] = lines;
-  const isCell = (line: HeadLine) => comments.length === 0 && isLike(line.text, first!.text);
+  const isCell = (line: HeadLine) => comments.length === 0 && looksLikeRow(line.text, first!.text);
   const below = lines.slice(comments.length);
   const others = below.filter((line) => !isRow(line));
   const rows = below.filter((line) => isRow(line) || isCell(line));
   const [comment] = others.some(isCell) ? comments : [...comments, ...others];
   const sign = COMMENT.exec(comment?.text ?? '')?.[1]?.[0] ?? '';
-  return { lines: rows, said, comments, sign };
+  return { lines: rows, said: declared, comments, sign };
 }
 
 /** Counts the title lines of a single-column table. A title has several words, and an empty line follows it. */
-function titlesOfOne(rows: readonly Split[]): number {
+function countTitleLines(rows: readonly SplitLine[]): number {
   const gaps = rows.flatMap(({ line, cells }, i) => {
     const before = rows[i - 1]?.line.number ?? line.number - 1;
     if (cells[0] === '') return [i + 1];
     return line.number > before + 1 && rows[i - 1]?.cells[0] !== '' ? [i] : [];
   });
-  const [behind = 0, ...others] = gaps;
+  const [titles = 0, ...others] = gaps;
   // Quoted texts with line breaks were joined, so a gap in the line numbers is not an empty line.
   if (rows[0]?.line.text.startsWith('"') === true) return 0;
-  if (others.length > 0 || behind > TITLES || !/\s/.test(rows[0]?.cells[0] ?? '')) return 0;
-  return judgeHeader(rows.slice(behind).map(({ cells }) => cells)).header ? behind : 0;
+  if (others.length > 0 || titles > TITLES || !/\s/.test(rows[0]?.cells[0] ?? '')) return 0;
+  return inferHeader(rows.slice(titles).map(({ cells }) => cells)).header ? titles : 0;
 }
 
 /** Finds the first row of the table, and a header above it that has one cell fewer. */
-function findBegin(rows: readonly Split[], usual: number) {
+function findBegin(rows: readonly SplitLine[], width: number) {
   // R writes no header cell for the row names, and spreadsheets pad titles with empty cells.
-  const isRow = ({ cells }: Split) =>
-    cells.length >= usual && (usual < 3 || cells.filter(isFilled).length > 1);
-  const found = rows.findIndex(isRow);
-  const begin = usual === 1 ? titlesOfOne(rows) : Math.max(found, 0);
+  const isRow = ({ cells }: SplitLine) =>
+    cells.length >= width && (width < 3 || cells.filter(isFilled).length > 1);
+  const firstRow = rows.findIndex(isRow);
+  const begin = width === 1 ? countTitleLines(rows) : Math.max(firstRow, 0);
   const above = rows[begin - 1];
   const table = rows.slice(begin);
-  if (above === undefined || usual < 2) return { titles: begin, table };
+  if (above === undefined || width < 2) return { titles: begin, table };
   // Rows may end with a delimiter that the header lacks.
-  if (above.cells.length === usual - 1 && table.every(({ cells }) => cells.at(-1) === '')) {
+  if (above.cells.length === width - 1 && table.every(({ cells }) => cells.at(-1) === '')) {
     const padded = { line: above.line, cells: [...above.cells, ''] };
     return { titles: begin - 1, table: [padded, ...table] };
   }
-  if (!namesBeside(above, table, usual)) return { titles: begin, table };
+  if (!isHeaderWithoutIndex(above, table, width)) return { titles: begin, table };
   return { titles: begin - 1, table, beside: ['', ...above.cells] };
 }
 
 /** The names in the last comment above a table. */
-function namesInComment(comments: readonly HeadLine[], delimiter: string, usual: number) {
+function findNamesInComment(comments: readonly HeadLine[], delimiter: string, width: number) {
   const cells = splitCells((comments.at(-1)?.text ?? '').replace(COMMENT, ''), delimiter);
-  const isNames = cells.length === usual && usual > 1 && cells.every((c) => kindOf(c) === 'text');
+  const isNames =
+    cells.length === width && width > 1 && cells.every((c) => classifyCell(c) === 'text');
   return isNames ? cells : undefined;
 }
 
 /** The cells of the lines, without repeats of the first line. Concatenated files repeat the header and the BOM. */
-function withoutRepeats(table: readonly Split[]): readonly (readonly string[])[] {
+function dropRepeatedHeaders(table: readonly SplitLine[]): readonly (readonly string[])[] {
   const first = table[0]?.line.text;
-  const isRepeat = ({ line }: Split, i: number) =>
+  const isRepeat = ({ line }: SplitLine, i: number) =>
     i > 1 && line.text.replace(/^\ufeff/, '') === first;
   return table.filter((row, i) => !isRepeat(row, i)).map(({ cells }) => cells);
 }
@@ -120,44 +128,44 @@ function checkDelimiter(delimiter: string | undefined): void {
 }
 
 /** Determines the dialect from the lines of a file's head. @throws ERR_CONFIG for an option that is no delimiter */
-export function readDialect(all: readonly HeadLine[], known: Known): Dialect {
-  checkDelimiter(known.delimiter);
-  const doubts: string[] = [];
-  const { lines, said, comments, sign } = sortLines(all);
+export function readDialect(all: readonly HeadLine[], hints: TableHints): Dialect {
+  checkDelimiter(hints.delimiter);
+  const warnings: string[] = [];
+  const { lines, said: declared, comments, sign } = separateComments(all);
   const texts = lines.map(({ text }) => text);
-  const delimiter = known.delimiter ?? said ?? findDelimiter(texts, known);
+  const delimiter = hints.delimiter ?? declared ?? findDelimiter(texts, hints);
   const rows = split(lines, delimiter);
-  const cut = rows.map(({ cells }) => cells);
-  const { cells: usual } = usualCells(cut.length > 2 ? cut.slice(1) : cut);
-  const { titles, table, beside } = findBegin(rows, usual);
+  const cellRows = rows.map(({ cells }) => cells);
+  const { cells: width } = findCommonWidth(cellRows.length > 2 ? cellRows.slice(1) : cellRows);
+  const { titles, table, beside } = findBegin(rows, width);
   if (titles > 0) {
     const what = titles === 1 ? 'line 1 is' : `${titles} lines are`;
     const text = rows[0]?.line.text.trim().slice(0, 40) ?? '';
-    doubts.push(`${what} above the table and left out ("${text}")`);
+    warnings.push(`${what} above the table and left out ("${text}")`);
   }
   const cells = table.map((row) => row.cells);
   const commented =
-    known.header === undefined ? namesInComment(comments, delimiter, usual) : undefined;
-  const found =
+    hints.header === undefined ? findNamesInComment(comments, delimiter, width) : undefined;
+  const header =
     beside === undefined
-      ? findNames(withoutRepeats(table), known, commented)
+      ? findHeader(dropRepeatedHeaders(table), hints, commented)
       : { names: beside, skip: 0, doubts: [] };
-  doubts.push(...found.doubts);
-  const { names } = found;
-  const about = names.length > 0 ? linesAbout(cells.slice(found.skip)) : 0;
-  const skip = found.skip + about;
-  if (about > 0 && !isRule(cells[found.skip] ?? [])) {
-    const unit = cells[found.skip] ?? [];
-    const some = someOf(unit, 8);
-    const [line, last] = [found.skip, skip - 1].map((at) => table[at]?.line.number);
-    doubts.push(
-      about === 1
-        ? `line ${line} has units (${some}) and is left out`
-        : `lines ${line} and ${last} say more of the columns (${some}) and are left out`,
+  warnings.push(...header.doubts);
+  const { names } = header;
+  const unitLines = names.length > 0 ? countMetadataLines(cells.slice(header.skip)) : 0;
+  const skip = header.skip + unitLines;
+  if (unitLines > 0 && !isRule(cells[header.skip] ?? [])) {
+    const unit = cells[header.skip] ?? [];
+    const list = formatTruncatedList(unit, 8);
+    const [line, last] = [header.skip, skip - 1].map((at) => table[at]?.line.number);
+    warnings.push(
+      unitLines === 1
+        ? `line ${line} has units (${list}) and is left out`
+        : `lines ${line} and ${last} say more of the columns (${list}) and are left out`,
     );
   }
   // Empty cells after the last name come from a trailing delimiter.
-  const columns = Math.max(usual, names.length);
+  const columns = Math.max(width, names.length);
   const body = { first: table[skip]?.line, lines: table, rows: cells.slice(skip) };
-  return { delimiter, columns, names, doubts, comment: sign, ...body };
+  return { delimiter, columns, names, doubts: warnings, comment: sign, ...body };
 }

@@ -1,19 +1,26 @@
 // The head of a file, split into lines for the probes.
-import { closingBelow, leftOpen, withoutBackslashes } from '../open/quotes.ts';
+import {
+  findContinuedFieldEnd,
+  findUnclosedQuote,
+  convertBackslashQuotes,
+} from '../convert/quotes.ts';
 import type { Probe } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
-import { errorAt } from '../parse/codes.ts';
+import { positionedError } from '../parse/codes.ts';
 
-export type Detected = Required<Pick<Probe, 'format' | 'evidence'>>;
+export type DetectedFormat = Required<Pick<Probe, 'format' | 'evidence'>>;
 
 /** Suffix for a data error if the format was auto-detected: names the format and the evidence for it. */
-export function assumed({ format, evidence }: Pick<Probe, 'format' | 'evidence'>): string {
+export function describeDetection({
+  format,
+  evidence,
+}: Pick<Probe, 'format' | 'evidence'>): string {
   if (evidence === undefined) return '';
   return ` (read as ${format} because ${evidence}; --format forces another)`;
 }
 
 /** The first bytes of the file, without a byte order mark. */
-export type Head = {
+export type FileHead = {
   readonly path: string;
   readonly text: Buffer;
   /** Length of the byte order mark, which `text` lacks. */
@@ -34,38 +41,49 @@ export type HeadLine = {
   readonly text: string;
 };
 
-export const dataError = (
-  head: Head,
+export const headError = (
+  head: FileHead,
   line: Pick<HeadLine, 'number'> | undefined,
   column: number,
   rule: string,
   found: string,
-) => errorAt(head.path, line?.number ?? 1, column, rule, found);
+) => positionedError(head.path, line?.number ?? 1, column, rule, found);
 
 /** Where the data starts: after `line`, or at the start of the file if there is no such line. */
-export const behind = (head: Head, line?: HeadLine) => ({
+export const dataStartAfter = (head: FileHead, line?: HeadLine) => ({
   dataAt: line?.next ?? head.mark,
   dataLine: (line?.number ?? 0) + 1,
 });
 
 /** Where a table's data starts: at its `first` row, or after all `lines` if they contain no row. */
-export const beginOf = (head: Head, lines: readonly HeadLine[], first: HeadLine | undefined) =>
-  first === undefined ? behind(head, lines.at(-1)) : { dataAt: first.at, dataLine: first.number };
+export const findDataStart = (
+  head: FileHead,
+  lines: readonly HeadLine[],
+  first: HeadLine | undefined,
+) =>
+  first === undefined
+    ? dataStartAfter(head, lines.at(-1))
+    : { dataAt: first.at, dataLine: first.number };
 
 /**
  * Handles a head without a complete line. Returns null, so that the probe retries with a longer head.
  * @throws ERR_DATA if the head is already the whole file
  */
-export function withoutLines(head: Head): null {
-  if (head.whole) throw errorAt(head.path, 1, 1, 'the file has no rows', 'the end of the file');
+export function retryOrFailEmpty(head: FileHead): null {
+  if (head.whole)
+    throw positionedError(head.path, 1, 1, 'the file has no rows', 'the end of the file');
   return null;
 }
 
-/** Returns up to `most` complete lines of the head. Lines that match `skip`, by default blank ones, are left out. */
-export function headLines(head: Head, most: number, skip: RegExp = /^\s*$/): HeadLine[] {
+/** Returns up to `maxLines` complete lines of the head. Lines that match `skip`, by default blank ones, are left out. */
+export function readHeadLines(
+  head: FileHead,
+  maxLines: number,
+  skip: RegExp = /^\s*$/,
+): HeadLine[] {
   const lines: HeadLine[] = [];
   let at = 0;
-  for (let number = 1; at < head.text.length && lines.length < most; number++) {
+  for (let number = 1; at < head.text.length && lines.length < maxLines; number++) {
     const feed = head.text.indexOf(10, at);
     if (feed < 0 && !head.whole) break;
     const next = feed < 0 ? head.text.length : feed + 1;
@@ -80,19 +98,19 @@ export function headLines(head: Head, most: number, skip: RegExp = /^\s*$/): Hea
 
 /** Matches no line, so that blank lines are kept, too. */
 const ANY = /^(?!)/;
-/** Number of leading lines that `firstAndLast` takes from a long file. */
+/** Number of leading lines that `readFirstAndLastLines` takes from a long file. */
 const FIRST_LINES = 200;
 
 /** The lines from `dataAt` on: all lines of a short file, the first and the last lines of a longer one. */
-export function firstAndLast(head: Head, dataAt: number): HeadLine[] {
+export function readFirstAndLastLines(head: FileHead, dataAt: number): HeadLine[] {
   const { whole, tail } = head;
-  const first = headLines(head, whole ? Infinity : FIRST_LINES, ANY);
+  const first = readHeadLines(head, whole ? Infinity : FIRST_LINES, ANY);
   const rows = first.filter(({ at }) => at >= dataAt);
   if (tail === undefined) return whole ? rows : [];
   const from = first.at(-1)?.next ?? dataAt;
   const text = { ...head, text: tail.text, mark: tail.at, whole: true };
   // The first line of the tail may be cut.
-  const last = headLines(text, Infinity, ANY).slice(1);
+  const last = readHeadLines(text, Infinity, ANY).slice(1);
   return [...rows, ...last.filter(({ at }) => at >= from)];
 }
 
@@ -108,29 +126,29 @@ const CELL_LINES = 50;
 const SEPARATORS = [',', '\t', ';', '|'];
 
 /** Index after the last line of the record that starts at `from`; `from + 1` if its quotes are never closed. */
-function recordEnd(lines: readonly HeadLine[], from: number): number {
+function findRecordEnd(lines: readonly HeadLine[], from: number): number {
   const text = lines[from]?.text ?? '';
   if (!text.includes('"')) return from + 1;
-  const delimiter = SEPARATORS.find((by) => leftOpen(text, by, 0) >= 0);
+  const delimiter = SEPARATORS.find((separator) => findUnclosedQuote(text, separator, 0) >= 0);
   if (delimiter === undefined) return from + 1;
   for (const [i, line] of lines.slice(from + 1, from + CELL_LINES).entries()) {
-    const behind = closingBelow(line.text, delimiter);
-    if (behind === undefined) break;
-    if (behind >= 0 && leftOpen(line.text, delimiter, behind) < 0) return from + i + 2;
+    const closedAt = findContinuedFieldEnd(line.text, delimiter);
+    if (closedAt === undefined) break;
+    if (closedAt >= 0 && findUnclosedQuote(line.text, delimiter, closedAt) < 0) return from + i + 2;
   }
   return from + 1;
 }
 
 /** The sample of lines used to probe a table; fewer for a wide one. The lines of a multi-line cell are joined. */
-export function tableLines(head: Head): HeadLine[] {
-  const [first] = headLines(head, 1);
-  const most = (first?.text.length ?? 0) > LONG ? LONG_LINES : TABLE_LINES;
-  const lines = headLines(head, most).map((line) => {
-    return { ...line, text: SEPARATORS.reduce(withoutBackslashes, line.text) };
+export function readTableLines(head: FileHead): HeadLine[] {
+  const [first] = readHeadLines(head, 1);
+  const maxLines = (first?.text.length ?? 0) > LONG ? LONG_LINES : TABLE_LINES;
+  const lines = readHeadLines(head, maxLines).map((line) => {
+    return { ...line, text: SEPARATORS.reduce(convertBackslashQuotes, line.text) };
   });
   const records: HeadLine[] = [];
   for (let at = 0; at < lines.length;) {
-    const end = recordEnd(lines, at);
+    const end = findRecordEnd(lines, at);
     const parts = lines.slice(at, end);
     const text = parts.map((part) => part.text).join(' ');
     records.push({ ...lines[at]!, next: lines[end - 1]!.next, text });
@@ -139,16 +157,16 @@ export function tableLines(head: Head): HeadLine[] {
   return records;
 }
 
-export function hasWrappedCells(head: Head): boolean {
-  const lines = headLines(head, TABLE_LINES);
-  return lines.some((_, at) => recordEnd(lines, at) > at + 1);
+export function hasMultilineCells(head: FileHead): boolean {
+  const lines = readHeadLines(head, TABLE_LINES);
+  return lines.some((_, at) => findRecordEnd(lines, at) > at + 1);
 }
 
-export function hasTable(head: Head): boolean {
-  return headLines(head, LONG_LINES).length === LONG_LINES;
+export function hasTable(head: FileHead): boolean {
+  return readHeadLines(head, LONG_LINES).length === LONG_LINES;
 }
 
-export function looksIdx({ text }: Pick<Head, 'text'>): boolean {
+export function looksLikeIdx({ text }: Pick<FileHead, 'text'>): boolean {
   return (
     text.length >= 4 && text[0] === 0 && text[1] === 0 && (text[2] ?? 0) >= 8 && (text[3] ?? 0) >= 1
   );

@@ -1,43 +1,43 @@
 // Detects tables that do not have one sample per line. Each layout has a function that recognises it from the first
-// lines and returns a layer, which rewrites all lines (open/tables/layouts.ts):
+// lines and returns a rewriter for all lines (tables/layouts.ts):
 //
 //     lists     6,51 38 38 …,Training           a column for each number of a cell
-//     held      North,Bread,Q1,10 · ,,Q2,11     empty cells repeat the value above
+//     pivot     North,Bread,Q1,10 · ,,Q2,11     empty cells repeat the value above
 //     turned    gene,S0,S1 · GENE0,4.3,1.2      columns become rows
 //     quoted    "age,city" · "34,Rome"          each quoted line is split into cells
 import { SystemError } from '../../base/errors.ts';
-import { roleOf } from '../open/parts.ts';
-import { isTotalName, SUBTOTAL } from './below.ts';
-import { isNumber, isText, splitCells, filledAt, type Rows } from './cells.ts';
+import { detectSplitRole } from '../convert/splits.ts';
+import { isTotalName, SUBTOTAL } from './footer.ts';
+import { isNumber, isText, splitCells, selectFilledCells, type CellRows } from './cells.ts';
 import type { Dialect } from './dialect.ts';
 import type { ProbeTask } from '../tasks.ts';
-import { sumOf, upTo } from '../../base/lists.ts';
+import { sumBy, upTo } from '../../base/lists.ts';
 import { isMissing } from '../missing.ts';
 
-type Write = (cells: readonly (string | undefined)[]) => void;
+type WriteRow = (cells: readonly (string | undefined)[]) => void;
 
 /** A streaming rewrite of a table: takes the cells of each line, and writes rows. */
-export type Layer = {
+export type TableRewriter = {
   readonly was: string;
-  /** Names of the columns; empty if the table has none. 'first': they are the first row that the layer writes. */
+  /** Names of the columns; empty if the table has none. 'first': they are the first row that the rewriter writes. */
   readonly names: readonly string[] | 'first';
   readonly notes: readonly string[];
   /** The layout is a guess that could be wrong. */
   readonly doubt?: boolean;
   /** Number of the first line to take, from 1. */
   readonly firstLine: number;
-  take(cells: readonly string[], write: Write, line: number): void;
+  take(cells: readonly string[], write: WriteRow, line: number): void;
   /** Returns notes on cells that are left out. */
-  end?(write: Write): readonly string[] | undefined;
+  end?(write: WriteRow): readonly string[] | undefined;
 };
 
 /** Minimum number of values for a cell to count as a list. Fewer, as in 120/80, are separate quantities. */
-const countMin = 16;
+const MIN_LIST_LENGTH = 16;
 /** Image bytes in hexadecimal. The minimum length excludes checksums. */
 const BYTES = /^(?:0x|\\x)?((?:[\da-f]{2}){65,})$/i;
 
 /** Splits a cell into numbers: `51 38 38`, `[0.5, 1, 0.25]` or hex bytes (`332626…`). Empty for any other cell. */
-export function numbersIn(cell: string): readonly string[] {
+export function splitNumberCell(cell: string): readonly string[] {
   const bytes = BYTES.exec(cell)?.[1];
   if (bytes !== undefined) return Array.from(Buffer.from(bytes, 'hex'), String);
   const numbers = cell
@@ -48,60 +48,60 @@ export function numbersIn(cell: string): readonly string[] {
 }
 
 /** Finds the first column whose cells are lists of equal length. Up to half of the cells may be missing. */
-function findLists(rows: Rows): { column: number; count: number } | undefined {
+function findLists(rows: CellRows): { column: number; count: number } | undefined {
   for (const column of rows[0]?.keys() ?? []) {
-    const cells = filledAt(rows, column);
+    const cells = selectFilledCells(rows, column);
     const [first = ''] = cells;
-    const count = first.length < 2 * countMin - 1 ? 0 : numbersIn(first).length;
-    if (count < countMin || 2 * cells.length < rows.length) continue;
-    if (cells.every((cell) => numbersIn(cell).length === count)) return { column, count };
+    const count = first.length < 2 * MIN_LIST_LENGTH - 1 ? 0 : splitNumberCell(first).length;
+    if (count < MIN_LIST_LENGTH || 2 * cells.length < rows.length) continue;
+    if (cells.every((cell) => splitNumberCell(cell).length === count)) return { column, count };
   }
   return undefined;
 }
 
 /** The column that gives each row's split (Training, PublicTest), or −1. */
-const partsColumn = (rows: Rows): number =>
+const findSplitColumn = (rows: CellRows): number =>
   (rows[0] ?? []).findIndex((_, column) => {
-    const cells = filledAt(rows, column);
-    return cells.length > 0 && cells.every((cell) => roleOf(cell) !== undefined);
+    const cells = selectFilledCells(rows, column);
+    return cells.length > 0 && cells.every((cell) => detectSplitRole(cell) !== undefined);
   });
 
-function listsIn({ names, rows, columns, first }: Dialect): Layer | undefined {
-  const found = findLists(rows);
-  if (first === undefined || found === undefined) return undefined;
-  const { column, count } = found;
-  const parts = partsColumn(rows);
-  const others = upTo(columns).filter((i) => i !== column && i !== parts);
-  const nameAt = (at: number) => names[at] ?? String(at);
-  const numbered = upTo(count).map((i) => `${nameAt(column)}.${i}`);
-  const left = `"${nameAt(parts)}" says the part of the data set and is left out`;
-  const spread = `the ${count} numbers in each cell of "${nameAt(column)}" are a column each`;
+function detectListLayout({ names, rows, columns, first }: Dialect): TableRewriter | undefined {
+  const list = findLists(rows);
+  if (first === undefined || list === undefined) return undefined;
+  const { column, count } = list;
+  const splitColumn = findSplitColumn(rows);
+  const others = upTo(columns).filter((i) => i !== column && i !== splitColumn);
+  const columnName = (at: number) => names[at] ?? String(at);
+  const numbered = upTo(count).map((i) => `${columnName(column)}.${i}`);
+  const splitNote = `"${columnName(splitColumn)}" says the part of the data set and is left out`;
+  const listNote = `the ${count} numbers in each cell of "${columnName(column)}" are a column each`;
   return {
     was: 'a table of lists',
-    names: [...numbered, ...others.map(nameAt)],
-    notes: parts < 0 ? [spread] : [spread, left],
+    names: [...numbered, ...others.map(columnName)],
+    notes: splitColumn < 0 ? [listNote] : [listNote, splitNote],
     firstLine: first.number,
     take(cells, write) {
-      const own = numbersIn(cells[column] ?? '');
-      const values = numbered.map((_, i) => (own.length === count ? own[i] : ''));
+      const numbers = splitNumberCell(cells[column] ?? '');
+      const values = numbered.map((_, i) => (numbers.length === count ? numbers[i] : ''));
       write([...values, ...others.map((i) => cells[i])]);
     },
   };
 }
 
 /** Minimum number of rows or columns to detect a layout; fewer may match by chance. */
-const LEAST = 8;
+const MIN_EXTENT = 8;
 
 /** Number of leading group columns: each has a value only in the first row of a group, as in a pivot table. */
-function heldColumns(rows: Rows): number {
-  let held = 0;
-  for (let before: readonly boolean[] = []; ; held++) {
-    const filled = rows.map((row) => (row[held] ?? '') !== '');
+function countGroupColumns(rows: CellRows): number {
+  let groupColumns = 0;
+  for (let before: readonly boolean[] = []; ; groupColumns++) {
+    const filled = rows.map((row) => (row[groupColumns] ?? '') !== '');
     const count = filled.filter(Boolean).length;
     // A new outer group must also start a new inner group.
     const isInner = before.every((begins, i) => !begins || filled[i]);
     if (filled[0] !== true || !isInner || 2 * count > rows.length) {
-      return count === rows.length ? held : 0;
+      return count === rows.length ? groupColumns : 0;
     }
     before = filled;
   }
@@ -111,11 +111,11 @@ function heldColumns(rows: Rows): number {
  * True if a column's empty cells continue a group of rows, rather than being missing values. The next column decides:
  * its values must be distinct within each group, and either ascend or recur in other groups.
  */
-function areGroups(rows: Rows, held: number): boolean {
+function areGroups(rows: CellRows, groupColumns: number): boolean {
   const groups: string[][] = [];
   for (const row of rows) {
-    if ((row[held - 1] ?? '') !== '') groups.push([]);
-    groups.at(-1)?.push(row[held] ?? '');
+    if ((row[groupColumns - 1] ?? '') !== '') groups.push([]);
+    groups.at(-1)?.push(row[groupColumns] ?? '');
   }
   const all = groups.flat();
   const ascend = groups.every((group) => group.every((cell, i) => i === 0 || cell > group[i - 1]!));
@@ -126,12 +126,12 @@ function areGroups(rows: Rows, held: number): boolean {
 }
 
 /** Detects empty cells that repeat the value above them, as in a pivot table. */
-export function heldIn({ rows: all, names, first }: Dialect): Layer | undefined {
+export function detectPivotLayout({ rows: all, names, first }: Dialect): TableRewriter | undefined {
   const isSum = (cell: string) => isTotalName(cell) || SUBTOTAL.test(cell);
   const rows = all.filter((row) => !row.some(isSum));
-  const held = rows.length < LEAST ? 0 : heldColumns(rows);
-  if (held === 0 || first === undefined || !areGroups(rows, held)) return undefined;
-  const columns = upTo(held).map((at) => names[at] || `column ${at}`);
+  const groupColumns = rows.length < MIN_EXTENT ? 0 : countGroupColumns(rows);
+  if (groupColumns === 0 || first === undefined || !areGroups(rows, groupColumns)) return undefined;
+  const columns = upTo(groupColumns).map((at) => names[at] || `column ${at}`);
   let above: readonly string[] = [];
   return {
     was: 'a pivot table',
@@ -144,7 +144,9 @@ export function heldIn({ rows: all, names, first }: Dialect): Layer | undefined 
     take(cells, write) {
       // Fill down only to the left of the first value: a new outer group resets the inner ones.
       const begin = cells.findIndex((cell) => cell !== '');
-      const row = cells.map((cell, at) => (at < Math.min(begin, held) ? (above[at] ?? '') : cell));
+      const row = cells.map((cell, at) =>
+        at < Math.min(begin, groupColumns) ? (above[at] ?? '') : cell,
+      );
       if (begin >= 0) above = row;
       write(row);
     },
@@ -152,37 +154,37 @@ export function heldIn({ rows: all, names, first }: Dialect): Layer | undefined 
 }
 
 /** In a transposed table of numbers, the index of the row that gives each column's class; otherwise −1. */
-function classesIn(all: Rows): number {
-  const found = all.findIndex((row) => row.length > 1 && row.every(isText));
-  const texts = all[found]?.slice(1) ?? [];
-  const rows = all.filter((_, at) => at !== found);
+function findClassRow(all: CellRows): number {
+  const classRow = all.findIndex((row) => row.length > 1 && row.every(isText));
+  const texts = all[classRow]?.slice(1) ?? [];
+  const rows = all.filter((_, at) => at !== classRow);
   const names = rows.map(([name = '']) => name);
   const areSamples =
-    texts.length >= LEAST &&
+    texts.length >= MIN_EXTENT &&
     3 * new Set(texts).size <= texts.length &&
     new Set(names).size === rows.length &&
     names.every(isText) &&
     rows.every((row) => row.slice(1).every((cell) => isNumber(cell) || isMissing(cell)));
-  return areSamples ? found : -1;
+  return areSamples ? classRow : -1;
 }
 
 /** Maximum number of characters in a transposed table, which must be held in memory. */
-const TURNED_MAX = 2 ** 28;
+const MAX_TRANSPOSED_CHARS = 2 ** 28;
 
 /** Detects a transposed table, one sample per column: from a row of classes, or rows named like the model's columns. */
-function turnedIn(
+function detectTransposedLayout(
   { lines, names }: Dialect,
   { path, names: known = [] }: ProbeTask,
-): Layer | undefined {
+): TableRewriter | undefined {
   const [top, ...below] = lines;
   if (top === undefined || names.length === 0) return undefined;
   const rows = below.map(({ cells }) => cells);
-  const classes = classesIn(rows);
+  const classes = findClassRow(rows);
   const columns = new Set(known);
-  const met = rows.filter(([name = '']) => columns.has(name)).length;
-  const areColumns = 2 * met > rows.length && !names.slice(1).some((name) => columns.has(name));
+  const matches = rows.filter(([name = '']) => columns.has(name)).length;
+  const areColumns = 2 * matches > rows.length && !names.slice(1).some((name) => columns.has(name));
   if (classes < 0 && !areColumns) return undefined;
-  const taken: (readonly string[])[] = [];
+  const buffered: (readonly string[])[] = [];
   let characters = 0;
   return {
     was: 'a table on its side',
@@ -191,16 +193,16 @@ function turnedIn(
     doubt: true,
     firstLine: top.line.number,
     take(cells) {
-      taken.push(cells);
-      characters += sumOf(cells, (cell) => cell.length + 1);
-      if (characters <= TURNED_MAX) return;
+      buffered.push(cells);
+      characters += sumBy(cells, (cell) => cell.length + 1);
+      if (characters <= MAX_TRANSPOSED_CHARS) return;
       const rule = `${path}: its columns are the samples, and it is too large to be turned here`;
       throw new SystemError('ERR_LIMIT', `${rule}; write a row for each sample`);
     },
     end(write) {
       // Move the classes to the end, so that they become the last column: the default label.
-      if (classes >= 0) taken.push(...taken.splice(classes + 1, 1));
-      for (const column of (taken[0] ?? []).keys()) write(taken.map((line) => line[column]));
+      if (classes >= 0) buffered.push(...buffered.splice(classes + 1, 1));
+      for (const column of (buffered[0] ?? []).keys()) write(buffered.map((line) => line[column]));
     },
   };
 }
@@ -209,12 +211,12 @@ function turnedIn(
  * Recognises a table with each line in quotes. Spreadsheets write such lines after reading a CSV file as a single
  * column.
  */
-function quotedIn({ lines, columns }: Dialect): Layer | undefined {
+function detectQuotedLayout({ lines, columns }: Dialect): TableRewriter | undefined {
   const cells = lines.map((line) => line.cells[0] ?? '');
   const [name = '', ...others] = cells;
   if (columns !== 1 || others.length < 2) return undefined;
-  for (const between of [',', ';', '\t']) {
-    const [names = [], ...rows] = cells.map((cell) => splitCells(cell, between));
+  for (const separator of [',', ';', '\t']) {
+    const [names = [], ...rows] = cells.map((cell) => splitCells(cell, separator));
     const isEven = names.length > 1 && rows.every((row) => row.length === names.length);
     const areNames = names.every(isText) && !/[,;\t]\s/.test(name);
     if (!isEven || !areNames || !names.some((_, at) => rows.every((row) => isNumber(row[at]!))))
@@ -224,15 +226,18 @@ function quotedIn({ lines, columns }: Dialect): Layer | undefined {
       names: 'first',
       notes: ['each of its lines is in quotes, and is read as several cells'],
       firstLine: lines[0]!.line.number,
-      take: ([line = ''], write) => write(splitCells(line, between)),
+      take: ([line = ''], write) => write(splitCells(line, separator)),
     };
   }
   return undefined;
 }
 
-/** The layer for a table; undefined if it already has one sample per line. */
-export const layerOf = (dialect: Dialect, task: ProbeTask): Layer | undefined =>
-  listsIn(dialect) ?? quotedIn(dialect) ?? turnedIn(dialect, task) ?? heldIn(dialect);
+/** The rewriter for a table; undefined if it already has one sample per line. */
+export const detectLayout = (dialect: Dialect, task: ProbeTask): TableRewriter | undefined =>
+  detectListLayout(dialect) ??
+  detectQuotedLayout(dialect) ??
+  detectTransposedLayout(dialect, task) ??
+  detectPivotLayout(dialect);
 
-/** A layer, and the delimiter of the lines that it takes. */
-export type Layout = { readonly layer: Layer; readonly delimiter: string };
+/** A rewriter, and the delimiter of the lines that it takes. */
+export type TableLayout = { readonly layer: TableRewriter; readonly delimiter: string };

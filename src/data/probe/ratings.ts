@@ -1,18 +1,25 @@
 // Examines the first lines of a file of ratings: their separator, the columns of user, item and rating, and whether
 // ids look like small integers, which have a faster reader.
 import { limits } from '../../base/limits.ts';
-import { quoted } from '../parse/codes.ts';
+import { quoteExcerpt } from '../parse/codes.ts';
 import type { ProbeTask } from '../tasks.ts';
 import type { RatingColumns, RatingsShape } from './shapes.ts';
-import type { Known } from './delimiter.ts';
+import type { TableHints } from './delimiter.ts';
 import { readDialect, type Dialect } from './dialect.ts';
-import { dataError, headLines, beginOf, withoutLines, type Head, type HeadLine } from './head.ts';
+import {
+  headError,
+  readHeadLines,
+  findDataStart,
+  retryOrFailEmpty,
+  type FileHead,
+  type HeadLine,
+} from './head.ts';
 import { findBaskets } from './baskets.ts';
-import { heldIn } from './layout.ts';
-import { splitCells, cellsAt } from './cells.ts';
-import { marksOf, unratedDoubts } from './opinions.ts';
-import { beginsTable, ratingsPivot } from './rating-table.ts';
-import { findRoles, hasRoles, isCountName, timeOf } from './roles.ts';
+import { detectPivotLayout } from './layout.ts';
+import { splitCells, selectColumn } from './cells.ts';
+import { mapRatingTexts, warnOfUnratedCode } from './rating-words.ts';
+import { isMatrixHeader, detectRatingMatrix } from './rating-matrix.ts';
+import { findRoles, hasUserAndItem, isCountName, findTimeColumn } from './roles.ts';
 
 const LINES = 200;
 /** Maximum number of title lines above the header. */
@@ -37,27 +44,27 @@ function isAboveNumbers([first = [], ...rows]: readonly (readonly string[])[]): 
 }
 
 /** Detects the dialect as for any table, but recognises the header by the usual column names of ratings. */
-function dialectOf(lines: readonly HeadLine[], known: Known): Dialect {
-  const dialect = readDialect(lines, known);
-  if (known.header !== undefined) return dialect;
+function readRatingsDialect(lines: readonly HeadLine[], hints: TableHints): Dialect {
+  const dialect = readDialect(lines, hints);
+  if (hints.header !== undefined) return dialect;
   // Find the header by its names: above a two-column table, a title may have as many cells as a row.
-  const named = lines.findIndex(({ text }) => hasRoles(splitCells(text, dialect.delimiter)));
+  const named = lines.findIndex(({ text }) => hasUserAndItem(splitCells(text, dialect.delimiter)));
   if (named > 0 && named <= TITLES) {
-    return readDialect(lines.slice(named), { ...known, header: true });
+    return readDialect(lines.slice(named), { ...hints, header: true });
   }
   const { names, rows } = dialect;
   if (names.length === 0) {
-    const header = hasRoles(rows[0] ?? []) || isAboveNumbers(rows) || beginsTable(rows);
-    return header ? readDialect(lines, { ...known, header }) : dialect;
+    const header = hasUserAndItem(rows[0] ?? []) || isAboveNumbers(rows) || isMatrixHeader(rows);
+    return header ? readDialect(lines, { ...hints, header }) : dialect;
   }
   // A line that names a user column and an item column is certainly a header.
-  if (hasRoles(names)) return readDialect(lines, { ...known, header: true });
-  if (beginsTable([names, ...rows])) return dialect;
+  if (hasUserAndItem(names)) return readDialect(lines, { ...hints, header: true });
+  if (isMatrixHeader([names, ...rows])) return dialect;
   // Both 1,2,3 and `alice,Dune` are data. Only text above a column of numbers is a header.
   const overNumbers = names.some(
-    (name, at) => name !== '' && !isNumeric(name) && cellsAt(rows, at).some(isNumeric),
+    (name, at) => name !== '' && !isNumeric(name) && selectColumn(rows, at).some(isNumeric),
   );
-  return overNumbers ? dialect : readDialect(lines, { ...known, header: false });
+  return overNumbers ? dialect : readDialect(lines, { ...hints, header: false });
 }
 
 /** True if repeated tabs are used to align columns. They are then treated as whitespace. */
@@ -66,13 +73,13 @@ function isAligned({ delimiter, rows }: Dialect): boolean {
 }
 
 /** Estimates the number of rows in the file from the length of these lines. */
-function rowsOf({ text, bytes }: Head, lines: readonly HeadLine[]): number {
+function estimateRowCount({ text, bytes }: FileHead, lines: readonly HeadLine[]): number {
   const read = (lines.at(-1)?.next ?? text.length) - (lines[0]?.at ?? 0);
   return (bytes / Math.max(read, 1)) * lines.length;
 }
 
 /** Maximum range of integer ids that are used directly. Every id in the range takes a model row, used or not. */
-export function spanMax(ratings: number): number {
+export function maxIdSpan(ratings: number): number {
   return Math.max(limits.idSpan, 4 * ratings);
 }
 
@@ -83,53 +90,59 @@ function isPlain(
   ratings: number,
 ): boolean {
   const { delimiter, rows, first } = dialect;
-  const usual = user === 0 && item === 1 && (rating === 2 || rating === -1);
-  if (!usual || [';', '|'].includes(delimiter)) return false;
+  const isUsualOrder = user === 0 && item === 1 && (rating === 2 || rating === -1);
+  if (!isUsualOrder || [';', '|'].includes(delimiter)) return false;
   const body = lines.filter(({ at }) => at >= (first?.at ?? 0));
   if (body.some(({ text }) => text.includes('"') || COMMENT.test(text))) return false;
   return [user, item].every((column) => {
     const ids = rows.map((row) => row[column] ?? '');
     if (!ids.every((id) => INTEGER.test(id))) return false;
     const numbers = ids.map(Number);
-    return Math.max(...numbers) - Math.min(...numbers) <= spanMax(ratings);
+    return Math.max(...numbers) - Math.min(...numbers) <= maxIdSpan(ratings);
   });
 }
 
 /** The lines as cells. `colons`: the separator is `::`. */
-function readLines(found: readonly HeadLine[], task: ProbeTask) {
-  const { delimiter, header, usual = {} } = task;
-  const colons = delimiter === undefined && hasColons(found);
+function readLines(headLines: readonly HeadLine[], task: ProbeTask) {
+  const { delimiter, header, usual: trainedColumns = {} } = task;
+  const colons = delimiter === undefined && hasColons(headLines);
   const lines = colons
-    ? found.map((line) => ({ ...line, text: line.text.replaceAll('::', COLONS) }))
-    : found;
-  const names = Object.values(usual);
-  const known = { delimiter: colons ? COLONS : delimiter, header, names, several: true };
-  const dialect = dialectOf(lines, known);
-  const aligned = isAligned(dialect) ? dialectOf(lines, { ...known, delimiter: ' ' }) : dialect;
+    ? headLines.map((line) => ({ ...line, text: line.text.replaceAll('::', COLONS) }))
+    : headLines;
+  const names = Object.values(trainedColumns);
+  const hints = { delimiter: colons ? COLONS : delimiter, header, names, several: true };
+  const dialect = readRatingsDialect(lines, hints);
+  const aligned = isAligned(dialect)
+    ? readRatingsDialect(lines, { ...hints, delimiter: ' ' })
+    : dialect;
   return { dialect: aligned, colons, lines };
 }
 
-type Read = ReturnType<typeof readLines>;
+type RatingLines = ReturnType<typeof readLines>;
 
 /**
  * The layout of a table that does not have one rating per line, else undefined. Options that name columns rule out
  * baskets and rating matrices.
  */
-function severalIn(head: Head, { dialect, colons, lines }: Read, task: ProbeTask) {
+function detectRatingLayout(
+  head: FileHead,
+  { dialect, colons, lines }: RatingLines,
+  task: ProbeTask,
+) {
   if (colons) return undefined;
   const { delimiter } = dialect;
-  const held = heldIn(dialect);
-  if (held !== undefined) return { delimiter, layer: held };
+  const pivot = detectPivotLayout(dialect);
+  if (pivot !== undefined) return { delimiter, layer: pivot };
   if (Object.keys(task.roles ?? {}).length > 0) return undefined;
   const unknown = task.unknown ?? (task.counts ? ['0'] : undefined);
   const baskets = findBaskets(lines, dialect, task.delimiter);
   if (baskets !== undefined) return baskets;
-  const layer = ratingsPivot(head, dialect, unknown);
+  const layer = detectRatingMatrix(head, dialect, unknown);
   return layer && { delimiter, layer };
 }
 
 /** The sign that marks comment lines in ratings; '' without any. */
-function commentOf({ dialect, lines }: Read): string {
+function findCommentSign({ dialect, lines }: RatingLines): string {
   const { first, rows, comment } = dialect;
   const body = lines.filter(({ at }) => at >= (first?.at ?? 0));
   // If most lines begin with this sign, it is part of the ids.
@@ -138,28 +151,28 @@ function commentOf({ dialect, lines }: Read): string {
   return comment !== '' ? comment : (commented?.text.trim()[0] ?? '');
 }
 
-function lineShape(head: Head, read: Read, task: ProbeTask): RatingsShape {
+function buildRatingsShape(head: FileHead, read: RatingLines, task: ProbeTask): RatingsShape {
   const { dialect, colons, lines } = read;
   const { delimiter, names, rows, doubts } = dialect;
-  const { roles = {}, usual = {}, unknown } = task;
+  const { roles = {}, usual: trainedColumns = {}, unknown } = task;
   // The header sets the number of columns. A row with more has a separator inside a text.
   const fields = names.length > 0 ? names.length : dialect.columns;
   const line = lines[0]?.number ?? 1;
   if (fields < 2) {
     const rule = 'a line has a user and an item; a comma, tab, semicolon, |, blank or :: separates';
-    throw dataError(head, lines[0], 1, rule, quoted(rows[0]?.[0] ?? names[0] ?? ''));
+    throw headError(head, lines[0], 1, rule, quoteExcerpt(rows[0]?.[0] ?? names[0] ?? ''));
   }
   const table = { path: head.path, line, columns: fields, names, rows };
-  const learnt = Object.entries(usual).filter(([, name]) => names.includes(name));
-  const { columns, notes } = findRoles(table, roles, usual);
-  const ratings = columns.rating < 0 ? [] : cellsAt(rows, columns.rating);
-  const marks = marksOf(ratings, unknown ?? []);
-  const doubt = unknown !== undefined || task.counts ? [] : unratedDoubts(ratings);
+  const trainedNames = Object.entries(trainedColumns).filter(([, name]) => names.includes(name));
+  const { columns, notes } = findRoles(table, roles, trainedColumns);
+  const ratings = columns.rating < 0 ? [] : selectColumn(rows, columns.rating);
+  const marks = mapRatingTexts(ratings, unknown ?? []);
+  const unratedWarnings = unknown !== undefined || task.counts ? [] : warnOfUnratedCode(ratings);
   const rating = names[columns.rating] ?? '';
-  const areCounts = !task.counts && learnt.length === 0 && isCountName(rating);
-  const unlike = `${quoted(rating)} counts purchases or visits, and is no opinion: add --implicit`;
-  const told = [...doubts, ...doubt, ...(areCounts ? [unlike] : [])];
-  const sign = commentOf(read);
+  const areCounts = !task.counts && trainedNames.length === 0 && isCountName(rating);
+  const implicitHint = `${quoteExcerpt(rating)} counts purchases or visits, and is no opinion: add --implicit`;
+  const warnings = [...doubts, ...unratedWarnings, ...(areCounts ? [implicitHint] : [])];
+  const sign = findCommentSign(read);
   return {
     kind: 'ratings',
     delimiter: colons ? ':'.charCodeAt(0) : delimiter.charCodeAt(0),
@@ -167,19 +180,22 @@ function lineShape(head: Head, read: Read, task: ProbeTask): RatingsShape {
     fields,
     names,
     columns,
-    time: timeOf(table, columns),
+    time: findTimeColumn(table, columns),
     marks,
-    notes: [...told.map((text) => `${head.path}: ${text}`), ...notes],
-    plain: marks.length === 0 && isPlain(dialect, lines, columns, rowsOf(head, lines)),
+    notes: [...warnings.map((text) => `${head.path}: ${text}`), ...notes],
+    plain: marks.length === 0 && isPlain(dialect, lines, columns, estimateRowCount(head, lines)),
   };
 }
 
 /** Null when the head is too short to hold the first line. */
-export function ratingsShape(head: Head, task: ProbeTask) {
-  const found = headLines(head, LINES);
-  if (found.length === 0) return withoutLines(head);
-  const read = readLines(found, task);
-  const layout = severalIn(head, read, task);
+export function probeRatings(head: FileHead, task: ProbeTask) {
+  const headLines = readHeadLines(head, LINES);
+  if (headLines.length === 0) return retryOrFailEmpty(head);
+  const read = readLines(headLines, task);
+  const layout = detectRatingLayout(head, read, task);
   if (layout !== undefined) return { dataAt: head.mark, dataLine: 1, layout };
-  return { ...beginOf(head, read.lines, read.dialect.first), shape: lineShape(head, read, task) };
+  return {
+    ...findDataStart(head, read.lines, read.dialect.first),
+    shape: buildRatingsShape(head, read, task),
+  };
 }

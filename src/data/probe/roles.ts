@@ -2,11 +2,11 @@
 // column names in many languages.
 import { SystemError } from '../../base/errors.ts';
 import type { RatingNames } from '../../engine/dataset/dataset.ts';
-import { quoted, errorAt } from '../parse/codes.ts';
+import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import type { RatingColumns } from './shapes.ts';
-import { areOpinions, marksOf } from './opinions.ts';
-import { someOf, upTo, where } from '../../base/lists.ts';
-import { cellsAt, filledAt, isAmount } from './cells.ts';
+import { areOpinions, mapRatingTexts } from './rating-words.ts';
+import { formatTruncatedList, upTo, findIndices } from '../../base/lists.ts';
+import { selectColumn, selectFilledCells, isAmount } from './cells.ts';
 
 type Role = keyof RatingColumns;
 
@@ -23,20 +23,20 @@ export type TableHead = {
 const roles = ['user', 'item', 'rating'] as const;
 
 /** A text without accents. */
-function bare(text: string): string {
+function stripAccents(text: string): string {
   return text.normalize('NFD').replace(/\p{M}/gu, '');
 }
 
-const people = [
+const userWords = [
   'user|usr|customer|client|member|reader|reviewer|visitor|person|account|buyer|viewer|listener',
   'player|patient|student|profile|subscriber|shopper|guest|consumer|benutzer|nutzer|kunde|kunden|leser',
   'mitglied|besucher|utilisateur|usager|lecteur|membre|usuario|cliente|lector|utente|lettore',
   'gebruiker|klant|lezer|klient|użytkownik|zákazník|uživatel|användare|kund|bruger|bruker|kullanıcı|müşteri',
   'пользователь|покупатель|клиент|читатель|用户|用戶|客户|顧客|会员|會員|ユーザー?|お客様|사용자|고객|회원',
 ]
-  .map(bare)
+  .map(stripAccents)
   .join('|');
-const things = [
+const itemWords = [
   'item|movie|film|product|article|book|song|track|artist|album|game|anime|show|series|business',
   'restaurant|recipe|joke|course|beer|wine|hotel|place|venue|video|podcast|app|paper|dish|goods',
   'post|photo|story|question|thread|channel|episode|lesson|repo|repository',
@@ -44,7 +44,7 @@ const things = [
   'prodotto|articolo|boek|gift|drink|news|website|page|tag|category|książka|towar|kniha|vara|bok|ürün|kitap',
   'товар|продукт|фильм|книга|игра|商品|产品|產品|电影|電影|书籍|書籍|物品|映画|作品|本|상품|제품|영화|책',
 ]
-  .map(bare)
+  .map(stripAccents)
   .join('|');
 /** Names for a session or an order, which serves as the user if there is no user column. */
 const visits = [
@@ -59,103 +59,115 @@ const groups =
 const states = /^(event|action|type|status|country|currency|premium|paid|returned|online|member)/;
 const codes = 'id|ids|nr|no|num|number|nummer|key|code|uuid|guid|hash|idx|index';
 /** Prefixes that mean "number of", as Romance languages name ids: N° client, code article. */
-const numberOf = '(numero|code)(de)?';
+const idPrefix = '(numero|code)(de)?';
 const opinions = [
   'ratings?|scores?|stars?|votes?|grades?|points|likes?|preference|overall|bewertung|wertung|sterne',
   'punkte|note|avis|calificacion|puntuacion|voto|valutazione|beoordeling|ocena|hodnocení|betyg|puan',
   'оценка|рейтинг|评分|評分|評価|評点|평점|별점',
 ]
-  .map(bare)
+  .map(stripAccents)
   .join('|');
 const counts = [
   'counts?|cnt|quantity|qty|quantities|plays?|playcount|listens|views?|clicks?|purchases',
   'anzahl|menge|quantite|cantidad|quantita|aantal|ilość|množství|antal|adet|количество|数量|數量|수량',
 ]
-  .map(bare)
+  .map(stripAccents)
   .join('|');
 const amounts = `values?|amount|weight|frequency|times|wert|valeur|valor|${counts}`;
 
 /** Name patterns for each role, most reliable first: `movieId` wins over `title` as the item. */
 const patterns: Readonly<Record<Role, readonly RegExp[]>> = {
   user: [
-    new RegExp(`^((${people})s?(${codes})|${numberOf}(${people})|kdn?(nr|nummer)|uid|userid)$`),
-    new RegExp(`^(${people})s?$`),
-    new RegExp(`^((${people})?(name|email|mail|login)|e?mail(address)?|nickname|screenname)$`),
+    new RegExp(
+      `^((${userWords})s?(${codes})|${idPrefix}(${userWords})|kdn?(nr|nummer)|uid|userid)$`,
+    ),
+    new RegExp(`^(${userWords})s?$`),
+    new RegExp(`^((${userWords})?(name|email|mail|login)|e?mail(address)?|nickname|screenname)$`),
     new RegExp(`^(numero(de)?)?(${visits})s?(${codes})?$`),
   ],
   item: [
     new RegExp(
-      `^((${things})s?(${codes})|${numberOf}(${things})|art(nr|nummer)|iid|isbn(10|13)?|asin|sku|ean|gtin|upc|stockcode)$`,
+      `^((${itemWords})s?(${codes})|${idPrefix}(${itemWords})|art(nr|nummer)|iid|isbn(10|13)?|asin|sku|ean|gtin|upc|stockcode)$`,
     ),
-    new RegExp(`^(${things})s?$`),
-    new RegExp(`^((${things})s?(name|title)|title|titel|titre|titulo|titolo|url|description)$`),
+    new RegExp(`^(${itemWords})s?$`),
+    new RegExp(`^((${itemWords})s?(name|title)|title|titel|titre|titulo|titolo|url|description)$`),
   ],
   rating: [
-    new RegExp(`^(${people}|${things}|my|your|star|review)?s?(${opinions})$`),
+    new RegExp(`^(${userWords}|${itemWords}|my|your|star|review)?s?(${opinions})$`),
     new RegExp(`^(${amounts})$`),
   ],
 };
 
 /** Normalizes a name for matching against the patterns: `User-ID`, `user_id:token`, `Benützer`, `Score (0-5)`. */
-export function plain(name: string): string {
+export function normalizeColumnName(name: string): string {
   const known = name.replace(
     /:(token|float|token_seq|float_seq)$|(?<=\S)\s*[([][^()[\]]*[)\]]\s*$/,
     '',
   );
-  const small = bare(known)
+  const lower = stripAccents(known)
     .toLowerCase()
     .replace(/\bn[°º]/g, 'numero');
-  return small.replace(/[^\p{L}\p{N}]/gu, '');
+  return lower.replace(/[^\p{L}\p{N}]/gu, '');
 }
 
 /** True for names such as quantity, which tell how often people chose an item, not how much they like the item. */
-export const isCountName = (name: string): boolean => new RegExp(`^(${counts})$`).test(plain(name));
+export const isCountName = (name: string): boolean =>
+  new RegExp(`^(${counts})$`).test(normalizeColumnName(name));
 
-export const isVisit = (name: string): boolean => patterns.user.at(-1)!.test(plain(name));
+export const isSessionName = (name: string): boolean =>
+  patterns.user.at(-1)!.test(normalizeColumnName(name));
 
 /** Finds the columns whose names suit a role. `best`: matches of the first pattern that has any. `others`: the rest. */
-export function candidates(role: Role, names: readonly string[]) {
-  const found = patterns[role].map((pattern) => where(names, (name) => pattern.test(plain(name))));
-  const [best = [], ...others] = found.filter((columns) => columns.length > 0);
+export function findRoleCandidates(role: Role, names: readonly string[]) {
+  const matches = patterns[role].map((pattern) =>
+    findIndices(names, (name) => pattern.test(normalizeColumnName(name))),
+  );
+  const [best = [], ...others] = matches.filter((columns) => columns.length > 0);
   return { best, others: others.flat() };
 }
 
-export function hasRoles(cells: readonly string[]): boolean {
-  return (['user', 'item'] as const).every((role) => candidates(role, cells).best.length > 0);
+export function hasUserAndItem(cells: readonly string[]): boolean {
+  return (['user', 'item'] as const).every(
+    (role) => findRoleCandidates(role, cells).best.length > 0,
+  );
 }
 
 const remedy = 'say which with --user COLUMN --item COLUMN --rating COLUMN, by name or number';
 
-function unclear({ path, line, names, columns }: TableHead, rule: string): SystemError {
-  const shown = someOf(names, 12);
-  const found = names.length > 0 ? quoted(shown) : `${columns} columns without names`;
-  return errorAt(path, line, 1, `${rule}; ${remedy}`, found);
+function ambiguityError({ path, line, names, columns }: TableHead, rule: string): SystemError {
+  const list = formatTruncatedList(names, 12);
+  const actual = names.length > 0 ? quoteExcerpt(list) : `${columns} columns without names`;
+  return positionedError(path, line, 1, `${rule}; ${remedy}`, actual);
 }
 
-function listed(head: TableHead, columns: readonly number[]): string {
-  return columns.map((column) => quoted(head.names[column] ?? String(column))).join(' and ');
+function formatColumnList(head: TableHead, columns: readonly number[]): string {
+  return columns.map((column) => quoteExcerpt(head.names[column] ?? String(column))).join(' and ');
 }
 
 /** The requested column. @throws ERR_CONFIG when it does not exist */
-function asked(head: TableHead, role: Role, wanted: string): number {
+function resolveRequestedColumn(head: TableHead, role: Role, requested: string): number {
   const { names, columns, path } = head;
-  const exact = names.indexOf(wanted);
+  const exact = names.indexOf(requested);
   if (exact >= 0) return exact;
-  const loose = names.findIndex((name) => plain(name) === plain(wanted) && plain(name) !== '');
+  const loose = names.findIndex(
+    (name) =>
+      normalizeColumnName(name) === normalizeColumnName(requested) &&
+      normalizeColumnName(name) !== '',
+  );
   if (loose >= 0) return loose;
-  if (/^\d+$/.test(wanted) && Number(wanted) < columns) return Number(wanted);
+  if (/^\d+$/.test(requested) && Number(requested) < columns) return Number(requested);
   const known = names.length > 0 ? `its columns are ${names.join(', ')}` : 'it has no names';
   const rule = `--${role} must be the name of a column, or a number from 0 to ${columns - 1}`;
-  throw new SystemError('ERR_CONFIG', `${rule}, got ${quoted(wanted)}\n${path}: ${known}`);
+  throw new SystemError('ERR_CONFIG', `${rule}, got ${quoteExcerpt(requested)}\n${path}: ${known}`);
 }
 
 function isNumeric({ rows }: TableHead, column: number): boolean {
-  const cells = filledAt(rows, column);
+  const cells = selectFilledCells(rows, column);
   return cells.length > 0 && cells.every(isAmount);
 }
 
 /** Names of auxiliary columns, which are never guessed to be the user, item or rating. */
-const beside = new RegExp(
+const auxiliaryNames = new RegExp(
   '^(unnamed\\d*|timestamp|unixtimestamp|unixreviewtime|reviewtime|time|date|datetime|day|datum|zeit' +
     '|year|genres?|categor(y|ies)|kategorie|type|status|currency|comments?|reviews?|reviewtext|summary|text|tags?' +
     '|price|helpful|country|age|sex|reordered|\\w*(order|position|sequence))$',
@@ -164,61 +176,67 @@ const beside = new RegExp(
 /**
  * Narrows the rating candidates `open` to the numeric ones. If none has digits, looks for a column of opinion words.
  */
-function ratingsAmong(head: TableHead, open: readonly number[]): readonly number[] {
+function narrowRatingColumns(head: TableHead, open: readonly number[]): readonly number[] {
   const { names, rows } = head;
   const numeric = open.filter((column) => isNumeric(head, column));
   if (numeric.length > 0) return numeric;
   if (open.some((column) => rows.some((row) => /\d/.test(row[column] ?? '')))) return open;
-  const opinions = where(
+  const opinions = findIndices(
     names,
-    (name, at) => areOpinions(cellsAt(rows, at)) && !states.test(plain(name)),
+    (name, at) => areOpinions(selectColumn(rows, at)) && !states.test(normalizeColumnName(name)),
   );
   return opinions.length === 1 ? opinions : open;
 }
 
 /** Assigns roles by column name, then guesses the remaining ones by elimination or by position. */
-function byNames(head: TableHead, found: Map<Role, number>, notes: string[]): void {
+function assignByName(head: TableHead, assigned: Map<Role, number>, notes: string[]): void {
   const { names, path } = head;
-  const taken = () => new Set(found.values());
+  const taken = () => new Set(assigned.values());
   for (const role of roles) {
-    if (found.has(role)) continue;
-    const { best, others } = candidates(role, names);
+    if (assigned.has(role)) continue;
+    const { best, others } = findRoleCandidates(role, names);
     const open = best.filter((column) => !taken().has(column));
     // The name alone may not decide: `category` may be a group of items, and `note` a rating or a text.
-    const single = open.filter((at) => role !== 'item' || !groups.test(plain(names[at]!)));
-    const free = role === 'rating' ? ratingsAmong(head, open) : single.length === 1 ? single : open;
+    const single = open.filter(
+      (at) => role !== 'item' || !groups.test(normalizeColumnName(names[at]!)),
+    );
+    const free =
+      role === 'rating' ? narrowRatingColumns(head, open) : single.length === 1 ? single : open;
     if (free.length > 1) {
-      throw unclear(head, `${listed(head, free)} may both be the ${role}`);
+      throw ambiguityError(head, `${formatColumnList(head, free)} may both be the ${role}`);
     }
     const [column] = free;
     if (column === undefined) continue;
-    found.set(role, column);
-    const passed = others.filter((other) => !taken().has(other) && isNumeric(head, other));
-    if (role === 'rating' && passed.length > 0) {
-      const chosen = `${listed(head, [column])} is the rating, not ${listed(head, passed)}`;
+    assigned.set(role, column);
+    const ignored = others.filter((other) => !taken().has(other) && isNumeric(head, other));
+    if (role === 'rating' && ignored.length > 0) {
+      const chosen = `${formatColumnList(head, [column])} is the rating, not ${formatColumnList(head, ignored)}`;
       notes.push(`${path}: ${chosen}; --rating names another`);
     }
   }
-  const left = where(
+  const unassigned = findIndices(
     names,
-    (name, column) => !taken().has(column) && plain(name) !== '' && !beside.test(plain(name)),
+    (name, column) =>
+      !taken().has(column) &&
+      normalizeColumnName(name) !== '' &&
+      !auxiliaryNames.test(normalizeColumnName(name)),
   );
-  const open = roles.filter((role) => !found.has(role));
-  const places = [...found].every(([role, column]) => column === roles.indexOf(role));
+  const open = roles.filter((role) => !assigned.has(role));
+  const isUsualOrder = [...assigned].every(([role, column]) => column === roles.indexOf(role));
   const guessed: string[] = [];
   const guess = (role: Role, column: number) => {
-    found.set(role, column);
-    guessed.push(`${listed(head, [column])} for the ${role}`);
+    assigned.set(role, column);
+    guessed.push(`${formatColumnList(head, [column])} for the ${role}`);
   };
   const [role] = open;
-  const [column] = left;
-  if (role !== undefined && open.length === 1 && left.length === 1 && column !== undefined) {
+  const [column] = unassigned;
+  if (role !== undefined && open.length === 1 && unassigned.length === 1 && column !== undefined) {
     if (role !== 'rating' || isNumeric(head, column)) guess(role, column);
-  } else if (places) {
+  } else if (isUsualOrder) {
     // The names are unknown, so assume the usual order: user, item, rating.
     for (const each of open) {
       const at = roles.indexOf(each);
-      if (left.includes(at) && (each !== 'rating' || isNumeric(head, at))) guess(each, at);
+      if (unassigned.includes(at) && (each !== 'rating' || isNumeric(head, at))) guess(each, at);
     }
   }
   if (guessed.length > 0) {
@@ -229,69 +247,71 @@ function byNames(head: TableHead, found: Map<Role, number>, notes: string[]): vo
 const times =
   /^(unix)?(time(stamp)?s?|date(time)?s?|(review|rating|event)(time|date)|(created|updated|rated|played|viewed)(at|on)?|ts|day|datum|zeit)$/;
 /** Numbers from here on are taken for Unix timestamps (March 1973); no rating is this large. */
-export const timesFrom = 1e8;
+export const MIN_TIMESTAMP = 1e8;
 
 /** The timestamp column, or −1. It is found by name or, without a header, by the size of its numbers. */
-export function timeOf({ names, columns, rows }: TableHead, roles: RatingColumns): number {
+export function findTimeColumn({ names, columns, rows }: TableHead, roles: RatingColumns): number {
   const taken = new Set(Object.values(roles));
   const free = upTo(columns).filter((c) => !taken.has(c));
-  const named = free.find((column) => times.test(plain(names[column] ?? '')));
+  const named = free.find((column) => times.test(normalizeColumnName(names[column] ?? '')));
   if (named !== undefined || names.length > 0) return named ?? -1;
-  const isTime = (column: number) => rows.every((row) => Number(row[column] ?? '') >= timesFrom);
+  const isTime = (column: number) =>
+    rows.every((row) => Number(row[column] ?? '') >= MIN_TIMESTAMP);
   return free.find(isTime) ?? -1;
 }
 
 /** True if a column may hold ratings: numbers too small for timestamps, or ratings in words or symbols. */
-function mayRate(head: TableHead, column: number): boolean {
-  const cells = cellsAt(head.rows, column);
+function mayHoldRatings(head: TableHead, column: number): boolean {
+  const cells = selectColumn(head.rows, column);
   return isNumeric(head, column)
-    ? cells.every((cell) => !(Number(cell) >= timesFrom))
-    : marksOf(cells, []).length > 0;
+    ? cells.every((cell) => !(Number(cell) >= MIN_TIMESTAMP))
+    : mapRatingTexts(cells, []).length > 0;
 }
 
 /**
  * Assigns the remaining roles to free columns in the usual order: user, item, rating. Columns that cannot be ratings,
  * such as an item's title or an action, are skipped for the rating.
  */
-function byPlace(head: TableHead, found: Map<Role, number>): void {
+function assignByPosition(head: TableHead, assigned: Map<Role, number>): void {
   for (const role of roles) {
-    if (found.has(role)) continue;
-    const taken = new Set(found.values());
+    if (assigned.has(role)) continue;
+    const taken = new Set(assigned.values());
     const free = upTo(head.columns).filter((i) => !taken.has(i));
-    const rating = role === 'rating' ? free.find((column) => mayRate(head, column)) : undefined;
+    const rating =
+      role === 'rating' ? free.find((column) => mayHoldRatings(head, column)) : undefined;
     const column = rating ?? free[0];
-    if (column !== undefined) found.set(role, column);
+    if (column !== undefined) assigned.set(role, column);
   }
 }
 
 /**
- * Finds the user, item and rating columns. `said`: names from the options; `usual`: names in the training data.
+ * Finds the user, item and rating columns. `requestedNames`: names from the options; `trainedNames`: names in the training data.
  * @throws ERR_DATA if the names are ambiguous; ERR_CONFIG if an option names a column that the file does not have
  */
 export function findRoles(
   head: TableHead,
-  said: RatingNames,
-  usual: RatingNames = {},
+  requestedNames: RatingNames,
+  trainedNames: RatingNames = {},
 ): { readonly columns: RatingColumns; readonly notes: readonly string[] } {
   const { names } = head;
-  const found = new Map<Role, number>();
+  const assigned = new Map<Role, number>();
   const notes: string[] = [];
   for (const role of roles) {
-    const wanted = said[role];
-    if (wanted !== undefined) found.set(role, asked(head, role, wanted));
+    const requested = requestedNames[role];
+    if (requested !== undefined) assigned.set(role, resolveRequestedColumn(head, role, requested));
   }
   for (const role of roles) {
-    const before = usual[role];
+    const before = trainedNames[role];
     const known = before === undefined ? -1 : names.indexOf(before);
-    const isFree = known >= 0 && ![...found.values()].includes(known);
-    if (!found.has(role) && isFree) found.set(role, known);
+    const isFree = known >= 0 && ![...assigned.values()].includes(known);
+    if (!assigned.has(role) && isFree) assigned.set(role, known);
   }
-  if (names.length > 0) byNames(head, found, notes);
-  else byPlace(head, found);
-  const [user, item, rating = -1] = roles.map((role) => found.get(role));
+  if (names.length > 0) assignByName(head, assigned, notes);
+  else assignByPosition(head, assigned);
+  const [user, item, rating = -1] = roles.map((role) => assigned.get(role));
   if (user === undefined || item === undefined) {
     const missing = user === undefined ? 'user' : 'item';
-    throw unclear(head, `no column is the ${missing} for sure`);
+    throw ambiguityError(head, `no column is the ${missing} for sure`);
   }
   if (new Set([user, item, rating]).size < 3) {
     const rule = '--user, --item and --rating must name different columns';

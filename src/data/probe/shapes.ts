@@ -14,7 +14,7 @@ export const formats = [
 export type Format = (typeof formats)[number];
 
 /** Format options of a file, passed from the command line to the parser. Undefined fields are auto-detected. */
-export type FileForm = {
+export type FileFormatOptions = {
   readonly format?: Format | undefined;
   /** One ASCII character between the cells of a line; ' ' stands for any run of blanks. */
   readonly delimiter?: string | undefined;
@@ -30,7 +30,7 @@ export type CsvShape = {
   /** The delimiter's byte value; 32 stands for any run of blanks. */
   readonly delimiter: number;
   readonly fields: number;
-  /** Unique column names (`distinctNames` in csv.ts), '' for an unnamed column; empty without a header. */
+  /** Unique column names (`deduplicateNames` in csv.ts), '' for an unnamed column; empty without a header. */
   readonly names: readonly string[];
   /** The names exactly as written in the header. */
   readonly headings: readonly string[];
@@ -100,7 +100,7 @@ export type RatingsShape = {
   /** Field with the time of a rating; −1: none. */
   readonly time: number;
   /** Maps special texts of the rating field to values: words such as "like", and codes for "not rated". */
-  readonly marks: readonly Mark[];
+  readonly marks: readonly RatingText[];
   /** Warnings about guesses that could be wrong. */
   readonly notes: readonly string[];
   /** The fast parser applies: the order is user, item, rating, and all sampled ids are small integers. */
@@ -136,7 +136,7 @@ export type Probe = {
 };
 
 /** A text of the rating column, and its rating; NaN: not rated. */
-export type Mark = readonly [text: string, value: number];
+export type RatingText = readonly [text: string, value: number];
 
 /** The probes of the files of a load. */
 export type Probes = readonly [Probe, ...Probe[]];

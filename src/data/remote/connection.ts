@@ -8,22 +8,22 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { aborted } from '../parse/stream.ts';
-import { accountOf } from './credentials.ts';
-import { createPatience, type Patience, type Times } from './patience.ts';
-import { targetOf, type Target } from './target.ts';
+import { abortedError } from '../parse/stream.ts';
+import { resolveAwsAccount } from './credentials.ts';
+import { createRetryPolicy, type RetryPolicy, type RetryTimes } from './retry.ts';
+import { resolveTarget, type RemoteTarget } from './target.ts';
 
-export type Reply = {
+export type HttpReply = {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: IncomingMessage;
 };
 
-export type Ask = {
+export type HttpRequest = {
   readonly method: 'GET' | 'PUT' | 'DELETE';
   readonly headers?: Readonly<Record<string, string>>;
   /** Return a 404 or 410 response to the caller instead of throwing. */
-  readonly mayLack?: boolean;
+  readonly allowsMissing?: boolean;
   /** File to upload. */
   readonly content?: { readonly place: string; readonly bytes: number };
 };
@@ -32,53 +32,56 @@ export type Connection = {
   /** The address as shown in messages. */
   readonly name: string;
   /**
-   * Retries a request until `use` succeeds on the response. `ask` is called for each attempt, so it can resume with
-   * another range. `use` reports received bytes to `patience`.
+   * Retries a request until `use` succeeds on the response. `nextRequest` is called for each attempt, so it can resume with
+   * another range. `use` reports received bytes to `retry`.
    * @throws ERR_DATA if the server refuses or retries run out; ERR_CONFIG instead for PUT and DELETE
    */
-  send<T>(ask: () => Ask, use: (reply: Reply, patience: Patience) => Promise<T>): Promise<T>;
+  send<T>(
+    nextRequest: () => HttpRequest,
+    use: (reply: HttpReply, retry: RetryPolicy) => Promise<T>,
+  ): Promise<T>;
   close(): void;
 };
 
 /** A transient failure, worth a retry. */
-class PassingError extends Error {
-  readonly askedMs: number | undefined;
+class TransientError extends Error {
+  readonly retryAfterMs: number | undefined;
 
-  constructor(message: string, askedMs?: number) {
+  constructor(message: string, retryAfterMs?: number) {
     super(message);
-    this.askedMs = askedMs;
+    this.retryAfterMs = retryAfterMs;
   }
 }
 
-const passing = new Set([408, 425, 429, 500, 502, 503, 504]);
+const transientStatuses = new Set([408, 425, 429, 500, 502, 503, 504]);
 /** DNS, port and certificate errors: a retry does not help. */
-const lasting =
+const permanentErrors =
   /^(ENOTFOUND|ECONNREFUSED|ERR_INVALID|ERR_TLS|CERT_|UNABLE_|SELF_SIGNED|DEPTH_ZERO)/;
 
-const codeOf = ({ method }: Ask) => (method === 'GET' ? 'ERR_DATA' : 'ERR_CONFIG');
+const chooseErrorCode = ({ method }: HttpRequest) => (method === 'GET' ? 'ERR_DATA' : 'ERR_CONFIG');
 
-const textAt = (path: string) => attempt(() => readFileSync(path, 'utf8')) ?? '';
+const readOptionalText = (path: string) => attempt(() => readFileSync(path, 'utf8')) ?? '';
 
 /** Extracts only the error code from an S3 error body; the rest may contain secrets. */
-async function reasonIn(body: IncomingMessage): Promise<string> {
+async function readErrorCode(body: IncomingMessage): Promise<string> {
   let text = '';
-  for await (const piece of body as AsyncIterable<Buffer>) {
-    text += piece.toString('latin1');
-    if (text.length > limits.remoteRefusalBytes) break;
+  for await (const chunk of body as AsyncIterable<Buffer>) {
+    text += chunk.toString('latin1');
+    if (text.length > limits.remoteErrorBodyBytes) break;
   }
   const code = /<Code>(\w{1,100})<\/Code>/.exec(text)?.[1];
   return code === undefined ? '' : ` ${code}`;
 }
 
 /** Returns an error that may be retried. @throws ERR_ABORTED if aborted; rethrows a `SystemError`, which is final */
-function passedOver(thrown: unknown, signal: AbortSignal): Error {
-  if (signal.aborted) throw aborted();
+function toRetryableError(thrown: unknown, signal: AbortSignal): Error {
+  if (signal.aborted) throw abortedError();
   const error = thrown instanceof Error ? thrown : new Error(String(thrown));
   if (error instanceof SystemError) throw error;
   return error;
 }
 
-type Link = {
+type Transport = {
   readonly agents: { readonly 'http:': http.Agent; readonly 'https:': https.Agent };
   readonly signal: AbortSignal;
   readonly silenceMs: number;
@@ -86,10 +89,10 @@ type Link = {
 
 /** Sends one request, and resolves when the response headers arrive. */
 async function request(
-  { method, headers = {}, content }: Ask,
-  target: Target,
-  { agents, signal, silenceMs }: Link,
-): Promise<Reply> {
+  { method, headers = {}, content }: HttpRequest,
+  target: RemoteTarget,
+  { agents, signal, silenceMs }: Transport,
+): Promise<HttpReply> {
   const length = content === undefined ? {} : { 'content-length': String(content.bytes) };
   const signed = await target.sign(method, { 'user-agent': 'perpetuum', ...length, ...headers });
   const isPlain = signed.url.protocol === 'http:';
@@ -113,7 +116,7 @@ async function request(
   });
 }
 
-function openAgents(): Link['agents'] {
+function createAgents(): Transport['agents'] {
   // Node applies HTTPS_PROXY and similar variables only to its global agent, so pass them on.
   const proxyEnv = process.env['NODE_USE_ENV_PROXY'] === '1' ? process.env : undefined;
   const settings = { keepAlive: true, maxSockets: limits.remoteConnections, proxyEnv };
@@ -123,17 +126,17 @@ function openAgents(): Link['agents'] {
 export function openConnection(
   address: string,
   signal: AbortSignal,
-  times: Times = limits,
+  times: RetryTimes = limits,
 ): Connection {
-  const target = targetOf(address, () => accountOf(process.env, textAt));
+  const target = resolveTarget(address, () => resolveAwsAccount(process.env, readOptionalText));
   const { name } = target;
   let hasAnswered = false;
-  const agents = openAgents();
+  const agents = createAgents();
 
   /** Sends a request and follows redirects. Throws on an error status. */
-  async function answered(ask: Ask): Promise<Reply> {
+  async function sendWithRedirects(httpRequest: HttpRequest): Promise<HttpReply> {
     for (let redirects = 0; ; redirects++) {
-      const reply = await request(ask, target, {
+      const reply = await request(httpRequest, target, {
         agents,
         signal,
         silenceMs: times.remoteSilenceMs,
@@ -141,45 +144,48 @@ export function openConnection(
       hasAnswered = true;
       const { status, headers, body } = reply;
       if (status < 300 || status === 416) return reply;
-      if (redirects < limits.remoteRedirects && target.corrected(reply)) {
+      if (redirects < limits.remoteRedirects && target.applyRedirect(reply)) {
         body.resume();
         continue;
       }
       const isAbsent = status === 404 || status === 410;
-      if (isAbsent && ask.mayLack === true) return reply;
-      const what = `the server answers ${status}${await reasonIn(body)}`;
-      if (passing.has(status)) {
-        throw new PassingError(what, 1000 * (Number(headers['retry-after']) || 0));
+      if (isAbsent && httpRequest.allowsMissing === true) return reply;
+      const what = `the server answers ${status}${await readErrorCode(body)}`;
+      if (transientStatuses.has(status)) {
+        throw new TransientError(what, 1000 * (Number(headers['retry-after']) || 0));
       }
       const remedy = isAbsent ? 'check the address' : target.remedy;
-      throw new SystemError(codeOf(ask), `${name}: ${what}\n${remedy}`);
+      throw new SystemError(chooseErrorCode(httpRequest), `${name}: ${what}\n${remedy}`);
     }
   }
 
   return {
     name,
-    async send(ask, use) {
-      const patience = createPatience(times);
+    async send(nextRequest, use) {
+      const retry = createRetryPolicy(times);
       for (;;) {
-        const asked = ask();
+        const attempt = nextRequest();
         try {
-          return await use(await answered(asked), patience);
+          return await use(await sendWithRedirects(attempt), retry);
         } catch (thrown) {
-          const error = passedOver(thrown, signal);
+          const error = toRetryableError(thrown, signal);
           const { code = '' } = error as NodeJS.ErrnoException;
-          const askedMs = error instanceof PassingError ? error.askedMs : undefined;
-          const draw = randomInt(1000) / 1000;
-          const isFinal = !hasAnswered && lasting.test(code);
+          const retryAfterMs = error instanceof TransientError ? error.retryAfterMs : undefined;
+          const jitter = randomInt(1000) / 1000;
+          const isFinal = !hasAnswered && permanentErrors.test(code);
           const pauseMs = isFinal
             ? undefined
-            : patience.failed({ nowMs: performance.now(), draw, askedMs });
+            : retry.nextDelay({ nowMs: performance.now(), jitter, retryAfterMs });
           if (pauseMs === undefined) {
-            const done = asked.method === 'GET' ? 'read' : 'written';
-            const why = `${name}: cannot be ${done}: ${error.message}`;
-            throw new SystemError(codeOf(asked), `${why}\ncheck the address and the network`);
+            const done = attempt.method === 'GET' ? 'read' : 'written';
+            const problem = `${name}: cannot be ${done}: ${error.message}`;
+            throw new SystemError(
+              chooseErrorCode(attempt),
+              `${problem}\ncheck the address and the network`,
+            );
           }
           await sleep(pauseMs, undefined, { signal }).catch((stopped) => {
-            throw passedOver(stopped, signal);
+            throw toRetryableError(stopped, signal);
           });
         }
       }

@@ -3,28 +3,28 @@
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 
-export type Variables = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
-export type Keys = {
+export type AwsKeys = {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   readonly sessionToken?: string;
 };
 
-export type Account = {
+export type AwsAccount = {
   /** Undefined: requests are not signed, as public buckets allow. */
-  readonly keys: Keys | undefined;
+  readonly keys: AwsKeys | undefined;
   readonly region: string | undefined;
   /** Custom endpoint, for MinIO, R2, Ceph and others. */
   readonly endpoint: string | undefined;
   /** Shell command that exports credentials from other sign-in methods as environment variables. */
-  readonly exporting: string;
+  readonly exportCommand: string;
 };
 
 type Section = Readonly<Record<string, string>>;
 
 /** Sections of an ini file by name. Indented lines belong to the value above them, and are left out. */
-function sectionsOf(text: string): ReadonlyMap<string, Section> {
+function parseIniSections(text: string): ReadonlyMap<string, Section> {
   const sections = new Map<string, Record<string, string>>();
   let section: Record<string, string> = {};
   for (const line of text.split(/\r?\n/)) {
@@ -39,7 +39,7 @@ function sectionsOf(text: string): ReadonlyMap<string, Section> {
   return sections;
 }
 
-function keysIn(section: Section): Keys | undefined {
+function extractKeys(section: Section): AwsKeys | undefined {
   const { aws_access_key_id: accessKeyId, aws_secret_access_key: secretAccessKey } = section;
   if (!accessKeyId || !secretAccessKey) return undefined;
   const { aws_session_token: sessionToken } = section;
@@ -47,8 +47,8 @@ function keysIn(section: Section): Keys | undefined {
 }
 
 /** Paths of the AWS config and credentials files. The defaults are omitted if the home folder is unknown. */
-function profileFiles(variables: Variables): readonly string[] {
-  const { AWS_CONFIG_FILE, AWS_SHARED_CREDENTIALS_FILE, HOME, USERPROFILE } = variables;
+function listProfileFiles(env: Environment): readonly string[] {
+  const { AWS_CONFIG_FILE, AWS_SHARED_CREDENTIALS_FILE, HOME, USERPROFILE } = env;
   const home = HOME || USERPROFILE;
   const inHome = (name: string) => (home ? join(home, '.aws', name) : undefined);
   const files = [
@@ -59,26 +59,26 @@ function profileFiles(variables: Variables): readonly string[] {
 }
 
 /** `read` returns the text of a file, or '' if it does not exist. @throws ERR_CONFIG for an unknown profile */
-export function accountOf(variables: Variables, read: (path: string) => string): Account {
-  const { AWS_PROFILE: named, AWS_REGION, AWS_DEFAULT_REGION } = variables;
-  const { AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL } = variables;
-  const files = profileFiles(variables);
-  const found = files.map((path) => sectionsOf(read(path)).get(named || 'default'));
-  const own = keysIn({
-    aws_access_key_id: variables['AWS_ACCESS_KEY_ID'] ?? '',
-    aws_secret_access_key: variables['AWS_SECRET_ACCESS_KEY'] ?? '',
-    aws_session_token: variables['AWS_SESSION_TOKEN'] ?? '',
+export function resolveAwsAccount(env: Environment, read: (path: string) => string): AwsAccount {
+  const { AWS_PROFILE: named, AWS_REGION, AWS_DEFAULT_REGION } = env;
+  const { AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL } = env;
+  const files = listProfileFiles(env);
+  const sections = files.map((path) => parseIniSections(read(path)).get(named || 'default'));
+  const envKeys = extractKeys({
+    aws_access_key_id: env['AWS_ACCESS_KEY_ID'] ?? '',
+    aws_secret_access_key: env['AWS_SECRET_ACCESS_KEY'] ?? '',
+    aws_session_token: env['AWS_SESSION_TOKEN'] ?? '',
   });
-  if (own === undefined && named && found.every((section) => section === undefined)) {
+  if (envKeys === undefined && named && sections.every((section) => section === undefined)) {
     const rule = `AWS_PROFILE must name a profile in ${files.join(' or ')}, got "${named}"`;
     throw new SystemError('ERR_CONFIG', `${rule}\naws configure list-profiles names them`);
   }
-  const profile: Section = Object.assign({}, ...found) as Section;
-  const which = named ? ` --profile ${named}` : '';
+  const profile: Section = Object.assign({}, ...sections) as Section;
+  const profileFlag = named ? ` --profile ${named}` : '';
   return {
-    keys: own ?? keysIn(profile),
+    keys: envKeys ?? extractKeys(profile),
     region: AWS_REGION || AWS_DEFAULT_REGION || profile['region'],
     endpoint: AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL || profile['endpoint_url'],
-    exporting: `eval "$(aws configure export-credentials${which} --format env)"`,
+    exportCommand: `eval "$(aws configure export-credentials${profileFlag} --format env)"`,
   };
 }

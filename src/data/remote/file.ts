@@ -7,18 +7,18 @@ import { pipeline } from 'node:stream/promises';
 import { createBrotliDecompress, createInflate, createInflateRaw } from 'node:zlib';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { headOf } from '../../base/files/bytes.ts';
+import { readFirstBytes } from '../../base/files/bytes.ts';
 import type { ScratchFile, RemoteFile } from '../../base/files/address.ts';
-import { temporaryFailure } from '../../base/files/failure.ts';
-import type { Connection, Reply } from './connection.ts';
-import type { Patience } from './patience.ts';
-import { damageOf } from '../open/refused.ts';
-import { assertBounded } from '../open/packed/bound.ts';
+import { toTempFileError } from '../../base/files/failure.ts';
+import type { Connection, HttpReply } from './connection.ts';
+import type { RetryPolicy } from './retry.ts';
+import { toDamagedFileError } from '../convert/errors.ts';
+import { assertUnpackedSize } from '../convert/compression/size-limit.ts';
 
 /** The offset at which a response body starts, and the size of the whole file if the server reports it. */
 type Extent = { readonly first: number; readonly bytes: number | undefined };
 
-function extentOf({ status, headers }: Reply): Extent {
+function parseExtent({ status, headers }: HttpReply): Extent {
   const range = /^bytes (?:(\d+)-\d+|\*)\/(\d+|\*)/.exec(headers['content-range'] ?? '');
   if (status === 206 || status === 416) {
     const [, first, bytes] = range ?? [];
@@ -32,59 +32,58 @@ function extentOf({ status, headers }: Reply): Extent {
 }
 
 /** Identifies the version of a file by its ETag or modification time, and its size. */
-const versionOf = ({ headers }: Reply, { bytes }: Extent): string =>
+const identifyVersion = ({ headers }: HttpReply, { bytes }: Extent): string =>
   [headers.etag ?? headers['last-modified'] ?? '', bytes ?? ''].join(' ');
 
-/** Size of the write buffer. */
-const writtenBytes = 1 << 20;
+const WRITE_BUFFER_BYTES = 1 << 20;
 
 /** A buffered sequential writer that starts at offset `first`. */
-function openWriter({ place, file }: ScratchFile, first: number) {
-  let pieces: Buffer[] = [];
-  let waiting = 0;
+function createWriter({ place, file }: ScratchFile, first: number) {
+  let chunks: Buffer[] = [];
+  let pending = 0;
   let written = first;
   const flush = async () => {
-    const bytes = Buffer.concat(pieces);
-    [pieces, waiting] = [[], 0];
+    const bytes = Buffer.concat(chunks);
+    [chunks, pending] = [[], 0];
     for (let done = 0; done < bytes.length;) {
       const { bytesWritten } = await file.write(bytes, done, bytes.length - done, written);
       done += bytesWritten;
       written += bytesWritten;
     }
   };
-  const told = (cause: unknown) => {
-    throw temporaryFailure(dirname(place), cause);
+  const rethrow = (cause: unknown) => {
+    throw toTempFileError(dirname(place), cause);
   };
   return {
-    /** Byte at which the next piece begins. */
-    at: () => written + waiting,
-    async write(piece: Buffer) {
-      pieces.push(piece);
-      waiting += piece.length;
-      if (waiting >= writtenBytes) await flush().catch(told);
+    /** Byte at which the next chunk begins. */
+    at: () => written + pending,
+    async write(chunk: Buffer) {
+      chunks.push(chunk);
+      pending += chunk.length;
+      if (pending >= WRITE_BUFFER_BYTES) await flush().catch(rethrow);
     },
-    flush: () => flush().catch(told),
+    flush: () => flush().catch(rethrow),
   };
 }
 
-type Fetching = { readonly from: Connection; readonly to: ScratchFile; readonly version: string };
+type Download = { readonly from: Connection; readonly to: ScratchFile; readonly version: string };
 
 /** Downloads the bytes [first, last) to the same offsets in the file; by default to the end. Returns the end offset. */
-function fetchBytes({ from, to, version }: Fetching, first: number, last = Infinity) {
-  const { at, write, flush } = openWriter(to, first);
-  const take = async (pieces: AsyncIterable<Buffer>, begin: number, patience: Patience) => {
+function fetchBytes({ from, to, version }: Download, first: number, last = Infinity) {
+  const { at, write, flush } = createWriter(to, first);
+  const take = async (chunks: AsyncIterable<Buffer>, begin: number, retry: RetryPolicy) => {
     let next = begin;
-    for await (const piece of pieces) {
-      const news = piece.subarray(Math.max(0, at() - next), Math.max(0, last - next));
-      next += piece.length;
-      patience.heard(news.length);
-      if (news.length > 0) await write(news);
+    for await (const chunk of chunks) {
+      const fresh = chunk.subarray(Math.max(0, at() - next), Math.max(0, last - next));
+      next += chunk.length;
+      retry.onBytes(fresh.length);
+      if (fresh.length > 0) await write(fresh);
       if (next > last) break;
     }
   };
-  const store = async (reply: Reply, patience: Patience): Promise<number> => {
-    const extent = extentOf(reply);
-    if (versionOf(reply, extent) !== version) {
+  const store = async (reply: HttpReply, retry: RetryPolicy): Promise<number> => {
+    const extent = parseExtent(reply);
+    if (identifyVersion(reply, extent) !== version) {
       const rule = `${from.name}: the file changed while it was read`;
       throw new SystemError('ERR_DATA', `${rule}\nstart again when it is complete`);
     }
@@ -93,7 +92,7 @@ function fetchBytes({ from, to, version }: Fetching, first: number, last = Infin
       throw new Error(`the server sends byte ${extent.first} instead of byte ${at()}`);
     }
     // Flush even if the response breaks off, so that a retry can resume.
-    await take(reply.body, extent.first, patience).finally(flush);
+    await take(reply.body, extent.first, retry).finally(flush);
     const end = Math.min(last, extent.bytes ?? at());
     if (at() < end) throw new Error(`the answer ended at byte ${at()} of ${end}`);
     return at();
@@ -103,12 +102,12 @@ function fetchBytes({ from, to, version }: Fetching, first: number, last = Infin
 }
 
 /** Requests the first byte, to learn the file size and whether the server supports ranges. */
-function look(from: Connection) {
-  const ask = { method: 'GET', headers: { range: 'bytes=0-0' } } as const;
+function probeServer(from: Connection) {
+  const request = { method: 'GET', headers: { range: 'bytes=0-0' } } as const;
   return from.send(
-    () => ask,
+    () => request,
     (reply) => {
-      const extent = extentOf(reply);
+      const extent = parseExtent(reply);
       // An empty file has no first byte.
       const isEmpty = reply.status === 416;
       const hasRanges = reply.status === 206 && extent.bytes !== undefined;
@@ -116,19 +115,24 @@ function look(from: Connection) {
       else reply.body.destroy();
       const bytes = isEmpty ? 0 : extent.bytes;
       const encoding = reply.headers['content-encoding'];
-      return Promise.resolve({ bytes, hasRanges, version: versionOf(reply, extent), encoding });
+      return Promise.resolve({
+        bytes,
+        hasRanges,
+        version: identifyVersion(reply, extent),
+        encoding,
+      });
     },
   );
 }
 
 /** Returns a function that fetches a byte range in parts, with read-ahead. Each part is fetched once. */
-function partsOf(fetching: Fetching, bytes: number): RemoteFile['bring'] {
+function createPartFetcher(download: Download, bytes: number): RemoteFile['fetchRange'] {
   const { remotePartBytes, remotePartsAhead } = limits;
   const count = Math.ceil(bytes / remotePartBytes);
   const parts: Promise<number>[] = [];
   const part = (i: number) => {
     const first = i * remotePartBytes;
-    parts[i] ??= fetchBytes(fetching, first, Math.min(first + remotePartBytes, bytes));
+    parts[i] ??= fetchBytes(download, first, Math.min(first + remotePartBytes, bytes));
     return parts[i];
   };
   return async (first, last) => {
@@ -143,8 +147,8 @@ function partsOf(fetching: Fetching, bytes: number): RemoteFile['bring'] {
 }
 
 /** `deflate` should have a zlib header (RFC 9110), but some servers send raw deflate data. */
-function inflateFor(place: string) {
-  const head = headOf(place, 2);
+function createInflater(path: string) {
+  const head = readFirstBytes(path, 2);
   const hasHeader = head.length === 2 && (head[0]! & 15) === 8 && head.readUInt16BE(0) % 31 === 0;
   return hasHeader ? createInflate() : createInflateRaw();
 }
@@ -153,29 +157,29 @@ function inflateFor(place: string) {
  * Content encodings that a server may use for a stored file, regardless of Accept-Encoding. Unlike gzip, these two
  * cannot be detected later from the first bytes.
  */
-const decoders = { br: () => createBrotliDecompress(), deflate: inflateFor };
+const decoders = { br: () => createBrotliDecompress(), deflate: createInflater };
 
-const isDecoded = (encoding = ''): encoding is keyof typeof decoders =>
+const needsDecoding = (encoding = ''): encoding is keyof typeof decoders =>
   Object.hasOwn(decoders, encoding);
 
 /** Downloads an encoded file to a temporary path and decodes it. Returns the decoded size. @throws ERR_DATA */
-async function decode(fetching: Fetching, encoding: keyof typeof decoders): Promise<number> {
-  const { from, to } = fetching;
-  const { at, write, flush } = openWriter(to, 0);
+async function decode(download: Download, encoding: keyof typeof decoders): Promise<number> {
+  const { from, to } = download;
+  const { at, write, flush } = createWriter(to, 0);
   const place = `${to.place}.packed`;
   const file = await open(place, 'wx', 0o600);
   try {
-    const size = await fetchBytes({ ...fetching, to: { place, file } }, 0);
-    await pipeline(createReadStream(place), decoders[encoding](place), async (pieces) => {
-      for await (const piece of pieces as AsyncIterable<Buffer>) {
-        assertBounded(from.name, size, at() + piece.length);
-        await write(piece);
+    const size = await fetchBytes({ ...download, to: { place, file } }, 0);
+    await pipeline(createReadStream(place), decoders[encoding](place), async (chunks) => {
+      for await (const chunk of chunks as AsyncIterable<Buffer>) {
+        assertUnpackedSize(from.name, size, at() + chunk.length);
+        await write(chunk);
       }
     });
     await flush();
     return at();
   } catch (error) {
-    throw damageOf(from.name, error);
+    throw toDamagedFileError(from.name, error);
   } finally {
     await file.close();
     await rm(place, { force: true });
@@ -184,15 +188,15 @@ async function decode(fetching: Fetching, encoding: keyof typeof decoders): Prom
 
 /** @throws ERR_DATA, ERR_CONFIG if it cannot be read */
 export async function openRemoteFile(from: Connection, to: ScratchFile): Promise<RemoteFile> {
-  const { bytes, hasRanges, version, encoding } = await look(from);
-  const fetching = { from, to, version };
-  if (isDecoded(encoding) && bytes !== 0) {
-    return { ...to, bytes: await decode(fetching, encoding), bring: () => Promise.resolve() };
+  const { bytes, hasRanges, version, encoding } = await probeServer(from);
+  const download = { from, to, version };
+  if (needsDecoding(encoding) && bytes !== 0) {
+    return { ...to, bytes: await decode(download, encoding), fetchRange: () => Promise.resolve() };
   }
   if (hasRanges && bytes !== undefined) {
     await to.file.truncate(bytes);
-    return { ...to, bytes, bring: partsOf(fetching, bytes) };
+    return { ...to, bytes, fetchRange: createPartFetcher(download, bytes) };
   }
-  const all = bytes === 0 ? 0 : await fetchBytes(fetching, 0);
-  return { ...to, bytes: all, bring: () => Promise.resolve() };
+  const all = bytes === 0 ? 0 : await fetchBytes(download, 0);
+  return { ...to, bytes: all, fetchRange: () => Promise.resolve() };
 }

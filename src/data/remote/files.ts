@@ -1,16 +1,16 @@
 // Opens the remote files of a job. All other code refers to such a file by its address without secrets.
-import { openScratchFiles } from '../open/scratch.ts';
-import { shownAddress } from '../../base/files/address.ts';
+import { createScratchFiles } from '../convert/scratch.ts';
+import { redactAddress } from '../../base/files/address.ts';
 import { openConnection } from './connection.ts';
 import { openRemoteFile } from './file.ts';
-import { inOrder } from '../../base/lists.ts';
+import { awaitAllSettled } from '../../base/lists.ts';
 
 /** Gives each address a unique name, since two may differ only in their secrets. */
-function namesOf(addresses: readonly string[]): ReadonlyMap<string, string> {
+function assignUniqueNames(addresses: readonly string[]): ReadonlyMap<string, string> {
   const names = new Map<string, string>();
   const taken = new Set<string>();
   for (const address of new Set(addresses)) {
-    const shown = shownAddress(address);
+    const shown = redactAddress(address);
     let name = shown;
     for (let count = 2; taken.has(name); count++) name = `${shown} (${count})`;
     taken.add(name);
@@ -21,8 +21,8 @@ function namesOf(addresses: readonly string[]): ReadonlyMap<string, string> {
 
 /** `close` aborts the downloads and removes the files. @throws the error of the first file that cannot be read */
 export async function openRemoteFiles(addresses: readonly string[], signal: AbortSignal) {
-  const names = namesOf(addresses);
-  const scratch = openScratchFiles();
+  const names = assignUniqueNames(addresses);
+  const scratch = createScratchFiles();
   const closing = new AbortController();
   const either = AbortSignal.any([signal, closing.signal]);
   const connections: { close(): void }[] = [];
@@ -36,7 +36,7 @@ export async function openRemoteFiles(addresses: readonly string[], signal: Abor
     for (const connection of connections) connection.close();
     await scratch.close();
   };
-  const files = await inOrder([...names].map(open)).catch(async (error: unknown) => {
+  const files = await awaitAllSettled([...names].map(open)).catch(async (error: unknown) => {
     await close();
     throw error;
   });

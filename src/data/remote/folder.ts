@@ -3,14 +3,14 @@ import { open, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
-import { makeOwnFolder } from '../../base/own-folders.ts';
-import { shownAddress } from '../../base/files/address.ts';
-import { openConnection, type Connection, type Ask } from './connection.ts';
+import { makeTempFolder } from '../../base/temp-folders.ts';
+import { redactAddress } from '../../base/files/address.ts';
+import { openConnection, type Connection, type HttpRequest } from './connection.ts';
 import { openRemoteFile } from './file.ts';
 
 /** Runs `body` with a temporary folder, and removes it afterwards. */
-export async function withOwnFolder<T>(body: (folder: string) => Promise<T>): Promise<T> {
-  const folder = await makeOwnFolder(join(tmpdir(), 'perpetuum-remote-'));
+export async function withTempFolder<T>(body: (folder: string) => Promise<T>): Promise<T> {
+  const folder = await makeTempFolder(join(tmpdir(), 'perpetuum-remote-'));
   try {
     return await body(folder);
   } finally {
@@ -35,12 +35,12 @@ async function withConnection<T>(
 /** Copies a file of the folder at `address` into `folder`. @throws ERR_DATA */
 export function fetchFile(address: string, name: string, folder: string): Promise<string> {
   return withConnection(address, name, async (connection) => {
-    const place = join(folder, name);
-    const file = await open(place, 'w+', 0o600);
+    const localPath = join(folder, name);
+    const file = await open(localPath, 'w+', 0o600);
     try {
-      const remote = await openRemoteFile(connection, { place, file });
-      await remote.bring(0, remote.bytes);
-      return place;
+      const remote = await openRemoteFile(connection, { place: localPath, file });
+      await remote.fetchRange(0, remote.bytes);
+      return localPath;
     } finally {
       await file.close();
     }
@@ -49,14 +49,14 @@ export function fetchFile(address: string, name: string, folder: string): Promis
 
 /** The text of a small file; undefined if it does not exist. @throws ERR_DATA */
 export function fetchText(address: string, name: string): Promise<string | undefined> {
-  const ask = { method: 'GET', mayLack: true } as const;
+  const request = { method: 'GET', allowsMissing: true } as const;
   return withConnection(address, name, (connection) =>
     connection.send(
-      () => ask,
+      () => request,
       async ({ status, body }) => {
-        const pieces: Buffer[] = [];
-        for await (const piece of body as AsyncIterable<Buffer>) pieces.push(piece);
-        return status < 300 ? Buffer.concat(pieces).toString() : undefined;
+        const chunks: Buffer[] = [];
+        for await (const chunk of body as AsyncIterable<Buffer>) chunks.push(chunk);
+        return status < 300 ? Buffer.concat(chunks).toString() : undefined;
       },
     ),
   );
@@ -66,26 +66,26 @@ export function fetchText(address: string, name: string): Promise<string | undef
  * Rejects a folder address with a password or query. The address is shown in messages and files, and file names are
  * appended to it. @throws ERR_CONFIG
  */
-export function checkOpen(address: string, what: string): void {
-  if (shownAddress(address) === address) return;
-  const rule = `${shownAddress(address)}: the address of ${what} has no password and no query`;
+export function requirePlainAddress(address: string, what: string): void {
+  if (redactAddress(address) === address) return;
+  const rule = `${redactAddress(address)}: the address of ${what} has no password and no query`;
   throw new SystemError('ERR_CONFIG', `${rule}\ndownload its folder, and name that`);
 }
 
 /** Sends a request, and discards the response body. */
-const sendAsk = (address: string, name: string, ask: Ask): Promise<void> =>
+const sendRequest = (address: string, name: string, request: HttpRequest): Promise<void> =>
   withConnection(address, name, ({ send }) =>
     send(
-      () => ask,
+      () => request,
       ({ body }) => Promise.resolve(void body.resume()),
     ),
   );
 
 /** Sends a file to the folder at `address`. @throws ERR_CONFIG */
-export async function sendFile(address: string, name: string, place: string): Promise<void> {
-  const { size: bytes } = await stat(place);
-  await sendAsk(address, name, { method: 'PUT', content: { place, bytes } });
+export async function sendFile(address: string, name: string, localPath: string): Promise<void> {
+  const { size: bytes } = await stat(localPath);
+  await sendRequest(address, name, { method: 'PUT', content: { place: localPath, bytes } });
 }
 
 export const removeFile = (address: string, name: string): Promise<void> =>
-  sendAsk(address, name, { method: 'DELETE' });
+  sendRequest(address, name, { method: 'DELETE' });

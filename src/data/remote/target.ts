@@ -2,49 +2,49 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { AwsV4Signer } from 'aws4fetch';
 import { SystemError } from '../../base/errors.ts';
-import { isS3, shownAddress } from '../../base/files/address.ts';
-import type { Account } from './credentials.ts';
+import { isS3, redactAddress } from '../../base/files/address.ts';
+import type { AwsAccount } from './credentials.ts';
 
 type Headers = Readonly<Record<string, string>>;
 type Refusal = { readonly status: number; readonly headers: IncomingHttpHeaders };
 
-export type Target = {
+export type RemoteTarget = {
   /** The address as shown in messages. */
   readonly name: string;
   /** URL and headers of the next request. */
   sign(method: string, headers: Headers): Promise<{ readonly url: URL; readonly headers: Headers }>;
   /** Applies the redirect or the corrected region from a response. True if the request should be repeated. */
-  corrected(refusal: Refusal): boolean;
+  applyRedirect(refusal: Refusal): boolean;
   /** Advice after a refusal to read or write. */
   readonly remedy: string;
 };
 
 /** Allows plain HTTP only to this machine. Over a network, the data could be tampered with unnoticed. */
-function checkPlain(url: URL, name: string): void {
-  const isHere = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/.test(url.hostname);
-  if (url.protocol === 'https:' || (url.protocol === 'http:' && isHere)) return;
+function requireSecureUrl(url: URL, name: string): void {
+  const isLocalhost = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/.test(url.hostname);
+  if (url.protocol === 'https:' || (url.protocol === 'http:' && isLocalhost)) return;
   const rule = `${name}: http:// is for servers on this machine`;
   const remedy = `use https://, or hand the data on: curl -s ${name} | perpetuum train mlr -`;
   throw new SystemError('ERR_CONFIG', `${rule}\n${remedy}`);
 }
 
 /** A file on a web server. The redirect target is cached, or every range request would be redirected again. */
-function webTarget(address: string): Target {
-  const name = shownAddress(address);
+function createWebTarget(address: string): RemoteTarget {
+  const name = redactAddress(address);
   const original = new URL(address);
-  checkPlain(original, name);
+  requireSecureUrl(original, name);
   let url = original;
   return {
     name,
     sign: (_, headers) => Promise.resolve({ url, headers }),
-    corrected({ status, headers: { location } }) {
+    applyRedirect({ status, headers: { location } }) {
       if (status >= 300 && status < 400 && location !== undefined) {
         const next = new URL(location, url);
         if (next.protocol !== 'https:' && url.protocol === 'https:') {
           const rule = `${name}: the server redirects to an address without TLS`;
           throw new SystemError('ERR_DATA', `${rule}\ndownload the file, and name that`);
         }
-        checkPlain(next, shownAddress(next.href));
+        requireSecureUrl(next, redactAddress(next.href));
         url = next;
         return true;
       }
@@ -57,12 +57,12 @@ function webTarget(address: string): Target {
   };
 }
 
-const usualRegion = 'us-east-1';
+const DEFAULT_REGION = 'us-east-1';
 
 /**
  * Percent-encodes all characters that RFC 3986 reserves, as signatures require. A server may not normalize the path.
  */
-const encoded = (name: string) =>
+const encodeSegment = (name: string) =>
   encodeURIComponent(name).replace(
     /[!'()*]/g,
     (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
@@ -70,7 +70,7 @@ const encoded = (name: string) =>
 
 /** URL of an S3 object. With a custom endpoint, the bucket is the first path segment. */
 export function objectUrl(bucket: string, key: string, region: string, endpoint?: string): URL {
-  const path = key.split('/').map(encoded).join('/');
+  const path = key.split('/').map(encodeSegment).join('/');
   if (endpoint !== undefined) {
     return new URL(`${endpoint.replace(/\/+$/, '')}/${bucket}/${path}`);
   }
@@ -80,21 +80,21 @@ export function objectUrl(bucket: string, key: string, region: string, endpoint?
   return new URL(`https://${bucket}.${host}/${path}`);
 }
 
-function remedyOf({ keys, exporting }: Account): string {
+function formatRemedy({ keys, exportCommand }: AwsAccount): string {
   if (keys !== undefined) return 'check that these credentials may do that, and their region';
   const rule = 'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
-  return `${rule}, name a profile in AWS_PROFILE, or run ${exporting}`;
+  return `${rule}, name a profile in AWS_PROFILE, or run ${exportCommand}`;
 }
 
 /** An object in Amazon S3 or an S3-compatible store. */
-function bucketTarget(address: string, account: Account): Target {
-  const name = shownAddress(address);
+function createS3Target(address: string, account: AwsAccount): RemoteTarget {
+  const name = redactAddress(address);
   const [, bucket = '', key = ''] = /^[^:]+:\/\/([^/]+)\/([^]+)$/.exec(name) ?? [];
   if (key === '' || key.endsWith('/')) {
     throw new SystemError('ERR_CONFIG', `${name}: must name a file, as in s3://bucket/data.csv`);
   }
   const { keys, endpoint } = account;
-  let region = account.region ?? usualRegion;
+  let region = account.region ?? DEFAULT_REGION;
   return {
     name,
     async sign(method, headers) {
@@ -111,20 +111,21 @@ function bucketTarget(address: string, account: Account): Target {
       const signed = await signer.sign();
       return { url, headers: Object.fromEntries(signed.headers) };
     },
-    corrected({ headers }) {
-      const found = headers['x-amz-bucket-region'];
-      if (typeof found !== 'string' || found === region || endpoint !== undefined) return false;
-      region = found;
+    applyRedirect({ headers }) {
+      const bucketRegion = headers['x-amz-bucket-region'];
+      if (typeof bucketRegion !== 'string' || bucketRegion === region || endpoint !== undefined)
+        return false;
+      region = bucketRegion;
       return true;
     },
-    remedy: remedyOf(account),
+    remedy: formatRemedy(account),
   };
 }
 
 /** `account` is called only for S3 addresses. @throws ERR_CONFIG for an invalid or unsupported address */
-export function targetOf(address: string, account: () => Account): Target {
-  if (isS3(address)) return bucketTarget(address, account());
-  if (/^https?:/i.test(address) && URL.canParse(address)) return webTarget(address);
-  const rule = `${shownAddress(address)}: an address begins with https:// or s3://`;
+export function resolveTarget(address: string, account: () => AwsAccount): RemoteTarget {
+  if (isS3(address)) return createS3Target(address, account());
+  if (/^https?:/i.test(address) && URL.canParse(address)) return createWebTarget(address);
+  const rule = `${redactAddress(address)}: an address begins with https:// or s3://`;
   throw new SystemError('ERR_CONFIG', `${rule}\ndownload the file, and name that`);
 }

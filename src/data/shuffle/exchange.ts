@@ -1,18 +1,18 @@
 // Moves per-row arrays by a permutation, within a host and between hosts: an all-to-all exchange in rounds of bounded
 // size. Every host derives the same rounds, so messages hold only values. A round reads all of its rows before it
 // writes any, so an array can be its own destination.
-import { free } from '../../base/free.ts';
+import { freeBuffer } from '../../base/free.ts';
 import { limits } from '../../base/limits.ts';
 import type { Range } from '../../base/ranges.ts';
-import type { Talk } from '../../base/together.ts';
+import type { Communicator } from '../../base/collective.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { DataFile } from '../../engine/dataset/dataset.ts';
-import { sumOf } from '../../base/lists.ts';
-import { withSpill, type OpenSpill } from '../../engine/dataset/spill/file.ts';
-import { byteOf, isInFile } from '../../engine/dataset/spill/places.ts';
+import { sumBy } from '../../base/lists.ts';
+import { withSpill, type SpillIo } from '../../engine/dataset/spill/file.ts';
+import { toFileOffset, isInFile } from '../../engine/dataset/spill/locations.ts';
 import type { Move, RowPermutation } from './permutation.ts';
 
-/** Bytes in memory or in the spill file (spill/places.ts). */
+/** Bytes in memory or in the spill file (spill/locations.ts). */
 export type Span = { readonly place: number; readonly bytes: number };
 
 /** An array with values for each row of this host: returns where the values of some rows are, in order. */
@@ -22,7 +22,7 @@ export type Transfer = { readonly source: RowArray; readonly destination: RowArr
 
 export type Exchange = {
   readonly arena: Arena;
-  readonly talk: Talk;
+  readonly comm: Communicator;
   readonly rank: number;
   /** By rank: the end of the host's range of rows. */
   readonly ends: readonly number[];
@@ -39,7 +39,7 @@ function* listRounds({ permutation, rowBytes }: Exchange): Generator<readonly Mo
   let [round, bytes]: [Move[], number] = [[], 0];
   for (const group of permutation.listGroups()) {
     round.push(...group);
-    bytes += sumOf(group, ({ count }) => count * rowBytes);
+    bytes += sumBy(group, ({ count }) => count * rowBytes);
     if (bytes < limits.shuffleRoundBytes && round.length < roundMovesMax) continue;
     yield round;
     [round, bytes] = [[], 0];
@@ -75,10 +75,10 @@ function copySpans(
   spans: readonly Span[],
   { message, mode }: { readonly message: Uint8Array; readonly mode: 'read' | 'write' },
 ): void {
-  const copy = (file?: OpenSpill) => {
+  const copy = (file?: SpillIo) => {
     let address = 0;
     for (const { place, bytes } of spans) {
-      if (isInFile(place)) file![mode]({ at: byteOf(place), address, bytes });
+      if (isInFile(place)) file![mode]({ at: toFileOffset(place), address, bytes });
       else if (mode === 'read') message.set(u8.subarray(place, place + bytes), address);
       else u8.set(message.subarray(address, address + bytes), place);
       address += bytes;
@@ -90,22 +90,22 @@ function copySpans(
 
 /** Writes each row of the sources to its new position in the destinations. All hosts must call it. */
 export async function moveRows(exchange: Exchange, transfers: readonly Transfer[]): Promise<void> {
-  const { talk, rank } = exchange;
+  const { comm, rank } = exchange;
   for (const round of listRounds(exchange)) {
     const { sent, received } = planRound(exchange, round, transfers);
     const outgoing = sent.map((spans) => {
-      const message = new Uint8Array(sumOf(spans, ({ bytes }) => bytes));
+      const message = new Uint8Array(sumBy(spans, ({ bytes }) => bytes));
       copySpans(exchange, spans, { message, mode: 'read' });
       return message;
     });
-    for (const [receiver, own] of outgoing.entries()) {
-      const incoming = await talk.gather(own, receiver);
+    for (const [receiver, payload] of outgoing.entries()) {
+      const incoming = await comm.gather(payload, receiver);
       if (receiver === rank) {
         incoming.forEach((message, sender) => {
           copySpans(exchange, received[sender]!, { message, mode: 'write' });
         });
       }
-      incoming.forEach(free);
+      incoming.forEach(freeBuffer);
     }
     await new Promise((resolve) => setImmediate(resolve));
   }

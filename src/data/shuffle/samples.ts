@@ -5,16 +5,16 @@
 //   dense rows                 swapped in place, in memory or in the spill file, and swapped back afterwards
 //   sparse rows                copied, because their lengths differ: in memory, or to the end of the spill file
 import { limits } from '../../base/limits.ts';
-import { together } from '../../base/together.ts';
+import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import { align } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { SampleBlock, Samples, Target } from '../../engine/dataset/dataset.ts';
-import { placeExactLabels, readExactLabels } from '../exact-labels.ts';
-import { sumOf } from '../../base/lists.ts';
-import { openIndex, rowBytes } from '../../engine/dataset/rows/file-blocks.ts';
-import { cutSamples } from '../../engine/dataset/rows/cut.ts';
-import { labelledAt, withTarget } from '../../engine/dataset/targets.ts';
+import { allocateExactLabels, readExactLabels } from '../exact-labels.ts';
+import { sumBy } from '../../base/lists.ts';
+import { createBlockFinder, rowBytes } from '../../engine/dataset/rows/file-blocks.ts';
+import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
+import { withLabelsAt, withTarget } from '../../engine/dataset/targets.ts';
 import { moveRows, type RowArray, type Span, type Transfer } from './exchange.ts';
 import { createRowPermutation } from './permutation.ts';
 
@@ -26,14 +26,14 @@ type Shuffle = {
   readonly seed: number;
 };
 
-const countLocalRows = ({ blocks }: Samples): number => sumOf(blocks, ({ rows }) => rows);
+const countLocalRows = ({ blocks }: Samples): number => sumBy(blocks, ({ rows }) => rows);
 
 function transferRows({ arena, world, data, seed }: Shuffle, transfers: readonly Transfer[]) {
-  return together(world, 'shuffle', async (talk) => {
-    const ends = await talk.exchange(data.first + countLocalRows(data));
+  return collective(world, 'shuffle', async (comm) => {
+    const ends = await comm.allGather(data.first + countLocalRows(data));
     const permutation = createRowPermutation(data.rows, seed);
     const sizes = { ends, rowBytes: rowBytes(data), spill: data.spill };
-    await moveRows({ arena, talk, rank: world.rank, permutation, ...sizes }, transfers);
+    await moveRows({ arena, comm, rank: world.rank, permutation, ...sizes }, transfers);
   });
 }
 
@@ -46,9 +46,9 @@ const viewFlat =
 
 /** An array that has a span in each block. */
 function viewBlocks(arena: Arena, data: Samples, locate: (block: SampleBlock) => Span): RowArray {
-  const findBlocks = openIndex(data);
+  const findBlocks = createBlockFinder(data);
   const { storage, stride } = data;
-  return (rows) => cutSamples(arena, { storage, stride, ...findBlocks(rows) }, rows).map(locate);
+  return (rows) => sliceSamples(arena, { storage, stride, ...findBlocks(rows) }, rows).map(locate);
 }
 
 /** Copies the labels, weights and offsets in shuffled order. */
@@ -56,18 +56,19 @@ async function shuffleRowValues(shuffle: Shuffle): Promise<Samples> {
   const { arena, data } = shuffle;
   const transfers: Transfer[] = [];
   const addCopy = (source: RowArray, width: number) => {
-    const place = arena.allocate(countLocalRows(data) * width + 16);
-    transfers.push({ source, destination: viewFlat(data, place, width) });
-    return place;
+    const address = arena.allocate(countLocalRows(data) * width + 16);
+    transfers.push({ source, destination: viewFlat(data, address, width) });
+    return address;
   };
-  const copyFlat = (place: number, width: number) => addCopy(viewFlat(data, place, width), width);
+  const copyFlat = (address: number, width: number) =>
+    addCopy(viewFlat(data, address, width), width);
   // Some blocks of numeric labels may lack f64 values, but all hosts must send the same arrays.
   const copyExact = ({ labels, blocks }: Samples) => {
     if (labels !== 'number') return undefined;
-    const place = placeExactLabels(arena, readExactLabels(arena, { blocks }));
-    const values = viewFlat(data, place, 8);
+    const address = allocateExactLabels(arena, readExactLabels(arena, { blocks }));
+    const values = viewFlat(data, address, 8);
     transfers.push({ source: values, destination: values });
-    return place;
+    return address;
   };
   const copyTarget = (target: Target): Target => {
     const exact = copyExact(withTarget(data, target));
@@ -83,7 +84,7 @@ async function shuffleRowValues(shuffle: Shuffle): Promise<Samples> {
   const shuffled: Samples = {
     ...rest,
     shuffleSeed: shuffle.seed,
-    blocks: labelledAt(data.blocks, addCopy(labels, 4), copyExact(data)),
+    blocks: withLabelsAt(data.blocks, addCopy(labels, 4), copyExact(data)),
     ...(weights && { weights: { ...weights, at: copyFlat(weights.at, 8) } }),
     ...(offsets !== undefined && { offsets: copyFlat(offsets, 8) }),
     ...(targets && { targets: targets.map(copyTarget) }),
@@ -103,15 +104,15 @@ function swapDenseRows(shuffle: Shuffle): Promise<void> {
 async function shuffleRowLengths(shuffle: Shuffle): Promise<Int32Array> {
   const { arena, data } = shuffle;
   const { i32 } = arena;
-  const place = arena.allocate(countLocalRows(data) * 4);
-  let end = place / 4;
+  const address = arena.allocate(countLocalRows(data) * 4);
+  let end = address / 4;
   for (const { rows, rowStart } of data.blocks) {
     for (let at = rowStart / 4; at < rowStart / 4 + rows; at++)
       i32[end++] = i32[at + 1]! - i32[at]!;
   }
-  const lengths = viewFlat(data, place, 4);
+  const lengths = viewFlat(data, address, 4);
   await transferRows(shuffle, [{ source: lengths, destination: lengths }]);
-  return i32.subarray(place / 4, end);
+  return i32.subarray(address / 4, end);
 }
 
 /** Gives the blocks of `data` new, empty entries for rows of the given lengths. */

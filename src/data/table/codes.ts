@@ -7,8 +7,8 @@ import type { KnownTask } from '../tasks.ts';
 export const MISSING = -2;
 
 /** Splits the option into codes: `99,-999` gives two. @throws ERR_CONFIG for an empty code */
-export function codesOf(given: readonly (string | number)[] = []): readonly string[] {
-  const codes = given.flatMap((code) => String(code).split(',')).map((code) => code.trim());
+export function parseMissingCodes(option: readonly (string | number)[] = []): readonly string[] {
+  const codes = option.flatMap((code) => String(code).split(',')).map((code) => code.trim());
   if (codes.includes('')) {
     const rule = '--missing-values must be codes that stand for missing values, as 99,-999';
     throw new SystemError('ERR_CONFIG', `${rule}; got an empty one, which is missing anyway`);
@@ -17,7 +17,7 @@ export function codesOf(given: readonly (string | number)[] = []): readonly stri
 }
 
 /** Spellings of a code: programs write 99 as 99.0 in columns with missing cells. */
-export function spellingsOf(code: string): readonly string[] {
+export function listCodeSpellings(code: string): readonly string[] {
   if (!/^[+-]?\d+([.,]0+)?$/.test(code)) return [code];
   const whole = code.replace(/[.,]0+$/, '').replace(/^\+/, '');
   return [...new Set([code, ...['', '.0', '.00', ',0', ',00'].map((end) => whole + end)])];
@@ -27,7 +27,7 @@ export function spellingsOf(code: string): readonly string[] {
 export type KnownText = readonly [text: string, record: number, to: number, value: number];
 
 /** Task that puts texts into a table for kernels. */
-export const knownTask = (known: readonly KnownText[]): KnownTask => ({
+export const createKnownTask = (known: readonly KnownText[]): KnownTask => ({
   kind: 'known',
   texts: known.map(([text]) => text).join('\n'),
   records: Int32Array.from(known, ([, record]) => record),
@@ -36,7 +36,10 @@ export const knownTask = (known: readonly KnownText[]): KnownTask => ({
 });
 
 /** Entries that mark each code as a missing cell, in each of the given plan records. */
-export function knownCodes(records: readonly number[], codes: readonly string[]): KnownText[] {
-  const texts = codes.flatMap(spellingsOf);
+export function listMissingEntries(
+  records: readonly number[],
+  codes: readonly string[],
+): KnownText[] {
+  const texts = codes.flatMap(listCodeSpellings);
   return records.flatMap((record) => texts.map((text) => [text, record, MISSING, 0] as const));
 }

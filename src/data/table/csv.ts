@@ -2,64 +2,73 @@
 import { toFault } from '../../base/errors.ts';
 import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
-import { lacksLabel } from '../missing.ts';
-import { isMoment, isNumber } from '../probe/cells.ts';
+import { isMissingLabel } from '../missing.ts';
+import { isDateOrTime, isNumber } from '../probe/cells.ts';
 import type { Probes } from '../probe/shapes.ts';
-import { labelChoice, labelDoubt } from './default-label.ts';
+import { describeLabelChoice, warnOfGuessedLabel } from './default-label.ts';
 import { requireSameColumns } from './find-columns.ts';
-import { areParts } from './judge.ts';
+import { areSplitNames } from './infer-column.ts';
 import { loadTable, SCHEMA_COLUMNS } from './load.ts';
-import { hasOddLast } from './odd-rows.ts';
-import { columnsByPlace, plainColumns, plainLabel } from './plain.ts';
-import { profile, shapeOf } from './profile.ts';
+import { hasSuspiciousLastLabel } from './non-data-rows.ts';
+import { mapColumnsByPosition, inferPlainSchema, findPlainLabel } from './plain.ts';
+import { profileTable, asCsvShape } from './profile.ts';
 import { findFarRange } from './offsets.ts';
 
 /**
  * True if the classes look wrong: free texts, dates, split names, or a single class. Another column may then be the
  * label.
  */
-function areOddClasses({ classes, rows }: LoadedSamples): boolean {
-  if (isMoment(classes[0] ?? '') || areParts(classes)) return true;
+function hasSuspiciousClasses({ classes, rows }: LoadedSamples): boolean {
+  if (isDateOrTime(classes[0] ?? '') || areSplitNames(classes)) return true;
   return classes.length === 1 || (classes.length > rows / 2 && !classes.every(isNumber));
 }
 
 /** True if the full examination may find rows to drop (totals, missing labels), or a better label column. */
-async function needsCloserLook(
+async function needsFullScan(
   session: Session,
   samples: LoadedSamples,
   { like, compared = false }: SamplesOptions,
 ): Promise<boolean> {
   if (like !== undefined && !compared) return false;
-  if (samples.labels === 'number') return hasOddLast(session, samples);
-  return like === undefined && (samples.classes.some(lacksLabel) || areOddClasses(samples));
+  if (samples.labels === 'number') return hasSuspiciousLastLabel(session, samples);
+  return (
+    like === undefined && (samples.classes.some(isMissingLabel) || hasSuspiciousClasses(samples))
+  );
 }
 
 const withoutSchema = ({ schema: _, ...samples }: LoadedSamples): LoadedSamples => samples;
 
 /** True if a feature of a training set needs an offset. The cells are examined only if the first rows suggest it. */
 async function hasFarColumn(session: Session, probes: Probes, label: number): Promise<boolean> {
-  const shape = shapeOf(probes[0]);
+  const shape = asCsvShape(probes[0]);
   if (!shape.narrow?.some(({ field }) => field !== label)) return false;
-  const columns = await profile(session, probes, { asTexts: [], distinctMax: 0, codes: [] });
+  const columns = await profileTable(session, probes, { asTexts: [], distinctMax: 0, codes: [] });
   return columns.some((column) => column.at !== label && findFarRange(column, shape) !== undefined);
 }
 
 /** A table of plain numbers, in one pass; undefined if it needs the full examination. */
-async function loadPlain(session: Session, probes: Probes, given: SamplesOptions) {
+async function loadPlain(session: Session, probes: Probes, baseOptions: SamplesOptions) {
   const [first] = probes;
-  const label = plainLabel(first, given);
+  const label = findPlainLabel(first, baseOptions);
   if (label === undefined) return undefined;
-  const { measured = [] } = shapeOf(first);
+  const { measured = [] } = asCsvShape(first);
   const isMeasured =
-    given.kindOf !== undefined && given.like === undefined && measured.includes(label);
-  const options = isMeasured ? { ...given, labels: 'number' as const } : given;
+    baseOptions.inferTargetKind !== undefined &&
+    baseOptions.like === undefined &&
+    measured.includes(label);
+  const options = isMeasured ? { ...baseOptions, labels: 'number' as const } : baseOptions;
   const mark = session.arena.mark();
   try {
     if (options.like === undefined && (await hasFarColumn(session, probes, label)))
       return undefined;
-    const samples = await loadTable(session, probes, options, plainColumns(first, label, options));
+    const samples = await loadTable(
+      session,
+      probes,
+      options,
+      inferPlainSchema(first, label, options),
+    );
     if (samples.columns > SCHEMA_COLUMNS) return withoutSchema(samples);
-    if (!(await needsCloserLook(session, samples, options))) return samples;
+    if (!(await needsFullScan(session, samples, options))) return samples;
   } catch (error) {
     // A cell further down is not a plain number, or the file is wrong: the full examination tells which.
     if (toFault(error).code !== 'ERR_DATA') throw error;
@@ -78,12 +87,12 @@ export async function loadCsv(
   requireSameColumns(probes);
   if (like !== undefined && like.schema === undefined) {
     return withoutSchema(
-      await loadTable(session, probes, options, columnsByPlace(first, like, options)),
+      await loadTable(session, probes, options, mapColumnsByPosition(first, like, options)),
     );
   }
   const samples =
     (await loadPlain(session, probes, options)) ?? (await loadTable(session, probes, options));
-  const label = labelChoice(first, samples, options);
-  const warnings = [...labelDoubt(first, label), ...samples.warnings];
+  const label = describeLabelChoice(first, samples, options);
+  const warnings = [...warnOfGuessedLabel(first, label), ...samples.warnings];
   return { ...samples, ...(label !== undefined && { label }), warnings };
 }

@@ -3,44 +3,44 @@
 //
 //   saved      size   region=north  region=south               age
 //   extended   size   region=north  region=south  region=east  age        later features move to the right
-import { choicesIn } from '../cells/pieces.ts';
-import { trimmed } from '../cells/western.ts';
-import { isPair } from '../parse/word.ts';
+import { splitChoices } from '../cells/multi-value.ts';
+import { trimInvisible } from '../cells/to-ascii.ts';
+import { isBigram } from '../parse/word.ts';
 import type { Session } from '../load/session.ts';
 import type { Probes } from '../probe/shapes.ts';
-import type { Tallied } from './doubts.ts';
-import type { ColumnFacts } from './facts.ts';
-import { CATEGORIES_MAX } from './judge.ts';
+import type { FeatureTally } from './warnings.ts';
+import type { ColumnStats } from './column-stats.ts';
+import { CATEGORIES_MAX } from './infer-column.ts';
 import { matchSchema } from './match.ts';
-import { withoutTotals } from './odd-rows.ts';
-import { CODES } from './plan.ts';
-import { profile } from './profile.ts';
+import { dropNonDataRows } from './non-data-rows.ts';
+import { MAX_CODES } from './plan.ts';
+import { profileTable } from './profile.ts';
 import {
-  widthOf,
+  featureWidth,
   type FeatureColumn,
   type Schema,
   type WordsColumn,
 } from '../../engine/dataset/schema.ts';
-import { countWords } from './vocabularies.ts';
+import { countColumnWords } from './vocabularies.ts';
 
 /** True for a column of categories. The categories of a date part are complete from the start. */
 const isCategorical = (feature: FeatureColumn) =>
   'categories' in feature && feature.part === undefined;
 
-/** Appends the column's new texts, up to `most` categories. If there are more, the most frequent ones are taken. */
-function appendCategories(known: readonly string[], { texts }: ColumnFacts, most: number) {
-  const seen = new Set(known.map(trimmed));
+/** Appends the column's new texts, up to `maxCategories` categories. If there are more, the most frequent ones are taken. */
+function appendCategories(known: readonly string[], { texts }: ColumnStats, maxCategories: number) {
+  const seen = new Set(known.map(trimInvisible));
   const added = [...texts.keys()]
     .sort()
-    .filter((text) => seen.size < seen.add(trimmed(text)).size)
+    .filter((text) => seen.size < seen.add(trimInvisible(text)).size)
     .sort((a, b) => texts.get(b)! - texts.get(a)!)
-    .slice(0, Math.max(0, most - known.length));
+    .slice(0, Math.max(0, maxCategories - known.length));
   return [...known, ...added.sort()];
 }
 
-function extendCategories(feature: FeatureColumn, column: ColumnFacts): FeatureColumn {
+function extendCategories(feature: FeatureColumn, column: ColumnStats): FeatureColumn {
   if (feature.kind === 'code') {
-    return { ...feature, categories: appendCategories(feature.categories, column, CODES) };
+    return { ...feature, categories: appendCategories(feature.categories, column, MAX_CODES) };
   }
   if (feature.kind !== 'category') return feature;
   const categories = appendCategories(feature.categories, column, CATEGORIES_MAX);
@@ -53,11 +53,15 @@ async function extendWords(
   session: Session,
   probes: Probes,
   feature: WordsColumn,
-  { at: field, rows }: ColumnFacts,
+  { at: field, rows }: ColumnStats,
 ): Promise<WordsColumn> {
   const { words, rarity } = feature;
   const mark = session.arena.mark();
-  const batch = await countWords(session, probes, { field, rows, pairs: words.some(isPair) });
+  const batch = await countColumnWords(session, probes, {
+    field,
+    rows,
+    pairs: words.some(isBigram),
+  });
   session.arena.release(mark);
   const known = new Set(words);
   const isNew = (_: unknown, i: number) => !known.has(batch.words[i]!);
@@ -69,14 +73,14 @@ async function extendWords(
 }
 
 /** A feature for each new choice of the multiple-choice columns. `columns`: the batch's column of each feature. */
-function findNewChoices(features: readonly FeatureColumn[], columns: readonly ColumnFacts[]) {
+function findNewChoices(features: readonly FeatureColumn[], columns: readonly ColumnStats[]) {
   const names = new Set(features.map(({ name }) => name));
   const fields = new Set<number>();
   return features.flatMap((feature, i): FeatureColumn[] => {
     const { part, at } = feature;
     if (part?.of !== 'choice' || fields.size === fields.add(at).size) return [];
     const choices = [...columns[i]!.texts.keys()].flatMap((text) =>
-      choicesIn(text, part.separator),
+      splitChoices(text, part.separator),
     );
     return choices.sort().flatMap((choice) => {
       const name = `${part.column}: ${choice}`;
@@ -93,7 +97,7 @@ function layOut(features: readonly FeatureColumn[]): FeatureColumn[] {
   let end = 0;
   return features.map((feature) => {
     const to = end;
-    end += widthOf(feature);
+    end += featureWidth(feature);
     return { ...feature, to, ...(feature.missing !== undefined && { missing: end - 1 }) };
   });
 }
@@ -111,8 +115,8 @@ export async function extendSchema(
     (isCategorical(feature) || feature.kind === 'words' || feature.part?.of === 'choice');
   if (!schema.features.some(canGrow)) return schema;
   const asTexts = fields.filter((field, i) => field >= 0 && isCategorical(schema.features[i]!));
-  const look = { asTexts, distinctMax: CATEGORIES_MAX, codes };
-  const profiled = withoutTotals(await profile(session, probes, look));
+  const profileOptions = { asTexts, distinctMax: CATEGORIES_MAX, codes };
+  const profiled = dropNonDataRows(await profileTable(session, probes, profileOptions));
   const columns = fields.map((field) => profiled.columns[field]!);
   const features: FeatureColumn[] = [];
   for (const [i, feature] of schema.features.entries()) {
@@ -124,16 +128,16 @@ export async function extendSchema(
   if (schema.named) features.push(...findNewChoices(features, columns));
   const isSame =
     features.length === schema.features.length &&
-    features.every((feature, i) => widthOf(feature) === widthOf(schema.features[i]!));
-  return { ...schema, features: isSame ? keepPlaces(features, schema) : layOut(features) };
+    features.every((feature, i) => featureWidth(feature) === featureWidth(schema.features[i]!));
+  return { ...schema, features: isSame ? keepPositions(features, schema) : layOut(features) };
 }
 
 /** Keeps the saved positions, which need not be consecutive in a model that another program has written. */
-const keepPlaces = (features: readonly FeatureColumn[], saved: Schema): FeatureColumn[] =>
+const keepPositions = (features: readonly FeatureColumn[], saved: Schema): FeatureColumn[] =>
   features.map((feature, i) => (feature.kind === 'code' ? feature : saved.features[i]!));
 
 /** Moves the last date of each date column on to that of the batch. */
-export function withLastDates(schema: Schema, cells: readonly Tallied[]): Schema {
+export function updateLastDates(schema: Schema, cells: readonly FeatureTally[]): Schema {
   if (cells.length === 0) return schema;
   const latest = new Map(cells.map(({ feature, largest }) => [feature.to, largest]));
   const features = schema.features.map((feature) => {

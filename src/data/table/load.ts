@@ -1,40 +1,45 @@
 // Loads a table with arbitrary column types as samples. A first pass profiles every cell. The column types and an
 // encoding plan are derived from that, and a second pass encodes the rows.
 //
-//   profile    chunks ──▶ facts of columns ──▶ judge ──▶ schema        of a training set
+//   profile    chunks ──▶ stats of columns ──▶ infer ──▶ schema        of a training set
 //                                          └─▶ match with a schema     of later files
 //   encode     chunks ──▶ blocks of rows, NaN where a cell is missing ──▶ means in their place
 //
 // A table of plain numbers takes a single pass with a faster kernel; plain.ts infers its columns from the first lines.
 import { SystemError } from '../../base/errors.ts';
-import { parseFiles, type Parsed, type FilePlan } from '../load/files.ts';
+import { parseFiles, type ParsedFiles, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
-import { numberGroups, classesOf, pickUnknownClasses } from '../load/classes.ts';
-import { ownRows, shareOf } from '../load/shares.ts';
-import { houseRows } from '../load/housing.ts';
-import { denseBlocks, denseLayout, sketched, blockOf } from '../load/text-samples.ts';
-import { lacksLabel } from '../missing.ts';
+import { assignGroupIds, assignClasses, pickUnknownClasses } from '../load/classes.ts';
+import { selectLocalRows, completeShare } from '../load/shares.ts';
+import { applySpillPolicy } from '../load/spill-policy.ts';
+import {
+  unifyDenseBlocks,
+  denseLayout,
+  baseSizeEstimate,
+  toSampleBlock,
+} from '../load/text-samples.ts';
+import { isMissingLabel } from '../missing.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
-import type { Step } from '../tasks.ts';
-import { cellDoubts, dateNotes, rowDoubts, tallied } from './doubts.ts';
-import { withLastDates } from './extend-schema.ts';
-import { knownTexts, PLAN_CELLS, planCells } from './plan.ts';
+import type { KernelStep } from '../tasks.ts';
+import { warnOfUnreadCells, describeDateDrift, warnOfDroppedRows, sumTallies } from './warnings.ts';
+import { updateLastDates } from './extend-schema.ts';
+import { buildKnownTask, PLAN_CELLS, encodePlan } from './plan.ts';
 import { columnNames, type Schema } from '../../engine/dataset/schema.ts';
-import { plansOf, shapeOf } from './profile.ts';
-import { study, studyWithSchema, type TableReading } from './study.ts';
-import { takeTargets, widthsOf } from './targets.ts';
-import { weightsIn, withMeans, type PlacedRows } from './weighted-means.ts';
+import { createTablePlans, asCsvShape } from './profile.ts';
+import { inferSchema, applySchema, type TableSchemaPlan } from './infer-schema.ts';
+import { takeTargets, countFeatureColumns } from './targets.ts';
+import { findWeightField, fitMeans, type LoadedRows } from './weighted-means.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
 import type { TableRules } from '../parse/rules.ts';
-import { sumOf } from '../../base/lists.ts';
-import { placeIntegers } from '../../engine/memory/integer-arrays.ts';
-import { plainSamples } from '../../engine/dataset/dataset.ts';
-import type { FilePlacing } from './placing.ts';
+import { sumBy } from '../../base/lists.ts';
+import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
+import { sampleDefaults } from '../../engine/dataset/dataset.ts';
+import type { FieldMapping } from './field-mapping.ts';
 
 /** Fills missing cells with the mean of their column. In columns without a mean the cells stay missing. */
-async function fillCells(
+async function imputeMissing(
   session: Session,
-  { blocks, columns, stride }: PlacedRows,
+  { blocks, columns, stride }: LoadedRows,
   schema: Schema,
 ) {
   const { arena } = session;
@@ -43,7 +48,7 @@ async function fillCells(
   for (const feature of schema.features) {
     if ('mean' in feature) arena.f32[means / 4 + feature.to] = feature.mean ?? NaN;
   }
-  const steps = blocks.map(({ rows, nonzeros: n, x, index, value }): Step => {
+  const steps = blocks.map(({ rows, nonzeros: n, x, index, value }): KernelStep => {
     if (stride === 0) return { op: 'table_fill_entries', n, means, index, value };
     return { op: 'table_fill_rows', rows, columns, stride, means, x };
   });
@@ -51,7 +56,7 @@ async function fillCells(
 }
 
 /** Applies tf-idf weights to the word counts. */
-async function weighWords(session: Session, { blocks }: PlacedRows, { features }: Schema) {
+async function applyTfIdf(session: Session, { blocks }: LoadedRows, { features }: Schema) {
   for (const feature of features) {
     if (feature.kind !== 'words' || feature.rarity === undefined) continue;
     const count = feature.rarity.length;
@@ -67,51 +72,57 @@ const isSparse = (columns: number, features: number) => columns > 2 * features +
 
 type Layout = { readonly columns: number; readonly sparse: boolean; readonly stride: number };
 
-const hasWords = ({ placing }: TableReading): boolean =>
-  placing.features.some(({ feature }) => feature.kind === 'words');
+const hasWords = ({ mapping }: TableSchemaPlan): boolean =>
+  mapping.features.some(({ feature }) => feature.kind === 'words');
 
 /** Chooses dense or sparse storage: the model's, or for a training set the smaller one. */
-function layoutOf(training: TableReading, like: SamplesOptions['like']): Layout {
-  const { schema, placing } = training;
-  const columns = widthsOf(schema) + (schema.targets ?? []).length;
-  const isSmaller = hasWords(training) || isSparse(columns, placing.features.length);
+function chooseLayout(training: TableSchemaPlan, like: SamplesOptions['like']): Layout {
+  const { schema, mapping } = training;
+  const columns = countFeatureColumns(schema) + (schema.targets ?? []).length;
+  const isSmaller = hasWords(training) || isSparse(columns, mapping.features.length);
   const sparse = like === undefined ? isSmaller : like.storage === 'csr';
   return { columns, sparse, stride: sparse ? 0 : Math.ceil(columns / 4) * 4 };
 }
 
-/** Builds the parse plans that encode a table according to `placing`. */
+/** Builds the parse plans that encode a table according to `mapping`. */
 export async function planRows(
   session: Session,
   probes: Probes,
-  placing: FilePlacing,
+  placing: FieldMapping,
   rows: Pick<TableRules, 'columns' | 'stride' | 'labelled' | 'gaps'> &
     Partial<Pick<TableRules, 'exactCount'>>,
 ) {
-  const { fields } = shapeOf(probes[0]);
+  const { fields } = asCsvShape(probes[0]);
   const { id = -1, group = -1 } = placing;
-  const cells = planCells(fields, placing);
-  const own = {
+  const cells = encodePlan(fields, placing);
+  const planRules = {
     records: cells.length / PLAN_CELLS,
-    plan: placeIntegers(session.arena, cells),
-    known: await session.ask(knownTexts(fields, placing)),
+    plan: allocateIntegers(session.arena, cells),
+    known: await session.ask(buildKnownTask(fields, placing)),
     ids: id >= 0,
     groups: group >= 0,
     cut: placing.features.flatMap(({ feature, field }) => ('cut' in feature ? [field] : [])),
   };
-  return plansOf(probes, (form) => ({ kind: 'table', exactCount: 0, ...form, ...rows, ...own }));
+  return createTablePlans(probes, (form) => ({
+    kind: 'table',
+    exactCount: 0,
+    ...form,
+    ...rows,
+    ...planRules,
+  }));
 }
 
 /** Builds the parse plans for the rows. `labelled`: rows without a label are dropped. */
-async function plansFor(
+async function createRowPlans(
   session: Session,
   probes: Probes,
-  { plain, placing, schema }: TableReading,
+  { plain, mapping, schema }: TableSchemaPlan,
   options: SamplesOptions & Layout,
 ) {
   const { like, labels, table = {}, compared = false, columns, stride } = options;
   if (plain !== undefined) {
     const targets = labels === 'number' ? 'numbers' : 'texts';
-    const own = {
+    const csvRules = {
       labelColumn: plain.label,
       keep: columns,
       stride,
@@ -119,35 +130,35 @@ async function plansFor(
       targets,
     } as const;
     return {
-      plans: plansOf(probes, (form) => ({ kind: 'csv', ...form, ...own })),
+      plans: createTablePlans(probes, (form) => ({ kind: 'csv', ...form, ...csvRules })),
       labelled: false,
     };
   }
   const missing = isForTraining(options) ? table.missing : undefined;
   const gaps = missing === 'drop' ? 'drop' : missing === 'error' ? 'refuse' : 'fill';
-  const isAsked = like === undefined || (compared && placing.label !== undefined);
-  const labelled = schema.targets === undefined && labels !== 'none' && isAsked;
-  const exactCount = schema.targets?.length ?? Number(placing.label?.kind === 'number');
+  const needsLabels = like === undefined || (compared && mapping.label !== undefined);
+  const labelled = schema.targets === undefined && labels !== 'none' && needsLabels;
+  const exactCount = schema.targets?.length ?? Number(mapping.label?.kind === 'number');
   const rows = { columns, stride, labelled, gaps, exactCount } as const;
-  const plans = await planRows(session, probes, placing, rows);
+  const plans = await planRows(session, probes, mapping, rows);
   return { plans, labelled };
 }
 
 async function parseRows(
-  given: Session,
+  initialSession: Session,
   plans: readonly FilePlan[],
   options: SamplesOptions & Layout,
 ) {
-  const { like, labels = 'class', housing, columns, sparse } = options;
-  if (like?.storage === 'f32') given.setWide();
-  const session = await houseRows(given, plans, housing, (found) => {
-    const dense = !sparse && { ...denseLayout(columns, !found.bytesOnly), nonzeros: 0 };
-    return { ...sketched(found, labels), storage: 'csr', columns, ...dense };
+  const { like, labels = 'class', spillPolicy, columns, sparse } = options;
+  if (like?.storage === 'f32') initialSession.setWide();
+  const session = await applySpillPolicy(initialSession, plans, spillPolicy, (sample) => {
+    const dense = !sparse && { ...denseLayout(columns, !sample.bytesOnly), nonzeros: 0 };
+    return { ...baseSizeEstimate(sample, labels), storage: 'csr', columns, ...dense };
   });
   const counted = await parseFiles(session, plans, 'shared');
   // If any host found a value that does not fit a byte, all later chunks are stored as f32.
   if (!counted.bytesOnly) session.setWide();
-  return { session, parsed: await shareOf(session, plans, counted) };
+  return { session, parsed: await completeShare(session, plans, counted) };
 }
 
 /** Wider tables have no schema: their columns are numbers, by position. */
@@ -159,45 +170,47 @@ const CODES = 1;
 /** Finds the classes of the rows. @throws ERR_DATA if a table read as plain numbers needs the full examination */
 async function labelRows(
   session: Session,
-  parsed: Parsed,
-  { plain, placing }: TableReading,
+  parsed: ParsedFiles,
+  { plain, mapping }: TableSchemaPlan,
   options: SamplesOptions & Layout,
 ) {
   const { like, compared, columns } = options;
-  const closer = (what: string) =>
+  const needsFullScan = (what: string) =>
     new SystemError('ERR_DATA', `${parsed.pieces[0]?.path}: ${what}`);
   // Numbers with a leading zero are codes, not quantities.
   if (plain && like === undefined && parsed.notes & CODES && columns <= SCHEMA_COLUMNS) {
-    throw closer('numbers have a zero in front');
+    throw needsFullScan('numbers have a zero in front');
   }
-  const found = await classesOf(session, parsed.pieces, options);
+  const classMap = await assignClasses(session, parsed.pieces, options);
   // Rows without a label must be dropped, which the plain-number kernel cannot do.
-  if (plain && like?.schema && compared && found.unknown.some(lacksLabel))
-    throw closer('rows have no label');
-  if (placing.label !== undefined) return found;
-  const bare = parsed.pieces.filter(({ here }) => plain && here);
-  await session.steps(bare.map(({ rows: n, target: x }) => ({ op: 'i32_fill', n, a: -1, x })));
-  return { ...found, classes: like?.classes ?? [] };
+  if (plain && like?.schema && compared && classMap.unknown.some(isMissingLabel))
+    throw needsFullScan('rows have no label');
+  if (mapping.label !== undefined) return classMap;
+  const unlabelled = parsed.pieces.filter(({ isLocal: resident }) => plain && resident);
+  await session.steps(
+    unlabelled.map(({ rows: n, target: x }) => ({ op: 'i32_fill', n, a: -1, x })),
+  );
+  return { ...classMap, classes: like?.classes ?? [] };
 }
 
 /** Collects the id and the group of each row, if the table has such columns. */
-async function rowNames(
-  parsed: Parsed,
+async function collectRowNames(
+  parsed: ParsedFiles,
   probe: Probe,
-  { id = -1 }: FilePlacing,
+  { id = -1 }: FieldMapping,
   { group }: SamplesOptions,
 ) {
   const parts = parsed.pieces.flatMap(({ names: lines, rows }) =>
     rows === 0 ? [] : { rows, lines },
   );
-  const lacks = `${probe.path}: ${group} is empty`;
+  const missingMessage = `${probe.path}: ${group} is empty`;
   return {
-    ...(id >= 0 && { ids: { column: shapeOf(probe).names[id] ?? 'id', parts } }),
-    ...(group !== undefined && { groups: await numberGroups(parsed, lacks) }),
+    ...(id >= 0 && { ids: { column: asCsvShape(probe).names[id] ?? 'id', parts } }),
+    ...(group !== undefined && { groups: await assignGroupIds(parsed, missingMessage) }),
   };
 }
 
-const lackingIn = ({ placing: { label }, schema: { targets } }: TableReading): string =>
+const describeTarget = ({ mapping: { label }, schema: { targets } }: TableSchemaPlan): string =>
   targets?.map(({ name, at }) => name || `column ${at}`).join(' or ') ??
   (label?.kind === 'number' ? 'number to predict' : 'label');
 
@@ -206,61 +219,70 @@ const lackingIn = ({ placing: { label }, schema: { targets } }: TableReading): s
  * which skips profiling. @throws ERR_DATA also for cells that do not fit `presumed`
  */
 export async function loadTable(
-  given: Session,
+  initialSession: Session,
   probes: Probes,
-  asked: SamplesOptions,
-  presumed?: TableReading,
+  baseOptions: SamplesOptions,
+  presumed?: TableSchemaPlan,
 ): Promise<LoadedSamples> {
-  const { like } = asked;
+  const { like } = baseOptions;
   const [first] = probes;
   const known = like?.schema;
   const training =
     presumed ??
-    (await (known ? studyWithSchema(given, probes, known, asked) : study(given, probes, asked)));
-  const { placing, plain, labels = asked.labels ?? 'class' } = training;
+    (await (known
+      ? applySchema(initialSession, probes, known, baseOptions)
+      : inferSchema(initialSession, probes, baseOptions)));
+  const { mapping, plain, labels = baseOptions.labels ?? 'class' } = training;
   const { targets } = training.schema;
-  const options = { ...asked, labels, ...layoutOf(training, like) };
+  const options = { ...baseOptions, labels, ...chooseLayout(training, like) };
   const { columns, sparse } = options;
-  const { plans, labelled } = await plansFor(given, probes, training, options);
-  const { session, parsed } = await parseRows(given, plans, options);
+  const { plans, labelled } = await createRowPlans(initialSession, probes, training, options);
+  const { session, parsed } = await parseRows(initialSession, plans, options);
   const { pieces, rows } = parsed;
-  const cells = tallied(parsed, shapeOf(first).fields, placing);
+  const cells = sumTallies(parsed, asCsvShape(first).fields, mapping);
   const { warnings, ...labelling } = await labelRows(session, parsed, training, options);
   const { blocks, ...form } = sparse
-    ? { storage: 'csr' as const, stride: 0, blocks: pieces.map(blockOf) }
-    : await denseBlocks(session, pieces, columns);
-  const own = { rows, columns, ...form, ...ownRows(session, blocks, { rows, ...form }) };
+    ? { storage: 'csr' as const, stride: 0, blocks: pieces.map(toSampleBlock) }
+    : await unifyDenseBlocks(session, pieces, columns);
+  const local = { rows, columns, ...form, ...selectLocalRows(session, blocks, { rows, ...form }) };
   const schema = like
-    ? withLastDates(training.schema, asked.extend === true ? cells : [])
-    : await withMeans(session, { ...training, cells }, own, weightsIn(first, asked));
-  const here = { ...own, blocks: blocks.filter((block, i) => block.rows > 0 && pieces[i]!.here) };
-  if (form.storage !== 'u8' && !plain) await fillCells(session, here, schema);
+    ? updateLastDates(training.schema, baseOptions.extend === true ? cells : [])
+    : await fitMeans(session, { ...training, cells }, local, findWeightField(first, baseOptions));
+  const resident = {
+    ...local,
+    blocks: blocks.filter((block, i) => block.rows > 0 && pieces[i]!.isLocal),
+  };
+  if (form.storage !== 'u8' && !plain) await imputeMissing(session, resident, schema);
   // Sort each row's entries: they come in the file's column order, which can differ between files.
   if (sparse && (known?.named === true || hasWords(training))) {
-    await session.steps(here.blocks.map((block) => ({ op: 'csr_sort_rows', ...block })));
+    await session.steps(resident.blocks.map((block) => ({ op: 'csr_sort_rows', ...block })));
   }
-  await weighWords(session, here, schema);
+  await applyTfIdf(session, resident, schema);
   const samples: LoadedSamples = {
-    ...plainSamples,
+    ...sampleDefaults,
     format: 'csv',
     labels: targets ? 'none' : labels,
-    ...own,
-    nonzeros: sumOf(pieces, ({ nonzeros }) => nonzeros),
+    ...local,
+    nonzeros: sumBy(pieces, ({ nonzeros }) => nonzeros),
     classes: labelling.classes,
     ...pickUnknownClasses(labelling),
     columnNames: plain && !schema.named ? [] : columnNames(schema),
     schema,
-    ...(placing.label === undefined && { unlabelled: true as const }),
-    ...(await rowNames(parsed, first, placing, options)),
-    notes: [...training.notes, ...dateNotes(cells, options)],
+    ...(mapping.label === undefined && { unlabelled: true as const }),
+    ...(await collectRowNames(parsed, first, mapping, options)),
+    notes: [...training.notes, ...describeDateDrift(cells, options)],
     warnings: [
       ...training.doubts,
-      ...rowDoubts(parsed, first.path, labelled || targets ? lackingIn(training) : undefined),
-      ...cellDoubts(cells, options),
+      ...warnOfDroppedRows(
+        parsed,
+        first.path,
+        labelled || targets ? describeTarget(training) : undefined,
+      ),
+      ...warnOfUnreadCells(cells, options),
       ...warnings,
     ],
   };
   if (targets === undefined) return samples;
-  const present = new Set(placing.features.map(({ feature }) => feature.at));
+  const present = new Set(mapping.features.map(({ feature }) => feature.at));
   return takeTargets(session.arena, samples, { targets, present, pieces });
 }

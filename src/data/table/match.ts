@@ -2,22 +2,22 @@
 // Columns with the same name are told apart by their order:
 //
 //   trained on   score, group, score, final        score 1, score 2
-//   a file has   final, score, score               the same two, with a doubt: their order may have changed
+//   a file has   final, score, score               the same two, with a warning: their order may have changed
 //                score, group, final               ERR_DATA: it is unclear which score this is
 import { SystemError } from '../../base/errors.ts';
-import { quoted, errorAt } from '../parse/codes.ts';
+import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
-import { findRewritten, folded } from './rewritten-names.ts';
-import { ownColumns, type ColumnPlace, type Schema } from '../../engine/dataset/schema.ts';
-import { allColumns } from './targets.ts';
-import { distinctNames } from '../probe/csv.ts';
-import { groupsOf, someOf } from '../../base/lists.ts';
+import { findRewritten, foldName } from './rewritten-names.ts';
+import { uniqueBySourceColumn, type ColumnRef, type Schema } from '../../engine/dataset/schema.ts';
+import { listSchemaColumns } from './targets.ts';
+import { deduplicateNames } from '../probe/csv.ts';
+import { groupBy, formatTruncatedList } from '../../base/lists.ts';
 
 /** Groups the field indices of a file by their names, normalized with `key`. */
-const fieldsBy = (names: readonly string[], key: (name: string) => string) =>
-  groupsOf(names.keys(), (field) => key(names[field]!));
+const groupFields = (names: readonly string[], key: (name: string) => string) =>
+  groupBy(names.keys(), (field) => key(names[field]!));
 
-type Known = {
+type SavedColumn = {
   readonly name: string;
   readonly heading: string;
   readonly at: number;
@@ -25,96 +25,116 @@ type Known = {
 };
 
 /** All columns of the training data, in order. Duplicate names, which a schema may have, are made unique. */
-function columnsOf({ features, leftOut, label, targets = [] }: Schema): readonly Known[] {
-  const as = (role: Known['role'], { name, heading = name, at }: ColumnPlace) => {
+function listSavedColumns({
+  features,
+  leftOut,
+  label,
+  targets = [],
+}: Schema): readonly SavedColumn[] {
+  const withRole = (role: SavedColumn['role'], { name, heading = name, at }: ColumnRef) => {
     return { name, heading, at, role };
   };
   const all = [
-    ...ownColumns(features).map(({ part, aside, ...feature }) => {
-      const own = part === undefined ? feature : { ...feature, name: part.column };
-      return as(aside === true ? 'aside' : 'needed', own);
+    ...uniqueBySourceColumn(features).map(({ part, aside, ...feature }) => {
+      const column = part === undefined ? feature : { ...feature, name: part.column };
+      return withRole(aside === true ? 'aside' : 'needed', column);
     }),
-    ...leftOut.map((column) => as('out', column)),
-    ...targets.map((column) => as('aside', column)),
-    ...(label === null ? [] : [as('label', label)]),
+    ...leftOut.map((column) => withRole('out', column)),
+    ...targets.map((column) => withRole('aside', column)),
+    ...(label === null ? [] : [withRole('label', label)]),
   ].sort((a, b) => a.at - b.at);
-  const names = distinctNames(all.map(({ name }) => name));
+  const names = deduplicateNames(all.map(({ name }) => name));
   return all.map((column, i) => ({ ...column, name: names[i] ?? column.name }));
 }
 
-const headed = (heading: string, count: number) => {
+const formatHeadingCount = (heading: string, count: number) => {
   const columns = count === 1 ? '1 column' : `${count} columns`;
-  return heading === '' ? `${columns} without a name` : `${columns} named ${quoted(heading)}`;
+  return heading === '' ? `${columns} without a name` : `${columns} named ${quoteExcerpt(heading)}`;
 };
 
 /** Matches same-named columns by their order; undefined if we cannot tell which of them the file has. */
-function pairEquals(equals: readonly Known[], own: readonly number[]) {
-  const inOrder = (columns: readonly Known[]) =>
-    new Map(columns.map((column, i) => [column, own[i] ?? -1] as const));
-  const needed = equals.filter(({ role }) => role === 'needed');
-  if (own.length === equals.length || needed.length === 0) return { fields: inOrder(equals) };
-  const [{ heading } = { heading: '' }] = equals;
-  const had = `the training data had ${headed(heading, equals.length)}`;
-  if (own.length === needed.length) {
-    const doubt = `${had}, this file has ${own.length}: assuming they are the ones that the model was trained on`;
-    return { fields: inOrder(needed), doubt };
+function matchDuplicates(duplicates: readonly SavedColumn[], fileFields: readonly number[]) {
+  const inOrder = (columns: readonly SavedColumn[]) =>
+    new Map(columns.map((column, i) => [column, fileFields[i] ?? -1] as const));
+  const needed = duplicates.filter(({ role }) => role === 'needed');
+  if (fileFields.length === duplicates.length || needed.length === 0)
+    return { fields: inOrder(duplicates) };
+  const [{ heading } = { heading: '' }] = duplicates;
+  const had = `the training data had ${formatHeadingCount(heading, duplicates.length)}`;
+  if (fileFields.length === needed.length) {
+    const warning = `${had}, this file has ${fileFields.length}: assuming they are the ones that the model was trained on`;
+    return { fields: inOrder(needed), doubt: warning };
   }
-  if (own.length < equals.length || heading === '') return undefined;
-  const doubt = `${had}, this file has ${own.length}: the first ${equals.length === 1 ? 'is' : 'are'} taken`;
-  return { fields: inOrder(equals), doubt };
+  if (fileFields.length < duplicates.length || heading === '') return undefined;
+  const warning = `${had}, this file has ${fileFields.length}: the first ${duplicates.length === 1 ? 'is' : 'are'} taken`;
+  return { fields: inOrder(duplicates), doubt: warning };
 }
 
-function lackingError({ path, dataLine }: Probe, { names }: CsvShape, rule: string): SystemError {
-  return errorAt(path, Math.max(dataLine - 1, 1), 1, rule, quoted(someOf(names, 12)));
+function missingColumnError(
+  { path, dataLine }: Probe,
+  { names }: CsvShape,
+  rule: string,
+): SystemError {
+  return positionedError(
+    path,
+    Math.max(dataLine - 1, 1),
+    1,
+    rule,
+    quoteExcerpt(formatTruncatedList(names, 12)),
+  );
 }
 
 /** Maps each column's position in the training data to its field in this file. */
-function findKnown(probe: Probe, shape: CsvShape, known: readonly Known[]) {
+function matchByName(probe: Probe, shape: CsvShape, known: readonly SavedColumn[]) {
   const exact = new Map(shape.names.map((name, field) => [name, field]));
-  const like = fieldsBy(shape.names, folded);
-  const byHeading = fieldsBy(shape.headings, (heading) => heading);
-  const groups = groupsOf(known, ({ heading }) => heading);
+  const byFoldedName = groupFields(shape.names, foldName);
+  const byHeading = groupFields(shape.headings, (heading) => heading);
+  const groups = groupBy(known, ({ heading }) => heading);
   const names = new Set(known.map(({ name }) => name));
   const fields = new Map<number, number>();
-  const doubts: string[] = [];
+  const warnings: string[] = [];
   for (const [heading, columns] of groups) {
-    const own = byHeading.get(heading) ?? [];
+    const fileFields = byHeading.get(heading) ?? [];
     // Another program, such as pandas, may already have numbered the duplicate names.
     const areNamed =
       heading !== '' &&
       columns.every(({ name }) => exact.has(name)) &&
-      own.every((field) => names.has(shape.names[field] ?? ''));
-    if (!areNamed && own.length > 0 && (columns.length > 1 || own.length > 1)) {
-      const paired = pairEquals(columns, own);
+      fileFields.every((field) => names.has(shape.names[field] ?? ''));
+    if (!areNamed && fileFields.length > 0 && (columns.length > 1 || fileFields.length > 1)) {
+      const paired = matchDuplicates(columns, fileFields);
       if (paired === undefined) {
-        const rule = `the model was trained on ${headed(heading, columns.length)}, this file has ${own.length}`;
-        throw lackingError(probe, shape, `${rule}: give each a name of its own, in both files`);
+        const rule = `the model was trained on ${formatHeadingCount(heading, columns.length)}, this file has ${fileFields.length}`;
+        throw missingColumnError(
+          probe,
+          shape,
+          `${rule}: give each a name of its own, in both files`,
+        );
       }
       for (const [{ at }, field] of paired.fields) fields.set(at, field);
-      if (paired.doubt !== undefined) doubts.push(`${probe.path}: ${paired.doubt}`);
+      if (paired.doubt !== undefined) warnings.push(`${probe.path}: ${paired.doubt}`);
       continue;
     }
     for (const { name, at } of columns) {
-      const [first = -1, second] = like.get(folded(name)) ?? [];
+      const [first = -1, second] = byFoldedName.get(foldName(name)) ?? [];
       fields.set(at, exact.get(name) ?? (second === undefined ? first : -1));
     }
   }
-  return { fields, doubts };
+  return { fields, doubts: warnings };
 }
 
 /** Warns if there are same-named columns and the column order differs from the training data. */
-function orderDoubt(
+function warnOfOrderChange(
   { path }: Probe,
-  known: readonly Known[],
+  known: readonly SavedColumn[],
   fields: ReadonlyMap<number, number>,
 ): string | undefined {
   const headings = known.filter(({ role }) => role !== 'out').map(({ heading }) => heading);
-  const met = new Set<string>();
-  const equal = headings.find((heading) => met.size === met.add(heading).size);
+  const seen = new Set<string>();
+  const equal = headings.find((heading) => seen.size === seen.add(heading).size);
   if (equal === undefined) return undefined;
-  const found = known.map(({ at }) => fields.get(at) ?? -1).filter((field) => field >= 0);
-  if (found.every((field, i) => i === 0 || field > (found[i - 1] ?? -1))) return undefined;
-  const which = equal === '' ? 'columns without a name' : `columns named ${quoted(equal)}`;
+  const matched = known.map(({ at }) => fields.get(at) ?? -1).filter((field) => field >= 0);
+  if (matched.every((field, i) => i === 0 || field > (matched[i - 1] ?? -1))) return undefined;
+  const which = equal === '' ? 'columns without a name' : `columns named ${quoteExcerpt(equal)}`;
   const rule = 'its columns have another order than in the training data';
   return `${path}: ${rule}; ${which} are taken in the order in which they stand`;
 }
@@ -123,39 +143,42 @@ function orderDoubt(
 function addRewritten(
   probe: Probe,
   shape: CsvShape,
-  { known, fields }: { readonly known: readonly Known[]; readonly fields: Map<number, number> },
+  {
+    known,
+    fields,
+  }: { readonly known: readonly SavedColumn[]; readonly fields: Map<number, number> },
 ): void {
   const columns = known.map(({ name }) => name);
-  const found = known.map(({ at }) => fields.get(at) ?? -1);
-  const { places, doubt } = findRewritten(columns, shape.names, found);
-  if (doubt !== undefined) {
-    throw lackingError(probe, shape, `${doubt}; name it as the model does`);
+  const matched = known.map(({ at }) => fields.get(at) ?? -1);
+  const { places, doubt: warning } = findRewritten(columns, shape.names, matched);
+  if (warning !== undefined) {
+    throw missingColumnError(probe, shape, `${warning}; name it as the model does`);
   }
   for (const [i, { at }] of known.entries()) fields.set(at, places[i]!);
 }
 
 function matchNames(probe: Probe, shape: CsvShape, schema: Schema) {
-  const known = columnsOf(schema);
-  const { fields, doubts } = findKnown(probe, shape, known);
+  const known = listSavedColumns(schema);
+  const { fields, doubts: warnings } = matchByName(probe, shape, known);
   if (schema.rewritten) addRewritten(probe, shape, { known, fields });
   const lacking = known
     .filter(({ role, at }) => role === 'needed' && (fields.get(at) ?? -1) < 0)
-    .map(({ name, at }) => (name === '' ? `${at}, which has no name` : quoted(name)));
+    .map(({ name, at }) => (name === '' ? `${at}, which has no name` : quoteExcerpt(name)));
   if (lacking.length > 0) {
-    const some = someOf(lacking);
+    const list = formatTruncatedList(lacking);
     const columns = lacking.length === 1 ? 'column' : 'columns';
-    throw lackingError(probe, shape, `the model needs ${columns} ${some}`);
+    throw missingColumnError(probe, shape, `the model needs ${columns} ${list}`);
   }
-  const order = orderDoubt(probe, known, fields);
+  const order = warnOfOrderChange(probe, known, fields);
   const used = new Set(fields.values());
   const extra = shape.names.filter((name, field) => name !== '' && !used.has(field));
-  const some = someOf(extra);
-  const ignored = `${probe.path}: columns that the model does not know are ignored: ${some}`;
+  const list = formatTruncatedList(extra);
+  const ignored = `${probe.path}: columns that the model does not know are ignored: ${list}`;
   return {
-    fields: allColumns(schema).map(({ at }) => fields.get(at) ?? -1),
+    fields: listSchemaColumns(schema).map(({ at }) => fields.get(at) ?? -1),
     label: schema.label === null ? -1 : (fields.get(schema.label.at) ?? -1),
     notes: extra.length === 0 ? [] : [ignored],
-    doubts: order === undefined ? doubts : [...doubts, order],
+    doubts: order === undefined ? warnings : [...warnings, order],
   };
 }
 
@@ -176,16 +199,16 @@ export function matchSchema(probe: Probe, schema: Schema): ReturnType<typeof mat
     // If the label was the last column in training, assume that it is last here too.
     const isLast = label !== null && label.at === schema.fields - 1;
     return {
-      fields: allColumns(schema).map(({ at }) => at),
+      fields: listSchemaColumns(schema).map(({ at }) => at),
       label: isLast ? shape.fields - 1 : (label?.at ?? -1),
       notes: extra > 0 ? [...notes, more] : notes,
       doubts: [],
     };
   }
-  const own = ownColumns(features);
-  const needed = own.filter(({ aside }) => aside !== true);
+  const sourceColumns = uniqueBySourceColumn(features);
+  const needed = sourceColumns.filter(({ aside }) => aside !== true);
   // The file may lack only the label, or have only the features, or only the columns that predictions need.
-  const among = [own, needed].find(({ length }) => length === shape.fields);
+  const among = [sourceColumns, needed].find(({ length }) => length === shape.fields);
   if (label !== null && extra === -1) {
     const fields = features.map(({ at }) => (at > label.at ? at - 1 : at));
     return { fields, label: -1, notes, doubts: [] };
@@ -196,6 +219,6 @@ export function matchSchema(probe: Probe, schema: Schema): ReturnType<typeof mat
   }
   const sizes = `${schema.fields} columns, or ${schema.fields - 1} without the label`;
   const rule = `the model was trained on ${sizes}`;
-  const found = `${shape.fields} column${shape.fields === 1 ? '' : 's'}`;
-  throw errorAt(probe.path, probe.dataLine, 1, rule, found);
+  const actual = `${shape.fields} column${shape.fields === 1 ? '' : 's'}`;
+  throw positionedError(probe.path, probe.dataLine, 1, rule, actual);
 }

@@ -1,6 +1,6 @@
 // Guesses the meaning of a column from its name.
-import { quoted } from '../parse/codes.ts';
-import type { ColumnFacts } from './facts.ts';
+import { quoteExcerpt } from '../parse/codes.ts';
+import type { ColumnStats } from './column-stats.ts';
 import type { Schema } from '../../engine/dataset/schema.ts';
 
 /** Nouns that may precede "id" in a one-word name, so that userid is an id, but paid, valid and fluid are not. */
@@ -32,13 +32,13 @@ const AMOUNTS =
 export const DATE_NAME = /date|datum|day|tag\b|time|zeit|fecha|data\b/i;
 
 /** Column names that suggest a date or time. Such a column may hold plain numbers, as 2021 or 2021.25. */
-const MOMENTS =
+const TIME_WORDS =
   /^(date|datetime|timestamp|time|year|month|day|datum|zeit|jahr|monat|tag|fecha|año|mes|dia|día|année|mois|jour)$/;
 /** Last words of names such as created_at: these columns may have seconds since 1970. */
 const EVENTS = /^(at|on|ts|epoch|unix|created|updated|modified)$/;
-const isEvent = (name: string) => EVENTS.test(wordsOf(name).at(-1) ?? '');
+const isEvent = (name: string) => EVENTS.test(splitName(name).at(-1) ?? '');
 /** Coordinates of a place: pickup_lng, but not how_long. */
-const PLACE =
+const COORDINATE =
   /^long$|(^| )(lat(itude)?|lon|lng|longitude|breitengrad|längengrad|latitud|longitud)$/;
 const YEAR = /^(year|jahr|año|année)$/;
 /** Names of columns for remarks, which most rows lack. */
@@ -46,46 +46,47 @@ const REMARKS =
   /^(comments?|notes?|remarks?|bemerkung(en)?|kommentare?|anmerkung(en)?|commentaires?|remarques?|comentarios?|observaciones)$/i;
 
 /** Common names of a target column. */
-const ANSWER =
+const TARGET_NAME =
   /^(y|labels?|targets?|class|outcome|response|churn(ed)?|survived|attrition|exited|converted|diagnosis|(is_?)?fraud)$/i;
 /** Words that occur in names of target columns, strongest evidence first. */
-const ANSWERS: readonly RegExp[] = [
+const TARGET_WORDS: readonly RegExp[] = [
   /^(y|label|target|class|klasse|clase|classe|outcome|response|churn(ed)?|surviv(ed|al)|fraud|attrition|exited|defaulted|converted|diagnosis|event|death|died|ziel|cible|objetivo|gekündigt|résilié)$/,
   /^(price|cost|wages?|salary|income|revenue|sales|amount|score|rating|grade|quality|result|status|species|value|preis|kosten|umsatz|prix|coût|precio|ventas)$/,
 ];
 /** The rank of a name that does not suggest a target. */
-const NO_ANSWER = 1 + 2 * ANSWERS.length;
+const NO_TARGET_RANK = 1 + 2 * TARGET_WORDS.length;
 
-export function nameOf({ name, at }: Pick<ColumnFacts, 'name' | 'at'>): string {
-  return name === '' ? `column ${at}` : `column ${quoted(name)}`;
+export function formatColumnName({ name, at }: Pick<ColumnStats, 'name' | 'at'>): string {
+  return name === '' ? `column ${at}` : `column ${quoteExcerpt(name)}`;
 }
 
-export function reference({ name, at }: Pick<ColumnFacts, 'name' | 'at'>): string {
-  return /^[\w.-]+$/.test(name) ? name : name === '' ? String(at) : quoted(name);
+export function formatColumnArgument({ name, at }: Pick<ColumnStats, 'name' | 'at'>): string {
+  return /^[\w.-]+$/.test(name) ? name : name === '' ? String(at) : quoteExcerpt(name);
 }
 
 /** True if a column of plain numbers with this name is a feature, not an index, identifier or date. */
 export function isPlainName(name: string): boolean {
-  return name !== '' && !namesRows(name) && !DATE_NAME.test(name) && !isEvent(name);
+  return name !== '' && !isRowIdName(name) && !DATE_NAME.test(name) && !isEvent(name);
 }
 
-/** True for the name of a row index or identifier. */
-export function namesRows(name: string): boolean {
+export function isRowIdName(name: string): boolean {
   return INDEX_NAME.test(name) || isIdName(name);
 }
 
 /** Finds the id column: one that the model dropped as an identifier, else one with a typical name. */
-export function identifierIn<Column extends { readonly name: string }>(
+export function findIdColumn<Column extends { readonly name: string }>(
   columns: readonly Column[],
   { leftOut }: Pick<Schema, 'leftOut'>,
 ): Column | undefined {
   const identifiers = leftOut.filter(({ why }) => why === 'identifier');
-  const left = new Set(identifiers.map(({ name }) => name));
-  return columns.find(({ name }) => left.has(name)) ?? columns.find(({ name }) => namesRows(name));
+  const dropped = new Set(identifiers.map(({ name }) => name));
+  return (
+    columns.find(({ name }) => dropped.has(name)) ?? columns.find(({ name }) => isRowIdName(name))
+  );
 }
 
 /** Splits a name into lower-case words: PassengerId has two. */
-const wordsOf = (name: string) =>
+const splitName = (name: string) =>
   name
     .replace(/([a-z\d])([A-Z])/g, '$1 $2')
     .toLowerCase()
@@ -96,7 +97,7 @@ const wordsOf = (name: string) =>
 const hasWord =
   (words: RegExp) =>
   (name: string): boolean =>
-    wordsOf(name).some((word) => words.test(word));
+    splitName(name).some((word) => words.test(word));
 
 /** True for names such as order number, invoice_no, N° client and Kd.-Nr. */
 function isNumberOfThing(words: readonly string[]): boolean {
@@ -108,7 +109,7 @@ function isNumberOfThing(words: readonly string[]): boolean {
 
 /** True for names of identifiers: id, store_id, PassengerId, userid, Subject, order number. */
 export function isIdName(name: string): boolean {
-  const words = wordsOf(name);
+  const words = splitName(name);
   if (words.length === 1 && PEOPLE.test(words[0]!)) return true;
   if (isNumberOfThing(words)) return true;
   const isId = (word = '') => ID.test(word) || OWNERS.test(word);
@@ -117,7 +118,7 @@ export function isIdName(name: string): boolean {
 
 /** True for names of person ids: subject, patient_id, CustomerNo, Kundennummer. */
 export function isPersonName(name: string): boolean {
-  const all = wordsOf(name);
+  const all = splitName(name);
   const last = all.findLast((word) => !ID.test(word) && !NUMBER.test(word)) ?? '';
   return (
     isIdName(name) && (PEOPLE.test(last.replace(/id$/, '')) || GERMAN_PERSON.test(all.join('')))
@@ -130,22 +131,22 @@ export const isAmountName = hasWord(AMOUNTS);
 /** True for names of measurements, which may count up by chance. */
 export const isMeasureName = hasWord(MEASURES);
 
-export const isAnswerName = (name: string): boolean => ANSWER.test(name);
+export const isTargetName = (name: string): boolean => TARGET_NAME.test(name);
 
 /** Ranks how much a column name suggests a target; 0 is best. From best to worst: Price, Max.Price, rooms, year. */
-export function answerRank(name: string): number {
-  if (isAnswerName(name)) return 0;
-  const words = wordsOf(name);
-  const rank = ANSWERS.findIndex((usual) => words.some((word) => usual.test(word)));
+export function rankTargetName(name: string): number {
+  if (isTargetName(name)) return 0;
+  const words = splitName(name);
+  const rank = TARGET_WORDS.findIndex((pattern) => words.some((word) => pattern.test(word)));
   if (rank >= 0) return 1 + 2 * rank + (words.length > 1 ? 1 : 0);
   // A numbered column, such as pixel575, is probably one of many features.
-  return isTimeName(name) ? Infinity : NO_ANSWER + (/\d$/.test(name) ? 1 : 0);
+  return isTimeName(name) ? Infinity : NO_TARGET_RANK + (/\d$/.test(name) ? 1 : 0);
 }
 
-export const hasAnswerWord = (name: string): boolean => answerRank(name) < NO_ANSWER;
+export const hasTargetWord = (name: string): boolean => rankTargetName(name) < NO_TARGET_RANK;
 
 /** True for names of dates and times, such as sold_year. */
-export const isTimeName = hasWord(MOMENTS);
+export const isTimeName = hasWord(TIME_WORDS);
 
 /** True for names of machine-written timestamps, such as timestamp and created_at. */
 export function isEventTimeName(name: string): boolean {
@@ -154,10 +155,11 @@ export function isEventTimeName(name: string): boolean {
 
 /** True for names such as date, sale_date, Bestelldatum and built_on. */
 export const isDateName = (name: string): boolean =>
-  wordsOf(name).some((word) => /^(date|datetime|fecha|\p{L}*datum)$/u.test(word)) ||
-  /^(on|created|updated|modified)$/.test(wordsOf(name).at(-1) ?? '');
+  splitName(name).some((word) => /^(date|datetime|fecha|\p{L}*datum)$/u.test(word)) ||
+  /^(on|created|updated|modified)$/.test(splitName(name).at(-1) ?? '');
 
 export const isYearName = hasWord(YEAR);
-export const isPlaceName = (name: string): boolean => PLACE.test(wordsOf(name).join(' '));
+export const isCoordinateName = (name: string): boolean =>
+  COORDINATE.test(splitName(name).join(' '));
 
 export const isRemarkName = (name: string): boolean => REMARKS.test(name);

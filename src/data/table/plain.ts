@@ -2,24 +2,24 @@
 import { upTo } from '../../base/lists.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import { requireStorage } from '../load/text-samples.ts';
-import { errorAt } from '../parse/codes.ts';
+import { positionedError } from '../parse/codes.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
-import { findColumn, namedColumns } from './find-columns.ts';
+import { findColumn, listNamedColumns } from './find-columns.ts';
 import { SCHEMA_COLUMNS } from './load.ts';
 import { matchSchema } from './match.ts';
-import { isMeasureName, isPlaceName, isPlainName, isYearName } from './names.ts';
-import { shapeOf } from './profile.ts';
-import { placeOf, type FeatureColumn, type Schema } from '../../engine/dataset/schema.ts';
-import type { TableReading } from './study.ts';
-import { fieldsOf } from './targets.ts';
+import { isMeasureName, isCoordinateName, isPlainName, isYearName } from './names.ts';
+import { asCsvShape } from './profile.ts';
+import { toColumnRef, type FeatureColumn, type Schema } from '../../engine/dataset/schema.ts';
+import type { TableSchemaPlan } from './infer-schema.ts';
+import { findTargetFields } from './targets.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 
 /** Index of the column that --label names; undefined if it names none. @throws ERR_CONFIG */
-const namedLabel = (shape: CsvShape, { label = 'last' }: SamplesOptions) =>
-  label === 'last' ? undefined : findColumn(namedColumns(shape), label, 'label');
+const findNamedLabel = (shape: CsvShape, { label = 'last' }: SamplesOptions) =>
+  label === 'last' ? undefined : findColumn(listNamedColumns(shape), label, 'label');
 
 /** True if the last column may not be the one to predict: then the full examination chooses the label. */
-function isLabelInDoubt(
+function isLabelUncertain(
   { headings, fields, hasHeader, rising = [] }: CsvShape,
   at: number,
   { label = 'last', labels, rowColumns }: SamplesOptions,
@@ -28,20 +28,20 @@ function isLabelInDoubt(
   if (fields > SCHEMA_COLUMNS) return false;
   const name = headings[at] ?? '';
   if (rowColumns !== undefined || !isPlainName(name)) return true;
-  if (isYearName(name) || isPlaceName(name)) return true;
+  if (isYearName(name) || isCoordinateName(name)) return true;
   return rising.includes(at) && !isMeasureName(name);
 }
 
 /** The label column of a training set, −1 without a label; undefined if a column needs the full examination. */
-function trainingLabel(shape: CsvShape, options: SamplesOptions): number | undefined {
+function findTrainingLabel(shape: CsvShape, options: SamplesOptions): number | undefined {
   const { label = 'last', labels } = options;
   const { names, headings, fields, hasHeader, rising = [] } = shape;
   if (shape.unclear) return undefined;
   // A label column that is named but not used must be dropped, which needs the full examination.
   if (labels === 'none' && label !== 'last') return undefined;
-  if (fieldsOf(namedColumns(shape), options).length > 0) return undefined;
-  const at = labels === 'none' ? -1 : (namedLabel(shape, options) ?? fields - 1);
-  if (isLabelInDoubt(shape, at, options)) return undefined;
+  if (findTargetFields(listNamedColumns(shape), options).length > 0) return undefined;
+  const at = labels === 'none' ? -1 : (findNamedLabel(shape, options) ?? fields - 1);
+  if (isLabelUncertain(shape, at, options)) return undefined;
   // The full examination decides whether an ascending column is a row index.
   if (rising.some((field) => field !== at && !isMeasureName(headings[field] ?? '')))
     return undefined;
@@ -61,10 +61,14 @@ const isPlainFeature = (feature: FeatureColumn): boolean =>
  * Index of the label column in a file for a trained model, or −1 without one. Undefined unless the other columns are
  * the schema's numeric features, in order.
  */
-function laterLabel(probe: Probe, schema: Schema, options: SamplesOptions): number | undefined {
-  const shape = shapeOf(probe);
+function findPredictionLabel(
+  probe: Probe,
+  schema: Schema,
+  options: SamplesOptions,
+): number | undefined {
+  const shape = asCsvShape(probe);
   if (schema.targets !== undefined) return undefined;
-  const named = namedLabel(shape, options);
+  const named = findNamedLabel(shape, options);
   if (schema.missingValues !== undefined) return undefined;
   const matched = matchSchema(probe, schema);
   if (matched.doubts.length > 0) return undefined;
@@ -75,23 +79,29 @@ function laterLabel(probe: Probe, schema: Schema, options: SamplesOptions): numb
 }
 
 /** Index of the label column, or −1. Undefined unless the first lines show plain numbers in all other columns. */
-export function plainLabel(probe: Probe, options: SamplesOptions): number | undefined {
+export function findPlainLabel(probe: Probe, options: SamplesOptions): number | undefined {
   const { like, group, table = {} } = options;
-  const shape = shapeOf(probe);
+  const shape = asCsvShape(probe);
   const hasOptions = group !== undefined || Object.keys(table).length > 0;
-  const hasOddities = shape.totals !== undefined || shape.comment !== 0 || shape.doubts.length > 0;
-  if (hasOptions || hasOddities || shape.fields < 2) return undefined;
+  const isIrregular = shape.totals !== undefined || shape.comment !== 0 || shape.doubts.length > 0;
+  if (hasOptions || isIrregular || shape.fields < 2) return undefined;
   const schema = like?.schema;
-  const at = schema ? laterLabel(probe, schema, options) : trainingLabel(shape, options);
+  const at = schema
+    ? findPredictionLabel(probe, schema, options)
+    : findTrainingLabel(shape, options);
   return shape.texts.every((field) => field === at) ? at : undefined;
 }
 
 /** The columns of a table of plain numbers. `label`: the column of the label; −1: none. */
-export function plainColumns(probe: Probe, label: number, options: SamplesOptions): TableReading {
+export function inferPlainSchema(
+  probe: Probe,
+  label: number,
+  options: SamplesOptions,
+): TableSchemaPlan {
   const { like, labels = 'class', coded = false } = options;
-  const { hasHeader, fields } = shapeOf(probe);
-  const columns = namedColumns(shapeOf(probe));
-  const placeAt = (at: number) => placeOf(columns[at]!);
+  const { hasHeader, fields } = asCsvShape(probe);
+  const columns = listNamedColumns(asCsvShape(probe));
+  const locateColumn = (at: number) => toColumnRef(columns[at]!);
   const positions = upTo(fields).filter((at) => at !== label);
   const featureFields = positions.slice(0, like?.columns);
   const offsets = new Map(like?.columnOffsets?.map(({ column, offset }) => [column, { offset }]));
@@ -101,12 +111,12 @@ export function plainColumns(probe: Probe, label: number, options: SamplesOption
     leftOut: [],
     decimal: '.',
     dayFirst: true,
-    label: label < 0 ? null : placeAt(label),
+    label: label < 0 ? null : locateColumn(label),
     features: featureFields.map((at, to) => {
       const mean = coded === false && { mean: 0 };
       return {
         kind: 'number',
-        ...placeAt(at),
+        ...locateColumn(at),
         to,
         ...offsets.get(to),
         ...mean,
@@ -115,35 +125,35 @@ export function plainColumns(probe: Probe, label: number, options: SamplesOption
     }),
   };
   const isLabelled = label >= 0 && labels !== 'none';
-  const placing = {
+  const mapping = {
     features: schema.features.map((feature, i) => ({ feature, field: featureFields[i]! })),
     label: isLabelled ? { at: label, kind: labels, form: {}, everyText: false } : undefined,
-    habits: schema,
+    locale: schema,
     texts: new Map(),
     codes: [],
   };
   const surplus = positions.length - featureFields.length;
-  const doubts = [
+  const warnings = [
     `${surplus} columns beyond the training data's ${featureFields.length} were left out`,
   ];
   // The plain-number kernel subtracts no offsets.
   const plain = offsets.size === 0 && { plain: { label } };
-  return { schema, placing, notes: [], doubts: surplus > 0 ? doubts : [], ...plain };
+  return { schema, mapping, notes: [], doubts: surplus > 0 ? warnings : [], ...plain };
 }
 
 /** The columns for a model without a schema, by position. @throws ERR_DATA for a file with too few columns */
-export function columnsByPlace(
+export function mapColumnsByPosition(
   probe: Probe,
   { columns }: Pick<Preprocessing<'samples'>, 'columns'>,
   options: SamplesOptions,
-): TableReading {
+): TableSchemaPlan {
   requireStorage(probe.path, false, options);
-  const shape = shapeOf(probe);
+  const shape = asCsvShape(probe);
   const last = shape.fields === columns ? -1 : shape.fields - 1;
-  const at = namedLabel(shape, options) ?? last;
+  const at = findNamedLabel(shape, options) ?? last;
   const features = shape.fields - (at < 0 ? 0 : 1);
-  if (features >= columns) return plainColumns(probe, at, options);
+  if (features >= columns) return inferPlainSchema(probe, at, options);
   const rule = `the training data has ${columns} feature columns`;
-  const found = `${features} feature columns`;
-  throw errorAt(probe.path, probe.dataLine, 1, rule, found);
+  const actual = `${features} feature columns`;
+  throw positionedError(probe.path, probe.dataLine, 1, rule, actual);
 }

@@ -1,30 +1,30 @@
 // Builds the schema from the column types. Also builds the plan by which the kernel encodes a file for a schema.
-import { errorAt } from '../parse/codes.ts';
-import { amountOf } from '../cells/amounts.ts';
-import { readerOf, type Read } from '../cells/read.ts';
-import { trimmed, western } from '../cells/western.ts';
+import { positionedError } from '../parse/codes.ts';
+import { parseAmount } from '../cells/amounts.ts';
+import { createCellParser, type CellParser } from '../cells/parser.ts';
+import { trimInvisible, toAscii } from '../cells/to-ascii.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import type { KnownTask } from '../tasks.ts';
-import { numberRange, type ColumnFacts } from './facts.ts';
-import { MISSING, knownCodes, knownTask, type KnownText } from './codes.ts';
-import { besideDate, featuresOfParts } from './parts.ts';
-import { leftOutText } from './reasons.ts';
+import { numberRange, type ColumnStats } from './column-stats.ts';
+import { MISSING, listMissingEntries, createKnownTask, type KnownText } from './codes.ts';
+import { deriveDateFeatures, createPartFeatures } from './derived-features.ts';
+import { describeDroppedColumns } from './reasons.ts';
 import {
   dateColumn,
-  placeOf,
-  widthOf,
-  type CellForm,
+  toColumnRef,
+  featureWidth,
+  type CellFormat,
   type FeatureColumn,
-  type LeftOut,
+  type IgnoredColumn,
   type NumberColumn,
   type Schema,
   type WordsColumn,
 } from '../../engine/dataset/schema.ts';
-import { truthValues } from '../../base/truths.ts';
+import { booleanWords } from '../../base/booleans.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import { upTo } from '../../base/lists.ts';
-import type { Habits, Judgement } from './judgement.ts';
-import type { FilePlacing } from './placing.ts';
+import type { TableLocale, ColumnType } from './column-type.ts';
+import type { FieldMapping } from './field-mapping.ts';
 
 /** Operations of assembly/parse/table.ts. */
 const operation = {
@@ -43,27 +43,35 @@ const operation = {
 export const PLAN_CELLS = 8;
 
 /** Maximum categories of a coded column, so that the codes and a marker for missing cells fit a byte. */
-export const CODES = 254;
+export const MAX_CODES = 254;
 
 /** The most frequent categories, in the order of their texts. */
-function frequent(categories: readonly string[], { texts }: ColumnFacts): readonly string[] {
-  if (categories.length <= CODES) return categories;
-  const often = (text: string) => texts.get(text) ?? 0;
-  const kept = new Set([...categories].sort((a, b) => often(b) - often(a)).slice(0, CODES));
-  return categories.filter((text) => kept.has(text));
+function keepMostFrequent(
+  categories: readonly string[],
+  { texts }: ColumnStats,
+): readonly string[] {
+  if (categories.length <= MAX_CODES) return categories;
+  const frequency = (text: string) => texts.get(text) ?? 0;
+  const top = new Set(
+    [...categories].sort((a, b) => frequency(b) - frequency(a)).slice(0, MAX_CODES),
+  );
+  return categories.filter((text) => top.has(text));
 }
 
-type Whole = Exclude<Judgement, { readonly kind: 'out' | 'words' | 'numbers' | 'choices' }>;
+type SingleFeatureType = Exclude<
+  ColumnType,
+  { readonly kind: 'out' | 'words' | 'numbers' | 'choices' }
+>;
 
 /** True if all numbers of a column are the same: its only information is where they are missing. */
-export function hasOneNumber(column: ColumnFacts, judgement: Judgement): boolean {
-  if (judgement.kind !== 'number') return false;
-  const { decimal = '.', times } = judgement.form;
+export function isConstantNumber(column: ColumnStats, type: ColumnType): boolean {
+  if (type.kind !== 'number') return false;
+  const { decimal = '.', times } = type.form;
   const { least, largest } = times === undefined ? numberRange(column, decimal) : column.hours;
   return least === largest;
 }
 
-type Reading = {
+type EncodingOptions = {
   readonly missing: TableOptions['missing'];
   /** Categories become numbers, and missing cells stay NaN: see CodeColumn. */
   readonly coded?: SamplesOptions['coded'] | undefined;
@@ -74,91 +82,100 @@ type Reading = {
 };
 
 /** Builds the feature of a non-text column. Adds a missing-value indicator if asked for, or if only the gaps vary. */
-function featureOf(
-  column: ColumnFacts,
-  judgement: Whole,
+function createFeature(
+  column: ColumnStats,
+  type: SingleFeatureType,
   to: number,
-  reading: Reading,
+  encoding: EncodingOptions,
 ): FeatureColumn {
-  const { missing, coded, gaps } = reading;
-  const place = { ...placeOf(column), to };
+  const { missing, coded, gaps } = encoding;
+  const position = { ...toColumnRef(column), to };
   const hasMissing = column.missing > 0;
-  if (judgement.kind === 'category') {
-    const categories = judgement.categories ?? [];
-    if (coded === true) return { kind: 'code', ...place, categories: frequent(categories, column) };
+  if (type.kind === 'category') {
+    const categories = type.categories ?? [];
+    if (coded === true)
+      return { kind: 'code', ...position, categories: keepMostFrequent(categories, column) };
     const marked = hasMissing && { missing: to + categories.length };
-    return { kind: 'category', ...place, categories, ...marked };
+    return { kind: 'category', ...position, categories, ...marked };
   }
-  const { kind } = judgement;
-  const form = 'form' in judgement && { form: judgement.form };
+  const { kind } = type;
+  const form = 'form' in type && { form: type.form };
   const hasGaps =
     coded === true || gaps.has(column.at) || (coded === 'numbers' && missing === undefined);
-  if (hasGaps) return { kind, ...place, ...form };
+  if (hasGaps) return { kind, ...position, ...form };
   const isMarked =
-    missing === 'category' || (missing === undefined && hasOneNumber(column, judgement));
-  return { kind, ...place, mean: 0, ...form, ...(hasMissing && isMarked && { missing: to + 1 }) };
+    missing === 'category' || (missing === undefined && isConstantNumber(column, type));
+  return {
+    kind,
+    ...position,
+    mean: 0,
+    ...form,
+    ...(hasMissing && isMarked && { missing: to + 1 }),
+  };
 }
 
 /** Builds the features of a column, placed after the `others`. */
-function featuresOf(
-  column: ColumnFacts,
-  judgement: Exclude<Judgement, { readonly kind: 'out' }>,
+function createFeatures(
+  column: ColumnStats,
+  type: Exclude<ColumnType, { readonly kind: 'out' }>,
   others: readonly FeatureColumn[],
-  reading: Reading,
+  encoding: EncodingOptions,
 ): readonly FeatureColumn[] {
-  const coded = reading.coded === true;
+  const coded = encoding.coded === true;
   const last = others.at(-1);
-  const to = last === undefined ? 0 : last.to + widthOf(last);
-  if (judgement.kind === 'words') {
-    return [{ kind: 'words', ...placeOf(column), to, words: [], ...reading.words.get(column.at) }];
+  const to = last === undefined ? 0 : last.to + featureWidth(last);
+  if (type.kind === 'words') {
+    return [
+      { kind: 'words', ...toColumnRef(column), to, words: [], ...encoding.words.get(column.at) },
+    ];
   }
-  if (judgement.kind === 'numbers' || judgement.kind === 'choices') {
-    return featuresOfParts(column, judgement, to, coded);
+  if (type.kind === 'numbers' || type.kind === 'choices') {
+    return createPartFeatures(column, type, to, coded);
   }
-  const feature = featureOf(column, judgement, to, reading);
+  const feature = createFeature(column, type, to, encoding);
   if (feature.kind !== 'date') return [feature];
-  return [feature, ...besideDate(feature, column, { coded, others })];
+  return [feature, ...deriveDateFeatures(feature, column, { coded, others })];
 }
 
 /** The findings about a table that its schema is built from. */
-type Examined = {
-  readonly columns: readonly ColumnFacts[];
-  readonly judged: ReadonlyMap<number, Judgement>;
-  readonly label: ColumnFacts | undefined;
-  readonly habits: Habits;
+type SchemaInput = {
+  readonly columns: readonly ColumnStats[];
+  readonly judged: ReadonlyMap<number, ColumnType>;
+  readonly label: ColumnStats | undefined;
+  readonly locale: TableLocale;
   readonly targets: readonly number[];
 };
 
 /** The schema of a training set. @throws ERR_DATA when no column is left to learn from. */
 export function buildSchema(
   probe: Probe,
-  { columns, judged, label, habits, targets }: Examined,
-  reading: Reading,
+  { columns, judged, label, locale, targets }: SchemaInput,
+  encoding: EncodingOptions,
 ): Schema {
   const shape = probe.shape as CsvShape;
   const features: FeatureColumn[] = [];
-  const leftOut: LeftOut[] = [];
+  const leftOut: IgnoredColumn[] = [];
   for (const column of columns) {
-    const judgement = judged.get(column.at);
-    if (column.at === label?.at || targets.includes(column.at) || judgement === undefined) continue;
-    if (judgement.kind === 'out') leftOut.push({ ...placeOf(column), why: judgement.why });
-    else features.push(...featuresOf(column, judgement, features, reading));
+    const type = judged.get(column.at);
+    if (column.at === label?.at || targets.includes(column.at) || type === undefined) continue;
+    if (type.kind === 'out') leftOut.push({ ...toColumnRef(column), why: type.why });
+    else features.push(...createFeatures(column, type, features, encoding));
   }
   if (features.length === 0) {
     const rule = 'there must be a column to learn from besides the label';
     const why =
-      leftOutText(probe.path, leftOut, columns)[0]?.replace(`${probe.path}: `, '') ??
+      describeDroppedColumns(probe.path, leftOut, columns)[0]?.replace(`${probe.path}: `, '') ??
       `it has ${shape.fields} column${shape.fields === 1 ? '' : 's'}`;
-    const found = `${why}; is the delimiter right?`;
-    throw errorAt(probe.path, probe.dataLine, 1, rule, found);
+    const actual = `${why}; is the delimiter right?`;
+    throw positionedError(probe.path, probe.dataLine, 1, rule, actual);
   }
   return {
     named: shape.hasHeader,
     fields: shape.fields,
     features,
     leftOut,
-    label: label === undefined ? null : placeOf(label),
-    ...habits,
+    label: label === undefined ? null : toColumnRef(label),
+    ...locale,
   };
 }
 
@@ -184,9 +201,9 @@ const VALUE = -4;
 const datePart = { weekday: 1, month: 2, hour: 3 } as const;
 
 /** Two plan cells for a number or date column: the decimal separator or date mask, and the flags. */
-function formCells(
+function encodeFormCells(
   kind: string,
-  { decimal, times, dayFirst, yearFirst, date }: CellForm,
+  { decimal, times, dayFirst, yearFirst, date }: CellFormat,
 ): [number, number] {
   if (kind === 'date' || date === true) {
     const dated = date === true ? flags.recorded | flags.dated : flags.recorded;
@@ -201,22 +218,22 @@ function formCells(
  * Numbers the records of a plan: one per field, then one per additional feature of a field. `rows`: by field, the
  * records that detect lines to drop.
  */
-export function recordsOf(
+export function assignRecords(
   fields: number,
-  { features, noRows }: Pick<FilePlacing, 'features' | 'noRows'>,
+  { features, noRows }: Pick<FieldMapping, 'features' | 'noRows'>,
 ) {
-  const met = new Set<number>();
+  const seen = new Set<number>();
   let count = fields;
-  const recordAt = (field: number) => (met.size < met.add(field).size ? field : count++);
-  const own = features.map(({ field }) => recordAt(field));
+  const nextRecord = (field: number) => (seen.size < seen.add(field).size ? field : count++);
+  const featureRecords = features.map(({ field }) => nextRecord(field));
   const rows = new Map([...(noRows?.keys() ?? [])].map((field) => [field, count++]));
-  return { features: own, rows, count };
+  return { features: featureRecords, rows, count };
 }
 
 /** The plan cells for a feature that is derived from part of a cell. */
-function partCells(
-  { feature: { kind, to, part }, field }: FilePlacing['features'][number],
-  { features }: FilePlacing,
+function encodePartCells(
+  { feature: { kind, to, part }, field }: FieldMapping['features'][number],
+  { features }: FieldMapping,
 ): readonly number[] {
   if (part?.of === 'number' || part?.of === 'choice') return [operation.text, to, 0, -1];
   if (part?.of === 'days') {
@@ -227,10 +244,10 @@ function partCells(
 }
 
 /** The plan of the kernel: 8 × i32 for each record. */
-export function planCells(fields: number, placing: FilePlacing): Int32Array {
+export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
   const { features, label, id = -1, group = -1, lexicons, codes, noLabels } = placing;
-  const records = recordsOf(fields, placing);
-  const codedAt = (field: number) =>
+  const records = assignRecords(fields, placing);
+  const codeFlags = (field: number) =>
     codes.length > 0 || noLabels?.has(field) === true ? flags.codes : 0;
   const cells = new Int32Array(records.count * PLAN_CELLS);
   const lasts = upTo(fields);
@@ -244,15 +261,15 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
   for (const field of [id, group].filter((at) => at >= 0)) {
     set(field, [operation.id, -1, (field === id ? 1 : 0) | (field === group ? 2 : 0), -1]);
   }
-  for (const [i, placed] of features.entries()) {
-    const { feature, field, needed } = placed;
+  for (const [i, mapped] of features.entries()) {
+    const { feature, field, needed } = mapped;
     const missing = feature.missing ?? -1;
-    const coded = codedAt(field) | (needed === true ? flags.needed : 0);
+    const coded = codeFlags(field) | (needed === true ? flags.needed : 0);
     if (feature.part !== undefined) {
-      const own = partCells(placed, placing);
+      const values = encodePartCells(mapped, placing);
       // A date difference can be computed only after the later of its two fields is parsed.
-      const at = feature.part.of === 'days' ? Math.max(field, own[2]!) : field;
-      set(at, own, records.features[i]);
+      const at = feature.part.of === 'days' ? Math.max(field, values[2]!) : field;
+      set(at, values, records.features[i]);
     } else if (feature.kind === 'category') set(field, [operation.text, -1, 0, missing, coded]);
     else if (feature.kind === 'words') {
       const { table = 0, map = 0, shift = 0 } = lexicons?.get(field) ?? {};
@@ -261,7 +278,7 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
       set(field, [operation.text, feature.to, 0, missing, coded]);
     else {
       const kind = feature.kind === 'date' ? operation.date : operation.number;
-      const [form, bits] = formCells(feature.kind, feature.form ?? {});
+      const [form, bits] = encodeFormCells(feature.kind, feature.form ?? {});
       const { offset } = feature;
       const shifted = offset === undefined ? 0 : flags.shifted;
       const offsetCells = new Int32Array(Float64Array.of(offset ?? 0).buffer);
@@ -270,10 +287,10 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
   }
   if (label !== undefined) {
     const { at, kind, everyText, form } = label;
-    const coded = codedAt(at);
+    const coded = codeFlags(at);
     if (kind === 'class') set(at, [operation.label, -1, everyText ? 1 : 0, -1, coded]);
     else {
-      const [decimal, bits] = formCells('number', form);
+      const [decimal, bits] = encodeFormCells('number', form);
       set(at, [operation.numberLabel, -1, decimal, -1, bits | coded]);
     }
   }
@@ -282,51 +299,54 @@ export function planCells(fields: number, placing: FilePlacing): Int32Array {
 }
 
 /** Builds the task for the table of known texts. Each entry makes a text set one output column to a value. */
-export function knownTexts(fields: number, placing: FilePlacing): KnownTask {
-  const { features, label, codes, noLabels, noRows, texts: read, habits } = placing;
-  const records = recordsOf(fields, placing);
+export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask {
+  const { features, label, codes, noLabels, noRows, texts: read, locale } = placing;
+  const records = assignRecords(fields, placing);
   // Missing-value codes come first, because the first entry for a text wins.
-  const known = knownCodes(
+  const known = listMissingEntries(
     [...new Set([...records.features, ...(label ? [label.at] : [])])],
     codes,
   );
-  const know = (...text: KnownText) => known.push(text);
+  const add = (...text: KnownText) => known.push(text);
   /** Adds the texts of a column that is parsed in TypeScript, with their values. */
-  const knowRead = (field: number, ...[record, to, readText]: readonly [number, number, Read]) => {
+  const addParsed = (
+    field: number,
+    ...[record, to, readText]: readonly [number, number, CellParser]
+  ) => {
     for (const text of read.get(field) ?? []) {
       const value = readText(text);
-      if (!Number.isNaN(value)) know(text, record, to, value);
+      if (!Number.isNaN(value)) add(text, record, to, value);
     }
   };
-  const knowForm = (field: number, form: CellForm) => {
+  const addForm = (field: number, form: CellFormat) => {
     const { decimal = '.', unit, amounts, negative, written, missing = [] } = form;
-    if (unit !== undefined) know(unit, field, UNIT, 0);
-    for (const text of missing) know(text, field, MISSING, 0);
+    if (unit !== undefined) add(unit, field, UNIT, 0);
+    for (const text of missing) add(text, field, MISSING, 0);
     if (amounts)
-      knowRead(field, field, VALUE, (text) =>
-        Math.fround(amountOf(western(text), decimal, negative)),
+      addParsed(field, field, VALUE, (text) =>
+        Math.fround(parseAmount(toAscii(text), decimal, negative)),
       );
-    if (written) knowRead(field, field, VALUE, readerOf(dateColumn(form), habits));
+    if (written) addParsed(field, field, VALUE, createCellParser(dateColumn(form), locale));
   };
-  noLabels?.forEach((own, field) => own.forEach((text) => know(text, field, MISSING, 0)));
-  noRows?.forEach((own, field) =>
-    own.forEach((text) => know(text, records.rows.get(field)!, 0, 0)),
+  noLabels?.forEach((texts, field) => texts.forEach((text) => add(text, field, MISSING, 0)));
+  noRows?.forEach((texts, field) =>
+    texts.forEach((text) => add(text, records.rows.get(field)!, 0, 0)),
   );
-  if (label?.kind === 'number') knowForm(label.at, label.form);
+  if (label?.kind === 'number') addForm(label.at, label.form);
   for (const [i, { feature, field }] of features.entries()) {
     const { kind, to, part } = feature;
     const record = records.features[i]!;
     if (part?.of === 'number' || part?.of === 'choice') {
-      knowRead(field, record, to, readerOf(feature as NumberColumn, habits));
+      addParsed(field, record, to, createCellParser(feature as NumberColumn, locale));
     } else if (part !== undefined) continue;
-    else if ('form' in feature && feature.form !== undefined) knowForm(field, feature.form);
+    else if ('form' in feature && feature.form !== undefined) addForm(field, feature.form);
     else if (kind === 'truth')
-      for (const [text, value] of truthValues) know(text, field, to, value);
+      for (const [text, value] of booleanWords) add(text, field, to, value);
     else if (kind === 'category') {
-      feature.categories.forEach((text, i) => know(trimmed(text), field, to + i, 1));
+      feature.categories.forEach((text, i) => add(trimInvisible(text), field, to + i, 1));
     } else if (kind === 'code') {
-      feature.categories.forEach((text, i) => know(trimmed(text), field, to, i));
+      feature.categories.forEach((text, i) => add(trimInvisible(text), field, to, i));
     }
   }
-  return knownTask(known);
+  return createKnownTask(known);
 }

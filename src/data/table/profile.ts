@@ -1,42 +1,50 @@
-// Reads all cells of a table to compute its column statistics (facts.ts).
+// Reads all cells of a table to compute its column statistics (column-stats.ts).
 import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
-import { chunksTogether } from '../parse/profile.ts';
-import type { Rules, LineForm } from '../parse/rules.ts';
+import { countChunksPerTask } from '../parse/profile.ts';
+import type { ParseRules, LineFormat } from '../parse/rules.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
-import { gatherFacts, type ColumnFacts } from './facts.ts';
-import { knownCodes, knownTask } from './codes.ts';
+import { mergeColumnStats, type ColumnStats } from './column-stats.ts';
+import { listMissingEntries, createKnownTask } from './codes.ts';
 import { upTo } from '../../base/lists.ts';
 
-export const shapeOf = (probe: Probe) => probe.shape as CsvShape;
+export const asCsvShape = (probe: Probe) => probe.shape as CsvShape;
 
-export const plansOf = (probes: Probes, rules: (form: LineForm) => Rules): FilePlan[] =>
+export const createTablePlans = (
+  probes: Probes,
+  rules: (form: LineFormat) => ParseRules,
+): FilePlan[] =>
   probes.map((probe) => {
-    const { delimiter, comment, fields, weightField } = shapeOf(probe);
+    const { delimiter, comment, fields, weightField } = asCsvShape(probe);
     return { probe, rules: rules({ delimiter, comment, fields, weightField }) };
   });
 
-type Look = {
+type ProfileOptions = {
   readonly asTexts: readonly number[];
   readonly distinctMax: number;
   readonly codes: readonly string[];
 };
 
-export async function profile(
+export async function profileTable(
   session: Session,
   probes: Probes,
-  { codes, ...look }: Look,
-): Promise<ColumnFacts[]> {
-  const { fields } = shapeOf(probes[0]);
+  { codes, ...options }: ProfileOptions,
+): Promise<ColumnStats[]> {
+  const { fields } = asCsvShape(probes[0]);
   const missing =
-    codes.length === 0 ? 0 : await session.ask(knownTask(knownCodes(upTo(fields), codes)));
-  const plans = plansOf(probes, (form) => ({ kind: 'profile', ...form, missing, ...look })).map(
-    (plan) => ({
-      ...plan,
-      together: chunksTogether(plan.probe.bytes, session.pool.chunkBytes, fields),
-    }),
-  );
+    codes.length === 0
+      ? 0
+      : await session.ask(createKnownTask(listMissingEntries(upTo(fields), codes)));
+  const plans = createTablePlans(probes, (form) => ({
+    kind: 'profile',
+    ...form,
+    missing,
+    ...options,
+  })).map((plan) => ({
+    ...plan,
+    together: countChunksPerTask(plan.probe.bytes, session.pool.chunkBytes, fields),
+  }));
   const parsed = await parseFiles(session, plans, 'shared');
   requireRows(parsed.rows, probes[0].path);
-  return gatherFacts(shapeOf(probes[0]), parsed.pieces, parsed.rows);
+  return mergeColumnStats(asCsvShape(probes[0]), parsed.pieces, parsed.rows);
 }

@@ -4,34 +4,34 @@
 //                                                              └──── features ────────┘   └ targets ┘
 //
 // Files that are read later may lack some of the targets.
-import { refuse, SystemError } from '../../base/errors.ts';
+import { throwConfigError, SystemError } from '../../base/errors.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { SampleBlock, Samples, Target } from '../../engine/dataset/dataset.ts';
 import { classNames } from '../load/classes.ts';
 import { isNumber } from '../probe/cells.ts';
-import type { ColumnFacts } from './facts.ts';
-import { findColumn, type Named } from './find-columns.ts';
-import { CATEGORIES_MAX } from './judge.ts';
-import { nameOf } from './names.ts';
-import { judgeNumber } from './numbers.ts';
+import type { ColumnStats } from './column-stats.ts';
+import { findColumn, type NamedColumn } from './find-columns.ts';
+import { CATEGORIES_MAX } from './infer-column.ts';
+import { formatColumnName } from './names.ts';
+import { inferNumberType } from './numbers.ts';
 import {
-  placeOf,
-  widthOf,
+  toColumnRef,
+  featureWidth,
   type FeatureColumn,
   type Schema,
   type TargetColumn,
 } from '../../engine/dataset/schema.ts';
-import type { LoadedSamples, SamplesOptions, KindOf } from '../load/sample-options.ts';
-import { changeBlocks } from '../../engine/dataset/rows/file-blocks.ts';
-import type { Habits } from './judgement.ts';
-import { placeExactLabels, readExactLabels } from '../exact-labels.ts';
-import { sumOf } from '../../base/lists.ts';
-import { cutSamples } from '../../engine/dataset/rows/cut.ts';
+import type { LoadedSamples, SamplesOptions, InferTargetKind } from '../load/sample-options.ts';
+import { transformBlocks } from '../../engine/dataset/rows/file-blocks.ts';
+import type { TableLocale } from './column-type.ts';
+import { allocateExactLabels, readExactLabels } from '../exact-labels.ts';
+import { sumBy } from '../../base/lists.ts';
+import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
 
 /** Field indices of the targets, in the order they are named; empty for a single target. @throws ERR_CONFIG */
-export function fieldsOf(
-  columns: readonly Named[],
+export function findTargetFields(
+  columns: readonly NamedColumn[],
   { label = 'last', several = false }: Pick<SamplesOptions, 'label' | 'several'>,
 ): readonly number[] {
   if (several === false) return [];
@@ -48,23 +48,23 @@ export function fieldsOf(
 /** @throws ERR_CONFIG if `label` names columns that the model does not predict */
 export function checkTargets(
   targets: readonly TargetColumn[],
-  columns: readonly Named[],
+  columns: readonly NamedColumn[],
   label: string,
 ): void {
   if (label === 'last') return;
   const known = targets.map(({ name, at }) => (name === '' ? String(at) : name));
-  const named = fieldsOf(columns, { label, several: true }).map(
+  const named = findTargetFields(columns, { label, several: true }).map(
     (at) => columns[at]!.name || String(at),
   );
   if (named.length > 0 && named.every((name) => known.includes(name))) return;
   const rule = `--label must name columns that the model predicts, ${known.join(',')}`;
-  refuse(`${rule}; got "${label}"\nit finds them by itself: leave --label out`);
+  throwConfigError(`${rule}; got "${label}"\nit finds them by itself: leave --label out`);
 }
 
-export type Seen = {
+export type TargetProfiles = {
   /** Two profiles of one target column: `column` describes its numbers, and `listed` has all its distinct texts. */
-  readonly column: ColumnFacts;
-  readonly listed: ColumnFacts;
+  readonly column: ColumnStats;
+  readonly listed: ColumnStats;
 };
 
 /** True if the classes are numbers that stay distinct as f32. They are then read as numbers, so 1 equals 1.0. */
@@ -76,49 +76,52 @@ function areNumbers(classes: readonly string[]): boolean {
 }
 
 /** @throws ERR_DATA if a numeric target contains texts, or if there are too many classes */
-export function judgeTarget(
-  { column, listed }: Seen,
+export function inferTarget(
+  { column, listed }: TargetProfiles,
   to: number,
-  { habits, kindOf }: { readonly habits: Habits; readonly kindOf: KindOf },
+  {
+    locale,
+    inferTargetKind,
+  }: { readonly locale: TableLocale; readonly inferTargetKind: InferTargetKind },
 ): TargetColumn {
-  const place = { ...placeOf(column), to };
-  const found = listed.many
+  const position = { ...toColumnRef(column), to };
+  const decision = listed.many
     ? { kind: 'number' as const, why: 'there are too many values for classes' }
-    : kindOf(column.name, listed.texts);
-  const why = found.why === '' ? {} : { why: found.why };
+    : inferTargetKind(column.name, listed.texts);
+  const why = decision.why === '' ? {} : { why: decision.why };
   const classes = classNames(new Set(listed.texts.keys()));
-  const isClass = found.kind === 'class';
+  const isClass = decision.kind === 'class';
   if (isClass && listed.many) {
-    const rule = `${nameOf(column)} has more than ${CATEGORIES_MAX} classes`;
+    const rule = `${formatColumnName(column)} has more than ${CATEGORIES_MAX} classes`;
     throw new SystemError('ERR_DATA', `${rule}; --task regression learns numbers`);
   }
   if (isClass && !areNumbers(classes))
-    return { kind: 'code', ...place, categories: classes, ...why };
-  const judged = judgeNumber(column, habits, {})?.judgement;
-  if (judged?.kind === 'number') {
-    const { form } = judged;
-    return { kind: 'number', ...place, form, ...(isClass && { categories: classes }), ...why };
+    return { kind: 'code', ...position, categories: classes, ...why };
+  const type = inferNumberType(column, locale, {})?.type;
+  if (type?.kind === 'number') {
+    const { form } = type;
+    return { kind: 'number', ...position, form, ...(isClass && { categories: classes }), ...why };
   }
-  const rule = `${nameOf(column)} is to be predicted as a number, and has texts`;
+  const rule = `${formatColumnName(column)} is to be predicted as a number, and has texts`;
   throw new SystemError('ERR_DATA', `${rule}; --task classification learns classes`);
 }
 
-export const allColumns = ({ features, targets = [] }: Schema): readonly FeatureColumn[] => [
+export const listSchemaColumns = ({ features, targets = [] }: Schema): readonly FeatureColumn[] => [
   ...features,
   ...targets,
 ];
 
-export const widthsOf = ({ features }: Pick<Schema, 'features'>): number =>
-  features.reduce((sum, feature) => sum + widthOf(feature), 0);
+export const countFeatureColumns = ({ features }: Pick<Schema, 'features'>): number =>
+  features.reduce((sum, feature) => sum + featureWidth(feature), 0);
 
 /** Returns a function that maps a target's cell to its class index. Numeric targets pass unchanged. */
-function converter({ kind, categories }: TargetColumn): (cell: number) => number {
+function createConverter({ kind, categories }: TargetColumn): (cell: number) => number {
   if (categories === undefined) return (cell) => cell;
   // The parser does not keep the texts of unknown categories, so they are one class.
   const unknown = unknownClassTarget(0);
   if (kind === 'code') return (cell) => (Number.isNaN(cell) ? unknown : cell);
-  const places = new Map(categories.map((name, k) => [Math.fround(Number(name)), k]));
-  return (cell) => places.get(cell) ?? unknown;
+  const indices = new Map(categories.map((name, k) => [Math.fround(Number(name)), k]));
+  return (cell) => indices.get(cell) ?? unknown;
 }
 
 /** Removes columns `first` and above from a block, and passes their cells to `put`. Sparse zeros are skipped. */
@@ -157,7 +160,7 @@ function takeCells(
   return { ...block, nonzeros: to - i32[starts]! };
 }
 
-type Parsed = {
+type ParsedTargets = {
   readonly targets: readonly TargetColumn[];
   /** The fields that the file has. */
   readonly present: ReadonlySet<number>;
@@ -166,14 +169,14 @@ type Parsed = {
 };
 
 /** The f64 values of target `t` in this host's rows. */
-function readExactTarget(arena: Arena, data: Samples, pieces: Parsed['pieces'], t: number) {
+function readExactTarget(arena: Arena, data: Samples, pieces: ParsedTargets['pieces'], t: number) {
   const blocks = pieces.map((piece) => ({
     ...piece,
     exact: (piece.exact ?? 0) + t * piece.rows * 8,
   }));
-  const range = { first: data.first, last: data.first + sumOf(data.blocks, ({ rows }) => rows) };
+  const range = { first: data.first, last: data.first + sumBy(data.blocks, ({ rows }) => rows) };
   return readExactLabels(arena, {
-    blocks: cutSamples(arena, { ...data, first: 0, blocks }, range),
+    blocks: sliceSamples(arena, { ...data, first: 0, blocks }, range),
   });
 }
 
@@ -181,36 +184,36 @@ function readExactTarget(arena: Arena, data: Samples, pieces: Parsed['pieces'], 
 export async function takeTargets(
   arena: Arena,
   data: LoadedSamples,
-  { targets, present, pieces }: Parsed,
+  { targets, present, pieces }: ParsedTargets,
 ): Promise<LoadedSamples> {
   const last = data.columns;
   const first = last - targets.length;
   const rows = data.blocks.reduce((sum, block) => sum + block.rows, 0);
   const taken = targets.map((target) => {
-    const place = arena.allocate(rows * 4 + 16);
+    const address = arena.allocate(rows * 4 + 16);
     const isClass = target.categories !== undefined;
-    const cells = (isClass ? arena.i32 : arena.f32).subarray(place / 4, place / 4 + rows);
-    const convert = converter(target);
+    const cells = (isClass ? arena.i32 : arena.f32).subarray(address / 4, address / 4 + rows);
+    const convert = createConverter(target);
     cells.fill(convert(0));
-    return { place, put: (row: number, cell: number) => (cells[row] = convert(cell)) };
+    return { place: address, put: (row: number, cell: number) => (cells[row] = convert(cell)) };
   });
   let before = 0;
-  const blocks = await changeBlocks(arena, data, (block) => {
-    const own = takeCells(arena, data, { first, last }, block, (row, t, cell) =>
+  const blocks = await transformBlocks(arena, data, (block) => {
+    const stripped = takeCells(arena, data, { first, last }, block, (row, t, cell) =>
       taken[t]!.put(before + row, cell),
     );
     before += block.rows;
-    return own;
+    return stripped;
   });
   const known = targets.flatMap((target, t): Target[] => {
     if (!present.has(target.at)) return [];
     const { name, at, categories: classes, why } = target;
     const labels = classes === undefined ? ('number' as const) : ('class' as const);
-    const own = { name: name === '' ? String(at) : name, at, labels, classes: classes ?? [] };
+    const base = { name: name === '' ? String(at) : name, at, labels, classes: classes ?? [] };
     const exact = classes === undefined && {
-      exact: placeExactLabels(arena, readExactTarget(arena, data, pieces, t)),
+      exact: allocateExactLabels(arena, readExactTarget(arena, data, pieces, t)),
     };
-    return [{ ...own, place: taken[t]!.place, ...exact, ...(why !== undefined && { why }) }];
+    return [{ ...base, place: taken[t]!.place, ...exact, ...(why !== undefined && { why }) }];
   });
   const { unlabelled: _, ...rest } = data;
   return {

@@ -1,34 +1,34 @@
 // Vocabularies of a table's text columns, and the word tables that their cells are encoded with.
-import { refuse, SystemError } from '../../base/errors.ts';
-import { numberWords, openLexicon } from '../corpus/lexicon.ts';
-import { where } from '../../base/lists.ts';
+import { throwConfigError, SystemError } from '../../base/errors.ts';
+import { assignWordIds, createLexicon } from '../corpus/lexicon.ts';
+import { findIndices } from '../../base/lists.ts';
 import { parseFiles } from '../load/files.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
-import { fieldName } from '../parse/codes.ts';
-import { CUT } from '../parse/cut-words.ts';
+import { formatFieldName } from '../parse/codes.ts';
+import { SEGMENTED_FLAG } from '../parse/segment-words.ts';
 import type { Probes } from '../probe/shapes.ts';
-import type { ExaminedTable } from './examine.ts';
-import type { Numbering } from './placing.ts';
-import { plansOf, shapeOf } from './profile.ts';
+import type { InferredTable } from './infer-types.ts';
+import type { WordMapping } from './field-mapping.ts';
+import { createTablePlans, asCsvShape } from './profile.ts';
 import type { WordsColumn } from '../../engine/dataset/schema.ts';
 
 /** Inverse document frequency, ln((1 + rows) / documents), to six digits. It is near 0 for a word in every row. */
-const rarityOf = (documents: number, rows: number) =>
+const computeIdf = (documents: number, rows: number) =>
   Number(Math.log((1 + rows) / documents).toPrecision(6));
 
 /** The word table of a known vocabulary. */
-export async function lexiconOf(
+export async function createKnownLexicon(
   session: Session,
   probes: Probes,
   known: readonly string[],
-): Promise<Numbering> {
-  const { table, stops } = await openLexicon(session, probes, { known, numbers: true });
+): Promise<WordMapping> {
+  const { table, stops } = await createLexicon(session, probes, { known, numbers: true });
   return { table, map: 0, shift: stops };
 }
 
 /** Finds the words of a text column that occur in several rows, and their inverse document frequencies. */
-export async function countWords(
+export async function countColumnWords(
   session: Session,
   probes: Probes,
   {
@@ -37,19 +37,19 @@ export async function countWords(
     pairs,
   }: { readonly field: number; readonly rows: number; readonly pairs: boolean },
 ) {
-  const alone = session.world.size === 1 || session.whole;
-  const lexicon = await openLexicon(session, probes, { known: [], pairs, numbers: true });
+  const readsAllRows = session.world.size === 1 || session.whole;
+  const lexicon = await createLexicon(session, probes, { known: [], pairs, numbers: true });
   const { table } = lexicon;
-  const plans = plansOf(probes, (form) => ({ kind: 'words', ...form, field, table }));
-  const { notes } = await parseFiles(session, plans, alone ? 'whole' : 'shared');
-  const counted = { path: probes[0].path, documents: rows, blocks: [], alone };
-  const { vocabulary, documentsWith, map, shift } = await numberWords(session, lexicon, counted);
+  const plans = createTablePlans(probes, (form) => ({ kind: 'words', ...form, field, table }));
+  const { notes } = await parseFiles(session, plans, readsAllRows ? 'whole' : 'shared');
+  const counted = { path: probes[0].path, documents: rows, blocks: [], alone: readsAllRows };
+  const { vocabulary, documentsWith, map, shift } = await assignWordIds(session, lexicon, counted);
   return {
     words: vocabulary,
-    rarity: documentsWith.map((n) => rarityOf(n, rows)),
-    isCut: (notes & CUT) !== 0,
+    rarity: documentsWith.map((n) => computeIdf(n, rows)),
+    isCut: (notes & SEGMENTED_FLAG) !== 0,
     // A host that read only its share has an incomplete word table.
-    numbering: alone ? { table, map, shift } : undefined,
+    numbering: readsAllRows ? { table, map, shift } : undefined,
   };
 }
 
@@ -57,31 +57,33 @@ export async function countWords(
  * Builds a vocabulary and a word table for each text column. A vocabulary holds the words that occur in several rows.
  * @throws ERR_CONFIG for options about words if the table has no text column
  */
-export async function learnWords(
+export async function fitVocabularies(
   session: Session,
   probes: Probes,
-  { columns, judged }: ExaminedTable,
+  { columns, judged }: InferredTable,
   { tfIdf, phrases: pairs = false }: TableOptions,
 ) {
-  const fields = where(columns, ({ at }) => judged.get(at)?.kind === 'words');
+  const fields = findIndices(columns, ({ at }) => judged.get(at)?.kind === 'words');
   const wordOption = tfIdf === true ? '--tf-idf' : pairs ? '--phrases' : undefined;
   if (fields.length === 0 && wordOption !== undefined) {
-    refuse(`${wordOption} is about words, and no column of texts was named: --text names them`);
+    throwConfigError(
+      `${wordOption} is about words, and no column of texts was named: --text names them`,
+    );
   }
   const words = new Map<number, Pick<WordsColumn, 'words' | 'rarity' | 'cut'>>();
-  const lexicons = new Map<number, Numbering>();
+  const lexicons = new Map<number, WordMapping>();
   const [first] = probes;
   const rows = columns[0]?.rows ?? 0;
   for (const field of fields) {
-    const counted = await countWords(session, probes, { field, rows, pairs });
-    const { words: vocabulary, rarity, isCut, numbering } = counted;
+    const counted = await countColumnWords(session, probes, { field, rows, pairs });
+    const { words: vocabulary, rarity, isCut: isSegmented, numbering } = counted;
     if (vocabulary.length === 0) {
-      const rule = `column ${fieldName(shapeOf(first), field)} has no word that two rows have`;
+      const rule = `column ${formatFieldName(asCsvShape(first), field)} has no word that two rows have`;
       throw new SystemError('ERR_DATA', `${first.path}: ${rule}; leave it out with --drop`);
     }
-    const cut = isCut && { cut: true as const };
+    const cut = isSegmented && { cut: true as const };
     words.set(field, { words: vocabulary, ...(tfIdf && { rarity }), ...cut });
-    lexicons.set(field, numbering ?? (await lexiconOf(session, probes, vocabulary)));
+    lexicons.set(field, numbering ?? (await createKnownLexicon(session, probes, vocabulary)));
   }
   return { words, lexicons };
 }

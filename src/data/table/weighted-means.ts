@@ -2,39 +2,39 @@
 import { lastItem } from '../../base/assert.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../load/session.ts';
-import { ofOwnRows } from '../load/shares.ts';
-import { findColumn, namedColumns } from './find-columns.ts';
+import { gatherShards } from '../load/shares.ts';
+import { findColumn, listNamedColumns } from './find-columns.ts';
 import type { FeatureColumn, Schema } from '../../engine/dataset/schema.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import { allocateCleared } from '../../engine/memory/arena.ts';
-import { shapeOf } from './profile.ts';
+import { asCsvShape } from './profile.ts';
 import type { Probe } from '../probe/shapes.ts';
-import type { TableReading } from './study.ts';
-import type { Tallied } from './doubts.ts';
-import { sumOf, upTo } from '../../base/lists.ts';
+import type { TableSchemaPlan } from './infer-schema.ts';
+import type { FeatureTally } from './warnings.ts';
+import { sumBy, upTo } from '../../base/lists.ts';
 
-export type PlacedRows = Pick<Samples, 'rows' | 'blocks' | 'storage' | 'columns' | 'stride'>;
+export type LoadedRows = Pick<Samples, 'rows' | 'blocks' | 'storage' | 'columns' | 'stride'>;
 
 /** Values that a thread sums in one step: about a millisecond of work. */
 const SUMMED_VALUES = 1 << 22;
 
 /** The schema with new means. A column keeps its old mean if the new one is not finite. */
-const meansOf = (
+const replaceMeans = (
   schema: Schema,
-  meanOf: (feature: FeatureColumn, i: number) => number,
+  computeMean: (feature: FeatureColumn, i: number) => number,
 ): Schema => ({
   ...schema,
   features: schema.features.map((feature, i) => {
-    const mean = Math.fround(meanOf(feature, i));
+    const mean = Math.fround(computeMean(feature, i));
     return 'mean' in feature && Number.isFinite(mean) ? { ...feature, mean } : feature;
   }),
 });
 
 /** Adds the column means to the schema of a training set in which every cell is a number. */
-async function withPlainMeans(
+async function fitPlainMeans(
   session: Session,
   schema: Schema,
-  { rows: all, columns, stride, storage, blocks }: PlacedRows,
+  { rows: all, columns, stride, storage, blocks }: LoadedRows,
 ): Promise<Schema> {
   const { arena } = session;
   const parts: { blocks: number[]; rows: number }[] = [];
@@ -53,15 +53,15 @@ async function withPlainMeans(
     return { op: 'sums' as const, ...part, columns, stride, bytes, sums };
   });
   await session.steps(steps);
-  const own = upTo(columns).map((i) => sumOf(steps, ({ sums }) => arena.f64[sums / 8 + i]!));
-  const hosts = await ofOwnRows(session, own);
-  return meansOf(schema, ({ to }) => sumOf(hosts, (host) => host[to] ?? 0) / all);
+  const local = upTo(columns).map((i) => sumBy(steps, ({ sums }) => arena.f64[sums / 8 + i]!));
+  const hosts = await gatherShards(session, local);
+  return replaceMeans(schema, ({ to }) => sumBy(hosts, (host) => host[to] ?? 0) / all);
 }
 
 /** Sums over all hosts. Per column: Σ weight · value, and Σ weight of missing cells. Last: Σ weight of all rows. */
-async function weightedSums(
+async function computeWeightedSums(
   session: Session,
-  rows: PlacedRows,
+  rows: LoadedRows,
   weight: number,
 ): Promise<Float64Array> {
   const { arena } = session;
@@ -77,37 +77,37 @@ async function weightedSums(
   await session.steps(steps);
   const add = (all: Float64Array, part: ArrayLike<number>) => all.map((sum, i) => sum + part[i]!);
   const parts = steps.map(({ sums }) => arena.f64.subarray(sums / 8, sums / 8 + size));
-  const own = parts.reduce(add, new Float64Array(size));
-  return (await ofOwnRows(session, [...own])).reduce(add, new Float64Array(size));
+  const local = parts.reduce(add, new Float64Array(size));
+  return (await gatherShards(session, [...local])).reduce(add, new Float64Array(size));
 }
 
 /** Index of the column that holds the row weights, or −1. */
-export function weightsIn(probe: Probe, { rowColumns }: SamplesOptions): number {
+export function findWeightField(probe: Probe, { rowColumns }: SamplesOptions): number {
   const name = rowColumns?.['weights'];
-  return name === undefined ? -1 : findColumn(namedColumns(shapeOf(probe)), name, 'weights');
+  return name === undefined ? -1 : findColumn(listNamedColumns(asCsvShape(probe)), name, 'weights');
 }
 
 /**
  * Adds the column means, and the latest date of each date column, to the schema of a training set. `weights`: the
  * column of row weights. Missing cells must still be NaN.
  */
-export async function withMeans(
+export async function fitMeans(
   session: Session,
-  { schema: given, plain, cells }: TableReading & { readonly cells: readonly Tallied[] },
-  rows: PlacedRows,
+  { schema: initial, plain, cells }: TableSchemaPlan & { readonly cells: readonly FeatureTally[] },
+  rows: LoadedRows,
   weights: number,
 ): Promise<Schema> {
-  const features = given.features.map((feature, i) => {
+  const features = initial.features.map((feature, i) => {
     const { count, largest } = cells[i]!;
     return feature.kind === 'date' && count > 0 ? { ...feature, last: largest } : feature;
   });
-  const dated = { ...given, features };
+  const dated = { ...initial, features };
   if (!features.some((feature) => 'mean' in feature)) return dated;
   const schema = plain
-    ? await withPlainMeans(session, dated, rows)
-    : meansOf(dated, (_, i) => cells[i]!.sum / cells[i]!.count);
+    ? await fitPlainMeans(session, dated, rows)
+    : replaceMeans(dated, (_, i) => cells[i]!.sum / cells[i]!.count);
   const weight = features.find((feature) => feature.at === weights)?.to;
   if (weight === undefined) return schema;
-  const sums = await weightedSums(session, rows, weight);
-  return meansOf(schema, ({ to }) => sums[2 * to]! / (lastItem(sums) - sums[2 * to + 1]!));
+  const sums = await computeWeightedSums(session, rows, weight);
+  return replaceMeans(schema, ({ to }) => sums[2 * to]! / (lastItem(sums) - sums[2 * to + 1]!));
 }

@@ -13,7 +13,7 @@
 
 import type { LoadedPart } from './rows/loaded.ts';
 import type { Schema } from './schema.ts';
-import type { SpillFile } from './spill/places.ts';
+import type { SpillFile } from './spill/locations.ts';
 import { upTo } from '../../base/lists.ts';
 
 /** A number that is subtracted from a column before its values are rounded to f32. */
@@ -81,23 +81,23 @@ export type SampleBlock = {
   readonly value: number;
 };
 
-export const denseBlock = (own: Pick<SampleBlock, 'rows' | 'target' | 'x'>): SampleBlock => ({
+export const denseBlock = (fields: Pick<SampleBlock, 'rows' | 'target' | 'x'>): SampleBlock => ({
   nonzeros: 0,
   rowStart: 0,
   index: 0,
   value: 0,
-  ...own,
+  ...fields,
 });
 
-/** Splits dense rows into blocks of at most `most` rows. The rows begin at `x`, and their labels at `target`. */
-export function denseRows(
+/** Splits dense rows into blocks of at most `maxRows` rows. The rows begin at `x`, and their labels at `target`. */
+export function splitDenseRows(
   { rows, target, x }: Pick<SampleBlock, 'rows' | 'target' | 'x'>,
   strideBytes: number,
-  most: number,
+  maxRows: number,
 ): SampleBlock[] {
-  return upTo(Math.ceil(rows / most)).map((i) => {
-    const places = { target: target + i * most * 4, x: x + i * most * strideBytes };
-    return denseBlock({ rows: Math.min(most, rows - i * most), ...places });
+  return upTo(Math.ceil(rows / maxRows)).map((i) => {
+    const addresses = { target: target + i * maxRows * 4, x: x + i * maxRows * strideBytes };
+    return denseBlock({ rows: Math.min(maxRows, rows - i * maxRows), ...addresses });
   });
 }
 
@@ -127,7 +127,7 @@ export type SampleFile = DataFile & {
    */
   readonly scaled?: Pick<Samples, 'storage' | 'stride' | 'scale'> &
     Readonly<Record<'shifts' | 'factors', number>>;
-  /** Set if columns are renumbered on reading: offsets of the marks and counts (assembly/linear/occurring.ts). */
+  /** Set if columns are renumbered on reading: offsets of the marks and counts (assembly/linear/non-empty.ts). */
   readonly numbered?: { readonly marks: number; readonly before: number };
 };
 
@@ -155,7 +155,7 @@ export type Samples = LabelScaling & {
   readonly classes: readonly string[];
   /** Classes of these rows that the training data lacks. */
   readonly unknownClasses?: readonly string[];
-  /** For a training set: the positive class (metrics/wanted.ts). */
+  /** For a training set: the positive class (metrics/positive-class.ts). */
   readonly wanted?: string;
   /** Names of the columns where the file has them. */
   readonly columnNames: readonly string[];
@@ -185,7 +185,7 @@ export type Samples = LabelScaling & {
   readonly times?: Float32Array;
   /**
    * Weights of this host's rows, f64 at `at`; absent if all rows weigh the same. They are loaded as numbers of rows
-   * (load/weight-scale.ts), and a model may get them in another scale (core/weighing.ts).
+   * (load/weight-scale.ts), and a model may get them in another scale (core/sample-weights.ts).
    */
   readonly weights?: {
     readonly at: number;
@@ -213,7 +213,7 @@ export type Samples = LabelScaling & {
   readonly blocks: readonly SampleBlock[];
   /**
    * The spill file, if the data is not in memory. The blocks' `x`, `index` and `value` are then positions in this file
-   * (spill/places.ts). rows/blocks.ts reads the rows.
+   * (spill/locations.ts). rows/blocks.ts reads the rows.
    */
   readonly spill?: SampleFile;
   /** Set if the rows are shuffled: the seed of their permutation (shuffle/permutation.ts). */
@@ -225,7 +225,7 @@ export type Samples = LabelScaling & {
 };
 
 /** Default fields of `Samples`, which most formats do not set. */
-export const plainSamples = {
+export const sampleDefaults = {
   kind: 'samples',
   first: 0,
   stride: 0,
@@ -237,9 +237,9 @@ export const plainSamples = {
 } as const;
 
 /** Files that only the program itself reads. */
-export function unreadFiles(files: readonly string[]): Samples {
+export function createFileOnlySamples(files: readonly string[]): Samples {
   const none = { rows: 0, columns: 0, blocks: [] };
-  return { ...plainSamples, labels: 'none', storage: 'f32', ...none, files };
+  return { ...sampleDefaults, labels: 'none', storage: 'f32', ...none, files };
 }
 
 /** user: count × i32, item: count × i32, both 0-based; value: count × f32. */
@@ -293,7 +293,7 @@ export type Ratings = {
   /** All ratings, on every host. */
   readonly blocks: readonly RatingBlock[];
   /**
-   * The file with the ratings, if they are not in memory. The blocks have positions in this file (spill/places.ts), and
+   * The file with the ratings, if they are not in memory. The blocks have positions in this file (spill/locations.ts), and
    * rating-reader.ts reads the ratings.
    */
   readonly spill?: RatingFile;
@@ -353,7 +353,7 @@ export type Corpus = {
   readonly blocks: readonly CorpusBlock[];
   /**
    * The spill file, if the documents are not in memory. The blocks' `index` and `count` are then positions in this file
-   * (spill/places.ts), and `names` is empty.
+   * (spill/locations.ts), and `names` is empty.
    */
   readonly spill?: DataFile;
 };
@@ -362,11 +362,11 @@ export type Corpus = {
 export type Dataset = Samples | Ratings | Corpus;
 
 /** Number of samples, ratings or documents in the whole data set. */
-export function countOf(data: Dataset): number {
+export function countRecords(data: Dataset): number {
   if (data.kind === 'corpus') return data.documents;
   return data.kind === 'ratings' ? data.count : data.rows;
 }
 
 /** Number of values that a training on samples reads in each pass. */
-export const cellsOf = ({ storage, rows, columns, nonzeros }: Samples): number =>
+export const countCells = ({ storage, rows, columns, nonzeros }: Samples): number =>
   storage === 'csr' ? nonzeros : rows * columns;

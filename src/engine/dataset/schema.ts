@@ -1,7 +1,7 @@
 // The schema of a model's training table: column names and types, the label, the categories, and the fill values for
 // missing cells. It is saved with the model, and every later file is read according to it.
 
-export type ColumnPlace = {
+export type ColumnRef = {
   readonly name: string;
   /** The name as written in the file. Set only if several columns share it, so that `name` had to be numbered. */
   readonly heading?: string;
@@ -10,15 +10,15 @@ export type ColumnPlace = {
 };
 
 /** Source of a feature that is not the plain value of its column. */
-export type Part = {
+export type DerivedPart = {
   /** Name of the source column in the file; the feature has a different name. */
   readonly column: string;
 } &
   /** `form`: how the dates are written. */
   (
-    | { readonly of: 'weekday' | 'month' | 'hour'; readonly form: CellForm }
+    | { readonly of: 'weekday' | 'month' | 'hour'; readonly form: CellFormat }
     /** Days since the date of another column, which is a feature, too. */
-    | { readonly of: 'days'; readonly form: CellForm; readonly since: string }
+    | { readonly of: 'days'; readonly form: CellFormat; readonly since: string }
     /** One of several numbers in a cell: 120/80. */
     | { readonly of: 'number'; readonly nth: number }
     /** Whether a multiple-choice cell contains `choice`. The cell is split at `separator`. */
@@ -26,8 +26,8 @@ export type Part = {
   );
 
 /** Where a feature comes from in the file, and which columns of the encoded data it takes. */
-type Place = ColumnPlace & {
-  readonly part?: Part;
+type FeatureBase = ColumnRef & {
+  readonly part?: DerivedPart;
   /** The feature's first column in the data. */
   readonly to: number;
   /** Indicator column that is 1 where the cell is missing, if the feature has one. */
@@ -40,7 +40,7 @@ type Place = ColumnPlace & {
  * The format of the cells in a number or date column. It only matters for ambiguous cells. A model that lacks it uses
  * the conventions of the whole table.
  */
-export type CellForm = {
+export type CellFormat = {
   /** For numbers: the decimal separator. */
   readonly decimal?: ',' | '.';
   /** Unit of the measurements, as in 8.2 kg. */
@@ -64,24 +64,24 @@ export type CellForm = {
 };
 
 /** A column that becomes one number. Missing cells get its mean, or stay NaN without a mean. */
-export type NumberColumn = Place & {
+export type NumberColumn = FeatureBase & {
   readonly kind: 'number' | 'date' | 'truth';
   /** For dates: the last date of the training data, in days since 1970. */
   readonly last?: number;
   /** Subtracted from each value before it is rounded to 32 bits (../offsets). `mean` is that of the differences. */
   readonly offset?: number;
   readonly mean?: number;
-  readonly form?: CellForm;
+  readonly form?: CellFormat;
 };
 
 /** A one-hot encoded column: each category is a column of the data, from `to` on. */
-export type CategoryColumn = Place & {
+export type CategoryColumn = FeatureBase & {
   readonly kind: 'category';
   readonly categories: readonly string[];
 };
 
 /** A column that is encoded as its category's index; NaN if the cell is missing, or its category is too rare. */
-export type CodeColumn = Place & {
+export type CodeColumn = FeatureBase & {
   readonly kind: 'code';
   readonly categories: readonly string[];
 };
@@ -90,7 +90,7 @@ export type CodeColumn = Place & {
  * A column of texts: each word is a column of the data, with its count in the cell. With the rarity of each word
  * (tf-idf) the value is (1 + ln count) · rarity, divided by the Euclidean norm of the cell's values.
  */
-export type WordsColumn = Place & {
+export type WordsColumn = FeatureBase & {
   readonly kind: 'words';
   readonly words: readonly string[];
   readonly rarity?: readonly number[];
@@ -112,8 +112,15 @@ export type TargetColumn = (
 };
 
 /** The reason why a column is not part of the data. */
-export type Reason = 'index' | 'identifier' | 'text' | 'part' | 'empty' | 'constant' | 'asked';
-export type LeftOut = ColumnPlace & { readonly why: Reason };
+export type IgnoreReason =
+  | 'index'
+  | 'identifier'
+  | 'text'
+  | 'part'
+  | 'empty'
+  | 'constant'
+  | 'asked';
+export type IgnoredColumn = ColumnRef & { readonly why: IgnoreReason };
 
 export type Schema = {
   /** The training file had a header, so later files are matched by column name. */
@@ -122,9 +129,9 @@ export type Schema = {
   readonly rewritten?: true;
   readonly fields: number;
   readonly features: readonly FeatureColumn[];
-  readonly leftOut: readonly LeftOut[];
+  readonly leftOut: readonly IgnoredColumn[];
   /** The label column, with its form if numbers are predicted. */
-  readonly label: (ColumnPlace & { readonly form?: CellForm }) | null;
+  readonly label: (ColumnRef & { readonly form?: CellFormat }) | null;
   /** Several target columns, instead of a label. They are loaded after the features: see table/targets.ts. */
   readonly targets?: readonly TargetColumn[];
   /** Codes that stand for missing values in any column. */
@@ -135,12 +142,12 @@ export type Schema = {
 };
 
 /** A stub date column with only a format, which is all that `readerOf` needs. */
-export const dateColumn = (form: CellForm): NumberColumn => {
+export const dateColumn = (form: CellFormat): NumberColumn => {
   return { kind: 'date', name: '', at: 0, to: 0, form };
 };
 
-/** A column of a file as a schema keeps it. */
-export function placeOf({ name, heading, at }: Required<ColumnPlace>): ColumnPlace {
+/** The reference to a file column that a schema stores. */
+export function toColumnRef({ name, heading, at }: Required<ColumnRef>): ColumnRef {
   return heading === name ? { name, at } : { name, heading, at };
 }
 
@@ -148,30 +155,29 @@ export const predictsDates = ({ schema }: { readonly schema?: unknown }): boolea
   (schema as Schema | undefined)?.label?.form?.date === true;
 
 /** Name of the file column that a feature is computed from. */
-export const cellName = ({ name, part }: Pick<FeatureColumn, 'name' | 'part'>): string =>
+export const sourceColumnName = ({ name, part }: Pick<FeatureColumn, 'name' | 'part'>): string =>
   part?.column ?? name;
 
 /** Keeps only the first feature of each file column. */
-export function ownColumns(features: readonly FeatureColumn[]): readonly FeatureColumn[] {
+export function uniqueBySourceColumn(features: readonly FeatureColumn[]): readonly FeatureColumn[] {
   const seen = new Set<number>();
   return features.filter(({ at }) => seen.size < seen.add(at).size);
 }
 
 /** The cell format of a column. Falls back to the conventions of the whole table. */
-export function formOf(
+export function getCellFormat(
   column: FeatureColumn | Schema['label'] | undefined,
   { decimal, dayFirst }: Pick<Schema, 'decimal' | 'dayFirst'>,
-): CellForm {
+): CellFormat {
   const form = column && 'form' in column ? column.form : undefined;
   return form ?? { decimal, dayFirst };
 }
 
-/** The decimal separator that a column is read with. */
-export const decimalOf = (...column: Parameters<typeof formOf>): ',' | '.' =>
-  formOf(...column).decimal ?? '.';
+export const getDecimalSeparator = (...column: Parameters<typeof getCellFormat>): ',' | '.' =>
+  getCellFormat(...column).decimal ?? '.';
 
 /** Number of data columns that a feature takes. */
-export function widthOf(feature: FeatureColumn): number {
+export function featureWidth(feature: FeatureColumn): number {
   if (feature.kind === 'words') return feature.words.length;
   const values = feature.kind === 'category' ? feature.categories.length : 1;
   return values + (feature.missing === undefined ? 0 : 1);
@@ -194,11 +200,11 @@ export function columnNames({ features, named }: Schema): string[] {
 
 /** Maps each data column of a saved schema to its column in the extended one (extend-schema.ts). */
 export function mapColumns(saved: Schema, extended: Schema, columns: number): Int32Array {
-  const places = Int32Array.from({ length: columns }, (_, column) => column);
+  const mapping = Int32Array.from({ length: columns }, (_, column) => column);
   saved.features.forEach((feature, i) => {
     const { to, missing } = extended.features[i]!;
-    for (let k = 0; k < widthOf(feature); k++) places[feature.to + k] = to + k;
-    if (feature.missing !== undefined) places[feature.missing] = missing!;
+    for (let k = 0; k < featureWidth(feature); k++) mapping[feature.to + k] = to + k;
+    if (feature.missing !== undefined) mapping[feature.missing] = missing!;
   });
-  return places;
+  return mapping;
 }

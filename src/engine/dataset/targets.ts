@@ -3,31 +3,34 @@ import type { Samples, Target } from './dataset.ts';
 import type { Schema, TargetColumn } from './schema.ts';
 
 /** The schema of a model that predicts one of several targets. The other targets become ignored columns. */
-export function schemaFor({ targets = [], ...schema }: Schema, name: string): Schema {
-  const place = ({ name, heading, at }: TargetColumn) =>
+export function schemaForTarget({ targets = [], ...schema }: Schema, name: string): Schema {
+  const toRef = ({ name, heading, at }: TargetColumn) =>
     heading === undefined ? { name, at } : { name, heading, at };
-  const own = targets.find((target) => target.name === name);
-  const others = targets.filter((target) => target !== own);
+  const selected = targets.find((target) => target.name === name);
+  const others = targets.filter((target) => target !== selected);
   return {
     ...schema,
-    label: own === undefined ? null : { ...place(own), ...('form' in own && { form: own.form }) },
+    label:
+      selected === undefined
+        ? null
+        : { ...toRef(selected), ...('form' in selected && { form: selected.form }) },
     leftOut: [
       ...schema.leftOut,
-      ...others.map((other) => ({ ...place(other), why: 'asked' as const })),
+      ...others.map((other) => ({ ...toRef(other), why: 'asked' as const })),
     ],
   };
 }
 
-/** Copies of the blocks whose labels are one contiguous array at `place`, and in f64 at `exact`. */
-export function labelledAt(
+/** Copies of the blocks whose labels are one contiguous array at `address`, and in f64 at `exact`. */
+export function withLabelsAt(
   blocks: Samples['blocks'],
-  place: number,
+  address: number,
   exact?: number,
 ): Samples['blocks'] {
   let row = 0;
   return blocks.map(({ exact: _, ...block }) => {
     const labels = {
-      target: place + 4 * row,
+      target: address + 4 * row,
       ...(exact !== undefined && { exact: exact + 8 * row }),
     };
     row += block.rows;
@@ -45,7 +48,7 @@ export function withTarget({ targets: _, ...data }: Samples, target: Target): Sa
     label: { ...label, isGuessed: false },
     classes,
     ...(wanted !== undefined && { wanted }),
-    blocks: labelledAt(data.blocks, place, exact),
-    ...(data.schema && { schema: schemaFor(data.schema, target.name) }),
+    blocks: withLabelsAt(data.blocks, place, exact),
+    ...(data.schema && { schema: schemaForTarget(data.schema, target.name) }),
   };
 }

@@ -3,34 +3,34 @@
 import { open } from 'node:fs/promises';
 import { assert } from '../../base/assert.ts';
 import { SystemError, toFault, type Fault } from '../../base/errors.ts';
-import { free } from '../../base/free.ts';
-import type { Receivers } from '../../base/world.ts';
+import { freeBuffer } from '../../base/free.ts';
+import type { GatherOptions } from '../../base/world.ts';
 import type { LinkStatistics } from '../transport/network.ts';
 import { joinMesh, type Mesh, type MeshOptions } from '../transport/tcp/mesh.ts';
 import { createActor, type Actor, type Boot, type Outcome } from '../runtime/actor.ts';
-import { Link } from './link.ts';
-import type { Part } from './part.ts';
-import type { Standing } from './standing.ts';
+import { PacketDispatcher } from './dispatcher.ts';
+import type { Participant } from './participant.ts';
+import type { ClockStatus } from './clock-status.ts';
 import { runMailbox, type MailboxSummary } from './run.ts';
 
-/** Facts about the other hosts, known once all have joined. */
-type Joined = { readonly threads: readonly number[] };
+/** What is known about the other hosts once all have joined. */
+type JoinResult = { readonly threads: readonly number[] };
 
 export type JoinOptions = Omit<MeshOptions, 'onListening' | 'log'>;
 
 /** Callbacks while a host joins. They are proxies of functions on the supervisor's thread. */
-export type JoinWatch = { listening(port: number): void; log(line: string): void };
+export type JoinCallbacks = { listening(port: number): void; log(line: string): void };
 
 /** Reads bytes of a file of this host, for another host. */
-async function readFilePiece(path: string, from: number, bytes: number): Promise<Uint8Array> {
+async function readFileChunk(path: string, from: number, bytes: number): Promise<Uint8Array> {
   const file = await open(path).catch((cause: unknown) => {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    throw new SystemError('ERR_DATA', `${path} cannot be read on rank 0: ${why}`, { cause });
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new SystemError('ERR_DATA', `${path} cannot be read on rank 0: ${reason}`, { cause });
   });
   try {
-    const room = new Uint8Array(bytes);
-    const { bytesRead } = await file.read(room, 0, bytes, from);
-    return room.subarray(0, bytesRead);
+    const buffer = new Uint8Array(bytes);
+    const { bytesRead } = await file.read(buffer, 0, bytes, from);
+    return buffer.subarray(0, bytesRead);
   } finally {
     await file.close();
   }
@@ -40,17 +40,17 @@ async function readFilePiece(path: string, from: number, bytes: number): Promise
 export type MailboxReport = {
   readonly links: readonly LinkStatistics[];
   readonly tableBytes: readonly number[];
-  readonly standing: Standing | undefined;
+  readonly clockStatus: ClockStatus | undefined;
 };
 
 export type MailboxActor = Actor<MailboxSummary> & {
   /** Waits until all hosts have joined. */
-  join(options: JoinOptions, watch: JoinWatch): Promise<Outcome<Joined>>;
+  join(options: JoinOptions, callbacks: JoinCallbacks): Promise<Outcome<JoinResult>>;
   /** See World.allGather. */
   gather(
     name: string,
     bytes: Uint8Array,
-    receivers?: Receivers,
+    receivers?: GatherOptions,
   ): Promise<Outcome<readonly Uint8Array[]>>;
   /** See World.readRemote. */
   read(path: string, from: number, bytes: number): Promise<Outcome<Uint8Array>>;
@@ -65,9 +65,9 @@ export type MailboxActor = Actor<MailboxSummary> & {
   leave(fault?: Fault): Promise<Outcome<void>>;
 };
 
-async function outcome<T>(act: () => Promise<T>): Promise<Outcome<T>> {
+async function toOutcome<T>(action: () => Promise<T>): Promise<Outcome<T>> {
   try {
-    return { ok: true, value: await act() };
+    return { ok: true, value: await action() };
   } catch (thrown) {
     return { ok: false, fault: toFault(thrown) };
   }
@@ -76,63 +76,68 @@ async function outcome<T>(act: () => Promise<T>): Promise<Outcome<T>> {
 /** Marks an answer whose buffers move to the caller's thread, instead of being copied. */
 type Transfer = <T>(answer: T, buffers: ArrayBuffer[]) => T;
 
-export function mailboxActor(boot: Boot, transfer: Transfer): MailboxActor {
-  let joined: { readonly mesh: Mesh; readonly link: Link } | undefined;
-  const there = () => {
+export function createMailboxActor(boot: Boot, transfer: Transfer): MailboxActor {
+  let joined: { readonly mesh: Mesh; readonly link: PacketDispatcher } | undefined;
+  const requireJoined = () => {
     assert(joined !== undefined, 'the host has joined');
     return joined;
   };
   // A program loader that loads nothing: the mailbox thread never runs a program's code.
-  const none = () => Promise.resolve(undefined);
-  let part: Part | undefined;
-  const actor = createActor(boot, none, (stage) =>
-    runMailbox(stage, there().mesh, there().link, (begun) => (part = begun)),
+  const loadNothing = () => Promise.resolve(undefined);
+  let participant: Participant | undefined;
+  const actor = createActor(boot, loadNothing, (context) =>
+    runMailbox(
+      context,
+      requireJoined().mesh,
+      requireJoined().link,
+      (started) => (participant = started),
+    ),
   );
   return {
     async run(plan, userModule) {
-      part = undefined;
-      const done = await actor.run(plan, userModule);
-      if (!done.ok || done.value.fault === undefined) return done;
-      return { ok: false, fault: done.value.fault };
+      participant = undefined;
+      const result = await actor.run(plan, userModule);
+      if (!result.ok || result.value.fault === undefined) return result;
+      return { ok: false, fault: result.value.fault };
     },
-    join: (options, watch) =>
-      outcome(async () => {
+    join: (options, callbacks) =>
+      toOutcome(async () => {
         if (joined !== undefined) throw new SystemError('ERR_CONFIG', 'a host joins once');
         const mesh = await joinMesh({
           ...options,
-          onListening: (port) => watch.listening(port),
-          log: (line) => watch.log(line),
+          onListening: (port) => callbacks.listening(port),
+          log: (line) => callbacks.log(line),
         });
-        const link = new Link(mesh, readFilePiece);
+        const link = new PacketDispatcher(mesh, readFileChunk);
         mesh.attach(link);
         joined = { mesh, link };
         return { threads: mesh.threads };
       }),
     async gather(name, bytes, to) {
-      const all = await outcome(() => there().link.gather(name, bytes, to));
+      const all = await toOutcome(() => requireJoined().link.gather(name, bytes, to));
       if (!all.ok) return all;
       // The caller knows this host's own part.
       const value = all.value.map((part) => (part === bytes ? new Uint8Array(0) : part));
-      free(bytes);
+      freeBuffer(bytes);
       const buffers = value.flatMap(({ buffer }) =>
         buffer instanceof ArrayBuffer ? [buffer] : [],
       );
       return transfer({ ok: true, value }, buffers);
     },
-    read: (path, from, bytes) => outcome(() => there().link.read(path, from, bytes)),
+    read: (path, from, bytes) => toOutcome(() => requireJoined().link.read(path, from, bytes)),
     statistics: () => Promise.resolve({ ok: true, value: joined?.link.statistics ?? [] }),
     report() {
       const links = joined?.link.statistics ?? [];
-      const { tableBytes = [], standing } = part ?? {};
-      return Promise.resolve({ ok: true, value: { links, tableBytes, standing } });
+      const { tableBytes = [], clockStatus } = participant ?? {};
+      return Promise.resolve({ ok: true, value: { links, tableBytes, clockStatus } });
     },
     fail: (fault, run) =>
-      outcome(() => {
+      toOutcome(() => {
         joined?.link.fail(fault, run);
         return Promise.resolve(undefined);
       }),
     leave: (fault) =>
-      outcome(async () => {
+      toOutcome(async () => {
         await joined?.mesh.close(fault);
         joined = undefined;
       }),

@@ -1,14 +1,14 @@
 // Puts work and partial results into packets. A value that is too long for the header goes into the payload.
 import { limits } from '../../base/limits.ts';
-import { valueDecoder, valueEncoder } from '../transport/values.ts';
+import { createValueDecoder, createValueEncoder } from '../transport/values.ts';
 
-/** Room for the other fields of a header. */
+/** Bytes reserved for the other fields of a header. */
 const fieldsBytes = 1024;
-const encoder = valueEncoder();
-const none = new Uint8Array(0);
+const encoder = createValueEncoder();
+const emptyPayload = new Uint8Array(0);
 
 /** Puts a long value into the payload, and a short one into the header. */
-export function placed(value: unknown): {
+export function packValue(value: unknown): {
   readonly inHeader: unknown;
   readonly payload: Uint8Array;
 } {
@@ -16,11 +16,10 @@ export function placed(value: unknown): {
   const isLong = bytes.length > limits.frameHeaderBytesMax - fieldsBytes;
   return isLong
     ? { inHeader: undefined, payload: bytes.slice() }
-    : { inHeader: value, payload: none };
+    : { inHeader: value, payload: emptyPayload };
 }
 
-/** The value of a packet. */
-export function taken(inHeader: unknown, payload: Uint8Array): unknown {
+export function unpackValue(inHeader: unknown, payload: Uint8Array): unknown {
   // Copies the payload: its buffer is only borrowed, and decoded byte arrays would point into it.
-  return payload.length === 0 ? inHeader : valueDecoder().decode(payload.slice());
+  return payload.length === 0 ? inHeader : createValueDecoder().decode(payload.slice());
 }

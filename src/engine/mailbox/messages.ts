@@ -1,5 +1,5 @@
-// Messages between hosts in a run: one union for data-parallel programs (member.ts), one for scheduled ones
-// (relay.ts). Rows are sent as payloads of the packets (src/engine/parameter-server/wire).
+// Messages between hosts in a run: one union for data-parallel programs (server-node.ts), one for scheduled ones
+// (schedule-router.ts). Rows are sent as payloads of the packets (src/engine/parameter-server/wire).
 //
 //   client ── batch {epoch, clock} ──▶ owner      deltas, in parts, the last one marked
 //   client ── ask ──▶ owner                       rows that a read misses
@@ -15,7 +15,7 @@
 //   host ── shared ──▶ host                       bytes of spaces (src/engine/runtime/spaces.ts)
 //   host ── flush ──▶ host, ◀── flushed ──        confirms that all earlier shared bytes have arrived
 //   host ── report ──▶ rank 0                     the partial result of a worker
-import type { Created } from '../runtime/created-tables.ts';
+import type { CreatedTable } from '../runtime/created-tables.ts';
 import type { Fault } from '../../base/errors.ts';
 
 type Body =
@@ -46,7 +46,7 @@ type Body =
       readonly whole: boolean;
     }
   /** The index-th table created in this run. Every host sends this to all others before any rows of the table. */
-  | { readonly kind: 'table'; readonly index: number; readonly created: Created }
+  | { readonly kind: 'table'; readonly index: number; readonly created: CreatedTable }
   /** The run ends early, after this many clocks. Rank 0 sends this before any host gets that far. */
   | { readonly kind: 'last'; readonly clocks: number }
   /** To rank 0: this host was asked to end the run early; `code` names the request. */
@@ -59,7 +59,7 @@ type Body =
 export type PeerMessage = Body & { readonly run: number };
 export type PeerMessageBody = Body;
 
-export type RelayMessageBody =
+export type RouterMessageBody =
   | {
       readonly kind: 'piece';
       readonly space: number;
@@ -89,4 +89,4 @@ export type RelayMessageBody =
     }
   | { readonly kind: 'end'; readonly clocks: number };
 
-export type RelayMessage = RelayMessageBody & { readonly run: number };
+export type RouterMessage = RouterMessageBody & { readonly run: number };

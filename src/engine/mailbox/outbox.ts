@@ -1,7 +1,7 @@
 // A host's outgoing packets, with one queue and one budget of bytes per second for each link. Packets wait in order
 // until the budget allows them. Without a budget they are sent at once.
 import type { Network, Packet } from '../transport/network.ts';
-import { Budget } from './budget.ts';
+import { TokenBucket } from './token-bucket.ts';
 
 type OutboxOptions = {
   /** Budget of each link; undefined: no limit. */
@@ -16,17 +16,17 @@ const burstBytesMin = 64 * 1024;
 /** Approximate size of a header with its frame. */
 const headerBytes = 96;
 
-type Link = {
-  readonly budget: Budget | undefined;
+type LinkQueue = {
+  readonly budget: TokenBucket | undefined;
   readonly waiting: Packet[];
-  /** Set when packets have to wait. Cleared when senders are told that there is room again. */
+  /** Set when packets have to wait. Cleared when senders are told that they may send again. */
   full: boolean;
 };
 
 export class Outbox {
   readonly #network: Network;
   readonly #options: OutboxOptions;
-  readonly #links: readonly Link[];
+  readonly #links: readonly LinkQueue[];
 
   constructor(network: Network, options: OutboxOptions) {
     this.#network = network;
@@ -34,7 +34,7 @@ export class Outbox {
     const { bytesPerSecond: rate } = options;
     const burst = options.burstBytes ?? Math.max(burstBytesMin, (rate ?? 0) * burstShare);
     this.#links = Array.from({ length: network.size }, () => ({
-      budget: rate === undefined ? undefined : new Budget(rate, burst, options.nowMs()),
+      budget: rate === undefined ? undefined : new TokenBucket(rate, burst, options.nowMs()),
       waiting: [],
       full: false,
     }));
@@ -52,16 +52,16 @@ export class Outbox {
   }
 
   /** False while packets wait, for the budget or for the network: then bulk senders must pause. */
-  hasRoom(to: number): boolean {
-    return this.#links[to]?.waiting.length === 0 && this.#network.hasRoom(to);
+  canSend(to: number): boolean {
+    return this.#links[to]?.waiting.length === 0 && this.#network.canSend(to);
   }
 
-  /** Sends as much as the budget allows by now, and returns the links that have room again. */
+  /** Sends as much as the budget allows by now, and returns the links that can take packets again. */
   tick(): readonly number[] {
     return this.#links.flatMap((link, to) => {
       if (!link.full) return [];
       this.#flush(to);
-      link.full = !this.hasRoom(to);
+      link.full = !this.canSend(to);
       return link.full ? [] : [to];
     });
   }

@@ -1,29 +1,29 @@
-// The parts of its host that a member uses: the tables (store.ts), and the control words that workers wait on.
+// The parts of its host that a server node uses: the tables (store.ts), and the control words that workers wait on.
 import { assert } from '../../base/assert.ts';
 import type { Steps } from '../../base/steps.ts';
-import type { Created } from '../runtime/created-tables.ts';
+import type { CreatedTable } from '../runtime/created-tables.ts';
 import type { RowList } from '../parameter-server/row-set.ts';
 import type { PushedRows, ShardTable } from '../parameter-server/shard.ts';
 
 export type TouchedRows = { readonly table: number; readonly rows: RowList };
 export type Payloads = readonly Uint8Array[];
 
-/** A host's tables, as the member uses them: store.ts. */
-export type MemberStore = {
+/** A host's tables, as the server node uses them: store.ts. */
+export type NodeStore = {
   /**
-   * Takes the deltas of all finished clocks, by owner, and the changed rows of this host's shard. An early cut takes
-   * only some deltas, the most important first. The last cut takes all.
+   * Takes the deltas of all finished clocks, by owner, and the changed rows of this host's shard. An early flush takes
+   * only some deltas, the most important first. The last flush takes all.
    */
-  cut(how: { readonly early: boolean; readonly last: boolean }): Steps<{
+  flush(options: { readonly early: boolean; readonly last: boolean }): Steps<{
     readonly parts: readonly Payloads[];
     readonly own: readonly TouchedRows[];
   }>;
   /** Takes the deltas of this clock by owner, in the order of partitions, for an ordered run. */
-  cutOrdered(): Steps<{ readonly parts: readonly Payloads[]; readonly silent: boolean }>;
+  flushOrdered(): Steps<{ readonly parts: readonly Payloads[]; readonly silent: boolean }>;
   /** Ordered runs: call it before a clock's deltas are added. Clears the owned rows that these deltas replace. */
-  forget(): readonly TouchedRows[];
+  clearReplaced(): readonly TouchedRows[];
   /** Ordered runs: adds this host's deltas of this clock to the rows that it owns. */
-  foldOwn(): Steps<readonly TouchedRows[]>;
+  foldLocal(): Steps<readonly TouchedRows[]>;
   /** Adds a batch's deltas to the rows that this host owns. */
   apply(payload: Uint8Array): readonly TouchedRows[];
   /** Current values of rows. */
@@ -35,15 +35,15 @@ export type MemberStore = {
   /** Rows that caches have dropped since the last call. */
   takeDrops(): readonly { readonly table: number; readonly rows: Int32Array }[];
   /** Tables that were created since the last call. */
-  newTables(): readonly { readonly created: Created; readonly table: ShardTable }[];
+  newTables(): readonly { readonly created: CreatedTable; readonly table: ShardTable }[];
   /** Records the index-th created table, as another host describes it. */
-  learnTable(index: number, created: Created): void;
+  registerTable(index: number, created: CreatedTable): void;
   /** Bytes sent, by table. */
   readonly bytesSent: readonly number[];
 };
 
 /** The control words that workers wait on. */
-export type MemberControl = {
+export type NodeControl = {
   /** Number of clocks that all workers of this host have finished. In an ordered run, a clock counts once pushed. */
   hostClock(): number;
   /** Sum of the clocks that the workers of this host have finished. */
@@ -53,16 +53,15 @@ export type MemberControl = {
   setLastClock(clock: number): void;
   setShardClock(clock: number): void;
   setTableClock(table: number, clock: number): void;
-  grant(want: number): void;
+  grant(requestId: number): void;
   /** Wakes all workers that wait for one of these words. They see all values that were set before. */
   wake(): void;
 };
 
 /** The clock of a cached row whose owner pushes every change. Such a row never has to be requested again. */
-export const heldForGood = 0x7fff_fffe;
+export const alwaysFreshClock = 0x7fff_fffe;
 
-/** Row numbers of a payload. */
-export function asRows(payload: Uint8Array): Int32Array {
+export function decodeRowIds(payload: Uint8Array): Int32Array {
   assert(payload.length % 4 === 0, 'rows are i32');
   return new Int32Array(payload.slice().buffer);
 }

@@ -1,43 +1,47 @@
-// A host's tables as its member uses them: cuts out local deltas, applies other hosts' deltas, and installs values. It
-// runs on the mailbox thread, and takes the table lock for memory that workers may be using.
+// A host's tables as its server node uses them: flushes local deltas, applies other hosts' deltas, and installs values.
+// It runs on the mailbox thread, and takes the table lock for memory that workers may be using.
 import { assert } from '../../base/assert.ts';
 import { createPrng } from '../../base/prng.ts';
-import { rangeOf, type Range } from '../../base/ranges.ts';
+import { splitRange, type Range } from '../../base/ranges.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Arena } from '../memory/arena.ts';
 import { openDeltaLog, recordKind, type DeltaRecord } from '../parameter-server/delta-log.ts';
-import { foldRows, forget } from '../parameter-server/fold.ts';
+import { foldRows, clearReplacedTables } from '../parameter-server/fold.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
 import { addPayload } from '../parameter-server/wire/apply.ts';
-import { takeDeltas, takeTouched, type Cut } from '../parameter-server/wire/deltas.ts';
-import { checkPayload, HEADER_BYTES, padded, sectionsOf } from '../parameter-server/wire/format.ts';
+import { takeDeltas, takeTouched, type FlushOptions } from '../parameter-server/wire/deltas.ts';
+import {
+  checkPayload,
+  HEADER_BYTES,
+  padded,
+  parseSections,
+} from '../parameter-server/wire/format.ts';
 import { takeSlotDeltas } from '../parameter-server/wire/slots.ts';
 import { setPayload } from '../parameter-server/wire/set.ts';
 import { packLog, packValues } from '../parameter-server/wire/values.ts';
-import { cachesOf, foldPlaceOf, type Ground } from '../runtime/context.ts';
-import { adoptTables, openCreatedTables } from '../runtime/created-tables.ts';
+import { createCacheLookup, createFoldContext, type ActorContext } from '../runtime/context.ts';
+import { adoptTables, openTableDirectory } from '../runtime/created-tables.ts';
 import type { ShardTable } from '../parameter-server/shard.ts';
-import { logAt, partitionsOf, type ClusterPlan } from '../runtime/plan.ts';
-import type { MemberStore, Payloads, TouchedRows } from './ports.ts';
+import { logAddress, findWorkerPartitions, type ClusterPlan } from '../runtime/plan.ts';
+import type { NodeStore, Payloads, TouchedRows } from './ports.ts';
 
-/** Bytes that an early cut takes for each owner; the rest is left for later cuts. */
+/** Bytes that an early flush takes for each owner; the rest is left for later flushes. */
 const earlyBytesMax = 100 * 1024;
 
-/** Stream of random numbers for the rows that an early cut draws. */
+/** Stream of random numbers for the rows that an early flush draws. */
 const drawStream = -2;
 
-/** The facts about a table that the shard needs. */
-export function shardTableOf({ rows, access, cache, reducer }: TablePlan): ShardTable {
+export function toShardTable({ rows, access, cache, reducer }: TablePlan): ShardTable {
   return {
     rows,
-    held: access !== 'rows',
+    isFullyCached: access !== 'rows',
     bounded: cache !== undefined,
     reduced: reducer !== undefined,
   };
 }
 
 /** The rows of [first, last) that a record of a delta log changes. */
-function rowsIn(
+function findTouchedRows(
   { i32 }: Arena,
   { table, kind, first, count, keys }: DeltaRecord,
   range: Range,
@@ -54,31 +58,30 @@ function rowsIn(
 }
 
 /** The range of a table's rows that host `owner` owns. */
-const rowsOf =
+const ownedRows =
   ({ size }: ClusterPlan, owner: number) =>
   (table: TablePlan) =>
-    rangeOf(table.rows, size, owner);
+    splitRange(table.rows, size, owner);
 
-/** State that the functions of a store share. */
-type Common = {
+type StoreContext = {
   /** Ranks of all hosts, in order. */
   readonly ranks: readonly number[];
-  readonly place: ReturnType<typeof foldPlaceOf>;
-  readonly caches: ReturnType<typeof cachesOf>;
+  readonly foldContext: ReturnType<typeof createFoldContext>;
+  readonly caches: ReturnType<typeof createCacheLookup>;
   /** Counts payloads as sent. */
   count(payloads: Payloads): Payloads;
 };
 
 /** Bytes of rows that are packed in one step. */
 const stepBytes = 2 ** 22;
-const stepRows = ({ rowBytes }: TablePlan) => Math.max(1, Math.floor(stepBytes / rowBytes));
+const countStepRows = ({ rowBytes }: TablePlan) => Math.max(1, Math.floor(stepBytes / rowBytes));
 
-/** Cuts deltas and changed rows out of the accumulators; an early cut takes `earlyBytes` for each owner. */
-function openCut(
-  { plan, lock }: Ground,
+/** Takes deltas and changed rows out of the accumulators; an early flush takes `earlyBytes` for each owner. */
+function createFlush(
+  { plan, lock }: ActorContext,
   cluster: ClusterPlan,
-  { ranks, place, caches, count, earlyBytes }: Common & { readonly earlyBytes: number },
-): MemberStore['cut'] {
+  { ranks, foldContext, caches, count, earlyBytes }: StoreContext & { readonly earlyBytes: number },
+): NodeStore['flush'] {
   const { tables } = plan;
   const { size, rank, replicas, sending } = cluster;
   const prng = createPrng(plan.seed, drawStream);
@@ -86,20 +89,20 @@ function openCut(
    * The deltas of all tables for an owner. With a byte limit, a table is not split into steps, because the rows to send
    * are chosen from all of its rows.
    */
-  function* deltasFor(owner: number, how: Cut): Steps<Payloads> {
+  function* packOwnerDeltas(owner: number, options: FlushOptions): Steps<Payloads> {
     const payloads: Uint8Array[] = [];
     for (const table of tables) {
       const replica = replicas[table.id];
       if (replica?.deltas === undefined) continue;
-      const range = rangeOf(table.rows, size, owner);
+      const range = splitRange(table.rows, size, owner);
       const cached = caches()[table.id];
       const from = { table, deltas: replica.deltas, marks: replica.touched };
-      const most = how.bytesMax === undefined ? stepRows(table) : table.rows;
-      for (let first = range.first; first < range.last; first += most) {
-        const some = { first, last: Math.min(range.last, first + most) };
+      const rowsPerStep = options.bytesMax === undefined ? countStepRows(table) : table.rows;
+      for (let first = range.first; first < range.last; first += rowsPerStep) {
+        const slice = { first, last: Math.min(range.last, first + rowsPerStep) };
         const taken = cached
-          ? takeSlotDeltas(place, cached, some)
-          : takeDeltas(place, from, some, how);
+          ? takeSlotDeltas(foldContext, cached, slice)
+          : takeDeltas(foldContext, from, slice, options);
         payloads.push(...count(taken));
         yield;
       }
@@ -108,8 +111,8 @@ function openCut(
   }
   return ({ early, last }) =>
     lock.inSteps('write', function* () {
-      const cutting = {
-        // The last cut uses full precision, so that it includes the rounding errors that earlier cuts held back.
+      const options = {
+        // The last flush uses full precision, so that it includes the rounding errors that earlier ones held back.
         encoding: last ? 'full' : sending.encoding,
         order: sending.order,
         ...(early && { bytesMax: earlyBytes }),
@@ -117,29 +120,32 @@ function openCut(
       };
       const parts: Payloads[] = [];
       for (const owner of ranks) {
-        parts.push(owner === rank ? [] : yield* deltasFor(owner, cutting));
+        parts.push(owner === rank ? [] : yield* packOwnerDeltas(owner, options));
       }
-      const own = tables.flatMap((table): TouchedRows[] => {
+      const localRows = tables.flatMap((table): TouchedRows[] => {
         const marks = replicas[table.id]?.touched ?? 0;
-        const rows = takeTouched(place, marks, rangeOf(table.rows, size, rank));
+        const rows = takeTouched(foldContext, marks, splitRange(table.rows, size, rank));
         return rows.length === 0 ? [] : [{ table: table.id, rows: { rows } }];
       });
-      return { parts, own };
+      return { parts, own: localRows };
     });
 }
 
 /** Packs the values of this host's rows for the hosts that cache them. */
-const openValues =
-  ({ plan: { tables }, lock }: Ground, { place, count }: Common): MemberStore['values'] =>
+const createValuePacker =
+  (
+    { plan: { tables }, lock }: ActorContext,
+    { foldContext, count }: StoreContext,
+  ): NodeStore['values'] =>
   (pushed) =>
     lock.inSteps('read', function* () {
       const payloads: Uint8Array[] = [];
       for (const { table, rows } of pushed) {
         const spec = tables[table];
-        const [list, most] = [rows.toRows(), spec ? stepRows(spec) : 1];
-        for (let from = 0; spec && from < list.length; from += most) {
-          const some = list.subarray(from, from + most);
-          payloads.push(...count(packValues(place, spec, some)));
+        const [list, rowsPerStep] = [rows.toRows(), spec ? countStepRows(spec) : 1];
+        for (let from = 0; spec && from < list.length; from += rowsPerStep) {
+          const slice = list.subarray(from, from + rowsPerStep);
+          payloads.push(...count(packValues(foldContext, spec, slice)));
           yield;
         }
       }
@@ -147,45 +153,47 @@ const openValues =
     });
 
 /** Sends and folds the delta logs of this host's partitions, in an ordered run. */
-function openLogs(
-  { arena, plan, control }: Ground,
+function createLogFlush(
+  { arena, plan, control }: ActorContext,
   cluster: ClusterPlan,
-  { ranks, place, count }: Common,
-): Pick<MemberStore, 'cutOrdered' | 'forget' | 'foldOwn'> {
+  { ranks, foldContext, count }: StoreContext,
+): Pick<NodeStore, 'flushOrdered' | 'clearReplaced' | 'foldLocal'> {
   const { tables } = plan;
   const { rank, size } = cluster;
   const partitions: Range = {
-    first: partitionsOf(plan, 0).first,
-    last: partitionsOf(plan, plan.workers - 1).last,
+    first: findWorkerPartitions(plan, 0).first,
+    last: findWorkerPartitions(plan, plan.workers - 1).last,
   };
   const logs = Array.from({ length: partitions.last - partitions.first }, (_, i) =>
-    openDeltaLog(arena, logAt(plan, partitions.first + i), plan.logs.bytes),
+    openDeltaLog(arena, logAddress(plan, partitions.first + i), plan.logs.bytes),
   );
   return {
-    *cutOrdered() {
+    *flushOrdered() {
       const parts = ranks.map((): Uint8Array[] => []);
       for (const [owner, payloads] of parts.entries()) {
         for (const log of owner === rank ? [] : logs) {
-          payloads.push(...count(packLog(place, log, tables, rowsOf(cluster, owner))));
+          payloads.push(...count(packLog(foldContext, log, tables, ownedRows(cluster, owner))));
           yield;
         }
       }
       return { parts, silent: logs.every((log) => log.isEmpty()) };
     },
-    forget: () =>
-      forget(place, tables, { index: rank, of: size }).map(({ table, rows: { first, last } }) => ({
-        table,
-        rows: { first, count: last - first },
-      })),
-    *foldOwn() {
+    clearReplaced: () =>
+      clearReplacedTables(foldContext, tables, { index: rank, of: size }).map(
+        ({ table, rows: { first, last } }) => ({
+          table,
+          rows: { first, count: last - first },
+        }),
+      ),
+    *foldLocal() {
       const touched: TouchedRows[] = [];
-      const mine = rowsOf(cluster, rank);
+      const localRange = ownedRows(cluster, rank);
       for (const log of logs) {
         const clock = control.minClock();
-        foldRows(place, tables, log, { rowsOf: (table) => [mine(table)], clock });
+        foldRows(foldContext, tables, log, { selectRows: (table) => [localRange(table)], clock });
         for (const record of log.records(tables)) {
           const spec = tables[record.table];
-          if (spec !== undefined) touched.push(...rowsIn(arena, record, mine(spec)));
+          if (spec !== undefined) touched.push(...findTouchedRows(arena, record, localRange(spec)));
         }
         yield;
       }
@@ -194,61 +202,66 @@ function openLogs(
   };
 }
 
-export function openStore(
-  stage: Ground,
+export function createNodeStore(
+  actor: ActorContext,
   cluster: ClusterPlan,
   earlyBytes = earlyBytesMax,
-): MemberStore {
-  const { arena, plan, lock } = stage;
+): NodeStore {
+  const { arena, plan, lock } = actor;
   const { tables } = plan;
   const { rank, replicas } = cluster;
-  const place = foldPlaceOf(stage);
-  const caches = cachesOf(stage);
-  const created = openCreatedTables(stage);
+  const foldContext = createFoldContext(actor);
+  const caches = createCacheLookup(actor);
+  const created = openTableDirectory(actor);
   const bytesSent: number[] = tables.map(() => 0);
   const deltas = () => replicas.map((replica) => replica.deltas);
   const count = (payloads: Payloads) => {
-    for (const { table, bodyBytes } of payloads.flatMap(sectionsOf)) {
+    for (const { table, bodyBytes } of payloads.flatMap(parseSections)) {
       bytesSent[table] = (bytesSent[table] ?? 0) + HEADER_BYTES + padded(bodyBytes);
     }
     return payloads;
   };
   const ranks = Array.from({ length: cluster.size }, (_, owner) => owner);
-  const common = { ranks, place, caches, count };
-  const clockNow = () => stage.control.minClock();
+  const shared = { ranks, foldContext, caches, count };
+  const currentClock = () => actor.control.minClock();
   const check = (payload: Uint8Array, owner: number) => {
-    const wrong = checkPayload(payload, tables, rowsOf(cluster, owner));
-    if (wrong) throw wrong;
+    const error = checkPayload(payload, tables, ownedRows(cluster, owner));
+    if (error) throw error;
   };
 
   return {
     bytesSent,
-    cut: openCut(stage, cluster, { ...common, earlyBytes }),
-    ...openLogs(stage, cluster, common),
+    flush: createFlush(actor, cluster, { ...shared, earlyBytes }),
+    ...createLogFlush(actor, cluster, shared),
     apply(payload) {
       check(payload, rank);
-      const touched = lock.write(() => addPayload(place, payload, tables, clockNow()));
+      const touched = lock.write(() => addPayload(foldContext, payload, tables, currentClock()));
       return touched.map(({ table, ...rows }) => ({ table, rows }));
     },
-    values: openValues(stage, common),
+    values: createValuePacker(actor, shared),
     install(payload, from, replay) {
       check(payload, from);
-      const own = { replay, accumulators: deltas(), cached: caches(), clock: clockNow() };
-      lock.write(() => setPayload(place, payload, tables, own));
+      const localDeltas = {
+        replay,
+        accumulators: deltas(),
+        cached: caches(),
+        clock: currentClock(),
+      };
+      lock.write(() => setPayload(foldContext, payload, tables, localDeltas));
     },
     newTables: () =>
-      adoptTables(stage, Infinity).map((created) => {
+      adoptTables(actor, Infinity).map((created) => {
         const adopted = tables[bytesSent.push(0) - 1];
         assert(adopted !== undefined, 'a table that was taken over is in the plan');
-        return { created, table: shardTableOf(adopted) };
+        return { created, table: toShardTable(adopted) };
       }),
-    learnTable: (index, known) => created.learn(index, known),
+    registerTable: (index, description) => created.register(index, description),
     takeDrops() {
-      const cached = caches().filter((of) => of !== undefined);
-      if (!cached.some(({ cache }) => cache.hasGone())) return [];
+      const cached = caches().filter((entry) => entry !== undefined);
+      if (!cached.some(({ cache }) => cache.hasEvicted())) return [];
       return lock.write(() =>
         cached
-          .map(({ cache }) => ({ table: cache.table.id, rows: cache.takeGone() }))
+          .map(({ cache }) => ({ table: cache.table.id, rows: cache.takeEvicted() }))
           .filter(({ rows }) => rows.length > 0),
       );
     },

@@ -13,20 +13,20 @@ export function align(bytes: number, step: number): number {
   return Math.ceil(bytes / step) * step;
 }
 
-function checked(word: number | undefined): number {
+function requireWord(word: number | undefined): number {
   assert(word !== undefined, 'an address is a place of the memory');
   return word;
 }
 
 /** Reads the address that a plan or a kernel has written at `at`. */
 export const readAddress = ({ u32 }: Pick<Views, 'u32'>, at: number): number =>
-  checked(u32[at / 4]);
+  requireWord(u32[at / 4]);
 
 /** Reads the i32 at `at`: a count, or an offset. */
 export const readInteger = ({ i32 }: Pick<Views, 'i32'>, at: number): number =>
-  checked(i32[at / 4]);
+  requireWord(i32[at / 4]);
 
 export function writeAddress({ u32 }: Pick<Views, 'u32'>, at: number, address: number): void {
-  checked(u32[at / 4]);
+  requireWord(u32[at / 4]);
   u32[at / 4] = address;
 }

@@ -31,7 +31,7 @@ export type Arena = {
   clear(at: number, bytes: number): void;
   /** Zeroes any range, many times faster than `u8.fill`, which writes shared memory byte by byte. */
   wipe(at: number, bytes: number): void;
-  /** Copies bytes, up to three times as fast as `u8.copyWithin`. The two places may overlap. */
+  /** Copies bytes, up to three times as fast as `u8.copyWithin`. The two ranges may overlap. */
   copy(to: number, from: number, bytes: number): void;
   /** The first free byte: pass it to `release` to give back everything allocated after it. */
   mark(): number;
@@ -47,8 +47,8 @@ export function createMemory(bytes: number): WebAssembly.Memory {
   try {
     return new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
   } catch (cause) {
-    const what = `${bytes / 2 ** 30} GiB of shared memory cannot be reserved`;
-    throw new SystemError('ERR_LIMIT', `${what}\n${addressSpaceRemedy}`, { cause });
+    const problem = `${bytes / 2 ** 30} GiB of shared memory cannot be reserved`;
+    throw new SystemError('ERR_LIMIT', `${problem}\n${addressSpaceRemedy}`, { cause });
   }
 }
 
@@ -59,12 +59,12 @@ export function allocateCleared(arena: Arena, bytes: number): number {
 }
 
 /** This thread's kernels for zeroing and copying, by memory. Set once the kernels are instantiated. */
-export const movers = new WeakMap<
+export const byteKernels = new WeakMap<
   WebAssembly.Memory,
   Partial<Pick<Kernels, 'bytes_zero' | 'bytes_copy'>>
 >();
 /** Below this many bytes, a kernel call costs more than it saves. */
-const movedMin = 128;
+const minKernelBytes = 128;
 
 function wipeBytes({ u8, f64 }: Pick<Arena, 'u8' | 'f64'>, at: number, bytes: number): void {
   const end = at + bytes;
@@ -75,16 +75,17 @@ function wipeBytes({ u8, f64 }: Pick<Arena, 'u8' | 'f64'>, at: number, bytes: nu
   u8.fill(0, last, end);
 }
 
-function openMoves(memory: WebAssembly.Memory, views: Pick<Arena, 'u8' | 'f64'>) {
-  const moversOf = (bytes: number) => (bytes < movedMin ? undefined : movers.get(memory));
+function createByteOps(memory: WebAssembly.Memory, views: Pick<Arena, 'u8' | 'f64'>) {
+  const findKernels = (bytes: number) =>
+    bytes < minKernelBytes ? undefined : byteKernels.get(memory);
   return {
     wipe: (at: number, bytes: number): void => {
-      const zero = moversOf(bytes)?.bytes_zero;
+      const zero = findKernels(bytes)?.bytes_zero;
       if (zero) zero(bytes, at);
       else wipeBytes(views, at, bytes);
     },
     copy: (to: number, from: number, bytes: number): void => {
-      const copy = moversOf(bytes)?.bytes_copy;
+      const copy = findKernels(bytes)?.bytes_copy;
       if (copy) copy(bytes, from, to);
       else views.u8.copyWithin(to, from, from + bytes);
     },
@@ -95,29 +96,29 @@ function openMoves(memory: WebAssembly.Memory, views: Pick<Arena, 'u8' | 'f64'>)
 export function openArena(memory: WebAssembly.Memory, layout: Layout, initialize = false): Arena {
   const { buffer } = memory;
   const [i32, u8, f64] = [new Int32Array(buffer), new Uint8Array(buffer), new Float64Array(buffer)];
-  const { wipe, copy } = openMoves(memory, { u8, f64 });
+  const { wipe, copy } = createByteOps(memory, { u8, f64 });
   const cell = controlIndex(controlLine.arena);
   const loadersCell = controlIndex(controlLine.arena, 1);
   const usedCell = controlIndex(controlLine.arena, 2);
-  const mostLoadersCell = controlIndex(controlLine.arena, 3);
-  const bytesAt = (index: number) => (Atomics.load(i32, index) >>> 0) * UNIT_BYTES;
-  const mark = () => bytesAt(cell);
+  const peakLoadersCell = controlIndex(controlLine.arena, 3);
+  const loadBytes = (index: number) => (Atomics.load(i32, index) >>> 0) * UNIT_BYTES;
+  const mark = () => loadBytes(cell);
   const release = (to: number) => {
-    Atomics.store(i32, usedCell, Math.max(mark(), bytesAt(usedCell)) / UNIT_BYTES);
+    Atomics.store(i32, usedCell, Math.max(mark(), loadBytes(usedCell)) / UNIT_BYTES);
     Atomics.store(i32, cell, to / UNIT_BYTES);
   };
   if (initialize) {
     release(layout.arenaAt);
     Atomics.store(i32, loadersCell, 0);
   }
-  const full = (bytes: number, left: number): SystemError => {
-    const want = Math.ceil(bytes / 2 ** 20);
-    const had = `${Math.max(0, Math.floor(left / 2 ** 20))} MiB left of ${layout.bytes / 2 ** 20}`;
+  const createFullError = (bytes: number, freeBytes: number): SystemError => {
+    const neededMiB = Math.ceil(bytes / 2 ** 20);
+    const available = `${Math.max(0, Math.floor(freeBytes / 2 ** 20))} MiB left of ${layout.bytes / 2 ** 20}`;
     return new SystemError(
       'ERR_LIMIT',
-      `the host's memory is full: ${want} MiB wanted, ${had}; use less data, fewer features or a smaller rank\n` +
+      `the host's memory is full: ${neededMiB} MiB wanted, ${available}; use less data, fewer features or a smaller rank\n` +
         'if the rows fill it, --spill DIR keeps them on disk (many models support it)',
-      { wantedBytes: layout.bytes - left + bytes },
+      { wantedBytes: layout.bytes - freeBytes + bytes },
     );
   };
   return {
@@ -135,12 +136,12 @@ export function openArena(memory: WebAssembly.Memory, layout: Layout, initialize
       const end = arenaEnd(layout, Atomics.load(i32, loadersCell));
       if (at + units * UNIT_BYTES <= end) return at;
       Atomics.sub(i32, cell, units);
-      throw full(bytes, end - at);
+      throw createFullError(bytes, end - at);
     },
     clear(at, bytes) {
       const end = at + bytes;
-      const used = bytesAt(usedCell);
-      const scratch = arenaEnd(layout, Atomics.load(i32, mostLoadersCell));
+      const used = loadBytes(usedCell);
+      const scratch = arenaEnd(layout, Atomics.load(i32, peakLoadersCell));
       if (at < used) wipe(at, Math.min(end, used) - at);
       if (end > scratch) wipe(Math.max(at, scratch), end - Math.max(at, scratch));
     },
@@ -149,13 +150,13 @@ export function openArena(memory: WebAssembly.Memory, layout: Layout, initialize
     mark,
     release,
     reserveScratch(loaders) {
-      const left = layout.bytes - mark();
-      if (left < layout.bytes - arenaEnd(layout, loaders)) {
-        throw full(layout.bytes - arenaEnd(layout, loaders), left);
+      const freeBytes = layout.bytes - mark();
+      if (freeBytes < layout.bytes - arenaEnd(layout, loaders)) {
+        throw createFullError(layout.bytes - arenaEnd(layout, loaders), freeBytes);
       }
       Atomics.store(i32, loadersCell, loaders);
-      const most = Math.max(loaders, Atomics.load(i32, mostLoadersCell));
-      Atomics.store(i32, mostLoadersCell, most);
+      const peak = Math.max(loaders, Atomics.load(i32, peakLoadersCell));
+      Atomics.store(i32, peakLoadersCell, peak);
     },
   };
 }

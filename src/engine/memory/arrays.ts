@@ -15,13 +15,17 @@ export type ArrayOf<T extends ArrayType> = InstanceType<(typeof arrayTypes)[T]>;
 export type SharedArray = ArrayOf<ArrayType>;
 
 /** The array of `length` elements from byte `at` on. */
-export function arrayAt<T extends ArrayType>(
+export function viewArray<T extends ArrayType>(
   { memory }: Pick<Arena, 'memory'>,
   type: T,
   { at, length }: { readonly at: number; readonly length: number },
 ): ArrayOf<T> {
-  const make = arrayTypes[type] as new (buffer: ArrayBufferLike, at: number, n: number) => object;
-  return new make(memory.buffer, at, length) as ArrayOf<T>;
+  const ArrayClass = arrayTypes[type] as new (
+    buffer: ArrayBufferLike,
+    at: number,
+    n: number,
+  ) => object;
+  return new ArrayClass(memory.buffer, at, length) as ArrayOf<T>;
 }
 
 /** Bytes of an element; undefined if there is no such type. */
@@ -29,7 +33,7 @@ export const arrayBytes = (type: ArrayType): number | undefined =>
   Object.hasOwn(arrayTypes, type) ? arrayTypes[type].BYTES_PER_ELEMENT : undefined;
 
 /** Name of the element type of `value`; undefined if it is not a typed array of a supported type. */
-export function arrayTypeOf(value: unknown): ArrayType | undefined {
+export function detectArrayType(value: unknown): ArrayType | undefined {
   const types = Object.entries(arrayTypes) as [ArrayType, (typeof arrayTypes)[ArrayType]][];
   return types.find(([, type]) => value instanceof type)?.[0];
 }

@@ -13,7 +13,7 @@ export type Cost = {
 };
 
 /** Values in memory that a cost may read, by byte offset. */
-export type Data = {
+export type MemoryReader = {
   readonly u8: (at: number) => number;
   readonly i32: (at: number) => number;
   readonly f32: (at: number) => number;
@@ -24,6 +24,6 @@ export type Data = {
 export type Costs = {
   readonly [K in KernelName]?: (
     args: NamedArguments<K> & { readonly result: number },
-    data: Data,
+    data: MemoryReader,
   ) => Cost;
 };

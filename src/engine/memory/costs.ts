@@ -5,39 +5,41 @@
 //
 // A cost is the minimum that the result requires, not the work that the code does: every value is read once, as if
 // caches were large enough. Costs that depend on the data, such as nonzeros, are counted by reading that data.
-import { classes } from './costs/classes.ts';
-import { clusters } from './costs/clusters.ts';
-import { factors } from './costs/factors.ts';
-import { linalg } from './costs/linalg.ts';
-import { linear } from './costs/linear.ts';
-import { logistic } from './costs/logistic.ts';
-import { parse } from './costs/parse.ts';
-import { topics } from './costs/topics.ts';
+import { softmaxCosts } from './costs/classes.ts';
+import { clusterCosts } from './costs/clusters.ts';
+import { factorCosts } from './costs/factors.ts';
+import { linalgCosts } from './costs/linalg.ts';
+import { linearCosts } from './costs/linear.ts';
+import { logisticCosts } from './costs/logistic.ts';
+import { parseCosts } from './costs/parse.ts';
+import { topicCosts } from './costs/topics.ts';
 import { readAddress } from './address.ts';
-import type { CostOf } from './kernel-meter.ts';
+import type { CostFunction } from './kernel-meter.ts';
 import { kernelArguments } from './kernel-arguments.ts';
-import type { Cost, Data } from './cost.ts';
+import type { Cost, MemoryReader } from './cost.ts';
 import type { KernelName } from './signatures.ts';
 
-type AnyCost = (args: Readonly<Record<string, number>>, data: Data) => Cost;
+type AnyCost = (args: Readonly<Record<string, number>>, data: MemoryReader) => Cost;
 
 const costs = {
-  ...linalg,
-  ...linear,
-  ...classes,
-  ...logistic,
-  ...clusters,
-  ...factors,
-  ...topics,
-  ...parse,
+  ...linalgCosts,
+  ...linearCosts,
+  ...softmaxCosts,
+  ...logisticCosts,
+  ...clusterCosts,
+  ...factorCosts,
+  ...topicCosts,
+  ...parseCosts,
 } as Readonly<Partial<Record<string, AnyCost>>>;
 
 /** Costs of the package's kernels, over the memory that they work in. */
-export function openCosts(memory: WebAssembly.Memory): (name: string) => CostOf | undefined {
+export function createCostLookup(
+  memory: WebAssembly.Memory,
+): (name: string) => CostFunction | undefined {
   const { buffer } = memory;
   const [u8, i32, f32] = [new Uint8Array(buffer), new Int32Array(buffer), new Float32Array(buffer)];
   const u32 = new Uint32Array(buffer);
-  const data: Data = {
+  const data: MemoryReader = {
     u8: (at) => u8[at] ?? 0,
     i32: (at) => i32[at / 4] ?? 0,
     f32: (at) => f32[at / 4] ?? 0,

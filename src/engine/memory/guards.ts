@@ -1,28 +1,28 @@
 // Guard zones surround a buffer, and no kernel may write to them. They hold a byte pattern. After a push, changes in
 // the pattern show on which side, and how far, a kernel went out of bounds.
 //
-//   ▒▒▒▒▒▒▒ guard │ the place │ guard ▒▒▒▒▒▒▒
+//   ▒▒▒▒▒▒▒ guard │ the buffer │ guard ▒▒▒▒▒▒▒
 import type { Arena } from './arena.ts';
 import { align } from './address.ts';
 
-/** Bytes on each side. A multiple of 64 keeps places aligned. */
+/** Bytes on each side. A multiple of 64 keeps regions aligned. */
 export const guardBytes = 4096;
 
 /** 0xa5a5a5a5 is a tiny f32, so a stray addition is not lost in rounding and shows as a change. */
 const pattern = Buffer.alloc(guardBytes, 0xa5);
 
-export type Place = { readonly at: number; readonly bytes: number };
+export type Region = { readonly at: number; readonly bytes: number };
 
-/** Writes the pattern around a place. */
-export function fence({ u8 }: Arena, { at, bytes }: Place): void {
+/** Writes the pattern around a region. */
+export function writeGuards({ u8 }: Arena, { at, bytes }: Region): void {
   u8.set(pattern, at - guardBytes);
   u8.set(pattern, at + bytes);
 }
 
-type Breach = { readonly side: 'before' | 'behind'; readonly bytes: number };
+type Overrun = { readonly side: 'before' | 'behind'; readonly bytes: number };
 
-/** The side and distance of the farthest write outside a place; undefined if there was none. */
-export function breachOf({ u8 }: Arena, { at, bytes }: Place): Breach | undefined {
+/** The side and distance of the farthest write outside a region; undefined if there was none. */
+export function findOverrun({ u8 }: Arena, { at, bytes }: Region): Overrun | undefined {
   const before = u8.subarray(at - guardBytes, at);
   const behind = u8.subarray(at + bytes, at + bytes + guardBytes);
   if (Buffer.compare(behind, pattern) !== 0) {
@@ -35,36 +35,36 @@ export function breachOf({ u8 }: Arena, { at, bytes }: Place): Breach | undefine
 }
 
 /** An arena that adds guard zones to each allocation. */
-export function guardedArena(arena: Arena): Arena {
+export function createGuardedArena(arena: Arena): Arena {
   return {
     ...arena,
     allocate(bytes) {
       const at = arena.allocate(bytes + 2 * guardBytes) + guardBytes;
-      fence(arena, { at, bytes });
+      writeGuards(arena, { at, bytes });
       return at;
     },
   };
 }
 
-/** An allocator of guarded places. `clear` frees them all for the next push. */
-export function openPlaces(arena: Arena) {
+/** An allocator of guarded regions. `clear` frees them all for the next push. */
+export function createGuardedAllocator(arena: Arena) {
   const chunkBytes = 2 ** 20;
-  const chunks: Place[] = [];
+  const chunks: Region[] = [];
   let [chunk, used] = [0, 0];
   return {
     take(bytes: number): number {
-      const need = align(bytes, 16) + 2 * guardBytes;
-      while (chunk < chunks.length && used + need > chunks[chunk]!.bytes) {
+      const neededBytes = align(bytes, 16) + 2 * guardBytes;
+      while (chunk < chunks.length && used + neededBytes > chunks[chunk]!.bytes) {
         chunk += 1;
         used = 0;
       }
       if (chunk === chunks.length) {
-        const size = Math.max(chunkBytes, need);
+        const size = Math.max(chunkBytes, neededBytes);
         chunks.push({ at: arena.allocate(size), bytes: size });
       }
       const at = chunks[chunk]!.at + used + guardBytes;
-      used += need;
-      fence(arena, { at, bytes });
+      used += neededBytes;
+      writeGuards(arena, { at, bytes });
       return at;
     },
     clear(): void {

@@ -4,13 +4,13 @@
 // Reading the clock takes longer than a short kernel. So short kernels are sampled at random, and each timed call
 // stands for all calls since the previous sample.
 import { limits } from '../../base/limits.ts';
-import type { Work } from '../wasm/facts.ts';
+import type { Work } from '../wasm/trace-analysis.ts';
 import type { Cost } from './cost.ts';
 
 type Kernel = (...args: number[]) => number;
 
 /** Cost of a call with these arguments; `result` is its return value. */
-export type CostOf = (args: readonly number[], result: number) => Cost;
+export type CostFunction = (args: readonly number[], result: number) => Cost;
 
 /** All calls of a kernel on one thread. */
 export type KernelTimes = {
@@ -24,7 +24,7 @@ export type KernelTimes = {
 };
 
 /** An instrumented copy of a kernel that counts the work of its calls. It is several times slower. */
-export type Counting = {
+export type InstrumentedKernel = {
   readonly call: Kernel;
   /** Work of the last call. */
   readonly work: () => Work;
@@ -32,76 +32,77 @@ export type Counting = {
 
 /** Kernels that take longer are timed at every call: reading the clock costs them less than 1 %. */
 const shortMs = 0.05;
-/** A short kernel's call counts as interrupted if it takes over `brokenMs`, and over `brokenTimes` × the mean. */
-const [brokenMs, brokenTimes] = [0.5, 20] as const;
+/** A short kernel's call counts as interrupted if it takes over `interruptMs`, and over `interruptFactor` × the mean. */
+const [interruptMs, interruptFactor] = [0.5, 20] as const;
 /** Upper limit for the mean number of calls that one timed call stands for. */
 const skippedMax = 1000;
 /** Maximum overhead, as a fraction of a kernel's time: for computing costs, and for instrumented calls. */
 const [costsShare, countingShare] = [0.002, 0.01] as const;
 /** Kernels with longer calls are not instrumented: a call would take seconds. */
-const countedMs = 200;
+const maxInstrumentedMs = 200;
 
-type Row = {
+type KernelStats = {
   readonly name: string;
   readonly own: boolean;
   readonly slot: number;
-  readonly costOf: CostOf | undefined;
-  countingOf: (() => Counting | undefined) | undefined;
-  counting: Counting | undefined;
+  readonly computeCost: CostFunction | undefined;
+  instrument: (() => InstrumentedKernel | undefined) | undefined;
+  instrumented: InstrumentedKernel | undefined;
   calls: number;
   ms: number;
-  /** `left`: calls until the next timed one. `taken`: number of calls that the next timed one stands for. */
-  left: number;
-  taken: number;
+  /** `untilSample`: calls until the next timed one. `interval`: number of calls that the next timed one stands for. */
+  untilSample: number;
+  interval: number;
   meanMs: number;
   countingMs: number;
   /** Costs of the calls that were counted. */
   counted: { calls: number; bytes: number; operations: number; loads: number };
 };
 
-/** A set of kernels to watch. */
-export type Watched = {
+export type WatchOptions = {
   /** True if they are the program's own. */
   readonly own: boolean;
   /** The slot for the time of a kernel, which is the i-th export. */
-  readonly slotOf: (name: string, i: number) => number;
-  readonly costOf?: (name: string) => CostOf | undefined;
-  /** Opens the instrumented copy of a kernel that has no cost function. */
-  readonly countingOf?: (name: string) => Counting | undefined;
+  readonly findSlot: (name: string, i: number) => number;
+  readonly findCostFunction?: (name: string) => CostFunction | undefined;
+  /** Creates the instrumented copy of a kernel that has no cost function. */
+  readonly instrument?: (name: string) => InstrumentedKernel | undefined;
 };
 
 /** Time that reading the clock takes: every measured time includes it. */
-function clockMsOf(nowMs: () => number): number {
-  let least = Infinity;
+function measureClockOverhead(nowMs: () => number): number {
+  let minMs = Infinity;
   for (let i = 0; i < 64; i++) {
-    const from = nowMs();
-    least = Math.min(least, nowMs() - from);
+    const startMs = nowMs();
+    minMs = Math.min(minMs, nowMs() - startMs);
   }
-  return least;
+  return minMs;
 }
 
 /** Extrapolates the cost of the counted calls to all calls. */
-function costOfAll(counted: Row['counted'], calls: number): Work | undefined {
+function extrapolateCost(counted: KernelStats['counted'], calls: number): Work | undefined {
   if (counted.calls === 0) return undefined;
-  const each = calls / counted.calls;
+  const factor = calls / counted.calls;
   const { bytes, operations, loads } = counted;
-  return { bytes: bytes * each, operations: operations * each, loads: loads * each };
+  return { bytes: bytes * factor, operations: operations * factor, loads: loads * factor };
 }
 
-const newRow = (kernel: Pick<Row, 'name' | 'own' | 'slot' | 'costOf'>): Row => ({
+const createStats = (
+  kernel: Pick<KernelStats, 'name' | 'own' | 'slot' | 'computeCost'>,
+): KernelStats => ({
   ...kernel,
-  countingOf: undefined,
-  counting: undefined,
+  instrument: undefined,
+  instrumented: undefined,
   calls: 0,
   ms: 0,
-  left: 1,
-  taken: 1,
+  untilSample: 1,
+  interval: 1,
   meanMs: 0,
   countingMs: 0,
   counted: { calls: 0, bytes: 0, operations: 0, loads: 0 },
 });
 
-function addWork({ counted }: Row, { bytes, operations, loads }: Work): void {
+function addWork({ counted }: KernelStats, { bytes, operations, loads }: Work): void {
   counted.calls += 1;
   counted.bytes += bytes;
   counted.operations += operations;
@@ -109,10 +110,10 @@ function addWork({ counted }: Row, { bytes, operations, loads }: Work): void {
 }
 
 /** True if the next call should be instrumented. The first never is: it measures how long a call takes. */
-const isCounted = ({ countingOf, calls, ms, countingMs }: Row): boolean =>
-  countingOf !== undefined &&
+const shouldInstrument = ({ instrument, calls, ms, countingMs }: KernelStats): boolean =>
+  instrument !== undefined &&
   calls > 0 &&
-  ms < countedMs * calls &&
+  ms < maxInstrumentedMs * calls &&
   countingMs <= countingShare * ms;
 
 const isKernel = (value: unknown): value is Kernel => typeof value === 'function';
@@ -121,7 +122,7 @@ export class KernelMeter {
   readonly #slots: Float64Array;
   readonly #nowMs: () => number;
   readonly #clockMs: number;
-  readonly #rows = new Map<string, Row>();
+  readonly #stats = new Map<string, KernelStats>();
   #totalMs = 0;
   #random = 1;
 
@@ -129,18 +130,18 @@ export class KernelMeter {
   constructor(slots: Float64Array, nowMs: () => number) {
     this.#slots = slots;
     this.#nowMs = nowMs;
-    this.#clockMs = clockMsOf(nowMs);
+    this.#clockMs = measureClockOverhead(nowMs);
   }
 
   /** Wraps kernels to count and time their calls. */
-  watch<K extends object>(kernels: K, how: Watched): K {
+  watch<K extends object>(kernels: K, options: WatchOptions): K {
     // Copying with `...` keeps the object's shape, so V8's calls of the kernels stay fast.
     const watched = { ...kernels } as object as Record<string, unknown>;
-    const own = Object.entries(kernels).filter((entry): entry is [string, Kernel] =>
+    const entries = Object.entries(kernels).filter((entry): entry is [string, Kernel] =>
       isKernel(entry[1]),
     );
-    own.forEach(([name, kernel], i) => {
-      watched[name] = this.#metered(kernel, () => this.#open(name, i, how));
+    entries.forEach(([name, kernel], i) => {
+      watched[name] = this.#wrap(kernel, () => this.#register(name, i, options));
     });
     return watched as typeof kernels;
   }
@@ -151,85 +152,92 @@ export class KernelMeter {
   }
 
   rows(): readonly KernelTimes[] {
-    return [...this.#rows.values()]
-      .map((row) => {
-        const { name, own, ms } = row;
-        const calls = row.calls + row.taken - row.left;
-        return { name, own, calls, ms, cost: costOfAll(row.counted, calls) };
+    return [...this.#stats.values()]
+      .map((stats) => {
+        const { name, own, ms } = stats;
+        const calls = stats.calls + stats.interval - stats.untilSample;
+        return { name, own, calls, ms, cost: extrapolateCost(stats.counted, calls) };
       })
       .filter(({ calls }) => calls > 0);
   }
 
-  /** Most kernels are never called, so a row is made at the first call. */
-  #metered(kernel: Kernel, openRow: () => Row): Kernel {
-    let row: Row | undefined;
+  /** Most kernels are never called, so the entry is created at the first call. */
+  #wrap(kernel: Kernel, createEntry: () => KernelStats): Kernel {
+    let stats: KernelStats | undefined;
     return (...args) => {
-      row ??= openRow();
-      row.left -= 1;
-      if (row.left > 0) return kernel(...args);
-      return isCounted(row) ? this.#counted(kernel, row, args) : this.#timed(kernel, row, args);
+      stats ??= createEntry();
+      stats.untilSample -= 1;
+      if (stats.untilSample > 0) return kernel(...args);
+      return shouldInstrument(stats)
+        ? this.#callInstrumented(kernel, stats, args)
+        : this.#callTimed(kernel, stats, args);
     };
   }
 
-  /** The row of a kernel. Each run opens a new instrumented copy, because an old one uses memory that was freed. */
-  #open(name: string, i: number, { own, slotOf, costOf, countingOf }: Watched): Row {
+  /** The entry of a kernel. Each run creates a new instrumented copy, because an old one uses memory that was freed. */
+  #register(
+    name: string,
+    i: number,
+    { own, findSlot, findCostFunction, instrument }: WatchOptions,
+  ): KernelStats {
     const key = `${name} ${own}`;
-    const row =
-      this.#rows.get(key) ?? newRow({ name, own, slot: slotOf(name, i), costOf: costOf?.(name) });
-    row.counting = undefined;
-    row.countingOf = countingOf && (() => countingOf(name));
-    this.#rows.set(key, row);
-    return row;
+    const stats =
+      this.#stats.get(key) ??
+      createStats({ name, own, slot: findSlot(name, i), computeCost: findCostFunction?.(name) });
+    stats.instrumented = undefined;
+    stats.instrument = instrument && (() => instrument(name));
+    this.#stats.set(key, stats);
+    return stats;
   }
 
-  #timed(kernel: Kernel, row: Row, args: readonly number[]): number {
-    const from = this.#nowMs();
+  #callTimed(kernel: Kernel, stats: KernelStats, args: readonly number[]): number {
+    const startMs = this.#nowMs();
     const result = kernel(...args);
-    const ms = Math.max(0, this.#nowMs() - from - this.#clockMs);
+    const ms = Math.max(0, this.#nowMs() - startMs - this.#clockMs);
     // An interruption affects only this call, so it is not multiplied by the calls that the sample stands for.
-    const isBroken = ms > brokenMs && ms > brokenTimes * row.meanMs;
-    const all = ms + (isBroken ? row.meanMs : ms) * (row.taken - 1);
-    row.meanMs += (ms - row.meanMs) / 8;
-    this.#addTime(row, all);
-    this.#addCost(row, args, result);
+    const isInterrupted = ms > interruptMs && ms > interruptFactor * stats.meanMs;
+    const estimatedMs = ms + (isInterrupted ? stats.meanMs : ms) * (stats.interval - 1);
+    stats.meanMs += (ms - stats.meanMs) / 8;
+    this.#addTime(stats, estimatedMs);
+    this.#addCost(stats, args, result);
     return result;
   }
 
   /** Calls the instrumented copy. Since that is slower, the call is recorded with the mean time of the others. */
-  #counted(kernel: Kernel, row: Row, args: readonly number[]): number {
-    const from = this.#nowMs();
-    row.counting ??= row.countingOf?.();
-    if (row.counting === undefined) row.countingOf = undefined;
-    const result = (row.counting?.call ?? kernel)(...args);
-    if (row.counting) addWork(row, row.counting.work());
-    row.countingMs += this.#nowMs() - from;
-    this.#addTime(row, (row.ms / row.calls) * row.taken);
+  #callInstrumented(kernel: Kernel, stats: KernelStats, args: readonly number[]): number {
+    const startMs = this.#nowMs();
+    stats.instrumented ??= stats.instrument?.();
+    if (stats.instrumented === undefined) stats.instrument = undefined;
+    const result = (stats.instrumented?.call ?? kernel)(...args);
+    if (stats.instrumented) addWork(stats, stats.instrumented.work());
+    stats.countingMs += this.#nowMs() - startMs;
+    this.#addTime(stats, (stats.ms / stats.calls) * stats.interval);
     return result;
   }
 
-  #addTime(row: Row, ms: number): void {
-    row.ms += ms;
-    this.#slots[row.slot]! += ms;
+  #addTime(stats: KernelStats, ms: number): void {
+    stats.ms += ms;
+    this.#slots[stats.slot]! += ms;
     this.#totalMs += ms;
-    row.calls += row.taken;
-    row.taken = this.#skipped(row);
-    row.left = row.taken;
+    stats.calls += stats.interval;
+    stats.interval = this.#drawInterval(stats);
+    stats.untilSample = stats.interval;
   }
 
-  #addCost(row: Row, args: readonly number[], result: number): void {
-    if (row.costOf === undefined || row.countingMs > costsShare * row.ms) return;
-    const from = this.#nowMs();
-    const { bytes, operations, loads = 0, among = 0 } = row.costOf(args, result);
+  #addCost(stats: KernelStats, args: readonly number[], result: number): void {
+    if (stats.computeCost === undefined || stats.countingMs > costsShare * stats.ms) return;
+    const startMs = this.#nowMs();
+    const { bytes, operations, loads = 0, among = 0 } = stats.computeCost(args, result);
     // Accesses to data in a core's cache cause no delay.
-    addWork(row, { bytes, operations, loads: among > limits.cacheBytes ? loads : 0 });
-    row.countingMs += this.#nowMs() - from;
+    addWork(stats, { bytes, operations, loads: among > limits.cacheBytes ? loads : 0 });
+    stats.countingMs += this.#nowMs() - startMs;
   }
 
   /** Draws the number of calls until the next timed one, at least 1. Shorter kernels are timed less often. */
-  #skipped({ meanMs }: Row): number {
+  #drawInterval({ meanMs }: KernelStats): number {
     if (meanMs >= shortMs) return 1;
-    const most = 2 * Math.min(skippedMax, shortMs / Math.max(meanMs, 1e-6));
+    const maxInterval = 2 * Math.min(skippedMax, shortMs / Math.max(meanMs, 1e-6));
     this.#random = (Math.imul(this.#random, 1664525) + 1013904223) >>> 0;
-    return 1 + Math.floor((this.#random / 2 ** 32) * most);
+    return 1 + Math.floor((this.#random / 2 ** 32) * maxInterval);
   }
 }

@@ -3,11 +3,11 @@
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { hasPackageFile, readPackageFile } from '../../base/package-files.ts';
-import { movers } from './arena.ts';
+import { byteKernels } from './arena.ts';
 import type { Kernels } from './signatures.ts';
 
 export type KernelVariant = 'release' | 'relaxed' | 'debug';
-const fileOf = (variant: KernelVariant) => `../wasm/kernels.${variant}.wasm`;
+const variantPath = (variant: KernelVariant) => `../wasm/kernels.${variant}.wasm`;
 
 // (module (func (param v128 v128) (result v128) … f32x4.relaxed_madd))
 const RELAXED_PROBE = Uint8Array.of(
@@ -19,10 +19,10 @@ const RELAXED_PROBE = Uint8Array.of(
  * Node 20 has relaxed SIMD behind a flag, which host processes start with. Flags cannot be set later: V8 does not
  * allow it, and newer versions abort.
  */
-const relaxedSimd = () => WebAssembly.validate(RELAXED_PROBE);
+const hasRelaxedSimd = () => WebAssembly.validate(RELAXED_PROBE);
 
 /** Some variants are missing in an installation from git, and in bundled programs. */
-const hasVariant = (variant: KernelVariant) => hasPackageFile(fileOf(variant));
+const hasVariant = (variant: KernelVariant) => hasPackageFile(variantPath(variant));
 
 /**
  * Chooses the kernel variant. Fused multiply-add is faster, but rounds differently on different machines, so a run that
@@ -31,28 +31,28 @@ const hasVariant = (variant: KernelVariant) => hasPackageFile(fileOf(variant));
  */
 export function chooseVariant({
   reproducible,
-  relaxed = relaxedSimd(),
+  relaxed = hasRelaxedSimd(),
   check = false,
 }: {
   readonly reproducible: boolean;
   readonly relaxed?: boolean;
   readonly check?: boolean;
 }): KernelVariant {
-  const wanted = process.env['PERPETUUM_KERNELS'];
-  if (wanted === 'release' || wanted === 'debug') return wanted;
-  if (check && wanted === undefined && hasVariant('debug')) return 'debug';
-  if (wanted === 'relaxed' || (wanted === undefined && !reproducible)) {
+  const requested = process.env['PERPETUUM_KERNELS'];
+  if (requested === 'release' || requested === 'debug') return requested;
+  if (check && requested === undefined && hasVariant('debug')) return 'debug';
+  if (requested === 'relaxed' || (requested === undefined && !reproducible)) {
     return relaxed && hasVariant('relaxed') ? 'relaxed' : 'release';
   }
-  if (wanted === undefined) return 'release';
+  if (requested === undefined) return 'release';
   const rule = 'PERPETUUM_KERNELS must be release, relaxed or debug';
-  throw new SystemError('ERR_CONFIG', `${rule}, got "${wanted}"`);
+  throw new SystemError('ERR_CONFIG', `${rule}, got "${requested}"`);
 }
 
 /** Compiles the variant's module. Call once per host; threads receive the module itself. */
 export function compileKernels(variant: KernelVariant): WebAssembly.Module {
-  if (variant === 'relaxed') assert(relaxedSimd(), 'relaxed kernels only where they validate');
-  return new WebAssembly.Module(readPackageFile(fileOf(variant)));
+  if (variant === 'relaxed') assert(hasRelaxedSimd(), 'relaxed kernels only where they validate');
+  return new WebAssembly.Module(readPackageFile(variantPath(variant)));
 }
 
 /** Wraps kernels to count and time them, in a profiled run. */
@@ -60,23 +60,23 @@ export type MeterKernels = (kernels: Kernels, memory: WebAssembly.Memory) => Ker
 
 type Instance = { readonly module: WebAssembly.Module; readonly kernels: Kernels };
 
-const opened = new WeakMap<WebAssembly.Memory, Instance>();
+const instances = new WeakMap<WebAssembly.Memory, Instance>();
 
 /**
  * The kernels over `memory`. `meter`: see MeterKernels. All callers on a thread share one instance: kernels have no
  * state, and creating an instance takes longer than training a small job.
  */
-export function instantiate(
+export function instantiateKernels(
   module: WebAssembly.Module,
   memory: WebAssembly.Memory,
   meter?: MeterKernels,
 ): Kernels {
-  let instance = opened.get(memory);
+  let instance = instances.get(memory);
   if (instance?.module !== module) {
     const { exports } = new WebAssembly.Instance(module, { env: { memory } });
     instance = { module, kernels: exports as unknown as Kernels };
-    opened.set(memory, instance);
-    movers.set(memory, instance.kernels);
+    instances.set(memory, instance);
+    byteKernels.set(memory, instance.kernels);
   }
   return meter === undefined ? instance.kernels : meter(instance.kernels, memory);
 }

@@ -19,7 +19,7 @@ import { limits } from '../../base/limits.ts';
 const LINE_BYTES = 64;
 const CONTROL_AT = 64 * 1024;
 const CONTROL_BYTES = 32 * 1024;
-/** Room for constants of users' kernels. */
+/** Address range for constants of users' kernels. */
 export const userConstants = { from: 32 * 1024, to: CONTROL_AT } as const;
 const ringsPerThread = 3;
 /** A ring's header, which comes before its slots. Each counter in it has its own cache line. */
@@ -72,7 +72,7 @@ export const controlLine = {
   pushed: 144,
   /** First of `actorsMax` lines: activity of an actor, and how often it made progress. */
   state: 224,
-  /** First of `actorsMax` lines: number of granted wants of worker a. Cell 1: bitmask of its pending prefetches. */
+  /** First of `actorsMax` lines: number of granted row requests of worker a. Cell 1: bitmask of its pending prefetches. */
   granted: 304,
   /** First of `limits.tablesMax` lines: clocks of the other hosts that reads of a table see. */
   tableClocks: 384,
@@ -123,7 +123,7 @@ export type Ring = 'inbox' | 'reports' | 'events';
 const ringOrder: readonly Ring[] = ['inbox', 'reports', 'events'];
 
 /** Byte offset of a ring of actor `thread`. */
-export function ringAt(layout: Layout, thread: number, ring: Ring): number {
+export function ringAddress(layout: Layout, thread: number, ring: Ring): number {
   assert(thread < layout.threadCount, 'the thread is on the map');
   return layout.ringsAt + (ringsPerThread * thread + ringOrder.indexOf(ring)) * ringStride;
 }
@@ -134,12 +134,12 @@ export function arenaEnd({ bytes }: Pick<Layout, 'bytes'>, loaders: number): num
 }
 
 /** Number of loaders whose scratch fits when the arena is full up to `mark`. */
-export function loadersBeside({ bytes }: Pick<Layout, 'bytes'>, mark: number): number {
+export function countFittingLoaders({ bytes }: Pick<Layout, 'bytes'>, mark: number): number {
   return Math.floor((bytes - mark) / limits.scratchBytes);
 }
 
 /** Private scratch of loader `slot`: [at, at + limits.scratchBytes). Slot 0 is at the end of the memory. */
-export function scratchAt(layout: Layout, slot: number): number {
+export function scratchAddress(layout: Layout, slot: number): number {
   assert(slot < limits.loadersMax, 'the loader has scratch');
   return arenaEnd(layout, slot + 1);
 }

@@ -2,14 +2,14 @@
 import type { KernelName, Kernels, NamedArguments } from './signatures.ts';
 
 /** `table`: the argument names of each kernel, in order, as the build generates them. */
-export const callsBy =
+export const createNamedCaller =
   <Name extends KernelName>(table: Readonly<Record<Name, readonly string[]>>) =>
   <K extends Name>(
     { kernels }: { readonly kernels: Kernels },
     name: K,
-    given: NamedArguments<K>,
+    args: NamedArguments<K>,
   ): number => {
-    const named: Readonly<Record<string, number>> = given;
+    const named: Readonly<Record<string, number>> = args;
     const kernel: (...values: readonly number[]) => number = kernels[name];
     return kernel(...table[name].map((argument) => named[argument]!));
   };

@@ -1,8 +1,8 @@
-// State that is spread over hosts, as numbered pieces. Each host holds some of the pieces, each in a room: a reusable
-// buffer. A directory in shared memory maps pieces to rooms. Workers create and drop pieces while the mailbox receives
-// others, so a room is claimed with one atomic compare-exchange.
+// State that is sharded over hosts, as numbered pieces. Each host holds some of the pieces, each in a slot: a reusable
+// buffer. A directory in shared memory maps pieces to slots. Workers create and drop pieces while the mailbox receives
+// others, so a slot is claimed with one atomic compare-exchange.
 //
-//   directory   { rooms, 0, 0, 0 } │ room of each piece + 1, or 0 │ rooms: { at, capacity, piece + 1, bytes }
+//   directory   { slots, 0, 0, 0 } │ slot of each piece + 1, or 0 │ slots: { at, capacity, piece + 1, bytes }
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { align } from './address.ts';
@@ -14,18 +14,18 @@ export type Pieces = {
   /** Byte offset of a piece that is here. */
   at(piece: number): number;
   bytes(piece: number): number;
-  /** Capacity of the piece's room, in bytes. */
+  /** Capacity of the piece's buffer, in bytes. */
   room(piece: number): number;
   /**
-   * Creates a piece on this host and returns its byte offset. Its memory is not cleared. `room`: the size of the
-   * largest piece that may ever reuse this room.
+   * Creates a piece on this host and returns its byte offset. Its memory is not cleared. `capacity`: the size of the
+   * largest piece that may ever reuse this buffer.
    */
-  make(piece: number, bytes: number, room?: number): number;
+  make(piece: number, bytes: number, capacity?: number): number;
   /** Registers existing memory as a piece, and returns its byte offset. No other piece will reuse that memory. */
   lay(piece: number, bytes: number, at: number): number;
-  /** Changes the size of a piece within its room, for example while its content is packed. */
+  /** Changes the size of a piece within its buffer, for example while its content is packed. */
   resize(piece: number, bytes: number): void;
-  /** Frees the room of a piece that is here. */
+  /** Frees the buffer of a piece that is here. */
   drop(piece: number): void;
 };
 
@@ -33,109 +33,113 @@ export type Pieces = {
 export type PiecesPlan = { readonly at: number; readonly count: number };
 
 const headWords = 4;
-const roomWords = 4;
-/** Maximum number of rooms: more than pieces, because rooms that became too small are never removed. */
-const roomsOf = (count: number) => 2 * count + 16;
+const slotWords = 4;
+/** More slots than pieces, because slots that became too small are never removed. */
+const maxSlots = (count: number) => 2 * count + 16;
 
-const words = (count: number) => headWords + align(count, 4) + roomWords * roomsOf(count);
+const countDirectoryWords = (count: number) =>
+  headWords + align(count, 4) + slotWords * maxSlots(count);
 
 export function planPieces(arena: Arena, count: number): PiecesPlan {
-  const at = arena.allocate(words(count) * 4);
-  arena.u8.fill(0, at, at + words(count) * 4);
+  const at = arena.allocate(countDirectoryWords(count) * 4);
+  arena.u8.fill(0, at, at + countDirectoryWords(count) * 4);
   return { at, count };
 }
 
-export type Room = { readonly at: number; readonly bytes: number };
+export type PieceBuffer = { readonly at: number; readonly bytes: number };
 
-function openRooms(arena: Arena, { at: directory, count }: PiecesPlan) {
+function openSlots(arena: Arena, { at: directory, count }: PiecesPlan) {
   const { u32 } = arena;
   const head = directory / 4;
-  const rooms = head + headWords + align(count, 4);
-  const word = (room: number, index: number) => rooms + room * roomWords + index;
-  const claim = (room: number, piece: number) =>
-    Atomics.compareExchange(u32, word(room, 2), 0, piece + 1) === 0;
-  const made = () => Math.min(Atomics.load(u32, head), roomsOf(count));
+  const slots = head + headWords + align(count, 4);
+  const word = (slot: number, index: number) => slots + slot * slotWords + index;
+  const claim = (slot: number, piece: number) =>
+    Atomics.compareExchange(u32, word(slot, 2), 0, piece + 1) === 0;
+  const countSlots = () => Math.min(Atomics.load(u32, head), maxSlots(count));
 
-  /** A free room with at least `bytes`, or undefined. */
-  const free = (piece: number, bytes: number): number | undefined => {
-    for (let room = 0; room < made(); room++) {
-      if (Atomics.load(u32, word(room, 1)) >= bytes && claim(room, piece)) return room;
+  /** A free slot with at least `bytes`, or undefined. */
+  const claimFree = (piece: number, bytes: number): number | undefined => {
+    for (let slot = 0; slot < countSlots(); slot++) {
+      if (Atomics.load(u32, word(slot, 1)) >= bytes && claim(slot, piece)) return slot;
     }
     return undefined;
   };
   /** `capacity`: bytes for this piece and later ones; 0 if later pieces must not use the memory. */
   const add = (piece: number, at: number, capacity: number): number => {
-    const room = Atomics.add(u32, head, 1);
-    if (room >= roomsOf(count)) {
-      const rule = `${count} pieces of spread state have at most ${roomsOf(count)} rooms`;
+    const slot = Atomics.add(u32, head, 1);
+    if (slot >= maxSlots(count)) {
+      const rule = `${count} pieces of spread state have at most ${maxSlots(count)} rooms`;
       throw new SystemError('ERR_LIMIT', `${rule}: name the largest piece when you make one`);
     }
-    u32[word(room, 0)] = at;
-    Atomics.store(u32, word(room, 2), piece + 1);
-    // Written last: from here on other threads may use the room.
-    Atomics.store(u32, word(room, 1), capacity);
-    return room;
+    u32[word(slot, 0)] = at;
+    Atomics.store(u32, word(slot, 2), piece + 1);
+    // Written last: from here on other threads may use the slot.
+    Atomics.store(u32, word(slot, 1), capacity);
+    return slot;
   };
   return {
     add,
-    /** Takes a free room for a piece, or makes one that can later hold pieces of up to `largest` bytes. */
+    /** Takes a free slot for a piece, or makes one that can later hold pieces of up to `largest` bytes. */
     take(piece: number, bytes: number, largest: number): number {
-      // Capacity 0 marks a room that is not ready, so even an empty piece asks for one byte.
-      const found = free(piece, Math.max(bytes, 1));
-      if (found !== undefined) return found;
+      // Capacity 0 marks a slot that is not ready, so even an empty piece asks for one byte.
+      const freeSlot = claimFree(piece, Math.max(bytes, 1));
+      if (freeSlot !== undefined) return freeSlot;
       const capacity = Math.max(bytes, 16, largest);
       return add(piece, arena.allocate(capacity), capacity);
     },
-    leave: (room: number) => void Atomics.store(u32, word(room, 2), 0),
-    at: (room: number) => u32[word(room, 0)]!,
-    capacity: (room: number) => Atomics.load(u32, word(room, 1)),
-    bytes: (room: number) => u32[word(room, 3)]!,
-    fill: (room: number, bytes: number) => void (u32[word(room, 3)] = bytes),
-    made,
+    release: (slot: number) => void Atomics.store(u32, word(slot, 2), 0),
+    at: (slot: number) => u32[word(slot, 0)]!,
+    capacity: (slot: number) => Atomics.load(u32, word(slot, 1)),
+    bytes: (slot: number) => u32[word(slot, 3)]!,
+    setBytes: (slot: number, bytes: number) => void (u32[word(slot, 3)] = bytes),
+    countSlots,
   };
 }
 
-export function openPieces(arena: Arena, plan: PiecesPlan): Pieces & { rooms(): readonly Room[] } {
+export function openPieces(
+  arena: Arena,
+  plan: PiecesPlan,
+): Pieces & { rooms(): readonly PieceBuffer[] } {
   const { u32 } = arena;
   const { at: directory, count } = plan;
   const entries = directory / 4 + headWords;
-  const rooms = openRooms(arena, plan);
-  const roomOf = (piece: number): number => {
-    const room = Atomics.load(u32, entries + piece) - 1;
-    assert(room >= 0, `piece ${piece} is here`);
-    return room;
+  const slots = openSlots(arena, plan);
+  const findSlot = (piece: number): number => {
+    const slot = Atomics.load(u32, entries + piece) - 1;
+    assert(slot >= 0, `piece ${piece} is here`);
+    return slot;
   };
   const isPiece = (piece: number) => Number.isInteger(piece) && piece >= 0 && piece < count;
-  const enter = (piece: number, bytes: number, findRoom: () => number): number => {
+  const register = (piece: number, bytes: number, acquireSlot: () => number): number => {
     assert(isPiece(piece), `pieces are 0 to ${count - 1}`);
     assert(Atomics.load(u32, entries + piece) === 0, `piece ${piece} is made once`);
-    const room = findRoom();
-    rooms.fill(room, bytes);
-    Atomics.store(u32, entries + piece, room + 1);
-    return rooms.at(room);
+    const slot = acquireSlot();
+    slots.setBytes(slot, bytes);
+    Atomics.store(u32, entries + piece, slot + 1);
+    return slots.at(slot);
   };
   return {
     has: (piece) => isPiece(piece) && Atomics.load(u32, entries + piece) > 0,
-    at: (piece) => rooms.at(roomOf(piece)),
-    bytes: (piece) => rooms.bytes(roomOf(piece)),
-    room: (piece) => rooms.capacity(roomOf(piece)),
+    at: (piece) => slots.at(findSlot(piece)),
+    bytes: (piece) => slots.bytes(findSlot(piece)),
+    room: (piece) => slots.capacity(findSlot(piece)),
     make: (piece, bytes, largest = bytes) =>
-      enter(piece, bytes, () => rooms.take(piece, bytes, largest)),
-    lay: (piece, bytes, at) => enter(piece, bytes, () => rooms.add(piece, at, 0)),
+      register(piece, bytes, () => slots.take(piece, bytes, largest)),
+    lay: (piece, bytes, at) => register(piece, bytes, () => slots.add(piece, at, 0)),
     resize(piece, bytes) {
-      const room = roomOf(piece);
-      assert(bytes <= rooms.capacity(room), 'a piece fits its room');
-      rooms.fill(room, bytes);
+      const slot = findSlot(piece);
+      assert(bytes <= slots.capacity(slot), 'a piece fits its room');
+      slots.setBytes(slot, bytes);
     },
     drop(piece) {
-      const room = roomOf(piece);
+      const slot = findSlot(piece);
       Atomics.store(u32, entries + piece, 0);
-      rooms.leave(room);
+      slots.release(slot);
     },
     rooms() {
-      const all = Array.from({ length: rooms.made() }, (_, room) => ({
-        at: rooms.at(room),
-        bytes: rooms.capacity(room),
+      const all = Array.from({ length: slots.countSlots() }, (_, slot) => ({
+        at: slots.at(slot),
+        bytes: slots.capacity(slot),
       }));
       return all.filter(({ bytes }) => bytes > 0);
     },

@@ -2,7 +2,7 @@
 //
 //   byte 0      head   next byte to read (free-running)     reader writes
 //   byte 64     tail   next byte to write (free-running)    writer writes
-//   byte 128    full   times an offer found no room          writer writes
+//   byte 128    full   times an offer found no space         writer writes
 //   byte 256 …  slots  record = u32 length, bytes, padded to 8; a record never wraps: a length of
 //                      −1 says "go on at the start"
 //
@@ -12,7 +12,7 @@ import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import type { Arena } from './arena.ts';
 import { align } from './address.ts';
-import { ringAt, ringHeadBytes } from './layout.ts';
+import { ringAddress, ringHeadBytes } from './layout.ts';
 
 const WRAP = -1;
 /** A power of two, so that positions stay right when the free-running counters pass 2^32. */
@@ -27,12 +27,12 @@ export function ringTail(at: number): number {
 }
 
 /** Number of offers that found the ring full. */
-export function ringRefusals(arena: Arena, at: number): number {
+export function countRingRefusals(arena: Arena, at: number): number {
   return Atomics.load(arena.i32, (at + 128) / 4);
 }
 
-/** True if the ring has room for another message of any legal length. */
-export function ringHasRoom({ i32 }: Arena, at: number): boolean {
+/** True if the ring has space for another message of any legal length. */
+export function ringHasSpace({ i32 }: Arena, at: number): boolean {
   const used = (Atomics.load(i32, ringTail(at)) - Atomics.load(i32, at / 4)) >>> 0;
   return capacity - used >= 2 * padded(limits.messageBytesMax);
 }
@@ -43,7 +43,7 @@ export function resetRing(arena: Arena, at: number): void {
 }
 
 export type RingWriter = {
-  /** Copies `record` in; returns false if there is no room for it now. */
+  /** Copies `record` in; returns false if there is no space for it now. */
   offer(record: Uint8Array): boolean;
 };
 
@@ -62,10 +62,10 @@ export function openRingWriter(arena: Arena, at: number): RingWriter {
       assert(record.length <= limits.messageBytesMax, 'a message keeps its limit');
       const tail = Atomics.load(i32, tailCell) >>> 0;
       const free = capacity - ((tail - (Atomics.load(i32, headCell) >>> 0)) >>> 0);
-      const need = padded(record.length);
+      const neededBytes = padded(record.length);
       let position = tail % capacity;
-      const skip = position + need > capacity ? capacity - position : 0;
-      if (need + skip > free) {
+      const skip = position + neededBytes > capacity ? capacity - position : 0;
+      if (neededBytes + skip > free) {
         Atomics.add(i32, (at + 128) / 4, 1);
         return false;
       }
@@ -75,7 +75,7 @@ export function openRingWriter(arena: Arena, at: number): RingWriter {
       }
       i32[(slots + position) / 4] = record.length;
       u8.set(record, slots + position + 4);
-      Atomics.store(i32, tailCell, (tail + skip + need) | 0); // publishes the record above
+      Atomics.store(i32, tailCell, (tail + skip + neededBytes) | 0); // publishes the record above
       return true;
     },
   };
@@ -110,7 +110,7 @@ export function resetRings(arena: Arena): void {
   const { layout } = arena;
   for (let thread = 0; thread < layout.threadCount; thread++) {
     for (const ring of ['inbox', 'reports', 'events'] as const) {
-      resetRing(arena, ringAt(layout, thread, ring));
+      resetRing(arena, ringAddress(layout, thread, ring));
     }
   }
 }

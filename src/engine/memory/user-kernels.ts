@@ -5,7 +5,7 @@ import { SystemError } from '../../base/errors.ts';
 type UserKernels = Readonly<Record<string, (...args: number[]) => number>>;
 
 /** A proxy that refuses unknown kernel names. It is the prototype of the exports, so only missing names reach it. */
-function refusal(exported: readonly string[] | undefined): object {
+function createUnknownKernelTrap(exported: readonly string[] | undefined): object {
   return new Proxy(
     {},
     {
@@ -14,11 +14,11 @@ function refusal(exported: readonly string[] | undefined): object {
         if (typeof name === 'symbol' || ['then', 'toJSON', 'constructor'].includes(name)) {
           return undefined;
         }
-        const known = exported === undefined ? undefined : exported.join(', ') || 'nothing';
+        const exportList = exported === undefined ? undefined : exported.join(', ') || 'nothing';
         const text =
-          known === undefined
+          exportList === undefined
             ? `no kernel "${name}": the program has no kernel module\nwrite export const kernels = './FILE.wasm'`
-            : `no kernel "${name}"; the program's kernel module exports ${known}`;
+            : `no kernel "${name}"; the program's kernel module exports ${exportList}`;
         throw new SystemError('ERR_PROGRAM', text);
       },
     },
@@ -26,12 +26,15 @@ function refusal(exported: readonly string[] | undefined): object {
 }
 
 /** The exports of `module`, for one thread; without a module every name is refused. `meter` counts and times calls. */
-export function openUserKernels(
+export function instantiateUserKernels(
   module: WebAssembly.Module | undefined,
   memory: WebAssembly.Memory,
   meter: <K extends object>(kernels: K) => K = (kernels) => kernels,
 ): UserKernels {
-  const own = module && meter(new WebAssembly.Instance(module, { env: { memory } }).exports);
-  const names = own && Object.keys(own);
-  return Object.assign(Object.create(refusal(names)) as object, own) as UserKernels;
+  const kernels = module && meter(new WebAssembly.Instance(module, { env: { memory } }).exports);
+  const names = kernels && Object.keys(kernels);
+  return Object.assign(
+    Object.create(createUnknownKernelTrap(names)) as object,
+    kernels,
+  ) as UserKernels;
 }

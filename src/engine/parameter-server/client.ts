@@ -1,10 +1,10 @@
 // The client is a host's cache of rows that other hosts own, as a pure state machine. It decides when the host's deltas
-// are cut into a batch, which of its own batches to add on top of arriving values (read-my-writes), and when a row is
+// are flushed as a batch, which of its own batches to add on top of arriving values (read-my-writes), and when a row is
 // fresh enough to read. The caller handles the bytes.
 //
-//   own deltas   … │ epoch 4 │ epoch 5 │ not cut yet        frozen batches, oldest first
+//   own deltas   … │ epoch 4 │ epoch 5 │ not flushed        frozen batches, oldest first
 //                  └ included by the owner up to here: 4
-//   cached row   = the owner's value (own epochs ≤ 4 in it) + epoch 5 + what is not cut yet
+//   cached row   = the owner's value (own epochs ≤ 4 in it) + epoch 5 + what is not flushed yet
 //
 // So own deltas are never counted twice or lost, and rounding errors cannot grow: each value that arrives replaces
 // the cached one.
@@ -17,7 +17,7 @@ export type ClientConfig = {
   readonly tables: number;
   /** True if owners push values as clocks advance (essp, async, bsp); false if reads ask for values (ssp). */
   readonly eager: boolean;
-  /** Maximum number of own batches that owners have not yet included. At this limit, no further batch is cut. */
+  /** Maximum number of own batches that owners have not yet included. At this limit, no further batch is flushed. */
   readonly epochsMax: number;
 };
 
@@ -43,7 +43,7 @@ export type ClientInput =
       readonly clock: number;
       /** Number of own batches that the values contain. */
       readonly includes: number;
-      /** Ids of the read requests (wants) that these values answer. */
+      /** Ids of the read requests that these values answer. */
       readonly answers: readonly number[];
       readonly last: boolean;
     }
@@ -58,51 +58,55 @@ export type ClientOutput =
       readonly clock: number;
       readonly early: boolean;
     }
-  /** Install the values, then add own batches of these epochs and uncut deltas on top. */
+  /** Install the values, then add own batches of these epochs and unflushed deltas on top. */
   | { readonly kind: 'install'; readonly from: number; readonly replay: readonly number[] }
   /** The owner has included own batches up to `epoch`: this host need not keep copies of them. */
   | { readonly kind: 'release'; readonly owner: number; readonly epoch: number }
   /** Reads of `table` now see `clock` clocks of every other host. */
   | { readonly kind: 'visible'; readonly table: number; readonly clock: number }
-  /** All rows of the want have arrived. */
+  /** All rows of the request have arrived. */
   | { readonly kind: 'grant'; readonly id: number };
 
-type Want = { readonly table: number; readonly whole: boolean; readonly missing: Set<number> };
+type PendingRequest = {
+  readonly table: number;
+  readonly whole: boolean;
+  readonly missing: Set<number>;
+};
 
 export class Client {
   readonly #config: ClientConfig;
   #clock = 0;
-  #cutClock = 0;
+  #flushedClock = 0;
   #epoch = 0;
   /** By owner: number of own batches that the owner's values contain. */
   readonly #included: number[];
   /** By owner: number of clocks that the owner's last push contained. */
-  readonly #known: number[];
+  readonly #pushedClocks: number[];
   /** By table and owner: number of clocks that the last answer to a whole-table read contained (ssp). */
   readonly #answered: number[][];
   readonly #visible: number[];
-  readonly #wants = new Map<number, Want>();
+  readonly #requests = new Map<number, PendingRequest>();
 
   constructor(config: ClientConfig) {
     const { tables } = config;
     this.#config = config;
-    this.#included = this.#zeros();
-    this.#known = this.#zeros();
-    this.#answered = Array.from({ length: tables }, () => this.#zeros());
+    this.#included = this.#initialCounts();
+    this.#pushedClocks = this.#initialCounts();
+    this.#answered = Array.from({ length: tables }, () => this.#initialCounts());
     this.#visible = new Array<number>(tables).fill(0);
   }
 
   /** Initial counts: 0 for other hosts, and Infinity for this one. The client never waits for its own shard. */
-  #zeros(): number[] {
+  #initialCounts(): number[] {
     const { rank, size } = this.#config;
     return Array.from({ length: size }, (_, owner) => (owner === rank ? Infinity : 0));
   }
 
   /** Adds a table that has not been written to yet, so it is as fresh as the values that have arrived. */
   addTable(): readonly ClientOutput[] {
-    this.#answered.push(this.#zeros());
+    this.#answered.push(this.#initialCounts());
     this.#visible.push(0);
-    return this.#moveVisible();
+    return this.#advanceVisible();
   }
 
   step(input: ClientInput): readonly ClientOutput[] {
@@ -110,15 +114,15 @@ export class Client {
       case 'clock':
         assert(input.clock >= this.#clock, 'a clock never goes back');
         this.#clock = input.clock;
-        return this.#cut(false);
+        return this.#flush(false);
       case 'idle':
-        return this.#cut(true);
+        return this.#flush(true);
       case 'want':
-        return this.#want(input);
+        return this.#onRequest(input);
       case 'values':
-        return this.#values(input);
+        return this.#onValues(input);
       case 'quiet':
-        return this.#quiet(input.clock);
+        return this.#onQuiet(input.clock);
     }
   }
 
@@ -134,34 +138,34 @@ export class Client {
   toString(): string {
     const { rank } = this.#config;
     const list = (values: readonly number[]) => values.filter((_, o) => o !== rank).join(' ');
-    const wants = this.#wants.size > 0 ? ` wants=${[...this.#wants.keys()].join(',')}` : '';
+    const wants = this.#requests.size > 0 ? ` wants=${[...this.#requests.keys()].join(',')}` : '';
     return (
-      `clock=${this.#clock} cut=${this.#cutClock} epoch=${this.#epoch} ` +
-      `included=[${list(this.#included)}] known=[${list(this.#known)}] ` +
+      `clock=${this.#clock} cut=${this.#flushedClock} epoch=${this.#epoch} ` +
+      `included=[${list(this.#included)}] known=[${list(this.#pushedClocks)}] ` +
       `visible=[${this.#visible.join(' ')}]${wants}`
     );
   }
 
-  #cut(early: boolean): readonly ClientOutput[] {
-    const due = this.#clock > this.#cutClock;
-    if (!due && !early) return [];
+  #flush(early: boolean): readonly ClientOutput[] {
+    const isDue = this.#clock > this.#flushedClock;
+    if (!isDue && !early) return [];
     // Batches in flight take memory, so this host waits if an owner falls too far behind.
     if (this.#epoch + 1 - this.oldest >= this.#config.epochsMax) return [];
     this.#epoch += 1;
-    this.#cutClock = this.#clock;
-    return [{ kind: 'cut', epoch: this.#epoch, clock: this.#clock, early: !due }];
+    this.#flushedClock = this.#clock;
+    return [{ kind: 'cut', epoch: this.#epoch, clock: this.#clock, early: !isDue }];
   }
 
-  #want(input: Extract<ClientInput, { kind: 'want' }>): readonly ClientOutput[] {
+  #onRequest(input: Extract<ClientInput, { kind: 'want' }>): readonly ClientOutput[] {
     const { id, table, whole } = input;
-    assert(!this.#wants.has(id), 'a want has a number of its own');
+    assert(!this.#requests.has(id), 'a want has a number of its own');
     const missing = new Set(input.of.filter((owner) => owner !== this.#config.rank));
     if (missing.size === 0) return [{ kind: 'grant', id }];
-    this.#wants.set(id, { table, whole, missing });
+    this.#requests.set(id, { table, whole, missing });
     return [];
   }
 
-  #values(input: Extract<ClientInput, { kind: 'values' }>): readonly ClientOutput[] {
+  #onValues(input: Extract<ClientInput, { kind: 'values' }>): readonly ClientOutput[] {
     const { from, includes, last, clock, answers } = input;
     assert(from !== this.#config.rank, 'values come from other hosts');
     assert(includes <= this.#epoch, 'an owner includes what was sent');
@@ -174,38 +178,39 @@ export class Client {
       this.#included[from] = includes;
       outputs.push({ kind: 'release', owner: from, epoch: includes });
     }
-    if (this.#config.eager) this.#known[from] = Math.max(this.#known[from] ?? 0, clock);
-    for (const id of answers) outputs.push(...this.#answer(id, from, clock));
-    outputs.push(...this.#moveVisible());
-    // With fewer batches in flight, a cut that `epochsMax` held back may go ahead.
-    outputs.push(...this.#cut(false));
+    if (this.#config.eager)
+      this.#pushedClocks[from] = Math.max(this.#pushedClocks[from] ?? 0, clock);
+    for (const id of answers) outputs.push(...this.#onAnswer(id, from, clock));
+    outputs.push(...this.#advanceVisible());
+    // With fewer batches in flight, a flush that `epochsMax` held back may go ahead.
+    outputs.push(...this.#flush(false));
     return outputs;
   }
 
-  #quiet(clock: number): readonly ClientOutput[] {
+  #onQuiet(clock: number): readonly ClientOutput[] {
     const { rank } = this.#config;
-    for (const [owner] of this.#known.entries()) {
+    for (const [owner] of this.#pushedClocks.entries()) {
       if (owner === rank) continue;
-      this.#known[owner] = clock;
+      this.#pushedClocks[owner] = clock;
       this.#included[owner] = this.#epoch;
     }
-    return this.#moveVisible();
+    return this.#advanceVisible();
   }
 
-  #answer(id: number, from: number, clock: number): readonly ClientOutput[] {
-    const want = this.#wants.get(id);
-    assert(want?.missing.delete(from) === true, 'an answer is to a question');
-    const answered = this.#answered[want.table];
-    if (want.whole && answered) answered[from] = Math.max(answered[from] ?? 0, clock);
-    if (want.missing.size > 0) return [];
-    this.#wants.delete(id);
+  #onAnswer(id: number, from: number, clock: number): readonly ClientOutput[] {
+    const request = this.#requests.get(id);
+    assert(request?.missing.delete(from) === true, 'an answer is to a question');
+    const answered = this.#answered[request.table];
+    if (request.whole && answered) answered[from] = Math.max(answered[from] ?? 0, clock);
+    if (request.missing.size > 0) return [];
+    this.#requests.delete(id);
     return [{ kind: 'grant', id }];
   }
 
-  #moveVisible(): readonly ClientOutput[] {
+  #advanceVisible(): readonly ClientOutput[] {
     const outputs: ClientOutput[] = [];
     for (let table = 0; table < this.#visible.length; table++) {
-      const clocks = this.#config.eager ? this.#known : (this.#answered[table] ?? []);
+      const clocks = this.#config.eager ? this.#pushedClocks : (this.#answered[table] ?? []);
       const clock = Math.min(...clocks);
       if (clock <= (this.#visible[table] ?? 0)) continue;
       this.#visible[table] = clock;

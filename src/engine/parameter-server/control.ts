@@ -24,11 +24,11 @@ const activities = Object.keys(activity) as Activity[];
 /** Thrown through an actor's loop when the run was stopped; never reaches a user. */
 export class Stopped extends Error {}
 
-/** Index of a control word of actor or table `number`. Each has its own cache line; number 0 has line `line`. */
-const word = (line: number, number: number, cell = 0) => controlIndex(line + number, cell);
+/** Index of a control word of actor or table `id`. Each has its own cache line; id 0 has line `line`. */
+const wordIndex = (line: number, id: number, cell = 0) => controlIndex(line + id, cell);
 
 const [stopCell, tickCell] = [controlIndex(controlLine.stop), controlIndex(controlLine.tick)];
-const [callCell, attendedCell, toldCell, dueCell] = [0, 1, 2, 3].map((cell) =>
+const [callCell, listeningCell, reportedCell, dueCell] = [0, 1, 2, 3].map((cell) =>
   controlIndex(controlLine.calls, cell),
 ) as [number, number, number, number];
 const [endingCell, lastClockCell, endedCell, stateCell] = [0, 1, 2, 3].map((cell) =>
@@ -41,21 +41,21 @@ function reset(i32: Int32Array): void {
   const { clocks, pushed, state, granted } = controlLine;
   for (let actor = 0; actor < actorsMax; actor++) {
     for (const line of [clocks, pushed, state, granted]) {
-      clear(word(line, actor));
-      clear(word(line, actor, 1));
+      clear(wordIndex(line, actor));
+      clear(wordIndex(line, actor, 1));
     }
   }
   for (let table = 0; table < limits.tablesMax; table++)
-    clear(word(controlLine.tableClocks, table));
+    clear(wordIndex(controlLine.tableClocks, table));
   const { shardClock, ticket, lock, bounds, awaited, met } = controlLine;
   for (const line of [shardClock, ticket, lock, bounds, awaited, met]) clear(controlIndex(line));
   clear(controlIndex(met, 1));
   for (const cell of [stopCell, endingCell, lastClockCell, endedCell]) clear(cell);
-  for (const cell of [attendedCell, toldCell, dueCell]) clear(cell);
+  for (const cell of [listeningCell, reportedCell, dueCell]) clear(cell);
 }
 
 /** The run's stop flag, and blocking waits that end when it is set. */
-function openWaits(i32: Int32Array, workers: number) {
+function createWaits(i32: Int32Array, workers: number) {
   // Spin only if a core remains free for the scheduler.
   const spins = workers > 1 && workers < usableCores() ? limits.gateSpins : 0;
   const wakeWorkers = (): void => {
@@ -63,7 +63,7 @@ function openWaits(i32: Int32Array, workers: number) {
     Atomics.notify(i32, tickCell);
   };
   const callMailbox = (): void => {
-    if (Atomics.load(i32, attendedCell) === 0) return;
+    if (Atomics.load(i32, listeningCell) === 0) return;
     Atomics.add(i32, callCell, 1);
     Atomics.notify(i32, callCell);
   };
@@ -111,9 +111,9 @@ function openWaits(i32: Int32Array, workers: number) {
 }
 
 /** Control words for ending a run before its last clock. */
-function openEnding(i32: Int32Array, wake: () => void) {
+function createEndControl(i32: Int32Array, wake: () => void) {
   return {
-    /** Asks the run to end after its pass; `code` identifies the source, see earlyEnds. */
+    /** Asks the run to end after its pass; `code` identifies the source, see earlyEndCodes. */
     askEnd(code: number): void {
       Atomics.compareExchange(i32, endingCell, 0, code);
       wake();
@@ -137,19 +137,19 @@ function openEnding(i32: Int32Array, wake: () => void) {
 }
 
 /** Wake-up calls to the mailbox. They are kept rare: waking its event loop takes longer than a short clock. */
-function openCalls(i32: Int32Array, callMailbox: () => void) {
+function createMailboxCalls(i32: Int32Array, callMailbox: () => void) {
   const { clocks } = controlLine;
   return {
     /** A futex counter that is incremented at every wake-up call. */
     calls: { cell: callCell, now: () => Atomics.load(i32, callCell) },
     /** The mailbox answers calls from now on. */
-    attend: () => void Atomics.store(i32, attendedCell, 1),
+    attend: () => void Atomics.store(i32, listeningCell, 1),
     /**
-     * `told`: the last clock sent to other hosts. A worker wakes the mailbox once it has reached clock `due`, and also
+     * `reported`: the last clock sent to other hosts. A worker wakes the mailbox once it has reached clock `due`, and also
      * before it waits.
      */
-    setDue(told: number, due: number): void {
-      Atomics.store(i32, toldCell, told);
+    setDue(reported: number, due: number): void {
+      Atomics.store(i32, reportedCell, reported);
       Atomics.store(i32, dueCell, due);
     },
     /**
@@ -157,53 +157,54 @@ function openCalls(i32: Int32Array, callMailbox: () => void) {
      * wakes the mailbox to tell them: they may be waiting for it.
      */
     callForWait(worker: number): void {
-      if (Atomics.load(i32, word(clocks, worker)) > Atomics.load(i32, toldCell)) callMailbox();
+      if (Atomics.load(i32, wordIndex(clocks, worker)) > Atomics.load(i32, reportedCell))
+        callMailbox();
     },
   };
 }
 
 /** Clocks and pushes of the actors of this host. */
-function openClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, callMailbox }: Waits) {
+function createClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, callMailbox }: Waits) {
   const { clocks, pushed, met } = controlLine;
-  const minimum = (line: number, count = workers): number => {
-    let least = Infinity;
+  const minOverWorkers = (line: number, count = workers): number => {
+    let min = Infinity;
     for (let worker = 0; worker < count; worker++) {
-      least = Math.min(least, Atomics.load(i32, word(line, worker)));
+      min = Math.min(min, Atomics.load(i32, wordIndex(line, worker)));
     }
-    return least;
+    return min;
   };
   return {
     /** The minimum clock of all workers, or of the first `count`. */
-    minClock: (count?: number) => minimum(clocks, count),
-    minPushed: () => minimum(pushed),
+    minClock: (count?: number) => minOverWorkers(clocks, count),
+    minPushed: () => minOverWorkers(pushed),
     /** Sum of the clocks that this host's workers have finished: it grows whenever a worker has folded deltas. */
     foldedClocks(): number {
       let sum = 0;
       for (let worker = 0; worker < workers; worker++)
-        sum += Atomics.load(i32, word(clocks, worker));
+        sum += Atomics.load(i32, wordIndex(clocks, worker));
       return sum;
     },
-    clock: (actor: number) => Atomics.load(i32, word(clocks, actor)),
+    clock: (actor: number) => Atomics.load(i32, wordIndex(clocks, actor)),
     setClock(actor: number, clock: number): void {
-      Atomics.store(i32, word(clocks, actor), clock);
+      Atomics.store(i32, wordIndex(clocks, actor), clock);
       wakeWorkers();
       if (clock >= Atomics.load(i32, dueCell)) callMailbox();
     },
     /** Like `setClock`, but wakes no thread: other threads wait for the next step, not for the clock. */
     noteClock: (actor: number, clock: number) =>
-      void Atomics.store(i32, word(clocks, actor), clock),
-    pushed: (worker: number) => Atomics.load(i32, word(pushed, worker)),
+      void Atomics.store(i32, wordIndex(clocks, actor), clock),
+    pushed: (worker: number) => Atomics.load(i32, wordIndex(pushed, worker)),
     setPushed(worker: number, pushes: number): void {
-      Atomics.store(i32, word(pushed, worker), pushes);
+      Atomics.store(i32, wordIndex(pushed, worker), pushes);
       wake();
     },
     /** Publishes that `worker` has written deltas in `clock`. Call it before marking the push as done. */
     setLogged: (worker: number, clock: number) =>
-      void Atomics.store(i32, word(pushed, worker, 1), clock + 1),
+      void Atomics.store(i32, wordIndex(pushed, worker, 1), clock + 1),
     /** True if no worker wrote deltas in `clock`. All workers must have pushed it. */
     isBlank(clock: number): boolean {
       for (let worker = 0; worker < workers; worker++) {
-        if (Atomics.load(i32, word(pushed, worker, 1)) === clock + 1) return false;
+        if (Atomics.load(i32, wordIndex(pushed, worker, 1)) === clock + 1) return false;
       }
       return true;
     },
@@ -215,24 +216,24 @@ function openClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, callM
     },
     /** Number of the last file request that the supervisor has completed: see Filing. */
     filed: () => Atomics.load(i32, controlIndex(met, 1)),
-    setFiled(number: number): void {
-      Atomics.store(i32, controlIndex(met, 1), number);
+    setFiled(id: number): void {
+      Atomics.store(i32, controlIndex(met, 1), id);
       wake();
     },
   };
 }
 
 /** Clocks of other hosts. Setters wake no thread: call `wake` after the last one. */
-function openOthers(i32: Int32Array) {
+function createRemoteClocks(i32: Int32Array) {
   const { shardClock, tableClocks, awaited } = controlLine;
   return {
     /** How many clocks of the other hosts are included in this host's own rows. */
     shardClock: () => Atomics.load(i32, controlIndex(shardClock)),
     setShardClock: (clock: number) => void Atomics.store(i32, controlIndex(shardClock), clock),
     /** How many clocks of the other hosts are included in the cached rows of `table`. */
-    tableClock: (table: number) => Atomics.load(i32, word(tableClocks, table)),
+    tableClock: (table: number) => Atomics.load(i32, wordIndex(tableClocks, table)),
     setTableClock: (table: number, clock: number) =>
-      void Atomics.store(i32, word(tableClocks, table), clock),
+      void Atomics.store(i32, wordIndex(tableClocks, table), clock),
     /** The host that this one waits for, and the clock of that host. Set by the mailbox of a profiled run. */
     awaitedHost(): { readonly rank: number; readonly clock: number } | undefined {
       const rank = Atomics.load(i32, controlIndex(awaited)) - 1;
@@ -246,62 +247,62 @@ function openOthers(i32: Int32Array) {
   };
 }
 
-/** Workers' requests ("wants") for rows of other hosts. */
-function openWants(i32: Int32Array) {
+/** Workers' requests for rows of other hosts. */
+function createRequestCounters(i32: Int32Array) {
   const { granted } = controlLine;
   return {
     /** Number of a worker's row requests that have been answered, in any order. */
-    granted: (worker: number) => Atomics.load(i32, word(granted, worker)),
-    grant: (worker: number) => void Atomics.add(i32, word(granted, worker), 1),
+    granted: (worker: number) => Atomics.load(i32, wordIndex(granted, worker)),
+    grant: (worker: number) => void Atomics.add(i32, wordIndex(granted, worker), 1),
     /** Bit mask of a worker's pending prefetches. */
-    prefetching: (worker: number) => Atomics.load(i32, word(granted, worker, 1)),
+    prefetching: (worker: number) => Atomics.load(i32, wordIndex(granted, worker, 1)),
     beginPrefetch: (worker: number, slot: number) =>
-      void Atomics.or(i32, word(granted, worker, 1), 1 << slot),
+      void Atomics.or(i32, wordIndex(granted, worker, 1), 1 << slot),
     /** Wakes no thread, since none waits for a prefetch. */
     endPrefetch: (worker: number, slot: number) =>
-      void Atomics.and(i32, word(granted, worker, 1), ~(1 << slot)),
+      void Atomics.and(i32, wordIndex(granted, worker, 1), ~(1 << slot)),
   };
 }
 
 /** Activity and progress of each actor. */
-function openActivities(i32: Int32Array, stopped: () => boolean) {
+function createActivities(i32: Int32Array, stopped: () => boolean) {
   const { state } = controlLine;
   return {
     /** Publishes the activity of `thread`; each change counts as progress. */
     setActivity(thread: number, now: Activity): void {
-      Atomics.store(i32, word(state, thread), activity[now]);
-      Atomics.add(i32, word(state, thread, 1), 1);
+      Atomics.store(i32, wordIndex(state, thread), activity[now]);
+      Atomics.add(i32, wordIndex(state, thread, 1), 1);
     },
     /** Signals progress within a long activity. @throws Stopped when the run is stopped. */
     poll(thread: number): void {
-      Atomics.add(i32, word(state, thread, 1), 1);
+      Atomics.add(i32, wordIndex(state, thread, 1), 1);
       if (stopped()) throw new Stopped();
     },
     /** The activity of `thread`, and a count that grows whenever it makes progress. */
     activityOf(thread: number): { readonly now: Activity; readonly steps: number } {
-      const code = Atomics.load(i32, word(state, thread));
+      const code = Atomics.load(i32, wordIndex(state, thread));
       return {
         now: activities[code] ?? 'idle',
-        steps: Atomics.load(i32, word(state, thread, 1)),
+        steps: Atomics.load(i32, wordIndex(state, thread, 1)),
       };
     },
   };
 }
 
-type Waits = ReturnType<typeof openWaits>;
+type Waits = ReturnType<typeof createWaits>;
 export type Control = ReturnType<typeof openControl>;
 
 export function openControl({ i32 }: Arena, workers: number) {
-  const waits = openWaits(i32, workers);
+  const waits = createWaits(i32, workers);
   return {
     workers,
     reset: () => reset(i32),
     ...waits,
-    ...openEnding(i32, waits.wake),
-    ...openCalls(i32, waits.callMailbox),
-    ...openClocks(i32, workers, waits),
-    ...openOthers(i32),
-    ...openWants(i32),
-    ...openActivities(i32, waits.stopped),
+    ...createEndControl(i32, waits.wake),
+    ...createMailboxCalls(i32, waits.callMailbox),
+    ...createClocks(i32, workers, waits),
+    ...createRemoteClocks(i32),
+    ...createRequestCounters(i32),
+    ...createActivities(i32, waits.stopped),
   };
 }

@@ -47,8 +47,8 @@ export type DeltaLog = {
 };
 
 function checkRows(table: TablePlan, first: number, count: number): void {
-  const whole = Number.isInteger(first) && Number.isInteger(count);
-  if (whole && first >= 0 && count >= 0 && first + count <= table.rows) return;
+  const areIntegers = Number.isInteger(first) && Number.isInteger(count);
+  if (areIntegers && first >= 0 && count >= 0 && first + count <= table.rows) return;
   const rule = `table "${table.name}" has rows 0 to ${table.rows - 1}`;
   throw new SystemError('ERR_PROGRAM', `${rule}, inc names ${first} (${count} rows)`);
 }
@@ -60,25 +60,25 @@ function checkCount(table: TablePlan, count: number): void {
 }
 
 /** The records of the log at `at`, in order. */
-function* recordsOf(
+function* readRecords(
   i32: Int32Array,
   at: number,
   tables: readonly TablePlan[],
 ): Generator<DeltaRecord> {
   const end = at + (i32[at / 4] ?? 0);
-  let place = at + HEADER_BYTES;
-  while (place < end) {
+  let address = at + HEADER_BYTES;
+  while (address < end) {
     // Making a view for each record would take longer than folding it.
-    const wordAt = (word: number) => i32[place / 4 + word] ?? 0;
-    const [table, kind, first, count] = [wordAt(0), wordAt(1), wordAt(2), wordAt(3)];
-    const keys = place + HEADER_BYTES;
-    const ofRow = pad(count * 4);
-    const ofRows = count * (tables[table]?.rowBytes ?? 0);
-    const keyBytes = [0, ofRow, ofRow, 16][kind] ?? 0;
-    const valueBytes = [ofRows, ofRows, ofRow, ofRow][kind] ?? 0;
+    const readWord = (word: number) => i32[address / 4 + word] ?? 0;
+    const [table, kind, first, count] = [readWord(0), readWord(1), readWord(2), readWord(3)];
+    const keys = address + HEADER_BYTES;
+    const entryBytes = pad(count * 4);
+    const rowsBytes = count * (tables[table]?.rowBytes ?? 0);
+    const keyBytes = [0, entryBytes, entryBytes, 16][kind] ?? 0;
+    const valueBytes = [rowsBytes, rowsBytes, entryBytes, entryBytes][kind] ?? 0;
     const values = keys + keyBytes;
     yield { table, kind, first, count, keys, values };
-    place = values + valueBytes;
+    address = values + valueBytes;
   }
 }
 
@@ -88,15 +88,15 @@ export function openDeltaLog(arena: Arena, at: number, bytes: number): DeltaLog 
 
   const append = (table: TablePlan, kind: number, first: number, count: number, body: number) => {
     const used = i32[at / 4] ?? 0;
-    const need = HEADER_BYTES + body;
-    if (used + need > bytes) {
+    const neededBytes = HEADER_BYTES + body;
+    if (used + neededBytes > bytes) {
       const rule = `one push may write at most ${bytes} bytes of deltas`;
-      const found = `table "${table.name}" needs ${used + need}`;
-      throw new SystemError('ERR_LIMIT', `${rule}, ${found}: raise the program's deltaBytes`);
+      const actual = `table "${table.name}" needs ${used + neededBytes}`;
+      throw new SystemError('ERR_LIMIT', `${rule}, ${actual}: raise the program's deltaBytes`);
     }
     lastRecord = at + used;
     i32.set([table.id, kind, first, count], lastRecord / 4);
-    i32[at / 4] = used + need;
+    i32[at / 4] = used + neededBytes;
     return lastRecord + HEADER_BYTES;
   };
 
@@ -143,6 +143,6 @@ export function openDeltaLog(arena: Arena, at: number, bytes: number): DeltaLog 
       i32[index + 3] = count;
       i32[at / 4] = columns + 2 * pad(count * 4) - at;
     },
-    records: (tables) => recordsOf(i32, at, tables),
+    records: (tables) => readRecords(i32, at, tables),
   };
 }

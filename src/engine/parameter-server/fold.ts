@@ -2,11 +2,11 @@
 // covers only a share of every table's rows, so that several workers can fold one log without conflicts.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
-import { rangeOf } from '../../base/ranges.ts';
+import { splitRange } from '../../base/ranges.ts';
 import { recordKind, type DeltaLog, type DeltaRecord } from './delta-log.ts';
 import { reduceRecord } from './reduce.ts';
 import { mergeSparseRow } from './sparse-rows.ts';
-import type { TablePlan, FoldPlace, RowRange } from './types.ts';
+import type { TablePlan, FoldContext, RowRange } from './types.ts';
 
 /** One slice of a table's rows, cut into `of` even slices: from rows·index/of up to rows·(index + 1)/of. */
 type Share = { readonly index: number; readonly of: number };
@@ -14,14 +14,14 @@ type Share = { readonly index: number; readonly of: number };
 export const wholeTable: Share = { index: 0, of: 1 };
 
 /** The error of an update that made `row` infinite or NaN. */
-export function notFinite(table: TablePlan, row: number, clock: number): SystemError {
+export function notFiniteError(table: TablePlan, row: number, clock: number): SystemError {
   const what = `table "${table.name}", row ${row}, clock ${clock}: the update is not finite`;
   const remedy = 'training diverged: take smaller steps';
   return new SystemError('ERR_NOT_FINITE', `${what}; ${remedy}`);
 }
 
 function foldRange(
-  place: FoldPlace,
+  ctx: FoldContext,
   table: TablePlan,
   record: DeltaRecord,
   rows: RowRange,
@@ -33,21 +33,21 @@ function foldRange(
   const source = record.values + (from - record.first) * table.rowBytes;
   const target = table.at + from * table.rowBytes;
   if (table.type === 'i32') {
-    place.kernels.i32_add(words, source, target);
+    ctx.kernels.i32_add(words, source, target);
     return -1;
   }
-  const bad = place.kernels.f32_add_checked(words, source, target);
-  return bad < 0 ? -1 : from + Math.floor((bad * 4) / table.rowBytes);
+  const badRow = ctx.kernels.f32_add_checked(words, source, target);
+  return badRow < 0 ? -1 : from + Math.floor((badRow * 4) / table.rowBytes);
 }
 
 /** Folds a record that changes a single row: entries, or a span. */
-function foldRow(place: FoldPlace, table: TablePlan, record: DeltaRecord): number {
-  const { arena, kernels } = place;
+function foldRow(ctx: FoldContext, table: TablePlan, record: DeltaRecord): number {
+  const { arena, kernels } = ctx;
   const { kind, first, count, keys, values } = record;
-  if (table.layout === 'sparse') return mergeSparseRow(place, table, record);
+  if (table.layout === 'sparse') return mergeSparseRow(ctx, table, record);
   const target = table.at + first * table.rowBytes;
   const isFloat = table.type === 'f32' ? 1 : 0;
-  const bad =
+  const badRow =
     kind === recordKind.entries
       ? kernels.entries_add(isFloat, 0, 1, table.rowBytes, 0, keys - 4, keys, values, target)
       : kernels.rows_add(
@@ -61,20 +61,20 @@ function foldRow(place: FoldPlace, table: TablePlan, record: DeltaRecord): numbe
           values,
           target + 4 * (arena.i32[keys / 4] ?? 0),
         );
-  return bad < 0 ? -1 : first;
+  return badRow < 0 ? -1 : first;
 }
 
 function foldRecord(
-  place: FoldPlace,
+  ctx: FoldContext,
   table: TablePlan,
   record: DeltaRecord,
   rows: RowRange,
 ): number {
   switch (record.kind) {
     case recordKind.range:
-      return foldRange(place, table, record, rows);
+      return foldRange(ctx, table, record, rows);
     case recordKind.rows: {
-      const { f32_rows_add, i32_rows_add } = place.kernels;
+      const { f32_rows_add, i32_rows_add } = ctx.kernels;
       const add = table.type === 'i32' ? i32_rows_add : f32_rows_add;
       const { count, keys, values } = record;
       return add(count, table.rowBytes, keys, values, table.at, rows.first, rows.last);
@@ -82,62 +82,62 @@ function foldRecord(
     default: {
       const { kind, first } = record;
       assert(kind === recordKind.entries || kind === recordKind.span, 'a known kind of record');
-      const mine = first >= rows.first && first < rows.last;
-      return mine ? foldRow(place, table, record) : -1;
+      const isInRange = first >= rows.first && first < rows.last;
+      return isInRange ? foldRow(ctx, table, record) : -1;
     }
   }
 }
 
-/** Folds a record into a table with a reducer: own rows are reduced, copies of other hosts' rows get the plain sum. */
+/** Folds a record into a table with a reducer: owned rows are reduced, copies of other hosts' rows get the plain sum. */
 function foldReduced(
-  place: FoldPlace,
+  ctx: FoldContext,
   table: TablePlan,
   record: DeltaRecord,
-  at: { readonly within: RowRange; readonly clock: number },
+  scope: { readonly within: RowRange; readonly clock: number },
 ): number {
-  const { first, last } = table.reducer?.own ?? at.within;
-  const { within } = at;
+  const { first, last } = table.reducer?.own ?? scope.within;
+  const { within } = scope;
   const before = { first: within.first, last: Math.min(within.last, first) };
   const after = { first: Math.max(within.first, last), last: within.last };
   for (const rows of [before, after]) {
     if (rows.first >= rows.last) continue;
-    const bad = foldRecord(place, table, record, rows);
-    if (bad >= 0) return bad;
+    const badRow = foldRecord(ctx, table, record, rows);
+    if (badRow >= 0) return badRow;
   }
-  return reduceRecord(place, table, record, at);
+  return reduceRecord(ctx, table, record, scope);
 }
 
 /**
- * Folds the records of `log` in order, restricted to the rows that `rowsOf` returns for each table.
+ * Folds the records of `log` in order, restricted to the rows that `selectRows` returns for each table.
  * @throws ERR_NOT_FINITE naming table, row and clock.
  */
 export function foldRows(
-  place: FoldPlace,
+  ctx: FoldContext,
   tables: readonly TablePlan[],
   log: DeltaLog,
-  at: { readonly rowsOf: (table: TablePlan) => readonly RowRange[]; readonly clock: number },
+  scope: { readonly selectRows: (table: TablePlan) => readonly RowRange[]; readonly clock: number },
 ): void {
   for (const record of log.records(tables)) {
     const table = tables[record.table];
     assert(table !== undefined, 'a delta names a table of the run');
-    for (const rows of at.rowsOf(table)) {
-      const bad =
+    for (const rows of scope.selectRows(table)) {
+      const badRow =
         table.reducer === undefined
-          ? foldRecord(place, table, record, rows)
-          : foldReduced(place, table, record, { within: rows, clock: at.clock });
-      if (bad >= 0) throw notFinite(table, bad, at.clock);
+          ? foldRecord(ctx, table, record, rows)
+          : foldReduced(ctx, table, record, { within: rows, clock: scope.clock });
+      if (badRow >= 0) throw notFiniteError(table, badRow, scope.clock);
     }
   }
 }
 
 /** Zeroes `share` of each table with reducer `replace`, before a clock's deltas are added. Returns the zeroed rows. */
-export function forget(
-  { arena }: FoldPlace,
+export function clearReplacedTables(
+  { arena }: FoldContext,
   tables: readonly TablePlan[],
   share: Share,
 ): readonly { readonly table: number; readonly rows: RowRange }[] {
   return tables.flatMap((table) => {
-    const rows = rangeOf(table.rows, share.of, share.index);
+    const rows = splitRange(table.rows, share.of, share.index);
     if (!table.replaces || rows.first === rows.last) return [];
     const { at, rowBytes } = table;
     arena.wipe(at + rows.first * rowBytes, (rows.last - rows.first) * rowBytes);
@@ -146,12 +146,14 @@ export function forget(
 }
 
 /** Folds `share` of every table's rows, in the order of `log`. @throws ERR_NOT_FINITE naming table, row and clock */
-export function fold(
-  place: FoldPlace,
+export function foldLog(
+  ctx: FoldContext,
   tables: readonly TablePlan[],
   log: DeltaLog,
-  at: { readonly share: Share; readonly clock: number },
+  scope: { readonly share: Share; readonly clock: number },
 ): void {
-  const rowsOf = (table: TablePlan) => [rangeOf(table.rows, at.share.of, at.share.index)];
-  foldRows(place, tables, log, { rowsOf, clock: at.clock });
+  const selectRows = (table: TablePlan) => [
+    splitRange(table.rows, scope.share.of, scope.share.index),
+  ];
+  foldRows(ctx, tables, log, { selectRows, clock: scope.clock });
 }

@@ -22,19 +22,19 @@ function defaultStaleness(consistency: Consistency): number {
  * The policy of a run. The default is essp; staleness defaults to 0 for bsp, 8 (a maximum) for auto, and otherwise 1.
  * @throws ERR_CONFIG if staleness is not an integer >= 0, or is not 0 with bsp
  */
-export function policyFrom(consistency: Consistency = 'essp', staleness?: number): Policy {
+export function createPolicy(consistency: Consistency = 'essp', staleness?: number): Policy {
   const clocks = staleness ?? defaultStaleness(consistency);
   if (consistency === 'bsp' && clocks !== 0) {
     const rule = '--staleness must be 0 with --consistency bsp';
-    const next = 'leave it out, or use --consistency ssp or essp';
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${clocks}\n${next}`);
+    const remedy = 'leave it out, or use --consistency ssp or essp';
+    throw new SystemError('ERR_CONFIG', `${rule}, got ${clocks}\n${remedy}`);
   }
   if (Number.isInteger(clocks) && clocks >= 0) return { consistency, staleness: clocks };
   throw new SystemError('ERR_CONFIG', `staleness must be an integer >= 0, got ${clocks}`);
 }
 
 /** The policy of a read: at a barrier it always sees all earlier clocks. */
-export function policyAt(policy: Policy, barrier: boolean): Policy {
+export function resolveReadPolicy(policy: Policy, barrier: boolean): Policy {
   return barrier ? { consistency: 'bsp', staleness: 0 } : policy;
 }
 
@@ -46,10 +46,10 @@ const missingClocksMax = 8;
  * so reads may be several clocks stale. With more hosts, each stale clock hides more updates, so the staleness is
  * lowered as hosts are added. This keeps objectives as good as with staleness 1.
  */
-export function policyOfHosts({ consistency, staleness }: Policy, hosts: number): Policy {
-  const isLoose = consistency === 'essp' || consistency === 'ssp';
+export function adaptPolicyToHosts({ consistency, staleness }: Policy, hosts: number): Policy {
+  const allowsStaleness = consistency === 'essp' || consistency === 'ssp';
   const clocks = Math.max(1, Math.floor(missingClocksMax / (hosts - 1)));
-  return { consistency, staleness: isLoose ? clocks : staleness };
+  return { consistency, staleness: allowsStaleness ? clocks : staleness };
 }
 
 /** Clocks that every worker must have finished before a worker at `clock` may read. */
@@ -72,7 +72,7 @@ export function mayRead(policy: Policy, clock: number, minClock: number): boolea
 }
 
 /** The strictest of several tables' policies, which applies to a push that reads them all. */
-export function tightest(policies: readonly Policy[]): Policy {
+export function strictestPolicy(policies: readonly Policy[]): Policy {
   const rank = (policy: Policy) => requiredClock(policy, 1);
   return policies.reduce((a, b) => (rank(b) > rank(a) ? b : a));
 }

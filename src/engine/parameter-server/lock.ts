@@ -17,7 +17,7 @@ export type TableLock = {
 };
 
 /** `lines`: the control lines to use. Default: the lines of the table lock. */
-export function openLock(
+export function createLock(
   arena: Arena,
   control: Control,
   lines: { readonly held: number; readonly freed: number } = {
@@ -29,15 +29,15 @@ export function openLock(
   const cell = controlIndex(lines.held);
   const unlocked = controlIndex(lines.freed);
 
-  const acquire = (attempt: (now: number) => number | undefined): void => {
+  const acquire = (nextState: (state: number) => number | undefined): void => {
     for (;;) {
       const seen = Atomics.load(i32, unlocked);
-      const now = Atomics.load(i32, cell);
-      const next = attempt(now);
+      const state = Atomics.load(i32, cell);
+      const next = nextState(state);
       if (next === undefined) {
         if (control.stopped()) throw new Stopped();
         control.sleep(unlocked, seen);
-      } else if (Atomics.compareExchange(i32, cell, now, next) === now) return;
+      } else if (Atomics.compareExchange(i32, cell, state, next) === state) return;
     }
   };
   const release = (change: number): void => {
@@ -47,11 +47,11 @@ export function openLock(
   };
 
   const acquireFor = {
-    read: () => acquire((now) => (now >= 0 ? now + 1 : undefined)),
-    write: () => acquire((now) => (now === 0 ? -1 : undefined)),
+    read: () => acquire((state) => (state >= 0 ? state + 1 : undefined)),
+    write: () => acquire((state) => (state === 0 ? -1 : undefined)),
   };
   const releaseFor = { read: () => release(-1), write: () => release(1) };
-  const within =
+  const withLock =
     (kind: 'read' | 'write') =>
     <T>(section: () => T): T => {
       acquireFor[kind]();
@@ -63,8 +63,8 @@ export function openLock(
     };
 
   return {
-    read: within('read'),
-    write: within('write'),
+    read: withLock('read'),
+    write: withLock('write'),
     *inSteps(kind, section) {
       acquireFor[kind]();
       try {

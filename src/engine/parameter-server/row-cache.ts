@@ -7,14 +7,14 @@
 // Slots are evicted by the CLOCK algorithm. The hand skips pinned slots, and gives recently used slots a second chance.
 // A slot is pinned while a push waits for its row or reads it, or while the row has local deltas that are not yet in a
 // batch. Deltas that are in a batch but not yet in the owner's values need no pin: they are added again when the row is
-// fetched again. Everything except `slotOf`, `unpin` and `hasGone` needs the write lock.
+// fetched again. Everything except `findSlot`, `unpin` and `hasEvicted` needs the write lock.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
 import type { TablePlan, TableSpec, RowRange, CachePlan } from './types.ts';
 
 /** The reason why a table cannot have its `cacheRows`, or undefined. */
-export function cacheRefusal(
+export function findCacheProblem(
   { cacheRows, layout = 'dense', access, columns }: TableSpec,
   columnsMax: number,
 ): string | undefined {
@@ -30,36 +30,36 @@ export function cacheRefusal(
 export function planCache(
   arena: Arena,
   spec: TableSpec,
-  own: RowRange,
+  ownedRows: RowRange,
   rowBytes: number,
 ): CachePlan | undefined {
   const { rows, cacheRows: slots } = spec;
-  if (slots === undefined || own.last - own.first === rows) return undefined;
+  if (slots === undefined || ownedRows.last - ownedRows.first === rows) return undefined;
   const allocate = (bytes: number) => allocateCleared(arena, bytes);
-  const ownBytes = (own.last - own.first) * rowBytes;
-  const base = allocate(ownBytes + slots * rowBytes);
+  const ownedBytes = (ownedRows.last - ownedRows.first) * rowBytes;
+  const base = allocate(ownedBytes + slots * rowBytes);
   const map = allocate(rows * 4);
   const slotWords = allocate(slots * 16);
   const gone = allocate(8 + slots * 4);
-  return { own, base, slots, at: base + ownBytes, map, slotWords, gone };
+  return { own: ownedRows, base, slots, at: base + ownedBytes, map, slotWords, gone };
 }
 
 /** Per-row bookkeeping for the rows of other hosts: see ReplicaPlan. */
 type CacheMarks = { readonly touched: number; readonly rowClocks: number };
 
 /** The hand of the CLOCK algorithm: returns the next free slot, or undefined if all are pinned. */
-function openHand({ i32, u8 }: Arena, cache: CachePlan, marks: CacheMarks) {
+function createClockHand({ i32, u8 }: Arena, cache: CachePlan, marks: CacheMarks) {
   const { slots, map, slotWords, gone } = cache;
   const word = (slot: number, index: number) => slotWords / 4 + 4 * slot + index;
-  const clockOf = (row: number) => marks.rowClocks / 4 + row;
+  const clockIndex = (row: number) => marks.rowClocks / 4 + row;
   const isPinned = (slot: number, row: number) =>
     Atomics.load(i32, word(slot, 1)) > 0 || u8[marks.touched + row] !== 0;
 
   /** Evicts a row. A row that receives updates is listed in `gone`, so that its owner is told to stop sending them. */
-  const giveUp = (row: number): void => {
+  const evict = (row: number): void => {
     i32[map / 4 + row] = 0;
-    if (i32[clockOf(row)] === 0) return;
-    i32[clockOf(row)] = 0;
+    if (i32[clockIndex(row)] === 0) return;
+    i32[clockIndex(row)] = 0;
     const count = i32[gone / 4 + 1] ?? 0;
     assert(count < slots, 'rows are given up once each between two reports');
     i32[gone / 4 + 2 + count] = row;
@@ -73,7 +73,7 @@ function openHand({ i32, u8 }: Arena, cache: CachePlan, marks: CacheMarks) {
       if (row < 0) return slot;
       if (isPinned(slot, row)) continue;
       if (i32[word(slot, 2)] === 0) {
-        giveUp(row);
+        evict(row);
         return slot;
       }
       i32[word(slot, 2)] = 0;
@@ -82,31 +82,36 @@ function openHand({ i32, u8 }: Arena, cache: CachePlan, marks: CacheMarks) {
   };
 }
 
-export type RowCache = ReturnType<typeof openRowCache>;
+export type RowCache = ReturnType<typeof createRowCache>;
 
-export function openRowCache(arena: Arena, table: TablePlan, cache: CachePlan, marks: CacheMarks) {
+export function createRowCache(
+  arena: Arena,
+  table: TablePlan,
+  cache: CachePlan,
+  marks: CacheMarks,
+) {
   const { i32 } = arena;
-  const { own, slots, map, slotWords, gone } = cache;
+  const { own: ownedRows, slots, map, slotWords, gone } = cache;
   const { rowBytes } = table;
   const word = (slot: number, index: number) => slotWords / 4 + 4 * slot + index;
-  const freeSlot = openHand(arena, cache, marks);
-  const slotOf = (row: number): number => (i32[map / 4 + row] ?? 0) - 1;
+  const freeSlot = createClockHand(arena, cache, marks);
+  const findSlot = (row: number): number => (i32[map / 4 + row] ?? 0) - 1;
 
   return {
     table,
-    slotOf,
-    isOwn: (row: number) => row >= own.first && row < own.last,
-    placeOf: (slot: number) => cache.at + slot * rowBytes,
+    findSlot,
+    isOwned: (row: number) => row >= ownedRows.first && row < ownedRows.last,
+    slotAddress: (slot: number) => cache.at + slot * rowBytes,
     /**
      * The slot of a row; undefined when all slots are pinned. A new slot is not cleared, since no push reads the row
      * before the owner's values have arrived.
      */
     tryClaim(row: number): number | undefined {
-      const known = slotOf(row);
-      const slot = known >= 0 ? known : freeSlot();
+      const existing = findSlot(row);
+      const slot = existing >= 0 ? existing : freeSlot();
       if (slot === undefined) return undefined;
       i32[word(slot, 2)] = 1;
-      if (known >= 0) return slot;
+      if (existing >= 0) return slot;
       i32[word(slot, 0)] = row + 1;
       i32[map / 4 + row] = slot + 1;
       return slot;
@@ -116,22 +121,22 @@ export function openRowCache(arena: Arena, table: TablePlan, cache: CachePlan, m
       const slot = this.tryClaim(row);
       if (slot !== undefined) return slot;
       const rule = `table "${table.name}" keeps ${slots} rows of other hosts at a time (cacheRows)`;
-      const found = 'pushes read and write more of them than that';
-      throw new SystemError('ERR_LIMIT', `${rule}, ${found}: raise cacheRows`);
+      const actual = 'pushes read and write more of them than that';
+      throw new SystemError('ERR_LIMIT', `${rule}, ${actual}: raise cacheRows`);
     },
     pin(row: number): void {
-      const slot = slotOf(row);
+      const slot = findSlot(row);
       assert(slot >= 0, 'a row is pinned where it is');
       Atomics.add(i32, word(slot, 1), 1);
     },
     unpin(row: number): void {
-      const slot = slotOf(row);
+      const slot = findSlot(row);
       assert(slot >= 0, 'a pinned row stays where it is');
       Atomics.sub(i32, word(slot, 1), 1);
     },
-    hasGone: () => Atomics.load(i32, gone / 4 + 1) > 0,
+    hasEvicted: () => Atomics.load(i32, gone / 4 + 1) > 0,
     /** Rows that were evicted since the last call. */
-    takeGone(): Int32Array {
+    takeEvicted(): Int32Array {
       const count = i32[gone / 4 + 1] ?? 0;
       i32[gone / 4 + 1] = 0;
       return i32.slice(gone / 4 + 2, gone / 4 + 2 + count);
@@ -147,13 +152,13 @@ export function locateRows(
   out: number,
 ): void {
   const { i32 } = arena;
-  const { own, map } = cache;
-  const ownCount = own.last - own.first;
+  const { own: ownedRows, map } = cache;
+  const ownedCount = ownedRows.last - ownedRows.first;
   for (let i = 0; i < rows.count; i++) {
     const row = i32[rows.at / 4 + i] ?? 0;
-    const isOwn = row >= own.first && row < own.last;
+    const isOwned = row >= ownedRows.first && row < ownedRows.last;
     const slot = (i32[map / 4 + row] ?? 0) - 1;
-    assert(isOwn || slot >= 0, 'a row that a push reads is in the cache');
-    i32[out / 4 + i] = isOwn ? row - own.first : ownCount + slot;
+    assert(isOwned || slot >= 0, 'a row that a push reads is in the cache');
+    i32[out / 4 + i] = isOwned ? row - ownedRows.first : ownedCount + slot;
   }
 }

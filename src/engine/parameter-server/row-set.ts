@@ -25,9 +25,9 @@ function setBits(words: Uint32Array, first: number, last: number): void {
   set(end * 32, last);
 }
 
-/** Calls `act` with the number of each bit that is set, ascending. */
-function eachBit(word: number, from: number, act: (bit: number) => void): void {
-  for (let bits = word; bits !== 0; bits &= bits - 1) act(from + 31 - Math.clz32(bits & -bits));
+/** Calls `visit` with the number of each bit that is set, ascending. */
+function eachBit(word: number, from: number, visit: (bit: number) => void): void {
+  for (let bits = word; bits !== 0; bits &= bits - 1) visit(from + 31 - Math.clz32(bits & -bits));
 }
 
 export class RowSet {
@@ -78,7 +78,7 @@ export class RowSet {
   }
 
   /** this ← this ∩ other. */
-  keep(other: RowSet): void {
+  intersect(other: RowSet): void {
     assert(other.rows === this.rows, 'sets over one table');
     this.#eachWord((i) => (this.#words[i]! &= other.#words[i]!));
   }
@@ -110,7 +110,7 @@ export class RowSet {
     return `{${[...this.toRows()].join(' ')}}`;
   }
 
-  #eachWord(act: (word: number) => void): void {
-    this.#used.forEach((words, i) => eachBit(words, i * 32, act));
+  #eachWord(visit: (word: number) => void): void {
+    this.#used.forEach((words, i) => eachBit(words, i * 32, visit));
   }
 }

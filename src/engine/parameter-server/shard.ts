@@ -15,7 +15,7 @@ import { VectorClock } from './vector-clock.ts';
 
 export type ShardTable = {
   readonly rows: number;
-  readonly held: boolean;
+  readonly isFullyCached: boolean;
   /** True if hosts cache only a limited number of rows. At the end they get final values only for those rows. */
   readonly bounded?: boolean;
   /** True if the owner combines deltas with a reducer instead of adding them. The sender then needs the row back. */
@@ -27,7 +27,7 @@ export type ShardConfig = {
   readonly size: number;
   /** For each table: its total number of rows, and whether every host holds all of its rows. */
   readonly tables: readonly ShardTable[];
-  /** True: values are pushed as clocks advance. False: they are sent only in answer to asks. */
+  /** True: values are pushed as clocks advance. False: they are sent only in answer to requests. */
   readonly eager: boolean;
   /** Pushes changed rows without waiting for clocks. */
   readonly asynchronous: boolean;
@@ -38,7 +38,7 @@ export type ShardConfig = {
   readonly clocks: number;
 };
 
-type Ask = {
+type ReadRequest = {
   readonly from: number;
   readonly id: number;
   readonly table: number;
@@ -47,7 +47,7 @@ type Ask = {
 };
 
 export type ShardInput =
-  /** A part of a batch; `last` completes the batch. If `from` is this rank, this host has cut a batch. */
+  /** A part of a batch; `last` completes the batch. If `from` is this rank, this host has flushed a batch. */
   | {
       readonly kind: 'batch';
       readonly from: number;
@@ -64,12 +64,12 @@ export type ShardInput =
       readonly table: number;
       readonly rows: RowList;
     }
-  | ({ readonly kind: 'ask' } & Ask)
+  | ({ readonly kind: 'ask' } & ReadRequest)
   /** The cache of `from` has dropped rows. */
   | { readonly kind: 'drop'; readonly from: number; readonly table: number; readonly rows: RowList }
   /** The run ends early, after this many clocks. */
   | { readonly kind: 'last'; readonly clocks: number }
-  /** The link to `to` is full, or has room again. */
+  /** The link to `to` is full, or can take packets again. */
   | { readonly kind: 'full' | 'room'; readonly to: number }
   /** The links are idle: changed rows may be sent early. */
   | { readonly kind: 'idle' };
@@ -98,11 +98,11 @@ export type ShardOutput =
   /** This shard's rows contain `clock` clocks of every other host. Reads on this host wait for that. */
   | { readonly kind: 'clock'; readonly clock: number };
 
-type Holder = {
+type PeerState = {
   /** By table: rows whose changes are sent to this host; undefined: all. */
-  readonly held: (RowSet | undefined)[];
+  readonly cached: (RowSet | undefined)[];
   readonly dirty: RowSet[];
-  readonly parked: Ask[];
+  readonly parked: ReadRequest[];
   pushedClock: number;
   pushedEpoch: number;
   /** True while a batch has arrived only in part. Values cannot be pushed then: their `includes` would be wrong. */
@@ -115,22 +115,22 @@ export class Shard {
   readonly #config: ShardConfig;
   readonly #clocks: VectorClock;
   readonly #epochs: number[];
-  readonly #holders: readonly Holder[];
+  readonly #peers: readonly PeerState[];
   readonly #changed: RowSet[] = [];
   readonly #tables: ShardTable[] = [];
   /** In an ordered run: the last epoch that was applied. `#loud` has the later epochs with deltas. */
   #applied = 0;
-  #last: number;
-  readonly #loud = new Set<number>();
+  #lastClock: number;
+  readonly #epochsWithDeltas = new Set<number>();
 
   constructor(config: ShardConfig) {
     const { size, tables } = config;
     this.#config = config;
-    this.#last = config.clocks;
+    this.#lastClock = config.clocks;
     this.#clocks = new VectorClock(size);
     this.#epochs = new Array<number>(size).fill(0);
-    this.#holders = Array.from({ length: size }, () => ({
-      held: [],
+    this.#peers = Array.from({ length: size }, () => ({
+      cached: [],
       dirty: [],
       parked: [],
       pushedClock: 0,
@@ -146,8 +146,8 @@ export class Shard {
   addTable(table: ShardTable): void {
     this.#tables.push(table);
     this.#changed.push(new RowSet(table.rows));
-    for (const { held, dirty } of this.#holders) {
-      held.push(table.held ? undefined : new RowSet(table.rows));
+    for (const { cached, dirty } of this.#peers) {
+      cached.push(table.isFullyCached ? undefined : new RowSet(table.rows));
       dirty.push(new RowSet(table.rows));
     }
   }
@@ -155,30 +155,30 @@ export class Shard {
   step(input: ShardInput): readonly ShardOutput[] {
     switch (input.kind) {
       case 'batch':
-        return this.#batch(input);
+        return this.#onBatch(input);
       case 'touched':
         this.#touch(input.from, input.table, input.rows);
         return [];
       case 'ask':
-        return this.#ask(input);
+        return this.#onRequest(input);
       case 'drop': {
-        const held = this.#holder(input.from).held[input.table];
-        const dirty = this.#holder(input.from).dirty[input.table];
-        if (held !== undefined) removeList(held, input.rows);
+        const cached = this.#peer(input.from).cached[input.table];
+        const dirty = this.#peer(input.from).dirty[input.table];
+        if (cached !== undefined) removeList(cached, input.rows);
         if (dirty !== undefined) removeList(dirty, input.rows);
         return [];
       }
       case 'last':
-        this.#last = input.clocks;
+        this.#lastClock = input.clocks;
         return this.pushes();
       case 'full':
-        this.#holder(input.to).full = true;
+        this.#peer(input.to).full = true;
         return [];
       case 'room':
-        this.#holder(input.to).full = false;
+        this.#peer(input.to).full = false;
         return this.#pushTo(input.to, false);
       case 'idle':
-        return this.#others().flatMap((to) => this.#pushTo(to, true));
+        return this.#peerRanks().flatMap((to) => this.#pushTo(to, true));
     }
   }
 
@@ -189,7 +189,7 @@ export class Shard {
 
   /** True once all hosts have been sent their final values. */
   get finished(): boolean {
-    return this.#others().every((to) => this.#holder(to).final);
+    return this.#peerRanks().every((to) => this.#peer(to).final);
   }
 
   /** Clocks of every host, by rank. */
@@ -205,9 +205,9 @@ export class Shard {
   }
 
   toString(): string {
-    const parked = this.#holders.flatMap(({ parked: asks }) => asks.map(({ id }) => id));
-    const dirty = this.#holders
-      .map((holder, to) => `${to}:${holder.dirty.map(String).join('')}`)
+    const parked = this.#peers.flatMap(({ parked: requests }) => requests.map(({ id }) => id));
+    const dirty = this.#peers
+      .map((peer, to) => `${to}:${peer.dirty.map(String).join('')}`)
       .filter((_, to) => to !== this.#config.rank);
     const waiting = parked.length > 0 ? ` parked=${parked.join(',')}` : '';
     const epochs = this.#epochs.join(' ');
@@ -215,14 +215,14 @@ export class Shard {
     return `clocks=${clocks} epochs=[${epochs}] dirty ${dirty.join(' ')}${waiting}`;
   }
 
-  #holder(rank: number): Holder {
-    const holder = this.#holders[rank];
-    assert(holder !== undefined, 'the host takes part');
-    return holder;
+  #peer(rank: number): PeerState {
+    const peer = this.#peers[rank];
+    assert(peer !== undefined, 'the host takes part');
+    return peer;
   }
 
-  #others(): readonly number[] {
-    return this.#holders.flatMap((_, rank) => (rank === this.#config.rank ? [] : [rank]));
+  #peerRanks(): readonly number[] {
+    return this.#peers.flatMap((_, rank) => (rank === this.#config.rank ? [] : [rank]));
   }
 
   /** Clocks that values for `to` contain: the clocks of all other hosts; in an ordered run, of all hosts. */
@@ -230,38 +230,38 @@ export class Shard {
     return this.#config.ordered ? this.#clocks.min() : this.#clocks.minExcept(to);
   }
 
-  #batch(input: Extract<ShardInput, { kind: 'batch' }>): readonly ShardOutput[] {
+  #onBatch(input: Extract<ShardInput, { kind: 'batch' }>): readonly ShardOutput[] {
     const { from, epoch, clock, last, silent = false } = input;
     const { rank, ordered } = this.#config;
     assert(epoch === (this.#epochs[from] ?? 0) + 1, 'batches arrive once and in order');
     const outputs: ShardOutput[] = [];
     if (ordered) outputs.push({ kind: 'hold', from, epoch });
     else if (from !== rank) outputs.push({ kind: 'apply', from });
-    const holder = this.#holder(from);
-    holder.open = !last;
+    const peer = this.#peer(from);
+    peer.open = !last;
     if (!last) return outputs;
     this.#epochs[from] = epoch;
     this.#clocks.advance(from, clock);
     if (ordered) {
-      if (!silent) this.#loud.add(epoch);
+      if (!silent) this.#epochsWithDeltas.add(epoch);
       // An epoch is applied once all hosts have sent it. The epochs of two hosts may differ: after a quiet clock a
       // host waits for no values, so its next batch may overtake another host's last one.
       if (Math.min(...this.#epochs) === this.#applied) return outputs;
       this.#applied += 1;
-      const isSilent = !this.#loud.delete(this.#applied);
+      const isSilent = !this.#epochsWithDeltas.delete(this.#applied);
       outputs.push({ kind: 'applyHeld', epoch: this.#applied, silent: isSilent });
-      if (isSilent) outputs.push(...this.#beQuiet());
+      if (isSilent) outputs.push(...this.#skipPush());
     }
     outputs.push({ kind: 'clock', clock: this.#clockFor(rank) });
     return outputs;
   }
 
   /** Skips a push: all hosts know already that nothing has changed. */
-  #beQuiet(): readonly ShardOutput[] {
+  #skipPush(): readonly ShardOutput[] {
     const clock = this.#clocks.min();
-    for (const holder of this.#holders) {
-      holder.pushedClock = clock;
-      holder.pushedEpoch = this.#applied;
+    for (const peer of this.#peers) {
+      peer.pushedClock = clock;
+      peer.pushedEpoch = this.#applied;
     }
     return [{ kind: 'quiet', clock }];
   }
@@ -270,90 +270,90 @@ export class Shard {
    * The values to send now. Call it after the outputs of `batch` are carried out: only then are the changed rows known.
    */
   pushes(): readonly ShardOutput[] {
-    return this.#others().flatMap((to) => this.#pushTo(to, false));
+    return this.#peerRanks().flatMap((to) => this.#pushTo(to, false));
   }
 
   #touch(from: number, table: number, rows: RowList): void {
     this.#changed[table]?.addList(rows);
     const isReduced = this.#tables[table]?.reduced === true;
-    this.#holders.forEach((holder, to) => {
+    this.#peers.forEach((peer, to) => {
       if (to === this.#config.rank) return;
       // The sender already has its deltas in its cache. But in an ordered run, or with a reducer, it needs the result.
       if (to === from && !this.#config.ordered && !isReduced) return;
-      const held = holder.held[table];
-      const dirty = holder.dirty[table];
+      const cached = peer.cached[table];
+      const dirty = peer.dirty[table];
       assert(dirty !== undefined, 'the table is of the run');
-      if (held === undefined) dirty.addList(rows);
-      else addHeld(dirty, held, rows);
+      if (cached === undefined) dirty.addList(rows);
+      else addCached(dirty, cached, rows);
     });
   }
 
-  #ask(ask: Ask): readonly ShardOutput[] {
-    const holder = this.#holder(ask.from);
-    const dirty = holder.dirty[ask.table];
+  #onRequest(request: ReadRequest): readonly ShardOutput[] {
+    const peer = this.#peer(request.from);
+    const dirty = peer.dirty[request.table];
     assert(dirty !== undefined, 'the table is of the run');
-    const held = holder.held[ask.table];
-    if (held !== undefined && ask.rows !== 'all') {
+    const cached = peer.cached[request.table];
+    if (cached !== undefined && request.rows !== 'all') {
       // A limited cache has no initial values, so it also needs rows that never changed.
-      const isBounded = this.#tables[ask.table]?.bounded === true;
-      addMissing(dirty, held, ask.rows, isBounded ? undefined : this.#changed[ask.table]);
-      held.addList(ask.rows);
+      const isBounded = this.#tables[request.table]?.bounded === true;
+      addMissing(dirty, cached, request.rows, isBounded ? undefined : this.#changed[request.table]);
+      cached.addList(request.rows);
     }
-    holder.parked.push(ask);
-    return this.#pushTo(ask.from, false);
+    peer.parked.push(request);
+    return this.#pushTo(request.from, false);
   }
 
   #pushTo(to: number, early: boolean): readonly ShardOutput[] {
     const { eager, asynchronous, epochsMax } = this.#config;
-    const holder = this.#holder(to);
-    if (holder.full || holder.open || holder.final) return [];
+    const peer = this.#peer(to);
+    if (peer.full || peer.open || peer.final) return [];
     const clock = this.#clockFor(to);
     const includes = this.#epochs[to] ?? 0;
-    const finished = this.#clocks.min() >= this.#last;
-    const ready = holder.parked.filter(({ required }) => clock >= required);
-    const moved = clock > holder.pushedClock || includes > holder.pushedEpoch;
+    const finished = this.#clocks.min() >= this.#lastClock;
+    const ready = peer.parked.filter(({ required }) => clock >= required);
+    const hasAdvanced = clock > peer.pushedClock || includes > peer.pushedEpoch;
     // A confirmation is due after half of `epochsMax` batches: a client with too many unconfirmed batches stalls.
-    const confirms = includes >= holder.pushedEpoch + Math.ceil(epochsMax / 2);
-    const changed = () => holder.dirty.some((rows) => !rows.isEmpty());
+    const mustConfirm = includes >= peer.pushedEpoch + Math.ceil(epochsMax / 2);
+    const changed = () => peer.dirty.some((rows) => !rows.isEmpty());
     const due =
       finished ||
       ready.length > 0 ||
-      (eager ? clock > holder.pushedClock || confirms : moved) ||
+      (eager ? clock > peer.pushedClock || mustConfirm : hasAdvanced) ||
       ((asynchronous || early) && eager && changed());
     if (!due) return [];
-    for (const ask of ready) holder.parked.splice(holder.parked.indexOf(ask), 1);
-    const rows = finished ? this.#lastRows(holder) : this.#takeDirty(holder, eager ? 'all' : ready);
-    holder.pushedClock = clock;
-    holder.pushedEpoch = includes;
+    for (const request of ready) peer.parked.splice(peer.parked.indexOf(request), 1);
+    const rows = finished ? this.#finalRows(peer) : this.#takeDirty(peer, eager ? 'all' : ready);
+    peer.pushedClock = clock;
+    peer.pushedEpoch = includes;
     // Without eager pushes, only an answer states how fresh its rows are.
-    const said = eager || ready.length > 0 || finished ? clock : -1;
+    const reportedClock = eager || ready.length > 0 || finished ? clock : -1;
     const answers = ready.map(({ id }) => id);
-    holder.final = finished;
-    return [{ kind: 'push', to, clock: said, includes, answers, rows, final: finished }];
+    peer.final = finished;
+    return [{ kind: 'push', to, clock: reportedClock, includes, answers, rows, final: finished }];
   }
 
-  /** All rows that ever changed; of bounded tables, only the rows that the holder caches. */
-  #lastRows(holder: Holder): readonly PushedRows[] {
+  /** All rows that ever changed; of bounded tables, only the rows that the peer caches. */
+  #finalRows(peer: PeerState): readonly PushedRows[] {
     return this.#changed.map((changed, table) => {
-      const rows = copyOf(changed);
-      const held = holder.held[table];
-      if (held !== undefined && this.#tables[table]?.bounded === true) rows.keep(held);
+      const rows = cloneRowSet(changed);
+      const cached = peer.cached[table];
+      if (cached !== undefined && this.#tables[table]?.bounded === true) rows.intersect(cached);
       return { table, rows };
     });
   }
 
-  #takeDirty(holder: Holder, of: 'all' | readonly Ask[]): readonly PushedRows[] {
+  #takeDirty(peer: PeerState, requests: 'all' | readonly ReadRequest[]): readonly PushedRows[] {
     const taken: PushedRows[] = [];
-    holder.dirty.forEach((dirty, table) => {
+    peer.dirty.forEach((dirty, table) => {
       if (dirty.isEmpty()) return;
-      const rows = copyOf(dirty);
-      if (of !== 'all') {
-        const asked = new RowSet(rows.rows);
-        for (const ask of of) {
-          if (ask.table !== table) continue;
-          asked.addList(ask.rows === 'all' ? { first: 0, count: rows.rows } : ask.rows);
+      const rows = cloneRowSet(dirty);
+      if (requests !== 'all') {
+        const requested = new RowSet(rows.rows);
+        for (const request of requests) {
+          if (request.table !== table) continue;
+          requested.addList(request.rows === 'all' ? { first: 0, count: rows.rows } : request.rows);
         }
-        rows.keep(asked);
+        rows.intersect(requested);
         for (const row of rows.toRows()) dirty.delete(row);
       } else dirty.clear();
       if (!rows.isEmpty()) taken.push({ table, rows });
@@ -362,15 +362,15 @@ export class Shard {
   }
 }
 
-function copyOf(set: RowSet): RowSet {
+function cloneRowSet(set: RowSet): RowSet {
   const copy = new RowSet(set.rows);
   copy.addAll(set);
   return copy;
 }
 
-function eachRow(list: RowList, act: (row: number) => void): void {
-  if ('rows' in list) list.rows.forEach(act);
-  else for (let row = list.first; row < list.first + list.count; row++) act(row);
+function eachRow(list: RowList, visit: (row: number) => void): void {
+  if ('rows' in list) list.rows.forEach(visit);
+  else for (let row = list.first; row < list.first + list.count; row++) visit(row);
 }
 
 function removeList(set: RowSet, list: RowList): void {
@@ -378,15 +378,15 @@ function removeList(set: RowSet, list: RowList): void {
 }
 
 /** dirty ← dirty ∪ (rows ∩ held). */
-function addHeld(dirty: RowSet, held: RowSet, list: RowList): void {
+function addCached(dirty: RowSet, cached: RowSet, list: RowList): void {
   eachRow(list, (row) => {
-    if (held.has(row)) dirty.add(row);
+    if (cached.has(row)) dirty.add(row);
   });
 }
 
 /** Marks newly cached rows as dirty. If `changed` is given, only the rows in that set are marked. */
-function addMissing(dirty: RowSet, held: RowSet, list: RowList, changed?: RowSet): void {
+function addMissing(dirty: RowSet, cached: RowSet, list: RowList, changed?: RowSet): void {
   eachRow(list, (row) => {
-    if (!held.has(row) && (changed?.has(row) ?? true)) dirty.add(row);
+    if (!cached.has(row) && (changed?.has(row) ?? true)) dirty.add(row);
   });
 }

@@ -5,7 +5,7 @@ import { assert } from '../../base/assert.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { DeltaRecord } from './delta-log.ts';
 import { directoryBytes } from './table.ts';
-import type { TablePlan, FoldPlace } from './types.ts';
+import type { TablePlan, FoldContext } from './types.ts';
 
 /** Size of a row, and the byte offsets of its columns and values. */
 type SparseRow = {
@@ -15,11 +15,11 @@ type SparseRow = {
   readonly values: number;
 };
 
-export function sparseRow(arena: Arena, table: TablePlan, row: number): SparseRow {
+export function locateSparseRow(arena: Arena, table: TablePlan, row: number): SparseRow {
   assert(row >= 0 && row < table.rows, 'a row of the table');
   const index = (table.at + row * directoryBytes) / 4;
-  const [place = 0, count = 0, capacity = 0] = arena.i32.subarray(index, index + 3);
-  const columns = (place >>> 0) * 16;
+  const [addressUnits = 0, count = 0, capacity = 0] = arena.i32.subarray(index, index + 3);
+  const columns = (addressUnits >>> 0) * 16;
   return { count, capacity, columns, values: columns + capacity * 4 };
 }
 
@@ -28,24 +28,24 @@ export type Entries = { columns: Int32Array; values: Float32Array | Int32Array }
 /** Sorts entries by value, the largest first, equal ones by column. Sorted entries are returned as they are. */
 export function rankEntries(entries: Entries): Entries {
   const { columns, values } = entries;
-  const isAfter = (a: number, b: number) =>
+  const compare = (a: number, b: number) =>
     (values[b] ?? 0) - (values[a] ?? 0) || (columns[a] ?? 0) - (columns[b] ?? 0);
-  if (columns.every((_, i) => i === 0 || isAfter(i - 1, i) < 0)) return entries;
-  const order = Int32Array.from(columns, (_, i) => i).sort(isAfter);
+  if (columns.every((_, i) => i === 0 || compare(i - 1, i) < 0)) return entries;
+  const order = Int32Array.from(columns, (_, i) => i).sort(compare);
   const pick = (from: Float32Array | Int32Array) => from.map((_, i) => from[order[i] ?? 0] ?? 0);
   return { columns: pick(columns) as Int32Array, values: pick(values) };
 }
 
 /** Adds a sparse delta to its row. Returns −1 on success, or the row's number if a sum is not finite. */
-export function mergeSparseRow(place: FoldPlace, table: TablePlan, record: DeltaRecord): number {
-  const { arena, kernels } = place;
-  const row = sparseRow(arena, table, record.first);
-  const most = row.count + record.count;
-  if (most * 8 > place.scratchBytes) {
-    const rule = `a sparse row holds at most ${Math.floor(place.scratchBytes / 8)} entries`;
+export function mergeSparseRow(ctx: FoldContext, table: TablePlan, record: DeltaRecord): number {
+  const { arena, kernels } = ctx;
+  const row = locateSparseRow(arena, table, record.first);
+  const maxEntries = row.count + record.count;
+  if (maxEntries * 8 > ctx.scratchBytes) {
+    const rule = `a sparse row holds at most ${Math.floor(ctx.scratchBytes / 8)} entries`;
     throw new SystemError('ERR_LIMIT', `table "${table.name}", row ${record.first}: ${rule}`);
   }
-  const outValues = place.scratch + most * 4;
+  const outValues = ctx.scratch + maxEntries * 4;
   const isFloat = table.type === 'f32' ? 1 : 0;
   const count = kernels.sparse_row_merge(
     isFloat,
@@ -55,7 +55,7 @@ export function mergeSparseRow(place: FoldPlace, table: TablePlan, record: Delta
     record.count,
     record.keys,
     record.values,
-    place.scratch,
+    ctx.scratch,
     outValues,
   );
   if (isFloat === 1 && kernels.f32_finite(count, outValues) >= 0) return record.first;
@@ -65,7 +65,7 @@ export function mergeSparseRow(place: FoldPlace, table: TablePlan, record: Delta
     while (capacity < count) capacity *= 2;
     columns = arena.allocate(capacity * 8);
   }
-  arena.copy(columns, place.scratch, count * 4);
+  arena.copy(columns, ctx.scratch, count * 4);
   arena.copy(columns + capacity * 4, outValues, count * 4);
   arena.i32.set([columns / 16, count, capacity], (table.at + record.first * directoryBytes) / 4);
   return -1;

@@ -1,33 +1,33 @@
 // Tables as a program declares them, and their layout in memory.
 //
 //   dense   rows × columns values, a row every `rowBytes` (columns × 4 padded to 16)
-//   sparse  a directory of rows × 4 words {place, count, capacity, 0}; a row's entries are `count`
+//   sparse  a directory of rows × 4 words {address, count, capacity, 0}; a row's entries are `count`
 //           columns (i32, ascending) and then, `capacity` words on, their values, all nonzero
 //   sorted  stored like sparse; only the copy that a push reads is ordered by value
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { align } from '../memory/address.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
-import { cacheRefusal, planCache } from './row-cache.ts';
-import { planReducer, reducerRefusal } from './reduce.ts';
-import { tightest, type Consistency, type Policy } from './freshness.ts';
+import { findCacheProblem, planCache } from './row-cache.ts';
+import { planReducer, findReducerProblem } from './reduce.ts';
+import { strictestPolicy, type Consistency, type Policy } from './freshness.ts';
 import type { TableSpec, TablePlan, RowRange } from './types.ts';
 
 /** Bytes of one entry of a sparse table's directory. */
 export const directoryBytes = 16;
 
 /** Allowed values of the string fields, checked at run time for programs in JavaScript. */
-const words = {
+const allowedValues = {
   type: ['f32', 'i32'],
   layout: ['dense', 'sparse', 'sorted'],
   access: ['snapshot', 'rows', 'owned', 'none'],
 } as const;
 
-function checkWords(spec: TableSpec): void {
+function checkEnumFields(spec: TableSpec): void {
   for (const field of ['type', 'layout', 'access'] as const) {
-    const [value, known] = [spec[field], words[field] as readonly string[]];
-    const isKnown = value === undefined || known.includes(value);
-    check(isKnown, spec, `${field} must be one of ${known.join(', ')}`);
+    const [value, allowed] = [spec[field], allowedValues[field] as readonly string[]];
+    const isKnown = value === undefined || allowed.includes(value);
+    check(isKnown, spec, `${field} must be one of ${allowed.join(', ')}`);
   }
 }
 
@@ -36,7 +36,7 @@ function check(condition: boolean, spec: TableSpec, rule: string): void {
   throw new SystemError('ERR_CONFIG', `table "${spec.name}": ${rule}, got ${JSON.stringify(spec)}`);
 }
 
-function policyOf(spec: TableSpec, run: Policy): Policy {
+function resolveTablePolicy(spec: TableSpec, run: Policy): Policy {
   const staleness = spec.staleness ?? run.staleness;
   if (run.consistency === 'async') return { consistency: 'async', staleness };
   const consistency: Consistency = staleness === 0 ? 'bsp' : run.consistency;
@@ -44,14 +44,14 @@ function policyOf(spec: TableSpec, run: Policy): Policy {
 }
 
 /**
- * Allocates and clears the tables of a run. `run` is the default policy; `ownRows` returns the rows of a table that
+ * Allocates and clears the tables of a run. `run` is the default policy; `findOwnedRows` returns the rows of a table that
  * this host owns, by default all.
  */
 export function planTables(
   arena: Arena,
   specs: readonly TableSpec[],
   run: Policy,
-  ownRows: (rows: number) => RowRange = (rows) => ({ first: 0, last: rows }),
+  findOwnedRows: (rows: number) => RowRange = (rows) => ({ first: 0, last: rows }),
 ): readonly TablePlan[] {
   if (specs.length > limits.tablesMax) {
     const rule = `a program has at most ${limits.tablesMax} tables`;
@@ -61,7 +61,7 @@ export function planTables(
     const { rows, columns, staleness = 0 } = spec;
     const first = specs.findIndex(({ name }) => name === spec.name);
     check(first === id, spec, 'another table has this name');
-    checkWords(spec);
+    checkEnumFields(spec);
     check(Number.isInteger(rows) && rows >= 1, spec, 'rows must be an integer >= 1');
     check(Number.isInteger(columns) && columns >= 1, spec, 'columns must be an integer >= 1');
     const columnsRule = `columns must be at most ${limits.columnsMax}`; // row bytes are 31 bits
@@ -71,14 +71,16 @@ export function planTables(
     const layout = (spec.layout ?? 'dense') === 'dense' ? 'dense' : 'sparse';
     const order = spec.layout === 'sorted' ? 'value' : 'column';
     check(layout === 'dense' || access !== 'owned', spec, 'a sparse table cannot be owned');
-    const refusal = reducerRefusal(spec) ?? cacheRefusal(spec, limits.reducedColumnsMax);
-    check(refusal === undefined, spec, refusal ?? '');
+    const problem = findReducerProblem(spec) ?? findCacheProblem(spec, limits.reducedColumnsMax);
+    check(problem === undefined, spec, problem ?? '');
     const rowBytes = layout === 'dense' ? align(columns * 4, 16) : directoryBytes;
-    const own = ownRows(rows);
-    const cache = planCache(arena, spec, own, rowBytes);
-    const at = cache ? cache.base - own.first * rowBytes : allocateCleared(arena, rows * rowBytes);
-    const policy = policyOf(spec, run);
-    const reducer = planReducer(arena, spec, own, rowBytes);
+    const ownedRows = findOwnedRows(rows);
+    const cache = planCache(arena, spec, ownedRows, rowBytes);
+    const at = cache
+      ? cache.base - ownedRows.first * rowBytes
+      : allocateCleared(arena, rows * rowBytes);
+    const policy = resolveTablePolicy(spec, run);
+    const reducer = planReducer(arena, spec, ownedRows, rowBytes);
     const replaces = spec.reducer === 'replace';
     const shape = { rows, columns, type, layout, order, access, replaces } as const;
     return { id, name: spec.name, ...shape, policy, reducer, cache, rowBytes, at };
@@ -102,5 +104,5 @@ export function isLockStep(tables: readonly TablePlan[]): boolean {
 /** The policy that a push waits for: the strictest among the tables that it reads. */
 export function readPolicy(tables: readonly TablePlan[], run: Policy): Policy {
   const read = tables.filter((table) => table.access !== 'none').map((table) => table.policy);
-  return read.length === 0 ? run : tightest(read);
+  return read.length === 0 ? run : strictestPolicy(read);
 }

@@ -61,7 +61,7 @@ export type TablePlan = Required<
 /** Initial values of a row, one for each column. `prng` depends on the run's seed and the row. */
 export type Initial = (row: number, prng: Prng) => ArrayLike<number>;
 
-export type FoldPlace = {
+export type FoldContext = {
   readonly arena: Arena;
   readonly kernels: Kernels;
   /** Exports of the program's own module, for reducers. */
@@ -115,11 +115,11 @@ export type Reducer =
   | { readonly adaRevision: { readonly initialStep: number } }
   | { readonly kernel: string };
 
-/** How a delta is added. `replace` has no such rule: it clears the table before a clock, see `forget` in fold.ts. */
-type Rule = Exclude<Reducer, 'replace'>;
+/** How a delta is added. `replace` has no such rule: it clears the table before a clock, see `clearReplacedTables` in fold.ts. */
+type ReducerRule = Exclude<Reducer, 'replace'>;
 
 export type ReducerPlan = {
-  readonly how: Rule;
+  readonly how: ReducerRule;
   /** The rows of this host: only these are reduced. */
   readonly own: RowRange;
   /** Address that the state of row 0 would have, and the stride between rows' states in bytes. */

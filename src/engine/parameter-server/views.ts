@@ -4,7 +4,7 @@ import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
 import type { DeltaLog } from './delta-log.ts';
-import { rankEntries, sparseRow, type Entries } from './sparse-rows.ts';
+import { rankEntries, locateSparseRow, type Entries } from './sparse-rows.ts';
 import type { TablePlan } from './types.ts';
 
 /** A table as a push sees it. Byte offsets are for kernels. */
@@ -80,12 +80,12 @@ function checkRow(table: TablePlan, row: number): void {
 
 function checkLayout(
   { name, layout }: TablePlan,
-  wanted: TablePlan['layout'],
+  required: TablePlan['layout'],
   what: string,
   instead: string,
 ): void {
-  if (layout === wanted) return;
-  const rule = `table "${name}" is ${layout}: ${what} is for ${wanted} rows`;
+  if (layout === required) return;
+  const rule = `table "${name}" is ${layout}: ${what} is for ${required} rows`;
   throw new SystemError('ERR_PROGRAM', `${rule}; use ${instead}`);
 }
 
@@ -102,10 +102,10 @@ function checkFinite({ name }: TablePlan, row: number, values: ArrayLike<number>
 /** Rejects fractions for an integer table, which would truncate them. */
 function checkValues({ name, type }: TablePlan, values: ArrayLike<number>): void {
   if (type === 'f32') return;
-  const broken = Array.from(values).find((value) => !Number.isInteger(value));
-  if (broken === undefined) return;
+  const fraction = Array.from(values).find((value) => !Number.isInteger(value));
+  if (fraction === undefined) return;
   const rule = `table "${name}" is i32 and adds whole numbers`;
-  throw new SystemError('ERR_PROGRAM', `${rule}, got ${broken}; use type f32`);
+  throw new SystemError('ERR_PROGRAM', `${rule}, got ${fraction}; use type f32`);
 }
 
 type Writes = Pick<
@@ -114,7 +114,7 @@ type Writes = Pick<
 >;
 
 /** The writing side of a view; `writer` returns the log of the present push. */
-function openWrites(
+function createWrites(
   arena: Arena,
   kernels: Kernels,
   table: TablePlan,
@@ -129,16 +129,16 @@ function openWrites(
     if (values.length !== count) throw lengthError(table, 'values for', values.length);
     for (let i = 0; i < count; i++) {
       const column = columnIndices[i] ?? -1;
-      const known = Number.isInteger(column) && column >= 0 && column < columns;
-      if (!known) throw lengthError(table, 'inc names column', column);
+      const isValid = Number.isInteger(column) && column >= 0 && column < columns;
+      if (!isValid) throw lengthError(table, 'inc names column', column);
     }
     checkValues(table, values);
     const deltas = writer();
-    const place = deltas.entries(table, row, count);
-    arena.i32.set(columnIndices, place.columns / 4);
-    words.set(values, place.values / 4);
+    const addresses = deltas.entries(table, row, count);
+    arena.i32.set(columnIndices, addresses.columns / 4);
+    words.set(values, addresses.values / 4);
     const isFloat = table.type === 'f32' ? 1 : 0;
-    deltas.trim(kernels.entries_sort(isFloat, count, place.columns, place.values));
+    deltas.trim(kernels.entries_sort(isFloat, count, addresses.columns, addresses.values));
   };
   return {
     inc(row, delta) {
@@ -177,7 +177,7 @@ function openWrites(
 }
 
 /** Wraps the writes with a check for non-finite values. Used for users' programs. */
-function careful(table: TablePlan, writes: Writes): Writes {
+function withFiniteChecks(table: TablePlan, writes: Writes): Writes {
   // A reducer may have a use for values that are not finite.
   if (table.type === 'i32' || table.reducer !== undefined) return writes;
   const { inc, incSparse, incColumns, incSpan } = writes;
@@ -202,19 +202,19 @@ function careful(table: TablePlan, writes: Writes): Writes {
   };
 }
 
-function misplacedInc({ name }: TablePlan, isLate: boolean): SystemError {
+function misplacedIncError({ name }: TablePlan, isLate: boolean): SystemError {
   if (!isLate) return new SystemError('ERR_PROGRAM', `table "${name}": inc is for push and pull`);
   const rule = `table "${name}": an inc after its push has returned, in a callback`;
   const remedy = 'nothing waits for it: load files at the top of the module, with await';
   return new SystemError('ERR_PROGRAM', `${rule}\n${remedy}`);
 }
 
-/** A view over one table. `isOwn`: the program is a user's, not built in. */
-export function openView(
+/** A view over one table. `isCustom`: the program is a user's, not built in. */
+export function createTableView(
   arena: Arena,
   kernels: Kernels,
   table: TablePlan,
-  isOwn = false,
+  isCustom = false,
 ): MutableView {
   const { rows, columns, rowBytes } = table;
   const words = table.type === 'i32' ? arena.i32 : arena.f32;
@@ -224,7 +224,7 @@ export function openView(
   let list: number | undefined;
   let isClosed = false;
   const writer = (): DeltaLog => {
-    if (log === undefined) throw misplacedInc(table, isClosed);
+    if (log === undefined) throw misplacedIncError(table, isClosed);
     return log;
   };
   const checkRead = (row: number) => {
@@ -233,7 +233,7 @@ export function openView(
     const rule = `table "${table.name}" with access "${table.access}" gives a push ${readable} rows`;
     throw new SystemError('ERR_PROGRAM', `${rule}, get names ${row}`);
   };
-  const numberOf = (index: number): number =>
+  const rowId = (index: number): number =>
     list === undefined ? index : (arena.i32[list / 4 + index] ?? 0);
   const get = (row: number): Float32Array | Int32Array => {
     checkLayout(table, 'dense', 'get', 'getSparse');
@@ -244,14 +244,14 @@ export function openView(
   const getSparse = (row: number): Entries => {
     checkLayout(table, 'sparse', 'getSparse', 'get');
     checkRead(row);
-    const found = sparseRow(arena, { ...table, at }, row);
+    const located = locateSparseRow(arena, { ...table, at }, row);
     const slice = (view: Float32Array | Int32Array, from: number) =>
-      view.slice(from / 4, from / 4 + found.count);
-    const names = slice(arena.i32, found.columns) as Int32Array;
-    const entries = { columns: names, values: slice(words, found.values) };
+      view.slice(from / 4, from / 4 + located.count);
+    const columnIds = slice(arena.i32, located.columns) as Int32Array;
+    const entries = { columns: columnIds, values: slice(words, located.values) };
     return table.order === 'value' ? rankEntries(entries) : entries;
   };
-  const writes = openWrites(arena, kernels, table, writer);
+  const writes = createWrites(arena, kernels, table, writer);
   return {
     rows,
     columns,
@@ -272,11 +272,11 @@ export function openView(
     get,
     getSparse,
     *each() {
-      for (let i = 0; i < readable; i++) yield [numberOf(i), get(i)];
+      for (let i = 0; i < readable; i++) yield [rowId(i), get(i)];
     },
     *eachSparse() {
-      for (let i = 0; i < readable; i++) yield [numberOf(i), getSparse(i)];
+      for (let i = 0; i < readable; i++) yield [rowId(i), getSparse(i)];
     },
-    ...(isOwn ? careful(table, writes) : writes),
+    ...(isCustom ? withFiniteChecks(table, writes) : writes),
   };
 }

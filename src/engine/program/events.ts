@@ -21,7 +21,7 @@ export type ScheduleEvent = {
 };
 
 /** The actor that a thread waits for: the slowest worker of its host, another host, or the scheduler here. */
-export type Awaited =
+export type WaitTarget =
   | { readonly worker: number }
   | { readonly rank: number }
   | { readonly scheduler: true };
@@ -31,7 +31,7 @@ export type WorkerStatus = {
   /** Finished clocks. */
   readonly clock: number;
   readonly doing: 'push' | 'fold' | 'schedule' | 'wait' | 'idle';
-  readonly waitsFor?: Awaited;
+  readonly waitsFor?: WaitTarget;
   /** Waiting time since the run began. */
   readonly waitedMs: number;
 };

@@ -14,11 +14,11 @@ export type Plain =
 /** Maps the name of a buffer, or of a table that is written in place, to the number of leading bytes to save. */
 export type Parts = Readonly<Record<string, number>>;
 
-/** Maps the name of each checkpointed spread state to the sizes of its pieces, in bytes. */
+/** Maps the name of each checkpointed sharded state to the sizes of its pieces, in bytes. */
 export type PieceSizes = Readonly<Record<string, readonly number[]>>;
 
 /** The pieces that belong to a state. */
-export type PiecesOf = (state: Plain) => PieceSizes | undefined;
+export type PieceSizer = (state: Plain) => PieceSizes | undefined;
 
 /** The pieces that are checkpointed. `home` gives the worker whose host holds a piece between two passes. */
-export type Spread = { readonly sizes: PieceSizes; home(piece: number): number };
+export type ShardedState = { readonly sizes: PieceSizes; home(piece: number): number };

@@ -4,10 +4,10 @@
 import type { PrngState } from '../../base/prng.ts';
 import type { ScheduleContext } from './program.ts';
 import type { StepState } from './steps.ts';
-import type { Plain, Parts, Spread } from './pass-state.ts';
+import type { Plain, Parts, ShardedState } from './pass-state.ts';
 
 /** Saved state of a run after a pass. */
-export type Kept = {
+export type Snapshot = {
   /** Clock at which the next pass begins. */
   readonly clock: number;
   /** The last pass that the program has reported, if any. */
@@ -24,7 +24,7 @@ export type Kept = {
 };
 
 /** One host's slice of a state part: `bytes` bytes from offset `from`, at address `at`. `whole`: the part's size. */
-export type HeldBytes = {
+export type LocalSlice = {
   readonly name: string;
   readonly from: number;
   readonly bytes: number;
@@ -33,31 +33,31 @@ export type HeldBytes = {
 };
 
 /** A request to each host to write its parts to files, or to read them back. The run waits until that is done. */
-export type Filing = {
+export type FileRequest = {
   readonly way: 'save' | 'restore';
   /** Sequence number of the request within the run, from 1. */
   readonly number: number;
-  readonly parts: readonly HeldBytes[];
+  readonly parts: readonly LocalSlice[];
 };
 
-type Walk<Work, Answer, T> = Generator<readonly Work[], T, readonly Answer[]>;
+type PassSteps<Work, Answer, T> = Generator<readonly Work[], T, readonly Answer[]>;
 
 export type Passes<Work, Answer, State> = {
   /** The state before the first pass. */
-  begin(): Walk<Work, Answer, State>;
+  begin(): PassSteps<Work, Answer, State>;
   /** Converts a state that an earlier version may have saved. All parts of the state are on this host. */
   restored?(state: State): void;
   /** Carries out a pass, which changes the state. Returns whether it was the last one. */
-  pass(state: State): Walk<Work, Answer, boolean>;
+  pass(state: State): PassSteps<Work, Answer, boolean>;
   /** The buffers and tables to save. Undefined if the state after this pass is too large to save. */
   keeps(state: State): Parts | undefined;
-  /** The spread state to save: either fixed, or a function of the state. */
-  readonly spread?: Spread | ((state: State) => Spread | undefined);
+  /** The sharded state to save: either fixed, or a function of the state. */
+  readonly spread?: ShardedState | ((state: State) => ShardedState | undefined);
   /**
    * Called before saving, in a run on several hosts: shares the per-row parts that only their own hosts hold. Like
    * `spread`, this advances the clock. Use it only in schedules whose random numbers do not depend on the clock.
    */
-  gather?(state: State): Walk<Work, Answer, unknown>;
+  gather?(state: State): PassSteps<Work, Answer, unknown>;
 };
 
 /**
@@ -73,23 +73,23 @@ export type Passes<Work, Answer, State> = {
 export function* walkPasses<Options, Work, Answer, State extends Plain>(
   ctx: ScheduleContext<Options, StepState<Work, Answer>>,
   { begin, restored, pass, keeps, gather, spread }: Passes<Work, Answer, State>,
-): Walk<Work, Answer, State> {
-  const spreadOf = (state: State) => (typeof spread === 'function' ? spread(state) : spread);
-  const resumed = ctx.resume((state) => spreadOf(state as State)?.sizes) as State | undefined;
+): PassSteps<Work, Answer, State> {
+  const resolveSharded = (state: State) => (typeof spread === 'function' ? spread(state) : spread);
+  const resumed = ctx.resume((state) => resolveSharded(state as State)?.sizes) as State | undefined;
   if (resumed !== undefined) {
     restored?.(resumed);
-    const own = spreadOf(resumed);
-    if (own) yield* asked(ctx.sendHome(own));
+    const sharded = resolveSharded(resumed);
+    if (sharded) yield* yieldIfAny(ctx.sendHome(sharded));
   }
   const state = resumed ?? (yield* begin());
   while (!(yield* pass(state))) {
     if (ctx.saving && keeps(state) !== undefined) {
       if (gather && ctx.hosts.length > 1) yield* gather(state);
-      const own = spreadOf(state);
-      if (own) yield* asked(ctx.collect(own));
+      const sharded = resolveSharded(state);
+      if (sharded) yield* yieldIfAny(ctx.collect(sharded));
     }
     ctx.passed(() => {
-      const [parts, pieces] = [keeps(state), spreadOf(state)?.sizes];
+      const [parts, pieces] = [keeps(state), resolveSharded(state)?.sizes];
       return parts && { state, parts, ...(pieces && { pieces }) };
     });
   }
@@ -97,6 +97,6 @@ export function* walkPasses<Options, Work, Answer, State extends Plain>(
 }
 
 /** Yields the runtime's own work items as one step, unless there are none. */
-function* asked(works: readonly never[]): Generator<readonly never[], void> {
+function* yieldIfAny(works: readonly never[]): Generator<readonly never[], void> {
   if (works.length > 0) yield works;
 }

@@ -14,7 +14,7 @@
 // every runtime, and user code cannot deadlock.
 import type { Prng } from '../../base/prng.ts';
 import type { Dataset, RatingBlock, SampleBlock } from '../dataset/dataset.ts';
-import type { RawRows } from '../dataset/rows/cut.ts';
+import type { RawRows } from '../dataset/rows/slice.ts';
 import type { DocumentRow } from '../dataset/rows/documents.ts';
 import type { RatingRow } from '../dataset/rows/ratings.ts';
 import type { Rows, SampleRow } from '../dataset/rows/samples.ts';
@@ -26,11 +26,11 @@ import type { Progress, ScheduleEvent } from './events.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { TableView } from '../parameter-server/views.ts';
 import type { TableSpec } from '../parameter-server/types.ts';
-import type { Parts, PieceSizes, PiecesOf, Plain, Spread } from './pass-state.ts';
+import type { Parts, PieceSizes, PieceSizer, Plain, ShardedState } from './pass-state.ts';
 
 export type { TableSpec };
 
-/** The facts that every thread of a run knows before it starts. */
+/** What every thread of a run knows before it starts. */
 export type Setup<Options> = {
   readonly options: Options;
   readonly data: Dataset;
@@ -71,7 +71,7 @@ export type Context<Options> = Setup<Options> & {
   array<T extends ArrayType>(type: T, length: number): ArrayOf<T>;
   /** Byte offset of a buffer that `buffers` declared. */
   buffer(name: string): number;
-  /** This host's pieces of the spread state `name`, which the program's `pieces` declared. */
+  /** This host's pieces of the sharded state `name`, which the program's `pieces` declared. */
   pieces(name: string): Pieces;
   /**
    * Call this between kernels if a push lasts longer than a few milliseconds. It lets a stop request end the push,
@@ -198,13 +198,13 @@ export type ScheduleContext<Options, State> = Context<Options> &
     ended(phase: number): void;
     /**
      * Restores buffers and tables, and returns the saved state; undefined in a new run. Call it once, when the
-     * program's memory is ready. Pieces of spread state are restored on this host, or later by `sendHome`.
+     * program's memory is ready. Pieces of sharded state are restored on this host, or later by `sendHome`.
      */
-    resume(piecesOf?: PiecesOf): Plain;
+    resume(sizePieces?: PieceSizer): Plain;
     /** Call after `resume` to bring the pieces to their hosts. Schedule the work that it returns, if any. */
-    sendHome(spread: Spread): readonly never[];
+    sendHome(sharded: ShardedState): readonly never[];
     /** Call before `passed`: copies the pieces here, or has their hosts save them. Schedule the returned work. */
-    collect(spread: Spread): readonly never[];
+    collect(sharded: ShardedState): readonly never[];
     /** True if the state after this pass will be saved; once it has been read, it stays the same until `passed`. */
     readonly saving: boolean;
     /**
@@ -239,7 +239,7 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
   tables(setup: Setup<Options>): readonly TableSpec[];
   buffers?(setup: Setup<Options>): readonly BufferSpec[];
   /**
-   * For programs with `schedule`: declares state that is spread over the hosts, as a map from a name to its number of
+   * For programs with `schedule`: declares state that is sharded over the hosts, as a map from a name to its number of
    * pieces. A piece has the same number on all hosts, but uses memory only on hosts that hold it (`ctx.pieces`). So N
    * hosts can hold N times as much state as one.
    */

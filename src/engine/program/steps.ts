@@ -33,14 +33,14 @@ export function stepwise<Options, Work, Partial>(
 type PartitionRows = PartitionedRows<SampleRow, SampleBlock>['partitions'][number];
 
 /** Computes some sums over the rows of a partition. `about`: what the schedule asks, such as a list of variables. */
-type SumOf<Options> = (
+type SumFunction<Options> = (
   rows: PartitionRows,
   about: never,
   ctx: PushContext<Options, undefined>,
 ) => ArrayLike<number>;
 
 /** A request for sums, sent to all partitions. A worker replies with `Answers`, one for each of its partitions. */
-type Question = { readonly kind: string; readonly about: unknown };
+type SumRequest = { readonly kind: string; readonly about: unknown };
 type Answers = readonly ArrayLike<number>[];
 
 /** Asks all partitions; returns the sum of their answers, added up in the order of partitions. */
@@ -49,9 +49,9 @@ export type Ask<Sums> = <Kind extends keyof Sums & string>(
   about: Sums[Kind] extends (rows: never, about: infer About, ctx: never) => unknown
     ? About
     : never,
-) => Generator<readonly Question[], Float64Array, readonly Answers[]>;
+) => Generator<readonly SumRequest[], Float64Array, readonly Answers[]>;
 
-function totalOf(lists: Answers): Float64Array {
+function sumElementwise(lists: Answers): Float64Array {
   const total = new Float64Array(lists[0]?.length ?? 0);
   for (const list of lists) total.forEach((_, i) => (total[i]! += list[i]!));
   return total;
@@ -68,25 +68,25 @@ function totalOf(lists: Answers): Float64Array {
  *       },
  *     }),
  */
-export function sumwise<Options, Sums extends Readonly<Record<string, SumOf<Options>>>>({
+export function sumwise<Options, Sums extends Readonly<Record<string, SumFunction<Options>>>>({
   sums,
   steps,
 }: {
   readonly sums: Sums;
   steps(
-    ctx: ScheduleContext<Options, StepState<Question, Answers>>,
+    ctx: ScheduleContext<Options, StepState<SumRequest, Answers>>,
     ask: Ask<Sums>,
-  ): Steps<Question, Answers>;
+  ): Steps<SumRequest, Answers>;
 }) {
   return {
     spread: true as const,
     start: () => undefined,
-    push: (ctx: PushContext<Options, undefined>, { kind, about }: Question): Answers =>
+    push: (ctx: PushContext<Options, undefined>, { kind, about }: SumRequest): Answers =>
       ctx.rows().partitions.map((rows) => sums[kind]!(rows, about as never, ctx)),
-    ...stepwise<Options, Question, Answers>((ctx) =>
+    ...stepwise<Options, SumRequest, Answers>((ctx) =>
       steps(ctx, function* (kind, about) {
         const answers = yield Array.from({ length: ctx.workers }, () => ({ kind, about }));
-        return totalOf(answers.flat());
+        return sumElementwise(answers.flat());
       }),
     ),
   };

@@ -3,25 +3,25 @@
 import { assert } from '../../base/assert.ts';
 import { SystemError, toFault, type Fault } from '../../base/errors.ts';
 import { openArena } from '../memory/arena.ts';
-import { instantiate } from '../memory/kernels.ts';
-import { openUserKernels } from '../memory/user-kernels.ts';
-import { ringAt, type Layout } from '../memory/layout.ts';
-import { sender, type Event } from './messages.ts';
+import { instantiateKernels } from '../memory/kernels.ts';
+import { instantiateUserKernels } from '../memory/user-kernels.ts';
+import { ringAddress, type Layout } from '../memory/layout.ts';
+import { createSender, type Event } from './messages.ts';
 import { openRingWriter } from '../memory/ring.ts';
 import { openGauge } from './gauge.ts';
-import { ticketing } from './record/tickets.ts';
-import { recordWorker } from './record/worker-tape.ts';
+import { recordLockOrder } from './record/lock-order.ts';
+import { recordWorker } from './record/worker-log.ts';
 import { openControl } from '../parameter-server/control.ts';
-import { openLock } from '../parameter-server/lock.ts';
-import type { Ground } from './context.ts';
+import { createLock } from '../parameter-server/lock.ts';
+import type { ActorContext } from './context.ts';
 import type { ThreadMeter } from './meter/thread-meter.ts';
 import type { ProgramSource, RunPlan } from './plan.ts';
-import { programOf } from '../program/module.ts';
-import type { Filing, Kept } from '../program/passes.ts';
+import { parseProgramModule } from '../program/module.ts';
+import type { FileRequest, Snapshot } from '../program/passes.ts';
 import type { AnyProgram } from '../program/program.ts';
-import { endCallbacks } from './left-behind.ts';
+import { drainCallbacks } from './pending-callbacks.ts';
 import { redirectOutput } from './output.ts';
-import { programFault } from './program-fault.ts';
+import { toProgramFault } from './program-fault.ts';
 import { runScheduler, type SchedulerSummary } from './scheduler-loop.ts';
 import type { WorkerSummary } from './data-parallel.ts';
 import { runWorker } from './worker-loop.ts';
@@ -37,8 +37,8 @@ export type Boot = {
   /** Meter of the actor's thread, in a profiled run. */
   readonly meter?: ThreadMeter;
   /** Hands a checkpoint state to the supervisor for saving. */
-  readonly keep?: (kept: Kept) => void;
-  readonly file?: (filing: Filing) => void;
+  readonly keep?: (snapshot: Snapshot) => void;
+  readonly file?: (request: FileRequest) => void;
 };
 
 /** A result, or an error as data: structured clone would drop the error's code. */
@@ -50,25 +50,25 @@ export type Actor<Summary> = {
   run(plan: RunPlan, userModule: WebAssembly.Module | undefined): Promise<Outcome<Summary>>;
 };
 /** Lets a worker carry out tasks between runs. A task is opaque to the runtime. */
-export type Helper = {
+export type TaskRunner = {
   /** Answers when the thread is up. */
   ready(): Promise<Outcome<true>>;
-  errand(task: unknown): Promise<Outcome<unknown>>;
+  runTask(task: unknown): Promise<Outcome<unknown>>;
 };
-export type WorkerActor = Actor<WorkerSummary> & Helper;
+export type WorkerActor = Actor<WorkerSummary> & TaskRunner;
 export type SchedulerActor = Actor<SchedulerSummary>;
 
 /** Finds a built-in program by name. */
 type FindProgram = (name: string) => Promise<AnyProgram | undefined>;
 
 /** Loads the program of a plan: built in, or a module that exports `program`. */
-const loaderOf = (findBuiltIn: FindProgram) => async (source: ProgramSource) => {
+const createProgramLoader = (findBuiltIn: FindProgram) => async (source: ProgramSource) => {
   if ('builtIn' in source) {
     const program = await findBuiltIn(source.builtIn);
     if (program) return program;
     throw new SystemError('ERR_CONFIG', `no built-in program "${source.builtIn}"`);
   }
-  const { program } = programOf((await import(source.url)) as object, source.url);
+  const { program } = parseProgramModule((await import(source.url)) as object, source.url);
   if (source.part === undefined) return program;
   const part = program[source.part];
   assert(part !== undefined, 'who runs a part of a program has seen that there is one');
@@ -79,47 +79,51 @@ const loaderOf = (findBuiltIn: FindProgram) => async (source: ProgramSource) => 
 export function createActor<Summary, Program>(
   boot: Boot,
   load: (source: ProgramSource) => Promise<Program>,
-  loop: (stage: Ground & { readonly program: Program }) => Summary | Promise<Summary>,
+  loop: (context: ActorContext & { readonly program: Program }) => Summary | Promise<Summary>,
 ): Actor<Summary> {
   const { name, memory, layout, module, thread, meter, keep, file } = boot;
   const arena = openArena(memory, layout);
-  const kernels = instantiate(module, memory, meter?.kernels);
-  const ring = ringAt(layout, thread, 'events');
-  const events = sender<Event>(openRingWriter(arena, ring));
+  const kernels = instantiateKernels(module, memory, meter?.kernels);
+  const ring = ringAddress(layout, thread, 'events');
+  const events = createSender<Event>(openRingWriter(arena, ring));
   const output = redirectOutput({ arena, ring }, events);
   return {
     async run(plan, userModule) {
-      const plain = openControl(arena, plan.workers);
-      const { control, ...told } = meter?.follow(plain, plan, thread) ?? { control: plain };
-      const free = openLock(arena, control);
+      const baseControl = openControl(arena, plan.workers);
+      const { control, ...hooks } = meter?.follow(baseControl, plan, thread) ?? {
+        control: baseControl,
+      };
+      const baseLock = createLock(arena, control);
       control.setActivity(thread, 'starting');
       try {
         const program = await load(plan.program);
-        const userKernels = openUserKernels(
+        const userKernels = instantiateUserKernels(
           userModule,
           memory,
-          meter && ((own) => meter.ownKernels(own, userModule!, arena)),
+          meter && ((instance) => meter.ownKernels(instance, userModule!, arena)),
         );
-        const lock = plan.tickets ? ticketing(free, arena, plan.tickets, thread) : free;
-        const tape = plan.tickets && recordWorker();
+        const lock = plan.tickets
+          ? recordLockOrder(baseLock, arena, plan.tickets, thread)
+          : baseLock;
+        const replayLog = plan.tickets && recordWorker();
         const nowMs = () => performance.now();
         const gauge = plan.gauges !== undefined && openGauge(arena, plan.gauges, thread);
-        const place = { thread, arena, kernels, userKernels, control, lock, events, nowMs };
-        const own = {
-          ...(tape && { tape }),
+        const resources = { thread, arena, kernels, userKernels, control, lock, events, nowMs };
+        const optional = {
+          ...(replayLog && { replayLog }),
           ...(gauge && { gauge }),
           ...(keep && { keep }),
           ...(file && { file }),
-          ...told,
+          ...hooks,
         };
-        const value = await loop({ ...place, ...own, program, plan });
-        if (!('builtIn' in plan.program)) await endCallbacks();
+        const value = await loop({ ...resources, ...optional, program, plan });
+        if (!('builtIn' in plan.program)) await drainCallbacks();
         return { ok: true, value };
       } catch (thrown) {
         // The mailbox has no clock of its own.
         const clock = thread > plan.scheduler ? control.minClock() : control.clock(thread);
         const where = `${name} at clock ${clock}`;
-        return { ok: false, fault: programFault(thrown, plan.program, where) };
+        return { ok: false, fault: toProgramFault(thrown, plan.program, where) };
       } finally {
         output.flush();
         control.setActivity(thread, 'idle');
@@ -128,19 +132,19 @@ export function createActor<Summary, Program>(
   };
 }
 
-export const workerActor = (
+export const createWorkerActor = (
   boot: Boot,
   findBuiltIn: FindProgram,
-  errand: (task: unknown) => Promise<unknown>,
+  runTask: (task: unknown) => Promise<unknown>,
 ): WorkerActor => ({
-  ...createActor(boot, loaderOf(findBuiltIn), runWorker),
+  ...createActor(boot, createProgramLoader(findBuiltIn), runWorker),
   ready: () => Promise.resolve({ ok: true, value: true }),
-  errand: (task) =>
-    errand(task).then(
+  runTask: (task) =>
+    runTask(task).then(
       (value) => ({ ok: true, value }),
       (thrown: unknown) => ({ ok: false, fault: toFault(thrown) }),
     ),
 });
 
-export const schedulerActor = (boot: Boot, findBuiltIn: FindProgram): SchedulerActor =>
-  createActor(boot, loaderOf(findBuiltIn), runScheduler);
+export const createSchedulerActor = (boot: Boot, findBuiltIn: FindProgram): SchedulerActor =>
+  createActor(boot, createProgramLoader(findBuiltIn), runScheduler);

@@ -19,18 +19,18 @@ export type Adjustment = {
 const rule = { windowClocks: 8, raiseAbove: 0.1, lowerBelow: 0.02, calmWindows: 4 } as const;
 
 export class AdaptiveStaleness {
-  readonly #most: number;
+  readonly #max: number;
   #staleness: number;
   #clocks = 0;
   #waitedMs = 0;
   #busyMs = 0;
-  #calm = 0;
+  #calmWindows = 0;
 
-  /** Starts at one clock, or at `most` if that is less. */
-  constructor(most: number) {
-    assert(Number.isInteger(most) && most >= 0, 'the bound is a count of clocks');
-    this.#most = most;
-    this.#staleness = Math.min(1, most);
+  /** Starts at one clock, or at `max` if that is less. */
+  constructor(max: number) {
+    assert(Number.isInteger(max) && max >= 0, 'the bound is a count of clocks');
+    this.#max = max;
+    this.#staleness = Math.min(1, max);
   }
 
   get staleness(): number {
@@ -48,16 +48,16 @@ export class AdaptiveStaleness {
     this.#clocks = 0;
     this.#waitedMs = 0;
     this.#busyMs = 0;
-    this.#calm = waited < rule.lowerBelow ? this.#calm + 1 : 0;
+    this.#calmWindows = waited < rule.lowerBelow ? this.#calmWindows + 1 : 0;
     if (waited > rule.raiseAbove) return this.#change(clock, 1, waited);
-    if (this.#calm < rule.calmWindows) return undefined;
-    this.#calm = 0;
+    if (this.#calmWindows < rule.calmWindows) return undefined;
+    this.#calmWindows = 0;
     return this.#change(clock, -1, waited);
   }
 
-  #change(clock: number, by: number, waited: number): Adjustment | undefined {
+  #change(clock: number, step: number, waited: number): Adjustment | undefined {
     const from = this.#staleness;
-    const to = Math.min(this.#most, Math.max(0, from + by));
+    const to = Math.min(this.#max, Math.max(0, from + step));
     this.#staleness = to;
     return from === to ? undefined : { clock, from, to, waited };
   }

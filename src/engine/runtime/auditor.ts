@@ -8,7 +8,7 @@ import type { Policy } from '../parameter-server/freshness.ts';
 import { requiredClock } from '../parameter-server/freshness.ts';
 
 /** Number of clocks by which a read at `clock` lags if it sees `minSeen` clocks of the slowest worker. */
-export function lagOf(clock: number, minSeen: number): number {
+export function computeLag(clock: number, minSeen: number): number {
   return Math.min(limits.lagsMax, Math.max(0, clock - minSeen));
 }
 
@@ -18,7 +18,7 @@ export function countLag(lags: number[], lag: number): void {
   lags[lag]! += 1;
 }
 
-export type Breach = {
+export type StalenessViolation = {
   readonly worker: number;
   readonly clock: number;
   readonly required: number;
@@ -26,11 +26,11 @@ export type Breach = {
   readonly seen: number;
 };
 
-/** Checks a read against its bound. Returns a breach for the first worker whose required updates are missing. */
-export function audit(
+/** Checks a read against its bound. Returns a violation for the first worker whose required updates are missing. */
+export function findStalenessViolation(
   policy: Policy,
   read: { readonly worker: number; readonly clock: number; readonly ledger: ArrayLike<number> },
-): Breach | undefined {
+): StalenessViolation | undefined {
   const required = requiredClock(policy, read.clock);
   for (let writer = 0; writer < read.ledger.length; writer++) {
     const seen = read.ledger[writer] ?? 0;
@@ -39,8 +39,8 @@ export function audit(
   return undefined;
 }
 
-export function describeBreach(breach: Breach): string {
-  const { worker, clock, required, writer, seen } = breach;
+export function formatViolation(violation: StalenessViolation): string {
+  const { worker, clock, required, writer, seen } = violation;
   return (
     `worker ${worker} at clock ${clock} read a table with ${seen} clocks of worker ${writer}, ` +
     `its bound promises ${required}: this is a bug of Perpetuum, please report it with the command`

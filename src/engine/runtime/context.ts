@@ -1,28 +1,28 @@
 // Makes the contexts that a program's functions receive, out of a thread's memory and the plan.
 import { SystemError } from '../../base/errors.ts';
-import type { Desk, Event, Sender } from './messages.ts';
+import type { LocalChannel, Event, Sender } from './messages.ts';
 import { limits } from '../../base/limits.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
 import type { Gauge } from './gauge.ts';
-import type { WorkerTape } from './record/worker-tape.ts';
+import type { WorkerReplayLog } from './record/worker-log.ts';
 import type { Control } from '../parameter-server/control.ts';
-import type { Followed } from './meter/thread-meter.ts';
+import type { MeteredControl } from './meter/thread-meter.ts';
 import type { TableLock } from '../parameter-server/lock.ts';
-import { openRowCache } from '../parameter-server/row-cache.ts';
-import type { Cached } from '../parameter-server/wire/slots.ts';
-import { openView, type MutableView, type TableView } from '../parameter-server/views.ts';
-import type { TablePlan, FoldPlace } from '../parameter-server/types.ts';
-import type { OwnArrays } from './own-arrays.ts';
-import { runtimeScratch, scratchOf } from './scratch.ts';
-import { reported } from './reported.ts';
-import { hostsOf, ledgerTable, type RunPlan } from './plan.ts';
-import { openSpread } from './spaces.ts';
-import type { Filing, Kept } from '../program/passes.ts';
+import { createRowCache } from '../parameter-server/row-cache.ts';
+import type { CachedTable } from '../parameter-server/wire/slots.ts';
+import { createTableView, type MutableView, type TableView } from '../parameter-server/views.ts';
+import type { TablePlan, FoldContext } from '../parameter-server/types.ts';
+import type { ProgramArrays } from './program-arrays.ts';
+import { runtimeScratch, programScratch } from './scratch.ts';
+import { toProgress } from './progress-values.ts';
+import { listHostWorkers, ledgerTable, type RunPlan } from './plan.ts';
+import { openShardedState } from './spaces.ts';
+import type { FileRequest, Snapshot } from '../program/passes.ts';
 import type { AnyProgram, Context } from '../program/program.ts';
 
 /** Context of an actor's loop: its thread's number, the host's shared resources, and the plan. */
-export type Ground = {
+export type ActorContext = {
   readonly thread: number;
   readonly arena: Arena;
   readonly kernels: Kernels;
@@ -32,95 +32,98 @@ export type Ground = {
   readonly events: Sender<Event>;
   readonly plan: RunPlan;
   /** For a run that is recorded or replayed. */
-  readonly tape?: WorkerTape;
+  readonly replayLog?: WorkerReplayLog;
   /** Receives each checkpoint state for saving. */
-  readonly keep?: (kept: Kept) => void;
+  readonly keep?: (snapshot: Snapshot) => void;
   /** Asks the supervisor to write or read parts of a state; absent on hosts without threads. See Control.filed. */
-  readonly file?: (filing: Filing) => void;
+  readonly file?: (request: FileRequest) => void;
   /** For a run that is watched. */
   readonly gauge?: Gauge;
   /** In a profiled run, the mailbox calls this to report which other host it is waiting for. */
-  readonly onStanding?: Followed['onStanding'];
+  readonly onStanding?: MeteredControl['onStanding'];
   /** Clock for measuring waits: a simulator has its own. */
   readonly nowMs: () => number;
 };
 
 /** Context of an actor's loop that calls functions of the program. */
-export type Stage = Ground & {
+export type ProgramActorContext = ActorContext & {
   readonly program: AnyProgram;
   /** Message queues to and from the scheduler, by worker. Only for workers that share the scheduler's thread. */
-  readonly desks?: readonly Desk[];
+  readonly localChannels?: readonly LocalChannel[];
 };
 
 /** The memory and kernels that this thread uses for folding. */
-export function foldPlaceOf(stage: Ground): FoldPlace {
-  const { arena, kernels, userKernels } = stage;
+export function createFoldContext(actor: ActorContext): FoldContext {
+  const { arena, kernels, userKernels } = actor;
   return {
     arena,
     kernels,
     userKernels,
     scratchBytes: limits.runScratchBytes,
     get scratch() {
-      return runtimeScratch(stage);
+      return runtimeScratch(actor);
     },
   };
 }
 
 /** Returns a getter for a list with one value per table. The list grows when tables are created later. */
-export function perTable<T>(plan: RunPlan, make: (table: TablePlan) => T): () => readonly T[] {
-  const made: T[] = [];
+export function perTable<T>(plan: RunPlan, create: (table: TablePlan) => T): () => readonly T[] {
+  const values: T[] = [];
   return () => {
-    for (const table of plan.tables.slice(made.length)) made.push(make(table));
-    return made;
+    for (const table of plan.tables.slice(values.length)) values.push(create(table));
+    return values;
   };
 }
 
 /** Caches of other hosts' rows, by table; undefined for a table without a cache. */
-export function cachesOf({ arena, plan }: Ground): () => readonly (Cached | undefined)[] {
+export function createCacheLookup({
+  arena,
+  plan,
+}: ActorContext): () => readonly (CachedTable | undefined)[] {
   return perTable(plan, (table) => {
     const replica = plan.cluster?.replicas[table.id];
     if (table.cache === undefined || replica === undefined) return undefined;
-    const cache = openRowCache(arena, table, table.cache, replica);
+    const cache = createRowCache(arena, table, table.cache, replica);
     return { cache, deltas: replica.deltas, marks: replica.touched };
   });
 }
 
 /** The `Setup` that a program receives, before it starts and in `barrier`. */
-export function setupOf(plan: RunPlan) {
+export function createSetup(plan: RunPlan) {
   const { options, data, partitions, seed, cluster } = plan;
   const workers = cluster?.workers ?? plan.workers;
-  return { options, data, partitions, seed, workers, hosts: hostsOf(plan) };
+  return { options, data, partitions, seed, workers, hosts: listHostWorkers(plan) };
 }
 
 /** Builds the part of the context that all functions of a program share. */
-export function makeContext(
-  stage: Stage,
-  clockNow: () => number,
-  arrays: OwnArrays,
+export function createContext(
+  actor: ProgramActorContext,
+  currentClock: () => number,
+  arrays: ProgramArrays,
 ): Context<unknown> {
-  const { arena, kernels, userKernels, plan, thread, events, control } = stage;
+  const { arena, kernels, userKernels, plan, thread, events, control } = actor;
   return {
-    ...setupOf(plan),
+    ...createSetup(plan),
     arena,
     kernels,
     userKernels,
-    scratch: scratchOf(stage),
+    scratch: programScratch(actor),
     array: arrays.make,
     buffer(name) {
       const at = plan.buffers[name];
       if (at !== undefined) return at;
       const declared = Object.keys(plan.buffers).filter((each) => !each.startsWith('#'));
-      const known = declared.join(', ') || 'none';
-      throw new SystemError('ERR_PROGRAM', `no buffer "${name}"; the program declares ${known}`);
+      const names = declared.join(', ') || 'none';
+      throw new SystemError('ERR_PROGRAM', `no buffer "${name}"; the program declares ${names}`);
     },
-    pieces: openSpread(arena, plan),
+    pieces: openShardedState(arena, plan),
     poll: () => control.poll(thread),
     report(values) {
       if (typeof values !== 'object' || values === null) {
         const rule = 'report takes names with numbers, as in ctx.report({ objective: 0.5 })';
         throw new SystemError('ERR_PROGRAM', `${rule}, got ${String(values)}`);
       }
-      events.offer({ kind: 'progress', clock: clockNow(), values: reported(values) });
+      events.offer({ kind: 'progress', clock: currentClock(), values: toProgress(values) });
     },
   };
 }
@@ -133,17 +136,17 @@ export type Views = {
 };
 
 /** A view on each table of the plan, found by name. */
-export function makeViews(stage: Stage): Views {
-  const { arena, kernels, plan } = stage;
-  const isOwn = !('builtIn' in plan.program);
-  const all = perTable(plan, (table) => openView(arena, kernels, table, isOwn));
+export function createViews(actor: ProgramActorContext): Views {
+  const { arena, kernels, plan } = actor;
+  const isCustom = !('builtIn' in plan.program);
+  const all = perTable(plan, (table) => createTableView(arena, kernels, table, isCustom));
   const byName = new Map<string, MutableView>();
   return {
     all,
     close() {
       // The ledger is written by the runtime, after the push.
       const isClosed = (_: MutableView, id: number) => plan.tables[id]?.name !== ledgerTable;
-      if (isOwn) for (const view of all().filter(isClosed)) view.close();
+      if (isCustom) for (const view of all().filter(isClosed)) view.close();
     },
     table(name) {
       if (byName.size < plan.tables.length) {
@@ -153,8 +156,8 @@ export function makeViews(stage: Stage): Views {
       if (view !== undefined) return view;
       // Names of the runtime's tables begin with #.
       const declared = plan.tables.filter((table) => !table.name.startsWith('#'));
-      const known = declared.map((table) => table.name).join(', ') || 'none';
-      throw new SystemError('ERR_PROGRAM', `no table "${name}"; the program declares ${known}`);
+      const names = declared.map((table) => table.name).join(', ') || 'none';
+      throw new SystemError('ERR_PROGRAM', `no table "${name}"; the program declares ${names}`);
     },
   };
 }

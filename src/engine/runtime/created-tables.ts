@@ -8,33 +8,36 @@
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import type { Ground } from './context.ts';
+import type { ActorContext } from './context.ts';
 import { planTable, type ReplicaPlan, type RunPlan } from './plan.ts';
 import type { TableSpec, TablePlan } from '../parameter-server/types.ts';
 
 const entryBytes = limits.createdTableBytes;
 
-export type Created = { readonly spec: TableSpec; readonly clock: number };
-type Entry = Created & { readonly table: TablePlan; readonly replica: ReplicaPlan | undefined };
+export type CreatedTable = { readonly spec: TableSpec; readonly clock: number };
+type Entry = CreatedTable & {
+  readonly table: TablePlan;
+  readonly replica: ReplicaPlan | undefined;
+};
 
-const sameText = (spec: TableSpec) =>
+const canonicalJson = (spec: TableSpec) =>
   JSON.stringify(Object.entries(spec).sort(([a], [b]) => (a < b ? -1 : 1)));
 
-type Place = { readonly arena: Ground['arena']; readonly plan: RunPlan };
+type DirectoryContext = { readonly arena: ActorContext['arena']; readonly plan: RunPlan };
 
-function entryAt({ arena, plan }: Place, index: number): Entry {
+function readEntry({ arena, plan }: DirectoryContext, index: number): Entry {
   const at = plan.created + 16 + index * entryBytes;
   const bytes = arena.u8.slice(at + 16, at + 16 + (arena.i32[at / 4 + 3] ?? 0));
   return JSON.parse(new TextDecoder().decode(bytes)) as Entry;
 }
 
 /** Adds tables that were created before `clock` to the plan of this thread; returns them. */
-export function adoptTables(place: Place, clock: number): readonly Created[] {
-  const { arena, plan } = place;
+export function adoptTables(context: DirectoryContext, clock: number): readonly CreatedTable[] {
+  const { arena, plan } = context;
   const count = Atomics.load(arena.i32, plan.created / 4);
-  const adopted: Created[] = [];
+  const adopted: CreatedTable[] = [];
   for (let index = plan.tables.length - plan.planned; index < count; index++) {
-    const { table, replica, ...created } = entryAt(place, index);
+    const { table, replica, ...created } = readEntry(context, index);
     if (created.clock >= clock) break;
     // `plan` is this thread's own copy: no other thread sees the list grow.
     (plan.tables as TablePlan[]).push(table);
@@ -44,34 +47,34 @@ export function adoptTables(place: Place, clock: number): readonly Created[] {
   return adopted;
 }
 
-function misuse(name: string, found: string): SystemError {
+function misuseError(name: string, actual: string): SystemError {
   const rule = 'every worker calls createTable with the same table at the same clock';
-  return new SystemError('ERR_PROGRAM', `table "${name}": ${rule}, ${found}`);
+  return new SystemError('ERR_PROGRAM', `table "${name}": ${rule}, ${actual}`);
 }
 
 /** The directory as workers and the mailbox write it: its entries, and which workers have created each table. */
-function openDirectory(place: Place) {
-  const { i32, u8 } = place.arena;
-  const head = place.plan.created / 4;
-  const wordsOf = (index: number) => head + 4 + (index * entryBytes) / 4;
+function openEntries(context: DirectoryContext) {
+  const { i32, u8 } = context.arena;
+  const head = context.plan.created / 4;
+  const entryWord = (index: number) => head + 4 + (index * entryBytes) / 4;
   const count = () => Atomics.load(i32, head);
   return {
     count,
     find(name: string): number {
-      for (let i = 0; i < count(); i++) if (entryAt(place, i).spec.name === name) return i;
+      for (let i = 0; i < count(); i++) if (readEntry(context, i).spec.name === name) return i;
       return -1;
     },
-    clockOf: (index: number) => i32[wordsOf(index)] ?? 0,
+    readClock: (index: number) => i32[entryWord(index)] ?? 0,
     hasCalled: (index: number, worker: number) =>
-      ((i32[wordsOf(index) + 1 + (worker >>> 5)] ?? 0) & (1 << (worker & 31))) !== 0,
-    noteCall(index: number, worker: number): void {
-      i32[wordsOf(index) + 1 + (worker >>> 5)]! |= 1 << (worker & 31);
+      ((i32[entryWord(index) + 1 + (worker >>> 5)] ?? 0) & (1 << (worker & 31))) !== 0,
+    markCalled(index: number, worker: number): void {
+      i32[entryWord(index) + 1 + (worker >>> 5)]! |= 1 << (worker & 31);
     },
     /** Appends an entry; the caller must hold the lock. @throws ERR_LIMIT if it is too long */
     add(entry: Entry): void {
       const index = count();
       const json = new TextEncoder().encode(JSON.stringify(entry));
-      const words = wordsOf(index);
+      const words = entryWord(index);
       if (json.length > entryBytes - 16) {
         const rule = `a created table is described in ${entryBytes - 16} bytes`;
         throw new SystemError('ERR_LIMIT', `${rule}, "${entry.spec.name}" takes ${json.length}`);
@@ -83,37 +86,40 @@ function openDirectory(place: Place) {
   };
 }
 
-export type CreatedTables = ReturnType<typeof openCreatedTables>;
+export type TableDirectory = ReturnType<typeof openTableDirectory>;
 
-export function openCreatedTables(stage: Ground) {
-  const { arena, plan, control, lock, thread } = stage;
-  const directory = openDirectory(stage);
+export function openTableDirectory(actor: ActorContext) {
+  const { arena, plan, control, lock, thread } = actor;
+  const directory = openEntries(actor);
 
   /** Needs the lock. @throws ERR_PROGRAM if a worker of this host has finished `clock` without the table */
   const append = (spec: TableSpec, clock: number): number => {
     const index = directory.count();
-    const known = plan.planned + index;
-    if (known >= limits.tablesMax) {
+    const tableId = plan.planned + index;
+    if (tableId >= limits.tablesMax) {
       const rule = `a run has at most ${limits.tablesMax} tables`;
       throw new SystemError('ERR_LIMIT', `${rule}, "${spec.name}" is one more`);
     }
-    directory.add({ spec, clock, ...planTable(arena, spec, known, plan) });
+    directory.add({ spec, clock, ...planTable(arena, spec, tableId, plan) });
     // Check only after writing the entry, to avoid a race. A worker that ends this clock meanwhile either sees the
     // entry in `check`, or is caught by this loop.
     for (let worker = 0; worker < plan.workers; worker++) {
       if (control.clock(worker) <= clock) continue;
-      throw misuse(spec.name, `worker ${worker} finished clock ${clock} without calling it`);
+      throw misuseError(spec.name, `worker ${worker} finished clock ${clock} without calling it`);
     }
     control.wake();
     return index;
   };
-  const checkSame = (index: number, { spec, clock }: Created) => {
-    const known = entryAt(stage, index);
-    if (known.clock !== clock) {
-      throw misuse(spec.name, `it was created at clock ${known.clock} and again at ${clock}`);
+  const checkSame = (index: number, { spec, clock }: CreatedTable) => {
+    const existing = readEntry(actor, index);
+    if (existing.clock !== clock) {
+      throw misuseError(
+        spec.name,
+        `it was created at clock ${existing.clock} and again at ${clock}`,
+      );
     }
-    const [text, other] = [sameText(spec), sameText(known.spec)];
-    if (text !== other) throw misuse(spec.name, `got ${text} and ${other}`);
+    const [text, other] = [canonicalJson(spec), canonicalJson(existing.spec)];
+    if (text !== other) throw misuseError(spec.name, `got ${text} and ${other}`);
   };
 
   return {
@@ -127,14 +133,14 @@ export function openCreatedTables(stage: Ground) {
         throw new SystemError('ERR_PROGRAM', `tables() declares "${spec.name}" already`);
       }
       lock.write(() => {
-        const known = directory.find(spec.name);
-        const index = known >= 0 ? known : append(spec, clock);
+        const existing = directory.find(spec.name);
+        const index = existing >= 0 ? existing : append(spec, clock);
         checkSame(index, { spec, clock });
-        directory.noteCall(index, thread);
+        directory.markCalled(index, thread);
       });
     },
     /** Registers a table that another host has created, the index-th of the run. */
-    learn(index: number, created: Created): void {
+    register(index: number, created: CreatedTable): void {
       lock.write(() => {
         assert(index <= directory.count(), 'tables are told in their order');
         if (index === directory.count()) append(created.spec, created.clock);
@@ -147,10 +153,10 @@ export function openCreatedTables(stage: Ground) {
      */
     check(clock: number): void {
       for (let index = directory.count() - 1; index >= 0; index--) {
-        if (directory.clockOf(index) < clock) break;
-        if (directory.clockOf(index) > clock || directory.hasCalled(index, thread)) continue;
-        const { spec } = entryAt(stage, index);
-        throw misuse(spec.name, `worker ${thread} finished clock ${clock} without calling it`);
+        if (directory.readClock(index) < clock) break;
+        if (directory.readClock(index) > clock || directory.hasCalled(index, thread)) continue;
+        const { spec } = readEntry(actor, index);
+        throw misuseError(spec.name, `worker ${thread} finished clock ${clock} without calling it`);
       }
     },
   };

@@ -9,18 +9,28 @@
 // bounded staleness a fold also adds up the changes for the owners of other rows.
 import type { Range } from '../../base/ranges.ts';
 import { openDeltaLog } from '../parameter-server/delta-log.ts';
-import { fold, foldRows, forget } from '../parameter-server/fold.ts';
+import { foldLog, foldRows, clearReplacedTables } from '../parameter-server/fold.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
 import { accumulate } from '../parameter-server/wire/deltas.ts';
 import { foldSlots } from '../parameter-server/wire/slots.ts';
 import { adoptTables } from './created-tables.ts';
-import { cachesOf, foldPlaceOf, perTable, setupOf, type Stage } from './context.ts';
+import {
+  createCacheLookup,
+  createFoldContext,
+  perTable,
+  createSetup,
+  type ProgramActorContext,
+} from './context.ts';
 import type { Loop, Step } from './loop.ts';
-import { firstClock, openPassKeeping, rests } from './keeping/between-passes.ts';
-import { logAt, ownRows, partitionsOf } from './plan.ts';
-import { clocksOf } from '../program/module.ts';
+import {
+  firstClock,
+  createPassCheckpointer,
+  needsPauseToSave,
+} from './checkpoint/between-passes.ts';
+import { logAddress, findOwnedRows, findWorkerPartitions } from './plan.ts';
+import { countClocks } from '../program/module.ts';
 import type { PartitionWork } from '../program/program.ts';
-import { openPusher } from './pusher.ts';
+import { createPusher } from './pusher.ts';
 
 /** Summary of a worker at the end. `lags[k]`: reads that saw the tables k clocks behind. */
 export type WorkerSummary = {
@@ -39,56 +49,60 @@ export type WorkerRecord = { readonly worker: number; readonly bytes: Uint8Array
  * Folds the deltas of a finished clock into the tables; yields the conditions that the fold waits for. Returns true
  * if no worker had deltas: the next clock may then begin without waiting at the gate.
  */
-function openFolder(stage: Stage): (clock: number) => Generator<Step, boolean> {
-  const { plan, control, thread: worker, arena, lock } = stage;
+function createFolder(actor: ProgramActorContext): (clock: number) => Generator<Step, boolean> {
+  const { plan, control, thread: worker, arena, lock } = actor;
   const { cluster } = plan;
-  const own = partitionsOf(plan, worker);
-  const place = foldPlaceOf(stage);
-  const opened = Array.from({ length: plan.partitions }, (_, partition) =>
-    openDeltaLog(arena, logAt(plan, partition), plan.logs.bytes),
+  const partitions = findWorkerPartitions(plan, worker);
+  const foldContext = createFoldContext(actor);
+  const allLogs = Array.from({ length: plan.partitions }, (_, partition) =>
+    openDeltaLog(arena, logAddress(plan, partition), plan.logs.bytes),
   );
-  const ownLogs = opened.slice(own.first, own.last);
+  const localLogs = allLogs.slice(partitions.first, partitions.last);
   const replicas = perTable(plan, ({ id }) => cluster?.replicas[id]);
-  const deltasOf = () => replicas().flatMap((replica) => replica?.deltas ?? []);
-  const touchedOf = () => replicas().flatMap((replica) => (replica ? [replica.touched] : []));
-  const caches = cachesOf(stage);
+  const listAccumulators = () => replicas().flatMap((replica) => replica?.deltas ?? []);
+  const listMarks = () => replicas().flatMap((replica) => (replica ? [replica.touched] : []));
+  const caches = createCacheLookup(actor);
   const foldable = ({ rows, cache }: TablePlan) => [cache?.own ?? { first: 0, last: rows }];
-  const rowsOf = ({ id, rows }: TablePlan) => {
-    const mine = ownRows(cluster, rows);
+  const remoteRows = ({ id, rows }: TablePlan) => {
+    const owned = findOwnedRows(cluster, rows);
     if (caches()[id] !== undefined) return [];
     return [
-      { first: 0, last: mine.first },
-      { first: mine.last, last: rows },
+      { first: 0, last: owned.first },
+      { first: owned.last, last: rows },
     ];
   };
-  const gather = (clock: number) => {
-    for (const log of ownLogs) {
-      foldRows(place, plan.tables, log, { rowsOf: foldable, clock });
+  const foldLocalLogs = (clock: number) => {
+    for (const log of localLogs) {
+      foldRows(foldContext, plan.tables, log, { selectRows: foldable, clock });
       if (!cluster) continue;
-      if (caches().some(Boolean)) foldSlots(place, plan.tables, caches(), log, clock);
-      accumulate(place, deltasOf(), log, { touched: touchedOf(), rowsOf, clock });
+      if (caches().some(Boolean)) foldSlots(foldContext, plan.tables, caches(), log, clock);
+      accumulate(foldContext, listAccumulators(), log, {
+        touched: listMarks(),
+        selectRows: remoteRows,
+        clock,
+      });
     }
   };
   const foldShare = (clock: number) => {
     const share = { index: worker, of: plan.workers };
-    forget(place, plan.tables, share);
-    for (const log of opened) {
-      fold(place, plan.tables, log, { share, clock });
+    clearReplacedTables(foldContext, plan.tables, share);
+    for (const log of allLogs) {
+      foldLog(foldContext, plan.tables, log, { share, clock });
     }
   };
   /** True when the mailboxes have folded the logs of all hosts into the tables. */
   const isFolded = (clock: number) => {
-    const behind = (table: TablePlan) => control.tableClock(table.id) <= clock;
-    return control.shardClock() > clock && !plan.tables.some(behind);
+    const isBehind = (table: TablePlan) => control.tableClock(table.id) <= clock;
+    return control.shardClock() > clock && !plan.tables.some(isBehind);
   };
   return function* (clock) {
     if (!plan.lockStep) {
       control.setActivity(worker, 'folding');
-      lock.write(() => gather(clock));
+      lock.write(() => foldLocalLogs(clock));
       control.setClock(worker, clock + 1);
       return false;
     }
-    if (ownLogs.some((log) => !log.isEmpty())) control.setLogged(worker, clock);
+    if (localLogs.some((log) => !log.isEmpty())) control.setLogged(worker, clock);
     control.setPushed(worker, clock + 1);
     const until = cluster ? () => isFolded(clock) : () => control.minPushed() > clock;
     yield { kind: 'wait', why: 'waitingForClocks', until };
@@ -103,14 +117,14 @@ function openFolder(stage: Stage): (clock: number) => Generator<Step, boolean> {
 const sampledWords = 61;
 
 /** A 28-bit hash over evenly spaced words of each delta log. */
-function sampleLogs({ arena, plan }: Stage, own: Range): number {
+function hashLogSample({ arena, plan }: ProgramActorContext, partitions: Range): number {
   let sum = 0;
-  for (let p = own.first; p < own.last; p++) {
-    const from = logAt(plan, p) / 4;
-    const words = (arena.i32[from] ?? 0) / 4;
+  for (let p = partitions.first; p < partitions.last; p++) {
+    const startMs = logAddress(plan, p) / 4;
+    const words = (arena.i32[startMs] ?? 0) / 4;
     const stride = Math.max(1, Math.floor(words / sampledWords));
     for (let i = 0; i < words; i += stride) {
-      sum = Math.imul(sum ^ (arena.i32[from + i] ?? 0), 0x01000193);
+      sum = Math.imul(sum ^ (arena.i32[startMs + i] ?? 0), 0x01000193);
     }
   }
   return (sum ^ (sum >>> 15)) & 0xfff_ffff;
@@ -121,84 +135,85 @@ function sampleLogs({ arena, plan }: Stage, own: Range): number {
  * is requested, or to pause for a checkpoint. Worker 0 of rank 0 sets the last clock, far enough ahead that every other
  * worker learns of it in time.
  */
-function openLength(stage: Stage, isDone: () => boolean) {
-  const { plan, control, program, thread, nowMs } = stage;
-  const setup = setupOf(plan);
-  const all = clocksOf(program, setup);
-  const pass = program.passClocks?.(setup);
-  if (pass === undefined) return { clocks: () => all, rests: () => false };
-  const decides = thread === 0 && (plan.cluster?.rank ?? 0) === 0;
-  const canRest = decides && rests(stage);
-  const beganMs = nowMs();
-  const isTired = () =>
-    canRest && (control.stateAsked() || nowMs() - beganMs >= (plan.keepEveryMs ?? Infinity));
-  let isResting = false;
+function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
+  const { plan, control, program, thread, nowMs } = actor;
+  const setup = createSetup(plan);
+  const totalClocks = countClocks(program, setup);
+  const passClocks = program.passClocks?.(setup);
+  if (passClocks === undefined) return { clocks: () => totalClocks, isPaused: () => false };
+  const isLeader = thread === 0 && (plan.cluster?.rank ?? 0) === 0;
+  const canCheckpoint = isLeader && needsPauseToSave(actor);
+  const startMs = nowMs();
+  const isCheckpointDue = () =>
+    canCheckpoint && (control.stateAsked() || nowMs() - startMs >= (plan.keepEveryMs ?? Infinity));
+  let isPausing = false;
   // No worker is more than `ahead` + 1 clocks ahead of another.
   const bounds = plan.tables.map(({ policy }) => policy).concat(plan.policy);
   const ahead = Math.max(...bounds.map(({ staleness }) => staleness));
   return {
     clocks(clock: number): number {
-      const isAsked = control.endAsked() !== 0;
-      const ends = isAsked || isDone();
-      if (decides && control.lastClock() === 0 && (ends || isTired())) {
-        const last = Math.ceil((clock + ahead + 2) / pass) * pass;
-        if (isAsked && last < all) control.endEarly();
-        isResting = !ends && last < all;
-        if (isResting) control.stateTaken();
-        control.setLastClock(Math.min(last, all));
+      const isEndRequested = control.endAsked() !== 0;
+      const shouldEnd = isEndRequested || isDone();
+      if (isLeader && control.lastClock() === 0 && (shouldEnd || isCheckpointDue())) {
+        const last = Math.ceil((clock + ahead + 2) / passClocks) * passClocks;
+        if (isEndRequested && last < totalClocks) control.endEarly();
+        isPausing = !shouldEnd && last < totalClocks;
+        if (isPausing) control.stateTaken();
+        control.setLastClock(Math.min(last, totalClocks));
       }
-      return control.lastClock() || all;
+      return control.lastClock() || totalClocks;
     },
-    rests: () => isResting && !isDone(),
+    isPaused: () => isPausing && !isDone(),
   };
 }
 
 /** A worker's loop over all clocks. Its summary is complete when the generator ends or is stopped. */
-export function dataParallelWorker(stage: Stage): Loop<WorkerSummary> {
-  const { plan, control, thread: worker, nowMs } = stage;
-  const pusher = openPusher(stage);
-  const length = openLength(stage, () => pusher.hasEnded);
-  const endClock = openFolder(stage);
-  const own = partitionsOf(plan, worker);
+export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerSummary> {
+  const { plan, control, thread: worker, nowMs } = actor;
+  const pusher = createPusher(actor);
+  const length = createRunLength(actor, () => pusher.hasEnded);
+  const endClock = createFolder(actor);
+  const partitions = findWorkerPartitions(plan, worker);
   const { gate } = pusher;
-  const { tape } = stage;
-  const keeping = openPassKeeping(stage);
-  let clock = firstClock(stage);
+  const { replayLog } = actor;
+  const checkpointer = createPassCheckpointer(actor);
+  let clock = firstClock(actor);
   let isReady = false;
 
   function* steps(): Generator<Step, void> {
-    if (keeping && clock > 0) yield* keeping.restore();
+    if (checkpointer && clock > 0) yield* checkpointer.restore();
     for (; clock < length.clocks(clock); clock++) {
-      if (keeping) yield* keeping.meet(clock);
-      adoptTables(stage, clock);
+      if (checkpointer) yield* checkpointer.barrier(clock);
+      adoptTables(actor, clock);
       let waitedMs = 0;
-      const from = nowMs();
+      const startMs = nowMs();
       const wait = function* (until: () => boolean): Generator<Step, void> {
         if (until()) return;
         const since = nowMs();
         yield { kind: 'wait', why: 'waitingForClocks', until };
         waitedMs += nowMs() - since;
       };
-      if (!tape?.plays && !isReady) yield* wait(() => gate.isOpen(clock));
-      for (let partition = own.first; partition < own.last; partition++) {
+      if (!replayLog?.isReplaying && !isReady) yield* wait(() => gate.isOpen(clock));
+      for (let partition = partitions.first; partition < partitions.last; partition++) {
         control.setActivity(worker, 'pushing');
         const work: PartitionWork = { partition, clock };
         pusher.prepare(work, work);
-        if (tape?.plays) yield { kind: 'ready' };
+        if (replayLog?.isReplaying) yield { kind: 'ready' };
         else yield* wait(() => gate.isAnswered());
         control.setActivity(worker, 'pushing');
         pusher.push(work);
         yield { kind: 'pushed', clock, partition };
       }
-      pusher.enterLedger();
-      gate.finished(clock, { waitedMs, busyMs: nowMs() - from - waitedMs });
-      tape?.check(clock, sampleLogs(stage, own));
-      if (tape?.plays) yield { kind: 'ready' };
+      pusher.updateLedger();
+      gate.finished(clock, { waitedMs, busyMs: nowMs() - startMs - waitedMs });
+      replayLog?.check(clock, hashLogSample(actor, partitions));
+      if (replayLog?.isReplaying) yield { kind: 'ready' };
       isReady = yield* endClock(clock);
       pusher.created.check(clock);
     }
     // Saves the state of a run that ends early, so that another run can continue it.
-    if (keeping && clock < clocksOf(stage.program, setupOf(plan))) yield* keeping.meet(clock);
+    if (checkpointer && clock < countClocks(actor.program, createSetup(plan)))
+      yield* checkpointer.barrier(clock);
   }
   return {
     steps: steps(),
@@ -206,8 +221,8 @@ export function dataParallelWorker(stage: Stage): Loop<WorkerSummary> {
       clocks: clock,
       stopped,
       lags: pusher.lags,
-      ...(length.rests() && { rests: true }),
-      ...(tape && { tape: { worker, bytes: tape.bytes() } }),
+      ...(length.isPaused() && { rests: true }),
+      ...(replayLog && { tape: { worker, bytes: replayLog.bytes() } }),
     }),
   };
 }

@@ -4,31 +4,40 @@
 // owner does not send updates eagerly.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { ringAt } from '../memory/layout.ts';
-import { sender, type Wanted } from './messages.ts';
+import { ringAddress } from '../memory/layout.ts';
+import { createSender, type RowRequestMessage } from './messages.ts';
 import { openRingWriter } from '../memory/ring.ts';
 import { AdaptiveStaleness, type ClockTimes } from './adaptive.ts';
-import { mayRead, policyAt, requiredClock, type Policy } from '../parameter-server/freshness.ts';
-import type { Asked } from './record/worker-tape.ts';
+import {
+  mayRead,
+  resolveReadPolicy,
+  requiredClock,
+  type Policy,
+} from '../parameter-server/freshness.ts';
+import type { RequestDecision } from './record/worker-log.ts';
 import type { RowCache } from '../parameter-server/row-cache.ts';
-import { checkRows, openPool, type Rows } from '../parameter-server/snapshot.ts';
+import {
+  checkRows,
+  createReusableBuffer,
+  type DeclaredRows,
+} from '../parameter-server/read-copies.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
-import { cachesOf, setupOf, type Stage } from './context.ts';
-import { firstClock } from './keeping/between-passes.ts';
-import { ownRows, type ClusterPlan, type RunPlan } from './plan.ts';
+import { createCacheLookup, createSetup, type ProgramActorContext } from './context.ts';
+import { firstClock } from './checkpoint/between-passes.ts';
+import { findOwnedRows, type ClusterPlan, type RunPlan } from './plan.ts';
 import type { Reads } from '../program/program.ts';
 
 export type Gate = {
   /** True if a push of `clock` may read the rows that this host has. */
   isOpen(clock: number): boolean;
   /** Asks other hosts for missing declared rows; `isAnswered` returns true when all have arrived. */
-  ask(clock: number, reads: Reads): void;
+  request(clock: number, reads: Reads): void;
   isAnswered(): boolean;
   /** Asks for rows that pushes from `clock` on will read, without waiting. */
   prefetch(clock: number, reads: Reads): void;
   /** How many of the slowest writer's clocks a push would see if it read these rows without waiting. */
-  seen(reads: Reads): number;
+  visibleClock(reads: Reads): number;
   /** True if the pushes of `clock` see all clocks before it. */
   isBarrier(clock: number): boolean;
   /** Lets fetched rows leave the cache, once the push has its copy of them. */
@@ -45,19 +54,19 @@ export function isEager({ policy, lockStep }: RunPlan): boolean {
   return lockStep || policy.consistency !== 'ssp';
 }
 
-type Caches = ReturnType<typeof cachesOf>;
+type Caches = ReturnType<typeof createCacheLookup>;
 
 /** Pins the cached rows that a push reads, until the push has copied them. */
-function openPins({ arena, lock }: Stage, caches: Caches) {
+function createPins({ arena, lock }: ProgramActorContext, caches: Caches) {
   const pinned: { cache: RowCache; rows: Int32Array }[] = [];
   return {
-    pin(table: number, { at, count }: Rows): void {
+    pin(table: number, { at, count }: DeclaredRows): void {
       const cache = caches()[table]?.cache;
       if (cache === undefined) return;
       const rows = arena.i32.slice(at / 4, at / 4 + count);
       lock.write(() => {
         for (const row of rows) {
-          if (cache.isOwn(row)) continue;
+          if (cache.isOwned(row)) continue;
           cache.claim(row);
           cache.pin(row);
         }
@@ -66,23 +75,23 @@ function openPins({ arena, lock }: Stage, caches: Caches) {
     },
     release(): void {
       for (const { cache, rows } of pinned.splice(0)) {
-        for (const row of rows) if (!cache.isOwn(row)) cache.unpin(row);
+        for (const row of rows) if (!cache.isOwned(row)) cache.unpin(row);
       }
     },
   };
 }
 
-const none: Rows = { at: 0, count: 0 };
+const noRows: DeclaredRows = { at: 0, count: 0 };
 
-type Missing = Rows & { readonly prefetch: number };
+type PrefetchRows = DeclaredRows & { readonly prefetch: number };
 
 /**
  * Picks remote rows that have the updates of fewer than `needed` clocks. The list of rows stays allocated until
  * they have arrived. Returns undefined if no row is picked, or all prefetches are in use.
  */
-function openPicker(stage: Stage, cluster: ClusterPlan, caches: Caches) {
-  const { arena, control, thread, lock } = stage;
-  const pools = Array.from({ length: limits.prefetchesMax }, () => openPool(arena));
+function createPrefetchPicker(actor: ProgramActorContext, cluster: ClusterPlan, caches: Caches) {
+  const { arena, control, thread, lock } = actor;
+  const pools = Array.from({ length: limits.prefetchesMax }, () => createReusableBuffer(arena));
   const pinned = pools.map((): { cache: RowCache; rows: Int32Array } | undefined => undefined);
   /** Pins rows in the cache until they have arrived; leaves out rows for which the cache has no free slot. */
   const pin = (cache: RowCache, rows: Int32Array) =>
@@ -94,20 +103,24 @@ function openPicker(stage: Stage, cluster: ClusterPlan, caches: Caches) {
       }),
     );
   const release = (busy: number) => {
-    pinned.forEach((held, slot) => {
-      if (held === undefined || (busy & (1 << slot)) !== 0) return;
-      for (const row of held.rows) held.cache.unpin(row);
+    pinned.forEach((entry, slot) => {
+      if (entry === undefined || (busy & (1 << slot)) !== 0) return;
+      for (const row of entry.rows) entry.cache.unpin(row);
       pinned[slot] = undefined;
     });
   };
-  return (table: TablePlan, { at, count }: Rows, needed: number): Missing | undefined => {
+  return (
+    table: TablePlan,
+    { at, count }: DeclaredRows,
+    needed: number,
+  ): PrefetchRows | undefined => {
     const replica = cluster.replicas[table.id];
     if (replica === undefined) return undefined;
-    const own = ownRows(cluster, table.rows);
+    const owned = findOwnedRows(cluster, table.rows);
     const clocks = replica.rowClocks / 4;
     const missing = arena.i32
       .subarray(at / 4, at / 4 + count)
-      .filter((row) => row < own.first || row >= own.last)
+      .filter((row) => row < owned.first || row >= owned.last)
       .filter((row) => (arena.i32[clocks + row] ?? 0) <= needed);
     const busy = control.prefetching(thread);
     release(busy);
@@ -126,34 +139,34 @@ function openPicker(stage: Stage, cluster: ClusterPlan, caches: Caches) {
 }
 
 /** Requests of a worker to other hosts, queued until its mailbox takes them. */
-function openAsking({ arena, control, thread }: Stage) {
-  const ring = ringAt(arena.layout, thread, 'reports');
-  const wants = sender<Wanted>(openRingWriter(arena, ring));
-  const waiting: Wanted[] = [];
-  let asked = 0;
+function createRequester({ arena, control, thread }: ProgramActorContext) {
+  const ring = ringAddress(arena.layout, thread, 'reports');
+  const requests = createSender<RowRequestMessage>(openRingWriter(arena, ring));
+  const waiting: RowRequestMessage[] = [];
+  let lastId = 0;
   /** Number of requests that a push waits for. */
   let awaited = 0;
   /** Offers the queued requests to the mailbox. If its ring is full, the rest stay queued. */
   const offer = () => {
     let offered = 0;
-    for (let next = waiting[0]; next !== undefined && wants.offer(next); next = waiting[0]) {
+    for (let next = waiting[0]; next !== undefined && requests.offer(next); next = waiting[0]) {
       waiting.shift();
       offered += 1;
     }
     if (offered > 0) control.wake();
   };
-  const ask = (want: Omit<Wanted, 'id'>) => {
-    asked += 1;
-    waiting.push({ id: asked, ...want });
+  const enqueue = (request: Omit<RowRequestMessage, 'id'>) => {
+    lastId += 1;
+    waiting.push({ id: lastId, ...request });
   };
   return {
     offer,
     /** Requests rows for a later push, without waiting for them. */
-    ask,
+    enqueue,
     /** Requests rows that the next push waits for. */
-    need(want: Omit<Wanted, 'id'>): void {
+    enqueueAwaited(request: Omit<RowRequestMessage, 'id'>): void {
       awaited += 1;
-      ask(want);
+      enqueue(request);
     },
     isAnswered(): boolean {
       if (waiting.length > 0) offer();
@@ -163,9 +176,9 @@ function openAsking({ arena, control, thread }: Stage) {
 }
 
 /** Tells whether a clock is a barrier: the program's `barrier` says so, or it is the first clock after resuming. */
-function openBarriers(stage: Stage, setup: ReturnType<typeof setupOf>) {
-  const { program, plan } = stage;
-  const first = plan.resume === undefined ? -1 : firstClock(stage);
+function createBarrierTest(actor: ProgramActorContext, setup: ReturnType<typeof createSetup>) {
+  const { program, plan } = actor;
+  const first = plan.resume === undefined ? -1 : firstClock(actor);
   let last = { clock: -1, is: false };
   return (clock: number): boolean => {
     if (last.clock !== clock) last = { clock, is: program.barrier?.(clock, setup) ?? false };
@@ -174,48 +187,58 @@ function openBarriers(stage: Stage, setup: ReturnType<typeof setupOf>) {
 }
 
 /** Number of clocks whose updates a cached row must have. 0 if owners send eagerly: a cached row then stays fresh. */
-const neededOf = (plan: RunPlan, required: number) => (isEager(plan) ? 0 : Math.max(0, required));
+const requiredRowClock = (plan: RunPlan, required: number) =>
+  isEager(plan) ? 0 : Math.max(0, required);
 
 /** The bound of a push: its table's bound, or a tighter one with adaptive staleness or at a barrier. */
-function openBound({ events, tape }: Stage, policy: Policy, isBarrier: Gate['isBarrier']) {
+function createStalenessBound(
+  { events, replayLog }: ProgramActorContext,
+  policy: Policy,
+  isBarrier: Gate['isBarrier'],
+) {
   const adaptive =
     policy.consistency === 'auto' ? new AdaptiveStaleness(policy.staleness) : undefined;
   return {
     /** The adapted staleness; undefined if the policy is not `auto`. */
     adapted: () => adaptive?.staleness,
-    of(own: Policy, clock: number, most = adaptive?.staleness): Policy {
+    resolve(tablePolicy: Policy, clock: number, maxStaleness = adaptive?.staleness): Policy {
       const adapted =
-        most === undefined ? own : { ...own, staleness: Math.min(own.staleness, most) };
-      return policyAt(adapted, isBarrier(clock));
+        maxStaleness === undefined
+          ? tablePolicy
+          : { ...tablePolicy, staleness: Math.min(tablePolicy.staleness, maxStaleness) };
+      return resolveReadPolicy(adapted, isBarrier(clock));
     },
     finished(clock: number, times: ClockTimes): void {
-      // A replay takes the adapted staleness from the tape.
-      if (tape?.plays) return;
+      // A replay takes the adapted staleness from the replay log.
+      if (replayLog?.isReplaying) return;
       const change = adaptive?.step(clock, times);
       if (change === undefined) return;
       const { from, to, waited } = change;
-      const why = `waited ${Math.round(waited * 100)} % of its time`;
-      const line = `staleness ${from} → ${to} at clock ${clock}, ${why}`;
+      const reason = `waited ${Math.round(waited * 100)} % of its time`;
+      const line = `staleness ${from} → ${to} at clock ${clock}, ${reason}`;
       events.offer({ kind: 'log', line });
     },
   };
 }
 
 /** Checks the freshness of the remote rows that a push reads. */
-function openAges({ arena, control, kernels, plan }: Stage, pins: ReturnType<typeof openPins>) {
+function createAgeChecks(
+  { arena, control, kernels, plan }: ProgramActorContext,
+  pins: ReturnType<typeof createPins>,
+) {
   const eager = isEager(plan);
   /** Number of clocks whose updates have reached the stalest remote row that the push reads. */
-  const oldestOf = (
-    { replicas, ...place }: ClusterPlan,
+  const findOldestClock = (
+    { replicas, ...topology }: ClusterPlan,
     { id, name, rows }: TablePlan,
     reads: Reads,
   ) => {
-    const { at, count } = reads[name] ?? none;
+    const { at, count } = reads[name] ?? noRows;
     const replica = replicas[id];
     // With a schedule every host has all rows, as the scheduler last shared them.
     if (replica === undefined) return Infinity;
-    const own = ownRows({ replicas, ...place }, rows);
-    return kernels.rows_oldest(count, at, replica.rowClocks, own.first, own.last) - 1;
+    const owned = findOwnedRows({ replicas, ...topology }, rows);
+    return kernels.rows_oldest(count, at, replica.rowClocks, owned.first, owned.last) - 1;
   };
   /** True if rows that a push reads of `table` must be fetched from other hosts. */
   const isMissing = (
@@ -225,30 +248,30 @@ function openAges({ arena, control, kernels, plan }: Stage, pins: ReturnType<typ
     required: number,
   ): boolean => {
     if (table.access !== 'rows') return !eager && control.tableClock(table.id) < required;
-    const rows = reads[table.name] ?? none;
+    const rows = reads[table.name] ?? noRows;
     checkRows(arena, table, rows, 'reads');
     pins.pin(table.id, rows);
     // With eager pushes, a row only has to arrive once.
-    return oldestOf(cluster, table, reads) < neededOf(plan, required);
+    return findOldestClock(cluster, table, reads) < requiredRowClock(plan, required);
   };
-  return { oldestOf, isMissing };
+  return { findOldestClock, isMissing };
 }
 
 /** Asks for the rows that later pushes read, without waiting for them. */
-function openPrefetch(
-  stage: Stage,
+function createPrefetch(
+  actor: ProgramActorContext,
   {
     bound,
-    asking,
+    requester,
     caches,
   }: {
-    readonly bound: ReturnType<typeof openBound>;
-    readonly asking: ReturnType<typeof openAsking>;
+    readonly bound: ReturnType<typeof createStalenessBound>;
+    readonly requester: ReturnType<typeof createRequester>;
     readonly caches: Caches;
   },
 ): Gate['prefetch'] {
-  const { arena, plan } = stage;
-  const pick = plan.cluster && openPicker(stage, plan.cluster, caches);
+  const { arena, plan } = actor;
+  const pick = plan.cluster && createPrefetchPicker(actor, plan.cluster, caches);
   return (clock, reads) => {
     for (const [name, rows] of Object.entries(reads)) {
       const table = plan.tables.find((candidate) => candidate.name === name);
@@ -257,72 +280,78 @@ function openPrefetch(
         throw new SystemError('ERR_PROGRAM', `${rule}, got table "${name}"`);
       }
       checkRows(arena, table, rows, 'prefetch');
-      const required = requiredClock(bound.of(table.policy, clock), clock);
-      const missing = pick?.(table, rows, neededOf(plan, required));
+      const required = requiredClock(bound.resolve(table.policy, clock), clock);
+      const missing = pick?.(table, rows, requiredRowClock(plan, required));
       if (missing === undefined) continue;
-      asking.ask({ table: table.id, ...missing, required });
+      requester.enqueue({ table: table.id, ...missing, required });
     }
-    asking.offer();
+    requester.offer();
   };
 }
 
-export function openGate(stage: Stage): Gate {
-  const { plan, control, program, tape } = stage;
+export function createGate(actor: ProgramActorContext): Gate {
+  const { plan, control, program, replayLog } = actor;
   const { cluster } = plan;
-  const policyNow = () => readPolicy(plan.tables, plan.policy);
+  const currentPolicy = () => readPolicy(plan.tables, plan.policy);
   const eager = isEager(plan);
   const isRead = ({ access }: TablePlan) => access !== 'none' && access !== 'owned';
-  const read = () => plan.tables.filter(isRead);
-  const asking = openAsking(stage);
-  const caches = cachesOf(stage);
-  const setup = setupOf(plan);
+  const listReadTables = () => plan.tables.filter(isRead);
+  const requester = createRequester(actor);
+  const caches = createCacheLookup(actor);
+  const setup = createSetup(plan);
   const inStep = program.inStep?.(setup) ?? false;
-  const isBarrier = openBarriers(stage, setup);
-  const bound = openBound(stage, policyNow(), isBarrier);
-  const pins = openPins(stage, caches);
-  const { oldestOf, isMissing } = openAges(stage, pins);
+  const isBarrier = createBarrierTest(actor, setup);
+  const bound = createStalenessBound(actor, currentPolicy(), isBarrier);
+  const pins = createPins(actor, caches);
+  const { findOldestClock, isMissing } = createAgeChecks(actor, pins);
 
   return {
     isOpen(clock) {
       // A planted bug, for the tests of the auditor.
       const gateClock = plan.canary === 'early-read' ? clock - 1 : clock;
-      const may = (own: Policy, seen: number) => mayRead(bound.of(own, clock), gateClock, seen);
-      const tightest = policyNow();
-      if (!may(tightest, control.minClock())) return false;
+      const isFresh = (tablePolicy: Policy, seen: number) =>
+        mayRead(bound.resolve(tablePolicy, clock), gateClock, seen);
+      const tightest = currentPolicy();
+      if (!isFresh(tightest, control.minClock())) return false;
       if (inStep && control.minClock() < clock) return false;
       if (cluster === undefined) return true;
-      if (!may(tightest, control.shardClock())) return false;
-      return !eager || read().every(({ id, policy: own }) => may(own, control.tableClock(id)));
+      if (!isFresh(tightest, control.shardClock())) return false;
+      return (
+        !eager ||
+        listReadTables().every(({ id, policy: tablePolicy }) =>
+          isFresh(tablePolicy, control.tableClock(id)),
+        )
+      );
     },
-    ask(clock, reads) {
+    request(clock, reads) {
       if (cluster === undefined) return;
-      const find = (): Asked => {
+      const decide = (): RequestDecision => {
         let tables = 0;
-        for (const table of read()) {
-          const required = requiredClock(bound.of(table.policy, clock), clock);
+        for (const table of listReadTables()) {
+          const required = requiredClock(bound.resolve(table.policy, clock), clock);
           if (isMissing(cluster, table, reads, required)) tables |= 1 << table.id;
         }
         return { tables, staleness: bound.adapted() ?? -1 };
       };
-      const { tables, staleness } = tape ? tape.ask(find) : find();
-      const most = staleness < 0 ? undefined : staleness;
-      for (const { id, name, policy: own, access } of read()) {
+      const { tables, staleness } = replayLog ? replayLog.decide(decide) : decide();
+      const maxStaleness = staleness < 0 ? undefined : staleness;
+      for (const { id, name, policy: tablePolicy, access } of listReadTables()) {
         if ((tables & (1 << id)) === 0) continue;
-        const rows = access === 'rows' ? (reads[name] ?? none) : { at: 0, count: -1 };
-        const required = requiredClock(bound.of(own, clock, most), clock);
-        asking.need({ table: id, ...rows, required });
+        const rows = access === 'rows' ? (reads[name] ?? noRows) : { at: 0, count: -1 };
+        const required = requiredClock(bound.resolve(tablePolicy, clock, maxStaleness), clock);
+        requester.enqueueAwaited({ table: id, ...rows, required });
       }
-      asking.offer();
+      requester.offer();
     },
-    isAnswered: asking.isAnswered,
-    prefetch: openPrefetch(stage, { bound, asking, caches }),
-    seen(reads) {
+    isAnswered: requester.isAnswered,
+    prefetch: createPrefetch(actor, { bound, requester, caches }),
+    visibleClock(reads) {
       const local = control.minClock();
       if (cluster === undefined) return local;
-      const cached = read().map((table) => {
+      const cached = listReadTables().map((table) => {
         // Rows fetched on request each have their own age. Rows sent eagerly share the clock of their table.
-        const asked = !eager && table.access === 'rows';
-        return asked ? oldestOf(cluster, table, reads) : control.tableClock(table.id);
+        const isOnDemand = !eager && table.access === 'rows';
+        return isOnDemand ? findOldestClock(cluster, table, reads) : control.tableClock(table.id);
       });
       return Math.min(local, control.shardClock(), ...cached);
     },

@@ -11,7 +11,7 @@ import type { DeltaLog } from '../parameter-server/delta-log.ts';
 import { recordKind } from '../parameter-server/delta-log.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
 
-const [waitedCell, wantedCell, countCell, lagsCell] = [0, 1, 2, 16] as const;
+const [waitedCell, requestCell, countCell, lagsCell] = [0, 1, 2, 16] as const;
 const lagCells = 32;
 const sampleCell = lagsCell + lagCells;
 /** Maximum number of rows in a sample; a push that changes more rows is sampled evenly. */
@@ -29,11 +29,15 @@ export function allocateGauges(arena: Arena, threads: number): number {
 
 export type Gauge = ReturnType<typeof openGauge>;
 
-type Run = { readonly at: number; readonly rows: Int32Array | undefined; readonly count: number };
+type RowRun = {
+  readonly at: number;
+  readonly rows: Int32Array | undefined;
+  readonly count: number;
+};
 
 /** The rows that a log changes, as one range or list per log record. */
-function runsOf(log: DeltaLog, tables: readonly TablePlan[], i32: Int32Array) {
-  const runs: (Run & { readonly table: number })[] = [];
+function listRowRuns(log: DeltaLog, tables: readonly TablePlan[], i32: Int32Array) {
+  const runs: (RowRun & { readonly table: number })[] = [];
   let total = 0;
   for (const { table, kind, first, count, keys } of log.records(tables)) {
     const listed = kind === recordKind.rows;
@@ -62,22 +66,22 @@ export function openGauge({ i32 }: Arena, gaugesAt: number, thread: number) {
     },
     /** Samples the rows that a push has changed, if the supervisor wants a sample. */
     pushed(log: DeltaLog, tables: readonly TablePlan[]): void {
-      if (Atomics.load(i32, at + wantedCell) === 0) return;
-      const { runs, total } = runsOf(log, tables, i32);
+      if (Atomics.load(i32, at + requestCell) === 0) return;
+      const { runs, total } = listRowRuns(log, tables, i32);
       const count = Math.min(sampleRows, total);
       // Sample the changes at even intervals. The offset advances by the golden ratio, so that every row gets its turn.
       samples += 1;
       const offset = (samples * 0.618_034) % 1;
       let [run, before] = [0, 0];
       for (let n = 0; n < count; n++) {
-        const place = Math.floor(((n + offset) * total) / count);
-        while (place >= before + runs[run]!.count) before += runs[run++]!.count;
+        const position = Math.floor(((n + offset) * total) / count);
+        while (position >= before + runs[run]!.count) before += runs[run++]!.count;
         const { table, at: first, rows } = runs[run]!;
-        const row = rows?.[place - before] ?? first + place - before;
+        const row = rows?.[position - before] ?? first + position - before;
         i32.set([table, row], at + sampleCell + 2 * n);
       }
       Atomics.store(i32, at + countCell, count);
-      Atomics.store(i32, at + wantedCell, 0);
+      Atomics.store(i32, at + requestCell, 0);
     },
   };
 }
@@ -92,12 +96,12 @@ export type GaugeReading = {
 /** Reads a thread's gauge, and requests the next sample. */
 export function readGauge({ i32 }: Arena, gaugesAt: number, thread: number): GaugeReading {
   const at = (gaugesAt + thread * gaugeBytes) / 4;
-  const isFresh = Atomics.load(i32, at + wantedCell) === 0;
+  const isFresh = Atomics.load(i32, at + requestCell) === 0;
   const count = isFresh ? Atomics.load(i32, at + countCell) : 0;
   const changed = i32.slice(at + sampleCell, at + sampleCell + 2 * count);
   if (isFresh) {
     Atomics.store(i32, at + countCell, 0);
-    Atomics.store(i32, at + wantedCell, 1);
+    Atomics.store(i32, at + requestCell, 1);
   }
   return {
     waitedMs: Atomics.load(i32, at + waitedCell),

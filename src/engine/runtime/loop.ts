@@ -1,7 +1,7 @@
 // An actor's loop is a generator. It yields conditions to wait for, and notices of finished pushes. A real thread
 // blocks on the conditions (runLoop); the simulator advances virtual time instead (src/engine/simulator).
 import { Stopped, type Activity } from '../parameter-server/control.ts';
-import type { Stage } from './context.ts';
+import type { ProgramActorContext } from './context.ts';
 
 export type Step =
   /** In a replay: the loop is about to take the table lock. */
@@ -18,7 +18,7 @@ export type Loop<Summary> = {
 
 /** Runs a loop to its end, or until the run is stopped. Blocks its thread. */
 export function runLoop<Summary>(
-  { control, thread, gauge, nowMs }: Stage,
+  { control, thread, gauge, nowMs }: ProgramActorContext,
   loop: Loop<Summary>,
 ): Summary {
   try {

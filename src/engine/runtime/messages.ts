@@ -3,20 +3,20 @@
 //   scheduler ── Assignment ──▶ worker        what to update next
 //   worker    ── Report     ──▶ scheduler     the partial result of one assignment
 //   actor     ── Event      ──▶ supervisor    progress, log lines and phases of schedules
-//   worker    ── Wanted     ──▶ mailbox       rows of other hosts that a read misses
+//   worker    ── RowRequestMessage ──▶ mailbox   rows of other hosts that a read misses
 //
 // For a scheduled program on several hosts all of them pass through the mailboxes:
 //
-//   scheduler ── Order ──▶ mailbox of rank 0 ══▶ mailbox of rank r ── Assignment ──▶ worker
-//   scheduler ◀── Reported ── mailbox of rank 0 ◀══ mailbox of rank r ◀── Said ── worker
+//   scheduler ── SchedulerMessage ──▶ mailbox of rank 0 ══▶ mailbox of rank r ── Assignment ──▶ worker
+//   scheduler ◀── WorkerReport ── mailbox of rank 0 ◀══ mailbox of rank r ◀── WorkerMessage ── worker
 //
 // Plain readonly data; arrays of numbers stay in shared memory and travel as byte offsets.
-import { joined } from '../../base/joined.ts';
+import { concatArrays } from '../../base/concat.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Progress, ScheduleEvent } from '../program/events.ts';
 import type { RingReader, RingWriter } from '../memory/ring.ts';
-import { copyOf, valueDecoder, valueEncoder } from '../transport/values.ts';
+import { cloneValue, createValueDecoder, createValueEncoder } from '../transport/values.ts';
 
 export type Assignment =
   | { readonly kind: 'work'; readonly clock: number; readonly work: unknown }
@@ -34,15 +34,15 @@ export type Report = {
  * Bytes for other hosts, as quadruples [at, space, from, bytes]: `at` is their address on this host; the other three
  * locate them in a space (src/engine/runtime/spaces.ts).
  */
-export type Shared = {
+export type SharedBytes = {
   readonly kind: 'shared';
   /** Rank of the receiver; −1: all other hosts. */
   readonly to: number;
   readonly parts: readonly number[];
 };
 
-/** A piece of spread state that moves to rank `to`. */
-export type Passed = {
+/** A piece of sharded state that moves to rank `to`. */
+export type PieceTransfer = {
   readonly kind: 'passed';
   readonly to: number;
   readonly space: number;
@@ -50,12 +50,12 @@ export type Passed = {
 };
 
 /** Messages of a worker to its mailbox: first the shared bytes, then its report. */
-export type Said = Shared | Passed | Report;
+export type WorkerMessage = SharedBytes | PieceTransfer | Report;
 
 /** Messages of the scheduler to its mailbox. Workers are numbered through all hosts. */
-export type Order =
-  | Shared
-  | Passed
+export type SchedulerMessage =
+  | SharedBytes
+  | PieceTransfer
   | {
       readonly kind: 'work';
       readonly worker: number;
@@ -64,10 +64,10 @@ export type Order =
     }
   | { readonly kind: 'end'; readonly clocks: number };
 
-export type Reported = Omit<Report, 'kind'> & { readonly worker: number };
+export type WorkerReport = Omit<Report, 'kind'> & { readonly worker: number };
 
 /** A request for remote rows: `count` row numbers (i32) at `at`, which stay valid until the request is granted. */
-export type Wanted = {
+export type RowRequestMessage = {
   readonly id: number;
   readonly table: number;
   readonly at: number;
@@ -88,25 +88,28 @@ export type Sender<M> = { /** False when the mailbox is full. */ offer(message: 
 export type Receiver<M> = { take(): M | undefined };
 
 /** A queue that replaces a ring between two loops on the same thread. Messages are copied, not encoded. */
-function handing<M, Taken = M>(): Sender<M> & Receiver<Taken> {
+function createLocalQueue<M, Taken = M>(): Sender<M> & Receiver<Taken> {
   const waiting: Taken[] = [];
   return {
-    offer: (message) => waiting.push(copyOf(message) as Taken) > 0,
+    offer: (message) => waiting.push(cloneValue(message) as Taken) > 0,
     take: () => waiting.shift(),
   };
 }
 
 /** The two queues between the scheduler and a worker that share a thread. */
-export type Desk = {
+export type LocalChannel = {
   readonly inbox: Sender<Assignment> & Receiver<Assignment>;
-  readonly reports: Sender<Said> & Receiver<Report>;
+  readonly reports: Sender<WorkerMessage> & Receiver<Report>;
 };
 
-export const openDesk = (): Desk => ({ inbox: handing(), reports: handing<Said, Report>() });
+export const createLocalChannel = (): LocalChannel => ({
+  inbox: createLocalQueue(),
+  reports: createLocalQueue<WorkerMessage, Report>(),
+});
 
-/** A typed sender over a ring. Unlike with `longSender`, the caller may drop a message that the ring refuses. */
-export function sender<M>(ring: RingWriter): Sender<M> {
-  const encoder = valueEncoder();
+/** A typed sender over a ring. Unlike with `createLongSender`, the caller may drop a message that the ring refuses. */
+export function createSender<M>(ring: RingWriter): Sender<M> {
+  const encoder = createValueEncoder();
   return {
     offer(message) {
       const record = encoder.encodeSharedRef(message);
@@ -117,23 +120,26 @@ export function sender<M>(ring: RingWriter): Sender<M> {
 }
 
 /** @throws ERR_LIMIT */
-function checkLength(bytes: number, most: number): void {
-  if (bytes <= most) return;
+function checkLength(bytes: number, maxBytes: number): void {
+  if (bytes <= maxBytes) return;
   const remedy = 'put arrays into a shared buffer and send their place';
-  throw new SystemError('ERR_LIMIT', `a message is at most ${most} bytes, got ${bytes}: ${remedy}`);
+  throw new SystemError(
+    'ERR_LIMIT',
+    `a message is at most ${maxBytes} bytes, got ${bytes}: ${remedy}`,
+  );
 }
 
 /** First byte of each fragment of a long message; MessagePack never uses it. The second byte is 1 if more follow. */
-const pieceMark = 0xc1;
-const pieceBytes = limits.messageBytesMax - 2;
+const fragmentMark = 0xc1;
+const fragmentBytes = limits.messageBytesMax - 2;
 
-function* piecesOf(message: Uint8Array): Generator<Uint8Array> {
-  for (let from = 0; from < message.length; from += pieceBytes) {
-    const to = Math.min(from + pieceBytes, message.length);
-    const piece = new Uint8Array(2 + to - from);
-    piece.set([pieceMark, to < message.length ? 1 : 0]);
-    piece.set(message.subarray(from, to), 2);
-    yield piece;
+function* splitIntoFragments(message: Uint8Array): Generator<Uint8Array> {
+  for (let from = 0; from < message.length; from += fragmentBytes) {
+    const to = Math.min(from + fragmentBytes, message.length);
+    const fragment = new Uint8Array(2 + to - from);
+    fragment.set([fragmentMark, to < message.length ? 1 : 0]);
+    fragment.set(message.subarray(from, to), 2);
+    yield fragment;
   }
 }
 
@@ -141,8 +147,8 @@ function* piecesOf(message: Uint8Array): Generator<Uint8Array> {
  * A typed sender that splits long messages into several records. The caller must offer the same message again until
  * it is taken; `wake` tells the reader that a full ring holds a part of the message.
  */
-export function longSender<M>(ring: RingWriter, wake: () => void): Sender<M> {
-  const encoder = valueEncoder();
+export function createLongSender<M>(ring: RingWriter, wake: () => void): Sender<M> {
+  const encoder = createValueEncoder();
   /** Records of the current message that the ring has not taken yet. */
   let rest: Uint8Array[] = [];
   return {
@@ -150,7 +156,7 @@ export function longSender<M>(ring: RingWriter, wake: () => void): Sender<M> {
       if (rest.length === 0) {
         const record = encoder.encodeSharedRef(message);
         checkLength(record.length, limits.framePayloadBytesMax);
-        rest = record.length <= limits.messageBytesMax ? [record] : [...piecesOf(record)];
+        rest = record.length <= limits.messageBytesMax ? [record] : [...splitIntoFragments(record)];
       }
       const before = rest.length;
       while (rest[0] !== undefined && ring.offer(rest[0])) rest.shift();
@@ -162,23 +168,23 @@ export function longSender<M>(ring: RingWriter, wake: () => void): Sender<M> {
 
 /**
  * A typed receiver. Both ends run the same version, so every decoded record is an M. `wake` tells the writer of a long
- * message that there is room for more of it.
+ * message that there is space for more of it.
  */
-export function receiver<M>(ring: RingReader, wake?: () => void): Receiver<M> {
-  const decoder = valueDecoder();
-  let pieces: Uint8Array[] = [];
+export function createReceiver<M>(ring: RingReader, wake?: () => void): Receiver<M> {
+  const decoder = createValueDecoder();
+  let fragments: Uint8Array[] = [];
   return {
     take() {
-      const before = pieces.length;
+      const before = fragments.length;
       for (let record = ring.take(); record !== undefined; record = ring.take()) {
-        if (record[0] !== pieceMark) return decoder.decode(record) as M;
-        pieces.push(record.subarray(2));
+        if (record[0] !== fragmentMark) return decoder.decode(record) as M;
+        fragments.push(record.subarray(2));
         if (record[1] === 1) continue;
-        const whole = joined(pieces, Uint8Array);
-        pieces = [];
+        const whole = concatArrays(fragments, Uint8Array);
+        fragments = [];
         return decoder.decode(whole) as M;
       }
-      if (pieces.length > before) wake?.();
+      if (fragments.length > before) wake?.();
       return undefined;
     },
   };

@@ -3,15 +3,15 @@
 //
 //   console.log(value) ── as Node formats it ─▶ whole lines ─▶ event ring ─▶ supervisor
 import { limits } from '../../base/limits.ts';
-import { ringHasRoom } from '../memory/ring.ts';
+import { ringHasSpace } from '../memory/ring.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Event, Sender } from './messages.ts';
 
 /** Maximum characters per event; a character has at most 3 bytes. */
-const pieceLength = Math.floor(limits.messageBytesMax / 4);
+const chunkLength = Math.floor(limits.messageBytesMax / 4);
 /** Maximum wait for space in a full ring. Normally the supervisor empties the ring every few milliseconds. */
-const patienceMs = 1000;
-const napMs = 5;
+const maxWaitMs = 1000;
+const pollMs = 5;
 
 type Write = (text: string | Uint8Array, ...rest: unknown[]) => boolean;
 
@@ -21,26 +21,26 @@ export function redirectOutput(
   events: Sender<Event>,
 ): { flush(): void } {
   const sleep = new Int32Array(new SharedArrayBuffer(4));
-  let rest = '';
+  let pending = '';
   const offer = (event: Event) => {
-    for (let waited = 0; waited < patienceMs && !ringHasRoom(arena, ring); waited += napMs) {
-      Atomics.wait(sleep, 0, 0, napMs);
+    for (let waited = 0; waited < maxWaitMs && !ringHasSpace(arena, ring); waited += pollMs) {
+      Atomics.wait(sleep, 0, 0, pollMs);
     }
     events.offer(event);
   };
   const send = (text: string) => {
-    for (let at = 0; at === 0 || at < text.length; at += pieceLength) {
-      const line = text.slice(at, at + pieceLength);
-      const isLast = at + pieceLength >= text.length;
+    for (let at = 0; at === 0 || at < text.length; at += chunkLength) {
+      const line = text.slice(at, at + chunkLength);
+      const isLast = at + chunkLength >= text.length;
       offer(isLast ? { kind: 'log', line } : { kind: 'log', line, more: true });
     }
   };
   const write: Write = (text, ...others) => {
-    rest += typeof text === 'string' ? text : new TextDecoder().decode(text);
-    const end = rest.lastIndexOf('\n');
+    pending += typeof text === 'string' ? text : new TextDecoder().decode(text);
+    const end = pending.lastIndexOf('\n');
     if (end >= 0) {
-      const lines = rest.slice(0, end);
-      rest = rest.slice(end + 1);
+      const lines = pending.slice(0, end);
+      pending = pending.slice(end + 1);
       send(lines);
     }
     const done = others.find((each) => typeof each === 'function') as (() => void) | undefined;
@@ -51,8 +51,8 @@ export function redirectOutput(
   Object.assign(process.stderr, { write });
   return {
     flush() {
-      if (rest !== '') send(rest);
-      rest = '';
+      if (pending !== '') send(pending);
+      pending = '';
     },
   };
 }

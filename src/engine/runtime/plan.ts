@@ -2,22 +2,28 @@
 // once, and actors receive it by structured clone. Large data stays in shared memory.
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
-import { SystemError, toFault, withPlace } from '../../base/errors.ts';
+import { SystemError, toFault, withLocation } from '../../base/errors.ts';
 import type { Dataset } from '../dataset/dataset.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
-import { guardedArena } from '../memory/guards.ts';
+import { createGuardedArena } from '../memory/guards.ts';
 import { planPieces, type PiecesPlan } from '../memory/pieces.ts';
 import type { Policy } from '../parameter-server/freshness.ts';
-import type { TicketRoom } from './record/tickets.ts';
-import { rangeOf, type Range } from '../../base/ranges.ts';
+import type { LockOrderBuffer } from './record/lock-order.ts';
+import { splitRange, type Range } from '../../base/ranges.ts';
 import { planScratch, type ScratchPlan } from './scratch.ts';
 import { fillTables } from '../parameter-server/initial.ts';
 import { checkReplaced, isLockStep, planTables } from '../parameter-server/table.ts';
-import { clocksOf, listOf } from '../program/module.ts';
-import type { Kept } from '../program/passes.ts';
+import { countClocks, requireList } from '../program/module.ts';
+import type { Snapshot } from '../program/passes.ts';
 import type { AnyProgram, BufferSpec, Setup } from '../program/program.ts';
-import { fillStates, firstStates, ownBuffer, planStates, stateBytes } from './own-state.ts';
-import type { OwnStatePlan } from './own-state.ts';
+import {
+  fillStates,
+  createInitialStates,
+  partitionStateBuffer,
+  planStates,
+  stateBytes,
+} from './partition-state.ts';
+import type { PartitionStatePlan } from './partition-state.ts';
 import type { TableSpec, TablePlan } from '../parameter-server/types.ts';
 
 /** Source of a program for actors: a built-in name, or the URL of a module that exports `program`. */
@@ -43,10 +49,10 @@ export type RunPlan = ScratchPlan & {
   readonly policy: Policy;
   readonly audit: boolean;
   /** The state of an earlier run that this one resumes. */
-  readonly resume?: Kept | undefined;
+  readonly resume?: Snapshot | undefined;
   /** Minimum time between two checkpoints; if absent, none are saved. */
   readonly keepEveryMs?: number | undefined;
-  /** Size in bytes above which each host saves its part of the spread state to files. If absent, no host does. */
+  /** Size in bytes above which each host saves its part of the sharded state to files. If absent, no host does. */
   readonly filedFrom?: number | undefined;
   /** A planted bug, for the tests of the auditor: reads start one clock too early. */
   readonly canary: 'early-read' | undefined;
@@ -59,15 +65,15 @@ export type RunPlan = ScratchPlan & {
   readonly lockStep: boolean;
   readonly buffers: Readonly<Record<string, number>>;
   readonly bufferBytes: Readonly<Record<string, number>>;
-  /** Directories of spread state. */
+  /** Directories of sharded state. */
   readonly pieces: Readonly<Record<string, PiecesPlan>>;
   /** Layout of the partitions' state in its buffer; undefined if the program keeps none. */
-  readonly ownState: OwnStatePlan | undefined;
+  readonly ownState: PartitionStatePlan | undefined;
   /** Names of the buffers that the run allocated itself. In a checked run they have guards. */
   readonly ownBuffers: readonly string[];
   /**
    * Delta logs of this host's partitions. In a scheduled run, logs belong to workers instead, and the scheduler's host
-   * has the logs of all hosts' workers. See logAt.
+   * has the logs of all hosts' workers. See logAddress.
    */
   readonly logs: { readonly at: number; readonly bytes: number; readonly first: number };
   /** The program has a schedule. */
@@ -77,7 +83,7 @@ export type RunPlan = ScratchPlan & {
   /** The run's other hosts; undefined when this host runs it alone. */
   readonly cluster: ClusterPlan | undefined;
   /** For a recorded run: memory that records the order in which threads take the table lock. */
-  readonly tickets?: TicketRoom | undefined;
+  readonly tickets?: LockOrderBuffer | undefined;
   /** For a watched run: address of the threads' gauges, see gauge.ts. */
   readonly gauges?: number;
 };
@@ -99,7 +105,7 @@ export type ReplicaPlan = {
 };
 
 /** Settings for sending deltas. */
-export type Sending = {
+export type SendOptions = {
   /** Bandwidth limit per link; undefined for no limit. */
   readonly bytesPerSecond: number | undefined;
   /** If true, idle links are used to send deltas before their clock ends. */
@@ -110,7 +116,7 @@ export type Sending = {
 };
 
 /** Deltas are sent at full precision, as soon as a clock ends. */
-export const plainSending: Sending = {
+export const defaultSendOptions: SendOptions = {
   bytesPerSecond: undefined,
   early: false,
   order: 'magnitude',
@@ -128,13 +134,13 @@ export type ClusterPlan = {
   /** Workers of each host, by rank. */
   readonly hosts: readonly Range[];
   readonly clocks: number;
-  readonly sending: Sending;
+  readonly sending: SendOptions;
   /** Indexed by table. */
   readonly replicas: readonly ReplicaPlan[];
 };
 
 /** Each host's range of global worker numbers. */
-export function hostsOf({ workers, cluster }: Pick<RunPlan, 'workers' | 'cluster'>) {
+export function listHostWorkers({ workers, cluster }: Pick<RunPlan, 'workers' | 'cluster'>) {
   return cluster?.hosts ?? [{ first: 0, last: workers }];
 }
 
@@ -142,25 +148,25 @@ export function hostsOf({ workers, cluster }: Pick<RunPlan, 'workers' | 'cluster
  * Address of the delta log of partition `p`. In a scheduled run, `p` is a global worker number, and each worker has a
  * log for each clock that may be in flight.
  */
-export function logAt({ logs, pipeline }: RunPlan, p: number, clock = 0): number {
+export function logAddress({ logs, pipeline }: RunPlan, p: number, clock = 0): number {
   const slots = pipeline + 1;
   return logs.at + ((p - logs.first) * slots + (clock % slots)) * logs.bytes;
 }
 
 /** Converts a worker's number on this host to its global number. */
-export function runWorker({ cluster }: RunPlan, worker: number): number {
+export function toGlobalWorker({ cluster }: RunPlan, worker: number): number {
   return (cluster?.firstWorker ?? 0) + worker;
 }
 
 /** Partitions of worker `worker` of this host. */
-export function partitionsOf(plan: RunPlan, worker: number): Range {
+export function findWorkerPartitions(plan: RunPlan, worker: number): Range {
   const workers = plan.cluster?.workers ?? plan.workers;
-  return rangeOf(plan.partitions, workers, runWorker(plan, worker));
+  return splitRange(plan.partitions, workers, toGlobalWorker(plan, worker));
 }
 
-/** Rows of a table that this host owns: all of them when it is alone. */
-export function ownRows(cluster: ClusterPlan | undefined, rows: number): Range {
-  return rangeOf(rows, cluster?.size ?? 1, cluster?.rank ?? 0);
+/** Rows of a table that this host owns: all of them in a single-host run. */
+export function findOwnedRows(cluster: ClusterPlan | undefined, rows: number): Range {
+  return splitRange(rows, cluster?.size ?? 1, cluster?.rank ?? 0);
 }
 
 /** Size of the directory of created tables: a header, and an entry per table. */
@@ -170,12 +176,12 @@ const createdBytes = 16 + limits.tablesMax * limits.createdTableBytes;
  * True if the scheduler shares the first worker's thread. Without a pipeline, the two never compute at the same time.
  * A user's program gets a separate scheduler thread, since the program may print, and keep state in its module.
  */
-export const schedulesItself = ({ scheduled, pipeline, program, cluster }: RunPlan): boolean =>
+export const hasInlineScheduler = ({ scheduled, pipeline, program, cluster }: RunPlan): boolean =>
   scheduled && pipeline === 0 && 'builtIn' in program && (cluster?.rank ?? 0) === 0;
 
 export const ledgerTable = '#ledger';
 
-type Planned =
+type PlannedKey =
   | 'planned'
   | 'scheduled'
   | 'created'
@@ -194,7 +200,7 @@ type Planned =
   | 'cluster'
   | 'tickets'
   | 'gauges';
-export type RunRequest = Omit<RunPlan, Planned> & {
+export type RunRequest = Omit<RunPlan, PlannedKey> & {
   /** If true, the run uses only the rows of this host, independent of the job's other hosts. */
   readonly local?: boolean;
   /** True if the run continues an earlier run of this job, which paused for a checkpoint. */
@@ -204,7 +210,7 @@ export type RunRequest = Omit<RunPlan, Planned> & {
 };
 
 /** The hosts of a run, as its plan needs to know them. */
-export type ClusterPlace = Pick<ClusterPlan, 'rank' | 'size' | 'run' | 'sending'> & {
+export type ClusterInfo = Pick<ClusterPlan, 'rank' | 'size' | 'run' | 'sending'> & {
   /** Worker threads by rank. */
   readonly threads: readonly number[];
 };
@@ -232,7 +238,8 @@ function planReplica(arena: Arena, table: TablePlan, lockStep: boolean): Replica
 }
 
 /** Arena for memory that a program's kernels write: with guards in a checked run. */
-export const roomy = (arena: Arena, check = false) => (check ? guardedArena(arena) : arena);
+export const selectArena = (arena: Arena, check = false) =>
+  check ? createGuardedArena(arena) : arena;
 
 /** Allocates a table that is created while `plan` runs, as number `id`. */
 export function planTable(
@@ -241,7 +248,9 @@ export function planTable(
   id: number,
   { policy, lockStep, cluster, check }: RunPlan,
 ): { readonly table: TablePlan; readonly replica: ReplicaPlan | undefined } {
-  const [first] = planTables(roomy(arena, check), [spec], policy, (rows) => ownRows(cluster, rows));
+  const [first] = planTables(selectArena(arena, check), [spec], policy, (rows) =>
+    findOwnedRows(cluster, rows),
+  );
   assert(first !== undefined, 'one table was planned');
   const table = { ...first, id };
   if (lockStep && table.policy.consistency !== 'bsp') {
@@ -262,8 +271,8 @@ function checkShareable(program: AnyProgram, tables: readonly TablePlan[]): void
   const sparse = tables.find(({ layout }) => layout === 'sparse');
   if (sparse === undefined) return;
   const rule = `a program with schedule has no sparse tables on several hosts`;
-  const found = `${program.name} has "${sparse.name}"`;
-  throw new SystemError('ERR_CONFIG', `${rule}, ${found}: make it dense, or use one host`);
+  const actual = `${program.name} has "${sparse.name}"`;
+  throw new SystemError('ERR_CONFIG', `${rule}, ${actual}: make it dense, or use one host`);
 }
 
 /**
@@ -278,17 +287,17 @@ function checkPipeline(program: AnyProgram, pipeline: number): number {
 }
 
 /** Number of partitions. A resumed run keeps the saved number, unless the program's result does not depend on it. */
-function partitionsOfRun(
+function choosePartitions(
   program: AnyProgram,
   { resume, partitions }: RunRequest,
-  { setup, isSpread }: { readonly setup: Setup<unknown>; readonly isSpread: boolean },
+  { setup, isSharded }: { readonly setup: Setup<unknown>; readonly isSharded: boolean },
 ): number {
   if (resume === undefined || resume.partitions === partitions) return partitions;
   if (program.anyPartitions?.(setup) === true) return partitions;
-  if (!isSpread) return resume.partitions;
+  if (!isSharded) return resume.partitions;
   const rule = `the run that goes on had ${resume.partitions} partitions`;
-  const found = `these hosts share the rows out by ${partitions}`;
-  throw new SystemError('ERR_CONFIG', `${rule}, and ${found}: go on with as many hosts as before`);
+  const actual = `these hosts share the rows out by ${partitions}`;
+  throw new SystemError('ERR_CONFIG', `${rule}, and ${actual}: go on with as many hosts as before`);
 }
 
 /** @throws ERR_CONFIG if there are too few partitions for the workers of all hosts, or too many */
@@ -303,29 +312,29 @@ function checkPartitions(program: AnyProgram, partitions: number, workers: numbe
   }
 }
 
-type Ask = <T>(what: string, question: () => T) => T;
+type ProgramCaller = <T>(what: string, action: () => T) => T;
 
 /** Calls a function of the program; an error says which function threw it. */
-const asking =
-  ({ name }: AnyProgram): Ask =>
-  (what, question) => {
+const createProgramCaller =
+  ({ name }: AnyProgram): ProgramCaller =>
+  (what, action) => {
     try {
-      return question();
+      return action();
     } catch (thrown) {
       const { code, message } = toFault(thrown, 'ERR_PROGRAM');
-      throw new SystemError(code, withPlace(message, `${what} of program "${name}"`), {
+      throw new SystemError(code, withLocation(message, `${what} of program "${name}"`), {
         cause: thrown,
       });
     }
   };
 
 /** Calls the program's `deltaBytes` or `scratchBytes`, if it has one. @throws ERR_PROGRAM for NaN and sizes below 0 */
-function sizeOf(
+function querySize(
   program: AnyProgram,
   what: 'deltaBytes' | 'scratchBytes',
-  { setup, ask }: { readonly setup: Setup<unknown>; readonly ask: Ask },
+  { setup, call }: { readonly setup: Setup<unknown>; readonly call: ProgramCaller },
 ): number | undefined {
-  return ask(what, () => {
+  return call(what, () => {
     const bytes = program[what]?.(setup);
     if (bytes === undefined || bytes >= 0) return bytes;
     throw new SystemError(
@@ -335,59 +344,70 @@ function sizeOf(
   });
 }
 
-/** Allocates in `room` the buffers that a program names, and the buffer for the state of its partitions. */
+/** Allocates in `programArena` the buffers that a program names, and the buffer for the state of its partitions. */
 function planBuffers(
   arena: Arena,
   program: AnyProgram,
-  { setup, ask, room }: { setup: Setup<unknown>; ask: Ask; room: Arena },
+  {
+    setup,
+    call,
+    programArena,
+  }: { setup: Setup<unknown>; call: ProgramCaller; programArena: Arena },
 ): Pick<RunPlan, 'buffers' | 'bufferBytes' | 'ownBuffers' | 'ownState'> {
-  const states = ask('own', () => firstStates(program, setup));
+  const states = call('own', () => createInitialStates(program, setup));
   const ownState = states && planStates(states);
-  const ownSpec: BufferSpec[] = [];
-  if (ownState) ownSpec.push({ name: ownBuffer, bytes: stateBytes(ownState) });
+  const stateSpec: BufferSpec[] = [];
+  if (ownState) stateSpec.push({ name: partitionStateBuffer, bytes: stateBytes(ownState) });
   const buffers: Record<string, number> = {};
   const bufferBytes: Record<string, number> = {};
   const ownBuffers: string[] = [];
-  for (const { name, bytes, at } of ask('buffers', () => [
-    ...listOf<BufferSpec>(program.buffers?.(setup) ?? [], 'buffers'),
-    ...ownSpec,
+  for (const { name, bytes, at } of call('buffers', () => [
+    ...requireList<BufferSpec>(program.buffers?.(setup) ?? [], 'buffers'),
+    ...stateSpec,
   ])) {
     if (at === undefined) ownBuffers.push(name);
-    buffers[name] = at ?? room.allocate(bytes);
+    buffers[name] = at ?? programArena.allocate(bytes);
     bufferBytes[name] = bytes;
   }
   if (states) fillStates(arena, { ownState, buffers }, states);
   return { buffers, bufferBytes, ownBuffers, ownState };
 }
 
-/** Allocates the directories of spread state. A piece gets memory when it is made, or arrives from another host. */
-function planSpread(arena: Arena, program: AnyProgram, setup: Setup<unknown>): RunPlan['pieces'] {
+/** Allocates the directories of sharded state. A piece gets memory when it is made, or arrives from another host. */
+function planShardedState(
+  arena: Arena,
+  program: AnyProgram,
+  setup: Setup<unknown>,
+): RunPlan['pieces'] {
   const counts = Object.entries(program.pieces?.(setup) ?? {});
   return Object.fromEntries(counts.map(([name, count]) => [name, planPieces(arena, count)]));
 }
 
 /** Default size of a push's delta log, for programs without `deltaBytes`. */
-function usualDeltaBytes(tables: readonly TablePlan[], { program }: RunRequest): number {
+function defaultDeltaBytes(tables: readonly TablePlan[], { program }: RunRequest): number {
   // Only users' programs create tables while they run.
   if (tables.length === 0 && 'builtIn' in program) return 0;
   const dense = tables.filter((table) => table.layout === 'dense' && table.access !== 'owned');
-  const once = dense.reduce((sum, table) => sum + table.rows * table.rowBytes, 0);
-  return Math.min(once + 2 ** 20, 2 ** 26);
+  const denseBytes = dense.reduce((sum, table) => sum + table.rows * table.rowBytes, 0);
+  return Math.min(denseBytes + 2 ** 20, 2 ** 26);
 }
 
 /** Range of the partitions, or in a scheduled run of the workers, whose delta logs this host has. */
-function loggedOf(plan: RunPlan): Range {
+function findLoggedRange(plan: RunPlan): Range {
   const { scheduled, workers, cluster } = plan;
   if (!scheduled) {
-    return { first: partitionsOf(plan, 0).first, last: partitionsOf(plan, workers - 1).last };
+    return {
+      first: findWorkerPartitions(plan, 0).first,
+      last: findWorkerPartitions(plan, workers - 1).last,
+    };
   }
   if (cluster?.rank === 0) return { first: 0, last: cluster.workers };
-  return hostsOf(plan)[cluster?.rank ?? 0] ?? { first: 0, last: workers };
+  return listHostWorkers(plan)[cluster?.rank ?? 0] ?? { first: 0, last: workers };
 }
 
 /** Allocates the delta logs of this host, of `bytes` each. */
 function planLogs(arena: Arena, plan: RunPlan, bytes: number): RunPlan['logs'] {
-  const { first, last } = loggedOf(plan);
+  const { first, last } = findLoggedRange(plan);
   const count = (last - first) * (plan.pipeline + 1);
   const at = arena.allocate(bytes * count);
   // Empties the logs: a resumed run sends the logs of its first clock before it has written any.
@@ -396,45 +416,49 @@ function planLogs(arena: Arena, plan: RunPlan, bytes: number): RunPlan['logs'] {
 }
 
 /** Allocates tables, buffers and logs in the arena and writes down where they are. */
-function layOut(
+function allocatePlan(
   arena: Arena,
   program: AnyProgram,
   request: RunRequest,
   threads: number,
-  place: ClusterPlace | undefined,
+  topology: ClusterInfo | undefined,
 ): { readonly plan: RunPlan; readonly specs: readonly TableSpec[] } {
   const { options, data, seed } = request;
-  const workers = place === undefined ? (request.workers ?? threads) : threads;
-  const total = place?.threads.reduce((sum, each) => sum + each, 0) ?? workers;
-  const hosts = numberWorkers(place?.threads ?? [workers]);
-  const asked = { options, data, workers: total, hosts, partitions: request.partitions, seed };
-  const isOnSeveral = place !== undefined;
-  const partitions = partitionsOfRun(program, request, { setup: asked, isSpread: isOnSeveral });
+  const workers = topology === undefined ? (request.workers ?? threads) : threads;
+  const total = topology?.threads.reduce((sum, each) => sum + each, 0) ?? workers;
+  const hosts = numberWorkers(topology?.threads ?? [workers]);
+  const requested = { options, data, workers: total, hosts, partitions: request.partitions, seed };
+  const isDistributed = topology !== undefined;
+  const partitions = choosePartitions(program, request, {
+    setup: requested,
+    isSharded: isDistributed,
+  });
   checkPartitions(program, partitions, total);
-  const setup: Setup<unknown> = { ...asked, partitions };
-  const ask = asking(program);
-  const specs = [...ask('tables', () => listOf(program.tables(setup), 'tables'))];
+  const setup: Setup<unknown> = { ...requested, partitions };
+  const call = createProgramCaller(program);
+  const specs = [...call('tables', () => requireList(program.tables(setup), 'tables'))];
   if (request.audit && program.schedule === undefined)
     specs.push(ledgerSpec(total, specs, request.policy));
-  const isSpread = place !== undefined && program.schedule === undefined;
-  const room = roomy(arena, request.check);
-  const tables = planTables(room, specs, request.policy, (rows) =>
-    isSpread ? rangeOf(rows, place.size, place.rank) : { first: 0, last: rows },
+  const isSharded = topology !== undefined && program.schedule === undefined;
+  const programArena = selectArena(arena, request.check);
+  const tables = planTables(programArena, specs, request.policy, (rows) =>
+    isSharded ? splitRange(rows, topology.size, topology.rank) : { first: 0, last: rows },
   );
-  if (place !== undefined && program.schedule !== undefined) checkShareable(program, tables);
-  const buffers = planBuffers(arena, program, { setup, ask, room });
-  const wanted = sizeOf(program, 'deltaBytes', { setup, ask }) ?? usualDeltaBytes(tables, request);
-  const bytes = Math.ceil(wanted / 4096) * 4096 + 4096;
-  const clocks = ask('clocks', () => clocksOf(program, setup));
+  if (topology !== undefined && program.schedule !== undefined) checkShareable(program, tables);
+  const buffers = planBuffers(arena, program, { setup, call, programArena });
+  const deltaBytes =
+    querySize(program, 'deltaBytes', { setup, call }) ?? defaultDeltaBytes(tables, request);
+  const bytes = Math.ceil(deltaBytes / 4096) * 4096 + 4096;
+  const clocks = call('clocks', () => countClocks(program, setup));
   const isScheduled = program.schedule !== undefined;
-  const pipeline = checkPipeline(program, ask('pipeline', () => program.pipeline?.(setup)) ?? 0);
+  const pipeline = checkPipeline(program, call('pipeline', () => program.pipeline?.(setup)) ?? 0);
   const lockStep = isLockStep(tables) && pipeline === 0;
-  const cluster = place && {
-    rank: place.rank,
-    size: place.size,
-    run: place.run,
-    sending: place.sending,
-    firstWorker: hosts[place.rank]?.first ?? 0,
+  const cluster = topology && {
+    rank: topology.rank,
+    size: topology.size,
+    run: topology.run,
+    sending: topology.sending,
+    firstWorker: hosts[topology.rank]?.first ?? 0,
     workers: total,
     hosts,
     clocks,
@@ -444,14 +468,14 @@ function layOut(
   arena.clear(created, createdBytes);
   const scratch = {
     at: planScratch(arena, threads),
-    bytes: sizeOf(program, 'scratchBytes', { setup, ask }) ?? limits.runScratchBytes,
+    bytes: querySize(program, 'scratchBytes', { setup, call }) ?? limits.runScratchBytes,
   };
   const planned = {
     tables,
     planned: tables.length,
     created,
     ...buffers,
-    pieces: ask('pieces', () => planSpread(arena, program, setup)),
+    pieces: call('pieces', () => planShardedState(arena, program, setup)),
     scratch,
   };
   checkReplaced(tables, lockStep && !isScheduled && !request.audit);
@@ -470,18 +494,18 @@ export function* planRun(
   program: AnyProgram,
   request: RunRequest,
   threads: number,
-  place?: ClusterPlace,
+  topology?: ClusterInfo,
 ): Generator<void, RunPlan> {
-  const fresh: { readonly at: number; readonly bytes: number }[] = [];
-  const clear = (at: number, bytes: number) => void fresh.push({ at, bytes });
-  const { plan, specs } = layOut({ ...arena, clear }, program, request, threads, place);
-  for (const { at, bytes } of fresh) {
+  const uncleared: { readonly at: number; readonly bytes: number }[] = [];
+  const clear = (at: number, bytes: number) => void uncleared.push({ at, bytes });
+  const { plan, specs } = allocatePlan({ ...arena, clear }, program, request, threads, topology);
+  for (const { at, bytes } of uncleared) {
     for (let done = 0; done < bytes; done += stepBytes) {
       arena.clear(at + done, Math.min(stepBytes, bytes - done));
       yield;
     }
   }
   const filling = fillTables(arena, specs, plan);
-  while (asking(program)('initial values', () => filling.next()).done !== true) yield;
+  while (createProgramCaller(program)('initial values', () => filling.next()).done !== true) yield;
   return plan;
 }

@@ -1,53 +1,61 @@
 // Reports an error of a program in its author's terms: the problem, worker, clock, and line of the author's file.
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { fromFault, toFault, withPlace, type Fault } from '../../base/errors.ts';
+import { fromFault, toFault, withLocation, type Fault } from '../../base/errors.ts';
 import type { ProgramSource } from './plan.ts';
 
 /** `push (file:///p.mjs:3:7)` or `file:///p.mjs:3:7`: the URL, line and column of a frame. */
-const inFrame = /(file:\/\/[^\s)]+?)(?:\?[^\s:)]*)?:(\d+):(\d+)\)?$/;
+const framePattern = /(file:\/\/[^\s)]+?)(?:\?[^\s:)]*)?:(\d+):(\d+)\)?$/;
 
 /** Location of the innermost stack frame in the program's module, or else in any file under the module's folder. */
-function lineOf(stack: string, url: string): string | undefined {
-  const frames = stack.split('\n').flatMap((line) => inFrame.exec(line) ?? []);
-  const places = Array.from({ length: frames.length / 4 }, (_, i) => frames.slice(4 * i + 1));
+function findProgramLine(stack: string, url: string): string | undefined {
+  const frames = stack.split('\n').flatMap((line) => framePattern.exec(line) ?? []);
+  const locations = Array.from({ length: frames.length / 4 }, (_, i) => frames.slice(4 * i + 1));
   const folder = url.slice(0, url.lastIndexOf('/') + 1);
-  const own = places.find(([file]) => file === url);
-  const [file, line, column] = own ?? places.find(([each]) => each?.startsWith(folder)) ?? [];
+  const inModule = locations.find(([file]) => file === url);
+  const [file, line, column] =
+    inModule ?? locations.find(([each]) => each?.startsWith(folder)) ?? [];
   if (file === undefined) return undefined;
   const path = fileURLToPath(file);
-  const near = relative(process.cwd(), path);
-  return `${near.startsWith('..') ? path : near}:${line}:${column}`;
+  const relativePath = relative(process.cwd(), path);
+  return `${relativePath.startsWith('..') ? path : relativePath}:${line}:${column}`;
 }
 
 /** The kernel that a trap came from: the outermost function, since it may have called others. */
-function kernelOf(error: unknown): string | undefined {
+function findTrappedKernel(error: unknown): string | undefined {
   if (!(error instanceof WebAssembly.RuntimeError)) return undefined;
   const frames = (error.stack ?? '').matchAll(/at (?:\S*\/)?(\w+) \(wasm:/g);
   return [...frames].at(-1)?.[1];
 }
 
 /** Suffix for an error message: the line of the user's program in `stack`, or '' if the stack has no such line. */
-export function placeIn(stack: string, source: ProgramSource): string {
-  const line = 'builtIn' in source ? undefined : lineOf(stack, source.url);
+export function formatProgramLocation(stack: string, source: ProgramSource): string {
+  const line = 'builtIn' in source ? undefined : findProgramLine(stack, source.url);
   return line === undefined ? '' : `\nat ${line}`;
 }
 
 /** Converts `thrown` to a fault; `where` names the actor that threw it, and the clock. */
-export function programFault(thrown: unknown, source: ProgramSource, where: string): Fault {
-  const isOwn = !('builtIn' in source);
-  const fault = toFault(thrown, isOwn ? 'ERR_PROGRAM' : 'ERR_INTERNAL');
-  const kernel = kernelOf(thrown);
+export function toProgramFault(thrown: unknown, source: ProgramSource, where: string): Fault {
+  const isCustom = !('builtIn' in source);
+  const fault = toFault(thrown, isCustom ? 'ERR_PROGRAM' : 'ERR_INTERNAL');
+  const kernel = findTrappedKernel(thrown);
   const trap = fault.message === 'unreachable' ? 'an assertion failed' : fault.message;
   const what = kernel === undefined ? fault.message : `${trap} in the kernel ${kernel}`;
-  return { ...fault, message: withPlace(what, where) + placeIn(fault.stack ?? '', source) };
+  return {
+    ...fault,
+    message: withLocation(what, where) + formatProgramLocation(fault.stack ?? '', source),
+  };
 }
 
 /** Runs one step of an actor that has no thread of its own. @throws the step's error, with the actor's name */
-export function stepOf<T>(source: ProgramSource, who: () => string, step: () => T): T {
+export function runActorStep<T>(
+  source: ProgramSource,
+  describeActor: () => string,
+  step: () => T,
+): T {
   try {
     return step();
   } catch (thrown) {
-    throw fromFault(programFault(thrown, source, who()));
+    throw fromFault(toProgramFault(thrown, source, describeActor()));
   }
 }

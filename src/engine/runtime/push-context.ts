@@ -1,85 +1,88 @@
 // The context of a worker's pushes: the program's functions receive the same object at every clock. Its getters
 // return the clock, rows, state and random numbers of the current push.
-import { atOnce } from '../program/module.ts';
+import { requireSync } from '../program/module.ts';
 import type { PushContext } from '../program/program.ts';
-import type { Bounds } from './bounds.ts';
-import { pushPrng } from '../../base/push-prng.ts';
-import { makeContext, type Stage, type Views } from './context.ts';
-import type { CreatedTables } from './created-tables.ts';
-import type { OwnArrays } from './own-arrays.ts';
-import { openOwnRows, type Share } from './own-rows.ts';
-import { openOwnState, stateOfNone } from './own-state.ts';
-import { partitionsOf, runWorker } from './plan.ts';
-import type { OpenSharing } from './sharing.ts';
+import type { BoundsChecker } from './bounds.ts';
+import { createPushPrng } from '../../base/push-prng.ts';
+import { createContext, type ProgramActorContext, type Views } from './context.ts';
+import type { TableDirectory } from './created-tables.ts';
+import type { ProgramArrays } from './program-arrays.ts';
+import { createRowAccessors, type RowSlice } from './partition-rows.ts';
+import { openPartitionState, createStateTrap } from './partition-state.ts';
+import { findWorkerPartitions, toGlobalWorker } from './plan.ts';
+import type { SharingBuffer } from './sharing.ts';
 
-export type Turn = { readonly clock: number; readonly partition: number };
+export type PushSlot = { readonly clock: number; readonly partition: number };
 
-type OpenPushContext = {
+type PushContextHandle = {
   readonly ctx: PushContext<unknown, unknown>;
   /** True once partition 0 has called `ctx.end`. */
   readonly hasEnded: boolean;
-  /** Switches `ctx` to the push at `turn`. */
-  begin(turn: Turn): void;
+  /** Switches `ctx` to the push at `slot`. */
+  begin(slot: PushSlot): void;
 };
 
-type Tools = {
+type PushServices = {
   readonly views: Views;
-  readonly arrays: OwnArrays;
-  readonly bounds: Bounds;
-  readonly created: CreatedTables;
-  readonly sharing: OpenSharing;
+  readonly arrays: ProgramArrays;
+  readonly bounds: BoundsChecker;
+  readonly created: TableDirectory;
+  readonly sharing: SharingBuffer;
 };
 
-/** Opens the context, and creates the program's private state of this worker. */
-export function openPushContext(stage: Stage, tools: Tools): OpenPushContext {
-  const { arena, plan, program } = stage;
+/** Creates the context, and the program's private state of this worker. */
+export function createPushContext(
+  actor: ProgramActorContext,
+  services: PushServices,
+): PushContextHandle {
+  const { arena, plan, program } = actor;
   const { seed } = plan;
-  let now: Turn = { clock: 0, partition: 0 };
-  let prng = pushPrng(seed, 0, 0);
+  let current: PushSlot = { clock: 0, partition: 0 };
+  let prng = createPushPrng(seed, 0, 0);
   let hasEnded = false;
-  let share: Share = { partitions: partitionsOf(plan, stage.thread), part: 0, parts: 1 };
-  const stateOf = openOwnState(arena, plan);
-  const ofNone = stateOfNone(plan);
+  let share: RowSlice = { partitions: findWorkerPartitions(plan, actor.thread), part: 0, parts: 1 };
+  const getState = openPartitionState(arena, plan);
+  const stateTrap = createStateTrap(plan);
   const common = {
-    ...makeContext(stage, () => now.clock, tools.arrays),
-    ...openOwnRows(arena, plan, { share: () => share, stateOf }),
-    worker: runWorker(plan, stage.thread),
+    ...createContext(actor, () => current.clock, services.arrays),
+    ...createRowAccessors(arena, plan, { share: () => share, getState }),
+    worker: toGlobalWorker(plan, actor.thread),
   };
-  const state = tools.bounds.within('starting', () =>
-    atOnce(program.start(common) as unknown, 'start'),
+  const state = services.bounds.within('starting', () =>
+    requireSync(program.start(common) as unknown, 'start'),
   );
   const parts = program.schedule === undefined ? (program.passClocks?.(common) ?? 1) : 1;
   const ctx: PushContext<unknown, unknown> = {
     ...common,
     state,
     get own() {
-      return plan.scheduled ? ofNone : stateOf(now.partition);
+      return plan.scheduled ? stateTrap : getState(current.partition);
     },
     get clock() {
-      return now.clock;
+      return current.clock;
     },
     get prng() {
       return prng;
     },
-    prngAt: (clock) => pushPrng(seed, now.partition, clock),
-    table: (name: string) => tools.views.table(name),
+    prngAt: (clock) => createPushPrng(seed, current.partition, clock),
+    table: (name: string) => services.views.table(name),
     end: () => void (hasEnded ||= share.partitions.first === 0),
-    createTable: (spec) => tools.created.create(spec, now.clock),
-    share: tools.sharing.share,
-    send: tools.sharing.send,
-    pass: tools.sharing.pass,
+    createTable: (spec) => services.created.create(spec, current.clock),
+    share: services.sharing.share,
+    send: services.sharing.send,
+    pass: services.sharing.pass,
   };
   return {
     ctx,
     get hasEnded() {
       return hasEnded;
     },
-    begin(turn) {
-      now = turn;
-      prng = pushPrng(seed, turn.partition, turn.clock);
+    begin(slot) {
+      current = slot;
+      prng = createPushPrng(seed, slot.partition, slot.clock);
       if (program.schedule !== undefined) return;
-      const partitions = { first: turn.partition, last: turn.partition + 1 };
-      share = { partitions, part: turn.clock % parts, parts };
+      const partitions = { first: slot.partition, last: slot.partition + 1 };
+      share = { partitions, part: slot.clock % parts, parts };
     },
   };
 }

@@ -8,10 +8,14 @@
 // lock, and pushes read copies.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
-import type { Stage } from './context.ts';
+import type { ProgramActorContext } from './context.ts';
 import { runLoop, type Loop, type Step } from './loop.ts';
-import { openScheduleContext } from './scheduled/context.ts';
-import { openAllWorkers, openLocalWorkers, type Heard } from './scheduled/mailboxes.ts';
+import { createScheduleContext } from './scheduled/context.ts';
+import {
+  createClusterWorkerChannels,
+  createLocalWorkerChannels,
+  type PushResult,
+} from './scheduled/mailboxes.ts';
 
 export type SchedulerSummary = {
   readonly clocks: number;
@@ -38,30 +42,32 @@ function checkWorks(works: readonly unknown[], workers: number): void {
 }
 
 /** The scheduler's loop, as a generator (loop.ts). */
-export function schedulerLoop(stage: Stage): Loop<SchedulerSummary> {
-  const { control, thread, plan } = stage;
+export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerSummary> {
+  const { control, thread, plan } = actor;
   /** The clock that is being scheduled or pulled. */
   let clock = 0;
   let pulled = 0;
   /** Number of work items in flight for each clock, starting at clock `pulled`. */
-  const flights: number[] = [];
+  const inFlight: number[] = [];
   /** Number of consecutive clocks without work. */
   let idle = 0;
-  const program = openScheduleContext(stage, {
+  const program = createScheduleContext(actor, {
     now: () => clock,
     jumpTo(later) {
-      assert(flights.length === 0 && later >= clock, 'a run goes on between two passes');
+      assert(inFlight.length === 0 && later >= clock, 'a run goes on between two passes');
       clock = later;
       pulled = later;
     },
   });
-  const workers = plan.cluster ? openAllWorkers(stage) : openLocalWorkers(stage);
+  const workers = plan.cluster
+    ? createClusterWorkerChannels(actor)
+    : createLocalWorkerChannels(actor);
 
   /** Schedules and sends the next clock's work. Returns false if there is none. */
   const schedule = (): boolean => {
-    clock = pulled + flights.length;
+    clock = pulled + inFlight.length;
     const works = program.schedule();
-    program.foldOwn();
+    program.foldLocal();
     if (works === undefined) return false;
     checkWorks(works, program.workers);
     idle = works.length === 0 ? idle + 1 : 0;
@@ -70,32 +76,32 @@ export function schedulerLoop(stage: Stage): Loop<SchedulerSummary> {
       throw new SystemError('ERR_PROGRAM', `${rule}\nto end the run, return undefined`);
     }
     workers.send(works, clock, program.shared());
-    flights.push(works.length);
+    inFlight.push(works.length);
     return true;
   };
   function* pullOldest(count: number): Generator<Step, void> {
-    let reports: readonly Heard[] | undefined;
-    yield wait(() => (reports = workers.heard(count, pulled)) !== undefined);
+    let reports: readonly PushResult[] | undefined;
+    yield wait(() => (reports = workers.collect(count, pulled)) !== undefined);
     control.setActivity(thread, 'scheduling');
     clock = pulled;
     program.pull(reports ?? []);
-    program.foldOwn();
-    flights.shift();
+    program.foldLocal();
+    inFlight.shift();
     pulled += 1;
     control.noteClock(thread, pulled);
   }
   function* run(): Generator<Step, void> {
     for (;;) {
       control.setActivity(thread, 'scheduling');
-      const begun = schedule();
-      const [oldest] = flights;
+      const didSchedule = schedule();
+      const [oldest] = inFlight;
       if (oldest === undefined) break;
       // `schedule` may have no work before the next pull, so the run ends only when nothing is in flight.
-      if (begun && flights.length <= plan.pipeline) continue;
+      if (didSchedule && inFlight.length <= plan.pipeline) continue;
       yield* pullOldest(oldest);
     }
     workers.end(pulled, program.shared());
-    yield wait(() => workers.isSaid());
+    yield wait(() => workers.isFlushed());
   }
   return {
     steps: run(),
@@ -104,6 +110,6 @@ export function schedulerLoop(stage: Stage): Loop<SchedulerSummary> {
 }
 
 /** Runs a scheduled program to its end, or until it is stopped. Blocks its thread. */
-export function runScheduler(stage: Stage): SchedulerSummary {
-  return runLoop(stage, schedulerLoop(stage));
+export function runScheduler(actor: ProgramActorContext): SchedulerSummary {
+  return runLoop(actor, createSchedulerLoop(actor));
 }

@@ -22,17 +22,21 @@ export type ScratchPlan = {
   readonly scratch: { readonly at: number; readonly bytes: number };
 };
 
-type Place = {
+type ScratchContext = {
   readonly arena: Arena;
   readonly thread: number;
   readonly plan: ScratchPlan;
 };
 
 /** Address of a thread's reserved memory, with guards around it. */
-function reserved({ arena, thread, plan }: Place, owner: keyof typeof owners, bytes: number) {
+function reserveScratch(
+  { arena, thread, plan }: ScratchContext,
+  owner: keyof typeof owners,
+  bytes: number,
+) {
   const cell = plan.scratch.at + thread * lineBytes + owners[owner];
-  const known = readAddress(arena, cell);
-  if (known !== 0) return known;
+  const existing = readAddress(arena, cell);
+  if (existing !== 0) return existing;
   const guards = plan.check === true ? guardBytes : 0;
   const at = arena.allocate(bytes + 2 * guards) + guards;
   writeAddress(arena, cell, at);
@@ -40,16 +44,19 @@ function reserved({ arena, thread, plan }: Place, owner: keyof typeof owners, by
 }
 
 /** The program's part of the scratch memory. */
-export function scratchOf(place: Place): { readonly at: number; readonly bytes: number } {
-  const { bytes } = place.plan.scratch;
+export function programScratch(context: ScratchContext): {
+  readonly at: number;
+  readonly bytes: number;
+} {
+  const { bytes } = context.plan.scratch;
   return {
     bytes,
     get at() {
-      return reserved(place, 'program', bytes);
+      return reserveScratch(context, 'program', bytes);
     },
   };
 }
 
 /** Memory in which the runtime merges rows, packs and unpacks them. */
-export const runtimeScratch = (place: Place): number =>
-  reserved(place, 'runtime', limits.runScratchBytes);
+export const runtimeScratch = (context: ScratchContext): number =>
+  reserveScratch(context, 'runtime', limits.runScratchBytes);

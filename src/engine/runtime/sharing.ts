@@ -2,44 +2,44 @@
 // mailbox takes them. On one host nothing is shared.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import type { Passed, Shared } from './messages.ts';
+import type { PieceTransfer, SharedBytes } from './messages.ts';
 import { recordKind, type DeltaLog } from '../parameter-server/delta-log.ts';
 import type { Arena } from '../memory/arena.ts';
-import { hostsOf, type RunPlan } from './plan.ts';
+import { listHostWorkers, type RunPlan } from './plan.ts';
 import type { Sharing } from '../program/program.ts';
-import { openSpaces, type Part, type Spaces } from './spaces.ts';
+import { createSpaces, type SpaceRange, type Spaces } from './spaces.ts';
 
 /** Maximum parts per message. A part takes up to 20 bytes (four numbers of 5 bytes); allowing 32 leaves a margin. */
 const partsMax = Math.floor(limits.messageBytesMax / 32);
 
 /** Value of `to` that sends to all other hosts. */
-export const everyone = -1;
+export const allHosts = -1;
 
 type PushLog = { readonly worker: number; readonly clock: number; readonly used: number };
 
-export type OpenSharing = Sharing & {
+export type SharingBuffer = Sharing & {
   /** Shares the rows that `log` has changed. Call it after the log has been folded. */
   shareFolded(log: DeltaLog): void;
   /** Takes the bytes shared since the last call; with `log`, also the deltas of a push. */
-  take(log?: PushLog): readonly (Shared | Passed)[];
+  take(log?: PushLog): readonly (SharedBytes | PieceTransfer)[];
 };
 
-/** A part of a space on another host, and the address of its bytes on this one. */
-type Placed = Part & { readonly at: number };
+/** A range of a space on another host, and the address of its bytes on this one. */
+type AddressedRange = SpaceRange & { readonly at: number };
 
 /**
  * Sorts the parts by space, and merges parts that touch or overlap both here and on the receiver. If parts overlap only
  * on the receiver, the original order is kept, so that the last write wins.
  */
-function merge(parts: readonly Placed[]): readonly Placed[] {
-  const merged: Placed[] = [];
+function mergeRanges(parts: readonly AddressedRange[]): readonly AddressedRange[] {
+  const merged: AddressedRange[] = [];
   for (const part of [...parts].sort((a, b) => a.space - b.space || a.from - b.from)) {
     const last = merged.at(-1);
-    const left = last?.space === part.space ? part.from - last.from - last.bytes : Infinity;
-    if (last !== undefined && left <= 0 && part.at - part.from === last.at - last.from) {
+    const gap = last?.space === part.space ? part.from - last.from - last.bytes : Infinity;
+    if (last !== undefined && gap <= 0 && part.at - part.from === last.at - last.from) {
       const bytes = Math.max(last.bytes, part.from + part.bytes - last.from);
       merged[merged.length - 1] = { ...last, bytes };
-    } else if (left < 0) return parts;
+    } else if (gap < 0) return parts;
     else merged.push(part);
   }
   return merged;
@@ -49,12 +49,12 @@ function merge(parts: readonly Placed[]): readonly Placed[] {
 const copyWithin =
   (arena: Arena, spaces: Spaces): Sharing['send'] =>
   (_, { at, bytes }, { name, piece, first = 0 }) => {
-    const target = spaces.at({ space: spaces.pieceOf(name, piece), from: first, bytes });
+    const target = spaces.at({ space: spaces.findPiece(name, piece), from: first, bytes });
     arena.copy(target, at, bytes);
   };
 
-function alone(arena: Arena, plan: RunPlan): OpenSharing {
-  const spaces = openSpaces(arena, plan);
+function createSingleHostSharing(arena: Arena, plan: RunPlan): SharingBuffer {
+  const spaces = createSpaces(arena, plan);
   return {
     share: () => undefined,
     send: copyWithin(arena, spaces),
@@ -65,19 +65,19 @@ function alone(arena: Arena, plan: RunPlan): OpenSharing {
 }
 
 /** Collects parts by the rank that receives them. */
-function openParcels(own: number) {
-  const collected = new Map<number, Placed[]>();
+function createRankQueues(selfRank: number) {
+  const collected = new Map<number, AddressedRange[]>();
   return {
-    add(to: number, part: Placed): void {
-      if (to === own || part.bytes === 0) return;
+    add(to: number, part: AddressedRange): void {
+      if (to === selfRank || part.bytes === 0) return;
       const parts = collected.get(to) ?? [];
       collected.set(to, parts);
       parts.push(part);
     },
-    take(): readonly Shared[] {
-      const shared: Shared[] = [];
+    take(): readonly SharedBytes[] {
+      const shared: SharedBytes[] = [];
       for (const [to, parts] of collected) {
-        const merged = merge(parts);
+        const merged = mergeRanges(parts);
         for (let i = 0; i < merged.length; i += partsMax) {
           const numbers = merged.slice(i, i + partsMax);
           const flat = numbers.flatMap(({ at, space, from, bytes }) => [at, space, from, bytes]);
@@ -91,40 +91,46 @@ function openParcels(own: number) {
 }
 
 /** `role` sets the default receiver: workers send to the scheduler's host, the scheduler to all other hosts. */
-export function openSharing(
+export function createSharing(
   arena: Arena,
   plan: RunPlan,
   role: 'worker' | 'scheduler' = 'worker',
-): OpenSharing {
+): SharingBuffer {
   const { cluster, tables } = plan;
-  if (cluster === undefined || cluster.size === 1) return alone(arena, plan);
-  const spaces = openSpaces(arena, plan);
-  const rankOf = (worker: number) => {
-    const of = hostsOf(plan).findIndex(({ first, last }) => first <= worker && worker < last);
-    if (of >= 0) return of;
+  if (cluster === undefined || cluster.size === 1) return createSingleHostSharing(arena, plan);
+  const spaces = createSpaces(arena, plan);
+  const findRank = (worker: number) => {
+    const hostRank = listHostWorkers(plan).findIndex(
+      ({ first, last }) => first <= worker && worker < last,
+    );
+    if (hostRank >= 0) return hostRank;
     const rule = `share: workers are 0 to ${cluster.workers - 1}`;
     throw new SystemError('ERR_PROGRAM', `${rule}, got ${worker}`);
   };
-  const parcels = openParcels(cluster.rank);
-  const add = (to: number, part: Part) => parcels.add(to, { ...part, at: spaces.at(part) });
-  const sendHere = copyWithin(arena, spaces);
-  const passed: Passed[] = [];
-  const usual = role === 'worker' ? 0 : everyone;
+  const queues = createRankQueues(cluster.rank);
+  const add = (to: number, part: SpaceRange) => queues.add(to, { ...part, at: spaces.at(part) });
+  const sendLocally = copyWithin(arena, spaces);
+  const transfers: PieceTransfer[] = [];
+  const defaultTarget = role === 'worker' ? 0 : allHosts;
   return {
     share(name, from, bytes, to) {
-      add(to === undefined ? usual : rankOf(to), { space: spaces.numberOf(name), from, bytes });
+      add(to === undefined ? defaultTarget : findRank(to), {
+        space: spaces.findByName(name),
+        from,
+        bytes,
+      });
     },
     send(to, from, into) {
-      const rank = rankOf(to);
-      if (rank === cluster.rank) sendHere(to, from, into);
-      const space = spaces.pieceOf(into.name, into.piece);
-      parcels.add(rank, { ...from, space, from: into.first ?? 0 });
+      const rank = findRank(to);
+      if (rank === cluster.rank) sendLocally(to, from, into);
+      const space = spaces.findPiece(into.name, into.piece);
+      queues.add(rank, { ...from, space, from: into.first ?? 0 });
     },
     pass(name, piece, to) {
-      const rank = rankOf(to);
+      const rank = findRank(to);
       if (rank === cluster.rank) return;
-      const space = spaces.pieceOf(name, piece);
-      passed.push({ kind: 'passed', to: rank, space, bytes: spaces.bytesOf(space) });
+      const space = spaces.findPiece(name, piece);
+      transfers.push({ kind: 'passed', to: rank, space, bytes: spaces.pieceBytes(space) });
     },
     shareFolded(log) {
       for (const { table, kind, first, count, keys } of log.records(tables)) {
@@ -135,16 +141,16 @@ export function openSharing(
         const listed = kind === recordKind.rows;
         const rows = listed ? arena.i32.subarray(keys / 4, keys / 4 + count) : [first];
         for (const row of rows) {
-          add(usual, { space: table, from: row * rowBytes, bytes: run * rowBytes });
+          add(defaultTarget, { space: table, from: row * rowBytes, bytes: run * rowBytes });
         }
       }
     },
     take(log) {
       if (log) {
-        const space = spaces.logOf(log.worker, log.clock);
-        add(usual, { space, from: 0, bytes: log.used });
+        const space = spaces.findLog(log.worker, log.clock);
+        add(defaultTarget, { space, from: 0, bytes: log.used });
       }
-      return [...parcels.take(), ...passed.splice(0)];
+      return [...queues.take(), ...transfers.splice(0)];
     },
   };
 }

@@ -1,9 +1,9 @@
 // Finds the thread or host that a thread waits for, from the state of all threads of its host and of the other
 // hosts.
-import type { Awaited, WorkerStatus } from '../program/events.ts';
+import type { WaitTarget, WorkerStatus } from '../program/events.ts';
 import type { Activity } from '../parameter-server/control.ts';
 
-export const doings: Readonly<Record<Activity, WorkerStatus['doing']>> = {
+export const activityStatus: Readonly<Record<Activity, WorkerStatus['doing']>> = {
   idle: 'idle',
   starting: 'idle',
   waitingForClocks: 'wait',
@@ -20,7 +20,7 @@ export type ThreadState = {
   readonly doing: WorkerStatus['doing'];
 };
 
-export type Surroundings = {
+export type HostState = {
   readonly workers: readonly ThreadState[];
   /** Set only in a scheduled run, on the scheduler's host. */
   readonly scheduler: ThreadState | undefined;
@@ -32,36 +32,41 @@ export type Surroundings = {
 const isBusy = ({ doing }: ThreadState) => doing !== 'wait' && doing !== 'idle';
 
 /** Number of clocks that a worker has finished. A push that is done but not yet folded counts as half a clock. */
-const progressOf = ({ clock, pushed }: ThreadState) => clock + (pushed > clock ? 0.5 : 0);
+const measureProgress = ({ clock, pushed }: ThreadState) => clock + (pushed > clock ? 0.5 : 0);
 
-function slowest(workers: readonly ThreadState[], but: number): number | undefined {
-  let found: number | undefined;
+function findSlowest(workers: readonly ThreadState[], except: number): number | undefined {
+  let slowestWorker: number | undefined;
   workers.forEach((state, worker) => {
-    if (worker === but) return;
-    const least = found === undefined ? Infinity : progressOf(workers[found]!);
-    if (progressOf(state) < least) found = worker;
+    if (worker === except) return;
+    const minProgress =
+      slowestWorker === undefined ? Infinity : measureProgress(workers[slowestWorker]!);
+    if (measureProgress(state) < minProgress) slowestWorker = worker;
   });
-  return found;
+  return slowestWorker;
 }
 
 /** In a scheduled run, a wait is attributed to the scheduler if it is busy, else to a busy worker, else to a host. */
-function inSchedule({ workers, scheduler, host }: Surroundings, own: number): Awaited | undefined {
+function findScheduledTarget(
+  { workers, scheduler, host }: HostState,
+  self: number,
+): WaitTarget | undefined {
   if (scheduler !== undefined && isBusy(scheduler)) return { scheduler: true };
-  const worker = workers.findIndex((state, other) => other !== own && isBusy(state));
+  const worker = workers.findIndex((state, other) => other !== self && isBusy(state));
   if (worker >= 0) return { worker };
   return host && { rank: host.rank };
 }
 
-/** The thread or host that thread `own` waits for. If `own` is not a worker's number, it means the scheduler. */
-export function awaitedBy(around: Surroundings, own: number): Awaited | undefined {
-  if (around.scheduled) return inSchedule(around, own);
-  const { workers, host } = around;
-  const me = workers[own];
-  const worker = slowest(workers, own);
-  if (me === undefined) return undefined;
-  const behind = worker !== undefined && progressOf(workers[worker]!) < progressOf(me);
+/** The thread or host that thread `self` waits for. If `self` is not a worker's number, it means the scheduler. */
+export function findWaitTarget(hostState: HostState, self: number): WaitTarget | undefined {
+  if (hostState.scheduled) return findScheduledTarget(hostState, self);
+  const { workers, host } = hostState;
+  const selfState = workers[self];
+  const worker = findSlowest(workers, self);
+  if (selfState === undefined) return undefined;
+  const behind =
+    worker !== undefined && measureProgress(workers[worker]!) < measureProgress(selfState);
   if (behind && (host === undefined || workers[worker]!.clock <= host.clock)) return { worker };
   if (host !== undefined) return { rank: host.rank };
-  const busy = workers.findIndex((state, other) => other !== own && isBusy(state));
+  const busy = workers.findIndex((state, other) => other !== self && isBusy(state));
   return busy >= 0 ? { worker: busy } : undefined;
 }

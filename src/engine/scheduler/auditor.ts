@@ -20,35 +20,35 @@ const remedy =
   "if the schedule is Perpetuum's, this is a bug of it: please report it with the command";
 
 export function createScheduleAuditor(rule: ConflictRule): ScheduleAuditor {
-  const flights = new Map<number, readonly number[]>();
+  const inFlight = new Map<number, readonly number[]>();
   let pairs = 0;
   const check = (one: { phase: number; item: number }, other: { phase: number; item: number }) => {
     pairs += 1;
-    const why = one.item === other.item ? 'they are the same' : rule(other.item, one.item);
-    if (why === undefined) return;
+    const reason = one.item === other.item ? 'they are the same' : rule(other.item, one.item);
+    if (reason === undefined) return;
     const where =
       one.phase === other.phase
         ? `phase ${one.phase} has`
         : `phases ${other.phase} and ${one.phase} have`;
     const what = `${other.item} and ${one.item} in flight at once`;
-    throw new SystemError('ERR_SCHEDULE', `${where} ${what}: ${why}; ${remedy}`);
+    throw new SystemError('ERR_SCHEDULE', `${where} ${what}: ${reason}; ${remedy}`);
   };
   return {
     get pairs() {
       return pairs;
     },
     began(phase, items) {
-      const begun = Array.from(items);
-      begun.forEach((item, i) => {
-        for (const [number, others] of flights) {
+      const started = Array.from(items);
+      started.forEach((item, i) => {
+        for (const [number, others] of inFlight) {
           for (const other of others) check({ phase, item }, { phase: number, item: other });
         }
-        for (let k = 0; k < i; k++) check({ phase, item }, { phase, item: begun[k]! });
+        for (let k = 0; k < i; k++) check({ phase, item }, { phase, item: started[k]! });
       });
-      flights.set(phase, begun);
+      inFlight.set(phase, started);
     },
     ended(phase) {
-      flights.delete(phase);
+      inFlight.delete(phase);
     },
   };
 }

@@ -45,50 +45,50 @@ export type Correlations = {
 const slotsDefault = 4096;
 
 /** Maps variables to slots. When all slots are taken, the least recently used one is evicted. */
-function createDirectory(slots: number, forget: (slot: number) => void) {
-  const slotOf = new Map<number, number>();
+function createSlotCache(slots: number, onEvict: (slot: number) => void) {
+  const slotByVariable = new Map<number, number>();
   const variables = new Int32Array(slots);
   // A circular linked list of slots, least recently used first; the last cell is its head. (A Map is ordered too, but
   // finding its first entry scans past all deleted ones.)
-  const [before, after] = [new Int32Array(slots + 1), new Int32Array(slots + 1)];
+  const [previous, next] = [new Int32Array(slots + 1), new Int32Array(slots + 1)];
   const join = (a: number, b: number) => {
-    after[a] = b;
-    before[b] = a;
+    next[a] = b;
+    previous[b] = a;
   };
   const clear = () => {
-    slotOf.clear();
+    slotByVariable.clear();
     join(slots, slots);
   };
   clear();
-  const toEnd = (slot: number) => {
-    join(before[slots]!, slot);
+  const append = (slot: number) => {
+    join(previous[slots]!, slot);
     join(slot, slots);
   };
   const use = (variable: number): number | undefined => {
-    const slot = slotOf.get(variable);
+    const slot = slotByVariable.get(variable);
     if (slot === undefined) return undefined;
-    join(before[slot]!, after[slot]!);
-    toEnd(slot);
+    join(previous[slot]!, next[slot]!);
+    append(slot);
     return slot;
   };
   return {
     clear,
-    get: (variable: number) => slotOf.get(variable),
+    get: (variable: number) => slotByVariable.get(variable),
     /** The slot of a variable, if it has one; marks it as used last. */
     use,
     claim(variable: number): number {
-      const own = use(variable);
-      if (own !== undefined) return own;
-      let slot = slotOf.size;
+      const existing = use(variable);
+      if (existing !== undefined) return existing;
+      let slot = slotByVariable.size;
       if (slot === slots) {
-        slot = after[slots]!;
-        slotOf.delete(variables[slot]!);
-        forget(slot);
-        join(before[slot]!, after[slot]!);
+        slot = next[slots]!;
+        slotByVariable.delete(variables[slot]!);
+        onEvict(slot);
+        join(previous[slot]!, next[slot]!);
       }
-      slotOf.set(variable, slot);
+      slotByVariable.set(variable, slot);
       variables[slot] = variable;
-      toEnd(slot);
+      append(slot);
       return slot;
     },
   };
@@ -139,26 +139,26 @@ function createPairs(slots: number, threshold: number) {
 }
 
 /**
- * `places` holds each variable's slot, or −1 if it has no slot. Checks the last `count` variables against all others,
+ * `listSlots` holds each variable's slot, or −1 if it has no slot. Checks the last `count` variables against all others,
  * and returns the indices of the variables in pairs with an unknown correlation, new variables first.
  */
-function unmet(
-  places: readonly number[],
+function findUnknown(
+  listSlots: readonly number[],
   count: number,
   isKnown: (a: number, b: number) => boolean,
 ): readonly number[] {
-  const isNew = places.map((slot) => slot < 0);
-  const missing = new Uint8Array(places.length);
-  for (let i = places.length - count; i < places.length; i++) {
-    const slot = places[i]!;
+  const isNew = listSlots.map((slot) => slot < 0);
+  const missing = new Uint8Array(listSlots.length);
+  for (let i = listSlots.length - count; i < listSlots.length; i++) {
+    const slot = listSlots[i]!;
     for (let k = 0; k < i; k++) {
-      const other = places[k]!;
+      const other = listSlots[k]!;
       if (slot >= 0 && other >= 0 && isKnown(slot, other)) continue;
       missing[i] = missing[k] = 1;
       if (!isNew[k]) isNew[i] = true;
     }
   }
-  const all = [...places.keys()].filter((i) => missing[i] === 1);
+  const all = [...listSlots.keys()].filter((i) => missing[i] === 1);
   return [...all.filter((i) => isNew[i]), ...all.filter((i) => !isNew[i])];
 }
 
@@ -171,7 +171,7 @@ export function createCorrelations(options: {
   const pairs = createPairs(slots, threshold);
   /** √(Σ x²), by slot. */
   const norms = new Float64Array(slots);
-  const directory = createDirectory(slots, pairs.forget);
+  const slotCache = createSlotCache(slots, pairs.forget);
   const { isKnown } = pairs;
 
   return {
@@ -189,42 +189,42 @@ export function createCorrelations(options: {
       }
       const rows = gram.length / n;
       // Variables that have a slot keep it.
-      const old = Array.from(list, (variable) => directory.use(variable));
+      const old = Array.from(list, (variable) => slotCache.use(variable));
       const slotted = old.every((slot, i) => slot !== undefined || i < rows);
       assert(slotted, 'a variable without a slot has a row of moments');
-      const places = Array.from(list, directory.claim);
-      for (let i = 0; i < rows; i++) norms[places[i]!] = Math.sqrt(gram[i * n + i]!);
+      const listSlots = Array.from(list, slotCache.claim);
+      for (let i = 0; i < rows; i++) norms[listSlots[i]!] = Math.sqrt(gram[i * n + i]!);
       for (let i = 0; i < rows; i++) {
         for (let j = i + 1; j < n; j++) {
-          const scale = norms[places[i]!]! * norms[places[j]!]!;
-          pairs.enter(places[i]!, places[j]!, scale > 0 ? gram[i * n + j]! / scale : 0);
+          const scale = norms[listSlots[i]!]! * norms[listSlots[j]!]!;
+          pairs.enter(listSlots[i]!, listSlots[j]!, scale > 0 ? gram[i * n + j]! / scale : 0);
         }
       }
     },
     between(j, k) {
-      const a = directory.get(j);
-      const b = directory.get(k);
+      const a = slotCache.get(j);
+      const b = slotCache.get(k);
       if (a === undefined || b === undefined || !isKnown(a, b)) return undefined;
       return pairs.correlation(a, b);
     },
     unknown(list, count) {
-      const places = list.map((variable) => directory.use(variable) ?? -1);
-      return Int32Array.from(unmet(places, count, isKnown), (i) => list[i]!);
+      const listSlots = list.map((variable) => slotCache.use(variable) ?? -1);
+      return Int32Array.from(findUnknown(listSlots, count, isKnown), (i) => list[i]!);
     },
     newOf(list) {
-      const places = Array.from(list, (variable) => directory.get(variable) ?? -1);
-      for (let i = places.length - 1; i >= 0; i--) {
-        const slot = places[i]!;
+      const listSlots = Array.from(list, (variable) => slotCache.get(variable) ?? -1);
+      for (let i = listSlots.length - 1; i >= 0; i--) {
+        const slot = listSlots[i]!;
         if (slot < 0) return i + 1;
-        for (let k = i + 1; k < places.length; k++) {
-          if (!isKnown(slot, places[k]!)) return i + 1;
+        for (let k = i + 1; k < listSlots.length; k++) {
+          if (!isKnown(slot, listSlots[k]!)) return i + 1;
         }
       }
       return 0;
     },
     clear() {
       pairs.clear();
-      directory.clear();
+      slotCache.clear();
     },
   };
 }

@@ -19,17 +19,17 @@ export function createCosts(
 ): Costs {
   const rates = new Map<number, number>();
   /** Average rate over all blocks: the default for a block that has not been measured. */
-  let usual: number | undefined;
+  let meanRate: number | undefined;
   const averaged = (old: number | undefined, rate: number) =>
     old === undefined ? rate : old + weight * (rate - old);
   return {
-    of: (block) => units(block) * (rates.get(block) ?? usual ?? 1),
+    of: (block) => units(block) * (rates.get(block) ?? meanRate ?? 1),
     measured(blocks, ms) {
-      const all = blocks.reduce((sum, block) => sum + units(block), 0);
-      if (!(all > 0) || !(ms > 0)) return;
-      const rate = ms / all;
-      for (const block of blocks) rates.set(block, averaged(rates.get(block) ?? usual, rate));
-      usual = averaged(usual, rate);
+      const totalUnits = blocks.reduce((sum, block) => sum + units(block), 0);
+      if (!(totalUnits > 0) || !(ms > 0)) return;
+      const rate = ms / totalUnits;
+      for (const block of blocks) rates.set(block, averaged(rates.get(block) ?? meanRate, rate));
+      meanRate = averaged(meanRate, rate);
     },
   };
 }

@@ -16,15 +16,15 @@ export type Rejection = {
   /** The conflicting variable that caused the rejection; `correlation` is the correlation between the two. */
   readonly because: number;
   readonly correlation: number;
-  /** Location of the conflicting variable: in the same `phase`, or in an earlier phase that is still in `flight`. */
+  /** Location of the conflicting variable: in the same `phase`, or in an earlier phase that is still in `active`. */
   readonly where: 'phase' | 'flight';
 };
 
 /** Maximum number of rejections that a phase lists; `turnedDown` counts all. */
 const rejectionsMax = 64;
 
-type Filtered = {
-  readonly kept: Int32Array;
+type FilterResult = {
+  readonly accepted: Int32Array;
   /** Candidates that are not updated: rejected, or surplus. */
   readonly left: Int32Array;
   readonly rejected: readonly Rejection[];
@@ -32,7 +32,7 @@ type Filtered = {
 };
 
 /** Correlation of a pair if it is too strong, else undefined. @throws ERR_PROGRAM if it is unknown */
-function conflict(correlations: Correlations, j: number, k: number): number | undefined {
+function findConflict(correlations: Correlations, j: number, k: number): number | undefined {
   const correlation = correlations.between(j, k);
   if (correlation === undefined) {
     const what = `schedule: the correlation of variables ${j} and ${k} is not known`;
@@ -46,40 +46,40 @@ function conflict(correlations: Correlations, j: number, k: number): number | un
 function filterCandidates(
   candidates: Int32Array,
   want: number,
-  against: {
+  filter: {
     readonly correlations: Correlations | undefined;
     readonly inFlight: ReadonlySet<number>;
   },
-): Filtered {
-  const { correlations, inFlight } = against;
-  const kept: number[] = [];
+): FilterResult {
+  const { correlations, inFlight } = filter;
+  const accepted: number[] = [];
   const left: number[] = [];
   const rejected: Rejection[] = [];
   let turnedDown = 0;
-  const judge = (variable: number): Rejection | undefined => {
+  const findRejection = (variable: number): Rejection | undefined => {
     if (correlations === undefined) return undefined;
     const others = [
       ['flight', inFlight],
-      ['phase', kept],
+      ['phase', accepted],
     ] as const;
     for (const [where, set] of others) {
       for (const because of set) {
-        const correlation = conflict(correlations, because, variable);
+        const correlation = findConflict(correlations, because, variable);
         if (correlation !== undefined) return { variable, because, correlation, where };
       }
     }
     return undefined;
   };
   for (const variable of candidates) {
-    const rejection = kept.length < want ? judge(variable) : undefined;
+    const rejection = accepted.length < want ? findRejection(variable) : undefined;
     if (rejection !== undefined) {
       turnedDown += 1;
       if (rejected.length < rejectionsMax) rejected.push(rejection);
     }
-    if (rejection === undefined && kept.length < want) kept.push(variable);
+    if (rejection === undefined && accepted.length < want) accepted.push(variable);
     else left.push(variable);
   }
-  return { kept: Int32Array.from(kept), left: Int32Array.from(left), rejected, turnedDown };
+  return { accepted: Int32Array.from(accepted), left: Int32Array.from(left), rejected, turnedDown };
 }
 
 export type Phase = {
@@ -93,33 +93,33 @@ export type Phase = {
   readonly turnedDown: number;
 };
 
-type Flight = { readonly picker: number; readonly picked: Int32Array };
+type ActivePhase = { readonly picker: number; readonly picked: Int32Array };
 
 /** Phases that have begun and not ended. */
-function createFlights(depth: number) {
-  const flights = new Map<number, Flight>();
+function createActivePhases(depth: number) {
+  const phases = new Map<number, ActivePhase>();
   const inFlight = new Set<number>();
   return {
     inFlight: inFlight as ReadonlySet<number>,
     get full() {
-      return flights.size > depth;
+      return phases.size > depth;
     },
-    begin(number: number, flight: Flight) {
-      flights.set(number, flight);
-      for (const variable of flight.picked) inFlight.add(variable);
+    begin(number: number, active: ActivePhase) {
+      phases.set(number, active);
+      for (const variable of active.picked) inFlight.add(variable);
     },
-    end(number: number, changes: number): Flight {
-      const flight = flights.get(number);
-      if (flight === undefined) {
+    end(number: number, changes: number): ActivePhase {
+      const active = phases.get(number);
+      if (active === undefined) {
         throw new SystemError('ERR_PROGRAM', `schedule: phase ${number} is not in flight`);
       }
-      if (flight.picked.length !== changes) {
-        const rule = `schedule: phase ${number} has ${flight.picked.length} variables`;
+      if (active.picked.length !== changes) {
+        const rule = `schedule: phase ${number} has ${active.picked.length} variables`;
         throw new SystemError('ERR_PROGRAM', `${rule}, got ${changes} changes`);
       }
-      flights.delete(number);
-      for (const variable of flight.picked) inFlight.delete(variable);
-      return flight;
+      phases.delete(number);
+      for (const variable of active.picked) inFlight.delete(variable);
+      return active;
     },
   };
 }
@@ -128,7 +128,7 @@ function createFlights(depth: number) {
 export type Pool = { readonly picker: number; readonly candidates: Int32Array };
 
 /** Supplies candidates, and takes unused ones back. */
-export type Source = {
+export type CandidateSource = {
   /** Up to `count` candidates of the next range that has some. */
   draw(prng: Prng, count: number, inFlight: ReadonlySet<number>): Pool | undefined;
   /** Returns candidates of a pool that did not become part of the phase. */
@@ -155,43 +155,43 @@ export type DispatchOptions = {
  */
 function createPoolSize({ want, correlations, pool }: DispatchOptions) {
   /** Exponential moving average of rejections per phase. */
-  let usual = want;
+  let meanRejections = want;
   return {
     get size() {
       if (pool !== undefined || correlations === undefined) return pool ?? want;
-      return Math.min(2 * want, want + Math.ceil(1.5 * usual) + 1);
+      return Math.min(2 * want, want + Math.ceil(1.5 * meanRejections) + 1);
     },
-    learn: (turnedDown: number) => void (usual += 0.25 * (turnedDown - usual)),
+    learn: (turnedDown: number) => void (meanRejections += 0.25 * (turnedDown - meanRejections)),
   };
 }
 
-export function createDispatcher(source: Source, options: DispatchOptions) {
+export function createDispatcher(source: CandidateSource, options: DispatchOptions) {
   const { most, depth, correlations, ranges } = options;
-  const flights = createFlights(depth);
+  const phases = createActivePhases(depth);
   const poolSize = createPoolSize(options);
   let number = 0;
   let pool: Pool | undefined;
   /** Number of consecutive ranges whose candidates were all rejected. Reset when a phase ends. */
   let blocked = 0;
-  const isFull = () => flights.full || blocked >= ranges;
-  const draw = (prng: Prng) => source.draw(prng, poolSize.size, flights.inFlight);
+  const isFull = () => phases.full || blocked >= ranges;
+  const draw = (prng: Prng) => source.draw(prng, poolSize.size, phases.inFlight);
   const unknown = ({ candidates }: Pool) =>
-    correlations?.unknown([...flights.inFlight, ...candidates], candidates.length) ?? [];
+    correlations?.unknown([...phases.inFlight, ...candidates], candidates.length) ?? [];
   /** Begins a phase with candidates of a pool; undefined if all were rejected. */
   const begin = ({ picker, candidates }: Pool): Phase | undefined => {
-    const against = { correlations, inFlight: flights.inFlight };
-    const { kept, left, ...turned } = filterCandidates(candidates, most, against);
-    poolSize.learn(turned.turnedDown);
-    const priorities = Float64Array.from(kept, (variable) => source.priority(picker, variable));
+    const filter = { correlations, inFlight: phases.inFlight };
+    const { accepted, left, ...rejections } = filterCandidates(candidates, most, filter);
+    poolSize.learn(rejections.turnedDown);
+    const priorities = Float64Array.from(accepted, (variable) => source.priority(picker, variable));
     source.back(picker, left);
-    if (kept.length === 0) return undefined;
-    const phase = { number, picked: kept, priorities, ...turned };
-    flights.begin(number, { picker, picked: kept });
+    if (accepted.length === 0) return undefined;
+    const phase = { number, picked: accepted, priorities, ...rejections };
+    phases.begin(number, { picker, picked: accepted });
     number += 1;
     return phase;
   };
   return {
-    inFlight: flights.inFlight,
+    inFlight: phases.inFlight,
     get poolSize() {
       return poolSize.size;
     },
@@ -206,10 +206,10 @@ export function createDispatcher(source: Source, options: DispatchOptions) {
     },
     next(prng: Prng): Phase | undefined {
       while (!isFull()) {
-        const own = pool ?? draw(prng);
+        const drawn = pool ?? draw(prng);
         pool = undefined;
-        if (own === undefined) return undefined;
-        const phase = begin(own);
+        if (drawn === undefined) return undefined;
+        const phase = begin(drawn);
         if (phase !== undefined) return phase;
         blocked += 1;
         if (isFull()) return undefined;
@@ -219,7 +219,7 @@ export function createDispatcher(source: Source, options: DispatchOptions) {
       return undefined;
     },
     done(phase: number, changes: Float64Array): void {
-      const { picker, picked } = flights.end(phase, changes.length);
+      const { picker, picked } = phases.end(phase, changes.length);
       blocked = 0;
       source.learn(picker, picked, changes);
     },

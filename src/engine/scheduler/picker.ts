@@ -37,13 +37,13 @@ export function createOrderPicker(
   const returned: number[] = [];
   let cursor = 0;
   let block = 0;
-  let left = size === 0 ? 0 : passes;
+  let passesLeft = size === 0 ? 0 : passes;
   const next = () => {
     const variable = range.first + cursor;
     cursor += 1;
     if (cursor === size) {
       cursor = 0;
-      left -= 1;
+      passesLeft -= 1;
     }
     return variable;
   };
@@ -55,7 +55,7 @@ export function createOrderPicker(
   return {
     ...noPriority,
     get exhausted() {
-      return left === 0 && returned.length === 0;
+      return passesLeft === 0 && returned.length === 0;
     },
     take(_, count, inFlight) {
       const taken = new Set<number>();
@@ -63,11 +63,11 @@ export function createOrderPicker(
       const add = (variable: number) => {
         if (!inFlight.has(variable)) taken.add(variable);
       };
-      const most = bounds === undefined ? Math.min(count, size) : size;
-      returned.splice(0, most).forEach(add);
-      let fresh = most - taken.size;
+      const maxCount = bounds === undefined ? Math.min(count, size) : size;
+      returned.splice(0, maxCount).forEach(add);
+      let fresh = maxCount - taken.size;
       if (bounds !== undefined) fresh = taken.size > 0 ? 0 : nextBlock(bounds);
-      for (let i = 0; i < fresh && left > 0; i++) add(next());
+      for (let i = 0; i < fresh && passesLeft > 0; i++) add(next());
       return Int32Array.from(taken);
     },
     back(variables) {
@@ -88,8 +88,8 @@ export function createRandomPicker(range: Range): Picker {
         if (range.first <= variable && variable < range.last) busy += 1;
       }
       const taken = new Set<number>();
-      const most = Math.min(count, size - busy);
-      while (taken.size < most) {
+      const maxCount = Math.min(count, size - busy);
+      while (taken.size < maxCount) {
         const variable = range.first + prng.below(size);
         if (!inFlight.has(variable)) taken.add(variable);
       }
@@ -103,7 +103,7 @@ export function createRandomPicker(range: Range): Picker {
  * that. It exceeds its share of the cost by at most its last variable. Returns the start index of each block, followed
  * by the end index.
  */
-export function balancedBounds(
+export function computeBalancedBounds(
   range: Range,
   want: number,
   cost: (variable: number) => number,

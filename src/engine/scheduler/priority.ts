@@ -28,7 +28,7 @@ function fineUniform(prng: Prng): number {
   return (prng.uint32() * 2 ** 21 + (prng.uint32() >>> 11)) / 2 ** 53;
 }
 
-function diverged(variable: number, change: number): SystemError {
+function divergedError(variable: number, change: number): SystemError {
   const what = `variable ${variable} changed by ${change}: training diverged`;
   const remedy = 'use a smaller --phase-size or a smaller --dependency-threshold';
   return new SystemError('ERR_NOT_FINITE', `${what}; ${remedy}`);
@@ -41,17 +41,17 @@ function draw(
   prng: Prng,
   tree: ReturnType<typeof createWeightTree>,
   eta: number,
-  { size, out }: { readonly size: number; readonly out: Excluded },
+  { size, excluded }: { readonly size: number; readonly excluded: Excluded },
 ): number | undefined {
-  const all = tree.top + eta * (size - out.size);
-  if (!(all > 0)) return undefined;
-  const point = fineUniform(prng) * all;
+  const totalWeight = tree.top + eta * (size - excluded.size);
+  if (!(totalWeight > 0)) return undefined;
+  const point = fineUniform(prng) * totalWeight;
   if (point < tree.top) return tree.find(point);
   // With η = 0, `point` can reach the total weight only through rounding.
   if (eta === 0) return tree.find(tree.top);
   for (;;) {
     const index = prng.below(size);
-    if (!out.has(index)) return index;
+    if (!excluded.has(index)) return index;
   }
 }
 
@@ -62,11 +62,11 @@ export function createPriorityPicker(range: Range, options: PriorityOptions): Pi
   let sweep: ReturnType<typeof createOrderPicker> | undefined = createOrderPicker(range, {
     passes: 1,
   });
-  let ofSweep: ReadonlySet<number> = new Set();
+  let sweptVariables: ReadonlySet<number> = new Set();
   let positive = 0;
 
-  const weightOf = (change: number, index: number) => {
-    if (!Number.isFinite(change)) throw diverged(range.first + index, change);
+  const toWeight = (change: number, index: number) => {
+    if (!Number.isFinite(change)) throw divergedError(range.first + index, change);
     const weight = Math.abs(change);
     return Math.min(weightMax, squared ? weight * weight : weight);
   };
@@ -79,45 +79,45 @@ export function createPriorityPicker(range: Range, options: PriorityOptions): Pi
     take(prng, count, inFlight) {
       if (sweep?.exhausted === true) sweep = undefined;
       const swept = sweep?.take(prng, count, inFlight) ?? new Int32Array(0);
-      ofSweep = new Set(swept);
+      sweptVariables = new Set(swept);
       /** Weights of variables that are excluded until the end of this function. */
-      const out = new Map<number, number>();
+      const excluded = new Map<number, number>();
       const eta = select === 'top' ? 0 : positive === 0 ? 1 : (floor * tree.top) / positive;
-      const putOut = (index: number) => {
-        out.set(index, tree.get(index));
+      const exclude = (index: number) => {
+        excluded.set(index, tree.get(index));
         if (tree.get(index) > 0) tree.set(index, 0);
       };
       for (const variable of inFlight) {
-        if (range.first <= variable && variable < range.last) putOut(variable - range.first);
+        if (range.first <= variable && variable < range.last) exclude(variable - range.first);
       }
-      for (const variable of swept) putOut(variable - range.first);
+      for (const variable of swept) exclude(variable - range.first);
       const picked: number[] = [];
-      while (swept.length + picked.length < count && out.size < size) {
-        const index = draw(prng, tree, eta, { size, out });
+      while (swept.length + picked.length < count && excluded.size < size) {
+        const index = draw(prng, tree, eta, { size, excluded });
         if (index === undefined) break;
-        putOut(index);
+        exclude(index);
         picked.push(index);
       }
-      for (const [index, weight] of out) if (weight > 0) tree.set(index, weight);
+      for (const [index, weight] of excluded) if (weight > 0) tree.set(index, weight);
       // A stable sort: equal weights stay in the order in which they were drawn.
       picked.sort((a, b) => tree.get(b) - tree.get(a));
       return Int32Array.from([...swept, ...picked.map((index) => range.first + index)]);
     },
     back(variables) {
       // Priorities are unchanged; the variables that the sweep proposed will be proposed again.
-      sweep?.back([...variables].filter((variable) => ofSweep.has(variable)));
+      sweep?.back([...variables].filter((variable) => sweptVariables.has(variable)));
     },
     learn(variables, changes) {
       variables.forEach((variable, i) => {
         const index = variable - range.first;
-        set(index, weightOf(changes[i] ?? 0, index));
+        set(index, toWeight(changes[i] ?? 0, index));
       });
     },
     setPriorities(values) {
       sweep = undefined;
       positive = 0;
       tree.fill((index) => {
-        const weight = weightOf(values[index] ?? 0, index);
+        const weight = toWeight(values[index] ?? 0, index);
         if (weight > 0) positive += 1;
         return weight;
       });

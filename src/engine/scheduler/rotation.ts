@@ -1,5 +1,5 @@
 // Distributes items over workers. For blocks that rotate between hosts, see src/models/core/parallel/parts.ts.
-import { rangeOf, type Range } from '../../base/ranges.ts';
+import { splitRange, type Range } from '../../base/ranges.ts';
 
 /**
  * Distributes items over workers, the heaviest first to the least loaded (longest processing time first, Graham
@@ -15,14 +15,14 @@ export function balance<T>(
   const byCost = items.map((item, index) => ({ item, index, cost: cost(item) }));
   byCost.sort((a, b) => b.cost - a.cost || a.index - b.index);
   for (const { item, cost: itemCost } of byCost) {
-    const least = loads.indexOf(Math.min(...loads));
-    shares[least]?.push(item);
-    loads[least] = (loads[least] ?? 0) + itemCost;
+    const lightest = loads.indexOf(Math.min(...loads));
+    shares[lightest]?.push(item);
+    loads[lightest] = (loads[lightest] ?? 0) + itemCost;
   }
   return shares;
 }
 
 /** Cuts 0 … count into one range for each worker. */
 export function ranges(count: number, workers: number): readonly Range[] {
-  return Array.from({ length: workers }, (_, worker) => rangeOf(count, workers, worker));
+  return Array.from({ length: workers }, (_, worker) => splitRange(count, workers, worker));
 }

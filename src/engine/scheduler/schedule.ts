@@ -8,7 +8,7 @@
 //
 //   kind      which come first                                   conflicts
 //   dynamic   the variables that changed most (priority.ts)      filtered
-//   random    any, with the same chance                          filtered
+//   random    any, with the same probability                     filtered
 //   cyclic    the next in order                                  filtered
 //   static    the next of fixed blocks that cost about the same  filtered
 //
@@ -16,10 +16,20 @@
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Prng } from '../../base/prng.ts';
-import { rangeOf, type Range } from '../../base/ranges.ts';
+import { splitRange, type Range } from '../../base/ranges.ts';
 import type { Correlations } from './correlations.ts';
-import { createDispatcher, type DispatchOptions, type Phase, type Source } from './dispatch.ts';
-import { balancedBounds, createOrderPicker, createRandomPicker, type Picker } from './picker.ts';
+import {
+  createDispatcher,
+  type DispatchOptions,
+  type Phase,
+  type CandidateSource,
+} from './dispatch.ts';
+import {
+  computeBalancedBounds,
+  createOrderPicker,
+  createRandomPicker,
+  type Picker,
+} from './picker.ts';
 import { createPriorityPicker } from './priority.ts';
 
 export type ScheduleKind = 'dynamic' | 'static' | 'random' | 'cyclic';
@@ -83,49 +93,49 @@ export function createPicker(
     case 'cyclic':
       return createOrderPicker(range);
     case 'static':
-      return createOrderPicker(range, { bounds: balancedBounds(range, want, costs) });
+      return createOrderPicker(range, { bounds: computeBalancedBounds(range, want, costs) });
   }
 }
 
 export function checkOptions(options: ScheduleOptions): void {
   const { variables, want, depth = 0, schedulers = 1, correlations, pool = 2 * want } = options;
-  const wrong = (what: string, got: number) => {
+  const fail = (what: string, got: number) => {
     throw new SystemError('ERR_CONFIG', `schedule: ${what}, got ${got}`);
   };
-  if (!(variables >= 1)) wrong('there is at least 1 variable', variables);
-  if (!(want >= 1)) wrong('a phase has at least 1 variable', want);
-  if (!(depth >= 0)) wrong('depth is at least 0', depth);
+  if (!(variables >= 1)) fail('there is at least 1 variable', variables);
+  if (!(want >= 1)) fail('a phase has at least 1 variable', want);
+  if (!(depth >= 0)) fail('depth is at least 0', depth);
   if (!(schedulers >= 1 && schedulers <= variables)) {
-    wrong(`schedulers are 1 to the number of variables, ${variables}`, schedulers);
+    fail(`schedulers are 1 to the number of variables, ${variables}`, schedulers);
   }
-  const room = Math.min(variables, pool + (depth + 1) * want);
-  if (correlations !== undefined && correlations.slots < room) {
-    wrong(
-      `correlations have a slot for each candidate and each in flight, ${room}`,
+  const requiredSlots = Math.min(variables, pool + (depth + 1) * want);
+  if (correlations !== undefined && correlations.slots < requiredSlots) {
+    fail(
+      `correlations have a slot for each candidate and each in flight, ${requiredSlots}`,
       correlations.slots,
     );
   }
 }
 
-export function dispatchOptions(options: ScheduleOptions): DispatchOptions {
+export function toDispatchOptions(options: ScheduleOptions): DispatchOptions {
   const { kind, want, depth = 0, correlations, pool, schedulers: ranges = 1 } = options;
   // The size of a block does not depend on `want`.
-  const most = kind === 'static' ? Infinity : want;
-  return { want, most, depth, correlations, pool, ranges };
+  const max = kind === 'static' ? Infinity : want;
+  return { want, most: max, depth, correlations, pool, ranges };
 }
 
 export function createSchedule(options: ScheduleOptions): Schedule {
   checkOptions(options);
   const { variables, schedulers = 1 } = options;
-  const ranges = Array.from({ length: schedulers }, (_, s) => rangeOf(variables, schedulers, s));
+  const ranges = Array.from({ length: schedulers }, (_, s) => splitRange(variables, schedulers, s));
   const pickers = ranges.map((range) => createPicker(options, range));
-  let turn = 0;
-  const source: Source = {
+  let nextPicker = 0;
+  const source: CandidateSource = {
     /** Draws from the picker whose turn it is, or from the next one that has candidates. */
     draw(prng, count, inFlight) {
       for (let tried = 0; tried < schedulers; tried++) {
-        const picker = turn;
-        turn = (turn + 1) % schedulers;
+        const picker = nextPicker;
+        nextPicker = (nextPicker + 1) % schedulers;
         const candidates = pickers[picker]!.take(prng, count, inFlight);
         if (candidates.length > 0) return { picker, candidates };
       }
@@ -135,7 +145,7 @@ export function createSchedule(options: ScheduleOptions): Schedule {
     learn: (picker, picked, changes) => pickers[picker]!.learn(picked, changes),
     priority: (picker, variable) => pickers[picker]!.priority(variable),
   };
-  const dispatcher = createDispatcher(source, dispatchOptions(options));
+  const dispatcher = createDispatcher(source, toDispatchOptions(options));
   return {
     candidates: dispatcher.candidates,
     next: dispatcher.next,

@@ -12,12 +12,12 @@
 // seed for the draws.
 import { SystemError } from '../../base/errors.ts';
 import { createPrng, type Prng } from '../../base/prng.ts';
-import { rangeOf, type Range } from '../../base/ranges.ts';
-import { createDispatcher, type Source } from './dispatch.ts';
+import { splitRange, type Range } from '../../base/ranges.ts';
+import { createDispatcher, type CandidateSource } from './dispatch.ts';
 import {
   checkOptions,
   createPicker,
-  dispatchOptions,
+  toDispatchOptions,
   type Schedule,
   type ScheduleOptions,
 } from './schedule.ts';
@@ -52,7 +52,7 @@ export type Shard = {
 
 export function createShard(options: ScheduleOptions, shard: number): Shard {
   const { variables, schedulers = 1 } = options;
-  const range = rangeOf(variables, schedulers, shard);
+  const range = splitRange(variables, schedulers, shard);
   const picker = createPicker(options, range);
   return {
     range,
@@ -73,10 +73,10 @@ export type Coordinator = Omit<Schedule, 'setPriorities'> & {
   propose(proposals: Iterable<Proposal>): void;
 };
 
-type Post = {
+type ShardState = {
   readonly range: Range;
   /** True while an order is pending. */
-  asked: boolean;
+  isPending: boolean;
   proposal: Proposal | undefined;
   ended: number[];
   changes: number[];
@@ -86,34 +86,34 @@ type Post = {
 export function createCoordinator(options: ScheduleOptions): Coordinator {
   checkOptions(options);
   const { variables, schedulers = 1 } = options;
-  const posts = Array.from({ length: schedulers }, (_, s): Post => {
-    const range = rangeOf(variables, schedulers, s);
-    return { range, asked: false, proposal: undefined, ended: [], changes: [], left: [] };
+  const states = Array.from({ length: schedulers }, (_, s): ShardState => {
+    const range = splitRange(variables, schedulers, s);
+    return { range, isPending: false, proposal: undefined, ended: [], changes: [], left: [] };
   });
-  let turn = 0;
+  let nextPicker = 0;
   let drawn = new Map<number, number>();
-  const source: Source = {
+  const source: CandidateSource = {
     draw() {
       for (let tried = 0; tried < schedulers; tried++) {
-        const picker = turn;
-        turn = (turn + 1) % schedulers;
-        const post = posts[picker]!;
-        const { candidates = [], priorities = [] } = post.proposal ?? {};
-        post.proposal = undefined;
+        const picker = nextPicker;
+        nextPicker = (nextPicker + 1) % schedulers;
+        const state = states[picker]!;
+        const { candidates = [], priorities = [] } = state.proposal ?? {};
+        state.proposal = undefined;
         if (candidates.length === 0) continue;
         drawn = new Map(candidates.map((variable, i) => [variable, priorities[i] ?? 0]));
         return { picker, candidates: Int32Array.from(candidates) };
       }
       return undefined;
     },
-    back: (picker, left) => void posts[picker]!.left.push(...left),
+    back: (picker, left) => void states[picker]!.left.push(...left),
     learn(picker, picked, changes) {
-      posts[picker]!.ended.push(...picked);
-      posts[picker]!.changes.push(...changes);
+      states[picker]!.ended.push(...picked);
+      states[picker]!.changes.push(...changes);
     },
     priority: (_, variable) => drawn.get(variable) ?? 0,
   };
-  const dispatcher = createDispatcher(source, dispatchOptions(options));
+  const dispatcher = createDispatcher(source, toDispatchOptions(options));
   return {
     candidates: dispatcher.candidates,
     next: dispatcher.next,
@@ -121,26 +121,26 @@ export function createCoordinator(options: ScheduleOptions): Coordinator {
     orders(prng) {
       const orders: PlanOrder[] = [];
       const count = dispatcher.poolSize;
-      posts.forEach((post, shard) => {
-        if (post.asked || post.proposal !== undefined) return;
-        const { range, ended, changes, left } = post;
-        const own = (variable: number) => range.first <= variable && variable < range.last;
-        const inFlight = [...dispatcher.inFlight, ...dispatcher.pending].filter(own);
+      states.forEach((state, shard) => {
+        if (state.isPending || state.proposal !== undefined) return;
+        const { range, ended, changes, left } = state;
+        const isInRange = (variable: number) => range.first <= variable && variable < range.last;
+        const inFlight = [...dispatcher.inFlight, ...dispatcher.pending].filter(isInRange);
         const seed = prng.uint32();
         orders.push({ shard, count, seed, inFlight, ended, changes, left });
-        Object.assign(post, { asked: true, ended: [], changes: [], left: [] });
+        Object.assign(state, { isPending: true, ended: [], changes: [], left: [] });
       });
       return orders;
     },
     propose(proposals) {
       for (const proposal of proposals) {
-        const post = posts[proposal.shard];
-        if (post?.asked !== true) {
+        const state = states[proposal.shard];
+        if (state?.isPending !== true) {
           const what = `schedule: shard ${proposal.shard} proposes without an order`;
           throw new SystemError('ERR_PROGRAM', `${what}: give each order to one shard once`);
         }
-        post.asked = false;
-        post.proposal = proposal;
+        state.isPending = false;
+        state.proposal = proposal;
       }
     },
   };

@@ -8,15 +8,15 @@
 // A level is always recomputed from the one below, so rounding errors do not add up: a weight of 0 is never drawn.
 import { assert } from '../../base/assert.ts';
 
-const fan = 16;
+const fanOut = 16;
 
 export type WeightTree = {
   /** Sum of all weights, or the largest one. */
   readonly top: number;
   get(index: number): number;
   set(index: number, weight: number): void;
-  /** Sets all weights: weight i is `weightOf(i)`. */
-  fill(weightOf: (index: number) => number): void;
+  /** Sets all weights: weight i is `getWeight(i)`. */
+  fill(getWeight: (index: number) => number): void;
   /**
    * In a tree of sums: the index where the running sum first exceeds `point`, a number in [0, top). In a tree of
    * maxima: the first with the largest weight; `point` is ignored.
@@ -42,22 +42,22 @@ const combine: Readonly<Record<'sum' | 'max', Combine>> = {
 /** The child in [first, last) that the draw falls into; `rest` is the remaining part of the point. */
 function descend(values: Float64Array, range: { first: number; last: number }, point: number) {
   let rest = point;
-  let found = range.first;
+  let child = range.first;
   for (let i = range.first; i < range.last; i++) {
     const value = values[i]!;
     if (value === 0) continue;
     // If rounding puts the point past the last child, the last child with a nonzero weight is returned.
-    found = i;
+    child = i;
     if (rest < value) break;
     rest -= value;
   }
-  return { found, rest };
+  return { child, rest };
 }
 
 function firstLargest(values: Float64Array, range: { first: number; last: number }): number {
-  let found = range.first;
-  for (let i = range.first + 1; i < range.last; i++) if (values[i]! > values[found]!) found = i;
-  return found;
+  let child = range.first;
+  for (let i = range.first + 1; i < range.last; i++) if (values[i]! > values[child]!) child = i;
+  return child;
 }
 
 /** All weights are 0 at first. They are never negative, and their sum must be finite. */
@@ -66,13 +66,13 @@ export function createWeightTree(count: number, kind: 'sum' | 'max'): WeightTree
   const leaves = new Float64Array(count);
   const levels = [leaves];
   for (let size = count; size > 1;) {
-    size = Math.ceil(size / fan);
+    size = Math.ceil(size / fanOut);
     levels.push(new Float64Array(size));
   }
-  const joinInto = (level: number, index: number) => {
+  const recompute = (level: number, index: number) => {
     const below = levels[level - 1]!;
-    const last = Math.min(below.length, (index + 1) * fan);
-    levels[level]![index] = join(below, index * fan, last);
+    const last = Math.min(below.length, (index + 1) * fanOut);
+    levels[level]![index] = join(below, index * fanOut, last);
   };
   return {
     get top() {
@@ -83,14 +83,14 @@ export function createWeightTree(count: number, kind: 'sum' | 'max'): WeightTree
       assert(index >= 0 && index < count && weight >= 0, 'a weight of one of them');
       leaves[index] = weight;
       for (let level = 1, at = index; level < levels.length; level++) {
-        at = Math.floor(at / fan);
-        joinInto(level, at);
+        at = Math.floor(at / fanOut);
+        recompute(level, at);
       }
     },
-    fill(weightOf) {
-      for (let i = 0; i < count; i++) leaves[i] = weightOf(i);
+    fill(getWeight) {
+      for (let i = 0; i < count; i++) leaves[i] = getWeight(i);
       for (let level = 1; level < levels.length; level++) {
-        for (let at = 0; at < levels[level]!.length; at++) joinInto(level, at);
+        for (let at = 0; at < levels[level]!.length; at++) recompute(level, at);
       }
     },
     find(point) {
@@ -98,9 +98,9 @@ export function createWeightTree(count: number, kind: 'sum' | 'max'): WeightTree
       let rest = point;
       for (let level = levels.length - 2; level >= 0; level--) {
         const values = levels[level]!;
-        const range = { first: at * fan, last: Math.min(values.length, (at + 1) * fan) };
+        const range = { first: at * fanOut, last: Math.min(values.length, (at + 1) * fanOut) };
         if (kind === 'max') at = firstLargest(values, range);
-        else ({ found: at, rest } = descend(values, range, rest));
+        else ({ child: at, rest } = descend(values, range, rest));
       }
       return at;
     },

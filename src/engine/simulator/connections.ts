@@ -30,7 +30,7 @@ export type Endpoint = {
 };
 
 /** One direction of a connection. */
-type Way = {
+type Direction = {
   readonly from: number;
   readonly to: number;
   /** Queue of frames in flight; `undefined` marks the end of the stream. Each arrival event takes the first. */
@@ -41,10 +41,10 @@ type Way = {
   /** No more frames can be sent. */
   ended: boolean;
   /** No more frames are delivered: `to` has seen the end, has closed the connection, or has crashed. */
-  deaf: boolean;
+  receiveClosed: boolean;
 };
 
-type Connection = { readonly id: number; readonly ways: readonly [Way, Way] };
+type Connection = { readonly id: number; readonly ways: readonly [Direction, Direction] };
 
 type Host = {
   endpoint: Endpoint | undefined;
@@ -61,7 +61,7 @@ const retransmitTimeoutMs = 200;
 const frameCostMs = 0.004;
 const byteCostMs = 1 / 5e6;
 
-const lengthOf = (frame: Frame | undefined): number =>
+const countFrameBytes = (frame: Frame | undefined): number =>
   frame === undefined ? 0 : frameBytes(frame.header.length, frame.payload.length);
 
 const describe = ({ kind, seq, ack, payload }: Frame): string =>
@@ -121,28 +121,28 @@ export class Connections {
     host.processor.end();
     this.#trace.add(`crash ${rank}${silent ? ' silent' : ''}`);
     for (const connection of [...this.#open.values()]) {
-      for (const way of connection.ways) {
-        if (way.to === rank) way.deaf = true;
-        else if (way.from === rank && !way.ended) {
-          way.ended = true;
-          if (!silent) this.#put(connection, way, undefined);
+      for (const direction of connection.ways) {
+        if (direction.to === rank) direction.receiveClosed = true;
+        else if (direction.from === rank && !direction.ended) {
+          direction.ended = true;
+          if (!silent) this.#transmit(connection, direction, undefined);
         }
       }
-      this.#forget(connection);
+      this.#removeIfEnded(connection);
     }
   }
 
   /** Opens a connection from `from` to `to`: both get `connected`, or `from` gets `refused`. */
   connect(from: number, to: number): void {
     const { latencyMs } = this.#faults.link;
-    const asker = this.#host(from).endpoint;
-    const answer = (delayMs: number, act: () => void) =>
+    const caller = this.#host(from).endpoint;
+    const answer = (delayMs: number, action: () => void) =>
       this.#time.after(delayMs, `connect ${from}>${to}`, () => {
-        if (this.#host(from).endpoint === asker) act();
+        if (this.#host(from).endpoint === caller) action();
       });
-    const refuse = () => this.#host(from).processor.run(0, 'refused', () => asker?.refused(to));
-    const there = this.#cutUntil(from, to) === undefined;
-    if (!there || this.#cutUntil(to, from) !== undefined) {
+    const refuse = () => this.#host(from).processor.run(0, 'refused', () => caller?.refused(to));
+    const isReachable = this.#findOutageEnd(from, to) === undefined;
+    if (!isReachable || this.#findOutageEnd(to, from) !== undefined) {
       answer(this.#connectTimeoutMs, refuse);
       return;
     }
@@ -155,35 +155,35 @@ export class Connections {
   /** Sends a frame. The connection keeps its bytes: do not write to them again. */
   write(connection: number, from: number, frame: Frame): void {
     const open = this.#open.get(connection);
-    const way = open?.ways.find((each) => each.from === from);
-    if (open === undefined || way === undefined || way.ended) return;
+    const direction = open?.ways.find((each) => each.from === from);
+    if (open === undefined || direction === undefined || direction.ended) return;
     const { lost, twice, overtaking } = this.#faults.channel;
-    const fate = this.#chance(lost) ? 'lost' : this.#chance(twice) ? 'twice' : '';
-    this.#trace.add(`write ${open.id} ${from}>${way.to} ${describe(frame)} ${fate}`);
+    const fate = this.#drawEvent(lost) ? 'lost' : this.#drawEvent(twice) ? 'twice' : '';
+    this.#trace.add(`write ${open.id} ${from}>${direction.to} ${describe(frame)} ${fate}`);
     if (fate === 'lost') return;
-    this.#put(open, way, frame);
-    if (fate === 'twice') this.#put(open, way, frame);
-    const { frames } = way;
+    this.#transmit(open, direction, frame);
+    if (fate === 'twice') this.#transmit(open, direction, frame);
+    const { frames } = direction;
     const last = frames.length - 1;
-    if (last < 1 || !this.#chance(overtaking)) return;
+    if (last < 1 || !this.#drawEvent(overtaking)) return;
     const [a, b] = [frames[last - 1], frames[last]];
     frames[last - 1] = b;
     frames[last] = a;
   }
 
   /**
-   * Closes the sending side of `by`. The other end is notified after the frames in flight. With `hears`, `by` keeps
+   * Closes the sending side of `by`. The other end is notified after the frames in flight. With `keepsReceiving`, `by` keeps
    * receiving (a half-close).
    */
-  close(connection: number, by: number, hears: boolean): void {
+  close(connection: number, by: number, keepsReceiving: boolean): void {
     const open = this.#open.get(connection);
     if (open === undefined) return;
     this.#trace.add(`close ${connection} by ${by}`);
-    for (const way of open.ways) {
-      if (way.from === by) this.#end(open, way);
-      else if (!hears) way.deaf = true;
+    for (const direction of open.ways) {
+      if (direction.from === by) this.#end(open, direction);
+      else if (!keepsReceiving) direction.receiveClosed = true;
     }
-    this.#forget(open);
+    this.#removeIfEnded(open);
   }
 
   /** Breaks the connections between two hosts, if there are any. */
@@ -191,26 +191,26 @@ export class Connections {
     for (const open of [...this.#open.values()]) {
       if (!open.ways.some(({ from, to }) => from === a && to === b)) continue;
       this.#trace.add(`reset ${open.id}`);
-      for (const way of open.ways) this.#breakWay(open, way);
+      for (const direction of open.ways) this.#breakDirection(open, direction);
     }
   }
 
   /** Drops or delays the frames in flight in one direction, then notifies the receiver. */
-  #breakWay(open: Connection, way: Way): void {
-    if (way.deaf) return;
-    way.ended = true;
+  #breakDirection(open: Connection, direction: Direction): void {
+    if (direction.receiveClosed) return;
+    direction.ended = true;
     const { latencyMs } = this.#faults.link;
     const late = this.#prng.below(2) === 0;
-    if (!late) way.frames.length = 0;
+    if (!late) direction.frames.length = 0;
     const lateMs = (latencyMs + 1) * 20 * this.#prng.uniform() ** 3;
-    way.heldUntilMs = Math.max(way.heldUntilMs, this.#time.nowMs + lateMs);
-    way.lastArrivalMs = Math.max(way.lastArrivalMs, way.heldUntilMs);
-    this.#put(open, way, undefined);
+    direction.heldUntilMs = Math.max(direction.heldUntilMs, this.#time.nowMs + lateMs);
+    direction.lastArrivalMs = Math.max(direction.lastArrivalMs, direction.heldUntilMs);
+    this.#transmit(open, direction, undefined);
   }
 
   #connected(a: number, b: number): void {
     const id = ++this.#lastId;
-    const way = (from: number, to: number): Way => ({
+    const direction = (from: number, to: number): Direction => ({
       from,
       to,
       frames: [],
@@ -218,112 +218,113 @@ export class Connections {
       lastArrivalMs: 0,
       heldUntilMs: 0,
       ended: false,
-      deaf: false,
+      receiveClosed: false,
     });
-    const back = way(b, a);
-    this.#open.set(id, { id, ways: [way(a, b), back] });
+    const back = direction(b, a);
+    this.#open.set(id, { id, ways: [direction(a, b), back] });
     this.#trace.add(`connected ${id} ${a}-${b}`);
     // The accepting end is notified first, the connecting end one latency later.
-    this.#tell(b, (endpoint) => endpoint.connected(id, a));
+    this.#notify(b, (endpoint) => endpoint.connected(id, a));
     this.#time.after(this.#faults.link.latencyMs, `connected ${a}-${b}`, () => {
-      if (!back.deaf) this.#tell(a, (endpoint) => endpoint.connected(id, b));
+      if (!back.receiveClosed) this.#notify(a, (endpoint) => endpoint.connected(id, b));
     });
   }
 
-  #tell(rank: number, act: (endpoint: Endpoint) => void, costMs = frameCostMs): void {
+  #notify(rank: number, action: (endpoint: Endpoint) => void, costMs = frameCostMs): void {
     const { endpoint, processor } = this.#host(rank);
-    if (endpoint !== undefined) processor.run(costMs, `host ${rank}`, () => act(endpoint));
+    if (endpoint !== undefined) processor.run(costMs, `host ${rank}`, () => action(endpoint));
   }
 
   /** Schedules the arrival of a frame, or of the end of the stream. */
-  #put(open: Connection, way: Way, frame: Frame | undefined): void {
+  #transmit(open: Connection, direction: Direction, frame: Frame | undefined): void {
     const { latencyMs, bytesPerMs, loss } = this.#faults.link;
     const { nowMs } = this.#time;
-    const length = lengthOf(frame);
-    const sender = this.#host(way.from);
+    const length = countFrameBytes(frame);
+    const sender = this.#host(direction.from);
     sender.sendMs = Math.max(sender.sendMs, nowMs) + length / bytesPerMs;
     const roundTripMs = 2 * latencyMs;
     const lossyRate =
       loss > 0 && roundTripMs > 0
         ? (segmentBytes * 1.22) / (roundTripMs * Math.sqrt(loss))
         : Infinity;
-    way.freeMs = Math.max(way.freeMs, nowMs) + length / lossyRate;
-    const leavesMs = Math.max(sender.sendMs, way.freeMs);
+    direction.freeMs = Math.max(direction.freeMs, nowMs) + length / lossyRate;
+    const leavesMs = Math.max(sender.sendMs, direction.freeMs);
     const arrivesMs = leavesMs + latencyMs + this.#jitter() + this.#lossDelay(length);
-    way.lastArrivalMs = Math.max(way.lastArrivalMs, arrivesMs);
-    way.frames.push(frame);
-    this.#planArrival(open, way, way.lastArrivalMs);
+    direction.lastArrivalMs = Math.max(direction.lastArrivalMs, arrivesMs);
+    direction.frames.push(frame);
+    this.#planArrival(open, direction, direction.lastArrivalMs);
   }
 
   /**
    * Frames that only acknowledge are background events, so that heartbeats do not keep a run going. Sessions that
-   * wait for an acknowledgement keep it going by themselves (VirtualHost.isRestless).
+   * wait for an acknowledgement keep it going by themselves (VirtualHost.hasPendingWork).
    */
-  #planArrival(open: Connection, way: Way, timeMs: number): void {
-    const what = `arrival ${way.from}>${way.to}`;
-    const act = () => this.#arrive(open, way);
-    if (way.frames.at(-1)?.kind === 'ack') this.#time.backgroundAt(timeMs, what, act);
-    else this.#time.at(timeMs, what, act);
+  #planArrival(open: Connection, direction: Direction, timeMs: number): void {
+    const what = `arrival ${direction.from}>${direction.to}`;
+    const action = () => this.#arrive(open, direction);
+    if (direction.frames.at(-1)?.kind === 'ack') this.#time.backgroundAt(timeMs, what, action);
+    else this.#time.at(timeMs, what, action);
   }
 
   /** Delivers the first frame in flight, unless it is delayed. */
-  #arrive(open: Connection, way: Way): void {
-    if (way.deaf || way.frames.length === 0) return;
+  #arrive(open: Connection, direction: Direction): void {
+    if (direction.receiveClosed || direction.frames.length === 0) return;
     const { nowMs } = this.#time;
-    const cutUntilMs = this.#cutUntil(way.from, way.to);
-    if (cutUntilMs !== undefined) {
-      // TCP retransmits with exponential backoff, so the extra delay after a cut may be as long as the cut.
-      const backoffMs = Math.min(1000, cutUntilMs - nowMs) * this.#prng.uniform();
-      way.heldUntilMs = Math.max(way.heldUntilMs, cutUntilMs + backoffMs);
-      way.lastArrivalMs = Math.max(way.lastArrivalMs, way.heldUntilMs);
+    const outageEndMs = this.#findOutageEnd(direction.from, direction.to);
+    if (outageEndMs !== undefined) {
+      // TCP retransmits with exponential backoff, so the extra delay after an outage may be as long as the outage.
+      const backoffMs = Math.min(1000, outageEndMs - nowMs) * this.#prng.uniform();
+      direction.heldUntilMs = Math.max(direction.heldUntilMs, outageEndMs + backoffMs);
+      direction.lastArrivalMs = Math.max(direction.lastArrivalMs, direction.heldUntilMs);
     }
-    if (nowMs < way.heldUntilMs) {
-      if (way.heldUntilMs < Infinity) this.#planArrival(open, way, way.heldUntilMs);
+    if (nowMs < direction.heldUntilMs) {
+      if (direction.heldUntilMs < Infinity)
+        this.#planArrival(open, direction, direction.heldUntilMs);
       return;
     }
-    const frame = way.frames.shift();
-    const receiver = this.#host(way.to);
-    const length = lengthOf(frame);
+    const frame = direction.frames.shift();
+    const receiver = this.#host(direction.to);
+    const length = countFrameBytes(frame);
     receiver.takeMs = Math.max(nowMs, receiver.takeMs + length / this.#faults.link.bytesPerMs);
-    if (receiver.takeMs === nowMs) this.#hand(open, way, frame);
+    if (receiver.takeMs === nowMs) this.#deliver(open, direction, frame);
     else {
-      const what = `line of ${way.to}`;
-      this.#time.at(receiver.takeMs, what, () => this.#hand(open, way, frame));
+      const what = `line of ${direction.to}`;
+      this.#time.at(receiver.takeMs, what, () => this.#deliver(open, direction, frame));
     }
   }
 
-  #hand(open: Connection, way: Way, frame: Frame | undefined): void {
-    const costMs = frameCostMs + lengthOf(frame) * byteCostMs;
-    const act = (endpoint: Endpoint) => {
-      if (way.deaf) return;
+  #deliver(open: Connection, direction: Direction, frame: Frame | undefined): void {
+    const costMs = frameCostMs + countFrameBytes(frame) * byteCostMs;
+    const action = (endpoint: Endpoint) => {
+      if (direction.receiveClosed) return;
       if (frame === undefined) {
-        this.#trace.add(`ended ${open.id} ${way.from}>${way.to}`);
-        way.deaf = true;
-        for (const each of open.ways) if (each !== way) this.#end(open, each);
-        this.#forget(open);
+        this.#trace.add(`ended ${open.id} ${direction.from}>${direction.to}`);
+        direction.receiveClosed = true;
+        for (const each of open.ways) if (each !== direction) this.#end(open, each);
+        this.#removeIfEnded(open);
         endpoint.disconnected(open.id);
       } else {
-        this.#trace.add(`frame ${open.id} ${way.from}>${way.to} ${describe(frame)}`);
+        this.#trace.add(`frame ${open.id} ${direction.from}>${direction.to} ${describe(frame)}`);
         endpoint.frame(open.id, frame);
       }
     };
-    this.#tell(way.to, act, costMs);
+    this.#notify(direction.to, action, costMs);
   }
 
   /** Accepts no more frames. Frames in flight still arrive, followed by the end of the stream. */
-  #end(open: Connection, way: Way): void {
-    if (way.ended) return;
-    way.ended = true;
-    this.#put(open, way, undefined);
+  #end(open: Connection, direction: Direction): void {
+    if (direction.ended) return;
+    direction.ended = true;
+    this.#transmit(open, direction, undefined);
   }
 
-  #forget(open: Connection): void {
+  #removeIfEnded(open: Connection): void {
     if (open.ways.every(({ ended }) => ended)) this.#open.delete(open.id);
   }
 
   /** True if the connection between the two is cut now, in one direction or both. */
-  isCut(a: number, b: number): boolean {
-    return this.#cutUntil(a, b) !== undefined || this.#cutUntil(b, a) !== undefined;
+  isPartitioned(a: number, b: number): boolean {
+    return this.#findOutageEnd(a, b) !== undefined || this.#findOutageEnd(b, a) !== undefined;
   }
 
   #jitter(): number {
@@ -342,25 +343,25 @@ export class Connections {
     return noticedMs + (again ? Math.max(retransmitTimeoutMs, 2 * roundTripMs) : 0);
   }
 
-  #chance(share: number): boolean {
+  #drawEvent(share: number): boolean {
     return share > 0 && this.#prng.uniform() < share;
   }
 
-  /** Time at which the current cut in this direction ends, if there is one. */
-  #cutUntil(from: number, to: number): number | undefined {
+  /** Time at which the current outage in this direction ends, if there is one. */
+  #findOutageEnd(from: number, to: number): number | undefined {
     const { nowMs } = this.#time;
     let untilMs: number | undefined;
-    for (const cut of this.#faults.cuts) {
-      if (cut.from !== from || cut.to !== to) continue;
-      if (cut.fromMs > nowMs || cut.untilMs <= nowMs) continue;
-      untilMs = Math.max(untilMs ?? 0, cut.untilMs);
+    for (const outage of this.#faults.cuts) {
+      if (outage.from !== from || outage.to !== to) continue;
+      if (outage.fromMs > nowMs || outage.untilMs <= nowMs) continue;
+      untilMs = Math.max(untilMs ?? 0, outage.untilMs);
     }
     return untilMs;
   }
 
   #processor(rank: number): Processor {
-    const own = this.#faults.slowdowns.filter((slowdown) => slowdown.rank === rank);
-    return new Processor(this.#time, own);
+    const slowdowns = this.#faults.slowdowns.filter((slowdown) => slowdown.rank === rank);
+    return new Processor(this.#time, slowdowns);
   }
 
   #host(rank: number): Host {

@@ -1,5 +1,5 @@
 // Faults as data. A plan lists beforehand all faults of a run with their times; a network carries it out. Plans are
-// written by hand, come from options (options.ts), or are drawn from a seed (test/helpers/drawn-faults.ts).
+// written by hand, come from options (options.ts), or are drawn from a seed (test/helpers/random-faults.ts).
 import type { Prng } from '../../base/prng.ts';
 import type { ClockSkew } from './virtual-time.ts';
 
@@ -15,8 +15,8 @@ export type LinkModel = {
   readonly loss: number;
 };
 
-/** A one-way outage: host `to` receives nothing from host `from`. A cut in both directions needs two entries. */
-export type Cut = {
+/** A one-way outage: host `to` receives nothing from host `from`. An outage in both directions needs two entries. */
+export type Outage = {
   readonly from: number;
   readonly to: number;
   readonly fromMs: number;
@@ -58,7 +58,7 @@ export type Slowdown = {
 
 export type FaultPlan = {
   readonly link: LinkModel;
-  readonly cuts: readonly Cut[];
+  readonly cuts: readonly Outage[];
   readonly resets: readonly Reset[];
   readonly channel: Channel;
   readonly crashes: readonly Crash[];
@@ -95,7 +95,7 @@ export type TransientStragglers = {
 };
 
 /** Freezes one random host at a time, for a total of `share` of the time. */
-export function transientStragglers(prng: Prng, options: TransientStragglers): Slowdown[] {
+export function drawTransientStragglers(prng: Prng, options: TransientStragglers): Slowdown[] {
   const { size, stallMs, share, horizonMs } = options;
   const slowdowns: Slowdown[] = [];
   // Stalls and gaps vary by ±50%, so that stalls do not synchronise with clocks.

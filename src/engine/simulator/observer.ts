@@ -7,7 +7,7 @@
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import type { Arena } from '../memory/arena.ts';
-import { ownRows, type RunPlan } from '../runtime/plan.ts';
+import { findOwnedRows, type RunPlan } from '../runtime/plan.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
 
 export type Observation = {
@@ -21,68 +21,68 @@ export type Observation = {
 };
 
 /** The parts of a host that are observed. */
-export type Observed = {
+export type ObservedHost = {
   readonly arena: Arena;
   readonly plan: RunPlan;
   readonly clock: number;
   readonly clockMean: number;
 };
 
-const bytesOf = ({ rows, rowBytes }: TablePlan) => rows * rowBytes;
+const countTableBytes = ({ rows, rowBytes }: TablePlan) => rows * rowBytes;
 
 /** Number of observations that fit into memory; 0 if the rows of a table are not contiguous. */
-function roomFor(tables: readonly TablePlan[]): number {
+function countFitting(tables: readonly TablePlan[]): number {
   if (tables.length === 0 || tables.some(({ layout }) => layout === 'sparse')) return 0;
-  const bytes = tables.reduce((sum, table) => sum + bytesOf(table), 0);
+  const bytes = tables.reduce((sum, table) => sum + countTableBytes(table), 0);
   return Math.min(limits.observationsMax, Math.floor(limits.observationBytes / bytes));
 }
 
 export class Observer {
-  readonly #hosts: readonly Observed[];
+  readonly #hosts: readonly ObservedHost[];
   readonly #tables: readonly TablePlan[];
-  readonly #most: number;
-  #kept: Observation[] = [];
+  readonly #capacity: number;
+  #observations: Observation[] = [];
   #stepMs: number;
   #nextMs = 0;
 
   /** `hosts` by rank, with a plan each. */
-  constructor(hosts: readonly Observed[], stepMs: number) {
+  constructor(hosts: readonly ObservedHost[], stepMs: number) {
     assert(stepMs > 0, 'time goes on between two observations');
     this.#hosts = hosts;
     // Tables that are created later are not part of the objective.
     this.#tables = [...(hosts[0]?.plan.tables ?? [])];
-    this.#most = roomFor(this.#tables);
+    this.#capacity = countFitting(this.#tables);
     this.#stepMs = stepMs;
   }
 
   /** To be called after every event that may have changed the model. */
-  look(nowMs: number): void {
-    if (nowMs < this.#nextMs || this.#most < 2) return;
-    if (this.#kept.length === this.#most) this.#thin();
-    this.#kept.push(this.#take(nowMs));
+  observe(nowMs: number): void {
+    if (nowMs < this.#nextMs || this.#capacity < 2) return;
+    if (this.#observations.length === this.#capacity) this.#thin();
+    this.#observations.push(this.#take(nowMs));
     this.#nextMs = (Math.floor(nowMs / this.#stepMs) + 1) * this.#stepMs;
   }
 
   /** All observations, including the final model. */
   end(nowMs: number): readonly Observation[] {
-    if (this.#most < 2) return [];
-    const before = this.#kept.filter(({ atMs }) => atMs < nowMs);
+    if (this.#capacity < 2) return [];
+    const before = this.#observations.filter(({ atMs }) => atMs < nowMs);
     return [...before, this.#take(nowMs)];
   }
 
   #thin(): void {
     this.#stepMs *= 2;
-    this.#kept = this.#kept.filter((_, i) => i % 2 === 0);
+    this.#observations = this.#observations.filter((_, i) => i % 2 === 0);
   }
 
   #take(atMs: number): Observation {
-    const tables = this.#tables.map((table) => new Uint8Array(bytesOf(table)));
+    const tables = this.#tables.map((table) => new Uint8Array(countTableBytes(table)));
     for (const { arena, plan } of this.#hosts) {
       this.#tables.forEach(({ id, rows, rowBytes }, i) => {
-        const own = ownRows(plan.cluster, rows);
+        const owned = findOwnedRows(plan.cluster, rows);
         const at = plan.tables[id]?.at ?? 0;
-        const from = at + own.first * rowBytes;
-        tables[i]?.set(arena.u8.subarray(from, at + own.last * rowBytes), own.first * rowBytes);
+        const from = at + owned.first * rowBytes;
+        tables[i]?.set(arena.u8.subarray(from, at + owned.last * rowBytes), owned.first * rowBytes);
       });
     }
     const clock = Math.min(...this.#hosts.map((host) => host.clock));

@@ -53,13 +53,13 @@ const clocks: Quantity = {
 };
 const work: Quantity = { ...duration, minimum: 0.001, rule: 'a time from 1us on, such as 5ms' };
 
-function read(option: string, text: string, quantity: Quantity): number {
+function parseQuantity(option: string, text: string, quantity: Quantity): number {
   const [, digits = '', unit = ''] = /^(\d+(?:\.\d+)?|\.\d+)([a-zA-Z%]*)$/.exec(text) ?? [];
   const multiple = Object.hasOwn(quantity.units, unit) ? (quantity.units[unit] ?? NaN) : NaN;
   const value = digits === '' ? NaN : Number(digits) * multiple;
   if (value >= quantity.minimum && value <= quantity.maximum) return value;
-  const wrong = `--${option} must be ${quantity.rule}, got "${text}"`;
-  throw new SystemError('ERR_CONFIG', `${wrong}\nperpetuum simulate --help explains all options`);
+  const problem = `--${option} must be ${quantity.rule}, got "${text}"`;
+  throw new SystemError('ERR_CONFIG', `${problem}\nperpetuum simulate --help explains all options`);
 }
 
 /** Texts of the options, by name. */
@@ -83,46 +83,48 @@ export type TransientStraggler = {
 };
 
 /** Parses `--straggler transient:4clocks:50%`. @throws ERR_CONFIG */
-export function transientOf(text: string | undefined): TransientStraggler | undefined {
-  const [form, long = '', share = '', ...rest] = text?.split(':') ?? [];
+export function parseTransientStraggler(text: string | undefined): TransientStraggler | undefined {
+  const [form, length = '', share = '', ...rest] = text?.split(':') ?? [];
   if (form !== 'transient' && form !== 'frozen') return undefined;
   if (rest.length > 0 || share === '') {
     const rule = `--straggler ${form} needs a length and a share, such as ${form}:4clocks:50%`;
-    const next = 'perpetuum simulate --help explains all options';
-    throw new SystemError('ERR_CONFIG', `${rule}, got "${text}"\n${next}`);
+    const remedy = 'perpetuum simulate --help explains all options';
+    throw new SystemError('ERR_CONFIG', `${rule}, got "${text}"\n${remedy}`);
   }
   return {
-    clocks: read('straggler', long, clocks),
-    share: read('straggler', share, stallShare),
+    clocks: parseQuantity('straggler', length, clocks),
+    share: parseQuantity('straggler', share, stallShare),
     frozen: form === 'frozen',
   };
 }
 
 /** Parses `--push 5ms` as milliseconds. @throws ERR_CONFIG */
-export function pushMsOf(text: string): number {
-  return read('push', text, work);
+export function parsePushMs(text: string): number {
+  return parseQuantity('push', text, work);
 }
 
 /**
  * The plan of a cluster of `size` hosts; without options, the network is perfect.
  *
- *     networkFaults({ latency: '1ms', loss: '1%' }, 16).link.latencyMs // 1
+ *     parseNetworkFaults({ latency: '1ms', loss: '1%' }, 16).link.latencyMs // 1
  *
  * @throws ERR_CONFIG for an invalid quantity
  */
-export function networkFaults(options: NetworkOptions, size: number): FaultPlan {
+export function parseNetworkFaults(options: NetworkOptions, size: number): FaultPlan {
   const { latency, jitter, bandwidth: rate, loss, straggler } = options;
-  const steady = straggler !== undefined && transientOf(straggler) === undefined;
-  const times = steady ? read('straggler', straggler, factor) : 1;
+  const steady = straggler !== undefined && parseTransientStraggler(straggler) === undefined;
+  const times = steady ? parseQuantity('straggler', straggler, factor) : 1;
   const rank = size - 1;
   const slow: Slowdown = { rank, fromMs: 0, untilMs: Infinity, factor: times };
   return {
     ...noFaults,
     link: {
-      latencyMs: latency === undefined ? perfectLink.latencyMs : read('latency', latency, duration),
-      jitterMs: jitter === undefined ? perfectLink.jitterMs : read('jitter', jitter, duration),
-      bytesPerMs: rate === undefined ? Infinity : read('bandwidth', rate, bandwidth),
-      loss: loss === undefined ? perfectLink.loss : read('loss', loss, share),
+      latencyMs:
+        latency === undefined ? perfectLink.latencyMs : parseQuantity('latency', latency, duration),
+      jitterMs:
+        jitter === undefined ? perfectLink.jitterMs : parseQuantity('jitter', jitter, duration),
+      bytesPerMs: rate === undefined ? Infinity : parseQuantity('bandwidth', rate, bandwidth),
+      loss: loss === undefined ? perfectLink.loss : parseQuantity('loss', loss, share),
     },
     slowdowns: times > 1 ? [slow] : [],
   };

@@ -5,7 +5,11 @@ import type { Slowdown } from './faults.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
 /** When work of `costMs` that starts at `startMs` finishes. `slowdowns`: the host's own, in time order. */
-export function finishMs(slowdowns: readonly Slowdown[], startMs: number, costMs: number): number {
+export function computeFinishMs(
+  slowdowns: readonly Slowdown[],
+  startMs: number,
+  costMs: number,
+): number {
   let nowMs = startMs;
   let leftMs = costMs;
   for (const { fromMs, untilMs, factor } of slowdowns) {
@@ -37,14 +41,14 @@ export class Processor {
     this.#slowdowns = [...slowdowns];
   }
 
-  /** Calls `act` after all earlier work, when its own `costMs` have passed. */
-  run(costMs: number, what: string, act: () => void): void {
+  /** Calls `action` after all earlier work, when its own `costMs` have passed. */
+  run(costMs: number, what: string, action: () => void): void {
     if (this.#ended) return;
     const startMs = Math.max(this.#freeMs, this.#time.nowMs);
     while ((this.#slowdowns[0]?.untilMs ?? Infinity) <= startMs) this.#slowdowns.shift();
-    this.#freeMs = finishMs(this.#slowdowns, startMs, costMs);
+    this.#freeMs = computeFinishMs(this.#slowdowns, startMs, costMs);
     this.#time.at(this.#freeMs, what, () => {
-      if (!this.#ended) act();
+      if (!this.#ended) action();
     });
   }
 

@@ -1,8 +1,8 @@
 // Replays recorded runs. Runs with staleness follow the recorded order; other runs are deterministic and simply rerun.
 import { SystemError } from '../../base/errors.ts';
-import type { Sending } from '../runtime/plan.ts';
-import { diverged } from '../runtime/record/bytes.ts';
-import type { RunRecord } from '../runtime/record/run-record.ts';
+import type { SendOptions } from '../runtime/plan.ts';
+import { divergedError } from '../runtime/record/bytes.ts';
+import type { RunRecording } from '../runtime/record/run-recording.ts';
 import { noFaults } from './faults.ts';
 import { ReplayedHost } from './replayed-host.ts';
 import type { RunResult } from '../supervisor/host.ts';
@@ -12,50 +12,50 @@ import { simulateRun } from './simulated-runs.ts';
 export type ReplayedRunOptions = {
   readonly module: WebAssembly.Module;
   readonly threads: readonly number[];
-  readonly sending: Sending;
+  readonly sending: SendOptions;
   readonly signal: AbortSignal;
   /** Sequence number of the run, the same on all hosts. */
   readonly run: number;
 };
 
-type Timed = Extract<RunRecord, { kind: 'timed' }>;
+type TimedRecording = Extract<RunRecording, { kind: 'timed' }>;
 
-function resultOf(host: ReplayedHost): RunResult {
+function toRunResult(host: ReplayedHost): RunResult {
   const stalenessHistogram = sumLags(host.summaries.map(({ lags }) => lags));
   const clocks = Math.max(...host.summaries.map((summary) => summary.clocks));
   return { plan: host.plan, clocks, stalenessHistogram, tableBytes: [] };
 }
 
-function openHost(
+function createHost(
   { module, threads, sending, run: number }: ReplayedRunOptions,
   run: HostRun,
-  record: Timed,
+  recording: TimedRecording,
   hosts: readonly ReplayedHost[],
 ): ReplayedHost {
   const { rank, arena, program, request, userModule, hooks } = run;
   const size = threads.length;
-  const alone = request.local === true || size === 1;
+  const isSingleHost = request.local === true || size === 1;
   return new ReplayedHost({
     program,
     request,
     module,
     arena,
     rank,
-    record,
+    record: recording,
     threads: threads[rank] ?? 1,
     ...(userModule && { userModule }),
-    place: alone ? undefined : { rank, size, run: number, threads, sending },
+    place: isSingleHost ? undefined : { rank, size, run: number, threads, sending },
     send: (to, packet) => hosts[to]?.packet(rank, packet),
     onEvent: (event, thread) => hooks.onEvent?.(event, thread),
   });
 }
 
-async function toTheEnd(hosts: readonly ReplayedHost[], signal: AbortSignal): Promise<void> {
+async function runToEnd(hosts: readonly ReplayedHost[], signal: AbortSignal): Promise<void> {
   while (!hosts.every(({ done }) => done)) {
     const moved = hosts.map((host) => !host.done && host.advance());
     if (!moved.includes(true)) {
       const waiting = hosts.find(({ done }) => !done);
-      throw diverged(waiting?.describe() ?? 'the end', 'what it waits for never comes');
+      throw divergedError(waiting?.describe() ?? 'the end', 'what it waits for never comes');
     }
     await new Promise((resolve) => setImmediate(resolve));
     if (signal.aborted) throw new SystemError('ERR_ABORTED', 'the replay was stopped');
@@ -67,9 +67,9 @@ async function toTheEnd(hosts: readonly ReplayedHost[], signal: AbortSignal): Pr
 export async function replayRun(
   options: ReplayedRunOptions,
   runs: readonly HostRun[],
-  records: readonly RunRecord[],
+  recordings: readonly RunRecording[],
 ): Promise<readonly RunResult[]> {
-  const timed = records.filter((record) => record.kind === 'timed');
+  const timed = recordings.filter((recording) => recording.kind === 'timed');
   if (timed.length === 0) {
     const { module, threads, sending, signal, run } = options;
     const perfect = { faults: noFaults, transient: undefined, pushMs: 1, seed: 1 };
@@ -78,13 +78,13 @@ export async function replayRun(
     return results;
   }
   if (timed.length < runs.length) {
-    throw diverged(`run ${options.run}`, 'not all hosts recorded the order of it');
+    throw divergedError(`run ${options.run}`, 'not all hosts recorded the order of it');
   }
   const hosts: ReplayedHost[] = [];
   for (const [i, run] of runs.entries()) {
-    const record = timed[i];
-    if (record !== undefined) hosts.push(openHost(options, run, record, hosts));
+    const recording = timed[i];
+    if (recording !== undefined) hosts.push(createHost(options, run, recording, hosts));
   }
-  await toTheEnd(hosts, options.signal);
-  return hosts.map(resultOf);
+  await runToEnd(hosts, options.signal);
+  return hosts.map(toRunResult);
 }

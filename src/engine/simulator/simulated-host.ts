@@ -1,35 +1,35 @@
-// A host of a simulated run. It uses the real tables, workers, scheduler, program, and member or relay, over a small
-// memory of its own. Virtual time drives them all on one thread.
+// A host of a simulated run. It uses the real tables, workers, scheduler, program, and server node or router, over a
+// small memory of its own. Virtual time drives them all on one thread.
 //
-//   packets, finished pushes ──▶ pump: steps the member or relay, then every ready actor, until all wait
+//   packets, finished pushes ──▶ pump: steps the server node or router, then every ready actor, until all wait
 import { fromFault, SystemError, toFault, type Fault } from '../../base/errors.ts';
-import { takeAll } from '../../base/steps.ts';
-import { Link } from '../mailbox/link.ts';
-import type { MemberTuning } from '../mailbox/open-member.ts';
-import { faultIn, openPart, type Part } from '../mailbox/part.ts';
+import { runToCompletion } from '../../base/steps.ts';
+import { PacketDispatcher } from '../mailbox/dispatcher.ts';
+import type { NodeTuning } from '../mailbox/create-node.ts';
+import { parsePeerFault, createParticipant, type Participant } from '../mailbox/participant.ts';
 import { openArena, type Arena } from '../memory/arena.ts';
 import { planLayout } from '../memory/layout.ts';
 import type { NetworkListener } from '../transport/network.ts';
-import type { Stage } from '../runtime/context.ts';
+import type { ProgramActorContext } from '../runtime/context.ts';
 import type { WorkerSummary } from '../runtime/data-parallel.ts';
 import type { Loop } from '../runtime/loop.ts';
 import { planRun } from '../runtime/plan.ts';
-import type { ClusterPlace, ClusterPlan, RunPlan, RunRequest } from '../runtime/plan.ts';
+import type { ClusterInfo, ClusterPlan, RunPlan, RunRequest } from '../runtime/plan.ts';
 import type { AnyProgram } from '../program/program.ts';
-import { stepOf } from '../runtime/program-fault.ts';
-import { schedulerLoop, type SchedulerSummary } from '../runtime/scheduler-loop.ts';
-import { openWorker } from '../runtime/worker-loop.ts';
+import { runActorStep } from '../runtime/program-fault.ts';
+import { createSchedulerLoop, type SchedulerSummary } from '../runtime/scheduler-loop.ts';
+import { createWorkerLoop } from '../runtime/worker-loop.ts';
 import { resetRings } from '../memory/ring.ts';
-import { openStage, type Acting } from '../supervisor/alone.ts';
+import { createInlineContext, type ActorEnvironment } from '../supervisor/inline.ts';
 import { openControl } from '../parameter-server/control.ts';
 import type { Slowdown } from './faults.ts';
 import { Processor } from './processor.ts';
 import type { VirtualHost } from './virtual-host.ts';
 import type { VirtualEvent, VirtualTime } from './virtual-time.ts';
 
-export type SimulatedHostOptions = Acting & {
+export type SimulatedHostOptions = ActorEnvironment & {
   readonly request: RunRequest;
-  readonly place: ClusterPlace;
+  readonly place: ClusterInfo;
   readonly memory: WebAssembly.Memory;
   /** The arena that holds the host's data. Default: a new one over `memory`. */
   readonly arena?: Arena;
@@ -37,7 +37,7 @@ export type SimulatedHostOptions = Acting & {
   readonly slowdowns: readonly Slowdown[];
   /** Virtual duration of a partition's push on a host that is not slow, in ms. */
   pushMs(worker: number, clock: number, partition: number): number;
-  readonly tuning?: MemberTuning;
+  readonly tuning?: NodeTuning;
   /** Called after events that may end the run. */
   changed?(): void;
 };
@@ -55,7 +55,7 @@ type Actor<Summary = WorkerSummary | SchedulerSummary> = Loop<Summary> & {
 /** Pause after which links count as idle. */
 const idleMs = 2;
 
-export function openHostArena(memory: WebAssembly.Memory, threads: number): Arena {
+export function createHostArena(memory: WebAssembly.Memory, threads: number): Arena {
   return openArena(memory, planLayout(threads + 2, memory.buffer.byteLength), true);
 }
 
@@ -72,34 +72,36 @@ export class SimulatedHost implements NetworkListener {
   readonly #workers: readonly Actor<WorkerSummary>[];
   readonly #scheduler: Actor<SchedulerSummary> | undefined;
   readonly #actors: readonly Actor[];
-  readonly #stage: Stage;
-  #part: Part | undefined;
-  #link: Link | undefined;
+  readonly #mailboxContext: ProgramActorContext;
+  #participant: Participant | undefined;
+  #dispatcher: PacketDispatcher | undefined;
   #fault: Fault | undefined;
   #pumping = false;
   #again = false;
   #pumps = 0;
   #ended = false;
-  #budget: VirtualEvent | undefined;
+  #timer: VirtualEvent | undefined;
 
   constructor(options: SimulatedHostOptions) {
-    const { program, request, place, memory, time, slowdowns } = options;
-    const threads = place.threads[place.rank] ?? 1;
+    const { program, request, place: topology, memory, time, slowdowns } = options;
+    const threads = topology.threads[topology.rank] ?? 1;
     this.#options = options;
-    this.arena = options.arena ?? openHostArena(memory, threads);
+    this.arena = options.arena ?? createHostArena(memory, threads);
     const { arena } = this;
     resetRings(arena);
     this.#control = openControl(arena, threads);
     this.#control.reset();
     // A single host has no cluster.
-    const among = place.size > 1 ? place : undefined;
-    this.plan = takeAll(planRun(arena, program, request, threads, among));
-    const clock = time.clockOf(place.rank);
+    const cluster = topology.size > 1 ? topology : undefined;
+    this.plan = runToCompletion(planRun(arena, program, request, threads, cluster));
+    const clock = time.hostClock(topology.rank);
     const host = { arena, control: this.#control, nowMs: () => clock.nowMs() };
     // Each actor gets its own copy of the plan, as on real threads: it adds newly created tables at its own clock.
-    const stage = (thread: number, plan = structuredClone(this.plan)): Stage =>
-      openStage(options, { ...host, plan }, thread);
-    this.#stage = stage(threads + 1, this.plan);
+    const createContext = (
+      thread: number,
+      plan = structuredClone(this.plan),
+    ): ProgramActorContext => createInlineContext(options, { ...host, plan }, thread);
+    this.#mailboxContext = createContext(threads + 1, this.plan);
     const actor = <Summary>(loop: Loop<Summary>): Actor<Summary> => ({
       ...loop,
       processor: new Processor(time, slowdowns),
@@ -108,16 +110,16 @@ export class SimulatedHost implements NetworkListener {
       waitedMs: 0,
       done: false,
     });
-    const open = (thread: number) =>
-      stepOf(
+    const createWorker = (thread: number) =>
+      runActorStep(
         request.program,
-        () => this.#nameOf(thread),
-        () => openWorker(stage(thread)),
+        () => this.#describeActor(thread),
+        () => createWorkerLoop(createContext(thread)),
       );
-    const workers = Array.from({ length: threads }, (_, thread) => open(thread));
+    const workers = Array.from({ length: threads }, (_, thread) => createWorker(thread));
     this.#workers = workers.map(actor);
-    const schedules = schedulesHere(program, place.rank);
-    this.#scheduler = schedules ? actor(schedulerLoop(stage(threads))) : undefined;
+    const schedules = schedulesHere(program, topology.rank);
+    this.#scheduler = schedules ? actor(createSchedulerLoop(createContext(threads))) : undefined;
     this.#actors = [...this.#workers, ...(this.#scheduler ? [this.#scheduler] : [])];
   }
 
@@ -129,26 +131,26 @@ export class SimulatedHost implements NetworkListener {
   }
 
   #join(network: VirtualHost, cluster: ClusterPlan): void {
-    const link = new Link(network, () =>
+    const dispatcher = new PacketDispatcher(network, () =>
       Promise.reject(new Error('simulated hosts have no files')),
     );
-    this.#link = link;
+    this.#dispatcher = dispatcher;
     this.#guarded(() => {
       // An exchange between hosts costs no thread time in a simulation, so each clock is reported without delay.
       const tuning = { strideMs: 0, ...this.#options.tuning };
-      const part = openPart(this.#stage, cluster, network, tuning);
-      this.#part = part;
-      link.begin(cluster.run, {
+      const participant = createParticipant(this.#mailboxContext, cluster, network, tuning);
+      this.#participant = participant;
+      dispatcher.begin(cluster.run, {
         packet: (from, packet) =>
           this.#guarded(() => {
-            const fault = faultIn(from, packet);
-            if (fault === undefined) part.packet(from, packet);
-            else if (!part.finished) throw fromFault(fault);
+            const fault = parsePeerFault(from, packet);
+            if (fault === undefined) participant.packet(from, packet);
+            else if (!participant.finished) throw fromFault(fault);
           }),
-        room: (to) => this.#guarded(() => part.room(to)),
+        room: (to) => this.#guarded(() => participant.room(to)),
         lost: (rank, lost) => {
-          if (part.finished) return;
-          const message = `rank ${rank} is lost: ${lost.message}; waited for ${part.waitingFor}`;
+          if (participant.finished) return;
+          const message = `rank ${rank} is lost: ${lost.message}; waited for ${participant.waitingFor}`;
           this.#guarded(() => {
             throw new SystemError(lost.code, message);
           });
@@ -165,8 +167,8 @@ export class SimulatedHost implements NetworkListener {
 
   /** All hosts have finished all clocks, and the tables have their final values. */
   get finished(): boolean {
-    const alone = this.plan.cluster === undefined;
-    const isOver = alone || this.#part?.finished === true;
+    const isSingleHost = this.plan.cluster === undefined;
+    const isOver = isSingleHost || this.#participant?.finished === true;
     return isOver && this.#actors.every(({ done }) => done);
   }
 
@@ -177,7 +179,7 @@ export class SimulatedHost implements NetworkListener {
   /** Clocks that all workers of this host have finished; in a scheduled run, clocks that the host has seen. */
   get clock(): number {
     if (this.#options.program.schedule === undefined) return this.#control.minClock();
-    return this.#scheduler?.summary(false).clocks ?? this.#part?.clocks ?? 0;
+    return this.#scheduler?.summary(false).clocks ?? this.#participant?.clocks ?? 0;
   }
 
   /** Mean number of finished clocks of its workers. */
@@ -199,42 +201,42 @@ export class SimulatedHost implements NetworkListener {
 
   /** Bytes of rows sent, by table. */
   get tableBytes(): readonly number[] {
-    return this.#part?.tableBytes ?? [];
+    return this.#participant?.tableBytes ?? [];
   }
 
   /** Number of unconfirmed batches, and of parts that wait for other hosts' parts. */
-  get kept(): { readonly batches: number; readonly heldParts: number } {
-    return this.#part?.kept ?? { batches: 0, heldParts: 0 };
+  get buffered(): { readonly batches: number; readonly heldParts: number } {
+    return this.#participant?.buffered ?? { batches: 0, heldParts: 0 };
   }
 
   describe(): string {
     const waiting = this.#actors.map(({ done, until }) => (done ? 'done' : until ? 'wait' : 'run'));
-    return `clock ${this.clock} actors ${waiting.join(' ')} ${this.#part?.toString()}`;
+    return `clock ${this.clock} actors ${waiting.join(' ')} ${this.#participant?.toString()}`;
   }
 
   packet(...packet: Parameters<NetworkListener['packet']>): void {
-    this.#guarded(() => this.#link?.packet(...packet));
+    this.#guarded(() => this.#dispatcher?.packet(...packet));
     this.#pump();
   }
 
   room(to: number): void {
-    this.#link?.room(to);
+    this.#dispatcher?.room(to);
     this.#pump();
   }
 
   lost(rank: number, fault: Fault): void {
-    this.#link?.lost(rank, fault);
+    this.#dispatcher?.lost(rank, fault);
     this.#pump();
   }
 
-  #guarded(act: () => void): void {
+  #guarded(action: () => void): void {
     if (this.#fault !== undefined || this.#ended) return;
     try {
-      act();
+      action();
     } catch (thrown) {
       this.#fault = toFault(thrown);
       const { cluster } = this.plan;
-      if (cluster !== undefined) this.#link?.fail(this.#fault, cluster.run);
+      if (cluster !== undefined) this.#dispatcher?.fail(this.#fault, cluster.run);
     }
   }
 
@@ -247,7 +249,7 @@ export class SimulatedHost implements NetworkListener {
     while (this.#again && this.#fault === undefined) {
       this.#again = false;
       const before = this.#control.tick.now();
-      this.#guarded(() => this.#part?.step());
+      this.#guarded(() => this.#participant?.step());
       for (const [index, actor] of this.#actors.entries()) {
         this.#guarded(() => {
           if (actor.until?.() === true) this.#advance(actor, index);
@@ -261,7 +263,7 @@ export class SimulatedHost implements NetworkListener {
   }
 
   /** Name of an actor in messages. */
-  #nameOf(index: number): string {
+  #describeActor(index: number): string {
     const { rank } = this.#options.place;
     const actor = index === this.#control.workers ? 'the scheduler' : `worker ${index}`;
     return `${actor} of host ${rank} at clock ${this.#control.clock(index)}`;
@@ -272,9 +274,9 @@ export class SimulatedHost implements NetworkListener {
     const { time } = this.#options;
     actor.waitedMs += time.nowMs - actor.sinceMs;
     const { program } = this.#options.request;
-    const { value, done } = stepOf(
+    const { value, done } = runActorStep(
       program,
-      () => this.#nameOf(index),
+      () => this.#describeActor(index),
       () => actor.steps.next(),
     );
     if (done === true || value === undefined) {
@@ -295,18 +297,18 @@ export class SimulatedHost implements NetworkListener {
 
   #setTimers(): void {
     if (this.finished || this.#fault !== undefined) return;
-    const { time, place } = this.#options;
-    const waitMs = this.#part?.waitMs;
-    this.#budget?.cancel();
-    this.#budget = undefined;
+    const { time, place: topology } = this.#options;
+    const waitMs = this.#participant?.waitMs;
+    this.#timer?.cancel();
+    this.#timer = undefined;
     if (waitMs !== undefined) {
-      this.#budget = time.after(Math.max(waitMs, 0.1), 'budget', () => this.#pump());
+      this.#timer = time.after(Math.max(waitMs, 0.1), 'budget', () => this.#pump());
     }
-    if (!place.sending.early) return;
+    if (!topology.sending.early) return;
     const pumps = this.#pumps;
     time.backgroundAt(time.nowMs + idleMs, 'idle', () => {
       if (this.#pumps !== pumps) return;
-      this.#guarded(() => this.#part?.idle());
+      this.#guarded(() => this.#participant?.idle());
       this.#pump();
     });
   }

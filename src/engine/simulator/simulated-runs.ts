@@ -1,15 +1,15 @@
-// Runs of all hosts on virtual time: the real program, workers, members and sessions, over a simulated network with
+// Runs of all hosts on virtual time: the real program, workers, server nodes and sessions, over a simulated network with
 // the chosen faults. Real time passes only for the computation.
 import { fromFault, SystemError } from '../../base/errors.ts';
 import { createPrng } from '../../base/prng.ts';
 import type { Event } from '../runtime/messages.ts';
 import { adoptTables } from '../runtime/created-tables.ts';
-import type { Sending } from '../runtime/plan.ts';
+import type { SendOptions } from '../runtime/plan.ts';
 import type { AnyProgram } from '../program/program.ts';
-import { transientStragglers, type FaultPlan, type Slowdown } from './faults.ts';
+import { drawTransientStragglers, type FaultPlan, type Slowdown } from './faults.ts';
 import type { TransientStraggler } from './options.ts';
 import { SimulatedHost } from './simulated-host.ts';
-import { openVirtualNetwork, type VirtualNetwork } from './virtual-network.ts';
+import { createVirtualNetwork, type VirtualNetwork } from './virtual-network.ts';
 import { VirtualTime } from './virtual-time.ts';
 import type { RunResult } from '../supervisor/host.ts';
 import { sumLags, type HostRun } from './job-hosts.ts';
@@ -23,7 +23,7 @@ export type Cluster = {
   /** Virtual duration of a partition's push, in ms. */
   readonly pushMs: number;
   readonly seed: number;
-  readonly sending: Sending;
+  readonly sending: SendOptions;
 };
 
 /** Result of a run on virtual time. */
@@ -59,7 +59,7 @@ const pushesMeasured = 2000;
 const scheduledClocks = 10_000;
 
 /** Measures the real duration of the program's first pushes. */
-function measured(program: AnyProgram, pushesMs: number[]): AnyProgram {
+function withPushTiming(program: AnyProgram, pushesMs: number[]): AnyProgram {
   return {
     ...program,
     push(ctx, work): unknown {
@@ -73,29 +73,29 @@ function measured(program: AnyProgram, pushesMs: number[]): AnyProgram {
 }
 
 /** Draws stalls that cover the longest possible run. They are the same for every consistency policy. */
-function stallsOf(options: SimulatedRunOptions, runs: readonly HostRun[]): readonly Slowdown[] {
+function drawStalls(options: SimulatedRunOptions, runs: readonly HostRun[]): readonly Slowdown[] {
   const { transient, pushMs, threads, seed } = options;
-  const [one] = runs;
-  if (transient === undefined || one === undefined) return [];
-  const { program, request } = one;
+  const [firstRun] = runs;
+  if (transient === undefined || firstRun === undefined) return [];
+  const { program, request } = firstRun;
   const workers = threads.reduce((sum, n) => sum + n, 0);
   const clockMs = Math.ceil(request.partitions / workers) * pushMs;
   let first = 0;
-  const hosts = threads.map((own) => ({ first, last: (first += own) }));
+  const hosts = threads.map((count) => ({ first, last: (first += count) }));
   const clocks = program.clocks?.({ ...request, workers, hosts }) ?? scheduledClocks;
   const stallMs = transient.clocks * clockMs;
   const { share } = transient;
   const horizonMs = (clocks * clockMs * 4) / (1 - share) + 100 * stallMs;
   const prng = createPrng(seed, 2);
-  return transientStragglers(prng, { size: threads.length, stallMs, share, horizonMs });
+  return drawTransientStragglers(prng, { size: threads.length, stallMs, share, horizonMs });
 }
 
-function openHost(options: SimulatedRunOptions, run: HostRun, at: Running): SimulatedHost {
+function createHost(options: SimulatedRunOptions, run: HostRun, state: RunState): SimulatedHost {
   const { threads, sending, pushMs, module, onEvent } = options;
   const { rank, arena, program, request, userModule, hooks } = run;
-  const { time, slowdowns } = at;
+  const { time, slowdowns } = state;
   return new SimulatedHost({
-    program: measured(program, at.pushesMs),
+    program: withPushTiming(program, state.pushesMs),
     request,
     module,
     time,
@@ -105,7 +105,7 @@ function openHost(options: SimulatedRunOptions, run: HostRun, at: Running): Simu
     place: { rank, size: threads.length, run: options.run, threads, sending },
     slowdowns: slowdowns.filter((slowdown) => slowdown.rank === rank),
     pushMs: () => pushMs,
-    ...(hooks.onKept && { keep: (kept) => hooks.onKept?.(kept) }),
+    ...(hooks.onKept && { keep: (snapshot) => hooks.onKept?.(snapshot) }),
     onEvent(event, thread) {
       onEvent(event, time.nowMs);
       hooks.onEvent?.(event, thread);
@@ -113,13 +113,13 @@ function openHost(options: SimulatedRunOptions, run: HostRun, at: Running): Simu
   });
 }
 
-type Running = {
+type RunState = {
   readonly time: VirtualTime;
   readonly slowdowns: readonly Slowdown[];
   readonly pushesMs: number[];
 };
 
-async function toTheEnd(
+async function runToEnd(
   hosts: readonly SimulatedHost[],
   {
     time,
@@ -131,7 +131,7 @@ async function toTheEnd(
   while (!isOver()) {
     let events = 0;
     const done = time.runWhile(() => {
-      observer?.look(time.nowMs);
+      observer?.observe(time.nowMs);
       return events++ < sliceEvents && !isOver();
     });
     const fault = hosts.find((host) => host.fault !== undefined)?.fault;
@@ -157,23 +157,23 @@ export async function simulateRun(
   options: SimulatedRunOptions,
   runs: readonly HostRun[],
 ): Promise<SimulatedRun> {
-  const { threads, seed, faults: given } = options;
+  const { threads, seed, faults: planned } = options;
   const time = new VirtualTime({ eventsMax });
-  const stalls = stallsOf(options, runs);
-  const slowdowns = [...given.slowdowns, ...stalls].sort((a, b) => a.fromMs - b.fromMs);
+  const stalls = drawStalls(options, runs);
+  const slowdowns = [...planned.slowdowns, ...stalls].sort((a, b) => a.fromMs - b.fromMs);
   const frozen = options.transient?.frozen === true;
-  const faults = { ...given, slowdowns: frozen ? slowdowns : given.slowdowns };
-  const network = openVirtualNetwork({ size: threads.length, seed, time, faults });
+  const faults = { ...planned, slowdowns: frozen ? slowdowns : planned.slowdowns };
+  const network = createVirtualNetwork({ size: threads.length, seed, time, faults });
   const pushesMs: number[] = [];
-  const at: Running = { time, slowdowns, pushesMs };
-  const hosts = runs.map((run) => openHost(options, run, at));
-  const places = hosts.map((host, rank) => network.open(rank, host));
+  const state: RunState = { time, slowdowns, pushesMs };
+  const hosts = runs.map((run) => createHost(options, run, state));
+  const endpoints = hosts.map((host, rank) => network.open(rank, host));
   hosts.forEach((host, rank) => {
-    const place = places[rank];
-    if (place !== undefined) host.start(place);
+    const endpoint = endpoints[rank];
+    if (endpoint !== undefined) host.start(endpoint);
   });
   const observer = options.observes === true ? new Observer(hosts, options.pushMs) : undefined;
-  await toTheEnd(hosts, { time, observer, signal: options.signal });
+  await runToEnd(hosts, { time, observer, signal: options.signal });
   const endMs = time.nowMs;
   const observations = observer?.end(endMs) ?? [];
   const results = hosts.map((host): RunResult => {
@@ -194,13 +194,13 @@ export async function simulateRun(
       pushesMs,
       lags: sumLags(results.map(({ stalenessHistogram }) => stalenessHistogram)),
       waited: endMs > 0 ? waitedMs / (workers * endMs) : 0,
-      bytesSent: bytesSent(network, threads.length) / threads.length,
+      bytesSent: sumBytesSent(network, threads.length) / threads.length,
       traceHash: network.trace.hash,
     },
   };
 }
 
-function bytesSent(network: VirtualNetwork, size: number): number {
+function sumBytesSent(network: VirtualNetwork, size: number): number {
   const links = Array.from({ length: size }, (_, rank) => network.host(rank)?.statistics() ?? []);
   return links.flat().reduce((sum, link) => sum + link.bytesSent, 0);
 }

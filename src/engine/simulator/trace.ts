@@ -9,14 +9,14 @@ export class Trace {
   #lines = 0;
   #a: number = laneSeeds[0];
   #b: number = laneSeeds[1];
-  readonly #kept: string[] = [];
-  readonly #keptMax: number;
+  readonly #recent: string[] = [];
+  readonly #recentMax: number;
   readonly #nowMs: () => number;
 
-  /** `keptMax`: number of last lines that are kept. */
-  constructor(nowMs: () => number, keptMax = 60) {
+  /** `recentMax`: number of last lines that are kept. */
+  constructor(nowMs: () => number, recentMax = 60) {
     this.#nowMs = nowMs;
-    this.#keptMax = keptMax;
+    this.#recentMax = recentMax;
   }
 
   /** Adds a line. It may have names of hosts, sizes and numbers, but nothing that differs between machines. */
@@ -31,7 +31,7 @@ export class Trace {
     }
     this.#a = Math.imul(a ^ 10, prime);
     this.#b = Math.imul(b ^ 10, prime);
-    this.#kept[this.#lines % this.#keptMax] = line;
+    this.#recent[this.#lines % this.#recentMax] = line;
     this.#lines += 1;
   }
 
@@ -47,8 +47,8 @@ export class Trace {
 
   /** The last lines, oldest first. */
   last(): readonly string[] {
-    const from = this.#lines % this.#keptMax;
-    if (this.#lines <= this.#keptMax) return [...this.#kept];
-    return [...this.#kept.slice(from), ...this.#kept.slice(0, from)];
+    const from = this.#lines % this.#recentMax;
+    if (this.#lines <= this.#recentMax) return [...this.#recent];
+    return [...this.#recent.slice(from), ...this.#recent.slice(0, from)];
   }
 }

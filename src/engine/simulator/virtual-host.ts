@@ -11,7 +11,10 @@ import type { Trace } from './trace.ts';
 import type { HostClock, VirtualTime } from './virtual-time.ts';
 
 /** The parts of a session that a host uses: tests replace it with broken ones. */
-export type SessionLike = Pick<Session, 'step' | 'phase' | 'hasRoom' | 'heldBytes' | 'toString'>;
+export type SessionLike = Pick<
+  Session,
+  'step' | 'phase' | 'canSend' | 'bufferedBytes' | 'toString'
+>;
 
 export type CreateSession = (config: SessionConfig, nowMs: number) => SessionLike;
 
@@ -72,13 +75,13 @@ export class VirtualHost implements Network {
     this.rank = rank;
     this.size = size;
     this.incarnation = incarnation;
-    this.clock = time.clockOf(rank);
+    this.clock = time.hostClock(rank);
     const others = Array.from({ length: size }, (_, peer) => peer).filter((peer) => peer !== rank);
-    this.#peers = others.map((peer) => this.#peer(peer));
+    this.#peers = others.map((peer) => this.#createPeer(peer));
     this.processor = connections.start(rank, {
-      accepts: (peer) => this.#of(peer).session.phase !== 'lost',
-      connected: (connection, peer) => this.#connected(connection, this.#of(peer)),
-      refused: (peer) => this.#step(this.#of(peer), { kind: 'disconnected', why: 'refused' }),
+      accepts: (peer) => this.#getPeer(peer).session.phase !== 'lost',
+      connected: (connection, peer) => this.#connected(connection, this.#getPeer(peer)),
+      refused: (peer) => this.#step(this.#getPeer(peer), { kind: 'disconnected', why: 'refused' }),
       frame: (connection, frame) => this.#frame(connection, frame),
       disconnected: (connection) => this.#disconnected(connection),
     });
@@ -92,14 +95,14 @@ export class VirtualHost implements Network {
 
   send(to: number, packet: Parameters<Network['send']>[1]): void {
     assert(this.#alive, 'a host that crashed does nothing');
-    const peer = this.#of(to);
+    const peer = this.#getPeer(to);
     if (ended.has(peer.session.phase)) return; // the peer is gone
     peer.statistics.packetsSent += 1;
     this.#step(peer, { kind: 'send', packet });
   }
 
-  hasRoom(to: number): boolean {
-    return this.#of(to).session.hasRoom;
+  canSend(to: number): boolean {
+    return this.#getPeer(to).session.canSend;
   }
 
   statistics(): readonly LinkStatistics[] {
@@ -110,8 +113,8 @@ export class VirtualHost implements Network {
   }
 
   /** Bytes that the session with `to` holds. */
-  heldBytes(to: number): { readonly sending: number; readonly receiving: number } {
-    return this.#of(to).session.heldBytes;
+  bufferedBytes(to: number): { readonly sending: number; readonly receiving: number } {
+    return this.#getPeer(to).session.bufferedBytes;
   }
 
   /** Closes all sessions when the host's code has finished. Packets already sent are still delivered. */
@@ -123,15 +126,17 @@ export class VirtualHost implements Network {
 
   /** State of the session with `rank`. */
   phase(rank: number): SessionLike['phase'] {
-    return this.#of(rank).session.phase;
+    return this.#getPeer(rank).session.phase;
   }
 
   /** True if frames to `rank` are in flight, or this host will soon notice that `rank` is gone. */
-  isRestless(rank: number): boolean {
-    const { phase, heldBytes } = this.#of(rank).session;
+  hasPendingWork(rank: number): boolean {
+    const { phase, bufferedBytes } = this.#getPeer(rank).session;
     if (ended.has(phase)) return false;
     return (
-      phase !== 'up' || heldBytes.sending > 0 || this.#options.connections.isCut(this.rank, rank)
+      phase !== 'up' ||
+      bufferedBytes.sending > 0 ||
+      this.#options.connections.isPartitioned(this.rank, rank)
     );
   }
 
@@ -145,7 +150,7 @@ export class VirtualHost implements Network {
     return this.#peers.map(({ rank, session }) => `${this.rank}-${rank}: ${session.toString()}`);
   }
 
-  #peer(rank: number): Peer {
+  #createPeer(rank: number): Peer {
     const { settings, incarnation, createSession } = this.#options;
     const config: SessionConfig = {
       ...settings,
@@ -161,21 +166,21 @@ export class VirtualHost implements Network {
     return { rank, session, connection: undefined, statistics };
   }
 
-  #of(rank: number): Peer {
+  #getPeer(rank: number): Peer {
     const peer = this.#peers[rank < this.rank ? rank : rank - 1];
     assert(peer !== undefined && peer.rank === rank, 'a peer is another host of this run');
     return peer;
   }
 
   #connected(connection: number, peer: Peer): void {
-    this.#leave(peer);
+    this.#detach(peer);
     peer.connection = connection;
     peer.statistics.reconnects += 1;
     this.#step(peer, { kind: 'connected' });
   }
 
   /** Detaches the session from its current connection, and closes that connection. */
-  #leave(peer: Peer): void {
+  #detach(peer: Peer): void {
     const { connection } = peer;
     if (connection === undefined) return;
     peer.connection = undefined;
@@ -208,12 +213,12 @@ export class VirtualHost implements Network {
     if (this.#working) return;
     this.#working = true;
     for (let next = this.#outputs.shift(); next && this.#alive; next = this.#outputs.shift()) {
-      this.#do(next.peer, next.output);
+      this.#handleOutput(next.peer, next.output);
     }
     this.#working = false;
   }
 
-  #do(peer: Peer, output: SessionOutput): void {
+  #handleOutput(peer: Peer, output: SessionOutput): void {
     const { connections, trace } = this.#options;
     const { rank } = this;
     switch (output.kind) {
@@ -231,10 +236,10 @@ export class VirtualHost implements Network {
         return connections.connect(rank, peer.rank);
       case 'drop':
         trace.add(`drop ${rank}-${peer.rank} ${output.why}`);
-        return this.#leave(peer);
+        return this.#detach(peer);
       case 'lost':
         trace.add(`lost ${rank}-${peer.rank} ${output.fault.message}`);
-        this.#leave(peer);
+        this.#detach(peer);
         return this.#listener.lost(peer.rank, output.fault);
       case 'left':
       case 'closed':
@@ -248,10 +253,10 @@ export class VirtualHost implements Network {
    */
   #deliver(peer: Peer, output: Extract<SessionOutput, { kind: 'deliver' }>): void {
     const { header, payload } = output.packet;
-    const lent = payload.slice();
+    const borrowed = payload.slice();
     peer.statistics.packetsReceived += 1;
-    this.#listener.packet(peer.rank, { header, payload: lent });
-    lent.fill(0xdd);
+    this.#listener.packet(peer.rank, { header, payload: borrowed });
+    borrowed.fill(0xdd);
     this.#step(peer, { kind: 'consumed', bytes: output.bytes });
   }
 

@@ -45,14 +45,14 @@ export type VirtualNetwork = {
 };
 
 /** A network of `size` hosts. A host runs from the time when it is opened. */
-export function openVirtualNetwork(options: VirtualNetworkOptions): VirtualNetwork {
+export function createVirtualNetwork(options: VirtualNetworkOptions): VirtualNetwork {
   const { size, seed, time, faults, onCrash, onRestart } = options;
   const { connectTimeoutMs = limits.handshakeMs, tickMs = limits.sessionTickMs } = options;
   const trace = new Trace(() => time.nowMs);
   const prng = createPrng(seed, 1);
   const connections = new Connections({ size, time, faults, prng, trace, connectTimeoutMs });
   const hosts: (VirtualHost | undefined)[] = Array.from({ length: size }, () => undefined);
-  const lives = new Array<number>(size).fill(0);
+  const incarnations = new Array<number>(size).fill(0);
   const { lost, twice, overtaking, stale } = faults.channel;
   const unreliable = lost + twice + overtaking > 0;
   const settings: SessionSettings = {
@@ -67,10 +67,10 @@ export function openVirtualNetwork(options: VirtualNetworkOptions): VirtualNetwo
   const network: VirtualNetwork = {
     trace,
     open(rank, listener) {
-      const incarnation = (lives[rank] ?? 0) + 1;
-      lives[rank] = incarnation;
-      const own = { rank, size, incarnation, settings, tickMs, stale, createSession };
-      const host = new VirtualHost({ ...own, time, trace, connections }, listener);
+      const incarnation = (incarnations[rank] ?? 0) + 1;
+      incarnations[rank] = incarnation;
+      const identity = { rank, size, incarnation, settings, tickMs, stale, createSession };
+      const host = new VirtualHost({ ...identity, time, trace, connections }, listener);
       trace.add(`open ${rank} life ${incarnation}`);
       hosts[rank] = host;
       return host;
@@ -85,7 +85,7 @@ export function openVirtualNetwork(options: VirtualNetworkOptions): VirtualNetwo
     },
     reset: (a, b) => connections.reset(a, b),
   };
-  time.watch(() => hosts.some((host) => host !== undefined && isRestless(host, hosts)));
+  time.watch(() => hosts.some((host) => host !== undefined && hasPendingWork(host, hosts)));
   for (const { rank, atMs, silent, restartMs } of faults.crashes) {
     time.backgroundAt(atMs, `crash ${rank}`, () => {
       if (hosts[rank] === undefined) return;
@@ -99,10 +99,10 @@ export function openVirtualNetwork(options: VirtualNetworkOptions): VirtualNetwo
 }
 
 /** True if events for this host are pending, or it has not yet noticed that a peer is gone. */
-function isRestless(host: VirtualHost, hosts: readonly (VirtualHost | undefined)[]): boolean {
+function hasPendingWork(host: VirtualHost, hosts: readonly (VirtualHost | undefined)[]): boolean {
   return hosts.some((peer, rank) => {
     if (rank === host.rank) return false;
-    if (host.isRestless(rank)) return true;
+    if (host.hasPendingWork(rank)) return true;
     const gone = peer === undefined || peer.phase(host.rank) === 'lost';
     return gone && host.phase(rank) === 'up';
   });

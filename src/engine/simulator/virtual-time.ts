@@ -25,7 +25,7 @@ type Entry = {
   readonly order: number;
   readonly what: string;
   readonly background: boolean;
-  act: (() => void) | undefined;
+  action: (() => void) | undefined;
 };
 
 export type VirtualTimeOptions = {
@@ -37,7 +37,7 @@ const defaultEventsMax = 10_000_000;
 /** Number of recent events that the livelock error lists. */
 const namedEvents = 12;
 
-function before(a: Entry, b: Entry): boolean {
+function isBefore(a: Entry, b: Entry): boolean {
   return a.timeMs < b.timeMs || (a.timeMs === b.timeMs && a.order < b.order);
 }
 
@@ -49,7 +49,7 @@ export class VirtualTime {
   readonly #eventsMax: number;
   readonly #heap: Entry[] = [];
   readonly #recent: string[] = [];
-  readonly #watches: (() => boolean)[] = [];
+  readonly #watchers: (() => boolean)[] = [];
   readonly #skews = new Map<number, ClockSkew>();
 
   constructor({ eventsMax = defaultEventsMax }: VirtualTimeOptions = {}) {
@@ -67,26 +67,26 @@ export class VirtualTime {
 
   /** True if no foreground event is left and no watcher expects one. */
   get idle(): boolean {
-    return this.#foreground === 0 && !this.#watches.some((restless) => restless());
+    return this.#foreground === 0 && !this.#watchers.some((isPending) => isPending());
   }
 
-  /** Keeps runs going while `restless` returns true; it is called when only background events are left. */
-  watch(restless: () => boolean): void {
-    this.#watches.push(restless);
+  /** Keeps runs going while `isPending` returns true; it is called when only background events are left. */
+  watch(isPending: () => boolean): void {
+    this.#watchers.push(isPending);
   }
 
-  /** Calls `act` at `timeMs`, or now if that has passed. `what` names the event in error reports. */
-  at(timeMs: number, what: string, act: () => void): VirtualEvent {
-    return this.#push(timeMs, what, { act, background: false });
+  /** Calls `action` at `timeMs`, or now if that has passed. `what` names the event in error reports. */
+  at(timeMs: number, what: string, action: () => void): VirtualEvent {
+    return this.#push(timeMs, what, { action, background: false });
   }
 
-  after(delayMs: number, what: string, act: () => void): VirtualEvent {
-    return this.#push(this.#nowMs + delayMs, what, { act, background: false });
+  after(delayMs: number, what: string, action: () => void): VirtualEvent {
+    return this.#push(this.#nowMs + delayMs, what, { action, background: false });
   }
 
   /** Like `at`, but does not keep the run going. */
-  backgroundAt(timeMs: number, what: string, act: () => void): VirtualEvent {
-    return this.#push(timeMs, what, { act, background: true });
+  backgroundAt(timeMs: number, what: string, action: () => void): VirtualEvent {
+    return this.#push(timeMs, what, { action, background: true });
   }
 
   /** Sets the rate of the clock of `host`, from the start. */
@@ -95,7 +95,7 @@ export class VirtualTime {
     this.#skews.set(host, skew);
   }
 
-  clockOf(host: number): HostClock {
+  hostClock(host: number): HostClock {
     const skew = () => this.#skews.get(host) ?? { offsetMs: 0, drift: 0 };
     return {
       nowMs: () => skew().offsetMs + (1 + skew().drift) * this.#nowMs,
@@ -116,35 +116,35 @@ export class VirtualTime {
     return this.#done - first;
   }
 
-  /** Runs until `idle`, or until `wanted` returns false. `wanted` is called before each event. */
-  runWhile(wanted: () => boolean): number {
+  /** Runs until `idle`, or until `shouldContinue` returns false. `shouldContinue` is called before each event. */
+  runWhile(shouldContinue: () => boolean): number {
     const first = this.#done;
-    while (!this.idle && this.#top() && wanted()) this.#step();
+    while (!this.idle && this.#top() && shouldContinue()) this.#step();
     return this.#done - first;
   }
 
-  #push(timeMs: number, what: string, entry: Pick<Entry, 'act' | 'background'>): VirtualEvent {
+  #push(timeMs: number, what: string, entry: Pick<Entry, 'action' | 'background'>): VirtualEvent {
     assert(!Number.isNaN(timeMs), 'a time is a number');
-    const { act, background } = entry;
+    const { action, background } = entry;
     const order = this.#order++;
     const at = Math.max(timeMs, this.#nowMs);
-    const added: Entry = { timeMs: at, order, what, background, act };
+    const added: Entry = { timeMs: at, order, what, background, action };
     if (!background) this.#foreground += 1;
-    this.#raise(added);
+    this.#siftUp(added);
     return { timeMs: at, cancel: () => this.#cancel(added) };
   }
 
   /** A cancelled entry stays in the heap, without its action, until its time comes. */
   #cancel(entry: Entry): void {
-    if (entry.act === undefined) return;
-    entry.act = undefined;
+    if (entry.action === undefined) return;
+    entry.action = undefined;
     if (!entry.background) this.#foreground -= 1;
   }
 
   #top(): Entry | undefined {
     for (;;) {
       const top = this.#heap[0];
-      if (top === undefined || top.act !== undefined) return top;
+      if (top === undefined || top.action !== undefined) return top;
       this.#pop();
     }
   }
@@ -154,13 +154,13 @@ export class VirtualTime {
     assert(entry !== undefined, 'there is an event to do');
     this.#pop();
     this.#nowMs = entry.timeMs;
-    const { act } = entry;
-    entry.act = undefined;
+    const { action } = entry;
+    entry.action = undefined;
     if (!entry.background) this.#foreground -= 1;
     this.#done += 1;
     if (this.#done > this.#eventsMax - namedEvents) this.#recent.push(entry.what);
     if (this.#done > this.#eventsMax) this.#livelock();
-    act?.();
+    action?.();
   }
 
   #livelock(): never {
@@ -170,14 +170,14 @@ export class VirtualTime {
     throw new SystemError('ERR_LIMIT', `${rule}, ${got}\nfind what repeats, or raise eventsMax`);
   }
 
-  #raise(entry: Entry): void {
+  #siftUp(entry: Entry): void {
     const heap = this.#heap;
     let at = heap.length;
     heap.push(entry);
     while (at > 0) {
       const up = (at - 1) >> 1;
       const parent = heap[up];
-      if (parent === undefined || !before(entry, parent)) break;
+      if (parent === undefined || !isBefore(entry, parent)) break;
       heap[at] = parent;
       at = up;
     }
@@ -193,9 +193,9 @@ export class VirtualTime {
       const left = heap[2 * at + 1];
       if (left === undefined) break;
       const right = heap[2 * at + 2];
-      const goesRight = right !== undefined && before(right, left);
+      const goesRight = right !== undefined && isBefore(right, left);
       const child = goesRight ? right : left;
-      if (!before(child, last)) break;
+      if (!isBefore(child, last)) break;
       heap[at] = child;
       at = 2 * at + (goesRight ? 2 : 1);
     }

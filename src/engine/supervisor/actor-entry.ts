@@ -3,59 +3,60 @@ import { parentPort, type MessagePort } from 'node:worker_threads';
 import { expose } from 'comlink';
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';
 import { assert } from '../../base/assert.ts';
-import type { Filing, Kept } from '../program/passes.ts';
+import type { FileRequest, Snapshot } from '../program/passes.ts';
 import type { Boot } from '../runtime/actor.ts';
-import type { Metering, ThreadMeter } from '../runtime/meter/thread-meter.ts';
+import type { MeterConfig, ThreadMeter } from '../runtime/meter/thread-meter.ts';
 
 /** A snapshot or a file request. It is posted directly: the thread is too busy during a run to reply via comlink. */
-export type KeptMessage = { readonly kept: Kept } | { readonly filing: Filing };
+export type CheckpointMessage = { readonly kept: Snapshot } | { readonly filing: FileRequest };
 
 /** The first message of the supervisor. */
-export type SentBoot = Omit<Boot, 'meter' | 'keep' | 'file'> & {
+export type BootMessage = Omit<Boot, 'meter' | 'keep' | 'file'> & {
   /** Present if the run is profiled. */
-  readonly metering?: Metering;
+  readonly metering?: MeterConfig;
 };
 
-/** Serves an actor on its thread. `keep` saves the code that V8 has compiled: see compiled.ts. */
-export type ServeThread = (keep?: () => void) => void;
+/** Serves an actor on its thread. `saveCode` saves the code that V8 has compiled: see code-cache.ts. */
+export type ServeThread = (saveCode?: () => void) => void;
 
-/** Compiled code is saved after each of the first `keptRuns` runs, since a job's runs may use different code. */
-const keptRuns = 4;
+/** Compiled code is saved after each of the first `cachedRuns` runs, since a job's runs may use different code. */
+const cachedRuns = 4;
 
-/** Wraps the actor so that `keep` is called after each of its first runs. */
-function keeping(actor: object, keep: () => void): object {
+/** Wraps the actor so that `saveCode` is called after each of its first runs. */
+function withCodeCaching(actor: object, saveCode: () => void): object {
   if (!('run' in actor)) return actor;
-  const { run } = actor as { run(...its: unknown[]): Promise<unknown> };
-  let left = keptRuns;
-  const runThenKeep = async (...its: unknown[]) => {
-    const outcome = await run.apply(actor, its);
-    if (left-- > 0) keep();
+  const { run } = actor as { run(...args: unknown[]): Promise<unknown> };
+  let left = cachedRuns;
+  const runThenSave = async (...args: unknown[]) => {
+    const outcome = await run.apply(actor, args);
+    if (left-- > 0) saveCode();
     return outcome;
   };
-  return { ...actor, run: runThenKeep };
+  return { ...actor, run: runThenSave };
 }
 
 /** Serves the calls of the supervisor. A thread may start, and load its code, before its boot message. */
-export function serveActor(make: (boot: Boot) => object, keep?: () => void): void {
+export function serveActor(create: (boot: Boot) => object, saveCode?: () => void): void {
   const port = parentPort;
   assert(port !== null, 'an actor is a thread');
   const serve = (boot: Boot) => {
-    const tell = (message: KeptMessage, moved: ArrayBuffer[] = []) =>
-      port.postMessage(message, moved);
-    const actor = make({
+    const post = (message: CheckpointMessage, transferList: ArrayBuffer[] = []) =>
+      port.postMessage(message, transferList);
+    const actor = create({
       ...boot,
-      keep: (kept) =>
-        tell(
-          { kept },
-          Object.values(kept.parts).map(({ buffer }) => buffer as ArrayBuffer),
+      keep: (snapshot) =>
+        post(
+          { kept: snapshot },
+          Object.values(snapshot.parts).map(({ buffer }) => buffer as ArrayBuffer),
         ),
-      file: (filing) => tell({ filing }),
+      file: (request) => post({ filing: request }),
     });
     // Only the first worker saves compiled code, since all workers run the same code.
-    const keeps = keep !== undefined && !(boot.name.startsWith('worker') && boot.thread > 0);
-    expose(keeps ? keeping(actor, keep) : actor, nodeEndpoint(port));
+    const savesCode =
+      saveCode !== undefined && !(boot.name.startsWith('worker') && boot.thread > 0);
+    expose(savesCode ? withCodeCaching(actor, saveCode) : actor, nodeEndpoint(port));
   };
-  port.once('message', ({ metering, ...boot }: SentBoot) => {
+  port.once('message', ({ metering, ...boot }: BootMessage) => {
     if (metering === undefined) serve(boot);
     else void withMeter(port, metering, (meter) => serve({ ...boot, meter }));
   });
@@ -64,14 +65,14 @@ export function serveActor(make: (boot: Boot) => object, keep?: () => void): voi
 /** Loads the meter, then serves. Calls that arrive in the meantime are buffered and replayed. */
 async function withMeter(
   port: MessagePort,
-  metering: Metering,
+  metering: MeterConfig,
   serve: (meter: ThreadMeter) => void,
 ): Promise<void> {
   const early: unknown[] = [];
-  const keep = (message: unknown) => void early.push(message);
-  port.on('message', keep);
-  const { answerMeter } = await import('../runtime/meter/thread-meter.ts');
-  serve(answerMeter(metering));
-  port.off('message', keep);
+  const buffer = (message: unknown) => void early.push(message);
+  port.on('message', buffer);
+  const { serveThreadMeter } = await import('../runtime/meter/thread-meter.ts');
+  serve(serveThreadMeter(metering));
+  port.off('message', buffer);
   for (const message of early) port.emit('message', message);
 }

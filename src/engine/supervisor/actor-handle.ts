@@ -6,9 +6,9 @@ import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';
 import type { Fault } from '../../base/errors.ts';
 import type { Actor, Outcome } from '../runtime/actor.ts';
 import type { RunPlan } from '../runtime/plan.ts';
-import type { Filing, Kept } from '../program/passes.ts';
-import type { KeptMessage, SentBoot } from './actor-entry.ts';
-import { threadFault } from './thread-fault.ts';
+import type { FileRequest, Snapshot } from '../program/passes.ts';
+import type { CheckpointMessage, BootMessage } from './actor-entry.ts';
+import { toThreadFault } from './thread-fault.ts';
 
 /** The methods of an actor at the other end of the control port. */
 type Remote<A> = { readonly [K in keyof A]: A[K] };
@@ -24,24 +24,24 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
   readonly #pending = new Set<(fault: Fault) => void>();
 
   /** Receives the saved states of the actor's run. */
-  onKept: ((kept: Kept) => void) | undefined;
+  onKept: ((snapshot: Snapshot) => void) | undefined;
   /** Handles the actor's requests to write or read parts of a checkpoint. */
-  onFiling: ((filing: Filing) => void) | undefined;
+  onFiling: ((request: FileRequest) => void) | undefined;
 
   /** `clock` returns the actor's current clock, for the error message if its thread ends. */
-  constructor(thread: Thread, boot: SentBoot, clock: () => number) {
+  constructor(thread: Thread, boot: BootMessage, clock: () => number) {
     this.name = boot.name;
     this.index = boot.thread;
     this.#thread = thread;
     this.#thread.postMessage(boot);
     this.#remote = wrap<A>(nodeEndpoint(this.#thread)) as unknown as Remote<A>;
-    this.#thread.on('message', (message: KeptMessage | object | undefined) => {
+    this.#thread.on('message', (message: CheckpointMessage | object | undefined) => {
       if (message === undefined) return;
       if ('kept' in message) this.onKept?.(message.kept);
       else if ('filing' in message) this.onFiling?.(message.filing);
     });
     this.#thread.on('error', (error: unknown) => {
-      this.#end(threadFault(error, this.name, clock()));
+      this.#end(toThreadFault(error, this.name, clock()));
     });
     this.#thread.on('exit', (code) => {
       const end = `ended itself with exit code ${code} at clock ${clock()}`;
@@ -83,8 +83,8 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
   }
 
   /** Sets whether the thread keeps the process alive. */
-  hold(isHeld: boolean): void {
-    if (isHeld) this.#thread.ref();
+  keepAlive(isReferenced: boolean): void {
+    if (isReferenced) this.#thread.ref();
     else this.#thread.unref();
   }
 

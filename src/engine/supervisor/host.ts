@@ -1,14 +1,14 @@
 // The supervisor of a host process: owns the shared memory and the threads of the actors, and plans and starts runs. It
 // runs on the main thread, and never computes or blocks. supervise.ts watches a run; membership.ts talks to other hosts.
 import { assert } from '../../base/assert.ts';
-import { bareThread } from '../../base/bare-threads.ts';
+import { bareThreadOptions } from '../../base/bare-threads.ts';
 import { fromFault, toFault, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { EarlyEnd } from '../../base/signals.ts';
-import { soloWorld, type World } from '../../base/world.ts';
-import type { JoinOptions, JoinWatch } from '../mailbox/actor.ts';
+import { singleHostWorld, type World } from '../../base/world.ts';
+import type { JoinOptions, JoinCallbacks } from '../mailbox/actor.ts';
 import { createMemory, openArena, type Arena } from '../memory/arena.ts';
-import { compileKernels, instantiate, type KernelVariant } from '../memory/kernels.ts';
+import { compileKernels, instantiateKernels, type KernelVariant } from '../memory/kernels.ts';
 import { planLayout } from '../memory/layout.ts';
 import { resetRings } from '../memory/ring.ts';
 import type { Kernels } from '../memory/signatures.ts';
@@ -19,31 +19,31 @@ import { adoptTables } from '../runtime/created-tables.ts';
 import type { WorkerSummary } from '../runtime/data-parallel.ts';
 import {
   planRun,
-  schedulesItself,
+  hasInlineScheduler,
   type RunPlan,
   type RunRequest,
-  type Sending,
+  type SendOptions,
 } from '../runtime/plan.ts';
-import { withTickets, type RunRecord } from '../runtime/record/run-record.ts';
+import { planLockOrder, type RunRecording } from '../runtime/record/run-recording.ts';
 import type { SchedulerSummary } from '../runtime/scheduler-loop.ts';
 import { openControl, type Control } from '../parameter-server/control.ts';
 import type { LinkStatistics } from '../transport/network.ts';
 import { ActorHandle } from './actor-handle.ts';
-import { Ending } from './ending.ts';
-import { openErrands, type Errands } from './errands.ts';
+import { EarlyEndTracker } from './early-end.ts';
+import { createTaskPool, type TaskPool } from './task-pool.ts';
 import { Membership } from './membership.ts';
 import type { Meters } from './meters.ts';
 import { Reporter } from './reporter.ts';
-import { recordOf, resultOf, type RunResult, type Summary } from './run-result.ts';
+import { toRunRecording, toRunResult, type RunResult, type Summary } from './run-result.ts';
 import { supervise, type Handle, type RunHooks } from './supervise.ts';
 import { takeThread, type Role } from './thread.ts';
-import { startable } from './thread-fault.ts';
-import { unhurried } from '../../base/unhurried.ts';
+import { startOrThrow } from './thread-fault.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { loadUserKernels } from './user-kernels.ts';
 
 export type { Event } from '../runtime/messages.ts';
 export type { Policy } from '../parameter-server/freshness.ts';
-export type { CreateTaskRunner } from './errands.ts';
+export type { CreateTaskRunner } from './task-pool.ts';
 export type { RunResult } from './run-result.ts';
 export type { RunHooks } from './supervise.ts';
 
@@ -82,8 +82,8 @@ export type JobHost = Pick<
   | 'close'
 > & {
   readonly meters?: Meters | undefined;
-  /** Undefined if the host has no workers for errands. */
-  errands(): Errands | undefined;
+  /** Undefined if the host has no workers for tasks. */
+  errands(): TaskPool | undefined;
 } & Partial<
     Pick<Host, 'endEarly' | 'arrived' | 'keepState' | 'endedBy' | 'report' | 'files' | 'workAlone'>
   >;
@@ -101,20 +101,20 @@ export class Host {
   readonly meters: Meters | undefined;
   readonly #control: Control;
   readonly #options: HostOptions;
-  readonly #records: RunRecord[] = [];
+  readonly #recordings: RunRecording[] = [];
   #workers: ActorHandle<WorkerSummary, WorkerActor>[] = [];
-  #errands: Errands | undefined;
+  #taskPool: TaskPool | undefined;
   #scheduler: ActorHandle<SchedulerSummary> | undefined;
   /** Present once the host has begun to join others. */
   #membership: Membership | undefined;
   /** True during `workAlone`, when runs use only this host. */
-  #isAlone = false;
+  #isSingleHost = false;
   #world: World;
   #running = false;
   #broken = false;
   /** Why this host's run failed. It is reported to the other hosts. */
   #fault: Fault | undefined;
-  readonly #ending: Ending;
+  readonly #earlyEnd: EarlyEndTracker;
   /** Present if the host is watched. */
   #reporter: Reporter | undefined;
   /** Kernels of the last program. */
@@ -129,12 +129,12 @@ export class Host {
     this.variant = variant;
     this.threads = threads;
     this.loaders = loaders;
-    this.#world = soloWorld(threads);
+    this.#world = singleHostWorld(threads);
     this.module = compileKernels(variant);
     this.meters = options.meters;
-    this.kernels = instantiate(this.module, memory, this.meters?.own.kernels);
+    this.kernels = instantiateKernels(this.module, memory, this.meters?.own.kernels);
     this.#control = openControl(this.arena, threads);
-    this.#ending = new Ending(this.#control);
+    this.#earlyEnd = new EarlyEndTracker(this.#control);
     this.#options = options;
   }
 
@@ -144,13 +144,13 @@ export class Host {
   }
 
   /** Tasks that the workers carry out while there is no run, such as reading. */
-  errands(): Errands {
+  errands(): TaskPool {
     const { threads: length } = this;
     if (this.#workers.length === 0) {
       this.#workers = Array.from({ length }, (_, index) => this.#spawn('worker', index));
     }
-    this.#errands ??= openErrands(this.#workers.slice(0, limits.loadersMax));
-    return this.#errands;
+    this.#taskPool ??= createTaskPool(this.#workers.slice(0, limits.loadersMax));
+    return this.#taskPool;
   }
 
   /** The hosts of the job; this one alone until it joins others. */
@@ -162,44 +162,47 @@ export class Host {
    * Joins the other hosts of a job: from then on, they take part in every run together.
    * @throws ERR_PEER_LOST naming the ranks that did not join; ERR_CONFIG when this host is refused
    */
-  async join(mesh: JoinOptions, sending: Sending, watch: JoinWatch): Promise<World> {
+  async join(mesh: JoinOptions, sending: SendOptions, callbacks: JoinCallbacks): Promise<World> {
     this.#membership = new Membership(this.#spawn('mailbox', this.threads + 1), sending);
-    this.#world = await this.#membership.join(mesh, watch);
+    this.#world = await this.#membership.join(mesh, callbacks);
     this.meters?.met();
     return this.#world;
   }
 
   /** Calls `body`. Runs that it starts use only this host. */
   workAlone<T>(body: () => Promise<T>): Promise<T> {
-    this.#isAlone = true;
-    return body().finally(() => (this.#isAlone = false));
+    this.#isSingleHost = true;
+    return body().finally(() => (this.#isSingleHost = false));
   }
 
   /**
-   * Calls `tell` with the host's status periodically, until the returned function is called. That function sends a
+   * Calls `onStatus` with the host's status periodically, until the returned function is called. That function sends a
    * final status if the job succeeded. `beganMs`: start time of the job.
    */
-  report(beganMs: number, tell: (status: HostStatus) => void): (isWell: boolean) => Promise<void> {
+  report(
+    beganMs: number,
+    onStatus: (status: HostStatus) => void,
+  ): (succeeded: boolean) => Promise<void> {
     const reporter = new Reporter({
       arena: this.arena,
       control: this.#control,
       threads: this.threads,
       beganMs,
-      tell,
+      onStatus,
       rank: () => this.#world.rank,
       kernelTimes: () => this.meters?.kernelTimes(this.#userModule),
-      askMailbox: async () => this.#membership?.report(),
+      queryMailbox: async () => this.#membership?.report(),
     });
     this.#reporter = reporter;
-    return async (isWell) => {
+    return async (succeeded) => {
       this.#reporter = undefined;
-      if (isWell) await reporter.finish();
+      if (succeeded) await reporter.finish();
     };
   }
 
-  /** Records of this host's runs so far, if `recording` is set. */
-  get records(): readonly RunRecord[] {
-    return this.#records;
+  /** Recordings of this host's runs so far, if `recording` is set. */
+  get records(): readonly RunRecording[] {
+    return this.#recordings;
   }
 
   /** Traffic of the links so far. */
@@ -219,8 +222,8 @@ export class Host {
       thread,
       ...(meters && { metering: meters.metering({ role, number }) }),
     };
-    const options = this.#options.builtInOnly === true ? bareThread() : {};
-    const worker = startable(name, () => takeThread(role, options));
+    const options = this.#options.builtInOnly === true ? bareThreadOptions() : {};
+    const worker = startOrThrow(name, () => takeThread(role, options));
     return new ActorHandle<S, A>(worker, boot, () => this.#control.clock(thread));
   }
 
@@ -231,58 +234,66 @@ export class Host {
    */
   async run(program: AnyProgram, request: RunRequest, hooks: RunHooks = {}): Promise<RunResult> {
     assert(!this.#broken, 'a host whose run failed is closed, not used again');
-    const others = request.local === true || this.#isAlone ? undefined : this.#membership;
+    const membership = request.local === true || this.#isSingleHost ? undefined : this.#membership;
     this.#running = true;
-    const planned = await this.#plan(program, request, { others, signal: hooks.signal });
+    const planned = await this.#plan(program, request, {
+      others: membership,
+      signal: hooks.signal,
+    });
     this.#control.reset();
     const plan = this.#reporter?.begin(planned, program.name, request.local === true) ?? planned;
     resetRings(this.arena);
-    const handles = this.#actorsFor(plan, others);
-    this.#ending.begin(program, request);
-    const summaries = await this.#supervise(plan, { handles, others, hooks }).finally(() => {
-      this.#running = false;
-      this.#ending.end(!this.#broken);
-    });
+    const handles = this.#selectActors(plan, membership);
+    this.#earlyEnd.begin(program, request);
+    const summaries = await this.#supervise(plan, { handles, others: membership, hooks }).finally(
+      () => {
+        this.#running = false;
+        this.#earlyEnd.end(!this.#broken);
+      },
+    );
     adoptTables({ arena: this.arena, plan }, Infinity);
     if (this.#options.recording === true) {
-      this.#records.push(recordOf(this.arena, plan, summaries));
+      this.#recordings.push(toRunRecording(this.arena, plan, summaries));
     }
-    const result = resultOf(plan, summaries);
+    const result = toRunResult(plan, summaries);
     this.#reporter?.end(result.tableBytes);
     return result;
   }
 
-  /** `others`: present for a run of all hosts. */
+  /** `membership`: present for a run of all hosts. */
   async #plan(
     program: AnyProgram,
     request: RunRequest,
-    { others, signal }: { others: Membership | undefined; signal: AbortSignal | undefined },
+    {
+      others: membership,
+      signal,
+    }: { others: Membership | undefined; signal: AbortSignal | undefined },
   ): Promise<RunPlan> {
     const { check, recording } = this.#options;
-    const place = others?.nextRun(this.#world);
+    const topology = membership?.nextRun(this.#world);
     try {
-      const wanted = check === true ? { ...request, check } : request;
-      const steps = planRun(this.arena, program, wanted, this.threads, place);
-      const plan = await unhurried(steps, signal);
-      return recording === true ? withTickets(this.arena, program, plan) : plan;
+      const checkedRequest = check === true ? { ...request, check } : request;
+      const steps = planRun(this.arena, program, checkedRequest, this.threads, topology);
+      const plan = await runCooperatively(steps, signal);
+      return recording === true ? planLockOrder(this.arena, program, plan) : plan;
     } catch (error) {
       this.#running = false;
-      this.#tell(others, toFault(error));
+      this.#broadcastFault(membership, toFault(error));
       throw error;
     }
   }
 
   /** The actors that carry out a plan; spawns them if needed. */
-  #actorsFor(plan: RunPlan, others: Membership | undefined): readonly Handle[] {
+  #selectActors(plan: RunPlan, membership: Membership | undefined): readonly Handle[] {
     this.errands();
     const handles: Handle[] = this.#workers.slice(0, plan.workers);
     // With several hosts, rank 0 schedules.
-    const schedules = plan.scheduled && (others === undefined || this.#world.rank === 0);
-    if (schedules && !schedulesItself(plan)) {
+    const schedules = plan.scheduled && (membership === undefined || this.#world.rank === 0);
+    if (schedules && !hasInlineScheduler(plan)) {
       this.#scheduler ??= this.#spawn('scheduler', this.threads);
       handles.push(this.#scheduler);
     }
-    return others === undefined ? handles : [...handles, others.mailbox];
+    return membership === undefined ? handles : [...handles, membership.mailbox];
   }
 
   /** @throws the first fault of the run; the host is then broken */
@@ -290,7 +301,7 @@ export class Host {
     plan: RunPlan,
     run: { handles: readonly Handle[]; others: Membership | undefined; hooks: RunHooks },
   ): Promise<readonly Summary[]> {
-    const { handles, others, hooks } = run;
+    const { handles, others: membership, hooks } = run;
     const keepsCode = this.meters !== undefined;
     this.#userModule = await loadUserKernels(plan.userKernels, { debug: plan.check, keepsCode });
     const { summaries, fault } = await supervise({
@@ -299,10 +310,10 @@ export class Host {
       plan,
       userModule: this.#userModule,
       handles,
-      mailbox: others?.mailbox,
+      mailbox: membership?.mailbox,
       pushTimeoutMs: this.#options.pushTimeoutMs ?? limits.pushTimeoutMs,
       hooks,
-      tellOthers: (found) => this.#tell(others, found),
+      broadcastFault: (failure) => this.#broadcastFault(membership, failure),
       onTick: (nowMs) => this.#reporter?.tick(nowMs),
     });
     if (fault === undefined) return summaries;
@@ -312,10 +323,10 @@ export class Host {
   }
 
   /** Reports this host's fault to the other hosts of the run, if there are any. */
-  #tell(others: Membership | undefined, fault: Fault): void {
-    if (others === undefined) return;
+  #broadcastFault(membership: Membership | undefined, fault: Fault): void {
+    if (membership === undefined) return;
     this.#fault ??= fault;
-    others.tell(fault);
+    membership.broadcastFault(fault);
   }
 
   /**
@@ -323,12 +334,12 @@ export class Host {
    * @returns the reason why there will be no result; undefined if there will be one
    */
   endEarly(by: EarlyEnd): string | undefined {
-    return this.#ending.ask(by);
+    return this.#earlyEnd.request(by);
   }
 
   /** Notes that the job has its model: a request to end early does not apply to later runs. */
   arrived(): void {
-    this.#ending.arrived();
+    this.#earlyEnd.arrived();
   }
 
   /** Asks for a snapshot after the current pass, if the run saves its state. */
@@ -338,7 +349,7 @@ export class Host {
 
   /** The source of the request that ended a run early, if there was one. */
   get endedBy(): EarlyEnd | undefined {
-    return this.#ending.by;
+    return this.#earlyEnd.by;
   }
 
   get #handles(): readonly Handle[] {
@@ -347,25 +358,25 @@ export class Host {
   }
 
   /** Frees all memory for the next job. Threads are kept but unref'd. Returns false if the host cannot be reused. */
-  rest(): boolean {
+  suspend(): boolean {
     if (this.#broken || this.#running || this.#membership !== undefined) return false;
     // A failed load leaves parsers behind that are still writing.
-    if ((this.#errands?.pending() ?? 0) > 0) return false;
+    if ((this.#taskPool?.pending() ?? 0) > 0) return false;
     this.arena.release(this.arena.layout.arenaAt);
-    for (const handle of this.#handles) handle.hold(false);
+    for (const handle of this.#handles) handle.keepAlive(false);
     return true;
   }
 
-  /** Undoes `rest`: the threads keep the process alive again. */
+  /** Undoes `suspend`: the threads keep the process alive again. */
   resume(): void {
-    for (const handle of this.#handles) handle.hold(true);
+    for (const handle of this.#handles) handle.keepAlive(true);
   }
 
   /** Ends all threads, exactly once. With `fault`, the other hosts report this host as lost and give that reason. */
   async close(fault?: Fault): Promise<void> {
     if (this.#running) {
       const message = 'the host was closed in the middle of a run';
-      this.#tell(this.#membership, fault ?? { code: 'ERR_ABORTED', message });
+      this.#broadcastFault(this.#membership, fault ?? { code: 'ERR_ABORTED', message });
     }
     await this.#membership?.leave(fault ?? this.#fault);
     this.#broken = true;

@@ -3,10 +3,10 @@ import { proxy, transfer } from 'comlink';
 import { fromFault, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
-import type { JoinOptions, JoinWatch, MailboxActor } from '../mailbox/actor.ts';
+import type { JoinOptions, JoinCallbacks, MailboxActor } from '../mailbox/actor.ts';
 import type { MailboxSummary } from '../mailbox/run.ts';
 import type { Outcome } from '../runtime/actor.ts';
-import type { ClusterPlace, Sending } from '../runtime/plan.ts';
+import type { ClusterInfo, SendOptions } from '../runtime/plan.ts';
 import type { LinkStatistics } from '../transport/network.ts';
 import type { ActorHandle } from './actor-handle.ts';
 
@@ -14,63 +14,63 @@ type MailboxHandle = ActorHandle<MailboxSummary, MailboxActor>;
 
 export class Membership {
   readonly mailbox: MailboxHandle;
-  readonly #sending: Sending;
+  readonly #sending: SendOptions;
   /** Number of the last run of all hosts. */
   #run = 0;
 
-  constructor(mailbox: MailboxHandle, sending: Sending) {
+  constructor(mailbox: MailboxHandle, sending: SendOptions) {
     this.mailbox = mailbox;
     this.#sending = sending;
   }
 
   /** @throws the mailbox's fault */
-  async #ask<T>(call: (actor: MailboxActor) => Promise<Outcome<T>>): Promise<T> {
+  async #call<T>(call: (actor: MailboxActor) => Promise<Outcome<T>>): Promise<T> {
     const outcome = await this.mailbox.call(call);
     if (outcome.ok) return outcome.value;
     throw fromFault(outcome.fault);
   }
 
   /** @throws ERR_PEER_LOST naming the ranks that did not join; ERR_CONFIG when this host is refused */
-  async join(mesh: JoinOptions, watch: JoinWatch): Promise<World> {
-    const { threads } = await this.#ask((actor) => actor.join(mesh, proxy(watch)));
+  async join(mesh: JoinOptions, callbacks: JoinCallbacks): Promise<World> {
+    const { threads } = await this.#call((actor) => actor.join(mesh, proxy(callbacks)));
     return {
       rank: mesh.rank,
       size: mesh.size,
       threads,
       // Buffers are transferred, not shared: V8 frees shared ones so late that gigabytes pile up while a model is saved.
       allGather: (name, bytes, receivers) =>
-        this.#ask((actor) => actor.gather(name, transfer(bytes, [bytes.buffer]), receivers)),
-      readRemote: (path, from, bytes) => this.#ask((actor) => actor.read(path, from, bytes)),
+        this.#call((actor) => actor.gather(name, transfer(bytes, [bytes.buffer]), receivers)),
+      readRemote: (path, from, bytes) => this.#call((actor) => actor.read(path, from, bytes)),
     };
   }
 
-  /** Numbers the next run of all hosts, and returns this host's place in it. */
-  nextRun({ rank, size, threads }: World): ClusterPlace {
+  /** Numbers the next run of all hosts, and returns this host's topology. */
+  nextRun({ rank, size, threads }: World): ClusterInfo {
     this.#run += 1;
     return { rank, size, threads, run: this.#run, sending: this.#sending };
   }
 
   /** Tells the other hosts why the current run fails here, so that none waits for this host. */
-  tell(fault: Fault): void {
+  broadcastFault(fault: Fault): void {
     void this.mailbox.call((actor) => actor.fail(fault, this.#run));
   }
 
   /** Traffic of a watched run; undefined if the mailbox has failed. */
   report() {
-    return this.#ask((actor) => actor.report()).catch(() => undefined);
+    return this.#call((actor) => actor.report()).catch(() => undefined);
   }
 
   /** Traffic of the links so far; empty if the mailbox has failed. */
   linkStatistics(): Promise<readonly LinkStatistics[]> {
-    return this.#ask((actor) => actor.statistics()).catch(() => []);
+    return this.#call((actor) => actor.statistics()).catch(() => []);
   }
 
   /** Leaves the other hosts, which receive all packets sent so far. With `fault`, they report this host as lost. */
   async leave(fault: Fault | undefined): Promise<void> {
     // A failed host must not wait for others that may be gone.
-    const mostMs = fault === undefined ? limits.leaveMs : limits.leaveFailedMs;
-    const late = setTimeout(() => void this.mailbox.terminate(), mostMs);
+    const timeoutMs = fault === undefined ? limits.leaveMs : limits.leaveFailedMs;
+    const timer = setTimeout(() => void this.mailbox.terminate(), timeoutMs);
     await this.mailbox.call((actor) => actor.leave(fault));
-    clearTimeout(late);
+    clearTimeout(timer);
   }
 }

@@ -6,91 +6,91 @@
 //   host ◀── ThreadProfile ── each
 import { BroadcastChannel } from 'node:worker_threads';
 import { limits } from '../../base/limits.ts';
-import { kernelTimes, makeSlots } from '../runtime/meter/slots.ts';
-import { answersOf, machineMs, openThreadMeter } from '../runtime/meter/thread-meter.ts';
-import type { Metering, ThreadMeter } from '../runtime/meter/thread-meter.ts';
+import { sumKernelTimes, createKernelSlots } from '../runtime/meter/slots.ts';
+import { replyChannelName, machineMs, createThreadMeter } from '../runtime/meter/thread-meter.ts';
+import type { MeterConfig, ThreadMeter } from '../runtime/meter/thread-meter.ts';
 import type { ThreadName, ThreadProfile } from '../runtime/meter/thread-profile.ts';
 
 /** Threads that end together. */
-type Party = Pick<Metering, 'channel' | 'opened'>;
+type ThreadGroup = Pick<MeterConfig, 'channel' | 'opened'>;
 
-let parties = 0;
+let groupCount = 0;
 
-function openParty(): Party {
-  parties += 1;
-  return { channel: `perpetuum ${process.pid} ${parties}`, opened: new SharedArrayBuffer(4) };
+function createGroup(): ThreadGroup {
+  groupCount += 1;
+  return { channel: `perpetuum ${process.pid} ${groupCount}`, opened: new SharedArrayBuffer(4) };
 }
 
-/** Asks all threads of a party for their profiles. A thread that does not answer in time is left out. */
-function ask({ channel, opened }: Party): Promise<readonly ThreadProfile[]> {
+/** Asks all threads of a group for their profiles. A thread that does not answer in time is left out. */
+function collectProfiles({ channel, opened }: ThreadGroup): Promise<readonly ThreadProfile[]> {
   const count = Atomics.load(new Int32Array(opened), 0);
   const profiles: ThreadProfile[] = [];
-  const asking = new BroadcastChannel(channel);
-  const answers = new BroadcastChannel(answersOf(channel));
+  const requests = new BroadcastChannel(channel);
+  const replies = new BroadcastChannel(replyChannelName(channel));
   return new Promise<readonly ThreadProfile[]>((resolve) => {
-    const late = setTimeout(resolve, limits.profileAnswerMs, profiles);
-    answers.onmessage = (message) => {
+    const timer = setTimeout(resolve, limits.profileAnswerMs, profiles);
+    replies.onmessage = (message) => {
       profiles.push((message as { readonly data: ThreadProfile }).data);
       if (profiles.length < count) return;
-      clearTimeout(late);
+      clearTimeout(timer);
       resolve(profiles);
     };
-    asking.postMessage('end');
+    requests.postMessage('end');
     if (count === 0) resolve(profiles);
   }).finally(() => {
-    asking.close();
-    answers.close();
+    requests.close();
+    replies.close();
   });
 }
 
 export class Meters {
   /** Meter of the host's main thread. */
   readonly own: ThreadMeter;
-  readonly #party = openParty();
+  readonly #group = createGroup();
   readonly #slots: SharedArrayBuffer[] = [];
   readonly #ended: ThreadProfile[] = [];
-  #allMetMs: number;
+  #allJoinedMs: number;
 
   constructor() {
-    this.#allMetMs = machineMs();
-    this.own = openThreadMeter(this.#of({ role: 'supervisor', number: 0 }));
+    this.#allJoinedMs = machineMs();
+    this.own = createThreadMeter(this.#createConfig({ role: 'supervisor', number: 0 }));
   }
 
   /** Starts the clock when all hosts of the run have joined, so that times are comparable. */
   met(): void {
-    this.#allMetMs = machineMs();
+    this.#allJoinedMs = machineMs();
   }
 
   /** A meter for a thread that lives as long as the host. */
-  metering(thread: ThreadName): Metering {
-    return { ...this.#of(thread), ...this.#party };
+  metering(thread: ThreadName): MeterConfig {
+    return { ...this.#createConfig(thread), ...this.#group };
   }
 
   /** Meters for loader threads. Call `end` before those threads exit. */
-  loaders(): { readonly metering: Metering; end(): Promise<void> } {
-    const party = openParty();
+  loaders(): { readonly metering: MeterConfig; end(): Promise<void> } {
+    const group = createGroup();
     return {
-      metering: { ...this.#of({ role: 'loader', number: 0 }), ...party },
-      end: async () => void this.#ended.push(...(await ask(party))),
+      metering: { ...this.#createConfig({ role: 'loader', number: 0 }), ...group },
+      end: async () => void this.#ended.push(...(await collectProfiles(group))),
     };
   }
 
   /** Time by kernel so far, the longest first. */
   kernelTimes(userModule: WebAssembly.Module | undefined) {
-    return kernelTimes(this.#slots, userModule);
+    return sumKernelTimes(this.#slots, userModule);
   }
 
   /** Ends all meters. */
   async end(): Promise<readonly ThreadProfile[]> {
-    this.#ended.push(...(await ask(this.#party)), this.own.end());
-    const zero = this.#allMetMs;
+    this.#ended.push(...(await collectProfiles(this.#group)), this.own.end());
+    const zero = this.#allJoinedMs;
     return this.#ended.map(({ beganMs, endedMs, ...profile }) => {
       return { ...profile, beganMs: beganMs - zero, endedMs: endedMs - zero };
     });
   }
 
-  #of(thread: ThreadName) {
-    const slots = makeSlots();
+  #createConfig(thread: ThreadName) {
+    const slots = createKernelSlots();
     this.#slots.push(slots);
     return { ...thread, slots, startedMs: machineMs() };
   }

@@ -7,14 +7,14 @@ import type { Arena } from '../memory/arena.ts';
 import type { HostStatus, WorkerStatus } from '../program/events.ts';
 import { allocateGauges, readGauge } from '../runtime/gauge.ts';
 import type { RunPlan } from '../runtime/plan.ts';
-import { awaitedBy, doings, type ThreadState } from '../runtime/waiting.ts';
+import { findWaitTarget, activityStatus, type ThreadState } from '../runtime/waiting.ts';
 import type { Control } from '../parameter-server/control.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import { addLists } from './run-result.ts';
 import { TableCounts } from './table-counts.ts';
 
-/** Waiting time of a thread: `earlierMs` in earlier runs, `toldMs` as last reported. `sinceMs`: time of its last step. */
-type Wait = { earlierMs: number; toldMs: number; steps: number; sinceMs: number };
+/** Waiting time of a thread: `earlierMs` in earlier runs, `reportedMs` as last reported. `sinceMs`: time of its last step. */
+type Wait = { earlierMs: number; reportedMs: number; steps: number; sinceMs: number };
 
 type ReporterOptions = {
   readonly arena: Arena;
@@ -23,9 +23,9 @@ type ReporterOptions = {
   readonly rank: () => number;
   /** Present if the host is profiled. */
   readonly kernelTimes: () => HostStatus['kernels'];
-  /** Facts from the mailbox; undefined if the host has no mailbox. */
-  readonly askMailbox: () => Promise<MailboxReport | undefined>;
-  readonly tell: (status: HostStatus) => void;
+  /** Report of the mailbox; undefined if the host has no mailbox. */
+  readonly queryMailbox: () => Promise<MailboxReport | undefined>;
+  readonly onStatus: (status: HostStatus) => void;
   /** Time when the job began, by performance.now(). */
   readonly beganMs: number;
 };
@@ -39,7 +39,7 @@ type Run = {
 };
 
 /** Final values of the last run with `counts` set. They are still reported during evaluation, and after the end. */
-type Standstill = Pick<HostStatus, 'program' | 'stalenessBound' | 'hostClocks' | 'staleness'> & {
+type FinalStatus = Pick<HostStatus, 'program' | 'stalenessBound' | 'hostClocks' | 'staleness'> & {
   /** Clocks by thread. */
   readonly clocks: readonly number[];
 };
@@ -49,7 +49,7 @@ export class Reporter {
   readonly #tables = new TableCounts();
   readonly #waits: readonly Wait[];
   #run: Run | undefined;
-  #still: Standstill = {
+  #final: FinalStatus = {
     program: '',
     stalenessBound: null,
     hostClocks: [],
@@ -57,19 +57,19 @@ export class Reporter {
     clocks: [],
   };
   #links: MailboxReport['links'] = [];
-  #standing: MailboxReport['standing'];
-  #toldMs = -Infinity;
+  #clockStatus: MailboxReport['clockStatus'];
+  #reportedMs = -Infinity;
   /**
    * True while the mailbox has not answered. A report waits for the answer, so that all its values are equally fresh.
    */
-  #asks = false;
+  #isQuerying = false;
 
   constructor(options: ReporterOptions) {
     this.#options = options;
     // One for each worker, and one for the scheduler.
     this.#waits = Array.from({ length: options.threads + 1 }, () => ({
       earlierMs: 0,
-      toldMs: 0,
+      reportedMs: 0,
       steps: -1,
       sinceMs: 0,
     }));
@@ -79,22 +79,22 @@ export class Reporter {
   begin(plan: RunPlan, program: string, isLocal: boolean): RunPlan {
     const gaugesAt = allocateGauges(this.#options.arena, this.#options.threads + 1);
     this.#run = { plan, gaugesAt, program, counts: !isLocal };
-    this.#standing = undefined;
+    this.#clockStatus = undefined;
     this.#tables.begin(plan.tables);
     return { ...plan, gauges: gaugesAt };
   }
 
   /** Called many times a second during a run. */
   tick(nowMs: number): void {
-    if (nowMs - this.#toldMs < limits.statusMs) return;
-    this.#toldMs = nowMs;
-    const tell = () => this.#options.tell(this.#status(performance.now()));
+    if (nowMs - this.#reportedMs < limits.statusMs) return;
+    this.#reportedMs = nowMs;
+    const emit = () => this.#options.onStatus(this.#status(performance.now()));
     // A busy mailbox answers late: then its previous answer is used.
-    if (this.#asks) return tell();
-    this.#asks = true;
-    void this.#askMailbox().then(() => {
-      this.#asks = false;
-      tell();
+    if (this.#isQuerying) return emit();
+    this.#isQuerying = true;
+    void this.#queryMailbox().then(() => {
+      this.#isQuerying = false;
+      emit();
     });
   }
 
@@ -104,28 +104,28 @@ export class Reporter {
     const { program, stalenessBound, staleness, hostClocks } = this.#status(performance.now());
     const clocks = this.#waits.map((_, thread) => this.#options.control.clock(thread));
     if (this.#run?.counts === true) {
-      const most = Math.max(...hostClocks, ...clocks);
-      const all = hostClocks.map(() => most);
-      this.#still = { program, stalenessBound, staleness, hostClocks: all, clocks };
+      const maxClock = Math.max(...hostClocks, ...clocks);
+      const all = hostClocks.map(() => maxClock);
+      this.#final = { program, stalenessBound, staleness, hostClocks: all, clocks };
     }
-    for (const wait of this.#waits) wait.earlierMs = wait.toldMs;
+    for (const wait of this.#waits) wait.earlierMs = wait.reportedMs;
     this.#run = undefined;
   }
 
   /** Sends a last report with all counts when the job has ended. */
   async finish(): Promise<void> {
-    await this.#askMailbox();
-    this.#options.tell(this.#status(performance.now()));
+    await this.#queryMailbox();
+    this.#options.onStatus(this.#status(performance.now()));
   }
 
-  async #askMailbox(): Promise<void> {
+  async #queryMailbox(): Promise<void> {
     const run = this.#run;
-    const report = await this.#options.askMailbox();
+    const report = await this.#options.queryMailbox();
     if (report === undefined) return;
     this.#links = report.links;
     // The answer may arrive during another run.
     if (run === undefined || run !== this.#run) return;
-    this.#standing = report.standing;
+    this.#clockStatus = report.clockStatus;
     this.#tables.sent(report.tableBytes);
   }
 
@@ -137,7 +137,7 @@ export class Reporter {
       kind: 'status',
       rank: rank(),
       atMs: Math.round(nowMs - beganMs),
-      program: this.#run?.program ?? this.#still.program,
+      program: this.#run?.program ?? this.#final.program,
       workers,
       ...(scheduler && { scheduler }),
       ...this.#clocks(lags),
@@ -152,13 +152,13 @@ export class Reporter {
     };
   }
 
-  #clocks(lags: readonly number[]): Omit<Standstill, 'program' | 'clocks'> {
+  #clocks(lags: readonly number[]): Omit<FinalStatus, 'program' | 'clocks'> {
     const { control, rank } = this.#options;
-    const { stalenessBound, staleness, hostClocks } = this.#still;
+    const { stalenessBound, staleness, hostClocks } = this.#final;
     if (this.#run?.counts !== true) return { stalenessBound, staleness, hostClocks };
     const { tables, policy, scheduled } = this.#run.plan;
     const read = readPolicy(tables, policy);
-    const clocks = [...(this.#standing?.clocks ?? [])];
+    const clocks = [...(this.#clockStatus?.clocks ?? [])];
     // This host's clock is read from its threads, since the mailbox's value lags behind.
     if (!scheduled || clocks.length === 0)
       clocks[rank()] = control.minClock(this.#run.plan.workers);
@@ -173,44 +173,44 @@ export class Reporter {
   #threads(nowMs: number) {
     const { threads, rank } = this.#options;
     const scheduled = this.#run?.plan.scheduled === true;
-    const states = this.#waits.map((_, thread) => this.#stateOf(thread));
+    const states = this.#waits.map((_, thread) => this.#readState(thread));
     const scheduler = scheduled && rank() === 0 ? states[threads] : undefined;
-    const { waitsFor, clocks = [] } = this.#standing ?? {};
+    const { waitsFor, clocks = [] } = this.#clockStatus ?? {};
     const host = waitsFor === undefined ? undefined : { rank: waitsFor, clock: clocks[waitsFor]! };
-    const around = { workers: states.slice(0, threads), scheduler, scheduled, host };
+    const hostState = { workers: states.slice(0, threads), scheduler, scheduled, host };
     let lags: readonly number[] = [];
     const statuses = states.map((state, thread): WorkerStatus => {
-      const gauge = this.#gaugeOf(thread, state, nowMs);
+      const gauge = this.#readGauge(thread, state, nowMs);
       lags = addLists(lags, gauge.lags);
-      const waitsFor = state.doing === 'wait' ? awaitedBy(around, thread) : undefined;
-      const own = { clock: state.clock, doing: state.doing, waitedMs: gauge.waitedMs };
-      return waitsFor === undefined ? own : { ...own, waitsFor };
+      const waitsFor = state.doing === 'wait' ? findWaitTarget(hostState, thread) : undefined;
+      const status = { clock: state.clock, doing: state.doing, waitedMs: gauge.waitedMs };
+      return waitsFor === undefined ? status : { ...status, waitsFor };
     });
     return { workers: statuses.slice(0, threads), scheduler: scheduler && statuses[threads], lags };
   }
 
-  #stateOf(thread: number): ThreadState {
+  #readState(thread: number): ThreadState {
     const { control, threads } = this.#options;
-    const doing = doings[control.activityOf(thread).now];
+    const doing = activityStatus[control.activityOf(thread).now];
     const pushed = thread < threads ? control.pushed(thread) : 0;
-    const still = this.#run?.counts !== true;
+    const isFinal = this.#run?.counts !== true;
     return {
-      clock: still ? (this.#still.clocks[thread] ?? 0) : control.clock(thread),
+      clock: isFinal ? (this.#final.clocks[thread] ?? 0) : control.clock(thread),
       pushed,
       doing,
     };
   }
 
-  #gaugeOf(thread: number, { doing }: ThreadState, nowMs: number) {
+  #readGauge(thread: number, { doing }: ThreadState, nowMs: number) {
     const wait = this.#waits[thread]!;
     const { steps } = this.#options.control.activityOf(thread);
     if (wait.steps !== steps) Object.assign(wait, { steps, sinceMs: nowMs });
-    if (this.#run === undefined) return { waitedMs: Math.round(wait.toldMs), lags: [] };
+    if (this.#run === undefined) return { waitedMs: Math.round(wait.reportedMs), lags: [] };
     const reading = readGauge(this.#options.arena, this.#run.gaugesAt, thread);
     this.#tables.updated(reading.changed);
-    const lasts = doing === 'wait' ? nowMs - wait.sinceMs : 0;
+    const ongoingMs = doing === 'wait' ? nowMs - wait.sinceMs : 0;
     // A waiting time never decreases, not even by rounding.
-    wait.toldMs = Math.max(wait.toldMs, wait.earlierMs + reading.waitedMs + lasts);
-    return { waitedMs: Math.round(wait.toldMs), lags: reading.lags };
+    wait.reportedMs = Math.max(wait.reportedMs, wait.earlierMs + reading.waitedMs + ongoingMs);
+    return { waitedMs: Math.round(wait.reportedMs), lags: reading.lags };
   }
 }

@@ -3,8 +3,8 @@ import type { MailboxSummary } from '../mailbox/run.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { WorkerSummary } from '../runtime/data-parallel.ts';
 import type { RunPlan } from '../runtime/plan.ts';
-import { checkRecorded, type RunRecord } from '../runtime/record/run-record.ts';
-import { ticketsOf } from '../runtime/record/tickets.ts';
+import { checkRecorded, type RunRecording } from '../runtime/record/run-recording.ts';
+import { readLockOrder } from '../runtime/record/lock-order.ts';
 import type { SchedulerSummary } from '../runtime/scheduler-loop.ts';
 
 export type Summary = WorkerSummary | SchedulerSummary | MailboxSummary;
@@ -27,8 +27,8 @@ export function addLists(a: readonly number[], b: readonly number[]): readonly n
   return Array.from({ length: Math.max(a.length, b.length) }, (_, i) => (a[i] ?? 0) + (b[i] ?? 0));
 }
 
-/** Combines the results of the runs before and after a rest. */
-export function joined(before: RunResult | undefined, last: RunResult): RunResult {
+/** Combines the results of the runs before and after a checkpoint barrier. */
+export function mergeRunResults(before: RunResult | undefined, last: RunResult): RunResult {
   if (before === undefined) return last;
   const { stalenessHistogram, tableBytes } = before;
   return {
@@ -38,15 +38,15 @@ export function joined(before: RunResult | undefined, last: RunResult): RunResul
   };
 }
 
-export function resultOf(plan: RunPlan, outcomes: readonly Summary[]): RunResult {
+export function toRunResult(plan: RunPlan, outcomes: readonly Summary[]): RunResult {
   const lags: number[] = [];
   // Use the clocks of the worker that paused the run: with unbounded staleness, others may be passes ahead.
-  const resting = outcomes.find((summary) => 'rests' in summary && summary.rests === true);
+  const paused = outcomes.find((summary) => 'rests' in summary && summary.rests === true);
   let auditedPairs: number | undefined;
-  let most = 0;
+  let maxClocks = 0;
   let tableBytes: readonly number[] = [];
   for (const { clocks: done, ...summary } of outcomes) {
-    most = Math.max(most, done);
+    maxClocks = Math.max(maxClocks, done);
     if ('tableBytes' in summary) ({ tableBytes } = summary);
     if ('auditedPairs' in summary) ({ auditedPairs } = summary);
     if ('lags' in summary) summary.lags.forEach((n, lag) => (lags[lag] = (lags[lag] ?? 0) + n));
@@ -54,16 +54,20 @@ export function resultOf(plan: RunPlan, outcomes: readonly Summary[]): RunResult
   while (lags.at(-1) === 0) lags.pop();
   return {
     plan,
-    clocks: resting?.clocks ?? most,
-    rests: resting !== undefined,
+    clocks: paused?.clocks ?? maxClocks,
+    rests: paused !== undefined,
     stalenessHistogram: lags,
     auditedPairs,
     tableBytes,
   };
 }
 
-/** The record of a run, from which `replay` repeats it. */
-export function recordOf(arena: Arena, plan: RunPlan, summaries: readonly Summary[]): RunRecord {
+/** The recording of a run, from which `replay` repeats it. */
+export function toRunRecording(
+  arena: Arena,
+  plan: RunPlan,
+  summaries: readonly Summary[],
+): RunRecording {
   checkRecorded(plan);
   if (plan.tickets === undefined) return { kind: 'plain', scheduled: plan.scheduled };
   const workers: Uint8Array[] = [];
@@ -72,5 +76,5 @@ export function recordOf(arena: Arena, plan: RunPlan, summaries: readonly Summar
     if ('tape' in summary && summary.tape) workers[summary.tape.worker] = summary.tape.bytes;
     if ('inputs' in summary) ({ inputs } = summary);
   }
-  return { kind: 'timed', tickets: ticketsOf(arena, plan.tickets), workers, inputs };
+  return { kind: 'timed', tickets: readLockOrder(arena, plan.tickets), workers, inputs };
 }

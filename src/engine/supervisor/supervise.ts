@@ -8,12 +8,12 @@ import { assert } from '../../base/assert.ts';
 import { toFault, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Arena } from '../memory/arena.ts';
-import { ringAt } from '../memory/layout.ts';
-import { openRingReader, ringRefusals } from '../memory/ring.ts';
-import type { Filing, Kept } from '../program/passes.ts';
-import { receiver, type Event } from '../runtime/messages.ts';
-import { schedulesItself, type ProgramSource, type RunPlan } from '../runtime/plan.ts';
-import { placeIn } from '../runtime/program-fault.ts';
+import { ringAddress } from '../memory/layout.ts';
+import { openRingReader, countRingRefusals } from '../memory/ring.ts';
+import type { FileRequest, Snapshot } from '../program/passes.ts';
+import { createReceiver, type Event } from '../runtime/messages.ts';
+import { hasInlineScheduler, type ProgramSource, type RunPlan } from '../runtime/plan.ts';
+import { formatProgramLocation } from '../runtime/program-fault.ts';
 import type { Control } from '../parameter-server/control.ts';
 import type { ActorHandle } from './actor-handle.ts';
 import type { Summary } from './run-result.ts';
@@ -24,9 +24,9 @@ export type RunHooks = {
   onEvent?(event: Event, thread: number): void;
   readonly signal?: AbortSignal;
   /** Receives snapshots of the run's state, as often as the request asks for them. */
-  onKept?(kept: Kept): void;
+  onKept?(snapshot: Snapshot): void;
   /** Writes or reads parts of a state; the run waits for it. */
-  onFiling?(filing: Filing): Promise<void>;
+  onFiling?(request: FileRequest): Promise<void>;
   /**
    * Computes the program's objective from the table values at the addresses in `tables`; dense tables are in the order
    * of the plan. All hosts compute it together; simulations call it after the run.
@@ -37,7 +37,7 @@ export type RunHooks = {
 /** A worker, the scheduler or the mailbox. */
 export type Handle = Omit<ActorHandle<Summary>, 'call'>;
 
-export type Supervised = {
+export type SupervisedRun = {
   readonly arena: Arena;
   readonly control: Control;
   readonly plan: RunPlan;
@@ -49,50 +49,56 @@ export type Supervised = {
   readonly pushTimeoutMs: number;
   readonly hooks: RunHooks;
   /** Tells the other hosts why the run fails on this one. */
-  tellOthers(fault: Fault): void;
+  broadcastFault(fault: Fault): void;
   onTick(nowMs: number): void;
 };
 
 const tickMs = 25;
-/** Most events that one tick takes from an actor. */
+/** Maximum events that one tick takes from an actor. */
 const tickEvents = 256;
 
 /** Identifies an actor for the watchdog and in messages. */
-type Seat = Pick<Handle, 'index' | 'name' | 'threadId'>;
+type ActorId = Pick<Handle, 'index' | 'name' | 'threadId'>;
 
 /** The actors of a run. A scheduler without a thread of its own runs on the first worker's. */
-function seatsOf({ plan, handles }: Supervised): readonly Seat[] {
-  if (!schedulesItself(plan)) return handles;
+function listActors({ plan, handles }: SupervisedRun): readonly ActorId[] {
+  if (!hasInlineScheduler(plan)) return handles;
   const { threadId = 0 } = handles[0] ?? {};
   return [...handles, { index: plan.scheduler, name: 'the scheduler', threadId }];
 }
 
 /** Passes the events of the actors to the hooks. */
-function openEvents({ arena, hooks }: Supervised, seats: readonly Seat[]) {
-  const inlets = seats.map(({ index, name }) => {
-    const at = ringAt(arena.layout, index, 'events');
-    // `begun`: the start of a long log line, which arrives in several messages.
-    return { index, name, at, ring: receiver<Event>(openRingReader(arena, at)), begun: '' };
+function createEventPump({ arena, hooks }: SupervisedRun, actors: readonly ActorId[]) {
+  const sources = actors.map(({ index, name }) => {
+    const at = ringAddress(arena.layout, index, 'events');
+    // `partialLine`: the start of a long log line, which arrives in several messages.
+    return {
+      index,
+      name,
+      at,
+      ring: createReceiver<Event>(openRingReader(arena, at)),
+      partialLine: '',
+    };
   });
   const drain = () => {
-    for (const inlet of inlets) {
+    for (const source of sources) {
       for (let n = 0; n < tickEvents; n++) {
-        let event = inlet.ring.take();
+        let event = source.ring.take();
         if (event === undefined) break;
         if (event.kind === 'log') {
-          const line = inlet.begun + event.line;
-          inlet.begun = event.more === true ? line : '';
+          const line = source.partialLine + event.line;
+          source.partialLine = event.more === true ? line : '';
           if (event.more === true) continue;
           event = { kind: 'log', line };
         }
-        hooks.onEvent?.(event, inlet.index);
+        hooks.onEvent?.(event, source.index);
       }
     }
   };
   const end = () => {
     drain();
-    for (const { index, name, at } of inlets) {
-      const dropped = ringRefusals(arena, at);
+    for (const { index, name, at } of sources) {
+      const dropped = countRingRefusals(arena, at);
       const line = `${dropped} lines were dropped: ${name} wrote faster than can be shown`;
       if (dropped > 0) hooks.onEvent?.({ kind: 'log', line }, index);
     }
@@ -101,54 +107,58 @@ function openEvents({ arena, hooks }: Supervised, seats: readonly Seat[]) {
 }
 
 /** The source location at which a thread is stuck. Empty for built-in programs, whose lines users cannot look up. */
-async function placeOf(threadId: number, source: ProgramSource): Promise<string> {
+async function locateStuckThread(threadId: number, source: ProgramSource): Promise<string> {
   if ('builtIn' in source) return '';
-  const { stackOf } = await import('./thread-stack.ts');
-  return placeIn(await stackOf(threadId), source);
+  const { captureStack } = await import('./thread-stack.ts');
+  return formatProgramLocation(await captureStack(threadId), source);
 }
 
 /** Returns a check for each tick, which calls `fail` once when an actor is stuck. */
-function openTimeout(run: Supervised, seats: readonly Seat[], fail: (fault: Fault) => void) {
+function createTimeoutCheck(
+  run: SupervisedRun,
+  actors: readonly ActorId[],
+  fail: (fault: Fault) => void,
+) {
   const { control, plan } = run;
   const watchdog = new Watchdog(run.pushTimeoutMs);
   let isStuck = false;
   return (nowMs: number): void => {
-    const activities = seats.map(({ index }) => control.activityOf(index));
+    const activities = actors.map(({ index }) => control.activityOf(index));
     const stuck = watchdog.step(activities, nowMs);
     if (stuck === undefined || isStuck) return;
     isStuck = true;
-    const { name, threadId } = seats[stuck.thread]!;
+    const { name, threadId } = actors[stuck.thread]!;
     const clock = control.clock(stuck.thread);
     const what = `${name} is ${stuck.now} at clock ${clock} since ${Math.round(stuck.forMs)} ms`;
     const remedy = 'a push must return within the push timeout: cut its work into more clocks';
-    void placeOf(threadId, plan.program).then((place) =>
-      fail({ code: 'ERR_TIMEOUT', message: `${what}; ${remedy}${place}` }),
+    void locateStuckThread(threadId, plan.program).then((location) =>
+      fail({ code: 'ERR_TIMEOUT', message: `${what}; ${remedy}${location}` }),
     );
   };
 }
 
 /** Starts the plan on all actors, and waits until each has answered or was terminated. `fault`: the first failure. */
 export async function supervise(
-  run: Supervised,
+  run: SupervisedRun,
 ): Promise<{ readonly summaries: readonly Summary[]; readonly fault: Fault | undefined }> {
   const { control, hooks } = run;
   let fault: Fault | undefined;
-  const stop = (found: Fault) => {
-    fault ??= found;
+  const stop = (failure: Fault) => {
+    fault ??= failure;
     control.stop('failed');
   };
-  const fail = (found: Fault) => {
-    if (fault === undefined) run.tellOthers(found);
-    stop(found);
+  const fail = (failure: Fault) => {
+    if (fault === undefined) run.broadcastFault(failure);
+    stop(failure);
   };
   const pending = new Set(run.handles);
   const summaries: Summary[] = [];
   const answers = run.handles.map(async (handle) => {
     handle.onKept = hooks.onKept?.bind(hooks);
-    handle.onFiling = (filing) => {
+    handle.onFiling = (request) => {
       assert(hooks.onFiling !== undefined, 'only runs that are saved have files');
-      const done = () => control.setFiled(filing.number);
-      hooks.onFiling(filing).then(done, (thrown: unknown) => fail(toFault(thrown)));
+      const done = () => control.setFiled(request.number);
+      hooks.onFiling(request).then(done, (thrown: unknown) => fail(toFault(thrown)));
     };
     const outcome = await handle.run(run.plan, run.userModule);
     pending.delete(handle);
@@ -160,9 +170,9 @@ export async function supervise(
   if (hooks.signal?.aborted) abort();
   hooks.signal?.addEventListener('abort', abort, { once: true });
 
-  const seats = seatsOf(run);
-  const events = openEvents(run, seats);
-  const checkTimeout = openTimeout(run, seats, fail);
+  const actors = listActors(run);
+  const events = createEventPump(run, actors);
+  const checkTimeout = createTimeoutCheck(run, actors, fail);
   let stoppedAtMs: number | undefined;
   const timer = setInterval(() => {
     const nowMs = performance.now();

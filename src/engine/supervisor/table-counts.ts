@@ -32,7 +32,7 @@ export class TableCounts {
   /** Sets the bytes that the run has sent so far, by the table's number. */
   sent(bytes: readonly number[]): void {
     bytes.forEach((sum, id) => {
-      const counts = this.#of(id);
+      const counts = this.#getCounts(id);
       if (counts !== undefined) counts.bytes = sum;
     });
   }
@@ -40,7 +40,7 @@ export class TableCounts {
   /** Adds sampled updates: pairs of table and row. */
   updated(pairs: Int32Array): void {
     for (let i = 0; i < pairs.length; i += 2) {
-      const updates = this.#of(pairs[i]!)?.updates;
+      const updates = this.#getCounts(pairs[i]!)?.updates;
       const row = pairs[i + 1]!;
       updates?.set(row, (updates.get(row) ?? 0) + 1);
     }
@@ -51,7 +51,7 @@ export class TableCounts {
   }
 
   get now(): HostStatus['tables'] {
-    this.#tables.forEach((_, id) => this.#of(id));
+    this.#tables.forEach((_, id) => this.#getCounts(id));
     return [...this.#byName].map(([name, { rows, earlierBytes, bytes, updates }]) => {
       const hot = [...updates].sort(([, a], [, b]) => b - a).slice(0, hotRows);
       return {
@@ -63,12 +63,12 @@ export class TableCounts {
     });
   }
 
-  #of(id: number): Counts | undefined {
+  #getCounts(id: number): Counts | undefined {
     const table = this.#tables[id];
     // Skip the ledger table of an audited run: it holds no model parameters.
     if (table === undefined || table.name === ledgerTable) return undefined;
-    const known = this.#byName.get(table.name);
-    const counts = known ?? { rows: 0, earlierBytes: 0, bytes: 0, updates: new Map() };
+    const existing = this.#byName.get(table.name);
+    const counts = existing ?? { rows: 0, earlierBytes: 0, bytes: 0, updates: new Map() };
     counts.rows = table.rows;
     this.#byName.set(table.name, counts);
     return counts;

@@ -1,33 +1,33 @@
 // Explains why a thread has ended by itself.
 import { SystemError, toFault, type Fault } from '../../base/errors.ts';
-import { limitRemedy } from '../../base/system-limits.ts';
+import { findLimitRemedy } from '../../base/system-limits.ts';
 
 /** The fault for a thread that the operating system refused to start. */
-function refused(message: string, name: string): Fault {
-  const remedy = limitRemedy(message) ?? 'use fewer threads';
+function toStartFault(message: string, name: string): Fault {
+  const remedy = findLimitRemedy(message) ?? 'use fewer threads';
   return { code: 'ERR_LIMIT', message: `${name} cannot start (${message})\n${remedy}` };
 }
 
-const isRefusal = (error: unknown) =>
+const isStartFailure = (error: unknown) =>
   (error as { code?: string } | null)?.code === 'ERR_WORKER_INIT_FAILED';
 
 /** Calls `start`, and returns its result. @throws ERR_LIMIT when the system refuses the thread */
-export function startable<T>(name: string, start: () => T): T {
+export function startOrThrow<T>(name: string, start: () => T): T {
   try {
     return start();
   } catch (error) {
-    if (!isRefusal(error)) throw error;
-    const { code, message } = refused(toFault(error).message, name);
+    if (!isStartFailure(error)) throw error;
+    const { code, message } = toStartFault(toFault(error).message, name);
     throw new SystemError(code, message, { cause: error });
   }
 }
 
 /** `error`: the error that Node reports; `name`: name of the thread for users. */
-export function threadFault(error: unknown, name: string, clock: number): Fault {
+export function toThreadFault(error: unknown, name: string, clock: number): Fault {
   // `error` may be any value: code outside a program's functions can throw something other than an Error.
   const { message } = toFault(error);
   const code = (error as { code?: string } | null)?.code;
-  if (isRefusal(error)) return refused(message, name);
+  if (isStartFailure(error)) return toStartFault(message, name);
   const memory = code === 'ERR_WORKER_OUT_OF_MEMORY';
   const remedy = memory ? ': use fewer threads or less data in JavaScript objects' : '';
   return { code: 'ERR_PROGRAM', message: `${name} failed at clock ${clock}: ${message}${remedy}` };

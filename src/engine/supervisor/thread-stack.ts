@@ -2,7 +2,7 @@
 import { Session } from 'node:inspector';
 
 /** Timeout for pausing the thread: a busy machine may be slow to do so. */
-const patienceMs = 2000;
+const timeoutMs = 2000;
 
 type Paused = {
   readonly callFrames: readonly {
@@ -17,17 +17,17 @@ type Paused = {
 type Parsed = { readonly scriptId: string; readonly url: string };
 
 /** The messages of a thread's debugger that matter here. */
-type Said =
+type DebuggerMessage =
   | { readonly method: 'Debugger.scriptParsed'; readonly params: Parsed }
   | { readonly method: 'Debugger.paused'; readonly params: Paused }
   | { readonly method?: undefined };
 
 /** The stack of a thread, written like the stack of an error; '' if the thread does not stop. */
-export function stackOf(threadId: number): Promise<string> {
+export function captureStack(threadId: number): Promise<string> {
   const session = new Session();
   const urls = new Map<string, string>();
   let sessionId: string | undefined;
-  const ask = (method: string) => {
+  const send = (method: string) => {
     const message = JSON.stringify({ id: 1, method });
     session.post('NodeWorker.sendMessageToWorker', { sessionId, message });
   };
@@ -35,26 +35,26 @@ export function stackOf(threadId: number): Promise<string> {
     const end = (stack: string) => {
       clearTimeout(timer);
       // Disabling the debugger resumes the thread: a paused thread cannot be terminated.
-      if (sessionId !== undefined) ask('Debugger.disable');
+      if (sessionId !== undefined) send('Debugger.disable');
       session.post('NodeWorker.disable');
       session.disconnect();
       resolve(stack);
     };
-    const timer = setTimeout(end, patienceMs, '');
+    const timer = setTimeout(end, timeoutMs, '');
     session.connect();
     session.on('NodeWorker.attachedToWorker', ({ params }) => {
       // Matched by title: `workerId` is a counter within this session, not the thread's id.
       if (!params.workerInfo.title.startsWith(`[worker ${threadId}]`)) return;
       sessionId = params.sessionId;
-      ask('Debugger.enable');
-      ask('Debugger.pause');
+      send('Debugger.enable');
+      send('Debugger.pause');
     });
     session.on('NodeWorker.receivedMessageFromWorker', ({ params }) => {
-      const said = JSON.parse(params.message) as Said;
-      if (said.method === 'Debugger.scriptParsed') {
-        urls.set(said.params.scriptId, said.params.url);
-      } else if (said.method === 'Debugger.paused') {
-        const frames = said.params.callFrames.map(({ functionName, location }) => {
+      const event = JSON.parse(params.message) as DebuggerMessage;
+      if (event.method === 'Debugger.scriptParsed') {
+        urls.set(event.params.scriptId, event.params.url);
+      } else if (event.method === 'Debugger.paused') {
+        const frames = event.params.callFrames.map(({ functionName, location }) => {
           const { scriptId, lineNumber, columnNumber } = location;
           return `    at ${functionName} (${urls.get(scriptId)}:${lineNumber + 1}:${columnNumber + 1})`;
         });

@@ -5,28 +5,28 @@ import { threadEntry } from '../../base/package-files.ts';
 
 export type Role = 'worker' | 'scheduler' | 'mailbox';
 
-let kept: Thread | undefined;
+let spare: Thread | undefined;
 
 export function startThread(role: Role, options: WorkerOptions = {}): Thread {
-  const { entry, ...how } = threadEntry(`./${role}-actor.cjs`);
-  return new Thread(entry, { ...how, ...options, stdout: false, stderr: false });
+  const { entry, ...entryOptions } = threadEntry(`./${role}-actor.cjs`);
+  return new Thread(entry, { ...entryOptions, ...options, stdout: false, stderr: false });
 }
 
 /** Keeps a pre-started thread for the next worker that is spawned. It does not keep the process alive. */
-export function keepThread(worker: Thread): void {
-  kept = worker;
-  const lost = () => {
-    if (kept === worker) kept = undefined;
+export function storeSpareThread(worker: Thread): void {
+  spare = worker;
+  const onExit = () => {
+    if (spare === worker) spare = undefined;
   };
   // If it fails, the next spawned worker starts another thread, and reports the reason.
-  worker.on('error', lost).on('exit', lost).unref();
+  worker.on('error', onExit).on('exit', onExit).unref();
 }
 
 /** A thread that runs the entry of `role` and waits for its boot message. */
 export function takeThread(role: Role, options?: WorkerOptions): Thread {
-  if (role !== 'worker' || kept === undefined) return startThread(role, options);
-  const thread = kept;
-  kept = undefined;
+  if (role !== 'worker' || spare === undefined) return startThread(role, options);
+  const thread = spare;
+  spare = undefined;
   thread.ref();
   return thread;
 }

@@ -5,15 +5,15 @@ import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { SystemError } from '../../base/errors.ts';
 import { userConstants } from '../memory/layout.ts';
-import { withKeptCode } from '../wasm/kept-code.ts';
+import { embedCode } from '../wasm/embedded-code.ts';
 
 /** URL prefix of a module that is embedded in a model; base64 follows. */
-export const inModel = 'data:application/wasm;base64,';
+export const embeddedModulePrefix = 'data:application/wasm;base64,';
 
-type How = {
+type LoadOptions = {
   /** Loads the build whose assertions trap, FILE.debug.wasm, if it lies beside FILE.wasm. */
   readonly debug?: boolean | undefined;
-  /** Embeds the module's own bytes in a custom section, for profiling: see wasm/kept-code.ts. */
+  /** Embeds the module's own bytes in a custom section, for profiling: see wasm/embedded-code.ts. */
   readonly keepsCode?: boolean;
 };
 
@@ -22,36 +22,37 @@ type How = {
  * @throws ERR_CONFIG with the reason if it is not a valid module, or threads cannot share it
  */
 export async function adoptKernels(bytes: Uint8Array, file: string): Promise<Uint8Array> {
-  const refuse = (problem: string, cause: unknown) =>
+  const createError = (problem: string, cause: unknown) =>
     new SystemError('ERR_CONFIG', `kernel module ${file}: ${problem}`, { cause });
   await WebAssembly.compile(bytes).catch((cause: unknown) => {
-    throw refuse(`is no WebAssembly module: ${String(cause)}`, cause);
+    throw createError(`is no WebAssembly module: ${String(cause)}`, cause);
   });
   const { adoptModule } = await import('../wasm/adopt.ts');
   try {
     return adoptModule(bytes, userConstants);
   } catch (cause) {
-    if (!(cause instanceof SystemError)) throw refuse(`cannot be read: ${String(cause)}`, cause);
-    throw refuse(cause.message, cause);
+    if (!(cause instanceof SystemError))
+      throw createError(`cannot be read: ${String(cause)}`, cause);
+    throw createError(cause.message, cause);
   }
 }
 
 /** @throws ERR_CONFIG when the module cannot be read, or threads cannot share it */
 export async function loadUserKernels(
   url: string | undefined,
-  { debug = false, keepsCode = false }: How = {},
+  { debug = false, keepsCode = false }: LoadOptions = {},
 ): Promise<WebAssembly.Module | undefined> {
   if (url === undefined) return undefined;
   const load = async (bytes: Uint8Array, file: string) => {
     const adopted = await adoptKernels(bytes, file);
-    return WebAssembly.compile(keepsCode ? withKeptCode(adopted) : adopted);
+    return WebAssembly.compile(keepsCode ? embedCode(adopted) : adopted);
   };
-  if (url.startsWith(inModel)) {
-    return load(Buffer.from(url.slice(inModel.length), 'base64'), 'of the model');
+  if (url.startsWith(embeddedModulePrefix)) {
+    return load(Buffer.from(url.slice(embeddedModulePrefix.length), 'base64'), 'of the model');
   }
   const release = fileURLToPath(url);
-  const asserting = release.replace(/\.wasm$/, '.debug.wasm');
-  const path = debug && existsSync(asserting) ? asserting : release;
+  const debugPath = release.replace(/\.wasm$/, '.debug.wasm');
+  const path = debug && existsSync(debugPath) ? debugPath : release;
   const bytes = await readFile(path).catch((cause: unknown) => {
     const problem = 'cannot be read\ncompile it with perpetuum kernel build';
     throw new SystemError('ERR_CONFIG', `kernel module ${path}: ${problem}`, { cause });

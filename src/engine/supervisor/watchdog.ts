@@ -6,11 +6,11 @@
 // up). A waiting actor is never blamed: the thread that it waits for is the stuck one.
 import type { Activity } from '../parameter-server/control.ts';
 
-export type Sighting = { readonly now: Activity; readonly steps: number };
+export type ActivitySample = { readonly now: Activity; readonly steps: number };
 
 type Stuck = { readonly thread: number; readonly now: Activity; readonly forMs: number };
 
-type Memory = { steps: number; sinceMs: number };
+type LastProgress = { steps: number; sinceMs: number };
 
 /** A longer gap between two checks means that the whole process was suspended, as by Ctrl-Z: no thread is to blame. */
 const pauseMs = 5000;
@@ -19,7 +19,7 @@ const computing: ReadonlySet<Activity> = new Set(['starting', 'pushing', 'foldin
 
 export class Watchdog {
   readonly #limitMs: number;
-  readonly #seen: Memory[] = [];
+  readonly #progress: LastProgress[] = [];
   #lastMs = Infinity;
 
   constructor(limitMs: number) {
@@ -27,15 +27,16 @@ export class Watchdog {
   }
 
   /** Looks at all actors; returns the one that has been stuck longest, if any is past the limit. */
-  step(sightings: readonly Sighting[], nowMs: number): Stuck | undefined {
+  step(samples: readonly ActivitySample[], nowMs: number): Stuck | undefined {
     const sinceLastMs = nowMs - this.#lastMs;
     this.#lastMs = nowMs;
-    if (sinceLastMs > pauseMs) for (const memory of this.#seen) memory.sinceMs += sinceLastMs;
+    if (sinceLastMs > pauseMs)
+      for (const progress of this.#progress) progress.sinceMs += sinceLastMs;
     let worst: Stuck | undefined;
-    sightings.forEach(({ now, steps }, thread) => {
-      const before = this.#seen[thread];
+    samples.forEach(({ now, steps }, thread) => {
+      const before = this.#progress[thread];
       if (before === undefined || before.steps !== steps || !computing.has(now)) {
-        this.#seen[thread] = { steps, sinceMs: nowMs };
+        this.#progress[thread] = { steps, sinceMs: nowMs };
         return;
       }
       const forMs = nowMs - before.sinceMs;

@@ -17,7 +17,7 @@ import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { valueDecoder, valueEncoder } from './values.ts';
+import { createValueDecoder, createValueEncoder } from './values.ts';
 import { align } from '../memory/address.ts';
 
 /** Kinds of frames. On the wire, a kind is its 1-based index in this list. */
@@ -59,18 +59,18 @@ const HEAD_BYTES_MAX = PREFIX_BYTES + limits.frameHeaderBytesMax;
 assert(limits.frameHeaderBytesMax < 65536, 'the length of a header fits its field');
 assert(limits.frameHeaderBytesMax % 8 === 0, 'a padded header keeps the limit');
 
-const none = new Uint8Array(0);
-const encoder = valueEncoder();
-const decoder = valueDecoder();
+const empty = new Uint8Array(0);
+const encoder = createValueEncoder();
+const decoder = createValueDecoder();
 
 const padded = (bytes: number): number => align(bytes, 8);
 
 /** Size of a frame on the wire, which also counts against the receiver's credit. */
 export function frameBytes(headerBytes: number, payloadBytes: number): number {
-  return PREFIX_BYTES + padded(headerBytes) + payloadBytes + tailOf(payloadBytes);
+  return PREFIX_BYTES + padded(headerBytes) + payloadBytes + countTailBytes(payloadBytes);
 }
 
-const tailOf = (payloadBytes: number): number =>
+const countTailBytes = (payloadBytes: number): number =>
   payloadBytes === 0 ? 0 : padded(payloadBytes + 4) - payloadBytes;
 
 /** Plain data as the header of a frame. @throws ERR_LIMIT when it is too long. */
@@ -98,8 +98,8 @@ export function headBytes(frame: Frame): number {
 }
 
 /** Bytes after the payload; `crc` is its checksum, or 0. */
-export function tailBytes(frame: Frame, crc: number): Buffer {
-  const tail = Buffer.alloc(tailOf(frame.payload.length));
+export function encodeTail(frame: Frame, crc: number): Buffer {
+  const tail = Buffer.alloc(countTailBytes(frame.payload.length));
   if (tail.length > 0) tail.writeUInt32LE(crc, tail.length - 4);
   return tail;
 }
@@ -114,14 +114,14 @@ export function writeHead(target: Buffer, at: number, frame: Frame, checksum: bo
   target.writeUInt16LE(header.length, at + 6);
   target.writeUInt32LE(payload.length, at + 8);
   target.writeUInt32LE(0, at + 12);
-  writeWide(target, at + 16, frame.from);
-  writeWide(target, at + 24, frame.to);
-  writeWide(target, at + 32, frame.seq);
-  writeWide(target, at + 40, frame.ack);
-  writeWide(target, at + 48, frame.credit);
+  writeUint64(target, at + 16, frame.from);
+  writeUint64(target, at + 24, frame.to);
+  writeUint64(target, at + 32, frame.seq);
+  writeUint64(target, at + 40, frame.ack);
+  writeUint64(target, at + 48, frame.credit);
   target.writeUInt32LE(0, at + 56);
-  const own = crc32(target.subarray(at, at + 60));
-  target.writeUInt32LE(header.length > 0 ? crc32(header, own) : own, at + 60);
+  const prefixCrc = crc32(target.subarray(at, at + 60));
+  target.writeUInt32LE(header.length > 0 ? crc32(header, prefixCrc) : prefixCrc, at + 60);
   const end = at + headBytes(frame);
   target.set(header, at + PREFIX_BYTES);
   target.fill(0, at + PREFIX_BYTES + header.length, end);
@@ -133,17 +133,17 @@ export function writeFrame(target: Buffer, at: number, frame: Frame, checksum: b
   const payloadAt = writeHead(target, at, frame, checksum);
   target.set(frame.payload, payloadAt);
   const end = payloadAt + frame.payload.length;
-  const tail = tailBytes(frame, checksum ? crc32(frame.payload) : 0);
+  const tail = encodeTail(frame, checksum ? crc32(frame.payload) : 0);
   target.set(tail, end);
   return end + tail.length;
 }
 
-function writeWide(target: Buffer, at: number, value: number): void {
+function writeUint64(target: Buffer, at: number, value: number): void {
   target.writeUInt32LE(value % TWO_32, at);
   target.writeUInt32LE(Math.floor(value / TWO_32), at + 4);
 }
 
-function readWide(source: Buffer, at: number): number {
+function readUint64(source: Buffer, at: number): number {
   return source.readUInt32LE(at) + source.readUInt32LE(at + 4) * TWO_32;
 }
 
@@ -157,7 +157,7 @@ type ParserOptions = {
   readonly onFrame: (frame: Frame) => void;
 };
 
-type Place = 'prefix' | 'header' | 'payload' | 'tail';
+type ParserState = 'prefix' | 'header' | 'payload' | 'tail';
 
 /** Parses a byte stream, in chunks of any size, into frames. Each payload byte is copied once. */
 export class FrameParser {
@@ -167,12 +167,12 @@ export class FrameParser {
   readonly #head = Buffer.from(this.#bytes.buffer);
   #payloadBytesMax = 0;
   readonly #tail = Buffer.alloc(TAIL_BYTES_MAX);
-  #place: Place = 'prefix';
+  #state: ParserState = 'prefix';
   /** Bytes of the current part of the frame: `#filled` have arrived, out of `#wanted`. */
   #filled = 0;
-  #wanted = PREFIX_BYTES;
+  #expected = PREFIX_BYTES;
   /** Grows to the largest payload, and is reused for every frame. */
-  #payload = none;
+  #payload = empty;
   #payloadBytes = 0;
   #crc = 0;
   #problem: string | undefined;
@@ -190,10 +190,10 @@ export class FrameParser {
   feed(chunk: Uint8Array): string | undefined {
     let at = 0;
     while (this.#problem === undefined) {
-      const take = Math.min(chunk.length - at, this.#wanted - this.#filled);
+      const take = Math.min(chunk.length - at, this.#expected - this.#filled);
       if (take > 0) this.#take(chunk, at, take);
       at += take;
-      if (this.#filled < this.#wanted || this.#problem !== undefined) break;
+      if (this.#filled < this.#expected || this.#problem !== undefined) break;
       this.#problem = this.#next();
     }
     return this.#problem;
@@ -201,12 +201,12 @@ export class FrameParser {
 
   #take(chunk: Uint8Array, at: number, bytes: number): void {
     const part = chunk.subarray(at, at + bytes);
-    if (this.#place === 'prefix') {
+    if (this.#state === 'prefix') {
       this.#head.set(part, this.#filled);
       const enough = this.#filled + bytes >= 4; // check early: a TLS alert is shorter than a prefix
-      if (enough && this.#head.readUInt32LE(0) !== MAGIC) this.#problem = this.#foreign();
-    } else if (this.#place === 'header') this.#head.set(part, PREFIX_BYTES + this.#filled);
-    else if (this.#place === 'payload') {
+      if (enough && this.#head.readUInt32LE(0) !== MAGIC) this.#problem = this.#describeBadMagic();
+    } else if (this.#state === 'header') this.#head.set(part, PREFIX_BYTES + this.#filled);
+    else if (this.#state === 'payload') {
       this.#payload.set(part, this.#filled);
       if ((this.#head[5] ?? 0) === WITH_CHECKSUM) this.#crc = crc32(part, this.#crc);
     } else this.#tail.set(part, this.#filled);
@@ -215,13 +215,13 @@ export class FrameParser {
 
   /** Checks a part of the frame that is complete, and goes on to the next. */
   #next(): string | undefined {
-    switch (this.#place) {
+    switch (this.#state) {
       case 'prefix':
         return this.#checkPrefix() ?? this.#enter('header', padded(this.#head.readUInt16LE(6)));
       case 'header':
         return this.#checkHead() ?? this.#enter('payload', this.#payloadBytes);
       case 'payload':
-        return this.#enter('tail', tailOf(this.#payloadBytes));
+        return this.#enter('tail', countTailBytes(this.#payloadBytes));
       case 'tail': {
         const problem = this.#checkTail();
         if (problem !== undefined) return problem;
@@ -232,13 +232,13 @@ export class FrameParser {
     }
   }
 
-  #enter(place: Place, bytes: number): undefined {
-    this.#place = place;
+  #enter(state: ParserState, bytes: number): undefined {
+    this.#state = state;
     this.#filled = 0;
-    this.#wanted = bytes;
+    this.#expected = bytes;
   }
 
-  #foreign(): string {
+  #describeBadMagic(): string {
     const [first = 0] = this.#head;
     if (first === 0x15 || first === 0x16) return 'the other end speaks TLS, this one does not';
     return `no frame of this version starts with ${hex(this.#head.readUInt32LE(0))}`;
@@ -257,8 +257,11 @@ export class FrameParser {
   #checkHead(): string | undefined {
     const head = this.#head;
     const headerEnd = PREFIX_BYTES + head.readUInt16LE(6);
-    const own = crc32(head.subarray(0, 60));
-    const sum = headerEnd > PREFIX_BYTES ? crc32(head.subarray(PREFIX_BYTES, headerEnd), own) : own;
+    const prefixCrc = crc32(head.subarray(0, 60));
+    const sum =
+      headerEnd > PREFIX_BYTES
+        ? crc32(head.subarray(PREFIX_BYTES, headerEnd), prefixCrc)
+        : prefixCrc;
     if (sum !== head.readUInt32LE(60)) return 'the checksum of the head does not match';
     for (let i = headerEnd; i < padded(headerEnd); i++) {
       if (head[i] !== 0) return 'the padding is not zero';
@@ -277,14 +280,14 @@ export class FrameParser {
     this.#payloadBytes = bytes;
     this.#crc = 0;
     if (this.#payload.length < bytes) {
-      const room = 2 ** Math.ceil(Math.log2(bytes)); // powers of two, so that it rarely grows
-      this.#payload = new Uint8Array(Math.min(Math.max(room, 4096), this.#payloadBytesMax));
+      const capacity = 2 ** Math.ceil(Math.log2(bytes)); // powers of two, so that it rarely grows
+      this.#payload = new Uint8Array(Math.min(Math.max(capacity, 4096), this.#payloadBytesMax));
     }
     return undefined;
   }
 
   #checkTail(): string | undefined {
-    const zeros = this.#wanted - 4;
+    const zeros = this.#expected - 4;
     if (zeros < 0) return undefined; // no payload, no tail
     for (let i = 0; i < zeros; i++) if (this.#tail[i] !== 0) return 'the padding is not zero';
     const sum = this.#tail.readUInt32LE(zeros);
@@ -295,11 +298,11 @@ export class FrameParser {
     const head = this.#head;
     return {
       kind: kinds[(head[4] ?? 1) - 1] ?? 'refuse',
-      from: readWide(head, 16),
-      to: readWide(head, 24),
-      seq: readWide(head, 32),
-      ack: readWide(head, 40),
-      credit: readWide(head, 48),
+      from: readUint64(head, 16),
+      to: readUint64(head, 24),
+      seq: readUint64(head, 32),
+      ack: readUint64(head, 40),
+      credit: readUint64(head, 48),
       header: this.#bytes.subarray(PREFIX_BYTES, PREFIX_BYTES + head.readUInt16LE(6)),
       payload: this.#payload.subarray(0, this.#payloadBytes),
     };

@@ -11,7 +11,7 @@ export type Packet = { readonly header: unknown; readonly payload: Uint8Array };
 export type NetworkListener = {
   /** The receiver may use the payload only during the call; it must copy what it keeps. */
   packet(from: number, packet: Packet): void;
-  /** There is room again for a peer for which `hasRoom` was false. */
+  /** There is room again for a peer for which `canSend` was false. */
   room(to: number): void;
   /** The peer is gone for good. Nothing more arrives from it, nothing more can be sent to it. */
   lost(rank: number, fault: Fault): void;
@@ -34,10 +34,10 @@ export interface Network {
   /**
    * Queues a packet. The network owns the payload from then on: do not change it, as it may have to be resent. A
    * borrowed one (payloads.ts) may be overwritten once the receiver has it.
-   * @throws ERR_LIMIT when a sender ignored `hasRoom` and passed the hard limit.
+   * @throws ERR_LIMIT when a sender ignored `canSend` and passed the hard limit.
    */
   send(to: number, packet: Packet): void;
   /** False while the bytes queued for `to` exceed the soft limit. Bulk senders then pause until `room`. */
-  hasRoom(to: number): boolean;
+  canSend(to: number): boolean;
   statistics(): readonly LinkStatistics[];
 }

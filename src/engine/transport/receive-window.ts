@@ -8,7 +8,7 @@ type Verdict = 'next' | 'seen' | 'early' | 'overrun';
 /** Maximum number of out-of-order frames that are buffered; further ones are dropped, and will be resent. */
 const EARLY_MAX = 256;
 
-const bytesOf = (frame: Frame) => frameBytes(frame.header.length, frame.payload.length);
+const countFrameBytes = (frame: Frame) => frameBytes(frame.header.length, frame.payload.length);
 
 export class ReceiveWindow {
   readonly #windowBytes: number;
@@ -32,7 +32,7 @@ export class ReceiveWindow {
     return this.#consumedBytes + this.#windowBytes;
   }
   /** Bytes that are buffered out of order, or delivered but not yet consumed. */
-  get heldBytes(): number {
+  get bufferedBytes(): number {
     return this.#earlyBytes + this.#receivedBytes - this.#consumedBytes;
   }
   get earlyCount(): number {
@@ -40,16 +40,16 @@ export class ReceiveWindow {
   }
   /** Lowest sequence number among the out-of-order frames, if any: the frames before it are missing. */
   get firstEarly(): number | undefined {
-    let least: number | undefined;
-    for (const seq of this.#early.keys()) if (least === undefined || seq < least) least = seq;
-    return least;
+    let min: number | undefined;
+    for (const seq of this.#early.keys()) if (min === undefined || seq < min) min = seq;
+    return min;
   }
 
   /** Classifies a frame, and buffers it if it is early. The caller must deliver a 'next' frame now. */
   offer(frame: Frame): Verdict {
-    const bytes = bytesOf(frame);
+    const bytes = countFrameBytes(frame);
     if (frame.seq < this.#nextSeq || this.#early.has(frame.seq)) return 'seen';
-    if (this.heldBytes + bytes > this.#windowBytes) return 'overrun';
+    if (this.bufferedBytes + bytes > this.#windowBytes) return 'overrun';
     if (frame.seq > this.#nextSeq && this.#early.size >= EARLY_MAX) return 'overrun';
     if (frame.seq === this.#nextSeq) {
       this.#advance(bytes);
@@ -66,7 +66,7 @@ export class ReceiveWindow {
     const frame = this.#early.get(this.#nextSeq);
     if (frame === undefined) return undefined;
     this.#early.delete(frame.seq);
-    const bytes = bytesOf(frame);
+    const bytes = countFrameBytes(frame);
     this.#earlyBytes -= bytes;
     this.#advance(bytes);
     return frame;

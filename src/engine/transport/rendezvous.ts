@@ -8,8 +8,8 @@
 import type { Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 
-/** Facts about a host that the others learn. */
-export type Member = {
+/** What the other hosts learn about a host. */
+export type HostInfo = {
   readonly rank: number;
   readonly threads: number;
   readonly incarnation: number;
@@ -18,7 +18,7 @@ export type Member = {
   readonly port: number;
 };
 
-export type Join = Member & {
+export type Join = HostInfo & {
   readonly size: number;
   readonly version: string;
   readonly runId: string;
@@ -41,19 +41,19 @@ type RendezvousOutput =
   /** Emitted once, when all have joined. Both lists are by rank; the link of rank 0 is undefined. */
   | {
       readonly kind: 'complete';
-      readonly members: readonly Member[];
+      readonly members: readonly HostInfo[];
       readonly links: readonly (number | undefined)[];
     }
   | { readonly kind: 'failed'; readonly fault: Fault };
 
-type Place = { readonly member: Member; readonly link: number | undefined };
+type Slot = { readonly member: HostInfo; readonly link: number | undefined };
 
 const isCount = (value: unknown, max: number): value is number =>
   typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max;
 const isText = (value: unknown): value is string => typeof value === 'string' && value.length < 256;
 
 /** Parses a member from a received header; returns the reason if it is invalid. */
-export function parseMember(header: unknown): Member | string {
+export function parseHostInfo(header: unknown): HostInfo | string {
   if (typeof header !== 'object' || header === null) return 'it is not a map';
   const { rank, threads, incarnation, host, port } = header as Record<string, unknown>;
   if (!isCount(rank, limits.hostsMax - 1)) return 'the rank is invalid';
@@ -65,7 +65,7 @@ export function parseMember(header: unknown): Member | string {
 
 /** Parses a join from a received header; returns the reason if it is invalid. */
 export function parseJoin(header: unknown): Join | string {
-  const member = parseMember(header);
+  const member = parseHostInfo(header);
   if (typeof member === 'string') return member;
   const { size, version, runId } = header as Record<string, unknown>;
   if (!isCount(size, limits.hostsMax)) return 'the number of hosts is invalid';
@@ -74,7 +74,7 @@ export function parseJoin(header: unknown): Join | string {
 }
 
 /** Why `join` does not belong to the run of `self`, or undefined. Every host checks incoming connections with it. */
-export function mismatch(self: Join, join: Join): string | undefined {
+export function findJoinMismatch(self: Join, join: Join): string | undefined {
   const { version, runId, size } = self;
   if (join.version !== version) return `version ${join.version} joins a run of version ${version}`;
   if (join.runId !== runId) return `run ${join.runId} joins run ${runId}`;
@@ -85,14 +85,14 @@ export function mismatch(self: Join, join: Join): string | undefined {
 
 export class Rendezvous {
   readonly #config: RendezvousConfig;
-  readonly #places: (Place | undefined)[];
+  readonly #slots: (Slot | undefined)[];
   #over = false;
 
   constructor(config: RendezvousConfig) {
     const { rank, threads, incarnation, host, port, size } = config.self;
     this.#config = config;
-    this.#places = Array.from({ length: size }, () => undefined);
-    this.#places[0] = { member: { rank, threads, incarnation, host, port }, link: undefined };
+    this.#slots = Array.from({ length: size }, () => undefined);
+    this.#slots[0] = { member: { rank, threads, incarnation, host, port }, link: undefined };
   }
 
   /** Processes an input. A run of one host is complete at the first tick. */
@@ -102,8 +102,8 @@ export class Rendezvous {
       case 'join':
         return this.#join(input.link, input.join);
       case 'unlinked': {
-        const rank = this.#places.findIndex((place) => place?.link === input.link);
-        if (rank > 0) this.#places[rank] = undefined;
+        const rank = this.#slots.findIndex((slot) => slot?.link === input.link);
+        if (rank > 0) this.#slots[rank] = undefined;
         return [];
       }
       case 'tick':
@@ -113,42 +113,42 @@ export class Rendezvous {
 
   /** One line for tests and traces. */
   toString(): string {
-    const marks = this.#places.map((place) => (place === undefined ? '-' : place.member.rank));
+    const marks = this.#slots.map((slot) => (slot === undefined ? '-' : slot.member.rank));
     return `${marks.join(' ')}${this.#over ? ' over' : ''}`;
   }
 
   #join(link: number, join: Join): readonly RendezvousOutput[] {
-    const reason = mismatch(this.#config.self, join) ?? this.#taken(join);
+    const reason = findJoinMismatch(this.#config.self, join) ?? this.#findRankConflict(join);
     if (reason !== undefined) return [{ kind: 'refuse', link, reason }];
     const { rank, threads, incarnation, host, port } = join;
-    this.#places[rank] = { member: { rank, threads, incarnation, host, port }, link };
+    this.#slots[rank] = { member: { rank, threads, incarnation, host, port }, link };
     return this.#settle();
   }
 
-  #taken({ rank, incarnation }: Join): string | undefined {
-    const place = this.#places[rank];
+  #findRankConflict({ rank, incarnation }: Join): string | undefined {
+    const slot = this.#slots[rank];
     // The same process may rejoin: it can notice its broken connection before rank 0 does.
-    if (place === undefined || (rank > 0 && place.member.incarnation === incarnation))
+    if (slot === undefined || (rank > 0 && slot.member.incarnation === incarnation))
       return undefined;
     return `rank ${rank} has joined already: give each host its own rank`;
   }
 
   #settle(): readonly RendezvousOutput[] {
-    const places = this.#places.filter((place) => place !== undefined);
-    if (places.length < this.#places.length) return [];
+    const slots = this.#slots.filter((slot) => slot !== undefined);
+    if (slots.length < this.#slots.length) return [];
     this.#over = true;
-    const [members, links] = [places.map((p) => p.member), places.map((p) => p.link)];
+    const [members, links] = [slots.map((p) => p.member), slots.map((p) => p.link)];
     return [{ kind: 'complete', members, links }];
   }
 
   #fail(): readonly RendezvousOutput[] {
     this.#over = true;
-    const missing = [...this.#places.keys()].filter((rank) => this.#places[rank] === undefined);
+    const missing = [...this.#slots.keys()].filter((rank) => this.#slots[rank] === undefined);
     const ranks = missing.length === 1 ? 'rank' : 'ranks';
-    const who = `${ranks} ${missing.join(', ')} of ${this.#places.length} hosts did not join`;
-    const next = 'see their output, and whether they reach the address of rank 0';
+    const who = `${ranks} ${missing.join(', ')} of ${this.#slots.length} hosts did not join`;
+    const remedy = 'see their output, and whether they reach the address of rank 0';
     return [
-      { kind: 'failed', fault: { code: 'ERR_PEER_LOST', message: `${who} in time; ${next}` } },
+      { kind: 'failed', fault: { code: 'ERR_PEER_LOST', message: `${who} in time; ${remedy}` } },
     ];
   }
 }

@@ -57,8 +57,8 @@ export class SendQueue {
     this.#bytes += bytes;
     this.#endBytes += bytes;
     this.#lastSeq += 1;
-    const place = { seq: this.#lastSeq, bytes, endBytes: this.#endBytes, sentAtMs: 0 };
-    this.#entries.push({ kind, header, payload, ...place });
+    const position = { seq: this.#lastSeq, bytes, endBytes: this.#endBytes, sentAtMs: 0 };
+    this.#entries.push({ kind, header, payload, ...position });
   }
 
   /** The next packet to send, if `credit` covers it. */
@@ -103,7 +103,7 @@ export class SendQueue {
   }
 
   /** Packets in flight from `fromSeq` to `toSeq`, both included. */
-  flying(fromSeq: number, toSeq: number): readonly Entry[] {
+  listInFlight(fromSeq: number, toSeq: number): readonly Entry[] {
     const from = this.#first + Math.max(0, fromSeq - this.#ackedSeq - 1);
     const to = Math.min(this.#next, this.#first + (toSeq - this.#ackedSeq));
     return this.#entries.slice(from, Math.max(from, to)).filter((entry) => entry !== undefined);

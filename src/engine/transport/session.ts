@@ -27,7 +27,7 @@ import type { SessionConfig, SessionInput, SessionOutput } from './session-types
 
 type Phase = 'down' | 'greeting' | 'up' | 'left' | 'lost' | 'closed';
 
-const none = new Uint8Array(0);
+const empty = new Uint8Array(0);
 const ended: ReadonlySet<Phase> = new Set(['left', 'lost', 'closed'] as const);
 /** A separate acknowledgement is sent once the unacknowledged bytes reach 1/16 of the peer's soft limit. */
 const ACK_SHARE = 16;
@@ -56,7 +56,7 @@ export class Session {
   #failures = 0;
   #connectAtMs: number;
   #connecting = false;
-  #downWhy = 'none was made yet';
+  #downReason = 'none was made yet';
   #stale = 0;
   /** Time since which the peer's port has been closed. */
   #refusedAtMs: number | undefined;
@@ -73,8 +73,8 @@ export class Session {
   get phase(): Phase {
     return this.#phase;
   }
-  /** See Network.hasRoom. */
-  get hasRoom(): boolean {
+  /** See Network.canSend. */
+  get canSend(): boolean {
     return !this.#full;
   }
   /** Number of packets that the peer has acknowledged; undefined once the session has ended. */
@@ -82,8 +82,8 @@ export class Session {
     return ended.has(this.#phase) ? undefined : this.#queue.ackedSeq;
   }
   /** Bytes in memory: sent and not acknowledged, received and not consumed. */
-  get heldBytes(): { readonly sending: number; readonly receiving: number } {
-    return { sending: this.#queue.bytes, receiving: this.#window.heldBytes };
+  get bufferedBytes(): { readonly sending: number; readonly receiving: number } {
+    return { sending: this.#queue.bytes, receiving: this.#window.bufferedBytes };
   }
 
   step(input: SessionInput, nowMs: number): readonly SessionOutput[] {
@@ -115,12 +115,12 @@ export class Session {
         return;
       case 'consumed':
         this.#window.consumed(input.bytes);
-        return this.#settle(input.bytes);
+        return this.#ackIfDue(input.bytes);
       case 'close':
         if (this.#closing) return;
         this.#closing = true;
         this.#progressAtMs = this.#nowMs;
-        this.#queue.push('goodbye', encodeHeader(input.fault ?? null), none);
+        this.#queue.push('goodbye', encodeHeader(input.fault ?? null), empty);
         return this.#pump();
       case 'tick':
         return this.#onTick(sinceMs);
@@ -131,20 +131,21 @@ export class Session {
   #stepEnded(input: SessionInput): void {
     if (input.kind === 'consumed') this.#window.consumed(input.bytes);
     if (input.kind === 'close' && this.#phase === 'left') this.#end('closed');
-    const wants = input.kind === 'frame' && input.frame.kind !== 'ack' && this.#isOurs(input.frame);
-    if (wants && this.#phase !== 'lost') this.#write('ack');
+    const needsAck =
+      input.kind === 'frame' && input.frame.kind !== 'ack' && this.#isOurs(input.frame);
+    if (needsAck && this.#phase !== 'lost') this.#write('ack');
     if (input.kind === 'connected' && this.#phase !== 'lost') this.#write('resume');
   }
 
   /** One line for tests and traces. */
   toString(): string {
     const { ackedSeq, sentSeq, lastSeq, bytes } = this.#queue;
-    const { ack, earlyCount, heldBytes } = this.#window;
+    const { ack, earlyCount, bufferedBytes } = this.#window;
     const early = earlyCount > 0 ? ` early ${earlyCount}` : '';
     const words = [
       `${this.#phase}${this.#closing ? ' closing' : ''}${this.#full ? ' full' : ''}`,
       `out acked ${ackedSeq} sent ${sentSeq} last ${lastSeq} held ${bytes} B credit ${this.#credit}`,
-      `in ack ${ack}${early} held ${heldBytes} B`,
+      `in ack ${ack}${early} held ${bufferedBytes} B`,
     ];
     return words.join(' | ') + (this.#stale > 0 ? ` | stale ${this.#stale}` : '');
   }
@@ -182,24 +183,24 @@ export class Session {
     this.#refusedAtMs ??= this.#nowMs;
     const refusedMs = this.#nowMs - this.#refusedAtMs;
     if (refusedMs < this.#config.refusedMs) return;
-    this.#lose('its process has ended: nobody listens at its port any more');
+    this.#markLost('its process has ended: nobody listens at its port any more');
   }
 
-  #goDown(why: string): void {
+  #goDown(reason: string): void {
     if (this.#phase === 'down' && !this.#connecting) return;
     this.#failures = this.#phase === 'up' ? 0 : this.#failures + 1;
     const { reconnectMinMs, reconnectMaxMs } = this.#config;
     const pauseMs = Math.min(reconnectMaxMs, reconnectMinMs * 2 ** Math.min(this.#failures, 20));
     this.#phase = 'down';
     this.#connecting = false;
-    this.#downWhy = why;
+    this.#downReason = reason;
     this.#connectAtMs = this.#nowMs + pauseMs;
   }
 
-  #drop(why: string): void {
+  #drop(reason: string): void {
     if (this.#phase === 'down') return;
-    this.#outputs.push({ kind: 'drop', why });
-    this.#goDown(why);
+    this.#outputs.push({ kind: 'drop', why: reason });
+    this.#goDown(reason);
   }
 
   #isOurs({ from, to }: Frame): boolean {
@@ -208,7 +209,7 @@ export class Session {
 
   #onFrame(frame: Frame): void {
     if (frame.kind === 'resume' && frame.from > this.#config.peerIncarnation)
-      return this.#lose('it has started again, and knows nothing of this run');
+      return this.#markLost('it has started again, and knows nothing of this run');
     if (!this.#isOurs(frame)) {
       this.#stale += 1;
       return;
@@ -227,7 +228,8 @@ export class Session {
         this.#onPacket(frame);
         break;
       case 'gap':
-        for (const entry of this.#queue.flying(frame.ack + 1, frame.seq - 1)) this.#put(entry);
+        for (const entry of this.#queue.listInFlight(frame.ack + 1, frame.seq - 1))
+          this.#writeEntry(entry);
         break;
       case 'ack':
         break;
@@ -246,22 +248,22 @@ export class Session {
     if (!this.#queue.ack(ack)) return;
     this.#progressAtMs = this.#nowMs;
     this.#resends = 0;
-    this.#makeRoom();
+    this.#signalIfDrained();
     if (this.#closing && this.#queue.isEmpty) this.#end('closed');
   }
 
-  #makeRoom(): void {
+  #signalIfDrained(): void {
     if (!this.#full || this.#queue.bytes * 2 > this.#config.softBytes) return;
     this.#full = false;
     this.#outputs.push({ kind: 'room' });
   }
 
-  #onResume(asks: boolean): void {
+  #onResume(needsReply: boolean): void {
     const greeted = this.#phase === 'up';
     if (this.#phase === 'greeting') this.#phase = 'up';
     // Packets in flight may have been lost with the old connection.
-    if (asks || !greeted) this.#queue.rewind();
-    if (asks) this.#write('resume', 0);
+    if (needsReply || !greeted) this.#queue.rewind();
+    if (needsReply) this.#write('resume', 0);
     this.#resentAtMs = this.#nowMs;
   }
 
@@ -273,14 +275,14 @@ export class Session {
           this.#deliver(early);
         break;
       case 'early':
-        this.#askForMissing();
+        this.#requestMissing();
         break;
       case 'seen': // its acknowledgement may be lost
         this.#owedBytes += this.#ackBytes / 8;
         break;
       case 'overrun': // it will be sent again
     }
-    this.#settle(0);
+    this.#ackIfDue(0);
   }
 
   #deliver(frame: Frame): void {
@@ -288,7 +290,7 @@ export class Session {
     const bytes = frameBytes(frame.header.length, frame.payload.length);
     const header = decodeHeader(frame.header);
     if ('problem' in header)
-      return this.#lose(`it sent a header that cannot be decoded (${header.problem})`);
+      return this.#markLost(`it sent a header that cannot be decoded (${header.problem})`);
     if (frame.kind === 'goodbye') return this.#onGoodbye(header.value);
     this.#owedBytes += bytes;
     this.#outputs.push({
@@ -298,18 +300,18 @@ export class Session {
     });
   }
 
-  #onGoodbye(said: unknown): void {
+  #onGoodbye(reason: unknown): void {
     this.#write('ack');
-    if (typeof said === 'object' && said !== null && 'message' in said)
-      return this.#lose(`it gave up: ${String(said.message)}`);
+    if (typeof reason === 'object' && reason !== null && 'message' in reason)
+      return this.#markLost(`it gave up: ${String(reason.message)}`);
     const dropped = this.#queue.clear() - (this.#closing ? 1 : 0); // the goodbye is not counted
     this.#outputs.push({ kind: 'left', dropped });
-    this.#makeRoom();
+    this.#signalIfDrained();
     this.#end(this.#closing ? 'closed' : 'left');
   }
 
   /** Asks for the frames that are missing: once for each gap, and again if they have not come in time. */
-  #askForMissing(): void {
+  #requestMissing(): void {
     const missing = this.#window.ack + 1;
     const first = this.#window.firstEarly;
     const { resendMs } = this.#config;
@@ -321,7 +323,7 @@ export class Session {
   }
 
   /** Counts consumed bytes, and sends an acknowledgement with new credit once `#ackBytes` are unacknowledged. */
-  #settle(bytes: number): void {
+  #ackIfDue(bytes: number): void {
     this.#owedBytes += bytes;
     if (this.#owedBytes >= this.#ackBytes) this.#write('ack');
   }
@@ -338,7 +340,7 @@ export class Session {
     // A timeout while closing does not mean a lost peer: it may have received everything and left without an ack.
     if (this.#closing && this.#nowMs - this.#progressAtMs >= this.#config.closeMs)
       return this.#end('closed');
-    if (silentMs >= peerTimeoutMs) return this.#lose(this.#silence(silentMs));
+    if (silentMs >= peerTimeoutMs) return this.#markLost(this.#describeSilence(silentMs));
     if (this.#phase === 'down') {
       if (!this.#config.connects || this.#connecting || this.#nowMs < this.#connectAtMs) return;
       this.#connecting = true;
@@ -352,7 +354,7 @@ export class Session {
       return;
     }
     if (resendMs !== undefined) this.#resendLate(resendMs);
-    if (this.#window.earlyCount > 0) this.#askForMissing();
+    if (this.#window.earlyCount > 0) this.#requestMissing();
     if (this.#owedBytes > 0 || this.#nowMs - this.#wroteAtMs >= heartbeatMs) this.#write('ack');
   }
 
@@ -362,15 +364,15 @@ export class Session {
     const waitMs = resendMs * 2 ** Math.min(this.#resends, 4);
     if (this.#nowMs - Math.max(this.#progressAtMs, this.#resentAtMs) < waitMs) return;
     const oldest = this.#queue.ackedSeq + 1;
-    for (const entry of this.#queue.flying(oldest, oldest)) this.#put(entry);
+    for (const entry of this.#queue.listInFlight(oldest, oldest)) this.#writeEntry(entry);
     this.#resends += 1;
     this.#resentAtMs = this.#nowMs;
   }
 
-  #silence(silentMs: number): string {
+  #describeSilence(silentMs: number): string {
     const { ackedSeq, sentSeq, isEmpty } = this.#queue;
     const waiting = {
-      down: `for a connection (${this.#downWhy})`,
+      down: `for a connection (${this.#downReason})`,
       greeting: 'for the answer to our greeting',
       up: isEmpty
         ? 'for a sign of life'
@@ -380,13 +382,13 @@ export class Session {
     return `nothing was heard of it for ${(silentMs / 1000).toFixed(1)} s, while waiting ${what}`;
   }
 
-  #lose(why: string): void {
+  #markLost(reason: string): void {
     const { rank, peer, peerHost } = this.#config;
     const where = peerHost === undefined ? '' : ` at ${peerHost}`;
-    const message = `rank ${rank} lost rank ${peer}${where}: ${why}`;
+    const message = `rank ${rank} lost rank ${peer}${where}: ${reason}`;
     const unsent = this.#queue.clear();
     const tail = unsent > 0 ? `; packets not delivered to it: ${unsent}` : '';
-    this.#drop(why);
+    this.#drop(reason);
     this.#outputs.push({
       kind: 'lost',
       fault: { code: 'ERR_PEER_LOST', message: message + tail },
@@ -405,16 +407,16 @@ export class Session {
   #pump(): void {
     if (this.#phase !== 'up') return;
     const take = () => this.#queue.take(this.#credit, this.#nowMs);
-    for (let entry = take(); entry; entry = take()) this.#put(entry);
+    for (let entry = take(); entry; entry = take()) this.#writeEntry(entry);
   }
 
-  #put = ({ kind, seq, header, payload }: Entry) => this.#write(kind, seq, header, payload);
+  #writeEntry = ({ kind, seq, header, payload }: Entry) => this.#write(kind, seq, header, payload);
 
   #write(
     kind: Frame['kind'],
     seq = 0,
-    header: Uint8Array = none,
-    payload: Uint8Array = none,
+    header: Uint8Array = empty,
+    payload: Uint8Array = empty,
   ): void {
     if (this.#phase === 'down') return;
     const { incarnation: from, peerIncarnation: to } = this.#config;

@@ -25,8 +25,8 @@ const buffer = arrays.length;
 const codec = new ExtensionCodec();
 const options = { extensionCodec: codec, ignoreUndefined: true };
 /** The encoder omits `undefined` fields: reading a missing field gives `undefined` anyway. */
-export const valueEncoder = () => new Encoder(options);
-export const valueDecoder = () => new Decoder(options);
+export const createValueEncoder = () => new Encoder(options);
+export const createValueDecoder = () => new Decoder(options);
 
 function tagged(tag: number, bytes: Uint8Array): Uint8Array {
   const whole = new Uint8Array(1 + bytes.length);
@@ -45,21 +45,21 @@ codec.register({
     return tagged(type, new Uint8Array(value.buffer, value.byteOffset, value.byteLength));
   },
   decode(data) {
-    const own = data.slice(1).buffer;
+    const bytes = data.slice(1).buffer;
     const type = arrays[data[0] ?? buffer];
-    return type === undefined ? own : new type(own);
+    return type === undefined ? bytes : new type(bytes);
   },
 });
 
 codec.register({
   type: 2,
   encode(value) {
-    if (typeof value === 'bigint') return tagged(2, valueEncoder().encode(String(value)));
-    if (value instanceof Map) return tagged(0, valueEncoder().encode([...value]));
-    return value instanceof Set ? tagged(1, valueEncoder().encode([...value])) : null;
+    if (typeof value === 'bigint') return tagged(2, createValueEncoder().encode(String(value)));
+    if (value instanceof Map) return tagged(0, createValueEncoder().encode([...value]));
+    return value instanceof Set ? tagged(1, createValueEncoder().encode([...value])) : null;
   },
   decode(data) {
-    const value = valueDecoder().decode(data.subarray(1));
+    const value = createValueDecoder().decode(data.subarray(1));
     if (data[0] === 2) return BigInt(value as string);
     return data[0] === 0 ? new Map(value as [unknown, unknown][]) : new Set(value as unknown[]);
   },
@@ -74,25 +74,25 @@ codec.register({
     if (type === null || type === Object.prototype || ArrayBuffer.isView(value)) return null;
     if (Object.keys(value).length > 0) return null;
     const rule = 'what push returns and schedule hands out must be plain data';
-    const found = type.constructor?.name ?? 'an object';
-    throw new SystemError('ERR_PROGRAM', `${rule}: numbers, texts, arrays, objects; got ${found}`);
+    const actual = type.constructor?.name ?? 'an object';
+    throw new SystemError('ERR_PROGRAM', `${rule}: numbers, texts, arrays, objects; got ${actual}`);
   },
   decode: () => undefined,
 });
 
 /** Copies a value as encoding and decoding would, for two loops that share a thread. Plain data is copied directly. */
-export function copyOf(value: unknown): unknown {
+export function cloneValue(value: unknown): unknown {
   // MessagePack has no −0.
   if (typeof value === 'number') return value + 0;
   if (typeof value === 'string' || typeof value === 'boolean') return value;
   if (value === undefined || value === null) return null;
-  if (Array.isArray(value)) return Array.from(value, copyOf);
+  if (Array.isArray(value)) return Array.from(value, cloneValue);
   if (typeof value !== 'object' || value.constructor !== Object) {
-    return valueDecoder().decode(valueEncoder().encode(value));
+    return createValueDecoder().decode(createValueEncoder().encode(value));
   }
-  const own: Record<string, unknown> = {};
+  const copy: Record<string, unknown> = {};
   for (const [name, field] of Object.entries(value)) {
-    if (field !== undefined) own[name] = copyOf(field);
+    if (field !== undefined) copy[name] = cloneValue(field);
   }
-  return own;
+  return copy;
 }

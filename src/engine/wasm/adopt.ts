@@ -5,8 +5,8 @@
 //   (import "env" "memory" (memory 2))              an imported memory that is not shared
 //   (import "env" "memory" (memory 1 65536 shared)) an imported shared memory
 import { SystemError } from '../../base/errors.ts';
-import { list, Reader, sized, unsigned } from './bytes.ts';
-import { readModule, sectionsOf, type Module, type Section } from './module.ts';
+import { encodeVector, Reader, prefixLength, encodeUnsigned } from './bytes.ts';
+import { readModule, readSections, type Module, type Section } from './module.ts';
 import { writesStatic, type Range } from './statics.ts';
 
 /** A reason to refuse a module, and what to do. */
@@ -28,7 +28,7 @@ function readLimits(reader: Reader): number {
   return flags;
 }
 
-function importIn(reader: Reader): Import {
+function readImport(reader: Reader): Import {
   const from = `${reader.name()}.${reader.name()}`;
   const kind = kinds[reader.byte()]!;
   let flags = 0;
@@ -42,14 +42,14 @@ function importIn(reader: Reader): Import {
 }
 
 /** Indices of the mutable globals. */
-function mutableGlobals(reader: Reader): ReadonlySet<number> {
-  const changing = reader.list(() => {
+function readMutableGlobals(reader: Reader): ReadonlySet<number> {
+  const mutability = reader.list(() => {
     reader.byte();
     const isMutable = reader.byte() === 1;
     skipConstant(reader);
     return isMutable;
   });
-  return new Set(changing.flatMap((isMutable, i) => (isMutable ? [i] : [])));
+  return new Set(mutability.flatMap((isMutable, i) => (isMutable ? [i] : [])));
 }
 
 /** Reads a constant initializer expression. Returns its value if it is an i32, else undefined. */
@@ -67,7 +67,7 @@ function skipConstant(reader: Reader): number | undefined {
 }
 
 /** Ranges of memory that are written when the module is instantiated. */
-function constantsIn(reader: Reader): readonly Range[] {
+function readDataRanges(reader: Reader): readonly Range[] {
   return reader
     .list((): Range => {
       const flags = reader.unsigned();
@@ -80,11 +80,11 @@ function constantsIn(reader: Reader): readonly Range[] {
     .filter(({ from, to }) => to > from);
 }
 
-const share = 'threads share its memory';
+const sharedReason = 'threads share its memory';
 
-function refusalOf(module: Module, read: Reading, constants: Range): Refusal | undefined {
-  const globals = read(ids.globals, mutableGlobals) ?? new Set();
-  const own = read(ids.data, constantsIn) ?? [];
+function findRefusal(module: Module, read: SectionReader, constants: Range): Refusal | undefined {
+  const globals = read(ids.globals, readMutableGlobals) ?? new Set();
+  const dataRanges = read(ids.data, readDataRanges) ?? [];
   for (const body of module.bodies) {
     const changes = body.code.some(
       ({ opcode, numbers }) => opcode.name === 'global.set' && globals.has(numbers[0]!),
@@ -92,37 +92,48 @@ function refusalOf(module: Module, read: Reading, constants: Range): Refusal | u
     if (changes) {
       const next =
         'pass state as an argument, and keep arrays and addresses of variables out of functions; compile Rust with -C lto';
-      return [`${body.name} changes a global variable, or the stack, and ${share}`, next];
+      return [`${body.name} changes a global variable, or the stack, and ${sharedReason}`, next];
     }
     const grows = body.code.some(({ opcode }) => /^memory\.(grow|init)$/.test(opcode.name));
-    if (grows) return [`${body.name} allocates memory, and ${share}`, 'pass arrays as arguments'];
-    if (writesStatic(module, body, own)) {
-      return [`${body.name} writes to a static variable, and ${share}`, 'pass it as an argument'];
+    if (grows)
+      return [`${body.name} allocates memory, and ${sharedReason}`, 'pass arrays as arguments'];
+    if (writesStatic(module, body, dataRanges)) {
+      return [
+        `${body.name} writes to a static variable, and ${sharedReason}`,
+        'pass it as an argument',
+      ];
     }
   }
-  const outside = own.find(({ from, to }) => from < constants.from || to > constants.to);
+  const outside = dataRanges.find(({ from, to }) => from < constants.from || to > constants.to);
   if (outside === undefined) return undefined;
-  const room = `${constants.from} to ${constants.to}`;
-  const problem = `constants of the kernel module lie at ${outside.from}, and only ${room} is free`;
+  const freeRange = `${constants.from} to ${constants.to}`;
+  const problem = `constants of the kernel module lie at ${outside.from}, and only ${freeRange} is free`;
   const { from } = constants;
   const others = `clang takes -Wl,--global-base=${from}, rustc -C link-arg=-zstack-size=${from}`;
   const next = `compile AssemblyScript with perpetuum kernel build; ${others}`;
   return [problem, next];
 }
 
-type Reading = <T>(id: number, read: (reader: Reader) => T) => T | undefined;
+type SectionReader = <T>(id: number, read: (reader: Reader) => T) => T | undefined;
 
-const text = (word: string) => sized([...Buffer.from(word)]);
-const sharedMemory = [...text('env'), ...text('memory'), 2, 3, 1, ...unsigned(65_536)];
+const encodeName = (word: string) => prefixLength([...Buffer.from(word)]);
+const sharedMemory = [
+  ...encodeName('env'),
+  ...encodeName('memory'),
+  2,
+  3,
+  1,
+  ...encodeUnsigned(65_536),
+];
 
 /** The module with the shared memory in place of its own. */
 function withSharedMemory(bytes: Uint8Array, sections: readonly Section[]): Uint8Array {
-  const isKept = ({ id }: Section) => id !== ids.imports && id !== ids.memory;
-  const parts = sections.filter(isKept).map(({ from, end }) => bytes.subarray(from, end));
+  const isRetained = ({ id }: Section) => id !== ids.imports && id !== ids.memory;
+  const parts = sections.filter(isRetained).map(({ from, end }) => bytes.subarray(from, end));
   // Only the type section and custom sections may precede the imports.
-  const kept = sections.filter(isKept);
-  const at = kept.findIndex(({ id }) => id > 1);
-  const imports = Uint8Array.from([ids.imports, ...sized(list([sharedMemory]))]);
+  const retained = sections.filter(isRetained);
+  const at = retained.findIndex(({ id }) => id > 1);
+  const imports = Uint8Array.from([ids.imports, ...prefixLength(encodeVector([sharedMemory]))]);
   return Buffer.concat([
     bytes.subarray(0, 8),
     ...parts.toSpliced(at === -1 ? parts.length : at, 0, imports),
@@ -136,12 +147,12 @@ function withSharedMemory(bytes: Uint8Array, sections: readonly Section[]): Uint
 export function adoptModule(bytes: Uint8Array, constants: Range): Uint8Array {
   const refuse = (...[problem, next]: Refusal) =>
     new SystemError('ERR_CONFIG', `${problem}\n${next}`);
-  const sections = sectionsOf(bytes);
-  const read: Reading = (id, reading) => {
+  const sections = readSections(bytes);
+  const read: SectionReader = (id, decode) => {
     const section = sections.find((each) => each.id === id);
-    return section && reading(new Reader(bytes, section.at));
+    return section && decode(new Reader(bytes, section.at));
   };
-  const imports = read(ids.imports, (reader) => reader.list(() => importIn(reader))) ?? [];
+  const imports = read(ids.imports, (reader) => reader.list(() => readImport(reader))) ?? [];
   const foreign = imports.find(({ kind }) => kind !== 'memory');
   if (foreign !== undefined) {
     const rule = `it may import env.memory alone, imports ${foreign.from}`;
@@ -151,12 +162,12 @@ export function adoptModule(bytes: Uint8Array, constants: Range): Uint8Array {
     const next = 'remove constructors; with clang, do not pass --shared-memory';
     throw refuse('it runs code when it is loaded, in each thread', next);
   }
-  const refusal = refusalOf(readModule(bytes), read, constants);
+  const refusal = findRefusal(readModule(bytes), read, constants);
   if (refusal !== undefined) throw refuse(...refusal);
   const [memory] = imports;
-  const isMade =
+  const isAdopted =
     memory === undefined ? !sections.some(({ id }) => id === ids.memory) : memory.isShared;
-  return isMade && (memory?.from ?? 'env.memory') === 'env.memory'
+  return isAdopted && (memory?.from ?? 'env.memory') === 'env.memory'
     ? bytes
     : withSharedMemory(bytes, sections);
 }

@@ -48,13 +48,13 @@ export class Reader {
   }
 }
 
-export function unsigned(value: number): number[] {
+export function encodeUnsigned(value: number): number[] {
   const bytes: number[] = [];
   for (; value > 127; value = Math.floor(value / 128)) bytes.push((value % 128) + 128);
   return [...bytes, value];
 }
 
-export function signed(value: number | bigint): number[] {
+export function encodeSigned(value: number | bigint): number[] {
   const bytes: number[] = [];
   for (let rest = BigInt(value); ; rest >>= 7n) {
     const low = Number(rest & 127n);
@@ -64,10 +64,13 @@ export function signed(value: number | bigint): number[] {
 }
 
 /** A vector: the number of its items, then each. */
-export const list = (items: readonly (readonly number[])[]): number[] => [
-  ...unsigned(items.length),
+export const encodeVector = (items: readonly (readonly number[])[]): number[] => [
+  ...encodeUnsigned(items.length),
   ...items.flat(),
 ];
 
 /** Prefixes bytes with their length. */
-export const sized = (bytes: readonly number[]): number[] => [...unsigned(bytes.length), ...bytes];
+export const prefixLength = (bytes: readonly number[]): number[] => [
+  ...encodeUnsigned(bytes.length),
+  ...bytes,
+];

@@ -5,11 +5,11 @@ import { Reader } from './bytes.ts';
 export type Sections = (name: string) => Uint8Array | undefined;
 
 /** Reads a little-endian integer of `size` bytes. */
-export const fixed = (reader: Reader, size: number): number =>
+export const readFixed = (reader: Reader, size: number): number =>
   reader.take(size).reduceRight((value, byte) => value * 256 + byte, 0);
 
 /** Reads a zero-terminated string, which in a damaged section may run to the end. */
-export function textIn(reader: Reader): string {
+export function readCString(reader: Reader): string {
   const zero = reader.bytes.indexOf(0, reader.at);
   const end = zero === -1 ? Math.max(reader.at, reader.bytes.length) : zero;
   const text = new TextDecoder().decode(reader.take(end - reader.at));
@@ -34,30 +34,30 @@ const sizes = new Map(
 );
 
 /** Reads the next value. For a block it returns the length; indices into other sections are not resolved. */
-export function valueIn(reader: Reader, form: number, sections: Sections): string | number {
-  const textAt = (name: string) =>
-    textIn(new Reader(sections(name) ?? new Uint8Array(1), fixed(reader, 4)));
+export function readFormValue(reader: Reader, form: number, sections: Sections): string | number {
+  const readIndirectString = (name: string) =>
+    readCString(new Reader(sections(name) ?? new Uint8Array(1), readFixed(reader, 4)));
   switch (form) {
     case 0x08:
-      return textIn(reader);
+      return readCString(reader);
     case 0x0e:
-      return textAt('.debug_str');
+      return readIndirectString('.debug_str');
     case 0x1f:
-      return textAt('.debug_line_str');
+      return readIndirectString('.debug_line_str');
     case 0x0d:
       return Number(reader.signed());
     case 0x16:
-      return valueIn(reader, reader.unsigned(), sections);
+      return readFormValue(reader, reader.unsigned(), sections);
     case 0x03:
     case 0x04:
     case 0x0a:
-      return reader.take(fixed(reader, { 3: 2, 4: 4, 10: 1 }[form])).length;
+      return reader.take(readFixed(reader, { 3: 2, 4: 4, 10: 1 }[form])).length;
     case 0x09:
     case 0x18:
       return reader.take(reader.unsigned()).length;
     default: {
       const size = sizes.get(form);
-      return size === undefined ? reader.unsigned() : fixed(reader, size);
+      return size === undefined ? reader.unsigned() : readFixed(reader, size);
     }
   }
 }

@@ -1,7 +1,7 @@
 // Reads inlined calls from DWARF 4 (sections 2.17 and 3.3.8), as Rust writes it. A loop `for i in 0..n` is inlined code
 // from Rust's library. The call sites map such code back to the kernel's own source line.
 import { Reader } from './bytes.ts';
-import { fixed, valueIn, type Sections } from './dwarf-values.ts';
+import { readFixed, readFormValue, type Sections } from './dwarf-values.ts';
 
 /** A range of inlined code, and the source line of its call. */
 type Call = {
@@ -20,7 +20,7 @@ export type Unit = {
   readonly calls: readonly Call[];
 };
 
-const names = {
+const attributes = {
   name: 0x03,
   lines: 0x10,
   low: 0x11,
@@ -33,11 +33,14 @@ const names = {
 const inlinedTag = 0x1d;
 const addressForm = 0x01;
 
-type Kind = { readonly tag: number; readonly fields: readonly (readonly [number, number])[] };
+type Abbreviation = {
+  readonly tag: number;
+  readonly fields: readonly (readonly [number, number])[];
+};
 
 /** Reads the abbreviation table: the tag and fields of each kind of entry, by its code. */
-function kindsIn(reader: Reader): ReadonlyMap<number, Kind> {
-  const kinds = new Map<number, Kind>();
+function readAbbreviations(reader: Reader): ReadonlyMap<number, Abbreviation> {
+  const kinds = new Map<number, Abbreviation>();
   for (let number = reader.unsigned(); number !== 0; number = reader.unsigned()) {
     const tag = reader.unsigned();
     reader.byte();
@@ -55,20 +58,20 @@ function kindsIn(reader: Reader): ReadonlyMap<number, Kind> {
 type Range = readonly [from: number, to: number];
 
 /** Reads a range list: pairs of addresses relative to `base`, terminated by two zeros. */
-function rangesAt(sections: Sections, at: number, base: number): Range[] {
+function readRanges(sections: Sections, at: number, base: number): Range[] {
   const reader = new Reader(sections('.debug_ranges') ?? new Uint8Array(8), at);
   const ranges: Range[] = [];
   for (;;) {
-    const [from, to] = [fixed(reader, 4), fixed(reader, 4)];
+    const [from, to] = [readFixed(reader, 4), readFixed(reader, 4)];
     if (from === 0 && to === 0) return ranges;
     ranges.push([base + from, base + to]);
   }
 }
 
 /** Reads a unit up to `end`; undefined for DWARF versions other than 4. */
-function unitIn(reader: Reader, end: number, sections: Sections) {
-  if (fixed(reader, 2) !== 4) return undefined;
-  const kinds = kindsIn(new Reader(sections('.debug_abbrev')!, fixed(reader, 4)));
+function readUnit(reader: Reader, end: number, sections: Sections) {
+  if (readFixed(reader, 2) !== 4) return undefined;
+  const kinds = readAbbreviations(new Reader(sections('.debug_abbrev')!, readFixed(reader, 4)));
   reader.byte();
   const calls: Call[] = [];
   let unit: { readonly lines: number; readonly folders: readonly string[] } | undefined;
@@ -77,36 +80,38 @@ function unitIn(reader: Reader, end: number, sections: Sections) {
     const kind = kinds.get(reader.unsigned());
     if (kind === undefined) continue; // the end of a list
     const values = new Map(
-      kind.fields.map(([name, form]) => [name, valueIn(reader, form, sections)]),
+      kind.fields.map(([name, form]) => [name, readFormValue(reader, form, sections)]),
     );
     const number = (name: number) => Number(values.get(name) ?? 0);
     const text = (name: number) => String(values.get(name) ?? '');
     if (unit === undefined) {
-      base = number(names.low);
-      const main = text(names.name).replace(/\/[^/]*$/, '');
-      unit = { lines: number(names.lines), folders: [text(names.folder), main] };
+      base = number(attributes.low);
+      const main = text(attributes.name).replace(/\/[^/]*$/, '');
+      unit = { lines: number(attributes.lines), folders: [text(attributes.folder), main] };
     }
     if (kind.tag !== inlinedTag) continue;
-    const isAddress = kind.fields.some(([n, form]) => n === names.high && form === addressForm);
-    const low = number(names.low);
-    const ranges = values.has(names.ranges)
-      ? rangesAt(sections, number(names.ranges), base)
-      : [[low, number(names.high) + (isAddress ? 0 : low)] as const];
-    const [file, line] = [number(names.file), number(names.line)];
+    const isAddress = kind.fields.some(
+      ([n, form]) => n === attributes.high && form === addressForm,
+    );
+    const low = number(attributes.low);
+    const ranges = values.has(attributes.ranges)
+      ? readRanges(sections, number(attributes.ranges), base)
+      : [[low, number(attributes.high) + (isAddress ? 0 : low)] as const];
+    const [file, line] = [number(attributes.file), number(attributes.line)];
     calls.push(...ranges.map(([from, to]) => ({ from, to, file, line })));
   }
   return unit && { ...unit, calls };
 }
 
 /** Units by the offset of their line program in .debug_line. */
-export function unitsOf(sections: Sections): ReadonlyMap<number, Unit> {
+export function readUnits(sections: Sections): ReadonlyMap<number, Unit> {
   const bytes = sections('.debug_info');
   const units = new Map<number, Unit>();
   if (bytes === undefined) return units;
   const reader = new Reader(bytes);
   while (reader.at < bytes.length) {
-    const end = fixed(reader, 4) + reader.at;
-    const unit = unitIn(reader, end, sections);
+    const end = readFixed(reader, 4) + reader.at;
+    const unit = readUnit(reader, end, sections);
     if (unit) units.set(unit.lines, unit);
     reader.at = end;
   }

@@ -1,8 +1,8 @@
 // Decodes a WebAssembly module: function types, exports, and every function's instructions with their file offsets.
 // Also writes it back with changed code.
 import { assert } from '../../base/assert.ts';
-import { Reader, sized, unsigned } from './bytes.ts';
-import { letterCodes, opcodes, prefixed, type Letter, type Opcode } from './opcodes.ts';
+import { Reader, prefixLength, encodeUnsigned } from './bytes.ts';
+import { valueTypeCodes, opcodes, prefixFactor, type ValueType, type Opcode } from './opcodes.ts';
 
 export type Instruction = {
   /** Offset in the file, as source maps use it. */
@@ -13,7 +13,7 @@ export type Instruction = {
   readonly bytes: Uint8Array;
 };
 
-export type Type = { readonly takes: readonly Letter[]; readonly gives: readonly Letter[] };
+export type Type = { readonly takes: readonly ValueType[]; readonly gives: readonly ValueType[] };
 
 export type Body = {
   /** Function index, as calls and exports use it. */
@@ -23,7 +23,7 @@ export type Body = {
   readonly name: string;
   readonly type: Type;
   /** Types of all locals, arguments first. */
-  readonly locals: readonly Letter[];
+  readonly locals: readonly ValueType[];
   readonly code: readonly Instruction[];
 };
 
@@ -44,16 +44,16 @@ export type Module = {
 };
 
 const letters = new Map(
-  Object.entries(letterCodes).map(([letter, code]) => [code as number, letter as Letter]),
+  Object.entries(valueTypeCodes).map(([letter, code]) => [code as number, letter as ValueType]),
 );
-const letterOf = (reader: Reader): Letter => {
+const readValueType = (reader: Reader): ValueType => {
   const letter = letters.get(reader.byte());
   assert(letter !== undefined, 'kernels work on numbers');
   return letter;
 };
 
 /** Reads the immediates after an opcode. In `follows`: n is an index, s a constant, m a memory offset, b raw bytes. */
-function numbersOf(reader: Reader, { name, follows }: Opcode): number[] {
+function readImmediates(reader: Reader, { name, follows }: Opcode): number[] {
   const next = () => reader.unsigned();
   switch (follows) {
     case '-':
@@ -74,18 +74,18 @@ function numbersOf(reader: Reader, { name, follows }: Opcode): number[] {
   }
 }
 
-function instruction(reader: Reader): Instruction {
+function readInstruction(reader: Reader): Instruction {
   const at = reader.at;
   const first = reader.byte();
-  const number = first >= 0xfc ? first * prefixed + reader.unsigned() : first;
+  const number = first >= 0xfc ? first * prefixFactor + reader.unsigned() : first;
   const opcode = opcodes.get(number);
   assert(opcode !== undefined, `instruction ${number.toString(16)} at ${at} is in the table`);
-  const numbers = numbersOf(reader, opcode);
+  const numbers = readImmediates(reader, opcode);
   return { at, opcode, numbers, bytes: reader.bytes.subarray(at, reader.at) };
 }
 
 /** Demangles a Rust or C++ name: `_ZN4core9panicking5panic17h…E` becomes `core::panicking::panic`. */
-function plainName(name: string): string {
+function demangle(name: string): string {
   let rest = /^_ZN(.*?)(?:17h[0-9a-f]{16})?E$/.exec(name)?.[1] ?? '';
   const words: string[] = [];
   for (;;) {
@@ -97,19 +97,19 @@ function plainName(name: string): string {
 }
 
 /** Names of functions from the custom section `name`, if the module has one. */
-function namesIn(reader: Reader, end: number): Map<number, string> {
+function readFunctionNames(reader: Reader, end: number): Map<number, string> {
   const names = new Map<number, string>();
   if (reader.name() !== 'name') return names;
   while (reader.at < end) {
     const kind = reader.byte();
     const next = reader.unsigned() + reader.at;
-    if (kind === 1) reader.list(() => names.set(reader.unsigned(), plainName(reader.name())));
+    if (kind === 1) reader.list(() => names.set(reader.unsigned(), demangle(reader.name())));
     reader.at = next;
   }
   return names;
 }
 
-export function sectionsOf(bytes: Uint8Array): Section[] {
+export function readSections(bytes: Uint8Array): Section[] {
   const reader = new Reader(bytes, 8);
   const sections: Section[] = [];
   while (reader.at < bytes.length) {
@@ -122,36 +122,37 @@ export function sectionsOf(bytes: Uint8Array): Section[] {
   return sections;
 }
 
-function bodyIn(reader: Reader): Pick<Body, 'from' | 'locals' | 'code'> {
+function readBody(reader: Reader): Pick<Body, 'from' | 'locals' | 'code'> {
   const size = reader.unsigned();
   const from = reader.at;
   const end = from + size;
   const locals = reader
-    .list(() => ({ count: reader.unsigned(), letter: letterOf(reader) }))
+    .list(() => ({ count: reader.unsigned(), letter: readValueType(reader) }))
     .flatMap(({ count, letter }) => Array.from({ length: count }, () => letter));
   const code: Instruction[] = [];
-  while (reader.at < end) code.push(instruction(reader));
+  while (reader.at < end) code.push(readInstruction(reader));
   return { from, locals, code };
 }
 
 /** Decodes a valid module; kernels import only a memory. */
 export function readModule(bytes: Uint8Array): Module {
-  const sections = sectionsOf(bytes);
-  const inside = <T>(id: number, read: (reader: Reader, end: number) => T): T | undefined => {
+  const sections = readSections(bytes);
+  const readSection = <T>(id: number, read: (reader: Reader, end: number) => T): T | undefined => {
     const section = sections.find((each) => each.id === id);
     return section && read(new Reader(bytes, section.at), section.end);
   };
-  const letterList = (reader: Reader) => reader.list(() => letterOf(reader));
+  const letterList = (reader: Reader) => reader.list(() => readValueType(reader));
   const types =
-    inside(1, (reader) =>
+    readSection(1, (reader) =>
       reader.list(() => {
         assert(reader.byte() === 0x60, 'a type is a function');
         return { takes: letterList(reader), gives: letterList(reader) };
       }),
     ) ?? [];
-  const typeOf = inside(3, (reader) => reader.list(() => types[reader.unsigned()]!)) ?? [];
+  const functionTypes =
+    readSection(3, (reader) => reader.list(() => types[reader.unsigned()]!)) ?? [];
   const exported =
-    inside(7, (reader) =>
+    readSection(7, (reader) =>
       reader.list(() => {
         const [name, kind, index] = [reader.name(), reader.byte(), reader.unsigned()];
         return { name, kind, index };
@@ -163,16 +164,16 @@ export function readModule(bytes: Uint8Array): Module {
   const exportNames = new Map([...exports].map(([name, index]) => [index, name]));
   const names = sections
     .filter(({ id }) => id === 0)
-    .map(({ at, end }) => namesIn(new Reader(bytes, at), end))
+    .map(({ at, end }) => readFunctionNames(new Reader(bytes, at), end))
     .reduce((all, more) => new Map([...all, ...more]), new Map<number, string>());
-  const bodies = inside(10, (reader) => reader.list(() => bodyIn(reader))) ?? [];
+  const bodies = readSection(10, (reader) => reader.list(() => readBody(reader))) ?? [];
   return {
     bytes,
     sections,
     types,
     exports,
     bodies: bodies.map(({ from, locals, code }, index) => {
-      const type = typeOf[index]!;
+      const type = functionTypes[index]!;
       const name = names.get(index) ?? exportNames.get(index) ?? `function ${index}`;
       return { index, from, name, type, locals: [...type.takes, ...locals], code };
     }),
@@ -180,29 +181,31 @@ export function readModule(bytes: Uint8Array): Module {
 }
 
 /** New code of a function: locals after its arguments, and instructions as bytes. */
-export type NewBody = { readonly locals: readonly Letter[]; readonly code: readonly number[] };
+export type NewBody = { readonly locals: readonly ValueType[]; readonly code: readonly number[] };
 
-function bodyBytes({ locals, code }: NewBody): number[] {
-  const declared = locals.map((letter) => [1, letterCodes[letter]]);
-  return sized([...unsigned(declared.length), ...declared.flat(), ...code]);
+function encodeBody({ locals, code }: NewBody): number[] {
+  const declared = locals.map((letter) => [1, valueTypeCodes[letter]]);
+  return prefixLength([...encodeUnsigned(declared.length), ...declared.flat(), ...code]);
 }
 
 /** Rewrites the module, replacing each function for which `change` returns a new body. */
-export function withBodies(
+export function replaceBodies(
   module: Module,
   change: (body: Body) => NewBody | undefined,
 ): Uint8Array {
   const { bytes, sections, bodies } = module;
   const code = sections.find(({ id }) => id === 10)!;
   const reader = new Reader(bytes, code.at);
-  const parts: Uint8Array[] = [Uint8Array.from(unsigned(reader.unsigned()))];
+  const parts: Uint8Array[] = [Uint8Array.from(encodeUnsigned(reader.unsigned()))];
   for (const body of bodies) {
     const from = reader.at;
     reader.take(reader.unsigned());
-    const fresh = change(body);
-    parts.push(fresh ? Uint8Array.from(bodyBytes(fresh)) : bytes.subarray(from, reader.at));
+    const replacement = change(body);
+    parts.push(
+      replacement ? Uint8Array.from(encodeBody(replacement)) : bytes.subarray(from, reader.at),
+    );
   }
   const size = parts.reduce((sum, part) => sum + part.length, 0);
   const [before, after] = [bytes.subarray(0, code.from), bytes.subarray(code.end)];
-  return Buffer.concat([before, Uint8Array.from([10, ...unsigned(size)]), ...parts, after]);
+  return Buffer.concat([before, Uint8Array.from([10, ...encodeUnsigned(size)]), ...parts, after]);
 }

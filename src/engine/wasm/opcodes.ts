@@ -2,16 +2,16 @@
 // the stack, and the bytes that follow them in the code.
 
 /** Types by a letter: i I f F are i32 i64 f32 f64, v is v128. */
-export type Letter = 'i' | 'I' | 'f' | 'F' | 'v';
+export type ValueType = 'i' | 'I' | 'f' | 'F' | 'v';
 
 /** Codes of types in modules. */
-export const letterCodes = { i: 0x7f, I: 0x7e, f: 0x7d, F: 0x7c, v: 0x7b } as const;
+export const valueTypeCodes = { i: 0x7f, I: 0x7e, f: 0x7d, F: 0x7c, v: 0x7b } as const;
 
 export type Opcode = {
   readonly name: string;
   /** Operand types. Undefined if they depend on the function, as for calls, branches, locals and blocks. */
-  readonly takes: readonly Letter[] | undefined;
-  readonly gives: readonly Letter[];
+  readonly takes: readonly ValueType[] | undefined;
+  readonly gives: readonly ValueType[];
   /** The immediates that follow the opcode: see `numbersOf` in module.ts. */
   readonly follows: string;
 };
@@ -19,8 +19,8 @@ export type Opcode = {
 /** True for floating-point division and square root, which are many times slower than other instructions. */
 export const isSlow = (name: string): boolean => /\.(div|sqrt)$/.test(name);
 
-/** An instruction with a prefix byte has the number prefix × `prefixed` + opcode. */
-export const prefixed = 4096;
+/** An instruction with a prefix byte has the number prefix × `prefixFactor` + opcode. */
+export const prefixFactor = 4096;
 
 // Each line has: the first opcode, stack types as `in:out` or -, immediates or -, and the names of consecutive
 // instructions. A name that begins with a dot takes the type prefix of the previous one; a lone dot is an unused
@@ -199,28 +199,28 @@ const atomic = `
 24 iI: m i64.atomic.store
 25 ii: m i32.atomic.store8 .atomic.store16
 27 iI: m i64.atomic.store8 .atomic.store16 .atomic.store32
-${['add', 'sub', 'and', 'or', 'xor', 'xchg', 'cmpxchg'].map(changes).join('\n')}`;
+${['add', 'sub', 'and', 'or', 'xor', 'xchg', 'cmpxchg'].map(listAtomicRmw).join('\n')}`;
 
 /** Names of read-modify-write instructions, for all widths. */
-function changes(change: string, i: number): string {
-  const more = change === 'cmpxchg' ? ['i', 'I'] : ['', ''];
+function listAtomicRmw(operation: string, i: number): string {
+  const more = operation === 'cmpxchg' ? ['i', 'I'] : ['', ''];
   const [at, narrow, wide] = [30 + 7 * i, `i${more[0]}i:i m`, `i${more[1]}I:I m`];
   return [
-    `${at} ${narrow} i32.atomic.rmw.${change}`,
-    `${at + 1} ${wide} i64.atomic.rmw.${change}`,
-    `${at + 2} ${narrow} i32.atomic.rmw8.${change}_u .atomic.rmw16.${change}_u`,
-    `${at + 4} ${wide} i64.atomic.rmw8.${change}_u .atomic.rmw16.${change}_u .atomic.rmw32.${change}_u`,
+    `${at} ${narrow} i32.atomic.rmw.${operation}`,
+    `${at + 1} ${wide} i64.atomic.rmw.${operation}`,
+    `${at + 2} ${narrow} i32.atomic.rmw8.${operation}_u .atomic.rmw16.${operation}_u`,
+    `${at + 4} ${wide} i64.atomic.rmw8.${operation}_u .atomic.rmw16.${operation}_u .atomic.rmw32.${operation}_u`,
   ].join('\n');
 }
 
-function read(first: number, text: string): (readonly [number, Opcode])[] {
+function parseOpcodes(first: number, text: string): (readonly [number, Opcode])[] {
   return text
     .trim()
     .split('\n')
     .flatMap((line) => {
       const [from, types = '-', follows = '-', ...names] = line.split(' ');
       const [takes = '', gives = ''] = types.split(':');
-      const known = { gives: types === '-' ? [] : ([...gives] as Letter[]), follows };
+      const known = { gives: types === '-' ? [] : ([...gives] as ValueType[]), follows };
       let type = '';
       return names.flatMap((word, i) => {
         if (word === '.') return [];
@@ -229,17 +229,17 @@ function read(first: number, text: string): (readonly [number, Opcode])[] {
         const opcode = {
           ...known,
           name,
-          takes: types === '-' ? undefined : ([...takes] as Letter[]),
+          takes: types === '-' ? undefined : ([...takes] as ValueType[]),
         };
         return [[first + Number(from) + i, opcode] as const];
       });
     });
 }
 
-/** All instructions by number: see `prefixed`. */
+/** All instructions by number: see `prefixFactor`. */
 export const opcodes: ReadonlyMap<number, Opcode> = new Map([
-  ...read(0, plain),
-  ...read(0xfc * prefixed, bulk),
-  ...read(0xfd * prefixed, vectors),
-  ...read(0xfe * prefixed, atomic),
+  ...parseOpcodes(0, plain),
+  ...parseOpcodes(0xfc * prefixFactor, bulk),
+  ...parseOpcodes(0xfd * prefixFactor, vectors),
+  ...parseOpcodes(0xfe * prefixFactor, atomic),
 ]);

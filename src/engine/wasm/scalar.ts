@@ -5,27 +5,27 @@
 //                 local.get $at  f32.load offset=4   local.set $a1 …
 //   f32x4.add     local.get $a0  local.get $b0  f32.add  local.set $c0 …
 import { lastItem } from '../../base/assert.ts';
-import { reachedFrom } from './sites.ts';
-import { signed } from './bytes.ts';
-import { NoScalarForm, Writer, lanesOf, type Shape, type Vector, type Votes } from './lanes.ts';
-import { withBodies, type Body, type Instruction, type Module, type NewBody } from './module.ts';
-import type { Letter } from './opcodes.ts';
-import { vectorStep, type Operand } from './vector-steps.ts';
+import { findReachable } from './sites.ts';
+import { encodeSigned } from './bytes.ts';
+import { NoScalarForm, Writer, laneCount, type Shape, type Vector, type Votes } from './lanes.ts';
+import { replaceBodies, type Body, type Instruction, type Module, type NewBody } from './module.ts';
+import type { ValueType } from './opcodes.ts';
+import { lowerVectorInstruction, type Operand } from './vector-steps.ts';
 
 /** An entry of the tracked stack: the type of a scalar that is on the real stack, or a vector held in locals. */
-type Entry = Vector | Exclude<Letter, 'v'>;
+type Entry = Vector | Exclude<ValueType, 'v'>;
 type Lanes = Exclude<Vector, { constant: DataView }>;
-/** An open block. If its result is a vector, `landing` has the locals that receive the lanes. */
+/** An open block. If its result is a vector, `resultLanes` has the locals that receive the lanes. */
 type Block = {
   readonly height: number;
-  readonly gives: readonly Letter[];
+  readonly gives: readonly ValueType[];
   readonly isLoop: boolean;
-  readonly landing?: Lanes;
+  readonly resultLanes?: Lanes;
 };
 
 const empty = -64;
 const vector = -5;
-const blockTypes = new Map<number, readonly Letter[]>([
+const blockTypes = new Map<number, readonly ValueType[]>([
   [empty, []],
   [vector, []],
   [-1, ['i']],
@@ -42,25 +42,25 @@ class Lowering {
   readonly #stack: Entry[] = [];
   readonly #blocks: Block[];
   /** Lanes of the function's vector locals. */
-  readonly #own = new Map<number, Lanes>();
+  readonly #vectorLocals = new Map<number, Lanes>();
   /** Number of blocks opened in unreachable code; undefined in reachable code. */
   #dead: number | undefined;
 
-  constructor(module: Module, body: Body, before: Votes) {
+  constructor(module: Module, body: Body, previousVotes: Votes) {
     this.#module = module;
     this.#body = body;
     const { type, locals } = body;
-    this.writer = new Writer(locals.length, before);
+    this.writer = new Writer(locals.length, previousVotes);
     this.#blocks = [{ height: 0, gives: type.gives, isLoop: false }];
     locals.forEach((letter, local) => {
       if (letter !== 'v') return;
-      this.#own.set(local, this.#room(`local ${local}`));
+      this.#vectorLocals.set(local, this.#allocateLanes(`local ${local}`));
     });
   }
 
-  #room(site: string): Lanes {
-    const shape = this.writer.shapeAt(site);
-    const lanes = Array.from({ length: lanesOf(shape) }, () => this.writer.fresh(shape));
+  #allocateLanes(site: string): Lanes {
+    const shape = this.writer.chooseShape(site);
+    const lanes = Array.from({ length: laneCount(shape) }, () => this.writer.addLocal(shape));
     return { shape, lanes, site };
   }
 
@@ -90,7 +90,7 @@ class Lowering {
       throw new NoScalarForm('a vector is passed');
   }
 
-  #give(letters: readonly Letter[]): void {
+  #pushResults(letters: readonly ValueType[]): void {
     for (const letter of letters) {
       if (letter === 'v') throw new NoScalarForm('a vector is passed');
       this.#stack.push(letter);
@@ -99,27 +99,27 @@ class Lowering {
 
   #step(instruction: Instruction): void {
     const { opcode, numbers } = instruction;
-    if (this.#dead !== undefined && !this.#wakes(opcode.name)) return;
+    if (this.#dead !== undefined && !this.#skipDeadCode(opcode.name)) return;
     if (opcode.takes === undefined) return this.#control(instruction, numbers);
     if (!opcode.takes.includes('v') && !opcode.gives.includes('v')) {
       this.#drop(opcode.takes.length);
-      this.#give(opcode.gives);
+      this.#pushResults(opcode.gives);
       return this.#copy(instruction);
     }
     const operands = opcode.takes.toReversed().map((letter): Operand => {
       const entry = this.#stack.pop()!;
       if (typeof entry !== 'string') return entry;
-      const held = this.writer.fresh(letter);
-      this.writer.set(held);
-      return held;
+      const spilled = this.writer.addLocal(letter);
+      this.writer.set(spilled);
+      return spilled;
     });
-    const result = vectorStep(this.writer, instruction, operands.toReversed());
+    const result = lowerVectorInstruction(this.writer, instruction, operands.toReversed());
     if (result) this.#stack.push(result);
-    else this.#give(opcode.gives);
+    else this.#pushResults(opcode.gives);
   }
 
   /** Steps through unreachable code. Returns true at the enclosing block's `end` or `else`, where it stops. */
-  #wakes(name: string): boolean {
+  #skipDeadCode(name: string): boolean {
     if (name === 'end' && this.#dead! > 0) this.#dead! -= 1;
     else if (name === 'end' || (name === 'else' && this.#dead === 0)) {
       this.#dead = undefined;
@@ -156,7 +156,7 @@ class Lowering {
       case 'call': {
         const type = this.#module.bodies[number]!.type;
         this.#drop(type.takes.length);
-        this.#give(type.gives);
+        this.#pushResults(type.gives);
         break;
       }
       case 'global.get':
@@ -178,41 +178,41 @@ class Lowering {
       this.#blocks.push(block);
       return this.#copy(instruction);
     }
-    this.#blocks.push({ ...block, landing: this.#room(`block ${instruction.at}`) });
-    this.writer.emit(name, ...signed(empty));
+    this.#blocks.push({ ...block, resultLanes: this.#allocateLanes(`block ${instruction.at}`) });
+    this.writer.emit(name, ...encodeSigned(empty));
   }
 
   /** Handles `end` and `else`. After unreachable code there is no value to store. */
   #close(instruction: Instruction): void {
-    const { height, gives, landing } = lastItem(this.#blocks);
+    const { height, gives, resultLanes } = lastItem(this.#blocks);
     const value = this.#stack.at(-1);
-    if (landing && this.#stack.length > height) this.#write(value as Vector, landing);
+    if (resultLanes && this.#stack.length > height) this.#write(value as Vector, resultLanes);
     this.#stack.length = height;
     this.#copy(instruction);
     if (instruction.opcode.name === 'else') return;
     this.#blocks.pop();
-    if (landing) this.#read(landing);
-    else this.#give(gives);
+    if (resultLanes) this.#read(resultLanes);
+    else this.#pushResults(gives);
   }
 
-  /** Before a branch to the end of a block that returns a vector, copies that vector to the block's `landing`. */
+  /** Before a branch to the end of a block that returns a vector, copies that vector to the block's `resultLanes`. */
   #carry(depth: number): void {
-    const { landing, isLoop } = lastItem(this.#blocks, depth);
-    if (landing && !isLoop) this.#write(this.#stack.at(-1) as Vector, landing);
+    const { resultLanes, isLoop } = lastItem(this.#blocks, depth);
+    if (resultLanes && !isLoop) this.#write(this.#stack.at(-1) as Vector, resultLanes);
   }
 
   #local(instruction: Instruction, local: number): void {
     const { name } = instruction.opcode;
-    const own = this.#own.get(local);
-    if (own === undefined) {
+    const lanes = this.#vectorLocals.get(local);
+    if (lanes === undefined) {
       if (name === 'local.set') this.#drop(1);
-      if (name === 'local.get') this.#give([this.#body.locals[local]!]);
+      if (name === 'local.get') this.#pushResults([this.#body.locals[local]!]);
       return this.#copy(instruction);
     }
     if (name !== 'local.get') {
-      this.#write(this.#stack.pop() as Vector, own);
+      this.#write(this.#stack.pop() as Vector, lanes);
     }
-    if (name !== 'local.set') this.#read(own);
+    if (name !== 'local.set') this.#read(lanes);
   }
 
   #untyped(instruction: Instruction): void {
@@ -224,12 +224,12 @@ class Lowering {
       return this.#copy(instruction);
     }
     if (!isSelect) return void this.#stack.pop();
-    const condition = writer.fresh('i');
+    const condition = writer.addLocal('i');
     writer.set(condition);
     this.#stack.pop();
     const [second, first] = [this.#stack.pop() as Vector, this.#stack.pop() as Vector];
     const site = String(instruction.at);
-    const shape = writer.shapeAt(site);
+    const shape = writer.chooseShape(site);
     const chosen = writer.make(site, shape, (lane) => {
       writer.push(first, shape, lane);
       writer.push(second, shape, lane);
@@ -249,8 +249,8 @@ function lower(module: Module, body: Body): NewBody {
     const lowering = new Lowering(module, body, votes);
     lowering.run();
     const { code, locals, votes: next } = lowering.writer;
-    const own = body.locals.slice(body.type.takes.length);
-    if (round === rounds) return { code, locals: [...own, ...locals] };
+    const declared = body.locals.slice(body.type.takes.length);
+    if (round === rounds) return { code, locals: [...declared, ...locals] };
     votes = next;
   }
 }
@@ -259,11 +259,11 @@ const usesLanes = ({ code }: Body) =>
   code.some(({ opcode }) => /^([if]32x4|[if]64x2)\./.test(opcode.name));
 
 /** The module with export `name` and its callees made scalar. Undefined if they use no vectors or cannot be split. */
-export function withoutVectors(module: Module, name: string): Uint8Array | undefined {
-  const all = reachedFrom(module, module.bodies[module.exports.get(name)!]!);
-  if (![...all].some(usesLanes)) return undefined;
+export function scalarizeKernel(module: Module, name: string): Uint8Array | undefined {
+  const reachable = findReachable(module, module.bodies[module.exports.get(name)!]!);
+  if (![...reachable].some(usesLanes)) return undefined;
   try {
-    return withBodies(module, (each) => (all.has(each) ? lower(module, each) : undefined));
+    return replaceBodies(module, (each) => (reachable.has(each) ? lower(module, each) : undefined));
   } catch (thrown) {
     if (thrown instanceof NoScalarForm) return undefined;
     throw thrown;

@@ -18,14 +18,14 @@ export type Step = {
   /** Number of its site. */
   readonly site: number;
   /** True if the instruction starts a basic block. */
-  readonly begins: boolean;
+  readonly startsBlock: boolean;
 };
 
-export type Placed = {
+export type SiteMap = {
   readonly sites: readonly Site[];
   readonly steps: ReadonlyMap<Body, readonly Step[]>;
   /** The enclosing loop of each loop. */
-  readonly around: ReadonlyMap<number, number | undefined>;
+  readonly parentLoops: ReadonlyMap<number, number | undefined>;
 };
 
 const breaks = /^(loop|if|else|end|br_if|block)$/;
@@ -33,50 +33,55 @@ const breaks = /^(loop|if|else|end|br_if|block)$/;
 const noLines = { version: 3, file: '', sources: [], sourcesContent: [], names: [], mappings: '' };
 
 /** Groups the instructions of `bodies` by line and loop. */
-export function placeCode(
+export function mapSites(
   bodies: Iterable<Body>,
   map: SourceMapPayload = { ...noLines, sourceRoot: '' },
-): Placed {
+): SiteMap {
   const sourceMap = new SourceMap(map);
   const sites: (Site & { code: Instruction[] })[] = [];
   const numbers = new Map<string, number>();
-  const around = new Map<number, number | undefined>();
+  const parentLoops = new Map<number, number | undefined>();
   const steps = new Map<Body, readonly Step[]>();
   for (const body of bodies) {
     const blocks: (number | undefined)[] = [];
-    let begins = true;
+    let startsBlock = true;
     let [source, line] = ['', 0];
-    const placed = body.code.map((instruction): Step => {
+    const bodySteps = body.code.map((instruction): Step => {
       const { at, opcode } = instruction;
-      const found = sourceMap.findEntry(0, at);
+      const mapping = sourceMap.findEntry(0, at);
       // Generated code has no source line: it inherits the line of the preceding code.
-      if ('originalLine' in found && typeof found.originalLine === 'number') {
-        [source, line] = [found.originalSource, found.originalLine + 1];
+      if ('originalLine' in mapping && typeof mapping.originalLine === 'number') {
+        [source, line] = [mapping.originalSource, mapping.originalLine + 1];
       }
       if (opcode.name === 'end') blocks.pop();
       const loop = blocks.at(-1);
       if (/^(loop|block|if)$/.test(opcode.name)) {
-        if (opcode.name === 'loop') around.set(at, loop);
+        if (opcode.name === 'loop') parentLoops.set(at, loop);
         blocks.push(opcode.name === 'loop' ? at : loop);
       }
       const key = `${source}:${line}:${loop}`;
       const site = numbers.get(key) ?? sites.push({ source, line, loop, code: [] }) - 1;
       numbers.set(key, site);
       sites[site]!.code.push(instruction);
-      const step = { instruction, site, begins };
-      begins = breaks.test(opcode.name);
+      const step = { instruction, site, startsBlock };
+      startsBlock = breaks.test(opcode.name);
       return step;
     });
-    steps.set(body, placed);
+    steps.set(body, bodySteps);
   }
-  return { sites, steps, around };
+  return { sites, steps, parentLoops };
 }
 
-export function reachedFrom({ bodies }: Module, body: Body, found = new Set<Body>()): Set<Body> {
-  if (found.has(body)) return found;
-  found.add(body);
+export function findReachable(
+  { bodies }: Module,
+  body: Body,
+  reachable = new Set<Body>(),
+): Set<Body> {
+  if (reachable.has(body)) return reachable;
+  reachable.add(body);
   for (const { opcode, numbers } of body.code) {
-    if (opcode.name === 'call') reachedFrom({ bodies } as Module, bodies[numbers[0]!]!, found);
+    if (opcode.name === 'call')
+      findReachable({ bodies } as Module, bodies[numbers[0]!]!, reachable);
   }
-  return found;
+  return reachable;
 }

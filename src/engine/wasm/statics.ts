@@ -21,7 +21,7 @@ const unknown: Value = { known: 0, isWhole: false, points: true };
 const index: Value = { known: 0, isWhole: false, points: false };
 
 /** Linkers place static variables from this address on. */
-const firstPlace = 1024;
+const firstStaticAddress = 1024;
 
 /** Operations whose results cannot be pointers: products, quotients, comparisons, and narrow integers. */
 const indices =
@@ -31,7 +31,7 @@ const indices =
 type Locals = readonly Value[] | undefined;
 
 /** Merges the facts where two paths join. `known` is taken from the first path, so that loop analysis terminates. */
-function meeting(one: Locals, other: Locals): Locals {
+function mergeLocals(one: Locals, other: Locals): Locals {
   if (one === undefined || other === undefined) return one ?? other;
   return one.map((a, local) => {
     const b = other[local]!;
@@ -47,7 +47,10 @@ const isSame = (one: Locals, other: Locals) =>
     return value.isWhole === isWhole && value.points === points;
   });
 
-function resultOf({ opcode: { name }, numbers }: Instruction, [a, b]: readonly Value[]): Value {
+function evaluateResult(
+  { opcode: { name }, numbers }: Instruction,
+  [a, b]: readonly Value[],
+): Value {
   if (name === 'i32.const') return { known: numbers[0]!, isWhole: true, points: false };
   if (a === undefined) return unknown;
   if (indices.test(name)) return index;
@@ -71,7 +74,7 @@ type Block = {
 };
 
 /** One pass of the data-flow analysis over a function. */
-class Walk {
+class DataFlowPass {
   readonly #module: Module;
   /** Locals at the beginning of each loop. */
   readonly #loops: Map<number, Locals>;
@@ -79,7 +82,7 @@ class Walk {
   #locals: Locals;
   #stack: Value[] = [];
   /** True if a back edge has changed the facts at a loop's start, so that another pass is needed. */
-  isOpen = false;
+  hasChanged = false;
 
   constructor(module: Module, { locals, type }: Body, loops: Map<number, Locals>) {
     const zero = { known: 0, isWhole: true, points: false };
@@ -98,12 +101,12 @@ class Walk {
     const target = this.#blocks.at(-1 - depth);
     if (target === undefined) return;
     if (target.loop === undefined) {
-      target.after = meeting(target.after, this.#locals);
+      target.after = mergeLocals(target.after, this.#locals);
       return;
     }
     const before = this.#loops.get(target.loop);
-    const now = meeting(before, this.#locals);
-    if (!isSame(before, now)) this.isOpen = true;
+    const now = mergeLocals(before, this.#locals);
+    if (!isSame(before, now)) this.hasChanged = true;
     this.#loops.set(target.loop, now);
   }
 
@@ -111,7 +114,7 @@ class Walk {
     const loop = name === 'loop' ? at : undefined;
     if (name === 'if') this.#take(1);
     if (loop !== undefined) {
-      this.#locals = meeting(this.#locals, this.#loops.get(loop));
+      this.#locals = mergeLocals(this.#locals, this.#loops.get(loop));
       this.#loops.set(loop, this.#locals);
     }
     this.#blocks.push({ loop, before: name === 'if' ? this.#locals : undefined, after: undefined });
@@ -122,13 +125,13 @@ class Walk {
     this.#stack = [];
     if (block === undefined) return;
     if (name === 'else') {
-      block.after = meeting(block.after, this.#locals);
+      block.after = mergeLocals(block.after, this.#locals);
       this.#locals = block.before;
       block.before = undefined;
       return;
     }
     this.#blocks.pop();
-    this.#locals = meeting(meeting(this.#locals, block.after), block.before);
+    this.#locals = mergeLocals(mergeLocals(this.#locals, block.after), block.before);
   }
 
   /** Analyses one instruction. Returns its operands if it computes or writes. */
@@ -138,7 +141,7 @@ class Walk {
     const [number = 0] = numbers;
     if (takes !== undefined) {
       const taken = this.#take(takes.length);
-      for (const _ of gives) this.#stack.push(resultOf(instruction, taken));
+      for (const _ of gives) this.#stack.push(evaluateResult(instruction, taken));
       return taken;
     }
     switch (name) {
@@ -170,7 +173,7 @@ class Walk {
         break;
       case 'select': {
         const [a, b] = this.#take(3);
-        this.#stack.push(meeting([a!], [b!])![0]!);
+        this.#stack.push(mergeLocals([a!], [b!])![0]!);
         break;
       }
       case 'call': {
@@ -180,36 +183,36 @@ class Walk {
         break;
       }
       default:
-        this.#leaveBy(name, numbers);
+        this.#jump(name, numbers);
     }
     return [];
   }
 
-  #leaveBy(name: string, numbers: readonly number[]): void {
+  #jump(name: string, numbers: readonly number[]): void {
     if (name === 'br_if' || name === 'br_table') this.#take(1);
     if (name.startsWith('br')) numbers.forEach((depth) => this.#branch(depth));
     if (/^(br|br_table|return|unreachable)$/.test(name)) this.#locals = undefined;
   }
 }
 
-const writing = /\.store|\.rmw|^memory\.(copy|fill)$/;
+const writePattern = /\.store|\.rmw|^memory\.(copy|fill)$/;
 
 /** True if a function writes to a static variable. `data`: the ranges of the module's data segments. */
 export function writesStatic(module: Module, body: Body, data: readonly Range[]): boolean {
   const loops = new Map<number, Locals>();
   // Iterates to a fixed point: each pass propagates values along the back edges of loops.
   for (;;) {
-    const walk = new Walk(module, body, loops);
+    const pass = new DataFlowPass(module, body, loops);
     let writes = false;
     for (const instruction of body.code) {
-      const [address] = walk.step(instruction);
+      const [address] = pass.step(instruction);
       const { name, follows } = instruction.opcode;
-      if (address === undefined || !writing.test(name)) continue;
+      if (address === undefined || !writePattern.test(name)) continue;
       const { known, isWhole, points } = address;
-      const place = known + (follows.startsWith('m') ? instruction.numbers[1]! : 0);
-      const isInData = data.some(({ from, to }) => place >= from && place < to);
-      writes ||= isWhole || isInData || (!points && place >= firstPlace);
+      const target = known + (follows.startsWith('m') ? instruction.numbers[1]! : 0);
+      const isInData = data.some(({ from, to }) => target >= from && target < to);
+      writes ||= isWhole || isInData || (!points && target >= firstStaticAddress);
     }
-    if (!walk.isOpen) return writes;
+    if (!pass.hasChanged) return writes;
   }
 }

@@ -1,6 +1,6 @@
 // Splits each vector instruction into operations on its lanes. Lanes of 8 and 16 bits stay together.
-import { signed, unsigned } from './bytes.ts';
-import { laneBytes, lanesOf, typeOf, type Shape, type Vector } from './lanes.ts';
+import { encodeSigned, encodeUnsigned } from './bytes.ts';
+import { laneBytes, laneCount, laneType, type Shape, type Vector } from './lanes.ts';
 import type { Writer } from './lanes.ts';
 import type { Instruction } from './module.ts';
 
@@ -20,27 +20,27 @@ type Step = {
 
 const shapes: Readonly<Record<string, Shape>> = { f32x4: 'f', i32x4: 'i', f64x2: 'F', i64x2: 'I' };
 /** Integer type of the same width: results of comparisons have all bits set or none. */
-const maskOf = { f: 'i', i: 'i', F: 'I', I: 'I', v: 'v' } as const;
+const maskShapes = { f: 'i', i: 'i', F: 'I', I: 'I', v: 'v' } as const;
 
-const vectorOf = (operand: Operand | undefined): Vector => operand as Vector;
-const localOf = (operand: Operand | undefined): number => operand as number;
+const asVector = (operand: Operand | undefined): Vector => operand as Vector;
+const asLocal = (operand: Operand | undefined): number => operand as number;
 
 /** Applies the corresponding scalar instruction to each lane. */
 function lanewise({ writer, site, shape, operation, operands }: Step): Vector {
   return writer.make(site, shape, (lane) => {
-    for (const operand of operands) writer.push(vectorOf(operand), shape, lane);
-    writer.emit(`${typeOf(shape)}.${operation}`);
+    for (const operand of operands) writer.push(asVector(operand), shape, lane);
+    writer.emit(`${laneType(shape)}.${operation}`);
   });
 }
 
 function compare({ writer, site, shape, operation, operands }: Step): Vector {
-  const mask = maskOf[shape];
+  const mask = maskShapes[shape];
   return writer.make(site, mask, (lane) => {
-    writer.emit(`${typeOf(mask)}.const`, 0);
-    for (const operand of operands) writer.push(vectorOf(operand), shape, lane);
-    writer.emit(`${typeOf(shape)}.${operation}`);
+    writer.emit(`${laneType(mask)}.const`, 0);
+    for (const operand of operands) writer.push(asVector(operand), shape, lane);
+    writer.emit(`${laneType(shape)}.${operation}`);
     if (mask === 'I') writer.emit('i64.extend_i32_u');
-    writer.emit(`${typeOf(mask)}.sub`);
+    writer.emit(`${laneType(mask)}.sub`);
   });
 }
 
@@ -48,28 +48,32 @@ function compare({ writer, site, shape, operation, operands }: Step): Vector {
 function choose(step: Step, comparison: string): Vector {
   const { writer, site, shape, operands } = step;
   return writer.make(site, shape, (lane) => {
-    for (const operand of [...operands, ...operands]) writer.push(vectorOf(operand), shape, lane);
-    writer.emit(`${typeOf(shape)}.${comparison}`);
+    for (const operand of [...operands, ...operands]) writer.push(asVector(operand), shape, lane);
+    writer.emit(`${laneType(shape)}.${comparison}`);
     writer.emit('select');
   });
 }
 
 function shift({ writer, site, shape, operation, operands }: Step): Vector {
   return writer.make(site, shape, (lane) => {
-    writer.push(vectorOf(operands[0]), shape, lane);
-    writer.get(localOf(operands[1]));
+    writer.push(asVector(operands[0]), shape, lane);
+    writer.get(asLocal(operands[1]));
     if (shape === 'I') writer.emit('i64.extend_i32_u');
-    writer.emit(`${typeOf(shape)}.${operation}`);
+    writer.emit(`${laneType(shape)}.${operation}`);
   });
 }
 
 /** Applies the instruction to whole vectors. */
-function whole({ writer, site, bytes, operands }: Step): Vector {
-  return writer.make(site, 'v', () => wholeNumber({ writer, bytes, operands }));
+function keepVector({ writer, site, bytes, operands }: Step): Vector {
+  return writer.make(site, 'v', () => keepVectorToScalar({ writer, bytes, operands }));
 }
 
 /** Applies the instruction to whole vectors; its result is a number. */
-function wholeNumber({ writer, bytes, operands }: Pick<Step, 'writer' | 'bytes' | 'operands'>) {
+function keepVectorToScalar({
+  writer,
+  bytes,
+  operands,
+}: Pick<Step, 'writer' | 'bytes' | 'operands'>) {
   for (const operand of operands) {
     if (typeof operand === 'number') writer.get(operand);
     else writer.push(operand, 'v', 0);
@@ -80,12 +84,12 @@ function wholeNumber({ writer, bytes, operands }: Pick<Step, 'writer' | 'bytes' 
 /** Bitwise operations: and, or, xor, andnot, not, bitselect. */
 function bitwise(step: Step): Vector {
   const { writer, site, operation, operands } = step;
-  const shape = writer.shapeAt(site, ['i', 'I', 'v']);
-  if (shape === 'v') return whole(step);
-  const type = typeOf(shape);
-  const [a, b, c] = operands.map(vectorOf);
+  const shape = writer.chooseShape(site, ['i', 'I', 'v']);
+  if (shape === 'v') return keepVector(step);
+  const type = laneType(shape);
+  const [a, b, c] = operands.map(asVector);
   const inverse = () => {
-    writer.emit(`${type}.const`, ...signed(-1));
+    writer.emit(`${type}.const`, ...encodeSigned(-1));
     writer.emit(`${type}.xor`);
   };
   return writer.make(site, shape, (lane) => {
@@ -116,60 +120,60 @@ function shuffle(step: Step): Vector {
       ? first.map((from) => from / bytes)
       : undefined;
   };
-  const wanted = writer.shapeAt(site);
-  const shape = moves(laneBytes(wanted)) === undefined ? 'i' : wanted;
+  const preferred = writer.chooseShape(site);
+  const shape = moves(laneBytes(preferred)) === undefined ? 'i' : preferred;
   const from = moves(laneBytes(shape));
-  if (from === undefined || shape === 'v') return whole(step);
+  if (from === undefined || shape === 'v') return keepVector(step);
   return writer.make(site, shape, (lane) => {
-    const [source, own] = [from[lane]! / lanesOf(shape), from[lane]! % lanesOf(shape)];
-    writer.push(vectorOf(operands[Math.floor(source)]), shape, own);
+    const [source, sourceLane] = [from[lane]! / laneCount(shape), from[lane]! % laneCount(shape)];
+    writer.push(asVector(operands[Math.floor(source)]), shape, sourceLane);
   });
 }
 
-const place = (offset: number) => [0, ...unsigned(offset)];
+const encodeMemarg = (offset: number) => [0, ...encodeUnsigned(offset)];
 
-function memory(step: Step): Vector | undefined {
+function loadOrStore(step: Step): Vector | undefined {
   const { writer, site, operation, numbers, operands } = step;
   const [, offset = 0, lane = 0] = numbers;
-  const address = localOf(operands[0]);
+  const address = asLocal(operands[0]);
   const [, verb, bits, how] = /^(load|store)(\d*)(?:_(\w+))?$/.exec(operation) ?? [];
   const isSmall = bits === '8' || bits === '16' || verb === undefined;
-  if (isSmall && operation.startsWith('store')) return void wholeNumber(step);
-  if (isSmall) return whole(step);
+  if (isSmall && operation.startsWith('store')) return void keepVectorToScalar(step);
+  if (isSmall) return keepVector(step);
   const wide: readonly Shape[] = bits === '64' ? ['F', 'I'] : ['f', 'i'];
   const load = (shape: Shape, at: number) => {
     writer.get(address);
-    writer.emit(`${typeOf(shape)}.load`, ...place(at));
+    writer.emit(`${laneType(shape)}.load`, ...encodeMemarg(at));
   };
   if (verb === 'store') {
-    const vector = vectorOf(operands[1]);
+    const vector = asVector(operands[1]);
     const shape = bits ? wide[0]! : 'constant' in vector ? 'I' : vector.shape;
-    const lanes = bits ? [lane] : Array.from({ length: lanesOf(shape) }, (_, i) => i);
+    const lanes = bits ? [lane] : Array.from({ length: laneCount(shape) }, (_, i) => i);
     lanes.forEach((from, i) => {
       writer.get(address);
       writer.push(vector, shape, from);
-      writer.emit(`${typeOf(shape)}.store`, ...place(offset + i * laneBytes(shape)));
+      writer.emit(`${laneType(shape)}.store`, ...encodeMemarg(offset + i * laneBytes(shape)));
     });
     return undefined;
   }
-  const shape = writer.shapeAt(site, bits ? wide : undefined);
+  const shape = writer.chooseShape(site, bits ? wide : undefined);
   return writer.make(site, shape, (i) => {
     if (!bits) return load(shape, offset + i * laneBytes(shape));
     if (how === 'splat' || (how === 'zero' && i === 0)) return load(shape, offset);
     if (how === 'zero') return writer.push(zero, shape, i);
     if (i === lane) return load(shape, offset);
-    writer.push(vectorOf(operands[1]), shape, i);
+    writer.push(asVector(operands[1]), shape, i);
   });
 }
 
 const zero: Vector = { constant: new DataView(new ArrayBuffer(16)) };
 
 /** Operations over all lanes: any_true, all_true, bitmask. */
-function summary({ writer, shape, operation, operands }: Step): undefined {
-  const vector = vectorOf(operands[0]);
-  const type = typeOf(shape);
+function reduceLanes({ writer, shape, operation, operands }: Step): undefined {
+  const vector = asVector(operands[0]);
+  const type = laneType(shape);
   writer.emit('i32.const', operation === 'all_true' ? 1 : 0);
-  for (let lane = 0; lane < lanesOf(shape); lane++) {
+  for (let lane = 0; lane < laneCount(shape); lane++) {
     writer.push(vector, shape, lane);
     writer.emit(`${type}.const`, 0);
     writer.emit(operation === 'bitmask' ? `${type}.lt_s` : `${type}.ne`);
@@ -199,8 +203,8 @@ const conversions: Readonly<Record<string, readonly [Shape, string]>> = {
 
 function convert({ writer, site, shape, operands }: Step, [from, name]: readonly [Shape, string]) {
   return writer.make(site, shape, (lane) => {
-    if (lane >= lanesOf(from)) return writer.push(zero, shape, lane);
-    writer.push(vectorOf(operands[0]), from, lane);
+    if (lane >= laneCount(from)) return writer.push(zero, shape, lane);
+    writer.push(asVector(operands[0]), from, lane);
     writer.emit(name);
   });
 }
@@ -208,20 +212,20 @@ function convert({ writer, site, shape, operands }: Step, [from, name]: readonly
 function splatOrLane(step: Step): Vector | undefined {
   const { writer, site, shape, operation, numbers, operands } = step;
   if (operation === 'extract_lane') {
-    writer.push(vectorOf(operands[0]), shape, numbers[0]!);
+    writer.push(asVector(operands[0]), shape, numbers[0]!);
     return undefined;
   }
   return writer.make(site, shape, (lane) => {
-    if (operation === 'splat') writer.get(localOf(operands[0]));
-    else if (lane === numbers[0]) writer.get(localOf(operands[1]));
-    else writer.push(vectorOf(operands[0]), shape, lane);
+    if (operation === 'splat') writer.get(asLocal(operands[0]));
+    else if (lane === numbers[0]) writer.get(asLocal(operands[1]));
+    else writer.push(asVector(operands[0]), shape, lane);
   });
 }
 
 function multiplyAdd(step: Step): Vector {
   const { writer, site, shape, operation, operands } = step;
-  const type = typeOf(shape);
-  const [a, b, c] = operands.map(vectorOf);
+  const type = laneType(shape);
+  const [a, b, c] = operands.map(asVector);
   return writer.make(site, shape, (lane) => {
     if (operation === 'relaxed_nmadd') writer.push(c!, shape, lane);
     for (const factor of [a!, b!]) writer.push(factor, shape, lane);
@@ -234,8 +238,8 @@ function multiplyAdd(step: Step): Vector {
 
 function absolute(step: Step): Vector {
   const { writer, site, shape, operation, operands } = step;
-  const type = typeOf(shape);
-  const vector = vectorOf(operands[0]);
+  const type = laneType(shape);
+  const vector = asVector(operands[0]);
   const negative = (lane: number) => {
     writer.emit(`${type}.const`, 0);
     writer.push(vector, shape, lane);
@@ -255,7 +259,7 @@ function absolute(step: Step): Vector {
 const order = { min_s: 'lt_s', min_u: 'lt_u', max_s: 'gt_s', max_u: 'gt_u' } as const;
 
 /** Emits a vector instruction lane by lane. Returns a vector result; a scalar result is left on the stack. */
-export function vectorStep(
+export function lowerVectorInstruction(
   writer: Writer,
   { at, opcode: { name, gives }, numbers, bytes }: Instruction,
   operands: readonly Operand[],
@@ -275,15 +279,15 @@ export function vectorStep(
     return { constant: new DataView(Uint8Array.from(numbers).buffer) };
   }
   if (operation === 'shuffle') return shuffle(step);
-  if (/^(load|store)/.test(operation)) return memory(step);
-  if (type === 'v128') return operation === 'any_true' ? summary(step) : bitwise(step);
-  const asItIs = () => (gives.includes('v') ? whole(step) : void wholeNumber(step));
-  if (shape === undefined) return asItIs();
+  if (/^(load|store)/.test(operation)) return loadOrStore(step);
+  if (type === 'v128') return operation === 'any_true' ? reduceLanes(step) : bitwise(step);
+  const unchanged = () => (gives.includes('v') ? keepVector(step) : void keepVectorToScalar(step));
+  if (shape === undefined) return unchanged();
   const conversion = conversions[`${shape}.${operation}`];
   if (conversion) return convert(step, conversion);
   if (operation in order) return choose(step, order[operation as keyof typeof order]);
   if (/^(eq|ne|[lg][te](_[su])?)$/.test(operation)) return compare(step);
-  if (/^(bitmask|all_true)$/.test(operation)) return summary(step);
+  if (/^(bitmask|all_true)$/.test(operation)) return reduceLanes(step);
   if (/^(splat|extract_lane|replace_lane)$/.test(operation)) return splatOrLane(step);
   if (/^sh[lr]/.test(operation)) return shift(step);
   if (/^relaxed_n?madd$/.test(operation)) return multiplyAdd(step);
@@ -292,5 +296,5 @@ export function vectorStep(
   const plain = isInteger
     ? /^(add|sub|mul)$/
     : /^(add|sub|mul|div|min|max|sqrt|abs|neg|ceil|floor|trunc|nearest)$/;
-  return plain.test(operation) ? lanewise(step) : asItIs();
+  return plain.test(operation) ? lanewise(step) : unchanged();
 }

@@ -9,47 +9,52 @@
 import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { SystemError, toFault } from '../../base/errors.ts';
-import { together, type Talk } from '../../base/together.ts';
-import { partitionsFor, type World } from '../../base/world.ts';
+import { collective, type Communicator } from '../../base/collective.ts';
+import { defaultPartitionCount, type World } from '../../base/world.ts';
 import { isS3 } from '../../base/files/address.ts';
-import { takeLock, type Lock } from '../../base/files/lock.ts';
+import { acquireLock, type Lock } from '../../base/files/lock.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import type { Keeping, StateFiles } from '../../models/core/model.ts';
-import type { Kept } from '../../engine/program/passes.ts';
+import type { Checkpointer, StateFiles } from '../../models/core/model.ts';
+import type { Snapshot } from '../../engine/program/passes.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
-import { decodeKept, encodeKept } from './bytes.ts';
+import { decodeSnapshot, encodeSnapshot } from './snapshot-codec.ts';
 import {
-  copied,
-  keepEnded,
-  openFolder,
+  modelCopyName,
+  copyStoppedModel,
+  prepareFolder,
   readStates,
   removeStates,
   writeState,
   type SavedState,
-  type StateCard,
+  type StateHeader,
 } from './files.ts';
-import { beginFiles, lockName, withFilesIn, withStates } from './place.ts';
-import { checkFiles, readFiles, writeFiles, type StateFile } from './state-files.ts';
-import { defaultsIn, differencesOf, identityOf, type Identity } from './identity.ts';
+import { createPartsFolder, lockName, withPartsDestination, withStates } from './storage.ts';
+import {
+  verifyStateFiles,
+  readStateFiles,
+  writeStateFiles,
+  type StateFile,
+} from './state-files.ts';
+import { extractDefaults, diffIdentities, computeIdentity, type Identity } from './identity.ts';
 
 export type Checkpoint = {
-  readonly keeping: Keeping;
+  readonly checkpointer: Checkpointer;
   /** Requests a message to the user when the next state has been saved. */
   announce(): void;
-  /** `isWhole`: the training has finished, so its states can be removed. */
-  end(isWhole: boolean): Promise<void>;
+  /** `isComplete`: the training has finished, so its states can be removed. */
+  end(isComplete: boolean): Promise<void>;
 };
 
-type SavedJob = TrainJob & { readonly checkpoint: NonNullable<TrainJob['checkpoint']> };
+type CheckpointedJob = TrainJob & { readonly checkpoint: NonNullable<TrainJob['checkpoint']> };
 
 /** The description of a saved state that is sent to every host. `parts`: the names of its parts. */
-type Told = Omit<SavedState, 'identity'> & { readonly parts: readonly string[] };
+type SharedState = Omit<SavedState, 'identity'> & { readonly parts: readonly string[] };
 
 /** The states found in the folder at the start of the job, as every host knows them. */
-export type Begun = {
+export type ResumeInfo = {
   /** The hosts of the job, with the partitions that they had when the states were written. */
   readonly world: World;
-  readonly states: readonly Told[];
+  readonly states: readonly SharedState[];
   /** Only on rank 0: the identity of the training that wrote the states. */
   readonly identity: Identity | undefined;
   /** The default values that this training used for options that were not given. */
@@ -61,24 +66,29 @@ export type Begun = {
   /** The model to warm-start from, if the states were written by another version. */
   readonly from: string | undefined;
   /** Releases the lock on the folder. */
-  leave(): void;
+  release(): void;
 };
 
-/** The state as sent to other ranks. For a scheduled run only the head: the scheduler distributes the rest. */
-const shownTo = (kept: Kept): Kept =>
-  kept.state === null ? kept : { ...kept, state: null, parts: {} };
+/** The state as sent to other ranks. For a scheduled run only the header: the scheduler distributes the rest. */
+const stripForPeers = (snapshot: Snapshot): Snapshot =>
+  snapshot.state === null ? snapshot : { ...snapshot, state: null, parts: {} };
 
-/** Tells the other hosts of the states that rank 0 has read. */
-async function tellAll(talk: Talk, own: readonly SavedState[]): Promise<readonly Told[]> {
-  const cards = own.map(({ identity: _, kept, ...card }) => {
-    return { ...card, parts: Object.keys({ ...kept.parts, ...kept.filed }) };
+/** Broadcasts the states that rank 0 has read. */
+async function broadcastStates(
+  comm: Communicator,
+  localStates: readonly SavedState[],
+): Promise<readonly SharedState[]> {
+  const headers = localStates.map(({ identity: _, kept: snapshot, ...header }) => {
+    return { ...header, parts: Object.keys({ ...snapshot.parts, ...snapshot.filed }) };
   });
-  const [told = []] = await talk.exchange(cards);
-  const states: Told[] = [];
-  for (const [at, card] of told.entries()) {
-    const kept = own[at]?.kept;
-    const [bytes] = await talk.gather(kept ? encodeKept(shownTo(kept)) : new Uint8Array(0));
-    states.push({ ...card, kept: kept ?? decodeKept(bytes!) });
+  const [received = []] = await comm.allGather(headers);
+  const states: SharedState[] = [];
+  for (const [index, header] of received.entries()) {
+    const snapshot = localStates[index]?.kept;
+    const [bytes] = await comm.gather(
+      snapshot ? encodeSnapshot(stripForPeers(snapshot)) : new Uint8Array(0),
+    );
+    states.push({ ...header, kept: snapshot ?? decodeSnapshot(bytes!) });
   }
   return states;
 }
@@ -87,14 +97,17 @@ async function tellAll(talk: Talk, own: readonly SavedState[]): Promise<readonly
  * The number of partitions to resume with. A single-host run may have used fewer partitions than its job had. That
  * smaller number is kept if every worker still gets a partition.
  */
-function partitionsAfter({ partitions, kept }: Told, { threads }: World): number {
-  const workers = threads.reduce((sum, own) => sum + own, 0);
-  return kept.hosts === 1 && kept.partitions >= workers ? kept.partitions : partitions;
+function chooseResumePartitions(
+  { partitions, kept: snapshot }: SharedState,
+  { threads }: World,
+): number {
+  const workers = threads.reduce((sum, count) => sum + count, 0);
+  return snapshot.hosts === 1 && snapshot.partitions >= workers ? snapshot.partitions : partitions;
 }
 
 /** Locks the checkpoint folder. @throws ERR_CONFIG if another training holds the lock */
-async function reserveStates(directory: string): Promise<Lock> {
-  const lock = await takeLock(join(directory, lockName));
+async function lockStates(directory: string): Promise<Lock> {
+  const lock = await acquireLock(join(directory, lockName));
   if ('release' in lock) return lock;
   const { pid, machine } = lock;
   const who = pid === undefined ? 'another training' : `process ${pid} on ${machine}`;
@@ -103,88 +116,95 @@ async function reserveStates(directory: string): Promise<Lock> {
 }
 
 /** Reads the job's saved states, before its data is read. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
-export function findStates(
-  job: SavedJob,
+export function loadResumeInfo(
+  job: CheckpointedJob,
   { world, hooks }: { readonly world: World; readonly hooks: JobHooks },
-): Promise<Begun> {
+): Promise<ResumeInfo> {
   const { checkpoint, partitions } = job;
   const { directory } = checkpoint;
-  return together(world, 'checkpoint', async (talk) => {
-    let own: readonly SavedState[] = [];
+  return collective(world, 'checkpoint', async (comm) => {
+    let localStates: readonly SavedState[] = [];
     let lock: Lock | undefined;
     if (world.rank === 0) {
-      own = await withStates(directory, { reads: !checkpoint.fresh }, async (folder) => {
-        await openFolder(folder);
-        if (!isS3(directory)) lock = await reserveStates(folder);
+      localStates = await withStates(directory, { reads: !checkpoint.fresh }, async (folder) => {
+        await prepareFolder(folder);
+        if (!isS3(directory)) lock = await lockStates(folder);
         if (checkpoint.fresh) await removeStates(folder);
         return readStates(folder, {
-          passOver: (text) => hooks.onEvent({ kind: 'warning', text }),
+          onSkip: (text) => hooks.onEvent({ kind: 'warning', text }),
           // Files in a bucket need no check, because uploads are atomic.
-          check: async ({ files, folder: own }) =>
-            isS3(directory) || !files ? undefined : checkFiles({ folder: own, files }),
+          check: async ({ files, folder: partsFolder }) =>
+            isS3(directory) || !files
+              ? undefined
+              : verifyStateFiles({ folder: partsFolder, files }),
           // Not for a bucket: its local folder is temporary, so a copy of the model would be lost.
           replace: async (state) =>
-            !isS3(directory) && (await keepEnded(job, { directory: folder, state })),
+            !isS3(directory) && (await copyStoppedModel(job, { directory: folder, state })),
         });
       });
     }
-    const model = join(resolve(directory), copied);
-    const [from = null] = await talk.exchange(existsSync(model) ? model : null);
-    if (from !== null && own.length === 0) {
+    const model = join(resolve(directory), modelCopyName);
+    const [from = null] = await comm.allGather(existsSync(model) ? model : null);
+    if (from !== null && localStates.length === 0) {
       const text = `goes on from the parameters of the model in ${job.out}, as --warm-start does`;
       hooks.onEvent({ kind: 'facts', text });
     }
-    const at = (folder: string) =>
+    const toAddress = (folder: string) =>
       isS3(directory) ? `${directory.replace(/\/+$/, '')}/${basename(folder)}` : folder;
-    const states = await tellAll(
-      talk,
-      own.map((state) => ({ ...state, folder: at(state.folder) })),
+    const states = await broadcastStates(
+      comm,
+      localStates.map((state) => ({ ...state, folder: toAddress(state.folder) })),
     );
-    const [defaults = {}] = await talk.exchange(own[0] ? defaultsIn(own[0].identity) : {});
-    const isOld = own[0] !== undefined && own[0].identity.weightsAtLoad === undefined;
-    const [legacyWeights = false] = await talk.exchange(
+    const [defaults = {}] = await comm.allGather(
+      localStates[0] ? extractDefaults(localStates[0].identity) : {},
+    );
+    const isOld =
+      localStates[0] !== undefined && localStates[0].identity.weightsAtLoad === undefined;
+    const [legacyWeights = false] = await comm.allGather(
       isOld && job.options['weights'] !== undefined,
     );
-    const [hasOffsets = true] = await talk.exchange(
-      own[0] === undefined || own[0].identity.offsets === true,
+    const [hasOffsets = true] = await comm.allGather(
+      localStates[0] === undefined || localStates[0].identity.offsets === true,
     );
     const [first] = states;
-    const isCut = first !== undefined && partitions === undefined;
+    const inheritsPartitions = first !== undefined && partitions === undefined;
     return {
-      world: isCut ? { ...world, partitions: partitionsAfter(first, world) } : world,
+      world: inheritsPartitions
+        ? { ...world, partitions: chooseResumePartitions(first, world) }
+        : world,
       states,
-      identity: own[0]?.identity,
+      identity: localStates[0]?.identity,
       defaults,
       legacyWeights,
       hasOffsets,
       from: from ?? undefined,
-      leave: () => lock?.release(),
+      release: () => lock?.release(),
     };
   });
 }
 
 /** @throws ERR_CONFIG if the states belong to a different training */
 function checkIdentity(directory: string, before: Identity, now: Identity): void {
-  const differences = differencesOf(before, now);
+  const differences = diffIdentities(before, now);
   if (differences.length === 0) return;
   const rule = `--checkpoint ${directory} has the state of another training`;
   const next = 'train as before to go on with it, or begin anew with --fresh';
   throw new SystemError('ERR_CONFIG', `${rule}: ${differences.join(', ')}\n${next}`);
 }
 
-function goingOn({ kept: { pass }, written }: Told, directory: string): string {
+function formatResumeNote({ kept: { pass }, written }: SharedState, directory: string): string {
   const where = pass === undefined ? 'where it was' : `after pass ${pass}`;
   return `goes on ${where}: the state of ${written} in ${directory}`;
 }
 
-function savedText({ pass }: Kept, directory: string): string {
+function formatSavedNote({ pass }: Snapshot, directory: string): string {
   return `the state${pass === undefined ? '' : ` after pass ${pass}`} is saved in ${directory}`;
 }
 
-type About = Omit<StateCard, 'identity'>;
+type StateInfo = Omit<StateHeader, 'identity'>;
 
-/** Facts about the state that the job resumes from. */
-const begunWith = ([state]: Begun['states']) => ({
+/** Properties of the state that the job resumes from. */
+const describeResumedState = ([state]: ResumeInfo['states']) => ({
   hosts: state?.kept.hosts,
   hasAllColumns: state !== undefined && state.occurring !== true,
   hasRawColumns: state !== undefined && state.centred !== true,
@@ -195,7 +215,7 @@ const begunWith = ([state]: Begun['states']) => ({
  * Part files of large states. All hosts write them together while the run waits. Rank 0 then records their names in the
  * state.
  */
-function openStateFiles(
+function createStateFiles(
   directory: string,
   { world, arena }: { readonly world: World; readonly arena: Arena },
   { idle, fail }: { idle(): Promise<void>; fail(thrown: unknown): void },
@@ -209,27 +229,29 @@ function openStateFiles(
       written = undefined;
       return files;
     },
-    of: (run: number, saved: Told | undefined): StateFiles => ({
-      async save(held) {
+    of: (run: number, saved: SharedState | undefined): StateFiles => ({
+      async save(parts) {
         // Waits for earlier states to be written, because the next state's number depends on them.
         await idle();
-        written = await together(world, 'state files', async (talk) => {
-          const crew = { arena, rank, talk };
-          const [folder = ''] = await talk.exchange(
-            rank === 0 ? await beginFiles(directory, run) : '',
+        written = await collective(world, 'state files', async (comm) => {
+          const group = { arena, rank, comm };
+          const [folder = ''] = await comm.allGather(
+            rank === 0 ? await createPartsFolder(directory, run) : '',
           );
-          return withFilesIn(directory, { folder, crew }, (place) => writeFiles(crew, held, place));
+          return withPartsDestination(directory, { folder, group }, (destination) =>
+            writeStateFiles(group, parts, destination),
+          );
         }).catch((thrown: unknown) => void fail(thrown));
       },
-      read: (wanted) =>
-        readFiles({ world, files: saved?.files ?? [], folder: saved?.folder ?? '' }, wanted),
+      read: (ranges) =>
+        readStateFiles({ world, files: saved?.files ?? [], folder: saved?.folder ?? '' }, ranges),
     }),
   };
 }
 
 /** Writes states one at a time. If several arrive during a write, only the latest is queued. */
-function openWriter(write: (kept: Kept, card: About) => Promise<void>) {
-  let waiting: readonly [Kept, About] | undefined;
+function createWriter(write: (snapshot: Snapshot, header: StateInfo) => Promise<void>) {
+  let waiting: readonly [Snapshot, StateInfo] | undefined;
   let busy: Promise<void> | undefined;
   const work = async () => {
     for (let next = waiting; next !== undefined; next = waiting) {
@@ -239,8 +261,8 @@ function openWriter(write: (kept: Kept, card: About) => Promise<void>) {
     busy = undefined;
   };
   return {
-    put(kept: Kept, card: About): void {
-      waiting = [kept, card];
+    put(snapshot: Snapshot, header: StateInfo): void {
+      waiting = [snapshot, header];
       busy ??= work();
     },
     idle: async () => busy,
@@ -253,7 +275,7 @@ function openWriter(write: (kept: Kept, card: About) => Promise<void>) {
 }
 
 /** Warns if no state is saved for a long time, as with very long passes or none. Returns a cancel function. */
-function warnLate({ model }: TrainJob, everyMs: number, hooks: JobHooks): () => void {
+function warnIfNeverSaved({ model }: TrainJob, everyMs: number, hooks: JobHooks): () => void {
   const text = `--checkpoint: no state is saved yet; ${model} saves one only at the end of a pass, if at all`;
   const warn = () => hooks.onEvent({ kind: 'warning', text });
   const timer = setTimeout(warn, Math.min(Math.max(3 * everyMs, 60_000), 2 ** 31 - 1)).unref();
@@ -261,51 +283,54 @@ function warnLate({ model }: TrainJob, everyMs: number, hooks: JobHooks): () => 
 }
 
 /** Gives each run of the job its state to resume from, if any, and the functions to save new ones. */
-function openRuns(
-  { states }: Begun,
-  files: ReturnType<typeof openStateFiles>,
+function createCheckpointer(
+  { states }: ResumeInfo,
+  files: ReturnType<typeof createStateFiles>,
   {
     everyMs,
-    found,
+    onResume,
     keep,
   }: {
     readonly everyMs: number;
-    found(saved: Told): void;
-    keep(kept: Kept, of: Pick<StateCard, 'run' | 'program'>): void;
+    onResume(saved: SharedState): void;
+    keep(snapshot: Snapshot, of: Pick<StateHeader, 'run' | 'program'>): void;
   },
-): Keeping {
+): Checkpointer {
   let runs = 0;
   return {
     everyMs,
-    ...begunWith(states),
+    ...describeResumedState(states),
     get next() {
       return states.find(({ run }) => run === runs);
     },
     begin(program) {
       const run = runs++;
-      const saved = states.find((one) => one.run === run && one.program === program);
-      if (saved !== undefined) found(saved);
+      const saved = states.find((state) => state.run === run && state.program === program);
+      if (saved !== undefined) onResume(saved);
       return {
         resume: saved?.kept,
         files: files.of(run, saved),
-        keep: (kept) => keep(kept, { run, program }),
+        keep: (snapshot) => keep(snapshot, { run, program }),
       };
     },
   };
 }
 
 /** The checkpoint of a rank other than 0: it resumes with the others, and writes only part files of large states. */
-const followStates = (begun: Begun, files: ReturnType<typeof openStateFiles>): Checkpoint => ({
-  keeping: openRuns(begun, files, {
+const createFollowerCheckpoint = (
+  resumed: ResumeInfo,
+  files: ReturnType<typeof createStateFiles>,
+): Checkpoint => ({
+  checkpointer: createCheckpointer(resumed, files, {
     everyMs: Infinity,
-    found: () => undefined,
+    onResume: () => undefined,
     keep: () => undefined,
   }),
   announce: () => undefined,
   end: () => Promise.resolve(),
 });
 
-type Means = {
+type CheckpointContext = {
   /** The host's kernel variant. */
   readonly kernels: string;
   readonly hooks: JobHooks;
@@ -316,22 +341,22 @@ type Means = {
 
 /** @throws ERR_CONFIG if the states belong to a different training */
 export async function openCheckpoint(
-  job: SavedJob,
-  begun: Begun,
-  { kernels, hooks, partitions: least, arena }: Means,
+  job: CheckpointedJob,
+  resumed: ResumeInfo,
+  { kernels, hooks, partitions: minPartitions, arena }: CheckpointContext,
 ): Promise<Checkpoint> {
-  const { directory: named, everyMs } = job.checkpoint;
-  const { world, states } = begun;
+  const { directory: directory, everyMs } = job.checkpoint;
+  const { world, states } = resumed;
   let measured: Promise<Identity> | undefined;
-  const identity = () => (measured ??= identityOf(job, kernels, hooks));
-  await together(world, 'identity', async () => {
-    if (begun.identity === undefined) return;
-    checkIdentity(named, begun.identity, await identity());
-    if (begun.identity.kernels === kernels) return;
-    const text = `the state was computed with ${begun.identity.kernels} kernels, and this machine has ${kernels} ones`;
+  const identity = () => (measured ??= computeIdentity(job, kernels, hooks));
+  await collective(world, 'identity', async () => {
+    if (resumed.identity === undefined) return;
+    checkIdentity(directory, resumed.identity, await identity());
+    if (resumed.identity.kernels === kernels) return;
+    const text = `the state was computed with ${resumed.identity.kernels} kernels, and this machine has ${kernels} ones`;
     hooks.onEvent({ kind: 'warning', text: `${text}: the model will be nearly the same` });
   });
-  let [failed, isAwaited] = [false, false];
+  let [failed, shouldAnnounce] = [false, false];
   const fail = (thrown: unknown) => {
     const { code, message } = toFault(thrown);
     // A lost host is reported by the run itself.
@@ -339,47 +364,51 @@ export async function openCheckpoint(
     if (!isKnown) hooks.onEvent({ kind: 'warning', text: message });
     failed = true;
   };
-  const writer = openWriter(async (kept, card) => {
+  const writer = createWriter(async (snapshot, header) => {
     try {
-      const whole = { ...card, identity: await identity() };
-      await withStates(named, { reads: false }, (folder) => writeState(folder, whole, kept));
-      if (isAwaited) hooks.onEvent({ kind: 'facts', text: savedText(kept, named) });
-      isAwaited = false;
+      const fullHeader = { ...header, identity: await identity() };
+      await withStates(directory, { reads: false }, (folder) =>
+        writeState(folder, fullHeader, snapshot),
+      );
+      if (shouldAnnounce)
+        hooks.onEvent({ kind: 'facts', text: formatSavedNote(snapshot, directory) });
+      shouldAnnounce = false;
     } catch (thrown) {
       fail(thrown);
     }
   });
-  const files = openStateFiles(named, { world, arena }, { idle: writer.idle, fail });
-  if (world.rank > 0) return followStates(begun, files);
-  const partitions = partitionsFor(world, least);
-  const isSaved = warnLate(job, everyMs, hooks);
-  const occurring = !begunWith(states).hasAllColumns;
-  const centred = !begunWith(states).hasRawColumns;
-  const labelScaling = !begunWith(states).hasRawLabels;
+  const files = createStateFiles(directory, { world, arena }, { idle: writer.idle, fail });
+  if (world.rank > 0) return createFollowerCheckpoint(resumed, files);
+  const partitions = defaultPartitionCount(world, minPartitions);
+  const cancelWarning = warnIfNeverSaved(job, everyMs, hooks);
+  const occurring = !describeResumedState(states).hasAllColumns;
+  const centred = !describeResumedState(states).hasRawColumns;
+  const labelScaling = !describeResumedState(states).hasRawLabels;
   return {
-    keeping: openRuns(begun, files, {
+    checkpointer: createCheckpointer(resumed, files, {
       everyMs,
-      found: (saved) => hooks.onEvent({ kind: 'facts', text: goingOn(saved, named) }),
-      keep(kept, of) {
-        const own = kept.filed && files.take();
+      onResume: (saved) =>
+        hooks.onEvent({ kind: 'facts', text: formatResumeNote(saved, directory) }),
+      keep(snapshot, of) {
+        const partFiles = snapshot.filed && files.take();
         // Skips the state if its part files could not be written.
-        if (kept.filed && own === undefined) return;
-        isSaved();
+        if (snapshot.filed && partFiles === undefined) return;
+        cancelWarning();
         const written = new Date().toISOString();
         const flags = { occurring, centred, labelScaling };
-        writer.put(kept, { ...of, partitions, ...flags, written, files: own });
+        writer.put(snapshot, { ...of, partitions, ...flags, written, files: partFiles });
       },
     }),
     announce() {
-      isAwaited = true;
+      shouldAnnounce = true;
     },
-    async end(isWhole) {
-      isSaved();
-      await writer.end(isWhole);
-      begun.leave();
-      if (!isWhole) return;
-      await withStates(named, { reads: false }, removeStates).catch((thrown) => {
-        const text = `the states in ${named} could not be removed: ${toFault(thrown).message}`;
+    async end(isComplete) {
+      cancelWarning();
+      await writer.end(isComplete);
+      resumed.release();
+      if (!isComplete) return;
+      await withStates(directory, { reads: false }, removeStates).catch((thrown) => {
+        const text = `the states in ${directory} could not be removed: ${toFault(thrown).message}`;
         hooks.onEvent({ kind: 'warning', text });
       });
     },

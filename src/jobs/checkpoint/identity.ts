@@ -2,12 +2,12 @@
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { isProgramPath } from '../../base/program-path.ts';
-import { measureFiles, type DataFile } from '../../data/data-files.ts';
-import { placeAt } from '../../base/files/address.ts';
+import { fingerprintFiles, type DataFile } from '../../data/data-files.ts';
+import { toLocalPath } from '../../base/files/address.ts';
 import { catalogue } from '../../models/catalogue.ts';
-import { defaultsOf, onCommandLine, type ModelOptions } from '../../models/core/options.ts';
+import { listDefaults, kebabCase, type ModelOptions } from '../../models/core/options.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
-import { absoluteJob, optionPaths, renamed, validationFiles } from '../job-files.ts';
+import { toPortableJob, listOptionPaths, mapJobPaths, listValidationFiles } from '../job-files.ts';
 
 /** Identifies files by content, not by path. */
 type Content = readonly Pick<DataFile, 'bytes' | 'sha256'>[];
@@ -28,12 +28,12 @@ export type Identity = {
   readonly named?: Hashes;
   /** Sample weights were taken out of the data when it was loaded. States of earlier versions lack this. */
   readonly weightsAtLoad?: true;
-  /** Set if columns far from zero may have offsets. A state without it goes on with the columns as they are. */
+  /** Set if columns far from zero may have offsets. A state without it continues with the columns as they are. */
   readonly offsets?: true;
 };
 
 /** Fields that do not affect the result, such as output paths, watchers and the number of threads. */
-const aside: ReadonlySet<string> = new Set<keyof TrainJob>([
+const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'checkpoint',
   'cluster',
   'data',
@@ -56,37 +56,37 @@ const aside: ReadonlySet<string> = new Set<keyof TrainJob>([
 ]);
 
 /** A JSON round trip, so that a live job compares equal to a saved one. */
-const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value)) as unknown;
+const normalizeJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value)) as unknown;
 
 /** @throws the reason of `signal` if it stops the run meanwhile */
-export async function identityOf(
+export async function computeIdentity(
   job: TrainJob,
   kernels: string,
   { signal, remote }: Pick<JobHooks, 'signal' | 'remote'>,
 ): Promise<Identity> {
-  const contentOf = async (paths: readonly string[]): Promise<Content> => {
+  const hashFiles = async (paths: readonly string[]): Promise<Content> => {
     for (const path of paths) {
       const file = remote?.get(path);
-      await file?.bring(0, file.bytes);
+      await file?.fetchRange(0, file.bytes);
     }
-    const places = paths.map((path) => placeAt(remote, path));
-    const files = await measureFiles(places, signal);
+    const localPaths = paths.map((path) => toLocalPath(remote, path));
+    const files = await fingerprintFiles(localPaths, signal);
     // After a stop the hashes may be incomplete, and the files would seem to have changed.
     signal.throwIfAborted();
     return files.map(({ bytes, sha256 }) => ({ bytes, sha256 }));
   };
-  const own = Object.entries(absoluteJob(job)).filter(([name]) => !aside.has(name));
-  const validation = validationFiles(job.options);
-  const named = [...optionPaths(job)].filter(([, path]) => !validation.includes(path));
-  const hashes = await contentOf(named.map(([, path]) => path));
+  const fields = Object.entries(toPortableJob(job)).filter(([name]) => !ignoredFields.has(name));
+  const validation = listValidationFiles(job.options);
+  const named = [...listOptionPaths(job)].filter(([, path]) => !validation.includes(path));
+  const hashes = await hashFiles(named.map(([, path]) => path));
   return {
-    job: plain(Object.fromEntries(own)) as Identity['job'],
+    job: normalizeJson(Object.fromEntries(fields)) as Identity['job'],
     ...(job.typed && { given: job.typed }),
     ...(job.options['weights'] !== undefined && !job.legacyWeights && { weightsAtLoad: true }),
     ...(job.needsOrigin === undefined && { offsets: true }),
     kernels,
-    data: await contentOf([...job.data, ...validation]),
-    program: await contentOf(isProgramPath(job.model) ? [job.model] : []),
+    data: await hashFiles([...job.data, ...validation]),
+    program: await hashFiles(isProgramPath(job.model) ? [job.model] : []),
     named: {
       ...Object.fromEntries(
         named.flatMap(([option], i) => (hashes[i] ? [[option, hashes[i].sha256]] : [])),
@@ -96,18 +96,18 @@ export async function identityOf(
   };
 }
 
-const shown = (value: unknown) => (value === undefined ? 'not given' : JSON.stringify(value));
+const formatValue = (value: unknown) => (value === undefined ? 'not given' : JSON.stringify(value));
 
 /** The differences between two records of named values, in words. */
-function changesIn(before: object, now: object): readonly string[] {
+function listChanges(before: object, now: object): readonly string[] {
   const values = [before, now] as readonly Readonly<Record<string, unknown>>[];
-  const names = new Set(values.flatMap((one) => Object.keys(one)));
+  const names = new Set(values.flatMap((side) => Object.keys(side)));
   return [...names].flatMap((name) => {
-    const [was, is] = values.map((one) => one[name]);
+    const [was, is] = values.map((side) => side[name]);
     if (isDeepStrictEqual(was, is)) return [];
-    const nested = [was, is].every((one) => typeof one === 'object' && !Array.isArray(one));
-    if (nested) return changesIn(was ?? {}, is ?? {});
-    return [`--${onCommandLine(name)} was ${shown(was)} and is ${shown(is)}`];
+    const nested = [was, is].every((side) => typeof side === 'object' && !Array.isArray(side));
+    if (nested) return listChanges(was ?? {}, is ?? {});
+    return [`--${kebabCase(name)} was ${formatValue(was)} and is ${formatValue(is)}`];
   });
 }
 
@@ -115,18 +115,18 @@ function changesIn(before: object, now: object): readonly string[] {
  * Normalises a job for comparison. Options that are newer than the state get their defaults. Programs and files named
  * by options are compared by content, or by name if a state has no hash for them.
  */
-function completed({ job }: Identity, isHashed: (option: string) => boolean): Identity['job'] {
+function normalizeJob({ job }: Identity, isHashed: (option: string) => boolean): Identity['job'] {
   const specs = catalogue.find(({ name }) => name === job['model'])?.options ?? [];
   const model = isProgramPath(String(job['model'])) ? 'program' : job['model'];
-  const options = { ...defaultsOf(specs), ...(job['options'] as ModelOptions) };
-  const whole = {
+  const options = { ...listDefaults(specs), ...(job['options'] as ModelOptions) };
+  const normalized = {
     ...job,
     // `alike` is not compared: its effect, `standardize`, is already in `options`.
     alike: undefined,
     model,
     options,
   } as unknown as TrainJob;
-  return renamed(whole, (path, option = '') => (isHashed(option) ? '' : basename(path)));
+  return mapJobPaths(normalized, (path, option = '') => (isHashed(option) ? '' : basename(path)));
 }
 
 /**
@@ -134,7 +134,7 @@ function completed({ job }: Identity, isHashed: (option: string) => boolean): Id
  * States of 0.1.0 and of programs do not say which options were given. For them only `standardize` and boosting's
  * former defaults, its λ and the squared loss, are kept.
  */
-export function defaultsIn({ job, given }: Identity): Readonly<Record<string, unknown>> {
+export function extractDefaults({ job, given }: Identity): Readonly<Record<string, unknown>> {
   const options = Object.entries(job['options'] ?? {});
   const isOld = (name: string, value: unknown) =>
     name === 'standardize' ||
@@ -146,13 +146,13 @@ export function defaultsIn({ job, given }: Identity): Readonly<Record<string, un
 }
 
 /** Describes the differences; empty if `now` can resume from a state of `before`. */
-export function differencesOf(before: Identity, now: Identity): readonly string[] {
+export function diffIdentities(before: Identity, now: Identity): readonly string[] {
   const [old = {}, fresh = {}] = [before.named, now.named];
   const isHashed = (option: string) => option in old && option in fresh;
   const changed = Object.keys(old).filter((name) => isHashed(name) && old[name] !== fresh[name]);
   return [
-    ...changesIn(completed(before, isHashed), completed(now, isHashed)),
-    ...changed.map((name) => `the file of --${onCommandLine(name)} has changed`),
+    ...listChanges(normalizeJob(before, isHashed), normalizeJob(now, isHashed)),
+    ...changed.map((name) => `the file of --${kebabCase(name)} has changed`),
     ...(isDeepStrictEqual(before.data, now.data) ? [] : ['the data has changed']),
     ...(isDeepStrictEqual(before.program, now.program) ? [] : ['the program has changed']),
   ];

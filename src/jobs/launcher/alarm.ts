@@ -1,17 +1,17 @@
-// A resettable timer, for the timeouts that the state machines of guardian and launcher request.
+// A resettable timer, for the timeouts that the state machines of monitor and launcher request.
 
 /** Calls back once, the given time after it was last set. */
 export class Alarm {
-  readonly #ring: () => void;
+  readonly #callback: () => void;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(ring: () => void) {
-    this.#ring = ring;
+  constructor(callback: () => void) {
+    this.#callback = callback;
   }
 
   set(ms: number): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(this.#ring, ms);
+    this.#timer = setTimeout(this.#callback, ms);
   }
 
   clear(): void {

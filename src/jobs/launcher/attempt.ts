@@ -2,21 +2,21 @@
 // messages of this one are ignored.
 import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { bindAddress } from '../../base/place.ts';
+import { bindAddress } from '../../base/cluster-config.ts';
 import type { TrainJob } from '../job.ts';
 import type { FromHost } from './channel.ts';
 import type { LauncherOutput } from './launcher-machine.ts';
-import { headOf, HeadedLines, isOwn } from './line-head.ts';
-import { threadsOf, type LaunchPlan, type RankPlan } from './plan.ts';
+import { createLinePrefix, LinePrefixer, isHostSpecific } from './line-prefix.ts';
+import { countRankThreads, type LaunchPlan, type RankPlan } from './plan.ts';
 import { forkRank, type RankListener, type RankProcess } from './rank-process.ts';
 import type { Renderer } from './renderer.ts';
 import { entryName, packCode } from './remote/bootstrap.ts';
 import { startRemoteRank } from './remote/remote-rank.ts';
-import type { RankEnd } from './guardian-machine.ts';
+import type { RankEnd } from './monitor-machine.ts';
 
 /** Settings shared by all attempts of a launch. */
-export type Settings = {
-  readonly start: Starter;
+export type AttemptSettings = {
+  readonly start: RankStarter;
   readonly secret: Uint8Array;
   readonly insecure: boolean;
   readonly joinTimeoutMs: number;
@@ -24,14 +24,14 @@ export type Settings = {
   readonly err: NodeJS.WriteStream;
 };
 
-export type Listener = {
+export type AttemptListener = {
   message(rank: number, message: FromHost): void;
   ended(rank: number, end: RankEnd): void;
 };
 
-type Starter = (rank: RankPlan, listener: RankListener) => RankProcess;
+type RankStarter = (rank: RankPlan, listener: RankListener) => RankProcess;
 
-export type Program = {
+export type HostProgram = {
   readonly hostEntry: URL;
   /** Starts a host process on this machine, or returns one that was started ahead. */
   readonly startHost: () => ChildProcess;
@@ -43,7 +43,10 @@ export type Program = {
  * Returns a function that starts a rank's process, locally or over ssh. The code for remote hosts is packed only once.
  * @throws ERR_CONFIG if that code cannot be read
  */
-export function starterOf(plan: LaunchPlan, { hostEntry, startHost, ssh }: Program): Starter {
+export function createRankStarter(
+  plan: LaunchPlan,
+  { hostEntry, startHost, ssh }: HostProgram,
+): RankStarter {
   const remote = [...plan.ranks, ...plan.spares].some((rank) => rank.ssh !== undefined);
   const code = remote ? packCode(hostEntry) : Buffer.alloc(0);
   const entry = entryName(hostEntry);
@@ -54,7 +57,7 @@ export function starterOf(plan: LaunchPlan, { hostEntry, startHost, ssh }: Progr
   };
 }
 
-type ForRank = Extract<
+type RankOutput = Extract<
   LauncherOutput,
   { readonly kind: 'start' | 'sendJob' | 'sendStop' | 'sendKeep' | 'kill' | 'show' }
 >;
@@ -62,26 +65,31 @@ type ForRank = Extract<
 export class Attempt {
   readonly #plan: LaunchPlan;
   readonly #job: TrainJob;
-  readonly #settings: Settings;
-  readonly #listener: Listener;
+  readonly #settings: AttemptSettings;
+  readonly #listener: AttemptListener;
   readonly #runId = randomBytes(8).toString('hex');
   readonly #processes: RankProcess[] = [];
   #released = false;
 
-  constructor(plan: LaunchPlan, job: TrainJob, settings: Settings, listener: Listener) {
+  constructor(
+    plan: LaunchPlan,
+    job: TrainJob,
+    settings: AttemptSettings,
+    listener: AttemptListener,
+  ) {
     this.#plan = plan;
     this.#job = job;
     this.#settings = settings;
     this.#listener = listener;
   }
 
-  /** Carries out an output of the state machine that concerns one host. */
-  act(output: ForRank): void {
+  /** Executes an output of the state machine that concerns one host. */
+  execute(output: RankOutput): void {
     const { rank } = output;
     const host = this.#processes[rank];
     switch (output.kind) {
       case 'start':
-        return this.#begin(rank);
+        return this.#start(rank);
       case 'sendJob':
         return this.#sendJob(rank, output.port);
       case 'sendStop':
@@ -91,55 +99,55 @@ export class Attempt {
       case 'kill':
         return host?.kill();
       case 'show': {
-        const head = isOwn(output.event) ? this.#headOf(rank)() : '';
-        return this.#settings.renderer.show(output.event, head);
+        const prefix = isHostSpecific(output.event) ? this.#linePrefix(rank)() : '';
+        return this.#settings.renderer.show(output.event, prefix);
       }
     }
   }
 
-  #begin(rank: number): void {
-    const plannedAs = this.#plan.ranks[rank];
-    if (plannedAs === undefined) return;
+  #start(rank: number): void {
+    const rankPlan = this.#plan.ranks[rank];
+    if (rankPlan === undefined) return;
     const { start, renderer, err } = this.#settings;
-    const lines = new HeadedLines(this.#headOf(rank));
-    this.#processes[rank] = start(plannedAs, {
+    const lines = new LinePrefixer(this.#linePrefix(rank));
+    this.#processes[rank] = start(rankPlan, {
       err,
-      message: (told) => {
-        if (!this.#released) this.#listener.message(rank, told);
+      message: (message) => {
+        if (!this.#released) this.#listener.message(rank, message);
       },
-      text: (text) => renderer.foreign(lines.push(text)),
+      text: (text) => renderer.passThrough(lines.push(text)),
       ended: (end) => {
-        renderer.foreign(lines.flush());
+        renderer.passThrough(lines.flush());
         if (!this.#released) this.#listener.ended(rank, end);
       },
     });
   }
 
   #sendJob(rank: number, port: number): void {
-    const plannedAs = this.#plan.ranks[rank];
+    const rankPlan = this.#plan.ranks[rank];
     const host = this.#processes[rank];
-    if (plannedAs === undefined || host === undefined) return;
-    host.send({ kind: 'job', job: this.#jobOf(plannedAs, host.cores(), port) });
+    if (rankPlan === undefined || host === undefined) return;
+    host.send({ kind: 'job', job: this.#createJob(rankPlan, host.cores(), port) });
   }
 
   /** Sends a heartbeat to every process. */
   beat(): void {
-    for (const one of this.#processes) one.beat();
+    for (const child of this.#processes) child.beat();
   }
 
   /** Releases all processes; later messages from them are ignored. */
   release(): void {
     this.#released = true;
-    for (const one of this.#processes) one.release();
+    for (const child of this.#processes) child.release();
   }
 
-  #headOf(rank: number): () => string {
-    return headOf(rank, this.#plan.ranks[rank]?.host ?? '');
+  #linePrefix(rank: number): () => string {
+    return createLinePrefix(rank, this.#plan.ranks[rank]?.host ?? '');
   }
 
-  #jobOf(rank: RankPlan, cores: number, port: number): TrainJob {
+  #createJob(rank: RankPlan, cores: number, port: number): TrainJob {
     const { secret, insecure, joinTimeoutMs } = this.#settings;
-    const threads = threadsOf(rank, cores);
+    const threads = countRankThreads(rank, cores);
     const size = this.#plan.ranks.length;
     if (size === 1) return { ...this.#job, threads };
     const rankZero = { host: this.#plan.rankZeroHost, port };

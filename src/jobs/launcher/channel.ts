@@ -1,7 +1,7 @@
-// Messages between the guardian and its host process, over the process channel ('advanced' serialization:
+// Messages between the monitor and its host process, over the process channel ('advanced' serialization:
 // structured clone).
 //
-//   guardian                      host
+//   monitor                       host
 //            <------ ready             it listens
 //   job      ------>
 //            <------ event …           JobEvents, in order
@@ -10,10 +10,10 @@
 //   stop     ------>                   aborts the job; the host ends within limits.hostExitMs
 //            <------ ending            or, if `after` is set, the job finishes its pass
 //   keep     ------>                   asks for a checkpoint after the pass
-//   taken    ------>                   a piece of output has been written to standard output
+//   taken    ------>                   a chunk of output has been written to standard output
 //            <------ done | fault      exactly one, the last message; then the host exits
 //
-// If the channel closes, the host has lost its guardian and exits.
+// If the channel closes, the host has lost its monitor and exits.
 import type { Fault } from '../../base/errors.ts';
 import type { EarlyEnd } from '../../base/signals.ts';
 import type { Job, JobDone, JobEvent } from '../job.ts';
@@ -22,7 +22,7 @@ export type ToHost =
   | { readonly kind: 'job'; readonly job: Job }
   | { readonly kind: 'keep' }
   | { readonly kind: 'taken' }
-  /** `after`: the cause of the stop (see earlyEnds). If set, a training may finish its pass and keep its model. */
+  /** `after`: the cause of the stop (see earlyEndCodes). If set, a training may finish its pass and keep its model. */
   | { readonly kind: 'stop'; readonly after?: EarlyEnd | undefined };
 
 export type FromHost =

@@ -14,8 +14,8 @@ import { expandNodes } from './node-list.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
-/** This process's place in a run, as the launcher's variables describe it. */
-export type EnvironmentPlace = {
+/** This process's position in a run, as the launcher's variables describe it. */
+export type RankEnvironment = {
   /** The launcher that set the variables. */
   readonly source: 'torchrun' | 'Open MPI' | 'MPICH' | 'Slurm';
   readonly rank: number;
@@ -41,100 +41,100 @@ export type EnvironmentPlace = {
 /** Largest id of an ordinary Slurm step. The batch script and other special steps have larger ids. */
 const stepIdMax = 4_294_967_000;
 
-function missing(source: string, what: string, next: string): SystemError {
+function configError(source: string, what: string, next: string): SystemError {
   return new SystemError('ERR_CONFIG', `${source}: ${what}\n${next}`);
 }
 
 /** A reader of one launcher's variables. */
-function reader(variables: Variables, source: string) {
+function createReader(variables: Variables, source: string) {
   const text = (name: string) => variables[name]?.trim() || undefined;
-  const integer = (name: string, least: number, most: number): number | undefined => {
+  const integer = (name: string, min: number, max: number): number | undefined => {
     const value = text(name);
     if (value === undefined) return undefined;
     const number = /^\d{1,10}$/.test(value) ? Number(value) : -1;
-    if (number >= least && number <= most) return number;
-    const rule = `${name} must be an integer from ${least} to ${most}, got "${value}"`;
-    throw missing(source, rule, 'unset it, or give --host-rank, --world-size and --master');
+    if (number >= min && number <= max) return number;
+    const rule = `${name} must be an integer from ${min} to ${max}, got "${value}"`;
+    throw configError(source, rule, 'unset it, or give --host-rank, --world-size and --master');
   };
-  const need = (name: string, least: number, most: number): number => {
-    const value = integer(name, least, most);
+  const requireInteger = (name: string, min: number, max: number): number => {
+    const value = integer(name, min, max);
     if (value !== undefined) return value;
     const next = 'unset the others, or give --host-rank, --world-size and --master';
-    throw missing(source, `${name} is missing`, next);
+    throw configError(source, `${name} is missing`, next);
   };
   /** Rank and size; undefined if the size is 1. */
-  const place = (rankName: string, sizeName: string) => {
-    const size = need(sizeName, 1, limits.hostsMax);
-    const rank = need(rankName, 0, size - 1);
+  const readRank = (rankName: string, sizeName: string) => {
+    const size = requireInteger(sizeName, 1, limits.hostsMax);
+    const rank = requireInteger(rankName, 0, size - 1);
     return size === 1 ? undefined : { rank, size };
   };
-  return { text, integer, place };
+  return { text, integer, place: readRank };
 }
 
 /** Address at which others find rank 0, if the variables give one. */
-function masterOf({ text, integer }: ReturnType<typeof reader>) {
+function readMaster({ text, integer }: ReturnType<typeof createReader>) {
   return { host: text('MASTER_ADDR'), port: integer('MASTER_PORT', 1, 65535) };
 }
 
-function torchrun(variables: Variables): EnvironmentPlace | undefined {
+function readTorchrun(variables: Variables): RankEnvironment | undefined {
   const source = 'torchrun';
-  const read = reader(variables, source);
+  const read = createReader(variables, source);
   const { text, integer, place } = read;
-  const found = place('RANK', 'WORLD_SIZE');
-  if (found === undefined) return undefined;
-  const { host, port } = masterOf(read);
+  const position = place('RANK', 'WORLD_SIZE');
+  if (position === undefined) return undefined;
+  const { host, port } = readMaster(read);
   if (host === undefined || port === undefined) {
     const what = `${host === undefined ? 'MASTER_ADDR' : 'MASTER_PORT'} is missing`;
-    throw missing(source, what, 'set it to where rank 0 listens, the same for all ranks');
+    throw configError(source, what, 'set it to where rank 0 listens, the same for all ranks');
   }
   // With an agent store, torchrun itself listens on MASTER_PORT, so rank 0 takes the adjacent port.
-  const taken = text('TORCHELASTIC_USE_AGENT_STORE') === 'True';
-  const beside = port === 65535 ? port - 1 : port + 1;
+  const isPortTaken = text('TORCHELASTIC_USE_AGENT_STORE') === 'True';
+  const adjacent = port === 65535 ? port - 1 : port + 1;
   const run = text('TORCHELASTIC_RUN_ID');
   return {
     source,
-    ...found,
-    master: { host, port: taken ? beside : port },
+    ...position,
+    master: { host, port: isPortTaken ? adjacent : port },
     marker: 'RANK',
     launch: `${run ?? ''} ${host}:${port}`.trim(),
     pmi: undefined,
     host: undefined,
     cores: undefined,
-    localSize: integer('LOCAL_WORLD_SIZE', 1, found.size) ?? 1,
+    localSize: integer('LOCAL_WORLD_SIZE', 1, position.size) ?? 1,
   };
 }
 
-function openMpi(variables: Variables): EnvironmentPlace | undefined {
+function readOpenMpi(variables: Variables): RankEnvironment | undefined {
   const source = 'Open MPI';
-  const read = reader(variables, source);
+  const read = createReader(variables, source);
   const marker = 'OMPI_COMM_WORLD_RANK';
-  const found = read.place(marker, 'OMPI_COMM_WORLD_SIZE');
-  if (found === undefined) return undefined;
-  const { host, port } = masterOf(read);
+  const position = read.place(marker, 'OMPI_COMM_WORLD_SIZE');
+  if (position === undefined) return undefined;
+  const { host, port } = readMaster(read);
   const job = read.text('SLURM_JOB_NODELIST');
   return {
     // In a Slurm job, rank 0 runs on the first host of the job.
     source,
-    ...found,
+    ...position,
     marker,
     master: { host: host ?? (job && expandNodes(job)[0]), port },
     launch: read.text('PMIX_NAMESPACE') ?? read.text('OMPI_MCA_ess_base_jobid'),
     pmi: undefined,
     host: read.text('PMIX_HOSTNAME'),
     cores: undefined,
-    localSize: read.integer('OMPI_COMM_WORLD_LOCAL_SIZE', 1, found.size) ?? 1,
+    localSize: read.integer('OMPI_COMM_WORLD_LOCAL_SIZE', 1, position.size) ?? 1,
   };
 }
 
-function mpich(variables: Variables): EnvironmentPlace | undefined {
+function readMpich(variables: Variables): RankEnvironment | undefined {
   const source = 'MPICH';
-  const read = reader(variables, source);
-  const found = read.place('PMI_RANK', 'PMI_SIZE');
-  if (found === undefined) return undefined;
+  const read = createReader(variables, source);
+  const position = read.place('PMI_RANK', 'PMI_SIZE');
+  if (position === undefined) return undefined;
   return {
     source,
-    ...found,
-    master: masterOf(read),
+    ...position,
+    master: readMaster(read),
     marker: 'PMI_RANK',
     // Ignores PMI_JOBID under mpiexec: mpiexec does not set it, so it would come from another launch.
     launch: read.text('MPI_LOCALNRANKS') === undefined ? read.text('PMI_JOBID') : undefined,
@@ -142,7 +142,7 @@ function mpich(variables: Variables): EnvironmentPlace | undefined {
     // The name by which mpiexec reaches this host.
     host: read.text('MPIR_CVAR_CH3_INTERFACE_HOSTNAME'),
     cores: undefined,
-    localSize: read.integer('MPI_LOCALNRANKS', 1, found.size) ?? 1,
+    localSize: read.integer('MPI_LOCALNRANKS', 1, position.size) ?? 1,
   };
 }
 
@@ -155,25 +155,25 @@ function slurmLocalSize(tasks: string | undefined, node: number): number {
   return Math.max(1, counts[node] ?? 1);
 }
 
-function slurm(variables: Variables): EnvironmentPlace | undefined {
+function readSlurm(variables: Variables): RankEnvironment | undefined {
   const source = 'Slurm';
-  const read = reader(variables, source);
+  const read = createReader(variables, source);
   const { text, integer, place } = read;
   const size = text('SLURM_STEP_NUM_TASKS') === undefined ? 'SLURM_NTASKS' : 'SLURM_STEP_NUM_TASKS';
-  const found = place('SLURM_PROCID', size);
-  if (found === undefined) return undefined;
+  const position = place('SLURM_PROCID', size);
+  if (position === undefined) return undefined;
   const list = text('SLURM_STEP_NODELIST') ?? text('SLURM_JOB_NODELIST') ?? text('SLURM_NODELIST');
   const job = text('SLURM_JOB_ID') ?? text('SLURM_JOBID');
   if (list === undefined || job === undefined) {
     const what = `${list === undefined ? 'SLURM_JOB_NODELIST' : 'SLURM_JOB_ID'} is missing`;
-    throw missing(source, what, 'start perpetuum by srun');
+    throw configError(source, what, 'start perpetuum by srun');
   }
-  const { host, port } = masterOf(read);
+  const { host, port } = readMaster(read);
   const node = integer('SLURM_NODEID', 0, limits.hostsMax) ?? 0;
   const tasks = text('SLURM_STEP_TASKS_PER_NODE') ?? text('SLURM_TASKS_PER_NODE');
   return {
     source,
-    ...found,
+    ...position,
     marker: 'SLURM_PROCID',
     // Rank 0 runs on the first host of the list.
     master: { host: host ?? expandNodes(list)[0], port },
@@ -187,7 +187,7 @@ function slurm(variables: Variables): EnvironmentPlace | undefined {
 }
 
 /** The innermost launcher whose variables are set. */
-function nearestOf(variables: Variables): EnvironmentPlace['source'] | undefined {
+function detectLauncher(variables: Variables): RankEnvironment['source'] | undefined {
   const text = (name: string) => (variables[name] ?? '').trim();
   const has = (name: string) => text(name) !== '';
   // The batch script is not a task of a step, even if it has a task's variables.
@@ -202,17 +202,24 @@ function nearestOf(variables: Variables): EnvironmentPlace['source'] | undefined
 }
 
 /** The program that assigned cores to this process: a launcher, or Slurm for the script of a batch job. */
-export function startedBy(variables: Variables): string | undefined {
-  return nearestOf(variables) ?? (variables['SLURM_JOB_ID'] === undefined ? undefined : 'Slurm');
+export function findCoreAssigner(variables: Variables): string | undefined {
+  return (
+    detectLauncher(variables) ?? (variables['SLURM_JOB_ID'] === undefined ? undefined : 'Slurm')
+  );
 }
 
-const places = { torchrun, 'Open MPI': openMpi, MPICH: mpich, Slurm: slurm } as const;
+const readers = {
+  torchrun: readTorchrun,
+  'Open MPI': readOpenMpi,
+  MPICH: readMpich,
+  Slurm: readSlurm,
+} as const;
 
 /**
- * This process's place in the run of another launcher; undefined without a launcher, or if the size is 1.
+ * This process's position in the run of another launcher; undefined without a launcher, or if the size is 1.
  * @throws ERR_CONFIG if a launcher is recognised, but a required variable is missing
  */
-export function placeFromEnvironment(variables: Variables): EnvironmentPlace | undefined {
-  const nearest = nearestOf(variables);
-  return nearest && places[nearest](variables);
+export function readRankEnvironment(variables: Variables): RankEnvironment | undefined {
+  const nearest = detectLauncher(variables);
+  return nearest && readers[nearest](variables);
 }

@@ -5,7 +5,7 @@ import type { ChildProcess } from 'node:child_process';
 export const relaxedSimd = '--experimental-wasm-relaxed-simd';
 
 /** True if the user started Node with the debugger on. */
-const debugs = process.execArgv.some((option) => option.startsWith('--inspect'));
+const isDebugging = process.execArgv.some((option) => option.startsWith('--inspect'));
 
 /**
  * Node options for a host process. Only Node 20 needs the flag for relaxed SIMD. The inspector address is unusable on
@@ -13,7 +13,7 @@ const debugs = process.execArgv.some((option) => option.startsWith('--inspect'))
  */
 export const hostFlags: readonly string[] = [
   ...(process.versions.node.startsWith('20.') ? [relaxedSimd] : []),
-  ...(debugs ? [] : ['--inspect-port=0.0.0.1:9229']),
+  ...(isDebugging ? [] : ['--inspect-port=0.0.0.1:9229']),
 ];
 
 /**
@@ -22,8 +22,8 @@ export const hostFlags: readonly string[] = [
  */
 function nodeOptions(): string[] {
   const { execArgv } = process;
-  const isText = execArgv.some((option) => /^(-p?e?|--eval|--print)(=|$)/.test(option));
-  return [...(isText ? [] : execArgv), ...hostFlags];
+  const hasEvalFlag = execArgv.some((option) => /^(-p?e?|--eval|--print)(=|$)/.test(option));
+  return [...(hasEvalFlag ? [] : execArgv), ...hostFlags];
 }
 
 /** Forks a host process on this machine. It stays in the process group, so Ctrl-Z and a closed terminal reach both. */
@@ -39,22 +39,22 @@ export function forkHost(hostEntry: URL): ChildProcess {
 }
 
 /** Host processes that are started early, before it is known whether there is a job for them. */
-export type HostsAhead = {
+export type PreforkedHosts = {
   /** The next process that was started ahead; if it has ended, a new one. */
   readonly take: () => ChildProcess;
   /** Ends the processes that were not used. */
   readonly drop: () => void;
 };
 
-export function forkAhead(fork: () => ChildProcess, count = 1): HostsAhead {
+export function preforkHosts(fork: () => ChildProcess, count = 1): PreforkedHosts {
   const waiting = Array.from({ length: count }, fork);
   // Ignores errors here: a process that failed to start is not used, and its replacement reports the reason.
   for (const host of waiting) host.on('error', () => undefined);
   return {
     take() {
       const host = waiting.shift();
-      const well = host?.pid !== undefined && host.connected && host.exitCode === null;
-      return well && host.signalCode === null ? host : fork();
+      const isHealthy = host?.pid !== undefined && host.connected && host.exitCode === null;
+      return isHealthy && host.signalCode === null ? host : fork();
     },
     drop() {
       for (const host of waiting.splice(0)) if (host.pid !== undefined) host.kill('SIGKILL');

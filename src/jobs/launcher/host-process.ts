@@ -1,33 +1,33 @@
-// The host's side of the channel: runs the one job that the guardian sends, and reports how it ends. The entry point is
+// The host's side of the channel: runs the one job that the monitor sends, and reports how it ends. The entry point is
 // actors/host.ts. Tests use it with other jobs.
 import { rmSync } from 'node:fs';
 import { AssertionError } from '../../base/assert.ts';
 import { SystemError, toFault, type ErrorCode } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { watchOwnFolders } from '../../base/own-folders.ts';
+import { watchTempFolders } from '../../base/temp-folders.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import type { EarlyEnd } from '../../base/signals.ts';
 import type { Job, JobDone, JobEvent, JobHooks } from '../job.ts';
 import type { FromHost, ToHost } from './channel.ts';
 
 export type HostEnvironment = {
-  /** The process as a channel to the guardian. */
+  /** The process as a channel to the monitor. */
   readonly channel: Pick<NodeJS.Process, 'on' | 'send' | 'connected'>;
   /** Ends the process and every thread in it, at once. */
   readonly exit: (code: number) => void;
   readonly runJob: (job: Job, hooks: JobHooks) => Promise<JobDone>;
-  /** Over ssh: the folder that the code was unpacked into. The host removes it when the relay is gone. */
+  /** Over ssh: the folder that the code was unpacked into. The host removes it when the remote agent is gone. */
   readonly folder: string | undefined;
 };
 
 /** Minimum interval between progress reports while loading, so that they do not flood the channel. */
 const loadEveryMs = 50;
-/** Predictions travel in pieces of about this size, not line by line. */
+/** Predictions travel in chunks of about this size, not line by line. */
 const outputCharacters = 64 * 1024;
 
-function senderTo(channel: HostEnvironment['channel']) {
+function createSender(channel: HostEnvironment['channel']) {
   return (message: FromHost, then?: () => void): void => {
-    // Send errors are ignored: they mean that the guardian has ended, which 'disconnect' handles.
+    // Send errors are ignored: they mean that the monitor has ended, which 'disconnect' handles.
     if (channel.connected) channel.send?.(message, () => then?.());
     else then?.();
   };
@@ -39,8 +39,8 @@ class EventSender {
   #loadAtMs = -Infinity;
   #output: string[] = [];
   #characters = 0;
-  /** Number of output pieces that were sent, but not yet acknowledged. */
-  #pieces = 0;
+  /** Number of output chunks that were sent, but not yet acknowledged. */
+  #pendingChunks = 0;
   #wake: () => void = () => undefined;
 
   constructor(send: (message: FromHost) => void) {
@@ -67,47 +67,47 @@ class EventSender {
     this.#send({ kind: 'event', event: { kind: 'output', text: this.#output.join('') } });
     this.#output = [];
     this.#characters = 0;
-    this.#pieces += 1;
+    this.#pendingChunks += 1;
   }
 
-  taken(pieces: number): void {
-    this.#pieces -= pieces;
+  taken(chunks: number): void {
+    this.#pendingChunks -= chunks;
     this.#wake();
   }
 
   /** Resolves when the reader of the output has caught up. */
-  async room(): Promise<void> {
-    while (this.#pieces >= limits.outputPiecesMax) {
+  async drained(): Promise<void> {
+    while (this.#pendingChunks >= limits.outputChunksMax) {
       await new Promise<void>((resolve) => (this.#wake = resolve));
     }
   }
 }
 
 /** A broken invariant is a bug of this library, not of the user's program. */
-function isOurs(thrown: unknown): boolean {
+function isInternalBug(thrown: unknown): boolean {
   return thrown instanceof AssertionError && thrown.message.startsWith('invariant broken');
 }
 
 /** Default code for errors that have no code. If the job trains a user's program, that program gets the blame. */
-const codeOfOthers = (job: Job): ErrorCode =>
+const defaultErrorCode = (job: Job): ErrorCode =>
   job.command === 'train' && isProgramPath(job.model) ? 'ERR_PROGRAM' : 'ERR_INTERNAL';
 
-/** The guardian's requests to the running job. They may arrive before the job can handle them. */
+/** The monitor's requests to the running job. They may arrive before the job can handle them. */
 class Requests {
   /** Handles a request to end early. Until the job sets its own handler, requests are refused with an empty reason. */
   #end: (by: EarlyEnd) => string | undefined = () => '';
-  #isStateAsked = false;
-  #keep = () => {
-    this.#isStateAsked = true;
+  #isCheckpointRequested = false;
+  #checkpoint = () => {
+    this.#isCheckpointRequested = true;
   };
 
-  readonly hooks: Pick<JobHooks, 'onEndable' | 'onKeepable'> = {
-    onEndable: (ask) => {
-      this.#end = ask;
+  readonly hooks: Pick<JobHooks, 'onCanEndEarly' | 'onCanCheckpoint'> = {
+    onCanEndEarly: (handler) => {
+      this.#end = handler;
     },
-    onKeepable: (ask) => {
-      this.#keep = ask;
-      if (this.#isStateAsked) ask();
+    onCanCheckpoint: (handler) => {
+      this.#checkpoint = handler;
+      if (this.#isCheckpointRequested) handler();
     },
   };
 
@@ -117,13 +117,13 @@ class Requests {
   }
 
   /** Asks for a checkpoint. */
-  keep(): void {
-    this.#keep();
+  checkpoint(): void {
+    this.#checkpoint();
   }
 }
 
-/** Makes this process exit when the guardian ends. Returns false if the guardian is already gone. */
-function followGuardian({ channel, exit, folder }: Omit<HostEnvironment, 'runJob'>): boolean {
+/** Makes this process exit when the monitor ends. Returns false if the monitor is already gone. */
+function exitWithMonitor({ channel, exit, folder }: Omit<HostEnvironment, 'runJob'>): boolean {
   const lost = () => {
     if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
     exit(1);
@@ -133,12 +133,12 @@ function followGuardian({ channel, exit, folder }: Omit<HostEnvironment, 'runJob
   return channel.connected;
 }
 
-/** Serves the guardian until the job has ended in any way. */
-export function serveGuardian({ channel, exit, runJob, folder }: HostEnvironment): void {
+/** Serves the monitor until the job has ended in any way. */
+export function serveMonitor({ channel, exit, runJob, folder }: HostEnvironment): void {
   const abort = new AbortController();
-  let ownCode: ErrorCode = 'ERR_INTERNAL';
+  let defaultCode: ErrorCode = 'ERR_INTERNAL';
   let ending = false;
-  const send = senderTo(channel);
+  const send = createSender(channel);
   const events = new EventSender(send);
   const end = (message: FromHost, code: number) => {
     if (ending) return;
@@ -147,26 +147,26 @@ export function serveGuardian({ channel, exit, runJob, folder }: HostEnvironment
     send(message, () => exit(code));
   };
   const fail = (thrown: unknown) => {
-    const fault = toFault(thrown, isOurs(thrown) ? 'ERR_INTERNAL' : ownCode);
+    const fault = toFault(thrown, isInternalBug(thrown) ? 'ERR_INTERNAL' : defaultCode);
     end({ kind: 'fault', fault }, 1);
   };
   const requests = new Requests();
   /** Asks the job to finish early with its current state. Returns whether it agrees. */
-  const endsAfter = (by: EarlyEnd): boolean => {
-    const why = requests.end(by);
-    if (why === undefined) send({ kind: 'ending' });
-    else if (why !== '') events.offer({ kind: 'warning', text: why }, performance.now());
-    return why === undefined;
+  const tryEndEarly = (by: EarlyEnd): boolean => {
+    const refusal = requests.end(by);
+    if (refusal === undefined) send({ kind: 'ending' });
+    else if (refusal !== '') events.offer({ kind: 'warning', text: refusal }, performance.now());
+    return refusal === undefined;
   };
   const run = async (job: Job) => {
-    ownCode = codeOfOthers(job);
+    defaultCode = defaultErrorCode(job);
     const onEvent = (event: JobEvent) => {
       isFinished ||= event.kind === 'finished';
       if (!ending) events.offer(event, performance.now());
     };
     try {
-      const outputRoom = () => events.room();
-      const hooks = { onEvent, outputRoom, signal: abort.signal, ...requests.hooks };
+      const outputDrained = () => events.drained();
+      const hooks = { onEvent, outputDrained, signal: abort.signal, ...requests.hooks };
       const done = await runJob(job, hooks);
       end({ kind: 'done', done }, 0);
     } catch (thrown) {
@@ -182,14 +182,14 @@ export function serveGuardian({ channel, exit, runJob, folder }: HostEnvironment
     const never = new SystemError('ERR_ABORTED', 'the job was stopped before it began');
     if (!started) fail(never);
     // The job gets time to end its threads; then the process exits anyway. A job that is only saving its result
-    // continues, unless the guardian kills it.
+    // continues, unless the monitor kills it.
     else setTimeout(() => isFinished || exit(1), limits.hostExitMs);
   };
   channel.on('message', (message: ToHost) => {
     if (message.kind === 'stop') {
-      if (message.after === undefined || !endsAfter(message.after)) stop();
+      if (message.after === undefined || !tryEndEarly(message.after)) stop();
     } else if (message.kind === 'keep') {
-      requests.keep();
+      requests.checkpoint();
     } else if (message.kind === 'taken') {
       events.taken(1);
     } else if (!started && !abort.signal.aborted) {
@@ -197,8 +197,8 @@ export function serveGuardian({ channel, exit, runJob, folder }: HostEnvironment
       void run(message.job);
     }
   });
-  if (!followGuardian({ channel, exit, folder })) return;
-  watchOwnFolders((path) => send({ kind: 'folder', path }));
+  if (!exitWithMonitor({ channel, exit, folder })) return;
+  watchTempFolders((path) => send({ kind: 'folder', path }));
   channel.on('uncaughtException', fail);
   channel.on('unhandledRejection', fail);
   setInterval(() => send({ kind: 'alive' }), limits.aliveMs).unref();

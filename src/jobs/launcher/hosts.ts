@@ -19,7 +19,7 @@ export type HostSpec = {
 };
 
 /** The name by which other hosts reach it. */
-export function addressOf({ name }: HostSpec): string {
+export function hostAddress({ name }: HostSpec): string {
   return name.slice(name.lastIndexOf('@') + 1);
 }
 
@@ -31,14 +31,14 @@ const nextStep = 'write hosts as `name slots=N`, one a line; # begins a comment'
 /** Maximum slots in a host file. It exceeds a host's thread limit, because other launchers' slots are processes. */
 const slotsMax = 9999;
 
-function slotsOf(text: string): number | undefined {
+function parseSlots(text: string): number | undefined {
   const slots = /^\d{1,4}$/.test(text) ? Number(text) : 0;
   return slots >= 1 ? Math.min(slots, limits.workersMax) : undefined;
 }
 
 const slotsRule = `slots must be an integer from 1 to ${slotsMax}`;
 
-function checkNumber(hosts: readonly HostSpec[], from: string): readonly HostSpec[] {
+function checkHostCount(hosts: readonly HostSpec[], from: string): readonly HostSpec[] {
   if (hosts.length > 0 && hosts.length <= limits.hostsMax) return hosts;
   const rule = `${from} must name 1 to ${limits.hostsMax} hosts, it names ${hosts.length}`;
   throw new SystemError('ERR_CONFIG', `${rule}\n${nextStep}`);
@@ -55,61 +55,61 @@ export function parseHostList(text: string): readonly HostSpec[] {
       throw new SystemError('ERR_CONFIG', `-H must name hosts, got "${item}"\n${next}`);
     }
     if (slotsText === undefined) return { name };
-    const slots = slotsOf(slotsText);
+    const slots = parseSlots(slotsText);
     if (slots !== undefined) return { name, slots };
     throw new SystemError('ERR_CONFIG', `-H ${item}: ${slotsRule}, got "${slotsText}"\n${next}`);
   });
-  return checkNumber(hosts, '-H');
+  return checkHostCount(hosts, '-H');
 }
 
-type Word = { readonly text: string; readonly at: string };
+type Token = { readonly text: string; readonly at: string };
 type BosenLine = { readonly id: number; readonly at: string; readonly host: HostSpec };
 
-function refuse(word: Word, wrong: string): SystemError {
-  return new SystemError('ERR_CONFIG', `${word.at}: ${wrong}, found "${word.text}"\n${nextStep}`);
+function syntaxError(word: Token, problem: string): SystemError {
+  return new SystemError('ERR_CONFIG', `${word.at}: ${problem}, found "${word.text}"\n${nextStep}`);
 }
 
 /** Parses `name` or `name:slots`. A word with more colons is an IPv6 address. */
-function nameOf(word: Word): { readonly name: string; readonly slots?: number } {
+function parseName(word: Token): { readonly name: string; readonly slots?: number } {
   const [, short, count] = /^([^:]+):([^:]*)$/.exec(word.text) ?? [];
   const name = short ?? word.text;
-  if (!namePattern.test(name)) throw refuse(word, 'a line must begin with the name of a host');
+  if (!namePattern.test(name)) throw syntaxError(word, 'a line must begin with the name of a host');
   if (count === undefined) return { name };
-  const slots = slotsOf(count);
-  if (slots === undefined) throw refuse(word, slotsRule);
+  const slots = parseSlots(count);
+  if (slots === undefined) throw syntaxError(word, slotsRule);
   return { name, slots };
 }
 
-function plainLine([first, ...settings]: readonly [Word, ...Word[]]): HostSpec {
-  const { name, slots } = nameOf(first);
+function parsePlainLine([first, ...settings]: readonly [Token, ...Token[]]): HostSpec {
+  const { name, slots } = parseName(first);
   const values = new Map(slots === undefined ? [] : [['slots', slots]]);
   for (const word of settings) {
     // max_slots limits Open MPI's processes on a host. It is ignored here: each host is one process.
     const [, key = '', value = ''] = /^(slots|max[_-]slots)=(.*)$/.exec(word.text) ?? [];
-    if (key === '') throw refuse(word, 'only slots=N may follow the name');
-    if (values.has(key)) throw refuse(word, `${key} must be given once`);
-    const count = slotsOf(value);
-    if (count === undefined) throw refuse(word, slotsRule);
+    if (key === '') throw syntaxError(word, 'only slots=N may follow the name');
+    if (values.has(key)) throw syntaxError(word, `${key} must be given once`);
+    const count = parseSlots(value);
+    if (count === undefined) throw syntaxError(word, slotsRule);
     values.set(key, count);
   }
-  const given = values.get('slots');
-  return { name, ...(given !== undefined && { slots: given }) };
+  const slotCount = values.get('slots');
+  return { name, ...(slotCount !== undefined && { slots: slotCount }) };
 }
 
-function bosenLine(id: Word, name: Word, port: Word): BosenLine {
-  if (!namePattern.test(name.text)) throw refuse(name, 'an address must follow the id');
+function parseBosenLine(id: Token, name: Token, port: Token): BosenLine {
+  if (!namePattern.test(name.text)) throw syntaxError(name, 'an address must follow the id');
   const number = Number(port.text);
-  if (number < 1 || number > 65535) throw refuse(port, 'a port is a number from 1 to 65535');
+  if (number < 1 || number > 65535) throw syntaxError(port, 'a port is a number from 1 to 65535');
   return { id: Number(id.text), at: id.at, host: { name: name.text, port: number } };
 }
 
 /** The hosts sorted by id. The ids need not be consecutive. */
-function bosenHosts(lines: readonly BosenLine[]): readonly HostSpec[] {
+function sortBosenHosts(lines: readonly BosenLine[]): readonly HostSpec[] {
   const sorted = [...lines].sort((a, b) => a.id - b.id);
   sorted.forEach(({ id, at }, i) => {
     if (id !== sorted[i - 1]?.id) return;
-    const wrong = `${at}: every id must occur once, found "${id}" again`;
-    throw new SystemError('ERR_CONFIG', `${wrong}\nnumber the hosts 0, 1, 2, …`);
+    const problem = `${at}: every id must occur once, found "${id}" again`;
+    throw new SystemError('ERR_CONFIG', `${problem}\nnumber the hosts 0, 1, 2, …`);
   });
   // Up to Bösen 0.93, id 0 was a name server on the machine of host 1, and hosts had the ids 1, 1000, 2000, …
   const withNameServer = sorted[0]?.id === 0 && sorted.some(({ id }) => id >= 1000);
@@ -122,8 +122,8 @@ export function parseHostFile(text: string, path: string): readonly HostSpec[] {
   const bosen: BosenLine[] = [];
   const lines = text.replace(/^\uFEFF/, '').split(/\r\n|\n|\r/);
   lines.forEach((line, i) => {
-    const found = [...line.replace(/#.*/, '').matchAll(/\S+/g)];
-    const words = found.map(({ 0: word, index }) => ({
+    const matches = [...line.replace(/#.*/, '').matchAll(/\S+/g)];
+    const words = matches.map(({ 0: word, index }) => ({
       text: word,
       at: `${path}:${i + 1}:${index + 1}`,
     }));
@@ -131,12 +131,12 @@ export function parseHostFile(text: string, path: string): readonly HostSpec[] {
     if (first === undefined) return;
     const numbered = /^\d+$/.test(first.text) && third !== undefined && /^\d+$/.test(third.text);
     if (numbered && second !== undefined && words.length === 3) {
-      if (plain.length > 0) throw refuse(first, 'the lines before this one have no id');
-      bosen.push(bosenLine(first, second, third));
+      if (plain.length > 0) throw syntaxError(first, 'the lines before this one have no id');
+      bosen.push(parseBosenLine(first, second, third));
     } else {
-      if (bosen.length > 0) throw refuse(first, 'every line must be `id address port`');
-      plain.push(plainLine([first, ...words.slice(1)]));
+      if (bosen.length > 0) throw syntaxError(first, 'every line must be `id address port`');
+      plain.push(parsePlainLine([first, ...words.slice(1)]));
     }
   });
-  return checkNumber(bosen.length > 0 ? bosenHosts(bosen) : plain, path);
+  return checkHostCount(bosen.length > 0 ? sortBosenHosts(bosen) : plain, path);
 }

@@ -9,7 +9,7 @@
 // If a host is lost, the others exit within seconds. All pods then restart, and resume from the checkpoint.
 import { exitCodeOf } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { earlyEnds } from '../../base/signals.ts';
+import { earlyEndCodes } from '../../base/signals.ts';
 
 type Json = string | number | boolean | readonly Json[] | { readonly [name: string]: Json };
 export type Manifest = { readonly [name: string]: Json };
@@ -45,7 +45,7 @@ const finalCodes = [2, 3, 5, 6, 7, 124];
  * Exit codes of a host that lost a peer, or that stopped because a peer was evicted. Kubernetes requires them in
  * ascending order.
  */
-const lostCodes = [exitCodeOf('ERR_PEER_LOST'), earlyEnds.SIGTERM];
+const lostCodes = [exitCodeOf('ERR_PEER_LOST'), earlyEndCodes.SIGTERM];
 /** Memory of a host: 4 GiB of shared memory, plus room for Node itself. */
 const hostBytes = 5 * 2 ** 30;
 /** The user and group `node` of Node's images. */
@@ -54,13 +54,13 @@ const secretMount = '/etc/perpetuum';
 
 const rankField = "metadata.annotations['batch.kubernetes.io/job-completion-index']";
 
-function resourcesOf({ threads = 1, memory = hostBytes }: KubernetesOptions): Manifest {
+function createResources({ threads = 1, memory = hostBytes }: KubernetesOptions): Manifest {
   const bytes = `${Math.ceil(memory / 2 ** 20)}Mi`;
   return { requests: { cpu: `${threads}`, memory: bytes }, limits: { memory: bytes } };
 }
 
 /** The training's arguments, with the options that the pods need and the user has not given. */
-function argumentsOf(options: KubernetesOptions): readonly string[] {
+function createArguments(options: KubernetesOptions): readonly string[] {
   const { hosts, line, threads = 1, joinTimeoutMs = podsJoinMs } = options;
   const unlessGiven = (name: string, value: number) =>
     line.some((word) => word === name || word.startsWith(`${name}=`)) ? [] : [name, `${value}`];
@@ -73,7 +73,7 @@ function argumentsOf(options: KubernetesOptions): readonly string[] {
     .concat(unlessGiven('--threads', threads), hosts === 1 ? [] : joining);
 }
 
-function podOf(options: KubernetesOptions, master: string): Manifest {
+function createPodSpec(options: KubernetesOptions, master: string): Manifest {
   const { name, hosts, image, claim } = options;
   return {
     subdomain: name,
@@ -85,9 +85,9 @@ function podOf(options: KubernetesOptions, master: string): Manifest {
       {
         name: 'train',
         image,
-        args: argumentsOf(options),
+        args: createArguments(options),
         workingDir: '/data',
-        resources: resourcesOf(options),
+        resources: createResources(options),
         env: [
           { name: 'RANK', valueFrom: { fieldRef: { fieldPath: rankField } } },
           { name: 'WORLD_SIZE', value: `${hosts}` },
@@ -108,7 +108,7 @@ function podOf(options: KubernetesOptions, master: string): Manifest {
 }
 
 /** Only a pod that failed on its own counts as a failure: not an evicted pod, nor a pod that lost a peer. */
-function jobSpec(options: KubernetesOptions, master: string): Manifest {
+function createJobSpec(options: KubernetesOptions, master: string): Manifest {
   const { hosts } = options;
   const exits = (values: readonly number[]): Json => ({
     containerName: 'train',
@@ -127,13 +127,13 @@ function jobSpec(options: KubernetesOptions, master: string): Manifest {
         { action: 'FailJob', onExitCodes: exits(finalCodes) },
       ],
     },
-    template: { spec: podOf(options, master) },
+    template: { spec: createPodSpec(options, master) },
   };
 }
 
-function jobSetOf(options: KubernetesOptions): readonly Manifest[] {
+function createJobSet(options: KubernetesOptions): readonly Manifest[] {
   const { name } = options;
-  const job = jobSpec(options, `${name}-hosts-0-0.${name}`);
+  const job = createJobSpec(options, `${name}-hosts-0-0.${name}`);
   const replicated = { name: 'hosts', replicas: 1, template: { spec: job } };
   return [
     {
@@ -149,7 +149,7 @@ function jobSetOf(options: KubernetesOptions): readonly Manifest[] {
   ];
 }
 
-function plainJobOf(options: KubernetesOptions): readonly Manifest[] {
+function createPlainJob(options: KubernetesOptions): readonly Manifest[] {
   const { name } = options;
   return [
     {
@@ -167,42 +167,42 @@ function plainJobOf(options: KubernetesOptions): readonly Manifest[] {
       apiVersion: 'batch/v1',
       kind: 'Job',
       metadata: { name },
-      spec: jobSpec(options, `${name}-0.${name}`),
+      spec: createJobSpec(options, `${name}-0.${name}`),
     },
   ];
 }
 
-export function manifestsOf(options: KubernetesOptions): readonly Manifest[] {
+export function createManifests(options: KubernetesOptions): readonly Manifest[] {
   const { name, secret, isPlainJob } = options;
-  const own: Manifest = {
+  const secretManifest: Manifest = {
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name },
     data: { secret: Buffer.from(secret).toString('base64') },
   };
-  return [own, ...(isPlainJob ? plainJobOf(options) : jobSetOf(options))];
+  return [secretManifest, ...(isPlainJob ? createPlainJob(options) : createJobSet(options))];
 }
 
-const isPlain = (value: Json): value is string | number | boolean => typeof value !== 'object';
+const isScalar = (value: Json): value is string | number | boolean => typeof value !== 'object';
 
 /** Strings are always quoted, so that none is parsed as a number. */
 function yamlLines(value: Json): readonly string[] {
-  if (isPlain(value)) return [JSON.stringify(value)];
+  if (isScalar(value)) return [JSON.stringify(value)];
   if (Array.isArray(value)) {
     const items = value as readonly Json[];
-    if (items.every(isPlain)) return [`[${items.map((item) => JSON.stringify(item)).join(', ')}]`];
+    if (items.every(isScalar)) return [`[${items.map((item) => JSON.stringify(item)).join(', ')}]`];
     return items.flatMap((item) =>
       yamlLines(item).map((line, i) => `${i === 0 ? '- ' : '  '}${line}`),
     );
   }
-  return Object.entries(value).flatMap(([name, its]) => {
-    const lines = yamlLines(its);
+  return Object.entries(value).flatMap(([name, child]) => {
+    const lines = yamlLines(child);
     const key = /^[\w-]+$/.test(name) ? name : JSON.stringify(name);
-    const isInline = isPlain(its) || (Array.isArray(its) && its.every(isPlain));
+    const isInline = isScalar(child) || (Array.isArray(child) && child.every(isScalar));
     return isInline ? [`${key}: ${lines[0]}`] : [`${key}:`, ...lines.map((line) => `  ${line}`)];
   });
 }
 
 /** Documents of YAML, for `kubectl apply -f -`. */
-export const yamlOf = (manifests: readonly Manifest[]): string =>
+export const formatYaml = (manifests: readonly Manifest[]): string =>
   manifests.map((manifest) => `${yamlLines(manifest).join('\n')}\n`).join('---\n');

@@ -1,6 +1,6 @@
-// The launcher starts one host process per rank, locally or over ssh. Like the guardian of a single host, it owns the
+// The launcher starts one host process per rank, locally or over ssh. Like the monitor of a single host, it owns the
 // terminal, the deadline and the exit code. This file decides nothing: it feeds every event to the state machine
-// (launcher-machine.ts), and carries out the outputs.
+// (launcher-machine.ts), and executes the outputs.
 //
 //   terminal, timers ──▶ launch ──▶ machine
 //                         │ ▲
@@ -8,29 +8,35 @@
 //                   host process × N
 //                     forked, or over ssh (remote/protocol.ts)
 import { limits } from '../../base/limits.ts';
-import { isLoopback } from '../../base/place.ts';
+import { isLoopback } from '../../base/cluster-config.ts';
 import type { TrainJob } from '../job.ts';
 import { Alarm } from './alarm.ts';
-import { Attempt, starterOf, type Listener, type Program, type Settings } from './attempt.ts';
+import {
+  Attempt,
+  createRankStarter,
+  type AttemptListener,
+  type HostProgram,
+  type AttemptSettings,
+} from './attempt.ts';
 import type { LauncherInput } from './launcher-machine.ts';
-import { planOf, type LaunchPlan } from './plan.ts';
+import { restrictPlan, type LaunchPlan } from './plan.ts';
 import type { Renderer } from './renderer.ts';
-import { tell, type Audience } from './reports.ts';
+import { deliverReport, type ReportTargets } from './reports.ts';
 import {
   restartEvent,
   RestartMachine,
   type Restart,
   type RestartOutput,
 } from './restart-machine.ts';
-import { freshSecret } from './secret.ts';
+import { generateSecret } from './secret.ts';
 import { listenToTerminal } from './terminal.ts';
-import { Informant, type Watcher } from './watcher.ts';
+import { WatcherNotifier, type Watcher } from './watcher.ts';
 
-export type LaunchOptions = Program & {
+export type LaunchOptions = HostProgram & {
   readonly plan: LaunchPlan;
   readonly job: TrainJob;
   /** The job runs a module of the user's. */
-  readonly ownProgram: boolean;
+  readonly isCustomProgram: boolean;
   readonly deadlineMs: number | undefined;
   readonly renderer: Renderer;
   readonly watcher?: Watcher | undefined;
@@ -41,22 +47,22 @@ export type LaunchOptions = Program & {
   readonly joinTimeoutMs: number;
   /** Maximum number of restarts after a lost host. */
   readonly restartsMax: number;
-  readonly spread?: Audience['spread'];
+  readonly spread?: ReportTargets['spread'];
 };
 
 /** The job for a restart: it resumes from the previous attempt's checkpoints, even with --fresh. */
-function again(job: TrainJob): TrainJob {
+function createRestartJob(job: TrainJob): TrainJob {
   const { checkpoint } = job;
   return checkpoint === undefined ? job : { ...job, checkpoint: { ...checkpoint, fresh: false } };
 }
 
-function machineOf({ plan, job, ownProgram, deadlineMs, restartsMax }: LaunchOptions) {
+function createMachine({ plan, job, isCustomProgram, deadlineMs, restartsMax }: LaunchOptions) {
   return new RestartMachine({
     hosts: [...plan.ranks, ...plan.spares].map(({ host }) => host),
     spares: plan.spares.length,
     port: plan.port,
-    ownProgram,
-    keepsStates: job.checkpoint !== undefined,
+    isCustomProgram,
+    hasCheckpoints: job.checkpoint !== undefined,
     deadlineMs,
     silentTicksMax: limits.hostSilenceMs / limits.aliveMs,
     restartsMax,
@@ -64,15 +70,15 @@ function machineOf({ plan, job, ownProgram, deadlineMs, restartsMax }: LaunchOpt
 }
 
 /** Settings shared by all attempts. */
-function settingsOf(options: LaunchOptions): Settings {
+function createSettings(options: LaunchOptions): AttemptSettings {
   const { plan, secret, insecure, joinTimeoutMs, renderer } = options;
   // Links within this machine need no encryption, but processes are still authenticated.
   const all = [...plan.ranks, ...plan.spares];
-  const isHere = all.every(({ ssh }) => ssh === undefined) && isLoopback(plan.rankZeroHost);
+  const isLocal = all.every(({ ssh }) => ssh === undefined) && isLoopback(plan.rankZeroHost);
   return {
-    start: starterOf(plan, options),
-    secret: secret ?? freshSecret(),
-    insecure: insecure || (secret === undefined && isHere),
+    start: createRankStarter(plan, options),
+    secret: secret ?? generateSecret(),
+    insecure: insecure || (secret === undefined && isLocal),
     joinTimeoutMs,
     renderer,
     err: options.streams.err,
@@ -85,15 +91,15 @@ function settingsOf(options: LaunchOptions): Settings {
  */
 export function launch(options: LaunchOptions): Promise<number> {
   const { plan, renderer, job, deadlineMs, spread } = options;
-  const settings = settingsOf(options);
-  const machine = machineOf(options);
-  const informant = new Informant(options.watcher);
-  const audience = { informant, renderer, job, speaks: true, head: () => '', spread };
+  const settings = createSettings(options);
+  const machine = createMachine(options);
+  const notifier = new WatcherNotifier(options.watcher);
+  const audience = { notifier, renderer, job, isReporter: true, prefix: () => '', spread };
 
   return new Promise((resolve) => {
-    const listener: Listener = {
+    const listener: AttemptListener = {
       message(rank, message) {
-        informant.heard(rank, message);
+        notifier.onMessage(rank, message);
         feed({ kind: 'message', rank, message });
       },
       ended: (rank, end) => feed({ kind: 'exit', rank, end }),
@@ -101,19 +107,19 @@ export function launch(options: LaunchOptions): Promise<number> {
     let attempt = new Attempt(plan, job, settings, listener);
     const grace = new Alarm(() => feed({ kind: 'graceOver' }));
     const causeGrace = new Alarm(() => feed({ kind: 'causeOver' }));
-    const leave = () => {
+    const releaseAttempt = () => {
       grace.clear();
       causeGrace.clear();
       attempt.release();
     };
     const restart = ({ members, ...event }: Restart) => {
-      leave();
-      attempt = new Attempt(planOf(plan, members), again(job), settings, listener);
-      const told = restartEvent({ ...event, hosts: members.length });
-      informant.told(told);
-      renderer.show(told);
+      releaseAttempt();
+      attempt = new Attempt(restrictPlan(plan, members), createRestartJob(job), settings, listener);
+      const restarted = restartEvent({ ...event, hosts: members.length });
+      notifier.emit(restarted);
+      renderer.show(restarted);
     };
-    const act = (output: RestartOutput): void => {
+    const execute = (output: RestartOutput): void => {
       switch (output.kind) {
         case 'start':
         case 'sendJob':
@@ -121,7 +127,7 @@ export function launch(options: LaunchOptions): Promise<number> {
         case 'sendKeep':
         case 'kill':
         case 'show':
-          return attempt.act(output);
+          return attempt.execute(output);
         case 'startCauseGrace':
           return causeGrace.set(limits.causeGraceMs);
         case 'startGrace':
@@ -132,17 +138,17 @@ export function launch(options: LaunchOptions): Promise<number> {
           return restart(output);
         case 'exit':
           unlisten();
-          leave();
-          void informant.end(output.code).then(() => resolve(output.code));
+          releaseAttempt();
+          void notifier.end(output.code).then(() => resolve(output.code));
           return;
         case 'warn':
         case 'result':
         case 'remark':
         case 'failure':
-          return tell(audience, output);
+          return deliverReport(audience, output);
       }
     };
-    const feed = (input: LauncherInput) => machine.step(input).forEach(act);
+    const feed = (input: LauncherInput) => machine.step(input).forEach(execute);
     const unlisten = listenToTerminal({ deadlineMs, out: options.streams.out }, (input) => {
       if (input.kind === 'tick') {
         attempt.beat();

@@ -23,20 +23,20 @@ import type { EarlyEnd, StopSignal, WarningSignal } from '../../base/signals.ts'
 import type { FromHost } from './channel.ts';
 import type { JobDone, JobEvent } from '../job.ts';
 import {
-  codeOfDone,
-  asksForState,
-  endingText,
-  modelText,
+  resultExitCode,
+  requestsCheckpoint,
+  formatEndingNote,
+  formatModelStatus,
   orphanedFault,
-  lastOutputs,
-  remarkOn,
-  stoppedBy,
-  verdictOf,
-  warnedText,
+  createFinalOutputs,
+  createRemark,
+  createSignalVerdict,
+  createVerdict,
+  formatSignalWarning,
   type Verdict,
-} from './endings.ts';
-import type { GuardianConfig, RankEnd } from './guardian-machine.ts';
-import { adviceOn, howEnded, isOwnEnd } from './last-words.ts';
+} from './verdicts.ts';
+import type { MonitorConfig, RankEnd } from './monitor-machine.ts';
+import { suggestRemedy, describeExit, isSelfInflicted } from './exit-diagnosis.ts';
 import type { Report } from './reports.ts';
 import type { TerminalInput } from './terminal.ts';
 
@@ -69,14 +69,14 @@ export type LauncherOutput =
   /** The last output. All remaining processes are ended with it. */
   | { readonly kind: 'exit'; readonly code: number };
 
-export type LauncherConfig = Omit<GuardianConfig, 'activity'> & {
+export type LauncherConfig = Omit<MonitorConfig, 'activity'> & {
   /** Names of the hosts, by rank. */
   readonly hosts: readonly string[];
   /** Port for rank 0 to listen on; 0 is any free port. */
   readonly port: number;
 };
 
-type Rank = {
+type RankState = {
   readonly rank: number;
   /** over: its last message has arrived. gone: its process has exited, too. */
   state: 'waiting' | 'starting' | 'ready' | 'working' | 'over' | 'gone';
@@ -92,27 +92,27 @@ export type Loss = {
   /** The last reported clock; undefined before the first one. */
   readonly clock: number | undefined;
   /** Set if the host never started: it was unreachable, or silent like a machine that is switched off. */
-  readonly away: 'refused' | 'silent' | undefined;
+  readonly unreachable: 'refused' | 'silent' | undefined;
   /** True if the process itself is the cause: it would fail again on the same work. */
-  readonly isOwn: boolean;
+  readonly isSelfInflicted: boolean;
 };
 
 type Outputs = readonly LauncherOutput[];
 
 export class LauncherMachine {
   readonly #config: LauncherConfig;
-  readonly #ranks: readonly Rank[];
+  readonly #ranks: readonly RankState[];
   #phase: 'starting' | 'working' | 'ending' | 'failing' | 'closing' | 'ended' = 'starting';
   #verdict: Verdict | undefined;
   /** The request for an early end, and the message if there is no result. */
-  #asked: { readonly by: EarlyEnd; readonly verdict: Verdict } | undefined;
+  #endRequest: { readonly by: EarlyEnd; readonly verdict: Verdict } | undefined;
   /** The first message of a host that lost another one. */
   #symptom: Fault | undefined;
   #port: number | undefined;
   #killed = false;
   #loss: Loss | undefined;
   /** The run must end for an external reason: a signal, the deadline, or the end of its parent or its reader. */
-  #isUnwanted = false;
+  #isCancelled = false;
   /** The folder where a run that was asked to end has saved its model, before scoring it. */
   #saved: string | undefined;
   /** Rank 0 has the complete result, and can save the model without the other hosts. */
@@ -132,32 +132,32 @@ export class LauncherMachine {
 
   step(input: LauncherInput): Outputs {
     if (this.#phase === 'ended') return [];
-    this.#isUnwanted ||= ['signal', 'deadline', 'orphaned', 'outputClosed'].includes(input.kind);
+    this.#isCancelled ||= ['signal', 'deadline', 'orphaned', 'outputClosed'].includes(input.kind);
     switch (input.kind) {
       case 'begin':
-        return this.#ranks.map((one) => {
-          one.state = 'starting';
-          return { kind: 'start', rank: one.rank };
+        return this.#ranks.map((host) => {
+          host.state = 'starting';
+          return { kind: 'start', rank: host.rank };
         });
       case 'message':
-        return this.#onMessage(this.#at(input.rank), input.message);
+        return this.#onMessage(this.#rankState(input.rank), input.message);
       case 'exit':
-        return this.#onExit(this.#at(input.rank), input.end);
+        return this.#onExit(this.#rankState(input.rank), input.end);
       case 'signal':
         return this.#onSignal(input.name);
       case 'deadline':
         if (this.#phase === 'ending') return [{ kind: 'startGrace', ms: limits.lastPassMs }];
-        return this.#stop(this.#byDeadline(), 'deadline');
+        return this.#stop(this.#deadlineVerdict(), 'deadline');
       case 'warned':
         return this.#onWarned(input.name);
       case 'orphaned':
-        return this.#stop(verdictOf(orphanedFault(input.launcher)));
+        return this.#stop(createVerdict(orphanedFault(input.launcher)));
       case 'outputClosed':
         return this.#stop({ code: brokenPipeCode });
       case 'causeOver':
         return this.#phase === 'failing' ? this.#stop(undefined) : [];
       case 'graceOver':
-        if (this.#phase === 'ending') return this.#stopFor(this.#late());
+        if (this.#phase === 'ending') return this.#stopFor(this.#lateVerdict());
         if (this.#phase !== 'closing') return [];
         return this.#killed ? this.#end() : this.#killAll();
       case 'tick':
@@ -167,7 +167,7 @@ export class LauncherMachine {
 
   /** The loss that ended the run, if there was one. */
   get loss(): Loss | undefined {
-    return this.#isUnwanted ? undefined : this.#loss;
+    return this.#isCancelled ? undefined : this.#loss;
   }
 
   /** One line for tests and traces. */
@@ -176,15 +176,15 @@ export class LauncherMachine {
     return `${this.#phase} code=${this.#verdict?.code ?? '?'} [${states}]`;
   }
 
-  #at(rank: number): Rank {
-    const one = this.#ranks[rank];
-    assert(one !== undefined, 'inputs name ranks of the run');
-    return one;
+  #rankState(rank: number): RankState {
+    const host = this.#ranks[rank];
+    assert(host !== undefined, 'inputs name ranks of the run');
+    return host;
   }
 
-  #onMessage(one: Rank, message: FromHost): Outputs {
-    one.silentTicks = 0;
-    if (one.state === 'over' || one.state === 'gone') return [];
+  #onMessage(host: RankState, message: FromHost): Outputs {
+    host.silentTicks = 0;
+    if (host.state === 'over' || host.state === 'gone') return [];
     switch (message.kind) {
       case 'alive':
       case 'folder':
@@ -192,41 +192,41 @@ export class LauncherMachine {
       case 'ending':
         return this.#onEnding();
       case 'ready':
-        if (one.state !== 'starting') return [];
-        one.state = 'ready';
-        return this.#deal();
+        if (host.state !== 'starting') return [];
+        host.state = 'ready';
+        return this.#dispatchJobs();
       case 'event':
-        return this.#onEvent(one, message.event);
+        return this.#onEvent(host, message.event);
       case 'done':
-        one.state = 'over';
-        return one.rank === 0 ? this.#onResult(message.done) : [];
+        host.state = 'over';
+        return host.rank === 0 ? this.#onResult(message.done) : [];
       case 'fault':
-        one.state = 'over';
-        return this.#onFault(one, message.fault);
+        host.state = 'over';
+        return this.#onFault(host, message.fault);
     }
   }
 
   /** Sends the job to every host that is ready. Hosts other than rank 0 wait until the port of rank 0 is known. */
-  #deal(): Outputs {
+  #dispatchJobs(): Outputs {
     if (this.#phase !== 'starting' && this.#phase !== 'working') return [];
     const outputs: LauncherOutput[] = [];
-    for (const one of this.#ranks) {
-      const port = one.rank === 0 ? this.#config.port : this.#port;
-      if (one.state !== 'ready' || port === undefined) continue;
-      one.state = 'working';
-      outputs.push({ kind: 'sendJob', rank: one.rank, port });
+    for (const host of this.#ranks) {
+      const port = host.rank === 0 ? this.#config.port : this.#port;
+      if (host.state !== 'ready' || port === undefined) continue;
+      host.state = 'working';
+      outputs.push({ kind: 'sendJob', rank: host.rank, port });
     }
     return outputs;
   }
 
-  #onEvent(one: Rank, event: JobEvent): Outputs {
-    const { rank } = one;
+  #onEvent(host: RankState, event: JobEvent): Outputs {
+    const { rank } = host;
     switch (event.kind) {
       case 'listening':
         if (rank !== 0 || this.#port !== undefined) return [];
         this.#port = event.port;
         if (this.#phase === 'starting') this.#phase = 'working';
-        return this.#deal();
+        return this.#dispatchJobs();
       case 'status':
       case 'warning':
       case 'log':
@@ -241,10 +241,10 @@ export class LauncherMachine {
         this.#saved = event.out;
         return this.#phase === 'ending' ? [{ kind: 'startGrace', ms: limits.lastScoresMs }] : [];
       case 'progress':
-        one.clock = event.clock;
+        host.clock = event.clock;
         break;
       case 'load':
-        one.loading = event.bytesDone < event.bytesTotal;
+        host.loading = event.bytesDone < event.bytesTotal;
         break;
       case 'facts':
       case 'schedule':
@@ -258,7 +258,7 @@ export class LauncherMachine {
   /** Rank 0 continues to its result, even if it was asked to stop because another host was lost. */
   #onFinished(): Outputs {
     this.#isFinished = true;
-    if (this.#loss === undefined || this.#isUnwanted || this.#killed) return [];
+    if (this.#loss === undefined || this.#isCancelled || this.#killed) return [];
     this.#phase = 'working';
     this.#loss = this.#verdict = this.#symptom = undefined;
     return [{ kind: 'endGrace' }];
@@ -266,9 +266,9 @@ export class LauncherMachine {
 
   /** Rank 0 has the result. Its work is complete, even if a stop was under way. */
   #onResult(done: JobDone): Outputs {
-    const code = codeOfDone(done);
-    const early = this.#asked?.verdict.fault;
-    const remark = early === undefined || code === 0 ? [] : [remarkOn(early)];
+    const code = resultExitCode(done);
+    const early = this.#endRequest?.verdict.fault;
+    const remark = early === undefined || code === 0 ? [] : [createRemark(early)];
     this.#verdict = { code };
     this.#phase = 'closing';
     // Stops only the hosts that have no job yet: they would wait for one. The other hosts end by themselves.
@@ -277,34 +277,36 @@ export class LauncherMachine {
     return [{ kind: 'result', done }, ...remark, ...stops, { kind: 'startGrace' }];
   }
 
-  #onFault(one: Rank, said: Fault): Outputs {
-    if (this.#verdict !== undefined || this.#isSpare(one)) return [];
+  #onFault(host: RankState, reported: Fault): Outputs {
+    if (this.#verdict !== undefined || this.#isDispensable(host)) return [];
     // The host was asked to end early and aborted without a result, so the verdict of that request applies.
-    if (this.#asked && said.code === 'ERR_ABORTED') return this.#stopFor(this.#asked.verdict);
-    const fault = { ...said, message: `${said.message}\nreported by ${this.#name(one)}` };
-    if (fault.code !== 'ERR_PEER_LOST') return this.#stopFor(verdictOf(fault));
+    if (this.#endRequest && reported.code === 'ERR_ABORTED')
+      return this.#stopFor(this.#endRequest.verdict);
+    const fault = { ...reported, message: `${reported.message}\nreported by ${this.#name(host)}` };
+    if (fault.code !== 'ERR_PEER_LOST') return this.#stopFor(createVerdict(fault));
     if (this.#symptom !== undefined) return [];
     this.#symptom = fault;
     // If a host never began, the others have only given up waiting for it.
     const late = this.#ranks.find(({ state }) => state === 'starting');
-    const away = late && 'silent';
-    this.#loss = { rank: late?.rank, clock: this.#clock, away, isOwn: false };
+    const unreachable = late && 'silent';
+    this.#loss = { rank: late?.rank, clock: this.#clock, unreachable, isSelfInflicted: false };
     this.#phase = 'failing';
     return [{ kind: 'startCauseGrace' }];
   }
 
-  #onExit(one: Rank, end: RankEnd): Outputs {
-    if (one.state === 'gone') return [];
-    const expected = one.state === 'over' || this.#verdict !== undefined || this.#isSpare(one);
-    const verdict = expected ? undefined : this.#unexpected(one, end);
-    one.state = 'gone';
+  #onExit(host: RankState, end: RankEnd): Outputs {
+    if (host.state === 'gone') return [];
+    const expected =
+      host.state === 'over' || this.#verdict !== undefined || this.#isDispensable(host);
+    const verdict = expected ? undefined : this.#unexpectedExit(host, end);
+    host.state = 'gone';
     const outputs = verdict === undefined ? [] : this.#stopFor(verdict);
     const all = this.#ranks.every(({ state }) => state === 'gone');
     return all ? [...outputs, ...this.#end()] : outputs;
   }
 
   #onTick(): Outputs {
-    for (const one of this.#ranks) one.silentTicks += 1;
+    for (const host of this.#ranks) host.silentTicks += 1;
     if (this.#phase === 'closing') return [];
     const { silentTicksMax } = this.#config;
     const silent = this.#ranks.find(
@@ -312,22 +314,22 @@ export class LauncherMachine {
         state !== 'over' && state !== 'gone' && silentTicks >= silentTicksMax,
     );
     if (silent === undefined) return [];
-    if (this.#isSpare(silent)) {
+    if (this.#isDispensable(silent)) {
       silent.state = 'over';
       return [{ kind: 'kill', rank: silent.rank }];
     }
     const what = `${this.#name(silent)} has not answered for ${silentTicksMax} s`;
-    const away = silent.state === 'starting' ? 'silent' : undefined;
-    this.#loss = { rank: silent.rank, clock: this.#clock, away, isOwn: false };
-    const message = `${what}, ${this.#where(silent)}; it was killed\nis its machine up and reachable?`;
-    const verdict = verdictOf({ code: 'ERR_PEER_LOST', message });
+    const unreachable = silent.state === 'starting' ? 'silent' : undefined;
+    this.#loss = { rank: silent.rank, clock: this.#clock, unreachable, isSelfInflicted: false };
+    const message = `${what}, ${this.#describeProgress(silent)}; it was killed\nis its machine up and reachable?`;
+    const verdict = createVerdict({ code: 'ERR_PEER_LOST', message });
     return [{ kind: 'kill', rank: silent.rank }, ...this.#stopFor(verdict)];
   }
 
   #onWarned(name: WarningSignal): Outputs {
-    const { keepsStates } = this.#config;
-    const warn: LauncherOutput = { kind: 'warn', text: warnedText(name, keepsStates) };
-    if (!asksForState(name, keepsStates)) return [warn];
+    const { hasCheckpoints } = this.#config;
+    const warn: LauncherOutput = { kind: 'warn', text: formatSignalWarning(name, hasCheckpoints) };
+    if (!requestsCheckpoint(name, hasCheckpoints)) return [warn];
     return [
       warn,
       ...this.#running().map(({ rank }): LauncherOutput => ({ kind: 'sendKeep', rank })),
@@ -337,30 +339,30 @@ export class LauncherMachine {
   #onSignal(name: StopSignal): Outputs {
     // The second Ctrl-C: the user does not want to wait.
     if (this.#phase === 'closing') return this.#killAll();
-    const now = name === 'SIGINT' || this.#phase === 'ending';
-    return this.#stop(this.#bySignal(name), now ? undefined : name);
+    const isImmediate = name === 'SIGINT' || this.#phase === 'ending';
+    return this.#stop(this.#signalVerdict(name), isImmediate ? undefined : name);
   }
 
   /** If one host will have a result at the end of its pass, all will: they run the same program. */
   #onEnding(): Outputs {
-    if (this.#phase !== 'closing' || this.#killed || this.#asked === undefined) return [];
+    if (this.#phase !== 'closing' || this.#killed || this.#endRequest === undefined) return [];
     // If a host has already stopped, the others cannot finish the pass without it.
     if (this.#ranks.some(({ state }) => state === 'over' || state === 'gone')) return [];
-    const { by } = this.#asked;
+    const { by } = this.#endRequest;
     this.#phase = 'ending';
     this.#verdict = undefined;
     const grace: LauncherOutput =
       by === 'deadline' ? { kind: 'startGrace', ms: limits.lastPassMs } : { kind: 'endGrace' };
-    return [grace, { kind: 'warn', text: endingText(by) }];
+    return [grace, { kind: 'warn', text: formatEndingNote(by) }];
   }
 
   /** Handles an external request to stop. A run that is already failing keeps that failure as its verdict. */
   #stop(verdict: Verdict | undefined, after?: EarlyEnd): Outputs {
     if (this.#phase === 'closing') return [];
-    const own = this.#symptom === undefined ? verdict : verdictOf(this.#symptom);
-    assert(own !== undefined, 'who stops a run says why');
-    this.#asked = after && { by: after, verdict: own };
-    return this.#stopFor(own, after);
+    const effective = this.#symptom === undefined ? verdict : createVerdict(this.#symptom);
+    assert(effective !== undefined, 'who stops a run says why');
+    this.#endRequest = after && { by: after, verdict: effective };
+    return this.#stopFor(effective, after);
   }
 
   #stopFor(verdict: Verdict, after?: EarlyEnd): Outputs {
@@ -376,27 +378,27 @@ export class LauncherMachine {
   }
 
   /** True if the result does not depend on this host any more. */
-  #isSpare({ rank }: Rank): boolean {
+  #isDispensable({ rank }: RankState): boolean {
     return this.#isFinished && rank > 0;
   }
 
-  #running(): readonly Rank[] {
+  #running(): readonly RankState[] {
     return this.#ranks.filter(({ state }) => state !== 'over' && state !== 'gone');
   }
 
   #killAll(): Outputs {
     this.#killed = true;
-    const left = this.#ranks.filter(({ state }) => state !== 'gone');
-    const kills = left.map(({ rank }): LauncherOutput => ({ kind: 'kill', rank }));
+    const remaining = this.#ranks.filter(({ state }) => state !== 'gone');
+    const kills = remaining.map(({ rank }): LauncherOutput => ({ kind: 'kill', rank }));
     return [...kills, { kind: 'startGrace' }];
   }
 
   #end(): Outputs {
     // There is no verdict yet if all hosts ended while the machine waited for a cause, or for the last pass.
-    this.#verdict ??= this.#symptom ? verdictOf(this.#symptom) : this.#asked?.verdict;
+    this.#verdict ??= this.#symptom ? createVerdict(this.#symptom) : this.#endRequest?.verdict;
     assert(this.#verdict !== undefined, 'a run ends with a verdict');
     this.#phase = 'ended';
-    return lastOutputs(this.#verdict);
+    return createFinalOutputs(this.#verdict);
   }
 
   /** The highest clock of any host. Hosts that only work for another host's scheduler report no clock. */
@@ -406,52 +408,61 @@ export class LauncherMachine {
   }
 
   /** Describes the progress of a host. */
-  #where({ state, clock = this.#clock, loading }: Rank): string {
+  #describeProgress({ state, clock = this.#clock, loading }: RankState): string {
     if (state === 'waiting' || state === 'starting') return 'while starting';
     if (state === 'ready') return 'while waiting for rank 0';
     if (clock !== undefined) return `while training, at clock ${clock}`;
     return loading ? 'while loading' : 'before the first clock since its start';
   }
 
-  #name({ rank }: Rank): string {
+  #name({ rank }: RankState): string {
     return `rank ${rank} (${this.#config.hosts[rank]})`;
   }
 
   /** The verdict on a run that was asked to end, but did not end in time. */
-  #late(): Verdict {
-    const by = this.#asked?.by;
+  #lateVerdict(): Verdict {
+    const by = this.#endRequest?.by;
     const isSignal = by !== undefined && by !== 'deadline' && this.#saved !== undefined;
-    return isSignal ? this.#bySignal(by) : this.#byDeadline();
+    return isSignal ? this.#signalVerdict(by) : this.#deadlineVerdict();
   }
 
-  #bySignal(name: StopSignal): Verdict {
-    return stoppedBy(name, `${this.#where(this.#at(0))}${modelText(this.#saved)}`);
+  #signalVerdict(name: StopSignal): Verdict {
+    return createSignalVerdict(
+      name,
+      `${this.#describeProgress(this.#rankState(0))}${formatModelStatus(this.#saved)}`,
+    );
   }
 
-  #byDeadline(): Verdict {
+  #deadlineVerdict(): Verdict {
     const seconds = (this.#config.deadlineMs ?? 0) / 1000;
-    const what = `--deadline ${seconds} s passed ${this.#where(this.#at(0))}${modelText(this.#saved)}`;
-    return verdictOf({
+    const what = `--deadline ${seconds} s passed ${this.#describeProgress(this.#rankState(0))}${formatModelStatus(this.#saved)}`;
+    return createVerdict({
       code: 'ERR_DEADLINE',
       message: `${what}\nallow more seconds or fewer --passes`,
     });
   }
 
   /** The verdict on a host that ended without a message. */
-  #unexpected(one: Rank, end: RankEnd): Verdict {
-    const { signal, lastWords, fault } = end;
-    const away = fault && 'refused';
-    this.#loss = { rank: one.rank, clock: this.#clock, away, isOwn: isOwnEnd(end) };
-    if (fault !== undefined) return verdictOf(fault);
+  #unexpectedExit(host: RankState, end: RankEnd): Verdict {
+    const { signal, outputTail, fault } = end;
+    const unreachable = fault && 'refused';
+    this.#loss = {
+      rank: host.rank,
+      clock: this.#clock,
+      unreachable,
+      isSelfInflicted: isSelfInflicted(end),
+    };
+    if (fault !== undefined) return createVerdict(fault);
     // Ctrl-C reaches the whole process group; a host that has just begun does not ignore it yet.
-    if (signal !== null && signal in stopSignals) return this.#bySignal(signal as StopSignal);
-    const how = end.how ?? `its host process ${howEnded(end)}`;
-    const words = lastWords.length > 0 ? `; it last wrote: ${lastWords.join(' | ')}` : '';
-    const { ownProgram } = this.#config;
-    const what = `${this.#name(one)} is lost: ${how} ${this.#where(one)}${words}`;
-    const advice = end.how === undefined ? adviceOn(end, ownProgram) : 'is its network up?';
+    if (signal !== null && signal in stopSignals) return this.#signalVerdict(signal as StopSignal);
+    const how = end.how ?? `its host process ${describeExit(end)}`;
+    const output = outputTail.length > 0 ? `; it last wrote: ${outputTail.join(' | ')}` : '';
+    const { isCustomProgram } = this.#config;
+    const what = `${this.#name(host)} is lost: ${how} ${this.#describeProgress(host)}${output}`;
+    const advice =
+      end.how === undefined ? suggestRemedy(end, isCustomProgram) : 'is its network up?';
     const message = `${what}\n${advice}`;
-    const byProgram = ownProgram && signal === null && end.how === undefined;
-    return verdictOf({ code: byProgram ? 'ERR_PROGRAM' : 'ERR_PEER_LOST', message });
+    const byProgram = isCustomProgram && signal === null && end.how === undefined;
+    return createVerdict({ code: byProgram ? 'ERR_PROGRAM' : 'ERR_PEER_LOST', message });
   }
 }

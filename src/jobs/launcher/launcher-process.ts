@@ -2,7 +2,7 @@
 // step. Its id tells apart launches that have no name. A rank ends when this process is gone.
 //
 //   mpirun ── sh ── npx ── perpetuum        the launcher is the nearest ancestor without the rank variable
-import { readSystem } from '../../base/allowance.ts';
+import { readSystemFile } from '../../base/resource-limits.ts';
 
 export type LauncherProcess = {
   readonly pid: number;
@@ -16,7 +16,7 @@ export type LauncherProcess = {
 /** Reads a file in /proc/PID. */
 export type ProcessFiles = (pid: number, file: 'stat' | 'environ' | 'status') => string | undefined;
 
-const kernelFiles: ProcessFiles = (pid, file) => readSystem(`/proc/${pid}/${file}`);
+const kernelFiles: ProcessFiles = (pid, file) => readSystemFile(`/proc/${pid}/${file}`);
 
 /** Parent and start time from /proc/PID/stat. They follow the name, which may contain spaces and brackets. */
 function parseStat(text: string | undefined): { parent: number; started: string } | undefined {
@@ -25,28 +25,29 @@ function parseStat(text: string | undefined): { parent: number; started: string 
   return started === undefined || !(parent >= 0) ? undefined : { parent, started };
 }
 
-/** The launcher that set the variable `marker` for process `own`. Undefined if the system does not reveal it. */
+/** The launcher that set the variable `marker` for process `rankPid`. Undefined if the system does not reveal it. */
 export function findLauncher(
-  own: number,
+  rankPid: number,
   marker: string,
   files: ProcessFiles = kernelFiles,
 ): LauncherProcess | undefined {
-  const startOf = (pid: number) => parseStat(files(pid, 'stat'))?.started;
-  const coresOf = (pid: number) => /^Cpus_allowed:.*$/m.exec(files(pid, 'status') ?? '')?.[0];
-  const knowsRank = (pid: number) => `\0${files(pid, 'environ') ?? ''}`.includes(`\0${marker}=`);
-  let pid = own;
+  const readStartTime = (pid: number) => parseStat(files(pid, 'stat'))?.started;
+  const readAffinity = (pid: number) => /^Cpus_allowed:.*$/m.exec(files(pid, 'status') ?? '')?.[0];
+  const hasRankVariable = (pid: number) =>
+    `\0${files(pid, 'environ') ?? ''}`.includes(`\0${marker}=`);
+  let pid = rankPid;
   do {
     const parent = parseStat(files(pid, 'stat'))?.parent;
     // If the parent of a process is gone, its launcher can no longer be found.
     if (parent === undefined || parent <= 1) return undefined;
     pid = parent;
-  } while (knowsRank(pid));
-  const started = startOf(pid);
+  } while (hasRankVariable(pid));
+  const started = readStartTime(pid);
   if (started === undefined) return undefined;
   return {
     pid,
     id: `${pid}-${started}`,
-    binds: coresOf(own) !== coresOf(pid),
-    isRunning: () => startOf(pid) === started,
+    binds: readAffinity(rankPid) !== readAffinity(pid),
+    isRunning: () => readStartTime(pid) === started,
   };
 }

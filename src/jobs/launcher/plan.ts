@@ -1,8 +1,8 @@
 // Plans a launch before anything is started: ranks, their hosts and threads, and the address of rank 0.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { isLoopback } from '../../base/place.ts';
-import { addressOf, type HostSpec } from './hosts.ts';
+import { isLoopback } from '../../base/cluster-config.ts';
+import { hostAddress, type HostSpec } from './hosts.ts';
 
 export type RankPlan = {
   readonly rank: number;
@@ -54,44 +54,46 @@ export function planLocal(size: number, { threads, port }: PlanOptions): LaunchP
  */
 export function planHosts(
   hosts: readonly HostSpec[],
-  ownName: string,
+  hostname: string,
   { threads, port, spares = 0 }: PlanOptions,
 ): LaunchPlan {
   if (spares >= hosts.length) {
     const rule = `--spares ${spares} leaves no host to begin with: ${hosts.length} are named`;
     throw new SystemError('ERR_CONFIG', `${rule}\nname more, or fewer spare ones`);
   }
-  const here = ['localhost', local, '::1', ownName];
+  const localNames = ['localhost', local, '::1', hostname];
   const ranks = hosts.map((spec, rank): RankPlan => {
     const { name, slots } = spec;
     return {
       rank,
-      host: addressOf(spec),
-      ssh: here.includes(name) ? undefined : name,
+      host: hostAddress(spec),
+      ssh: localNames.includes(name) ? undefined : name,
       threads: slots ?? threads,
       share: hosts.filter((other) => other.name === name).length,
     };
   });
-  const far = ranks.find(({ host }) => !isLoopback(host) && host !== ownName);
-  const near = ranks.find(({ host }) => isLoopback(host));
-  if (far !== undefined && near !== undefined) {
-    const rule = `${far.host} cannot reach ${near.host}: on each machine that name means the machine itself`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nname this machine as ${far.host} knows it`);
+  const remote = ranks.find(({ host }) => !isLoopback(host) && host !== hostname);
+  const loopback = ranks.find(({ host }) => isLoopback(host));
+  if (remote !== undefined && loopback !== undefined) {
+    const rule = `${remote.host} cannot reach ${loopback.host}: on each machine that name means the machine itself`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nname this machine as ${remote.host} knows it`);
   }
-  const alone = ranks.every(({ ssh }) => ssh === undefined);
+  const isAllLocal = ranks.every(({ ssh }) => ssh === undefined);
   const first = ranks[0]?.host ?? local;
-  const rankZeroHost = alone || first === 'localhost' ? local : first;
+  const rankZeroHost = isAllLocal || first === 'localhost' ? local : first;
   const all = { ranks, spares: [], rankZeroHost, port: port ?? hosts[0]?.port ?? 0 };
   const members = ranks.slice(0, ranks.length - spares).map(({ rank }) => rank);
-  return { ...planOf(all, members), spares: ranks.slice(members.length) };
+  return { ...restrictPlan(all, members), spares: ranks.slice(members.length) };
 }
 
 /** The launch reduced to these hosts, renumbered from 0. */
-export function planOf(plan: LaunchPlan, members: readonly number[]): LaunchPlan {
-  const left = [...plan.ranks, ...plan.spares].filter(({ rank }) => members.includes(rank));
-  const ranks = left.map((one, rank) => {
-    const share = left.filter(({ host, ssh }) => host === one.host && ssh === one.ssh).length;
-    return { ...one, rank, share };
+export function restrictPlan(plan: LaunchPlan, members: readonly number[]): LaunchPlan {
+  const remaining = [...plan.ranks, ...plan.spares].filter(({ rank }) => members.includes(rank));
+  const ranks = remaining.map((member, rank) => {
+    const share = remaining.filter(
+      ({ host, ssh }) => host === member.host && ssh === member.ssh,
+    ).length;
+    return { ...member, rank, share };
   });
   const [first] = ranks;
   const rankZeroHost = plan.rankZeroHost === local || !first ? plan.rankZeroHost : first.host;
@@ -99,21 +101,21 @@ export function planOf(plan: LaunchPlan, members: readonly number[]): LaunchPlan
 }
 
 /** Number of threads for a rank on a machine with `cores` cores. */
-export function threadsOf({ threads, share }: RankPlan, cores: number): number {
+export function countRankThreads({ threads, share }: RankPlan, cores: number): number {
   const fair = Math.max(1, Math.floor(cores / share));
   return Math.min(threads ?? fair, limits.workersMax);
 }
 
-/** Output of --dry-run. `commandOf` gives the command line of a rank, ready for a shell. */
-export function planText(
+/** Output of --dry-run. `formatCommand` gives the command line of a rank, ready for a shell. */
+export function formatPlan(
   { ranks, spares, rankZeroHost, port }: LaunchPlan,
   job: string,
-  commandOf: (rank: RankPlan) => string,
+  formatCommand: (rank: RankPlan) => string,
 ): string {
   const lines = ranks.map((rank) => {
     const cores = rank.share === 1 ? 'one per core' : `cores / ${rank.share}, at least 1`;
     const threads = rank.threads ?? cores;
-    return `rank ${rank.rank}  ${rank.host}  threads: ${threads}\n  ${commandOf(rank)}\n`;
+    return `rank ${rank.rank}  ${rank.host}  threads: ${threads}\n  ${formatCommand(rank)}\n`;
   });
   const size = `${ranks.length} ${ranks.length === 1 ? 'host' : 'hosts'}`;
   const where = `${rankZeroHost}, port ${port === 0 ? 'chosen when it starts' : port}`;

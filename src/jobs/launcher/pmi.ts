@@ -11,21 +11,21 @@
 import { Socket } from 'node:net';
 import { SystemError } from '../../base/errors.ts';
 
-export type PmiAnswer = ReadonlyMap<string, string>;
+export type PmiResponse = ReadonlyMap<string, string>;
 
 /** `cmd=get_result rc=0 value=a b`: a value is the rest of its line. */
-export function parseAnswer(line: string): PmiAnswer {
-  const answer = new Map<string, string>();
+export function parseResponse(line: string): PmiResponse {
+  const response = new Map<string, string>();
   const [, words = '', value] = /^(.*?)(?: ?\bvalue=(.*))?$/.exec(line) ?? [];
   for (const word of words.split(' ')) {
     const at = word.indexOf('=');
-    if (at > 0) answer.set(word.slice(0, at), word.slice(at + 1));
+    if (at > 0) response.set(word.slice(0, at), word.slice(at + 1));
   }
-  if (value !== undefined) answer.set('value', value);
-  return answer;
+  if (value !== undefined) response.set('value', value);
+  return response;
 }
 
-function broken(what: string): SystemError {
+function pmiError(what: string): SystemError {
   const next = 'a launcher lets its processes meet once: start another one for the next run';
   return new SystemError('ERR_PEER_LOST', `the launcher does not let ranks meet: ${what}\n${next}`);
 }
@@ -39,65 +39,65 @@ export class Pmi {
   readonly #socket: Socket;
   readonly #waiting: { resolve(line: string): void; reject(error: Error): void }[] = [];
   #text = '';
-  #over: Error | undefined;
+  #failure: Error | undefined;
   #store = '';
 
   constructor(socket: Socket) {
     this.#socket = socket;
-    this.#socket.on('data', (bytes: Buffer) => this.#take(bytes.toString('latin1')));
+    this.#socket.on('data', (bytes: Buffer) => this.#onData(bytes.toString('latin1')));
     this.#socket.on('error', (error) => this.#end(error.message));
     this.#socket.on('close', () => this.#end('the connection to it is closed'));
   }
 
   /** Opens the connection. Returns the name of the launch. @throws ERR_PEER_LOST */
   async begin(): Promise<string> {
-    await this.#ask('init pmi_version=1 pmi_subversion=1', 'response_to_init');
-    const answer = await this.#ask('get_my_kvsname', 'my_kvsname');
-    this.#store = answer.get('kvsname') ?? '';
+    await this.#request('init pmi_version=1 pmi_subversion=1', 'response_to_init');
+    const response = await this.#request('get_my_kvsname', 'my_kvsname');
+    this.#store = response.get('kvsname') ?? '';
     return this.#store;
   }
 
   async put(key: string, value: string): Promise<void> {
-    await this.#ask(`put kvsname=${this.#store} key=${key} value=${value}`, 'put_result');
+    await this.#request(`put kvsname=${this.#store} key=${key} value=${value}`, 'put_result');
   }
 
   async get(key: string): Promise<string> {
-    const answer = await this.#ask(`get kvsname=${this.#store} key=${key}`, 'get_result');
-    return answer.get('value') ?? '';
+    const response = await this.#request(`get kvsname=${this.#store} key=${key}`, 'get_result');
+    return response.get('value') ?? '';
   }
 
   /** Resolves when all processes of the launch have called `barrier`; then each can get the values that others put. */
   async barrier(): Promise<void> {
-    await this.#ask('barrier_in', 'barrier_out');
+    await this.#request('barrier_in', 'barrier_out');
   }
 
   /** Finalises and closes the connection. A launcher treats a process that skips this as crashed. */
   async end(): Promise<void> {
     // If an earlier request is still unanswered, this one would get no answer either.
-    const listens = this.#over === undefined && this.#waiting.length === 0;
-    if (listens) await this.#ask('finalize', 'finalize_ack').catch(() => undefined);
+    const listens = this.#failure === undefined && this.#waiting.length === 0;
+    if (listens) await this.#request('finalize', 'finalize_ack').catch(() => undefined);
     this.#socket.destroy();
   }
 
-  async #ask(command: string, expected: string): Promise<PmiAnswer> {
-    if (this.#over !== undefined) throw this.#over;
+  async #request(command: string, expected: string): Promise<PmiResponse> {
+    if (this.#failure !== undefined) throw this.#failure;
     const line = await new Promise<string>((resolve, reject) => {
       this.#waiting.push({ resolve, reject });
       this.#socket.write(`cmd=${command}\n`);
     });
-    const answer = parseAnswer(line);
-    if (answer.get('cmd') === expected && (answer.get('rc') ?? '0') === '0') return answer;
-    throw broken(`it answers ${line.slice(0, 100)} to ${command.split(' ')[0]}`);
+    const response = parseResponse(line);
+    if (response.get('cmd') === expected && (response.get('rc') ?? '0') === '0') return response;
+    throw pmiError(`it answers ${line.slice(0, 100)} to ${command.split(' ')[0]}`);
   }
 
-  #take(text: string): void {
+  #onData(text: string): void {
     const lines = (this.#text + text).split('\n');
     this.#text = lines.pop() ?? '';
     for (const line of lines) this.#waiting.shift()?.resolve(line);
   }
 
-  #end(why: string): void {
-    this.#over ??= broken(why);
-    for (const { reject } of this.#waiting.splice(0)) reject(this.#over);
+  #end(reason: string): void {
+    this.#failure ??= pmiError(reason);
+    for (const { reject } of this.#waiting.splice(0)) reject(this.#failure);
   }
 }

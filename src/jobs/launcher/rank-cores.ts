@@ -3,27 +3,27 @@
 import { cpus } from 'node:os';
 import { usableCores } from '../../base/cores.ts';
 import { limits } from '../../base/limits.ts';
-import type { Told } from './join.ts';
+import type { RankInfo } from './join.ts';
 
 /** Cores of the machine, and cores that this process may use. */
 export type Cores = { readonly all: number; readonly free: number };
 
-const here = (): Cores => ({ all: cpus().length, free: usableCores() });
+const detectCores = (): Cores => ({ all: cpus().length, free: usableCores() });
 
 /**
  * Number of cores for this process, which may share the machine with other ranks. `isBound`: the launcher has pinned it
  * to a set of cores, which is either its own or shared by all ranks here.
  */
-export function shareOf(
-  { localSize, cores, coresHere = Infinity }: Pick<Told, 'localSize' | 'cores' | 'coresHere'>,
+export function computeCoreShare(
+  { localSize, cores, coresHere = Infinity }: Pick<RankInfo, 'localSize' | 'cores' | 'coresHere'>,
   isBound: boolean,
-  { all, free } = here(),
+  { all, free } = detectCores(),
 ): number {
   const shared = Math.min(coresHere, isBound ? all : free);
   // Assumes that every rank is pinned to `free` cores. If the other ranks then leave some of `shared`, this rank's
   // cores are its own.
-  const isOwn = isBound && free * (localSize - 1) < shared;
-  const fair = isOwn ? free : Math.max(1, Math.floor(shared / localSize));
+  const isExclusive = isBound && free * (localSize - 1) < shared;
+  const fair = isExclusive ? free : Math.max(1, Math.floor(shared / localSize));
   // A step may have fewer cores than were reserved for its batch script.
   return Math.min(cores ?? fair, free, limits.workersMax);
 }
@@ -35,27 +35,28 @@ const remedies: Readonly<Record<string, string>> = {
   Slurm: '--cpus-per-task=N of srun',
 };
 
-type Crew = {
+type RankUsage = {
   readonly threads: number;
   /** Processes of the run on this machine. */
   readonly ranks: number;
   /** True in a Slurm job, whose binding also restricts other launchers. */
   readonly inJob?: boolean;
   /** True if the Slurm job set its cores per task explicitly. Idle cores then cause no warning. */
-  readonly isAsked?: boolean;
+  readonly hasExplicitCores?: boolean;
 };
 
 /** A warning if the launcher's binding leaves cores idle, or gives fewer cores than `threads`; else undefined. */
-export function boundText(
+export function formatBindingWarning(
   launcher: string,
-  { threads, ranks, inJob = false, isAsked = false }: Crew,
-  { all, free } = here(),
+  { threads, ranks, inJob = false, hasExplicitCores = false }: RankUsage,
+  { all, free } = detectCores(),
 ): string | undefined {
-  const isIdle = !isAsked && free === 1 && all > ranks;
+  const isIdle = !hasExplicitCores && free === 1 && all > ranks;
   const isCrowded = free < all && threads > free;
   if (!isIdle && !isCrowded) return undefined;
-  const own = remedies[launcher] ?? 'starting it without binding it to cores';
-  const remedy = inJob && launcher !== 'Slurm' ? `${own}, or --cpus-per-task=N of the job,` : own;
+  const baseRemedy = remedies[launcher] ?? 'starting it without binding it to cores';
+  const remedy =
+    inJob && launcher !== 'Slurm' ? `${baseRemedy}, or --cpus-per-task=N of the job,` : baseRemedy;
   const who = ranks > 1 ? 'each rank' : 'this process';
   const has = threads === 1 ? '1 thread' : `${threads} threads`;
   const on = `${free} of the ${all} cores here`;

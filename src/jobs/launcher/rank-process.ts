@@ -1,15 +1,15 @@
-// How launcher and guardian control a host process: a local fork here, or over ssh in remote/remote-rank.ts.
+// How launcher and monitor control a host process: a local fork here, or over ssh in remote/remote-rank.ts.
 import type { ChildProcess } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import type { Fault } from '../../base/errors.ts';
-import { limitRemedy } from '../../base/system-limits.ts';
+import { findLimitRemedy } from '../../base/system-limits.ts';
 import { defaultThreads } from '../../base/threads.ts';
 import type { FromHost, ToHost } from './channel.ts';
-import type { HostProcess } from './inner-host.ts';
-import { LastWords } from './last-words.ts';
-import { watchMemoryKills } from './memory-kills.ts';
-import { Leftovers } from './leftovers.ts';
-import type { RankEnd } from './guardian-machine.ts';
+import type { HostProcess } from './in-process-host.ts';
+import { OutputTail } from './exit-diagnosis.ts';
+import { watchOomKills } from './oom-kills.ts';
+import { TempFolders } from './temp-folders.ts';
+import type { RankEnd } from './monitor-machine.ts';
 
 export type RankListener = {
   message(message: FromHost): void;
@@ -34,11 +34,11 @@ export type RankProcess = {
 };
 
 /** Time to wait for a process's last output after its exit. A grandchild may keep the pipe open. */
-export const lastWordsMs = 200;
+export const outputTailMs = 200;
 
 /**
  * Calls `ended` when the process exits. `ended` returns a callback, which runs after the process's last output, or
- * after `lastWordsMs`.
+ * after `outputTailMs`.
  */
 export function onExit(
   child: Pick<HostProcess, 'on' | 'once'>,
@@ -46,7 +46,7 @@ export function onExit(
 ): void {
   child.on('exit', (code, signal) => {
     const report = ended(code, signal);
-    const late = setTimeout(report, lastWordsMs);
+    const late = setTimeout(report, outputTailMs);
     child.once('close', () => {
       clearTimeout(late);
       report();
@@ -69,15 +69,15 @@ function sendTo(host: Pick<HostProcess, 'connected' | 'send'>, message: ToHost):
 }
 
 /** Copies a stream of a process to standard error, with backpressure. */
-export function passOn(
+export function forwardOutput(
   source: Readable,
-  words: LastWords,
+  tail: OutputTail,
   listener: Pick<RankListener, 'text' | 'err'>,
 ): void {
   const { err } = listener;
   source.setEncoding('utf8');
   source.on('data', (text: string) => {
-    words.add(text);
+    tail.add(text);
     listener.text(text);
     if (!err.writableNeedDrain) return;
     source.pause();
@@ -88,30 +88,31 @@ export function passOn(
 
 /** A rank on this machine. `name`: what messages call the process. */
 export function forkRank(host: HostProcess, listener: RankListener, name: string): RankProcess {
-  const words = new LastWords();
-  for (const stream of [host.stdout, host.stderr]) if (stream) passOn(stream, words, listener);
-  const leftovers = new Leftovers();
+  const tail = new OutputTail();
+  for (const stream of [host.stdout, host.stderr])
+    if (stream) forwardOutput(stream, tail, listener);
+  const tempFolders = new TempFolders();
   host.on('message', (message) => {
-    leftovers.heard(message as FromHost);
+    tempFolders.onMessage(message as FromHost);
     listener.message(message as FromHost);
   });
-  let over = false;
-  const end = (how: Omit<RankEnd, 'lastWords'>) => {
-    if (over) return;
-    over = true;
-    listener.ended({ ...how, lastWords: words.lines() });
+  let ended = false;
+  const end = (exit: Omit<RankEnd, 'outputTail'>) => {
+    if (ended) return;
+    ended = true;
+    listener.ended({ ...exit, outputTail: tail.lines() });
   };
-  const ranOut = watchMemoryKills();
+  const wasOomKilled = watchOomKills();
   onExit(host, (code, signal) => {
-    leftovers.remove();
-    const how = { code, signal, outOfMemory: ranOut(signal) };
-    return () => end(how);
+    tempFolders.remove();
+    const exit = { code, signal, outOfMemory: wasOomKilled(signal) };
+    return () => end(exit);
   });
   host.on('error', (error) => {
     // A host with a process id has started: the error is then only a lost message, and `exit` will follow.
     if (host.pid !== undefined) return;
     const what = `${name} could not be started: ${error.message}`;
-    const remedy = limitRemedy(error.message);
+    const remedy = findLimitRemedy(error.message);
     const fault: Fault =
       remedy === undefined
         ? { code: 'ERR_INTERNAL', message: what }
@@ -124,7 +125,7 @@ export function forkRank(host: HostProcess, listener: RankListener, name: string
     kill: () => endChild(host, 'SIGKILL'),
     release() {
       endChild(host, 'SIGKILL');
-      leftovers.remove();
+      tempFolders.remove();
       // A grandchild of a user's program may still hold the pipes: they are not waited for.
       host.stdout?.destroy();
       host.stderr?.destroy();

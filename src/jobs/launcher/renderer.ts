@@ -6,7 +6,7 @@ export type Renderer = {
   /** `from`: the prefix of every line, which names the host. */
   show(event: JobEvent, from?: string): void;
   /** Output that a host process wrote by itself, byte for byte. */
-  foreign(text: string): void;
+  passThrough(text: string): void;
   /** Called every second or so, to update the elapsed time. */
   tick(): void;
   result(done: JobDone, job: Job): void;

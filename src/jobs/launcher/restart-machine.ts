@@ -55,44 +55,44 @@ export function restartEvent({
 }
 
 /** Where a fault happened: the host's index in the config, if known, and the clock of the run. */
-type Place = { readonly member: number | undefined; readonly clock: number | undefined };
+type FaultLocation = { readonly member: number | undefined; readonly clock: number | undefined };
 
 export class RestartMachine {
   readonly #config: RestartConfig;
   readonly #size: number;
   #members: readonly number[];
   /** Hosts that failed to start since the last counted restart. */
-  #away: readonly number[] = [];
+  #unreachable: readonly number[] = [];
   #attempt: LauncherMachine;
   #restarts = 0;
-  #before: Place | undefined;
+  #lastFault: FaultLocation | undefined;
 
   constructor(config: RestartConfig) {
     this.#config = config;
     this.#size = config.hosts.length - config.spares;
-    this.#members = this.#present();
-    this.#attempt = this.#attemptOf();
+    this.#members = this.#availableMembers();
+    this.#attempt = this.#createAttempt();
   }
 
   step(input: LauncherInput): readonly RestartOutput[] {
-    const outputs = this.#attempt.step(input).map((output) => this.#counted(output));
+    const outputs = this.#attempt.step(input).map((output) => this.#addRestartCount(output));
     const failure = outputs.at(-2);
     if (outputs.at(-1)?.kind !== 'exit' || failure?.kind !== 'failure') return outputs;
     const { fault, exitCode } = failure;
     const earlier = outputs.slice(0, -2);
     const next = this.#next(fault);
     if (typeof next !== 'string') return [...earlier, ...next];
-    const told = { ...fault, message: `${fault.message}${next}` };
-    return [...earlier, { ...failure, fault: told }, { kind: 'exit', code: exitCode }];
+    const annotated = { ...fault, message: `${fault.message}${next}` };
+    return [...earlier, { ...failure, fault: annotated }, { kind: 'exit', code: exitCode }];
   }
 
   /** The hosts of the next attempt: as many as at the start, if enough are left. */
-  #present(): readonly number[] {
+  #availableMembers(): readonly number[] {
     const all = this.#config.hosts.map((_, member) => member);
-    return all.filter((member) => !this.#away.includes(member)).slice(0, this.#size);
+    return all.filter((member) => !this.#unreachable.includes(member)).slice(0, this.#size);
   }
 
-  #attemptOf(): LauncherMachine {
+  #createAttempt(): LauncherMachine {
     const names = this.#members.map((member) => this.#config.hosts[member]);
     assert(
       names.every((name) => name !== undefined),
@@ -107,7 +107,7 @@ export class RestartMachine {
   }
 
   /** Adds the number of restarts to the result of a training. */
-  #counted(output: LauncherOutput): LauncherOutput {
+  #addRestartCount(output: LauncherOutput): LauncherOutput {
     if (output.kind !== 'result' || output.done.command !== 'train') return output;
     if (this.#restarts === 0) return output;
     const result = { ...output.done.result, restarts: this.#restarts };
@@ -120,38 +120,38 @@ export class RestartMachine {
     const { loss } = this.#attempt;
     if (restartsMax === 0 || loss === undefined) return '';
     // A lost machine's DNS name or ssh key may be gone, too. That counts as a loss, not as a configuration error.
-    if (fault.code !== 'ERR_PEER_LOST' && loss.away !== 'refused') return '';
+    if (fault.code !== 'ERR_PEER_LOST' && loss.unreachable !== 'refused') return '';
     const member = loss.rank === undefined ? undefined : this.#members[loss.rank];
-    if (loss.away === undefined || !this.#goesOnWithout(member)) {
-      const before = this.#before;
-      if (loss.away === 'refused') return before === undefined ? '' : '\nno host is left';
-      const here: Place = { member, clock: loss.clock };
-      this.#before = here;
-      const isSame = before?.member === here.member && before?.clock === here.clock;
-      if (before && isSame && loss.isOwn) {
+    if (loss.unreachable === undefined || !this.#tryDropHost(member)) {
+      const before = this.#lastFault;
+      if (loss.unreachable === 'refused') return before === undefined ? '' : '\nno host is left';
+      const location: FaultLocation = { member, clock: loss.clock };
+      this.#lastFault = location;
+      const isSame = before?.member === location.member && before?.clock === location.clock;
+      if (before && isSame && loss.isSelfInflicted) {
         return '\nit failed in the same way before the restart, so another restart would not help';
       }
       if (this.#restarts === restartsMax)
         return `\nit is lost after ${restartsMax} ${restartsMax === 1 ? 'restart' : 'restarts'}`;
       this.#restarts += 1;
-      this.#away = [];
-      this.#members = this.#present();
+      this.#unreachable = [];
+      this.#members = this.#availableMembers();
     }
-    this.#attempt = this.#attemptOf();
+    this.#attempt = this.#createAttempt();
     const restart = { members: this.#members, restart: this.#restarts, restartsMax, fault };
     return [{ kind: 'restart', ...restart }, ...this.#attempt.step({ kind: 'begin' })];
   }
 
   /** Drops a host that failed to start. This does not count as a restart. False if the run needs the host. */
-  #goesOnWithout(member: number | undefined): boolean {
+  #tryDropHost(member: number | undefined): boolean {
     if (member === undefined) return false;
-    const before = this.#away;
-    this.#away = [...before, member];
-    const members = this.#present();
+    const before = this.#unreachable;
+    this.#unreachable = [...before, member];
+    const members = this.#availableMembers();
     // The first attempt needs the full number of hosts. After a restart, one is enough.
-    const isEnough = members.length >= (this.#before === undefined ? this.#size : 1);
+    const isEnough = members.length >= (this.#lastFault === undefined ? this.#size : 1);
     if (isEnough) this.#members = members;
-    else this.#away = before;
+    else this.#unreachable = before;
     return isEnough;
   }
 }

@@ -7,7 +7,7 @@ const secretBytesMin = 16;
 const secretBytesMax = 1024 * 1024;
 
 /** A secret for one launch. */
-export function freshSecret(): Uint8Array {
+export function generateSecret(): Uint8Array {
   return new Uint8Array(randomBytes(32));
 }
 
@@ -17,15 +17,15 @@ export function freshSecret(): Uint8Array {
  */
 export function readSecret(path: string): { secret: Uint8Array; warning: string | undefined } {
   let bytes: Buffer;
-  let about: Stats;
+  let stats: Stats;
   try {
-    about = statSync(path);
-    if (about.size > secretBytesMax) throw new Error(`it has ${about.size} bytes`);
+    stats = statSync(path);
+    if (stats.size > secretBytesMax) throw new Error(`it has ${stats.size} bytes`);
     bytes = readFileSync(path);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const reason = cause instanceof Error ? cause.message : String(cause);
     const next = 'make one: head -c 32 /dev/urandom > secret; chmod 600 secret';
-    throw new SystemError('ERR_CONFIG', `--secret ${path} cannot be read: ${why}\n${next}`);
+    throw new SystemError('ERR_CONFIG', `--secret ${path} cannot be read: ${reason}\n${next}`);
   }
   if (bytes.length < secretBytesMin) {
     const rule = `--secret must be a file of at least ${secretBytesMin} bytes`;
@@ -33,8 +33,11 @@ export function readSecret(path: string): { secret: Uint8Array; warning: string 
     throw new SystemError('ERR_CONFIG', `${rule}, ${path} has ${bytes.length}\n${next}`);
   }
   // Group access is fine if root owns the file: it was granted on purpose, as Kubernetes does.
-  const isGiven = about.uid === 0 && process.getuid?.() !== 0;
-  const open = process.platform !== 'win32' && (about.mode & (isGiven ? 0o007 : 0o077)) !== 0;
-  const warning = open ? `--secret ${path} can be read by others: chmod 600 ${path}` : undefined;
+  const isRootOwned = stats.uid === 0 && process.getuid?.() !== 0;
+  const isExposed =
+    process.platform !== 'win32' && (stats.mode & (isRootOwned ? 0o007 : 0o077)) !== 0;
+  const warning = isExposed
+    ? `--secret ${path} can be read by others: chmod 600 ${path}`
+    : undefined;
   return { secret: new Uint8Array(createHash('sha256').update(bytes).digest()), warning };
 }

@@ -1,4 +1,4 @@
-// External events for the guardian and the launcher: signals, the deadline, closed output, and timer ticks.
+// External events for the monitor and the launcher: signals, the deadline, closed output, and timer ticks.
 import { limits } from '../../base/limits.ts';
 import { stopSignals, warningSignals } from '../../base/signals.ts';
 import type { StopSignal, WarningSignal } from '../../base/signals.ts';
@@ -25,11 +25,11 @@ export type Terminal = {
  * and `timeout` signals a process and then its group.
  */
 function onSignal(name: StopSignal, feed: (input: TerminalInput) => void): () => void {
-  let heardMs = -Infinity;
+  let lastSignalMs = -Infinity;
   return () => {
     const nowMs = performance.now();
-    if (name !== 'SIGINT' && nowMs - heardMs < limits.signalEchoMs) return;
-    heardMs = nowMs;
+    if (name !== 'SIGINT' && nowMs - lastSignalMs < limits.signalEchoMs) return;
+    lastSignalMs = nowMs;
     feed({ kind: 'signal', name });
   };
 }
@@ -44,14 +44,14 @@ export function listenToTerminal(
     ...names.map((name) => [name, onSignal(name, feed)] as const),
     ...warningSignals.map((name) => [name, () => feed({ kind: 'warned', name })] as const),
   ];
-  for (const [name, act] of onSignals) process.on(name, act);
+  for (const [name, handler] of onSignals) process.on(name, handler);
   const onOutput = () => feed({ kind: 'outputClosed' });
   out.on('error', onOutput);
   const deadline =
     deadlineMs === undefined ? undefined : setTimeout(() => feed({ kind: 'deadline' }), deadlineMs);
   const ticks = setInterval(() => feed({ kind: 'tick' }), limits.aliveMs);
   return () => {
-    for (const [name, act] of onSignals) process.off(name, act);
+    for (const [name, handler] of onSignals) process.off(name, handler);
     out.off('error', onOutput);
     clearTimeout(deadline);
     clearInterval(ticks);

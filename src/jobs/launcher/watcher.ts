@@ -13,14 +13,14 @@ export type RunEnd = {
 
 export type Watcher = {
   event(rank: number, event: JobEvent): void;
-  /** The reason why a host could not go on. */
+  /** The reason why a host could not continue. */
   fault(rank: number, fault: Fault): void;
   /** The last call. The process does not exit until it resolves. */
   end(end: RunEnd): Promise<void>;
 };
 
 /** Forwards the events of a run to its watcher, if there is one. */
-export class Informant {
+export class WatcherNotifier {
   readonly #watcher: Watcher | undefined;
   readonly #rank: number;
   #done: JobDone | undefined;
@@ -32,19 +32,19 @@ export class Informant {
     this.#rank = rank;
   }
 
-  heard(rank: number, message: FromHost): void {
+  onMessage(rank: number, message: FromHost): void {
     if (message.kind === 'event') this.#watcher?.event(rank, message.event);
     if (message.kind === 'fault') this.#watcher?.fault(rank, message.fault);
   }
 
   /** An event of the program that started the hosts. */
-  told(event: JobEvent): void {
+  emit(event: JobEvent): void {
     this.#watcher?.event(this.#rank, event);
   }
 
   /** A warning from the program that started the hosts. */
-  warned(text: string): void {
-    this.told({ kind: 'warning', text });
+  warn(text: string): void {
+    this.emit({ kind: 'warning', text });
   }
 
   result(done: JobDone): void {

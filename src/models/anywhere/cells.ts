@@ -1,15 +1,15 @@
 // A row as a program passes it: an object that maps column names to cells.
 import { configError } from '../../base/errors.ts';
-import type { Cell } from '../../data/open/tables/cells.ts';
+import type { Cell } from '../../data/convert/tables/cells.ts';
 import { isMissing } from '../../data/missing.ts';
 import { findRewritten } from '../../data/table/rewritten-names.ts';
-import { cellName, type Schema } from '../../engine/dataset/schema.ts';
+import { sourceColumnName, type Schema } from '../../engine/dataset/schema.ts';
 
 /** Cells, keyed by column name. */
 export type Row = { readonly [column: string]: Cell };
 
 /** True if a row is an array, a typed array, or array-like. */
-export function isNumbers(row: object): row is ArrayLike<number> {
+export function isNumberArray(row: object): row is ArrayLike<number> {
   return Array.isArray(row) || ArrayBuffer.isView(row) || ('length' in row && '0' in row);
 }
 
@@ -33,26 +33,26 @@ export function isRecord(cell: unknown): cell is Row {
  * Looks up a column in the row, or by a dotted name in its nested objects. Returns undefined if the row lacks the
  * column, and null if the enclosing object is null.
  */
-export function valueOf(row: Row, name: string): unknown {
+export function lookUpColumn(row: Row, name: string): unknown {
   if (hasCell(row, name)) return row[name];
   for (let dot = name.indexOf('.'); dot > 0; dot = name.indexOf('.', dot + 1)) {
-    const above = name.slice(0, dot);
-    const record: unknown = hasCell(row, above) ? row[above] : undefined;
+    const parentName = name.slice(0, dot);
+    const record: unknown = hasCell(row, parentName) ? row[parentName] : undefined;
     if (record === null) return null;
-    const value = isRecord(record) ? valueOf(record, name.slice(dot + 1)) : undefined;
+    const value = isRecord(record) ? lookUpColumn(record, name.slice(dot + 1)) : undefined;
     if (value !== undefined) return value;
   }
   return undefined;
 }
 
 /**
- * A cell of a row; undefined if the row lacks the column. `place`: name of the row in messages.
+ * A cell of a row; undefined if the row lacks the column. `rowName`: name of the row in messages.
  * @throws ERR_CONFIG for a value that is not a valid cell
  */
-export function cellOf(row: Row, name: string, place: string): Cell {
-  const cell = valueOf(row, name);
+export function readCell(row: Row, name: string, rowName: string): Cell {
+  const cell = lookUpColumn(row, name);
   if (isCell(cell)) return cell;
-  const rule = `${place}.${name} must be a text, a number, true, false, a Date or null`;
+  const rule = `${rowName}.${name} must be a text, a number, true, false, a Date or null`;
   throw configError(rule, cell);
 }
 
@@ -60,18 +60,18 @@ export function cellOf(row: Row, name: string, place: string): Cell {
  * Finds the row's key for each of the model's columns. Key and column name can differ for a converted model, since the
  * library that trained it may have renamed the columns.
  */
-export function namesIn(row: Row, { features, rewritten }: Schema): readonly string[] {
-  const own = features.map(cellName);
-  if (!rewritten || own.every((name) => name in row)) return own;
+export function matchColumnNames(row: Row, { features, rewritten }: Schema): readonly string[] {
+  const modelNames = features.map(sourceColumnName);
+  if (!rewritten || modelNames.every((name) => name in row)) return modelNames;
   const names = Object.keys(row);
-  const known = own.map((name) => names.indexOf(name));
-  const { places, doubt } = findRewritten(own, names, known);
+  const exactMatches = modelNames.map((name) => names.indexOf(name));
+  const { places, doubt } = findRewritten(modelNames, names, exactMatches);
   if (doubt !== undefined) throw configError(`${doubt}; name it as the model does`, names.join());
-  return own.map((name, i) => names[places[i]!] ?? name);
+  return modelNames.map((name, i) => names[places[i]!] ?? name);
 }
 
 /** True if a cell has a category that the training data did not have. False for missing cells. */
-export function isUnknown(categories: readonly string[], cell: Cell): boolean {
+export function isUnknownCategory(categories: readonly string[], cell: Cell): boolean {
   const text = String(cell ?? '')
     .normalize('NFC')
     .trim();

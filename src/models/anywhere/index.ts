@@ -4,11 +4,11 @@
 //     const model = open(card, weights);                      // model.json as an object, weights.safetensors as bytes
 //     model.predict({ age: 47, city: 'Oslo', income: null });
 //     model.targets?.['price']                                // for several targets, the model of one
-import { openerOf } from './row-model.ts';
+import { createOpener } from './row-model.ts';
 import { shallowModels } from './shallow-models.ts';
 
 export type { Row } from './cells.ts';
 export type { Prediction, Ranged, RowModel, TargetsPrediction } from './row-model.ts';
 export type { SystemError } from '../../base/errors.ts';
 
-export const open = openerOf(shallowModels);
+export const open = createOpener(shallowModels);

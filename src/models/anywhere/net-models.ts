@@ -1,11 +1,11 @@
 // Networks, by name.
-import { openNet } from '../nets/one-row.ts';
-import type { Family, RowModel, SavedModel } from './row-model.ts';
-import { numbersBy, scoresBy } from './samples.ts';
+import { createNetPredictor } from '../nets/one-row.ts';
+import type { ModelOpeners, RowModel, SavedModel } from './row-model.ts';
+import { vectorModelOpener, scoreModelOpener } from './samples.ts';
 
-const net = (saved: SavedModel): RowModel => {
-  const by = saved.facts['task'] === 'autoencoder' ? numbersBy : scoresBy;
-  return by(openNet)(saved);
+const openNetModel = (saved: SavedModel): RowModel => {
+  const createOpener = saved.facts['task'] === 'autoencoder' ? vectorModelOpener : scoreModelOpener;
+  return createOpener(createNetPredictor)(saved);
 };
 
-export const netModels: Family = { dnn: net, cnn: net };
+export const netModels: ModelOpeners = { dnn: openNetModel, cnn: openNetModel };

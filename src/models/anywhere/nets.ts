@@ -1,9 +1,9 @@
 // perpetuum/anywhere for networks only.
-import { openerOf } from './row-model.ts';
+import { createOpener } from './row-model.ts';
 import { netModels } from './net-models.ts';
 
 export type { Row } from './cells.ts';
 export type { Prediction, RowModel, TargetsPrediction } from './row-model.ts';
 export type { SystemError } from '../../base/errors.ts';
 
-export const open = openerOf(netModels);
+export const open = createOpener(netModels);

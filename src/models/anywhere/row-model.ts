@@ -2,7 +2,7 @@
 // arithmetic is in `one-row.ts` of its family in src/models.
 import { SystemError } from '../../base/errors.ts';
 import type { NamedTensor } from '../store/tensors.ts';
-import { modelsBy } from '../core/targets.ts';
+import { splitTargetsWith } from '../core/targets.ts';
 import { readTensors } from './tensors.ts';
 
 export type SavedModel = {
@@ -21,48 +21,49 @@ export type TargetsPrediction = Readonly<Record<string, string | number | boolea
 export type Ranged = { readonly value: number; readonly low: number; readonly high: number };
 
 /** The input of a prediction: cells keyed by column name, a list of numbers, or a string for a text model. */
-export type Given = object | string;
+export type RowInput = object | string;
 
 export type RowModel<P extends Prediction | TargetsPrediction = Prediction> = {
   /** The classes; empty if the model does not predict any. */
   readonly classes: readonly P[];
   /** @throws ERR_CONFIG for a row that lacks a column, ERR_DATA for a number that is too large */
-  predict(row: Given): P;
+  predict(row: RowInput): P;
   /** The probabilities, in the order of `classes`. @throws as `predict`, and ERR_CONFIG if the model has none */
-  probabilities(row: Given): number[];
+  probabilities(row: RowInput): number[];
   /** Present in regression models that were trained with a prediction interval. */
-  interval?(row: Given): Ranged;
+  interval?(row: RowInput): Ranged;
   /** Present if there are several targets: one model per target, each with its own classes and probabilities. */
   readonly targets?: Readonly<Record<string, RowModel>>;
 };
 
 /** Stands in for `probabilities` in a model with several targets or without classes. @throws ERR_CONFIG always */
-export const withoutClasses = () => {
+export const throwNoClasses = () => {
   throw new SystemError('ERR_CONFIG', 'the model has no classes of its own, so no probabilities');
 };
 
-export type Family = Readonly<Record<string, (saved: SavedModel) => RowModel>>;
+export type ModelOpeners = Readonly<Record<string, (saved: SavedModel) => RowModel>>;
 
-function openTargets(saved: SavedModel, open: Family[string]): RowModel<TargetsPrediction> {
+function openTargets(saved: SavedModel, open: ModelOpeners[string]): RowModel<TargetsPrediction> {
   // Each target's model keeps the common schema unchanged, so all of them encode a row in the same way.
-  const all = modelsBy(saved, (schema) => schema);
+  const all = splitTargetsWith(saved, (schema) => schema);
   const targets = Object.fromEntries(all.map(({ name, trained }) => [name, open(trained)]));
-  const said = (row: Given) => all.map(({ name }) => [name, targets[name]!.predict(row)] as const);
+  const predictEach = (row: RowInput) =>
+    all.map(({ name }) => [name, targets[name]!.predict(row)] as const);
   return {
     classes: [],
     targets,
-    predict: (row) => Object.fromEntries(said(row)) as TargetsPrediction,
-    probabilities: withoutClasses,
+    predict: (row) => Object.fromEntries(predictEach(row)) as TargetsPrediction,
+    probabilities: throwNoClasses,
   };
 }
 
-/** @throws ERR_CONFIG if `family` does not list the model, or the model is a user's own program */
+/** @throws ERR_CONFIG if `openers` does not list the model, or the model is a user's own program */
 export function openModel<P extends Prediction | TargetsPrediction>(
   saved: SavedModel,
-  family: Family,
+  openers: ModelOpeners,
 ): RowModel<P> {
   const { model, facts } = saved;
-  const open = Object.hasOwn(family, model) && !('program' in facts) ? family[model] : undefined;
+  const open = Object.hasOwn(openers, model) && !('program' in facts) ? openers[model] : undefined;
   if (open !== undefined) {
     return ('targets' in facts ? openTargets(saved, open) : open(saved)) as RowModel<P>;
   }
@@ -80,13 +81,13 @@ export type Open = <P extends Prediction | TargetsPrediction = Prediction>(
   weights: ArrayBuffer | Uint8Array,
 ) => RowModel<P>;
 
-export const openerOf =
-  (family: Family): Open =>
+export const createOpener =
+  (openers: ModelOpeners): Open =>
   (card, weights) => {
     const { model, facts } = (card ?? {}) as Partial<SavedModel>;
     if (typeof model !== 'string' || typeof facts !== 'object' || facts === null) {
       const rule = 'the card must be what model.json of a saved model has, parsed';
       throw new SystemError('ERR_CHECKPOINT', rule);
     }
-    return openModel({ model, facts, tensors: readTensors(weights) }, family);
+    return openModel({ model, facts, tensors: readTensors(weights) }, openers);
   };

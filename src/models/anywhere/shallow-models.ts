@@ -1,38 +1,42 @@
 // All models except neural networks, by name.
 import { configError } from '../../base/errors.ts';
-import { tensorsOf } from '../store/tensors.ts';
-import { openCentres } from '../clusters/one-row.ts';
-import { openAtoms, openParts } from '../factors/factorize/one-row.ts';
-import { sidesOf } from '../factors/mf/ids.ts';
-import { openRatings, type Pair } from '../factors/mf/one-row.ts';
-import { openComponents, openPlaces } from '../factors/one-row.ts';
-import { openSearch } from '../neighbours/one-row.ts';
-import { withoutClasses, type Family, type RowModel, type SavedModel } from './row-model.ts';
-import { numbersBy, scoresBy } from './samples.ts';
+import { createTensorLookup } from '../store/tensors.ts';
+import { createClusterPredictor } from '../clusters/one-row.ts';
+import { createDictionaryEncoder, createNmfEncoder } from '../factors/factorize/one-row.ts';
+import { readIdMaps } from '../factors/mf/ids.ts';
+import { createRatingPredictor, type UserItemPair } from '../factors/mf/one-row.ts';
+import { createPcaProjector, createDmlProjector } from '../factors/one-row.ts';
+import { createNeighboursPredictor } from '../neighbours/one-row.ts';
+import { throwNoClasses, type ModelOpeners, type RowModel, type SavedModel } from './row-model.ts';
+import { vectorModelOpener, scoreModelOpener } from './samples.ts';
 import { tableModels } from './table-models.ts';
-import { lda, medlda } from './texts.ts';
+import { openLdaModel, openMedldaModel } from './texts.ts';
 
-function ratings(saved: SavedModel): RowModel {
-  const score = openRatings(saved.facts as never, sidesOf(saved), tensorsOf(saved.tensors));
+function openRatingModel(saved: SavedModel): RowModel {
+  const score = createRatingPredictor(
+    saved.facts as never,
+    readIdMaps(saved),
+    createTensorLookup(saved.tensors),
+  );
   return {
     classes: [],
-    probabilities: withoutClasses,
+    probabilities: throwNoClasses,
     predict(pair) {
-      if (typeof pair === 'object' && pair !== null) return score(pair as Pair);
+      if (typeof pair === 'object' && pair !== null) return score(pair as UserItemPair);
       throw configError('the row must have a user and an item', pair);
     },
   };
 }
 
-export const shallowModels: Family = {
+export const shallowModels: ModelOpeners = {
   ...tableModels,
-  neighbours: scoresBy(openSearch),
-  kmeans: scoresBy(openCentres),
-  pca: numbersBy(openComponents),
-  dml: numbersBy(openPlaces),
-  nmf: numbersBy(openParts),
-  'sparse-coding': numbersBy(openAtoms),
-  mf: ratings,
-  lda,
-  medlda,
+  neighbours: scoreModelOpener(createNeighboursPredictor),
+  kmeans: scoreModelOpener(createClusterPredictor),
+  pca: vectorModelOpener(createPcaProjector),
+  dml: vectorModelOpener(createDmlProjector),
+  nmf: vectorModelOpener(createNmfEncoder),
+  'sparse-coding': vectorModelOpener(createDictionaryEncoder),
+  mf: openRatingModel,
+  lda: openLdaModel,
+  medlda: openMedldaModel,
 };

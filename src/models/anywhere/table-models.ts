@@ -1,26 +1,27 @@
 // Linear and tree models, by name.
-import { openKernel } from '../linear/svm/kernel/one-row.ts';
-import { openLine, openLineInterval } from '../linear/one-row.ts';
-import { openInterval, openWalk, valuesIn } from '../trees/one-row.ts';
-import type { Family } from './row-model.ts';
-import { scoresBy } from './samples.ts';
+import { createKernelScorer } from '../linear/svm/kernel/one-row.ts';
+import { createLinearScorer, createLinearIntervalPredictor } from '../linear/one-row.ts';
+import { createIntervalPredictor, createTreeScorer, readTreeValues } from '../trees/one-row.ts';
+import type { ModelOpeners } from './row-model.ts';
+import { scoreModelOpener } from './samples.ts';
 
-const line = scoresBy(openLine, openLineInterval);
+const linear = scoreModelOpener(createLinearScorer, createLinearIntervalPredictor);
 
-const trees = scoresBy(
-  (facts: Parameters<typeof openWalk>[0], tensors) => openWalk(facts, valuesIn(facts, tensors)),
-  openInterval,
+const trees = scoreModelOpener(
+  (facts: Parameters<typeof createTreeScorer>[0], tensors) =>
+    createTreeScorer(facts, readTreeValues(facts, tensors)),
+  createIntervalPredictor,
 );
 
-export const tableModels: Family = {
-  logistic: line,
-  mlr: line,
-  svm: scoresBy((facts: Parameters<typeof openKernel>[0], tensors) =>
-    ('gamma' in facts ? openKernel : openLine)(facts, tensors),
+export const tableModels: ModelOpeners = {
+  logistic: linear,
+  mlr: linear,
+  svm: scoreModelOpener((facts: Parameters<typeof createKernelScorer>[0], tensors) =>
+    ('gamma' in facts ? createKernelScorer : createLinearScorer)(facts, tensors),
   ),
-  lasso: line,
-  'elastic-net': line,
-  svr: line,
+  lasso: linear,
+  'elastic-net': linear,
+  svr: linear,
   'random-forest': trees,
   boosting: trees,
 };

@@ -1,9 +1,9 @@
 // perpetuum/anywhere for linear models and trees only, for smaller pages.
-import { openerOf } from './row-model.ts';
+import { createOpener } from './row-model.ts';
 import { tableModels } from './table-models.ts';
 
 export type { Row } from './cells.ts';
 export type { Prediction, RowModel, TargetsPrediction } from './row-model.ts';
 export type { SystemError } from '../../base/errors.ts';
 
-export const open = openerOf(tableModels);
+export const open = createOpener(tableModels);

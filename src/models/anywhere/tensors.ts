@@ -1,5 +1,5 @@
 // Reads weights.safetensors from bytes in memory; src/models/store/safetensors.ts reads it from a file.
-import { broken, readHeader, tensorTypes, type NamedTensor } from '../store/tensors.ts';
+import { corruptFileError, readHeader, tensorTypes, type NamedTensor } from '../store/tensors.ts';
 
 const PREFIX_BYTES = 8;
 const what = 'the weights';
@@ -12,7 +12,7 @@ export function readTensors(file: ArrayBuffer | Uint8Array): readonly NamedTenso
   // The first bytes are the length of the header, little-endian.
   const prefix = bytes.subarray(0, PREFIX_BYTES);
   const first = PREFIX_BYTES + prefix.reduceRight((length, byte) => 256 * length + byte, 0);
-  if (first > bytes.length) throw broken(what, 'header longer than file');
+  if (first > bytes.length) throw corruptFileError(what, 'header longer than file');
   const header = new TextDecoder().decode(bytes.subarray(PREFIX_BYTES, first));
   return readHeader(what, header, bytes.length - first).map(
     ({ name, shape, type, from, count }) => {

@@ -1,13 +1,13 @@
 // Topic models for single texts: a text is read like the first document of a file.
 import { configError, SystemError } from '../../base/errors.ts';
-import { tensorsOf } from '../store/tensors.ts';
-import { setText } from '../topics/medlda/said.ts';
-import { openClasses, openTopics } from '../topics/one-row.ts';
-import { isNumbers } from './cells.ts';
-import { withoutClasses, type Given, type RowModel, type SavedModel } from './row-model.ts';
-import { splitterFor } from './words.ts';
+import { createTensorLookup } from '../store/tensors.ts';
+import { formatLabelSet } from '../topics/medlda/predict-labels.ts';
+import { createClassScorer, createTopicPredictor } from '../topics/one-row.ts';
+import { isNumberArray } from './cells.ts';
+import { throwNoClasses, type RowInput, type RowModel, type SavedModel } from './row-model.ts';
+import { createTokenizer } from './words.ts';
 
-type Facts = {
+type Metadata = {
   readonly topics: number;
   readonly words: number;
   readonly alpha: readonly number[];
@@ -25,7 +25,7 @@ type Facts = {
 const TOKENS_MAX = 1e6;
 
 /** Expands word counts into one word index per token. */
-function tokensOf(counts: ArrayLike<number>, words: number): number[] {
+function expandCounts(counts: ArrayLike<number>, words: number): number[] {
   const all = Array.from(counts);
   const isCount = (count: number) => Number.isInteger(count) && count >= 0;
   const tokens = all.reduce((sum, count) => sum + count, 0);
@@ -36,26 +36,30 @@ function tokensOf(counts: ArrayLike<number>, words: number): number[] {
 }
 
 /** Turns a document into the indices of its known words, in ascending order. */
-function reader({ vocabulary, cut, words }: Facts): (document: Given) => number[] {
-  const places = new Map(vocabulary.map((word, i) => [word, i]));
-  const wordsOf = splitterFor(vocabulary, cut);
-  return (given) => {
-    if (typeof given === 'object' && given !== null && isNumbers(given)) {
-      return tokensOf(given, words);
+function createDocumentReader({
+  vocabulary,
+  cut,
+  words,
+}: Metadata): (document: RowInput) => number[] {
+  const indexByWord = new Map(vocabulary.map((word, i) => [word, i]));
+  const tokenize = createTokenizer(vocabulary, cut);
+  return (document) => {
+    if (typeof document === 'object' && document !== null && isNumberArray(document)) {
+      return expandCounts(document, words);
     }
-    if (typeof given === 'string' && places.size > 0) {
-      const known = wordsOf(given).flatMap((word) => places.get(word) ?? []);
+    if (typeof document === 'string' && indexByWord.size > 0) {
+      const known = tokenize(document).flatMap((word) => indexByWord.get(word) ?? []);
       return known.sort((a, b) => a - b);
     }
-    const what = places.size > 0 ? 'a text, or ' : '';
-    throw configError(`a document must be ${what}a list with the count of each word`, given);
+    const what = indexByWord.size > 0 ? 'a text, or ' : '';
+    throw configError(`a document must be ${what}a list with the count of each word`, document);
   };
 }
 
 /** Counts of words by topic, from tensors whose names begin with `name`. */
-function topicsOf(saved: SavedModel, name: 'word' | 'mean') {
-  const { topics, words, alpha, beta, samples = 1 } = saved.facts as unknown as Facts;
-  const { integers } = tensorsOf(saved.tensors);
+function readTopicCounts(saved: SavedModel, name: 'word' | 'mean') {
+  const { topics, words, alpha, beta, samples = 1 } = saved.facts as unknown as Metadata;
+  const { integers } = createTensorLookup(saved.tensors);
   return {
     topics,
     words,
@@ -68,25 +72,25 @@ function topicsOf(saved: SavedModel, name: 'word' | 'mean') {
   };
 }
 
-export function lda(saved: SavedModel): RowModel {
-  const read = reader(saved.facts as unknown as Facts);
-  const mix = openTopics(topicsOf(saved, 'word'));
-  return { classes: [], predict: (text) => mix(read(text)), probabilities: withoutClasses };
+export function openLdaModel(saved: SavedModel): RowModel {
+  const read = createDocumentReader(saved.facts as unknown as Metadata);
+  const mix = createTopicPredictor(readTopicCounts(saved, 'word'));
+  return { classes: [], predict: (text) => mix(read(text)), probabilities: throwNoClasses };
 }
 
-export function medlda(saved: SavedModel): RowModel {
-  const facts = saved.facts as unknown as Facts;
+export function openMedldaModel(saved: SavedModel): RowModel {
+  const facts = saved.facts as unknown as Metadata;
   const { classes } = facts;
-  const read = reader(facts);
-  const score = openClasses(
-    topicsOf(saved, 'mean'),
-    tensorsOf(saved.tensors).floats('class_weights', facts.topics),
+  const read = createDocumentReader(facts);
+  const score = createClassScorer(
+    readTopicCounts(saved, 'mean'),
+    createTensorLookup(saved.tensors).floats('class_weights', facts.topics),
   );
   return {
     classes,
     predict(text) {
       const scores = score(read(text));
-      if (facts.sets) return setText(classes, scores);
+      if (facts.sets) return formatLabelSet(classes, scores);
       return classes[scores.indexOf(Math.max(...scores))]!;
     },
     probabilities() {

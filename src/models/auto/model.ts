@@ -10,31 +10,39 @@
 // rows of the final training. If the budget suffices for everything, the same seed gives the same model.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
-import { metricText } from '../../base/format.ts';
-import { secondsOf } from '../../base/seconds.ts';
+import { formatMetric } from '../../base/format.ts';
+import { parseSeconds } from '../../base/seconds.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import {
-  crossSplits,
-  factsOf,
-  foldsOf,
-  holdBack,
-  type RowFacts,
+  createCrossValidationSplits,
+  selectAttributes,
+  assignFolds,
+  createHoldoutSplit,
+  type RowAttributes,
   type Split,
 } from '../metrics/splits.ts';
-import { bestOf, meansOf, meanWorth, worthOf } from '../metrics/worth.ts';
-import { checkBeginning } from '../core/begin.ts';
+import { pickBestEntry, averageMetrics, meanSignedScore, signedScore } from '../metrics/compare.ts';
+import { checkWarmStart } from '../core/warm-start-checks.ts';
 import type { Defined } from '../core/define.ts';
 import { evaluateModel } from '../core/evaluate.ts';
-import { labelsFor, taskOf } from '../core/labels.ts';
-import { metricFor, metricNames } from '../core/metrics.ts';
+import { labellingForTask, resolveTask } from '../core/labels.ts';
+import { resolveMetricKey, metricNames } from '../core/metrics.ts';
 import type { Model, Session, TrainRequest } from '../core/model.ts';
-import { byData, choice, integer, specsOf, text, valuesOf, type Metrics } from '../core/options.ts';
+import {
+  dataDependent,
+  choice,
+  integer,
+  toOptionSpecs,
+  text,
+  resolveOptions,
+  type Metrics,
+} from '../core/options.ts';
 import { pickSampleRows } from '../core/row-sample.ts';
-import { weightsOption } from '../core/weighing.ts';
+import { weightsOption } from '../core/sample-weights.ts';
 import { resampleSamples } from '../resample.ts';
-import { rowFacts, takeSamples } from '../core/subset.ts';
-import { candidatesFor, nameOf, optionsFor, type Candidate } from './candidates.ts';
-import { inOrder, secondsFor } from './trials.ts';
+import { readRowAttributes, takeSamples } from '../core/subset.ts';
+import { listCandidates, formatCandidate, capFolds, type Candidate } from './candidates.ts';
+import { orderCandidates, extrapolateSeconds } from './trials.ts';
 
 const table = {
   budget: text('time limit: 60s, 10m, 2h', { placeholder: 'TIME', defaultText: '60s' }),
@@ -48,7 +56,7 @@ const table = {
     min: 2,
     max: 100,
   }),
-  by: byData(choice('metric that decides', metricNames), 'log-loss; for numbers rmse'),
+  by: dataDependent(choice('metric that decides', metricNames), 'log-loss; for numbers rmse'),
   ...weightsOption,
 };
 
@@ -64,13 +72,13 @@ export type Choice = Candidate & {
   readonly metrics: Metrics;
 };
 
-/** Rows in a trial's sample. Trials run only on data with at least twice as many rows, or `wholeCells` cells. */
+/** Rows in a trial's sample. Trials run only on data with at least twice as many rows, or `largeDataCells` cells. */
 const sampleRows = 5000;
-const wholeCells = 1_000_000;
+const largeDataCells = 1_000_000;
 /** Maximum size of a candidate's first trial, in cells (rows × columns). */
-const firstCells = 200_000;
+const firstTrialCells = 200_000;
 /** Share of the budget that the final training always gets, even if the trials ran over. */
-const lastShare = 0.25;
+const finalBudgetFraction = 0.25;
 
 /** A candidate and its results. */
 type Entry = {
@@ -82,7 +90,7 @@ type Entry = {
   /** Estimated seconds of a training on all rows. */
   seconds: number;
   /** The candidate's score on a sample of the rows. `trial` holds all metrics of that sample. */
-  promise: number;
+  trialScore: number;
   trial?: Metrics;
 };
 
@@ -91,17 +99,16 @@ type Search = {
   readonly request: ChoiceRequest;
   /** The metric that ranks the candidates, and its name in messages. */
   readonly by: string;
-  readonly named: string;
-  /** Seconds of the budget that are left. */
-  left(): number;
+  readonly metricLabel: string;
+  secondsLeft(): number;
   say(text: string): void;
 };
 
 /** Trains on some rows and evaluates on others. */
-async function scoreOn(
+async function trainAndScore(
   { session, request }: Search,
   { candidate }: Entry,
-  { train, held: test }: Split,
+  { train, holdout: test }: Split,
 ): Promise<{ metrics: Metrics; seconds: number }> {
   const { arena } = session.host;
   const { model } = candidate;
@@ -117,57 +124,75 @@ async function scoreOn(
     warn: () => undefined,
     onEvent: (event, thread) => event.kind !== 'progress' && session.onEvent(event, thread),
   };
-  const options = optionsFor(candidate, data.rows);
+  const options = capFolds(candidate, data.rows);
   const trained = await model.train(quiet, { ...request, data, test: undefined, options });
   const seconds = (performance.now() - started) / 1000;
-  const held = resampleSamples(arena, takeSamples(arena, all, test));
-  const { metrics } = await evaluateModel(quiet, model, trained.trained, held);
+  const holdout = resampleSamples(arena, takeSamples(arena, all, test));
+  const { metrics } = await evaluateModel(quiet, model, trained.trained, holdout);
   arena.release(mark);
   return { metrics, seconds };
 }
 
-function lineOf({ name, scores, seconds }: Entry, { by, named }: Search): string {
-  const metrics = meansOf(scores);
+function formatEntry({ name, scores, seconds }: Entry, { by, metricLabel }: Search): string {
+  const metrics = averageMetrics(scores);
   const parts = `${scores.length} ${scores.length === 1 ? 'fold' : 'folds'}`;
-  return `${named} ${metricText(by, metrics[by] ?? NaN)} (${parts}, ${seconds.toFixed(1)} s)  ${name}`;
+  return `${metricLabel} ${formatMetric(by, metrics[by] ?? NaN)} (${parts}, ${seconds.toFixed(1)} s)  ${name}`;
 }
 
 /**
  * Tries the candidates on a sample of the rows, for at most half of the time. Estimates the score of each candidate,
  * and its training time on all rows.
  */
-async function tryAll(search: Search, entries: readonly Entry[], facts: RowFacts, seed: number) {
+async function runTrials(
+  search: Search,
+  entries: readonly Entry[],
+  facts: RowAttributes,
+  seed: number,
+) {
   const { rows } = facts;
   const folds = Math.floor(rows / sampleRows);
-  const fold = folds > 1 ? foldsOf({ rows }, { folds, seed }) : new Int32Array(rows);
+  const fold = folds > 1 ? assignFolds({ rows }, { folds, seed }) : new Int32Array(rows);
   const sample = Int32Array.from(fold.keys()).filter((row) => fold[row] === 0);
-  const { train, held: test } = holdBack(factsOf(facts, sample), { share: 0.2, seed });
-  const [many, held] = [train, test].map((own) => own.map((i) => sample[i]!)) as [
+  const { train, holdout: test } = createHoldoutSplit(selectAttributes(facts, sample), {
+    share: 0.2,
+    seed,
+  });
+  const [largeSample, holdout] = [train, test].map((indices) => indices.map((i) => sample[i]!)) as [
     Int32Array,
     Int32Array,
   ];
-  const step = Math.max(5, Math.ceil((many.length * search.request.data.columns) / firstCells));
-  const few = many.filter((_, i) => i % step === 0);
-  const half = search.left() / 2;
+  const step = Math.max(
+    5,
+    Math.ceil((largeSample.length * search.request.data.columns) / firstTrialCells),
+  );
+  const smallSample = largeSample.filter((_, i) => i % step === 0);
+  const half = search.secondsLeft() / 2;
   for (const entry of entries) {
-    if (search.left() <= half) {
+    if (search.secondsLeft() <= half) {
       entry.seconds = Infinity;
       continue;
     }
-    const note = (metrics: Metrics) => {
+    const record = (metrics: Metrics) => {
       entry.trial = metrics;
-      entry.promise = worthOf(metrics, search.by);
+      entry.trialScore = signedScore(metrics, search.by);
     };
-    const short = await scoreOn(search, entry, { train: few, held });
-    note(short.metrics);
-    entry.seconds = (short.seconds * rows) / few.length;
-    if ((short.seconds * many.length) / few.length > search.left() - half) continue;
-    const { metrics, seconds } = await scoreOn(search, entry, { train: many, held });
-    note(metrics);
-    entry.seconds = secondsFor(
+    const firstTrial = await trainAndScore(search, entry, { train: smallSample, holdout });
+    record(firstTrial.metrics);
+    entry.seconds = (firstTrial.seconds * rows) / smallSample.length;
+    if (
+      (firstTrial.seconds * largeSample.length) / smallSample.length >
+      search.secondsLeft() - half
+    )
+      continue;
+    const { metrics, seconds } = await trainAndScore(search, entry, {
+      train: largeSample,
+      holdout,
+    });
+    record(metrics);
+    entry.seconds = extrapolateSeconds(
       rows,
-      { rows: few.length, seconds: short.seconds },
-      { rows: many.length, seconds },
+      { rows: smallSample.length, seconds: firstTrial.seconds },
+      { rows: largeSample.length, seconds },
     );
   }
 }
@@ -175,24 +200,24 @@ async function tryAll(search: Search, entries: readonly Entry[], facts: RowFacts
 /** Evaluates candidates fold by fold while there is time; after each fold only the better half continues. */
 async function compare(search: Search, entries: readonly Entry[], splits: readonly Split[]) {
   const { by } = search;
-  let live = inOrder(entries, search.left());
-  for (const [own, split] of splits.entries()) {
-    for (const entry of live) {
+  let remaining = orderCandidates(entries, search.secondsLeft());
+  for (const [round, split] of splits.entries()) {
+    for (const entry of remaining) {
       // Time is reserved for training the best candidate on all rows.
-      const kept = Math.max(entry.seconds, bestOf(entries, by).seconds);
+      const reserved = Math.max(entry.seconds, pickBestEntry(entries, by).seconds);
       const isFirst = entry.seconds === 0 && entries.every(({ scores }) => scores.length === 0);
-      if (!isFirst && entry.seconds + kept > search.left()) continue;
-      const { metrics, seconds } = await scoreOn(search, entry, split);
+      if (!isFirst && entry.seconds + reserved > search.secondsLeft()) continue;
+      const { metrics, seconds } = await trainAndScore(search, entry, split);
       entry.scores.push(metrics);
-      entry.tested.push(split.held.length);
+      entry.tested.push(split.holdout.length);
       entry.seconds = (seconds * search.request.data.rows) / split.train.length;
-      search.say(lineOf(entry, search));
+      search.say(formatEntry(entry, search));
     }
-    const ranked = live
-      .filter(({ scores }) => scores.length > own)
-      .sort((a, b) => meanWorth(b, by) - meanWorth(a, by));
-    live = ranked.slice(0, Math.max(2, Math.ceil(ranked.length / 2)));
-    if (live.length === 0) break;
+    const ranked = remaining
+      .filter(({ scores }) => scores.length > round)
+      .sort((a, b) => meanSignedScore(b, by) - meanSignedScore(a, by));
+    remaining = ranked.slice(0, Math.max(2, Math.ceil(ranked.length / 2)));
+    if (remaining.length === 0) break;
   }
 }
 
@@ -200,19 +225,19 @@ async function compare(search: Search, entries: readonly Entry[], splits: readon
  * The best candidate on the folds. If there was no time for folds, the best on the sample is taken, preferring
  * candidates that can train in the remaining time.
  */
-function chosenOf(entries: readonly Entry[], { by, left }: Search): Entry {
-  const best = bestOf(entries, by);
+function pickBest(entries: readonly Entry[], { by, secondsLeft }: Search): Entry {
+  const best = pickBestEntry(entries, by);
   if (best.scores.length > 0) return best;
   const tried = entries.filter(({ trial }) => trial !== undefined);
-  const short = tried.filter(({ seconds }) => seconds <= left());
-  const [first = best] = [...(short.length > 0 ? short : tried)].sort(
-    (a, b) => b.promise - a.promise,
+  const affordable = tried.filter(({ seconds }) => seconds <= secondsLeft());
+  const [first = best] = [...(affordable.length > 0 ? affordable : tried)].sort(
+    (a, b) => b.trialScore - a.trialScore,
   );
   return first;
 }
 
 /** The rows for the final training: all, or as many as the time allows. */
-function rowsInTime(
+function limitRowsToBudget(
   { session, say }: Search,
   data: Samples,
   { seconds, room }: Readonly<Record<'seconds' | 'room', number>>,
@@ -227,8 +252,8 @@ function rowsInTime(
   return takeSamples(session.host.arena, data, rows);
 }
 
-function check(session: Session, { data, from, options }: ChoiceRequest): void {
-  if (from !== undefined) checkBeginning(auto, options, from);
+function checkRequest(session: Session, { data, from, options }: ChoiceRequest): void {
+  if (from !== undefined) checkWarmStart(auto, options, from);
   if (session.world.size > 1) {
     const rule = `auto compares models on one host, got ${session.world.size}`;
     throw new SystemError(
@@ -244,55 +269,58 @@ function check(session: Session, { data, from, options }: ChoiceRequest): void {
 
 async function choose(session: Session, request: ChoiceRequest): Promise<Choice> {
   const { data, seed } = request;
-  check(session, request);
+  checkRequest(session, request);
   const {
     budget = '60s',
-    folds: wanted,
-    by: asked,
+    folds: requestedFolds,
+    by: requestedMetric,
     task: kind,
     weights,
-  } = valuesOf(table, request.options);
-  const task = taskOf(data, kind);
-  const by = asked ?? (task === 'classification' ? 'log-loss' : 'rmse');
-  const most = secondsOf('budget', budget);
-  const folds = Math.min(wanted, data.rows);
+  } = resolveOptions(table, request.options);
+  const task = resolveTask(data, kind);
+  const by = requestedMetric ?? (task === 'classification' ? 'log-loss' : 'rmse');
+  const budgetSeconds = parseSeconds('budget', budget);
+  const folds = Math.min(requestedFolds, data.rows);
   const started = performance.now();
   const search: Search = {
     session,
     request,
-    by: metricFor('by', by, { task }),
-    named: by.replaceAll('-', ' '),
+    by: resolveMetricKey('by', by, { task }),
+    metricLabel: by.replaceAll('-', ' '),
     // If the job is asked to end, no time is left for trials.
-    left: () =>
-      session.host.endedBy === undefined ? most - (performance.now() - started) / 1000 : 0,
+    secondsLeft: () =>
+      session.host.endedBy === undefined ? budgetSeconds - (performance.now() - started) / 1000 : 0,
     say: (text) => session.say?.(text),
   };
-  const entries = candidatesFor(data, kind === 'auto' ? {} : { task }).map((candidate): Entry => {
-    const name = nameOf(candidate);
-    return { candidate, name, scores: [], tested: [], seconds: 0, promise: 0 };
+  const entries = listCandidates(data, kind === 'auto' ? {} : { task }).map((candidate): Entry => {
+    const name = formatCandidate(candidate);
+    return { candidate, name, scores: [], tested: [], seconds: 0, trialScore: 0 };
   });
-  const facts = rowFacts(session.host.arena, data);
-  const isLarge = data.rows >= 2 * sampleRows || data.rows * data.columns >= wholeCells;
-  if (isLarge) await tryAll(search, entries, facts, seed);
-  if (folds > 1) await compare(search, entries, crossSplits(facts, { folds, seed }));
-  const best = chosenOf(entries, search);
+  const facts = readRowAttributes(session.host.arena, data);
+  const isLarge = data.rows >= 2 * sampleRows || data.rows * data.columns >= largeDataCells;
+  if (isLarge) await runTrials(search, entries, facts, seed);
+  if (folds > 1)
+    await compare(search, entries, createCrossValidationSplits(facts, { folds, seed }));
+  const best = pickBest(entries, search);
   const { model } = best.candidate;
   search.say(`the best: ${best.name}`);
-  const room = Math.max(search.left(), lastShare * most);
+  const availableSeconds = Math.max(search.secondsLeft(), finalBudgetFraction * budgetSeconds);
   const all = await request.rowsFor(model);
-  const rows = isLarge ? rowsInTime(search, all, { seconds: best.seconds, room }) : all;
+  const rows = isLarge
+    ? limitRowsToBudget(search, all, { seconds: best.seconds, room: availableSeconds })
+    : all;
   const scores = best.scores.length > 0 ? best.scores : [best.trial ?? {}];
-  const held = Object.entries(meansOf(scores)).map(([name, value]) => {
+  const holdoutMetrics = Object.entries(averageMetrics(scores)).map(([name, value]) => {
     return [`heldOut${name.charAt(0).toUpperCase()}${name.slice(1)}`, value] as const;
   });
   return {
     model,
     options: {
-      ...optionsFor(best.candidate, rows.rows),
+      ...capFolds(best.candidate, rows.rows),
       ...(weights !== undefined && { weights }),
     },
     data: rows,
-    metrics: Object.fromEntries(held),
+    metrics: Object.fromEntries(holdoutMetrics),
   };
 }
 
@@ -309,8 +337,8 @@ export const auto: Chooser = {
   purpose: 'column',
   everyday: ['budget', 'by', 'task'],
   input: 'samples',
-  labelsBy: ({ task = 'auto' }) => labelsFor(String(task)),
-  options: specsOf(table),
+  labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
+  options: toOptionSpecs(table),
   weightRules: {},
   defaultPasses: "the models'",
   startsAnew: () => "auto cannot continue from a model: name that model's kind instead of auto",

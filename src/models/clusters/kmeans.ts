@@ -8,46 +8,46 @@
 // draws many at a time, and k-means++ then selects among them. A warm start begins with the model's centres, and
 // --centers with centres from a file. Neither needs seeds or restarts.
 import { SystemError } from '../../base/errors.ts';
-import { partitionsFor } from '../../base/world.ts';
+import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { checkShape, tensorAt } from '../core/begin.ts';
+import { checkShape, tensorAddress } from '../core/warm-start-checks.ts';
 import { defineModel } from '../core/define.ts';
-import type { Learnt } from '../core/learnt.ts';
+import type { FitResult } from '../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
-import { bufferBytes } from '../core/needs.ts';
+import { estimateBufferBytes } from '../core/size-estimate.ts';
 import {
-  alikeFlag,
+  standardizeFlag,
   choice,
   integer,
   orAuto,
   text,
-  type ValuesOf,
-  valuesOf,
-  leastFall,
+  type OptionValues,
+  resolveOptions,
+  improvementTolerance,
 } from '../core/options.ts';
-import { partSums } from '../../engine/dataset/rows/parts.ts';
+import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
 import {
-  bufferOf,
-  cellsOf,
-  endedBy,
-  entriesOf,
+  bufferAddress,
+  viewBufferF64,
+  convergenceFields,
+  countEntries,
   hasEndedEarly,
-  limitsOf,
+  resolveLimits,
   run,
 } from '../core/run.ts';
-import type { ColumnFacts } from '../explain/fields.ts';
-import { seeing } from '../core/seen.ts';
-import { isOfOneScale, momentBytes, scalesOf } from '../core/parallel/moments.ts';
-import { columnOf } from '../../engine/dataset/rows/columns.ts';
-import { chooseClusters, clustersMax } from './choose.ts';
+import type { ColumnMetadata } from '../explain/fields.ts';
+import { withFeatureStats } from '../core/feature-stats.ts';
+import { hasUniformScale, momentBytes, computeScales } from '../core/parallel/moments.ts';
+import { readColumn } from '../../engine/dataset/rows/columns.ts';
+import { chooseClusterCount, maxAutoClusters } from './cluster-count.ts';
 import { describeClusters } from './describe.ts';
 import { kmeansProgram } from './lloyd.ts';
 import { unauditedLockStep } from '../core/unused.ts';
-import { weightsInMemory, weightsOption } from '../core/weighing.ts';
+import { weightsInMemory, weightsOption } from '../core/sample-weights.ts';
 
-const usualLimits = { passes: 300, tolerance: 1e-5 };
-/** Word counts with at least `wordsMin` columns get `textRestarts` runs by default. */
-const [wordsMin, textRestarts] = [1000, 5];
+const defaultLimits = { passes: 300, tolerance: 1e-5 };
+/** Word counts with at least `minTextColumns` columns get `textRestarts` runs by default. */
+const [minTextColumns, textRestarts] = [1000, 5];
 
 const options = {
   clusters: orAuto(integer('number of clusters', { default: 8, min: 1, max: 100_000 })),
@@ -62,33 +62,45 @@ const options = {
     defaultText: '1; 5 for texts',
   }),
   batchSize: integer('rows in a mini-batch; 0: all rows', { default: 0, min: 0, max: 1e9 }),
-  standardize: alikeFlag('scale numbers to the same spread, so that units do not matter'),
+  standardize: standardizeFlag('scale numbers to the same spread, so that units do not matter'),
   ...weightsOption,
 };
 
 /** Default number of runs: for texts, a single run often ends with a topic split into two clusters. */
-const restartsFor = (data: Samples) =>
-  data.columns >= wordsMin && isOfOneScale(data) ? textRestarts : 1;
+const defaultRestarts = (data: Samples) =>
+  data.columns >= minTextColumns && hasUniformScale(data) ? textRestarts : 1;
 
-type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
+type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 
 /** The nearest centre of each row, and its distance. */
-async function nearestCentres(session: Session, trained: TrainedModel, data: Samples) {
-  const [, means] = await scalesOf(session, data, false);
+async function findNearestCentres(session: Session, trained: TrainedModel, data: Samples) {
+  const [, means] = await computeScales(session, data, false);
   const clusters = trained.facts['clusters'] as number;
-  const places = [tensorAt(trained, 'scales'), means, tensorAt(trained, 'centres')] as const;
-  const once = { restarts: 1, passes: 1, tolerance: 0 };
-  const given = { ...valuesOf(options, {}), ...once, clusters, places };
-  const partitions = partitionsFor(session.world);
-  const done = await run(session, kmeansProgram, { data, partitions, options: given });
-  const [inertia = NaN] = cellsOf(session, done, 'results');
+  const addresses = [
+    tensorAddress(trained, 'scales'),
+    means,
+    tensorAddress(trained, 'centres'),
+  ] as const;
+  const singlePass = { restarts: 1, passes: 1, tolerance: 0 };
+  const lloydOptions = {
+    ...resolveOptions(options, {}),
+    ...singlePass,
+    clusters,
+    places: addresses,
+  };
+  const partitions = defaultPartitionCount(session.world);
+  const runResult = await run(session, kmeansProgram, { data, partitions, options: lloydOptions });
+  const [inertia = NaN] = viewBufferF64(session, runResult, 'results');
   const { i32, f32 } = session.host.arena;
-  const [first, near] = [bufferOf(done, 'nearest') / 4, bufferOf(done, 'near') / 4];
+  const [nearestIndex, distanceIndex] = [
+    bufferAddress(runResult, 'nearest') / 4,
+    bufferAddress(runResult, 'near') / 4,
+  ];
   return {
     inertia,
-    best: i32.subarray(first, first + data.rows),
+    best: i32.subarray(nearestIndex, nearestIndex + data.rows),
     /** Squared distances of the rows from their centres. */
-    apart: f32.subarray(near, near + data.rows),
+    apart: f32.subarray(distanceIndex, distanceIndex + data.rows),
   };
 }
 
@@ -101,33 +113,33 @@ async function readCentres(session: Session, { columns }: Samples, path: string)
   const rows = await session.readRows(path);
   const at = arena.allocate((rows.rows * columns + 4) * 4);
   for (let j = 0; j < columns; j++) {
-    columnOf(arena, rows, j).forEach((value, k) => (arena.f32[at / 4 + k * columns + j] = value));
+    readColumn(arena, rows, j).forEach((value, k) => (arena.f32[at / 4 + k * columns + j] = value));
   }
   return { clusters: rows.rows, centres: at };
 }
 
 /** The number of clusters, and the address of the initial centres (0 if they are to be drawn). */
-async function begin(session: Session, { data, from, options: given }: Request) {
-  const { clusters, centers } = given;
+async function loadInitialCentres(session: Session, { data, from, options: values }: Request) {
+  const { clusters, centers } = values;
   if (centers !== undefined) return readCentres(session, data, centers);
   if (from === undefined) return { clusters, centres: 0 };
   checkShape(from, 'clusters', clusters);
-  return { clusters, centres: tensorAt(from, 'centres') };
+  return { clusters, centres: tensorAddress(from, 'centres') };
 }
 
-type Clustered = Learnt & { readonly objective: number };
+type ClusterFitResult = FitResult & { readonly objective: number };
 
-/** Number of runs for each number of clusters that is tried. */
-const triedRestarts = 3;
+/** Restarts for each candidate number of clusters. */
+const autoRestarts = 3;
 
 /** Tries several numbers of clusters, then trains again with the best number. */
-async function trainAuto(session: Session, request: Request): Promise<Clustered> {
-  const { data, options: given } = request;
+async function trainAuto(session: Session, request: Request): Promise<ClusterFitResult> {
+  const { data, options: values } = request;
   const { host } = session;
-  const { restarts = Math.max(triedRestarts, restartsFor(data)) } = given;
+  const { restarts = Math.max(autoRestarts, defaultRestarts(data)) } = values;
   const train = (clusters: number) =>
-    trainClusters(session, { ...request, options: { ...given, restarts, clusters } });
-  const tried = await chooseClusters(data.rows, async (clusters) => {
+    trainClusters(session, { ...request, options: { ...values, restarts, clusters } });
+  const tried = await chooseClusterCount(data.rows, async (clusters) => {
     if (clusters > 2 && (await hasEndedEarly(session))) return undefined;
     const mark = host.arena.mark();
     const { objective } = await train(clusters);
@@ -137,35 +149,35 @@ async function trainAuto(session: Session, request: Request): Promise<Clustered>
   return { ...(await train(tried.chosen)), tried };
 }
 
-async function trainClusters(session: Session, request: Request): Promise<Clustered> {
-  const { data, options: given, seed } = request;
-  const { partitions, ...limits } = limitsOf(session, request, usualLimits);
-  const { clusters, centres } = await begin(session, request);
+async function trainClusters(session: Session, request: Request): Promise<ClusterFitResult> {
+  const { data, options: values, seed } = request;
+  const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
+  const { clusters, centres } = await loadInitialCentres(session, request);
   if (clusters === 'auto') return trainAuto(session, request);
   if (clusters > data.rows && request.from === undefined) {
     const rule = `--clusters must be at most the number of rows, ${data.rows}`;
     throw new SystemError('ERR_CONFIG', `${rule}, got ${clusters}`);
   }
-  const [scales, means] = await scalesOf(session, data, given.standardize, request.from);
-  const places = [scales, means, centres] as const;
-  const restarts = given.restarts ?? restartsFor(data);
-  const own = { ...given, clusters, restarts, ...limits, places };
-  const stepNs = (entriesOf(data) * clusters) / 8;
-  const ask = { data, seed, partitions, options: own, stepNs };
-  const done = await run(session, kmeansProgram, ask);
-  const results = cellsOf(session, done, 'results');
-  const [objective = NaN, count = 0, fall = 0] = results;
+  const [scales, means] = await computeScales(session, data, values.standardize, request.from);
+  const addresses = [scales, means, centres] as const;
+  const restarts = values.restarts ?? defaultRestarts(data);
+  const lloydOptions = { ...values, clusters, restarts, ...limits, places: addresses };
+  const stepNs = (countEntries(data) * clusters) / 8;
+  const runRequest = { data, seed, partitions, options: lloydOptions, stepNs };
+  const runResult = await run(session, kmeansProgram, runRequest);
+  const results = viewBufferF64(session, runResult, 'results');
+  const [objective = NaN, passes = 0, improvement = 0] = results;
   return {
-    run: done,
+    run: runResult,
     facts: {
       clusters,
       sizes: Array.from(results.subarray(3, 3 + clusters)),
       ...(data.weights !== undefined && { areWeights: true }),
     },
-    tensors: { centres: bufferOf(done, 'best'), scales },
+    tensors: { centres: bufferAddress(runResult, 'best'), scales },
     objective,
-    passes: count,
-    ...endedBy(fall, limits),
+    passes: passes,
+    ...convergenceFields(improvement, limits),
   };
 }
 
@@ -180,11 +192,11 @@ export const kmeans = defineModel({
   everyday: ['clusters', 'standardize', 'weights', 'restarts'],
   ...({ input: 'samples', labels: 'none', noProbabilities: 'a row is in one cluster' } as const),
   options,
-  defaultPasses: usualLimits.passes,
-  tolerance: leastFall(usualLimits.tolerance),
+  defaultPasses: defaultLimits.passes,
+  tolerance: improvementTolerance(defaultLimits.tolerance),
   unused: ({ centers }) => {
-    const why = centers !== undefined && 'with --centers';
-    return { ...unauditedLockStep, clusters: why, seeding: why, restarts: why };
+    const reason = centers !== undefined && 'with --centers';
+    return { ...unauditedLockStep, clusters: reason, seeding: reason, restarts: reason };
   },
   startsAnew({ clusters, centers }) {
     if (centers !== undefined) return '--centers has the first centres';
@@ -194,11 +206,20 @@ export const kmeans = defineModel({
     if (weights !== undefined) return weightsInMemory;
     return batchSize > 0 ? '--batch-size keeps rows' : undefined;
   },
-  needs(sketched, given) {
-    const clusters = given.clusters === 'auto' ? clustersMax : given.clusters;
-    const options = { ...given, clusters, restarts: 1, passes: 1, tolerance: 0, places: [0, 0, 0] };
-    const partitions = partitionsFor({ threads: [sketched.threads] });
-    return momentBytes(sketched) + bufferBytes(kmeansProgram, sketched, { options, partitions });
+  needs(estimate, values) {
+    const clusters = values.clusters === 'auto' ? maxAutoClusters : values.clusters;
+    const options = {
+      ...values,
+      clusters,
+      restarts: 1,
+      passes: 1,
+      tolerance: 0,
+      places: [0, 0, 0],
+    };
+    const partitions = defaultPartitionCount({ threads: [estimate.threads] });
+    return (
+      momentBytes(estimate) + estimateBufferBytes(kmeansProgram, estimate, { options, partitions })
+    );
   },
   state(stored) {
     stored.floats('centres', [stored.count('clusters', 1), stored.count('features', 1)]);
@@ -208,35 +229,35 @@ export const kmeans = defineModel({
     tensors: { centres: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
   }),
   sampleWeights: { scale: 'given' },
-  train: seeing(trainClusters),
+  train: withFeatureStats(trainClusters),
   factors: 'centres',
-  async clusters(session, trained, { data, most }) {
+  async clusters(session, trained, { data, most: maxClusters }) {
     const clusters = trained.facts['clusters'] as number;
-    const facts = trained.facts as unknown as ColumnFacts;
-    const count = async (rows: Samples) => {
+    const facts = trained.facts as unknown as ColumnMetadata;
+    const countRows = async (rows: Samples) => {
       const counts = new Int32Array(clusters);
-      const { best } = await nearestCentres(session, trained, rows);
+      const { best } = await findNearestCentres(session, trained, rows);
       for (const cluster of best) counts[cluster]! += 1;
       return counts;
     };
     // Cluster sizes are row counts or sums of row weights. Models saved by older versions lack them.
-    const known = trained.facts['sizes'] as readonly number[] | undefined;
+    const storedSizes = trained.facts['sizes'] as readonly number[] | undefined;
     const areRows = data !== undefined || trained.facts['areWeights'] !== true;
-    const sizes = data === undefined ? known : await count(data);
-    const first = tensorAt(trained, 'centres') / 4;
+    const sizes = data === undefined ? storedSizes : await countRows(data);
+    const start = tensorAddress(trained, 'centres') / 4;
     const { f32 } = session.host.arena;
-    const centres = f32.subarray(first, first + clusters * facts.features);
-    return describeClusters(facts, centres, { sizes, areRows, most });
+    const centres = f32.subarray(start, start + clusters * facts.features);
+    return describeClusters(facts, centres, { sizes, areRows, maxClusters });
   },
   async predict(session, trained, data) {
-    const { best, apart } = await nearestCentres(session, trained, data);
+    const { best, apart } = await findNearestCentres(session, trained, data);
     const classes = Array.from({ length: trained.facts['clusters'] as number }, (_, k) => `${k}`);
     const distance = (row: number) => Number(Math.sqrt(apart[row]!).toPrecision(6));
     return { kind: 'classes', classes, best, beside: [{ name: 'distance', of: distance }] };
   },
   async evaluate(session, trained, data) {
-    const [inertia = 0] = await partSums(session, data, async (part) => {
-      return [(await nearestCentres(session, trained, part)).inertia];
+    const [inertia = 0] = await sumOverParts(session, data, async (part) => {
+      return [(await findNearestCentres(session, trained, part)).inertia];
     });
     return { inertia, meanDistance: inertia / data.rows };
   },

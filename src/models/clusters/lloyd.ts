@@ -1,4 +1,4 @@
-// The program of k-means: after each pass over the rows, the centres move to the means of their rows.
+// Lloyd's algorithm for k-means: after each pass over the rows, the centres move to the means of their rows.
 //
 //   a pass         finds the nearest centre of each row, and sums up the rows of each centre
 //   the schedule   centres ← means. On convergence, the next restart begins with new seeds
@@ -9,8 +9,8 @@ import { assignWorkBytes } from '../core/work-sizes.ts';
 import { walkPasses } from '../../engine/program/passes.ts';
 import type { ScheduleContext, Setup } from '../../engine/program/program.ts';
 import type { StepState } from '../../engine/program/steps.ts';
-import { mapRows, type AllRows, type Call } from '../core/parallel/map-rows.ts';
-import type { Stepping } from '../core/parallel/phases.ts';
+import { mapRows, type AllRows, type MapCall } from '../core/parallel/map-rows.ts';
+import type { ScheduleSteps } from '../core/parallel/phases.ts';
 import { call } from '../core/parallel/call.ts';
 import { drawSeeds } from './seeds.ts';
 
@@ -26,23 +26,23 @@ export type LloydOptions = {
 };
 
 /** Bytes of an array with a number for each centre. */
-const padded = (centres: number) => align(centres * 4, 16);
+const paddedBytes = (centres: number) => align(centres * 4, 16);
 
 /**
- * `each`: rows drawn per seeding round. `drawn`: rows drawn in total. `cells`: length of the sums of a pass, which hold
+ * `drawsPerRound`: rows drawn per seeding round. `drawn`: rows drawn in total. `cells`: length of the sums of a pass, which hold
  * the inertia, then each centre's sum and row count.
  */
 type Shape = {
   readonly columns: number;
   readonly rows: number;
   readonly clusters: number;
-  readonly each: number;
+  readonly drawsPerRound: number;
   readonly drawn: number;
   readonly cells: number;
 };
 
 /** A pass that assigns rows to centres. If `first` is set, it tests only the new centres, numbered from `first`. */
-type Visit = {
+type AssignArgs = {
   readonly centres: number;
   readonly first?: number;
   /** Upper bound for the distance that a centre has moved since the last pass. */
@@ -52,18 +52,18 @@ type Visit = {
 };
 
 /** State of a run. `random`: state of the random generator that draws the next run's initial centres. */
-type Run = { pass: number; inertia: number; fall: number; random: PrngState };
+type RunState = { pass: number; inertia: number; fall: number; random: PrngState };
 /** `found`: results of the best run. */
-type State = Run & { restart: number; found: readonly number[] };
+type State = RunState & { restart: number; found: readonly number[] };
 
 export const kmeansProgram = mapRows({
   name: 'kmeans',
   shape({ data, options: { clusters, seeding, places } }: Setup<LloydOptions>): Shape {
     const { columns, rows } = data as Samples;
-    const [rounds, each] =
+    const [rounds, drawsPerRound] =
       seeding === 'kmeans++' ? [2 * clusters, 1] : [5, Math.ceil(clusters / 2)];
-    const drawn = places[2] > 0 ? 0 : rounds * each;
-    return { columns, rows, clusters, each, drawn, cells: 1 + clusters * (columns + 1) };
+    const drawn = places[2] > 0 ? 0 : rounds * drawsPerRound;
+    return { columns, rows, clusters, drawsPerRound, drawn, cells: 1 + clusters * (columns + 1) };
   },
   perRow: () => ({ norms: 8, near: 4, lower: 4, nearest: 4 }),
   buffers({ columns, clusters, drawn, cells }) {
@@ -71,7 +71,7 @@ export const kmeansProgram = mapRows({
     return {
       drawn: drawn * columns * 4,
       entries: drawn * 24 + (columns + 16) * 8,
-      w: (columns + 1) * padded(clusters),
+      w: (columns + 1) * paddedBytes(clusters),
       centres,
       next: centres + 4,
       best: centres,
@@ -80,13 +80,13 @@ export const kmeansProgram = mapRows({
     };
   },
   sums: ({ drawn, cells }) => Math.max(drawn, cells),
-  work: ({ clusters, columns }) => padded(clusters) + assignWorkBytes(columns),
+  work: ({ clusters, columns }) => paddedBytes(clusters) + assignWorkBytes(columns),
   maps: {
     norms({ kernels, arena, options }, rows, shuffles: boolean) {
       const { count, at, sums, work, weights, each, shuffle } = rows;
       const [scales, means] = options.places;
       if (shuffles) shuffle();
-      each({}, ([storage, size, directory, d, scale], place) =>
+      each({}, ([storage, size, directory, d, scale], addressOf) =>
         call({ kernels }, 'rows_distances', {
           storage,
           count: size,
@@ -95,13 +95,14 @@ export const kmeansProgram = mapRows({
           scale,
           s: scales,
           point: means,
-          out: place('norms'),
+          out: addressOf('norms'),
           work,
         }),
       );
       arena.f32.fill(1, at('near') / 4, at('near') / 4 + count);
-      const own = arena.f64.subarray(weights / 8, weights / 8 + count);
-      arena.f64[sums / 8] = weights === 0 ? count : own.reduce((sum, weight) => sum + weight, 0);
+      const rowWeights = arena.f64.subarray(weights / 8, weights / 8 + count);
+      arena.f64[sums / 8] =
+        weights === 0 ? count : rowWeights.reduce((sum, weight) => sum + weight, 0);
     },
     count({ arena: { i32, f64 } }, { count, at, sums, weights }) {
       const nearest = at('nearest') / 4;
@@ -109,8 +110,12 @@ export const kmeansProgram = mapRows({
         f64[sums / 8 + i32[nearest + i]!]! += weights === 0 ? 1 : f64[weights / 8 + i]!;
       }
     },
-    assign(ctx, { each, sums, work }, { centres, first = -1, moved = Infinity, ...which }: Visit) {
-      each(which, ([storage, count, directory, d, scale], at, weights) => {
+    assign(
+      ctx,
+      { each, sums, work },
+      { centres, first = -1, moved = Infinity, ...batch }: AssignArgs,
+    ) {
+      each(batch, ([storage, count, directory, d, scale], at, weights) => {
         call(ctx, 'kmeans_assign', {
           storage,
           count,
@@ -118,7 +123,7 @@ export const kmeansProgram = mapRows({
           d,
           scale,
           K: centres,
-          rowBytes: padded(centres),
+          rowBytes: paddedBytes(centres),
           w: ctx.buffer('w'),
           norms: at('norms'),
           weights,
@@ -134,29 +139,29 @@ export const kmeansProgram = mapRows({
     },
   },
   *steps(ctx, rows, shape) {
-    const { found } = yield* settle(ctx, shape, openCentres(ctx, rows, shape));
+    const { found } = yield* runRestarts(ctx, shape, createCentreSet(ctx, rows, shape));
     ctx.arena.f64.set(found, ctx.buffer('results') / 8);
     ctx.share('best', 0, shape.clusters * shape.columns * 4);
     ctx.share('results', 0, 24 + shape.clusters * 8);
   },
 });
 
-type Ctx = ScheduleContext<LloydOptions, StepState<Call, void>>;
+type Ctx = ScheduleContext<LloydOptions, StepState<MapCall, void>>;
 type Maps = {
   norms(ctx: never, rows: never, shuffles: boolean): void;
   count(ctx: never, rows: never): void;
-  assign(ctx: never, rows: never, visit: Visit): void;
+  assign(ctx: never, rows: never, args: AssignArgs): void;
 };
-type Centres = ReturnType<typeof openCentres>;
+type CentreSet = ReturnType<typeof createCentreSet>;
 
 /** The centres in memory, and operations on them. */
-function openCentres(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
+function createCentreSet(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
   const { arena, kernels, options } = ctx;
   const { columns, clusters, cells } = shape;
-  const [scales, means, first] = options.places;
+  const [scales, means, initialCentres] = options.places;
   const centres = ctx.buffer('centres');
   const next = ctx.buffer('next');
-  const counted = ctx.buffer('counted');
+  const runningSums = ctx.buffer('counted');
   const parts = Math.ceil(shape.rows / (options.batchSize || shape.rows));
   const copy = (from: number, to: number, count = clusters) =>
     arena.copy(to, from, count * columns * 4);
@@ -164,11 +169,11 @@ function openCentres(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
   const step = (sums: number) =>
     kernels.kmeans_step(clusters, columns, scales, means, centres, sums, next);
 
-  function* assign(from: number, visit: Visit): Stepping<Call, void, number> {
-    const bytes = padded(visit.centres);
-    kernels.kmeans_weights(visit.centres, columns, bytes, scales, means, from, ctx.buffer('w'));
+  function* assign(from: number, args: AssignArgs): ScheduleSteps<MapCall, void, number> {
+    const bytes = paddedBytes(args.centres);
+    kernels.kmeans_weights(args.centres, columns, bytes, scales, means, from, ctx.buffer('w'));
     ctx.share('w', 0, (columns + 1) * bytes);
-    return yield* rows.map('assign', visit.first === undefined ? cells : 1, visit);
+    return yield* rows.map('assign', args.first === undefined ? cells : 1, args);
   }
 
   return {
@@ -177,29 +182,29 @@ function openCentres(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
      * Computes the row norms for a new run. `shuffles`: also shuffles the rows, because each mini-batch of sorted
      * rows would contain only a few clusters.
      */
-    measure: (shuffles: boolean) => rows.map('norms', 1, shuffles),
-    *begin(random: PrngState): Stepping<Call, void, Run> {
+    computeNorms: (shuffles: boolean) => rows.map('norms', 1, shuffles),
+    *begin(random: PrngState): ScheduleSteps<MapCall, void, RunState> {
       const prng = resumePrng(random);
-      if (first > 0) copy(first, centres);
+      if (initialCentres > 0) copy(initialCentres, centres);
       else yield* drawSeeds(ctx, { ...shape, rows, prng, copy, assign });
-      arena.wipe(counted, cells * 8);
+      arena.wipe(runningSums, cells * 8);
       return { pass: 1, inertia: Infinity, fall: 1, random: prng.state() };
     },
     /** One pass over all rows. The new centres go to `next`; with mini-batches they are applied after each batch. */
-    *improve(moved: number) {
+    *runPass(moved: number) {
       let [inertia, sums] = [0, 0];
       for (let part = 0; part < parts; part++) {
         sums = yield* assign(centres, { centres: clusters, moved, part, parts });
         inertia += step(sums);
         if (parts === 1) continue;
-        kernels.f64_axpy(cells, 1, sums, counted);
-        step(counted);
+        kernels.f64_axpy(cells, 1, sums, runningSums);
+        step(runningSums);
         copy(next, centres);
       }
       return { inertia, sums };
     },
     /** Recomputes the inertia after a mini-batch pass, because the centres moved during that pass. */
-    *value() {
+    *recomputeInertia() {
       const sums = yield* assign(centres, { centres: clusters });
       return { inertia: step(sums), sums };
     },
@@ -209,49 +214,50 @@ function openCentres(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
       return parts === 1 ? arena.f32[next / 4 + clusters * columns]! : Infinity;
     },
     /** Stores the centres as the best so far; returns the number of rows of each cluster. */
-    keep(sums: number): readonly number[] {
+    saveBest(sums: number): readonly number[] {
       copy(centres, ctx.buffer('best'));
-      const rowsOf = (centre: number) => arena.f64[sums / 8 + (centre + 1) * (columns + 1)]!;
-      return Array.from({ length: clusters }, (_, centre) => rowsOf(centre));
+      const countRows = (centre: number) => arena.f64[sums / 8 + (centre + 1) * (columns + 1)]!;
+      return Array.from({ length: clusters }, (_, centre) => countRows(centre));
     },
   };
 }
 
 /** Runs all restarts, each until it converges. */
-function* settle(
+function* runRestarts(
   ctx: Ctx,
   { columns, clusters, cells }: Shape,
-  centres: Centres,
-): Stepping<Call, void, State> {
+  centres: CentreSet,
+): ScheduleSteps<MapCall, void, State> {
   const { passes, tolerance, restarts, batchSize, places } = ctx.options;
   const random = ctx.prng.state();
   // Bounds from the previous pass skip most distance computations. A resumed run has no bounds and computes them all.
   let moved = Infinity;
-  yield* centres.measure(batchSize > 0);
-  return yield* walkPasses<LloydOptions, Call, void, State>(ctx, {
+  yield* centres.computeNorms(batchSize > 0);
+  return yield* walkPasses<LloydOptions, MapCall, void, State>(ctx, {
     *begin() {
       return { restart: 0, found: [Infinity], ...(yield* centres.begin(random)) };
     },
     *pass(state) {
-      const { pass, inertia: before } = state;
-      let done = yield* centres.improve(moved);
-      const fall = Math.max(0, before - done.inertia) / Math.max(before, Number.MIN_VALUE);
-      if (pass > 1) state.fall = fall;
-      state.inertia = done.inertia;
-      ctx.report({ pass, inertia: done.inertia });
+      const { pass, inertia: previousInertia } = state;
+      let result = yield* centres.runPass(moved);
+      const improvement =
+        Math.max(0, previousInertia - result.inertia) / Math.max(previousInertia, Number.MIN_VALUE);
+      if (pass > 1) state.fall = improvement;
+      state.inertia = result.inertia;
+      ctx.report({ pass, inertia: result.inertia });
       if (pass < passes && state.fall > tolerance && !ctx.ending) {
         moved = centres.move();
         state.pass += 1;
         return false;
       }
-      if (centres.parts > 1) done = yield* centres.value();
-      if (done.inertia < state.found[0]!) {
-        state.found = [done.inertia, pass, state.fall, ...centres.keep(done.sums)];
+      if (centres.parts > 1) result = yield* centres.recomputeInertia();
+      if (result.inertia < state.found[0]!) {
+        state.found = [result.inertia, pass, state.fall, ...centres.saveBest(result.sums)];
       }
       state.restart += 1;
       if (state.restart >= restarts || places[2] > 0 || ctx.ending) return true;
       moved = Infinity;
-      yield* centres.measure(false);
+      yield* centres.computeNorms(false);
       Object.assign(state, yield* centres.begin(state.random));
       return false;
     },

@@ -7,28 +7,30 @@ type Range = Pick<OptionSpec, 'minimum' | 'maximum' | 'exclusive' | 'or'> & {
 };
 
 /** Formats large bounds as 1e15 rather than 1000000000000000. */
-function boundText(value: number): string {
+function formatBound(value: number): string {
   const [plain, short] = [String(value), value.toExponential().replace('e+', 'e')];
   return value >= 1e9 && short.length < plain.length ? short : plain;
 }
 
 /** The rule for a number as text: `an integer from 1 to 64`, `a number > 0`. */
-export function rangeText(option: Range): string {
+export function describeRange(option: Range): string {
   const { or } = option;
   const more = or === undefined ? '' : or === 'auto' ? ', or auto' : ', or a share such as 95%';
-  return numbersText(option) + more;
+  return describeBounds(option) + more;
 }
 
-function numbersText(option: Range): string {
+function describeBounds(option: Range): string {
   const { minimum, maximum, exclusive } = option;
   const noun = option.type === 'integer' ? 'an integer' : 'a number';
   const above = exclusive === true ? '>' : '>=';
   if (minimum === undefined)
-    return maximum === undefined ? noun : `${noun} <= ${boundText(maximum)}`;
-  if (maximum === undefined) return `${noun} ${above} ${boundText(minimum)}`;
+    return maximum === undefined ? noun : `${noun} <= ${formatBound(maximum)}`;
+  if (maximum === undefined) return `${noun} ${above} ${formatBound(minimum)}`;
   const from =
-    exclusive === true ? `above ${boundText(minimum)}, at most` : `from ${boundText(minimum)} to`;
-  return `${noun} ${from} ${boundText(maximum)}`;
+    exclusive === true
+      ? `above ${formatBound(minimum)}, at most`
+      : `from ${formatBound(minimum)} to`;
+  return `${noun} ${from} ${formatBound(maximum)}`;
 }
 
 export function isInRange(option: Range, value: number): boolean {
@@ -39,20 +41,20 @@ export function isInRange(option: Range, value: number): boolean {
 }
 
 /** The rule that an option's value violates; undefined if it is valid. */
-function brokenRule(option: OptionSpec, value: unknown): string | undefined {
+function findViolatedRule(option: OptionSpec, value: unknown): string | undefined {
   switch (option.type) {
     case 'number':
     case 'integer': {
       const isWord = value === 'auto' && option.or === 'auto';
       const isNumber = typeof value === 'number' && isInRange(option, value);
-      return isWord || isNumber ? undefined : rangeText(option);
+      return isWord || isNumber ? undefined : describeRange(option);
     }
     case 'boolean':
       return typeof value === 'boolean' ? undefined : 'true or false';
     case 'choice': {
       const { choices = [] } = option;
-      const isOne = typeof value === 'string' && choices.includes(value);
-      return isOne ? undefined : `one of ${choices.join(', ')}`;
+      const isChoice = typeof value === 'string' && choices.includes(value);
+      return isChoice ? undefined : `one of ${choices.join(', ')}`;
     }
     case 'text':
       return typeof value === 'string' ? undefined : 'a text';
@@ -60,13 +62,13 @@ function brokenRule(option: OptionSpec, value: unknown): string | undefined {
 }
 
 /** Checks the options listed in `specs`, and ignores others. @throws ERR_CONFIG for the first invalid value */
-export function checkOptions(specs: readonly OptionSpec[], given: object): void {
-  for (const [name, value] of Object.entries(given as Partial<ModelOptions>)) {
+export function checkOptions(specs: readonly OptionSpec[], options: object): void {
+  for (const [name, value] of Object.entries(options as Partial<ModelOptions>)) {
     const spec = specs.find((option) => option.name === name);
     if (spec === undefined || value === undefined) continue;
-    const rule = brokenRule(spec, value);
+    const rule = findViolatedRule(spec, value);
     if (rule === undefined) continue;
-    const found = typeof value === 'string' ? `"${value}"` : String(value);
-    throw new SystemError('ERR_CONFIG', `${camelCase(name)} must be ${rule}, got ${found}`);
+    const actual = typeof value === 'string' ? `"${value}"` : String(value);
+    throw new SystemError('ERR_CONFIG', `${camelCase(name)} must be ${rule}, got ${actual}`);
   }
 }

@@ -5,39 +5,47 @@ import { assert } from '../../base/assert.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import type { Axes } from './axes.ts';
-import { checkBeginning, checkSamples } from './begin.ts';
+import { checkWarmStart, checkSamples } from './warm-start-checks.ts';
 import type { Model, Session, Tensor, TrainedModel, TrainOutcome, TrainRequest } from './model.ts';
-import { keepingWeights } from './keep-weights.ts';
-import { needingOccurring, onOccurring } from './occurring.ts';
+import { withPreservedWeights } from './keep-weights.ts';
+import { withNonEmptyEstimate, withNonEmptyColumns } from './non-empty-columns.ts';
 import {
-  onCommandLine,
-  specsOf,
-  valuesOf,
+  kebabCase,
+  toOptionSpecs,
+  resolveOptions,
   type ModelOptions,
   type OptionTable,
-  type ValuesOf,
+  type OptionValues,
 } from './options.ts';
-import { tensorsOf } from '../store/stored.ts';
-import type { Stored } from '../store/stored-rules.ts';
-import type { Sketched } from './needs.ts';
+import { listDeclaredTensors } from '../store/stored.ts';
+import type { StateRules } from '../store/stored-rules.ts';
+import type { SizeEstimate } from './size-estimate.ts';
 import type { Unused } from './unused.ts';
 import { addShuffling } from './shuffling.ts';
 import { noMetrics, withSharedMetrics } from './shared-metrics.ts';
-import { seeing } from './seen.ts';
-import { weighing, weightsOption, type SampleWeights } from './weighing.ts';
-import type { Judgement, Learnt, OfRun } from './learnt.ts';
+import { withFeatureStats } from './feature-stats.ts';
+import { withSampleWeights, weightsOption, type SampleWeights } from './sample-weights.ts';
+import type { FitMetrics, FitResult, RunField } from './fit-result.ts';
 import { withLabelScaling } from './label-scaling.ts';
 
 type DataOf<Kind> = Extract<Dataset, { readonly kind: Kind }>;
 
-type CutBy<Data, Options> = (data: Data, options: Options, hosts: number) => number | undefined;
+type PartitionCountRule<Data, Options> = (
+  data: Data,
+  options: Options,
+  hosts: number,
+) => number | undefined;
 
-type KeepsAll<Options> = {
+type PerColumnRules<Options> = {
   /** True if no column may be dropped, because the model stores more than one row of weights per column. */
   keepsAll?(options: Options): boolean;
 };
 
-type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends DataOf<Kind>> = Omit<
+type ModelDefinition<
+  Kind extends Dataset['kind'],
+  O extends OptionTable,
+  Data extends DataOf<Kind>,
+> = Omit<
   Model<Data>,
   | 'input'
   | 'options'
@@ -58,30 +66,30 @@ type Parts<Kind extends Dataset['kind'], O extends OptionTable, Data extends Dat
   readonly options: O;
   readonly everyday: readonly (keyof NoInfer<O> | 'passes')[];
   /** `train` learns several targets together; otherwise each target gets a model of its own. */
-  readonly together?: boolean;
+  readonly multiTarget?: boolean;
   /**
    * Set by models with weights per column, where an all-zero column gets weight 0. Training then sees only the columns
    * that occur, and the statistics of all columns are saved with the model.
    */
-  readonly perColumn?: KeepsAll<ValuesOf<O>>;
+  readonly perColumn?: PerColumnRules<OptionValues<O>>;
   /** For a model with `weightsOption` among its options, if the defaults do not suit it. */
   readonly sampleWeights?: SampleWeights;
   /** Declares the facts and tensors of a saved model, with their rules. */
-  state(stored: Stored): void;
-  train(session: Session, request: TrainRequest<Data, ValuesOf<O>>): Promise<Learnt>;
+  state(stored: StateRules): void;
+  train(session: Session, request: TrainRequest<Data, OptionValues<O>>): Promise<FitResult>;
   /** Metrics of a task that has no classes or numbers to predict. These are scored by evaluate.ts, from `predict`. */
   readonly evaluate?: Model<Data>['evaluate'];
   /** Replaces `evaluate` for the test data after training. `false`: `train` evaluates the test data itself. */
   readonly test?: Model<Data>['evaluate'] | false;
-  readonly cutBy?: CutBy<Data, ValuesOf<O>>;
-  mustNotSpill?(options: ValuesOf<O>): string | undefined;
-  needs?(sketched: Sketched<Data>, options: ValuesOf<O>): number;
-  writes?(data: Data, options: ValuesOf<O>): number;
-  startsAnew?(options: ValuesOf<O>): string | undefined;
-  unused?(options: ValuesOf<O>, data: Data): Unused<keyof O>;
-  takesPairs?(options: ValuesOf<O>): boolean | undefined;
+  readonly cutBy?: PartitionCountRule<Data, OptionValues<O>>;
+  mustNotSpill?(options: OptionValues<O>): string | undefined;
+  needs?(sizes: SizeEstimate<Data>, options: OptionValues<O>): number;
+  writes?(data: Data, options: OptionValues<O>): number;
+  startsAnew?(options: OptionValues<O>): string | undefined;
+  unused?(options: OptionValues<O>, data: Data): Unused<keyof O>;
+  takesPairs?(options: OptionValues<O>): boolean | undefined;
   /** Required of models of samples, for warm starts: declares how the tensors of a saved model are indexed. @throws ERR_CONFIG */
-  axes?(from: TrainedModel, options: ValuesOf<O>): Axes;
+  axes?(from: TrainedModel, options: OptionValues<O>): Axes;
 };
 
 /** A model with the types of its options. */
@@ -89,16 +97,16 @@ export type Defined<Data extends Dataset, O extends OptionTable> = Model<Data> &
   readonly table: O;
 };
 
-/** Labels of the predicted classes, and the class of interest. */
-export const classFacts = ({ classes, wanted }: Pick<Samples, 'classes' | 'wanted'>) => ({
+/** Labels of the predicted classes, and the positive class. */
+export const classMetadata = ({ classes, wanted }: Pick<Samples, 'classes' | 'wanted'>) => ({
   classes,
   ...(wanted !== undefined && { wanted }),
 });
 
-/** Facts about columns that all models of samples have. */
-export function columnFacts(data: Samples) {
+/** Metadata about columns that all models of samples have. */
+export function columnMetadata(data: Samples) {
   const { columns, base, scale, storage, columnNames, image, weightColumn, columnOffsets } = data;
-  const facts = { ...classFacts(data), features: columns, base, scale, storage, columnNames };
+  const facts = { ...classMetadata(data), features: columns, base, scale, storage, columnNames };
   return {
     ...facts,
     ...(image !== undefined && { image }),
@@ -108,102 +116,125 @@ export function columnFacts(data: Samples) {
 }
 
 /** Outcome of a training that has no tolerance. */
-const unlimited = { converged: null, gap: null, tolerance: null } as const;
+const noTolerance = { converged: null, gap: null, tolerance: null } as const;
 
-function reportOf({ clocks, stalenessHistogram, plan }: RunResult): Pick<TrainOutcome, OfRun> {
+function summarizeRun({
+  clocks,
+  stalenessHistogram,
+  plan,
+}: RunResult): Pick<TrainOutcome, RunField> {
   return { clocks, stalenessHistogram, policy: plan.policy, workers: plan.workers };
 }
 
 /** Renames the keys of `unused` to the options' command-line names. */
-function typed(unused: Readonly<Record<string, string | false | undefined>>): Unused<string> {
+function toCommandLineKeys(
+  unused: Readonly<Record<string, string | false | undefined>>,
+): Unused<string> {
   const all = Object.entries(unused);
-  return Object.fromEntries(all.map(([name, why]) => [onCommandLine(name), why as string | false]));
+  return Object.fromEntries(all.map(([name, why]) => [kebabCase(name), why as string | false]));
 }
 
 const hasTargets = (data: Dataset) => data.kind === 'samples' && data.targets !== undefined;
 
-const isList = (tensors: Learnt['tensors']): tensors is readonly Tensor[] => Array.isArray(tensors);
+const isList = (tensors: FitResult['tensors']): tensors is readonly Tensor[] =>
+  Array.isArray(tensors);
 
 /** Wraps the callbacks for spilling, memory estimates and partitioning, so that they take command-line options. */
-function memoryRulesOf<Data extends Dataset, O extends OptionTable>(
+function wrapMemoryRules<Data extends Dataset, O extends OptionTable>(
   table: O,
   {
     mustNotSpill,
-    needs: given,
+    needs: baseNeeds,
     writes,
     cutBy,
     perColumn,
   }: {
-    readonly mustNotSpill: ((options: ValuesOf<O>) => string | undefined) | undefined;
-    readonly needs: ((sketched: Sketched<Data>, options: ValuesOf<O>) => number) | undefined;
-    readonly writes: ((data: Data, options: ValuesOf<O>) => number) | undefined;
-    readonly cutBy: CutBy<Data, ValuesOf<O>> | undefined;
+    readonly mustNotSpill: ((options: OptionValues<O>) => string | undefined) | undefined;
+    readonly needs: ((sizes: SizeEstimate<Data>, options: OptionValues<O>) => number) | undefined;
+    readonly writes: ((data: Data, options: OptionValues<O>) => number) | undefined;
+    readonly cutBy: PartitionCountRule<Data, OptionValues<O>> | undefined;
     readonly perColumn: unknown;
   },
 ): Pick<Model<Data>, 'mustNotSpill' | 'needs' | 'writes' | 'cutBy'> {
-  const needs = given && perColumn ? (needingOccurring(given as never) as typeof given) : given;
+  const needs =
+    baseNeeds && perColumn
+      ? (withNonEmptyEstimate(baseNeeds as never) as typeof baseNeeds)
+      : baseNeeds;
   return {
-    ...(mustNotSpill && { mustNotSpill: (given) => mustNotSpill(valuesOf(table, given)) }),
-    ...(needs && { needs: (sketched, given) => needs(sketched, valuesOf(table, given)) }),
-    ...(cutBy && { cutBy: (data, given, hosts) => cutBy(data, valuesOf(table, given), hosts) }),
-    ...(writes && { writes: (data, given) => writes(data, valuesOf(table, given)) }),
+    ...(mustNotSpill && {
+      mustNotSpill: (options) => mustNotSpill(resolveOptions(table, options)),
+    }),
+    ...(needs && { needs: (sizes, options) => needs(sizes, resolveOptions(table, options)) }),
+    ...(cutBy && {
+      cutBy: (data, options, hosts) => cutBy(data, resolveOptions(table, options), hosts),
+    }),
+    ...(writes && { writes: (data, options) => writes(data, resolveOptions(table, options)) }),
   };
 }
 
 /** Checks a warm start, and prepares one on samples. @throws ERR_CONFIG if the saved model does not fit */
 async function prepareWarmStart(
   session: Session,
-  model: Parameters<typeof checkBeginning>[0],
+  model: Parameters<typeof checkWarmStart>[0],
   request: TrainRequest<Dataset>,
   declareAxes: (from: TrainedModel) => Axes | undefined,
 ) {
   const { from, options, data } = request;
   if (from === undefined) return undefined;
-  checkBeginning(model, options, from);
+  checkWarmStart(model, options, from);
   if (data.kind !== 'samples') return undefined;
   checkSamples(from, data);
   const axes = declareAxes(from);
   assert(axes !== undefined, `${model.name} declares the axes of its tensors`);
-  const { openWarmStart } = await import('./warm-start.ts');
-  return openWarmStart(session, { ...request, data, test: undefined, validation: undefined }, axes);
+  const { createWarmStart } = await import('./warm-start.ts');
+  return createWarmStart(
+    session,
+    { ...request, data, test: undefined, validation: undefined },
+    axes,
+  );
 }
 
 /** Sets the partition count that suits the data. Skipped on several hosts, where loading has fixed the partitions. */
-function withCut<Data extends Dataset, Options>(
+function withPartitionCount<Data extends Dataset, Options>(
   { world }: Session,
   request: TrainRequest<Data, Options>,
-  cutBy: CutBy<Data, Options> | undefined,
+  cutBy: PartitionCountRule<Data, Options> | undefined,
 ): TrainRequest<Data, Options> {
   if (world.size > 1 || request.partitions !== undefined) return request;
   return { ...request, partitions: cutBy?.(request.data, request.options, 1) };
 }
 
-type Wrapping<Options> = {
-  readonly perColumn: KeepsAll<Options> | undefined;
+type WrapOptions<Options> = {
+  readonly perColumn: PerColumnRules<Options> | undefined;
   readonly sampleWeights: SampleWeights;
-  state(stored: Stored): void;
+  state(stored: StateRules): void;
 };
 
 /** Wraps `train` in the handling of sample weights and, if the model has weights for each column, of the columns. */
 function wrapTrain<Train, Options>(
   train: Train,
-  { state, perColumn, sampleWeights }: Wrapping<Options>,
+  { state, perColumn, sampleWeights }: WrapOptions<Options>,
 ): Train {
   // TypeScript cannot relate a model's options to the options that the wrappers read.
-  const occurring =
-    perColumn && onOccurring(keepingWeights(train as never, state), state, perColumn.keepsAll);
-  const weighted = weighing((occurring ?? train) as never, sampleWeights);
-  return (perColumn ? seeing(weighted as never, { eachClass: true }) : weighted) as Train;
+  const onNonEmpty =
+    perColumn &&
+    withNonEmptyColumns(withPreservedWeights(train as never, state), state, perColumn.keepsAll);
+  const weighted = withSampleWeights((onNonEmpty ?? train) as never, sampleWeights);
+  return (perColumn ? withFeatureStats(weighted as never, { eachClass: true }) : weighted) as Train;
 }
 
-/** Adds the facts about the columns of samples, and the shapes of the tensors that `state` declares. */
+/** Adds the metadata of the columns of samples, and the shapes of the tensors that `state` declares. */
 function assembleModel(
-  { name, state }: { readonly name: string; state(stored: Stored): void },
+  { name, state }: { readonly name: string; state(stored: StateRules): void },
   data: Dataset,
-  { facts: fitted, tensors: places }: Pick<Learnt, 'facts' | 'tensors'>,
+  { facts: fitted, tensors: addresses }: Pick<FitResult, 'facts' | 'tensors'>,
 ): TrainedModel {
-  const facts = { ...(data.kind === 'samples' && columnFacts(data)), ...fitted };
-  return { model: name, facts, tensors: isList(places) ? places : tensorsOf(state, facts, places) };
+  const facts = { ...(data.kind === 'samples' && columnMetadata(data)), ...fitted };
+  return {
+    model: name,
+    facts,
+    tensors: isList(addresses) ? addresses : listDeclaredTensors(state, facts, addresses),
+  };
 }
 
 /** Wraps a model of samples in what all of them share. */
@@ -227,50 +258,61 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
   perColumn,
   sampleWeights = {},
   axes,
-  together = false,
+  multiTarget = false,
   ...model
-}: Parts<Kind, O, DataOf<Kind>>): Defined<DataOf<Kind>, O> {
-  const learn = wrapTrain(train, { state, perColumn, sampleWeights });
-  const whyAnew = startsAnew && ((given: ModelOptions) => startsAnew(valuesOf(table, given)));
-  const anew = whyAnew && { startsAnew: whyAnew };
+}: ModelDefinition<Kind, O, DataOf<Kind>>): Defined<DataOf<Kind>, O> {
+  const fit = wrapTrain(train, { state, perColumn, sampleWeights });
+  const findRestartReason =
+    startsAnew && ((options: ModelOptions) => startsAnew(resolveOptions(table, options)));
+  const warmStartRule = findRestartReason && { startsAnew: findRestartReason };
   const defined: Defined<DataOf<Kind>, O> = {
     evaluate: noMetrics,
     ...model,
     ...(model.purpose === 'column' && { several: true }),
     table,
-    options: specsOf(table),
-    everyday: everyday.map((name) => onCommandLine(String(name))),
+    options: toOptionSpecs(table),
+    everyday: everyday.map((name) => kebabCase(String(name))),
     rules: state,
     ...(table['weights'] === weightsOption.weights && { weightRules: sampleWeights }),
     // The cast is needed because TypeScript cannot infer the data type from `Kind`.
     input: input as DataOf<Kind>['kind'],
-    async train(session, given) {
-      const options = valuesOf(table, given.options);
+    async train(session, rawRequest) {
+      const options = resolveOptions(table, rawRequest.options);
       const { name } = model;
-      const named = { name, ...anew };
-      const warm = await prepareWarmStart(session, named, given, (from) => axes?.(from, options));
+      const named = { name, ...warmStartRule };
+      const warm = await prepareWarmStart(session, named, rawRequest, (from) =>
+        axes?.(from, options),
+      );
       if (warm?.unchanged) return warm.unchanged;
-      const request = { ...given, ...warm?.request } as typeof given;
-      const each = hasTargets(request.data) ? await import('./learn-each.ts') : undefined;
+      const request = { ...rawRequest, ...warm?.request } as typeof rawRequest;
+      const each = hasTargets(request.data) ? await import('./fit-each-target.ts') : undefined;
       // TypeScript cannot relate a kind to its data: only samples have targets.
-      const own = together ? undefined : each?.learnEach(learn as never, { model: name, state });
-      const asked = withCut(session, { ...request, options }, cutBy);
-      const learnt = await ((own as typeof train | undefined) ?? learn)(session, asked);
-      const { run, facts, tensors, judge, ...found } = learnt;
+      const fitEach = multiTarget
+        ? undefined
+        : each?.fitEachTarget(fit as never, { model: name, state });
+      const fitRequest = withPartitionCount(session, { ...request, options }, cutBy);
+      const fitResult = await ((fitEach as typeof train | undefined) ?? fit)(session, fitRequest);
+      const { run, facts, tensors, evaluate, ...results } = fitResult;
       const fitted = assembleModel({ name, state }, request.data, { facts, tensors });
       const unscored = (await warm?.finish(fitted)) ?? fitted;
-      if (judge !== undefined || request.test !== undefined) await session.arrived?.(unscored);
-      const { facts: more, metrics = {}, ...judged } = judge ? await judge() : (found as Judgement);
-      const trained = { ...unscored, facts: { ...unscored.facts, ...more } };
+      if (evaluate !== undefined || request.test !== undefined) await session.arrived?.(unscored);
+      const {
+        facts: extraFacts,
+        metrics = {},
+        ...evaluation
+      } = evaluate ? await evaluate() : (results as FitMetrics);
+      const trained = { ...unscored, facts: { ...unscored.facts, ...extraFacts } };
       const score = test ?? model.evaluate;
       const tested = score && request.test && (await score(session, trained, request.test));
-      const report = { trained, metrics: { ...metrics, ...tested }, ...reportOf(run) };
-      return { ...unlimited, ...found, ...judged, ...report };
+      const report = { trained, metrics: { ...metrics, ...tested }, ...summarizeRun(run) };
+      return { ...noTolerance, ...results, ...evaluation, ...report };
     },
-    ...memoryRulesOf(table, { mustNotSpill, needs, writes, cutBy, perColumn }),
-    ...anew,
-    ...(unused && { unused: (given, data) => typed(unused(valuesOf(table, given), data)) }),
-    ...(takesPairs && { takesPairs: (given) => takesPairs(valuesOf(table, given)) }),
+    ...wrapMemoryRules(table, { mustNotSpill, needs, writes, cutBy, perColumn }),
+    ...warmStartRule,
+    ...(unused && {
+      unused: (options, data) => toCommandLineKeys(unused(resolveOptions(table, options), data)),
+    }),
+    ...(takesPairs && { takesPairs: (options) => takesPairs(resolveOptions(table, options)) }),
   };
   return input === 'samples' ? (wrapSamples(defined as never) as never) : defined;
 }

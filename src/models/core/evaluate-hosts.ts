@@ -1,8 +1,8 @@
 // Predicts labelled rows that are sharded over several hosts, and hands labels and predictions to rank 0. It computes
 // the report with the code of a single host.
-import { soloWorld } from '../../base/world.ts';
-import { countOf, type Corpus, type Samples } from '../../engine/dataset/dataset.ts';
-import { partsOf } from '../../engine/dataset/rows/parts.ts';
+import { singleHostWorld } from '../../base/world.ts';
+import { countRecords, type Corpus, type Samples } from '../../engine/dataset/dataset.ts';
+import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import { localSamples } from './parallel/rows.ts';
 import type { Session } from './model.ts';
 import type { Predictions } from './predictions.ts';
@@ -19,7 +19,7 @@ type Scoring<Truth extends Labels> = {
 };
 
 /** Drops the additional columns of predictions: they are functions, and no metric reads them. */
-function dropBeside(predictions: Predictions): Predictions {
+function dropExtraColumns(predictions: Predictions): Predictions {
   if (predictions.kind !== 'classes' && predictions.kind !== 'numbers') return predictions;
   const { beside: _, ...plain } = predictions;
   return plain;
@@ -31,9 +31,9 @@ async function* predictSamples(
   { truth, predict }: Scoring<Labels>,
 ) {
   // Hosts have different numbers of parts, so each predicts without the others.
-  const local = { ...session, world: soloWorld(session.host.threads) };
-  for (const [first, part] of partsOf(session.host, localSamples(data))) {
-    const predictions = dropBeside(await predict(local, part));
+  const local = { ...session, world: singleHostWorld(session.host.threads) };
+  for (const [first, part] of iterateParts(session.host, localSamples(data))) {
+    const predictions = dropExtraColumns(await predict(local, part));
     yield { rows: part.rows, truth: truth.subarray(first, first + part.rows), predictions };
   }
 }
@@ -44,7 +44,7 @@ async function predictDocuments(
   data: Corpus,
   { truth, predict }: Scoring<Labels>,
 ) {
-  const all = dropBeside(await predict(session, data));
+  const all = dropExtraColumns(await predict(session, data));
   const rows = truth.length;
   const predictions = all.kind === 'classes' ? { ...all, best: all.best.subarray(0, rows) } : all;
   return rows === 0 ? [] : [{ rows, truth, predictions }];
@@ -57,7 +57,7 @@ export async function gatherPredictions<Truth extends Labels>(
   scoring: Scoring<Truth>,
 ): Promise<void> {
   const { world } = session;
-  const totalRows = countOf(data);
+  const totalRows = countRecords(data);
   const Labels = scoring.truth.constructor as new (length: number) => Truth;
   const truth = new Labels(world.rank === 0 ? totalRows : 0);
   const receiver = scoring.open(truth);

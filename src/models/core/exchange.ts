@@ -1,17 +1,23 @@
 // Exchanges a tensor's rows between hosts: for saving a model, or when every host needs the whole model.
-import { free } from '../../base/free.ts';
+import { freeBuffer } from '../../base/free.ts';
 import type { Range } from '../../base/ranges.ts';
-import { alone } from '../../base/together.ts';
-import { bytesOf, sizeOf } from '../store/tensors.ts';
+import { singleHostComm } from '../../base/collective.ts';
+import { tensorBytes, tensorSize } from '../store/tensors.ts';
 import type { Session, Tensor, TrainedModel } from './model.ts';
-import { withCrew } from '../store/weights.ts';
-import { isShared, joined, rowsHere, windowsOf, type Rows } from '../store/windows.ts';
-import type { Crew } from '../store/crew.ts';
+import { withHostGroup } from '../store/weights.ts';
+import {
+  isShardedTensor,
+  assembleRows,
+  readLocalRows,
+  iterateWindows,
+  type RowBytes,
+} from '../store/windows.ts';
+import type { HostGroup } from '../store/host-group.ts';
 
 const none = new Uint8Array(0);
 
 /** Encodes rows as a message: index of the first row, length of `list` (−1 if absent), `list`, `bytes`. */
-function packed({ first, list, bytes }: Rows): Uint8Array {
+function encodeRows({ first, list, bytes }: RowBytes): Uint8Array {
   const end = 8 + (list?.byteLength ?? 0);
   const message = new Uint8Array(end + bytes.length);
   const words = new Int32Array(message.buffer, 0, end / 4);
@@ -22,7 +28,7 @@ function packed({ first, list, bytes }: Rows): Uint8Array {
   return message;
 }
 
-function unpacked(message: Uint8Array): Rows {
+function decodeRows(message: Uint8Array): RowBytes {
   const { buffer, byteOffset } = message;
   const [first = 0, length = -1] = new Int32Array(buffer, byteOffset, 2);
   const end = 8 + 4 * Math.max(0, length);
@@ -31,49 +37,51 @@ function unpacked(message: Uint8Array): Rows {
 }
 
 /** Gathers a range of rows on host `to`; other hosts get an empty array. The result may alias the tensor's memory. */
-export async function collectRows(
-  { arena, rank, talk }: Crew,
+export async function gatherTensorRows(
+  { arena, rank, comm }: HostGroup,
   tensor: Tensor,
   { first, last }: Range,
   to = 0,
 ): Promise<Uint8Array> {
-  const here = rowsHere(arena, tensor, { first, last });
-  const isSent = isShared(tensor) && talk !== alone;
-  const sent = isSent && rank !== to ? packed(here) : none;
-  const all = isSent ? await talk.gather(sent, to) : undefined;
-  free(sent);
+  const local = readLocalRows(arena, tensor, { first, last });
+  const isSent = isShardedTensor(tensor) && comm !== singleHostComm;
+  const sent = isSent && rank !== to ? encodeRows(local) : none;
+  const all = isSent ? await comm.gather(sent, to) : undefined;
+  freeBuffer(sent);
   if (rank !== to) return none;
   // Rows produced by `lay` must be copied: the next range overwrites their buffer.
-  const isWhole = here.bytes.length === (last - first) * sizeOf(tensor).rowBytes;
-  if (!isSent && tensor.lay === undefined && isWhole) return here.bytes;
-  const found = all?.map((message, from) => (from === to ? here : unpacked(message))) ?? [here];
-  const whole = joined(found, tensor, { first, last });
-  all?.forEach(free);
-  return whole;
+  const isWhole = local.bytes.length === (last - first) * tensorSize(tensor).rowBytes;
+  if (!isSent && tensor.lay === undefined && isWhole) return local.bytes;
+  const parts = all?.map((message, from) => (from === to ? local : decodeRows(message))) ?? [local];
+  const merged = assembleRows(parts, tensor, { first, last });
+  all?.forEach(freeBuffer);
+  return merged;
 }
 
-async function copyToAll({ arena, talk }: Crew, from: Tensor): Promise<Tensor> {
+async function copyToAll({ arena, comm }: HostGroup, from: Tensor): Promise<Tensor> {
   const { own: _, lay: __, ...tensor } = from;
-  const at = arena.allocate(bytesOf(tensor));
-  const { rowBytes } = sizeOf(tensor);
-  for (const window of windowsOf(tensor)) {
-    const found = (await talk.gather(packed(rowsHere(arena, from, window)))).map(unpacked);
-    arena.u8.set(joined(found, tensor, window), at + window.first * rowBytes);
+  const at = arena.allocate(tensorBytes(tensor));
+  const { rowBytes } = tensorSize(tensor);
+  for (const window of iterateWindows(tensor)) {
+    const parts = (await comm.gather(encodeRows(readLocalRows(arena, from, window)))).map(
+      decodeRows,
+    );
+    arena.u8.set(assembleRows(parts, tensor, window), at + window.first * rowBytes);
   }
   return { ...tensor, at };
 }
 
 /** Gives every host a full copy of the tensors that `isRead` selects. All hosts must call it. */
-export const onAllHosts = (
+export const replicateTensors = (
   { host, world }: Session,
   trained: TrainedModel,
   isRead: (name: string) => boolean,
 ): Promise<TrainedModel> =>
-  withCrew(host.arena, trained, world, async (crew) => {
+  withHostGroup(host.arena, trained, world, async (group) => {
     const tensors: Tensor[] = [];
     for (const tensor of trained.tensors) {
-      const isMissing = isShared(tensor) && isRead(tensor.name);
-      tensors.push(isMissing ? await copyToAll(crew, tensor) : tensor);
+      const isMissing = isShardedTensor(tensor) && isRead(tensor.name);
+      tensors.push(isMissing ? await copyToAll(group, tensor) : tensor);
     }
     return { ...trained, tensors };
   });

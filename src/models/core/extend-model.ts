@@ -4,7 +4,7 @@ import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { mapColumns, type Schema } from '../../engine/dataset/schema.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { splitShape, viewFloats, type Axes } from './axes.ts';
-import { knownIds, refuseWarmStart } from './begin.ts';
+import { mapIdsToModelRows, throwWarmStartError } from './warm-start-checks.ts';
 import type { Tensor, TrainedModel } from './model.ts';
 
 /** Kernels read whole vectors, so tensors are followed by zeros. */
@@ -40,7 +40,7 @@ export function growTensor(arena: Arena, tensor: Tensor, growth: Growth): Tensor
 }
 
 /** The batch's column for each column of the saved model; undefined if no column has moved. */
-export function findColumnPlaces({ facts }: TrainedModel, data: Samples): Int32Array | undefined {
+export function findColumnMapping({ facts }: TrainedModel, data: Samples): Int32Array | undefined {
   const { schema, features } = facts as { readonly schema?: Schema; readonly features: number };
   if (schema === undefined || data.schema === undefined) return undefined;
   return mapColumns(schema, data.schema, features);
@@ -53,11 +53,11 @@ function checkGrowth({ model, facts }: TrainedModel, data: Samples, axes: Axes):
   const added = data.classes[classes.length];
   if (added !== undefined && axes.fixedClasses === true) {
     const rule = `this model of ${model} cannot get more classes than its ${classes.length}`;
-    refuseWarmStart(`${rule}, and the data has the new class "${added}"`, remedy);
+    throwWarmStartError(`${rule}, and the data has the new class "${added}"`, remedy);
   }
   if (data.columns > features && axes.fixedColumns === true) {
     const rule = `this model of ${model} cannot get more columns than its ${features}`;
-    refuseWarmStart(`${rule}, and the data has ${data.columns}`, remedy);
+    throwWarmStartError(`${rule}, and the data has ${data.columns}`, remedy);
   }
 }
 
@@ -65,19 +65,22 @@ function checkGrowth({ model, facts }: TrainedModel, data: Samples, axes: Axes):
  * For a user's program, which does not declare the axes of its tables. Their rows can only stay where they are.
  * @throws ERR_CONFIG if the batch moves a column, a user or an item
  */
-export function checkPlaces(from: TrainedModel, data: Dataset): void {
+export function checkStableIndices(from: TrainedModel, data: Dataset): void {
   const remedy = 'leave these rows out, or train a new model on all rows';
   const rule = "a program's tables keep their rows";
   if (data.kind === 'samples') {
-    const moved = findColumnPlaces(from, data)?.findIndex((to, column) => to !== column) ?? -1;
+    const moved = findColumnMapping(from, data)?.findIndex((to, column) => to !== column) ?? -1;
     if (moved < 0) return;
     const added = `the new column "${data.columnNames[moved]}" would move later ones`;
-    refuseWarmStart(`${rule}, and ${added}`, remedy);
+    throwWarmStartError(`${rule}, and ${added}`, remedy);
   }
   if (data.kind !== 'ratings') return;
   for (const side of ['user', 'item'] as const) {
-    if (knownIds(from, data, side)[0] === 0) continue;
-    refuseWarmStart(`${rule}, and the new ${side} ${data[`${side}Base`]} would move them`, remedy);
+    if (mapIdsToModelRows(from, data, side)[0] === 0) continue;
+    throwWarmStartError(
+      `${rule}, and the new ${side} ${data[`${side}Base`]} would move them`,
+      remedy,
+    );
   }
 }
 
@@ -90,7 +93,7 @@ export function extendModel(
 ): TrainedModel {
   checkGrowth(from, data, axes);
   const { columns, classes, columnNames, schema } = data;
-  const places = findColumnPlaces(from, data);
+  const places = findColumnMapping(from, data);
   const remapped = places && axes.remap?.(arena, from, { data, columns: places });
   const tensors = (remapped ?? from.tensors).map((tensor) => {
     const { column, class: byClass, initial = 0 } = axes.tensors?.[tensor.name] ?? {};

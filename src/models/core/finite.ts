@@ -4,9 +4,9 @@ import type { ModelOptions, OptionSpec } from './options.ts';
 import type { TrainOutcome } from './model.ts';
 
 /** The numeric options that differ from their defaults, such as `--lambda 1e+20 --beta 5`. */
-function givenNumbers(specs: readonly OptionSpec[], options: ModelOptions): string {
-  const changed = specs.filter(({ name, default: usual }) => {
-    return typeof options[name] === 'number' && options[name] !== usual;
+function formatChangedOptions(specs: readonly OptionSpec[], options: ModelOptions): string {
+  const changed = specs.filter(({ name, default: defaultValue }) => {
+    return typeof options[name] === 'number' && options[name] !== defaultValue;
   });
   return changed.map(({ name }) => `--${name} ${String(options[name])}`).join(' ');
 }
@@ -17,18 +17,18 @@ export async function trainFinite(
   options: ModelOptions,
   train: () => Promise<TrainOutcome>,
 ): Promise<TrainOutcome> {
-  const given = givenNumbers(specs, options);
-  const cause = given === '' ? 'scale the data' : `the cause may be ${given}`;
+  const changed = formatChangedOptions(specs, options);
+  const cause = changed === '' ? 'scale the data' : `the cause may be ${changed}`;
   const outcome = await train().catch((error: unknown) => {
-    const grew = error instanceof SystemError && error.code === 'ERR_NOT_FINITE';
-    if (!grew || given === '') throw error;
+    const hasDiverged = error instanceof SystemError && error.code === 'ERR_NOT_FINITE';
+    if (!hasDiverged || changed === '') throw error;
     throw new SystemError(error.code, `${error.message}; ${cause}`, { cause: error });
   });
   // A user's program may lack an objective.
-  const isOwn = 'program' in outcome.trained.facts;
+  const isCustom = 'program' in outcome.trained.facts;
   // So does a warm start that leaves its model as it is.
   const isUnchanged = outcome.clocks === 0 && outcome.passes === 0;
-  if (Number.isFinite(outcome.objective) || isOwn || isUnchanged) return outcome;
+  if (Number.isFinite(outcome.objective) || isCustom || isUnchanged) return outcome;
   const rule = `the objective must be a finite number, got ${outcome.objective}`;
   throw new SystemError('ERR_NOT_FINITE', `${rule}: ${cause}`);
 }

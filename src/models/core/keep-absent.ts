@@ -1,9 +1,9 @@
 // After a warm start, restores the parameters of the columns and classes that the batch lacks. The batch says nothing
 // about them, but a penalty shrinks the former to 0, and a classifier learns never to predict the latter.
-import { leastOf, sumOf } from '../../base/lists.ts';
+import { minBy, sumBy } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { momentsOf } from './parallel/moments.ts';
+import { computeMoments } from './parallel/moments.ts';
 import {
   findTensor,
   splitShape,
@@ -13,7 +13,7 @@ import {
   hasSharedLayers,
 } from './axes.ts';
 import type { Session, Tensor, TrainedModel } from './model.ts';
-import { placed } from './row-columns.ts';
+import { storeFloats } from './row-columns.ts';
 
 /** The extended saved model, and the tensors after training, which are changed in place. */
 type Update = { readonly from: TrainedModel; readonly tensors: readonly Tensor[] };
@@ -38,9 +38,9 @@ function* pairTensors(
 function limitLength(row: Float32Array, absent: Uint8Array): void {
   const sumSquares = (flag: number) =>
     row.reduce((sum, value, j) => (absent[j] === flag ? sum + value * value : sum), 0);
-  const [kept, trained] = [sumSquares(1), sumSquares(0)];
-  if (kept === 0 || trained === 0 || kept + trained <= 1) return;
-  const factor = Math.sqrt(Math.max(0, 1 - kept) / trained);
+  const [absentSquares, trainedSquares] = [sumSquares(1), sumSquares(0)];
+  if (absentSquares === 0 || trainedSquares === 0 || absentSquares + trainedSquares <= 1) return;
+  const factor = Math.sqrt(Math.max(0, 1 - absentSquares) / trainedSquares);
   row.forEach((value, j) => (row[j] = absent[j] === 1 ? value : value * factor));
 }
 
@@ -55,7 +55,7 @@ export async function keepAbsentColumns(
   const pairs = [...pairTensors(arena, update, axes, pick)];
   if (pairs.length === 0) return;
   const mark = arena.mark();
-  const moments = await momentsOf(session, data);
+  const moments = await computeMoments(session, data);
   const centre = findTensor(update.from, axes.centre ?? '');
   const absent = new Uint8Array(data.columns).map((_, j) =>
     Number(
@@ -87,7 +87,7 @@ export function maskAbsentClasses(
   const tensors = from.tensors.map((tensor) => {
     if (axes.tensors?.[tensor.name]?.masksAbsent !== true) return tensor;
     const biases = viewFloats(arena, tensor).map((bias, k) => (rows[k] === 0 ? maskedBias : bias));
-    return { ...tensor, at: placed(arena, biases) };
+    return { ...tensor, at: storeFloats(arena, biases) };
   });
   return { ...from, tensors };
 }
@@ -126,12 +126,12 @@ export function keepAbsentClasses(
   const present = [...rows.keys()].filter((k) => k < known && rows[k]! > 0);
   for (const absent of [...rows.keys()].filter((k) => rows[k] === 0)) {
     const distances = present.map((k) => measureDistance(tensors, absent, k));
-    const least = leastOf(distances, Number);
+    const least = minBy(distances, Number);
     const anchors = present.filter((_, i) => hasSharedLayers(axes) || distances[i] === least);
     for (const tensor of tensors) {
       const { before, after, inner } = tensor;
       visitLines(tensor, (first) => {
-        const moved = sumOf(anchors, (k) => after[first + k * inner]! - before[first + k * inner]!);
+        const moved = sumBy(anchors, (k) => after[first + k * inner]! - before[first + k * inner]!);
         const at = first + absent * inner;
         after[at] = before[at]! + moved / (anchors.length || 1);
       });

@@ -8,17 +8,17 @@
 //
 // Neither changes a prediction for the batch.
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { widthOf } from '../../engine/dataset/schema.ts';
+import { featureWidth } from '../../engine/dataset/schema.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { spreadOf } from './parallel/moments.ts';
+import { computeMeanAndStdDev } from './parallel/moments.ts';
 import { findTensor, viewFloats } from './axes.ts';
-import type { Train } from './learnt.ts';
+import type { Train } from './fit-result.ts';
 import type { Session, Tensor, TrainedModel } from './model.ts';
-import { tensorsOf } from '../store/stored.ts';
-import type { Stored } from '../store/stored-rules.ts';
+import { listDeclaredTensors } from '../store/stored.ts';
+import type { StateRules } from '../store/stored-rules.ts';
 
 /** `weights`: columns × outputs. `intercepts`: one for each output; undefined without an intercept. */
-type Line = {
+type LinearModel = {
   readonly weights: Float32Array;
   readonly intercepts: Float32Array | Float64Array | undefined;
 };
@@ -27,7 +27,10 @@ type Line = {
 type Batch = { readonly means: Float64Array; readonly constants: Int32Array };
 
 /** Models of numbers store the intercept as a fact, classifiers as a tensor. */
-function viewLine(arena: Arena, model: Pick<TrainedModel, 'facts' | 'tensors'>): Line {
+function viewLinearModel(
+  arena: Arena,
+  model: Pick<TrainedModel, 'facts' | 'tensors'>,
+): LinearModel {
   const [tensor, fact] = [findTensor(model, 'intercept'), model.facts['intercept']];
   return {
     weights: viewFloats(arena, findTensor(model, 'weights')!),
@@ -36,12 +39,12 @@ function viewLine(arena: Arena, model: Pick<TrainedModel, 'facts' | 'tensors'>):
   };
 }
 
-const interceptFact = ({ intercepts }: Line) =>
+const interceptFact = ({ intercepts }: LinearModel) =>
   intercepts instanceof Float64Array && { intercept: intercepts[0]! };
 
 async function measureBatch(session: Session, data: Samples, hasIntercept: boolean) {
   const mark = session.host.arena.mark();
-  const { means, deviations } = await spreadOf(session, data);
+  const { means, deviations } = await computeMeanAndStdDev(session, data);
   session.host.arena.release(mark);
   const isConstant = (j: number) => deviations[j] === 0 && (hasIntercept || means[j] === 0);
   // Rounding removes the bits that depend on the number of hosts.
@@ -52,7 +55,11 @@ async function measureBatch(session: Session, data: Samples, hasIntercept: boole
 }
 
 /** Sets the weights of the constant columns to `values`, or to 0. The intercepts make up for the change. */
-function setConstants({ weights, intercepts }: Line, batch: Batch, values?: Float32Array): void {
+function setConstants(
+  { weights, intercepts }: LinearModel,
+  batch: Batch,
+  values?: Float32Array,
+): void {
   const outputs = weights.length / batch.means.length;
   for (const j of batch.constants) {
     for (let k = 0, at = j * outputs; k < outputs; k++, at++) {
@@ -71,9 +78,9 @@ function dropConstants(arena: Arena, from: TrainedModel, batch: Batch): TrainedM
     arena.copy(at, tensor.at, bytes);
     return { ...tensor, at };
   });
-  const line = viewLine(arena, { ...from, tensors });
-  setConstants(line, batch);
-  return { ...from, facts: { ...from.facts, ...interceptFact(line) }, tensors };
+  const linear = viewLinearModel(arena, { ...from, tensors });
+  setConstants(linear, batch);
+  return { ...from, facts: { ...from.facts, ...interceptFact(linear) }, tensors };
 }
 
 /** The sum of a feature's one-hot means is 1 up to this rounding error, if every row has a category. */
@@ -83,7 +90,7 @@ const sumTolerance = 1e-4;
 function findPartialFeatures({ schema }: Samples, means: Float64Array): number[][] {
   return (schema?.features ?? []).flatMap((feature) => {
     if (feature.kind !== 'category') return [];
-    const all = Array.from({ length: widthOf(feature) }, (_, k) => feature.to + k);
+    const all = Array.from({ length: featureWidth(feature) }, (_, k) => feature.to + k);
     const present = all.filter((j) => means[j]! > 0);
     const sum = present.reduce((total, j) => total + means[j]!, 0);
     return present.length < all.length && Math.abs(sum - 1) < sumTolerance ? [present] : [];
@@ -92,7 +99,7 @@ function findPartialFeatures({ schema }: Samples, means: Float64Array): number[]
 
 /** Shifts the categories of the batch against the intercept. `isNew`: true for a column that the saved model lacks. */
 function anchorCategories(
-  { before, after }: Readonly<Record<'before' | 'after', Line>>,
+  { before, after }: Readonly<Record<'before' | 'after', LinearModel>>,
   { means, features }: { readonly means: Float64Array; readonly features: readonly number[][] },
   isNew: (column: number) => boolean,
 ): void {
@@ -119,38 +126,42 @@ function anchorCategories(
 }
 
 /** Wraps `train` of a linear model. `state` declares its tensors. */
-export function keepingWeights<Values>(
+export function withPreservedWeights<Values>(
   train: Train<Values>,
-  state: (stored: Stored) => void,
+  state: (stored: StateRules) => void,
 ): Train<Values> {
   return async (session, request) => {
     const { data, from, options, newColumns } = request;
     if (from === undefined) return train(session, request);
     const { arena } = session.host;
-    const before = viewLine(arena, from);
+    const before = viewLinearModel(arena, from);
     const hasIntercept = (options as { readonly intercept?: boolean }).intercept !== false;
     const batch = await measureBatch(session, data, hasIntercept);
     const features = hasIntercept ? findPartialFeatures(data, batch.means) : [];
     if (batch.constants.length === 0 && features.length === 0) return train(session, request);
-    const learnt = await train(session, { ...request, from: dropConstants(arena, from, batch) });
-    const facts = { ...data, features: data.columns, ...learnt.facts };
-    const tensors = tensorsOf(state, facts, learnt.tensors as Readonly<Record<string, number>>);
-    const after = viewLine(arena, { facts, tensors });
+    const fitResult = await train(session, { ...request, from: dropConstants(arena, from, batch) });
+    const facts = { ...data, features: data.columns, ...fitResult.facts };
+    const tensors = listDeclaredTensors(
+      state,
+      facts,
+      fitResult.tensors as Readonly<Record<string, number>>,
+    );
+    const after = viewLinearModel(arena, { facts, tensors });
     setConstants(after, batch, before.weights);
     if (features.length > 0) {
       anchorCategories({ before, after }, { ...batch, features }, (j) => newColumns?.[j] === 1);
     }
     const count = () => ({ nonzeros: after.weights.filter((weight) => weight !== 0).length });
     return {
-      ...learnt,
+      ...fitResult,
       facts: {
-        ...learnt.facts,
+        ...fitResult.facts,
         ...interceptFact(after),
-        ...('nonzeros' in learnt.facts && count()),
+        ...('nonzeros' in fitResult.facts && count()),
       },
-      ...(learnt.judge === undefined &&
-        learnt.metrics?.['nonzeros'] !== undefined && {
-          metrics: { ...learnt.metrics, ...count() },
+      ...(fitResult.evaluate === undefined &&
+        fitResult.metrics?.['nonzeros'] !== undefined && {
+          metrics: { ...fitResult.metrics, ...count() },
         }),
     };
   };

@@ -1,7 +1,7 @@
 // Makes a regression model independent of its labels' offset, and gives it their scale (data/label-scaling.ts).
 // `defineModel` wraps every model in this, so a model only sees labels near 0, and takes its defaults from
 // `labelScale` of its data. Predictions and explanations get the offset back, in float64.
-import { together } from '../../base/together.ts';
+import { collective } from '../../base/collective.ts';
 import type { LabelScaling, Samples, Target } from '../../engine/dataset/dataset.ts';
 import { readExactLabels } from '../../data/exact-labels.ts';
 import {
@@ -10,19 +10,19 @@ import {
   fitLogLinkScaling,
   sampleLabels,
 } from '../../data/label-scaling.ts';
-import { labelledAt, withTarget } from '../../engine/dataset/targets.ts';
+import { withLabelsAt, withTarget } from '../../engine/dataset/targets.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Explainer } from '../explain/explanation.ts';
 import { countOffsetDigits, getLabelOffset } from './label-offset.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from './model.ts';
-import { hasLogLink } from './number-loss.ts';
+import { hasLogLink } from './regression-loss.ts';
 import type { Predictions } from './predictions.ts';
 
 /** Rows that the scaling is fitted on. Huber's δ is the scale itself, so it is worth the time to sort more. */
 const SAMPLE_ROWS = { usual: 10_000, huber: 100_000 };
 
 /** Copies the labels minus `offset` as f32, and returns their address. */
-function placeShiftedLabels(arena: Arena, data: Samples, offset: number): number {
+function storeShiftedLabels(arena: Arena, data: Samples, offset: number): number {
   const labels = readExactLabels(arena, data);
   const at = arena.allocate(labels.length * 4 + 16);
   const shifted = arena.f32.subarray(at / 4, at / 4 + labels.length);
@@ -34,7 +34,7 @@ function placeShiftedLabels(arena: Arena, data: Samples, offset: number): number
 function applyScaling(arena: Arena, data: Samples, scaling: LabelScaling): Samples {
   const offset = getLabelOffset(scaling);
   if (offset === 0 || data.labels !== 'number') return { ...data, ...scaling };
-  const blocks = labelledAt(data.blocks, placeShiftedLabels(arena, data, offset));
+  const blocks = withLabelsAt(data.blocks, storeShiftedLabels(arena, data, offset));
   return { ...data, ...scaling, blocks };
 }
 
@@ -51,8 +51,8 @@ function applyScalings(arena: Arena, data: Samples, { label, targets }: Scalings
     if (scaling === undefined) return target;
     if (scaling.labelOffset === undefined) return { ...target, scaling };
     const { exact: _, ...rest } = target;
-    const place = placeShiftedLabels(arena, withTarget(data, target), scaling.labelOffset);
-    return { ...rest, scaling, place };
+    const address = storeShiftedLabels(arena, withTarget(data, target), scaling.labelOffset);
+    return { ...rest, scaling, place: address };
   };
   return { ...data, ...(data.targets && { targets: data.targets.map(scaleTarget) }) };
 }
@@ -79,7 +79,7 @@ async function fitScaling(
   const { arena } = session.host;
   const sample = await (whole
     ? sampleLabels(arena, data, { size, gather: (local) => Promise.resolve([local]) })
-    : together(session.world, 'labels', ({ gather }) =>
+    : collective(session.world, 'labels', ({ gather }) =>
         sampleLabels(arena, data, { size, gather }),
       ));
   const fixed = findFixedOffset(session, request);
@@ -115,14 +115,14 @@ async function fitScalings(
 }
 
 /** The fields of a scaling that are saved. */
-const toFacts = ({ labelMedian: _, ...facts }: LabelScaling = {}) => facts;
+const toMetadata = ({ labelMedian: _, ...facts }: LabelScaling = {}) => facts;
 
-function addFacts(trained: TrainedModel, { label, targets }: Scalings): TrainedModel {
+function addMetadata(trained: TrainedModel, { label, targets }: Scalings): TrainedModel {
   const { facts } = trained;
-  if (targets === undefined) return { ...trained, facts: { ...facts, ...toFacts(label) } };
+  if (targets === undefined) return { ...trained, facts: { ...facts, ...toMetadata(label) } };
   const each = (facts['targets'] as readonly { name: string; facts: object }[]).map((target) => ({
     ...target,
-    facts: { ...target.facts, ...toFacts(targets.get(target.name)) },
+    facts: { ...target.facts, ...toMetadata(targets.get(target.name)) },
   }));
   return { ...trained, facts: { ...facts, targets: each } };
 }
@@ -169,7 +169,7 @@ function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
     const { data, test, validation } = request;
     const { arrived } = session;
     const outcome = await model.train(
-      { ...session, arrived: arrived && ((trained) => arrived(addFacts(trained, scalings))) },
+      { ...session, arrived: arrived && ((trained) => arrived(addMetadata(trained, scalings))) },
       {
         ...request,
         data: scale(data),
@@ -177,7 +177,7 @@ function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
         validation: validation && scale(validation),
       },
     );
-    return { ...outcome, trained: addFacts(outcome.trained, scalings) };
+    return { ...outcome, trained: addMetadata(outcome.trained, scalings) };
   };
 }
 

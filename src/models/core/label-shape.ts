@@ -25,29 +25,29 @@ export type LabelShape = {
 };
 
 /**
- * Class labels usually have at most FEW distinct values.
- * Labels with at most FEWEST distinct values can be classes even if each value has only a few rows.
+ * Class labels usually have at most CLASSES_MAX distinct values.
+ * Labels with at most SPARSE_CLASSES_MAX distinct values can be classes even if each value has only a few rows.
  */
-const FEW = 20;
-const FEWEST = 5;
+const CLASSES_MAX = 20;
+const SPARSE_CLASSES_MAX = 5;
 /** A gapless integer range that starts at this value or above is numeric: ages, years and the like. */
 const RANGE_FROM = 10;
 const RARE_ROWS = 5;
 /** Thresholds for calling the largest value rare, as shares of the most frequent value's row count. */
 const RARE_SHARE = 0.07;
-const RARE_SHARE_APART = 0.25;
+const RARE_SHARE_AFTER_GAP = 0.25;
 const RARE_SHARE_ANY = 0.001;
 
 /** True if the frequencies fall from the mode to nearly zero, apart from noise. This is typical of count data. */
-function thinsOut(values: readonly LabelValue[]): boolean {
+function hasThinTail(values: readonly LabelValue[]): boolean {
   const rows = values.map((value) => value.rows);
-  const most = Math.max(...rows);
+  const maxRows = Math.max(...rows);
   const last = rows.at(-1) ?? 0;
-  const isApart = (values.at(-1)?.value ?? 0) - (values.at(-2)?.value ?? 0) > 1;
-  const share = isApart ? RARE_SHARE_APART : RARE_SHARE;
-  const isRare = last < most * RARE_SHARE_ANY || (last < RARE_ROWS && last < most * share);
+  const hasGap = (values.at(-1)?.value ?? 0) - (values.at(-2)?.value ?? 0) > 1;
+  const share = hasGap ? RARE_SHARE_AFTER_GAP : RARE_SHARE;
+  const isRare = last < maxRows * RARE_SHARE_ANY || (last < RARE_ROWS && last < maxRows * share);
   if (!isRare) return false;
-  const tail = rows.slice(rows.indexOf(most));
+  const tail = rows.slice(rows.indexOf(maxRows));
   const rises = tail.filter((count, i) => {
     const before = tail[i - 1] ?? Infinity;
     return count > before + 3 * Math.sqrt(before + 1);
@@ -55,30 +55,34 @@ function thinsOut(values: readonly LabelValue[]): boolean {
   return rises.length <= tail.length / 10;
 }
 
-/** Minimums for the `flows` test: the number of distinct values, and the ratio of highest to lowest row count. */
-const FLOW_FROM = 10;
-const FLOW_RATIO = 3;
+/** Minimums for the `hasSmoothCounts` test: the number of distinct values, and the ratio of highest to lowest row count. */
+const SMOOTH_VALUES_MIN = 10;
+const SMOOTH_RATIO_MIN = 3;
 /** The 99 % quantile of the normal distribution: frequencies in random order pass the test 1 % of the time. */
-const FLOW_CHANCE = 2.33;
+const SMOOTH_Z_SCORE = 2.33;
 
 /** Zero-based ranks. Ties get their mean rank. */
-function ranksOf(numbers: readonly number[]): readonly number[] {
+function computeRanks(numbers: readonly number[]): readonly number[] {
   const ascending = [...numbers].sort((a, b) => a - b);
-  return numbers.map((one) => (ascending.indexOf(one) + ascending.lastIndexOf(one)) / 2);
+  return numbers.map((value) => (ascending.indexOf(value) + ascending.lastIndexOf(value)) / 2);
 }
 
 /**
  * True if neighbouring values have similar row counts (rank autocorrelation). This is typical of measurements, while
  * class frequencies follow no order. False if all values are about equally frequent.
  */
-function flows(values: readonly LabelValue[]): boolean {
+function hasSmoothCounts(values: readonly LabelValue[]): boolean {
   const rows = values.map((value) => value.rows);
-  if (rows.length < FLOW_FROM || Math.max(...rows) < FLOW_RATIO * Math.min(...rows)) return false;
+  if (rows.length < SMOOTH_VALUES_MIN || Math.max(...rows) < SMOOTH_RATIO_MIN * Math.min(...rows))
+    return false;
   const middle = (rows.length - 1) / 2;
-  const offs = ranksOf(rows).map((rank) => rank - middle);
-  const spread = offs.reduce((sum, off) => sum + off * off, 0);
-  const alike = offs.reduce((sum, off, i) => sum + off * (offs[i - 1] ?? 0), 0);
-  return alike * Math.sqrt(rows.length) > FLOW_CHANCE * spread;
+  const deviations = computeRanks(rows).map((rank) => rank - middle);
+  const variance = deviations.reduce((sum, deviation) => sum + deviation * deviation, 0);
+  const autocovariance = deviations.reduce(
+    (sum, deviation, i) => sum + deviation * (deviations[i - 1] ?? 0),
+    0,
+  );
+  return autocovariance * Math.sqrt(rows.length) > SMOOTH_Z_SCORE * variance;
 }
 
 /** True for amounts with gaps between them, such as 2500 and 15000. Unlike codes, they differ in length. */
@@ -98,53 +102,55 @@ function areCodes(values: readonly LabelValue[], span: number): boolean {
   );
 }
 
-const rowsOf = (values: readonly LabelValue[]) => values.reduce((sum, { rows }) => sum + rows, 0);
+const countRows = (values: readonly LabelValue[]) =>
+  values.reduce((sum, { rows }) => sum + rows, 0);
 
 /** Decides between classes and numbers for labels with more than two distinct integer values. */
-function shapeOfWhole(values: readonly LabelValue[]): LabelShape {
+function inferIntegerLabelKind(values: readonly LabelValue[]): LabelShape {
   const { length } = values;
-  const rows = rowsOf(values);
+  const rows = countRows(values);
   const [from, to] = [values[0]?.value ?? 0, values.at(-1)?.value ?? 0];
   const span = to - from + 1;
   const beginsAsClasses = from === 0 || from === 1;
-  const alone = values.filter((value) => value.rows === 1).length;
+  const singletons = values.filter((value) => value.rows === 1).length;
   const as = (kind: LabelShape['kind'], why: string): LabelShape => ({ kind, why });
   const different = `there are ${length} different values`;
-  if (length > 3 && thinsOut(values)) {
+  if (length > 3 && hasThinTail(values)) {
     return as('number', `${different}, and the largest are rare`);
   }
   if (areAmounts(values, span)) return as('number', `${different} from ${from} to ${to}`);
-  if (flows(values)) {
+  if (hasSmoothCounts(values)) {
     return as('number', `${different}, and neighbouring ones have about as many rows`);
   }
   if (span === length) {
     const all = `the values are the whole numbers from ${from} to ${to}`;
-    if (beginsAsClasses) return as(length <= FEW || alone === 0 ? 'class' : 'number', all);
+    if (beginsAsClasses)
+      return as(length <= CLASSES_MAX || singletons === 0 ? 'class' : 'number', all);
     if (from >= RANGE_FROM) return as('number', all);
   }
-  if (length <= FEW) {
-    const areShared = length <= FEWEST || rows >= 5 * length;
-    return as(areShared && alone <= length / 5 ? 'class' : 'number', different);
+  if (length <= CLASSES_MAX) {
+    const areShared = length <= SPARSE_CLASSES_MAX || rows >= 5 * length;
+    return as(areShared && singletons <= length / 5 ? 'class' : 'number', different);
   }
   if (areCodes(values, span)) return as('class', `${different} of one length`);
-  const hasFewGaps = beginsAsClasses && span <= 1.2 * length && alone === 0;
+  const hasFewGaps = beginsAsClasses && span <= 1.2 * length && singletons === 0;
   if (hasFewGaps) return as('class', `${different}, nearly all from ${from} to ${to}`);
   return as('number', `${different}, with gaps between them`);
 }
 
 /** Decides between classes and numbers. `values`: distinct and ascending. `name`: the column's name, may be empty. */
-export function shapeOfLabels(values: readonly LabelValue[], name = ''): LabelShape {
+export function inferLabelKind(values: readonly LabelValue[], name = ''): LabelShape {
   const { length } = values;
   if (length <= 2) return { kind: 'class', why: `there are ${length} different values` };
   if (!values.every(({ value }) => Number.isInteger(value))) {
     return { kind: 'number', why: 'the values have fractions' };
   }
-  const rows = rowsOf(values);
+  const rows = countRows(values);
   if (rows < 2 * length) {
     return { kind: 'number', why: `${rows} rows have ${length} different values` };
   }
-  if (length > FEWEST && isAmountName(name)) {
+  if (length > SPARSE_CLASSES_MAX && isAmountName(name)) {
     return { kind: 'number', why: `there are ${length} different values of "${name}"` };
   }
-  return shapeOfWhole(values);
+  return inferIntegerLabelKind(values);
 }

@@ -1,56 +1,56 @@
 // Converts labels that were read as classes to numbers, and counts the rows of each value.
-import { together } from '../../base/together.ts';
+import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import type { Corpus, Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { amountOf } from '../../data/cells/amounts.ts';
-import { dateOf } from '../../data/cells/dates.ts';
-import { MISSING_MARK } from '../../data/table/marks.ts';
-import { hoursOf } from '../../data/cells/times.ts';
-import { western } from '../../data/cells/western.ts';
+import { parseAmount } from '../../data/cells/amounts.ts';
+import { parseDate } from '../../data/cells/dates.ts';
+import { MISSING_MARK } from '../../data/table/missing-markers.ts';
+import { parseHours } from '../../data/cells/times.ts';
+import { toAscii } from '../../data/cells/to-ascii.ts';
 import type { LabelValue } from './label-shape.ts';
 
 /** Matches a number with a currency or unit: 98,41 € · $ 1,234.50 · CHF 70.00 · 8.2 kg */
 const NUMBER = /^([$€£¥]|[A-Z]{3} )? ?([+-]?\d[\d.,'’ \u00a0\u202f]*)([^\d\s]{1,6})?$/u;
 
 /** Parses a time or duration to the millisecond. The unit is seconds, not hours, so that most values are integers. */
-const secondsIn = (text: string) => Math.round(hoursOf(text, false) * 3_600_000) / 1000;
+const parseDuration = (text: string) => Math.round(parseHours(text, false) * 3_600_000) / 1000;
 
 /** Roughly parses a label as a number (a date as days). It only needs to show whether the value has a fraction. */
-function numberIn(label: string): number {
-  const text = western(label);
+function parseLabelNumber(label: string): number {
+  const text = toAscii(label);
   if (text.trim() !== '' && Number.isFinite(Number(text))) return Number(text);
-  for (const value of [amountOf(text, '.'), dateOf(text, { dayFirst: true })]) {
+  for (const value of [parseAmount(text, '.'), parseDate(text, { dayFirst: true })]) {
     if (!Number.isNaN(value)) return value;
   }
   const digits = (NUMBER.exec(text)?.[2] ?? '').replace(/[^\d.,+-]/g, '');
-  const sign = Math.max(digits.lastIndexOf('.'), digits.lastIndexOf(','));
+  const separator = Math.max(digits.lastIndexOf('.'), digits.lastIndexOf(','));
   const areThousands = /^[+-]?\d{1,3}([.,]\d{3})+$/.test(digits);
-  const whole = (text: string) => text.replace(/[.,]/g, '');
-  if (digits === '') return secondsIn(text);
-  if (sign < 0 || areThousands) return Number(whole(digits));
-  return Number(`${whole(digits.slice(0, sign))}.${digits.slice(sign + 1)}`);
+  const stripSeparators = (text: string) => text.replace(/[.,]/g, '');
+  if (digits === '') return parseDuration(text);
+  if (separator < 0 || areThousands) return Number(stripSeparators(digits));
+  return Number(`${stripSeparators(digits.slice(0, separator))}.${digits.slice(separator + 1)}`);
 }
 
 /** Number of rows or documents of each class, over all hosts. */
-export async function rowsOfClasses(
+export async function countClassRows(
   { classes, blocks }: Pick<Samples | Corpus, 'classes' | 'blocks'>,
   { arena, world }: { readonly arena: Arena; readonly world?: World | undefined },
   weights?: Float64Array,
 ): Promise<readonly number[]> {
-  const own = new Array<number>(classes.length).fill(0);
+  const counts = new Array<number>(classes.length).fill(0);
   let row = 0;
   for (const block of blocks) {
     const [first, rows] = [block.target / 4, 'rows' in block ? block.rows : block.documents];
     // An index loop, because this code runs only once, and an iterator is slow until V8 has optimised it.
     for (let at = first; at < first + rows; at++, row++) {
       const label = arena.i32[at]!;
-      if (label >= 0) own[label]! += weights === undefined ? 1 : weights[row]!;
+      if (label >= 0) counts[label]! += weights === undefined ? 1 : weights[row]!;
     }
   }
-  if (world === undefined) return own;
-  const all = await together(world, 'labels', (talk) => talk.exchange(own));
-  return own.map((_, label) => all.reduce((sum, host) => sum + (host[label] ?? 0), 0));
+  if (world === undefined) return counts;
+  const all = await collective(world, 'labels', (comm) => comm.allGather(counts));
+  return counts.map((_, label) => all.reduce((sum, host) => sum + (host[label] ?? 0), 0));
 }
 
 /** Maximum share of rows with a text label in a numeric column, such as "Contact agent" among prices. */
@@ -60,28 +60,28 @@ export const TEXT_SHARE = 0.05;
  * Ascending values of labels with their numbers of rows; undefined if the labels are texts. A few texts, such as
  * codes for missing values, are skipped.
  */
-export function valuesIn(
+export function toLabelValues(
   labels: Iterable<readonly [text: string, rows: number]>,
 ): readonly LabelValue[] | undefined {
   const rows = new Map<number, number>();
   let [texts, all] = [0, 0];
-  for (const [text, own] of labels) {
+  for (const [text, count] of labels) {
     if (MISSING_MARK.test(text)) continue;
-    const value = numberIn(text);
-    if (Number.isFinite(value)) rows.set(value, (rows.get(value) ?? 0) + own);
-    else texts += own;
-    all += own;
+    const value = parseLabelNumber(text);
+    if (Number.isFinite(value)) rows.set(value, (rows.get(value) ?? 0) + count);
+    else texts += count;
+    all += count;
   }
   if (rows.size === 0 || texts > Math.max(2, all * TEXT_SHARE)) return undefined;
   return [...rows].map(([value, rows]) => ({ value, rows })).sort((a, b) => a.value - b.value);
 }
 
 /** Ascending values of the data's labels with their numbers of rows; undefined if the labels are texts. */
-export async function valuesOfLabels(
+export async function countLabelValues(
   data: Samples,
-  place: Parameters<typeof rowsOfClasses>[1],
+  context: Parameters<typeof countClassRows>[1],
 ): Promise<readonly LabelValue[] | undefined> {
-  if (!data.classes.some((text) => Number.isFinite(numberIn(text)))) return undefined;
-  const counts = await rowsOfClasses(data, place);
-  return valuesIn(data.classes.map((text, label) => [text, counts[label] ?? 0]));
+  if (!data.classes.some((text) => Number.isFinite(parseLabelNumber(text)))) return undefined;
+  const counts = await countClassRows(data, context);
+  return toLabelValues(data.classes.map((text, label) => [text, counts[label] ?? 0]));
 }

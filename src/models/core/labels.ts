@@ -3,24 +3,24 @@ import { SystemError } from '../../base/errors.ts';
 import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
 import type { FeatureColumn } from '../../engine/dataset/schema.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { shapeOfLabels } from './label-shape.ts';
-import { valuesOfLabels } from './label-values.ts';
+import { inferLabelKind } from './label-shape.ts';
+import { countLabelValues } from './label-values.ts';
 import type { Session } from './model.ts';
-import { alikeText } from '../../data/load/classes.ts';
+import { describeSimilarLabels } from '../../data/load/classes.ts';
 
 type Labelled = Pick<Samples, 'classes' | 'rows'>;
 
 const fraction = /^[+-]?\d*[.,]\d*[1-9]\d*$/;
 
 /** True for over 20 distinct numeric labels, if any has a fraction or there are fewer than 10 rows per label. */
-export function areNumbers({ classes, rows }: Labelled): boolean {
+export function hasNumericClasses({ classes, rows }: Labelled): boolean {
   if (classes.length <= 20) return false;
   const areMany = classes.length > rows / 10 || classes.some((name) => fraction.test(name));
   return areMany && classes.every((name) => name !== '' && Number.isFinite(Number(name)));
 }
 
 /** The end of the error message for fewer than two classes. */
-function tooFew([only]: readonly string[]): string {
+function describeTooFewClasses([only]: readonly string[]): string {
   if (only === undefined) return 'none';
   return `only "${only}"\nif empty cells are the other class, write a word in them: a row without a label is left out`;
 }
@@ -30,12 +30,12 @@ export function requireClasses(model: string, { classes }: Labelled): void {
   if (classes.length >= 2) return;
   throw new SystemError(
     'ERR_DATA',
-    `${model} needs at least 2 classes, the labels have ${tooFew(classes)}`,
+    `${model} needs at least 2 classes, the labels have ${describeTooFewClasses(classes)}`,
   );
 }
 
 /** The hint that classifiers give when the labels look numeric. */
-const modelsOfNumbers = 'lasso and elastic-net predict numbers';
+const regressionHint = 'lasso and elastic-net predict numbers';
 
 /** Name of the predicted column in messages. */
 function labelName({ label }: Pick<Samples, 'label'>): string {
@@ -44,18 +44,18 @@ function labelName({ label }: Pick<Samples, 'label'>): string {
 }
 
 /** Warns if a classifier learns labels that are probably numbers. */
-export async function warnOfNumbers(
+export async function warnIfNumericLabels(
   { host: { arena }, world, warn }: Pick<Session, 'host' | 'world' | 'warn'>,
   model: string,
   data: Samples,
 ): Promise<void> {
-  // On several hosts the row counts per label are partial, so only `areNumbers` is used.
-  const values = world.size > 1 ? undefined : await valuesOfLabels(data, { arena });
+  // On several hosts the row counts per label are partial, so only `hasNumericClasses` is used.
+  const values = world.size > 1 ? undefined : await countLabelValues(data, { arena });
   const isNumber =
-    values !== undefined && shapeOfLabels(values, data.label?.name).kind === 'number';
-  if (!isNumber && !areNumbers(data)) return;
+    values !== undefined && inferLabelKind(values, data.label?.name).kind === 'number';
+  if (!isNumber && !hasNumericClasses(data)) return;
   const what = `${labelName(data)}: the labels are ${data.classes.length} numbers`;
-  warn(`${what}, and ${model} learns each as a class of its own; ${modelsOfNumbers}`);
+  warn(`${what}, and ${model} learns each as a class of its own; ${regressionHint}`);
 }
 
 /** Maximum number of columns named in a message. */
@@ -76,15 +76,15 @@ function hasTwoNumbers({ u8, f32 }: Arena, data: Samples, column: number): boole
 }
 
 /** Names of the first few columns with exactly two values, written as arguments for --label. */
-function twoValued(arena: Arena, data: Samples): readonly string[] {
-  const isOne = (feature: FeatureColumn): boolean => {
+function findBinaryColumns(arena: Arena, data: Samples): readonly string[] {
+  const isBinary = (feature: FeatureColumn): boolean => {
     if (feature.part !== undefined) return false;
     if (feature.kind === 'truth') return true;
     if ('categories' in feature) return feature.categories.length === 2;
     return feature.kind === 'number' && hasTwoNumbers(arena, data, feature.to);
   };
-  const found = (data.schema?.features ?? []).filter(isOne).slice(0, namedMax);
-  return found.map(({ name, at }) => {
+  const binary = (data.schema?.features ?? []).filter(isBinary).slice(0, namedMax);
+  return binary.map(({ name, at }) => {
     return name === '' ? String(at) : /^[\w.-]+$/.test(name) ? name : `"${name}"`;
   });
 }
@@ -100,12 +100,12 @@ export function requireTwoClasses(
   const refuse = (text: string) => {
     throw new SystemError('ERR_DATA', `${model} needs 2 classes, ${text}`);
   };
-  if (classes.length < 2) refuse(`the labels have ${tooFew(classes)}`);
-  const alike = alikeText(classes);
-  if (alike !== undefined) refuse(`the labels have ${classes.length}: ${alike}`);
-  const other = areNumbers(data) ? modelsOfNumbers : 'use mlr';
+  if (classes.length < 2) refuse(`the labels have ${describeTooFewClasses(classes)}`);
+  const similar = describeSimilarLabels(classes);
+  if (similar !== undefined) refuse(`the labels have ${classes.length}: ${similar}`);
+  const other = hasNumericClasses(data) ? regressionHint : 'use mlr';
   if (label?.isGuessed !== true) refuse(`the labels have ${classes.length}: ${other}`);
-  const others = twoValued(arena, data).map((name) => `--label ${name}`);
+  const others = findBinaryColumns(arena, data).map((name) => `--label ${name}`);
   const remedy =
     others.length === 0 ? '--label names another' : `with two values there is ${others.join(', ')}`;
   const reason = label?.notLast === true ? 'no --label was given' : 'it is the last column';
@@ -117,26 +117,25 @@ export function requireTwoClasses(
   throw new SystemError('ERR_DATA', lines.join('\n'));
 }
 
-/** How labels are read for a task. */
-export function labelsFor(task: string): Labelling | 'either' {
+export function labellingForTask(task: string): Labelling | 'either' {
   if (task === 'auto') return 'either';
   return task === 'classification' ? 'class' : 'number';
 }
 
 /** `remedy`: the option or model that predicts numbers. @throws ERR_CONFIG if numbers were read as classes */
-export function refuseNumbers(data: Samples, remedy: string): void {
-  if (!areNumbers(data)) return;
+export function rejectNumericLabels(data: Samples, remedy: string): void {
+  if (!hasNumericClasses(data)) return;
   const what = `the labels are ${data.classes.length} different numbers, each read as a class`;
   throw new SystemError('ERR_CONFIG', `${what}: ${remedy} predicts numbers`);
 }
 
 /** The requested task, or the task that fits the labels. @throws ERR_CONFIG if numbers were read as classes */
-export function taskOf<T extends string>(data: Samples, asked: T | 'auto') {
+export function resolveTask<T extends string>(data: Samples, requested: T | 'auto') {
   const task =
-    asked !== 'auto' ? asked : data.labels === 'number' ? 'regression' : 'classification';
+    requested !== 'auto' ? requested : data.labels === 'number' ? 'regression' : 'classification';
   // If `why` is set, the data reader has already chosen between classes and numbers. Its choice stands, because
   // numeric labels can be classes, such as 1 to 26 in a small table.
-  const isKnown = asked !== 'auto' || data.label?.why !== undefined;
-  if (task === 'classification' && !isKnown) refuseNumbers(data, '--task regression');
+  const isKnown = requested !== 'auto' || data.label?.why !== undefined;
+  if (task === 'classification' && !isKnown) rejectNumericLabels(data, '--task regression');
   return task;
 }

@@ -14,7 +14,7 @@ export type TopicRow = {
 };
 
 /** The largest topics, and the page with all of them. */
-export type TopicsDone = {
+export type TopicsSummary = {
   readonly rows: readonly TopicRow[];
   /** The topics' words are the columns of a table, such as measurements. */
   readonly ofColumns?: true;
@@ -47,7 +47,7 @@ export type TopicDetail = {
 };
 
 /** Selects which topics to list, and in how much detail. */
-export type TopicsAsk = {
+export type TopicsQuery = {
   /** Order of a topic's words; by relevance when absent. */
   readonly by?: 'relevance' | 'weight' | 'lift' | undefined;
   /** Number of topics, the largest first. */
@@ -63,13 +63,13 @@ export type TopicsAsk = {
 export type PageRequest = { readonly file: string; readonly title: string };
 
 export type ListingRequest = {
-  readonly ask: TopicsAsk;
+  readonly ask: TopicsQuery;
   readonly page: PageRequest | undefined;
   /** The documents of the training, for their names and dates. */
   readonly data: Corpus | undefined;
 };
 
-export type TopicsListing = TopicsDone & { readonly details: readonly TopicDetail[] };
+export type TopicsListing = TopicsSummary & { readonly details: readonly TopicDetail[] };
 
 /** A basis vector of a factor model: a principal direction, an NMF part or a dictionary atom. */
 export type Factor = {

@@ -22,15 +22,15 @@ export const metricNames = [
 ] as MetricName[];
 
 /** Name of the metric in evaluations. @throws ERR_CONFIG for a metric that does not fit the task */
-export function metricFor(
+export function resolveMetricKey(
   option: string,
   name: MetricName,
   { task, more = [] }: { readonly task: string; readonly more?: readonly string[] },
 ): string {
   const kind = { classification: 'classes', regression: 'numbers' }[task] as keyof typeof metrics;
   const known: Readonly<Record<string, string>> = kind === undefined ? {} : metrics[kind];
-  const found = known[name];
-  if (found !== undefined) return found;
+  const key = known[name];
+  if (key !== undefined) return key;
   const rule = `--${option} must be one of ${[...more, ...Object.keys(known)].join(', ')} here`;
   throw new SystemError('ERR_CONFIG', `${rule}, got ${name}`);
 }

@@ -1,26 +1,34 @@
 // The interface of a library model, as the supervisor sees it: name, options, training, prediction and saving. The
 // model's programs run on the worker and scheduler threads.
-import type { Cluster, ListingRequest, TopicsDone, TopicsListing } from './listings.ts';
+import type { Cluster, ListingRequest, TopicsSummary, TopicsListing } from './listings.ts';
 import type { Dataset, Labelling, Samples } from '../../engine/dataset/dataset.ts';
 import type { TensorType } from '../store/tensors.ts';
-import type { Metrics, ModelOptions, Option, OptionSpec, Path, Stall, Tried } from './options.ts';
+import type {
+  Metrics,
+  ModelOptions,
+  Option,
+  OptionSpec,
+  Path,
+  StallReason,
+  OptionSearch,
+} from './options.ts';
 import type { CodePredictions, Predictions } from './predictions.ts';
-import type { Stored } from '../store/stored-rules.ts';
-import type { Sketched } from './needs.ts';
+import type { StateRules } from '../store/stored-rules.ts';
+import type { SizeEstimate } from './size-estimate.ts';
 import type { Unused } from './unused.ts';
 import type { Explainer } from '../explain/explanation.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { World } from '../../base/world.ts';
-import type { Kept, HeldBytes } from '../../engine/program/passes.ts';
+import type { Snapshot, LocalSlice } from '../../engine/program/passes.ts';
 import type { Event, JobHost, Policy, RunResult } from '../../engine/supervisor/host.ts';
 import type { SamplesOptions } from '../../data/load/sample-options.ts';
 import type { OpenFile } from '../store/safetensors.ts';
 
 /** Rows that a host has gathered at `at`. `list`: the row numbers, if the host has only some of the requested rows. */
-export type LaidRows = { readonly at: number; readonly list?: Int32Array };
+export type GatheredRows = { readonly at: number; readonly list?: Int32Array };
 
 /** Rows of a tensor in an open file. */
-export type FiledRows = Range & {
+export type OnDiskRows = Range & {
   readonly file: OpenFile;
   /** Byte offset of the first row in the file. */
   readonly at: number;
@@ -42,29 +50,29 @@ export type Tensor = {
    * Set if the rows are not stored in order. Gathers this host's rows in [first, last). Saving calls it for one range
    * at a time, so it may reuse one buffer.
    */
-  readonly lay?: (rows: Range) => LaidRows;
+  readonly lay?: (rows: Range) => GatheredRows;
   /** Set if the rows stay in the saved model's files instead of being loaded. `at` is then unused. */
-  readonly files?: readonly FiledRows[];
+  readonly files?: readonly OnDiskRows[];
 };
 
-/** A trained model: plain facts for model.json, and tensors for weights.safetensors. */
+/** A trained model: plain metadata (`facts`) for model.json, and tensors for weights.safetensors. */
 export type TrainedModel = {
   readonly model: string;
-  /** Facts that predictions need besides the tensors: classes, scale, mean, … */
+  /** Metadata that predictions need besides the tensors: classes, scale, mean, … */
   readonly facts: Readonly<Record<string, unknown>>;
   readonly tensors: readonly Tensor[];
 };
 
 /** Files with the parts of a large state. All hosts of a job save them together; each reads what it needs. */
 export type StateFiles = {
-  save(parts: readonly HeldBytes[]): Promise<void>;
+  save(parts: readonly LocalSlice[]): Promise<void>;
   read(
-    parts: readonly (Omit<HeldBytes, 'at' | 'whole'> & { readonly into: Uint8Array })[],
+    parts: readonly (Omit<LocalSlice, 'at' | 'whole'> & { readonly into: Uint8Array })[],
   ): Promise<void>;
 };
 
 /** Checkpointing: saves the state of each run of a job, and supplies it when the job resumes. */
-export type Keeping = {
+export type Checkpointer = {
   /** Minimum time between two checkpoints. */
   readonly everyMs: number;
   /** Number of hosts that wrote the state from which the job resumes; undefined for a new job. */
@@ -79,8 +87,8 @@ export type Keeping = {
   readonly hasRawLabels?: boolean | undefined;
   /** Called when a run of the job begins. `resume`: state from which it continues. */
   begin(program: string): {
-    readonly resume?: Kept | undefined;
-    keep(kept: Kept): void;
+    readonly resume?: Snapshot | undefined;
+    keep(snapshot: Snapshot): void;
     /** Stores the parts of large states. Absent if the whole state is passed to `keep`. */
     readonly files?: StateFiles;
   };
@@ -96,7 +104,7 @@ export type Session = {
    */
   readonly byWork?: boolean | undefined;
   /** Present if the job's state is saved during the training. */
-  readonly keeping?: Keeping | undefined;
+  readonly keeping?: Checkpointer | undefined;
   /**
    * Called after training and before slow metrics are computed, so that a run that was asked to end can save the model
    * at once. Absent if the trained model is not the job's final model.
@@ -146,13 +154,13 @@ export type TrainOutcome = {
   /** The gap is compared with `tolerance` × `gapScale`. Default 1. */
   readonly gapScale?: number;
   /** The reason why more passes would not help, if the solver has not converged. */
-  readonly stalled?: Stall;
+  readonly stalled?: StallReason;
   /** Present if the model was trained for several λ. */
   readonly path?: Path;
   /** Present if an option was chosen among several values. */
-  readonly tried?: Tried;
+  readonly tried?: OptionSearch;
   /** Present for topic models. */
-  readonly topics?: TopicsDone;
+  readonly topics?: TopicsSummary;
   readonly clocks: number;
   readonly passes: number;
   readonly stalenessHistogram: readonly number[];
@@ -171,16 +179,16 @@ export const nothingToAudit =
   '--audit has nothing to check here: this solver runs in lock-step, no read of it can be stale';
 
 /** An item's index and its predicted rating. */
-export type Recommended = { readonly item: number; readonly score: number };
+export type ScoredItem = { readonly item: number; readonly score: number };
 
 /** Best first. `known`: false for a user without ratings in the training data. */
 export type Recommendations = {
   readonly known: boolean;
-  readonly items: readonly Recommended[];
+  readonly items: readonly ScoredItem[];
 };
 
 /** A user's rating of an item. `item` is the item's index. */
-export type OwnRating = { readonly item: number; readonly rating: number };
+export type UserRating = { readonly item: number; readonly rating: number };
 
 export type RecommendRequest = {
   readonly users: readonly {
@@ -189,7 +197,7 @@ export type RecommendRequest = {
     /** Items that the user knows, which are not recommended. */
     readonly known: readonly number[];
     /** Ratings that replace the user's training ratings; the rated items are not recommended. */
-    readonly ratings?: readonly OwnRating[];
+    readonly ratings?: readonly UserRating[];
   }[];
   readonly top: number;
   /** Only items with at least this many training ratings are recommended. */
@@ -199,7 +207,7 @@ export type RecommendRequest = {
 /** Purpose of a model: to predict a column, to find patterns, or to learn from non-tabular data. */
 export type Purpose = 'column' | 'patterns' | 'media';
 
-export type AlikeRequest = Pick<RecommendRequest, 'top' | 'leastRatings'> & {
+export type SimilarItemsRequest = Pick<RecommendRequest, 'top' | 'leastRatings'> & {
   readonly items: readonly number[];
 };
 
@@ -240,14 +248,14 @@ export type Model<Data extends Dataset> = {
   /** Kind of the samples' labels; classes when absent. `none`: labels are not used. */
   readonly labels?: Labelling;
   /**
-   * Kind of the labels, if it depends on options. `given`: the training options, or the facts of a trained model.
+   * Kind of the labels, if it depends on options. `settings`: the training options, or the facts of a trained model.
    * `either`: classes, or numbers if there are many distinct labels.
    */
-  labelsBy?(given: Readonly<Record<string, unknown>>): Labelling | 'either';
+  labelsBy?(settings: Readonly<Record<string, unknown>>): Labelling | 'either';
   /** True if the model supports several targets (jointly or one model each), or several labels per document. */
   readonly several?: boolean;
   /** For models that rank rows in groups: name of the column with the groups, from the options or the model's facts. */
-  groupBy?(given: Readonly<Record<string, unknown>>): string | undefined;
+  groupBy?(settings: Readonly<Record<string, unknown>>): string | undefined;
   /**
    * Turns off one-hot encoding and imputation: a category is stored as its index, and a missing cell as NaN.
    * The value 'numbers' turns off only imputation, unless --missing asks for it.
@@ -269,7 +277,7 @@ export type Model<Data extends Dataset> = {
   readonly partitions?: number;
   /**
    * Number of partitions for this data and host count, unless the user sets it. Undefined: use the default. With 1,
-   * rank 0 trains alone if it has the memory (src/jobs/cut.ts).
+   * rank 0 trains alone if it has the memory (src/jobs/partition-count.ts).
    */
   cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
   /** True if the solver needs shuffled rows, because it depends on their order (shuffling.ts). Options may be absent. */
@@ -279,7 +287,7 @@ export type Model<Data extends Dataset> = {
   /** For models that can train on data spilled to disk (`spill`): the reason why these options forbid it, if any. */
   mustNotSpill?(options: ModelOptions): string | undefined;
   /** Bytes that a training allocates besides its data, computed from the data's sizes. */
-  needs?(sketched: Sketched<Data>, options: ModelOptions): number;
+  needs?(sizeEstimate: SizeEstimate<Data>, options: ModelOptions): number;
   /** Bytes that a training adds to the file that holds its rows. */
   writes?(data: Data, options: ModelOptions, hosts?: number): number;
   /** Options that have no effect with these options and this data. Maps command-line names to reasons. */
@@ -293,7 +301,7 @@ export type Model<Data extends Dataset> = {
   /** True if `train` cannot score test data on this many hosts. It warns of that itself. */
   skipsTest?(data: Data, options: ModelOptions, hosts: number): boolean;
   /** Validates a saved model's facts and tensors. Used if its card has no checksum. */
-  readonly rules?: (stored: Stored) => void;
+  readonly rules?: (stored: StateRules) => void;
   /** For models of ratings: true if the options ask for user–item counts as input. Undefined: the files decide. */
   takesPairs?(options: ModelOptions): boolean | undefined;
   readonly options: readonly OptionSpec[];
@@ -325,13 +333,13 @@ export type Model<Data extends Dataset> = {
   explain?(
     session: Session,
     trained: TrainedModel,
-    asked: { readonly one: number; readonly data: Data | undefined },
+    request: { readonly one: number; readonly data: Data | undefined },
   ): Explainer | undefined | Promise<Explainer | undefined>;
   /** For models of clusters: describes them. `data`: rows to count instead of the training rows. */
   clusters?(
     session: Session,
     trained: TrainedModel,
-    asked: { readonly data: Data | undefined; readonly most: number },
+    request: { readonly data: Data | undefined; readonly most: number },
   ): Promise<readonly Cluster[]>;
   /** For models that express rows as combinations of vectors: the name of the tensor with those vectors. */
   readonly factors?: string;
@@ -353,8 +361,8 @@ export type Model<Data extends Dataset> = {
   itemsAlike?(
     session: Session,
     trained: TrainedModel,
-    request: AlikeRequest,
-  ): Promise<readonly (readonly Recommended[])[]>;
+    request: SimilarItemsRequest,
+  ): Promise<readonly (readonly ScoredItem[])[]>;
 };
 
 /** Any model or `auto`, as the code that reads data sees it. The data type is erased; `input` checks it at run time. */

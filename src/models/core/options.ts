@@ -33,7 +33,9 @@ export type Option<T extends Value | undefined> = Omit<OptionSpec, 'name' | 'def
 export type OptionTable = Readonly<Record<string, Option<Value | undefined>>>;
 
 /** The values of options, as the model reads them. */
-export type ValuesOf<O extends OptionTable> = { readonly [Name in keyof O]: O[Name]['default'] };
+export type OptionValues<O extends OptionTable> = {
+  readonly [Name in keyof O]: O[Name]['default'];
+};
 
 /** Limits and default of an option. */
 export type Bounds = {
@@ -47,19 +49,19 @@ export type Bounds = {
 };
 
 function numeric(type: 'integer' | 'number') {
-  function option(help: string, given: Bounds & { readonly default: number }): Option<number>;
-  function option(help: string, given: Bounds): Option<number | undefined>;
+  function option(help: string, bounds: Bounds & { readonly default: number }): Option<number>;
+  function option(help: string, bounds: Bounds): Option<number | undefined>;
   function option(
     help: string,
-    given: Bounds & { readonly default?: number },
+    bounds: Bounds & { readonly default?: number },
   ): Option<number> | Option<number | undefined> {
-    const { min, above, max, default: usual, ...words } = given;
+    const { min, above, max, default: defaultValue, ...helpFields } = bounds;
     const minimum = above ?? min;
     return {
       type,
       help,
-      default: usual,
-      ...words,
+      default: defaultValue,
+      ...helpFields,
       ...(minimum !== undefined && { minimum }),
       ...(above !== undefined && { exclusive: true }),
       ...(max !== undefined && { maximum: max }),
@@ -83,12 +85,12 @@ export const orShare = <T extends number | undefined>(option: Option<T>): Option
   or: 'share',
 });
 
-export function flag(help: string, usual: boolean): Option<boolean> {
-  return { type: 'boolean', help, default: usual };
+export function flag(help: string, defaultValue: boolean): Option<boolean> {
+  return { type: 'boolean', help, default: defaultValue };
 }
 
-/** A flag for scaling columns to the same spread. Its command-line default is set in src/jobs/alike.ts. */
-export function alikeFlag(help: string): Option<boolean> {
+/** A flag for scaling columns to the same spread. Its command-line default is set in src/jobs/standardize.ts. */
+export function standardizeFlag(help: string): Option<boolean> {
   return { ...flag(help, false), defaultText: 'no; on the command line yes for tables' };
 }
 
@@ -96,13 +98,13 @@ export function alikeFlag(help: string): Option<boolean> {
 export function choice<const C extends string>(
   help: string,
   choices: readonly C[],
-  usual: C = choices[0]!,
+  defaultValue: C = choices[0]!,
 ): Option<C> {
-  return { type: 'choice', choices, help, default: usual };
+  return { type: 'choice', choices, help, default: defaultValue };
 }
 
 /** A flag, or a choice, whose default follows from the data. */
-export function byData<T extends Value | undefined>(
+export function dataDependent<T extends Value | undefined>(
   option: Option<T>,
   defaultText: string,
 ): Option<T | undefined> {
@@ -111,22 +113,22 @@ export function byData<T extends Value | undefined>(
 
 export function text(
   help: string,
-  words: { readonly placeholder: string; readonly defaultText?: string },
+  helpFields: { readonly placeholder: string; readonly defaultText?: string },
 ): Option<string | undefined> {
-  return { type: 'text', help, default: undefined, ...words };
+  return { type: 'text', help, default: undefined, ...helpFields };
 }
 
-/** The --tolerance of a model that ends when passes hardly lower the objective. `usual`: its default. */
-export const leastFall = (usual: number) =>
+/** The --tolerance of a model that ends when passes hardly lower the objective.  */
+export const improvementTolerance = (defaultValue: number) =>
   number('stop when a pass lowers the objective by at most this share of it', {
-    default: usual,
+    default: defaultValue,
     min: 0,
   });
 
 /** The --tolerance of a model that computes a duality gap, a bound on its distance from the optimum. */
-export const largestGap = (usual: number) =>
+export const dualityGapTolerance = (defaultValue: number) =>
   number('stop when the duality gap is at most this share of the objective', {
-    default: usual,
+    default: defaultValue,
     min: 0,
   });
 
@@ -136,39 +138,42 @@ export type Settings<M extends { readonly table: OptionTable }> = {
 };
 
 /** Converts `learningRate` to its name on the command line, `learning-rate`. */
-export const onCommandLine = (name: string) =>
+export const kebabCase = (name: string) =>
   name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 
 /** Converts `learning-rate` to its name in programs, `learningRate`. */
 export const camelCase = (name: string) =>
   name.replace(/-([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
 
-export function specsOf(table: OptionTable): readonly OptionSpec[] {
-  return Object.entries(table).map(([name, option]) => ({ name: onCommandLine(name), ...option }));
+export function toOptionSpecs(table: OptionTable): readonly OptionSpec[] {
+  return Object.entries(table).map(([name, option]) => ({ name: kebabCase(name), ...option }));
 }
 
 /** The constant defaults of options, by their names on the command line. */
-export function defaultsOf(specs: readonly OptionSpec[]): ModelOptions {
-  const fixed = specs.flatMap(({ name, default: usual }) =>
-    usual === undefined ? [] : [[name, usual] as const],
+export function listDefaults(specs: readonly OptionSpec[]): ModelOptions {
+  const fixed = specs.flatMap(({ name, default: defaultValue }) =>
+    defaultValue === undefined ? [] : [[name, defaultValue] as const],
   );
   return Object.fromEntries(fixed);
 }
 
-/** The values of all options of a model, with defaults filled in. `given` is keyed by command-line names. */
-export function valuesOf<O extends OptionTable>(table: O, given: ModelOptions): ValuesOf<O> {
+/** The values of all options of a model, with defaults filled in. `options` is keyed by command-line names. */
+export function resolveOptions<O extends OptionTable>(
+  table: O,
+  options: ModelOptions,
+): OptionValues<O> {
   const values = Object.entries(table).map(([name, option]) => {
-    return [name, given[onCommandLine(name)] ?? option.default] as const;
+    return [name, options[kebabCase(name)] ?? option.default] as const;
   });
-  return Object.fromEntries(values) as ValuesOf<O>;
+  return Object.fromEntries(values) as OptionValues<O>;
 }
 
 /** Converts a program's settings to options by their names on the command line. */
-export function givenTo(table: OptionTable, settings: object): ModelOptions {
-  const given = Object.entries(settings as ModelOptions).filter(([name, value]) => {
+export function toModelOptions(table: OptionTable, settings: object): ModelOptions {
+  const entries = Object.entries(settings as ModelOptions).filter(([name, value]) => {
     return Object.hasOwn(table, name) && value !== undefined;
   });
-  return Object.fromEntries(given.map(([name, value]) => [onCommandLine(name), value]));
+  return Object.fromEntries(entries.map(([name, value]) => [kebabCase(name), value]));
 }
 
 export type Metrics = Readonly<Record<string, number>>;
@@ -188,7 +193,7 @@ export type PathPoint = {
 export type Path = { readonly values: readonly PathPoint[]; readonly chosen: number };
 
 /** The values that a training tried for an option, in order, with their scores. A larger score is better. */
-export type Tried = {
+export type OptionSearch = {
   readonly option: string;
   /** Name of the score. */
   readonly measure: string;
@@ -197,4 +202,4 @@ export type Tried = {
 };
 
 /** Why a solver ended early: no step lowered the objective by more than rounding errors, or the objective grew. */
-export type Stall = 'rounding' | 'divergence';
+export type StallReason = 'rounding' | 'divergence';

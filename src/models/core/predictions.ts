@@ -1,29 +1,29 @@
 // Predictions of a model for new rows, as data; src/jobs/predictions.ts writes them. Arrays are views of the host's
 // memory: copy them to keep them longer than the host.
 
-import { joined } from '../../base/joined.ts';
-import type { NumberLoss } from '../metrics/losses.ts';
+import { concatArrays } from '../../base/concat.ts';
+import type { RegressionLoss } from '../metrics/losses.ts';
 import { addOffsets, listOffsets, type WithOffsets } from '../../data/offsets/saved.ts';
 
 /** An additional column of the predictions, for output formats that have columns. */
-export type Beside = { readonly name: string; readonly of: (row: number) => string | number };
+export type ExtraColumn = { readonly name: string; readonly of: (row: number) => string | number };
 
 /** Classes: row i is of class `best[i]`. */
 export type ClassPredictions = {
   readonly kind: 'classes';
   readonly classes: readonly string[];
-  /** Index of the class of interest, or −1. */
+  /** Index of the positive class, or −1. */
   readonly wanted?: number;
   readonly best: Int32Array;
   /** Rows × classes, row-major; absent if not requested. */
   readonly probabilities?: Float32Array;
   /** Scores that are not probabilities: the larger, the likelier. */
   readonly scores?: Float32Array;
-  readonly beside?: readonly Beside[];
+  readonly beside?: readonly ExtraColumn[];
 };
 
 /** A prediction interval for each row. `percent` is the intended coverage. */
-export type Ends = {
+export type PredictionIntervals = {
   readonly percent: number;
   readonly low: Float64Array;
   readonly high: Float64Array;
@@ -34,16 +34,16 @@ export type NumberPredictions = {
   readonly kind: 'numbers';
   readonly values: Float32Array | Float64Array;
   /** Loss that the model was trained with, if not the squared error. */
-  readonly loss?: NumberLoss;
+  readonly loss?: RegressionLoss;
   /** Prediction intervals, if the model was trained for them. */
-  readonly ends?: Ends;
+  readonly ends?: PredictionIntervals;
   /** Number of leading digits that all values share, for labels far from 0. Printing adds them to the usual ones. */
   readonly offsetDigits?: number;
   /** The numbers are dates, in days since 1970. */
   readonly dated?: true;
   /** Exposures of the rows, for models of rates. */
   readonly exposures?: Float32Array;
-  readonly beside?: readonly Beside[];
+  readonly beside?: readonly ExtraColumn[];
 };
 
 /** Topics of one document, {topic, share} from the largest share downwards, ties by topic. */
@@ -101,14 +101,17 @@ export function joinPredictions(
     const [{ loss, dated } = {}] = numbers;
     const exposures = numbers.flatMap((part) => part.exposures ?? []);
     const ends = numbers.flatMap((part) => part.ends ?? []);
-    const [low, high] = [ends.map((own) => own.low), ends.map((own) => own.high)];
-    const all = (sides: readonly Float64Array[]) => joined(sides, Float64Array);
+    const [low, high] = [
+      ends.map((interval) => interval.low),
+      ends.map((interval) => interval.high),
+    ];
+    const all = (sides: readonly Float64Array[]) => concatArrays(sides, Float64Array);
     return {
       kind: 'numbers',
       values: all(values),
       ...(loss && { loss }),
       ...(dated && { dated }),
-      ...(exposures.length > 0 && { exposures: joined(exposures, Float32Array) }),
+      ...(exposures.length > 0 && { exposures: concatArrays(exposures, Float32Array) }),
       ...(ends[0] && { ends: { percent: ends[0].percent, low: all(low), high: all(high) } }),
     };
   }
@@ -117,14 +120,14 @@ export function joinPredictions(
   if (first === undefined || labels.length < parts.length) return undefined;
   const cells = (name: 'probabilities' | 'scores') => {
     const all = labels.flatMap((part) => part[name] ?? []);
-    return all.length < labels.length ? {} : { [name]: joined(all, Float32Array) };
+    return all.length < labels.length ? {} : { [name]: concatArrays(all, Float32Array) };
   };
   const best = labels.map((part) => part.best);
   return {
     kind: 'classes',
     classes: first.classes,
     ...(first.wanted !== undefined && { wanted: first.wanted }),
-    best: joined(best, Int32Array),
+    best: concatArrays(best, Int32Array),
     ...cells('probabilities'),
     ...cells('scores'),
   };

@@ -2,9 +2,9 @@
 // learn from them, and later files may lack them.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { SamplesOptions } from '../../data/load/sample-options.ts';
-import { columnOf } from '../../engine/dataset/rows/columns.ts';
+import { readColumn } from '../../engine/dataset/rows/columns.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { rowsHere } from './parallel/rows.ts';
+import { countLocalRows } from './parallel/rows.ts';
 
 /** Options that name such a column. */
 const options = ['weights', 'exposure'] as const;
@@ -12,10 +12,10 @@ const options = ['weights', 'exposure'] as const;
 /** The reading options for the columns that a model's options name; none if the model takes no sample weights. */
 export function selectRowColumns(
   { weightRules }: Pick<SamplesOptions, 'weightRules'>,
-  given: Readonly<Record<string, unknown>>,
+  settings: Readonly<Record<string, unknown>>,
 ): Pick<SamplesOptions, 'rowColumns' | 'weightRules'> {
   const named = options.flatMap((option) => {
-    const name = given[option];
+    const name = settings[option];
     return typeof name === 'string' ? [[option, name] as const] : [];
   });
   if (weightRules === undefined || named.length === 0) return {};
@@ -23,14 +23,17 @@ export function selectRowColumns(
 }
 
 /** Exposures of rows to predict; 1 for rows without exposure, so that their prediction is a rate. */
-export function exposuresOf(arena: Arena, data: Samples, column: number): Float32Array {
+export function readExposures(arena: Arena, data: Samples, column: number): Float32Array {
   const { offsets } = data;
-  if (offsets === undefined) return columnOf(arena, data, column).map((x) => (x > 0 ? x : 1));
-  return Float32Array.from(arena.f64.subarray(offsets / 8, offsets / 8 + rowsHere(data)), Math.exp);
+  if (offsets === undefined) return readColumn(arena, data, column).map((x) => (x > 0 ? x : 1));
+  return Float32Array.from(
+    arena.f64.subarray(offsets / 8, offsets / 8 + countLocalRows(data)),
+    Math.exp,
+  );
 }
 
 /** Copies per-row values into the host's memory, and returns their address. */
-export function placed(arena: Arena, values: Float32Array): number {
+export function storeFloats(arena: Arena, values: Float32Array): number {
   const at = arena.allocate(values.byteLength + 16);
   arena.f32.set(values, at / 4);
   return at;

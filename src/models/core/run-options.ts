@@ -1,5 +1,5 @@
 // Training options common to all models, for the command line and the library.
-import { choice, integer, number, specsOf, type OptionSpec } from './options.ts';
+import { choice, integer, number, toOptionSpecs, type OptionSpec } from './options.ts';
 
 export const runTable = {
   consistency: choice(
@@ -23,4 +23,4 @@ export const runTable = {
   seed: integer('random seed', { default: 1, min: 0, max: 2 ** 32 - 1 }),
 };
 
-export const runOptions: readonly OptionSpec[] = specsOf(runTable);
+export const runOptions: readonly OptionSpec[] = toOptionSpecs(runTable);

@@ -1,26 +1,26 @@
 // Runs programs of the library, and reads their buffers.
 import { unreachable } from '../../base/assert.ts';
-import { workersFor } from '../../base/threads.ts';
-import { together } from '../../base/together.ts';
-import { partitionsFor } from '../../base/world.ts';
+import { chooseWorkerCount } from '../../base/threads.ts';
+import { collective } from '../../base/collective.ts';
+import { defaultPartitionCount } from '../../base/world.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
-import { runWithRests } from '../../engine/supervisor/rests.ts';
+import { runWithCheckpoints } from '../../engine/supervisor/checkpoint-barrier.ts';
 import type { Policy, RunHooks, RunResult } from '../../engine/supervisor/host.ts';
 import { localSamples } from './parallel/rows.ts';
-import { keepingOf } from './keeping.ts';
+import { createCheckpointHooks } from './checkpoint-hooks.ts';
 import type { Session, TrainRequest } from './model.ts';
 
 /** All clocks in step: the result has the same bits on any number of threads and hosts. */
 export const lockStep: Policy = { consistency: 'bsp', staleness: 0 };
 
-export type Ask = {
+export type RunOptions = {
   readonly data: Dataset;
   readonly options: unknown;
   readonly partitions: number;
   /** Location of the user's kernels; absent if there are none. */
   readonly userKernels?: string | undefined;
-  /** Approximate nanoseconds of a step on one thread, for `workersFor`; default: a few for each entry of the data. */
+  /** Approximate nanoseconds of a step on one thread, for `chooseWorkerCount`; default: a few for each entry of the data. */
   readonly stepNs?: number;
   /** Workers on this host; default: by `stepNs`. */
   readonly workers?: number;
@@ -39,7 +39,7 @@ export type Ask = {
  * The description of the data for programs of the library. Every thread gets a copy, so it contains nothing that
  * grows with the columns: a program that needs column names or the like gets them in its options.
  */
-function described(data: Dataset): Dataset {
+function stripForWorkers(data: Dataset): Dataset {
   if (data.kind !== 'samples') return data;
   const { schema: _, ids: __, ...samples } = data;
   return { ...samples, columnNames: [] };
@@ -47,34 +47,34 @@ function described(data: Dataset): Dataset {
 
 /** True if a run of the job was ended early. Only rank 0 knows this, so it tells the others: all hosts must agree. */
 export const hasEndedEarly = ({ host, world }: Session): Promise<boolean> =>
-  together(world, 'early end', async (talk) => {
-    return (await talk.exchange(host.endedBy !== undefined))[0] === true;
+  collective(world, 'early end', async (comm) => {
+    return (await comm.allGather(host.endedBy !== undefined))[0] === true;
   });
 
 /** Passes, tolerance and partitions of a training: from the request, or else the defaults. */
-export const limitsOf = (
+export const resolveLimits = (
   { world }: Session,
   {
     passes,
     tolerance,
-    partitions = partitionsFor(world),
+    partitions = defaultPartitionCount(world),
   }: Pick<TrainRequest<never>, 'passes' | 'tolerance' | 'partitions'>,
-  usual: Readonly<Record<'passes' | 'tolerance', number>>,
+  defaults: Readonly<Record<'passes' | 'tolerance', number>>,
 ) => ({
-  passes: passes ?? usual.passes,
-  tolerance: tolerance ?? usual.tolerance,
+  passes: passes ?? defaults.passes,
+  tolerance: tolerance ?? defaults.tolerance,
   partitions,
 });
 
 /** The convergence fields of an outcome, for a solver that stops when `gap` ≤ `tolerance`. */
-export const endedBy = (gap: number, { tolerance }: { readonly tolerance: number }) => ({
+export const convergenceFields = (gap: number, { tolerance }: { readonly tolerance: number }) => ({
   tolerance,
   converged: gap <= tolerance,
   gap,
 });
 
 /** Number of entries that a pass over the data reads. */
-export function entriesOf(data: Dataset): number {
+export function countEntries(data: Dataset): number {
   switch (data.kind) {
     case 'samples':
       return data.storage === 'csr' ? data.nonzeros : data.rows * data.columns;
@@ -90,80 +90,89 @@ export function entriesOf(data: Dataset): number {
 const entryNs = 4;
 
 /** Number of workers to use on this host. `stepNs`: the duration of a step on a single thread. */
-function workersOf({ host, world, byWork }: Session, stepNs: number): number {
-  return byWork === true && world.size === 1 ? workersFor(stepNs, host.threads) : host.threads;
+function countRunWorkers({ host, world, byWork }: Session, stepNs: number): number {
+  return byWork === true && world.size === 1
+    ? chooseWorkerCount(stepNs, host.threads)
+    : host.threads;
 }
 
 async function start(
   session: Session,
   program: AnyProgram,
-  ask: Ask,
+  request: RunOptions,
   local: boolean,
 ): Promise<RunResult> {
-  const { data, options, partitions, seed = 1, audit = false, policy = lockStep } = ask;
-  const { onEvent = session.onEvent.bind(session), objective } = ask;
-  const { stepNs = entryNs * entriesOf(data) } = ask;
-  const kept = await keepingOf(local ? { ...session, keeping: undefined } : session, program);
-  return runWithRests(
+  const { data, options, partitions, seed = 1, audit = false, policy = lockStep } = request;
+  const { onEvent = session.onEvent.bind(session), objective } = request;
+  const { stepNs = entryNs * countEntries(data) } = request;
+  const checkpoint = await createCheckpointHooks(
+    local ? { ...session, keeping: undefined } : session,
+    program,
+  );
+  return runWithCheckpoints(
     session,
     program,
     {
       program: { builtIn: program.name },
-      userKernels: ask.userKernels,
+      userKernels: request.userKernels,
       canary: undefined,
-      data: described(data),
+      data: stripForWorkers(data),
       options,
       partitions,
       seed,
       audit,
       policy,
       local,
-      workers: ask.workers ?? workersOf(session, stepNs),
-      ...kept.request,
+      workers: request.workers ?? countRunWorkers(session, stepNs),
+      ...checkpoint.request,
     },
     {
       onEvent,
       signal: session.signal,
       ...(objective && { objective }),
-      ...kept.hooks,
+      ...checkpoint.hooks,
     },
   );
 }
 
 /** Runs a program on all hosts of the session. */
-export function run(session: Session, program: AnyProgram, ask: Ask): Promise<RunResult> {
-  return start(session, program, ask, false);
+export function run(
+  session: Session,
+  program: AnyProgram,
+  request: RunOptions,
+): Promise<RunResult> {
+  return start(session, program, request, false);
 }
 
 /** Default number of partitions for a run on one host. It exceeds the core count of most machines. */
-const partitionsHere = 64;
+const localPartitions = 64;
 
 /** Runs a program on this host alone, over its part of the data. */
-export function runHere(
+export function runLocal(
   session: Session,
   program: AnyProgram,
-  ask: Omit<Ask, 'partitions'> & { readonly partitions?: number },
+  request: Omit<RunOptions, 'partitions'> & { readonly partitions?: number },
 ): Promise<RunResult> {
-  const data = ask.data.kind === 'samples' ? localSamples(ask.data) : ask.data;
-  const { partitions = Math.max(session.host.threads, partitionsHere) } = ask;
-  return start(session, program, { ...ask, data, partitions }, true);
+  const data = request.data.kind === 'samples' ? localSamples(request.data) : request.data;
+  const { partitions = Math.max(session.host.threads, localPartitions) } = request;
+  return start(session, program, { ...request, data, partitions }, true);
 }
 
-export const bufferOf = ({ plan }: RunResult, name: string): number => plan.buffers[name] ?? 0;
+export const bufferAddress = ({ plan }: RunResult, name: string): number => plan.buffers[name] ?? 0;
 
 /** The f64 cells of a buffer, from its start to the end of memory. */
-export function cellsOf({ host }: Session, done: RunResult, name: string): Float64Array {
-  return host.arena.f64.subarray(bufferOf(done, name) / 8);
+export function viewBufferF64({ host }: Session, result: RunResult, name: string): Float64Array {
+  return host.arena.f64.subarray(bufferAddress(result, name) / 8);
 }
 
 /** Bytes of one partition's part of the buffer `sums`: a cache line, which no other thread writes. */
 export const sumsBytes = 64;
 
 /** Σ over the partitions, in their order, of the first `count` cells of the buffer `sums`. */
-export function totalsOf(session: Session, done: RunResult, count: number): number[] {
-  const cells = cellsOf(session, done, 'sums');
+export function sumPartitions(session: Session, result: RunResult, count: number): number[] {
+  const cells = viewBufferF64(session, result, 'sums');
   const totals = new Array<number>(count).fill(0);
-  for (let p = 0; p < done.plan.partitions; p++) {
+  for (let p = 0; p < result.plan.partitions; p++) {
     for (let i = 0; i < count; i++) totals[i]! += cells[(p * sumsBytes) / 8 + i]!;
   }
   return totals;

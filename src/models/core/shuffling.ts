@@ -1,7 +1,7 @@
 // Trains a model on shuffled rows if it declares `shuffles`. Partitions and hosts hold contiguous ranges of rows, so on
 // a sorted file each sees a single class. That is harmless for sums over all rows, but not for a solver that takes
 // steps or statistics from one range alone.
-import { soloWorld } from '../../base/world.ts';
+import { singleHostWorld } from '../../base/world.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { countCopiedBytes, withShuffledRows } from '../../data/shuffle/samples.ts';
 import type { Model } from './model.ts';
@@ -15,10 +15,10 @@ export function addShuffling<Data extends Dataset>(model: Model<Data>): Model<Da
     data.kind === 'samples' && shuffles(options, { hosts }) ? countCopiedBytes(data) : 0;
   return {
     ...model,
-    needs(sketched, options) {
-      const { data, hosts = 1 } = sketched;
+    needs(sizes, options) {
+      const { data, hosts = 1 } = sizes;
       const copy = data.spill === undefined ? estimateCopy(data, options, hosts) : 0;
-      return copy + (needs?.(sketched, options) ?? 0);
+      return copy + (needs?.(sizes, options) ?? 0);
     },
     writes: (data, options, hosts = 1) =>
       estimateCopy(data, options, hosts) + (writes?.(data, options) ?? 0),
@@ -30,7 +30,7 @@ export function addShuffling<Data extends Dataset>(model: Model<Data>): Model<Da
       if (data.kind !== 'samples' || !shuffles(options, execution)) {
         return model.train(session, request);
       }
-      const holders = model.whole === true ? soloWorld(host.threads) : world;
+      const holders = model.whole === true ? singleHostWorld(host.threads) : world;
       return withShuffledRows({ arena: host.arena, world: holders, data, seed }, (rows: Samples) =>
         model.train(session, { ...request, data: rows as Data }),
       );

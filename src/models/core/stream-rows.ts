@@ -4,9 +4,9 @@
 //   rank 0   computes its batches │ receives rank 1's │ receives rank 2's
 //   rank 1   computes ahead       │ sends             │
 //   rank 2   computes ahead       │                   │ sends
-import { joined } from '../../base/joined.ts';
+import { concatArrays } from '../../base/concat.ts';
 import { limits } from '../../base/limits.ts';
-import { together } from '../../base/together.ts';
+import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 
 /** Consecutive rows. Each typed array in a batch, at any depth, has the same number of values for each of its rows. */
@@ -15,9 +15,9 @@ export type RowBatch = { readonly rows: number };
 const columnTypes = [Int32Array, Float32Array, Float64Array] as const;
 type Column = Int32Array | Float32Array | Float64Array;
 
-/** A batch as JSON, in which each typed array is replaced by its place in `bytes`. */
+/** A batch as JSON, in which each typed array is replaced by its span in `bytes`. */
 type Message = { readonly header: string; readonly bytes: Uint8Array };
-type ColumnPlace = { readonly columnType: number; readonly from: number; readonly to: number };
+type ColumnSpan = { readonly columnType: number; readonly from: number; readonly to: number };
 
 const isColumn = (value: unknown): value is Column => ArrayBuffer.isView(value);
 
@@ -38,15 +38,15 @@ function encodeRows(batch: RowBatch, first: number, last: number): Message {
     columns.push(new Uint8Array(value.buffer, value.byteOffset + first * rowBytes, length));
     to += length;
     const columnType = columnTypes.findIndex((type) => value instanceof type);
-    return { columnType, from: to - length, to } satisfies ColumnPlace;
+    return { columnType, from: to - length, to } satisfies ColumnSpan;
   });
-  return { header, bytes: joined(columns, Uint8Array) };
+  return { header, bytes: concatArrays(columns, Uint8Array) };
 }
 
 function decodeRows({ header, bytes }: Message): unknown {
   return JSON.parse(header, (_, value: unknown) => {
     if (typeof value !== 'object' || value === null || !('columnType' in value)) return value;
-    const { columnType, from, to } = value as ColumnPlace;
+    const { columnType, from, to } = value as ColumnSpan;
     return new columnTypes[columnType]!(new Uint8Array(bytes.subarray(from, to)).buffer);
   });
 }
@@ -92,18 +92,18 @@ export function streamRows<Batch extends RowBatch>(world: World, stream: Stream<
     stream.receive(batch, first);
     first += batch.rows;
   };
-  return together(world, 'streamed rows', async (talk) => {
-    const [rowsOnFirst] = await talk.exchange(localRows);
-    const isSharded = rowsOnFirst !== totalRows;
+  return collective(world, 'streamed rows', async (comm) => {
+    const [rowsOnRankZero] = await comm.allGather(localRows);
+    const isSharded = rowsOnRankZero !== totalRows;
     if (world.rank === 0) for await (const batch of batches) receive(batch);
     if (!isSharded) return;
     const next = world.rank === 0 ? undefined : await computeAhead(encodeBatches(batches));
     for (let sender = 1; sender < world.size; sender++) {
       for (;;) {
         const message = world.rank === sender ? await next?.() : undefined;
-        const header = (await talk.exchange(message?.header ?? null))[sender];
+        const header = (await comm.allGather(message?.header ?? null))[sender];
         if (typeof header !== 'string') break;
-        const bytes = (await talk.gather(message?.bytes ?? new Uint8Array(0), 0))[sender]!;
+        const bytes = (await comm.gather(message?.bytes ?? new Uint8Array(0), 0))[sender]!;
         if (world.rank === 0) receive(decodeRows({ header, bytes }) as Batch);
       }
     }

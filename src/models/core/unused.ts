@@ -13,13 +13,13 @@ export type Unused<Names extends PropertyKey> = {
   readonly [Name in Names | (typeof runSettings)[number]]?: string | false;
 };
 
-const together = 'because it runs in lock-step';
+const lockStepReason = 'because it runs in lock-step';
 /** Options without effect in models whose reads are never stale. */
-export const lockStepOnly = { consistency: together, staleness: together };
+export const lockStepOnly = { consistency: lockStepReason, staleness: lockStepReason };
 /** Like `lockStepOnly`, but also marks --audit as unused, for models that have no message of their own for it. */
-export const unauditedLockStep = { ...lockStepOnly, audit: together };
+export const unauditedLockStep = { ...lockStepOnly, audit: lockStepReason };
 
-const tables = [
+const tableOptions = [
   'drop',
   'columns',
   'categorical',
@@ -29,16 +29,23 @@ const tables = [
   'missing',
   'decimal',
 ];
-const texts = ['text-column', 'date-column', 'name-column', 'documents', 'stop-words', 'min-df'];
+const textOptions = [
+  'text-column',
+  'date-column',
+  'name-column',
+  'documents',
+  'stop-words',
+  'min-df',
+];
 
 /** Options for reading data of each kind. */
 export const readingOptions: Readonly<Record<Dataset['kind'], readonly string[]>> = {
-  samples: [...tables, 'day-first', 'join-case', 'image-size', 'phrases'],
+  samples: [...tableOptions, 'day-first', 'join-case', 'image-size', 'phrases'],
   ratings: ['user', 'item', 'rating'],
-  corpus: [...texts, 'max-df', 'min-length', 'phrases', 'vocabulary'],
+  corpus: [...textOptions, 'max-df', 'min-length', 'phrases', 'vocabulary'],
 };
 /** Reading options that are fixed at training time, and so have no effect with a saved model. */
-const decided = [
+const fixedAtTraining = [
   'drop',
   'columns',
   'categorical',
@@ -55,18 +62,18 @@ const decided = [
 const learnsFrom = { samples: 'rows', ratings: 'ratings', corpus: 'documents' };
 
 /** Marks the reading options for other kinds of data as unused. */
-function otherData(input: Dataset['kind']): Unused<string> {
+function unusedForOtherData(input: Dataset['kind']): Unused<string> {
   const why = `because it learns from ${learnsFrom[input]}`;
-  const own = new Set(readingOptions[input]);
+  const relevant = new Set(readingOptions[input]);
   const others = Object.values(readingOptions)
     .flat()
-    .filter((name) => !own.has(name));
+    .filter((name) => !relevant.has(name));
   // Only rows can be held out in groups, not ratings or documents.
   const names = input === 'samples' ? others : [...others, 'group'];
   return Object.fromEntries(names.map((name) => [name, why]));
 }
 
-type Given<Data> = {
+type UnusedCheck<Data> = {
   readonly data: Data;
   /** Names of given options on the command line. */
   readonly typed: readonly string[];
@@ -83,49 +90,52 @@ type Model<Data> = {
 };
 
 /** Formats option names as `--a, --b and --c`. */
-export const listed = (names: readonly string[]) =>
+export const formatFlagList = (names: readonly string[]) =>
   names
     .map((name) => `--${name}`)
     .join(', ')
     .replace(/, ([^,]*)$/, ' and $1');
 
 /** A line for each reason, with the options that it applies to. */
-function linesOf(model: string, idle: Iterable<readonly [name: string, why: string]>): string[] {
+function formatWarnings(
+  model: string,
+  ignored: Iterable<readonly [name: string, why: string]>,
+): string[] {
   const reasons = new Map<string, string[]>();
-  for (const [name, why] of idle) reasons.set(why, [...(reasons.get(why) ?? []), name]);
-  return Array.from(reasons, ([why, names]) => `${model} ignores ${listed(names)} ${why}`);
+  for (const [name, why] of ignored) reasons.set(why, [...(reasons.get(why) ?? []), name]);
+  return Array.from(reasons, ([why, names]) => `${model} ignores ${formatFlagList(names)} ${why}`);
 }
 
 /** Warnings about reading options that have no effect with a saved model. `typed`: names of the given options. */
-export function unusedWith(
+export function listUnusedForSavedModel(
   { name, input }: Pick<Model<never>, 'name' | 'input'>,
   typed: readonly string[],
 ) {
   const why = 'because its training has decided that';
   const unused: Unused<string> = {
-    ...Object.fromEntries(decided.map((own) => [own, why])),
-    ...otherData(input),
+    ...Object.fromEntries(fixedAtTraining.map((option) => [option, why])),
+    ...unusedForOtherData(input),
     ...(input === 'samples' && { phrases: why }),
   };
-  return linesOf(
+  return formatWarnings(
     name,
-    typed.flatMap((own) => (unused[own] ? [[own, unused[own]] as const] : [])),
+    typed.flatMap((option) => (unused[option] ? [[option, unused[option]] as const] : [])),
   );
 }
 
 /** Warnings about options that have no effect in a training. */
-export function unusedLines<Data extends Dataset>(
+export function listUnusedWarnings<Data extends Dataset>(
   model: Model<Data>,
-  { data, typed, options, consistency }: Given<Data>,
+  { data, typed, options, consistency }: UnusedCheck<Data>,
 ): string[] {
   const unused = {
-    ...(model.readsFiles !== true && otherData(model.input)),
+    ...(model.readsFiles !== true && unusedForOtherData(model.input)),
     ...model.unused?.(options, data),
   };
-  const idle = typed.flatMap((name) => {
+  const ignored = typed.flatMap((name) => {
     const why = unused[name];
     // Skip the lock-step warning with --consistency bsp: the user has asked for lock-step.
-    return !why || (why === together && consistency === 'bsp') ? [] : [[name, why] as const];
+    return !why || (why === lockStepReason && consistency === 'bsp') ? [] : [[name, why] as const];
   });
-  return linesOf(model.name, idle);
+  return formatWarnings(model.name, ignored);
 }

@@ -8,10 +8,10 @@ export const gemmWorkBytes = 128 + 16 * (16 + 512 * 20);
 
 /** Work memory of kmeans_assign for dense rows of d numbers: a block of 64 rows and 128 centres. */
 export function assignWorkBytes(d: number): number {
-  const [rows, centres, most] = [64, 128, 8192];
-  const columns = Math.min(d, most) + 1;
-  const own = rows * (4 * Math.ceil(columns / 4) + centres + 1) * 4;
-  return own + panelBytes(columns, centres) + gemmWorkBytes;
+  const [rows, centres, maxColumns] = [64, 128, 8192];
+  const columns = Math.min(d, maxColumns) + 1;
+  const blockBytes = rows * (4 * Math.ceil(columns / 4) + centres + 1) * 4;
+  return blockBytes + panelBytes(columns, centres) + gemmWorkBytes;
 }
 
 /** Work memory of logistic_gram for dense rows: k values from each of 256 rows, and 16 rows of the result. */

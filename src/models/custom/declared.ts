@@ -5,11 +5,10 @@ import type { DocumentRow } from '../../engine/dataset/rows/documents.ts';
 import type { RatingRow } from '../../engine/dataset/rows/ratings.ts';
 import type { SampleRow } from '../../engine/dataset/rows/samples.ts';
 import type { AnyProgram, Program, Setup } from '../../engine/program/program.ts';
-import type { Declarations, Given } from './options.ts';
-import { scorerOf, type Scoring } from './scorer.ts';
+import type { Declarations, ProgramOptions } from './options.ts';
+import { createScorerProgram, type Scoring } from './scorer.ts';
 
-/** Declarations of a program about its model. */
-export type Declared = {
+export type ModelDeclaration = {
   /** Kind of the labels; undefined: the default, classes. */
   readonly labels: Labelling | undefined;
   /** Undefined: options are given as `--set NAME=VALUE`, and are not checked. */
@@ -21,21 +20,26 @@ export type Declared = {
 /** A row of the program's data, of whichever kind. */
 type AnyRow = SampleRow & RatingRow & DocumentRow;
 
-type Declaring<Options> = Scoring<Options, AnyRow> & {
+type DeclarationFields<Options> = Scoring<Options, AnyRow> & {
   /** Meaning of a row's `y`: a class index (`class`, the default), a number (`number`), or nothing (`none`). */
   readonly labels?: Labelling;
   /** Default number of passes, in `ctx.options.passes`. */
   readonly passes?: number;
 };
 
-const byDefault: Declared = { labels: undefined, options: undefined, passes: undefined };
+const defaultDeclaration: ModelDeclaration = {
+  labels: undefined,
+  options: undefined,
+  passes: undefined,
+};
 
 /** The declarations of `program`, or their defaults. */
-export const declaredBy = (program: AnyProgram): Declared =>
-  'model' in program ? (program.model as Declared) : byDefault;
+export const getDeclaration = (program: AnyProgram): ModelDeclaration =>
+  'model' in program ? (program.model as ModelDeclaration) : defaultDeclaration;
 
 /** Default clocks of a program that declares its number of passes: one for each pass. */
-const passesOf = ({ options }: Setup<unknown>): number => (options as { passes: number }).passes;
+const clocksFromPasses = ({ options }: Setup<unknown>): number =>
+  (options as { passes: number }).passes;
 
 /**
  * Defines a program with clocks or a schedule of its own. `options`, `labels`, `passes` and `predict` are as in
@@ -50,23 +54,26 @@ const passesOf = ({ options }: Setup<unknown>): number => (options as { passes: 
  *     });
  */
 export function defineProgram<const D extends Declarations, W, S, R = unknown, P = unknown>(
-  program: Program<Given<D>, W, S, R, P> & Declaring<Given<D>> & { readonly options: D },
-): Program<Given<D>, W, S, R, P>;
+  program: Program<ProgramOptions<D>, W, S, R, P> &
+    DeclarationFields<ProgramOptions<D>> & { readonly options: D },
+): Program<ProgramOptions<D>, W, S, R, P>;
 export function defineProgram<O, W, S, R = unknown, P = unknown>(
-  program: Program<O, W, S, R, P> & Declaring<O>,
+  program: Program<O, W, S, R, P> & DeclarationFields<O>,
 ): Program<O, W, S, R, P>;
 export function defineProgram(
-  program: AnyProgram & Declaring<never> & { readonly options?: Declarations },
+  program: AnyProgram & DeclarationFields<never> & { readonly options?: Declarations },
 ): AnyProgram {
   const { labels, options, passes, predict } = program;
   if ((labels ?? options ?? passes ?? predict) === undefined) return program;
-  const model: Declared = { labels, options, passes };
+  const model: ModelDeclaration = { labels, options, passes };
   const clocks =
-    program.clocks ?? (passes === undefined || program.schedule ? undefined : passesOf);
-  const whole: AnyProgram & { readonly model: Declared } = {
+    program.clocks ?? (passes === undefined || program.schedule ? undefined : clocksFromPasses);
+  const complete: AnyProgram & { readonly model: ModelDeclaration } = {
     ...program,
     model,
     ...(clocks && { clocks }),
   };
-  return predict === undefined ? whole : { ...whole, scorer: scorerOf(predict as never) };
+  return predict === undefined
+    ? complete
+    : { ...complete, scorer: createScorerProgram(predict as never) };
 }

@@ -4,13 +4,13 @@
 //   pass k   push ── ctx.rows(), ctx.sum() ──▶ … all partitions, `batch` rows of each a clock
 //            all have finished ── totals ──▶ reported, and passed to stop(now, before)
 import { assert } from '../../base/assert.ts';
-import { countOf, type Dataset, type Labelling } from '../../engine/dataset/dataset.ts';
+import { countRecords, type Dataset, type Labelling } from '../../engine/dataset/dataset.ts';
 import type { Corpus, Ratings, Samples } from '../../engine/dataset/dataset.ts';
 import type { DocumentRow } from '../../engine/dataset/rows/documents.ts';
-import { loadedRows, partsOf } from '../../engine/dataset/rows/loaded.ts';
+import { decodeLoadedRows, selectLoadedParts } from '../../engine/dataset/rows/loaded.ts';
 import type { RatingRow } from '../../engine/dataset/rows/ratings.ts';
 import type { Rows, SampleRow } from '../../engine/dataset/rows/samples.ts';
-import { atOnce, checkFunctions } from '../../engine/program/module.ts';
+import { requireSync, checkFunctions } from '../../engine/program/module.ts';
 import type { AnyProgram, Context, PartitionWork, Program } from '../../engine/program/program.ts';
 import type {
   OwnRows,
@@ -19,14 +19,14 @@ import type {
   Setup,
   TableSpec,
 } from '../../engine/program/program.ts';
-import { deltaBytesOf, openIncrements } from './increments.ts';
-import { openNamedRows, type NamedRows } from './named-rows.ts';
-import type { Declarations, Given } from './options.ts';
-import { readerOf, rowsIn, type FileShare } from './reader.ts';
-import { scorerOf, type Scoring } from './scorer.ts';
-import { openSums, sumsTables, totalsOf, type Sums } from './sums.ts';
+import { estimateDeltaBytes, createIncrementBuffer } from './increments.ts';
+import { createNamedRows, type NamedRows } from './named-rows.ts';
+import type { Declarations, ProgramOptions } from './options.ts';
+import { createReaderProgram, loadFileRows, type FileShare } from './reader.ts';
+import { createScorerProgram, type Scoring } from './scorer.ts';
+import { createPassSums, sumsTables, readPassTotals, type Sums } from './sums.ts';
 
-type Known<Options, Data> = Omit<Setup<Options>, 'data'> & { readonly data: Data };
+type TypedSetup<Options, Data> = Omit<Setup<Options>, 'data'> & { readonly data: Data };
 
 /** Context of a push in the short form: rows (`ctx.rows()`, `ctx.ratings()` or `ctx.documents()`), tables, and sums. */
 export type LearningContext<Options, State, Data, Own = OwnState> = Omit<
@@ -53,8 +53,8 @@ export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> =
   /** Default of `--passes`, the largest number of passes over the data: 10, or 100 with `stop`. */
   readonly passes?: number;
   /** Rows that a push visits; default: all rows of its partition. After each push, others see its changes. */
-  readonly batch?: number | ((setup: Known<Given<O>, Data>) => number);
-  tables(setup: Known<Given<O>, Data>): readonly TableSpec[];
+  readonly batch?: number | ((setup: TypedSetup<ProgramOptions<O>, Data>) => number);
+  tables(setup: TypedSetup<ProgramOptions<O>, Data>): readonly TableSpec[];
   /**
    * Initial value of `ctx.own`, which a partition keeps between pushes: typed arrays by name. They are saved with the
    * run. `rows`: number of rows of the partition.
@@ -62,12 +62,13 @@ export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> =
    *     own: ({ data }) => ({ u: new Float64Array(data.columns) }),
    */
   own?(
-    setup: Known<Given<O>, Data>,
+    setup: TypedSetup<ProgramOptions<O>, Data>,
     part: { readonly partition: number; readonly rows: number },
   ): Own;
   /** Private state of a worker, `ctx.state`. It is not saved: a resumed run creates it again. */
   start?(
-    ctx: Omit<Context<Given<O>>, 'data'> & OwnRows & { readonly data: Data; worker: number },
+    ctx: Omit<Context<ProgramOptions<O>>, 'data'> &
+      OwnRows & { readonly data: Data; worker: number },
   ): State;
   /**
    * For tables with access `rows`: indices of the rows that the next push will read, by table. `ctx.prng` draws the
@@ -76,13 +77,13 @@ export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> =
    *     reads: (ctx) => ({ items: Array.from(ctx.ratings(), ({ item }) => item) }),
    */
   reads?(
-    ctx: Omit<LearningContext<Given<O>, State, Data, Own>, 'sum' | 'table'>,
+    ctx: Omit<LearningContext<ProgramOptions<O>, State, Data, Own>, 'sum' | 'table'>,
     work: PartitionWork,
   ): NamedRows;
-  push(ctx: LearningContext<Given<O>, State, Data, Own>, work: PartitionWork): void;
+  push(ctx: LearningContext<ProgramOptions<O>, State, Data, Own>, work: PartitionWork): void;
   /** Called after each pass except the first, with the sums of this pass and the one before: true ends the training. */
   stop?(now: Sums, before: Sums): boolean;
-} & Scoring<Given<O>, Row>;
+} & Scoring<ProgramOptions<O>, Row>;
 
 /** The context for a program that reads its files itself. */
 type LoadedContext<Options, State, Row, Own> = Omit<
@@ -103,7 +104,7 @@ export type Loading<Row> = {
 };
 
 /** Additional fields of a program in the short form, which describe the model that it trains. */
-export type OwnModel = {
+export type CustomModel = {
   readonly input: Dataset['kind'];
   /** Kind of the labels; undefined: the default, classes. */
   readonly labels: Labelling | undefined;
@@ -118,46 +119,48 @@ export type OwnModel = {
   once(): OwnProgram;
 };
 
-type Asked = { readonly passes?: number };
+type PassOptions = { readonly passes?: number };
 type State = {
   readonly own: unknown;
-  readonly sums: ReturnType<typeof openSums>;
+  readonly sums: ReturnType<typeof createPassSums>;
   /** By partition: rows that the program's `load` has returned. */
   readonly loaded: Map<number, readonly unknown[]>;
   readonly tables: readonly TableSpec[];
-  readonly increments: ReturnType<typeof openIncrements>;
-  readonly named: ReturnType<typeof openNamedRows>;
+  readonly increments: ReturnType<typeof createIncrementBuffer>;
+  readonly named: ReturnType<typeof createNamedRows>;
   /** Number of passes that have begun, and sums of the last complete pass. */
   passes: number;
   before: Sums | undefined;
   done: boolean;
 };
 
-export type OwnProgram = Program<Asked, PartitionWork, State> & { readonly model: OwnModel };
+export type OwnProgram = Program<PassOptions, PartitionWork, State> & {
+  readonly model: CustomModel;
+};
 
 /** True if a program was written in a short form. */
-export const isOwn = (program: AnyProgram): program is OwnProgram =>
+export const isShortForm = (program: AnyProgram): program is OwnProgram =>
   'model' in program && isKind(program.model);
 
 const isKind = (model: unknown): boolean =>
   typeof model === 'object' && model !== null && 'input' in model && 'labels' in model;
 
 /** The mean loss of a pass, if the program sums up `loss` and `rows`. */
-export function objectiveOf({ loss, rows }: Sums): number | undefined {
+export function computeMeanLoss({ loss, rows }: Sums): number | undefined {
   return loss === undefined || rows === undefined ? loss : loss / rows;
 }
 
 /** Name of a program that declares none: its model is named after the file. */
-export const unnamed = 'program';
+export const defaultProgramName = 'program';
 
-type Kind = Pick<OwnModel, 'input' | 'labels' | 'shuffle'>;
+type Kind = Pick<CustomModel, 'input' | 'labels' | 'shuffle'>;
 /** A program with its types erased. The runtime still passes it the options and data that it declared. */
 type AnyLearning = Learning<Declarations, unknown, Dataset, unknown> & Partial<Loading<unknown>>;
 
 /** The rows of a partition, read by the program's `load`. */
-function ownRows(
+function loadPartitionRows(
   load: NonNullable<AnyLearning['load']>,
-  ctx: PushContext<Asked, State>,
+  ctx: PushContext<PassOptions, State>,
   part: number,
 ): Rows<unknown, never> {
   const { loaded } = ctx.state;
@@ -165,56 +168,59 @@ function ownRows(
   const { arena, partitions } = ctx;
   const read = () =>
     shared === undefined
-      ? files.flatMap((path) => [...rowsIn(load, path, { part, parts: partitions })])
-      : loadedRows(arena, partsOf(shared, partitions, part));
+      ? files.flatMap((path) => [...loadFileRows(load, path, { part, parts: partitions })])
+      : decodeLoadedRows(arena, selectLoadedParts(shared, partitions, part));
   const rows = loaded.get(part) ?? read();
   loaded.set(part, rows);
   return { count: rows.length, blocks: [], [Symbol.iterator]: () => rows[Symbol.iterator]() };
 }
 
 /** The context of a program's `reads` and `push`. */
-function ownContext(
-  ctx: PushContext<Asked, State>,
+function createUserContext(
+  ctx: PushContext<PassOptions, State>,
   load: AnyLearning['load'],
   partition: number,
-): LearningContext<Asked, unknown, Dataset> {
+): LearningContext<PassOptions, unknown, Dataset> {
   const { own, sums, increments, tables } = ctx.state;
   return {
     ...ctx,
     state: own,
     sum: (values) => sums.add(partition, values),
     table: (name) => increments.table(ctx.table(name), tables, name),
-    ...(load !== undefined && { rows: () => ownRows(load, ctx, partition) as never }),
+    ...(load !== undefined && { rows: () => loadPartitionRows(load, ctx, partition) as never }),
   };
 }
 
 /** Converts the program's `reads`, which returns row numbers by table, to the form that the runtime calls. */
-function readsOf({ reads, load }: AnyLearning): Pick<OwnProgram, 'reads'> {
+function adaptReads({ reads, load }: AnyLearning): Pick<OwnProgram, 'reads'> {
   if (reads === undefined) return {};
   return {
     reads(ctx, work) {
-      const own = { ...ownContext(ctx, load, work.partition), prng: ctx.prngAt(work.clock) };
-      return ctx.state.named.declare(ctx, atOnce(reads(own, work), 'reads'));
+      const userContext = {
+        ...createUserContext(ctx, load, work.partition),
+        prng: ctx.prngAt(work.clock),
+      };
+      return ctx.state.named.declare(ctx, requireSync(reads(userContext, work), 'reads'));
     },
   };
 }
 
 /** Ends the previous pass when the first push of the next one begins: the sums are complete then. */
 function endPass(
-  ctx: PushContext<Asked, State>,
+  ctx: PushContext<PassOptions, State>,
   { pass, passes }: { readonly pass: number; readonly passes: number },
   isFirst: boolean,
-  stop: OwnModel['stop'],
+  stop: CustomModel['stop'],
 ): void {
   const { state } = ctx;
   state.passes = pass + 1;
   if (pass === 0) return;
-  const totals = (of: number) =>
-    totalsOf((table, row) => ctx.table(table).get(row), ctx.partitions, of);
+  const totals = (passNumber: number) =>
+    readPassTotals((table, row) => ctx.table(table).get(row), ctx.partitions, passNumber);
   const now = totals(pass);
   const before = state.before ?? (pass > 1 ? totals(pass - 1) : undefined);
   assert(now !== undefined, 'a pass begins when all have finished the one before');
-  const objective = objectiveOf(now);
+  const objective = computeMeanLoss(now);
   if (isFirst) {
     ctx.report({ pass, passes, ...now, ...(objective !== undefined && { objective }) });
   }
@@ -227,34 +233,38 @@ function endPass(
 const fresh = { staleness: 0 };
 
 /**
- * Tables of a program, with tables for its sums. `isWhole`: a pass is a single clock, and pushes see no changes of
+ * Tables of a program, with tables for its sums. `isSingleClock`: a pass is a single clock, and pushes see no changes of
  * their own pass.
  */
 function withSums(
   tables: readonly TableSpec[],
   partitions: number,
-  isWhole: boolean,
+  isSingleClock: boolean,
 ): readonly TableSpec[] {
-  const own = tables.map((table) => ({ ...(isWhole && fresh), ...table }));
-  const isFresh = own.every(({ staleness }) => staleness === fresh.staleness);
-  return [...own, ...sumsTables(partitions).map((table) => ({ ...table, ...(isFresh && fresh) }))];
+  const userTables = tables.map((table) => ({ ...(isSingleClock && fresh), ...table }));
+  const isFresh = userTables.every(({ staleness }) => staleness === fresh.staleness);
+  return [
+    ...userTables,
+    ...sumsTables(partitions).map((table) => ({ ...table, ...(isFresh && fresh) })),
+  ];
 }
 
 function define(kind: Kind, program: object): OwnProgram {
   const names = ['tables', 'push', 'start', 'stop', 'predict', 'load', 'own', 'reads'];
   checkFunctions(program, names, 2);
-  const given = program as AnyLearning;
-  const { name = unnamed, options = {}, batch, stop, predict, load } = given;
-  const { passes = stop === undefined ? 10 : 100 } = given;
-  const stepsOf = (setup: Setup<Asked>): number => {
+  const definition = program as AnyLearning;
+  const { name = defaultProgramName, options = {}, batch, stop, predict, load } = definition;
+  const { passes = stop === undefined ? 10 : 100 } = definition;
+  const countSteps = (setup: Setup<PassOptions>): number => {
     const rows = typeof batch === 'function' ? batch(setup) : batch;
     if (rows === undefined) return 1;
-    return Math.max(1, Math.ceil(countOf(setup.data) / setup.partitions / rows));
+    return Math.max(1, Math.ceil(countRecords(setup.data) / setup.partitions / rows));
   };
-  const passesOf = ({ options: { passes: asked = passes } }: Setup<Asked>) => asked;
+  const countPasses = ({ options: { passes: requested = passes } }: Setup<PassOptions>) =>
+    requested;
 
-  const allTables = (setup: Setup<Asked>) =>
-    withSums([...given.tables(setup)], setup.partitions, batch === undefined);
+  const allTables = (setup: Setup<PassOptions>) =>
+    withSums([...definition.tables(setup)], setup.partitions, batch === undefined);
 
   const once = () => define(kind, { ...program, batch: undefined, stop: undefined, passes: 1 });
   const model = { ...kind, options, passes, stop, loads: load !== undefined, once };
@@ -263,44 +273,44 @@ function define(kind: Kind, program: object): OwnProgram {
     spread: true,
     model,
     tables: allTables,
-    clocks: (setup) => passesOf(setup) * stepsOf(setup),
-    passClocks: stepsOf,
+    clocks: (setup) => countPasses(setup) * countSteps(setup),
+    passClocks: countSteps,
     // No other state is saved: a resumed run gets it from `start`, and from the sums.
     keeps: () => ({}),
-    ...(given.own !== undefined && { own: given.own }),
+    ...(definition.own !== undefined && { own: definition.own }),
     // A pass begins when all workers have finished the previous one, so that its sums are complete.
-    barrier: (clock, setup) => clock % stepsOf(setup) === 0,
-    deltaBytes: (setup) => deltaBytesOf(allTables(setup)),
-    ...readsOf(given),
+    barrier: (clock, setup) => clock % countSteps(setup) === 0,
+    deltaBytes: (setup) => estimateDeltaBytes(allTables(setup)),
+    ...adaptReads(definition),
     start(ctx) {
-      const named = openNamedRows();
+      const named = createNamedRows();
       return {
-        own: given.start?.(ctx),
-        sums: openSums(),
+        own: definition.start?.(ctx),
+        sums: createPassSums(),
         loaded: new Map(),
         passes: 0,
         before: undefined,
         done: false,
         tables: allTables(ctx),
         named,
-        increments: openIncrements(ctx.arena, named.placeOf),
+        increments: createIncrementBuffer(ctx.arena, named.placeOf),
       };
     },
     push(ctx, work) {
       const { state } = ctx;
       const { partition, clock } = work;
-      const steps = stepsOf(ctx);
+      const steps = countSteps(ctx);
       const pass = Math.floor(clock / steps);
       if (!state.done && state.passes <= pass) {
-        endPass(ctx, { pass, passes: passesOf(ctx) }, partition === 0, stop);
+        endPass(ctx, { pass, passes: countPasses(ctx) }, partition === 0, stop);
       }
       if (state.done) return;
-      atOnce<unknown>(given.push(ownContext(ctx, load, partition), work), 'push');
+      requireSync<unknown>(definition.push(createUserContext(ctx, load, partition), work), 'push');
       state.increments.end();
       if (clock % steps === steps - 1) state.sums.publish(ctx, partition, pass + 1);
     },
-    ...(load !== undefined && load.length < 2 && { reader: readerOf(load) }),
-    ...(predict !== undefined && { scorer: scorerOf(predict as never) }),
+    ...(load !== undefined && load.length < 2 && { reader: createReaderProgram(load) }),
+    ...(predict !== undefined && { scorer: createScorerProgram(predict as never) }),
   };
 }
 
@@ -372,10 +382,10 @@ export function defineRows<
   program: Omit<Learning<O, State, Samples, Row, Own>, 'batch' | 'predict' | 'push' | 'reads'> &
     Loading<Row> & {
       reads?(
-        ctx: Omit<LoadedContext<Given<O>, State, Row, Own>, 'sum' | 'table'>,
+        ctx: Omit<LoadedContext<ProgramOptions<O>, State, Row, Own>, 'sum' | 'table'>,
         work: PartitionWork,
       ): NamedRows;
-      push(ctx: LoadedContext<Given<O>, State, Row, Own>, work: PartitionWork): void;
+      push(ctx: LoadedContext<ProgramOptions<O>, State, Row, Own>, work: PartitionWork): void;
     },
 ): OwnProgram {
   return define({ input: 'samples', labels: 'none' }, program);

@@ -1,7 +1,7 @@
 // Options that a user's program declares, in the form of a model's options.
 import { SystemError } from '../../base/errors.ts';
 import { checkOptions } from '../core/check-option.ts';
-import { specsOf, valuesOf, type ModelOptions, type Option } from '../core/options.ts';
+import { toOptionSpecs, resolveOptions, type ModelOptions, type Option } from '../core/options.ts';
 
 type Value = number | string | boolean;
 
@@ -16,46 +16,54 @@ export type Declarations = Readonly<Record<string, OptionDeclaration>>;
 type Widened<T> = T extends number ? number : T extends boolean ? boolean : string;
 
 /** Values that a program reads: numbers, strings and booleans. */
-export type ValuesOfDeclared<O extends Declarations> = {
+export type DeclaredValues<O extends Declarations> = {
   readonly [Name in keyof O]: Widened<O[Name]['default']>;
 };
 
 /** The options of a program, as its functions get them. */
-export type Given<O extends Declarations> = ValuesOfDeclared<O> & {
+export type ProgramOptions<O extends Declarations> = DeclaredValues<O> & {
   readonly passes?: number;
   readonly tolerance?: number;
 };
 
-function typeOf({ type, choices, default: usual }: OptionDeclaration): Option<Value>['type'] {
+function inferOptionType({
+  type,
+  choices,
+  default: defaultValue,
+}: OptionDeclaration): Option<Value>['type'] {
   if (type !== undefined) return type;
   if (choices !== undefined) return 'choice';
-  return typeof usual === 'string' ? 'text' : typeof usual === 'number' ? 'number' : 'boolean';
+  return typeof defaultValue === 'string'
+    ? 'text'
+    : typeof defaultValue === 'number'
+      ? 'number'
+      : 'boolean';
 }
 
 /** The declarations as a table of complete options. */
-export function tableOf(declared: Declarations): Readonly<Record<string, Option<Value>>> {
+export function toOptionTable(declared: Declarations): Readonly<Record<string, Option<Value>>> {
   const complete = Object.entries(declared).map(
-    ([name, option]) => [name, { ...option, type: typeOf(option) }] as const,
+    ([name, option]) => [name, { ...option, type: inferOptionType(option) }] as const,
   );
   return Object.fromEntries(complete);
 }
 
-const plain = (name: string) => name.replaceAll('-', '').toLowerCase();
+const normalizeName = (name: string) => name.replaceAll('-', '').toLowerCase();
 
 /**
- * The values of all options. `given` may have names as in the program or as on the command line. @throws ERR_CONFIG
+ * The values of all options. `input` may have names as in the program or as on the command line. @throws ERR_CONFIG
  * for an unknown option, or for a value that violates the option's rule
  */
-export function readOptions(declared: Declarations, given: ModelOptions): ModelOptions {
-  const table = tableOf(declared);
-  const specs = specsOf(table);
-  const known = Object.entries(given).map(([name, value]) => {
-    const spec = specs.find((each) => plain(each.name) === plain(name));
+export function readOptions(declared: Declarations, input: ModelOptions): ModelOptions {
+  const table = toOptionTable(declared);
+  const specs = toOptionSpecs(table);
+  const known = Object.entries(input).map(([name, value]) => {
+    const spec = specs.find((each) => normalizeName(each.name) === normalizeName(name));
     if (spec !== undefined) return [spec.name, value] as const;
     const names = Object.keys(declared).join(', ') || 'none';
     throw new SystemError('ERR_CONFIG', `the program has no option "${name}"; it has ${names}`);
   });
   const options = Object.fromEntries(known);
   checkOptions(specs, options);
-  return valuesOf(table, options);
+  return resolveOptions(table, options);
 }

@@ -1,6 +1,6 @@
 // Reads files for programs with a `load` function of their own: once on each host, before the training.
 import { SystemError } from '../../base/errors.ts';
-import { shareOut } from '../../engine/dataset/rows/loaded.ts';
+import { distributeRows } from '../../engine/dataset/rows/loaded.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { PartitionWork, Program } from '../../engine/program/program.ts';
 
@@ -20,18 +20,20 @@ export type ReaderOptions = {
 export const partsBuffer = 'parts';
 
 /** The rows of a file. @throws ERR_PROGRAM if `load` returns something else */
-export function rowsIn<Row>(load: Load<Row>, path: string, share: FileShare): Iterable<Row> {
+export function loadFileRows<Row>(load: Load<Row>, path: string, share: FileShare): Iterable<Row> {
   const rows: unknown = load(path, share);
   const isList = typeof rows === 'object' && rows !== null && Symbol.iterator in rows;
   if (isList) return rows as Iterable<Row>;
-  const found = rows === undefined ? 'nothing' : `a ${typeof rows}`;
+  const actual = rows === undefined ? 'nothing' : `a ${typeof rows}`;
   const rule = 'load must return the rows of a file, as a list or one by one with yield';
-  throw new SystemError('ERR_PROGRAM', `${rule}, got ${found}`);
+  throw new SystemError('ERR_PROGRAM', `${rule}, got ${actual}`);
 }
 
-export function readerOf(load: Load<unknown>): Program<ReaderOptions, PartitionWork, undefined> {
-  function* rowsOf(files: readonly string[]) {
-    for (const path of files) yield* rowsIn(load, path, { part: 0, parts: 1 });
+export function createReaderProgram(
+  load: Load<unknown>,
+): Program<ReaderOptions, PartitionWork, undefined> {
+  function* loadAll(files: readonly string[]) {
+    for (const path of files) yield* loadFileRows(load, path, { part: 0, parts: 1 });
   }
   return {
     name: 'rows',
@@ -43,9 +45,9 @@ export function readerOf(load: Load<unknown>): Program<ReaderOptions, PartitionW
     push({ arena, buffer, data, options, poll }, { partition }) {
       if (partition > 0) return;
       const { partitions, first, last } = options;
-      const isHere = (one: number) => one >= first && one < last;
+      const isLocal = (index: number) => index >= first && index < last;
       const { files = [] } = data as Samples;
-      const parts = shareOut(arena, rowsOf(files), { partitions, isHere, poll });
+      const parts = distributeRows(arena, loadAll(files), { partitions, isLocal, poll });
       const numbers = parts.flatMap(({ rows, at }) => [rows, at]);
       arena.f64.set(numbers, buffer(partsBuffer) / 8);
     },

@@ -3,12 +3,12 @@
 //
 //   { tables, options } ─▶ scores: rows × f64      sums: errors, labels, squares, right, known
 import { SystemError } from '../../base/errors.ts';
-import { countOf, type Dataset } from '../../engine/dataset/dataset.ts';
+import { countRecords, type Dataset } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { OwnRows, PartitionWork, Program } from '../../engine/program/program.ts';
 import type { Tensor } from '../core/model.ts';
 import { sumsBytes } from '../core/run.ts';
-import { filedRows, rowList, type Row } from './row-list.ts';
+import { onDiskRowList, rowList, type Row } from './row-list.ts';
 
 /** Trained tables by name, each a list of its rows. */
 export type TrainedTables = Readonly<Record<string, readonly Row[]>>;
@@ -26,12 +26,12 @@ export type ScorerOptions = { readonly tensors: readonly Tensor[]; readonly opti
 type Score = (tables: TrainedTables, row: unknown, options: unknown) => number | ArrayLike<number>;
 
 /** The program's tables as lists of rows; the ids of users and items are left out. */
-export function tablesOf({ f32, i32 }: Arena, tensors: readonly Tensor[]): TrainedTables {
+export function toTrainedTables({ f32, i32 }: Arena, tensors: readonly Tensor[]): TrainedTables {
   const tables = tensors.flatMap((tensor) => {
     const { name, shape, at, type } = tensor;
     const [rows = 0, columns = 0] = shape;
     if (type === 'U8') return [];
-    if (tensor.files !== undefined) return [[name, filedRows(tensor)] as const];
+    if (tensor.files !== undefined) return [[name, onDiskRowList(tensor)] as const];
     const cells = type === 'I32' ? i32 : f32;
     const row = (r: number) => cells.subarray(at / 4 + r * columns, at / 4 + (r + 1) * columns);
     return [[name, rowList(rows, row)] as const];
@@ -50,7 +50,7 @@ function* rowsWithLabels(
 }
 
 /** Index of the largest score; the first if several are equal, NaN if a score is NaN. */
-function largest(scores: ArrayLike<number>): number {
+function argmax(scores: ArrayLike<number>): number {
   let best = 0;
   for (let i = 0; i < scores.length; i++) {
     if (Number.isNaN(scores[i])) return NaN;
@@ -59,33 +59,35 @@ function largest(scores: ArrayLike<number>): number {
   return best;
 }
 
-function noNumber(row: number, found: unknown): SystemError {
+function invalidPredictionError(row: number, actual: unknown): SystemError {
   const rule = 'predict must return a finite number, or a score for each class';
-  return new SystemError('ERR_PROGRAM', `${rule}, got ${String(found)} for row ${row}`);
+  return new SystemError('ERR_PROGRAM', `${rule}, got ${String(actual)} for row ${row}`);
 }
 
 /** Index of each sum within a partition's part of `sums`. */
 export const scoreSum = { errors: 0, labels: 1, squares: 2, right: 3, known: 4 } as const;
 
-export function scorerOf(score: Score): Program<ScorerOptions, PartitionWork, TrainedTables> {
+export function createScorerProgram(
+  score: Score,
+): Program<ScorerOptions, PartitionWork, TrainedTables> {
   return {
     name: 'predictions',
     spread: true,
     tables: () => [],
     clocks: () => 1,
     buffers: ({ data, partitions }) => [
-      { name: 'scores', bytes: Math.max(1, countOf(data)) * 8 },
+      { name: 'scores', bytes: Math.max(1, countRecords(data)) * 8 },
       { name: 'sums', bytes: partitions * sumsBytes },
     ],
-    start: ({ arena, options }) => tablesOf(arena, options.tensors),
+    start: ({ arena, options }) => toTrainedTables(arena, options.tensors),
     push(ctx, { partition }) {
       const { arena, data, options, state } = ctx;
       const scores = ctx.buffer('scores') / 8;
       const sums = [0, 0, 0, 0, 0];
       for (const [row, y] of rowsWithLabels(data, ctx)) {
-        const found = score(state, row, options.options);
-        const value = typeof found === 'object' ? largest(found) : found;
-        if (!Number.isFinite(value)) throw noNumber(row.number, value);
+        const predicted = score(state, row, options.options);
+        const value = typeof predicted === 'object' ? argmax(predicted) : predicted;
+        if (!Number.isFinite(value)) throw invalidPredictionError(row.number, value);
         arena.f64[scores + row.number] = value;
         if (!Number.isFinite(y)) continue;
         sums[scoreSum.errors]! += (y - value) ** 2;

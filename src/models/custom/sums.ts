@@ -10,9 +10,9 @@ import type { PushContext, TableSpec } from '../../engine/program/program.ts';
 /** Numbers by name, added up over all rows of a pass. */
 export type Sums = Readonly<Record<string, number>>;
 
-const most = 16;
+const sumsMax = 16;
 /** 32-bit words per pass in a table row: the pass number (from 1), a hash of the names, and the f64 sums' bits. */
-const width = 2 + 2 * most;
+const width = 2 + 2 * sumsMax;
 const nameCharacters = 512;
 
 const sumsTable = '#sums';
@@ -26,27 +26,27 @@ export const sumsTables = (partitions: number): readonly TableSpec[] => [
 /** Reads a row of one of the two tables: in a push, or after the run. */
 export type ReadRow = (table: string, row: number) => ArrayLike<number>;
 
-const hashOf = (text: string) =>
+const hashText = (text: string) =>
   [...text].reduce((hash, letter) => (Math.imul(hash, 31) + letter.charCodeAt(0)) | 0, 7);
 
-const wordsOf = (values: readonly number[]) => new Int32Array(Float64Array.from(values).buffer);
+const toWords = (values: readonly number[]) => new Int32Array(Float64Array.from(values).buffer);
 
-function namesIn(read: ReadRow): readonly string[] {
+function readNames(read: ReadRow): readonly string[] {
   const codes = Array.from(read(namesTable, 0));
   const text = String.fromCharCode(...codes.slice(0, codes.indexOf(0)));
   return text === '' ? [] : (JSON.parse(text) as string[]);
 }
 
 /** Totals of a pass, where passes count from 1; undefined while some partitions are missing. */
-export function totalsOf(read: ReadRow, partitions: number, pass: number): Sums | undefined {
-  const names = namesIn(read);
+export function readPassTotals(read: ReadRow, partitions: number, pass: number): Sums | undefined {
+  const names = readNames(read);
   const from = (pass % 2) * width;
   const totals = names.map(() => 0);
   for (let partition = 0; partition < partitions; partition++) {
     const row = Int32Array.from(read(sumsTable, partition)).subarray(from, from + width);
     if (row[0] !== pass) return undefined;
     if (row[1] === 0) continue;
-    if (row[1] !== hashOf(JSON.stringify(names))) {
+    if (row[1] !== hashText(JSON.stringify(names))) {
       const rule = 'ctx.sum: all pushes must sum up the same names';
       throw new SystemError('ERR_PROGRAM', `${rule}, partition 0 has ${names.join(', ')}`);
     }
@@ -57,7 +57,7 @@ export function totalsOf(read: ReadRow, partitions: number, pass: number): Sums 
 }
 
 /** Number of complete passes, after the run. */
-export function passesIn(read: ReadRow): number {
+export function readPassCount(read: ReadRow): number {
   const row = read(sumsTable, 0);
   return Math.max(row[0] ?? 0, row[width] ?? 0);
 }
@@ -75,32 +75,32 @@ function publishNames(ctx: Tables, text: string): void {
 }
 
 /** Collects the sums of a worker's partitions in the current pass. */
-export function openSums() {
-  const own = new Map<number, Record<string, number>>();
+export function createPassSums() {
+  const byPartition = new Map<number, Record<string, number>>();
   return {
     add(partition: number, values: Sums): void {
-      const wrong = Object.values(values).find((value) => typeof value !== 'number');
-      if (typeof values !== 'object' || wrong !== undefined) {
+      const invalid = Object.values(values).find((value) => typeof value !== 'number');
+      if (typeof values !== 'object' || invalid !== undefined) {
         const rule = 'ctx.sum takes names with numbers, as in ctx.sum({ loss, rows })';
-        throw new SystemError('ERR_PROGRAM', `${rule}, got ${JSON.stringify(wrong ?? values)}`);
+        throw new SystemError('ERR_PROGRAM', `${rule}, got ${JSON.stringify(invalid ?? values)}`);
       }
-      const sums = own.get(partition) ?? {};
+      const sums = byPartition.get(partition) ?? {};
       for (const [name, value] of Object.entries(values)) sums[name] = (sums[name] ?? 0) + value;
-      own.set(partition, sums);
+      byPartition.set(partition, sums);
     },
     /** Writes the sums of a partition; called in its last push of a pass. */
     publish(ctx: Tables, partition: number, pass: number): void {
-      const sums = own.get(partition) ?? {};
-      own.delete(partition);
+      const sums = byPartition.get(partition) ?? {};
+      byPartition.delete(partition);
       const names = Object.keys(sums).sort();
       const text = JSON.stringify(names);
-      if (names.length > most || text.length >= nameCharacters) {
-        const rule = `ctx.sum has at most ${most} names of ${nameCharacters} characters`;
+      if (names.length > sumsMax || text.length >= nameCharacters) {
+        const rule = `ctx.sum has at most ${sumsMax} names of ${nameCharacters} characters`;
         throw new SystemError('ERR_PROGRAM', `${rule}, got ${names.length}`);
       }
       if (partition === 0 && names.length > 0) publishNames(ctx, text);
-      const bits = wordsOf(names.map((name) => sums[name]!));
-      const words = [pass, names.length === 0 ? 0 : hashOf(text), ...bits];
+      const bits = toWords(names.map((name) => sums[name]!));
+      const words = [pass, names.length === 0 ? 0 : hashText(text), ...bits];
       const from = (pass % 2) * width;
       const before = ctx.table(sumsTable).get(partition);
       const changes = words.map((word, i) => (word - before[from + i]!) | 0);

@@ -4,7 +4,7 @@ import type { Cluster, Factor } from '../core/listings.ts';
 import type { Field } from './fields.ts';
 
 /** The score for a value of a column. */
-export type Point = {
+export type CurvePoint = {
   /** The value as written in the data file. */
   readonly at: string;
   readonly score: number;
@@ -12,7 +12,7 @@ export type Point = {
   readonly x?: number;
 };
 
-export type ColumnExplained = {
+export type ColumnExplanation = {
   readonly name: string;
   /** The column's share of the total importance: by split gain for trees, otherwise by changes of the score. */
   readonly gain: number;
@@ -30,7 +30,7 @@ export type ColumnExplained = {
   /** True if the column may have no influence at all, or a tiny effect compared with other columns. */
   readonly minor?: true;
   /** The mean score for each value of the column: numbers in ascending order, categories by ascending score. */
-  readonly curve: readonly Point[];
+  readonly curve: readonly CurvePoint[];
   /** For each point of the curve, the share of the given rows whose value is nearest to it. */
   readonly rows?: readonly number[];
   /** For linear models: change of the score when the column increases by 1. */
@@ -48,7 +48,7 @@ export type ColumnExplained = {
   readonly effect?: { readonly change: string; readonly adds: number; readonly margin?: number };
 };
 
-export type RowExplained = {
+export type RowExplanation = {
   /** Number of the row in the data, from 1. */
   readonly number: number;
   readonly prediction: string;
@@ -64,12 +64,12 @@ export type RowExplained = {
 };
 
 /** Unit of scores: probability, log odds, the predicted number or its logarithm, or distance from 0. */
-export type Unit = 'share' | 'log odds' | 'number' | 'logarithm' | 'distance';
+export type ScoreUnit = 'share' | 'log odds' | 'number' | 'logarithm' | 'distance';
 
 export type Explanation = {
   /** Description of the scores. */
   readonly score: string;
-  readonly unit?: Unit;
+  readonly unit?: ScoreUnit;
   /** The explained prediction: `churned = yes`, or the predicted number. */
   readonly subject?: string;
   /** The mean score; for linear models the score of a row of zeros. */
@@ -82,8 +82,8 @@ export type Explanation = {
   readonly quality?: number;
   readonly tried?: number;
   /** Columns, the most important first. */
-  readonly columns: readonly ColumnExplained[];
-  readonly row?: RowExplained;
+  readonly columns: readonly ColumnExplanation[];
+  readonly row?: RowExplanation;
   /** Present for models of clusters. */
   readonly clusters?: readonly Cluster[];
   /** Present for factor models. `score` is then the name of their vectors. */
@@ -94,7 +94,7 @@ export type Explanation = {
   readonly rows?: string;
 };
 
-export type PageWords = {
+export type PageTexts = {
   /** Heading of the page; by default the predicted column. */
   readonly title?: string | undefined;
   /** The command that creates the page, which the page shows. */
@@ -109,34 +109,34 @@ export type ExplainRequest<Data> = {
   readonly label: string | undefined;
   /** Largest number of columns; 20 when undefined. */
   readonly show: number | undefined;
-  readonly page: (PageWords & { readonly file: string }) | undefined;
+  readonly page: (PageTexts & { readonly file: string }) | undefined;
   /** File for the contribution of each cell of every row. */
   readonly rows?: string | undefined;
 };
 
-export type Weighed = Field & Pick<ColumnExplained, 'gain'>;
+export type RankedField = Field & Pick<ColumnExplanation, 'gain'>;
 
 /** Effects of a change of a column. */
-export type Effects = Pick<ColumnExplained, 'coefficient' | 'categories'> &
-  Required<Pick<ColumnExplained, 'effect'>>;
+export type Effects = Pick<ColumnExplanation, 'coefficient' | 'categories'> &
+  Required<Pick<ColumnExplanation, 'effect'>>;
 
 /** A row's score as `mean` plus one contribution per field, in the order of `fields`. */
-export type Shares = { readonly mean: number; readonly adds: readonly number[] };
+export type Contributions = { readonly mean: number; readonly adds: readonly number[] };
 
 export type Explainer = {
   /** Kind of scores, as a phrase before the name of a class: `log odds of`. Empty if numbers are predicted. */
   readonly what: string;
-  readonly unit: Unit;
+  readonly unit: ScoreUnit;
   readonly mean: number;
   readonly intercept?: number;
   /** Fields, by descending gain. */
-  readonly fields: readonly Weighed[];
+  readonly fields: readonly RankedField[];
   /** Effects of a field, for linear models. */
-  effectsOf?(field: Weighed): Effects & { readonly minor: boolean };
+  effectsOf?(field: RankedField): Effects & { readonly minor: boolean };
   /** The curve of a field, if the model can compute it without rows. */
-  curveOf?(field: Weighed): readonly Point[];
+  curveOf?(field: RankedField): readonly CurvePoint[];
   /** Contributions for one row, given as a dense array of its encoded values. */
-  sharesOf(row: Float32Array): Shares | Promise<Shares>;
+  sharesOf(row: Float32Array): Contributions | Promise<Contributions>;
   /** True if contributions are estimated, by many predictions for each row. */
   readonly isSampled?: true;
 };

@@ -1,15 +1,15 @@
 // Describes the vectors of a factor model (directions, parts or atoms) by the columns with the largest weights.
-import { tensorAt } from '../core/begin.ts';
+import { tensorAddress } from '../core/warm-start-checks.ts';
 import type { Factor } from '../core/listings.ts';
 import type { Model, Session, TrainedModel } from '../core/model.ts';
-import type { ColumnFacts } from './fields.ts';
+import type { ColumnMetadata } from './fields.ts';
 import { largestIndices } from '../../base/floats.ts';
 
 /** Number of columns that describe a vector. */
 const columnsShown = 12;
 
 /** The vectors of a model, with a number for each column; empty for models that have no such vectors. */
-export function vectorsOf(
+export function readFactorVectors(
   { host }: Session,
   { factors }: Pick<Model<never>, 'factors'>,
   trained: TrainedModel,
@@ -17,24 +17,27 @@ export function vectorsOf(
   const tensor = trained.tensors.find(({ name }) => name === factors);
   if (factors === undefined || tensor === undefined) return [];
   const [count = 0, columns = 0] = tensor.shape;
-  const first = tensorAt(trained, factors) / 4;
+  const first = tensorAddress(trained, factors) / 4;
   return Array.from({ length: count }, (_, t) =>
     host.arena.f32.subarray(first + t * columns, first + (t + 1) * columns),
   );
 }
 
-/** Describes at most `most` vectors, the largest share first. */
+/** Describes at most `limit` vectors, the largest share first. */
 export function describeFactors(
   session: Session,
   model: Pick<Model<never>, 'factors'>,
   trained: TrainedModel,
-  most: number,
+  limit: number,
 ): readonly Factor[] {
-  const { columnNames, base } = trained.facts as ColumnFacts;
+  const { columnNames, base } = trained.facts as ColumnMetadata;
   const { shares } = trained.facts as { readonly shares?: readonly number[] };
-  const order = vectorsOf(session, model, trained).map((vector, factor) => ({ vector, factor }));
+  const order = readFactorVectors(session, model, trained).map((vector, factor) => ({
+    vector,
+    factor,
+  }));
   if (shares !== undefined) order.sort((a, b) => shares[b.factor]! - shares[a.factor]!);
-  return order.slice(0, most).map(({ vector, factor }) => ({
+  return order.slice(0, limit).map(({ vector, factor }) => ({
     factor,
     ...(shares && { share: shares[factor]! }),
     columns: largestIndices(vector.map(Math.abs), columnsShown).map((column) => ({

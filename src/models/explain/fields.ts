@@ -1,7 +1,7 @@
 // Columns of a file, called fields, for explanations. A field may be several columns of the data, one per category.
 import type { ImageShape, ColumnOffset } from '../../engine/dataset/dataset.ts';
-import { dayText } from '../../base/day-text.ts';
-import { months } from '../../data/table/parts.ts';
+import { formatDay } from '../../base/format-day.ts';
+import { monthNames } from '../../data/table/derived-features.ts';
 import type { FeatureColumn, Schema } from '../../engine/dataset/schema.ts';
 
 /** Statistics from the training of a linear model, for the regression target or for one class. */
@@ -15,8 +15,8 @@ export type Estimate = {
   readonly errors: readonly number[];
 };
 
-/** Facts about columns in a saved model of samples. */
-export type ColumnFacts = {
+/** Metadata of the columns in a saved model of samples. */
+export type ColumnMetadata = {
   readonly classes: readonly string[];
   readonly columnNames: readonly string[];
   readonly features: number;
@@ -24,7 +24,7 @@ export type ColumnFacts = {
   readonly base: number;
   readonly schema?: Schema;
   readonly columnOffsets?: readonly ColumnOffset[];
-  readonly seen?: Seen;
+  readonly seen?: FeatureStats;
   /** One estimate per class. Regression has a single one, and so do two classes (for the second class). */
   readonly estimates?: readonly Estimate[];
   readonly image?: ImageShape;
@@ -37,7 +37,7 @@ export type Field = {
   readonly feature?: FeatureColumn;
 };
 
-function columnsOf(feature: FeatureColumn): readonly number[] {
+function listDataColumns(feature: FeatureColumn): readonly number[] {
   const { kind, to, missing } = feature;
   const count =
     kind === 'category' ? feature.categories.length : kind === 'words' ? feature.words.length : 1;
@@ -46,8 +46,8 @@ function columnsOf(feature: FeatureColumn): readonly number[] {
 }
 
 /** `eachWord`: each word of a text is a field of its own. */
-export function fieldsOf(
-  { schema, columnOffsets, columnNames, features, base }: Omit<ColumnFacts, 'classes'>,
+export function listFields(
+  { schema, columnOffsets, columnNames, features, base }: Omit<ColumnMetadata, 'classes'>,
   eachWord: boolean,
 ): readonly Field[] {
   if (schema === undefined) {
@@ -67,7 +67,7 @@ export function fieldsOf(
     .flatMap((feature): readonly Field[] => {
       const name = schema.named && feature.name !== '' ? feature.name : String(feature.at);
       if (feature.kind !== 'words' || !eachWord) {
-        return [{ name, columns: columnsOf(feature), feature }];
+        return [{ name, columns: listDataColumns(feature), feature }];
       }
       return feature.words.map((word, i) => ({
         name: `${name}:${word}`,
@@ -77,7 +77,8 @@ export function fieldsOf(
     });
 }
 
-export const short = (x: number, moreDigits = 0) => String(Number(x.toPrecision(4 + moreDigits)));
+export const formatShort = (x: number, moreDigits = 0) =>
+  String(Number(x.toPrecision(4 + moreDigits)));
 
 /** What was subtracted from a feature's values; 0 for most. */
 export const getOffset = (feature: FeatureColumn | undefined): number =>
@@ -85,24 +86,24 @@ export const getOffset = (feature: FeatureColumn | undefined): number =>
 
 /** Formats offset + x, with as many digits as x alone would get. */
 function formatSum(offset: number, x: number): string {
-  if (offset === 0) return short(x);
+  if (offset === 0) return formatShort(x);
   if (Math.abs(offset) >= 1e15) return String(BigInt(Math.round(offset)) + BigInt(Math.round(x)));
-  return String(Number((offset + Number(short(x))).toPrecision(15)));
+  return String(Number((offset + Number(formatShort(x))).toPrecision(15)));
 }
 
 /** Formats a difference of two values of a numeric column. */
 export const formatChange = (feature: FeatureColumn | undefined, change: number): string =>
-  valueText(feature?.kind === 'number' ? { ...feature, offset: 0 } : feature, change);
+  formatValue(feature?.kind === 'number' ? { ...feature, offset: 0 } : feature, change);
 
 /** Formats a column's stored value as the data file would write it. */
-export function valueText(feature: FeatureColumn | undefined, x: number): string {
+export function formatValue(feature: FeatureColumn | undefined, x: number): string {
   if (Number.isNaN(x)) return 'missing';
   const kind = feature?.kind;
   if (kind === 'code') return feature?.categories[x] ?? String(x);
   if (kind === 'truth') return x > 0.5 ? 'yes' : 'no';
-  if (kind === 'date') return dayText(x + getOffset(feature));
+  if (kind === 'date') return formatDay(x + getOffset(feature));
   // For trees, months and hours are encoded as zero-based numbers.
-  if (feature?.part?.of === 'month') return months[Math.round(x)] ?? short(x);
+  if (feature?.part?.of === 'month') return monthNames[Math.round(x)] ?? formatShort(x);
   if (feature?.part?.of === 'hour') return `${Math.round(x)}:00`;
   const unit = kind === 'number' ? feature?.form?.unit : undefined;
   const text = formatSum(getOffset(feature), x);
@@ -112,27 +113,27 @@ export function valueText(feature: FeatureColumn | undefined, x: number): string
 /** Labels for the two values of a word column: absent and present. */
 export const wordTexts = ['not in the text', 'in the text'] as const;
 
-export function cellOf({ feature, columns }: Field, row: ArrayLike<number>): string {
+export function formatCell({ feature, columns }: Field, row: ArrayLike<number>): string {
   const x = row[columns[0]!]!;
   if (feature?.missing !== undefined && row[feature.missing]! > 0.5) return 'missing';
   if (feature?.kind === 'category') {
-    const found = feature.categories.findIndex((_, i) => row[feature.to + i]! > 0.5);
-    return feature.categories[found] ?? 'another';
+    const index = feature.categories.findIndex((_, i) => row[feature.to + i]! > 0.5);
+    return feature.categories[index] ?? 'another';
   }
-  if (feature?.kind !== 'words') return valueText(feature, x);
+  if (feature?.kind !== 'words') return formatValue(feature, x);
   if (columns.length === 1) return wordTexts[x === 0 ? 0 : 1];
   return `${columns.filter((column) => row[column]! > 0).length} known words`;
 }
 
 /** `churned = yes`, or only the class if the label has no name. */
-export function subjectOf({ classes, schema }: ColumnFacts, one: number): string {
+export function formatSubject({ classes, schema }: ColumnMetadata, classIndex: number): string {
   const label = schema?.label?.name ?? '';
   if (classes.length === 0) return label === '' ? 'the number' : label;
-  return label === '' ? `"${classes[one]}"` : `${label} = ${classes[one]}`;
+  return label === '' ? `"${classes[classIndex]}"` : `${label} = ${classes[classIndex]}`;
 }
 
 /** Statistics of the training data. Each array has one value per column. */
-export type Seen = {
+export type FeatureStats = {
   readonly means: readonly number[];
   readonly deviations: readonly number[];
   readonly least: readonly number[];

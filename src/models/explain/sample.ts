@@ -4,13 +4,13 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { align } from '../../engine/memory/address.ts';
 import type { Session } from '../core/model.ts';
-import { openRows, storageCode, unpackBytes } from '../core/parallel/rows.ts';
-import { placeExactLabels, readExactLabels } from '../../data/exact-labels.ts';
-import { labelledAt } from '../../engine/dataset/targets.ts';
+import { buildRowIndex, storageCode, unpackBytes } from '../core/parallel/rows.ts';
+import { allocateExactLabels, readExactLabels } from '../../data/exact-labels.ts';
+import { withLabelsAt } from '../../engine/dataset/targets.ts';
 
-/** Length of the longest prefix of at most `most` rows that ends at a group boundary, but at least one group. */
-function wholeGroups(groups: Int32Array, most: number): number {
-  let end = most;
+/** Length of the longest prefix of at most `maxRows` rows that ends at a group boundary, but at least one group. */
+function findGroupBoundary(groups: Int32Array, maxRows: number): number {
+  let end = maxRows;
   while (end > 0 && end < groups.length && groups[end] === groups[end - 1]) end -= 1;
   if (end > 0) return end;
   const next = groups.findIndex((group) => group !== groups[0]);
@@ -18,7 +18,7 @@ function wholeGroups(groups: Int32Array, most: number): number {
 }
 
 /** Allocates dense rows with the columns and classes of some data. */
-export function denseRows(
+export function allocateDenseRows(
   { arena }: Session['host'],
   data: Pick<Samples, 'kind' | 'columns' | 'classes' | 'base' | 'columnNames'>,
   rows: number,
@@ -42,17 +42,17 @@ export function denseRows(
   };
 }
 
-/** Copies at most `most` evenly spaced rows. */
-export function sampleRows({ host }: Session, data: Samples, most: number): Samples {
+/** Copies at most `maxRows` evenly spaced rows. */
+export function sampleDenseRows({ host }: Session, data: Samples, maxRows: number): Samples {
   const { arena, kernels } = host;
   const { columns, rows: all, groups } = data;
-  const wanted = Math.max(1, Math.min(all, most));
+  const requested = Math.max(1, Math.min(all, maxRows));
   // Grouped data takes the first rows instead, which keeps groups of adjacent rows complete.
-  const rows = groups === undefined ? wanted : wholeGroups(groups, wanted);
+  const rows = groups === undefined ? requested : findGroupBoundary(groups, requested);
   const step = groups === undefined ? all / rows : 1;
-  const sample = denseRows(host, data, rows);
+  const sample = allocateDenseRows(host, data, rows);
   const { x, target } = sample.blocks[0]!;
-  const { at } = openRows(host, data, { first: 0, last: all });
+  const { at } = buildRowIndex(host, data, { first: 0, last: all });
   const work = arena.allocate(unpackBytes(data, 0));
   for (let i = 0; i < rows; i++) {
     const entry = at + Math.floor(i * step) * 16;
@@ -61,38 +61,38 @@ export function sampleRows({ host }: Session, data: Samples, most: number): Samp
     arena.i32[target / 4 + i] = arena.i32[entry / 4 + 3]!;
   }
   const labels = data.labels === 'number' && readExactLabels(arena, data);
-  const some = labels && Array.from({ length: rows }, (_, i) => labels[Math.floor(i * step)]!);
-  const blocks = labelledAt(
+  const sampledLabels =
+    labels && Array.from({ length: rows }, (_, i) => labels[Math.floor(i * step)]!);
+  const blocks = withLabelsAt(
     sample.blocks,
     target,
-    some ? placeExactLabels(arena, some) : undefined,
+    sampledLabels ? allocateExactLabels(arena, sampledLabels) : undefined,
   );
   return { ...sample, blocks, ...(groups && { groups: groups.slice(0, rows) }) };
 }
 
 /** A dense row, without a copy. */
-export function rowAt({ f32 }: Arena, { blocks, stride, columns }: Samples, row: number) {
+export function viewDenseRow({ f32 }: Arena, { blocks, stride, columns }: Samples, row: number) {
   const from = blocks[0]!.x / 4 + row * stride;
   return f32.subarray(from, from + columns);
 }
 
-export function cellsAt({ f32 }: Arena, { blocks, stride, rows }: Samples, column: number) {
+export function readDenseColumn({ f32 }: Arena, { blocks, stride, rows }: Samples, column: number) {
   const from = blocks[0]!.x / 4 + column;
   return Float32Array.from({ length: rows }, (_, i) => f32[from + i * stride]!);
 }
 
-export function putCells(
+export function writeDenseColumn(
   { f32 }: Arena,
   { blocks, stride, rows }: Samples,
   column: number,
-  valueOf: (row: number) => number,
+  getValue: (row: number) => number,
 ): void {
   const from = blocks[0]!.x / 4 + column;
-  for (let i = 0; i < rows; i++) f32[from + i * stride] = valueOf(i);
+  for (let i = 0; i < rows; i++) f32[from + i * stride] = getValue(i);
 }
 
-/** Rows in random order. */
-function mixedRows(rows: number, prng: Prng): Int32Array {
+function randomPermutation(rows: number, prng: Prng): Int32Array {
   const order = Int32Array.from({ length: rows }, (_, i) => i);
   for (let i = rows - 1; i > 0; i--) {
     const j = prng.below(i + 1);
@@ -102,21 +102,21 @@ function mixedRows(rows: number, prng: Prng): Int32Array {
 }
 
 /** Shuffles the cells of some columns, calls `body`, and repeats this `times` times; then restores the cells. */
-export async function whileShuffled(
+export async function withShuffledColumns(
   arena: Arena,
   sample: Samples,
   { columns, times }: { readonly columns: readonly number[]; readonly times: number },
   body: () => Promise<void>,
 ): Promise<void> {
   const prng = createPrng(1, columns[0]);
-  const before = columns.map((column) => cellsAt(arena, sample, column));
+  const before = columns.map((column) => readDenseColumn(arena, sample, column));
   const put = (order: (row: number) => number) =>
     columns.forEach((column, c) =>
-      putCells(arena, sample, column, (row) => before[c]![order(row)]!),
+      writeDenseColumn(arena, sample, column, (row) => before[c]![order(row)]!),
     );
   try {
     for (let i = 0; i < times; i++) {
-      const order = mixedRows(sample.rows, prng);
+      const order = randomPermutation(sample.rows, prng);
       put((row) => order[row]!);
       await body();
     }

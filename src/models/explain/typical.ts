@@ -1,38 +1,48 @@
 // Synthetic rows that resemble the training data, drawn from the statistics saved in a model. Each column is drawn
 // independently, around its mean in a class.
 import { createPrng } from '../../base/prng.ts';
-import type { Seen } from './fields.ts';
+import type { FeatureStats } from './fields.ts';
 
 export type TypicalRow = { readonly weight: number; readonly cells: Float64Array };
 
 const rowsDrawn = 300;
 
-export function typicalRows({ means, deviations, least, ...seen }: Seen): readonly TypicalRow[] {
+export function drawTypicalRows({
+  means,
+  deviations,
+  least,
+  ...seen
+}: FeatureStats): readonly TypicalRow[] {
   const classes = seen.classes?.filter(({ share }) => share > 0) ?? [{ share: 1, means }];
   const all = classes.reduce((sum, { share }) => sum + share, 0);
   const between = (column: number) =>
-    classes.reduce((sum, own) => sum + own.share * (own.means[column]! - means[column]!) ** 2, 0);
-  const spreads = deviations.map((spread, j) => Math.sqrt(Math.max(0, spread ** 2 - between(j))));
+    classes.reduce(
+      (sum, group) => sum + group.share * (group.means[column]! - means[column]!) ** 2,
+      0,
+    );
+  const withinDeviations = deviations.map((deviation, j) =>
+    Math.sqrt(Math.max(0, deviation ** 2 - between(j))),
+  );
   // True for columns of 0 and 1, whose variance is p (1 − p).
-  const flags = deviations.map((spread, j) => {
-    return Math.abs(spread ** 2 - means[j]! * (1 - means[j]!)) < 1e-3 * spread ** 2;
+  const flags = deviations.map((deviation, j) => {
+    return Math.abs(deviation ** 2 - means[j]! * (1 - means[j]!)) < 1e-3 * deviation ** 2;
   });
   const prng = createPrng(1, 11);
   const normal = () =>
     Math.sqrt(-2 * Math.log(1 - prng.uniform())) * Math.cos(2 * Math.PI * prng.uniform());
   const draw = (mean: number, column: number) => {
     if (flags[column]) return Number(prng.uniform() < mean);
-    const [spread, above] = [spreads[column]!, mean - least[column]!];
-    if (above > 1.5 * spread || above <= 0) return mean + spread * normal();
+    const [deviation, above] = [withinDeviations[column]!, mean - least[column]!];
+    if (above > 1.5 * deviation || above <= 0) return mean + deviation * normal();
     // A minimum close to the mean implies a long tail, so sample a log-normal with the same mean and deviation.
-    const square = Math.log(1 + (spread / above) ** 2);
+    const square = Math.log(1 + (deviation / above) ** 2);
     return least[column]! + above * Math.exp(Math.sqrt(square) * normal() - square / 2);
   };
   const each = Math.ceil(rowsDrawn / classes.length);
-  return classes.flatMap((own) =>
+  return classes.flatMap((group) =>
     Array.from({ length: each }, () => ({
-      weight: own.share / all / each,
-      cells: Float64Array.from(own.means, draw),
+      weight: group.share / all / each,
+      cells: Float64Array.from(group.means, draw),
     })),
   );
 }

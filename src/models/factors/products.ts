@@ -1,7 +1,7 @@
 // Computes Z = X V and Xᵀ Z for rows X in any storage. It works on one block of rows at a time, sized to fit into a
 // core's cache:
 //
-//   eachBlock(ctx, rows, place, ({ count, z, times, collect }) => {
+//   forEachRowBlock(ctx, rows, workspace, ({ count, z, times, collect }) => {
 //     times(matrix);      z: count × width f32 ← X V
 //     …                   what a model computes from z
 //     collect();          sums: d × width f64 ← sums + Xᵀ z
@@ -16,73 +16,74 @@ import { storageCode } from '../core/parallel/rows.ts';
 import type { RowArguments } from '../core/parallel/map-rows.ts';
 import { call } from '../core/parallel/call.ts';
 
-type Tools = Pick<Context<unknown>, 'kernels'>;
-type Data = Pick<Samples, 'storage' | 'columns'>;
+type KernelContext = Pick<Context<unknown>, 'kernels'>;
+type DataShape = Pick<Samples, 'storage' | 'columns'>;
 
 /** Padded width of a matrix that holds `count` vectors as columns. */
-export const widthFor = (count: number): number => align(count, 8);
-const lengthFor = (columns: number) => align(columns, 4);
+export const paddedWidth = (count: number): number => align(count, 8);
+const paddedLength = (columns: number) => align(columns, 4);
 
 /** Floats in a dense block: half a megabyte. */
 const blockFloats = 1 << 17;
 /** Maximum number of rows in one call of `each`. */
-const callRows = 512;
+const rowsPerCall = 512;
 
-function rowsOfBlock({ storage, columns }: Data): number {
-  if (storage === 'csr') return callRows;
+function rowsPerBlock({ storage, columns }: DataShape): number {
+  if (storage === 'csr') return rowsPerCall;
   return Math.min(256, Math.max(4, 4 * Math.floor(blockFloats / (4 * columns))));
 }
 
 /** Byte offsets in the private memory of a thread. */
-function layout(data: Data, width: number) {
-  const rows = rowsOfBlock(data);
+function computeLayout(data: DataShape, width: number) {
+  const rows = rowsPerBlock(data);
   const dense = data.storage === 'csr' ? 0 : 1;
   let end = 0;
-  const take = (bytes: number) => {
+  const reserve = (bytes: number) => {
     const at = end;
     end += align(bytes, 64);
     return at;
   };
   return {
     rows,
-    z: take(rows * width * 4),
-    x: take(dense * rows * lengthFor(data.columns) * 4),
-    panels: take(dense * panelBytes(rows, width)),
-    gemm: take(dense * gemmWorkBytes),
-    sums: take(dense * data.columns * width * 4),
+    z: reserve(rows * width * 4),
+    x: reserve(dense * rows * paddedLength(data.columns) * 4),
+    panels: reserve(dense * panelBytes(rows, width)),
+    gemm: reserve(dense * gemmWorkBytes),
+    sums: reserve(dense * data.columns * width * 4),
     end,
   };
 }
 
-export const productBytes = (data: Data, width: number): number => layout(data, width).end;
+export const productBytes = (data: DataShape, width: number): number =>
+  computeLayout(data, width).end;
 
 /** Addresses of a matrix of d × width f32, and of its packed form, which products with dense rows read. */
-export type Factor = { readonly V: number; readonly panels: number };
+export type FactorMatrix = { readonly V: number; readonly panels: number };
 
-export const factorBytes = ({ storage, columns }: Data, width: number) => ({
+export const factorBytes = ({ storage, columns }: DataShape, width: number) => ({
   V: columns * width * 4,
   panels: storage === 'csr' ? 0 : panelBytes(columns, width),
 });
 
-/** Packs V into `panels` if the rows are dense. Returns the form that `eachBlock` reads: 'panels', or 'V' if sparse. */
+/** Packs V into `panels` if the rows are dense. Returns the form that `forEachRowBlock` reads: 'panels', or 'V' if sparse. */
 export function packFactor(
-  { kernels }: Tools,
-  { storage, columns }: Data,
-  { V, panels, width }: Factor & { readonly width: number },
-): keyof Factor {
+  { kernels }: KernelContext,
+  { storage, columns }: DataShape,
+  { V, panels, width }: FactorMatrix & { readonly width: number },
+): keyof FactorMatrix {
   if (storage === 'csr') return 'V';
   kernels.gemm_pack(0, columns, width, width * 4, V, panels);
   return 'panels';
 }
 
-export type Block = {
+export type RowBlock = {
   /** Index of the block's first row within the call, and the block's row count. */
   readonly first: number;
   readonly count: number;
   /** Addresses. `x`: the block's rows as f32, padded to a multiple of 4 (dense data only). `z`: the product X V. */
   readonly x: number;
   readonly z: number;
-  times(factor: Factor): void;
+  times(factor: FactorMatrix): void;
   /** Adds Xᵀ z to the sums. `z`: address of rows of `width` f32 each; default: the block's own `z`. */
   collect(z?: number): void;
   /** For dense rows: x ← x + z Vᵀ, with the packed form of Vᵀ. */
@@ -100,7 +101,7 @@ export type Workspace = {
 
 /** The two products of a block of dense rows. `gemm`: address of the kernel's work memory. */
 function denseProducts(
-  ctx: Tools,
+  ctx: KernelContext,
   {
     count,
     d,
@@ -109,10 +110,10 @@ function denseProducts(
     z,
     gemm,
   }: Readonly<Record<'count' | 'd' | 'width' | 'x' | 'z' | 'gemm', number>>,
-): Pick<Block, 'times' | 'add'> {
-  const [zBytes, xBytes] = [width * 4, lengthFor(d) * 4];
+): Pick<RowBlock, 'times' | 'add'> {
+  const [zBytes, xBytes] = [width * 4, paddedLength(d) * 4];
   return {
-    times: ({ panels: of }) =>
+    times: ({ panels: packed }) =>
       call(ctx, 'gemm', {
         transposed: 0,
         add: 0,
@@ -121,12 +122,12 @@ function denseProducts(
         k: d,
         aBytes: xBytes,
         A: x,
-        panels: of,
+        panels: packed,
         cBytes: zBytes,
         C: z,
         work: gemm,
       }),
-    add: (of) =>
+    add: (packed) =>
       call(ctx, 'gemm', {
         transposed: 0,
         add: 1,
@@ -135,7 +136,7 @@ function denseProducts(
         k: width,
         aBytes: zBytes,
         A: z,
-        panels: of,
+        panels: packed,
         cBytes: xBytes,
         C: x,
         work: gemm,
@@ -143,22 +144,22 @@ function denseProducts(
   };
 }
 
-export function eachBlock(
-  ctx: Tools & Pick<Context<unknown>, 'poll'>,
-  [storage, all, directory, d, scale]: RowArguments,
+export function forEachRowBlock(
+  ctx: KernelContext & Pick<Context<unknown>, 'poll'>,
+  [storage, rowCount, rowIndex, d, scale]: RowArguments,
   { width, work, origin, sums }: Workspace,
-  visit: (block: Block) => void,
+  visit: (block: RowBlock) => void,
 ): void {
   const { kernels } = ctx;
-  const [zBytes, xBytes] = [width * 4, lengthFor(d) * 4];
+  const [zBytes, xBytes] = [width * 4, paddedLength(d) * 4];
   const isSparse = storage === storageCode.csr;
-  const own = layout({ storage: isSparse ? 'csr' : 'f32', columns: d }, width);
-  const [z, x, panels] = [work + own.z, work + own.x, work + own.panels];
-  const [gemm, floats] = [work + own.gemm, work + own.sums];
+  const layout = computeLayout({ storage: isSparse ? 'csr' : 'f32', columns: d }, width);
+  const [z, x, panels] = [work + layout.z, work + layout.x, work + layout.panels];
+  const [gemm, floats] = [work + layout.gemm, work + layout.sums];
   let collected = 0;
-  for (let first = 0; first < all; first += own.rows) {
-    const count = Math.min(own.rows, all - first);
-    const entries = directory + first * 16;
+  for (let first = 0; first < rowCount; first += layout.rows) {
+    const count = Math.min(layout.rows, rowCount - first);
+    const entries = rowIndex + first * 16;
     if (isSparse) {
       visit({
         first,
@@ -166,7 +167,7 @@ export function eachBlock(
         x,
         z,
         times: ({ V }) => kernels.sparse_times(count, entries, width, V, z),
-        collect: (of = z) => kernels.sparse_outer(count, entries, width, of, sums),
+        collect: (from = z) => kernels.sparse_outer(count, entries, width, from, sums),
         add: () => undefined,
       });
       continue;

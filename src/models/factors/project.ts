@@ -1,13 +1,13 @@
 // Products of rows with some vectors: z_t = Σ_j v_tj s_j (x_j − m_j).
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Setup } from '../../engine/program/program.ts';
-import { partitionsFor } from '../../base/world.ts';
+import { defaultPartitionCount } from '../../base/world.ts';
 import type { Session } from '../core/model.ts';
-import { bufferOf, cellsOf, run, runHere } from '../core/run.ts';
+import { bufferAddress, viewBufferF64, run, runLocal } from '../core/run.ts';
 import { mapRows } from '../core/parallel/map-rows.ts';
-import { eachBlock, factorBytes, packFactor, productBytes, widthFor } from './products.ts';
+import { forEachRowBlock, factorBytes, packFactor, productBytes, paddedWidth } from './products.ts';
 
-type Options = {
+type ProjectOptions = {
   /** `vectors`: address of `count` × d f32. `scales`, `means`: addresses of s and m, d f32 each. */
   readonly count: number;
   readonly vectors: number;
@@ -17,9 +17,9 @@ type Options = {
 
 export const projectRows = mapRows({
   name: 'project-rows',
-  shape({ data, options: { count } }: Setup<Options>) {
+  shape({ data, options: { count } }: Setup<ProjectOptions>) {
     const { columns: d, storage } = data as Samples;
-    return { d, count, width: widthFor(count), data: { storage, columns: d } };
+    return { d, count, width: paddedWidth(count), data: { storage, columns: d } };
   },
   perRow: ({ count }) => ({ codes: count * 4 }),
   buffers: ({ d, width, data }) => ({
@@ -36,9 +36,9 @@ export const projectRows = mapRows({
       const { kernels, arena, shape } = ctx;
       const { count: k, width } = shape;
       const factor = { V: ctx.buffer('V'), panels: ctx.buffer('panels') };
-      const place = { width, work, origin: ctx.buffer('origin'), sums };
+      const blockOptions = { width, work, origin: ctx.buffer('origin'), sums };
       each({}, (rows, at) =>
-        eachBlock(ctx, rows, place, ({ first, count, z, times }) => {
+        forEachRowBlock(ctx, rows, blockOptions, ({ first, count, z, times }) => {
           times(factor);
           kernels.rows_shift(count, width, ctx.buffer('c'), 0, z, sums + 8);
           arena.f64[sums / 8]! += kernels.f32_sum_squares(count * width, z);
@@ -82,13 +82,13 @@ export const projectRows = mapRows({
 export async function project(
   session: Session,
   data: Samples,
-  options: Options,
-  where: typeof run | typeof runHere = run,
+  options: ProjectOptions,
+  runner: typeof run | typeof runLocal = run,
 ) {
-  const partitions = partitionsFor(session.world);
-  const done = await where(session, projectRows, { data, partitions, options });
-  const [squares = NaN] = cellsOf(session, done, 'squares');
-  const codes = bufferOf(done, 'codes') / 4;
+  const partitions = defaultPartitionCount(session.world);
+  const runResult = await runner(session, projectRows, { data, partitions, options });
+  const [squares = NaN] = viewBufferF64(session, runResult, 'squares');
+  const codes = bufferAddress(runResult, 'codes') / 4;
   const values = session.host.arena.f32.subarray(codes, codes + data.rows * options.count);
   return { squares, values };
 }

@@ -5,10 +5,10 @@
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../core/model.ts';
 import type { CodePredictions } from '../core/predictions.ts';
-import { runHere } from '../core/run.ts';
+import { runLocal } from '../core/run.ts';
 import { project } from './project.ts';
 
-type Sum = {
+type Decoder = {
   /** Address of the vectors, count × d f32. `lengths`: a multiplier for each vector, default 1. */
   readonly vectors: number;
   readonly lengths?: readonly number[];
@@ -18,8 +18,7 @@ type Sum = {
   readonly columns: number;
 };
 
-/** The codes with an additional last column of ones. */
-function withOnes({ host: { arena, kernels } }: Session, codes: Samples): Samples {
+function appendOnesColumn({ host: { arena, kernels } }: Session, codes: Samples): Samples {
   const { rows, columns, stride, blocks } = codes;
   const width = columns + 1;
   const x = arena.allocate(rows * width * 4 + 16);
@@ -33,23 +32,22 @@ function withOnes({ host: { arena, kernels } }: Session, codes: Samples): Sample
   return { ...codes, columns: width, stride: width, blocks: [block] };
 }
 
-/** Decodes rows from their codes. */
-export async function restoreSums(
+export async function decodeRows(
   session: Session,
   codes: Samples,
-  { vectors, lengths, scales = 0, means = 0, columns: d }: Sum,
+  { vectors, lengths, scales = 0, means = 0, columns: d }: Decoder,
 ): Promise<CodePredictions> {
   const { arena } = session.host;
   const { f32 } = arena;
   const count = codes.columns;
-  const place = (cells: number, value: number) => {
+  const allocateFilled = (cells: number, value: number) => {
     const at = arena.allocate((cells + 4) * 4);
     f32.fill(value, at / 4, at / 4 + cells + 4);
     return at;
   };
-  const turned = place(d * (count + 1), 0);
+  const transposed = allocateFilled(d * (count + 1), 0);
   for (let j = 0; j < d; j++) {
-    const row = turned / 4 + j * (count + 1);
+    const row = transposed / 4 + j * (count + 1);
     const scale = scales === 0 ? 1 : f32[scales / 4 + j]!;
     for (let t = 0; t < count && scale > 0; t++) {
       f32[row + t] = ((lengths?.[t] ?? 1) * f32[vectors / 4 + t * d + j]!) / scale;
@@ -58,10 +56,10 @@ export async function restoreSums(
   }
   const options = {
     count: d,
-    vectors: turned,
-    scales: place(count + 1, 1),
-    means: place(count + 1, 0),
+    vectors: transposed,
+    scales: allocateFilled(count + 1, 1),
+    means: allocateFilled(count + 1, 0),
   };
-  const { values } = await project(session, withOnes(session, codes), options, runHere);
+  const { values } = await project(session, appendOnesColumn(session, codes), options, runLocal);
   return { kind: 'codes', columns: d, values };
 }

@@ -5,29 +5,34 @@ import { align } from '../../engine/memory/address.ts';
 import { call } from '../core/parallel/call.ts';
 
 /** Address of a matrix, and its row stride in bytes. */
-export type Tall = { readonly at: number; readonly rowBytes: number };
-type Cell = (i: number, j: number) => number;
+export type TallMatrix = { readonly at: number; readonly rowBytes: number };
+type CellReader = (i: number, j: number) => number;
 export type Eigen = {
   /** Eigenvalues, the largest first. */
   readonly values: readonly number[];
   /** Element i of eigenvector t. */
-  readonly vectors: Cell;
+  readonly vectors: CellReader;
 };
 
-const even = (count: number) => align(count, 2);
+const roundUpToEven = (count: number) => align(count, 2);
 
-/** Bytes of work memory for products of matrices with up to `most` columns. */
-export const tallBytes = (most: number): number => (even(most) * (most + 4) + 64) * 8;
+/** Bytes of work memory for products of matrices with up to `maxColumns` columns. */
+export const tallWorkBytes = (maxColumns: number): number =>
+  (roundUpToEven(maxColumns) * (maxColumns + 4) + 64) * 8;
 
-export function openTall(
+export function createTallOps(
   { arena: { f64 }, kernels }: Pick<Context<unknown>, 'arena' | 'kernels'>,
-  { d, most, work }: { readonly d: number; readonly most: number; readonly work: number },
+  {
+    d,
+    maxColumns,
+    work,
+  }: { readonly d: number; readonly maxColumns: number; readonly work: number },
 ) {
-  const side = work + even(most) * most * 8;
+  const auxiliary = work + roundUpToEven(maxColumns) * maxColumns * 8;
   return {
     /** Aᵀ B, where A has m columns and B has n. */
-    cross(A: Tall, m: number, B: Tall, n: number): Cell {
-      const columns = even(n);
+    cross(A: TallMatrix, m: number, B: TallMatrix, n: number): CellReader {
+      const columns = roundUpToEven(n);
       call({ kernels }, 'basis_cross', {
         d,
         m,
@@ -42,8 +47,15 @@ export function openTall(
       return (i, j) => cells[i * columns + j]!;
     },
     /** `to` ← A U, or `to` ← `to` + A U if `add` is set. U is m × n; n is rounded up to even in the output. */
-    turn(A: Tall, m: number, U: Cell, to: Tall, n: number, add = false): void {
-      const columns = even(n);
+    multiply(
+      A: TallMatrix,
+      m: number,
+      U: CellReader,
+      to: TallMatrix,
+      n: number,
+      add = false,
+    ): void {
+      const columns = roundUpToEven(n);
       for (let i = 0; i < m; i++) {
         for (let j = 0; j < columns; j++) f64[work / 8 + i * columns + j] = j < n ? U(i, j) : 0;
       }
@@ -57,16 +69,16 @@ export function openTall(
         add: add ? 1 : 0,
         cBytes: to.rowBytes,
         C: to.at,
-        work: side,
+        work: auxiliary,
       });
     },
-    eigen(n: number, matrix: Cell): Eigen {
+    eigen(n: number, matrix: CellReader): Eigen {
       for (let i = 0; i < n; i++) {
         for (let j = 0; j < n; j++) f64[work / 8 + i * n + j] = matrix(i, j);
       }
-      kernels.symmetric_eigen(n, work, side, side + n * 8);
+      kernels.symmetric_eigen(n, work, auxiliary, auxiliary + n * 8);
       const cells = f64.slice(work / 8, work / 8 + n * n);
-      const values = f64.slice(side / 8, side / 8 + n);
+      const values = f64.slice(auxiliary / 8, auxiliary / 8 + n);
       const order = Array.from(values.keys()).sort((a, b) => values[b]! - values[a]!);
       return {
         values: order.map((t) => values[t]!),

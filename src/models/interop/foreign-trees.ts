@@ -1,13 +1,13 @@
-// Shared helpers for importing tree models from other programs: they order the nodes, build the facts about columns,
+// Shared helpers for importing tree models from other programs: they order the nodes, build the column metadata,
 // and parse non-standard JSON numbers.
 import type { FeatureColumn, Schema } from '../../engine/dataset/schema.ts';
 import type { TreeValues } from '../trees/one-row.ts';
-import { nodeFlags, type TreesFacts } from '../trees/stored.ts';
+import { nodeFlags, type TreesMetadata } from '../trees/stored.ts';
 
-export type ReadModel = {
+export type ImportedTrees = {
   /** Messages that tell the user about choices made in the conversion. */
   readonly notes?: readonly string[];
-  readonly facts: TreesFacts & Readonly<Record<string, unknown>>;
+  readonly facts: TreesMetadata & Readonly<Record<string, unknown>>;
   readonly values: TreeValues & { readonly notes: Float32Array };
 };
 
@@ -25,7 +25,7 @@ export type ForeignTree<Node> = {
   readonly root: Node;
   /** Largest possible number of nodes. */
   readonly size: number;
-  open(node: Node): { readonly gain: number; readonly weight: number } & (
+  readNode(node: Node): { readonly gain: number; readonly weight: number } & (
     | { readonly value: number }
     /** Contribution of the leaf to each score. */
     | { readonly shares: ReadonlyMap<number, number> }
@@ -41,36 +41,36 @@ function floatBits(x: number): number {
   return bits[0]!;
 }
 
-/** The next f32 above x (`by` = 1) or below x (`by` = −1). */
-export function neighbour(x: number, by: 1 | -1): number {
+/** The next f32 above x (`direction` = 1) or below x (`direction` = −1). */
+export function nextFloat(x: number, direction: 1 | -1): number {
   float[0] = x;
-  if (float[0] === 0) return by * 2 ** -149;
-  bits[0]! += x > 0 ? by : -by;
+  if (float[0] === 0) return direction * 2 ** -149;
+  bits[0]! += x > 0 ? direction : -direction;
   return float[0];
 }
 
 /** The largest f32 that is not above x. */
-export function floatBelow(x: number): number {
-  const near = Math.fround(x);
-  return near > x ? neighbour(near, -1) : near;
+export function floorToFloat(x: number): number {
+  const nearest = Math.fround(x);
+  return nearest > x ? nextFloat(nearest, -1) : nearest;
 }
 
 /** Encodes categories as a bit set, preceded by its length in 32-bit words. */
-function setOf(categories: readonly number[]): number[] {
-  const most = categories.reduce((a, b) => Math.max(a, b), 0);
-  const set = new Int32Array((most >> 5) + 1);
+function encodeBitSet(categories: readonly number[]): number[] {
+  const max = categories.reduce((a, b) => Math.max(a, b), 0);
+  const set = new Int32Array((max >> 5) + 1);
   for (const code of categories) set[code >> 5]! |= 1 << (code & 31);
   return [set.length, ...set];
 }
 
 /** Flattens all trees in breadth-first order, so siblings are adjacent. @throws Error if the nodes form no tree */
-export function collectTrees<Node>(trees: readonly ForeignTree<Node>[]): ReadModel['values'] {
+export function collectTrees<Node>(trees: readonly ForeignTree<Node>[]): ImportedTrees['values'] {
   const [nodes, notes, words]: [number[], number[], number[]] = [[], [], []];
   const starts = [0, 0];
-  for (const { root, size, open } of trees) {
+  for (const { root, size, readNode } of trees) {
     const [list, lists] = [[root], words.length];
     for (let i = 0; i < list.length; i++) {
-      const node = open(list[i]!);
+      const node = readNode(list[i]!);
       notes.push(node.gain, node.weight);
       if ('value' in node) {
         nodes.push(-1, floatBits(node.value), 0, 0);
@@ -90,7 +90,7 @@ export function collectTrees<Node>(trees: readonly ForeignTree<Node>[]): ReadMod
         (zeroMissing ? nodeFlags.zeroMissing : 0) |
         (isSet ? nodeFlags.category | nodeFlags.sized : 0);
       nodes.push(column, isSet ? words.length - lists : floatBits(left), list.length, flags);
-      if (isSet) for (const word of setOf(left)) words.push(word);
+      if (isSet) for (const word of encodeBitSet(left)) words.push(word);
       list.push(...children);
     }
     starts.push(nodes.length / 4, words.length);
@@ -103,20 +103,20 @@ export function collectTrees<Node>(trees: readonly ForeignTree<Node>[]): ReadMod
   };
 }
 
-/** Facts that boosting needs to evaluate an imported ranking model. */
-export const rankingFacts = { task: 'ranking', group: 'qid', top: 10 } as const;
+/** Metadata that boosting needs to evaluate an imported ranking model. */
+export const rankingMetadata = { task: 'ranking', group: 'qid', top: 10 } as const;
 
 /** Parses JSON that may contain NaN and Infinity. */
 export const parseNumbers = (text: string): unknown =>
   JSON.parse(
-    text.replace(/"(?:[^"\\]|\\.)*"|NaN|Infinity/g, (found) => {
-      if (found === 'NaN') return 'null';
-      return found === 'Infinity' ? '1e999' : found;
+    text.replace(/"(?:[^"\\]|\\.)*"|NaN|Infinity/g, (token) => {
+      if (token === 'NaN') return 'null';
+      return token === 'Infinity' ? '1e999' : token;
     }),
   );
 
-/** Facts about the columns of a model: their names, or positions if they have none, and the texts of categories. */
-export function columnFactsOf(
+/** Metadata of the columns of a model: their names, or positions if they have none, and the texts of categories. */
+export function buildColumnMetadata(
   features: number,
   {
     names,
@@ -131,14 +131,14 @@ export function columnFactsOf(
 ) {
   const isNamed = names.length > 0;
   const columns = Array.from({ length: features }, (_, at): FeatureColumn => {
-    const place = { name: names[at] ?? '', at, to: at };
+    const base = { name: names[at] ?? '', at, to: at };
     if (unused.has(at)) {
-      return { kind: 'code', ...place, categories: [], ...(isNamed && { aside: true }) };
+      return { kind: 'code', ...base, categories: [], ...(isNamed && { aside: true }) };
     }
     const categories = texts.get(at);
     return categories === undefined
-      ? { kind: 'number', ...place }
-      : { kind: 'code', ...place, categories };
+      ? { kind: 'number', ...base }
+      : { kind: 'code', ...base, categories };
   });
   const schema: Schema = {
     named: isNamed,

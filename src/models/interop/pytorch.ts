@@ -9,28 +9,28 @@
 import { SystemError } from '../../base/errors.ts';
 import type { NamedTensor } from '../store/tensors.ts';
 import type { Layer, Net } from '../nets/network.ts';
-import { turnWeights, type NetTensor } from './onnx/nets.ts';
-import { netIn, numbersOf, type NetFacts } from '../nets/stored.ts';
+import { transposeWeights, type NetTensor } from './onnx/nets.ts';
+import { netFromFacts, listTensorNumbers, type NetFacts } from '../nets/stored.ts';
 import { getLabelOffset } from '../core/label-offset.ts';
 import { listOffsets, type WithOffsets } from '../../data/offsets/saved.ts';
 
 type Find = (name: string) => { readonly values: NetTensor['values'] | Float64Array };
 
-const isWhole = ({ window, block }: Layer): boolean =>
+const isDense = ({ window, block }: Layer): boolean =>
   window === undefined ||
   (block === undefined &&
     window.across === window.image.width &&
     window.down === window.image.height);
 
 /** The module name of each layer. Undefined for layers without weights, although they use up a module number. */
-function namesOf({ layers }: Net): readonly (string | undefined)[] {
+function listModuleNames({ layers }: Net): readonly (string | undefined)[] {
   let module = 0;
   let isImage = layers.some(({ window }) => window !== undefined);
   return layers.map((layer) => {
     const { block, inputs, activation } = layer;
     if (block !== undefined) return `${block === 'conv2' ? module++ : module}.${block}`;
     if (inputs === 0) return void module++;
-    if (isImage && isWhole(layer)) {
+    if (isImage && isDense(layer)) {
       isImage = false;
       module++;
     }
@@ -48,15 +48,15 @@ function takesColumns({ layers }: Net, { from }: Layer): boolean {
 
 /** Weights in the order of a PyTorch module: [units, inputs], with the inputs channel by channel. */
 function moduleWeights(layer: Layer, channels: number, values: Float64Array): Float32Array {
-  if (layer.window !== undefined) return turnWeights(layer, values);
+  if (layer.window !== undefined) return transposeWeights(layer, values);
   const { units, inputs } = layer;
   const pixels = inputs / channels;
-  const turned = new Float32Array(values.length);
+  const transposed = new Float32Array(values.length);
   for (let j = 0; j < inputs; j++) {
     const to = (j % channels) * pixels + Math.floor(j / channels);
-    for (let k = 0; k < units; k++) turned[k * inputs + to] = values[j * units + k]!;
+    for (let k = 0; k < units; k++) transposed[k * inputs + to] = values[j * units + k]!;
   }
-  return turned;
+  return transposed;
 }
 
 type Tensors = { readonly weights: Float64Array; readonly bias: Float64Array };
@@ -68,15 +68,15 @@ function unscale(
   find: Find,
 ): void {
   const [means, scales] = [find('means').values, find('scales').values];
-  const areAlike = means.every((m) => m === 0) && scales.every((s) => s === scales[0]);
+  const isUniform = means.every((m) => m === 0) && scales.every((s) => s === scales[0]);
   const isAfterPooling = from >= 0;
-  if ((window !== undefined || isAfterPooling) && !areAlike) {
+  if ((window !== undefined || isAfterPooling) && !isUniform) {
     const what = isAfterPooling ? 'a layer after pooling' : 'a convolution';
     const rule = `this model standardizes each column separately, which cannot be folded into ${what}`;
     throw new SystemError('ERR_CONFIG', `${rule}\ntrain it with --no-standardize`);
   }
   for (let j = 0; j < inputs; j++) {
-    const [scale, mean] = areAlike ? [scales[0]!, 0] : [scales[j]!, means[j]!];
+    const [scale, mean] = isUniform ? [scales[0]!, 0] : [scales[j]!, means[j]!];
     for (let k = 0; k < units; k++) {
       weights[j * units + k]! *= scale;
       bias[k]! -= weights[j * units + k]! * mean;
@@ -92,11 +92,11 @@ function unscaleResults(
 ): void {
   if (task === 'classification') return;
   const [means, scales] = [find('means').values, find('scales').values];
-  bias.forEach((own, k) => {
-    const spread = scales[k]! > 0 ? 1 / scales[k]! : 0;
+  bias.forEach((value, k) => {
+    const stdDev = scales[k]! > 0 ? 1 / scales[k]! : 0;
     const [factor, offset] =
-      task === 'regression' ? [deviation, mean + getLabelOffset(facts)] : [spread, means[k]!];
-    bias[k] = factor * own + offset;
+      task === 'regression' ? [deviation, mean + getLabelOffset(facts)] : [stdDev, means[k]!];
+    bias[k] = factor * value + offset;
     for (let at = k; at < weights.length; at += bias.length) weights[at]! *= factor;
   });
 }
@@ -108,28 +108,28 @@ export function sequentialTensors(
   const means = Float64Array.from(stored('means').values);
   for (const { column, offset } of listOffsets(facts)) means[column]! += offset;
   const find: Find = (name) => (name === 'means' ? { values: means } : stored(name));
-  const net = netIn(facts);
-  const names = namesOf(net);
-  return numbersOf(net).flatMap((number, l) => {
+  const net = netFromFacts(facts);
+  const names = listModuleNames(net);
+  return listTensorNumbers(net).flatMap((number, l) => {
     if (number === undefined) return [];
     const layer = net.layers[l]!;
     const { inputs, units, window, from } = layer;
-    const own = {
+    const tensors = {
       weights: Float64Array.from(find(`weights${number}`).values),
       bias: Float64Array.from(find(`bias${number}`).values),
     };
-    if (takesColumns(net, layer)) unscale(layer, own, find);
-    if (l === net.layers.length - 1) unscaleResults(facts, own, find);
+    if (takesColumns(net, layer)) unscale(layer, tensors, find);
+    if (l === net.layers.length - 1) unscaleResults(facts, tensors, find);
     const before = net.layers[from];
     const channels = before?.window === undefined ? inputs : before.units;
     const windows = window && [units, window.image.channels, window.down, window.across];
     return [
       {
         name: `${names[l]}.weight`,
-        shape: windows === undefined || isWhole(layer) ? [units, inputs] : windows,
-        values: moduleWeights(layer, channels, own.weights),
+        shape: windows === undefined || isDense(layer) ? [units, inputs] : windows,
+        values: moduleWeights(layer, channels, tensors.weights),
       },
-      { name: `${names[l]}.bias`, shape: [units], values: Float32Array.from(own.bias) },
+      { name: `${names[l]}.bias`, shape: [units], values: Float32Array.from(tensors.bias) },
     ];
   });
 }

@@ -1,66 +1,67 @@
 // Scores of one row by a linear model, in the caller's thread: x·w + b for each column of weights.
 import type { Tensors } from '../store/tensors.ts';
-import { isLogarithmic, type NumberLoss } from '../metrics/losses.ts';
+import { isLogarithmic, type RegressionLoss } from '../metrics/losses.ts';
 
-type Facts = {
+type LinearMetadata = {
   readonly classes: readonly string[];
   readonly features: number;
   readonly scale: number;
   /** Either the intercept itself, or a flag that says whether there is a tensor named `intercept`. */
   readonly intercept?: unknown;
-} & Scoring;
+} & ScoringMetadata;
 
-type Scoring = {
+type ScoringMetadata = {
   /** The training loss of a regression model, if it is not the squared error. */
-  readonly loss?: NumberLoss;
+  readonly loss?: RegressionLoss;
   /** Index of the exposure column, such as the time over which events were counted. */
   readonly exposure?: number;
 };
 
-/** The prediction for a score. `exposed`: the exposure of the row, if it has one. */
-export function predictedBy({ loss }: Scoring, score: number, exposed = 1): number {
-  return isLogarithmic(loss) ? (exposed > 0 ? exposed : 1) * Math.exp(score) : score;
+/** The prediction for a score. `exposure`: that of the row, if it has one. */
+export function scoreToPrediction({ loss }: ScoringMetadata, score: number, exposure = 1): number {
+  return isLogarithmic(loss) ? (exposure > 0 ? exposure : 1) * Math.exp(score) : score;
 }
 
-/** A prediction interval: the errors of `percent` of the rows lie between `low` and `high`, in units of `spreadAt`. */
-export type LineInterval = {
+/** A prediction interval: the errors of `percent` of the rows lie between `low` and `high`, in units of `computeErrorScale`. */
+export type LinearInterval = {
   readonly percent: number;
   readonly low: number;
   readonly high: number;
 };
 
 /** The standard deviation that the loss assumes at this mean, up to a constant factor. */
-export function spreadAt(loss: NumberLoss | undefined, mean: number): number {
+export function computeErrorScale(loss: RegressionLoss | undefined, mean: number): number {
   if (!isLogarithmic(loss)) return 1;
   const power = loss.kind === 'tweedie' ? loss.power : loss.kind === 'gamma' ? 2 : 1;
   return mean ** (power / 2);
 }
 
-export function endsAround(
-  { loss, interval }: Scoring & { readonly interval: LineInterval },
+export function computeIntervalBounds(
+  { loss, interval }: ScoringMetadata & { readonly interval: LinearInterval },
   value: number,
 ): readonly [low: number, high: number] {
-  const spread = spreadAt(loss, value);
-  const least = isLogarithmic(loss) ? 0 : -Infinity;
-  const [low, high] = [interval.low, interval.high].map((error) => value + error * spread);
-  return [Math.max(least, Math.min(value, low!)), Math.max(value, high!)];
+  const errorScale = computeErrorScale(loss, value);
+  const min = isLogarithmic(loss) ? 0 : -Infinity;
+  const [low, high] = [interval.low, interval.high].map((error) => value + error * errorScale);
+  return [Math.max(min, Math.min(value, low!)), Math.max(value, high!)];
 }
 
 /** Returns a function for the prediction interval of a single row, or undefined if the model has no interval. */
-export const openLineInterval = ({
+export const createLinearIntervalPredictor = ({
   interval,
   ...facts
-}: Scoring & { readonly interval?: LineInterval }) =>
-  interval && ((_: ArrayLike<number>, value: number) => endsAround({ ...facts, interval }, value));
+}: ScoringMetadata & { readonly interval?: LinearInterval }) =>
+  interval &&
+  ((_: ArrayLike<number>, value: number) => computeIntervalBounds({ ...facts, interval }, value));
 
 /** Returns a function that scores a row: one value for regression, or one score per class. */
-export function openLine(
-  { classes, features, scale, intercept, loss, exposure = -1 }: Facts,
+export function createLinearScorer(
+  { classes, features, scale, intercept, loss, exposure = -1 }: LinearMetadata,
   { floats }: Tensors,
 ): (row: ArrayLike<number>) => number[] {
   const weights = floats('weights', features);
   const width = weights.length / features;
-  const start = typeof intercept === 'number' ? [intercept] : floats('intercept');
+  const intercepts = typeof intercept === 'number' ? [intercept] : floats('intercept');
   return (row) => {
     const scores = new Array<number>(width).fill(0);
     for (let j = 0; j < features; j++) {
@@ -68,8 +69,8 @@ export function openLine(
       if (x === 0) continue;
       for (let k = 0; k < width; k++) scores[k]! += x * weights[j * width + k]!;
     }
-    for (let k = 0; k < width; k++) scores[k]! += start[k] ?? 0;
-    if (loss !== undefined) return [predictedBy({ loss }, scores[0]!, row[exposure])];
+    for (let k = 0; k < width; k++) scores[k]! += intercepts[k] ?? 0;
+    if (loss !== undefined) return [scoreToPrediction({ loss }, scores[0]!, row[exposure])];
     // A two-class model may store weights for the second class only.
     return classes.length > 0 && width === 1 ? [0, scores[0]!] : scores;
   };

@@ -1,8 +1,8 @@
 // Contents of stored linear models: see src/models/store/stored.ts.
-import type { Stored } from '../store/stored-rules.ts';
+import type { StateRules } from '../store/stored-rules.ts';
 
-/** Checks the facts about columns that all models of samples have; returns the number of columns. */
-function columnsOf(stored: Stored): number {
+/** Checks the metadata about columns that all models of samples have; returns the number of columns. */
+function checkColumns(stored: StateRules): number {
   const columns = stored.count('features', 1);
   stored.count('base', 0);
   stored.choice('storage', ['u8', 'f32', 'csr']);
@@ -13,34 +13,34 @@ function columnsOf(stored: Stored): number {
 }
 
 /** Checks that there are at least two classes, all distinct. Returns their count. */
-function classesOf(stored: Stored): number {
+function checkClasses(stored: StateRules): number {
   const classes = stored.texts('classes');
   const different = new Set(classes).size === classes.length;
   stored.check(different && classes.length > 1, '"classes" must be different ones, 2 at least');
   return classes.length;
 }
 
-export function mlrState(stored: Stored): void {
-  const [columns, classes] = [columnsOf(stored), classesOf(stored)];
+export function checkMlrState(stored: StateRules): void {
+  const [columns, classes] = [checkColumns(stored), checkClasses(stored)];
   stored.floats('weights', [columns, classes]);
   if (stored.flag('intercept')) stored.floats('intercept', [classes]);
 }
 
-export function logisticState(stored: Stored): void {
-  const [columns, classes] = [columnsOf(stored), classesOf(stored)];
+export function checkLogisticState(stored: StateRules): void {
+  const [columns, classes] = [checkColumns(stored), checkClasses(stored)];
   stored.check(classes === 2, `"classes" must be 2, found ${classes}`);
   stored.floats('weights', [columns]);
   if (stored.flag('intercept')) stored.floats('intercept', [1]);
 }
 
-export function lassoState(stored: Stored): void {
-  stored.floats('weights', [columnsOf(stored)]);
+export function checkLassoState(stored: StateRules): void {
+  stored.floats('weights', [checkColumns(stored)]);
   stored.number('intercept');
   stored.check(stored.texts('classes').length === 0, '"classes" must be none');
 }
 
-export function svmState(stored: Stored): void {
-  const [columns, classes] = [columnsOf(stored), classesOf(stored)];
+export function checkSvmState(stored: StateRules): void {
+  const [columns, classes] = [checkColumns(stored), checkClasses(stored)];
   // Two classes need only one weight column, except with Crammer–Singer (`together`).
   const width = classes === 2 && !stored.flag('together') ? 1 : classes;
   const isKernel = stored.fact('kernel') === 'rbf';

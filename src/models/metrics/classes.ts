@@ -6,15 +6,15 @@
 // The definitions are scikit-learn's. A class that the training data lacks counts like any other: the model never
 // predicts it, and gives it probability 0. The report lists such classes after the model's.
 import { unknownClassIndex } from '../../base/unknown-classes.ts';
-import { marginOfShare } from './margins.ts';
-import { judgeRanking } from './ranking.ts';
-import type { ClassReport, Mistake, OneClass } from './report.ts';
-import { wantedClass } from './wanted.ts';
+import { proportionMargin } from './margins.ts';
+import { evaluateRanking } from './ranking.ts';
+import type { ClassReport, Mistake, ClassMetrics } from './report.ts';
+import { choosePositiveClass } from './positive-class.ts';
 
 /** Scores of some rows, with their true classes. */
-export type Scored = {
+export type ScoredRows = {
   readonly classes: readonly string[];
-  /** Index of the class of interest, or −1. Default: the choice of wanted.ts. */
+  /** Index of the positive class, or −1. Default: the choice of `choosePositiveClass`. */
   readonly wanted?: number;
   /** Names of the classes that the rows have and the model lacks. */
   readonly unknownClasses?: readonly string[] | undefined;
@@ -26,7 +26,7 @@ export type Scored = {
   readonly scores?: Float32Array;
 };
 
-/** ε of the log loss: that of scikit-learn for float64. assembly/trees/judge.ts has it, too. */
+/** ε of the log loss: that of scikit-learn for float64. assembly/trees/predict.ts has it, too. */
 const probabilityMin = Number.EPSILON;
 /** Stands for the unknown classes of a file whose reader does not keep their names. */
 const unnamedClass = '(unknown)';
@@ -38,74 +38,79 @@ const rankedMax = 50_000_000;
 const rankedBytes = (classes: number) => 4 * classes + 8;
 
 /** The log-odds ln(p / (1 − p)) of a class for a row. Unlike p, they tell nearly certain rows apart. */
-function oddsOf(shares: Float32Array, row: number, classes: number, one: number): number {
-  const own = shares[row * classes + one]!;
-  if (own < 0.5) return Math.log(own / (1 - own));
+function rowLogOdds(
+  probabilities: Float32Array,
+  row: number,
+  classes: number,
+  classIndex: number,
+): number {
+  const p = probabilities[row * classes + classIndex]!;
+  if (p < 0.5) return Math.log(p / (1 - p));
   let others = 0;
-  for (let k = 0; k < classes; k++) if (k !== one) others += shares[row * classes + k]!;
-  return Math.log(own / others);
+  for (let k = 0; k < classes; k++)
+    if (k !== classIndex) others += probabilities[row * classes + k]!;
+  return Math.log(p / others);
 }
 
-/** The scores for class `one`, split into its own rows and all other rows. */
-export function sidesOf(
-  { classes: { length: K }, truth, probabilities, scores }: Scored,
+/** The scores for class `classIndex`, split into its own rows and all other rows. */
+export function splitScoresByClass(
+  { classes: { length: K }, truth, probabilities, scores }: ScoredRows,
   one: number,
 ): readonly [positives: Float64Array, negatives: Float64Array] | undefined {
   const values = probabilities ?? scores;
   if (values === undefined) return undefined;
-  let [own, others] = [0, 0];
+  let [positives, others] = [0, 0];
   for (const label of truth) {
-    if (label === one) own += 1;
+    if (label === one) positives += 1;
     else if (label !== -1) others += 1;
   }
-  const sides = [new Float64Array(own), new Float64Array(others)] as const;
+  const sides = [new Float64Array(positives), new Float64Array(others)] as const;
   const counts = [0, 0];
   truth.forEach((label, row) => {
     if (label === -1) return;
     const side = label === one ? 0 : 1;
     const score =
-      probabilities === undefined ? values[row * K + one]! : oddsOf(probabilities, row, K, one);
+      probabilities === undefined ? values[row * K + one]! : rowLogOdds(probabilities, row, K, one);
     sides[side][counts[side]!++] = score;
   });
   return sides;
 }
 
-const share = (part: number, whole: number) => (whole === 0 ? null : part / whole);
+const ratio = (part: number, whole: number) => (whole === 0 ? null : part / whole);
 
-/** Predictions for a batch of rows. */
-type Said = Pick<Scored, 'probabilities' | 'scores'> & { readonly best: Int32Array };
+type PredictionBatch = Pick<ScoredRows, 'probabilities' | 'scores'> & { readonly best: Int32Array };
 
 /** Sums over all batches so far. */
 type Sums = {
   /** Row counts, keyed by true class × number of the model's classes + predicted class. */
   readonly counts: Map<number, number>;
-  /** `known`: rows whose label the model knows. `shared`: labelled rows that have probabilities. */
+  /** `known`: rows whose label the model knows. `withProbabilities`: labelled rows that have probabilities. */
   known: number;
-  shared: number;
+  withProbabilities: number;
   losses: number;
   squares: number;
 };
 
 /** Predictions of some rows, with their true classes. */
-export type Judged = Scored & Said;
+export type PredictedRows = ScoredRows & PredictionBatch;
 
 /** Adds a batch of predictions to the sums. The batch starts at row `first` of `truth`. */
 function addRows(
   sums: Sums,
-  { classes: { length: K }, truth }: Pick<Scored, 'classes' | 'truth'>,
-  { best, probabilities }: Said,
+  { classes: { length: K }, truth }: Pick<ScoredRows, 'classes' | 'truth'>,
+  { best, probabilities }: PredictionBatch,
   first: number,
 ): void {
-  best.forEach((said, row) => {
+  best.forEach((predicted, row) => {
     const target = truth[first + row]!;
     if (target === -1) return;
     const isKnown = target >= 0;
     const label = isKnown ? target : K + unknownClassIndex(target);
-    const cell = label * K + said;
+    const cell = label * K + predicted;
     sums.counts.set(cell, (sums.counts.get(cell) ?? 0) + 1);
     if (isKnown) sums.known += 1;
     if (probabilities === undefined) return;
-    sums.shared += 1;
+    sums.withProbabilities += 1;
     const probability = isKnown ? probabilities[row * K + label]! : 0;
     sums.losses -= Math.log(Math.max(probability, probabilityMin));
     if (!isKnown) sums.squares += 1;
@@ -115,142 +120,148 @@ function addRows(
   });
 }
 
-function matrixOf(classes: number, cells: readonly Mistake[]): number[][] {
+function buildConfusionMatrix(classes: number, cells: readonly Mistake[]): number[][] {
   const matrix = Array.from({ length: classes }, () => new Array<number>(classes).fill(0));
   for (const { from, to, rows } of cells) matrix[from]![to] = rows;
   return matrix;
 }
 
-const meanOf = (values: readonly (number | null)[]) => {
+const meanOfDefined = (values: readonly (number | null)[]) => {
   const known = values.filter((value) => value !== null);
-  return known.length === 0 ? undefined : known.reduce((sum, one) => sum + one, 0) / known.length;
+  return known.length === 0
+    ? undefined
+    : known.reduce((sum, value) => sum + value, 0) / known.length;
 };
 
 type Cells = readonly Mistake[];
 
 /** AUC and average precision of a class against all others. `rows`, `total`: its rows, and all labelled rows. */
-function rankClass(ranked: Scored, index: number, rows: number, total: number) {
+function rankClass(ranked: ScoredRows, index: number, rows: number, total: number) {
   if (index < ranked.classes.length) {
-    const sides = sidesOf(ranked, index);
-    return sides && judgeRanking(...sides);
+    const sides = splitScoresByClass(ranked, index);
+    return sides && evaluateRanking(...sides);
   }
   // All rows have the same score for an unknown class.
   return rows > 0 && rows < total ? { auc: 0.5, averagePrecision: rows / total } : undefined;
 }
 
 /** Precision, recall and ranking of each class. `ranked`: the rows with their scores, unless they are too many. */
-function eachClass(labels: readonly string[], cells: Cells, ranked: Scored | undefined) {
-  const real = new Float64Array(labels.length);
-  const said = new Float64Array(labels.length);
+function computeClassMetrics(
+  labels: readonly string[],
+  cells: Cells,
+  ranked: ScoredRows | undefined,
+) {
+  const actual = new Float64Array(labels.length);
+  const predicted = new Float64Array(labels.length);
   const right = new Float64Array(labels.length);
   for (const { from, to, rows: count } of cells) {
-    real[from]! += count;
-    said[to]! += count;
+    actual[from]! += count;
+    predicted[to]! += count;
     if (from === to) right[from]! += count;
   }
-  const total = real.reduce((sum, count) => sum + count, 0);
-  return labels.map((label, k): OneClass => {
-    const ranking = ranked && rankClass(ranked, k, real[k]!, total);
+  const total = actual.reduce((sum, count) => sum + count, 0);
+  return labels.map((label, k): ClassMetrics => {
+    const ranking = ranked && rankClass(ranked, k, actual[k]!, total);
     return {
       label,
-      rows: real[k]!,
-      said: said[k]!,
+      rows: actual[k]!,
+      said: predicted[k]!,
       right: right[k]!,
-      precision: share(right[k]!, said[k]!),
-      recall: share(right[k]!, real[k]!),
-      f1: share(2 * right[k]!, real[k]! + said[k]!),
+      precision: ratio(right[k]!, predicted[k]!),
+      recall: ratio(right[k]!, actual[k]!),
+      f1: ratio(2 * right[k]!, actual[k]! + predicted[k]!),
       auc: ranking?.auc ?? null,
       averagePrecision: ranking?.averagePrecision ?? null,
     };
   });
 }
 
-function reportBy(
+function buildClassReport(
   {
     classes: labels,
     unknownClasses = [],
-    wanted = wantedClass(labels),
+    wanted = choosePositiveClass(labels),
     truth: { length: rows },
-  }: Pick<Scored, 'classes' | 'unknownClasses' | 'wanted' | 'truth'>,
-  { counts, known, shared, losses, squares }: Sums,
-  scored: Scored | undefined,
+  }: Pick<ScoredRows, 'classes' | 'unknownClasses' | 'wanted' | 'truth'>,
+  { counts, known, withProbabilities, losses, squares }: Sums,
+  scored: ScoredRows | undefined,
 ): ClassReport {
-  const cells = [...counts].map(([cell, own]): Mistake => {
-    return { from: Math.floor(cell / labels.length), to: cell % labels.length, rows: own };
+  const cells = [...counts].map(([cell, count]): Mistake => {
+    return { from: Math.floor(cell / labels.length), to: cell % labels.length, rows: count };
   });
   const length = cells.reduce((count, { from }) => Math.max(count, from + 1), labels.length);
   const names = Array.from(
     { length },
     (_, k) => labels[k] ?? unknownClasses[k - labels.length] ?? unnamedClass,
   );
-  const classes = eachClass(names, cells, scored);
-  const present = classes.filter((one) => one.rows > 0);
-  const most = classes
+  const classes = computeClassMetrics(names, cells, scored);
+  const present = classes.filter((entry) => entry.rows > 0);
+  const majority = classes
     .slice(0, labels.length)
-    .reduce((best, one) => (one.rows > best.rows ? one : best));
+    .reduce((best, entry) => (entry.rows > best.rows ? entry : best));
   const ranked = labels.length === 2 ? classes.slice(wanted, wanted + 1) : present;
-  const auc = meanOf(ranked.map((one) => one.auc));
-  const averagePrecision = meanOf(ranked.map((one) => one.averagePrecision));
-  const right = classes.reduce((sum, one) => sum + one.right, 0);
+  const auc = meanOfDefined(ranked.map((entry) => entry.auc));
+  const averagePrecision = meanOfDefined(ranked.map((entry) => entry.averagePrecision));
+  const right = classes.reduce((sum, entry) => sum + entry.right, 0);
   return {
     kind: 'classes',
     rows,
     unknown: rows - known,
     accuracy: right / rows,
-    margin: marginOfShare(right, rows),
-    guess: { label: most.label, accuracy: most.rows / rows },
+    margin: proportionMargin(right, rows),
+    guess: { label: majority.label, accuracy: majority.rows / rows },
     classes,
     ...(wanted >= 0 && { wanted: labels[wanted]! }),
-    ...(length <= confusionMax && { confusion: matrixOf(length, cells) }),
+    ...(length <= confusionMax && { confusion: buildConfusionMatrix(length, cells) }),
     mistakes: cells
       .filter(({ from, to }) => from !== to)
       .sort((a, b) => b.rows - a.rows || a.from - b.from || a.to - b.to)
       .slice(0, mistakesMax),
-    balancedAccuracy: meanOf(present.map((one) => one.recall)) ?? 0,
-    macroF1: meanOf(classes.map((one) => one.f1)) ?? 0,
+    balancedAccuracy: meanOfDefined(present.map((entry) => entry.recall)) ?? 0,
+    macroF1: meanOfDefined(classes.map((entry) => entry.f1)) ?? 0,
     ...(auc !== undefined && { auc }),
     ...(averagePrecision !== undefined && { averagePrecision }),
-    ...(shared > 0 && {
-      logLoss: losses / shared,
-      brier: squares / (shared * (labels.length === 2 ? 2 : 1)),
+    ...(withProbabilities > 0 && {
+      logLoss: losses / withProbabilities,
+      brier: squares / (withProbabilities * (labels.length === 2 ? 2 : 1)),
     }),
   };
 }
 
-export type ClassJudge = {
+export type ClassEvaluator = {
   /** True if there are too many rows to rank them. */
   readonly isUnranked: boolean;
   /** Adds a batch of predictions that starts at row `first`. */
-  add(said: Said, first: number): void;
+  add(batch: PredictionBatch, first: number): void;
   /** The report, and the scores that curves are drawn from. With too many rows to rank there are no scores. */
-  end(): { readonly report: ClassReport; readonly judged: Scored };
+  end(): { readonly report: ClassReport; readonly scored: ScoredRows };
 };
 
-/** Evaluates predictions batch by batch, and keeps scores only for ranking. `room`: memory limit for that, in bytes. */
-export function openClassJudge(
-  { classes, unknownClasses, wanted }: Pick<Scored, 'classes' | 'unknownClasses' | 'wanted'>,
+/** Evaluates predictions batch by batch, and keeps scores only for ranking. `maxBytes`: memory limit for that, in bytes. */
+export function createClassEvaluator(
+  { classes, unknownClasses, wanted }: Pick<ScoredRows, 'classes' | 'unknownClasses' | 'wanted'>,
   truth: Int32Array,
-  room = Infinity,
-): ClassJudge {
-  const known = { classes, unknownClasses, truth, ...(wanted !== undefined && { wanted }) };
-  const sums: Sums = { counts: new Map(), known: 0, shared: 0, losses: 0, squares: 0 };
+  maxBytes = Infinity,
+): ClassEvaluator {
+  const base = { classes, unknownClasses, truth, ...(wanted !== undefined && { wanted }) };
+  const sums: Sums = { counts: new Map(), known: 0, withProbabilities: 0, losses: 0, squares: 0 };
   const cells = truth.length * classes.length;
-  const isUnranked = cells > rankedMax || truth.length * rankedBytes(classes.length) > room;
+  const isUnranked = cells > rankedMax || truth.length * rankedBytes(classes.length) > maxBytes;
   const scores: { probabilities?: Float32Array; scores?: Float32Array } = {};
   return {
     isUnranked,
-    add(said, first) {
-      addRows(sums, known, said, first);
-      const name = said.probabilities === undefined ? 'scores' : 'probabilities';
-      const own = said[name];
-      if (own === undefined || isUnranked) return;
+    add(batch, first) {
+      addRows(sums, base, batch, first);
+      const name = batch.probabilities === undefined ? 'scores' : 'probabilities';
+      const values = batch[name];
+      if (values === undefined || isUnranked) return;
       scores[name] ??= new Float32Array(cells);
-      scores[name].set(own, first * classes.length);
+      scores[name].set(values, first * classes.length);
     },
     end() {
-      const judged = { ...known, ...scores };
+      const scored = { ...base, ...scores };
       const isScored = Object.keys(scores).length > 0;
-      return { report: reportBy(known, sums, isScored ? judged : undefined), judged };
+      return { report: buildClassReport(base, sums, isScored ? scored : undefined), scored };
     },
   };
 }

@@ -4,12 +4,12 @@
 //   precision–recall   recall (x), precision (y)
 //   calibration        predicted probability (x), observed share of the class (y)
 import type { Point } from '../../base/chart/frame.ts';
-import { sidesOf, type Scored } from './classes.ts';
-import { descend, type Step } from './ranking.ts';
+import { splitScoresByClass, type ScoredRows } from './classes.ts';
+import { sweepThresholds, type ThresholdStep } from './ranking.ts';
 import type { ClassReport, NumberReport } from './report.ts';
 
 /** A calibration bin: the rows whose predicted probability falls into one tenth of [0, 1]. */
-export type Bin = {
+export type CalibrationBin = {
   readonly from: number;
   readonly to: number;
   readonly rows: number;
@@ -24,11 +24,11 @@ export type ClassCurves = {
   readonly roc: readonly Point[];
   readonly precision: readonly Point[];
   /** Absent if scores are not probabilities. */
-  readonly calibration?: readonly Bin[];
+  readonly calibration?: readonly CalibrationBin[];
 };
 
 /** Prediction errors within one decile. `low`, `middle` and `high` are their 10th, 50th and 90th percentiles. */
-export type Errors = {
+export type DecileErrors = {
   readonly from: number;
   readonly to: number;
   readonly low: number;
@@ -39,7 +39,7 @@ export type Errors = {
 export type NumberCurves = {
   /** True and predicted values of a sample of rows, evenly spaced in the order of the true values. */
   readonly points: readonly Point[];
-  readonly errors: readonly Errors[];
+  readonly errors: readonly DecileErrors[];
 };
 
 /** Only this many of the largest classes get curves. */
@@ -48,16 +48,16 @@ const pointsMax = 200;
 const bins = 10;
 
 /** Keeps only points that are far enough apart to be seen. Straight lines replace the others. */
-function rocOf(steps: readonly Step[]): readonly Point[] {
+function computeRocCurve(steps: readonly ThresholdStep[]): readonly Point[] {
   const { positives, negatives } = steps.at(-1)!;
   const gap = 4 / pointsMax;
   const points: Point[] = [[0, 0]];
-  let [kept, before]: Point[] = [points[0]!, points[0]!];
+  let [lastKept, before]: Point[] = [points[0]!, points[0]!];
   for (const step of steps) {
     const point: Point = [step.negatives / negatives, step.positives / positives];
-    if (point[0] + point[1] - kept![0] - kept![1] > gap && before !== kept) {
+    if (point[0] + point[1] - lastKept![0] - lastKept![1] > gap && before !== lastKept) {
       points.push(before!);
-      kept = before;
+      lastKept = before;
     }
     before = point;
   }
@@ -68,33 +68,37 @@ function rocOf(steps: readonly Step[]): readonly Point[] {
  * The thinned precision–recall curve. Each point has the mean precision since the previous point, so the area under
  * the curve stays the average precision.
  */
-function precisionOf(steps: readonly Step[]): readonly Point[] {
+function computePrecisionRecallCurve(steps: readonly ThresholdStep[]): readonly Point[] {
   const { positives } = steps.at(-1)!;
   const points: Point[] = [];
-  let [taken, from, sum] = [0, 0, 0];
+  let [truePositives, from, sum] = [0, 0, 0];
   for (const step of steps) {
-    const found = step.positives - taken;
-    if (found === 0) continue;
-    sum += (found * step.positives) / (step.positives + step.negatives);
-    taken = step.positives;
-    if (taken - from < positives / (pointsMax / 2) && taken < positives) continue;
-    points.push([taken / positives, sum / (taken - from)]);
-    [from, sum] = [taken, 0];
+    const added = step.positives - truePositives;
+    if (added === 0) continue;
+    sum += (added * step.positives) / (step.positives + step.negatives);
+    truePositives = step.positives;
+    if (truePositives - from < positives / (pointsMax / 2) && truePositives < positives) continue;
+    points.push([truePositives / positives, sum / (truePositives - from)]);
+    [from, sum] = [truePositives, 0];
   }
   return points;
 }
 
-function calibrationOf({ classes, truth }: Scored, shares: Float32Array, one: number): Bin[] {
+function computeCalibration(
+  { classes, truth }: ScoredRows,
+  probabilities: Float32Array,
+  classIndex: number,
+): CalibrationBin[] {
   const sums = Array.from({ length: bins }, () => ({ rows: 0, predicted: 0, found: 0 }));
   truth.forEach((label, row) => {
-    const share = shares[row * classes.length + one]!;
-    const bin = sums[Math.min(bins - 1, Math.floor(share * bins))];
+    const p = probabilities[row * classes.length + classIndex]!;
+    const bin = sums[Math.min(bins - 1, Math.floor(p * bins))];
     if (label === -1 || bin === undefined) return;
     bin.rows += 1;
-    bin.predicted += share;
-    if (label === one) bin.found += 1;
+    bin.predicted += p;
+    if (label === classIndex) bin.found += 1;
   });
-  return sums.flatMap(({ rows, predicted, found }, i): Bin[] => {
+  return sums.flatMap(({ rows, predicted, found }, i): CalibrationBin[] => {
     if (rows === 0) return [];
     return [
       {
@@ -109,28 +113,33 @@ function calibrationOf({ classes, truth }: Scored, shares: Float32Array, one: nu
 }
 
 /** One-vs-rest curves of the largest classes. None if the model has no scores, or if one side has no rows. */
-export function classCurves(judged: Scored, { classes }: ClassReport): readonly ClassCurves[] {
-  const largest = [...judged.classes.keys()].sort((a, b) => classes[b]!.rows - classes[a]!.rows);
-  const { probabilities } = judged;
-  return largest.slice(0, classesMax).flatMap((one): ClassCurves[] => {
+export function computeClassCurves(
+  scored: ScoredRows,
+  { classes }: ClassReport,
+): readonly ClassCurves[] {
+  const largest = [...scored.classes.keys()].sort((a, b) => classes[b]!.rows - classes[a]!.rows);
+  const { probabilities } = scored;
+  return largest.slice(0, classesMax).flatMap((classIndex): ClassCurves[] => {
     // A class without an AUC has no curve either.
-    const { label, auc } = classes[one]!;
-    const sides = auc === null ? undefined : sidesOf(judged, one);
+    const { label, auc } = classes[classIndex]!;
+    const sides = auc === null ? undefined : splitScoresByClass(scored, classIndex);
     if (sides === undefined) return [];
-    const steps = [...descend(...sides)];
+    const steps = [...sweepThresholds(...sides)];
     return [
       {
         label,
-        roc: rocOf(steps),
-        precision: precisionOf(steps),
-        ...(probabilities && { calibration: calibrationOf(judged, probabilities, one) }),
+        roc: computeRocCurve(steps),
+        precision: computePrecisionRecallCurve(steps),
+        ...(probabilities && {
+          calibration: computeCalibration(scored, probabilities, classIndex),
+        }),
       },
     ];
   });
 }
 
 /** Rows without a true value are skipped, as in the report. */
-export function numberCurves(
+export function computeNumberCurves(
   numbers: ArrayLike<number>,
   predicted: ArrayLike<number>,
   { deciles }: NumberReport,
@@ -144,12 +153,12 @@ export function numberCurves(
     return [numbers[row]!, predicted[row]!];
   });
   let first = 0;
-  const errors = deciles.map(({ from, to, rows }): Errors => {
-    const own = Float64Array.from(order.subarray(first, first + rows), (row) => {
+  const errors = deciles.map(({ from, to, rows }): DecileErrors => {
+    const errorsSorted = Float64Array.from(order.subarray(first, first + rows), (row) => {
       return predicted[row]! - numbers[row]!;
     }).sort();
     first += rows;
-    const at = (share: number) => own[Math.round(share * (rows - 1))]!;
+    const at = (level: number) => errorsSorted[Math.round(level * (rows - 1))]!;
     return { from, to, low: at(0.1), middle: at(0.5), high: at(0.9) };
   });
   return { points, errors };

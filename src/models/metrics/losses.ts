@@ -6,11 +6,11 @@
 //   huber                     ½ r² for errors r up to δ, beyond that δ (|r| − δ/2)
 //   quantile                  α r if the number is above the prediction, (1−α) |r| if below
 
-import { openKnownRows, type KnownRows, type Of } from './known-rows.ts';
-import { marginOfMean } from './margins.ts';
+import { createLabelledRows, type LabelledRows, type RowValue } from './labelled-rows.ts';
+import { meanMargin } from './margins.ts';
 import type { LossReport } from './loss-report.ts';
 
-export type NumberLoss =
+export type RegressionLoss =
   | { readonly kind: 'poisson' | 'gamma' }
   | { readonly kind: 'tweedie'; readonly power: number }
   | { readonly kind: 'huber'; readonly delta: number }
@@ -25,19 +25,19 @@ const lossNames = {
   quantile: 'quantileLoss',
 } as const;
 
-type Logarithmic = Extract<NumberLoss, { readonly kind: 'poisson' | 'gamma' | 'tweedie' }>;
+type Logarithmic = Extract<RegressionLoss, { readonly kind: 'poisson' | 'gamma' | 'tweedie' }>;
 
 /** True if a model trained with this loss has a log link: its score is the logarithm of the mean. */
-export const isLogarithmic = (loss: NumberLoss | undefined): loss is Logarithmic =>
+export const isLogarithmic = (loss: RegressionLoss | undefined): loss is Logarithmic =>
   loss !== undefined && ['poisson', 'gamma', 'tweedie'].includes(loss.kind);
 
 function tweedie(y: number, mean: number, power: number): number {
   const [p, q] = [1 - power, 2 - power];
-  const own = y > 0 ? y ** q / (p * q) : 0;
-  return 2 * (own - (y * mean ** p) / p + mean ** q / q);
+  const labelTerm = y > 0 ? y ** q / (p * q) : 0;
+  return 2 * (labelTerm - (y * mean ** p) / p + mean ** q / q);
 }
 
-export function lossOfNumber(loss: NumberLoss, y: number, predicted: number): number {
+export function computeRowLoss(loss: RegressionLoss, y: number, predicted: number): number {
   switch (loss.kind) {
     case 'poisson':
       return 2 * (predicted - y + (y > 0 ? y * Math.log(y / predicted) : 0));
@@ -57,36 +57,41 @@ export function lossOfNumber(loss: NumberLoss, y: number, predicted: number): nu
 }
 
 /** The constant that the baseline predicts, per unit of exposure. */
-function guessOf(loss: NumberLoss, rows: KnownRows, truth: Of, exposure: Of): number {
+function fitBaseline(
+  loss: RegressionLoss,
+  rows: LabelledRows,
+  truth: RowValue,
+  exposure: RowValue,
+): number {
   if (!isLogarithmic(loss)) {
-    const share = loss.kind === 'quantile' ? loss.quantile : 0.5;
-    const place = Math.min(rows.count - 1, Math.floor(share * rows.count));
-    return rows.sortedAt(truth, [place])[0]!;
+    const level = loss.kind === 'quantile' ? loss.quantile : 0.5;
+    const rank = Math.min(rows.count - 1, Math.floor(level * rows.count));
+    return rows.sortedAt(truth, [rank])[0]!;
   }
   return rows.sum(truth) / rows.sum(exposure);
 }
 
 /** Skips rows without a true value. `exposures`: the time or size that each value was counted over; default 1. */
-export function judgeLoss(
-  loss: NumberLoss,
+export function evaluateLoss(
+  loss: RegressionLoss,
   numbers: ArrayLike<number>,
   {
     predicted,
     exposures,
   }: { readonly predicted: ArrayLike<number>; readonly exposures?: ArrayLike<number> | undefined },
 ): LossReport {
-  const rows = openKnownRows(numbers);
+  const rows = createLabelledRows(numbers);
   const truth = (row: number) => numbers[row]!;
   const exposure = exposures === undefined ? () => 1 : (row: number) => exposures[row]!;
-  const guess = guessOf(loss, rows, truth, exposure);
-  const mean = (of: Of, power = 1) =>
-    rows.sum((row) => lossOfNumber(loss, truth(row), of(row)) ** power) / rows.count;
-  const own = (row: number) => predicted[row]!;
-  const value = mean(own);
+  const baseline = fitBaseline(loss, rows, truth, exposure);
+  const mean = (predict: RowValue, power = 1) =>
+    rows.sum((row) => computeRowLoss(loss, truth(row), predict(row)) ** power) / rows.count;
+  const prediction = (row: number) => predicted[row]!;
+  const value = mean(prediction);
   return {
     name: lossNames[loss.kind],
     value,
-    margin: marginOfMean(value, mean(own, 2), rows.count),
-    guess: mean((row) => guess * exposure(row)),
+    margin: meanMargin(value, mean(prediction, 2), rows.count),
+    guess: mean((row) => baseline * exposure(row)),
   };
 }

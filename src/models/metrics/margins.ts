@@ -5,29 +5,32 @@
 import type { ClassReport } from './report.ts';
 
 /** 95 % of a normal distribution lie within this many standard errors of its mean. */
-export const normalWidth = 1.96;
+export const Z_95 = 1.96;
 
 /** Distance from `right / rows` to the farther end of its Wilson interval. */
-export function marginOfShare(right: number, rows: number): number {
-  const [share, spread] = [right / rows, normalWidth ** 2 / rows];
-  const middle = (share + spread / 2) / (1 + spread);
-  const half = Math.sqrt(spread * share * (1 - share) + spread ** 2 / 4) / (1 + spread);
-  return half + Math.abs(middle - share);
+export function proportionMargin(right: number, rows: number): number {
+  const [p, k] = [right / rows, Z_95 ** 2 / rows];
+  const middle = (p + k / 2) / (1 + k);
+  const half = Math.sqrt(k * p * (1 - p) + k ** 2 / 4) / (1 + k);
+  return half + Math.abs(middle - p);
 }
 
 /** Margin of the mean of some numbers. `squares`: the mean of their squares. */
-export const marginOfMean = (mean: number, squares: number, rows: number): number =>
-  normalWidth * Math.sqrt(Math.max(0, squares - mean ** 2) / Math.max(1, rows - 1));
+export const meanMargin = (mean: number, squares: number, rows: number): number =>
+  Z_95 * Math.sqrt(Math.max(0, squares - mean ** 2) / Math.max(1, rows - 1));
 
 /**
  * True if the model is not significantly better than always predicting the most frequent label. Both are scored on the
  * same rows, so only rows where exactly one of them is right count (McNemar 1947).
  */
-export function isLikeGuess({ classes, guess }: Pick<ClassReport, 'classes' | 'guess'>): boolean {
+export function isNoBetterThanBaseline({
+  classes,
+  guess,
+}: Pick<ClassReport, 'classes' | 'guess'>): boolean {
   let [gained, lost] = [0, 0];
   for (const { label, rows, right } of classes) {
     if (label === guess.label) lost += rows - right;
     else gained += right;
   }
-  return gained - lost <= normalWidth * Math.sqrt(gained + lost);
+  return gained - lost <= Z_95 * Math.sqrt(gained + lost);
 }

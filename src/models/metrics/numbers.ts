@@ -1,65 +1,76 @@
 // Evaluates predicted numbers.
 //
 //   rmse   √(mean of the squared errors)      r2   1 − Σ squared errors / Σ squared distances from the mean
-import { openKnownRows, type KnownRows, type Of } from './known-rows.ts';
-import { judgeLoss, type NumberLoss } from './losses.ts';
-import { marginOfMean } from './margins.ts';
+import { createLabelledRows, type LabelledRows, type RowValue } from './labelled-rows.ts';
+import { evaluateLoss, type RegressionLoss } from './losses.ts';
+import { meanMargin } from './margins.ts';
 import type { Decile, IntervalReport, NumberReport } from './report.ts';
 
 const parts = 10;
 
 const square = (value: number) => value * value;
 
-function medianOf({ count, sortedAt }: KnownRows, of: Of): number {
+function computeMedian({ count, sortedAt }: LabelledRows, getValue: RowValue): number {
   const middle = count >> 1;
-  const [low = 0, high = low] = sortedAt(of, count % 2 === 1 ? [middle] : [middle - 1, middle]);
+  const [low = 0, high = low] = sortedAt(
+    getValue,
+    count % 2 === 1 ? [middle] : [middle - 1, middle],
+  );
   return (low + high) / 2;
 }
 
 /** Divides the rows into deciles of their true values. Equal values stay together. */
-function decilesOf({ count, each, sortedAt }: KnownRows, truth: Of, error: Of): Decile[] {
-  const places = Array.from({ length: parts }, (_, i) => {
+function computeDeciles(
+  { count, each, sortedAt }: LabelledRows,
+  truth: RowValue,
+  error: RowValue,
+): Decile[] {
+  const ranks = Array.from({ length: parts }, (_, i) => {
     return Math.round(((i + 1) * count) / parts) - 1;
   });
   const last = sortedAt(
     truth,
-    places.filter((place) => place >= 0),
+    ranks.filter((rank) => rank >= 0),
   );
   const ends = Float64Array.from(new Set(last));
-  const found = Array.from(ends, (to) => ({ from: to, to, rows: 0, sum: 0, absolute: 0 }));
+  const deciles = Array.from(ends, (to) => ({ from: to, to, rows: 0, sum: 0, absolute: 0 }));
   each((row) => {
-    const [number, own] = [truth(row), error(row)];
+    const [number, residual] = [truth(row), error(row)];
     let part = 0;
     while (number > ends[part]!) part += 1;
-    const decile = found[part]!;
+    const decile = deciles[part]!;
     decile.from = Math.min(decile.from, number);
     decile.rows += 1;
-    decile.sum += own;
-    decile.absolute += Math.abs(own);
+    decile.sum += residual;
+    decile.absolute += Math.abs(residual);
   });
-  return found.map(({ sum, absolute, ...decile }) => {
+  return deciles.map(({ sum, absolute, ...decile }) => {
     return { ...decile, meanError: sum / decile.rows, meanAbsoluteError: absolute / decile.rows };
   });
 }
 
 /** The loss and exposures that the model was trained with. */
-type Learnt = {
-  readonly loss?: NumberLoss | undefined;
+type EvaluationExtras = {
+  readonly loss?: RegressionLoss | undefined;
   readonly exposures?: ArrayLike<number> | undefined;
   /** Prediction interval of each row. */
-  readonly ends?: Ends | undefined;
+  readonly ends?: Intervals | undefined;
   /** The numbers are days since 1970. */
   readonly dated?: true | undefined;
 };
 
-type Ends = {
+type Intervals = {
   readonly percent: number;
   readonly low: ArrayLike<number>;
   readonly high: ArrayLike<number>;
 };
 
 /** Counts the rows whose number lies in their interval. */
-function judgeEnds({ count, sum }: KnownRows, { percent, low, high }: Ends, truth: Of) {
+function evaluateIntervals(
+  { count, sum }: LabelledRows,
+  { percent, low, high }: Intervals,
+  truth: RowValue,
+) {
   const isInside = (row: number) => truth(row) >= low[row]! && truth(row) <= high[row]!;
   return {
     percent,
@@ -69,19 +80,19 @@ function judgeEnds({ count, sum }: KnownRows, { percent, low, high }: Ends, trut
 }
 
 /** Skips rows without a true value; undefined if no row has one. */
-export function judgeNumbers(
+export function evaluateNumbers(
   numbers: ArrayLike<number>,
   predicted: ArrayLike<number>,
-  { loss, exposures, ends, dated }: Learnt = {},
+  { loss, exposures, ends, dated }: EvaluationExtras = {},
 ): NumberReport | undefined {
-  const known = openKnownRows(numbers);
-  const { count: rows, sum } = known;
+  const labelled = createLabelledRows(numbers);
+  const { count: rows, sum } = labelled;
   if (rows === 0) return undefined;
   const truth = (row: number) => numbers[row]!;
   const error = (row: number) => predicted[row]! - truth(row);
   const size = (row: number) => Math.abs(error(row));
   const mean = sum(truth) / rows;
-  const spread = sum((row) => square(truth(row) - mean));
+  const totalSquares = sum((row) => square(truth(row) - mean));
   const squares = sum((row) => square(error(row)));
   const meanAbsoluteError = sum(size) / rows;
   return {
@@ -89,27 +100,26 @@ export function judgeNumbers(
     rows,
     rmse: Math.sqrt(squares / rows),
     meanAbsoluteError,
-    margin: marginOfMean(meanAbsoluteError, squares / rows, rows),
-    medianAbsoluteError: medianOf(known, size),
-    r2: spread > 0 ? 1 - squares / spread : null,
+    margin: meanMargin(meanAbsoluteError, squares / rows, rows),
+    medianAbsoluteError: computeMedian(labelled, size),
+    r2: totalSquares > 0 ? 1 - squares / totalSquares : null,
     guess: {
       value: mean,
-      rmse: Math.sqrt(spread / rows),
+      rmse: Math.sqrt(totalSquares / rows),
       meanAbsoluteError: sum((row) => Math.abs(truth(row) - mean)) / rows,
     },
-    ...(loss && { loss: judgeLoss(loss, numbers, { predicted, exposures }) }),
-    ...(ends && { interval: judgeEnds(known, ends, truth) }),
+    ...(loss && { loss: evaluateLoss(loss, numbers, { predicted, exposures }) }),
+    ...(ends && { interval: evaluateIntervals(labelled, ends, truth) }),
     ...(dated && { dated }),
-    deciles: decilesOf(known, truth, error),
+    deciles: computeDeciles(labelled, truth, error),
   };
 }
 
-/** Predictions of some rows. */
-type Said = Omit<Learnt, 'loss'> & { readonly values: ArrayLike<number> };
+type PredictionBatch = Omit<EvaluationExtras, 'loss'> & { readonly values: ArrayLike<number> };
 
-export type NumberJudge = {
+export type NumberEvaluator = {
   /** Adds a batch of predictions that starts at row `first`. */
-  add(said: Said, first: number): void;
+  add(batch: PredictionBatch, first: number): void;
   /** Undefined if no row has a true value. */
   end(): NumberReport | undefined;
   /** The predictions for all rows. */
@@ -117,12 +127,18 @@ export type NumberJudge = {
 };
 
 /** Evaluates predictions batch by batch. The first batch determines whether there are exposures and intervals. */
-export function openNumberJudge(
-  { values: some, loss, exposures, ends, dated }: Said & Pick<Learnt, 'loss'>,
+export function createNumberEvaluator(
+  {
+    values: firstValues,
+    loss,
+    exposures,
+    ends,
+    dated,
+  }: PredictionBatch & Pick<EvaluationExtras, 'loss'>,
   truth: ArrayLike<number>,
-): NumberJudge {
+): NumberEvaluator {
   const numbers = () => new Float64Array(truth.length);
-  const values = some instanceof Float32Array ? new Float32Array(truth.length) : numbers();
+  const values = firstValues instanceof Float32Array ? new Float32Array(truth.length) : numbers();
   const all = {
     loss,
     dated,
@@ -131,12 +147,12 @@ export function openNumberJudge(
   };
   return {
     values,
-    add(said, first) {
-      values.set(said.values, first);
-      all.exposures?.set(said.exposures ?? [], first);
-      all.ends?.low.set(said.ends?.low ?? [], first);
-      all.ends?.high.set(said.ends?.high ?? [], first);
+    add(batch, first) {
+      values.set(batch.values, first);
+      all.exposures?.set(batch.exposures ?? [], first);
+      all.ends?.low.set(batch.ends?.low ?? [], first);
+      all.ends?.high.set(batch.ends?.high ?? [], first);
     },
-    end: () => judgeNumbers(truth, values, all),
+    end: () => evaluateNumbers(truth, values, all),
   };
 }

@@ -7,14 +7,17 @@
 type Ranking = { readonly auc: number; readonly averagePrecision: number };
 
 /** Numbers of positive and negative rows that have at least this score. */
-export type Step = {
+export type ThresholdStep = {
   readonly score: number;
   readonly positives: number;
   readonly negatives: number;
 };
 
 /** Yields a step for each distinct score, the largest first. Sorts both arrays in place, and stops at NaN. */
-export function* descend(positives: Float64Array, negatives: Float64Array): Generator<Step> {
+export function* sweepThresholds(
+  positives: Float64Array,
+  negatives: Float64Array,
+): Generator<ThresholdStep> {
   positives.sort();
   negatives.sort();
   let [p, n] = [positives.length, negatives.length];
@@ -28,20 +31,20 @@ export function* descend(positives: Float64Array, negatives: Float64Array): Gene
 }
 
 /** Undefined if one side has no rows, or if scores are NaN. */
-export function judgeRanking(
+export function evaluateRanking(
   positives: Float64Array,
   negatives: Float64Array,
 ): Ranking | undefined {
   if (positives.length === 0 || negatives.length === 0) return undefined;
-  let [taken, passed, ordered, precisions] = [0, 0, 0, 0];
-  for (const step of descend(positives, negatives)) {
-    const found = step.positives - taken;
-    ordered += found * (negatives.length - (passed + step.negatives) / 2);
-    precisions += found * (step.positives / (step.positives + step.negatives));
-    taken = step.positives;
-    passed = step.negatives;
+  let [truePositives, falsePositives, ordered, precisions] = [0, 0, 0, 0];
+  for (const step of sweepThresholds(positives, negatives)) {
+    const added = step.positives - truePositives;
+    ordered += added * (negatives.length - (falsePositives + step.negatives) / 2);
+    precisions += added * (step.positives / (step.positives + step.negatives));
+    truePositives = step.positives;
+    falsePositives = step.negatives;
   }
-  if (taken < positives.length) return undefined;
+  if (truePositives < positives.length) return undefined;
   return {
     auc: ordered / (positives.length * negatives.length),
     averagePrecision: precisions / positives.length,

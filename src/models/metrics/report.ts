@@ -4,7 +4,7 @@ import type { LossReport } from './loss-report.ts';
 /** Number of rows of class `from` that were predicted as class `to`. Both are class indices. */
 export type Mistake = { readonly from: number; readonly to: number; readonly rows: number };
 
-export type OneClass = {
+export type ClassMetrics = {
   readonly label: string;
   /** `rows`: rows that belong to this class. `said`: rows predicted as this class. `right`: rows that are both. */
   readonly rows: number;
@@ -31,8 +31,8 @@ export type ClassReport = {
   /** Accuracy of always predicting the most frequent label. */
   readonly guess: { readonly label: string; readonly accuracy: number };
   /** The model's classes, and then those that only the rows have. */
-  readonly classes: readonly OneClass[];
-  /** The class of interest; absent for more than two classes, unless the training named one. */
+  readonly classes: readonly ClassMetrics[];
+  /** The positive class; absent for more than two classes, unless the training named one. */
   readonly wanted?: string;
   /** Confusion matrix: true classes by predicted ones; absent above 100 classes. */
   readonly confusion?: readonly (readonly number[])[];
@@ -42,7 +42,7 @@ export type ClassReport = {
   readonly balancedAccuracy: number;
   /** Mean F1 of the classes that have rows or are predicted. */
   readonly macroF1: number;
-  /** Scores of the class of interest if there are two classes, else means over all classes. */
+  /** Scores of the positive class if there are two classes, else means over all classes. */
   readonly auc?: number;
   readonly averagePrecision?: number;
   /** Log loss of the model's probabilities, which are clipped at 2⁻⁵². */
@@ -96,7 +96,7 @@ export type NumberReport = {
 export type Report = ClassReport | NumberReport;
 
 /** The headline metrics of a report, by name. */
-export function metricsIn(report: Report): Readonly<Record<string, number>> {
+export function extractMetrics(report: Report): Readonly<Record<string, number>> {
   if (report.kind === 'numbers') {
     const { rmse, meanAbsoluteError, medianAbsoluteError, r2, loss } = report;
     return {

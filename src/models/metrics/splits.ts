@@ -3,8 +3,8 @@
 import { SystemError } from '../../base/errors.ts';
 import { createPrng, type Prng } from '../../base/prng.ts';
 
-/** Facts about the rows besides their columns. */
-export type RowFacts = {
+/** Attributes of the rows besides their columns. */
+export type RowAttributes = {
   readonly rows: number;
   /** If the labels are classes, splits are stratified by them. */
   readonly labels?: ArrayLike<unknown> | undefined;
@@ -13,24 +13,26 @@ export type RowFacts = {
   readonly times?: ArrayLike<number> | undefined;
 };
 
-/** Selects the facts of some rows. */
-export function factsOf({ labels, groups, times }: RowFacts, some: Int32Array): RowFacts {
+export function selectAttributes(
+  { labels, groups, times }: RowAttributes,
+  indices: Int32Array,
+): RowAttributes {
   return {
-    rows: some.length,
-    labels: labels && Array.from(some, (row) => labels[row]),
-    groups: groups && some.map((row) => groups[row]!),
-    times: times && Float64Array.from(some, (row) => times[row]!),
+    rows: indices.length,
+    labels: labels && Array.from(indices, (row) => labels[row]),
+    groups: groups && indices.map((row) => groups[row]!),
+    times: times && Float64Array.from(indices, (row) => times[row]!),
   };
 }
 
 /** Row indices, ascending. */
-export type Split = { readonly train: Int32Array; readonly held: Int32Array };
+export type Split = { readonly train: Int32Array; readonly holdout: Int32Array };
 
-type Cut = { readonly folds: number; readonly seed: number };
+type FoldOptions = { readonly folds: number; readonly seed: number };
 
-function checkFolds(folds: number, most: number, of: string): void {
-  if (Number.isInteger(folds) && folds >= 2 && folds <= most) return;
-  const rule = `folds must be an integer from 2 to ${most}, the number of ${of}`;
+function checkFolds(folds: number, max: number, unit: string): void {
+  if (Number.isInteger(folds) && folds >= 2 && folds <= max) return;
+  const rule = `folds must be an integer from 2 to ${max}, the number of ${unit}`;
   throw new SystemError('ERR_CONFIG', `${rule}, got ${folds}`);
 }
 
@@ -38,8 +40,7 @@ function checkFolds(folds: number, most: number, of: string): void {
 const areClasses = (labels: ArrayLike<unknown>) =>
   new Set(Array.from(labels)).size <= labels.length / 2;
 
-/** The rows in random order. */
-function drawn(rows: number, prng: Prng): Int32Array {
+function randomOrder(rows: number, prng: Prng): Int32Array {
   // Packs each row with a random key in the high 32 bits. Such 64-bit words sort without a comparator or objects.
   const words = new Uint32Array(2 * rows);
   for (let row = 0; row < rows; row++) {
@@ -53,15 +54,15 @@ function drawn(rows: number, prng: Prng): Int32Array {
 }
 
 /** The rows grouped by class, shuffled within each. Dealing them out in turn gives stratified folds. */
-function shuffled({ rows, labels }: RowFacts, prng: Prng): Int32Array {
-  const order = drawn(rows, prng);
+function stratifiedOrder({ rows, labels }: RowAttributes, prng: Prng): Int32Array {
+  const order = randomOrder(rows, prng);
   if (labels === undefined || !areClasses(labels)) return order;
   const members = new Map<string, number[]>();
   for (const row of order) {
     const label = String(labels[row]);
-    const own = members.get(label);
-    if (own === undefined) members.set(label, [row]);
-    else own.push(row);
+    const rowsOfClass = members.get(label);
+    if (rowsOfClass === undefined) members.set(label, [row]);
+    else rowsOfClass.push(row);
   }
   const classes = [...members.keys()].sort();
   return Int32Array.from(classes.flatMap((label) => members.get(label)!));
@@ -71,43 +72,43 @@ function shuffled({ rows, labels }: RowFacts, prng: Prng): Int32Array {
  * Assigns groups to folds, largest group first, each to the fold that is least full. Returns the fold of each row.
  * `first`: the size of the first fold relative to the others.
  */
-function foldsOfGroups(groups: Int32Array, { folds, seed }: Cut, first = 1): Int32Array {
+function assignGroupFolds(groups: Int32Array, { folds, seed }: FoldOptions, first = 1): Int32Array {
   const sizes = new Map<number, number>();
   for (const group of groups) sizes.set(group, (sizes.get(group) ?? 0) + 1);
   checkFolds(folds, sizes.size, 'groups');
   const prng = createPrng(seed);
-  const own = [...sizes].map(([group, rows]) => ({ group, rows, key: prng.uint32() }));
-  own.sort((a, b) => b.rows - a.rows || a.key - b.key);
+  const sorted = [...sizes].map(([group, rows]) => ({ group, rows, key: prng.uint32() }));
+  sorted.sort((a, b) => b.rows - a.rows || a.key - b.key);
   const filled = new Float64Array(folds);
-  const foldOf = new Map<number, number>();
-  for (const { group, rows } of own) {
+  const foldByGroup = new Map<number, number>();
+  for (const { group, rows } of sorted) {
     const fold = filled.indexOf(Math.min(...filled));
-    foldOf.set(group, fold);
+    foldByGroup.set(group, fold);
     filled[fold]! += fold === 0 ? rows / first : rows;
   }
-  return Int32Array.from(groups, (group) => foldOf.get(group)!);
+  return Int32Array.from(groups, (group) => foldByGroup.get(group)!);
 }
 
 /** The fold of each row. @throws ERR_CONFIG for more folds than rows or groups */
-export function foldsOf(facts: RowFacts, { folds, seed }: Cut): Int32Array {
-  if (facts.groups !== undefined) return foldsOfGroups(facts.groups, { folds, seed });
-  checkFolds(folds, facts.rows, 'rows');
-  const fold = new Int32Array(facts.rows);
-  shuffled(facts, createPrng(seed)).forEach((row, i) => (fold[row] = i % folds));
+export function assignFolds(attributes: RowAttributes, { folds, seed }: FoldOptions): Int32Array {
+  if (attributes.groups !== undefined) return assignGroupFolds(attributes.groups, { folds, seed });
+  checkFolds(folds, attributes.rows, 'rows');
+  const fold = new Int32Array(attributes.rows);
+  stratifiedOrder(attributes, createPrng(seed)).forEach((row, i) => (fold[row] = i % folds));
   return fold;
 }
 
-function rowsWhere(rows: number, holds: (row: number) => boolean): Int32Array {
-  const found = new Int32Array(rows);
+function filterRows(rows: number, holds: (row: number) => boolean): Int32Array {
+  const matches = new Int32Array(rows);
   let count = 0;
-  for (let row = 0; row < rows; row++) if (holds(row)) found[count++] = row;
-  return found.slice(0, count);
+  for (let row = 0; row < rows; row++) if (holds(row)) matches[count++] = row;
+  return matches.slice(0, count);
 }
 
 /** Holds out one fold, and trains on the others. */
-const splitAt = (fold: Int32Array, own: number): Split => ({
-  train: rowsWhere(fold.length, (row) => fold[row] !== own),
-  held: rowsWhere(fold.length, (row) => fold[row] === own),
+const splitAt = (fold: Int32Array, holdoutFold: number): Split => ({
+  train: filterRows(fold.length, (row) => fold[row] !== holdoutFold),
+  holdout: filterRows(fold.length, (row) => fold[row] === holdoutFold),
 });
 
 /**
@@ -118,67 +119,70 @@ const groupParts = 3;
 
 /** Trains on the rows up to time `after`, and tests on the later rows up to `until`. */
 function splitByTime(
-  { rows, times = [], groups = new Int32Array(0) }: RowFacts,
+  { rows, times = [], groups = new Int32Array(0) }: RowAttributes,
   { after, until, part, seed }: { after: number; until: number; part: number; seed: number },
 ): Split {
   const isPast = (row: number) => times[row]! <= after;
   const isNext = (row: number) => times[row]! > after && times[row]! <= until;
-  const [past, next] = [isPast, isNext].map((isOwn) => {
-    return new Set(groups.filter((_, row) => isOwn(row)));
+  const [past, next] = [isPast, isNext].map((matches) => {
+    return new Set(groups.filter((_, row) => matches(row)));
   });
   const prng = createPrng(seed);
   const both = [...next!].filter((group) => past!.has(group));
   const order = both.map((group) => ({ group, key: prng.uint32() })).sort((a, b) => a.key - b.key);
   const parts = Math.min(groupParts, order.length);
-  const tried = new Set(
+  const holdoutGroups = new Set(
     order.filter((_, i) => i % parts === part % parts).map(({ group }) => group),
   );
-  const isNew = (row: number) => !past!.has(groups[row]!) || tried.has(groups[row]!);
-  const held = rowsWhere(rows, (row) => isNext(row) && isNew(row));
-  const train = rowsWhere(rows, (row) => isPast(row) && !tried.has(groups[row]!));
-  if (train.length > 0 && held.length > 0) return { train, held };
+  const isNew = (row: number) => !past!.has(groups[row]!) || holdoutGroups.has(groups[row]!);
+  const holdout = filterRows(rows, (row) => isNext(row) && isNew(row));
+  const train = filterRows(rows, (row) => isPast(row) && !holdoutGroups.has(groups[row]!));
+  if (train.length > 0 && holdout.length > 0) return { train, holdout };
   const rule = 'the rows must have enough different times for a past and a future';
   throw new SystemError('ERR_CONFIG', `${rule}, got ${new Set(Array.from(times)).size}`);
 }
 
-/** The quantiles of the rows' times at `shares`. */
-function timeAt({ times = [] }: RowFacts, shares: readonly number[]): number[] {
+/** The quantiles of the rows' times at `levels`. */
+function timeQuantiles({ times = [] }: RowAttributes, levels: readonly number[]): number[] {
   const sorted = Float64Array.from(times)
     .filter((time) => !Number.isNaN(time))
     .sort();
-  return shares.map((share) => sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? NaN);
+  return levels.map((level) => sorted[Math.max(0, Math.ceil(level * sorted.length) - 1)] ?? NaN);
 }
 
 /**
  * Cross-validation: every row is tested once, by a model trained on the other folds. With times, each part is tested by
  * a model trained on the earlier parts, and the first part is never tested. @throws ERR_CONFIG
  */
-export function crossSplits(facts: RowFacts, cut: Cut): readonly Split[] {
-  const { folds } = cut;
-  if (facts.times !== undefined) {
-    checkFolds(folds, facts.rows - 1, 'rows less one');
-    const ends = timeAt(
-      facts,
+export function createCrossValidationSplits(
+  attributes: RowAttributes,
+  options: FoldOptions,
+): readonly Split[] {
+  const { folds } = options;
+  if (attributes.times !== undefined) {
+    checkFolds(folds, attributes.rows - 1, 'rows less one');
+    const ends = timeQuantiles(
+      attributes,
       Array.from({ length: folds + 1 }, (_, part) => (part + 1) / (folds + 1)),
     );
     return ends.slice(1).map((until, part) => {
-      return splitByTime(facts, { after: ends[part]!, until, part, seed: cut.seed });
+      return splitByTime(attributes, { after: ends[part]!, until, part, seed: options.seed });
     });
   }
-  const fold = foldsOf(facts, cut);
-  return Array.from({ length: folds }, (_, own) => splitAt(fold, own));
+  const fold = assignFolds(attributes, options);
+  return Array.from({ length: folds }, (_, holdoutFold) => splitAt(fold, holdoutFold));
 }
 
 /** Holds out a share of the rows for testing; the latest ones if rows have times. @throws ERR_CONFIG */
-export function holdBack(
-  facts: RowFacts,
+export function createHoldoutSplit(
+  attributes: RowAttributes,
   { share, seed }: { readonly share: number; readonly seed: number },
 ): Split {
-  if (facts.times !== undefined) {
-    const [cut = 0] = timeAt(facts, [1 - share]);
-    return splitByTime(facts, { after: cut, until: Infinity, part: 0, seed });
+  if (attributes.times !== undefined) {
+    const [cutoff = 0] = timeQuantiles(attributes, [1 - share]);
+    return splitByTime(attributes, { after: cutoff, until: Infinity, part: 0, seed });
   }
-  const { rows, groups } = facts;
+  const { rows, groups } = attributes;
   if (groups !== undefined) {
     const { size } = new Set(groups);
     if (size < 2) {
@@ -187,10 +191,12 @@ export function holdBack(
     }
     const folds = Math.min(Math.max(2, Math.round(1 / share)), size);
     const first = (share * (folds - 1)) / (1 - share);
-    return splitAt(foldsOfGroups(groups, { folds, seed }, first), 0);
+    return splitAt(assignGroupFolds(groups, { folds, seed }, first), 0);
   }
   checkFolds(2, rows, 'rows');
   const side = new Int32Array(rows);
-  shuffled(facts, createPrng(seed)).forEach((row, i) => (side[row] = i % (1 / share) < 1 ? 0 : 1));
+  stratifiedOrder(attributes, createPrng(seed)).forEach(
+    (row, i) => (side[row] = i % (1 / share) < 1 ? 0 : 1),
+  );
   return splitAt(side, 0);
 }

@@ -8,32 +8,32 @@
 //
 // Scales and k are chosen by leave-one-out predictions of training rows: by the log loss for classes, and the
 // squared error for numbers. With equal votes this choice counts half a vote for a class without any: one such row
-// would otherwise rule out every small k. The objective is the error of these predictions: the share of wrong classes, or the mean
+// would otherwise rule out every small k. The objective is the error of these predictions: the fraction of wrong classes, or the mean
 // squared error. A warm start appends the new rows to the model's rows.
 import { defineModel } from '../core/define.ts';
-import type { Learnt } from '../core/learnt.ts';
-import { judgedClasses } from '../core/judged.ts';
-import { labelsFor, taskOf } from '../core/labels.ts';
+import type { FitResult } from '../core/fit-result.ts';
+import { readClassPredictions } from '../core/scoring.ts';
+import { labellingForTask, resolveTask } from '../core/labels.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { placeIntegers } from '../../engine/memory/integer-arrays.ts';
+import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Axes, Remapping } from '../core/axes.ts';
 import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
-import { choice, flag, integer, type ValuesOf } from '../core/options.ts';
+import { choice, flag, integer, type OptionValues } from '../core/options.ts';
 import type { Predictions } from '../core/predictions.ts';
-import { bufferOf } from '../core/run.ts';
-import type { Stored } from '../store/stored-rules.ts';
-import { countWeights, weightsOption } from '../core/weighing.ts';
+import { bufferAddress } from '../core/run.ts';
+import type { StateRules } from '../store/stored-rules.ts';
+import { countWeights, weightsOption } from '../core/sample-weights.ts';
 import { upTo } from '../../base/lists.ts';
 import { limitResample, resampleRows, takeUnweighted } from '../resample.ts';
 import {
-  bestOf,
-  findLike,
-  judge,
+  findBestChoice,
+  findNeighbours,
+  evaluateLeaveOneOut,
   neighboursBytes,
-  place,
-  suitsAlike,
-  type NeighboursFacts,
+  storePoints,
+  shouldStandardize,
+  type NeighboursMetadata,
 } from './search.ts';
 import { votes } from './votes.ts';
 
@@ -57,17 +57,19 @@ const options = {
   ...weightsOption,
 };
 
-/** The values of k that are tried. */
-const tried = [1, 2, 3, 5, 8, 12, 18, 25, 40, 60];
+const candidateKs = [1, 2, 3, 5, 8, 12, 18, 25, 40, 60];
 
-function state(stored: Stored): void {
+function checkState(stored: StateRules): void {
   const [rows, features] = [stored.count('rows', 1), stored.count('features', 1)];
   stored.count('neighbours', 1);
   const { length: K } = stored.texts('classes');
   if (stored.length('starts') > 0) {
     const entries = stored.count('entries', 0);
-    const listed = stored.starts('starts', rows);
-    stored.check(listed === entries, `"entries" must be ${listed}, as the tensor "starts" says`);
+    const storedEntries = stored.starts('starts', rows);
+    stored.check(
+      storedEntries === entries,
+      `"entries" must be ${storedEntries}, as the tensor "starts" says`,
+    );
     stored.integers('columns', entries, [0, features]);
     stored.floats('points', [entries]);
   } else stored.floats('points', [rows, features]);
@@ -88,7 +90,7 @@ function remapEntries(arena: Arena, { tensors }: TrainedModel, { columns }: Rema
     const entries = arena.i32.subarray(tensor.at / 4, tensor.at / 4 + tensor.shape[0]!);
     return {
       ...tensor,
-      at: placeIntegers(
+      at: allocateIntegers(
         arena,
         entries.map((column) => columns[column]!),
       ),
@@ -102,9 +104,12 @@ function neighboursAxes({ facts }: TrainedModel): Axes {
   return { tensors: { ...scaling, ...points }, remap: remapEntries, learnsFromOneClass: true };
 }
 
-type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
+type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 
-/** Each row as often as it weighs, so that it is as many neighbours; undefined for fractional or too large weights. */
+/**
+ * Repeats each row by its weight, so that it counts as that many neighbours; undefined for fractional or too large
+ * weights.
+ */
 function repeatRows({ host }: Session, data: Samples): Int32Array | undefined {
   const { areWhole = false, sum = 0 } = data.weights ?? {};
   if (!areWhole || sum > limitResample(data)) return undefined;
@@ -115,50 +120,52 @@ function repeatRows({ host }: Session, data: Samples): Int32Array | undefined {
  * Names of the model's existing rows and of the new ones, if all have names. If rows of a table without names are
  * dropped or repeated for their weights, they are named by their row numbers.
  */
-function allNames(
+function collectRowNames(
   { ids, rows, rowNumbers }: Samples,
   repeated: Int32Array | undefined,
   from: Request['from'],
-): Pick<NeighboursFacts, 'names'> {
-  const known = from === undefined ? [] : (from.facts as NeighboursFacts).names;
+): Pick<NeighboursMetadata, 'names'> {
+  const existing = from === undefined ? [] : (from.facts as NeighboursMetadata).names;
   // Do not split a part with a single row: it may be a file name that contains a newline.
-  const own = (ids?.parts ?? []).flatMap((part) =>
+  const newNames = (ids?.parts ?? []).flatMap((part) =>
     part.rows === 1 ? [part.lines] : part.lines.split('\n'),
   );
-  const hasNames = own.length === rows;
-  if (known === undefined || (!hasNames && !rowNumbers && !repeated)) return {};
+  const hasNames = newNames.length === rows;
+  if (existing === undefined || (!hasNames && !rowNumbers && !repeated)) return {};
   const names = Array.from(repeated ?? upTo(rows), (row) =>
-    hasNames ? own[row]! : String((rowNumbers?.[row] ?? row) + 1),
+    hasNames ? newNames[row]! : String((rowNumbers?.[row] ?? row) + 1),
   );
-  return { names: [...known, ...names] };
+  return { names: [...existing, ...names] };
 }
 
-async function keepRows(
+async function storeRows(
   session: Session,
-  { data: all, options: given, from }: Request,
-): Promise<Learnt> {
-  const repeated = repeatRows(session, all);
-  const data = repeated ? takeUnweighted(session.host.arena, all, repeated) : all;
-  const task = taskOf(data, given.task);
-  const { neighbours: own, votes: kind } = given;
-  const asked = { choices: own === undefined ? tried : [own], votes: kind };
-  const isNew = from === undefined && given.standardize === undefined;
-  const standardize = isNew ? await suitsAlike(session, data, asked) : given.standardize === true;
-  const placed = await place(session, data, { from, standardize });
-  const found = await judge(session, data, placed, asked);
-  const best = bestOf(found);
-  const { accuracy, rmse = 0 } = found[best]!;
+  { data: allData, options: values, from }: Request,
+): Promise<FitResult> {
+  const repeated = repeatRows(session, allData);
+  const data = repeated ? takeUnweighted(session.host.arena, allData, repeated) : allData;
+  const task = resolveTask(data, values.task);
+  const { neighbours: k, votes: kind } = values;
+  const search = { choices: k === undefined ? candidateKs : [k], votes: kind };
+  const isNew = from === undefined && values.standardize === undefined;
+  const standardize = isNew
+    ? await shouldStandardize(session, data, search)
+    : values.standardize === true;
+  const stored = await storePoints(session, data, { from, standardize });
+  const metrics = await evaluateLeaveOneOut(session, data, stored, search);
+  const best = findBestChoice(metrics);
+  const { accuracy, rmse = 0 } = metrics[best]!;
   // Leave-one-out is impossible with a single row, so the error then counts as 0.
   const error = accuracy === undefined ? rmse ** 2 : 1 - accuracy;
   return {
-    run: placed.run,
-    tensors: placed.tensors,
+    run: stored.run,
+    tensors: stored.tensors,
     facts: {
       task,
-      ...placed.facts,
-      neighbours: asked.choices[best]!,
+      ...stored.facts,
+      neighbours: search.choices[best]!,
       votes: kind,
-      ...allNames(all, repeated, from),
+      ...collectRowNames(allData, repeated, from),
     },
     passes: 1,
     objective: error,
@@ -171,27 +178,33 @@ export const neighbours = defineModel({
   purpose: 'column',
   everyday: ['neighbours', 'task', 'weights'],
   ...({ input: 'samples', whole: true, ids: true } as const),
-  labelsBy: ({ task = 'auto' }) => labelsFor(String(task)),
+  labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options,
   defaultPasses: 1,
   unused: () => {
-    const why = 'because it only keeps the rows';
-    return { consistency: why, staleness: why, audit: why, tolerance: why, passes: why };
+    const reason = 'because it only keeps the rows';
+    return {
+      consistency: reason,
+      staleness: reason,
+      audit: reason,
+      tolerance: reason,
+      passes: reason,
+    };
   },
   needs: neighboursBytes,
-  state,
+  state: checkState,
   axes: neighboursAxes,
   sampleWeights: { scale: 'counts' },
-  train: keepRows,
+  train: storeRows,
   async predict(session, trained, data): Promise<Predictions> {
-    const { classes, votes: kind } = trained.facts as NeighboursFacts;
-    const { run, beside } = await findLike(session, trained, data);
+    const { classes, votes: kind } = trained.facts as NeighboursMetadata;
+    const { run, beside } = await findNeighbours(session, trained, data);
     if (classes.length === 0) {
-      const at = bufferOf(run, 'numbers') / 8;
+      const at = bufferAddress(run, 'numbers') / 8;
       const values = session.host.arena.f64.subarray(at, at + data.rows);
       const numbers = kind === 'nearer' ? Float32Array.from(values) : values;
       return { kind: 'numbers', values: numbers, beside };
     }
-    return { ...judgedClasses(session, run, data.rows, classes), beside };
+    return { ...readClassPredictions(session, run, data.rows, classes), beside };
   },
 });

@@ -1,6 +1,6 @@
 // Searches the nearest points (../core/parallel/points.ts) of rows. Every host does this for all of its rows.
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { openVisits } from '../../engine/dataset/rows/blocks.ts';
+import { createRowVisitor } from '../../engine/dataset/rows/blocks.ts';
 import { nearWorkBytes } from '../core/work-sizes.ts';
 import {
   defineProgram,
@@ -8,12 +8,12 @@ import {
   type PartitionWork,
   type PushContext,
 } from '../../engine/program/program.ts';
-import { judgedBuffers, judgeRows } from '../core/judged.ts';
+import { scoringBuffers, predictFromScores } from '../core/scoring.ts';
 import { sumsBytes } from '../core/run.ts';
 import { linkCode } from '../core/link-functions.ts';
 import { unpackBytes } from '../core/parallel/rows.ts';
 import { chunkRows, scaleRows, visitChunks, type Scaling } from '../core/parallel/points.ts';
-import { openTurned, turnRows, type Lists } from './listed.ts';
+import { allocateQueryBuffers, transposeRows, type SparseLists } from './sparse-points.ts';
 import { call } from '../core/parallel/call.ts';
 import { sharedVotes, type Votes } from './votes.ts';
 
@@ -23,7 +23,7 @@ const chunkPoints = 4096;
 type FindOptions = Scaling & {
   /** Address of the points' coordinates. */
   readonly points: number;
-  readonly listed: Lists | undefined;
+  readonly listed: SparseLists | undefined;
   readonly targets: number;
   /** Address of the points' vote weights (f32); 0 if all are 1. */
   readonly weights: number;
@@ -44,17 +44,17 @@ export const choiceBytes = ({ choices }: Pick<FindOptions, 'choices'>): number =
   choices.length * sumsBytes;
 
 /** Number of points to find per row: k + 1, as the last one's distance scales the votes, but at least `kept`. */
-const listed = ({ choices, kept }: Pick<FindOptions, 'choices' | 'kept'>): number =>
+const listLength = ({ choices, kept }: Pick<FindOptions, 'choices' | 'kept'>): number =>
   Math.max(choices.at(-1)! + 1, kept);
 
-type FindState = ReturnType<typeof openState>;
+type FindState = ReturnType<typeof createState>;
 
-function openState(ctx: Context<FindOptions>) {
+function createState(ctx: Context<FindOptions>) {
   const { arena, options } = ctx;
   const { K, listed: entries } = options;
   const data = ctx.data as Samples;
   return {
-    visit: openVisits(ctx, data, chunkRows),
+    visit: createRowVisitor(ctx, data, chunkRows),
     /** Memory for dense rows, and for their products with points. */
     dense: entries
       ? { rows: 0, products: 0 }
@@ -62,9 +62,9 @@ function openState(ctx: Context<FindOptions>) {
           rows: arena.allocate(chunkRows * data.columns * 4),
           products: arena.allocate(nearWorkBytes(chunkRows, data.columns)),
         },
-    turned: entries && openTurned(arena, data),
+    turned: entries && allocateQueryBuffers(arena, data),
     work: arena.allocate(unpackBytes(data, 0)),
-    lists: arena.allocate(chunkRows * listed(options) * 8),
+    lists: arena.allocate(chunkRows * listLength(options) * 8),
     scores: arena.allocate(chunkRows * (K + 2) * 4),
   };
 }
@@ -76,22 +76,30 @@ function findPoints(
   selves: number,
 ): void {
   const { options, state } = ctx;
-  const { points, count: known, listed: entries } = options;
+  const { points, count: pointCount, listed: entries } = options;
   const { columns } = ctx.data as Samples;
   const { lists, dense, turned } = state;
-  const most = listed(options);
-  if (turned !== undefined) turnRows(ctx, rows, turned);
+  const length = listLength(options);
+  if (turned !== undefined) transposeRows(ctx, rows, turned);
   else scaleRows(ctx, { ...rows, to: dense.rows });
-  for (let from = 0; from < known; from += chunkPoints) {
+  for (let from = 0; from < pointCount; from += chunkPoints) {
     ctx.poll();
-    const last = Math.min(known, from + chunkPoints);
-    const ask = { count: rows.count, d: columns, first: from, last, own: selves, k: most, lists };
+    const last = Math.min(pointCount, from + chunkPoints);
+    const args = {
+      count: rows.count,
+      d: columns,
+      first: from,
+      last,
+      own: selves,
+      k: length,
+      lists,
+    };
     if (turned === undefined || entries === undefined) {
-      call(ctx, 'near_find', { ...ask, rows: dense.rows, points, work: dense.products });
+      call(ctx, 'near_find', { ...args, rows: dense.rows, points, work: dense.products });
       continue;
     }
     call(ctx, 'near_listed', {
-      ...ask,
+      ...args,
       ...entries,
       xStarts: turned.starts,
       xColumns: turned.columns,
@@ -110,34 +118,34 @@ export const neighboursFind = defineProgram<FindOptions, PartitionWork, FindStat
     const { rows } = data as Samples;
     const { K } = options;
     return [
-      ...judgedBuffers(rows, K, partitions * options.choices.length),
+      ...scoringBuffers(rows, K, partitions * options.choices.length),
       { name: 'near', bytes: rows * options.kept * 8 },
     ];
   },
-  start: openState,
+  start: createState,
   push(ctx, { partition }) {
     const { arena, options, state } = ctx;
     const { choices, K, own, targets, weights, votes, kept } = options;
     const isNearer = votes === 'nearer';
-    const most = listed(options);
+    const length = listLength(options);
     const { lists, scores } = state;
     const sums = ctx.buffer('sums') + partition * choiceBytes(options);
     arena.wipe(sums, choiceBytes(options));
     visitChunks(ctx, partition, ({ first, count, directory }) => {
-      for (let at = lists / 4; at < lists / 4 + count * most * 2; at += 2) {
+      for (let at = lists / 4; at < lists / 4 + count * length * 2; at += 2) {
         arena.f32[at] = Infinity;
         arena.i32[at + 1] = -1;
       }
       findPoints(ctx, { count, directory }, own === 0 ? 0 : own + first * 4);
       for (let i = 0; i < count && kept > 0; i++) {
-        const from = lists + i * most * 8;
+        const from = lists + i * length * 8;
         arena.copy(ctx.buffer('near') + (first + i) * kept * 8, from, kept * 8);
       }
       choices.forEach((choice, i) => {
         if (isNearer)
           call(ctx, 'near_shares', {
             count,
-            k: most,
+            k: length,
             most: choice,
             lists,
             targets,
@@ -149,7 +157,7 @@ export const neighboursFind = defineProgram<FindOptions, PartitionWork, FindStat
         else
           call(ctx, 'near_votes', {
             count,
-            k: most,
+            k: length,
             most: choice,
             lists,
             targets,
@@ -158,8 +166,16 @@ export const neighboursFind = defineProgram<FindOptions, PartitionWork, FindStat
             scores,
           });
         const link = linkCode[isNearer && K > 0 ? 'softmax' : 'votes'];
-        const by = { K, width: K, link, base: 0, factors: 0, scores, sums: sums + i * sumsBytes };
-        judgeRows(ctx, { row: first, count, directory }, { ...by, votesMin: 0.5 });
+        const scoring = {
+          K,
+          width: K,
+          link,
+          base: 0,
+          factors: 0,
+          scores,
+          sums: sums + i * sumsBytes,
+        };
+        predictFromScores(ctx, { row: first, count, directory }, { ...scoring, votesMin: 0.5 });
       });
     });
   },

@@ -1,40 +1,44 @@
 // Stores rows as points, searches their neighbours, and evaluates the predictions. Leave-one-out predictions of
 // training rows choose the scales and the number of neighbours.
 import { isMostlyZeros } from '../core/parallel/rows.ts';
-import { soloWorld } from '../../base/world.ts';
+import { singleHostWorld } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
-import { tensorAt } from '../core/begin.ts';
-import { judgedMetrics } from '../core/judged.ts';
+import { tensorAddress } from '../core/warm-start-checks.ts';
+import { metricsFromSums } from '../core/scoring.ts';
 import type { Session, Tensor, TrainedModel } from '../core/model.ts';
-import { bufferBytes, type Sketched } from '../core/needs.ts';
+import { estimateBufferBytes, type SizeEstimate } from '../core/size-estimate.ts';
 import type { Metrics } from '../core/options.ts';
-import type { Beside } from '../core/predictions.ts';
-import { countWeights } from '../core/weighing.ts';
+import type { ExtraColumn } from '../core/predictions.ts';
+import { countWeights } from '../core/sample-weights.ts';
 import { resampleRows } from '../resample.ts';
-import { placed } from '../core/row-columns.ts';
-import { bufferOf, cellsOf, entriesOf, runHere, sumsBytes } from '../core/run.ts';
+import { storeFloats } from '../core/row-columns.ts';
+import { bufferAddress, viewBufferF64, countEntries, runLocal, sumsBytes } from '../core/run.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { columnScales, measuredColumns, spreadOf } from '../core/parallel/moments.ts';
+import {
+  columnScales,
+  listMeasuredColumns,
+  computeMeanAndStdDev,
+} from '../core/parallel/moments.ts';
 import { pickSampleRows } from '../core/row-sample.ts';
 import { takeSamples } from '../core/subset.ts';
-import { neighboursPlace, type Scaling } from '../core/parallel/points.ts';
-import { neighboursEntries } from './listed.ts';
+import { appendPointsProgram, type Scaling } from '../core/parallel/points.ts';
+import { neighboursEntries } from './sparse-points.ts';
 import { choiceBytes, neighboursFind } from './program.ts';
 import type { Votes } from './votes.ts';
 
 /** Maximum number of rows that are predicted to evaluate a setting. */
-const judgesMax = 1000;
+const maxEvaluationRows = 1000;
 /** Maximum size of the sample for choosing the scales. */
-const sampledMax = 10_000;
+const maxSampleRows = 10_000;
 
-export type NeighboursFacts = {
+export type NeighboursMetadata = {
   readonly classes: readonly string[];
   readonly features: number;
   /** Number of rows in the model. */
   readonly rows: number;
   readonly neighbours: number;
-  /** Total number of nonzero entries, if the points are stored sparsely (listed.ts). */
+  /** Total number of nonzero entries, if the points are stored sparsely (sparse-points.ts). */
   readonly entries?: number;
   /** Absent in models of version 0.1.0, where all votes are equal. */
   readonly votes?: Votes;
@@ -42,7 +46,7 @@ export type NeighboursFacts = {
   readonly names?: readonly string[];
 };
 
-type Scales = {
+type ScalingOptions = {
   /** True if numbers are divided by their standard deviation. */
   readonly standardize: boolean;
   /** Address of given scale factors, one per column. */
@@ -50,13 +54,13 @@ type Scales = {
 };
 
 /** The boolean columns. They are scaled by √2, so that a mismatch counts as much as in a one-hot category. */
-const truthColumns = ({ schema }: Samples): readonly number[] =>
+const listBooleanColumns = ({ schema }: Samples): readonly number[] =>
   schema?.features.flatMap(({ kind, to }) => (kind === 'truth' ? [to] : [])) ?? [];
 
-async function scalingOf(
+async function fitScaling(
   session: Session,
   data: Samples,
-  { standardize, scales: known }: Scales,
+  { standardize, scales: fixedScales }: ScalingOptions,
 ): Promise<Scaling> {
   const { arena, threads } = session.host;
   const [centres, scales] = [0, 1].map((value) => {
@@ -64,21 +68,21 @@ async function scalingOf(
     arena.f32.fill(value, at / 4, at / 4 + data.columns);
     return at;
   }) as [number, number];
-  if (known !== undefined) return { centres, scales: known };
-  for (const column of truthColumns(data)) arena.f32[scales / 4 + column] = Math.SQRT2;
+  if (fixedScales !== undefined) return { centres, scales: fixedScales };
+  for (const column of listBooleanColumns(data)) arena.f32[scales / 4 + column] = Math.SQRT2;
   if (!standardize) return { centres, scales };
   // Every host has all rows, and computes the same scales.
-  const alone = { ...session, world: soloWorld(threads) };
-  const { means, deviations } = await spreadOf(alone, data);
+  const singleHost = { ...session, world: singleHostWorld(threads) };
+  const { means, deviations } = await computeMeanAndStdDev(singleHost, data);
   const factors = columnScales(data, { deviations, standardize });
-  for (const column of measuredColumns(data)) {
+  for (const column of listMeasuredColumns(data)) {
     arena.f32[centres / 4 + column] = means[column]!;
     arena.f32[scales / 4 + column] = factors[column]!;
   }
   return { centres, scales };
 }
 
-type Asked = {
+type SearchInput = {
   readonly data: Samples;
   readonly choices: readonly number[];
   readonly own?: number;
@@ -86,16 +90,16 @@ type Asked = {
   readonly kept?: number;
 };
 
-function find(
+function runSearch(
   session: Session,
   { facts, tensors }: TrainedModel,
-  asked: Asked,
+  input: SearchInput,
 ): Promise<RunResult> {
-  const { rows: count, classes, entries, votes = 'equal' } = facts as NeighboursFacts;
-  const at = (name: string) => tensorAt({ model: '', facts, tensors }, name);
-  return runHere(session, neighboursFind, {
-    data: asked.data,
-    stepNs: (entriesOf(asked.data) * count) / 8,
+  const { rows: count, classes, entries, votes = 'equal' } = facts as NeighboursMetadata;
+  const at = (name: string) => tensorAddress({ model: '', facts, tensors }, name);
+  return runLocal(session, neighboursFind, {
+    data: input.data,
+    stepNs: (countEntries(input.data) * count) / 8,
     options: {
       points: at('points'),
       listed:
@@ -111,49 +115,54 @@ function find(
       votes,
       own: 0,
       kept: 0,
-      ...asked,
+      ...input,
     },
   });
 }
 
 /** Metrics for each choice of k. */
-function metricsOf(session: Session, run: RunResult, { choices }: Asked, K: number): Metrics[] {
-  const cells = cellsOf(session, run, 'sums');
+function readMetrics(
+  session: Session,
+  run: RunResult,
+  { choices }: SearchInput,
+  K: number,
+): Metrics[] {
+  const cells = viewBufferF64(session, run, 'sums');
   return choices.map((_, i): Metrics => {
     const sum = (cell: number) => {
-      let all = 0;
+      let total = 0;
       for (let p = 0; p < run.plan.partitions; p++) {
-        all += cells[(p * choiceBytes({ choices }) + i * sumsBytes) / 8 + cell]!;
+        total += cells[(p * choiceBytes({ choices }) + i * sumsBytes) / 8 + cell]!;
       }
-      return all;
+      return total;
     };
     const sums = [0, 1, 2, 3].map(sum);
-    return sums[3] === 0 ? {} : judgedMetrics(sums, K > 0);
+    return sums[3] === 0 ? {} : metricsFromSums(sums, K > 0);
   });
 }
 
-const lossOf = ({ logLoss, rmse = Infinity }: Metrics) => logLoss ?? rmse;
+const getLoss = ({ logLoss, rmse = Infinity }: Metrics) => logLoss ?? rmse;
 
 /** The choice with the smallest loss; the first if several are equal. */
-export const bestOf = (found: readonly Metrics[]): number =>
-  found.reduce((best, metrics, i) => (lossOf(metrics) < lossOf(found[best]!) ? i : best), 0);
+export const findBestChoice = (scores: readonly Metrics[]): number =>
+  scores.reduce((best, metrics, i) => (getLoss(metrics) < getLoss(scores[best]!) ? i : best), 0);
 
 /** The tensor of vote weights, for the model's existing points and the new rows. None if neither has weights. */
-function placeWeights(
+function storeVoteWeights(
   arena: Arena,
   data: Samples,
   { from, before }: { readonly from: TrainedModel | undefined; readonly before: number },
 ): readonly Tensor[] {
-  const known = from?.tensors.find(({ name }) => name === 'weights');
-  if (known === undefined && data.weights === undefined) return [];
+  const existing = from?.tensors.find(({ name }) => name === 'weights');
+  if (existing === undefined && data.weights === undefined) return [];
   const weights = new Float32Array(before + data.rows).fill(1);
-  if (known) weights.set(arena.f32.subarray(known.at / 4, known.at / 4 + before));
-  const own = (data.weights?.at ?? 0) / 8;
-  if (data.weights) weights.set(arena.f64.subarray(own, own + data.rows), before);
-  return [{ name: 'weights', shape: [weights.length], at: placed(arena, weights) }];
+  if (existing) weights.set(arena.f32.subarray(existing.at / 4, existing.at / 4 + before));
+  const weightsIndex = (data.weights?.at ?? 0) / 8;
+  if (data.weights) weights.set(arena.f64.subarray(weightsIndex, weightsIndex + data.rows), before);
+  return [{ name: 'weights', shape: [weights.length], at: storeFloats(arena, weights) }];
 }
 
-type Placing = {
+type StoreInput = {
   readonly scaling: Scaling;
   /** `from`: the warm-start model, whose points come first. `before`: its number of points. */
   readonly from: TrainedModel | undefined;
@@ -161,14 +170,21 @@ type Placing = {
 };
 
 /** Stores rows as dense points, in one tensor. */
-async function placePoints(session: Session, data: Samples, { scaling, from, before }: Placing) {
+async function storeDensePoints(
+  session: Session,
+  data: Samples,
+  { scaling, from, before }: StoreInput,
+) {
   const { arena } = session.host;
   const { rows, columns } = data;
-  const run = await runHere(session, neighboursPlace, { data, options: { ...scaling, before } });
-  const points = bufferOf(run, 'points');
+  const run = await runLocal(session, appendPointsProgram, {
+    data,
+    options: { ...scaling, before },
+  });
+  const points = bufferAddress(run, 'points');
   if (from !== undefined) {
-    const known = tensorAt(from, 'points');
-    arena.copy(points, known, before * columns * 4);
+    const existing = tensorAddress(from, 'points');
+    arena.copy(points, existing, before * columns * 4);
   }
   return {
     run,
@@ -178,21 +194,25 @@ async function placePoints(session: Session, data: Samples, { scaling, from, bef
 }
 
 /** Stores rows that are mostly zeros as lists of entries, in three tensors. */
-async function placeEntries(session: Session, data: Samples, { scaling, from, before }: Placing) {
+async function storeSparsePoints(
+  session: Session,
+  data: Samples,
+  { scaling, from, before }: StoreInput,
+) {
   const { arena } = session.host;
-  const { entries: known = 0 } = (from?.facts ?? {}) as Partial<NeighboursFacts>;
-  const options = { ...scaling, before, entries: known };
-  const run = await runHere(session, neighboursEntries, { data, options });
-  const place = (name: string, count: number) => {
-    const at = bufferOf(run, name);
-    const first = from && tensorAt(from, name);
+  const { entries: existingEntries = 0 } = (from?.facts ?? {}) as Partial<NeighboursMetadata>;
+  const options = { ...scaling, before, entries: existingEntries };
+  const run = await runLocal(session, neighboursEntries, { data, options });
+  const copyExisting = (name: string, count: number) => {
+    const at = bufferAddress(run, name);
+    const first = from && tensorAddress(from, name);
     if (first !== undefined) arena.copy(at, first, count * 4);
     return at;
   };
   const [starts, columns, values] = [
-    place('starts', before),
-    place('columns', known),
-    place('points', known),
+    copyExisting('starts', before),
+    copyExisting('columns', existingEntries),
+    copyExisting('points', existingEntries),
   ];
   const rows = before + data.rows;
   const entries = arena.i32[starts / 4 + rows]!;
@@ -205,29 +225,33 @@ async function placeEntries(session: Session, data: Samples, { scaling, from, be
 }
 
 /** True if the points are stored sparsely, which saves memory if most cells are 0. A warm start keeps its format. */
-function hasLists(arena: Arena, data: Samples, { scaling, from }: Placing): boolean {
-  if (from !== undefined) return (from.facts as NeighboursFacts).entries !== undefined;
+function isStoredSparse(arena: Arena, data: Samples, { scaling, from }: StoreInput): boolean {
+  if (from !== undefined) return (from.facts as NeighboursMetadata).entries !== undefined;
   const centres = arena.f32.subarray(scaling.centres / 4, scaling.centres / 4 + data.columns);
   return isMostlyZeros(data) && centres.every((centre) => centre === 0);
 }
 
 /** Stores the rows as points, after the points of a given model. */
-export async function place(
+export async function storePoints(
   session: Session,
   data: Samples,
-  { from, ...own }: Scales & { readonly from?: TrainedModel | undefined },
+  { from, ...scalingOptions }: ScalingOptions & { readonly from?: TrainedModel | undefined },
 ) {
   const { arena } = session.host;
-  const { rows: before } = (from?.facts ?? { rows: 0 }) as Pick<NeighboursFacts, 'rows'>;
-  const at = (name: string) => tensorAt(from!, name);
+  const { rows: before } = (from?.facts ?? { rows: 0 }) as Pick<NeighboursMetadata, 'rows'>;
+  const at = (name: string) => tensorAddress(from!, name);
   const scaling =
     from === undefined
-      ? await scalingOf(session, data, own)
+      ? await fitScaling(session, data, scalingOptions)
       : { centres: at('centres'), scales: at('scales') };
-  const placing = { scaling, from, before };
-  const isListed = hasLists(arena, data, placing);
-  const { run, ...points } = await (isListed ? placeEntries : placePoints)(session, data, placing);
-  const targets = bufferOf(run, 'targets');
+  const input = { scaling, from, before };
+  const isSparseStore = isStoredSparse(arena, data, input);
+  const { run, ...points } = await (isSparseStore ? storeSparsePoints : storeDensePoints)(
+    session,
+    data,
+    input,
+  );
+  const targets = bufferAddress(run, 'targets');
   if (before > 0) arena.copy(targets, at('targets'), before * 4);
   const { columns, classes } = data;
   const rows = before + data.rows;
@@ -237,7 +261,7 @@ export async function place(
     { name: 'targets', shape: [rows], at: targets, type } as const,
     { name: 'centres', shape: [columns], at: scaling.centres },
     { name: 'scales', shape: [columns], at: scaling.scales },
-    ...placeWeights(arena, data, { from, before }),
+    ...storeVoteWeights(arena, data, { from, before }),
   ];
   return { run, before, tensors, facts: { classes, features: columns, rows, ...points.facts } };
 }
@@ -249,107 +273,121 @@ export type Choices = {
 };
 
 /** Leave-one-out metrics on a sample of the rows, for each choice of k. */
-export async function judge(
+export async function evaluateLeaveOneOut(
   session: Session,
   data: Samples,
-  { tensors, facts, before }: Awaited<ReturnType<typeof place>>,
+  { tensors, facts, before }: Awaited<ReturnType<typeof storePoints>>,
   { choices, votes }: Choices,
 ): Promise<readonly Metrics[]> {
   const { arena } = session.host;
   const weights = countWeights(arena, data);
   const rows = weights
-    ? resampleRows(weights, judgesMax)
-    : pickSampleRows(arena, data, Math.min(data.rows, judgesMax));
-  const own = arena.allocate(rows.byteLength);
+    ? resampleRows(weights, maxEvaluationRows)
+    : pickSampleRows(arena, data, Math.min(data.rows, maxEvaluationRows));
+  const selfIndices = arena.allocate(rows.byteLength);
   arena.i32.set(
     rows.map((row) => before + row),
-    own / 4,
+    selfIndices / 4,
   );
-  const asked = { data: takeSamples(arena, data, rows), choices, own };
+  const input = { data: takeSamples(arena, data, rows), choices, own: selfIndices };
   const trained = { model: 'neighbours', tensors, facts: { ...facts, neighbours: 1, votes } };
-  return metricsOf(session, await find(session, trained, asked), asked, data.classes.length);
+  return readMetrics(session, await runSearch(session, trained, input), input, data.classes.length);
 }
 
-/** Like `judge`, but the points are a sample too, with scaled or unscaled columns. */
-async function judgeSome(
+/** Like `evaluateLeaveOneOut`, but the points are a sample too, with scaled or unscaled columns. */
+async function evaluateOnSample(
   session: Session,
-  all: Samples,
-  { choices, votes, ...own }: Choices & Scales,
+  allData: Samples,
+  { choices, votes, ...scalingOptions }: Choices & ScalingOptions,
 ): Promise<readonly Metrics[]> {
   const { arena } = session.host;
-  const count = Math.min(all.rows, sampledMax);
-  const rows = pickSampleRows(arena, all, count);
-  const data = count < all.rows ? takeSamples(arena, all, rows) : all;
-  return judge(session, data, await place(session, data, own), { choices, votes });
+  const count = Math.min(allData.rows, maxSampleRows);
+  const rows = pickSampleRows(arena, allData, count);
+  const data = count < allData.rows ? takeSamples(arena, allData, rows) : allData;
+  return evaluateLeaveOneOut(session, data, await storePoints(session, data, scalingOptions), {
+    choices,
+    votes,
+  });
 }
 
 /** True for sparse data without a schema, whose columns are never scaled. */
 const isSparse = ({ storage, schema }: Samples) => storage === 'csr' && schema === undefined;
 
 /** Bytes of a model's points, and of two samples: one with scaled columns and one without, to choose between them. */
-export function neighboursBytes({ data, threads }: Sketched): number {
-  const bytesOf = (some: Samples) => {
-    const program = isMostlyZeros(some) ? neighboursEntries : neighboursPlace;
+export function neighboursBytes({ data, threads }: SizeEstimate): number {
+  const countBytes = (sample: Samples) => {
+    const program = isMostlyZeros(sample) ? neighboursEntries : appendPointsProgram;
     const options = { centres: 0, scales: 0, before: 0, entries: 0 };
-    return bufferBytes(program, { data: some, threads }, { options, partitions: threads });
+    return estimateBufferBytes(
+      program,
+      { data: sample, threads },
+      { options, partitions: threads },
+    );
   };
-  if (isSparse(data)) return bytesOf(data);
-  const share = Math.min(1, sampledMax / data.rows);
-  const [rows, nonzeros] = [data.rows, data.nonzeros].map((count) => Math.ceil(count * share));
-  const some = { ...data, rows: rows!, nonzeros: nonzeros! };
-  const copied = share < 1 ? bytesOf(some) : 0;
-  return bytesOf(data) + 2 * (bytesOf(some) + copied);
+  if (isSparse(data)) return countBytes(data);
+  const fraction = Math.min(1, maxSampleRows / data.rows);
+  const [rows, nonzeros] = [data.rows, data.nonzeros].map((count) => Math.ceil(count * fraction));
+  const sample = { ...data, rows: rows!, nonzeros: nonzeros! };
+  const copied = fraction < 1 ? countBytes(sample) : 0;
+  return countBytes(data) + 2 * (countBytes(sample) + copied);
 }
 
 /** True if rows are predicted better when numbers are divided by their standard deviation. */
-export async function suitsAlike(
+export async function shouldStandardize(
   session: Session,
   data: Samples,
   choices: Choices,
 ): Promise<boolean> {
-  if (isSparse(data) || measuredColumns(data).length === 0) return false;
-  const lossWith = async (standardize: boolean) => {
-    const found = await judgeSome(session, data, { ...choices, standardize });
-    return lossOf(found[bestOf(found)]!);
+  if (isSparse(data) || listMeasuredColumns(data).length === 0) return false;
+  const measureLoss = async (standardize: boolean) => {
+    const scores = await evaluateOnSample(session, data, { ...choices, standardize });
+    return getLoss(scores[findBestChoice(scores)]!);
   };
-  return (await lossWith(true)) <= (await lossWith(false));
+  return (await measureLoss(true)) <= (await measureLoss(false));
 }
 
-/** The share of rows whose nearest other row has the same class. `scales`: address of the columns' scale factors. */
-export async function nearestAccuracy(
+/** The fraction of rows whose nearest other row has the same class. `scales`: address of the columns' scale factors. */
+export async function computeNearestAccuracy(
   session: Session,
   data: Samples,
   scales?: number,
 ): Promise<number> {
   const nearest = { choices: [1], votes: 'equal', standardize: false } as const;
-  const own = { ...nearest, ...(scales !== undefined && { scales }) };
-  const [found = {}] = await judgeSome(session, data, own);
-  return found['accuracy'] ?? 0;
+  const options = { ...nearest, ...(scales !== undefined && { scales }) };
+  const [metrics = {}] = await evaluateOnSample(session, data, options);
+  return metrics['accuracy'] ?? 0;
 }
 
-/** The mean distance is reported over `near` neighbours, and the closest `named` of them are listed by name. */
-const [near, named] = [10, 5];
+/**
+ * The mean distance is reported over `distanceNeighbours` neighbours, and the closest `namedNeighbours` are listed by
+ * name.
+ */
+const [distanceNeighbours, namedNeighbours] = [10, 5];
 
 /**
  * Predictions with two more columns: the mean distance of a row from its nearest rows, and the names of the first few.
  */
-export async function findLike(session: Session, trained: TrainedModel, data: Samples) {
-  const { neighbours: k, names } = trained.facts as NeighboursFacts;
-  const run = await find(session, trained, { data, choices: [k], kept: near });
+export async function findNeighbours(session: Session, trained: TrainedModel, data: Samples) {
+  const { neighbours: k, names } = trained.facts as NeighboursMetadata;
+  const run = await runSearch(session, trained, { data, choices: [k], kept: distanceNeighbours });
   const { f32, i32 } = session.host.arena;
-  const first = bufferOf(run, 'near') / 4;
-  const pointsOf = (row: number) => {
-    const places = Array.from({ length: near }, (_, i) => first + 2 * (row * near + i));
-    return places.filter((at) => i32[at + 1]! >= 0);
+  const first = bufferAddress(run, 'near') / 4;
+  const listNeighbours = (row: number) => {
+    const indices = Array.from(
+      { length: distanceNeighbours },
+      (_, i) => first + 2 * (row * distanceNeighbours + i),
+    );
+    return indices.filter((at) => i32[at + 1]! >= 0);
   };
   const distance = (row: number) => {
-    const places = pointsOf(row);
-    const sum = places.reduce((all, at) => all + Math.sqrt(f32[at]!), 0);
-    return Number((sum / places.length).toPrecision(6));
+    const indices = listNeighbours(row);
+    const sum = indices.reduce((total, at) => total + Math.sqrt(f32[at]!), 0);
+    return Number((sum / indices.length).toPrecision(6));
   };
-  const nameAt = (at: number) => names?.[i32[at + 1]!] ?? String(i32[at + 1]! + 1);
-  const nearest = (row: number) => pointsOf(row).slice(0, named).map(nameAt).join('; ');
-  const beside: readonly Beside[] = [
+  const readName = (at: number) => names?.[i32[at + 1]!] ?? String(i32[at + 1]! + 1);
+  const nearest = (row: number) =>
+    listNeighbours(row).slice(0, namedNeighbours).map(readName).join('; ');
+  const beside: readonly ExtraColumn[] = [
     { name: 'distance', of: distance },
     { name: 'nearest', of: nearest },
   ];

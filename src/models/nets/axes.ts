@@ -1,12 +1,12 @@
 // The axes of a network's tensors, for warm starts: columns index the first layer, and classes the last.
 import type { Axes, TensorAxes } from '../core/axes.ts';
 import type { TrainedModel } from '../core/model.ts';
-import { netIn, numbersOf, type NetFacts } from './stored.ts';
+import { netFromFacts, listTensorNumbers, type NetFacts } from './stored.ts';
 
 export function netAxes(from: TrainedModel): Axes {
   const facts = from.facts as NetFacts;
-  const net = netIn(facts);
-  const last = numbersOf(net).at(-1)!;
+  const net = netFromFacts(facts);
+  const last = listTensorNumbers(net).at(-1)!;
   const tensors: Record<string, TensorAxes> = {
     means: { column: 0 },
     scales: { column: 0, initial: 1 },

@@ -5,102 +5,132 @@
 //             ───┴── conv ── φ ── conv ───────────────+── φ ──▶
 import { SystemError } from '../../base/errors.ts';
 import type { ImageShape } from '../../engine/dataset/dataset.ts';
-import type { Item } from './description.ts';
-import { padded, type Layer, type Net } from './network.ts';
-import { around, inside, type Window } from './windows.ts';
+import type { LayerDescription } from './description.ts';
+import { paddedRowBytes, type Layer, type Net } from './network.ts';
+import { samePaddedWindow, validWindow, type Window } from './windows.ts';
 
-type Shape = {
+type NetSpec = {
   readonly features: number;
   /** Image shape of the input. If absent, the columns are the channels of a single pixel. */
   readonly image?: ImageShape;
-  readonly items: readonly Item[];
+  readonly items: readonly LayerDescription[];
   readonly outputs: number;
 };
 
-type How = Pick<Layer, 'activation' | 'normed' | 'keep'>;
+type LayerSettings = Pick<Layer, 'activation' | 'normed' | 'keep'>;
 
 /** Input of the next layer: the index of the layer that produces it, and its shape. */
-type Here = Pick<Window, 'image' | 'pixelBytes'> & { readonly from: number };
+type LayerInput = Pick<Window, 'image' | 'pixelBytes'> & { readonly from: number };
 
-const linear: How = { activation: 'none', normed: false, keep: 1 };
+const linear: LayerSettings = { activation: 'none', normed: false, keep: 1 };
 
-/** The layers so far. */
-type Growing = { readonly layers: Layer[]; readonly usual: How };
+type NetBuilder = { readonly layers: Layer[]; readonly usual: LayerSettings };
 
-type Own = How & Pick<Layer, 'units' | 'plus' | 'block'>;
+type LayerSpec = LayerSettings & Pick<Layer, 'units' | 'plus' | 'block'>;
 
-function put({ layers }: Growing, layer: Layer, { width, height }: Omit<ImageShape, 'channels'>) {
+function pushLayer(
+  { layers }: NetBuilder,
+  layer: Layer,
+  { width, height }: Omit<ImageShape, 'channels'>,
+) {
   layers.push(layer);
   const image = { width, height, channels: layer.units };
   return { from: layers.length - 1, image, pixelBytes: layer.rowBytes };
 }
 
-/** Adds a convolution or pooling layer. */
-function look(
-  growing: Growing,
+function addWindowLayer(
+  builder: NetBuilder,
   { kind, from }: { readonly kind: 'conv' | 'max' | 'mean'; readonly from: number },
   window: Window,
-  how: Own,
-): Here {
+  settings: LayerSpec,
+): LayerInput {
   const { across, down, width, height, image } = window;
   const inputs = kind === 'conv' ? across * down * image.channels : 0;
-  const sizes = { inputs, pixels: width * height, rowBytes: padded(how.units) };
-  return put(growing, { kind, from, ...sizes, ...how, window }, window);
+  const sizes = { inputs, pixels: width * height, rowBytes: paddedRowBytes(settings.units) };
+  return pushLayer(builder, { kind, from, ...sizes, ...settings, window }, window);
 }
 
-function dense(growing: Growing, here: Here, how: Own): Here {
-  const { width, height, channels } = here.image;
-  const { from } = here;
+function addDenseLayer(builder: NetBuilder, input: LayerInput, settings: LayerSpec): LayerInput {
+  const { width, height, channels } = input.image;
+  const { from } = input;
   // Pixels are padded to 16 bytes. A dense layer cannot skip that padding, so use a convolution over the whole image.
   if (from >= 0 && width * height > 1 && channels % 4 > 0) {
-    const whole = inside(here, { across: width, down: height, stride: 1 });
-    return look(growing, { kind: 'conv', from }, whole, how);
+    const fullWindow = validWindow(input, { across: width, down: height, stride: 1 });
+    return addWindowLayer(builder, { kind: 'conv', from }, fullWindow, settings);
   }
-  const sizes = { inputs: width * height * channels, pixels: 1, rowBytes: padded(how.units) };
-  return put(growing, { kind: 'dense', from, ...sizes, ...how }, { width: 1, height: 1 });
-}
-
-function residual(growing: Growing, here: Here, stride: number, given: Own): Here {
-  const conv = (from: Here, size: number, by: number, how: Own) => {
-    const window = around(from, { across: size, down: size, stride: by });
-    return look(growing, { kind: 'conv', from: from.from }, window, how);
+  const sizes = {
+    inputs: width * height * channels,
+    pixels: 1,
+    rowBytes: paddedRowBytes(settings.units),
   };
-  const isSame = here.from >= 0 && stride === 1 && given.units === here.image.channels;
-  const beside = isSame
-    ? here
-    : conv(here, 1, stride, { ...given, activation: 'none', block: 'shortcut' });
-  const first = conv(here, 3, stride, { ...given, block: 'conv1' });
-  return conv(first, 3, 1, { ...given, plus: beside.from, block: 'conv2' });
+  return pushLayer(
+    builder,
+    { kind: 'dense', from, ...sizes, ...settings },
+    { width: 1, height: 1 },
+  );
 }
 
-function add(growing: Growing, here: Here, item: Item): Here {
-  const { layers, usual } = growing;
-  const { from, image } = here;
-  const how = { ...usual, activation: item.activation ?? usual.activation };
+function addResidualBlock(
+  builder: NetBuilder,
+  input: LayerInput,
+  stride: number,
+  settings: LayerSpec,
+): LayerInput {
+  const addConv = (from: LayerInput, size: number, convStride: number, settings: LayerSpec) => {
+    const window = samePaddedWindow(from, { across: size, down: size, stride: convStride });
+    return addWindowLayer(builder, { kind: 'conv', from: from.from }, window, settings);
+  };
+  const isIdentity = input.from >= 0 && stride === 1 && settings.units === input.image.channels;
+  const shortcut = isIdentity
+    ? input
+    : addConv(input, 1, stride, { ...settings, activation: 'none', block: 'shortcut' });
+  const first = addConv(input, 3, stride, { ...settings, block: 'conv1' });
+  return addConv(first, 3, 1, { ...settings, plus: shortcut.from, block: 'conv2' });
+}
+
+function addLayer(builder: NetBuilder, input: LayerInput, item: LayerDescription): LayerInput {
+  const { layers, usual } = builder;
+  const { from, image } = input;
+  const settings = { ...usual, activation: item.activation ?? usual.activation };
   switch (item.kind) {
     case 'dense':
-      return dense(growing, here, { ...how, units: item.units });
+      return addDenseLayer(builder, input, { ...settings, units: item.units });
     case 'conv': {
-      const window = (item.inside ? inside : around)(here, item);
-      return look(growing, { kind: 'conv', from }, window, { ...how, keep: 1, units: item.units });
+      const window = (item.inside ? validWindow : samePaddedWindow)(input, item);
+      return addWindowLayer(builder, { kind: 'conv', from }, window, {
+        ...settings,
+        keep: 1,
+        units: item.units,
+      });
     }
     case 'residual':
-      return residual(growing, here, item.stride, { ...how, keep: 1, units: item.units });
+      return addResidualBlock(builder, input, item.stride, {
+        ...settings,
+        keep: 1,
+        units: item.units,
+      });
     case 'max':
     case 'mean': {
-      const whole = { across: image.width, down: image.height, stride: 1 };
-      const window = inside(here, item.across > 0 ? item : whole);
-      return look(growing, { kind: item.kind, from }, window, { ...linear, units: image.channels });
+      const fullWindow = { across: image.width, down: image.height, stride: 1 };
+      const window = validWindow(input, item.across > 0 ? item : fullWindow);
+      return addWindowLayer(builder, { kind: item.kind, from }, window, {
+        ...linear,
+        units: image.channels,
+      });
     }
     case 'own': {
       if (from < 0) {
         throw new SystemError('ERR_CONFIG', '--layers: own needs a layer before it');
       }
       const { name, rows, units = image.channels } = item;
-      const own = { own: { name, inputs: image.channels, rows }, inputs: 0, units };
-      const sizes = { pixels: image.width * image.height, rowBytes: padded(units) };
+      const customFields = { own: { name, inputs: image.channels, rows }, inputs: 0, units };
+      const sizes = { pixels: image.width * image.height, rowBytes: paddedRowBytes(units) };
       const { activation = 'none' } = item;
-      return put(growing, { ...linear, activation, kind: 'own', from, ...own, ...sizes }, image);
+      return pushLayer(
+        builder,
+        { ...linear, activation, kind: 'own', from, ...customFields, ...sizes },
+        image,
+      );
     }
     case 'dropout': {
       const last = layers.pop();
@@ -108,19 +138,19 @@ function add(growing: Growing, here: Here, item: Item): Here {
         throw new SystemError('ERR_CONFIG', '--layers: dropout needs a layer before it');
       }
       layers.push({ ...last, keep: 1 - item.share });
-      return here;
+      return input;
     }
   }
 }
 
-export function netOf(
-  { features, image, items, outputs }: Shape,
-  { sparse, ...usual }: How & Pick<Net, 'sparse'>,
+export function buildNet(
+  { features, image, items, outputs }: NetSpec,
+  { sparse, ...usual }: LayerSettings & Pick<Net, 'sparse'>,
 ): Net {
-  const growing: Growing = { layers: [], usual };
+  const builder: NetBuilder = { layers: [], usual };
   const columns = image ?? { width: 1, height: 1, channels: features };
   const first = { from: -1, image: columns, pixelBytes: 4 * columns.channels };
-  const last = items.reduce<Here>((here, item) => add(growing, here, item), first);
-  dense(growing, last, { ...linear, units: outputs });
-  return { layers: growing.layers, features, sparse };
+  const last = items.reduce<LayerInput>((input, item) => addLayer(builder, input, item), first);
+  addDenseLayer(builder, last, { ...linear, units: outputs });
+  return { layers: builder.layers, features, sparse };
 }

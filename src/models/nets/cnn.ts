@@ -3,19 +3,26 @@
 //
 //   (W ∗ x)[q] = Σ_t W[t] x[q + t]
 //
-// options.ts has the objective, description.ts and build.ts have the layers, learn.ts has the training.
+// options.ts has the objective, description.ts and build.ts have the layers, train.ts has the training.
 import { netAxes } from './axes.ts';
 import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
 import { defineModel } from '../core/define.ts';
-import type { Learnt } from '../core/learnt.ts';
-import { labelsFor, taskOf } from '../core/labels.ts';
+import type { FitResult } from '../core/fit-result.ts';
+import { labellingForTask, resolveTask } from '../core/labels.ts';
 import type { Session, TrainRequest } from '../core/model.ts';
-import type { ValuesOf } from '../core/options.ts';
-import { hasSeveralCrews } from './crew.ts';
-import { itemsOf } from './description.ts';
-import { lineOf } from './given-layers.ts';
-import { learn, netBytes, type Design } from './learn.ts';
-import { cnnOptions, formula, imageOf, likelyTask, mustNotSpill, unusedOf } from './options.ts';
+import type { OptionValues } from '../core/options.ts';
+import { hasSeveralWorkerGroups } from './worker-group.ts';
+import { parseLayers } from './description.ts';
+import { readLayersOption } from './read-layers.ts';
+import { trainNet, estimateNetMemory, type NetDesign } from './train.ts';
+import {
+  cnnOptions,
+  formula,
+  resolveImageShape,
+  likelyTask,
+  mustNotSpill,
+  listUnusedOptions,
+} from './options.ts';
 import { evaluateNet, predictNet } from './predict.ts';
 import { netState } from './stored.ts';
 
@@ -23,7 +30,7 @@ import { netState } from './stored.ts';
  * Default layers: each stage halves the sides and doubles the channels, until few pixels are left. While the image is
  * large, the convolutions also have stride 2.
  */
-function usualLayers({ width, height }: ImageShape): string {
+function defaultLayers({ width, height }: ImageShape): string {
   const layers = [];
   let [channels, side] = [16, Math.max(width, height)];
   while (side > 3) {
@@ -35,28 +42,28 @@ function usualLayers({ width, height }: ImageShape): string {
   return [...layers, '128'].join(', ');
 }
 
-const leastPasses = 12;
+const minPasses = 12;
 
-type Request = TrainRequest<Samples, ValuesOf<typeof cnnOptions>>;
+type Request = TrainRequest<Samples, OptionValues<typeof cnnOptions>>;
 
-function designOf(data: Samples, given: Request['options']): Design {
-  const image = imageOf(data, given);
-  const layers = lineOf(given.layers ?? usualLayers(image));
-  itemsOf(layers);
-  const { shift = Math.floor(Math.min(image.width, image.height) / 14), flip } = given;
+function createDesign(data: Samples, modelOptions: Request['options']): NetDesign {
+  const image = resolveImageShape(data, modelOptions);
+  const layers = readLayersOption(modelOptions.layers ?? defaultLayers(image));
+  parseLayers(layers);
+  const { shift = Math.floor(Math.min(image.width, image.height) / 14), flip } = modelOptions;
   return {
     name: 'cnn',
     shape: { hidden: [], layers, image },
-    leastPasses,
+    minPasses,
     ...((shift > 0 || flip) && { motion: { image, shift, flip } }),
   };
 }
 
-function trainImages(session: Session, request: Request): Promise<Learnt> {
-  const { data, options: given } = request;
-  const design = designOf(data, given);
-  const options = { ...given, task: taskOf(data, given.task) };
-  return learn(session, { ...request, options }, design);
+function trainImages(session: Session, request: Request): Promise<FitResult> {
+  const { data, options: modelOptions } = request;
+  const design = createDesign(data, modelOptions);
+  const options = { ...modelOptions, task: resolveTask(data, modelOptions.task) };
+  return trainNet(session, { ...request, options }, design);
 }
 
 export const cnn = defineModel({
@@ -67,20 +74,20 @@ export const cnn = defineModel({
   everyday: ['layers', 'task', 'passes', 'flip', 'dropout'],
   input: 'samples',
   options: cnnOptions,
-  unused: unusedOf,
+  unused: listUnusedOptions,
   mustNotSpill,
-  shuffles: (_, execution) => hasSeveralCrews(execution),
-  needs(sketched, given) {
-    const { data } = sketched;
-    const options = { ...given, task: likelyTask(data, given) };
-    return netBytes(sketched, options, designOf(data, given));
+  shuffles: (_, execution) => hasSeveralWorkerGroups(execution),
+  needs(sizeEstimate, modelOptions) {
+    const { data } = sizeEstimate;
+    const options = { ...modelOptions, task: likelyTask(data, modelOptions) };
+    return estimateNetMemory(sizeEstimate, options, createDesign(data, modelOptions));
   },
   state: netState,
   axes: netAxes,
   sampleWeights: { byClass: true },
   train: trainImages,
-  defaultPasses: `${leastPasses}; more with few images`,
-  labelsBy: ({ task = 'auto' }) => labelsFor(String(task)),
+  defaultPasses: `${minPasses}; more with few images`,
+  labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   evaluate: async (session, trained, data) => (await evaluateNet(session, trained, data)).metrics,
   predict: predictNet,
 });

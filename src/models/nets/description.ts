@@ -4,7 +4,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { activations, type Activation } from './network.ts';
 
-export type Item = {
+export type LayerDescription = {
   /** Activation of this layer, if it differs from --activation. */
   readonly activation?: Activation;
 } & (
@@ -37,7 +37,7 @@ export type Item = {
   | { readonly kind: 'dropout'; readonly share: number }
 );
 
-const [layersMax, unitsMax] = [64, 65_536];
+const [maxLayers, maxUnits] = [64, 65_536];
 
 const examples = {
   dense: '128',
@@ -48,15 +48,15 @@ const examples = {
   dropout: 'dropout 0.2',
   own: 'own NAME, or own NAME 32 weights 1',
 } as const;
-type Word = keyof typeof examples;
+type Keyword = keyof typeof examples;
 
-const isWord = (word: string): word is Word => Object.hasOwn(examples, word) && word !== 'dense';
+const isKeyword = (word: string): word is Keyword =>
+  Object.hasOwn(examples, word) && word !== 'dense';
 const isActivation = (word: string): word is Activation => Object.hasOwn(activations, word);
 
-/** Parses one layer. */
-function itemOf(text: string): Item {
+function parseLayer(text: string): LayerDescription {
   const words = text.trim().split(/\s+/);
-  const kind = isWord(words[0]!) ? words[0] : 'dense';
+  const kind = isKeyword(words[0]!) ? words[0] : 'dense';
   const isKnown = kind !== 'dense' || /^\d+$/.test(words[0]!);
   if (kind !== 'dense') words.shift();
   const refuse = (): never => {
@@ -65,41 +65,41 @@ function itemOf(text: string): Item {
       : `a layer is a number of units, or one of ${Object.keys(examples).slice(1).join(', ')}`;
     throw new SystemError('ERR_CONFIG', `--layers: ${rule}; got "${text.trim()}"`);
   };
-  const number = (least: number, most: number) => {
+  const readNumber = (min: number, max: number) => {
     const value = Number(words.shift());
-    return value >= least && value <= most ? value : refuse();
+    return value >= min && value <= max ? value : refuse();
   };
-  const count = (most: number) => {
-    const value = number(1, most);
+  const readCount = (max: number) => {
+    const value = readNumber(1, max);
     return Number.isInteger(value) ? value : refuse();
   };
-  const size = (usual: number): readonly [number, number] => {
-    const found = /^(\d+)x(\d+)$/.exec(words[0] ?? '');
-    if (found === null) return [usual, usual];
+  const readSize = (fallback: number): readonly [number, number] => {
+    const match = /^(\d+)x(\d+)$/.exec(words[0] ?? '');
+    if (match === null) return [fallback, fallback];
     words.shift();
-    const [across, down] = found.slice(1).map(Number) as [number, number];
+    const [across, down] = match.slice(1).map(Number) as [number, number];
     return across > 0 && down > 0 ? [across, down] : refuse();
   };
-  const named = (name: string) => words[0] === name && words.shift() !== undefined;
-  const stride = (usual: number) => (named('stride') ? count(1000) : usual);
+  const accept = (name: string) => words[0] === name && words.shift() !== undefined;
+  const readStride = (fallback: number) => (accept('stride') ? readCount(1000) : fallback);
 
-  const read = (): Item => {
-    if (kind === 'dense') return { kind, units: count(unitsMax) };
-    if (kind === 'dropout') return { kind, share: number(0, 0.99) };
-    if (kind === 'residual') return { kind, units: count(unitsMax), stride: stride(1) };
+  const read = (): LayerDescription => {
+    if (kind === 'dense') return { kind, units: readCount(maxUnits) };
+    if (kind === 'dropout') return { kind, share: readNumber(0, 0.99) };
+    if (kind === 'residual') return { kind, units: readCount(maxUnits), stride: readStride(1) };
     if (kind === 'own') {
       const name = /^[a-z_]\w*$/i.exec(words.shift() ?? '')?.[0] ?? refuse();
-      const units = /^\d+$/.test(words[0] ?? '') ? count(unitsMax) : undefined;
-      return { kind, name, units, rows: named('weights') ? count(unitsMax) : 0 };
+      const units = /^\d+$/.test(words[0] ?? '') ? readCount(maxUnits) : undefined;
+      return { kind, name, units, rows: accept('weights') ? readCount(maxUnits) : 0 };
     }
     if (kind === 'conv') {
-      const units = count(unitsMax);
-      const [across, down] = size(3);
-      return { kind, units, across, down, stride: stride(1), inside: named('inside') };
+      const units = readCount(maxUnits);
+      const [across, down] = readSize(3);
+      return { kind, units, across, down, stride: readStride(1), inside: accept('inside') };
     }
-    const [across, down] = size(kind === 'pool' ? 2 : 0);
-    const own = { across, down, stride: stride(Math.max(across, down)) };
-    return { kind: kind === 'pool' ? 'max' : 'mean', ...own };
+    const [across, down] = readSize(kind === 'pool' ? 2 : 0);
+    const window = { across, down, stride: readStride(Math.max(across, down)) };
+    return { kind: kind === 'pool' ? 'max' : 'mean', ...window };
   };
   const item = read();
   const [activation, ...more] = words;
@@ -108,11 +108,11 @@ function itemOf(text: string): Item {
 }
 
 /** @throws ERR_CONFIG that names the wrong part of a layer, and the correct form */
-export function itemsOf(line: string): readonly Item[] {
-  const items = line.split(',').map(itemOf);
-  if (items.length <= layersMax) return items;
+export function parseLayers(line: string): readonly LayerDescription[] {
+  const items = line.split(',').map(parseLayer);
+  if (items.length <= maxLayers) return items;
   throw new SystemError(
     'ERR_CONFIG',
-    `--layers has at most ${layersMax} layers, got ${items.length}`,
+    `--layers has at most ${maxLayers} layers, got ${items.length}`,
   );
 }

@@ -16,11 +16,11 @@
 import { panelBytes } from '../core/work-sizes.ts';
 import type { Setup, TableSpec } from '../../engine/program/program.ts';
 import { sampleBytes, tableRows, type Net } from './network.ts';
-import { slotsOf, type OptimizerOptions } from './optimizer.ts';
-import type { Taking } from './pass.ts';
-import { groupsOf } from './rooms.ts';
+import { countOptimizerSlots, type OptimizerOptions } from './optimizer.ts';
+import type { Allocator } from './pass.ts';
+import { countRowGroups } from './activations.ts';
 
-export type Factors = {
+export type FactorExchange = {
   /** Layers whose gradients are exchanged as factors. */
   readonly layers: readonly number[];
   /** Maximum number of rows in one host's batch. */
@@ -31,30 +31,30 @@ export type Factors = {
   readonly late: boolean;
 };
 
-export const rowBytes = 1024;
+export const slotRowBytes = 1024;
 /** Index of the word in the head that holds the row count. The words before it hold each thread's step number. */
 export const countWord = 128;
 
-const up = (bytes: number) => Math.ceil(bytes / rowBytes) * rowBytes;
+const padToRow = (bytes: number) => Math.ceil(bytes / slotRowBytes) * slotRowBytes;
 
 /** Byte offsets of the parts inside a slot. */
-export function placeOf(net: Net, l: number, most: number) {
+export function computeSlotLayout(net: Net, l: number, maxRows: number) {
   const layer = net.layers[l]!;
-  const a = rowBytes;
-  const D = a + up(most * sampleBytes(net, layer.from));
-  const moments = D + up(most * layer.rowBytes);
-  const tail = moments + up(momentsBytes(net, l, most));
-  return { a, D, moments, tail, bytes: tail + rowBytes };
+  const a = slotRowBytes;
+  const D = a + padToRow(maxRows * sampleBytes(net, layer.from));
+  const moments = D + padToRow(maxRows * layer.rowBytes);
+  const tail = moments + padToRow(momentsBytes(net, l, maxRows));
+  return { a, D, moments, tail, bytes: tail + slotRowBytes };
 }
 
 /** Bytes of the moments for a batch of `rows`, with one group to spare. */
 function momentsBytes(net: Net, l: number, rows: number): number {
-  const { normed, rowBytes: own } = net.layers[l]!;
-  return normed ? (groupsOf(net, rows) + 1) * 4 * own : 0;
+  const { normed, rowBytes: layerRowBytes } = net.layers[l]!;
+  return normed ? (countRowGroups(net, rows) + 1) * 4 * layerRowBytes : 0;
 }
 
 /** Bytes that a host sends for a layer in a step, as weights and as factors of `rows` rows. */
-function bytesOf(net: Net, l: number, { hosts, rows }: { hosts: number; rows: number }) {
+function computeTraffic(net: Net, l: number, { hosts, rows }: { hosts: number; rows: number }) {
   const layer = net.layers[l]!;
   const others = hosts - 1;
   return {
@@ -63,61 +63,78 @@ function bytesOf(net: Net, l: number, { hosts, rows }: { hosts: number; rows: nu
       others *
       (rows * (sampleBytes(net, layer.from) + layer.rowBytes) +
         momentsBytes(net, l, rows) +
-        2 * rowBytes),
+        2 * slotRowBytes),
   };
 }
 
 type Sizes = { readonly hosts: number; readonly most: number; readonly staleness: number };
 
 /** Chooses the layers whose factors take fewer bytes than their weights; undefined if there are none. */
-export function chooseFactors(net: Net, { hosts, most, staleness }: Sizes): Factors | undefined {
+export function chooseFactors(
+  net: Net,
+  { hosts, most: maxRows, staleness }: Sizes,
+): FactorExchange | undefined {
   const layers = net.layers.flatMap(({ kind, inputs }, l) => {
     if (kind !== 'dense' || inputs === 0 || (l === 0 && net.sparse)) return [];
-    const { weights, factors } = bytesOf(net, l, { hosts, rows: most });
+    const { weights, factors } = computeTraffic(net, l, { hosts, rows: maxRows });
     return factors < weights ? [l] : [];
   });
   // A slot must not be overwritten before all readers have taken their step; they may be `staleness` clocks behind.
   const ring = Math.ceil((staleness + 2) / 2 + Math.ceil(staleness / 2));
-  return layers.length === 0 ? undefined : { layers, most, ring, late: staleness > 0 };
+  return layers.length === 0 ? undefined : { layers, most: maxRows, ring, late: staleness > 0 };
 }
 
 /** Bytes that a host sends in a step with `rows` rows, if gradients are exchanged as factors and if not. */
-export function savedBytes(net: Net, { layers }: Factors, hosts: number, rows: number) {
-  const all = layers.map((l) => bytesOf(net, l, { hosts, rows }));
-  const sum = (of: 'weights' | 'factors') => all.reduce((total, own) => total + own[of], 0);
+export function sumTraffic(net: Net, { layers }: FactorExchange, hosts: number, rows: number) {
+  const perLayer = layers.map((l) => computeTraffic(net, l, { hosts, rows }));
+  const sum = (kind: 'weights' | 'factors') =>
+    perLayer.reduce((total, bytes) => total + bytes[kind], 0);
   return { weights: sum('weights'), factors: sum('factors') };
 }
 
-export const tableOfFactors = (l: number) => `factors${l + 1}`;
+export const factorTableName = (l: number) => `factors${l + 1}`;
 
-export function factorTables(net: Net, factors: Factors | undefined, hosts: number): TableSpec[] {
-  const { layers = [], most = 0, ring = 0 } = factors ?? {};
+export function factorTables(
+  net: Net,
+  factors: FactorExchange | undefined,
+  hosts: number,
+): TableSpec[] {
+  const { layers = [], most: maxRows = 0, ring = 0 } = factors ?? {};
   return layers.map((l) => {
-    const rows = (hosts * ring * placeOf(net, l, most).bytes) / rowBytes;
-    return { name: tableOfFactors(l), rows, columns: rowBytes / 4, type: 'i32' };
+    const rows = (hosts * ring * computeSlotLayout(net, l, maxRows).bytes) / slotRowBytes;
+    return { name: factorTableName(l), rows, columns: slotRowBytes / 4, type: 'i32' };
   });
 }
 
-type Asked = Pick<Setup<FactorOptions>, 'hosts' | 'options'>;
-type FactorOptions = OptimizerOptions & { readonly net: Net; readonly factors?: Factors };
+type FactorSetup = Pick<Setup<FactorOptions>, 'hosts' | 'options'>;
+type FactorOptions = OptimizerOptions & { readonly net: Net; readonly factors?: FactorExchange };
 
 /** Bytes of one host's optimizer state for these layers, or for the layers before `before`. */
-export function speedBytes(options: FactorOptions, before = Infinity): number {
+export function optimizerStateBytes(options: FactorOptions, before = Infinity): number {
   const { net, factors } = options;
   const layers = (factors?.layers ?? []).filter((l) => l < before).map((l) => net.layers[l]!);
   const bytes = layers.reduce((sum, layer) => sum + tableRows(layer) * layer.rowBytes, 0);
-  return bytes * slotsOf(options);
+  return bytes * countOptimizerSlots(options);
 }
 
 /** Bytes of the optimizer states of all hosts. */
-export const peerBytes = ({ hosts, options }: Asked): number => hosts.length * speedBytes(options);
+export const peerStateBytes = ({ hosts, options }: FactorSetup): number =>
+  hosts.length * optimizerStateBytes(options);
 
 /** Private memory of a thread for received factors: the next step to take from each host, panels of D, and changes. */
-export function openTaken({ hosts, options }: Asked, rows: number, { room }: Taking) {
+export function allocateReceiveState(
+  { hosts, options }: FactorSetup,
+  rows: number,
+  { allocate }: Allocator,
+) {
   const { net, factors } = options;
   const wide = (factors?.layers ?? []).map((l) => net.layers[l]!);
   const panels = Math.max(0, ...wide.map(({ units }) => panelBytes(factors!.most, units)));
   const changes = Math.max(0, ...wide.map((layer) => rows * layer.rowBytes));
-  const each = (bytes: number) => hosts.map(() => (bytes === 0 ? 0 : room(bytes)));
-  return { next: new Int32Array(hosts.length), panels: each(panels), changes: each(changes) };
+  const allocatePerHost = (bytes: number) => hosts.map(() => (bytes === 0 ? 0 : allocate(bytes)));
+  return {
+    next: new Int32Array(hosts.length),
+    panels: allocatePerHost(panels),
+    changes: allocatePerHost(changes),
+  };
 }

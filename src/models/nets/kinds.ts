@@ -7,16 +7,16 @@
 import type { Kernels } from '../../engine/memory/signatures.ts';
 import type { Context } from '../../engine/program/program.ts';
 import type { Layer } from './network.ts';
-import { eachGroup, type Part } from './rooms.ts';
+import { forEachRowGroup, type BatchPart } from './activations.ts';
 
 export type UserKernels = Context<unknown>['userKernels'];
 
 /** A layer, its samples, and private memory of a thread. */
-export type Work = {
+export type LayerArgs = {
   readonly kernels: Kernels;
   readonly userKernels: UserKernels;
   readonly layer: Layer;
-  readonly part: Part;
+  readonly part: BatchPart;
   readonly count: number;
   /** Address of the input, and its size per sample. */
   readonly x: number;
@@ -36,17 +36,21 @@ export type Work = {
 };
 
 /** Rows [first, last) of the weights. `panels`: packed D, for kinds that need it. */
-export type Share = { readonly first: number; readonly last: number; readonly panels: number };
-
-type Kind = {
-  sums(own: Work): void;
-  /** Writes the gradient with respect to x; with `add`, adds it to the gradient that other layers have written. */
-  back(own: Work, gradient: number, add: boolean): void;
-  /** Writes the gradient of the weights, as rows of the layer's table; `add`: adds it to earlier samples' gradient. */
-  gradient(own: Work, share: Share, to: number, add: boolean): void;
+export type WeightRange = {
+  readonly first: number;
+  readonly last: number;
+  readonly panels: number;
 };
 
-const dense: Kind = {
+type LayerOps = {
+  sums(args: LayerArgs): void;
+  /** Writes the gradient with respect to x; with `add`, adds it to the gradient that other layers have written. */
+  back(args: LayerArgs, gradient: number, add: boolean): void;
+  /** Writes the gradient of the weights, as rows of the layer's table; `add`: adds it to earlier samples' gradient. */
+  gradient(args: LayerArgs, range: WeightRange, to: number, add: boolean): void;
+};
+
+const dense: LayerOps = {
   sums({ kernels, layer, count, x, xBytes, panels, z, work }) {
     const { units, inputs, rowBytes } = layer;
     kernels.gemm(0, 0, count, units, inputs, xBytes, x, panels, rowBytes, z, work);
@@ -58,76 +62,80 @@ const dense: Kind = {
   },
   gradient({ kernels, layer, count, x, xBytes, work }, { first, last, panels }, to, add) {
     const { units, rowBytes } = layer;
-    const own = [last - first, units, count, xBytes, x + 4 * first] as const;
-    kernels.gemm(1, Number(add), ...own, panels, rowBytes, to, work);
+    const operands = [last - first, units, count, xBytes, x + 4 * first] as const;
+    kernels.gemm(1, Number(add), ...operands, panels, rowBytes, to, work);
   },
 };
 
 /** Zeroes the gradient unless `add` is set. Convolution, pooling and user kernels always add to the gradient. */
-function clear({ kernels, count, xBytes }: Work, gradient: number, add: boolean): void {
+function clearUnlessAdding(
+  { kernels, count, xBytes }: LayerArgs,
+  gradient: number,
+  add: boolean,
+): void {
   if (!add) kernels.bytes_zero(count * xBytes, gradient);
 }
 
-const conv: Kind = {
+const conv: LayerOps = {
   sums({ kernels, layer, window, count, x, panels, z, work }) {
     const { units, rowBytes } = layer;
     kernels.net_conv(window, count, x, units, panels, rowBytes, z, work);
   },
-  back(own, gradient, add) {
-    const { kernels, layer, window, count, z, back, work } = own;
-    clear(own, gradient, add);
+  back(args, gradient, add) {
+    const { kernels, layer, window, count, z, back, work } = args;
+    clearUnlessAdding(args, gradient, add);
     kernels.net_conv_back(window, count, layer.units, layer.rowBytes, z, back, gradient, work);
   },
   gradient({ kernels, layer, window, count, x, z, work }, { first, last }, to, add) {
     const { units, rowBytes } = layer;
-    const read = [count, first, last, x, units, rowBytes, z] as const;
-    kernels.net_conv_gradient(window, Number(add), ...read, to, work);
+    const operands = [count, first, last, x, units, rowBytes, z] as const;
+    kernels.net_conv_gradient(window, Number(add), ...operands, to, work);
   },
 };
 
-const pool = (mean: 0 | 1): Kind => ({
+const pool = (mean: 0 | 1): LayerOps => ({
   sums({ kernels, layer, window, count, x, z }) {
     kernels.net_pool(mean, window, count, x, layer.rowBytes, z);
   },
-  back(own, gradient, add) {
-    const { kernels, layer, window, count, x, z } = own;
-    clear(own, gradient, add);
+  back(args, gradient, add) {
+    const { kernels, layer, window, count, x, z } = args;
+    clearUnlessAdding(args, gradient, add);
     kernels.net_pool_back(mean, window, count, x, layer.rowBytes, z, gradient);
   },
   gradient: () => undefined,
 });
 
 /** A user's kernels: NAME computes the layer, and NAME_back adds to the gradients. */
-const own: Kind = {
+const custom: LayerOps = {
   sums({ userKernels, layer, count, x, weights, z }) {
-    const { units, pixels, own: given } = layer;
-    const { name, inputs } = given!;
+    const { units, pixels, own: spec } = layer;
+    const { name, inputs } = spec!;
     userKernels[name]!(count * pixels, inputs, units, x, weights, z);
   },
-  back(work, gradient, add) {
-    const { kernels, userKernels, layer, part, x, xBytes, weights, z, sums } = work;
-    const { units, pixels, rowBytes, own: given } = layer;
-    const { name, inputs, rows } = given!;
-    clear(work, gradient, add);
-    eachGroup(part, (group, first, size) => {
-      const own = sums + group * rows * rowBytes;
-      if (rows > 0) kernels.bytes_zero(rows * rowBytes, own);
+  back(args, gradient, add) {
+    const { kernels, userKernels, layer, part, x, xBytes, weights, z, sums } = args;
+    const { units, pixels, rowBytes, own: spec } = layer;
+    const { name, inputs, rows } = spec!;
+    clearUnlessAdding(args, gradient, add);
+    forEachRowGroup(part, (group, first, size) => {
+      const groupSums = sums + group * rows * rowBytes;
+      if (rows > 0) kernels.bytes_zero(rows * rowBytes, groupSums);
       const [from, to, D] = [
         x + first * xBytes,
         gradient + first * xBytes,
         first * pixels * rowBytes,
       ];
       const sizes = [size * pixels, inputs, units] as const;
-      userKernels[`${name}_back`]!(...sizes, from, weights, z + D, to, own);
+      userKernels[`${name}_back`]!(...sizes, from, weights, z + D, to, groupSums);
     });
   },
   gradient: () => undefined,
 };
 
-export const kinds: Readonly<Record<Layer['kind'], Kind>> = {
+export const layerOps: Readonly<Record<Layer['kind'], LayerOps>> = {
   dense,
   conv,
   max: pool(0),
   mean: pool(1),
-  own,
+  own: custom,
 };

@@ -1,10 +1,10 @@
 // Loss of a network for the rows of a part, from its outputs.
 import type { Kernels } from '../../engine/memory/signatures.ts';
-import { padded, type Net } from './network.ts';
-import { placeIn, type Part } from './rooms.ts';
+import { paddedRowBytes, type Net } from './network.ts';
+import { activationAddress, type BatchPart } from './activations.ts';
 
 /** Targets as kernels read them: assembly/nets/losses.ts. */
-export type SeveralTargets = {
+export type MultiTargets = {
   readonly count: number;
   readonly sizes: number;
   readonly place: number;
@@ -20,16 +20,16 @@ export type Loss = {
    * The target of the outputs: the class, the number, the input columns (autoencoder), or several targets, given by
    * their addresses.
    */
-  readonly target: 'class' | 'number' | 'columns' | SeveralTargets;
+  readonly target: 'class' | 'number' | 'columns' | MultiTargets;
   /** Numbers are trained as (y − mean) · factor. */
   readonly mean: number;
   readonly factor: number;
 };
 
-type Ask = {
+type LossArgs = {
   readonly net: Net;
   readonly loss: Loss;
-  readonly part: Part;
+  readonly part: BatchPart;
   readonly directory: number;
   /** Address of the row weights, as records (assembly/nets/losses.ts); 0 if all are 1. */
   readonly costs: number;
@@ -38,18 +38,18 @@ type Ask = {
 };
 
 /** Σ loss; replaces the outputs by the gradients. */
-export function lossOf(
+export function computeLoss(
   kernels: Kernels,
-  { net, loss, part, directory, costs, share }: Ask,
+  { net, loss, part, directory, costs, share }: LossArgs,
 ): number {
   const { count } = part;
   const { units, rowBytes } = net.layers.at(-1)!;
-  const z = placeIn(net, part, 'z', net.layers.length - 1);
+  const z = activationAddress(net, part, 'z', net.layers.length - 1);
   const { kind, target, mean, factor } = loss;
   if (typeof target === 'object') {
     const { count: T, sizes, place } = target;
-    const own = [Number(kind === 'huber'), count, directory, T, sizes, place] as const;
-    return kernels.net_targets_loss(...own, rowBytes, costs, share, z);
+    const args = [Number(kind === 'huber'), count, directory, T, sizes, place] as const;
+    return kernels.net_targets_loss(...args, rowBytes, costs, share, z);
   }
   if (target === 'class') {
     const code = kind === 'logistic' ? 1 : 0;
@@ -57,15 +57,15 @@ export function lossOf(
   }
   const code = kind === 'huber' ? 1 : 0;
   if (target === 'number') {
-    const own = [count, directory, mean, factor] as const;
-    return kernels.net_numbers_loss(code, ...own, rowBytes, costs, share, z);
+    const args = [count, directory, mean, factor] as const;
+    return kernels.net_numbers_loss(code, ...args, rowBytes, costs, share, z);
   }
-  const x = placeIn(net, part, 'a', -1);
+  const x = activationAddress(net, part, 'a', -1);
   return kernels.net_columns_loss(
     code,
     count,
     units,
-    padded(net.features),
+    paddedRowBytes(net.features),
     x,
     rowBytes,
     costs,

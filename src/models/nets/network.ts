@@ -43,12 +43,12 @@ export type Net = {
   readonly sparse: boolean;
 };
 
-export const padded = (columns: number): number => align(columns * 4, 16);
+export const paddedRowBytes = (columns: number): number => align(columns * 4, 16);
 
-type Tabled = Pick<Layer, 'inputs' | 'normed' | 'own'>;
+type TableShape = Pick<Layer, 'inputs' | 'normed' | 'own'>;
 
 /** Number of rows of a layer's table; 0 for layers without a table. */
-export function tableRows({ inputs, normed, own }: Tabled): number {
+export function tableRows({ inputs, normed, own }: TableShape): number {
   if (inputs === 0) return own?.rows ?? 0;
   return inputs + (normed ? 4 : 1);
 }
@@ -60,5 +60,5 @@ export const tableBytes = ({ layers }: Net, before = layers.length): number =>
 /** Bytes of a layer's outputs for a sample; index −1 stands for the input columns. */
 export function sampleBytes({ layers, features }: Net, l: number): number {
   const layer = layers[l];
-  return layer === undefined ? padded(features) : layer.pixels * layer.rowBytes;
+  return layer === undefined ? paddedRowBytes(features) : layer.pixels * layer.rowBytes;
 }

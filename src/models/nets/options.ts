@@ -1,19 +1,19 @@
 // The options of networks, and their defaults that depend on the data.
 import { SystemError } from '../../base/errors.ts';
 import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
-import { choice, flag, integer, number, text, type ValuesOf } from '../core/options.ts';
+import { choice, flag, integer, number, text, type OptionValues } from '../core/options.ts';
 import { losses } from './loss.ts';
 import { optimizers, schedules } from './optimizer.ts';
 import type { TrainRequest } from '../core/model.ts';
-import { stopByOption, validationOption } from '../core/held-out.ts';
-import { classWeightOption, weightsInMemory, weightsOption } from '../core/weighing.ts';
+import { stopByOption, validationOption } from '../core/holdout.ts';
+import { classWeightOption, weightsInMemory, weightsOption } from '../core/sample-weights.ts';
 import type { Unused } from '../core/unused.ts';
 
 export const formula =
   '(1/n) Σ_i loss(f(x_i), y_i) + λ/2 Σ_l ‖W_l‖²\n' +
   'f(x) = W_L φ(… φ(W_1 x + b_1) …) + b_L; φ: --activation; W: weights, b: biases of each layer';
 
-const training = {
+const trainingOptions = {
   ...classWeightOption,
   kernels: text('module with the kernels of layers of your own', {
     placeholder: 'FILE.wasm',
@@ -83,7 +83,7 @@ export const dnnOptions = {
     placeholder: 'N,N,…',
     defaultText: '128,64; 64,8,64 for an autoencoder',
   }),
-  ...training,
+  ...trainingOptions,
   ...weightsOption,
   batchNorm: flag('batch normalization', false),
 };
@@ -98,7 +98,7 @@ export const cnnOptions = {
     placeholder: 'WIDTHxHEIGHTxCHANNELS',
     defaultText: 'a grey square, or else a row',
   }),
-  ...training,
+  ...trainingOptions,
   batchNorm: flag('batch normalization of each channel', true),
   shift: integer('shift images at random by up to this many pixels', {
     min: 0,
@@ -108,30 +108,30 @@ export const cnnOptions = {
   flip: flag('mirror images at random: for images without left and right', false),
 };
 
-type Given = ValuesOf<typeof dnnOptions>;
-type GivenOfImages = ValuesOf<typeof cnnOptions>;
+type DnnOptionValues = OptionValues<typeof dnnOptions>;
+type CnnOptionValues = OptionValues<typeof cnnOptions>;
 
 /** The options, once the labels have determined the task. */
-export type Values = Omit<Given, 'task' | 'weights'> & {
-  readonly task: Exclude<Given['task'], 'auto'>;
+export type NetOptionValues = Omit<DnnOptionValues, 'task' | 'weights'> & {
+  readonly task: Exclude<DnnOptionValues['task'], 'auto'>;
 };
 
 /**
  * Shape of the columns as an image: from the option, else from the data, else a grey square if possible, else a row
  * of pixels. @throws ERR_CONFIG
  */
-export function imageOf(
+export function resolveImageShape(
   { image, columns }: Pick<Samples, 'image' | 'columns'>,
-  { image: asked }: Pick<GivenOfImages, 'image'>,
+  { image: requested }: Pick<CnnOptionValues, 'image'>,
 ): ImageShape {
-  if (asked !== undefined) {
-    const sizes = /^(\d+)x(\d+)(?:x(\d+))?$/.exec(asked)?.slice(1) ?? [];
+  if (requested !== undefined) {
+    const sizes = /^(\d+)x(\d+)(?:x(\d+))?$/.exec(requested)?.slice(1) ?? [];
     const [width = 0, height = 0, channels = 1] = sizes.map((size = '1') => Number(size));
     if (columns > 0 && width * height * channels === columns) {
       return { ...image, width, height, channels };
     }
     const rule = `--image must have as many numbers as the data has columns, ${columns}, as in 28x28x1`;
-    throw new SystemError('ERR_CONFIG', `${rule}; got "${asked}"`);
+    throw new SystemError('ERR_CONFIG', `${rule}; got "${requested}"`);
   }
   if (image !== undefined) return image;
   const side = Math.round(Math.sqrt(columns));
@@ -140,62 +140,71 @@ export function imageOf(
 }
 
 /** Memory limit for the layers' outputs, which caps the default batch size. */
-const batchBytes = 2 ** 30;
+const maxBatchBytes = 2 ** 30;
 
 /**
  * Number of rows in a batch. Default: small for few rows, so that a pass has many steps; larger for many rows;
  * smaller for large images. `rowBytes`: the memory that one row takes in the network.
  */
-export function batchSizeFor(
+export function chooseBatchSize(
   rows: number,
   rowBytes: number,
-  { batchSize, task }: Pick<Values, 'batchSize'> & Partial<Pick<Values, 'task'>>,
+  { batchSize, task }: Pick<NetOptionValues, 'batchSize'> & Partial<Pick<NetOptionValues, 'task'>>,
 ): number {
   const largest = task === 'autoencoder' ? 64 : 128;
-  const usual = Math.min(largest, Math.max(16, 2 ** Math.round(Math.log2(rows / 20))));
-  const most = Math.max(1, Math.floor(batchBytes / rowBytes));
-  return Math.min(rows, batchSize ?? Math.min(usual, most));
+  const defaultSize = Math.min(largest, Math.max(16, 2 ** Math.round(Math.log2(rows / 20))));
+  const memoryLimit = Math.max(1, Math.floor(maxBatchBytes / rowBytes));
+  return Math.min(rows, batchSize ?? Math.min(defaultSize, memoryLimit));
 }
 
-const [leastSteps, passesMax] = [2000, 100_000];
+const [minSteps, maxPasses] = [2000, 100_000];
 
-/** Number of passes. Default: more for few rows, so that there are at least `leastSteps` steps. */
-export function passesFor(stepsOfPass: number, asked: number | undefined, least: number): number {
-  const usual = Math.max(least, Math.ceil(leastSteps / stepsOfPass));
-  const passes = asked ?? usual;
-  if (passes <= passesMax) return passes;
-  throw new SystemError('ERR_CONFIG', `--passes must be at most ${passesMax}, got ${passes}`);
+/** Number of passes. Default: more for few rows, so that there are at least `minSteps` steps. */
+export function choosePassCount(
+  stepsPerPass: number,
+  requested: number | undefined,
+  minPasses: number,
+): number {
+  const defaultPasses = Math.max(minPasses, Math.ceil(minSteps / stepsPerPass));
+  const passes = requested ?? defaultPasses;
+  if (passes <= maxPasses) return passes;
+  throw new SystemError('ERR_CONFIG', `--passes must be at most ${maxPasses}, got ${passes}`);
 }
 
-const heldRows = 1000;
+const minHoldoutRows = 1000;
 
 /** Held-out share of the rows, unless there is a validation file. */
-export const heldShare = ({ rows }: Samples, { heldOut, patience }: Values): number =>
-  patience === 0 ? 0 : (heldOut ?? (rows >= heldRows ? 0.1 : 0));
+export const chooseHoldoutShare = (
+  { rows }: Samples,
+  { heldOut, patience }: NetOptionValues,
+): number => (patience === 0 ? 0 : (heldOut ?? (rows >= minHoldoutRows ? 0.1 : 0)));
 
 /** Share of the rows held out in the trial run that finds the number of passes. */
-export const rehearsedShare = 0.2;
-const rehearsedLeast = 50;
+export const trialHoldoutShare = 0.2;
+const minTrialRows = 50;
 
 /** True if a trial run must find the number of passes: with few rows, the final training holds none out. */
-export function needsRehearsal({
+export function needsTrialRun({
   data,
   options: { heldOut, validation, patience, task },
   passes,
   from,
-}: Pick<TrainRequest<Samples, Values>, 'data' | 'options' | 'passes' | 'from'>): boolean {
-  const isFree = (heldOut ?? validation ?? passes) === undefined && patience > 0;
-  const isSmall = data.rows >= rehearsedLeast && data.rows < heldRows;
-  return isFree && isSmall && task !== 'autoencoder' && from === undefined;
+}: Pick<TrainRequest<Samples, NetOptionValues>, 'data' | 'options' | 'passes' | 'from'>): boolean {
+  const isUnspecified = (heldOut ?? validation ?? passes) === undefined && patience > 0;
+  const isSmall = data.rows >= minTrialRows && data.rows < minHoldoutRows;
+  return isUnspecified && isSmall && task !== 'autoencoder' && from === undefined;
 }
 
-export function unusedOf({ optimizer, patience }: Pick<Given, 'optimizer' | 'patience'>) {
+export function listUnusedOptions({
+  optimizer,
+  patience,
+}: Pick<DnnOptionValues, 'optimizer' | 'patience'>) {
   return {
     tolerance: 'because it ends after its passes, or by --patience',
     momentum: optimizer !== 'momentum' && 'without --optimizer momentum',
     heldOut: patience === 0 && 'with --patience 0',
     stopBy: patience === 0 && 'with --patience 0',
-  } satisfies Unused<keyof Given>;
+  } satisfies Unused<keyof DnnOptionValues>;
 }
 
 /** The task, as far as it is known before all labels are read. */
@@ -208,7 +217,7 @@ export function mustNotSpill({
   weights,
   validation,
   stopBy = 'loss',
-}: Partial<Pick<Given, 'weights' | 'validation' | 'stopBy'>>): string | undefined {
+}: Partial<Pick<DnnOptionValues, 'weights' | 'validation' | 'stopBy'>>): string | undefined {
   if (stopBy !== 'loss') return '--stop-by keeps rows';
   if (validation !== undefined) return '--validation keeps rows';
   return weights === undefined ? undefined : weightsInMemory;

@@ -1,23 +1,23 @@
-// A table with the evaluation loss of each pass; all crews add to it. Losses are fixed-point integers (1 = 2²⁰ units),
+// A table with the evaluation loss of each pass; all worker groups add to it. Losses are fixed-point integers (1 = 2²⁰ units),
 // so sums are the same in any order. Each pass has a table row: { units div 2²⁰, units mod 2²⁰, evaluated rows }.
 import type { TableSpec } from '../../engine/program/program.ts';
 
 export const lossTable = 'scores';
 const unit = 2 ** 20;
 
-export const lossSpec = (passes: number): TableSpec => {
+export const lossTableSpec = (passes: number): TableSpec => {
   return { name: lossTable, rows: passes, columns: 3, type: 'i32' };
 };
 
 /** Converts a loss to units. NaN counts as a very large loss. */
-export const unitsOf = (loss: number): number =>
+export const toLossUnits = (loss: number): number =>
   Number.isFinite(loss) ? Math.min(Math.round(loss * unit), 2 ** 45) : 2 ** 45;
 
-/** The increment of the table for `rows` out of `all` rows. A diverged loss is clamped, so the total fits an i32. */
-export const lossRow = (units: number, rows: number, all: number): readonly number[] => {
+/** The increment of the table for `rows` out of `totalRows` rows. A diverged loss is clamped, so the total fits an i32. */
+export const lossRow = (units: number, rows: number, totalRows: number): readonly number[] => {
   const whole = Math.floor(units / unit);
-  const most = Math.floor(((2 ** 31 - 1) * rows) / all);
-  return [Math.min(whole, most), units - whole * unit, rows];
+  const limit = Math.floor(((2 ** 31 - 1) * rows) / totalRows);
+  return [Math.min(whole, limit), units - whole * unit, rows];
 };
 
 type ReadRow = (pass: number) => ArrayLike<number>;
@@ -29,22 +29,26 @@ export function meanLoss(read: ReadRow, pass: number): number {
 }
 
 /** The pass with the smallest loss among the first `passes`; the earliest if several are equal. */
-export function bestPass(read: ReadRow, passes: number): number {
-  let [best, least] = [0, Infinity];
+export function findBestPass(read: ReadRow, passes: number): number {
+  let [best, minLoss] = [0, Infinity];
   for (let pass = 0; pass < passes; pass++) {
     const score = meanLoss(read, pass);
-    if (!(score < least)) continue;
-    [best, least] = [pass, score];
+    if (!(score < minLoss)) continue;
+    [best, minLoss] = [pass, score];
   }
   return best;
 }
 
 /** The first pass after `patience` passes without an improvement; undefined if there is none yet. */
-export function firstIdle(read: ReadRow, passes: number, patience: number): number | undefined {
-  let [best, least] = [0, Infinity];
+export function findPlateauPass(
+  read: ReadRow,
+  passes: number,
+  patience: number,
+): number | undefined {
+  let [best, minLoss] = [0, Infinity];
   for (let pass = 0; pass < passes; pass++) {
     const score = meanLoss(read, pass);
-    if (score < least) [best, least] = [pass, score];
+    if (score < minLoss) [best, minLoss] = [pass, score];
     else if (pass - best >= patience) return pass + 1;
   }
   return undefined;

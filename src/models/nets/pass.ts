@@ -7,9 +7,14 @@
 import type { Arena } from '../../engine/memory/arena.ts';
 import { gemmWorkBytes } from '../core/work-sizes.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
-import { kinds, type UserKernels, type Work } from './kinds.ts';
+import { layerOps, type UserKernels, type LayerArgs } from './kinds.ts';
 import { activations, sampleBytes, type Net } from './network.ts';
-import { eachGroup, momentsAt, placeIn, type Part } from './rooms.ts';
+import {
+  forEachRowGroup,
+  groupMomentsAddress,
+  activationAddress,
+  type BatchPart,
+} from './activations.ts';
 import type { Weights } from './weights.ts';
 import { windowRecord, windowWorkBytes } from './windows.ts';
 
@@ -23,7 +28,7 @@ export type SparseRows = {
 };
 
 /** Private memory of a thread for a pass through the network, in addition to its rows. */
-export type Tools = {
+export type PassWorkspace = {
   readonly kernels: Kernels;
   readonly userKernels: UserKernels;
   /** Scratch for matrix products. */
@@ -36,16 +41,15 @@ export type Tools = {
   readonly gradients: readonly number[];
 };
 
-/** Allocators: `room` returns zeroed memory, `numbers` a copy of the given values. */
-export type Taking = {
-  room(bytes: number): number;
+/** Allocators: `allocate` returns zeroed memory, `numbers` a copy of the given values. */
+export type Allocator = {
+  allocate(bytes: number): number;
   numbers(values: Int32Array): number;
 };
 
-/** Takes memory from the arena. */
-export function takingFrom({ allocate, i32, u8 }: Arena): Taking {
+export function createAllocator({ allocate, i32, u8 }: Arena): Allocator {
   return {
-    room(bytes) {
+    allocate(bytes) {
       const at = allocate(bytes + 64);
       u8.fill(0, at, at + bytes + 64);
       return at;
@@ -58,33 +62,38 @@ export function takingFrom({ allocate, i32, u8 }: Arena): Taking {
   };
 }
 
-/** True if only the next layer takes this layer's output. */
-const isPassedOn = ({ layers }: Net, l: number): boolean =>
+const feedsOnlyNext = ({ layers }: Net, l: number): boolean =>
   layers.every(({ from, plus }, other) => plus !== l && (from === l) === (other === l + 1));
 
-/** Tools for a pass with at most `rows` rows. */
-export function openTools(net: Net, rows: number, { room, numbers }: Taking) {
+/** Allocates the workspace for a pass with at most `rows` rows. */
+export function allocateWorkspace(net: Net, rows: number, { allocate, numbers }: Allocator) {
   const { layers } = net;
   const bytes = layers.map((_, l) => rows * sampleBytes(net, l));
   // Layers that feed only the next layer share one gradient buffer: each gradient is consumed before the next is made.
-  const common = room(Math.max(0, ...bytes.filter((_, l) => isPassedOn(net, l))));
+  const common = allocate(Math.max(0, ...bytes.filter((_, l) => feedsOnlyNext(net, l))));
   const works = layers.map(({ kind, window, units }) =>
     kind === 'conv' ? windowWorkBytes(window!, units) : gemmWorkBytes,
   );
   return {
-    work: room(Math.max(...works)),
+    work: allocate(Math.max(...works)),
     windows: layers.map(({ window, units }) => (window ? numbers(windowRecord(window, units)) : 0)),
-    gradients: bytes.map((own, l) => {
+    gradients: bytes.map((size, l) => {
       if (l === layers.length - 1) return 0;
-      return isPassedOn(net, l) ? common : room(own);
+      return feedsOnlyNext(net, l) ? common : allocate(size);
     }),
   };
 }
 
 /** Arguments for the computations of layer `l` on a part of the rows. */
-export function workOn(tools: Tools, net: Net, weights: Weights, part: Part, l: number): Work {
+export function createLayerArgs(
+  workspace: PassWorkspace,
+  net: Net,
+  weights: Weights,
+  part: BatchPart,
+  l: number,
+): LayerArgs {
   const layer = net.layers[l]!;
-  const { kernels, userKernels, work, windows } = tools;
+  const { kernels, userKernels, work, windows } = workspace;
   return {
     kernels,
     userKernels,
@@ -94,10 +103,10 @@ export function workOn(tools: Tools, net: Net, weights: Weights, part: Part, l: 
     window: windows[l]!,
     count: part.count,
     weights: weights.at[l]!,
-    sums: part.at + part.rooms.own[l]!,
-    x: placeIn(net, part, 'a', layer.from),
+    sums: part.at + part.activations.own[l]!,
+    x: activationAddress(net, part, 'a', layer.from),
     xBytes: sampleBytes(net, layer.from),
-    z: placeIn(net, part, 'z', l),
+    z: activationAddress(net, part, 'z', l),
     panels: weights.panels[l]!,
     back: weights.back[l]!,
   };
@@ -105,79 +114,86 @@ export function workOn(tools: Tools, net: Net, weights: Weights, part: Part, l: 
 
 /** Passes the part through all layers; returns the address of the output. */
 export function forward(
-  tools: Tools,
+  workspace: PassWorkspace,
   net: Net,
   weights: Weights,
-  part: Part,
+  part: BatchPart,
   { rows }: { readonly rows?: SparseRows } = {},
 ): number {
-  const { kernels } = tools;
+  const { kernels } = workspace;
   let a = 0;
   net.layers.forEach((layer, l) => {
     const { inputs, rowBytes, normed, activation, pixels, plus } = layer;
-    const own = workOn(tools, net, weights, part, l);
-    const { z, count } = own;
+    const args = createLayerArgs(workspace, net, weights, part, l);
+    const { z, count } = args;
     const parameters = weights.at[l]! + inputs * rowBytes;
     if (l === 0 && rows !== undefined) {
       const { storage, directory, columns, scale, scales } = rows;
-      const read = [storage, count, directory, columns, scale, scales] as const;
-      kernels.net_sparse(...read, weights.at[l]!, rowBytes, z, tools.row);
-    } else kinds[layer.kind].sums(own);
+      const rowArgs = [storage, count, directory, columns, scale, scales] as const;
+      kernels.net_sparse(...rowArgs, weights.at[l]!, rowBytes, z, workspace.row);
+    } else layerOps[layer.kind].sums(args);
     if (normed) {
-      const hat = placeIn(net, part, 'hat', l);
-      eachGroup(part, (group, start, size) => {
-        const known = group < 0 ? 1 : 0;
-        const moments = known ? parameters + 2 * rowBytes : momentsAt(part, layer, l, group);
+      const hat = activationAddress(net, part, 'hat', l);
+      forEachRowGroup(part, (group, start, size) => {
+        const usesRunningMoments = group < 0 ? 1 : 0;
+        const moments = usesRunningMoments
+          ? parameters + 2 * rowBytes
+          : groupMomentsAddress(part, layer, l, group);
         const at = start * pixels * rowBytes;
-        const how = [known, size * pixels, rowBytes, parameters, moments] as const;
-        kernels.net_normalize(...how, z + at, hat + at);
+        const options = [usesRunningMoments, size * pixels, rowBytes, parameters, moments] as const;
+        kernels.net_normalize(...options, z + at, hat + at);
       });
     }
-    const all = count * pixels;
+    const pixelCount = count * pixels;
     if (plus !== undefined) {
-      kernels.f32_add((all * rowBytes) / 4, placeIn(net, part, 'a', plus), z);
+      kernels.f32_add((pixelCount * rowBytes) / 4, activationAddress(net, part, 'a', plus), z);
     }
     // Dropout is for training only: a part without groups is being evaluated.
     const keep = part.groups === undefined ? 1 : layer.keep;
-    a = l === net.layers.length - 1 ? z : placeIn(net, part, 'a', l);
+    a = l === net.layers.length - 1 ? z : activationAddress(net, part, 'a', l);
     const bias = normed || inputs === 0 ? 0 : parameters;
-    const how = [keep, part.seed + l, part.first * pixels] as const;
-    kernels.net_activate(activations[activation], all, rowBytes, bias, ...how, z, a);
+    const options = [keep, part.seed + l, part.first * pixels] as const;
+    kernels.net_activate(activations[activation], pixelCount, rowBytes, bias, ...options, z, a);
   });
   return a;
 }
 
 /** Backward pass: overwrites each layer's z with its gradient. `lossOf` has already done so for the last layer. */
-export function backward(tools: Tools, net: Net, weights: Weights, part: Part): void {
-  const { kernels, gradients } = tools;
-  const given = new Set<number>();
+export function backward(
+  workspace: PassWorkspace,
+  net: Net,
+  weights: Weights,
+  part: BatchPart,
+): void {
+  const { kernels, gradients } = workspace;
+  const hasGradient = new Set<number>();
   for (let l = net.layers.length - 1; l >= 0; l--) {
     const layer = net.layers[l]!;
     const { inputs, rowBytes, keep, activation, pixels, plus, from } = layer;
-    const own = workOn(tools, net, weights, part, l);
-    const { z } = own;
-    const all = own.count * pixels;
+    const args = createLayerArgs(workspace, net, weights, part, l);
+    const { z } = args;
+    const pixelCount = args.count * pixels;
     if (l < net.layers.length - 1) {
-      const how = [keep, part.seed + l, part.first * pixels, gradients[l]!] as const;
-      kernels.net_activate_back(activations[activation], all, rowBytes, ...how, z);
+      const options = [keep, part.seed + l, part.first * pixels, gradients[l]!] as const;
+      kernels.net_activate_back(activations[activation], pixelCount, rowBytes, ...options, z);
     }
     if (plus !== undefined) {
-      if (!given.has(plus)) kernels.bytes_zero(all * rowBytes, gradients[plus]!);
-      kernels.f32_add((all * rowBytes) / 4, z, gradients[plus]!);
-      given.add(plus);
+      if (!hasGradient.has(plus)) kernels.bytes_zero(pixelCount * rowBytes, gradients[plus]!);
+      kernels.f32_add((pixelCount * rowBytes) / 4, z, gradients[plus]!);
+      hasGradient.add(plus);
     }
     if (layer.normed) {
       const parameters = weights.at[l]! + inputs * rowBytes;
-      const hat = placeIn(net, part, 'hat', l);
-      eachGroup(part, (group, start, size) => {
-        const moments = momentsAt(part, layer, l, group);
+      const hat = activationAddress(net, part, 'hat', l);
+      forEachRowGroup(part, (group, start, size) => {
+        const moments = groupMomentsAddress(part, layer, l, group);
         const at = start * pixels * rowBytes;
-        const places = [parameters, moments, hat + at, z + at, moments + 2 * rowBytes] as const;
-        kernels.net_normalize_back(size * pixels, rowBytes, ...places);
+        const addresses = [parameters, moments, hat + at, z + at, moments + 2 * rowBytes] as const;
+        kernels.net_normalize_back(size * pixels, rowBytes, ...addresses);
       });
     }
     if (from < 0) continue;
-    kinds[layer.kind].back(own, gradients[from]!, given.has(from));
-    given.add(from);
+    layerOps[layer.kind].back(args, gradients[from]!, hasGradient.has(from));
+    hasGradient.add(from);
   }
 }

@@ -2,35 +2,38 @@
 // scaled columns, so its last layer is changed to return them in the units of the data.
 import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { tensorAt } from '../core/begin.ts';
+import { tensorAddress } from '../core/warm-start-checks.ts';
 import type { Session, Tensor, TrainedModel } from '../core/model.ts';
 import type { CodePredictions } from '../core/predictions.ts';
-import { outputsOf } from './predict.ts';
+import { computeOutputs } from './predict.ts';
 import { codeLayer, type NetFacts } from './stored.ts';
 
 /** A copy of the last layer that undoes the column scaling: it returns x = z / s + m instead of z. */
-function unscaled({ host: { arena } }: Session, trained: TrainedModel, layer: Layer): Layer {
+function undoScaling({ host: { arena } }: Session, trained: TrainedModel, layer: Layer): Layer {
   const { f32 } = arena;
-  const [means, scales] = [tensorAt(trained, 'means') / 4, tensorAt(trained, 'scales') / 4];
+  const [means, scales] = [
+    tensorAddress(trained, 'means') / 4,
+    tensorAddress(trained, 'scales') / 4,
+  ];
   const [inputs = 0, units = 0] = layer.weights.shape;
   const copy = (tensor: Tensor, rows: number): Tensor => {
     const at = arena.allocate(rows * units * 4 + 16);
     arena.copy(at, tensor.at, rows * units * 4);
     return { ...tensor, at };
   };
-  const own = { weights: copy(layer.weights, inputs), bias: copy(layer.bias, 1) };
+  const scaled = { weights: copy(layer.weights, inputs), bias: copy(layer.bias, 1) };
   for (let j = 0; j < units; j++) {
     const scale = f32[scales + j]!;
     const factor = scale > 0 ? 1 / scale : 0;
-    for (let i = 0; i < inputs; i++) f32[own.weights.at / 4 + i * units + j]! *= factor;
-    f32[own.bias.at / 4 + j] = f32[own.bias.at / 4 + j]! * factor + f32[means + j]!;
+    for (let i = 0; i < inputs; i++) f32[scaled.weights.at / 4 + i * units + j]! *= factor;
+    f32[scaled.bias.at / 4 + j] = f32[scaled.bias.at / 4 + j]! * factor + f32[means + j]!;
   }
-  return own;
+  return scaled;
 }
 
 type Layer = { readonly weights: Tensor; readonly bias: Tensor };
 
-function decoderOf(session: Session, trained: TrainedModel): TrainedModel {
+function createDecoder(session: Session, trained: TrainedModel): TrainedModel {
   const { arena } = session.host;
   const facts = trained.facts as NetFacts;
   const code = codeLayer(facts);
@@ -40,8 +43,8 @@ function decoderOf(session: Session, trained: TrainedModel): TrainedModel {
     const number = code + 2 + i;
     return { weights: find(`weights${number}`), bias: find(`bias${number}`) };
   });
-  layers.push(unscaled(session, trained, layers.pop()!));
-  const column = (name: string, value: number): Tensor => {
+  layers.push(undoScaling(session, trained, layers.pop()!));
+  const filledTensor = (name: string, value: number): Tensor => {
     const at = arena.allocate((features + 16) * 4);
     arena.f32.fill(value, at / 4, at / 4 + features + 16);
     return { name, shape: [features], at };
@@ -50,8 +53,8 @@ function decoderOf(session: Session, trained: TrainedModel): TrainedModel {
     model: trained.model,
     facts: { ...facts, task: 'regression', features, hidden: facts.hidden.slice(code + 1) },
     tensors: [
-      column('means', 0),
-      column('scales', 1),
+      filledTensor('means', 0),
+      filledTensor('scales', 1),
       ...layers.flatMap(({ weights, bias }, i) => [
         { ...weights, name: `weights${i + 1}` },
         { ...bias, name: `bias${i + 1}` },
@@ -61,7 +64,7 @@ function decoderOf(session: Session, trained: TrainedModel): TrainedModel {
 }
 
 /** @throws ERR_CONFIG for a network that predicts classes or numbers */
-export function codesOf(facts: TrainedModel['facts']) {
+export function describeCodes(facts: TrainedModel['facts']) {
   const { task, hidden } = facts as NetFacts;
   if (task === 'autoencoder') return { columns: hidden[codeLayer({ hidden })]! };
   throw new SystemError('ERR_CONFIG', 'a network restores rows only after --task autoencoder');
@@ -72,4 +75,4 @@ export const restoreNet = (
   session: Session,
   trained: TrainedModel,
   codes: Samples,
-): Promise<CodePredictions> => outputsOf(session, decoderOf(session, trained), codes);
+): Promise<CodePredictions> => computeOutputs(session, createDecoder(session, trained), codes);

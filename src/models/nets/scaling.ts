@@ -6,10 +6,10 @@
 //   categories           unscaled, 0 or 1: rare ones would become large, and be overfitted
 //   pixels               the same m and s for all columns: in tables their mean and standard deviation; otherwise
 //                        m = 0 and 1/s the root mean square
-import { together } from '../../base/together.ts';
+import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../core/model.ts';
-import { momentsOf } from '../core/parallel/moments.ts';
+import { computeMoments } from '../core/parallel/moments.ts';
 import { arePixels } from '../core/pixels.ts';
 import { estimateDeviation } from '../../data/label-scaling.ts';
 
@@ -30,45 +30,46 @@ function columnScaling(rows: number, { count, sum, squares }: Moments, keepsZero
   return [mean, variance > (constantShare * mean) ** 2 ? 1 / Math.sqrt(variance) : 0] as const;
 }
 
-/** The one-hot columns of categories. */
-const signsOf = ({ schema }: Samples): ReadonlySet<number> =>
+const findOneHotColumns = ({ schema }: Samples): ReadonlySet<number> =>
   new Set(
     schema?.features.flatMap((feature) =>
       feature.kind === 'category' ? feature.categories.map((_, k) => feature.to + k) : [],
     ),
   );
 
-/** Computes each column's m and s, f32; returns their addresses. `areAlike`: pixels. `keepsZeros`: no centring. */
-export async function placeScaling(
+/** Computes each column's m and s, f32; returns their addresses. `sharesScale`: pixels. `keepsZeros`: no centring. */
+export async function computeScaling(
   session: Session,
   data: Samples,
-  how: Readonly<Record<'standardize' | 'areAlike' | 'keepsZeros', boolean>>,
+  options: Readonly<Record<'standardize' | 'sharesScale' | 'keepsZeros', boolean>>,
 ) {
   const { arena } = session.host;
-  const { standardize, areAlike, keepsZeros } = how;
+  const { standardize, sharesScale, keepsZeros } = options;
   const { columns, rows } = data;
-  const place = () => arena.allocate((columns + 16) * 4);
-  const [means, scales] = [place(), place()];
+  const allocate = () => arena.allocate((columns + 16) * 4);
+  const [means, scales] = [allocate(), allocate()];
   arena.f32.fill(0, means / 4, means / 4 + columns + 16);
   arena.f32.fill(standardize ? 0 : 1, scales / 4, scales / 4 + columns + 16);
   if (!standardize) return { means, scales };
-  const moments = await momentsOf(session, data);
-  const of = (j: number): Moments => {
+  const moments = await computeMoments(session, data);
+  const readMoments = (j: number): Moments => {
     return { count: moments.count(j), sum: moments.sum(j), squares: moments.squares(j) };
   };
-  const signs = signsOf(data);
-  const isTable = !areAlike && !keepsZeros && signs.size === 0;
-  const isOfPixels = isTable && (await arePixels(session, data));
+  const oneHot = findOneHotColumns(data);
+  const isTable = !sharesScale && !keepsZeros && oneHot.size === 0;
+  const hasPixels = isTable && (await arePixels(session, data));
   let [sum, squares] = [0, 0];
   for (let j = 0; j < columns; j++) {
-    sum += of(j).sum;
-    squares += of(j).squares;
+    sum += readMoments(j).sum;
+    squares += readMoments(j).squares;
   }
-  const middle = isOfPixels ? sum / columns / rows : 0;
-  const pixels = Math.sqrt(squares / columns / rows - middle ** 2) || 1;
+  const sharedMean = hasPixels ? sum / columns / rows : 0;
+  const sharedDeviation = Math.sqrt(squares / columns / rows - sharedMean ** 2) || 1;
   for (let j = 0; j < columns; j++) {
-    const own = () => (signs.has(j) ? ([0, 1] as const) : columnScaling(rows, of(j), keepsZeros));
-    const [mean, factor] = areAlike || isOfPixels ? [middle, 1 / pixels] : own();
+    const scaleColumn = () =>
+      oneHot.has(j) ? ([0, 1] as const) : columnScaling(rows, readMoments(j), keepsZeros);
+    const [mean, factor] =
+      sharesScale || hasPixels ? [sharedMean, 1 / sharedDeviation] : scaleColumn();
     arena.f32[means / 4 + j] = mean;
     arena.f32[scales / 4 + j] = factor;
   }
@@ -76,26 +77,28 @@ export async function placeScaling(
 }
 
 /** Mean and standard deviation of the numbers to predict; for Huber's loss, robust estimates of them. */
-export async function targetsOf(session: Session, data: Samples, loss: string) {
+export async function computeTargetStats(session: Session, data: Samples, loss: string) {
   if (loss === 'huber' && session.keeping?.hasRawLabels !== true) {
     return { mean: data.labelMedian ?? 0, deviation: estimateDeviation(data) };
   }
   const { blocks, rows, weights } = data;
   const { f32, f64 } = session.host.arena;
-  const all = await together(session.world, 'targets', (talk) => {
-    const own = [0, 0];
+  const perHost = await collective(session.world, 'targets', (comm) => {
+    const localSums = [0, 0];
     let row = 0;
     for (const { target, rows: count } of blocks) {
       for (const y of f32.subarray(target / 4, target / 4 + count)) {
         const weight = weights === undefined ? 1 : f64[weights.at / 8 + row]!;
-        own[0]! += weight * y;
-        own[1]! += weight * y * y;
+        localSums[0]! += weight * y;
+        localSums[1]! += weight * y * y;
         row += 1;
       }
     }
-    return talk.exchange(own);
+    return comm.allGather(localSums);
   });
-  const [sum, squares] = [0, 1].map((i) => all.reduce((total, own) => total + own[i]!, 0));
+  const [sum, squares] = [0, 1].map((i) =>
+    perHost.reduce((total, hostSums) => total + hostSums[i]!, 0),
+  );
   const mean = sum! / rows;
   const variance = squares! / rows - mean ** 2;
   return { mean, deviation: variance > (1e-6 * mean) ** 2 ? Math.sqrt(variance) : 1 };

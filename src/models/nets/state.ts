@@ -2,36 +2,43 @@
 import { SystemError } from '../../base/errors.ts';
 import { createPrng } from '../../base/prng.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
-import { openRowReader } from '../../engine/dataset/rows/blocks.ts';
+import { createRowReader } from '../../engine/dataset/rows/blocks.ts';
 import {
-  openTaking,
-  openWindows,
-  windowOf,
+  createRangeLoader,
+  createWindows,
+  findWindow,
   windowRows,
-  windowsOf,
-  type TakeRows,
+  countWindows,
+  type RangeLoader,
   type Windows,
 } from '../../engine/dataset/rows/windows.ts';
 import { panelBytes } from '../core/work-sizes.ts';
 import type { Context, PushContext, Setup } from '../../engine/program/program.ts';
-import type { HeldOut } from '../core/held-out.ts';
-import { rowsHere, storageCode, unpackBytes } from '../core/parallel/rows.ts';
-import { crewOf, weightsOf } from './crew.ts';
-import { openTaken, peerBytes, type Factors } from './factors.ts';
+import type { Holdout } from '../core/holdout.ts';
+import { countLocalRows, storageCode, unpackBytes } from '../core/parallel/rows.ts';
+import { getWorkerGroup, memberWeightRows } from './worker-group.ts';
+import { allocateReceiveState, peerStateBytes, type FactorExchange } from './factors.ts';
 import type { Loss } from './loss.ts';
-import type { Motion } from './motion.ts';
-import { padded, tableBytes, tableRows, type Layer, type Net } from './network.ts';
-import { slotsOf, type OptimizerOptions, type Steps } from './optimizer.ts';
-import { openTools, takingFrom, type SparseRows, type Tools } from './pass.ts';
-import { groupsOf, pieceRows, roomsFor, rowsAtOnce, type Part, type Rooms } from './rooms.ts';
-import { sliceBatch, type Turns } from './turns.ts';
-import { packRows, panelsOf, type Weights } from './weights.ts';
+import type { Augmentation } from './augmentation.ts';
+import { paddedRowBytes, tableBytes, tableRows, type Layer, type Net } from './network.ts';
+import { countOptimizerSlots, type OptimizerOptions, type StepSchedule } from './optimizer.ts';
+import { allocateWorkspace, createAllocator, type SparseRows, type PassWorkspace } from './pass.ts';
+import {
+  countRowGroups,
+  maxChunkRows,
+  layOutActivations,
+  rowsPerChunk,
+  type BatchPart,
+  type ActivationLayout,
+} from './activations.ts';
+import { sliceBatch, type DutyCycle } from './duty-cycle.ts';
+import { packRows, panelSizes, type Weights } from './weights.ts';
 
 export type NetOptions = OptimizerOptions &
-  HeldOut & {
+  Holdout & {
     readonly net: Net;
     readonly loss: Loss;
-    readonly motion?: Motion;
+    readonly motion?: Augmentation;
     /** Addresses of the columns' means and scales. */
     readonly means: number;
     readonly scales: number;
@@ -43,136 +50,144 @@ export type NetOptions = OptimizerOptions &
     readonly isRehearsal?: true;
     /** Metric by which passes are compared; undefined: the loss. */
     readonly stopBy: string | undefined;
-    /** True if the threads of a host form a crew. */
+    /** True if the threads of a host form a worker group. */
     readonly together: boolean;
-    readonly turns: Turns;
+    readonly turns: DutyCycle;
     /** True if weights are changed in place, since no other host has them. */
     readonly inPlace: boolean;
     /** Layers whose gradients are exchanged as factors. */
-    readonly factors?: Factors;
+    readonly factors?: FactorExchange;
   };
 
 /** Number of rows that are evaluated at once. */
-export const judgedRows = (net: Net): number => rowsAtOnce(net, 64);
+export const evaluationRows = (net: Net): number => rowsPerChunk(net, 64);
 /** Weight rows updated per kernel call. A convolution updates all rows at once, since each call copies the images. */
-export const steppedRows = ({ kind, inputs, own }: Layer): number =>
+export const rowsPerUpdate = ({ kind, inputs, own }: Layer): number =>
   own?.rows ?? (kind === 'conv' ? Math.max(2, inputs) : 64);
 
-export const tableOf = (layer: number): string => `layer${layer + 1}`;
+export const layerTableName = (layer: number): string => `layer${layer + 1}`;
 
 /** Number of steps in a pass over `rows` rows. */
-export function stepsOf(rows: number, { held, batchSize }: Pick<NetOptions, 'held' | 'batchSize'>) {
+export function countSteps(
+  rows: number,
+  { held, batchSize }: Pick<NetOptions, 'held' | 'batchSize'>,
+) {
   return Math.max(1, Math.round((rows * (1 - held)) / batchSize));
 }
 
-type Asked = Pick<Setup<NetOptions>, 'data' | 'options'>;
+type NetSetup = Pick<Setup<NetOptions>, 'data' | 'options'>;
 
-/** Maximum number of rows in the batch of a crew that has `crewRows` rows. */
-export const countBatchRows = ({ data, options }: Asked, crewRows: number): number =>
-  Math.ceil(crewRows / stepsOf((data as Samples).rows, options) / options.turns.duty) + 1;
+/** Maximum number of rows in the batch of a worker group that has `groupRows` rows. */
+export const countBatchRows = ({ data, options }: NetSetup, groupRows: number): number =>
+  Math.ceil(groupRows / countSteps((data as Samples).rows, options) / options.turns.duty) + 1;
 
-/** Maximum number of rows in one crew's batch, and the memory layout for them. */
-function roomsOf({ data, options }: Asked): { readonly most: number; readonly rooms: Rooms } {
-  const most = countBatchRows({ data, options }, rowsHere(data as Samples));
-  return { most, rooms: roomsFor(options.net, most, groupsOf(options.net, most) + 1) };
+/** Maximum number of rows in one worker group's batch, and the memory layout for them. */
+function planActivations({ data, options }: NetSetup): {
+  readonly most: number;
+  readonly rooms: ActivationLayout;
+} {
+  const most = countBatchRows({ data, options }, countLocalRows(data as Samples));
+  return {
+    most,
+    rooms: layOutActivations(options.net, most, countRowGroups(options.net, most) + 1),
+  };
 }
 
-/** First clock of a pass after its steps. */
-export function afterSteps({ data, options }: Asked): number {
+export function firstClockAfterSteps({ data, options }: NetSetup): number {
   const samples = data as Samples;
-  const steps = stepsOf(samples.rows, options);
-  return 1 + 2 * (windowsOf(samples, steps) + steps);
+  const steps = countSteps(samples.rows, options);
+  return 1 + 2 * (countWindows(samples, steps) + steps);
 }
 
-export const isLate = ({ options }: Asked): boolean => options.factors?.late === true;
+export const hasLateFactors = ({ options }: NetSetup): boolean => options.factors?.late === true;
 
 /**
  * Number of clocks in a pass: the first, two for each step and for each window of a file, one for late factors, and
  * one for the evaluation.
  */
-export function passClocks(asked: Asked): number {
-  const { patience, stopBy } = asked.options;
-  const judging = patience === 0 ? 0 : stopBy === undefined ? 1 : 2;
-  return afterSteps(asked) + (isLate(asked) ? 1 : 0) + judging;
+export function passClocks(setup: NetSetup): number {
+  const { patience, stopBy } = setup.options;
+  const evaluationClocks = patience === 0 ? 0 : stopBy === undefined ? 1 : 2;
+  return firstClockAfterSteps(setup) + (hasLateFactors(setup) ? 1 : 0) + evaluationClocks;
 }
 
 const panelsBytes = ({ layers }: Net): number =>
-  layers.reduce((sum, layer) => sum + panelsOf(layer)[0] + panelsOf(layer)[1], 0);
+  layers.reduce((sum, layer) => sum + panelSizes(layer)[0] + panelSizes(layer)[1], 0);
 
-/** Bytes of all crews' row directories. They list all rows, or one window per crew if the rows are in a file. */
+/** Bytes of all worker groups' row indexes. They list all rows, or one window per group if the rows are in a file. */
 function orderBytes({ data, options, partitions }: Setup<NetOptions>): number {
   const samples = data as Samples;
-  if (samples.spill === undefined) return rowsHere(samples) * 16;
+  if (samples.spill === undefined) return countLocalRows(samples) * 16;
   return (options.together ? 1 : partitions) * windowEntries({ data, options, partitions }) * 16;
 }
 
-/** Maximum number of rows in one crew's window. */
+/** Maximum number of rows in one worker group's window. */
 function windowEntries({
   data,
   options,
   partitions,
 }: Pick<Setup<NetOptions>, 'data' | 'options' | 'partitions'>) {
   const samples = data as Samples;
-  const rows = options.together ? rowsHere(samples) : Math.ceil(samples.rows / partitions);
-  return windowRows(samples, stepsOf(samples.rows, options), rows);
+  const rows = options.together ? countLocalRows(samples) : Math.ceil(samples.rows / partitions);
+  return windowRows(samples, countSteps(samples.rows, options), rows);
 }
 
 const hasWeights = (data: Dataset): boolean => (data as Samples).weights !== undefined;
 
-/** Bytes of the buffers that all threads of a host share. A buffer has the parts of all crews, one after the other. */
-export function buffersOf(setup: Setup<NetOptions>) {
+/** Bytes of the buffers that all threads of a host share. A buffer has the parts of all groups, one after the other. */
+export function netBuffers(setup: Setup<NetOptions>) {
   const { data, options, partitions } = setup;
-  const crews = options.together ? 1 : partitions;
-  const { rooms } = roomsOf({ data, options });
+  const groupCount = options.together ? 1 : partitions;
+  const { rooms } = planActivations({ data, options });
   const weights = tableBytes(options.net);
   return [
     { name: 'order', bytes: orderBytes(setup) },
     { name: 'costs', bytes: hasWeights(data) ? orderBytes(setup) : 0 },
-    { name: 'counts', bytes: crews * 64 },
-    { name: 'rooms', bytes: crews * rooms.bytes },
-    { name: 'moments', bytes: crews * weights * slotsOf(options) },
+    { name: 'counts', bytes: groupCount * 64 },
+    { name: 'rooms', bytes: groupCount * rooms.bytes },
+    { name: 'moments', bytes: groupCount * weights * countOptimizerSlots(options) },
     { name: 'panels', bytes: options.inPlace ? panelsBytes(options.net) : 0 },
-    { name: 'peers', bytes: peerBytes(setup) },
+    { name: 'peers', bytes: peerStateBytes(setup) },
     { name: 'best', bytes: weights },
-    { name: 'kept', bytes: keptBytes(data as Samples, options) },
+    { name: 'kept', bytes: storedOutputBytes(data as Samples, options) },
   ];
 }
 
 /** Private memory of a thread. */
-export type State = ReturnType<typeof openState>;
+export type TrainState = ReturnType<typeof createTrainState>;
 
-export function openState(ctx: Context<NetOptions>) {
+export function createTrainState(ctx: Context<NetOptions>) {
   const { data, options, arena } = ctx;
   const samples = data as Samples;
   const { net, inPlace } = options;
-  const { most, rooms } = roomsOf({ data, options });
-  const taking = takingFrom(arena);
+  const { most, rooms: activations } = planActivations({ data, options });
+  const allocator = createAllocator(arena);
   const widest = Math.max(...net.layers.map(({ units }) => units));
-  const judging = judgedRows(net);
-  const judged = roomsFor(net, judging, 0);
+  const evaluationSize = evaluationRows(net);
+  const evaluationLayout = layOutActivations(net, evaluationSize, 0);
   const { columns, nonzeros } = samples;
   const [listed, entries] = net.sparse ? [columns, Math.min(nonzeros, most * columns)] : [0, 0];
   const marks = arena.allocate(listed * 4 + 16);
   arena.i32.fill(-1, marks / 4, marks / 4 + listed);
-  const row = net.sparse ? padded(columns + 16) : 0;
+  const row = net.sparse ? paddedRowBytes(columns + 16) : 0;
   return {
-    steps: stepsOf(samples.rows, options),
-    rooms,
+    steps: countSteps(samples.rows, options),
+    activations,
     tools: {
-      ...openTools(net, Math.max(pieceRows(net, most), judging), taking),
+      ...allocateWorkspace(net, Math.max(maxChunkRows(net, most), evaluationSize), allocator),
       row: arena.allocate(Math.max(row, unpackBytes(samples, 0))),
     },
     /** Memory for the packed gradients of z, and for changes of weights. */
     panels: arena.allocate(panelBytes(most, widest)),
     changes: net.layers.map((layer) =>
-      inPlace ? taking.room(steppedRows(layer) * layer.rowBytes) : 0,
+      inPlace ? allocator.allocate(rowsPerUpdate(layer) * layer.rowBytes) : 0,
     ),
-    /** Memory for evaluated rows; if rows are in a file, also for their directory and weights. */
-    judged: {
-      at: taking.room(judged.bytes),
-      rooms: judged,
-      directory: arena.allocate(judging * 16),
-      costs: arena.allocate(judging * 16),
+    /** Memory for evaluated rows; if rows are in a file, also for their row index and weights. */
+    evaluation: {
+      at: allocator.allocate(evaluationLayout.bytes),
+      activations: evaluationLayout,
+      directory: arena.allocate(evaluationSize * 16),
+      costs: arena.allocate(evaluationSize * 16),
     },
     /** Memory for packed weights, if threads do not share them. */
     packed: inPlace ? 0 : arena.allocate(panelsBytes(net)),
@@ -183,11 +198,11 @@ export function openState(ctx: Context<NetOptions>) {
       directory: arena.allocate(net.sparse ? most * 16 : 16),
     },
     /** Memory for received factors. */
-    taken: openTaken(ctx, Math.max(...net.layers.map(steppedRows)), taking),
-    /** By crew: the last pass for which this thread has shuffled the rows. */
+    received: allocateReceiveState(ctx, Math.max(...net.layers.map(rowsPerUpdate)), allocator),
+    /** By worker group: the last pass for which this thread has shuffled the rows. */
     ordered: new Map<number, number>(),
-    /** By crew, for rows in a file: the division into windows, and this thread's part of the current window. */
-    windows: new Map<number, Windows & { readonly take: TakeRows }>(),
+    /** By worker group, for rows in a file: the division into windows, and this thread's part of the current window. */
+    windows: new Map<number, Windows & { readonly take: RangeLoader }>(),
     /** Sum of the losses in this pass so far, and number of rows. */
     seen: { loss: 0, rows: 0 },
     /** The pass from which the learning rate falls to 0 early; undefined: none. */
@@ -196,152 +211,164 @@ export function openState(ctx: Context<NetOptions>) {
 }
 
 /** Number of passes in which the learning rate falls to 0 early. */
-export const fallingPasses = ({ patience, schedule, isRehearsal }: NetOptions): number =>
+export const cooldownPasses = ({ patience, schedule, isRehearsal }: NetOptions): number =>
   schedule === 'constant' || isRehearsal ? 0 : Math.ceil(patience / 2);
 
 /** The total number of steps and, once patience has run out, the steps in which the rate falls to 0. */
-export function allSteps({ options, state }: Working['ctx']): Steps {
+export function getStepSchedule({ options, state }: WorkerContext['ctx']): StepSchedule {
   const { steps, idle } = state;
-  const count = fallingPasses(options) * steps;
-  const falling = idle === undefined || count === 0 ? undefined : { from: idle * steps, count };
-  return { steps: options.passes * steps, falling };
+  const count = cooldownPasses(options) * steps;
+  const cooldown = idle === undefined || count === 0 ? undefined : { from: idle * steps, count };
+  return { steps: options.passes * steps, cooldown };
 }
 
-export type Working = ReturnType<typeof workingOn>;
+export type WorkerContext = ReturnType<typeof createWorkerContext>;
 
-/** The context of a push: its crew, its partition, and the addresses of the crew's parts of the buffers. */
-export function workingOn(ctx: PushContext<NetOptions, State>, partition: number) {
+/** The context of a push: its worker group, its partition, and the addresses of the group's parts of the buffers. */
+export function createWorkerContext(ctx: PushContext<NetOptions, TrainState>, partition: number) {
   const { kernels, userKernels, options, state } = ctx;
   const { spill, first } = ctx.data as Samples;
-  const crew = crewOf(ctx, partition, options.together);
-  const before = spill ? crew.index * windowEntries(ctx) : crew.rows.first - first;
+  const workerGroup = getWorkerGroup(ctx, partition, options.together);
+  const before = spill ? workerGroup.index * windowEntries(ctx) : workerGroup.rows.first - first;
   return {
     ctx,
-    crew,
+    workerGroup,
     partition,
-    tools: { kernels, userKernels, ...state.tools } satisfies Tools,
+    tools: { kernels, userKernels, ...state.tools } satisfies PassWorkspace,
     /** Address of the batch's activations. */
-    rooms: ctx.buffer('rooms') + crew.index * state.rooms.bytes,
-    /** Directory of the crew's rows: training rows, then held-out rows. For rows in a file it has the current window. */
+    activations: ctx.buffer('rooms') + workerGroup.index * state.activations.bytes,
+    /** Index of the group's rows: training rows, then held-out rows. For rows in a file it has the current window. */
     order: ctx.buffer('order') + 16 * before,
     /** Index in `arena.i32` of the count of training rows. */
-    training: ctx.buffer('counts') / 4 + 16 * crew.index,
+    training: ctx.buffer('counts') / 4 + 16 * workerGroup.index,
   };
 }
 
 /** Address of a layer's optimizer state. */
-export function momentsAt({ ctx, crew }: Working, layer: number): number {
+export function optimizerStateAddress({ ctx, workerGroup }: WorkerContext, layer: number): number {
   const { net } = ctx.options;
-  const own = crew.index * tableBytes(net) + tableBytes(net, layer);
-  return ctx.buffer('moments') + own * slotsOf(ctx.options);
+  const offset = workerGroup.index * tableBytes(net) + tableBytes(net, layer);
+  return ctx.buffer('moments') + offset * countOptimizerSlots(ctx.options);
 }
 
-/** Clears the crew's buffers, which an earlier run may have used. */
-export function clearBuffers({ ctx, crew, rooms }: Working): void {
+/** Clears the worker group's buffers, which an earlier run may have used. */
+export function clearBuffers({ ctx, workerGroup, activations }: WorkerContext): void {
   const clear = (at: number, bytes: number) => ctx.arena.wipe(at, bytes);
-  clear(rooms, ctx.state.rooms.bytes);
-  const bytes = tableBytes(ctx.options.net) * slotsOf(ctx.options);
-  clear(ctx.buffer('moments') + crew.index * bytes, bytes);
-  clear(ctx.buffer('peers'), peerBytes(ctx));
+  clear(activations, ctx.state.activations.bytes);
+  const bytes = tableBytes(ctx.options.net) * countOptimizerSlots(ctx.options);
+  clear(ctx.buffer('moments') + workerGroup.index * bytes, bytes);
+  clear(ctx.buffer('peers'), peerStateBytes(ctx));
 }
 
-export function notFinite({ clock }: Working['ctx'], layer: number): SystemError {
-  const what = `table "${tableOf(layer)}", clock ${clock}: the step is not finite`;
+export function notFiniteError({ clock }: WorkerContext['ctx'], layer: number): SystemError {
+  const what = `table "${layerTableName(layer)}", clock ${clock}: the step is not finite`;
   return new SystemError('ERR_NOT_FINITE', `${what}; training diverged: take smaller steps`);
 }
 
 /** Addresses of the weights and of their packed forms. */
-export function weightsIn({ ctx }: Working): Weights {
+export function locateWeights({ ctx }: WorkerContext): Weights {
   const { options, state } = ctx;
-  let place = options.inPlace ? ctx.buffer('panels') : state.packed;
-  const places = options.net.layers.map((layer) => {
-    const [own, back] = panelsOf(layer);
-    place += own + back;
-    return [place - own - back, place - back] as const;
+  let end = options.inPlace ? ctx.buffer('panels') : state.packed;
+  const addresses = options.net.layers.map((layer) => {
+    const [forwardBytes, back] = panelSizes(layer);
+    end += forwardBytes + back;
+    return [end - forwardBytes - back, end - back] as const;
   });
   return {
-    at: options.net.layers.map((layer, l) => (tableRows(layer) > 0 ? ctx.table(tableOf(l)).at : 0)),
-    panels: places.map(([panels]) => panels),
-    back: places.map(([, back], l) => (options.net.layers[l]!.from < 0 ? 0 : back)),
+    at: options.net.layers.map((layer, l) =>
+      tableRows(layer) > 0 ? ctx.table(layerTableName(l)).at : 0,
+    ),
+    panels: addresses.map(([panels]) => panels),
+    back: addresses.map(([, back], l) => (options.net.layers[l]!.from < 0 ? 0 : back)),
   };
 }
 
 /** Packs weights for matrix products: only this member's rows if threads share the packed copy, otherwise all rows. */
-export function pack(working: Working): void {
-  const { ctx, crew } = working;
+export function packWeights(worker: WorkerContext): void {
+  const { ctx, workerGroup } = worker;
   const { net, inPlace } = ctx.options;
-  const { at, panels, back } = weightsIn(working);
+  const { at, panels, back } = locateWeights(worker);
   net.layers.forEach((layer, l) => {
     if (layer.inputs === 0 || (l === 0 && net.sparse)) return;
-    const rows = inPlace ? weightsOf(crew, layer.inputs) : { first: 0, last: layer.inputs };
+    const rows = inPlace
+      ? memberWeightRows(workerGroup, layer.inputs)
+      : { first: 0, last: layer.inputs };
     packRows(ctx.kernels, layer, { at: at[l]!, panels: panels[l]!, back: back[l]! }, rows);
   });
 }
 
-/** The windows of a crew whose rows are in a file. */
-export function windowsAt({ ctx, crew }: Working): Windows & { readonly take: TakeRows } {
+/** The windows of a worker group whose rows are in a file. */
+export function getSpillWindows({
+  ctx,
+  workerGroup,
+}: WorkerContext): Windows & { readonly take: RangeLoader } {
   const { state, options } = ctx;
   const data = ctx.data as Samples;
-  const known = state.windows.get(crew.index);
-  if (known !== undefined) return known;
-  const reader = openRowReader(ctx, data, { directory: 0, grain: 1 });
+  const cached = state.windows.get(workerGroup.index);
+  if (cached !== undefined) return cached;
+  const reader = createRowReader(ctx, data, { directory: 0, grain: 1 });
   const { steps } = state;
-  const own = {
-    ...openWindows(data, { rows: crew.rows, steps, held: options.held }),
-    take: openTaking(ctx, reader),
+  const windows = {
+    ...createWindows(data, { rows: workerGroup.rows, steps, holdoutFraction: options.held }),
+    take: createRangeLoader(ctx, reader),
   };
-  state.windows.set(crew.index, own);
-  return own;
+  state.windows.set(workerGroup.index, windows);
+  return windows;
 }
 
-/** Address of the row weights for a directory, in the same order; 0 if the rows are unweighted. */
-export function costsAt({ ctx }: Working, directory: number): number {
+/** Address of the row weights for a row index, in the same order; 0 if the rows are unweighted. */
+export function rowWeightsAddress({ ctx }: WorkerContext, directory: number): number {
   return hasWeights(ctx.data) ? ctx.buffer('costs') + directory - ctx.buffer('order') : 0;
 }
 
-/** Range of the crew's directory on which each pass is evaluated: the held-out rows, or all if none are held out. */
-export function judgedRange(working: Working): { readonly from: number; readonly count: number } {
-  const { ctx, crew } = working;
-  const training = ctx.arena.i32[working.training]!;
-  const all = crew.rows.last - crew.rows.first;
-  return training < all ? { from: training, count: all - training } : { from: 0, count: all };
+/** Range of the group's row index on which each pass is evaluated: the held-out rows, or all if none are held out. */
+export function evaluationRange(worker: WorkerContext): {
+  readonly from: number;
+  readonly count: number;
+} {
+  const { ctx, workerGroup } = worker;
+  const training = ctx.arena.i32[worker.training]!;
+  const rowCount = workerGroup.rows.last - workerGroup.rows.first;
+  return training < rowCount
+    ? { from: training, count: rowCount - training }
+    : { from: 0, count: rowCount };
 }
 
-/** Rows of a directory. `costs`: address of their weights, from `costsAt`. */
+/** Rows of a row index. `costs`: address of their weights, from `rowWeightsAddress`. */
 export type Batch = Readonly<Record<'directory' | 'count' | 'costs', number>>;
 
-/** The crew's rows in a step. */
-export function batchOf(working: Working, step: number): Batch {
-  const { arena, data, options, state } = working.ctx;
-  const training = arena.i32[working.training]!;
-  const near = windowOf(data as Samples, state.steps, step);
+/** The worker group's rows in a step. */
+export function getBatch(worker: WorkerContext, step: number): Batch {
+  const { arena, data, options, state } = worker.ctx;
+  const training = arena.i32[worker.training]!;
+  const window = findWindow(data as Samples, state.steps, step);
   const { first, last } = sliceBatch(options.turns, {
-    crew: working.crew.number,
+    workerGroup: worker.workerGroup.number,
     rows: training,
-    steps: near.last - near.first,
-    step: step - near.first,
+    steps: window.last - window.first,
+    step: step - window.first,
   });
-  const directory = working.order + 16 * first;
-  return { directory, count: last - first, costs: costsAt(working, directory) };
+  const directory = worker.order + 16 * first;
+  return { directory, count: last - first, costs: rowWeightsAddress(worker, directory) };
 }
 
-/** A seed for a step of a crew, the same on every thread and host. */
-export const seedOf = ({ ctx, crew }: Working): number =>
-  createPrng(ctx.seed, Math.imul(ctx.clock, 1009) + crew.number + 1).uint32() | 0;
+/** A seed for a step of a worker group, the same on every thread and host. */
+export const deriveStepSeed = ({ ctx, workerGroup }: WorkerContext): number =>
+  createPrng(ctx.seed, Math.imul(ctx.clock, 1009) + workerGroup.number + 1).uint32() | 0;
 
 /** Writes a part's scaled input columns. Sparse rows are not copied: their kernel arguments are returned instead. */
-export function placeRows(
-  ctx: Working['ctx'],
-  part: Part,
+export function loadInputs(
+  ctx: WorkerContext['ctx'],
+  part: BatchPart,
   directory: number,
 ): { readonly rows?: SparseRows } {
   const { options, kernels, state } = ctx;
   const { storage, columns, scale } = ctx.data as Samples;
   const { means, scales, net } = options;
-  const read = { storage: storageCode[storage], directory, columns, scale, scales };
-  if (net.sparse) return { rows: read };
-  const rowBytes = padded(columns);
-  const at = part.at + part.rooms.x + part.first * rowBytes;
+  const sparseRows = { storage: storageCode[storage], directory, columns, scale, scales };
+  if (net.sparse) return { rows: sparseRows };
+  const rowBytes = paddedRowBytes(columns);
+  const at = part.at + part.activations.x + part.first * rowBytes;
   const rows = [storageCode[storage], part.count, directory, columns, scale] as const;
   kernels.net_rows(...rows, means, scales, rowBytes, at, state.tools.row);
   return {};
@@ -351,5 +378,5 @@ export const outputBytes = ({ net }: Pick<NetOptions, 'net'>): number =>
   net.layers.at(-1)!.units * 4;
 
 /** Bytes of the buffer for the outputs of all rows on this host. */
-const keptBytes = (data: Samples, options: NetOptions): number =>
-  options.stopBy === undefined ? 0 : rowsHere(data) * outputBytes(options);
+const storedOutputBytes = (data: Samples, options: NetOptions): number =>
+  options.stopBy === undefined ? 0 : countLocalRows(data) * outputBytes(options);

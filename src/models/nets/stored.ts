@@ -3,18 +3,18 @@
 //
 //   means, scales [features]     weights1 [inputs, units], bias1 [units], moments1 [2, units]     weights2, …
 import type { ImageShape } from '../../engine/dataset/dataset.ts';
-import type { Stored } from '../store/stored-rules.ts';
-import { netOf } from './build.ts';
-import { itemsOf } from './description.ts';
+import type { StateRules } from '../store/stored-rules.ts';
+import { buildNet } from './build.ts';
+import { parseLayers } from './description.ts';
 import type { Loss } from './loss.ts';
 import { tableRows, type Layer, type Net } from './network.ts';
-import type { Values } from './options.ts';
+import type { NetOptionValues } from './options.ts';
 
 export type NetFacts = {
-  readonly task: Values['task'];
+  readonly task: NetOptionValues['task'];
   readonly classes: readonly string[];
   readonly features: number;
-  readonly activation: Values['activation'];
+  readonly activation: NetOptionValues['activation'];
   /** Units of the hidden layers, if all of them are fully connected. */
   readonly hidden: readonly number[];
   /** Description of the hidden layers (description.ts), if some are not fully connected. */
@@ -42,23 +42,23 @@ export const codeLayer = ({ hidden }: Pick<NetFacts, 'hidden'>): number =>
   hidden.indexOf(Math.min(...hidden));
 
 /** Builds the network of a model; by default in the form in which it is saved. */
-export function netIn(
+export function netFromFacts(
   { task, features, hidden, layers, image, outputs, activation, sparse }: Shape,
-  how: Pick<Layer, 'normed' | 'keep'> = { normed: false, keep: 1 },
+  settings: Pick<Layer, 'normed' | 'keep'> = { normed: false, keep: 1 },
 ): Net {
   // The code layer has no activation: with relu, some numbers of the code would be 0 for all rows.
   const code = task === 'autoencoder' ? codeLayer({ hidden }) : -1;
-  const plain = hidden.map((units, l) => ({
+  const denseLayers = hidden.map((units, l) => ({
     kind: 'dense' as const,
     units,
     ...(l === code && { activation: 'none' as const }),
   }));
-  const items = layers === undefined ? plain : itemsOf(layers);
+  const items = layers === undefined ? denseLayers : parseLayers(layers);
   const shape = { features, items, outputs, ...(image !== undefined && { image }) };
-  return netOf(shape, { ...how, activation, sparse });
+  return buildNet(shape, { ...settings, activation, sparse });
 }
 
-export const lossIn = ({ task, loss, mean, deviation }: NetFacts): Loss => {
+export const lossFromFacts = ({ task, loss, mean, deviation }: NetFacts): Loss => {
   const targets = {
     classification: 'class',
     regression: 'number',
@@ -68,17 +68,17 @@ export const lossIn = ({ task, loss, mean, deviation }: NetFacts): Loss => {
 };
 
 /** The number in the names of each layer's tensors, from 1; undefined for layers without weights. */
-export function numbersOf({ layers }: Net): readonly (number | undefined)[] {
+export function listTensorNumbers({ layers }: Net): readonly (number | undefined)[] {
   let last = 0;
   return layers.map((layer) => (tableRows(layer) > 0 ? ++last : undefined));
 }
 
-export function netState(stored: Stored): void {
+export function netState(stored: StateRules): void {
   const [features, outputs] = [stored.count('features', 1), stored.count('outputs', 1)];
   stored.floats('means', [features]);
   stored.floats('scales', [features]);
   const [layers, image] = [stored.fact('layers'), stored.fact('image')];
-  const net = netIn({
+  const net = netFromFacts({
     features,
     outputs,
     hidden: stored.numbers('hidden'),
@@ -86,7 +86,7 @@ export function netState(stored: Stored): void {
     sparse: false,
     ...(typeof layers === 'string' && { layers, image: image as ImageShape }),
   });
-  for (const [l, number] of numbersOf(net).entries()) {
+  for (const [l, number] of listTensorNumbers(net).entries()) {
     if (number === undefined) continue;
     const { inputs, units, own } = net.layers[l]!;
     stored.floats(`weights${number}`, [own?.rows ?? inputs, units]);

@@ -12,7 +12,7 @@ export type Weights = {
 };
 
 /** Bytes of a layer's packed weights, and of its packed transposed weights. */
-export const panelsOf = ({ inputs, units }: Layer) =>
+export const panelSizes = ({ inputs, units }: Layer) =>
   [panelBytes(inputs, units), inputs > 0 ? panelBytes(units, inputs) : 0] as const;
 
 /** Rows of the weights that are packed together. */

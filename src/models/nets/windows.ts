@@ -1,7 +1,7 @@
 // Windows of convolution and pooling layers: the input pixels that each output pixel sees.
 //
-//   ┌─────────┐      stride      a window of 3 × 3 that moves by 1; beyond the border it sees zeros (`around`),
-//   │ ▢▢▢▢▢   │  ▢▢▢ ────▶ ▢▢▢   or it stays inside (`inside`), and the output has fewer pixels
+//   ┌─────────┐      stride      a window of 3 × 3 that moves by 1; beyond the border it sees zeros (`samePaddedWindow`),
+//   │ ▢▢▢▢▢   │  ▢▢▢ ────▶ ▢▢▢   or it stays inside (`validWindow`), and the output has fewer pixels
 import type { ImageShape } from '../../engine/dataset/dataset.ts';
 import { align } from '../../engine/memory/address.ts';
 import { gemmWorkBytes, panelBytes } from '../core/work-sizes.ts';
@@ -25,7 +25,10 @@ type Sizes = Pick<Window, 'across' | 'down' | 'stride'>;
 type Input = Pick<Window, 'image' | 'pixelBytes'>;
 
 /** "Same" padding: a window centred on each pixel, or on every `stride`-th pixel. */
-export function around({ image, pixelBytes }: Input, { stride, ...sizes }: Sizes): Window {
+export function samePaddedWindow(
+  { image, pixelBytes }: Input,
+  { stride, ...sizes }: Sizes,
+): Window {
   // Larger windows would only see more zeros.
   const across = Math.min(sizes.across, 2 * image.width - 1);
   const down = Math.min(sizes.down, 2 * image.height - 1);
@@ -43,7 +46,7 @@ export function around({ image, pixelBytes }: Input, { stride, ...sizes }: Sizes
 }
 
 /** "Valid" padding: windows stay inside the image. A window larger than the image shrinks to fit. */
-export function inside({ image, pixelBytes }: Input, sizes: Sizes): Window {
+export function validWindow({ image, pixelBytes }: Input, sizes: Sizes): Window {
   const [across, down] = [Math.min(sizes.across, image.width), Math.min(sizes.down, image.height)];
   const { stride } = sizes;
   return {
@@ -63,14 +66,15 @@ export function inside({ image, pixelBytes }: Input, sizes: Sizes): Window {
 const [depth, strips] = [512, 64];
 
 /** Number of images that are copied together: enough pixels for a product. */
-const togetherOf = ({ width, height }: Window) => Math.max(1, Math.round(depth / width / height));
+const imagesPerCopy = ({ width, height }: Window) =>
+  Math.max(1, Math.round(depth / width / height));
 
 /** Offsets in the work memory of a layer's kernels. */
-function placesOf(window: Window, units: number) {
+function computeWorkLayout(window: Window, units: number) {
   const { image, across, down, stride, width, height } = window;
   const weights = across * down * image.channels;
   const row = ((width - 1) * stride + across) * image.channels * 4;
-  const images = togetherOf(window) * ((height - 1) * stride + down) * row;
+  const images = imagesPerCopy(window) * ((height - 1) * stride + down) * row;
   const places = gemmWorkBytes;
   const products = places + 4 * (depth + 4);
   const panels = products + strips * 32 * Math.ceil(weights / 8);
@@ -79,12 +83,12 @@ function placesOf(window: Window, units: number) {
 }
 
 export const windowWorkBytes = (window: Window, units: number): number =>
-  placesOf(window, units).bytes;
+  computeWorkLayout(window, units).bytes;
 
 /** Writes the record that assembly/nets/windows.ts reads. */
 export function windowRecord(window: Window, units: number): Int32Array {
   const { image, pixelBytes, across, down, stride, left, top, width, height } = window;
-  const { places, products, panels, images } = placesOf(window, units);
+  const { places, products, panels, images } = computeWorkLayout(window, units);
   const sampleBytes = align(image.width * image.height * pixelBytes, 16);
   return Int32Array.of(
     image.channels,
@@ -99,7 +103,7 @@ export function windowRecord(window: Window, units: number): Int32Array {
     top,
     width,
     height,
-    togetherOf(window),
+    imagesPerCopy(window),
     places,
     products,
     panels,

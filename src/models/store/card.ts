@@ -1,4 +1,4 @@
-// model.json, the card of a saved model: its facts and how it was trained. A checksum covers the whole card, and
+// model.json, the card of a saved model: its metadata (`facts`) and how it was trained. A checksum covers the whole card, and
 // `modelHash` covers the weights. Cards saved by older versions have no checksum.
 import { createHash } from 'node:crypto';
 import { attempt } from '../../base/attempt.ts';
@@ -8,10 +8,10 @@ import { listOffsets } from '../../data/offsets/saved.ts';
 /** Facts of the preprocessing that a reader of format 3 would ignore, and then predict wrongly. */
 const FORMAT_4_FACTS: readonly string[] = ['labelOffset', 'columnOffsets', 'whitensAll'];
 
-type Facts = ModelCard['facts'];
+type Metadata = ModelCard['facts'];
 
-function needsFormat4(facts: Facts): boolean {
-  const targets = (facts['targets'] ?? []) as readonly { readonly facts: Facts }[];
+function needsFormat4(facts: Metadata): boolean {
+  const targets = (facts['targets'] ?? []) as readonly { readonly facts: Metadata }[];
   return (
     FORMAT_4_FACTS.some((name) => facts[name] !== undefined) ||
     listOffsets(facts).length > 0 ||
@@ -24,13 +24,17 @@ function needsFormat4(facts: Facts): boolean {
  * neighbours stored as lists of entries. 3: models split into parts. 4: models with one of `FORMAT_4_FACTS` or with
  * offsets in their schema, in parts or not. The library refuses formats that it does not know.
  */
-function versionOf({ facts, parts }: Pick<ModelCard, 'facts' | 'parts'>): number {
+function chooseFormatVersion({ facts, parts }: Pick<ModelCard, 'facts' | 'parts'>): number {
   if (needsFormat4(facts)) return 4;
   return parts !== undefined ? 3 : 'targets' in facts || 'entries' in facts ? 2 : 1;
 }
 
 /** A file with some rows of a model. `sha256`: the hashes of its header and of each block of rows, in base64. */
-export type Part = { readonly file: string; readonly bytes: number; readonly sha256: string };
+export type WeightsPart = {
+  readonly file: string;
+  readonly bytes: number;
+  readonly sha256: string;
+};
 
 /** The content of model.json. `training` is read by people, and when a training continues from the model. */
 export type ModelCard = {
@@ -42,21 +46,21 @@ export type ModelCard = {
   readonly training: Readonly<Record<string, unknown>>;
   readonly modelHash: string;
   /** The files with the model's weights, if there are several. */
-  readonly parts?: readonly Part[];
+  readonly parts?: readonly WeightsPart[];
 };
 
 /** Hashes the content, not its formatting: line endings and whitespace may change when a card is copied. */
-function checksumOf(card: object): string {
+function computeChecksum(card: object): string {
   return createHash('sha256').update(JSON.stringify(card)).digest('hex');
 }
 
-export function cardText(card: Omit<ModelCard, 'format'>): string {
-  const whole = { format: versionOf(card), ...card };
-  return JSON.stringify({ ...whole, checksum: checksumOf(whole) }, null, 2) + '\n';
+export function serializeCard(card: Omit<ModelCard, 'format'>): string {
+  const versioned = { format: chooseFormatVersion(card), ...card };
+  return JSON.stringify({ ...versioned, checksum: computeChecksum(versioned) }, null, 2) + '\n';
 }
 
 /** The facts of a card. For data without names, earlier releases recorded the weight column only as an option. */
-export function readFacts({ facts, options }: ModelCard): Facts {
+export function readCardMetadata({ facts, options }: ModelCard): Metadata {
   const name = options?.['weights'];
   const isComplete = ['schema', 'weightColumn', 'program'].some((fact) => fact in facts);
   if (isComplete || typeof name !== 'string' || name === options['exposure']) return facts;
@@ -66,11 +70,11 @@ export function readFacts({ facts, options }: ModelCard): Facts {
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
-const parsed = (text: string): unknown => attempt(() => JSON.parse(text) as unknown);
+const tryParseJson = (text: string): unknown => attempt(() => JSON.parse(text) as unknown);
 
 /** True if a model.json belongs to another program. False for invalid JSON, which may be a damaged card. */
-export function isForeign(text: string): boolean {
-  const card = parsed(text);
+export function isForeignCard(text: string): boolean {
+  const card = tryParseJson(text);
   return isObject(card) && !('modelHash' in card && 'facts' in card);
 }
 
@@ -86,9 +90,9 @@ export function parseCard(
   const refuse = (rule: string, next = remedy): never => {
     throw new SystemError('ERR_CHECKPOINT', `${path} ${rule}: ${next}`);
   };
-  const found = parsed(text);
-  if (found === undefined) refuse('is not JSON');
-  const { checksum, ...card } = (isObject(found) ? found : {}) as Partial<ModelCard> & {
+  const json = tryParseJson(text);
+  if (json === undefined) refuse('is not JSON');
+  const { checksum, ...card } = (isObject(json) ? json : {}) as Partial<ModelCard> & {
     readonly checksum?: unknown;
   };
   const { format, model, facts, modelHash } = card;
@@ -99,7 +103,7 @@ export function parseCard(
   if (typeof model !== 'string' || !isObject(facts) || !/^[0-9a-f]{64}$/.test(modelHash ?? '')) {
     refuse('lacks "model", "facts" or "modelHash"');
   }
-  if (checksum !== undefined && checksum !== checksumOf(card)) {
+  if (checksum !== undefined && checksum !== computeChecksum(card)) {
     refuse('was changed after it was saved: its checksum differs', `restore it, or ${remedy}`);
   }
   return { card: card as ModelCard, sealed: checksum !== undefined };

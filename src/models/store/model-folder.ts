@@ -6,37 +6,42 @@ import { dirname, join, resolve } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { isAddress } from '../../base/files/address.ts';
-import { writeFailure } from '../../base/files/failure.ts';
-import { makeFolder, onEarlyExit, openWhole, type WholeFile } from '../../base/files/file.ts';
-import { runOf, takeLock, type Holder } from '../../base/files/lock.ts';
-import { isForeign, type ModelCard } from './card.ts';
-import type { Crew } from './crew.ts';
+import { toWriteError } from '../../base/files/failure.ts';
+import {
+  makeFolder,
+  onEarlyExit,
+  openAtomicFile,
+  type AtomicFile,
+} from '../../base/files/atomic-file.ts';
+import { readLockRunId, acquireLock, type LockHolder } from '../../base/files/lock.ts';
+import { isForeignCard, type ModelCard } from './card.ts';
+import type { HostGroup } from './host-group.ts';
 
 export const cardName = 'model.json';
 export const weightsName = 'weights.safetensors';
 export const lockName = 'training.lock';
 
 /** A file with weights that is being written: `finish` gives it its name. */
-type WeightsFile = Pick<WholeFile, 'write' | 'discard'> & { finish(name: string): Promise<void> };
+type WeightsFile = Pick<AtomicFile, 'write' | 'discard'> & { finish(name: string): Promise<void> };
 
 /** The destination for a host's weights. */
-export type WeightsPlace = { open(): Promise<WeightsFile> };
+export type WeightsDestination = { open(): Promise<WeightsFile> };
 
 /** The destination for rank 0's model. `complete` adds the card to the written weights, and replaces an older model. */
-export type ModelPlace = WeightsPlace & {
+export type ModelDestination = WeightsDestination & {
   complete(card: string, weights: Pick<ModelCard, 'modelHash' | 'parts'>): Promise<void>;
 };
 
 /** A local folder as destination. `what`: the folder as the user named it, for error messages. */
-export const placeIn = (directory: string, what: string): WeightsPlace => ({
+export const folderDestination = (directory: string, what: string): WeightsDestination => ({
   async open() {
-    const file = await openWhole(join(directory, 'weights'), what);
+    const file = await openAtomicFile(join(directory, 'weights'), what);
     return { ...file, finish: (name) => file.finish(join(directory, name)) };
   },
 });
 
 /** Discards weights: for a model that is only hashed, and on hosts that only send their rows. */
-export const nowhere: WeightsPlace = {
+export const nullDestination: WeightsDestination = {
   open: () =>
     Promise.resolve({
       write: () => new Promise((resolve) => setImmediate(resolve)),
@@ -46,7 +51,8 @@ export const nowhere: WeightsPlace = {
 };
 
 /** Temporary name of new weights, until the card refers to them. */
-export const arrivingName = (modelHash: string) => `weights-${modelHash.slice(0, 16)}.safetensors`;
+export const pendingWeightsName = (modelHash: string) =>
+  `weights-${modelHash.slice(0, 16)}.safetensors`;
 
 /** Files that a killed run has left behind. */
 export const isLeftover = (name: string) =>
@@ -56,12 +62,12 @@ export const isLeftover = (name: string) =>
 const isOurs = (name: string) => isLeftover(name) || name.replace(/^\./, '').startsWith(lockName);
 
 /** @throws ERR_CONFIG unless the folder is empty or has a saved model; changes nothing */
-async function checkFree(directory: string): Promise<void> {
+async function checkUsable(directory: string): Promise<void> {
   const names = (await readdir(directory)).filter((name) => !isOurs(name));
   const rule = `--out ${directory} must be a new directory or one with a saved model`;
   if (names.includes(cardName)) {
     const text = await readFile(join(directory, cardName), 'utf8');
-    if (!isForeign(text)) return;
+    if (!isForeignCard(text)) return;
     throw new SystemError('ERR_CONFIG', `${rule}; its ${cardName} is another program's`);
   }
   if (names.length === 0) return;
@@ -69,7 +75,7 @@ async function checkFree(directory: string): Promise<void> {
 }
 
 /** Removes `directory` and its parents while they are empty, up to and including the ancestor `first`. */
-function removeMade(directory: string, first: string | undefined): void {
+function removeCreatedFolders(directory: string, first: string | undefined): void {
   if (first === undefined) return;
   try {
     for (let path = directory; path.length >= first.length; path = dirname(path)) rmdirSync(path);
@@ -81,67 +87,67 @@ function removeMade(directory: string, first: string | undefined): void {
 export type ModelFolder = {
   readonly directory: string;
   /** Removes folders that were made for a model that was not saved. */
-  leave(): void;
+  release(): void;
 };
 
 /** A handle on the folder at `path` that neither creates nor reserves it, for hosts other than rank 0. */
-export const folderAt = (path: string): ModelFolder => ({
+export const toFolderHandle = (path: string): ModelFolder => ({
   directory: resolve(path),
-  leave: () => undefined,
+  release: () => undefined,
 });
 
 /** True if this host sees rank 0's lock at `path`. The folder is then shared, and this host can write there too. */
-export async function seesLock({ rank, talk }: Crew, path: string): Promise<boolean> {
-  const [holder] = await talk.exchange(await runOf(path));
-  return rank === 0 || (holder !== null && holder === (await runOf(path)));
+export async function canSeeLock({ rank, comm }: HostGroup, path: string): Promise<boolean> {
+  const [holder] = await comm.allGather(await readLockRunId(path));
+  return rank === 0 || (holder !== null && holder === (await readLockRunId(path)));
 }
 
 /** Makes the folder if it does not exist. @throws ERR_CONFIG, ERR_LIMIT when no model can be saved */
-export async function openFolder(path: string): Promise<ModelFolder> {
+export async function prepareFolder(path: string): Promise<ModelFolder> {
   // Also removes the trailing slash that shell completion adds.
   const directory = resolve(path);
   let first: string | undefined;
   try {
     first = await makeFolder(directory);
-    await checkFree(directory);
+    await checkUsable(directory);
   } catch (cause) {
-    removeMade(directory, first);
-    throw writeFailure(`--out ${path}`, cause);
+    removeCreatedFolders(directory, first);
+    throw toWriteError(`--out ${path}`, cause);
   }
-  return { directory, leave: () => removeMade(directory, first) };
+  return { directory, release: () => removeCreatedFolders(directory, first) };
 }
 
-function busy(path: string, { pid, machine }: Partial<Holder>): SystemError {
+function folderBusyError(path: string, { pid, machine }: Partial<LockHolder>): SystemError {
   const who = pid === undefined ? 'another run' : `another run (process ${pid} on ${machine})`;
   const next = 'wait until it has ended, or name another folder';
   return new SystemError('ERR_CONFIG', `--out ${path}: ${who} saves its model there\n${next}`);
 }
 
-/** Opens the folder and locks it until `leave` is called. `waitMs`: how long to wait for another run's lock. */
+/** Opens the folder and locks it until `release` is called. `waitMs`: how long to wait for another run's lock. */
 export async function reserveFolder(path: string, waitMs = 0): Promise<ModelFolder> {
   if (isAddress(path)) return (await import('./remote-model.ts')).reserveAddress(path);
-  const place = await openFolder(path);
+  const folder = await prepareFolder(path);
   try {
-    const lock = await takeLock(join(place.directory, lockName));
+    const lock = await acquireLock(join(folder.directory, lockName));
     if (!('release' in lock)) {
-      if (waitMs <= 0) throw busy(path, lock);
-      const pauseMs = limits.lockBeatMs / 4;
+      if (waitMs <= 0) throw folderBusyError(path, lock);
+      const pauseMs = limits.lockHeartbeatMs / 4;
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
       // The other run may have removed the folder.
       return await reserveFolder(path, waitMs - pauseMs);
     }
-    const done = onEarlyExit(place.leave);
+    const cancelCleanup = onEarlyExit(folder.release);
     return {
-      ...place,
-      leave() {
+      ...folder,
+      release() {
         lock.release();
-        place.leave();
-        done();
+        folder.release();
+        cancelCleanup();
       },
     };
   } catch (cause) {
-    place.leave();
-    throw writeFailure(`--out ${path}`, cause);
+    folder.release();
+    throw toWriteError(`--out ${path}`, cause);
   }
 }
 
@@ -149,13 +155,13 @@ export async function reserveFolder(path: string, waitMs = 0): Promise<ModelFold
  * Calls `save` with the folder locked. Otherwise two runs that save there at once would remove each other's weights.
  * @throws ERR_CONFIG if another training holds the lock
  */
-export async function whileReserved<T>(path: string, save: () => Promise<T>): Promise<T> {
+export async function withReservedFolder<T>(path: string, save: () => Promise<T>): Promise<T> {
   // Buckets have no locks.
   if (isAddress(path)) return save();
-  const { leave } = await reserveFolder(path, limits.saveWaitMs);
+  const { release } = await reserveFolder(path, limits.saveWaitMs);
   try {
     return await save();
   } finally {
-    leave();
+    release();
   }
 }

@@ -3,36 +3,36 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SystemError, toFault } from '../../base/errors.ts';
-import { isS3, shownAddress } from '../../base/files/address.ts';
+import { isS3, redactAddress } from '../../base/files/address.ts';
 import {
-  checkOpen,
+  requirePlainAddress,
   fetchFile,
   fetchText,
   removeFile,
   sendFile,
-  withOwnFolder,
+  withTempFolder,
 } from '../../data/remote/folder.ts';
-import { openWhole } from '../../base/files/file.ts';
-import { isForeign, parseCard } from './card.ts';
-import { arrivingName, cardName, lockName, weightsName } from './model-folder.ts';
-import type { ModelFolder, ModelPlace, WeightsPlace } from './model-folder.ts';
-import type { Crew } from './crew.ts';
+import { openAtomicFile } from '../../base/files/atomic-file.ts';
+import { isForeignCard, parseCard } from './card.ts';
+import { pendingWeightsName, cardName, lockName, weightsName } from './model-folder.ts';
+import type { ModelFolder, ModelDestination, WeightsDestination } from './model-folder.ts';
+import type { HostGroup } from './host-group.ts';
 
 /** Downloads the model at `address` to a temporary folder, and calls `read` on it. @throws ERR_CHECKPOINT */
-export async function withModelAt<T>(
+export async function withRemoteModel<T>(
   address: string,
   read: (folder: string) => Promise<T>,
 ): Promise<T> {
-  checkOpen(address, 'a model');
-  return withOwnFolder(async (folder) => {
+  requirePlainAddress(address, 'a model');
+  return withTempFolder(async (folder) => {
     try {
       const text = await readFile(await fetchFile(address, cardName, folder), 'utf8');
       const { card } = parseCard(`${address}/${cardName}`, text);
       for (const { file } of card.parts ?? []) await fetchFile(address, file, folder);
       // Try the temporary name (with the hash) first: new weights keep it until they replace the old weights.
       await (card.parts ??
-        fetchFile(address, arrivingName(card.modelHash), folder).catch(async () => {
-          await rm(join(folder, arrivingName(card.modelHash)), { force: true });
+        fetchFile(address, pendingWeightsName(card.modelHash), folder).catch(async () => {
+          await rm(join(folder, pendingWeightsName(card.modelHash)), { force: true });
           await fetchFile(address, weightsName, folder);
         }));
       return await read(folder);
@@ -46,32 +46,32 @@ export async function withModelAt<T>(
 
 /** Checks before the training that the bucket accepts files. @throws ERR_CONFIG */
 export async function reserveAddress(address: string): Promise<ModelFolder> {
-  const what = `--out ${shownAddress(address)}`;
+  const what = `--out ${redactAddress(address)}`;
   if (!isS3(address)) {
     const rule = `${what} must be a folder on this machine or in a bucket`;
     throw new SystemError('ERR_CONFIG', `${rule}\nname it as in --out s3://bucket/model`);
   }
-  checkOpen(address, 'a model');
-  await withOwnFolder(async (folder) => {
+  requirePlainAddress(address, 'a model');
+  await withTempFolder(async (folder) => {
     const card = await fetchFile(address, cardName, folder).catch(() => undefined);
-    if (card !== undefined && isForeign(await readFile(card, 'utf8'))) {
+    if (card !== undefined && isForeignCard(await readFile(card, 'utf8'))) {
       const rule = `${what} must be a new folder or one with a saved model`;
       throw new SystemError('ERR_CONFIG', `${rule}; its ${cardName} is another program's`);
     }
-    const trial = join(folder, 'trial');
-    await writeFile(trial, '');
-    await sendFile(address, lockName, trial);
+    const probe = join(folder, 'trial');
+    await writeFile(probe, '');
+    await sendFile(address, lockName, probe);
   });
   await removeFile(address, lockName).catch(() => undefined);
-  return { directory: address, leave: () => undefined };
+  return { directory: address, release: () => undefined };
 }
 
 /** The files that the card at `address` names; none if there is no readable card of this library. */
-async function namedAt(address: string): Promise<readonly string[]> {
+async function listCardFiles(address: string): Promise<readonly string[]> {
   const text = await fetchText(address, cardName).catch(() => undefined);
   try {
     const { parts, modelHash } = parseCard(address, text ?? '').card;
-    return parts?.map(({ file }) => file) ?? [arrivingName(modelHash)];
+    return parts?.map(({ file }) => file) ?? [pendingWeightsName(modelHash)];
   } catch {
     return [];
   }
@@ -81,13 +81,13 @@ async function namedAt(address: string): Promise<readonly string[]> {
  * A bucket folder as destination. Each file is written to the local file `path`, then uploaded, one at a time. `sent`
  * collects the names of the uploaded files.
  */
-export const placeAt = (
+export const bucketDestination = (
   address: string,
   { path, what }: { readonly path: string; readonly what: string },
   sent: string[] = [],
-): WeightsPlace => ({
+): WeightsDestination => ({
   async open() {
-    const file = await openWhole(path, what);
+    const file = await openAtomicFile(path, what);
     return {
       ...file,
       async finish(name) {
@@ -102,10 +102,10 @@ export const placeAt = (
 /** Calls `save` with the bucket's folder, or with undefined on hosts without permission to write. @throws ERR_CONFIG */
 export async function withBucket<T>(
   address: string,
-  { rank }: Pick<Crew, 'rank'>,
-  save: (place: ModelPlace | undefined) => Promise<T>,
+  { rank }: Pick<HostGroup, 'rank'>,
+  save: (destination: ModelDestination | undefined) => Promise<T>,
 ): Promise<T> {
-  checkOpen(address, 'a model');
+  requirePlainAddress(address, 'a model');
   const writes = rank === 0 || (await reserveAddress(address).catch(() => undefined));
   if (writes === undefined) return save(undefined);
   const sent: string[] = [];
@@ -114,29 +114,29 @@ export async function withBucket<T>(
     const old = [...new Set(names)].filter((name) => !named.includes(name));
     return Promise.allSettled(old.map((name) => removeFile(address, name)));
   };
-  return withOwnFolder(async (folder) => {
+  return withTempFolder(async (folder) => {
     // Each part in turn is staged in the file `weights` before its upload.
     const [weights, card] = [join(folder, weightsName), join(folder, cardName)];
-    const place: ModelPlace = {
-      ...placeAt(address, { path: weights, what: `--out ${address}` }, sent),
+    const destination: ModelDestination = {
+      ...bucketDestination(address, { path: weights, what: `--out ${address}` }, sent),
       async complete(text, { modelHash, parts }) {
-        const before = await namedAt(address);
+        const before = await listCardFiles(address);
         await writeFile(card, text);
         await sendFile(address, cardName, card);
         // The new model is complete. If the upload under the final name fails, the weights keep their temporary name.
         const rename = () =>
           sendFile(address, weightsName, weights).then(
             () => weightsName,
-            () => arrivingName(modelHash),
+            () => pendingWeightsName(modelHash),
           );
         const named = parts?.map(({ file }) => file) ?? [await rename()];
         await removeAllBut(named, [...before, ...sent, weightsName]);
       },
     };
     try {
-      return await save(place);
+      return await save(destination);
     } catch (thrown) {
-      await removeAllBut(await namedAt(address), sent);
+      await removeAllBut(await listCardFiles(address), sent);
       throw thrown;
     }
   });

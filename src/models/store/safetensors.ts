@@ -6,27 +6,33 @@
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, statSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
-import { broken, readHeader, tensorTypes, type NamedTensor, type TensorType } from './tensors.ts';
+import {
+  corruptFileError,
+  readHeader,
+  tensorTypes,
+  type NamedTensor,
+  type TensorType,
+} from './tensors.ts';
 import { readInto } from '../../base/files/bytes.ts';
 
-export function typeOf({ values }: NamedTensor): TensorType {
+export function getTensorType({ values }: NamedTensor): TensorType {
   if (values instanceof Uint8Array) return 'U8';
   return values instanceof Int32Array ? 'I32' : 'F32';
 }
 
 /** A tensor that is written while its values arrive, some bytes at a time. */
-export type ArrivingTensor = Pick<NamedTensor, 'name' | 'shape'> & {
+export type StreamedTensor = Pick<NamedTensor, 'name' | 'shape'> & {
   readonly type: TensorType;
-  readonly pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+  readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 };
 
 /** Bytes of one write: large enough to be fast, small enough not to block the event loop for long. */
-const pieceBytes = 1 << 20;
+const chunkBytes = 1 << 20;
 const headerBytesMax = 100 << 20;
 
 /** `notes`: strings for the header's `__metadata__`. */
-export function headerOf(
-  tensors: readonly Omit<ArrivingTensor, 'pieces'>[],
+export function encodeSafetensorsHeader(
+  tensors: readonly Omit<StreamedTensor, 'chunks'>[],
   notes?: Readonly<Record<string, string>>,
 ): Buffer {
   let at = 0;
@@ -44,45 +50,45 @@ export function headerOf(
   return padded;
 }
 
-function* piecesOf({ values }: NamedTensor): Generator<Uint8Array> {
+function* iterateChunks({ values }: NamedTensor): Generator<Uint8Array> {
   const bytes = new Uint8Array(values.buffer, values.byteOffset, values.byteLength);
-  for (let at = 0; at < bytes.length; at += pieceBytes) yield bytes.slice(at, at + pieceBytes);
+  for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.slice(at, at + chunkBytes);
 }
 
 /** A tensor whose values are in memory. */
-export const arrived = (tensor: NamedTensor): ArrivingTensor => ({
+export const toStreamedTensor = (tensor: NamedTensor): StreamedTensor => ({
   name: tensor.name,
   shape: tensor.shape,
-  type: typeOf(tensor),
-  pieces: piecesOf(tensor),
+  type: getTensorType(tensor),
+  chunks: iterateChunks(tensor),
 });
 
 /** Writes `tensors` to `file`; returns the SHA-256 of the bytes. */
 export async function writeSafetensors(
-  file: { write(piece: Uint8Array): Promise<void> },
-  tensors: readonly ArrivingTensor[],
+  file: { write(chunk: Uint8Array): Promise<void> },
+  tensors: readonly StreamedTensor[],
 ): Promise<string> {
   const hash = createHash('sha256');
-  const write = async (piece: Uint8Array) => {
-    hash.update(piece);
-    await file.write(piece);
+  const write = async (chunk: Uint8Array) => {
+    hash.update(chunk);
+    await file.write(chunk);
   };
-  await write(headerOf(tensors));
-  for (const { pieces } of tensors) for await (const piece of pieces) await write(piece);
+  await write(encodeSafetensorsHeader(tensors));
+  for (const { chunks } of tensors) for await (const chunk of chunks) await write(chunk);
   return hash.digest('hex');
 }
 
 /** A file that is open for all threads of the process. */
 export type OpenFile = { readonly path: string; readonly fd: number; readonly size: number };
 
-function unreadable(path: string, cause: unknown): SystemError {
+function unreadableError(path: string, cause: unknown): SystemError {
   if (cause instanceof SystemError) return cause;
   const why = cause instanceof Error ? cause.message : String(cause);
   return new SystemError('ERR_CHECKPOINT', `${path}: cannot be read: ${why}`, { cause });
 }
 
 /** Closes a file that is still open when its object is garbage-collected. */
-const forgotten = new FinalizationRegistry<number>((fd) => closeSync(fd));
+const finalizer = new FinalizationRegistry<number>((fd) => closeSync(fd));
 
 /** Opens the first existing file of `paths`. @throws ERR_CHECKPOINT if none exists, or it is a folder or a pipe */
 export function openFirst(paths: readonly string[]): OpenFile {
@@ -90,21 +96,21 @@ export function openFirst(paths: readonly string[]): OpenFile {
   for (const path of paths) {
     try {
       // Opening a pipe without a writer would block.
-      const found = statSync(path);
-      if (!found.isFile()) throw broken(path, 'not a regular file');
-      const file = { path, fd: openSync(path, 'r'), size: found.size };
-      forgotten.register(file, file.fd, file);
+      const stats = statSync(path);
+      if (!stats.isFile()) throw corruptFileError(path, 'not a regular file');
+      const file = { path, fd: openSync(path, 'r'), size: stats.size };
+      finalizer.register(file, file.fd, file);
       return file;
     } catch (cause) {
-      if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw unreadable(path, cause);
+      if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw unreadableError(path, cause);
       why = cause;
     }
   }
-  throw unreadable(paths.at(-1) ?? '', why);
+  throw unreadableError(paths.at(-1) ?? '', why);
 }
 
 export function closeFile(file: OpenFile): void {
-  forgotten.unregister(file);
+  finalizer.unregister(file);
   closeSync(file.fd);
 }
 
@@ -115,32 +121,33 @@ export function readAt(
   bytes: number,
   into = new Uint8Array(bytes),
 ): Uint8Array<ArrayBuffer> {
-  const whole = into.subarray(0, bytes);
+  const target = into.subarray(0, bytes);
   try {
-    return whole.subarray(0, readInto(fd, whole, at));
+    return target.subarray(0, readInto(fd, target, at));
   } catch (cause) {
-    throw unreadable(path, cause);
+    throw unreadableError(path, cause);
   }
 }
 
 /** SHA-256 of a file, in steps. */
 export function* hashFile(file: OpenFile): Generator<void, string> {
   const hash = createHash('sha256');
-  const piece = new Uint8Array(Math.min(file.size, pieceBytes));
-  for (let at = 0; at < file.size; at += pieceBytes) {
-    hash.update(readAt(file, at, piece.length, piece));
+  const chunk = new Uint8Array(Math.min(file.size, chunkBytes));
+  for (let at = 0; at < file.size; at += chunkBytes) {
+    hash.update(readAt(file, at, chunk.length, chunk));
     yield;
   }
   return hash.digest('hex');
 }
 
 /** The header of a file: its bytes, its text, and its tensors, whose values begin at byte `from`. @throws ERR_CHECKPOINT */
-export function readHead(file: OpenFile) {
+export function readFileHeader(file: OpenFile) {
   const { path, size } = file;
   const prefix = readAt(file, 0, 8);
-  if (prefix.length < 8) throw broken(path, 'shorter than its length field');
+  if (prefix.length < 8) throw corruptFileError(path, 'shorter than its length field');
   const length = Number(Buffer.from(prefix).readBigUInt64LE(0));
-  if (length > Math.min(size - 8, headerBytesMax)) throw broken(path, 'header longer than file');
+  if (length > Math.min(size - 8, headerBytesMax))
+    throw corruptFileError(path, 'header longer than file');
   const bytes = readAt(file, 0, 8 + length);
   const text = Buffer.from(bytes.subarray(8)).toString('utf8');
   const entries = readHeader(path, text, size - bytes.length);

@@ -1,4 +1,4 @@
-// A saved model: a directory with model.json (its facts and training) and weights.safetensors (its numbers). If a
+// A saved model: a directory with model.json (its metadata and training) and weights.safetensors (its numbers). If a
 // save is interrupted, readers find the complete old model or the complete new one. Only files are renamed, because a
 // folder cannot replace another one.
 //
@@ -11,67 +11,69 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
 import { closeFile, hashFile, type OpenFile } from './safetensors.ts';
-import { bytesOf } from './tensors.ts';
-import { writeFailure } from '../../base/files/failure.ts';
-import { replaceFile, writeWhole } from '../../base/files/file.ts';
+import { tensorBytes } from './tensors.ts';
+import { toWriteError } from '../../base/files/failure.ts';
+import { replaceFile, writeFileAtomic } from '../../base/files/atomic-file.ts';
 import { isAddress } from '../../base/files/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { unhurried } from '../../base/unhurried.ts';
-import { cardText, parseCard, readFacts } from './card.ts';
-import { copyRows, openTensors } from './filed-rows.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { serializeCard, parseCard, readCardMetadata } from './card.ts';
+import { copyRows, openTensors } from './on-disk-rows.ts';
 import type { Tensor, TrainedModel } from '../core/model.ts';
 import {
-  arrivingName,
+  pendingWeightsName,
   cardName,
-  folderAt,
+  toFolderHandle,
   isLeftover,
   lockName,
-  openFolder,
-  placeIn,
-  seesLock,
+  prepareFolder,
+  folderDestination,
+  canSeeLock,
   weightsName,
-  type ModelPlace,
+  type ModelDestination,
 } from './model-folder.ts';
-import { withCrew, writeWeights, type CardFacts } from './weights.ts';
-import type { Crew } from './crew.ts';
+import { withHostGroup, writeWeights, type CardFields } from './weights.ts';
+import type { HostGroup } from './host-group.ts';
 
 /** Removes files of interrupted saves, and weights that the card does not name. */
-async function tidy(directory: string): Promise<void> {
+async function removeStaleFiles(directory: string): Promise<void> {
   const { card } = (await readCard(directory).catch(() => undefined)) ?? {};
-  const named = card && (card.parts?.map(({ file }) => file) ?? [arrivingName(card.modelHash)]);
+  const named =
+    card && (card.parts?.map(({ file }) => file) ?? [pendingWeightsName(card.modelHash)]);
   const isOld = (name: string) =>
     (isLeftover(name) && named?.includes(name) !== true) ||
     (name === weightsName && card?.parts !== undefined);
-  const left = (await readdir(directory)).filter(isOld);
-  await Promise.all(left.map((name) => rm(join(directory, name), { force: true })));
+  const stale = (await readdir(directory)).filter(isOld);
+  await Promise.all(stale.map((name) => rm(join(directory, name), { force: true })));
 }
 
 /** Calls `save` with the folder at `path`, or with undefined on hosts that do not see the folder of rank 0. */
 async function withFolder<T>(
   path: string,
-  crew: Crew,
-  save: (place: ModelPlace | undefined) => Promise<T>,
+  group: HostGroup,
+  save: (destination: ModelDestination | undefined) => Promise<T>,
 ): Promise<T> {
   const what = `--out ${path}`;
-  const { directory, leave } = crew.rank === 0 ? await openFolder(path) : folderAt(path);
+  const { directory, release } =
+    group.rank === 0 ? await prepareFolder(path) : toFolderHandle(path);
   const at = (name: string) => join(directory, name);
-  const isHere = await seesLock(crew, at(lockName));
-  const place: ModelPlace = {
-    ...placeIn(directory, what),
+  const isVisible = await canSeeLock(group, at(lockName));
+  const destination: ModelDestination = {
+    ...folderDestination(directory, what),
     async complete(card, { modelHash, parts }) {
-      await writeWhole(at(cardName), what, [card]);
+      await writeFileAtomic(at(cardName), what, [card]);
       // Renaming may fail while a reader has the old weights open. The new weights then keep their temporary name.
-      const named = at(arrivingName(modelHash));
+      const named = at(pendingWeightsName(modelHash));
       if (parts === undefined) await replaceFile(named, at(weightsName)).catch(() => undefined);
-      await tidy(directory).catch(() => undefined);
+      await removeStaleFiles(directory).catch(() => undefined);
     },
   };
   try {
-    return await save(isHere ? place : undefined);
+    return await save(isVisible ? destination : undefined);
   } catch (cause) {
-    if (crew.rank === 0) await tidy(directory).catch(() => undefined);
-    leave();
-    throw writeFailure(what, cause);
+    if (group.rank === 0) await removeStaleFiles(directory).catch(() => undefined);
+    release();
+    throw toWriteError(what, cause);
   }
 }
 
@@ -84,15 +86,17 @@ export const saveModel = (
   path: string,
   arena: Arena,
   trained: TrainedModel,
-  { world, ...card }: CardFacts & { readonly world?: World },
+  { world, ...card }: CardFields & { readonly world?: World },
 ): Promise<string> =>
-  withCrew(arena, trained, world, async (crew) => {
-    const withPlace = isAddress(path) ? (await import('./remote-model.ts')).withBucket : withFolder;
-    return withPlace(path, crew, async (place) => {
-      const weights = await writeWeights(crew, trained, place);
+  withHostGroup(arena, trained, world, async (group) => {
+    const withDestination = isAddress(path)
+      ? (await import('./remote-model.ts')).withBucket
+      : withFolder;
+    return withDestination(path, group, async (destination) => {
+      const weights = await writeWeights(group, trained, destination);
       const { model, facts } = trained;
-      const text = cardText({ model, ...card, facts, ...weights });
-      if (crew.rank === 0) await place!.complete(text, weights);
+      const text = serializeCard({ model, ...card, facts, ...weights });
+      if (group.rank === 0) await destination!.complete(text, weights);
       return weights.modelHash;
     });
   });
@@ -113,58 +117,58 @@ async function readCard(directory: string): Promise<Card> {
 
 export type LoadedModel = Card & { readonly trained: TrainedModel };
 
-type Reading = {
+type ReadOptions = {
   readonly arena: Arena;
   /** True if a tensor stays on disk and its rows are read on demand. `all`: all tensors of the model. */
-  readonly stays: (tensor: Tensor, all: readonly Tensor[]) => boolean;
+  readonly staysOnDisk: (tensor: Tensor, all: readonly Tensor[]) => boolean;
 };
 
 async function readWeights(
   directory: string,
-  found: Card,
-  { arena, stays }: Reading,
+  parsed: Card,
+  { arena, staysOnDisk }: ReadOptions,
 ): Promise<LoadedModel> {
-  const { model, modelHash, parts } = found.card;
-  const facts = readFacts(found.card);
-  const { files, tensors } = openTensors(directory, found.card);
-  const kept = new Set<OpenFile>();
+  const { model, modelHash, parts } = parsed.card;
+  const facts = readCardMetadata(parsed.card);
+  const { files, tensors } = openTensors(directory, parsed.card);
+  const stillOpen = new Set<OpenFile>();
   try {
-    const placed: Tensor[] = [];
+    const loaded: Tensor[] = [];
     for (const tensor of tensors) {
-      if (stays(tensor, tensors)) {
-        tensor.files.forEach(({ file }) => kept.add(file));
-        placed.push(tensor);
+      if (staysOnDisk(tensor, tensors)) {
+        tensor.files.forEach(({ file }) => stillOpen.add(file));
+        loaded.push(tensor);
         continue;
       }
       const { files: _, ...named } = tensor;
-      const bytes = bytesOf(tensor);
+      const bytes = tensorBytes(tensor);
       // Kernels read texts 8 bytes at a time, so the memory after the tensor must be readable.
       const at = arena.allocate(bytes + 8);
-      await unhurried(copyRows(tensor, arena.u8.subarray(at, at + bytes)), undefined);
-      placed.push({ ...named, at });
+      await runCooperatively(copyRows(tensor, arena.u8.subarray(at, at + bytes)), undefined);
+      loaded.push({ ...named, at });
     }
     // A model in parts needs no hash of a whole file: each block was checked when it was read.
-    const hash = parts ? modelHash : await unhurried(hashFile(files[0]!), undefined);
-    if (hash === modelHash) return { ...found, trained: { model, facts, tensors: placed } };
+    const hash = parts ? modelHash : await runCooperatively(hashFile(files[0]!), undefined);
+    if (hash === modelHash) return { ...parsed, trained: { model, facts, tensors: loaded } };
     const rule = `${directory}: ${weightsName} is not the one that ${cardName} was written for`;
     throw new SystemError('ERR_CHECKPOINT', `${rule}: train and save the model again`);
   } catch (error) {
-    kept.clear();
+    stillOpen.clear();
     throw error;
   } finally {
-    for (const file of files) if (!kept.has(file)) closeFile(file);
+    for (const file of files) if (!stillOpen.has(file)) closeFile(file);
   }
 }
 
 /** Selects the large tensors that stay on disk and are read row by row: all, none, or the named ones. */
-type Staying = boolean | readonly string[];
-export type ReadsRows = (found: Card) => Staying | Promise<Staying>;
+type OnDiskSelection = boolean | readonly string[];
+export type OnDiskSelector = (parsed: Card) => OnDiskSelection | Promise<OnDiskSelection>;
 
 /** Models of users' programs read single rows of their tables. */
-const hasProgram: ReadsRows = ({ card }) => 'program' in card.facts;
+const hasProgram: OnDiskSelector = ({ card }) => 'program' in card.facts;
 
 const areLarge = (tensors: readonly Tensor[]) =>
-  tensors.reduce((sum, tensor) => sum + bytesOf(tensor), 0) > limits.residentBytes;
+  tensors.reduce((sum, tensor) => sum + tensorBytes(tensor), 0) > limits.residentBytes;
 
 /**
  * Loads the tensors of the saved model in a folder, or at an address, into the arena.
@@ -174,30 +178,30 @@ const areLarge = (tensors: readonly Tensor[]) =>
 export async function loadModel(
   directory: string,
   arena: Arena,
-  readsRows = hasProgram,
+  selectOnDisk = hasProgram,
 ): Promise<LoadedModel> {
   if (isAddress(directory)) {
-    const { withModelAt } = await import('./remote-model.ts');
-    return withModelAt(directory, (folder) => loadModel(folder, arena, readsRows));
+    const { withRemoteModel } = await import('./remote-model.ts');
+    return withRemoteModel(directory, (folder) => loadModel(folder, arena, selectOnDisk));
   }
   const mark = arena.mark();
-  const found = await readCard(directory);
-  const staying = await readsRows(found);
-  const stays = (tensor: Tensor, all: readonly Tensor[]) => {
+  const parsed = await readCard(directory);
+  const onDisk = await selectOnDisk(parsed);
+  const staysOnDisk = (tensor: Tensor, all: readonly Tensor[]) => {
     if (tensor.type === 'U8') return false;
-    if (typeof staying === 'boolean') return staying && areLarge([tensor]);
-    // The tensors listed in `staying` either all stay on disk, or are all loaded. Their total size decides.
-    const isNamed = ({ name }: Tensor) => staying.includes(name);
+    if (typeof onDisk === 'boolean') return onDisk && areLarge([tensor]);
+    // The tensors listed in `onDisk` either all stay on disk, or are all loaded. Their total size decides.
+    const isNamed = ({ name }: Tensor) => onDisk.includes(name);
     return isNamed(tensor) && areLarge(all.filter(isNamed));
   };
-  const reading = { arena, stays };
+  const options = { arena, staysOnDisk };
   try {
-    return await readWeights(directory, found, reading);
+    return await readWeights(directory, parsed, options);
   } catch (error) {
     // If another run has replaced the model after the card was read, the new model is loaded.
     const now = await readCard(directory);
-    if (now.card.modelHash === found.card.modelHash) throw error;
+    if (now.card.modelHash === parsed.card.modelHash) throw error;
     arena.release(mark);
-    return readWeights(directory, now, reading);
+    return readWeights(directory, now, options);
   }
 }

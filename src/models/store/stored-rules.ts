@@ -1,12 +1,12 @@
 // The rules with which a model declares its saved facts and tensors. stored.ts implements them.
 
 /** Every rule throws ERR_CHECKPOINT if it is violated. */
-export type Stored = {
+export type StateRules = {
   check(holds: boolean, rule: string): void;
   /** A fact that is a finite number. */
   number(name: string): number;
-  /** A fact that is an integer ≥ `least`. */
-  count(name: string, least: number): number;
+  /** A fact that is an integer ≥ `min`. */
+  count(name: string, min: number): number;
   flag(name: string): boolean;
   /** Returns a fact unchecked, so that the model can check it itself; undefined if it is missing. */
   fact(name: string): unknown;
@@ -17,7 +17,7 @@ export type Stored = {
   numbers(name: string): readonly number[];
   /** A tensor of finite numbers. */
   floats(name: string, shape: readonly number[]): void;
-  /** A tensor of integers in [least, end). */
+  /** A tensor of integers in [min, end). */
   integers(name: string, length: number, range: readonly [least: number, end: number]): void;
   /** Returns a tensor of integers with its values unchecked, so that the model can check them itself. */
   cells(name: string, shape: readonly number[]): Int32Array;

@@ -4,7 +4,7 @@ import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Tensor, TrainedModel } from '../core/model.ts';
-import type { Stored } from './stored-rules.ts';
+import type { StateRules } from './stored-rules.ts';
 
 function refuse(directory: string, rule: string): never {
   const text = `${directory}: model.json and weights.safetensors do not fit together: ${rule}`;
@@ -12,39 +12,39 @@ function refuse(directory: string, rule: string): never {
 }
 
 /** Checks a model in `directory` by its own rules. A tensor that the rules do not state is an error. */
-export function checkStored(
+export function validateSavedModel(
   directory: string,
   { facts, tensors }: TrainedModel,
-  { arena, rules }: { readonly arena: Arena; readonly rules: (stored: Stored) => void },
+  { arena, rules }: { readonly arena: Arena; readonly rules: (stored: StateRules) => void },
 ): void {
   const used = new Set<string>();
   const check = (holds: boolean, rule: string) => (holds ? undefined : refuse(directory, rule));
   const find = (name: string) => tensors.find((tensor) => tensor.name === name);
   /** Checks a tensor's type and shape, and returns its start and end as indices of 4-byte cells. */
-  const place = (name: string, shape: readonly number[], wanted: 'F32' | 'I32') => {
-    const { type = wanted, shape: found, at = 0 } = find(name) ?? {};
-    const right = type === wanted && String(found) === String(shape);
-    const has = found === undefined ? 'there is none' : `it is ${type} ${found.join(' × ')}`;
-    check(right, `the tensor "${name}" must be ${wanted} ${shape.join(' × ')}, ${has}`);
+  const locateTensor = (name: string, shape: readonly number[], expected: 'F32' | 'I32') => {
+    const { type = expected, shape: actual, at = 0 } = find(name) ?? {};
+    const right = type === expected && String(actual) === String(shape);
+    const has = actual === undefined ? 'there is none' : `it is ${type} ${actual.join(' × ')}`;
+    check(right, `the tensor "${name}" must be ${expected} ${shape.join(' × ')}, ${has}`);
     used.add(name);
     return [at / 4, at / 4 + shape.reduce((product, size) => product * size, 1)] as const;
   };
-  const listOf = <T>(name: string, isOne: (value: unknown) => boolean, words: string) => {
+  const readList = <T>(name: string, isValid: (value: unknown) => boolean, words: string) => {
     const list: readonly unknown[] = Array.isArray(facts[name]) ? facts[name] : [undefined];
-    check(list.every(isOne), `"${name}" must be a list of ${words}`);
+    check(list.every(isValid), `"${name}" must be a list of ${words}`);
     return list as readonly T[];
   };
   const cells = (name: string, shape: readonly number[]) =>
-    arena.i32.subarray(...place(name, shape, 'I32'));
+    arena.i32.subarray(...locateTensor(name, shape, 'I32'));
   rules({
     check,
     number(name) {
       check(Number.isFinite(facts[name]), `"${name}" must be a number`);
       return Number(facts[name]);
     },
-    count(name, least) {
-      const holds = Number.isSafeInteger(facts[name]) && Number(facts[name]) >= least;
-      check(holds, `"${name}" must be an integer from ${least} on`);
+    count(name, min) {
+      const holds = Number.isSafeInteger(facts[name]) && Number(facts[name]) >= min;
+      check(holds, `"${name}" must be an integer from ${min} on`);
       return Number(facts[name]);
     },
     flag(name) {
@@ -56,16 +56,16 @@ export function checkStored(
       const holds = choices.some((choice) => choice === facts[name]);
       check(holds, `"${name}" must be one of ${choices.join(', ')}`);
     },
-    texts: (name) => listOf(name, (value) => typeof value === 'string', 'texts'),
-    numbers: (name) => listOf(name, (value) => Number.isFinite(value), 'numbers'),
+    texts: (name) => readList(name, (value) => typeof value === 'string', 'texts'),
+    numbers: (name) => readList(name, (value) => Number.isFinite(value), 'numbers'),
     floats(name, shape) {
-      const values = arena.f32.subarray(...place(name, shape, 'F32'));
+      const values = arena.f32.subarray(...locateTensor(name, shape, 'F32'));
       const bad = values.findIndex((value) => !Number.isFinite(value));
       check(bad < 0, `value ${bad} of the tensor "${name}" is not finite`);
     },
-    integers(name, length, [least, end]) {
-      const bad = cells(name, [length]).findIndex((value) => value < least || value >= end);
-      check(bad < 0, `value ${bad} of the tensor "${name}" must be from ${least} to ${end - 1}`);
+    integers(name, length, [min, end]) {
+      const bad = cells(name, [length]).findIndex((value) => value < min || value >= end);
+      check(bad < 0, `value ${bad} of the tensor "${name}" must be from ${min} to ${end - 1}`);
     },
     cells,
     starts(name, count) {
@@ -84,15 +84,15 @@ const needsShapes = (name: string) => {
   assert(false, `a model gives the shape of "${name}" itself, for values decide it`);
 };
 
-/** The tensors that `state` declares, at the addresses `places`. Their values come from a run and are not checked. */
-export function tensorsOf(
-  state: (stored: Stored) => void,
+/** The tensors that `state` declares, at the given `addresses`. Their values come from a run and are not checked. */
+export function listDeclaredTensors(
+  state: (stored: StateRules) => void,
   facts: TrainedModel['facts'],
-  places: Readonly<Record<string, number>>,
+  addresses: Readonly<Record<string, number>>,
 ): readonly Tensor[] {
   const tensors: Tensor[] = [];
   const add = (name: string, shape: readonly number[]) =>
-    tensors.push({ name, shape, at: places[name] ?? 0 });
+    tensors.push({ name, shape, at: addresses[name] ?? 0 });
   const fact = <T>(name: string) => facts[name] as T;
   state({
     check: () => undefined,

@@ -17,13 +17,13 @@ export type TensorType = keyof typeof tensorTypes;
 type Sized = { readonly shape: readonly number[]; readonly type?: TensorType };
 
 /** Number of rows of a tensor, and the bytes of one. */
-export function sizeOf({ shape: [rows = 1, ...row], type = 'F32' }: Sized) {
+export function tensorSize({ shape: [rows = 1, ...row], type = 'F32' }: Sized) {
   const rowBytes = row.reduce((all, size) => all * size, tensorTypes[type].BYTES_PER_ELEMENT);
   return { rows, rowBytes };
 }
 
-export function bytesOf(tensor: Sized): number {
-  const { rows, rowBytes } = sizeOf(tensor);
+export function tensorBytes(tensor: Sized): number {
+  const { rows, rowBytes } = tensorSize(tensor);
   return rows * rowBytes;
 }
 
@@ -34,7 +34,7 @@ export type TensorEntry = Pick<NamedTensor, 'name' | 'shape'> & {
   readonly count: number;
 };
 
-export function broken(path: string, rule: string): SystemError {
+export function corruptFileError(path: string, rule: string): SystemError {
   const remedy = 'the file is damaged or not a safetensors file: train and save the model again';
   return new SystemError('ERR_CHECKPOINT', `${path}: ${rule}; ${remedy}`);
 }
@@ -46,7 +46,7 @@ const areCounts = (values: unknown): values is number[] =>
   Array.isArray(values) && values.every(isCount);
 const isType = (name: unknown): name is TensorType => Object.hasOwn(tensorTypes, String(name));
 
-function entryOf(
+function parseEntry(
   path: string,
   name: string,
   { entry, bytes }: { readonly entry: Entry | null; readonly bytes: number },
@@ -59,7 +59,7 @@ function entryOf(
     if (to <= bytes && to - from === size) return { name, shape, type, from, count };
   }
   const rule = `tensor "${name}" must be F32, I32 or U8, with data_offsets for its shape`;
-  throw broken(path, `${rule}, found ${JSON.stringify(entry)}`);
+  throw corruptFileError(path, `${rule}, found ${JSON.stringify(entry)}`);
 }
 
 /** Parses the tensor entries of a header. `bytes`: size of the data after the header. @throws ERR_CHECKPOINT */
@@ -71,11 +71,11 @@ export function readHeader(path: string, text: string, bytes: number): readonly 
     // Reported below.
   }
   if (typeof header !== 'object' || header === null) {
-    throw broken(path, 'the header is not a JSON object');
+    throw corruptFileError(path, 'the header is not a JSON object');
   }
   return Object.entries(header)
     .filter(([name]) => name !== '__metadata__')
-    .map(([name, entry]) => entryOf(path, name, { entry, bytes }));
+    .map(([name, entry]) => parseEntry(path, name, { entry, bytes }));
 }
 
 /** Looks up tensors by name; a missing one is empty. With `size`, the length must be a nonzero multiple of it. */
@@ -86,12 +86,14 @@ export type Tensors = {
 };
 
 /** @throws ERR_CHECKPOINT, from the returned functions, for a tensor of another size */
-export function tensorsOf(tensors: readonly Pick<NamedTensor, 'name' | 'values'>[]): Tensors {
+export function createTensorLookup(
+  tensors: readonly Pick<NamedTensor, 'name' | 'values'>[],
+): Tensors {
   const find =
     <T extends TensorValues>(Values: new (length: number) => T) =>
     (name: string, size?: number): T => {
-      const found = tensors.find((tensor) => tensor.name === name)?.values;
-      const values = found instanceof Values ? found : new Values(0);
+      const stored = tensors.find((tensor) => tensor.name === name)?.values;
+      const values = stored instanceof Values ? stored : new Values(0);
       if (size === undefined || (values.length > 0 && values.length % size === 0)) return values;
       const rule = `the card and the weights are not of one model: "${name}" has ${values.length} values`;
       throw new SystemError('ERR_CHECKPOINT', `${rule}, not ${size} or a multiple`);

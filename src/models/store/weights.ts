@@ -1,21 +1,27 @@
 // Serialises and hashes a model's weights. This also runs in browsers; the file system code is in saved.ts.
 import { limits } from '../../base/limits.ts';
-import { together } from '../../base/together.ts';
-import { soloWorld, type World } from '../../base/world.ts';
+import { collective } from '../../base/collective.ts';
+import { singleHostWorld, type World } from '../../base/world.ts';
 import { writeSafetensors } from './safetensors.ts';
-import { bytesOf, type TensorType, type TensorValues } from './tensors.ts';
+import { tensorBytes, type TensorType, type TensorValues } from './tensors.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { cardText, type ModelCard } from './card.ts';
+import { serializeCard, type ModelCard } from './card.ts';
 import type { TrainedModel } from '../core/model.ts';
-import { arrivingName, cardName, nowhere, weightsName, type WeightsPlace } from './model-folder.ts';
-import { collected, isSpread } from './windows.ts';
-import type { Crew } from './crew.ts';
+import {
+  pendingWeightsName,
+  cardName,
+  nullDestination,
+  weightsName,
+  type WeightsDestination,
+} from './model-folder.ts';
+import { streamTensor, isShardedModel } from './windows.ts';
+import type { HostGroup } from './host-group.ts';
 
 /** Content of a card besides the model itself. */
-export type CardFacts = Omit<ModelCard, 'format' | 'model' | 'facts' | 'modelHash'>;
+export type CardFields = Omit<ModelCard, 'format' | 'model' | 'facts' | 'modelHash'>;
 
 /** The values at `at`, without a copy. */
-export function viewOf(
+export function viewTensorValues(
   arena: Arena,
   at: number,
   count: number,
@@ -25,40 +31,40 @@ export function viewOf(
   return (type === 'I32' ? arena.i32 : arena.f32).subarray(at / 4, at / 4 + count);
 }
 
-/** Calls `save` with the hosts that save the model: all hosts if it is spread over them, else only this one. */
-export function withCrew<T>(
+/** Calls `save` with the hosts that save the model: all hosts if it is sharded over them, else only this one. */
+export function withHostGroup<T>(
   arena: Arena,
   trained: TrainedModel,
   job: World | undefined,
-  save: (crew: Crew) => Promise<T>,
+  save: (group: HostGroup) => Promise<T>,
 ): Promise<T> {
-  const world = job !== undefined && isSpread(trained) ? job : soloWorld(1);
-  return together(world, 'weights', (talk) => save({ arena, rank: world.rank, talk }));
+  const world = job !== undefined && isShardedModel(trained) ? job : singleHostWorld(1);
+  return collective(world, 'weights', (comm) => save({ arena, rank: world.rank, comm }));
 }
 
 /** Writes the weights, in parts if they are large; returns the card's fields about them. */
 export async function writeWeights(
-  crew: Crew,
+  group: HostGroup,
   { tensors }: TrainedModel,
-  place: WeightsPlace | undefined,
+  destination: WeightsDestination | undefined,
 ): Promise<Pick<ModelCard, 'modelHash' | 'parts'>> {
-  const bytes = tensors.reduce((sum, tensor) => sum + bytesOf(tensor), 0);
+  const bytes = tensors.reduce((sum, tensor) => sum + tensorBytes(tensor), 0);
   if (bytes > limits.partBytes) {
     const { writeParts } = await import('./parts.ts');
-    const { modelHash, parts } = await writeParts(crew, tensors, place);
+    const { modelHash, parts } = await writeParts(group, tensors, destination);
     return { modelHash, parts };
   }
   // Only rank 0 writes; other hosts send their rows.
-  const file = await (crew.rank === 0 && place ? place : nowhere).open();
+  const file = await (group.rank === 0 && destination ? destination : nullDestination).open();
   try {
     const modelHash = await writeSafetensors(
       file,
       tensors.map((tensor) => {
         const { name, shape, type = 'F32' } = tensor;
-        return { name, shape, type, pieces: collected(crew, tensor) };
+        return { name, shape, type, chunks: streamTensor(group, tensor) };
       }),
     );
-    await file.finish(arrivingName(modelHash));
+    await file.finish(pendingWeightsName(modelHash));
     return { modelHash };
   } finally {
     await file.discard();
@@ -67,8 +73,8 @@ export async function writeWeights(
 
 /** The hash that identifies a model: SHA-256 of its weights.safetensors, or of its parts. `world`: see saveModel. */
 export const hashModel = (arena: Arena, trained: TrainedModel, world?: World): Promise<string> =>
-  withCrew(arena, trained, world, async (crew) => {
-    return (await writeWeights(crew, trained, nowhere)).modelHash;
+  withHostGroup(arena, trained, world, async (group) => {
+    return (await writeWeights(group, trained, nullDestination)).modelHash;
   });
 
 export type ModelFiles = {
@@ -77,23 +83,23 @@ export type ModelFiles = {
 };
 
 /** The files that `saveModel` writes, in memory. */
-export async function filesOfModel(
+export async function serializeModelFiles(
   arena: Arena,
   trained: TrainedModel,
-  card: CardFacts,
+  card: CardFields,
 ): Promise<ModelFiles> {
-  const pieces: Uint8Array<ArrayBuffer>[] = [];
-  const write = (piece: Uint8Array) => {
-    pieces.push(Uint8Array.from(piece));
+  const chunks: Uint8Array<ArrayBuffer>[] = [];
+  const write = (chunk: Uint8Array) => {
+    chunks.push(Uint8Array.from(chunk));
     return Promise.resolve();
   };
-  const place = { open: async () => ({ ...(await nowhere.open()), write }) };
-  const weights = await withCrew(arena, trained, undefined, (crew) =>
-    writeWeights(crew, trained, place),
+  const destination = { open: async () => ({ ...(await nullDestination.open()), write }) };
+  const weights = await withHostGroup(arena, trained, undefined, (group) =>
+    writeWeights(group, trained, destination),
   );
   const { model, facts } = trained;
   return {
-    [cardName]: cardText({ model, ...card, facts, ...weights }),
-    [weightsName]: new Uint8Array(await new Blob(pieces).arrayBuffer()),
+    [cardName]: serializeCard({ model, ...card, facts, ...weights }),
+    [weightsName]: new Uint8Array(await new Blob(chunks).arrayBuffer()),
   };
 }

@@ -31,7 +31,7 @@ function checkGrades(arena: Arena, { blocks }: Samples): void {
 }
 
 /** Row numbers sorted by group; rows of a group keep their order. */
-function ordered(groups: Int32Array, starts: Int32Array): Int32Array {
+function sortByGroup(groups: Int32Array, starts: Int32Array): Int32Array {
   const next = starts.slice();
   const order = new Int32Array(groups.length);
   groups.forEach((group, row) => (order[next[group]!++] = row));
@@ -39,7 +39,7 @@ function ordered(groups: Int32Array, starts: Int32Array): Int32Array {
 }
 
 /** Sorts the rows by group, unless they already are. @throws ERR_CONFIG, ERR_DATA */
-export function openGroups(
+export function groupRows(
   arena: Arena,
   data: Samples,
   top: number,
@@ -50,17 +50,17 @@ export function openGroups(
     throw new SystemError('ERR_CONFIG', `${rule}, or qid: entries of libsvm`);
   }
   checkGrades(arena, data);
-  const count = groups.reduce((most, group) => Math.max(most, group + 1), 0);
+  const count = groups.reduce((max, group) => Math.max(max, group + 1), 0);
   const starts = new Int32Array(count + 1);
   for (const group of groups) starts[group + 1]! += 1;
-  const most = starts.reduce((a, b) => Math.max(a, b), 0);
+  const maxGroupRows = starts.reduce((a, b) => Math.max(a, b), 0);
   for (let group = 0; group < count; group++) starts[group + 1]! += starts[group]!;
   const at = arena.allocate(starts.byteLength);
   arena.i32.set(starts, at / 4);
   const isSorted = groups.every((group, row) => row === 0 || group >= groups[row - 1]!);
   return {
-    data: isSorted ? data : takeSamples(arena, data, ordered(groups, starts)),
-    groups: { starts: at, count, most, top },
+    data: isSorted ? data : takeSamples(arena, data, sortByGroup(groups, starts)),
+    groups: { starts: at, count, most: maxGroupRows, top },
   };
 }
 
@@ -83,7 +83,7 @@ export function partitionGroups(
 }
 
 /** Rows of a partition; a group is never split. */
-export function rowsOfPartition(
+export function alignPartitionRows(
   ctx: { readonly arena: Pick<Arena, 'i32'>; readonly partitions: number },
   { rows, groups }: { readonly rows: number; readonly groups: Groups | undefined },
   partition: number,
@@ -96,4 +96,5 @@ export function rowsOfPartition(
 }
 
 /** Bytes of per-thread memory that the ranking kernels need. */
-export const rankBytes = ({ top, most }: Groups): number => top * 4 + (most + 1) * 40 + 32;
+export const rankBytes = ({ top, most: maxGroupRows }: Groups): number =>
+  top * 4 + (maxGroupRows + 1) * 40 + 32;

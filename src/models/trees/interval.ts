@@ -5,16 +5,16 @@
 //              reaches then give a sample of its label's distribution (after Meinshausen 2006)
 import { f32Max } from '../../base/floats.ts';
 
-/** The trees that predict one end of the interval. */
-export type End = { readonly trees: number; readonly offset: number };
+/** The trees that predict one bound of the interval. */
+export type IntervalBound = { readonly trees: number; readonly offset: number };
 export type Interval = {
   /** Probability that the interval contains a new row's true value, in percent. */
   readonly percent: number;
-  /** Trees of the two ends, for boosting. */
-  readonly ends?: { readonly low: End; readonly high: End };
+  /** Trees of the two bounds, for boosting. */
+  readonly ends?: { readonly low: IntervalBound; readonly high: IntervalBound };
 };
-/** The facts of a model (stored.ts) that this file reads or drops. */
-type WithInterval = End & {
+/** The model metadata (stored.ts) that this file reads or drops. */
+type WithInterval = IntervalBound & {
   readonly interval?: Interval;
   readonly exposure?: number;
   readonly loss?: unknown;
@@ -23,41 +23,40 @@ type WithInterval = End & {
 export const sides = ['low', 'high'] as const;
 export type Side = (typeof sides)[number];
 
-/** Name of a tensor of one end. */
-export const tensorOf = (side: Side, name: string) => `${side}.${name}`;
+export const boundTensorName = (side: Side, name: string) => `${side}.${name}`;
 
-export function endFacts<Facts extends WithInterval>(
+export function boundMetadata<Facts extends WithInterval>(
   { interval: { ends } = { percent: 0 }, exposure: _, loss: __, ...facts }: Facts,
   side: Side,
 ) {
   return { ...facts, ...ends?.[side], link: 'sum' } as const;
 }
 
-/** Facts of a model that returns the value of each tree instead of their mean. */
-export const sampleFacts = <Facts extends WithInterval>({ interval: _, ...facts }: Facts) => {
+/** Metadata of a model that returns the value of each tree instead of their mean. */
+export const sampleMetadata = <Facts extends WithInterval>({ interval: _, ...facts }: Facts) => {
   return { ...facts, outputs: facts.trees, link: 'sum' } as const;
 };
 
 /** Marks a leaf without a sample: no out-of-bag row reached it. */
 export const noSample = f32Max;
 
-/** The interval's ends from n samples. A new value is below the k-th smallest sample with probability k / (n + 1). */
-export function endsOf(
+/** The interval's bounds from n samples. A new value is below the k-th smallest sample with probability k / (n + 1). */
+export function computeBounds(
   numbers: Float32Array,
   { percent }: Interval,
 ): readonly [low: number, high: number] {
-  const known = numbers.filter((number) => number < noSample).sort();
+  const sorted = numbers.filter((number) => number < noSample).sort();
   const at = (share: number) => {
-    const place = Math.min(Math.max(share * (known.length + 1) - 1, 0), known.length - 1);
-    const below = known[Math.floor(place)]!;
-    return below + (place % 1) * (known[Math.ceil(place)]! - below);
+    const position = Math.min(Math.max(share * (sorted.length + 1) - 1, 0), sorted.length - 1);
+    const below = sorted[Math.floor(position)]!;
+    return below + (position % 1) * (sorted[Math.ceil(position)]! - below);
   };
   const outside = (1 - percent / 100) / 2;
   return [at(outside), at(1 - outside)];
 }
 
 /** Widens an interval to include the prediction: a mean can lie far from most values. */
-export function around(
+export function includePrediction(
   value: number,
   [low, high]: readonly [low: number, high: number],
 ): readonly [low: number, high: number] {
@@ -68,10 +67,10 @@ export function around(
 
 /** Copies the nodes, and replaces the value of each leaf by its sample. */
 export function sampleNodes(nodes: Int32Array, samples: Float32Array): Int32Array {
-  const own = nodes.slice();
-  const values = new Float32Array(own.buffer);
+  const copy = nodes.slice();
+  const values = new Float32Array(copy.buffer);
   samples.forEach((sample, node) => {
-    if (own[4 * node]! < 0) values[4 * node + 1] = sample;
+    if (copy[4 * node]! < 0) values[4 * node + 1] = sample;
   });
-  return own;
+  return copy;
 }

@@ -1,7 +1,15 @@
 // Evaluates trees for one row in the caller's thread; assembly/trees/walk.ts does the same for many rows.
 import type { Tensors } from '../store/tensors.ts';
-import { around, endFacts, endsOf, sampleFacts, sampleNodes, sides, tensorOf } from './interval.ts';
-import { nodeFlags, type TreesFacts } from './stored.ts';
+import {
+  includePrediction,
+  boundMetadata,
+  computeBounds,
+  sampleMetadata,
+  sampleNodes,
+  sides,
+  boundTensorName,
+} from './interval.ts';
+import { nodeFlags, type TreesMetadata } from './stored.ts';
 
 export type TreeValues = {
   readonly nodes: Int32Array;
@@ -10,28 +18,28 @@ export type TreeValues = {
 };
 
 /** The bytes of an i32 array, as f32. */
-export const floatsIn = ({ buffer, byteOffset, length }: Int32Array) =>
+export const asFloats = ({ buffer, byteOffset, length }: Int32Array) =>
   new Float32Array(buffer, byteOffset, length);
 
-const chanceOf = (s: number) => 1 / (1 + Math.exp(-s));
+const sigmoid = (s: number) => 1 / (1 + Math.exp(-s));
 
-const same = (s: number) => s;
-/** Converts the sum of the trees to the predicted number, or to a class's score, like assembly/trees/judge.ts. */
-const links: Readonly<Partial<Record<TreesFacts['link'], (s: number) => number>>> = {
+const identity = (s: number) => s;
+/** Converts the sum of the trees to the predicted number, or to a class's score, like assembly/trees/predict.ts. */
+const links: Readonly<Partial<Record<TreesMetadata['link'], (s: number) => number>>> = {
   exp: Math.exp,
-  chance: chanceOf,
+  chance: sigmoid,
   softplus: (s) => Math.log1p(Math.exp(s)),
   square: (s) => s * Math.abs(s),
-  apart: (s) => Math.log(chanceOf(s)),
+  apart: (s) => Math.log(sigmoid(s)),
 };
-export const throughLink = (link: TreesFacts['link']) => links[link] ?? same;
+export const getInverseLink = (link: TreesMetadata['link']) => links[link] ?? identity;
 
 /**
  * Returns a function that tells whether value x goes left at a node. `at` is the node's offset in `nodes`; `list` is
  * its tree's offset in `words`.
  */
-export function openNodes({ nodes, words }: Pick<TreeValues, 'nodes' | 'words'>) {
-  const values = floatsIn(nodes);
+export function createSplitTest({ nodes, words }: Pick<TreeValues, 'nodes' | 'words'>) {
+  const values = asFloats(nodes);
   return (x: number, at: number, list: number): boolean => {
     const flags = nodes[at + 3]!;
     const isSet = (flags & nodeFlags.category) !== 0;
@@ -39,24 +47,24 @@ export function openNodes({ nodes, words }: Pick<TreeValues, 'nodes' | 'words'>)
     const isZero = !isSet && (flags & nodeFlags.zeroMissing) !== 0 && Math.abs(x) <= 1e-35;
     if (x !== x || isZero) return (flags & nodeFlags.missingLeft) !== 0;
     if (!isSet) return x <= values[at + 1]!;
-    let place = list + nodes[at + 1]!;
-    if ((flags & nodeFlags.sized) !== 0 && !(x > -1 && x < 32 * words[place++]!)) return false;
-    return ((words[place + (x >> 5)]! >> (x & 31)) & 1) !== 0;
+    let offset = list + nodes[at + 1]!;
+    if ((flags & nodeFlags.sized) !== 0 && !(x > -1 && x < 32 * words[offset++]!)) return false;
+    return ((words[offset + (x >> 5)]! >> (x & 31)) & 1) !== 0;
   };
 }
 
-type Facts = TreesFacts & { readonly scale: number };
+type Metadata = TreesMetadata & { readonly scale: number };
 type Row = ArrayLike<number>;
 
 /** Sums of the trees for a row, one for each output, rounded to f32 after each tree as in assembly/trees/walk.ts. */
-function openSums(
-  { trees, outputs, scale }: Facts,
+function createTreeSummer(
+  { trees, outputs, scale }: Metadata,
   { nodes, starts, words }: TreeValues,
 ): (row: Row) => number[] {
-  const [values, shares] = [floatsIn(nodes), floatsIn(words)];
-  const goesLeft = openNodes({ nodes, words });
+  const [values, shares] = [asFloats(nodes), asFloats(words)];
+  const goesLeft = createSplitTest({ nodes, words });
 
-  function leafOf(row: ArrayLike<number>, first: number, list: number): number {
+  function findLeaf(row: ArrayLike<number>, first: number, list: number): number {
     let at = first;
     for (let column = nodes[at]!; column >= 0; column = nodes[at]!) {
       const isLeft = goesLeft(Math.fround(row[column]! * scale), at, list);
@@ -69,7 +77,7 @@ function openSums(
     const scores = new Float32Array(outputs);
     for (let tree = 0; tree < trees; tree++) {
       const list = starts[2 * tree + 1]!;
-      const leaf = leafOf(row, 4 * starts[2 * tree]!, list);
+      const leaf = findLeaf(row, 4 * starts[2 * tree]!, list);
       const [value, flags] = [nodes[leaf + 1]!, nodes[leaf + 3]!];
       if ((flags & nodeFlags.class) !== 0) scores[value]! += 1;
       else if ((flags & nodeFlags.mixture) !== 0) {
@@ -81,66 +89,67 @@ function openSums(
   };
 }
 
-/** Tensors of the trees in a saved model. `nameOf`: the name under which a tensor is saved. */
-export const valuesIn = (
-  { trees }: Pick<Facts, 'trees'>,
+/** Tensors of the trees in a saved model. `storedName`: the name under which a tensor is saved. */
+export const readTreeValues = (
+  { trees }: Pick<Metadata, 'trees'>,
   { integers }: Tensors,
-  nameOf = (own: string) => own,
+  storedName = (name: string) => name,
 ): TreeValues => ({
-  nodes: integers(nameOf('nodes')),
-  starts: integers(nameOf('starts'), 2 * (trees + 1)),
-  words: integers(nameOf('words')),
+  nodes: integers(storedName('nodes')),
+  starts: integers(storedName('starts'), 2 * (trees + 1)),
+  words: integers(storedName('words')),
 });
 
 /**
  * Gives the likeliest classes equal scores if their probabilities are equal in f32. The first of these classes is then
- * predicted, as by assembly/trees/judge.ts.
+ * predicted, as by assembly/trees/predict.ts.
  */
-function levelled(scores: readonly number[], link: TreesFacts['link']): number[] {
-  const most = Math.max(...scores);
-  const weights = scores.map((score) => Math.exp(score - most));
+function equalizeTies(scores: readonly number[], link: TreesMetadata['link']): number[] {
+  const maxScore = Math.max(...scores);
+  const weights = scores.map((score) => Math.exp(score - maxScore));
   const sum = weights.reduce((all, weight) => all + weight, 0);
   const shares = weights.map((weight) => Math.fround(Math.fround(weight) / sum));
   if (link === 'logistic') shares[0] = Math.fround(1 - shares[1]!);
   const largest = Math.max(...shares);
-  return scores.map((score, k) => (shares[k] === largest ? most : score));
+  return scores.map((score, k) => (shares[k] === largest ? maxScore : score));
 }
 
 /** Returns a function that scores a row: the predicted number, or for each class a score before the softmax. */
-export function openWalk(facts: Facts, values: TreeValues): (row: Row) => number[] {
+export function createTreeScorer(facts: Metadata, values: TreeValues): (row: Row) => number[] {
   const { trees, link, offset, classes, exposure = -1 } = facts;
-  const sumsOf = openSums(facts, values);
-  const through = throughLink(link);
+  const sumTrees = createTreeSummer(facts, values);
+  const inverseLink = getInverseLink(link);
   return (row) => {
-    const scores = sumsOf(row);
+    const scores = sumTrees(row);
     if (classes.length === 0) {
       const factor = row[exposure]! > 0 ? row[exposure]! : 1;
-      return [factor * through(offset + scores[0]! / (link === 'votes' ? trees : 1))];
+      return [factor * inverseLink(offset + scores[0]! / (link === 'votes' ? trees : 1))];
     }
     if (link === 'votes') return scores.map((votes) => Math.log(votes / trees));
-    return levelled(link === 'logistic' ? [0, ...scores] : scores.map(through), link);
+    return equalizeTies(link === 'logistic' ? [0, ...scores] : scores.map(inverseLink), link);
   };
 }
 
 /** Returns a function for the interval around the prediction for a row; undefined if the model has no intervals. */
-export function openInterval(
-  facts: Facts,
+export function createIntervalPredictor(
+  facts: Metadata,
   tensors: Tensors,
 ): ((row: Row, value: number) => readonly [low: number, high: number]) | undefined {
   const { interval } = facts;
   if (interval === undefined) return undefined;
   if (interval.ends === undefined) {
-    const values = valuesIn(facts, tensors);
+    const values = readTreeValues(facts, tensors);
     const nodes = sampleNodes(values.nodes, tensors.floats('samples'));
-    const numbersOf = openSums(sampleFacts(facts), { ...values, nodes });
-    return (row, value) => around(value, endsOf(Float32Array.from(numbersOf(row)), interval));
+    const listSamples = createTreeSummer(sampleMetadata(facts), { ...values, nodes });
+    return (row, value) =>
+      includePrediction(value, computeBounds(Float32Array.from(listSamples(row)), interval));
   }
   const [low, high] = sides.map((side) => {
-    const own = endFacts(facts, side);
-    return openWalk(
-      own,
-      valuesIn(own, tensors, (name) => tensorOf(side, name)),
+    const bound = boundMetadata(facts, side);
+    return createTreeScorer(
+      bound,
+      readTreeValues(bound, tensors, (name) => boundTensorName(side, name)),
     );
   });
-  return (row, value) => around(value, [low!(row)[0]!, high!(row)[0]!]);
+  return (row, value) => includePrediction(value, [low!(row)[0]!, high!(row)[0]!]);
 }

@@ -1,18 +1,25 @@
 // Predictions of trees: classes, or numbers with intervals around them (interval.ts), and their evaluation.
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { partsOf } from '../../engine/dataset/rows/parts.ts';
+import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { tensorAt } from '../core/begin.ts';
-import { judgedClasses, judgedMetrics } from '../core/judged.ts';
+import { tensorAddress } from '../core/warm-start-checks.ts';
+import { readClassPredictions, metricsFromSums } from '../core/scoring.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import type { Metrics } from '../core/options.ts';
-import type { Ends, Predictions } from '../core/predictions.ts';
-import { exposuresOf, placed } from '../core/row-columns.ts';
-import { bufferOf, totalsOf } from '../core/run.ts';
-import { openGroups } from './groups.ts';
-import { around, endFacts, endsOf, sampleFacts, sampleNodes, type Side } from './interval.ts';
-import { numbersAt, rankCell, scoreRows } from './score.ts';
-import type { TreesFacts } from './stored.ts';
+import type { PredictionIntervals, Predictions } from '../core/predictions.ts';
+import { readExposures, storeFloats } from '../core/row-columns.ts';
+import { bufferAddress, sumPartitions } from '../core/run.ts';
+import { groupRows } from './groups.ts';
+import {
+  includePrediction,
+  boundMetadata,
+  computeBounds,
+  sampleMetadata,
+  sampleNodes,
+  type Side,
+} from './interval.ts';
+import { predictNumbers, rankCell, scoreRows } from './score.ts';
+import type { TreesMetadata } from './stored.ts';
 
 /** Quality of a ranking: the mean NDCG of its groups. */
 async function evaluateRanking(
@@ -21,9 +28,9 @@ async function evaluateRanking(
   rows: Samples,
 ): Promise<Metrics> {
   const { arena } = session.host;
-  const opened = openGroups(arena, rows, Number(trained.facts['top']));
-  const run = await scoreRows(session, trained, opened);
-  const [sum = 0, count = 0] = totalsOf(session, run, rankCell + 2).slice(rankCell);
+  const grouped = groupRows(arena, rows, Number(trained.facts['top']));
+  const run = await scoreRows(session, trained, grouped);
+  const [sum = 0, count = 0] = sumPartitions(session, run, rankCell + 2).slice(rankCell);
   return count > 0 ? { ndcg: sum / count } : {};
 }
 
@@ -34,79 +41,93 @@ export async function evaluateTrees(
   rows: { readonly data: Samples; readonly bags?: number },
 ): Promise<Metrics> {
   if (trained.facts['task'] === 'ranking') return evaluateRanking(session, trained, rows.data);
-  const { exposure, classes } = trained.facts as TreesFacts;
-  const exposures = exposure !== undefined && exposuresOf(session.host.arena, rows.data, exposure);
+  const { exposure, classes } = trained.facts as TreesMetadata;
+  const exposures =
+    exposure !== undefined && readExposures(session.host.arena, rows.data, exposure);
   const run = await scoreRows(session, trained, { ...rows, ...(exposures && { exposures }) });
-  const sums = totalsOf(session, run, 4);
-  return sums[3] === 0 ? {} : judgedMetrics(sums, classes.length > 0);
+  const sums = sumPartitions(session, run, 4);
+  return sums[3] === 0 ? {} : metricsFromSums(sums, classes.length > 0);
 }
 
 /** Rows scored per batch. Limited because a row may need one score per tree. */
 const sliceRows = 8192;
 
-/** Passes the sums of all trees for each row to `take`. */
-export async function eachSum(
+/** Passes the sums of all trees for each row to `onRow`. */
+export async function forEachTreeSum(
   session: Session,
   trained: TrainedModel,
   data: Samples,
-  take: (row: number, sums: Float32Array) => void,
+  onRow: (row: number, sums: Float32Array) => void,
 ): Promise<void> {
-  const { outputs } = trained.facts as TreesFacts;
-  for (const [first, rows] of partsOf(session.host, data, sliceRows)) {
+  const { outputs } = trained.facts as TreesMetadata;
+  for (const [first, rows] of iterateParts(session.host, data, sliceRows)) {
     const run = await scoreRows(session, trained, { data: rows, sums: true });
-    const at = bufferOf(run, 'scores') / 4;
+    const at = bufferAddress(run, 'scores') / 4;
     for (let row = 0; row < rows.rows; row++) {
       const from = at + row * (outputs + 1);
-      take(first + row, session.host.arena.f32.subarray(from, from + outputs));
+      onRow(first + row, session.host.arena.f32.subarray(from, from + outputs));
     }
   }
 }
 
-function endOf(trained: TrainedModel, side: Side): TrainedModel {
-  const own = trained.tensors.flatMap((tensor) => {
+function extractBoundModel(trained: TrainedModel, side: Side): TrainedModel {
+  const tensors = trained.tensors.flatMap((tensor) => {
     const name = tensor.name.split(`${side}.`)[1];
     return name === undefined ? [] : [{ ...tensor, name }];
   });
-  return { ...trained, facts: endFacts(trained.facts as TreesFacts, side), tensors: own };
+  return {
+    ...trained,
+    facts: boundMetadata(trained.facts as TreesMetadata, side),
+    tensors: tensors,
+  };
 }
 
-export function withNodes(arena: Arena, trained: TrainedModel, nodes: Int32Array): TrainedModel {
-  const at = placed(arena, new Float32Array(nodes.buffer));
-  const tensors = trained.tensors.map((own) => (own.name === 'nodes' ? { ...own, at } : own));
+export function replaceNodes(arena: Arena, trained: TrainedModel, nodes: Int32Array): TrainedModel {
+  const at = storeFloats(arena, new Float32Array(nodes.buffer));
+  const tensors = trained.tensors.map((tensor) =>
+    tensor.name === 'nodes' ? { ...tensor, at } : tensor,
+  );
   return { ...trained, tensors };
 }
 
 /** A forest whose leaves return their samples instead of their means. */
-function samplesOf({ host: { arena } }: Session, trained: TrainedModel): TrainedModel {
+function createSampleModel({ host: { arena } }: Session, trained: TrainedModel): TrainedModel {
   const [count = 0] = trained.tensors.find(({ name }) => name === 'samples')!.shape;
-  const [nodes, samples] = [tensorAt(trained, 'nodes') / 4, tensorAt(trained, 'samples') / 4];
+  const [nodes, samples] = [
+    tensorAddress(trained, 'nodes') / 4,
+    tensorAddress(trained, 'samples') / 4,
+  ];
   const cells = sampleNodes(
     arena.i32.slice(nodes, nodes + 4 * count),
     arena.f32.subarray(samples, samples + count),
   );
-  return withNodes(arena, { ...trained, facts: sampleFacts(trained.facts as TreesFacts) }, cells);
+  return replaceNodes(
+    arena,
+    { ...trained, facts: sampleMetadata(trained.facts as TreesMetadata) },
+    cells,
+  );
 }
 
-/** Low and high ends of the intervals around predicted numbers. */
-async function intervalsOf(
+/** Lower and upper bounds of the intervals around predicted numbers. */
+async function predictIntervals(
   session: Session,
   trained: TrainedModel,
   { data, values }: { readonly data: Samples; readonly values: Float64Array },
-): Promise<Ends> {
-  const interval = (trained.facts as TreesFacts).interval!;
+): Promise<PredictionIntervals> {
+  const interval = (trained.facts as TreesMetadata).interval!;
   const { percent } = interval;
   const [low, high] = [new Float64Array(values.length), new Float64Array(values.length)];
   const put = (row: number, ends: readonly [number, number]) => {
-    [low[row], high[row]] = around(values[row]!, ends) as [number, number];
+    [low[row], high[row]] = includePrediction(values[row]!, ends) as [number, number];
   };
   if (interval.ends === undefined) {
-    await eachSum(session, samplesOf(session, trained), data, (row, numbers) =>
-      put(row, endsOf(numbers, interval)),
+    await forEachTreeSum(session, createSampleModel(session, trained), data, (row, numbers) =>
+      put(row, computeBounds(numbers, interval)),
     );
     return { percent, low, high };
   }
-  const lows = await numbersAt(session, endOf(trained, 'low'), data);
-  const highs = await numbersAt(session, endOf(trained, 'high'), data);
+  const lows = await predictNumbers(session, extractBoundModel(trained, 'low'), data);
+  const highs = await predictNumbers(session, extractBoundModel(trained, 'high'), data);
   values.forEach((_, row) => put(row, [lows[row]!, highs[row]!]));
   return { percent, low, high };
 }
@@ -116,16 +137,22 @@ export async function predictTrees(
   trained: TrainedModel,
   data: Samples,
 ): Promise<Predictions> {
-  const { classes, loss, exposure, interval } = trained.facts as TreesFacts;
+  const { classes, loss, exposure, interval } = trained.facts as TreesMetadata;
   const exposures =
-    exposure === undefined ? undefined : exposuresOf(session.host.arena, data, exposure);
-  const more = exposures && { exposures };
-  const run = await scoreRows(session, trained, { data, ...more });
+    exposure === undefined ? undefined : readExposures(session.host.arena, data, exposure);
+  const exposureOptions = exposures && { exposures };
+  const run = await scoreRows(session, trained, { data, ...exposureOptions });
   if (classes.length === 0) {
-    const at = bufferOf(run, 'numbers') / 8;
+    const at = bufferAddress(run, 'numbers') / 8;
     const values = session.host.arena.f64.subarray(at, at + data.rows);
-    const ends = interval && (await intervalsOf(session, trained, { data, values }));
-    return { kind: 'numbers', values, ...(loss && { loss }), ...more, ...(ends && { ends }) };
+    const ends = interval && (await predictIntervals(session, trained, { data, values }));
+    return {
+      kind: 'numbers',
+      values,
+      ...(loss && { loss }),
+      ...exposureOptions,
+      ...(ends && { ends }),
+    };
   }
-  return judgedClasses(session, run, data.rows, classes);
+  return readClassPredictions(session, run, data.rows, classes);
 }

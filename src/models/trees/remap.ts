@@ -1,11 +1,11 @@
 // Adapts saved trees to the extended columns of a warm start. Splits follow their columns, and a new category goes
 // where unknown categories went: with the missing values.
 import type { Schema } from '../../engine/dataset/schema.ts';
-import { placeIntegers } from '../../engine/memory/integer-arrays.ts';
+import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { findTensor, type Remapping } from '../core/axes.ts';
 import type { Tensor, TrainedModel } from '../core/model.ts';
-import { openNodes } from './one-row.ts';
+import { createSplitTest } from './one-row.ts';
 import { nodeFlags } from './stored.ts';
 
 /** Words of a set of categories: a bit for each of 256 codes. */
@@ -34,7 +34,7 @@ export function remapTrees(
     const { at, shape } = findTensor(from, name)!;
     return arena.i32.slice(at / 4, at / 4 + shape[0]! * (shape[1] ?? 1));
   }) as [Int32Array, Int32Array, Int32Array];
-  const goesLeft = openNodes({ nodes, words });
+  const goesLeft = createSplitTest({ nodes, words });
   const [newStarts, newWords] = [starts.slice(), [] as number[]];
   for (let tree = 0; 2 * tree + 2 < starts.length; tree++) {
     const [first = 0, list = 0, last = 0, end = 0] = starts.subarray(2 * tree, 2 * tree + 4);
@@ -60,9 +60,9 @@ export function remapTrees(
     newStarts[2 * tree + 3] = newWords.length;
   }
   const changed: Readonly<Record<string, Partial<Tensor>>> = {
-    nodes: { at: placeIntegers(arena, nodes) },
-    starts: { at: placeIntegers(arena, newStarts) },
-    words: { at: placeIntegers(arena, newWords), shape: [newWords.length] },
+    nodes: { at: allocateIntegers(arena, nodes) },
+    starts: { at: allocateIntegers(arena, newStarts) },
+    words: { at: allocateIntegers(arena, newWords), shape: [newWords.length] },
   };
   return from.tensors.map((tensor) => ({ ...tensor, ...changed[tensor.name] }));
 }

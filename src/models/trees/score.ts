@@ -2,25 +2,25 @@
 // host scores its own rows.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import {
-  directoryBytes,
-  openRowReader,
+  rowIndexBytes,
+  createRowReader,
   visitRows,
   type RowReader,
 } from '../../engine/dataset/rows/blocks.ts';
 import { defineProgram, type PartitionWork } from '../../engine/program/program.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
-import { tensorAt } from '../core/begin.ts';
-import { judgedBuffers, judgeRows } from '../core/judged.ts';
+import { tensorAddress } from '../core/warm-start-checks.ts';
+import { scoringBuffers, predictFromScores } from '../core/scoring.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
-import { placed } from '../core/row-columns.ts';
-import { bufferOf, runHere, sumsBytes } from '../core/run.ts';
+import { storeFloats } from '../core/row-columns.ts';
+import { bufferAddress, runLocal, sumsBytes } from '../core/run.ts';
 import { storageCode } from '../core/parallel/rows.ts';
-import { partitionGroups, rankBytes, rowsOfPartition, type Groups } from './groups.ts';
+import { partitionGroups, rankBytes, alignPartitionRows, type Groups } from './groups.ts';
 import { call } from '../core/parallel/call.ts';
-import { type TreesFacts } from './stored.ts';
+import { type TreesMetadata } from './stored.ts';
 import { linkCode } from '../core/link-functions.ts';
 
-type ScoreOptions = Pick<TreesFacts, 'link' | 'offset' | 'trees' | 'outputs'> & {
+type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'trees' | 'outputs'> & {
   /** Addresses of the tensors. */
   readonly nodes: number;
   readonly words: number;
@@ -38,7 +38,7 @@ type ScoreOptions = Pick<TreesFacts, 'link' | 'offset' | 'trees' | 'outputs'> & 
 };
 
 /** Rows per chunk. Large, because each chunk reads all trees again; smaller if the rows must be unpacked. */
-function chunkOf({ storage, columns }: Samples): number {
+function chunkRows({ storage, columns }: Samples): number {
   const unpacked = Math.floor((4 * 2 ** 20) / (columns * 4));
   return storage === 'f32' ? 1024 : Math.min(1024, Math.max(16, unpacked));
 }
@@ -51,40 +51,40 @@ export const bagBytes = (rows: number): number => Math.ceil(rows / 8);
 
 /** Bytes of work memory. Trees read f32 rows: rows in other forms are unpacked first. */
 function workBytes(data: Samples, groups: Groups | undefined): number {
-  const rows = chunkOf(data);
+  const rows = chunkRows(data);
   const marks = data.storage === 'csr' ? rows * (data.columns / 8 + 4) : 0;
   const unpacked = data.storage === 'f32' ? 0 : (rows + 2) * (data.columns + 16) * 4 + marks;
   return Math.max(rows * 4 + unpacked + 64, groups === undefined ? 0 : rankBytes(groups));
 }
 
-type Own = { readonly work: number; readonly rows: RowReader };
+type WorkerState = { readonly work: number; readonly rows: RowReader };
 
-export const treesScore = defineProgram<ScoreOptions, PartitionWork, Own>({
+export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState>({
   name: 'trees-score',
   tables: () => [],
   clocks: () => 1,
   buffers({ data, options: { outputs, K }, partitions }) {
     const { rows } = data as Samples;
     return [
-      { name: 'directory', bytes: directoryBytes(data as Samples) },
+      { name: 'directory', bytes: rowIndexBytes(data as Samples) },
       { name: 'scores', bytes: rows * (outputs + 1) * 4 },
-      ...judgedBuffers(rows, K, partitions),
+      ...scoringBuffers(rows, K, partitions),
     ];
   },
   start(ctx) {
     const { arena, options } = ctx;
     const data = ctx.data as Samples;
-    const [directory, grain] = [ctx.buffer('directory'), chunkOf(data)];
+    const [directory, grain] = [ctx.buffer('directory'), chunkRows(data)];
     return {
       work: arena.allocate(workBytes(data, options.groups)),
-      rows: openRowReader(ctx, data, { directory, grain }),
+      rows: createRowReader(ctx, data, { directory, grain }),
     };
   },
   push(ctx, { partition }) {
     const { arena, kernels, options, state } = ctx;
     const { outputs, trees, starts, nodes, words, bags, K, offset, groups, exposures } = options;
     const data = ctx.data as Samples;
-    const range = rowsOfPartition(ctx, { rows: data.rows, groups }, partition);
+    const range = alignPartitionRows(ctx, { rows: data.rows, groups }, partition);
     state.rows.open(range);
     const sums = ctx.buffer('sums') + partition * sumsBytes;
     arena.wipe(sums, sumsBytes);
@@ -113,21 +113,21 @@ export const treesScore = defineProgram<ScoreOptions, PartitionWork, Own>({
       });
       if (options.sums) return;
       const factors = exposures === 0 ? 0 : exposures + row * 4;
-      const by = { K, width: outputs, link, base: offset, factors, scores, sums };
-      judgeRows(ctx, { row, count, directory }, by);
+      const params = { K, width: outputs, link, base: offset, factors, scores, sums };
+      predictFromScores(ctx, { row, count, directory }, params);
     });
     if (groups === undefined) return;
     const { first, last } = partitionGroups(arena, groups, range);
     const directory = ctx.buffer('directory');
     for (let group = first; group < last; group++) {
       ctx.poll();
-      const own = [group, group + 1, groups.starts, groups.top, directory] as const;
-      kernels.rank_score(...own, ctx.buffer('scores'), 8, sums + rankCell * 8, state.work);
+      const args = [group, group + 1, groups.starts, groups.top, directory] as const;
+      kernels.rank_score(...args, ctx.buffer('scores'), 8, sums + rankCell * 8, state.work);
     }
   },
 });
 
-type Rows = {
+type ScoreInput = {
   readonly data: Samples;
   /** Address of the trees' bags, for out-of-bag scores. */
   readonly bags?: number;
@@ -139,10 +139,10 @@ type Rows = {
 export async function scoreRows(
   session: Session,
   trained: TrainedModel,
-  { data, bags = 0, groups, exposures, sums = false }: Rows,
+  { data, bags = 0, groups, exposures, sums = false }: ScoreInput,
 ): Promise<RunResult> {
-  const { link, offset, trees, outputs, classes } = trained.facts as TreesFacts;
-  const at = (name: string) => tensorAt(trained, name);
+  const { link, offset, trees, outputs, classes } = trained.facts as TreesMetadata;
+  const at = (name: string) => tensorAddress(trained, name);
   const options: ScoreOptions = {
     link,
     offset,
@@ -152,29 +152,29 @@ export async function scoreRows(
     bags,
     groups,
     sums,
-    exposures: exposures === undefined ? 0 : placed(session.host.arena, exposures),
+    exposures: exposures === undefined ? 0 : storeFloats(session.host.arena, exposures),
     nodes: at('nodes'),
     words: at('words'),
     starts: at('starts'),
   };
-  return runHere(session, treesScore, { data, options });
+  return runLocal(session, treesScore, { data, options });
 }
 
 /** The predicted numbers of all rows, without a copy. */
-export async function numbersAt(
+export async function predictNumbers(
   session: Session,
   trained: TrainedModel,
   data: Samples,
 ): Promise<Float64Array> {
-  const at = bufferOf(await scoreRows(session, trained, { data }), 'numbers') / 8;
+  const at = bufferAddress(await scoreRows(session, trained, { data }), 'numbers') / 8;
   return session.host.arena.f64.subarray(at, at + data.rows);
 }
 
 /** Returns the address of the scores. Each row has `outputs` scores, then the number of trees that scored it. */
-export async function scoresAt(
+export async function computeRawScores(
   session: Session,
   trained: TrainedModel,
   data: Samples,
 ): Promise<number> {
-  return bufferOf(await scoreRows(session, trained, { data }), 'scores');
+  return bufferAddress(await scoreRows(session, trained, { data }), 'scores');
 }

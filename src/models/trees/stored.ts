@@ -1,14 +1,14 @@
-// Contents of a saved model of trees: facts, and four tensors. assembly/trees/walk.ts has the layout of a node.
+// Contents of a saved model of trees: metadata, and four tensors. assembly/trees/walk.ts has the layout of a node.
 //
 //   nodes   I32 [N, 4]    column, value, child, flags            notes   F32 [N, 2]    gain, weight of the rows
 //   starts  I32 [T + 1, 2]   first node and first word of each tree      words   I32 [M]    sets and mixtures
 import { linkCode } from '../core/link-functions.ts';
-import { sides, tensorOf, type Interval } from './interval.ts';
-import type { NumberLoss } from '../metrics/losses.ts';
+import { sides, boundTensorName, type Interval } from './interval.ts';
+import type { RegressionLoss } from '../metrics/losses.ts';
 import type { Tensor } from '../core/model.ts';
-import type { Stored } from '../store/stored-rules.ts';
+import type { StateRules } from '../store/stored-rules.ts';
 
-export type TreesFacts = {
+export type TreesMetadata = {
   readonly classes: readonly string[];
   readonly features: number;
   readonly trees: number;
@@ -18,7 +18,7 @@ export type TreesFacts = {
   /** Constant that is added to predicted numbers. */
   readonly offset: number;
   /** Loss that a regression model was trained with, if not the squared error. */
-  readonly loss?: NumberLoss;
+  readonly loss?: RegressionLoss;
   readonly interval?: Interval;
   /** Column with each row's exposure. For a new row without an exposure, the prediction is a rate. */
   readonly exposure?: number;
@@ -49,34 +49,33 @@ export function treeTensors(
 }
 
 /** Validates a node in a tree of `size` nodes. Returns what is wrong, or undefined. */
-function nodeFault(
+function validateNode(
   node: Int32Array,
   { at, size, features, classes }: { at: number; size: number; features: number; classes: number },
   words: Int32Array,
 ): string | undefined {
   const [column = 0, value = 0, child = 0, flags = 0] = node;
-  const isPlace = (length: number) => value >= 0 && value + length <= words.length;
+  const fitsInWords = (length: number) => value >= 0 && value + length <= words.length;
   if (column >= 0) {
     if (column >= features) return `column ${column} of ${features}`;
     // Children have larger numbers than their parent, so every path ends.
     if (child <= at || child + 1 >= size) return `child ${child} of node ${at}`;
     if ((flags & nodeFlags.category) === 0) return undefined;
     const cells = (flags & nodeFlags.sized) === 0 ? 8 : 1 + Math.max(0, words[value] ?? -1);
-    return isPlace(cells) ? undefined : `set ${value}`;
+    return fitsInWords(cells) ? undefined : `set ${value}`;
   }
   if ((flags & nodeFlags.class) !== 0) return value < classes ? undefined : `class ${value}`;
   if ((flags & nodeFlags.mixture) === 0) return undefined;
   const count = words[value] ?? -1;
-  if (!isPlace(1 + 2 * count) || count < 1) return `mixture ${value}`;
+  if (!fitsInWords(1 + 2 * count) || count < 1) return `mixture ${value}`;
   for (let i = 0; i < count; i++) {
-    const own = words[value + 1 + 2 * i]!;
-    if (own < 0 || own >= classes) return `class ${own}`;
+    const classIndex = words[value + 1 + 2 * i]!;
+    if (classIndex < 0 || classIndex >= classes) return `class ${classIndex}`;
   }
   return undefined;
 }
 
-/** Validates a saved model of trees. */
-export function treesState(stored: Stored): void {
+export function validateStoredTrees(stored: StateRules): void {
   const trees = stored.count('trees', 0);
   const features = stored.count('features', 1);
   const classes = stored.texts('classes').length;
@@ -89,34 +88,34 @@ export function treesState(stored: Stored): void {
   const { ends } = interval;
   if (ends === undefined) stored.floats('samples', [stored.length('nodes')]);
   for (const side of ends === undefined ? [] : sides) {
-    const own = { trees: ends![side].trees, features, classes };
-    checkTrees(stored, own, (name) => tensorOf(side, name));
+    const counts = { trees: ends![side].trees, features, classes };
+    checkTrees(stored, counts, (name) => boundTensorName(side, name));
   }
 }
 
-/** Checks the tensors of one ensemble. `named` maps a tensor's plain name to its name in the model. */
+/** Checks the tensors of one ensemble. `storedName` maps a tensor's plain name to its name in the model. */
 function checkTrees(
-  stored: Stored,
+  stored: StateRules,
   {
     trees,
     features,
     classes,
   }: { readonly trees: number; readonly features: number; readonly classes: number },
-  named: (name: string) => string,
+  storedName: (name: string) => string,
 ): void {
-  const lengthOf = (name: string) => stored.length(named(name));
-  const starts = stored.cells(named('starts'), [trees + 1, 2]);
-  const nodes = stored.cells(named('nodes'), [lengthOf('nodes'), 4]);
-  const words = stored.cells(named('words'), [lengthOf('words')]);
-  stored.floats(named('notes'), [lengthOf('nodes'), 2]);
+  const tensorLength = (name: string) => stored.length(storedName(name));
+  const starts = stored.cells(storedName('starts'), [trees + 1, 2]);
+  const nodes = stored.cells(storedName('nodes'), [tensorLength('nodes'), 4]);
+  const words = stored.cells(storedName('words'), [tensorLength('words')]);
+  stored.floats(storedName('notes'), [tensorLength('nodes'), 2]);
   for (let tree = 0; tree < trees; tree++) {
     const [first = 0, list = 0, last = 0, end = 0] = starts.subarray(2 * tree, 2 * tree + 4);
-    const holds = first >= 0 && last > first && list >= 0 && end >= list;
-    stored.check(holds && last * 4 <= nodes.length && end <= words.length, `tree ${tree} ends`);
-    const own = words.subarray(list, end);
+    const isOrdered = first >= 0 && last > first && list >= 0 && end >= list;
+    stored.check(isOrdered && last * 4 <= nodes.length && end <= words.length, `tree ${tree} ends`);
+    const treeWords = words.subarray(list, end);
     for (let at = 0; at < last - first; at++) {
       const node = nodes.subarray((first + at) * 4, (first + at) * 4 + 4);
-      const fault = nodeFault(node, { at, size: last - first, features, classes }, own);
+      const fault = validateNode(node, { at, size: last - first, features, classes }, treeWords);
       stored.check(fault === undefined, `tree ${tree} has ${fault}`);
     }
   }

@@ -8,9 +8,9 @@ import type { Fault } from '../../base/errors.ts';
 import type { JobEvent, TrainDone, TrainJob } from '../../jobs/job.ts';
 
 /** Time since the run began, by the clock of the watching process. */
-type Moment = { readonly at: number };
+type Timestamp = { readonly at: number };
 
-export type BeginLine = Moment & {
+export type BeginLine = Timestamp & {
   readonly kind: 'begin';
   /** Version of Perpetuum. */
   readonly version: string;
@@ -39,13 +39,13 @@ type WatchedEvent = Exclude<
   { readonly kind: 'listening' | 'output' | 'profile' | 'saved' | 'finished' }
 >;
 
-export type EventLine = Moment & { readonly rank: number } & (
+export type EventLine = Timestamp & { readonly rank: number } & (
     | WatchedEvent
     /** Why this host failed. The `end` line has the reason for the whole run. */
     | { readonly kind: 'fault'; readonly fault: Fault }
   );
 
-export type EndLine = Moment & {
+export type EndLine = Timestamp & {
   readonly kind: 'end';
   readonly exitCode: number;
   readonly done?: TrainDone;
@@ -56,7 +56,7 @@ export type EndLine = Moment & {
 export type LogLine = BeginLine | EventLine | EndLine;
 
 /** Kinds of lines that come several times a second. They are points of curves, so they can be downsampled. */
-export const frequent = new Set<LogLine['kind']>(['load', 'progress', 'schedule', 'status']);
+export const frequentKinds = new Set<LogLine['kind']>(['load', 'progress', 'schedule', 'status']);
 
 /** The data embedded in the page of one or several runs. */
 export type PageData = {

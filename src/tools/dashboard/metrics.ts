@@ -3,26 +3,26 @@ import type { HostStatus } from '../../engine/program/events.ts';
 import type { Run } from './reading/run.ts';
 
 /** A value with its labels. */
-type Value = readonly [Readonly<Record<string, string | number>>, number];
+type Sample = readonly [Readonly<Record<string, string | number>>, number];
 
 type Metric = {
   readonly name: string;
   readonly kind: 'gauge' | 'counter';
   readonly help: string;
   /** The current values. */
-  of(run: Run): readonly Value[];
+  collect(run: Run): readonly Sample[];
 };
 
-const ofHosts = (of: (status: HostStatus) => readonly Value[]) => (run: Run) =>
+const perHost = (read: (status: HostStatus) => readonly Sample[]) => (run: Run) =>
   run.hosts.flatMap(({ rank, status }) =>
     status === undefined
       ? []
-      : of(status).map(([labels, value]): Value => [{ rank, ...labels }, value]),
+      : read(status).map(([labels, value]): Sample => [{ rank, ...labels }, value]),
   );
 
-const ofWorkers = (of: (worker: HostStatus['workers'][number]) => number) =>
-  ofHosts(({ workers }) =>
-    workers.map((worker, number): Value => [{ worker: number }, of(worker)]),
+const perWorker = (read: (worker: HostStatus['workers'][number]) => number) =>
+  perHost(({ workers }) =>
+    workers.map((worker, number): Sample => [{ worker: number }, read(worker)]),
   );
 
 const metrics: readonly Metric[] = [
@@ -30,7 +30,7 @@ const metrics: readonly Metric[] = [
     name: 'perpetuum_run_info',
     kind: 'gauge',
     help: 'What runs: its value is always 1',
-    of({ begin }) {
+    collect({ begin }) {
       if (begin === undefined) return [];
       const { model, version, consistency, seed } = begin;
       return [[{ model, version, consistency, seed }, 1]];
@@ -40,86 +40,86 @@ const metrics: readonly Metric[] = [
     name: 'perpetuum_run_seconds',
     kind: 'gauge',
     help: 'Time since the run began',
-    of: ({ at }) => [[{}, at]],
+    collect: ({ at }) => [[{}, at]],
   },
   {
     name: 'perpetuum_run_ended',
     kind: 'gauge',
     help: 'The run is over: its value is always 1',
-    of: ({ end }) => (end === undefined ? [] : [[{ exit_code: end.exitCode }, 1]]),
+    collect: ({ end }) => (end === undefined ? [] : [[{ exit_code: end.exitCode }, 1]]),
   },
   {
     name: 'perpetuum_progress',
     kind: 'gauge',
     help: 'What the model reported last, by its name: pass, objective, loss',
-    of: ({ steps }) =>
+    collect: ({ steps }) =>
       Object.entries(steps.at(-1)?.values ?? {}).map(([name, value]) => [{ name }, value]),
   },
   {
     name: 'perpetuum_clock',
     kind: 'gauge',
     help: 'Clocks that a worker has finished',
-    of: ofWorkers(({ clock }) => clock),
+    collect: perWorker(({ clock }) => clock),
   },
   {
     name: 'perpetuum_memory_bytes',
     kind: 'gauge',
     help: 'Resident memory of a host process',
-    of: ofHosts(({ memoryBytes }) => [[{}, memoryBytes]]),
+    collect: perHost(({ memoryBytes }) => [[{}, memoryBytes]]),
   },
   {
     name: 'perpetuum_waited_seconds_total',
     kind: 'counter',
     help: 'Time that a worker has waited for others',
-    of: ofWorkers(({ waitedMs }) => waitedMs / 1000),
+    collect: perWorker(({ waitedMs }) => waitedMs / 1000),
   },
   {
     name: 'perpetuum_reads_total',
     kind: 'counter',
     help: 'Reads of parameters, by the clocks that they were behind',
-    of: ofHosts(({ staleness }) => staleness.map((reads, lag): Value => [{ lag }, reads])),
+    collect: perHost(({ staleness }) => staleness.map((reads, lag): Sample => [{ lag }, reads])),
   },
   {
     name: 'perpetuum_sent_bytes_total',
     kind: 'counter',
     help: 'Bytes sent to another host',
-    of: ofHosts(({ links }) =>
-      links.map(({ rank, bytesSent }): Value => [{ to: rank }, bytesSent]),
+    collect: perHost(({ links }) =>
+      links.map(({ rank, bytesSent }): Sample => [{ to: rank }, bytesSent]),
     ),
   },
   {
     name: 'perpetuum_table_sent_bytes_total',
     kind: 'counter',
     help: 'Bytes of rows sent to other hosts',
-    of: ofHosts(({ tables }) =>
-      tables.map(({ name: table, bytesSent }): Value => [{ table }, bytesSent]),
+    collect: perHost(({ tables }) =>
+      tables.map(({ name: table, bytesSent }): Sample => [{ table }, bytesSent]),
     ),
   },
   {
     name: 'perpetuum_kernel_seconds_total',
     kind: 'counter',
     help: 'Time in a kernel, of a profiled run',
-    of: ofHosts(({ kernels = [] }) =>
-      kernels.map(({ name: kernel, ms }): Value => [{ kernel }, ms / 1000]),
+    collect: perHost(({ kernels = [] }) =>
+      kernels.map(({ name: kernel, ms }): Sample => [{ kernel }, ms / 1000]),
     ),
   },
 ];
 
-function sampleOf(name: string, [labels, value]: Value): string {
-  const all = Object.entries(labels).map(([label, own]) => {
-    const text = String(own).replaceAll(/[\\"]/g, '\\$&').replaceAll('\n', '\\n');
+function formatSample(name: string, [labels, value]: Sample): string {
+  const labelTexts = Object.entries(labels).map(([label, labelValue]) => {
+    const text = String(labelValue).replaceAll(/[\\"]/g, '\\$&').replaceAll('\n', '\\n');
     return `${label}="${text}"`;
   });
   const number = Number.isNaN(value) ? 'NaN' : String(value).replace(/^(-?)Infinity/, '$1Inf');
-  return `${name}${all.length > 0 ? `{${all.join(',')}}` : ''} ${number.replace(/^I/, '+I')}\n`;
+  return `${name}${labelTexts.length > 0 ? `{${labelTexts.join(',')}}` : ''} ${number.replace(/^I/, '+I')}\n`;
 }
 
-export const metricsType = 'text/plain; version=0.0.4; charset=utf-8';
+export const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8';
 
-export const metricsText = (run: Run): string =>
+export const formatPrometheusMetrics = (run: Run): string =>
   metrics
-    .map(({ name, kind, help, of }) => {
-      const samples = of(run).map((value) => sampleOf(name, value));
+    .map(({ name, kind, help, collect }) => {
+      const samples = collect(run).map((value) => formatSample(name, value));
       return `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n${samples.join('')}`;
     })
     .join('\n');

@@ -6,7 +6,7 @@ import { SystemError } from '../../base/errors.ts';
 import { printable } from '../../base/printable.ts';
 import type { BeginLine, LogLine } from './log-line.ts';
 
-const named = /^events(-(\d+))?\.jsonl$/;
+const logNamePattern = /^events(-(\d+))?\.jsonl$/;
 
 /** Fields of lines that their readers rely on, with types. */
 const fields: Readonly<Record<LogLine['kind'], Readonly<Record<string, string>>>> = {
@@ -31,20 +31,20 @@ const fields: Readonly<Record<LogLine['kind'], Readonly<Record<string, string>>>
   },
 };
 
-const typeOf = (value: unknown) => (Array.isArray(value) ? 'array' : typeof value);
+const jsonType = (value: unknown) => (Array.isArray(value) ? 'array' : typeof value);
 
 function isLine(value: unknown): value is LogLine {
   if (typeof value !== 'object' || value === null) return false;
-  const found = value as Record<string, unknown>;
-  const needed = Object.entries(fields).find(([kind]) => kind === found['kind'])?.[1];
-  if (needed === undefined || typeof found['at'] !== 'number') return false;
-  return Object.entries(needed).every(([name, type]) => typeOf(found[name]) === type);
+  const record = value as Record<string, unknown>;
+  const needed = Object.entries(fields).find(([kind]) => kind === record['kind'])?.[1];
+  if (needed === undefined || typeof record['at'] !== 'number') return false;
+  return Object.entries(needed).every(([name, type]) => jsonType(record[name]) === type);
 }
 
-function damaged(place: string, text: string): SystemError {
+function damagedLineError(location: string, text: string): SystemError {
   const got = printable(text.length > 60 ? `${text.slice(0, 60)}…` : text);
   const next = 'name a folder that perpetuum train --log wrote with this version';
-  return new SystemError('ERR_DATA', `${place}: must be a line of a run, got "${got}"\n${next}`);
+  return new SystemError('ERR_DATA', `${location}: must be a line of a run, got "${got}"\n${next}`);
 }
 
 /** @throws ERR_DATA */
@@ -58,32 +58,34 @@ function parseLog(text: string, path: string): readonly [BeginLine, ...LogLine[]
   }
   const lines = texts.map((one, i) => {
     const line = attempt(() => JSON.parse(one) as unknown);
-    if (!isLine(line)) throw damaged(`${path}:${i + 1}`, one);
+    if (!isLine(line)) throw damagedLineError(`${path}:${i + 1}`, one);
     return line;
   });
   const [first, ...rest] = lines;
-  if (first?.kind !== 'begin') throw damaged(`${path}:1`, texts[0] ?? '');
+  if (first?.kind !== 'begin') throw damagedLineError(`${path}:1`, texts[0] ?? '');
   return [first, ...rest];
 }
 
 /** Merges the separate logs of several hosts, on the time axis of the first. */
-function merged(logs: readonly (readonly [BeginLine, ...LogLine[]])[]): readonly LogLine[] {
-  const [[begin, ...own], ...others] = logs as [(typeof logs)[0], ...typeof logs];
-  const more = others.flatMap(([theirs, ...lines]) => {
-    const later = (Date.parse(theirs.startedAt) - Date.parse(begin.startedAt)) / 1000;
+function mergeLogs(logs: readonly (readonly [BeginLine, ...LogLine[]])[]): readonly LogLine[] {
+  const [[begin, ...firstLines], ...others] = logs as [(typeof logs)[0], ...typeof logs];
+  const otherLines = others.flatMap(([theirs, ...lines]) => {
+    const offset = (Date.parse(theirs.startedAt) - Date.parse(begin.startedAt)) / 1000;
     const events = lines.filter(({ kind }) => kind !== 'end');
-    return events.map((line): LogLine => ({ ...line, at: Math.max(0, line.at + later) }));
+    return events.map((line): LogLine => ({ ...line, at: Math.max(0, line.at + offset) }));
   });
   const hosts = logs.flatMap(([one]) => one.hosts);
-  return [{ ...begin, hosts }, ...[...own, ...more].sort((a, b) => a.at - b.at)];
+  return [{ ...begin, hosts }, ...[...firstLines, ...otherLines].sort((a, b) => a.at - b.at)];
 }
 
 /** All lines of the run in `directory`. @throws ERR_DATA if there is no complete log */
 export async function readLog(directory: string): Promise<readonly LogLine[]> {
   const names = await readdir(directory).catch(() => []);
   const logs = names
-    .filter((name) => named.test(name))
-    .sort((a, b) => Number(named.exec(a)![2] ?? 0) - Number(named.exec(b)![2] ?? 0));
+    .filter((name) => logNamePattern.test(name))
+    .sort(
+      (a, b) => Number(logNamePattern.exec(a)![2] ?? 0) - Number(logNamePattern.exec(b)![2] ?? 0),
+    );
   if (logs.length === 0) {
     const next = 'name a folder that perpetuum train --log wrote';
     throw new SystemError(
@@ -95,5 +97,5 @@ export async function readLog(directory: string): Promise<readonly LogLine[]> {
     const path = join(directory, name);
     return parseLog(await readFile(path, 'utf8'), path);
   });
-  return merged(await Promise.all(texts));
+  return mergeLogs(await Promise.all(texts));
 }

@@ -1,12 +1,12 @@
 // run.json: the settings of a run, its machine and its files. `perpetuum rerun` repeats the run from it. The log's
-// `begin` line is made from the same facts.
+// `begin` line is made from the same data.
 import { readFile } from 'node:fs/promises';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import type { DataFile } from '../../data/data-files.ts';
-import { withoutSecrets } from '../../base/files/address.ts';
-import { absoluteJob, shownJob } from '../../jobs/job-files.ts';
+import { redactSecrets } from '../../base/files/address.ts';
+import { toPortableJob, redactJob } from '../../jobs/job-files.ts';
 import type { TrainJob } from '../../jobs/job.ts';
 import type { BeginLine } from './log-line.ts';
 
@@ -42,32 +42,32 @@ export type RunCard = {
   readonly files: readonly DataFile[];
 };
 
-export type RunFacts = Pick<RunCard, 'hosts' | 'command' | 'launch' | 'startedAt'> & {
+export type RunInfo = Pick<RunCard, 'hosts' | 'command' | 'launch' | 'startedAt'> & {
   readonly job: TrainJob;
 };
 
 /** The command's arguments, with credentials removed from URLs. */
-const shownCommand = ({ command }: Pick<RunFacts, 'command'>) =>
-  command && { command: command.map(withoutSecrets) };
+const redactCommand = ({ command }: Pick<RunInfo, 'command'>) =>
+  command && { command: command.map(redactSecrets) };
 
-export function cardOf({ job, ...facts }: RunFacts): RunCard {
+export function createRunCard({ job, ...info }: RunInfo): RunCard {
   return {
     format: cardFormat,
     version: PERPETUUM_VERSION,
-    ...facts,
-    ...shownCommand(facts),
+    ...info,
+    ...redactCommand(info),
     node: process.version,
     platform: `${process.platform} ${process.arch}`,
     processor: cpus()[0]?.model.trim() ?? 'unknown',
     cores: availableParallelism(),
     folder: process.cwd(),
-    job: absoluteJob(job),
+    job: toPortableJob(job),
     files: [],
   };
 }
 
-export function beginOf({ job, hosts, startedAt, ...facts }: RunFacts): BeginLine {
-  const { model, data, options, seed, threads, consistency, staleness } = shownJob(job);
+export function createBeginLine({ job, hosts, startedAt, ...info }: RunInfo): BeginLine {
+  const { model, data, options, seed, threads, consistency, staleness } = redactJob(job);
   return {
     at: 0,
     kind: 'begin',
@@ -83,7 +83,7 @@ export function beginOf({ job, hosts, startedAt, ...facts }: RunFacts): BeginLin
     tolerance: job.tolerance ?? null,
     consistency,
     staleness,
-    ...shownCommand(facts),
+    ...redactCommand(info),
   };
 }
 

@@ -3,7 +3,7 @@
 //   hosts ── events ──▶ launcher ── Watcher ──▶ watchRun ── LogLine ──▶ listeners
 import type { Watcher } from '../../jobs/launcher/watcher.ts';
 import type { EndLine, EventLine, LogLine } from './log-line.ts';
-import { beginOf, type RunFacts } from './run-card.ts';
+import { createBeginLine, type RunInfo } from './run-card.ts';
 
 export type LineListener = {
   line(line: LogLine): void;
@@ -12,7 +12,7 @@ export type LineListener = {
 };
 
 type WatchOptions = {
-  readonly facts: RunFacts;
+  readonly facts: RunInfo;
   readonly listeners: readonly LineListener[];
   /** Monotonic time. */
   readonly nowMs: () => number;
@@ -22,21 +22,21 @@ type WatchOptions = {
 export function watchRun({ facts, listeners, nowMs }: WatchOptions): Watcher {
   const beganMs = nowMs();
   const at = () => Math.round(nowMs() - beganMs) / 1000;
-  const tell = (line: LogLine) => listeners.forEach((listener) => listener.line(line));
-  tell(beginOf(facts));
+  const emit = (line: LogLine) => listeners.forEach((listener) => listener.line(line));
+  emit(createBeginLine(facts));
   return {
     event(rank, event) {
       const { kind } = event;
       if (kind === 'listening' || kind === 'output') return;
       if (kind === 'profile' || kind === 'saved' || kind === 'finished') return;
       const line: EventLine = { at: at(), rank, ...event };
-      tell(line);
+      emit(line);
     },
-    fault: (rank, fault) => tell({ at: at(), rank, kind: 'fault', fault }),
+    fault: (rank, fault) => emit({ at: at(), rank, kind: 'fault', fault }),
     async end({ exitCode, done, fault }) {
       const result = done?.command === 'train' ? { done: done.result } : {};
       const line: EndLine = { at: at(), kind: 'end', exitCode, ...result, ...(fault && { fault }) };
-      tell(line);
+      emit(line);
       await Promise.all(listeners.map(async (listener) => listener.end?.()));
     },
   };

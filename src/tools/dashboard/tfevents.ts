@@ -6,10 +6,10 @@
 //   Summary = 1: Value, repeated     Value = 1: tag  2: number (float)
 //
 // https://github.com/tensorflow/tensorboard/blob/master/tensorboard/compat/proto/event.proto
-import { message, type Fields } from '../../models/interop/onnx/protobuf.ts';
+import { encodeMessage, type Fields } from '../../models/interop/onnx/protobuf.ts';
 import type { HostStatus } from '../../engine/program/events.ts';
 import type { LogLine } from './log-line.ts';
-import { isCount, numbersOf } from './reading/progress.ts';
+import { isCount, pickNumbers } from './reading/progress.ts';
 
 /** Beginning of the file names that TensorBoard looks for. */
 export const tensorBoardName = 'events.out.tfevents';
@@ -30,17 +30,17 @@ export function crc32c(bytes: Uint8Array): number {
 
 const mask = (crc: number) => (((crc >>> 15) | (crc << 17)) + 0xa282_ead8) >>> 0;
 
-function checked(bytes: Uint8Array): Buffer {
+function appendChecksum(bytes: Uint8Array): Buffer {
   const sum = Buffer.alloc(4);
   sum.writeUInt32LE(mask(crc32c(bytes)));
   return Buffer.concat([bytes, sum]);
 }
 
-function recordOf(fields: Fields): Buffer {
-  const event = message(fields);
+function encodeRecord(fields: Fields): Buffer {
+  const event = encodeMessage(fields);
   const length = Buffer.alloc(8);
   length.writeBigUInt64LE(BigInt(event.length));
-  return Buffer.concat([checked(length), checked(event)]);
+  return Buffer.concat([appendChecksum(length), appendChecksum(event)]);
 }
 
 type Scalars = Readonly<Record<string, number>>;
@@ -51,7 +51,7 @@ function progressScalars(values: Scalars): Scalars {
 }
 
 /** TensorBoard's step for a report: the pass, else the index of the λ value, else the clock. */
-function stepOf(values: Scalars, clock: number): number {
+function chooseStep(values: Scalars, clock: number): number {
   const counted = ['pass', 'value'].find((name) => isCount(name, values));
   return counted === undefined ? clock : values[counted]!;
 }
@@ -70,20 +70,20 @@ function statusScalars({ rank, atMs, workers, staleness, memoryBytes }: HostStat
 /** Converts the lines of a run to records. Lines without numbers produce none. */
 export class EventRecords {
   #startedSeconds = 0;
-  #speaker = 0;
-  /** Step of the latest progress report: see `stepOf`. */
+  #firstRank = 0;
+  /** Step of the latest progress report: see `chooseStep`. */
   #step = 0;
 
-  of(line: LogLine): readonly Buffer[] {
+  encode(line: LogLine): readonly Buffer[] {
     switch (line.kind) {
       case 'begin':
         this.#startedSeconds = Date.parse(line.startedAt) / 1000;
-        this.#speaker = line.hosts[0]?.rank ?? 0;
-        return [recordOf({ ...this.#timeAt(0), 3: 'brain.Event:2' })];
+        this.#firstRank = line.hosts[0]?.rank ?? 0;
+        return [encodeRecord({ ...this.#wallTime(0), 3: 'brain.Event:2' })];
       case 'progress': {
-        if (line.rank !== this.#speaker) return [];
-        const values = numbersOf(line.values);
-        this.#step = stepOf(values, line.clock);
+        if (line.rank !== this.#firstRank) return [];
+        const values = pickNumbers(line.values);
+        this.#step = chooseStep(values, line.clock);
         return this.#record(line.at, this.#step, progressScalars(values));
       }
       case 'status': {
@@ -109,15 +109,15 @@ export class EventRecords {
     }
   }
 
-  #timeAt(at: number): Fields {
+  #wallTime(at: number): Fields {
     return { 1: Float64Array.of(this.#startedSeconds + at) };
   }
 
   #record(at: number, step: number, scalars: Scalars): readonly Buffer[] {
     const values = Object.entries(scalars).map(([name, value]) =>
-      message({ 1: name, 2: Float32Array.of(value) }),
+      encodeMessage({ 1: name, 2: Float32Array.of(value) }),
     );
     if (values.length === 0) return [];
-    return [recordOf({ ...this.#timeAt(at), 2: step, 5: message({ 1: values }) })];
+    return [encodeRecord({ ...this.#wallTime(at), 2: step, 5: encodeMessage({ 1: values }) })];
   }
 }

@@ -1,6 +1,6 @@
 // The data on which a kernel is timed: see cases.ts.
 import type { KernelName, NamedArguments } from '../../engine/memory/signatures.ts';
-import type { Lab } from './kernel-lab.ts';
+import type { KernelLab } from './kernel-lab.ts';
 
 /** Properties of a case besides the kernel's arguments. */
 type Extras = {
@@ -10,7 +10,7 @@ type Extras = {
   readonly again?: () => void;
 };
 
-export type Case<K extends KernelName = KernelName> = {
+export type TimingCase<K extends KernelName = KernelName> = {
   /** Unit of n: an element, a row, an entry, or a byte of text. */
   readonly per: string;
   /** Bytes of data for each unit. */
@@ -18,8 +18,8 @@ export type Case<K extends KernelName = KernelName> = {
   /** Maximum data size in bytes, for slow kernels. */
   readonly most?: number;
   /** Set if the kernel's bulk copies and fills are so small that they need not be counted. */
-  readonly copiesLittle?: true;
-  readonly args: (lab: Lab, n: number) => NamedArguments<K> & Extras;
+  readonly hasSmallCopies?: true;
+  readonly args: (lab: KernelLab, n: number) => NamedArguments<K> & Extras;
 };
 
-export type Cases = { readonly [K in KernelName]?: Case<K> };
+export type TimingCases = { readonly [K in KernelName]?: TimingCase<K> };

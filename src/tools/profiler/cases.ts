@@ -3,9 +3,9 @@
 //   f32_dot: { per: 'element', bytes: 8, args: (lab, n) => ({ n, x: lab.floats(n), y: lab.floats(n) }) }
 //
 // is all that a new case needs: the unit of a step, its bytes of data, and the arguments for n steps. The work per
-// step is counted automatically: see count-work.ts.
+// step is counted automatically: see measure-kernels.ts.
 import type { KernelName } from '../../engine/memory/signatures.ts';
-import type { Case } from './case.ts';
+import type { TimingCase } from './case.ts';
 import { classes } from './cases/classes.ts';
 import { distances } from './cases/distances.ts';
 import { factors } from './cases/factors.ts';
@@ -30,4 +30,4 @@ export const cases = {
   ...trees,
   ...nets,
   ...wire,
-} as Readonly<Partial<Record<KernelName, Case>>>;
+} as Readonly<Partial<Record<KernelName, TimingCase>>>;

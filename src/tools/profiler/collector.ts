@@ -3,16 +3,16 @@
 //
 //   hosts ── ThreadProfile × threads ──▶ launcher ──▶ collector ──▶ DIR/index.html, .cpuprofile, …
 import { join } from 'node:path';
-import { writeFailure } from '../../base/files/failure.ts';
-import { makeFolder, writeWhole } from '../../base/files/file.ts';
+import { toWriteError } from '../../base/files/failure.ts';
+import { makeFolder, writeFileAtomic } from '../../base/files/atomic-file.ts';
 import type { Watcher } from '../../jobs/launcher/watcher.ts';
-import { cpuProfileOf } from './files/cpuprofile.ts';
-import { speedscopeOf } from './files/speedscope.ts';
+import { toCpuProfile } from './files/cpuprofile.ts';
+import { toSpeedscope } from './files/speedscope.ts';
 import { profilePage } from './html.ts';
 import { kernelRows } from './kernel-rows.ts';
-import { lanesOf, withSources, type RankProfile } from './lanes.ts';
-import { knownLimits } from './limits.ts';
-import { openSources } from './sources.ts';
+import { buildTracks, resolveSources, type RankProfile } from './tracks.ts';
+import { loadMachineLimits } from './limits.ts';
+import { createFrameResolver } from './sources.ts';
 import { profileText, type Profile } from './text.ts';
 import { timeColumns } from './times.ts';
 import type { MachineLimits } from './rates.ts';
@@ -33,21 +33,21 @@ async function writeFiles(
   profile: Profile,
   threads: readonly RankProfile[],
 ): Promise<void> {
-  const lanes = lanesOf(threads, hosts);
+  const tracks = buildTracks(threads, hosts);
   const exporter = `perpetuum ${PERPETUUM_VERSION}`;
   const files = {
-    'index.html': profilePage({ model, profile, lanes }),
-    'threads.cpuprofile': JSON.stringify(cpuProfileOf(lanes)),
-    'threads.speedscope.json': JSON.stringify(speedscopeOf(lanes, model, exporter)),
+    'index.html': profilePage({ model, profile, lanes: tracks }),
+    'threads.cpuprofile': JSON.stringify(toCpuProfile(tracks)),
+    'threads.speedscope.json': JSON.stringify(toSpeedscope(tracks, model, exporter)),
   };
   const written = Object.entries(files).map(([name, text]) => {
     const path = join(directory, name);
-    return writeWhole(path, path, [text]);
+    return writeFileAtomic(path, path, [text]);
   });
   await Promise.all(written);
 }
 
-function profileOf(
+function buildProfile(
   threads: readonly RankProfile[],
   hosts: number,
   machine: MachineLimits,
@@ -63,28 +63,28 @@ function profileOf(
 }
 
 /** Measures the machine first, before anything else runs. @throws ERR_CONFIG when the folder does not exist */
-export async function openCollector(options: CollectorOptions): Promise<Watcher> {
+export async function createProfileCollector(options: CollectorOptions): Promise<Watcher> {
   const { directory, hosts, print, warn } = options;
   await makeFolder(directory).catch((cause: unknown) => {
-    throw writeFailure(`--profile=${directory}`, cause, 'name another folder');
+    throw toWriteError(`--profile=${directory}`, cause, 'name another folder');
   });
-  const machine = await knownLimits();
+  const machine = await loadMachineLimits();
   const threads: RankProfile[] = [];
-  const sourceOf = openSources(process.cwd());
+  const resolveFrame = createFrameResolver(process.cwd());
   return {
     event(rank, event) {
       if (event.kind !== 'profile') return;
       // Thread names are unique only within a host.
-      const whomOf = (whom: string) =>
+      const qualifyName = (whom: string) =>
         hosts > 1 && whom.startsWith('worker') ? `rank ${rank}, ${whom}` : whom;
-      const waits = event.waits.map(({ whom, ms }) => ({ whom: whomOf(whom), ms }));
+      const waits = event.waits.map(({ whom, ms }) => ({ whom: qualifyName(whom), ms }));
       // Resolve source maps while the hosts shut down: both take about the same time.
-      threads.push(withSources({ ...event, waits, rank }, sourceOf));
+      threads.push(resolveSources({ ...event, waits, rank }, resolveFrame));
     },
     fault: () => undefined,
     async end() {
       if (threads.length === 0) return warn('no profile: the run did not come to its end');
-      const profile = profileOf(threads, hosts, machine);
+      const profile = buildProfile(threads, hosts, machine);
       print(profileText(profile), profile);
       await writeFiles(options, profile, threads);
     },

@@ -1,8 +1,8 @@
 // The memory in which kernels are timed, and generators for their test data. The data is the same on every run.
 import { createMemory } from '../../engine/memory/arena.ts';
-import { chooseVariant, compileKernels, instantiate } from '../../engine/memory/kernels.ts';
+import { chooseVariant, compileKernels, instantiateKernels } from '../../engine/memory/kernels.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
-import { openProbes, type Probes } from './probes.ts';
+import { createProbes, type Probes } from './probes.ts';
 
 /** The kernels' constants occupy the addresses below this. */
 const firstByte = 65536;
@@ -13,12 +13,12 @@ const gapLines = 21;
 /** Number of distinct random numbers; longer arrays repeat them. */
 const period = 2 ** 14;
 /** Entries of a sparse row. */
-const entriesEach = 32;
+const entriesPerRow = 32;
 
 type Shape = { readonly rows: number; readonly columns: number };
 
 /** The arguments that describe rows to a kernel. */
-const given = (storage: number, { rows, columns }: Shape, directory: number) => ({
+const rowArguments = (storage: number, { rows, columns }: Shape, directory: number) => ({
   storage,
   count: rows,
   directory,
@@ -29,14 +29,14 @@ const given = (storage: number, { rows, columns }: Shape, directory: number) => 
 });
 
 /** Returns a stride a that is coprime to n, so that a × i mod n visits all n positions in a scattered order. */
-export function jumpOf(n: number): number {
-  const divisor = (a: number, b: number): number => (b === 0 ? a : divisor(b, a % b));
+export function coprimeStride(n: number): number {
+  const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b));
   let a = Math.max(1, Math.floor(0.618 * n));
-  while (divisor(a, n) !== 1) a += 1;
+  while (gcd(a, n) !== 1) a += 1;
   return a;
 }
 
-export class Lab {
+export class KernelLab {
   readonly memory: WebAssembly.Memory;
   readonly #u8: Uint8Array;
   readonly #u16: Uint16Array;
@@ -60,7 +60,7 @@ export class Lab {
 
   /** The package's kernels, which also lay out data. */
   get kernels(): Kernels {
-    this.#kernels ??= instantiate(
+    this.#kernels ??= instantiateKernels(
       compileKernels(chooseVariant({ reproducible: false })),
       this.memory,
     );
@@ -69,7 +69,7 @@ export class Lab {
 
   /** Loops that measure the limits of the machine. */
   get probes(): Probes {
-    return (this.#probes ??= openProbes(this.memory));
+    return (this.#probes ??= createProbes(this.memory));
   }
 
   /** Frees all data. */
@@ -82,7 +82,7 @@ export class Lab {
    * Allocates zeroed, cache-line-aligned memory, a third of a page after the previous allocation. The gap avoids 4K
    * aliasing, where a load waits for a recent store that is a multiple of 4 KiB away.
    */
-  room(bytes: number): number {
+  allocate(bytes: number): number {
     const at = this.#next;
     this.#next = (Math.ceil((at + bytes) / lineBytes) + gapLines) * lineBytes;
     this.#u8.fill(0, at, at + bytes);
@@ -100,7 +100,7 @@ export class Lab {
   }
 
   #repeat(bytes: number, make: (at: number, count: number) => void, width: number): number {
-    const at = this.room(bytes);
+    const at = this.allocate(bytes);
     const first = Math.min(bytes, period * width);
     make(at / width, first / width);
     for (let done = first; done < bytes; done *= 2) {
@@ -127,34 +127,34 @@ export class Lab {
 
   /** A record of f64 numbers, with room for 32. */
   record(numbers: readonly number[]): number {
-    const at = this.room(256);
+    const at = this.allocate(256);
     this.#f64.set(numbers, at / 8);
     return at;
   }
 
   /** n i32 values, computed from their index. */
   integers(n: number, value: (i: number) => number): number {
-    const at = this.room(4 * n);
+    const at = this.allocate(4 * n);
     for (let i = 0; i < n; i++) this.#i32[at / 4 + i] = value(i);
     return at;
   }
 
   /** n 16-bit integers. */
   halves(n: number, value: () => number): number {
-    const at = this.room(2 * n);
+    const at = this.allocate(2 * n);
     for (let i = 0; i < n; i++) this.#u16[at / 2 + i] = value();
     return at;
   }
 
   bytes(n: number, value: () => number): number {
-    const at = this.room(n);
+    const at = this.allocate(n);
     for (let i = 0; i < n; i++) this.#u8[at + i] = value();
     return at;
   }
 
   text(text: string): { readonly at: number; readonly bytes: number } {
     const bytes = Buffer.from(text);
-    const at = this.room(bytes.length);
+    const at = this.allocate(bytes.length);
     this.#u8.set(bytes, at);
     return { at, bytes: bytes.length };
   }
@@ -170,7 +170,7 @@ export class Lab {
     numbers: readonly number[] = [],
     more?: { readonly from: number; readonly words: readonly number[] },
   ): number {
-    const at = this.room(128);
+    const at = this.allocate(128);
     this.#i32.set(words, at / 4);
     this.#f64.set(numbers, at / 8 + 9);
     if (more !== undefined) this.#i32.set(more.words, at / 4 + more.from);
@@ -185,56 +185,56 @@ export class Lab {
   }
 
   /** Returns a function that restores some memory ranges to their current content. */
-  keep(...places: readonly (readonly [at: number, bytes: number])[]): () => void {
-    const copies = places.map(([at, bytes]) => [this.#u8.slice(at, at + bytes), at] as const);
+  snapshot(...ranges: readonly (readonly [at: number, bytes: number])[]): () => void {
+    const copies = ranges.map(([at, bytes]) => [this.#u8.slice(at, at + bytes), at] as const);
     return () => copies.forEach(([copy, at]) => this.#u8.set(copy, at));
   }
 
-  /** Kernel arguments for a square sparse matrix (at least 128 columns) with `entriesEach` entries per row. */
+  /** Kernel arguments for a square sparse matrix (at least 128 columns) with `entriesPerRow` entries per row. */
   sparse(entries: number, classes: number) {
-    const rows = Math.max(1, Math.floor(entries / entriesEach));
-    const shape = { rows, columns: Math.max(4 * entriesEach, rows) };
-    return given(2, shape, this.sparseRows(shape, classes));
+    const rows = Math.max(1, Math.floor(entries / entriesPerRow));
+    const shape = { rows, columns: Math.max(4 * entriesPerRow, rows) };
+    return rowArguments(2, shape, this.sparseRows(shape, classes));
   }
 
   /** Rows of 128 values. */
   dense(elements: number, classes: number) {
     const shape = { rows: Math.max(1, Math.floor(elements / 128)), columns: 128 };
-    return given(1, shape, this.denseRows(shape, classes));
+    return rowArguments(1, shape, this.denseRows(shape, classes));
   }
 
   /** Allocates a kernel's work memory: room to unpack a row of d values, plus `more` bytes. */
-  workFor(d: number, more: number): number {
-    return this.room(8 * (d + 16) + more);
+  allocateWork(d: number, more: number): number {
+    return this.allocate(8 * (d + 16) + more);
   }
 
-  /** Sparse columns, or rows: `count` lists of `each` { index, f32 } pairs, with ascending indices below `bound`. */
-  entries(count: number, each: number, bound: number): number {
-    const at = this.room(8 * count * each);
-    const part = Math.floor(bound / each);
-    for (let i = 0; i < count * each; i++) {
-      this.#i32[at / 4 + 2 * i] = (i % each) * part + this.below(part);
+  /** Sparse columns, or rows: `count` lists of `perList` { index, f32 } pairs, with ascending indices below `bound`. */
+  entries(count: number, perList: number, bound: number): number {
+    const at = this.allocate(8 * count * perList);
+    const part = Math.floor(bound / perList);
+    for (let i = 0; i < count * perList; i++) {
+      this.#i32[at / 4 + 2 * i] = (i % perList) * part + this.below(part);
       this.#f32[at / 4 + 2 * i + 1] = this.uniform() - 0.5;
     }
     return at;
   }
 
-  /** Generates sparse rows with class indices below `classes`. Returns the address of their directory. */
+  /** Generates sparse rows with class indices below `classes`. Returns the address of their row index. */
   sparseRows({ rows, columns }: Shape, classes: number): number {
-    const directory = this.room(16 * rows);
-    const part = Math.floor(columns / entriesEach);
-    const rowStart = this.integers(rows + 1, (i) => i * entriesEach);
-    const index = this.integers(rows * entriesEach, (i) => {
-      return (i % entriesEach) * part + this.below(part);
+    const directory = this.allocate(16 * rows);
+    const part = Math.floor(columns / entriesPerRow);
+    const rowStart = this.integers(rows + 1, (i) => i * entriesPerRow);
+    const index = this.integers(rows * entriesPerRow, (i) => {
+      return (i % entriesPerRow) * part + this.below(part);
     });
-    const [value, target] = [this.floats(rows * entriesEach), this.#targets(rows, classes)];
+    const [value, target] = [this.floats(rows * entriesPerRow), this.#targets(rows, classes)];
     this.kernels.directory_csr(rows, rowStart, index, value, target, directory);
     return directory;
   }
 
-  /** Generates dense rows of f32. Returns the address of their directory. */
+  /** Generates dense rows of f32. Returns the address of their row index. */
   denseRows({ rows, columns }: Shape, classes: number): number {
-    const directory = this.room(16 * rows);
+    const directory = this.allocate(16 * rows);
     const [x, target] = [this.floats(rows * columns), this.#targets(rows, classes)];
     this.kernels.directory_dense(rows, 4 * columns, x, target, directory);
     return directory;

@@ -1,8 +1,8 @@
 // Sums the time of each kernel over all threads of a run, and compares it with the limits of the machine. Pure.
 import type { KernelTimes } from '../../engine/memory/kernel-meter.ts';
-import type { Work } from '../../engine/wasm/facts.ts';
-import type { RankProfile } from './lanes.ts';
-import { limitOf, type Limit } from './roofline.ts';
+import type { Work } from '../../engine/wasm/trace-analysis.ts';
+import type { RankProfile } from './tracks.ts';
+import { findLimit, type Limit } from './roofline.ts';
 import type { MachineLimits } from './rates.ts';
 
 export type KernelRow = {
@@ -24,7 +24,7 @@ export type KernelRow = {
 
 type Sums = KernelTimes & { readonly threads: number };
 
-function added(a: Work | undefined, b: Work | undefined): Work | undefined {
+function addWork(a: Work | undefined, b: Work | undefined): Work | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   const { bytes, operations, loads } = a;
   return {
@@ -34,7 +34,7 @@ function added(a: Work | undefined, b: Work | undefined): Work | undefined {
   };
 }
 
-function sumsOf(threads: readonly RankProfile[]): readonly Sums[] {
+function sumByKernel(threads: readonly RankProfile[]): readonly Sums[] {
   const sums = new Map<string, Sums>();
   for (const { name, own, calls, ms, cost } of threads.flatMap(({ kernels }) => kernels)) {
     const key = `${name} ${own}`;
@@ -45,31 +45,31 @@ function sumsOf(threads: readonly RankProfile[]): readonly Sums[] {
       calls: calls + (before?.calls ?? 0),
       ms: ms + (before?.ms ?? 0),
       threads: 1 + (before?.threads ?? 0),
-      cost: added(cost, before?.cost),
+      cost: addWork(cost, before?.cost),
     });
   }
   return [...sums.values()];
 }
 
 /** Peak rates per thread, per nanosecond, when `threads` threads run the same kernel. */
-function ratesFor(threads: number, { one, all, threads: most }: MachineLimits): Work {
-  const [rates, sharers] = threads === 1 ? [one, 1] : [all, most];
-  const each = (rate: number) => rate / sharers / 1e9;
+function peakRates(threads: number, { one, all, threads: threadCount }: MachineLimits): Work {
+  const [rates, sharers] = threads === 1 ? [one, 1] : [all, threadCount];
+  const perThread = (rate: number) => rate / sharers / 1e9;
   return {
-    bytes: each(Math.max(rates.readBytes, rates.copyBytes)),
-    operations: each(rates.fusedOperations ?? rates.operations),
-    loads: each(rates.randomLoads),
+    bytes: perThread(Math.max(rates.readBytes, rates.copyBytes)),
+    operations: perThread(rates.fusedOperations ?? rates.operations),
+    loads: perThread(rates.randomLoads),
   };
 }
 
-function costOf({ ms, threads, cost }: Sums, machine: MachineLimits): KernelRow['cost'] {
+function computeCost({ ms, threads, cost }: Sums, machine: MachineLimits): KernelRow['cost'] {
   if (cost === undefined || ms === 0) return undefined;
   const ns = ms * 1e6;
   return {
     ...cost,
     gigabytesPerSecond: cost.bytes / ns,
     gigaoperationsPerSecond: cost.operations / ns,
-    limit: limitOf(cost, ns, ratesFor(threads, machine)),
+    limit: findLimit(cost, ns, peakRates(threads, machine)),
   };
 }
 
@@ -84,11 +84,11 @@ export function kernelRows(
   machine: MachineLimits,
 ): readonly KernelRow[] {
   const busy = threads.reduce((sum, thread) => sum + busyMs(thread), 0);
-  return [...sumsOf(threads)]
+  return [...sumByKernel(threads)]
     .sort((a, b) => b.ms - a.ms)
     .map((sums): KernelRow => {
       const { name, own, calls, ms } = sums;
-      const cost = costOf(sums, machine);
+      const cost = computeCost(sums, machine);
       return { name, own, calls, seconds: ms / 1000, share: ms / busy, ...(cost && { cost }) };
     });
 }

@@ -5,30 +5,36 @@ import { didYouMean } from '../../base/suggest.ts';
 import { kernelArguments } from '../../engine/memory/kernel-arguments.ts';
 import type { KernelName } from '../../engine/memory/signatures.ts';
 import { cases } from './cases.ts';
-import { columnsText, digits, limitText, ratesText, sizeText } from './figures.ts';
+import {
+  formatColumns,
+  formatSignificant,
+  formatLimit,
+  formatRates,
+  formatDataSize,
+} from './format.ts';
 import type { KernelTimes, SizeTimes } from './measure-kernels.ts';
-import { inProfiler } from './process.ts';
+import { runInProfiler } from './process.ts';
 import { dataSizes } from './sizes.ts';
 
 /** Time budget per data size, for measuring a kernel and the machine's limits. */
 const budgetMs = 10;
 
-const all = Object.keys(kernelArguments) as readonly KernelName[];
-const timed = all.filter((name) => name in cases);
+const allKernels = Object.keys(kernelArguments) as readonly KernelName[];
+const timed = allKernels.filter((name) => name in cases);
 
 /** Selects kernels by name or substring; all by default. @throws ERR_CONFIG */
 export function chooseKernels(words: readonly string[]): readonly KernelName[] {
   if (words.length === 0) return timed;
   const chosen = words.flatMap((word) => {
-    const named = all.filter((name) => name === word);
-    const meant = named.length > 0 ? named : all.filter((name) => name.includes(word));
-    const found = meant.filter((name) => name in cases);
-    if (found.length > 0) return found;
+    const named = allKernels.filter((name) => name === word);
+    const matching = named.length > 0 ? named : allKernels.filter((name) => name.includes(word));
+    const withCase = matching.filter((name) => name in cases);
+    if (withCase.length > 0) return withCase;
     const next = 'perpetuum profile kernels --list names all kernels';
     const rule =
-      meant.length > 0
-        ? `there is no case yet that times ${meant.join(', ')}`
-        : `there is no kernel "${word}"${didYouMean(word, all)}`;
+      matching.length > 0
+        ? `there is no case yet that times ${matching.join(', ')}`
+        : `there is no kernel "${word}"${didYouMean(word, allKernels)}`;
     throw new SystemError('ERR_CONFIG', `${rule}\n${next}`);
   });
   return [...new Set(chosen)];
@@ -39,10 +45,11 @@ export async function timeKernels(
   names: readonly KernelName[],
   onResult: (times: KernelTimes) => void,
 ): Promise<void> {
-  await inProfiler({ kind: 'kernels', names, budgetMs }, limits.kernelTimesMs, onResult);
+  await runInProfiler({ kind: 'kernels', names, budgetMs }, limits.kernelTimesMs, onResult);
 }
 
-const limitOf = (size: SizeTimes | undefined) => (size?.limit ? limitText(size.limit) : '');
+const formatSizeLimit = (size: SizeTimes | undefined) =>
+  size?.limit ? formatLimit(size.limit) : '';
 
 const vectorsText = ({ ns, scalarNs }: SizeTimes): string =>
   scalarNs === undefined ? '' : `× ${(scalarNs / ns).toFixed(1)}`;
@@ -59,7 +66,7 @@ export function kernelsHead(): string {
   const head = line([
     '',
     '',
-    ...dataSizes.map(sizeText),
+    ...dataSizes.map(formatDataSize),
     '   vectors',
     '   of the limit, in a cache and in memory',
   ]);
@@ -67,8 +74,10 @@ export function kernelsHead(): string {
 }
 
 export function kernelLine({ name, per, sizes }: KernelTimes): string {
-  const times = dataSizes.map((_, i) => (sizes[i] ? digits(sizes[i].ns) : ''));
-  const shares = [sizes[0], sizes[dataSizes.length - 1]].map((size) => limitOf(size).padEnd(20));
+  const times = dataSizes.map((_, i) => (sizes[i] ? formatSignificant(sizes[i].ns) : ''));
+  const shares = [sizes[0], sizes[dataSizes.length - 1]].map((size) =>
+    formatSizeLimit(size).padEnd(20),
+  );
   return line([name, per, ...times, vectorsText(sizes[0]!).padStart(10), `   ${shares.join('')}`]);
 }
 
@@ -76,15 +85,21 @@ export function kernelText({ name, per, sizes }: KernelTimes): string {
   const head = ['data', 'ns a step', 'vectors', 'GB/s', 'GFLOP/s', 'of the limit'];
   const rows = sizes.map((size) => {
     const { bytes, ns, work } = size;
-    return [sizeText(bytes), digits(ns), vectorsText(size), ...ratesText(work, ns), limitOf(size)];
+    return [
+      formatDataSize(bytes),
+      formatSignificant(ns),
+      vectorsText(size),
+      ...formatRates(work, ns),
+      formatSizeLimit(size),
+    ];
   });
   const step = `${/^[aeiou]/.test(per) ? 'an' : 'a'} ${per}`;
-  return `\n${name}, a step is ${step}\n${columnsText([head, ...rows], 1)}`;
+  return `\n${name}, a step is ${step}\n${formatColumns([head, ...rows], 1)}`;
 }
 
 /** Lists all kernels, with or without a case. */
 export function kernelList(): string {
-  const without = all.filter((name) => !(name in cases));
+  const without = allKernels.filter((name) => !(name in cases));
   return [
     `Timed by perpetuum profile kernels, ${timed.length}:\n  ${timed.join('\n  ')}\n`,
     `\nWithout a case yet, ${without.length}:\n  ${without.join('\n  ')}\n`,
@@ -100,7 +115,7 @@ export function furthestText(results: readonly KernelTimes[]): string {
     return share === undefined ? [] : [{ name, share }];
   });
   if (shares.length <= furthestShown) return '';
-  const least = shares.toSorted((a, b) => a.share - b.share).slice(0, furthestShown);
-  const names = least.map(({ name, share }) => `${name} (${(100 * share).toFixed(0)} %)`);
+  const furthest = shares.toSorted((a, b) => a.share - b.share).slice(0, furthestShown);
+  const names = furthest.map(({ name, share }) => `${name} (${(100 * share).toFixed(0)} %)`);
   return `\nFurthest from their limits in memory: ${names.join(', ')}.\n`;
 }

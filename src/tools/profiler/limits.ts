@@ -8,51 +8,51 @@ import { fileURLToPath } from 'node:url';
 import { attempt } from '../../base/attempt.ts';
 import { defaultThreads } from '../../base/threads.ts';
 import { limits } from '../../base/limits.ts';
-import { inProfiler } from './process.ts';
+import { runInProfiler } from './process.ts';
 import type { Rates, MachineLimits } from './rates.ts';
 
 /** Measures this machine. @throws ERR_TIMEOUT when it takes far too long. */
 export async function measureLimits(threads = defaultThreads()): Promise<MachineLimits> {
-  const [measured] = await inProfiler({ kind: 'limits', threads }, limits.machineLimitsMs);
+  const [measured] = await runInProfiler({ kind: 'limits', threads }, limits.machineLimitsMs);
   return measured!;
 }
 
-type Known = { readonly measured: number; readonly limits: MachineLimits };
+type CachedLimits = { readonly measured: number; readonly limits: MachineLimits };
 
-const measuredMost = 3;
+const maxMeasurements = 3;
 
 /** Path of the cache file for this processor, its number of cores, and this version of Node.js. */
-function placeOf(threads: number): string {
+function cachePath(threads: number): string {
   const machine = [cpus()[0]?.model, threads, process.version, process.arch].join('\n');
   const hash = createHash('sha256').update(machine).digest('hex').slice(0, 16);
   return fileURLToPath(new URL(`./machine.${hash}.json`, import.meta.url));
 }
 
-function keep(place: string, known: Known): void {
+function writeCache(path: string, cached: CachedLimits): void {
   try {
-    const own = `${place}.${process.pid}`;
-    writeFileSync(own, JSON.stringify(known));
-    renameSync(own, place);
+    const tempPath = `${path}.${process.pid}`;
+    writeFileSync(tempPath, JSON.stringify(cached));
+    renameSync(tempPath, path);
   } catch {
     // A failed write is harmless: the next run measures again.
   }
 }
 
-function best(a: Rates, b: Rates): Rates {
+function maxRates(a: Rates, b: Rates): Rates {
   const names = Object.keys(a) as (keyof Rates)[];
   const rates = names.map((name) => [name, Math.max(a[name] ?? 0, b[name] ?? 0) || undefined]);
   return Object.fromEntries(rates) as Rates;
 }
 
-/** The best limits seen so far. Only the first `measuredMost` runs measure. @throws ERR_TIMEOUT if that is too slow */
-export async function knownLimits(threads = defaultThreads()): Promise<MachineLimits> {
-  const place = placeOf(threads);
-  const known = attempt(() => JSON.parse(readFileSync(place, 'utf8')) as Known);
-  if (known !== undefined && known.measured >= measuredMost) return known.limits;
+/** The best limits seen so far. Only the first `maxMeasurements` runs measure. @throws ERR_TIMEOUT if that is too slow */
+export async function loadMachineLimits(threads = defaultThreads()): Promise<MachineLimits> {
+  const path = cachePath(threads);
+  const cached = attempt(() => JSON.parse(readFileSync(path, 'utf8')) as CachedLimits);
+  if (cached !== undefined && cached.measured >= maxMeasurements) return cached.limits;
   const { one, all } = await measureLimits(threads);
-  const found: MachineLimits = known
-    ? { threads, one: best(known.limits.one, one), all: best(known.limits.all, all) }
+  const merged: MachineLimits = cached
+    ? { threads, one: maxRates(cached.limits.one, one), all: maxRates(cached.limits.all, all) }
     : { threads, one, all };
-  keep(place, { measured: 1 + (known?.measured ?? 0), limits: found });
-  return found;
+  writeCache(path, { measured: 1 + (cached?.measured ?? 0), limits: merged });
+  return merged;
 }

@@ -2,7 +2,7 @@
 import { cpus } from 'node:os';
 
 /** Total and busy processor time since boot, in milliseconds, summed over all processors. */
-function ticks(): { readonly all: number; readonly worked: number } {
+function readCpuTimes(): { readonly all: number; readonly worked: number } {
   const times = cpus().map(({ times: { user, nice, sys, irq, idle } }) => {
     const worked = user + nice + sys + irq;
     return { all: worked + idle, worked };
@@ -21,21 +21,21 @@ export function processorMs(): number {
 
 /** Starts watching. The returned function gives the mean number of processors that other programs have kept busy. */
 export function watchLoad(): () => number {
-  const [before, ownBefore] = [ticks(), processorMs()];
+  const [before, selfBefore] = [readCpuTimes(), processorMs()];
   return () => {
-    const [now, own] = [ticks(), processorMs() - ownBefore];
+    const [now, selfMs] = [readCpuTimes(), processorMs() - selfBefore];
     const all = now.all - before.all;
     if (all <= 0) return 0;
-    return (Math.max(0, now.worked - before.worked - own) / all) * cpus().length;
+    return (Math.max(0, now.worked - before.worked - selfMs) / all) * cpus().length;
   };
 }
 
 /** A measurement counts as disturbed if other programs keep at least this many processors busy. */
-const disturbed = 0.25;
+const disturbedLoad = 0.25;
 
-/** Warns when other programs disturb a measurement; `holds` names the figures that are still valid. */
-export function loadWarning(others: number, holds: string): string | undefined {
-  if (others < disturbed) return undefined;
+/** Warns when other programs disturb a measurement; `stillValid` names the figures that are still valid. */
+export function loadWarning(others: number, stillValid: string): string | undefined {
+  if (others < disturbedLoad) return undefined;
   const busy = `Other programs kept ${others.toFixed(1)} of ${cpus().length} processors busy`;
-  return `${busy}: ${holds}.`;
+  return `${busy}: ${stillValid}.`;
 }

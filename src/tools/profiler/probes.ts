@@ -7,7 +7,7 @@ type Exports = Readonly<Record<string, (...numbers: number[]) => number>>;
 export const lineBytes = 64;
 /** Work per probe call, chosen so that a call takes a few milliseconds. */
 const multiplyAdds = 100_000;
-const operationsEach = 96;
+const operationsPerRound = 96;
 const randomLoads = 100_000;
 const additions = 8_000;
 
@@ -18,7 +18,7 @@ export type Probes = {
   readonly copy: (bytes: number, at: number) => number;
   readonly multiplyAdd: () => number;
   /** A chain of dependent additions, which measures latency. */
-  readonly addInTurn: () => number;
+  readonly addSerially: () => number;
   /** Undefined without relaxed SIMD. */
   readonly fusedMultiplyAdd: (() => number) | undefined;
   /** Writes one part of a linked list that spans `of` bytes (a power of 2) at address `at`. */
@@ -32,7 +32,10 @@ export type Probes = {
   readonly random: (bytes: number, at: number) => number;
 };
 
-function open(variant: 'release' | 'relaxed', memory: WebAssembly.Memory): Exports | undefined {
+function instantiate(
+  variant: 'release' | 'relaxed',
+  memory: WebAssembly.Memory,
+): Exports | undefined {
   const file = `../wasm/limits.${variant}.wasm`;
   // An installation from git has only the plain build.
   if (!hasPackageFile(file)) return undefined;
@@ -42,24 +45,24 @@ function open(variant: 'release' | 'relaxed', memory: WebAssembly.Memory): Expor
   return new WebAssembly.Instance(module, { env: { memory } }).exports as Exports;
 }
 
-export function openProbes(memory: WebAssembly.Memory): Probes {
-  const [plain, relaxed] = [open('release', memory)!, open('relaxed', memory)];
+export function createProbes(memory: WebAssembly.Memory): Probes {
+  const [plain, relaxed] = [instantiate('release', memory)!, instantiate('relaxed', memory)];
   const kernel = (name: string) => plain[`limit_${name}`]!;
   const multiplyAdd = (exports: Exports) => () => {
     exports['limit_multiply_add']!(multiplyAdds, 0.5, 1);
-    return multiplyAdds * operationsEach;
+    return multiplyAdds * operationsPerRound;
   };
   return {
     read: (bytes, at) => (kernel('read')(bytes, at), bytes),
     copy: (bytes, at) => (kernel('copy')(bytes / 2, at, at + bytes / 2), bytes),
     multiplyAdd: multiplyAdd(plain),
     fusedMultiplyAdd: relaxed && multiplyAdd(relaxed),
-    addInTurn() {
+    addSerially() {
       kernel('add_in_turn')(additions, 1);
       return additions;
     },
     link({ from, bytes, of }, at) {
-      const [first, last, lines] = [from, from + bytes, of].map((place) => place / lineBytes);
+      const [first, last, lines] = [from, from + bytes, of].map((offset) => offset / lineBytes);
       kernel('link')(first!, last!, lines!, at);
     },
     chained: (steps, line, at) => kernel('chained')(steps, line, at),

@@ -5,8 +5,8 @@ import { fromFault, SystemError, type Fault } from '../../base/errors.ts';
 import { hostFlags } from '../../jobs/launcher/fork-host.ts';
 import type { KernelName } from '../../engine/memory/signatures.ts';
 import type { KernelTimes } from './measure-kernels.ts';
-import type { OwnProfile, OwnTask } from './own/measure.ts';
-import type { PairRun, PairTask } from './own/pair.ts';
+import type { CustomKernelProfile, CustomKernelTask } from './custom/measure.ts';
+import type { PairRun, PairTask } from './custom/pair.ts';
 import type { MachineLimits } from './rates.ts';
 
 export type LimitsTask = { readonly kind: 'limits'; readonly threads: number };
@@ -18,19 +18,19 @@ export type KernelsTask = {
   readonly budgetMs: number;
 };
 
-export type Task = LimitsTask | KernelsTask | OwnTask | PairTask;
+export type ProfilerTask = LimitsTask | KernelsTask | CustomKernelTask | PairTask;
 
 /** Results by kind of task; each result is sent when it is ready. */
 type Results = {
   readonly limits: MachineLimits;
   readonly kernels: KernelTimes;
-  readonly own: OwnProfile;
+  readonly own: CustomKernelProfile;
   readonly pair: PairRun;
 };
-export type ResultOf<T extends Task> = Results[T['kind']];
+export type TaskResult<T extends ProfilerTask> = Results[T['kind']];
 
-export type Answer =
-  | { readonly kind: 'result'; readonly result: ResultOf<Task> }
+export type ProfilerMessage =
+  | { readonly kind: 'result'; readonly result: TaskResult<ProfilerTask> }
   | { readonly kind: 'end' }
   | { readonly kind: 'fault'; readonly fault: Fault };
 
@@ -40,32 +40,32 @@ const entry = new URL('./profiler-actor.cjs', import.meta.url);
  * Carries out `task` in a new process, and returns its results. `timeoutMs`: maximum time between two results.
  * @throws the task's fault; ERR_TIMEOUT when no result comes for too long
  */
-export function inProfiler<T extends Task>(
+export function runInProfiler<T extends ProfilerTask>(
   task: T,
   timeoutMs: number,
-  onResult?: (result: ResultOf<T>) => void,
-): Promise<readonly ResultOf<T>[]> {
-  const results: ResultOf<T>[] = [];
+  onResult?: (result: TaskResult<T>) => void,
+): Promise<readonly TaskResult<T>[]> {
+  const results: TaskResult<T>[] = [];
   const child = fork(entry, [], {
     execArgv: [...hostFlags, '--no-liftoff'],
     serialization: 'advanced',
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
-  return new Promise<readonly ResultOf<T>[]>((resolve, reject) => {
-    const late = setTimeout(() => {
+  return new Promise<readonly TaskResult<T>[]>((resolve, reject) => {
+    const watchdog = setTimeout(() => {
       reject(new SystemError('ERR_TIMEOUT', `no result of a measurement in ${timeoutMs / 1000} s`));
     }, timeoutMs);
-    child.on('message', (answer: Answer) => {
-      late.refresh();
-      if (answer.kind === 'result') {
-        results.push(answer.result as ResultOf<T>);
-        return onResult?.(answer.result as ResultOf<T>);
+    child.on('message', (message: ProfilerMessage) => {
+      watchdog.refresh();
+      if (message.kind === 'result') {
+        results.push(message.result as TaskResult<T>);
+        return onResult?.(message.result as TaskResult<T>);
       }
-      clearTimeout(late);
-      return answer.kind === 'end' ? resolve(results) : reject(fromFault(answer.fault));
+      clearTimeout(watchdog);
+      return message.kind === 'end' ? resolve(results) : reject(fromFault(message.fault));
     });
     child.on('error', reject).on('exit', (code, signal) => {
-      clearTimeout(late);
+      clearTimeout(watchdog);
       reject(new SystemError('ERR_INTERNAL', `the profiling process ended with ${signal ?? code}`));
     });
     child.send(task);

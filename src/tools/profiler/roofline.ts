@@ -1,9 +1,9 @@
 // The roofline model (Williams et al. 2009). A kernel's bytes, operations and random loads each give a lower bound on
 // its time; the largest bound is reported as a share of the measured time. Bottlenecks inside a core (load and store
 // instructions, latency) are rated the same way. They explain kernels that are far from every limit of the machine.
-import type { Work } from '../../engine/wasm/facts.ts';
-import type { Lab } from './kernel-lab.ts';
-import { timesOf, type Timed } from './time.ts';
+import type { Work } from '../../engine/wasm/trace-analysis.ts';
+import type { KernelLab } from './kernel-lab.ts';
+import { timeCalls, type Timed } from './time.ts';
 
 /** A lower bound on the time, as a share of the measured time. At 1 the kernel cannot get any faster. */
 type Share<Name> = { readonly share: number; readonly by: Name };
@@ -15,29 +15,29 @@ export type InnerWork = {
   /** Instructions that load or store, of whatever width. */
   readonly accesses: number;
   /** Arithmetic operations in a dependency chain. */
-  readonly inTurn: number;
+  readonly serialOps: number;
 };
 
 /** Rates of the machine per nanosecond. */
 type Rates = Work & InnerWork;
 
 const longest = <Name>(shares: readonly Share<Name>[]): Share<Name> =>
-  shares.reduce((most, one) => (one.share > most.share ? one : most));
+  shares.reduce((max, one) => (one.share > max.share ? one : max));
 
-export const limitOf = (work: Work, ns: number, rates: Work): Limit =>
+export const findLimit = (work: Work, ns: number, rates: Work): Limit =>
   longest([
     { by: 'bandwidth', share: work.bytes / rates.bytes / ns },
     { by: 'arithmetic', share: work.operations / rates.operations / ns },
     { by: 'random access', share: work.loads / rates.loads / ns },
   ]);
 
-export const causeOf = (work: InnerWork, ns: number, rates: InnerWork): Cause =>
+export const findCoreBottleneck = (work: InnerWork, ns: number, rates: InnerWork): Cause =>
   longest([
     { by: 'loads and stores', share: work.accesses / rates.accesses / ns },
-    { by: 'latency', share: work.inTurn / rates.inTurn / ns },
+    { by: 'latency', share: work.serialOps / rates.serialOps / ns },
   ]);
 
-export const scaled = ({ bytes, operations, loads }: Work, factor: number): Work => ({
+export const scaleWork = ({ bytes, operations, loads }: Work, factor: number): Work => ({
   bytes: factor * bytes,
   operations: factor * operations,
   loads: factor * loads,
@@ -52,28 +52,28 @@ const nearBytes = 8192;
  * into a cache. Calls and probes are timed alternately, so that background load affects both alike.
  */
 export function timesAndRates(
-  lab: Lab,
+  lab: KernelLab,
   bytes: number,
   { calls, budgetMs }: { readonly calls: readonly Timed[]; readonly budgetMs: number },
 ): { readonly times: readonly number[]; readonly rates: Rates } {
-  const { read, copy, random, addInTurn, multiplyAdd, fusedMultiplyAdd } = lab.probes;
-  const at = lab.room(bytes);
+  const { read, copy, random, addSerially, multiplyAdd, fusedMultiplyAdd } = lab.probes;
+  const at = lab.allocate(bytes);
   const probes = [
     () => read(bytes, at),
     () => copy(bytes, at),
     () => random(bytes, at),
     fusedMultiplyAdd ?? multiplyAdd,
     () => read(nearBytes, at) / vectorBytes,
-    addInTurn,
+    addSerially,
   ];
   const timedProbes = probes.map((probe): Timed => ({
     run(times) {
       for (let i = 0; i < times; i++) probe();
     },
   }));
-  const all = timesOf([...timedProbes, ...calls], budgetMs);
-  const [reading = 0, copying = 0, loads = 0, operations = 0, accesses = 0, inTurn = 0] =
+  const all = timeCalls([...timedProbes, ...calls], budgetMs);
+  const [reading = 0, copying = 0, loads = 0, operations = 0, accesses = 0, serialOps = 0] =
     probes.map((probe, i) => probe() / all[i]!);
-  const rates = { bytes: Math.max(reading, copying), loads, operations, accesses, inTurn };
+  const rates = { bytes: Math.max(reading, copying), loads, operations, accesses, serialOps };
   return { times: all.slice(probes.length), rates };
 }

@@ -1,47 +1,63 @@
 // The profiling process: carries out one task. Its worker threads run the same entry file.
 import { parentPort, Worker as Thread } from 'node:worker_threads';
 import { toFault } from '../../base/errors.ts';
-import { openKernelTimer } from './measure-kernels.ts';
-import { measureSpans, openField, ratesOf, type Field, type Spans } from './measure-limits.ts';
-import { profileOwn, type OwnTask } from './own/measure.ts';
-import { timePair, type PairTask } from './own/pair.ts';
-import { runSampler } from './own/sampler.ts';
-import type { Answer, KernelsTask, LimitsTask, ResultOf, Task } from './process.ts';
+import { createKernelTimer } from './measure-kernels.ts';
+import {
+  measureSpans,
+  createProbeMemory,
+  summarizeRates,
+  type ProbeMemory,
+  type Spans,
+} from './measure-limits.ts';
+import { profileCustomKernel, type CustomKernelTask } from './custom/measure.ts';
+import { timePair, type PairTask } from './custom/pair.ts';
+import { runSampler } from './custom/sampler.ts';
+import type {
+  ProfilerMessage,
+  KernelsTask,
+  LimitsTask,
+  TaskResult,
+  ProfilerTask,
+} from './process.ts';
 
-type LimitsShare = LimitsTask & { readonly thread: number; readonly field: Field };
+type LimitsShare = LimitsTask & { readonly thread: number; readonly region: ProbeMemory };
 type SamplerTask = {
   readonly kind: 'sampler';
   readonly memory: WebAssembly.Memory;
   readonly at: number;
 };
-export type ThreadTask = LimitsShare | KernelsTask | OwnTask | PairTask | SamplerTask;
+export type ThreadTask = LimitsShare | KernelsTask | CustomKernelTask | PairTask | SamplerTask;
 
 type Start = (task: ThreadTask) => Thread;
-type Tell = (result: ResultOf<Task>) => void;
+type SendResult = (result: TaskResult<ProfilerTask>) => void;
 
-function messageOf<T>(thread: Thread): Promise<T> {
+function nextMessage<T>(thread: Thread): Promise<T> {
   return new Promise((resolve, reject) => {
     thread.once('message', resolve).once('error', reject);
   });
 }
 
 /** This thread takes part in the measurement, so it starts only `threads` − 1 others. */
-async function measureAll({ threads }: LimitsTask, start: Start, tell: Tell): Promise<void> {
-  const field = openField(threads);
+async function measureAll(
+  { threads }: LimitsTask,
+  start: Start,
+  sendResult: SendResult,
+): Promise<void> {
+  const region = createProbeMemory(threads);
   const others = Array.from({ length: threads - 1 }, (_, i) =>
-    messageOf<Spans>(start({ kind: 'limits', threads, thread: i + 1, field })),
+    nextMessage<Spans>(start({ kind: 'limits', threads, thread: i + 1, region })),
   );
-  const own = measureSpans(field, 0, threads);
-  tell({ threads, ...ratesOf([own, ...(await Promise.all(others))]) });
+  const spans = measureSpans(region, 0, threads);
+  sendResult({ threads, ...summarizeRates([spans, ...(await Promise.all(others))]) });
 }
 
 /** Kernels are timed by another thread, so that this one notices when its parent process has ended. */
 function timeKernels(
-  task: KernelsTask | OwnTask | PairTask,
+  task: KernelsTask | CustomKernelTask | PairTask,
   start: Start,
-  tell: Tell,
+  sendResult: SendResult,
 ): Promise<void> {
-  const thread = start(task).on('message', tell);
+  const thread = start(task).on('message', sendResult);
   return new Promise((resolve, reject) => {
     thread.once('error', reject).once('exit', () => resolve());
   });
@@ -50,12 +66,14 @@ function timeKernels(
 /** Carries out one task. `entry` is the file that process and threads run. */
 export function serveProfiler(entry: string): void {
   const start: Start = (workerData) => new Thread(entry, { workerData });
-  const send = (answer: Answer) => process.send?.(answer);
-  const tell: Tell = (result) => send({ kind: 'result', result });
+  const send = (message: ProfilerMessage) => process.send?.(message);
+  const sendResult: SendResult = (result) => send({ kind: 'result', result });
   process.once('disconnect', () => process.kill(process.pid, 'SIGKILL'));
-  process.once('message', (task: Task) => {
+  process.once('message', (task: ProfilerTask) => {
     const done =
-      task.kind === 'limits' ? measureAll(task, start, tell) : timeKernels(task, start, tell);
+      task.kind === 'limits'
+        ? measureAll(task, start, sendResult)
+        : timeKernels(task, start, sendResult);
     done.then(
       () => send({ kind: 'end' }),
       (thrown: unknown) => send({ kind: 'fault', fault: toFault(thrown) }),
@@ -68,7 +86,7 @@ export function runThread(task: ThreadTask, entry: string): void {
   const port = parentPort!;
   switch (task.kind) {
     case 'limits':
-      return port.postMessage(measureSpans(task.field, task.thread, task.threads));
+      return port.postMessage(measureSpans(task.region, task.thread, task.threads));
     case 'sampler':
       return runSampler(task.memory, task.at);
     case 'own': {
@@ -76,12 +94,12 @@ export function runThread(task: ThreadTask, entry: string): void {
         void new Thread(entry, {
           workerData: { kind: 'sampler', memory, at } satisfies ThreadTask,
         });
-      return port.postMessage(profileOwn(task, startSampler));
+      return port.postMessage(profileCustomKernel(task, startSampler));
     }
     case 'pair':
       return port.postMessage(timePair(task));
     case 'kernels': {
-      const time = openKernelTimer(task.budgetMs);
+      const time = createKernelTimer(task.budgetMs);
       for (const name of task.names) port.postMessage(time(name));
     }
   }

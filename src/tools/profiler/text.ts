@@ -1,8 +1,8 @@
 // Prints a profile as text: where the time went, and the kernels compared with the limits of the machine. Pure.
-import { bytesText, secondsText, tableText } from '../../base/format.ts';
-import { countText } from '../../models/metrics/words.ts';
+import { formatBytes, formatSeconds, formatTable } from '../../base/format.ts';
+import { formatCount } from '../../models/metrics/format.ts';
 import type { KernelRow } from './kernel-rows.ts';
-import { roleNames } from './lanes.ts';
+import { roleNames } from './tracks.ts';
 import type { Limit } from './roofline.ts';
 import type { TimeColumn } from './times.ts';
 
@@ -15,9 +15,9 @@ export type Profile = {
 };
 
 /** Kernels and causes with a smaller share of the time are left out or combined. */
-const leastShare = 0.005;
+const minShare = 0.005;
 /** Number of kernels that are always listed, even with a small share. */
-const kernelsLeast = 3;
+const minKernels = 3;
 const none = '–';
 
 /** Below this share of its nearest limit, a kernel is bound by something else, such as dependency chains. */
@@ -33,15 +33,15 @@ function columnName({ role, threads }: TimeColumn): string {
 /** Row names of the table, sorted by the time that workers spend on each, descending. */
 function timeNames(columns: readonly TimeColumn[]): readonly string[] {
   const all = new Set(columns.flatMap(({ rows }) => rows.map(({ name }) => name)));
-  const sizes = (name: string) => columns.map((column) => shareOf(column, name));
+  const sizes = (name: string) => columns.map((column) => timeShare(column, name));
   const bySize = (a: string, b: string) => {
-    const [own, other] = [sizes(a), sizes(b)];
-    return other[0]! - own[0]! || Math.max(...other) - Math.max(...own);
+    const [first, second] = [sizes(a), sizes(b)];
+    return second[0]! - first[0]! || Math.max(...second) - Math.max(...first);
   };
-  return [...all].filter((name) => Math.max(...sizes(name)) >= leastShare).sort(bySize);
+  return [...all].filter((name) => Math.max(...sizes(name)) >= minShare).sort(bySize);
 }
 
-function shareOf({ ms, rows }: TimeColumn, name: string): number {
+function timeShare({ ms, rows }: TimeColumn, name: string): number {
   return (rows.find((row) => row.name === name)?.ms ?? 0) / ms;
 }
 
@@ -51,7 +51,7 @@ export function timeCells({ times }: Profile): readonly (readonly string[])[] {
   return timeNames(times).map((name) => [
     name,
     ...times.map((column) => {
-      const share = shareOf(column, name);
+      const share = timeShare(column, name);
       return share < 0.0005 ? '' : percent(share);
     }),
   ]);
@@ -72,14 +72,14 @@ function limitText({ share, by }: Limit): string {
 
 const cells = ({ name, own, calls, seconds, share, cost }: KernelRow): readonly string[] => [
   own ? `${name} (own)` : name,
-  countText(calls),
+  formatCount(calls),
   seconds.toFixed(2),
   percent(share),
   ...(cost === undefined
     ? [none, none, none, none, none]
     : [
-        bytesText(cost.bytes),
-        countText(Math.round(cost.operations / 1e6)),
+        formatBytes(cost.bytes),
+        formatCount(Math.round(cost.operations / 1e6)),
         rate(cost.gigabytesPerSecond),
         rate(cost.gigaoperationsPerSecond),
         limitText(cost.limit),
@@ -101,7 +101,7 @@ export const kernelHeads: readonly string[] = [
 export function kernelCells({ kernels }: Profile): readonly (readonly string[])[] {
   // A program's own kernels are always listed, since their author looks for them.
   const isShown = ({ share, own }: KernelRow, i: number) =>
-    i < kernelsLeast || share >= leastShare || own;
+    i < minKernels || share >= minShare || own;
   const shown = kernels.filter(isShown);
   const others = kernels.filter((row, i) => !isShown(row, i));
   const seconds = others.reduce((sum, row) => sum + row.seconds, 0);
@@ -113,7 +113,7 @@ export function kernelCells({ kernels }: Profile): readonly (readonly string[])[
 export function profileText(profile: Profile): string {
   const { seconds, hosts } = profile;
   const where = hosts > 1 ? ` on ${hosts} hosts` : '';
-  const head = `profile of ${secondsText(seconds)}${where}\n\n`;
-  const times = tableText([timeHeads(profile), ...timeCells(profile)]);
-  return `${head}${times}\n${tableText([kernelHeads, ...kernelCells(profile)])}`;
+  const head = `profile of ${formatSeconds(seconds)}${where}\n\n`;
+  const times = formatTable([timeHeads(profile), ...timeCells(profile)]);
+  return `${head}${times}\n${formatTable([kernelHeads, ...kernelCells(profile)])}`;
 }

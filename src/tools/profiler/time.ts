@@ -15,28 +15,28 @@ const samplesMin = 5;
 
 function sample({ run, again }: Timed, times: number): number {
   let ns = 0;
-  const each = again === undefined ? times : 1;
-  for (let done = 0; done < times; done += each) {
+  const batch = again === undefined ? times : 1;
+  for (let done = 0; done < times; done += batch) {
     again?.();
     const began = nowNs();
-    run(each);
+    run(batch);
     ns += nowNs() - began;
   }
   return ns / times;
 }
 
 /** Nanoseconds of each call. The calls are timed alternately, so that disturbances affect all of them. */
-export function timesOf(calls: readonly Timed[], budgetMs: number): number[] {
+export function timeCalls(calls: readonly Timed[], budgetMs: number): number[] {
   const counts = calls.map((call) => {
     sample(call, 1);
     return Math.max(1, Math.ceil(sampleNs / Math.max(1, sample(call, 1))));
   });
-  const least = calls.map(() => Infinity);
+  const minNs = calls.map(() => Infinity);
   const end = nowNs() + budgetMs * 1e6;
-  for (let turn = 0; turn < samplesMin || nowNs() < end; turn++) {
+  for (let round = 0; round < samplesMin || nowNs() < end; round++) {
     calls.forEach((call, i) => {
-      least[i] = Math.min(least[i]!, sample(call, counts[i]!));
+      minNs[i] = Math.min(minNs[i]!, sample(call, counts[i]!));
     });
   }
-  return least;
+  return minNs;
 }

@@ -5,7 +5,7 @@ import {
   type Cause,
   type ThreadRole,
 } from '../../engine/runtime/meter/thread-profile.ts';
-import { roles, type RankProfile } from './lanes.ts';
+import { roles, type RankProfile } from './tracks.ts';
 
 type TimeRow = { readonly name: string; readonly ms: number };
 
@@ -19,7 +19,7 @@ export type TimeColumn = {
 
 const sum = (values: readonly number[]) => values.reduce((all, value) => all + value, 0);
 
-function waitsOf(threads: readonly RankProfile[]): readonly TimeRow[] {
+function sumWaits(threads: readonly RankProfile[]): readonly TimeRow[] {
   const sums = new Map<string, number>();
   for (const { whom, ms } of threads.flatMap(({ waits }) => waits)) {
     sums.set(whom, (sums.get(whom) ?? 0) + ms);
@@ -38,7 +38,7 @@ function timeColumn(role: ThreadRole, threads: readonly RankProfile[]): TimeColu
     role,
     threads: threads.length,
     ms: sum(threads.map(({ beganMs, endedMs }) => endedMs - beganMs)),
-    rows: [{ name: 'kernels', ms: kernels }, ...waitsOf(threads), ...rest],
+    rows: [{ name: 'kernels', ms: kernels }, ...sumWaits(threads), ...rest],
   };
 }
 

@@ -1,20 +1,20 @@
 // Exports the data of the figures as CSV or JSON, with one record per data point.
 import { csvCell } from '../../base/files/csv.ts';
-import type { Shown } from './page.ts';
+import type { FigureResult } from './page.ts';
 
 /** Rounds to 9 significant digits, which removes floating-point noise. */
-const plain = (value: string | number) =>
+const roundValue = (value: string | number) =>
   typeof value === 'string' ? value : Number(value.toPrecision(9));
 
 /** CSV, or JSON if the file's name ends in .json. */
-export function dataText(all: readonly Shown[], file: string): string {
+export function formatReportData(all: readonly FigureResult[], file: string): string {
   const rows = all.flatMap(({ figure, drawn }) =>
     drawn instanceof Error
       ? []
       : drawn.charts
           .flatMap(({ data }) => data)
           .map(({ x, y, ...datum }) => {
-            return { figure: figure.id, ...datum, x: plain(x), y: plain(y) };
+            return { figure: figure.id, ...datum, x: roundValue(x), y: roundValue(y) };
           }),
   );
   if (file.endsWith('.json')) return `${JSON.stringify(rows, null, 1)}\n`;

@@ -2,7 +2,7 @@
 import type { Results, Run } from './run.ts';
 
 /** Settings that determine how much the report runs, and where its inputs are. */
-export type Extent = {
+export type ReportSettings = {
   readonly quick: boolean;
   readonly seeds: readonly number[];
   /** Number of threads that are useful on this machine. */
@@ -29,7 +29,7 @@ export const figureNames = [
 export type FigureName = (typeof figureNames)[number];
 
 /** Colour and dash of a series, the same in all charts of a figure. */
-export type Look = 0 | 1 | 2 | 3 | 4;
+export type SeriesStyle = 0 | 1 | 2 | 3 | 4;
 
 /** A number in a chart: `x` and `y` are in the units of its axes. */
 export type Datum = {
@@ -41,7 +41,7 @@ export type Datum = {
 };
 
 /** A series, as the legend shows it. */
-type Key = { readonly name: string; readonly look: Look; readonly mark: 'line' | 'bar' };
+type Key = { readonly name: string; readonly look: SeriesStyle; readonly mark: 'line' | 'bar' };
 
 export type Chart = {
   readonly svg: string;
@@ -49,12 +49,12 @@ export type Chart = {
   readonly data: readonly Datum[];
 };
 
-export type Drawn = {
+export type Drawing = {
   /** A short sentence computed from the data, without its full stop. */
   readonly finding: string;
   /** Supporting text: the spread over seeds, and the values that were compared. */
   readonly detail: string;
-  readonly isShown: boolean;
+  readonly holds: boolean;
   readonly charts: readonly Chart[];
 };
 
@@ -71,11 +71,11 @@ export type Figure = {
   readonly varied: string;
   readonly runs: readonly Run[];
   /** @throws the reason why a run has no result */
-  draw(results: Results): Drawn;
+  draw(results: Results): Drawing;
 };
 
 /** Splits a command line at spaces. Not for paths, which may contain spaces. */
-export const words = (text: string): readonly string[] => text.split(' ');
+export const splitArgs = (text: string): readonly string[] => text.split(' ');
 
 /** `1 to 5`, `1 and 2`, `1`. */
 export function seedsText(seeds: readonly number[]): string {

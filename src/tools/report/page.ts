@@ -1,17 +1,17 @@
 // The report as one HTML file without external parts: it can be sent, archived and printed.
 import { lastItem } from '../../base/assert.ts';
 import { lineKey } from '../../base/chart/frame.ts';
-import { shellText } from '../../base/format.ts';
-import { pageFile } from '../../base/page/document.ts';
-import { escaped } from '../../base/page/escaped.ts';
-import type { Drawn, Figure } from './figure.ts';
+import { quoteForShell } from '../../base/format.ts';
+import { renderHtmlPage } from '../../base/page/document.ts';
+import { escapeHtml } from '../../base/page/escape-html.ts';
+import type { Drawing, Figure } from './figure.ts';
 import type { Run } from './run.ts';
 import { text as style } from './style.css?page';
 
 /** A figure with its drawing, or with the reason why there is none. */
-export type Shown = { readonly figure: Figure; readonly drawn: Drawn | Error };
+export type FigureResult = { readonly figure: Figure; readonly drawn: Drawing | Error };
 
-type Facts = {
+type PageInfo = {
   /** The command that makes the page. */
   readonly command: string;
   /** Processor, cores, system and Node.js. */
@@ -23,25 +23,25 @@ type Facts = {
 };
 
 /** CSS class of each outcome. */
-const classOf = { shown: 'yes', 'not shown': 'no', 'no data': 'open' } as const;
-type Outcome = keyof typeof classOf;
+const outcomeClasses = { shown: 'yes', 'not shown': 'no', 'no data': 'open' } as const;
+type Outcome = keyof typeof outcomeClasses;
 
-function outcomeOf({ drawn }: Shown): Outcome {
+function classifyOutcome({ drawn }: FigureResult): Outcome {
   if (drawn instanceof Error) return 'no data';
-  return drawn.isShown ? 'shown' : 'not shown';
+  return drawn.holds ? 'shown' : 'not shown';
 }
 
 /** A figure's finding as text. If the finding contradicts the claim, the text says so first. */
-export function findingOf({ drawn, figure }: Shown): string {
+export function formatFinding({ drawn, figure }: FigureResult): string {
   if (drawn instanceof Error) return `No data: ${figure.claim}`;
-  const { finding, isShown } = drawn;
-  if (isShown) return finding;
+  const { finding, holds } = drawn;
+  if (holds) return finding;
   return `Not shown: ${finding.charAt(0).toLowerCase()}${finding.slice(1)}`;
 }
 
-function chip(shown: Shown): string {
-  const outcome = outcomeOf(shown);
-  return `<span class="chip ${classOf[outcome]}">${outcome}</span>`;
+function chip(result: FigureResult): string {
+  const outcome = classifyOutcome(result);
+  return `<span class="chip ${outcomeClasses[outcome]}">${outcome}</span>`;
 }
 
 /** Makes paths of the package's examples relative to the package. */
@@ -51,8 +51,8 @@ const portableWords = (text: string) =>
   text.replace(/(?<=^|\s)\S*[\\/](?=(examples[\\/]data|build[\\/]examples)[\\/])/g, '');
 
 /** A run's command as HTML. It wraps only between options, and always breaks after `--`. */
-function commandOf({ args }: Run): string {
-  const words = args.map((word) => shellText(portable(word)));
+function renderCommand({ args }: Run): string {
+  const words = args.map((word) => quoteForShell(portable(word)));
   const parts = words.reduce<string[][]>(
     (all, word) => {
       const isNext = word.startsWith('--') && word !== '--';
@@ -63,61 +63,62 @@ function commandOf({ args }: Run): string {
     [['perpetuum']],
   );
   const text = (part: readonly string[]) => {
-    const said = escaped(part.join(' '));
-    return part.at(-1) === '--' ? `<span>${said} \\</span>\n` : `<span>${said}</span> `;
+    const html = escapeHtml(part.join(' '));
+    return part.at(-1) === '--' ? `<span>${html} \\</span>\n` : `<span>${html}</span> `;
   };
   return `<pre>${parts.map(text).join('')}</pre>`;
 }
 
-function chartsOf({ charts }: Drawn): string {
+function renderCharts({ charts }: Drawing): string {
   const keys = new Map(charts.flatMap((chart) => chart.keys.map((key) => [key.name, key])));
   const items = Array.from(keys.values(), ({ name, look, mark }) => {
     const sign = mark === 'bar' ? `<i class="key look${look}"></i>` : lineKey(`look${look}`);
-    return `<li>${sign}${escaped(name)}</li>`;
+    return `<li>${sign}${escapeHtml(name)}</li>`;
   });
   const drawings = charts.map(({ svg }) => svg).join('');
   return `<ul class="legend">${items.join('')}</ul><div class="charts">${drawings}</div>`;
 }
 
-function figureOf(shown: Shown): string {
-  const { figure, drawn } = shown;
+function renderFigure(result: FigureResult): string {
+  const { figure, drawn } = result;
   const { id, claim, rule, measure, method, varied, runs } = figure;
   const failed = drawn instanceof Error;
   const alone = !failed && drawn.charts.length === 1 ? ' class="alone"' : '';
-  const text = (of: string, words: string) => `<p class="${of}">${escaped(words)}</p>`;
+  const text = (className: string, words: string) =>
+    `<p class="${className}">${escapeHtml(words)}</p>`;
   return `<figure id="${id}"${alone}>
-<h2>${escaped(findingOf(shown))}</h2>
-<p class="claim">${chip(shown)} <span class="chip">${measure}</span> ${escaped(claim)}</p>
-<div class="drawing">${failed ? text('failure', portableWords(drawn.message)) : chartsOf(drawn)}</div>
+<h2>${escapeHtml(formatFinding(result))}</h2>
+<p class="claim">${chip(result)} <span class="chip">${measure}</span> ${escapeHtml(claim)}</p>
+<div class="drawing">${failed ? text('failure', portableWords(drawn.message)) : renderCharts(drawn)}</div>
 <figcaption>
 ${failed ? '' : text('detail', drawn.detail)}
 ${text('method', `${method} The claim counts as shown if ${rule}.`)}
-${commandOf(runs[0]!)}
+${renderCommand(runs[0]!)}
 ${text('method', `${runs.length} runs: ${varied}.`)}
 </figcaption>
 </figure>`;
 }
 
-const contents = (all: readonly Shown[]) =>
+const contents = (all: readonly FigureResult[]) =>
   all
-    .map((shown) => {
-      const finding = escaped(findingOf(shown));
-      return `<li>${chip(shown)} <a href="#${shown.figure.id}">${finding}</a></li>`;
+    .map((result) => {
+      const finding = escapeHtml(formatFinding(result));
+      return `<li>${chip(result)} <a href="#${result.figure.id}">${finding}</a></li>`;
     })
     .join('\n');
 
 /** `6 shown, 1 not shown`. */
-export function countText(all: readonly Shown[]): string {
-  const counts = (Object.keys(classOf) as Outcome[]).flatMap((outcome) => {
-    const count = all.filter((shown) => outcomeOf(shown) === outcome).length;
+export function formatOutcomeCounts(all: readonly FigureResult[]): string {
+  const counts = (Object.keys(outcomeClasses) as Outcome[]).flatMap((outcome) => {
+    const count = all.filter((result) => classifyOutcome(result) === outcome).length;
     return count === 0 ? [] : [`${count} ${outcome}`];
   });
   return counts.join(', ');
 }
 
 export function reportPage(
-  all: readonly Shown[],
-  { command, machine, seconds, done, runs }: Facts,
+  all: readonly FigureResult[],
+  { command, machine, seconds, done, runs }: PageInfo,
 ): string {
   const minutes =
     seconds < 90 ? `${Math.round(seconds)} seconds` : `${(seconds / 60).toFixed(1)} minutes`;
@@ -127,8 +128,8 @@ export function reportPage(
       : `${runs} runs on this machine`;
   const body = `<header>
 <h1>Stale reads and scheduled updates, measured</h1>
-<p class="lead">What the papers behind Petuum claim, decided by ${decided}: ${countText(all)}.</p>
-<p class="facts">${escaped(machine)} · ${minutes}</p>
+<p class="lead">What the papers behind Petuum claim, decided by ${decided}: ${formatOutcomeCounts(all)}.</p>
+<p class="facts">${escapeHtml(machine)} · ${minutes}</p>
 <dl class="words">
 <dt>bsp</dt><dd>bulk synchronous: all wait for the slowest</dd>
 <dt>ssp</dt><dd>stale synchronous: the fastest may be some clocks ahead, up to s</dd>
@@ -139,12 +140,12 @@ export function reportPage(
 <ol class="contents">
 ${contents(all)}
 </ol>
-${all.map(figureOf).join('\n')}
+${all.map(renderFigure).join('\n')}
 </main>
 <p class="reading">Lines and bars are the median of the seeds; bands and whiskers go from the least to the greatest.
 Virtual time is that of simulated hosts: their updates are real, a push takes 5 ms, and a message as long as the command
 says. Each command can be repeated; with the same seeds, all but real time is the same again.</p>`;
-  return pageFile({
+  return renderHtmlPage({
     title: 'Perpetuum: what is claimed, and what was measured',
     style,
     script: '',

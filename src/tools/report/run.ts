@@ -19,7 +19,7 @@ export type Run = {
 /** A line of the output with --json. */
 export type Line = { readonly event: string; readonly [name: string]: unknown };
 
-export const keyOf = ({ args, timed, kills }: Run) =>
+export const runKey = ({ args, timed, kills }: Run) =>
   `${args.join(' ')} ${timed ?? ''} ${kills?.join() ?? ''}`;
 
 /** Results of a figure's runs. */
@@ -31,16 +31,16 @@ export type Results = {
 };
 
 /** The result of a training. */
-export const doneOf = (lines: readonly Line[]) =>
+export const findDone = (lines: readonly Line[]) =>
   lines.findLast(({ event }) => event === 'done') as unknown as TrainDone;
 
-export const progressOf = (lines: readonly Line[]) =>
+export const listProgress = (lines: readonly Line[]) =>
   lines.filter(({ event }) => event === 'clock') as unknown as readonly Metrics[];
 
 /** The results of a simulation, by policy. */
-export const policiesOf = (lines: readonly Line[]) =>
+export const listPolicies = (lines: readonly Line[]) =>
   lines.filter(({ event }) => event === 'policy') as unknown as readonly SimulatedPolicy[];
 
 /** The result of a simulation with one policy. */
-export const policyIn = (lines: readonly Line[], consistency: string) =>
-  policiesOf(lines).find((row) => row.consistency === consistency)!;
+export const findPolicy = (lines: readonly Line[], consistency: string) =>
+  listPolicies(lines).find((row) => row.consistency === consistency)!;

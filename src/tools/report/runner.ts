@@ -5,14 +5,14 @@ import { fileURLToPath } from 'node:url';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { measureLimits } from '../profiler/limits.ts';
-import { runAsTyped } from './killer.ts';
-import { Lane } from './lane.ts';
-import { keyOf, type Line, type Results, type Run } from './run.ts';
+import { runCommand } from './run-command.ts';
+import { RunnerProcess } from './runner-process.ts';
+import { runKey, type Line, type Results, type Run } from './run.ts';
 import type { MachineLimits } from '../profiler/rates.ts';
 
 type RunnerOptions = {
   /** Number of simultaneous runs. */
-  readonly lanes: number;
+  readonly concurrency: number;
   /** Ends all runs; unfinished ones have no result. */
   readonly signal: AbortSignal;
   /** Called when a run begins, and when it is `done`. */
@@ -27,21 +27,22 @@ const cli = new URL('./cli.js', import.meta.url);
 /** A script that keeps a core busy until it is killed. The time limit ends it if its parent has died. */
 const busyProgram = `const end = Date.now() + ${limits.reportRunMs}; while (Date.now() < end);`;
 
-const linesIn = (text: string) =>
+const parseLines = (text: string) =>
   text.split('\n').flatMap((line) => (line.startsWith('{') ? [JSON.parse(line) as Line] : []));
 
-const wordsOf = (args: readonly string[]) => [fileURLToPath(cli), ...args, '--json', '--quiet'];
+const toCliArgs = (args: readonly string[]) => [fileURLToPath(cli), ...args, '--json', '--quiet'];
 
-async function linesOf(
+async function executeRun(
   { args, kills }: Run,
-  lane: Lane | undefined,
+  runner: RunnerProcess | undefined,
   signal: AbortSignal,
 ): Promise<readonly Line[]> {
   const late = AbortSignal.timeout(limits.reportRunMs);
   try {
     const either = AbortSignal.any([signal, late]);
-    if (lane !== undefined && kills === undefined) return linesIn(await lane.run(args, either));
-    return await runAsTyped(wordsOf(args), kills, either);
+    if (runner !== undefined && kills === undefined)
+      return parseLines(await runner.run(args, either));
+    return await runCommand(toCliArgs(args), kills, either);
   } catch (thrown) {
     const command = `perpetuum ${args.join(' ')}`;
     if (signal.aborted) throw new SystemError('ERR_ABORTED', `${command}: stopped`);
@@ -52,44 +53,44 @@ async function linesOf(
 }
 
 /** Carries out the runs, which must be distinct. Never rejects: reading a missing result throws the reason. */
-export async function carryOut(
+export async function executeRuns(
   runs: readonly Run[],
-  { lanes, signal, onRun }: RunnerOptions,
+  { concurrency, signal, onRun }: RunnerOptions,
 ): Promise<Results> {
   const outcomes = new Map<string, readonly Line[] | Error>();
   const machine: MachineLimits[] = [];
-  const begin = async (run: Run, lane?: Lane) => {
+  const begin = async (run: Run, runner?: RunnerProcess) => {
     onRun(run, false);
-    const rest = new AbortController();
+    const stopBusy = new AbortController();
     if (run.timed === 'beside a busy program') {
-      const options = { signal: rest.signal, stdio: 'ignore' } as const;
+      const options = { signal: stopBusy.signal, stdio: 'ignore' } as const;
       spawn(process.execPath, ['-e', busyProgram], options).on('error', () => undefined);
     }
-    const outcome = await linesOf(run, lane, signal).catch((error: Error) => error);
-    rest.abort();
-    outcomes.set(keyOf(run), outcome);
+    const outcome = await executeRun(run, runner, signal).catch((error: Error) => error);
+    stopBusy.abort();
+    outcomes.set(runKey(run), outcome);
     onRun(run, true);
   };
   const waiting = runs.filter(({ timed }) => timed === undefined);
-  const inLane = async () => {
-    const lane = new Lane();
+  const drainQueue = async () => {
+    const runner = new RunnerProcess();
     for (let run = waiting.shift(); run !== undefined; run = waiting.shift())
-      await begin(run, lane);
-    lane.close();
+      await begin(run, runner);
+    runner.close();
   };
-  await Promise.all(Array.from({ length: lanes }, inLane));
+  await Promise.all(Array.from({ length: concurrency }, drainQueue));
   for (const [i, run] of runs.filter(({ timed }) => timed !== undefined).entries()) {
     if (i % runsBetween === 0 && !signal.aborted) {
       // Ignore a failure here: a figure that needs the measurement reports that it is missing.
-      const found = await measureLimits().catch(() => undefined);
-      if (found) machine.push(found);
+      const measured = await measureLimits().catch(() => undefined);
+      if (measured) machine.push(measured);
     }
     await begin(run);
   }
   return {
     machine,
     of(run) {
-      const outcome = outcomes.get(keyOf(run));
+      const outcome = outcomes.get(runKey(run));
       if (outcome === undefined) {
         throw new SystemError('ERR_INTERNAL', 'the run was not asked for');
       }

@@ -1,4 +1,4 @@
-// Columns far from zero in the library: they are learnt from, predicted alike on every path, and shown in their units.
+// Columns far from zero in the library: they are trained on, predicted identically on every path, and shown in their units.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -30,7 +30,7 @@ const { below, uniform } = createPrng(3);
 const small = Array.from({ length: 120 }, () => [uniform(), below(21) - 10] as const);
 const X = small.map(([noise, step]) => [noise, BASE + step]);
 const y = small.map(([, step]) => step > 0);
-const one = { threads: 1 } as const;
+const oneThread = { threads: 1 } as const;
 
 const assertNear = (value: number, expected: number, margin: number) =>
   assert.ok(Math.abs(value - expected) <= margin, `${value} is not ${expected} ± ${margin}`);
@@ -55,13 +55,13 @@ test('only ranges far from zero get an offset', () => {
   }
 });
 
-test('rows, flat, sparse and named data give one model, which predicts single rows alike', async () => {
+test('rows, flat, sparse and named data give one model, which predicts single rows identically', async () => {
   const data = Float64Array.from(X.flat());
   const rowStart = Array.from({ length: X.length + 1 }, (_, row) => 2 * row);
   const sparse = { columns: 2, rowStart, index: data.map((_, i) => i % 2), value: data };
   const objects = X.map(([noise, level]) => ({ noise: noise!, level: level! }));
   for (const given of [X, { data, shape: [X.length, 2] as const }, sparse, objects]) {
-    const model = await new Logistic(one).fit(given, y);
+    const model = await new Logistic(oneThread).fit(given, y);
     assert.equal(await model.predict(given), y);
     assert.equal(await model.predict(given === sparse ? sparse : X), y);
     assert.equal(
@@ -77,10 +77,10 @@ test('outliers and absent entries do not cost a column its offset', async () => 
   const labels = [false, ...y, false];
   const objects = rows.map(([noise, level]) => ({ noise, level }));
   for (const given of [rows, objects]) {
-    const model = await new Boosting(one).fit(given, labels);
+    const model = await new Boosting(oneThread).fit(given, labels);
     assert.equal(await model.predict(given), labels);
   }
-  const model = await new Lasso({ ...one, lambda: 1e-6 }).fit(
+  const model = await new Lasso({ ...oneThread, lambda: 1e-6 }).fit(
     X,
     small.map(([, step]) => step),
   );
@@ -101,7 +101,7 @@ test('integers of 19 digits stay distinct, as numbers or as categories', async (
     [codes, codes.map((_, i) => i % 3 === 1)],
   ] as const;
   for (const [rows, labels] of cases) {
-    const model = await new Boosting(one).fit<object, string, boolean[]>(rows, labels);
+    const model = await new Boosting(oneThread).fit<object, string, boolean[]>(rows, labels);
     assert.equal(await model.predict<object>(rows), labels);
     assert.equal(
       rows.map((row) => model.predictOne(row)),
@@ -113,7 +113,7 @@ test('integers of 19 digits stay distinct, as numbers or as categories', async (
 test('dates keep their seconds, and missing cells get the mean', async () => {
   const rows = small.map(([, step]) => ({ sent: new Date(1000 * (BASE + step)) }));
   const steps = small.map(([, step]) => step);
-  const model = await new Lasso({ ...one, lambda: 1e-6, standardize: true }).fit(rows, steps);
+  const model = await new Lasso({ ...oneThread, lambda: 1e-6, standardize: true }).fit(rows, steps);
   const mean = steps.reduce((sum, step) => sum + step) / steps.length;
   const asked = [{ sent: new Date(1000 * (BASE + 7)) }, { sent: null }];
   for (const values of [await model.predict(asked), asked.map((row) => model.predictOne(row))]) {
@@ -122,7 +122,7 @@ test('dates keep their seconds, and missing cells get the mean', async () => {
 });
 
 test('intercepts, explanations, centres and restored rows are in the units of the data', async () => {
-  const line = await new Lasso({ ...one, lambda: 1e-6 }).fit(
+  const line = await new Lasso({ ...oneThread, lambda: 1e-6 }).fit(
     X,
     small.map(([, step]) => 5 + 2 * step),
   );
@@ -133,7 +133,7 @@ test('intercepts, explanations, centres and restored rows are in the units of th
   for (const { at, x } of columns[0]!.curve)
     assert.ok(at === String(x) && Math.abs(x! - BASE) <= 10, at);
 
-  const classes = await new Mlr(one).fit(X, y);
+  const classes = await new Mlr(oneThread).fit(X, y);
   const score = (k: number, level: number) =>
     classes.intercept[k]! + classes.weights[2 + k]! * level;
   assert.equal(
@@ -141,7 +141,7 @@ test('intercepts, explanations, centres and restored rows are in the units of th
     [false, true],
   );
 
-  const { centres } = await new Kmeans({ ...one, clusters: 2 }).fit(
+  const { centres } = await new Kmeans({ ...oneThread, clusters: 2 }).fit(
     y.map((is) => [BASE + (is ? 7 : -2)]),
   );
   assert.equal(
@@ -149,7 +149,7 @@ test('intercepts, explanations, centres and restored rows are in the units of th
     [BASE - 2, BASE + 7],
   );
 
-  const pca = await new Pca({ ...one, components: 2 }).fit(X);
+  const pca = await new Pca({ ...oneThread, components: 2 }).fit(X);
   const restored = await pca.inverseTransform(await pca.transform(X));
   restored.forEach((row, i) => assertNear(row[1]!, X[i]![1]!, 1e-3));
 });
@@ -159,9 +159,12 @@ test('a warm start keeps the offsets of its model', async () => {
   const later = X.map(([noise, level]) => [noise!, level! + 30]);
   const name = (rows: typeof X) => rows.map(([noise, level]) => ({ noise, level }));
   for (const form of [(rows: typeof X) => rows, name]) {
-    const first = await new BoostingRegressor(one).fit<object, string, number[]>(form(X), steps);
+    const first = await new BoostingRegressor(oneThread).fit<object, string, number[]>(
+      form(X),
+      steps,
+    );
     const before = await first.predict<object>(form(X));
-    const options = { ...one, warmStart: first, trees: 1, learningRate: 1e-9 };
+    const options = { ...oneThread, warmStart: first, trees: 1, learningRate: 1e-9 };
     const next = await new BoostingRegressor(options).fit<object, string, number[]>(
       form(later),
       steps,
@@ -174,8 +177,8 @@ test('a warm start keeps the offsets of its model', async () => {
 
 test('models that depend on zero get no offset, but a warning', async () => {
   const models = [
-    await new Logistic({ ...one, intercept: false, passes: 2 }).fit(X, y),
-    await new Nmf({ ...one, rank: 1, passes: 2 }).fit(
+    await new Logistic({ ...oneThread, intercept: false, passes: 2 }).fit(X, y),
+    await new Nmf({ ...oneThread, rank: 1, passes: 2 }).fit(
       X.map(([noise, level]) => ({ noise, level })),
     ),
   ];
@@ -190,9 +193,9 @@ test('models that depend on zero get no offset, but a warning', async () => {
 
 test('a model with offsets has format 4 and loads again; other models keep format 1', () =>
   withFolder(async (folder) => {
-    await (await new Logistic(one).fit(small, y)).save(folder);
+    await (await new Logistic(oneThread).fit(small, y)).save(folder);
     assert.equal([readCard(folder).format, readCard(folder).facts.columnOffsets], [1, undefined]);
-    await (await new Logistic(one).fit(X, y)).save(folder);
+    await (await new Logistic(oneThread).fit(X, y)).save(folder);
     const { format, facts } = readCard(folder);
     assert.equal([format, facts.columnOffsets], [4, [{ column: 1, offset: BASE }]]);
     assert.equal(await (await load(folder, Logistic)).predict(X), y);
@@ -215,14 +218,14 @@ test('ONNX takes such a column as float64, and XGBoost gets thresholds in its un
     };
     const columns = [Float64Array.from(X.flat()), X.length, 2] as const;
     const level = [Float64Array.from(X, (row) => row[1]!), X.length, 1] as const;
-    const trees = await new Boosting(one).fit(
+    const trees = await new Boosting(oneThread).fit(
       X.map((row) => ({ level: row[1] })),
       y,
     );
     const cases = [
       [trees, { level }],
-      [await new Logistic(one).fit(X, y), { columns }],
-      [await new Dnn({ ...one, layers: '8' }).fit(X, y), { columns }],
+      [await new Logistic(oneThread).fit(X, y), { columns }],
+      [await new Dnn({ ...oneThread, layers: '8' }).fit(X, y), { columns }],
     ] as const;
     for (const [model, inputs] of cases) {
       const { probabilities = [] } = await runOnnx(await convert(model, 'model.onnx'), inputs);

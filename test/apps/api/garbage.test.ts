@@ -17,14 +17,14 @@ test('a recommendation leaves less than 3 KB to a full collection', async () => 
   });
   const model = await new Mf({ rank: 4, passes: 2, threads: 1 }).fit(ratings);
   const requests = 500;
-  const ask = async () => {
+  const sendRequests = async () => {
     for (let i = 0; i < requests; i++) await model.recommend(i % 30, { top: 10 });
   };
   // The first requests compile code.
-  await ask();
+  await sendRequests();
   collect();
   const before = oldBytes();
-  await ask();
+  await sendRequests();
   // What survives two collections of the young generation is old.
   collect({ type: 'minor' });
   collect({ type: 'minor' });

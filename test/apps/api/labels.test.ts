@@ -14,7 +14,7 @@ import {
 } from '../../../src/index.ts';
 
 const options = { threads: 2 };
-const gaps = { null: null, undefined, NaN, 'an empty text': '', NA: 'NA', '?': '?' };
+const missingValues = { null: null, undefined, NaN, 'an empty text': '', NA: 'NA', '?': '?' };
 
 /** Every fifth row has no label: `gap` stands there. */
 function rowsWith(gap: Cell) {
@@ -25,7 +25,7 @@ function rowsWith(gap: Cell) {
   });
 }
 
-for (const [name, gap] of Object.entries(gaps)) {
+for (const [name, gap] of Object.entries(missingValues)) {
   test(`without a label: ${name}, in rows and beside them`, async () => {
     const all = rowsWith(gap);
     const rows = all.map(({ a, b, kind }) => ({ a, b, kind }));

@@ -9,9 +9,9 @@ import { runJob } from '../../../src/jobs/run-job.ts';
 import { withDefaults } from '../../../src/apps/api/estimator.ts';
 import { lasso } from '../../../src/models/linear/lasso/model.ts';
 import { close } from '../../helpers/lab.ts';
-import { problemOf, randomRegression } from '../../helpers/lasso.ts';
+import { createLassoProblem, randomRegression } from '../../helpers/lasso.ts';
 import { lassoObjective, solveLasso } from '../../oracle/lasso.ts';
-import { refusalOf } from '../../helpers/refusal.ts';
+import { captureRefusal } from '../../helpers/refusal.ts';
 
 const data = randomRegression({ storage: 'csr', rows: 80, columns: 20, seed: 31 });
 const X = data.values;
@@ -29,7 +29,7 @@ const options = { tolerance: 1e-10, threads: 2 };
 test('Lasso: dense and sparse arrays have one solution; predictions are those of the oracle', async () => {
   const dense = await new Lasso({ ...options, lambda: 0.05 }).fit(X, data.y);
   const other = await new Lasso({ ...options, lambda: 0.05 }).fit(sparse, data.y);
-  const problem = problemOf(data, { lambda: 0.05 });
+  const problem = createLassoProblem(data, { lambda: 0.05 });
   const best = solveLasso(problem);
   close(dense.summary.objective, lassoObjective(problem, best), 1e-8, 'objective');
   best.beta.forEach((beta, j) => {
@@ -70,11 +70,13 @@ test('Lasso: wrong options and data are refused by name', async () => {
     [() => plain.fit({ ...sparse, value: [] }, data.y), 'ERR_CONFIG index and value'],
     [() => new Lasso({ ...options, folds: 1 }).fit(X, data.y), 'ERR_CONFIG folds must'],
   ] as const) {
-    const found = await refusalOf(body);
+    const found = await captureRefusal(body);
     assert.ok(found.startsWith(words), `${words}: ${found}`);
   }
   const model = await plain.fit(X, data.y);
-  assert.ok((await refusalOf(async () => model.predict([[1]]))).startsWith('ERR_CONFIG X must'));
+  assert.ok(
+    (await captureRefusal(async () => model.predict([[1]]))).startsWith('ERR_CONFIG X must'),
+  );
 });
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-library-lasso-'));

@@ -17,7 +17,7 @@ function texts(count: number): string[] {
   });
 }
 
-test('Lda: two subjects are two topics, in the texts that were learnt from and in others', async () => {
+test('Lda: two subjects are two topics, in the training texts and in others', async () => {
   const model = await new Lda({ topics: 2, alpha: 0.1, passes: 50, threads: 2 }).fit(texts(60));
   assert.is(model.topics.length, 2);
   const found = model.topics.map(({ words }) => [...words].sort().join());

@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import { close, Lasso, Lda, Logistic } from '../../../src/index.ts';
 import { longTest } from '../../helpers/long.ts';
 
-function rowsOf(count: number) {
+function createRows(count: number) {
   return Array.from({ length: count }, (_, i) => {
     return { age: i % 70, city: ['Oslo', 'Paris', 'Rome'][i % 3], old: i % 70 > 35 };
   });
@@ -16,7 +16,7 @@ test('fit and predict need no folder for temporary files', async () => {
   const before = process.env['TMPDIR'];
   process.env['TMPDIR'] = '/nowhere/at/all';
   try {
-    const rows = rowsOf(100);
+    const rows = createRows(100);
     const model = await new Logistic({ threads: 2 }).fit(rows, 'old');
     assert.is((await model.predict(rows)).length, 100);
     const texts = rows.map(({ city }) => `${city} bridge\nriver`);
@@ -35,7 +35,7 @@ function computedMs(): number {
 }
 
 /** The longest time in which the event loop stands still while `act` works. */
-async function longestTurn(act: () => Promise<unknown>): Promise<number> {
+async function measureLongestBlock(act: () => Promise<unknown>): Promise<number> {
   let longest = 0;
   let last = computedMs();
   let timer: NodeJS.Immediate;
@@ -52,7 +52,7 @@ async function longestTurn(act: () => Promise<unknown>): Promise<number> {
 }
 
 test('the event loop turns while many rows are written and read', async () => {
-  const rows = rowsOf(100_000);
+  const rows = createRows(100_000);
   await new Logistic({ threads: 1 }).fit(rows.slice(0, 100), 'old');
   const work = async () => {
     const model = await new Logistic({ threads: 1, passes: 2 }).fit(rows, 'old');
@@ -61,13 +61,13 @@ test('the event loop turns while many rows are written and read', async () => {
   // Slices take 8 ms; all of the rows at once take 150, each time. Garbage collection on a busy machine does not.
   let longest = Infinity;
   for (let turn = 0; turn < 3 && longest >= 60; turn++) {
-    longest = Math.min(longest, await longestTurn(work));
+    longest = Math.min(longest, await measureLongestBlock(work));
   }
   assert.ok(longest < 60, `${longest} ms`);
 });
 
 test('changes to rows after the call do not count, even if the call has to wait', async () => {
-  const rows = rowsOf(200).map((row, i) => ({ ...row, z: i }));
+  const rows = createRows(200).map((row, i) => ({ ...row, z: i }));
   const fit = () => new Lasso({ threads: 1 }).fit(rows, 'z');
   const expected = await fit();
   const fits = Array.from({ length: 5 }, fit);
@@ -78,7 +78,7 @@ test('changes to rows after the call do not count, even if the call has to wait'
 });
 
 longTest('memory levels off over 10,000 small fits', async () => {
-  const rows = rowsOf(50);
+  const rows = createRows(50);
   const fits = async (count: number) => {
     for (let i = 0; i < count; i++) {
       const model = await new Logistic({ threads: 2, passes: 2 }).fit(rows, 'old');

@@ -15,8 +15,8 @@ import {
   RandomForest,
 } from '../../../src/index.ts';
 import type { Metrics } from '../../../src/models/core/options.ts';
-import { judgeClasses } from '../../helpers/judge-classes.ts';
-import { refusalOf } from '../../helpers/refusal.ts';
+import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
+import { captureRefusal } from '../../helpers/refusal.ts';
 
 const options = { threads: 1 };
 const prng = createPrng(4);
@@ -86,14 +86,14 @@ test('unknown classes: each counts, for arrays and for tables', async () => {
 
 test('a class that a fold lacks: it counts in macro F1 if it is predicted, and not in balanced accuracy', () => {
   const [truth, best] = [Int32Array.of(0, 0, 1, 1), Int32Array.of(0, 2, 1, 1)];
-  const report = judgeClasses({ classes: ['a', 'b', 'c', 'd'], truth, best });
+  const report = evaluateAllClasses({ classes: ['a', 'b', 'c', 'd'], truth, best });
   near(report?.macroF1, (2 / 3 + 1 + 0) / 3, 'macro F1');
   near(report?.balancedAccuracy, (1 / 2 + 1) / 2, 'balanced accuracy');
 });
 
 test('folds: the error names the class whose only row is held out', async () => {
   const labels = X.map((_, i) => (i === 7 ? 'bad' : 'good'));
-  const refusal = await refusalOf(() => crossValidate(new Logistic(options), X, labels));
+  const refusal = await captureRefusal(() => crossValidate(new Logistic(options), X, labels));
   assert.match(refusal, /^ERR_DATA fold 1 .*1 row of "bad"/);
 });
 
@@ -105,7 +105,10 @@ test('a grid over losses: r2 decides, and a loss that not all share is refused',
       ...by,
     });
   assert.equal((await search({})).params, { loss: 'squared' });
-  assert.match(await refusalOf(() => search({ by: 'deviance' })), /^ERR_CONFIG .*deviance.*loss/);
+  assert.match(
+    await captureRefusal(() => search({ by: 'deviance' })),
+    /^ERR_CONFIG .*deviance.*loss/,
+  );
 });
 
 type Params = { readonly delta?: number; readonly depth?: number };

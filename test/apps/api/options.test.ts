@@ -11,11 +11,10 @@ import {
   Svm,
   train,
 } from '../../../src/index.ts';
-import { inPrograms } from '../../../src/apps/api/spelling.ts';
+import { toLibraryWording } from '../../../src/apps/api/option-names.ts';
 import { trainable } from '../../helpers/registry.ts';
 
-/** Warnings while `body` runs. */
-async function warningsOf(body: () => unknown): Promise<string[]> {
+async function captureWarnings(body: () => unknown): Promise<string[]> {
   const warnings: string[] = [];
   const listen = (warning: Error) => void warnings.push(warning.message);
   process.on('warning', listen);
@@ -33,7 +32,7 @@ const y = X.map(([a = 0]) => (a > 3 ? 'high' : 'low'));
 const odd = (options: object) => options as { readonly threads?: number };
 
 test('unknown options are named once, with the nearest known one; the program goes on', async () => {
-  const warnings = await warningsOf(async () => {
+  const warnings = await captureWarnings(async () => {
     const forest = new RandomForest(odd({ nEstimators: 3, n_jobs: 1, min_leaf: 2 }));
     await new RandomForest(odd({ nEstimators: 3, threads: 1, trees: 2 })).fit(X, y);
     forest.clone();
@@ -71,7 +70,7 @@ test('unknown options are named once, with the nearest known one; the program go
 test('a column that hides another by its unit is named once, unless the program has decided', async () => {
   const rows = (income: number) =>
     Array.from({ length: 40 }, (_, i) => ({ age: i % 17, income: income * (i % 7), owed: i % 5 }));
-  const warnings = await warningsOf(async () => {
+  const warnings = await captureWarnings(async () => {
     const fit = (options: object, income: number) =>
       new Lasso({ threads: 1, ...options }).fit(rows(income), 'owed');
     await fit({}, 10);
@@ -86,7 +85,7 @@ test('a column that hides another by its unit is named once, unless the program 
 });
 
 test('known options raise no warning', async () => {
-  const warnings = await warningsOf(() => {
+  const warnings = await captureWarnings(() => {
     void new Lda({ topics: 3, stopWords: 'none', minDocuments: 1 });
     void new Lasso({ lambda: 1, seed: 3, table: { drop: ['id'] }, signal: AbortSignal.abort() });
   });
@@ -106,9 +105,9 @@ test('messages spell options as the program does', () => {
     'perpetuum launch --local 2 -- train …': 'perpetuum launch --local 2 -- train …',
     'a -- b and x--y': 'a -- b and x--y',
   };
-  for (const [said, told] of Object.entries(pairs)) assert.is(inPrograms(said), told);
+  for (const [said, told] of Object.entries(pairs)) assert.is(toLibraryWording(said), told);
   for (const { options } of trainable) {
-    for (const { name } of options) assert.not.match(inPrograms(`use --${name}`), '--');
+    for (const { name } of options) assert.not.match(toLibraryWording(`use --${name}`), '--');
   }
 });
 

@@ -1,4 +1,4 @@
-// Models of the library are judged as on the command line, and keep the operating point that they were given.
+// Models of the library are evaluated as on the command line, and keep the operating point that they were given.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,11 +9,11 @@ import { Lasso, Logistic } from '../../../src/apps/api/predicting.ts';
 import { load } from '../../../src/apps/api/load.ts';
 import { crossValidate } from '../../../src/apps/api/selection.ts';
 import { close } from '../../../src/apps/api/shared-hosts.ts';
-import { parse } from '../../../src/apps/cli/arguments/parse.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { createInlineHost } from '../../../src/jobs/inline-host.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-report-'));
 test.after(async () => {
@@ -21,14 +21,14 @@ test.after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const prng = prngOf(11);
+const prng = createTestPrng(11);
 const people = Array.from({ length: 300 }, (_, i) => {
   const idle = prng.below(100);
   return { idle, shop: `s${i % 20}`, day: i, left: prng.below(100) < idle / 2 ? 'yes' : 'no' };
 });
 const columns = people.map(({ idle, left }) => ({ idle, left }));
 
-test('report: class by class, beside a plain guess', async () => {
+test('report: class by class, beside a baseline', async () => {
   const model = await new Logistic().fit(columns, 'left');
   const report = await model.report(columns);
   const yes = people.filter(({ left }) => left === 'yes').length;
@@ -59,7 +59,7 @@ test('report: an operating point is saved with the model, and decides everywhere
   );
   const out = join(folder, 'model');
   const line = `train logistic ${file} --threshold 0.2 --positive yes --json --out ${out}`;
-  const request = parse(line.split(' '), trainable);
+  const request = parseCommandLine(line.split(' '), trainable);
   if (request.kind !== 'job') throw new Error('not a job');
   const hooks = { onEvent: () => undefined, signal: new AbortController().signal };
   await runJob(request.job, { ...hooks, makeHost: createInlineHost });

@@ -12,7 +12,7 @@ import {
   unusualCells,
   type Row,
 } from '../../../src/index.ts';
-import { refusalOf } from '../../helpers/refusal.ts';
+import { captureRefusal } from '../../helpers/refusal.ts';
 
 const options = { threads: 1 };
 const rows = Array.from({ length: 40 }, (_, i) => ({
@@ -39,10 +39,10 @@ const anything: readonly (readonly [unknown, RegExp])[] = [
 
 for (const [row, words] of anything) {
   test(`refused in one row and in many: ${typeof row} ${/^\S+ (.{30})/.exec(words.source)?.[1]}`, async () => {
-    assert.match(await refusalOf(() => model.predictOne(row as object)), words);
-    assert.match(await refusalOf(() => model.probabilitiesOf(row as object)), words);
+    assert.match(await captureRefusal(() => model.predictOne(row as object)), words);
+    assert.match(await captureRefusal(() => model.probabilitiesOf(row as object)), words);
     assert.match(
-      await refusalOf(() => model.predict([row] as object[])),
+      await captureRefusal(() => model.predict([row] as object[])),
       /^ERR_(CONFIG|DATA) rows/,
     );
   });
@@ -51,11 +51,11 @@ for (const [row, words] of anything) {
 test('values other than a list of rows are refused', async () => {
   for (const data of [null, undefined, 7, 'rows', {}]) {
     assert.match(
-      await refusalOf(() => model.predict(data as never)),
+      await captureRefusal(() => model.predict(data as never)),
       /^ERR_CONFIG the data must be/,
     );
     assert.match(
-      await refusalOf(() => new Lasso().fit(data as never, 'x')),
+      await captureRefusal(() => new Lasso().fit(data as never, 'x')),
       /^ERR_CONFIG the data/,
     );
   }
@@ -73,7 +73,7 @@ test('names such as __proto__ and constructor are columns and classes like any o
   assert.equal(found.columns.slice(0, 2), ['__proto__', 'constructor=a']);
   assert.is((await found.score(names, classes))['accuracy'], 1);
   assert.is(found.predictOne(names[7]!), 'constructor');
-  assert.match(await refusalOf(() => found.predictOne({})), /must have "__proto__"/);
+  assert.match(await captureRefusal(() => found.predictOne({})), /must have "__proto__"/);
   assert.is(({} as Record<string, unknown>)['y'], undefined);
   const sparse = [{ constructor: 1, z: 1 }, ...rows.map((_, i) => ({ z: i }))];
   await new Kmeans({ ...options, clusters: 2 }).fit(sparse);
@@ -89,9 +89,9 @@ test('strict: unknown columns, unknown categories and texts in place of numbers 
   ];
   for (const [row, words] of cases) {
     assert.is(typeof model.predictOne(row), 'boolean');
-    assert.match(await refusalOf(() => model.predictOne(row, strict)), words);
-    assert.match(await refusalOf(() => model.probabilitiesOf(row, strict)), words);
-    assert.match(await refusalOf(() => model.predict([row], strict)), words);
+    assert.match(await captureRefusal(() => model.predictOne(row, strict)), words);
+    assert.match(await captureRefusal(() => model.probabilitiesOf(row, strict)), words);
+    assert.match(await captureRefusal(() => model.predict([row], strict)), words);
   }
   const fine = { ...given, old: true, city: null };
   assert.is(model.predictOne(fine, strict), model.predictOne(fine));
@@ -103,7 +103,10 @@ test('a date that cannot be read is unusual, and strict refuses it', async () =>
   const found = await new Logistic(options).fit(dated, 'old');
   const wrong = { since: 'garbage' };
   assert.equal(unusualCells(found, wrong), ['since']);
-  assert.match(await refusalOf(() => found.predictOne(wrong, { strict: true })), 'must be a date');
+  assert.match(
+    await captureRefusal(() => found.predictOne(wrong, { strict: true })),
+    'must be a date',
+  );
   for (const since of ['2021-03-12', new Date('2021-03-12'), 'NA', null]) {
     assert.equal(unusualCells(found, { since }), []);
     assert.is(typeof found.predictOne({ since }, { strict: true }), 'boolean');
@@ -127,12 +130,15 @@ test('records within rows are columns, as in a file of JSON', async () => {
   const withoutAge = { home: { city: 'Oslo', at: null } };
   assert.is(found.predictOne(withoutAge, { strict: true }), found.predictOne(withoutAge));
   const misspelt = { home: { city: 'Oslo', att: null } };
-  assert.match(await refusalOf(() => found.predictOne(misspelt, { strict: true })), 'home.att');
+  assert.match(
+    await captureRefusal(() => found.predictOne(misspelt, { strict: true })),
+    'home.att',
+  );
   const lacking = { home: { city: 'Oslo' } };
-  assert.match(await refusalOf(() => found.predictOne(lacking)), /must have "home.at.age"/);
+  assert.match(await captureRefusal(() => found.predictOne(lacking)), /must have "home.at.age"/);
   const circular = { home: {} };
   circular.home = circular;
-  assert.match(await refusalOf(() => found.predict([circular])), /^ERR_(CONFIG|DATA) rows/);
+  assert.match(await captureRefusal(() => found.predict([circular])), /^ERR_(CONFIG|DATA) rows/);
 });
 
 test('an empty list of rows has an empty list of predictions', async () => {

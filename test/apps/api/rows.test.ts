@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { close, Lasso, Logistic, Mlr, type Row } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { refusalOf } from '../../helpers/refusal.ts';
+import { captureRefusal } from '../../helpers/refusal.ts';
 
 const cities = ['Paris', 'Oslo', 'Rome "old"'] as const;
 
@@ -26,7 +26,7 @@ function people(count: number): (Row & { readonly age: number | null; readonly r
 const rows = people(300);
 const options = { threads: 2, seed: 3 };
 
-test('rows: texts, dates and missing cells are learnt from; labels come back as they went in', async () => {
+test('rows: texts, dates and missing cells are trained on; labels come back as they went in', async () => {
   const model = await new Logistic({ ...options, table: { drop: ['income'] } }).fit(rows, 'rich');
   assert.equal([...model.classes].sort(), [false, true]);
   const names = [...model.columns];
@@ -134,17 +134,17 @@ const refusals: readonly (readonly [string, () => Promise<unknown>, RegExp])[] =
 ];
 
 for (const [name, body, words] of refusals) {
-  test(`refused: ${name}`, async () => assert.match(await refusalOf(body), words));
+  test(`refused: ${name}`, async () => assert.match(await captureRefusal(body), words));
 }
 
 test('a model asked for what it was not trained on says what it needs', async () => {
   const ofNumbers = await new Mlr(options).fit(X, ['a', 'b']);
   assert.match(
-    await refusalOf(() => ofNumbers.predict([{ a: 1, b: 2 }])),
+    await captureRefusal(() => ofNumbers.predict([{ a: 1, b: 2 }])),
     /^ERR_CONFIG the model was trained on numbers: X must be rows of 2 numbers, got objects$/,
   );
   const ofRows = await new Mlr(options).fit(rows, 'rich');
-  assert.match(await refusalOf(() => ofRows.predict([{ age: 3 }])), /^ERR_DATA rows: .*city/);
+  assert.match(await captureRefusal(() => ofRows.predict([{ age: 3 }])), /^ERR_DATA rows: .*city/);
 });
 
 test.after(close);

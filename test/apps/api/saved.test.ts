@@ -22,10 +22,10 @@ import type { Row } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { reserveFolder } from '../../../src/models/store/model-folder.ts';
-import { refusalOf } from '../../helpers/refusal.ts';
+import { captureRefusal } from '../../helpers/refusal.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-saved-'));
-const place = (name: string) => join(folder, name);
+const inFolder = (name: string) => join(folder, name);
 const options = { threads: 2 };
 
 const prng = createPrng(3);
@@ -46,14 +46,14 @@ const sizes = rows.map(({ size, kind, day }) => ({ size: size ?? 0, kind, day })
 
 test('a save waits for another run that has the folder', async () => {
   const model = await new Logistic(options).fit(sizes, 'kind');
-  const other = await reserveFolder(place('shared'));
+  const other = await reserveFolder(inFolder('shared'));
   let isSaved = false;
-  const saving = model.save(place('shared')).then(() => (isSaved = true));
+  const saving = model.save(inFolder('shared')).then(() => (isSaved = true));
   await new Promise((resolve) => setTimeout(resolve, 500));
   assert.is(isSaved, false);
-  other.leave();
+  other.release();
   await saving;
-  assert.equal((await load(place('shared'), Logistic)).weights, model.weights);
+  assert.equal((await load(inFolder('shared'), Logistic)).weights, model.weights);
 });
 
 test('models that are not linear have no weights of columns', async () => {
@@ -64,7 +64,7 @@ test('models that are not linear have no weights of columns', async () => {
   ]) {
     const fitted = await model.fit(sizes, 'kind');
     assert.is(fitted.weights.length, 0);
-    const refused = await refusalOf(() => fitted.weightOf('size'));
+    const refused = await captureRefusal(() => fitted.weightOf('size'));
     assert.match(refused, /^ERR_CONFIG weightOf takes a linear model, got/);
   }
 });
@@ -77,8 +77,8 @@ test('a date is predicted as a number of days, for one row as for many', async (
 
 test('a saved model answers as before, for many rows and for one', async () => {
   const learnt = await new Logistic({ ...options, table: { drop: ['price'] } }).fit(rows, 'kind');
-  await learnt.save(place('kinds'));
-  const model = await load(place('kinds'), Logistic);
+  await learnt.save(inFolder('kinds'));
+  const model = await load(inFolder('kinds'), Logistic);
   assert.equal(model.classes, learnt.classes);
   assert.equal(model.summary, learnt.summary);
   const expected = await learnt.predict(rows);
@@ -110,8 +110,8 @@ test('a saved model answers as before, for many rows and for one', async () => {
 
 test('numbers: rows have the same predictions one at a time as all at once; r2 of known rows', async () => {
   const learnt = await new Lasso({ ...options, lambda: 1e-3 }).fit(rows, 'price');
-  await learnt.save(place('prices'));
-  const model = await load(place('prices'), Lasso);
+  await learnt.save(inFolder('prices'));
+  const model = await load(inFolder('prices'), Lasso);
   const all = await model.predict(rows);
   rows.forEach((row, i) => {
     const one = model.predictOne(row);
@@ -120,13 +120,13 @@ test('numbers: rows have the same predictions one at a time as all at once; r2 o
   assert.is(model.weightOf('size'), model.coefficients[model.columns.indexOf('size')]);
   assert.ok(model.weightOf('size') > 2 && model.weightOf('colour=red') > 5);
   assert.match(
-    await refusalOf(() => model.weightOf('weight')),
+    await captureRefusal(() => model.weightOf('weight')),
     /^ERR_CONFIG column must be one of/,
   );
   const { r2 = 0 } = await model.score(rows);
   assert.ok(r2 > 0.5 && r2 <= 1, `${r2}`);
   assert.match(
-    await refusalOf(() => model.predictOne({ size: 1 })),
+    await captureRefusal(() => model.predictOne({ size: 1 })),
     /^ERR_CONFIG the row must have "colour" \(null: it is missing\), got size$/,
   );
 });
@@ -140,25 +140,28 @@ test('arrays of numbers one at a time', async () => {
   );
   assert.is(model.predictOne(Float32Array.of(0, 1)), 'a');
   assert.match(
-    await refusalOf(() => model.predictOne([1])),
+    await captureRefusal(() => model.predictOne([1])),
     /^ERR_CONFIG the row must be a list of 2 numbers/,
   );
-  assert.match(await refusalOf(() => model.predictOne([1, NaN])), /^ERR_CONFIG row\[1\] must be/);
   assert.match(
-    await refusalOf(() => model.predictOne({ a: 1 })),
+    await captureRefusal(() => model.predictOne([1, NaN])),
+    /^ERR_CONFIG row\[1\] must be/,
+  );
+  assert.match(
+    await captureRefusal(() => model.predictOne({ a: 1 })),
     /^ERR_CONFIG the row must be a list of 2 numbers, got { a: 1 }$/,
   );
 });
 
 test('what the command line trained is read, decimal commas too; and the other way round', async () => {
-  const data = place('flats.csv');
+  const data = inFolder('flats.csv');
   const line = (i: number) => `${i},5;${i % 3};${i > 30 ? 'old' : 'new'}`;
   writeFileSync(
     data,
     `area;rooms;state\n${Array.from({ length: 60 }, (_, i) => line(i)).join('\n')}\n`,
   );
-  await train({ model: 'mlr', data, out: place('flats'), threads: 2 });
-  const model = await load(place('flats'));
+  await train({ model: 'mlr', data, out: inFolder('flats'), threads: 2 });
+  const model = await load(inFolder('flats'));
   const asked: Row[] = [
     { area: 3.5, rooms: 0 },
     { area: '7,5', rooms: '1' },
@@ -168,21 +171,21 @@ test('what the command line trained is read, decimal commas too; and the other w
     await model.predict(asked),
   );
 
-  await new ElasticNet(options).fit(rows, 'price').then((learnt) => learnt.save(place('net')));
-  writeFileSync(place('new.csv'), 'colour,size,day,sold,kind\nred,2,2020-05-01,true,1\n');
-  const out = place('scores');
+  await new ElasticNet(options).fit(rows, 'price').then((learnt) => learnt.save(inFolder('net')));
+  writeFileSync(inFolder('new.csv'), 'colour,size,day,sold,kind\nred,2,2020-05-01,true,1\n');
+  const out = inFolder('scores');
   const input = { label: 'last', format: undefined, delimiter: undefined, header: undefined };
   const job = {
     command: 'predict' as const,
-    modelDirectory: place('net'),
-    data: [place('new.csv')],
+    modelDirectory: inFolder('net'),
+    data: [inFolder('new.csv')],
     out,
     threads: 1,
     probabilities: false,
     input,
   };
   await runJob(job, { signal: new AbortController().signal, onEvent: () => undefined });
-  const net = await load(place('net'), ElasticNet);
+  const net = await load(inFolder('net'), ElasticNet);
   const one = net.predictOne({ colour: 'red', size: 2, day: '2020-05-01', sold: true, kind: 1 });
   assert.ok(Math.abs(Number(readFileSync(out, 'utf8')) - one) < 1e-3, `${one}`);
 });
@@ -192,22 +195,22 @@ test('ratings with texts as ids, and topics', async () => {
     ['Dune', 'Emma', 'Ulysses'].map((item, i) => ({ user, item, rating: 1 + ((u + i) % 5) })),
   );
   const learnt = await new Mf({ ...options, rank: 2 }).fit(ratings);
-  await learnt.save(place('ratings'));
-  const model = await load(place('ratings'), Mf);
+  await learnt.save(inFolder('ratings'));
+  const model = await load(inFolder('ratings'), Mf);
   assert.equal(await model.predict(ratings), await learnt.predict(ratings));
   assert.equal(await model.recommend('ann', { top: 2 }), await learnt.recommend('ann', { top: 2 }));
 
   const texts = Array.from({ length: 20 }, (_, i) => (i % 2 ? 'red green blue' : 'one two three'));
   const topics = await new Lda({ ...options, topics: 2, passes: 5 }).fit(texts);
-  await topics.save(place('topics'));
-  const again = await load(place('topics'), Lda);
+  await topics.save(inFolder('topics'));
+  const again = await load(inFolder('topics'), Lda);
   assert.equal(again.topics, topics.topics);
   assert.equal(await again.transform(texts), await topics.transform(texts));
   assert.match(
-    await refusalOf(() => load(place('topics'))),
+    await captureRefusal(() => load(inFolder('topics'))),
     /^ERR_CONFIG .*topics holds lda: use load\(…, Lda\)$/,
   );
-  assert.match(await refusalOf(() => load(place('nothing'))), /^ERR_CHECKPOINT /);
+  assert.match(await captureRefusal(() => load(inFolder('nothing'))), /^ERR_CHECKPOINT /);
 });
 
 test.after(async () => {

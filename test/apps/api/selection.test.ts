@@ -161,7 +161,7 @@ longTest(
   },
 );
 
-test('a step before a model: topics of texts tell their classes', async () => {
+test('a step before a model: topics of texts predict their classes', async () => {
   const words = [
     ['river', 'boat', 'fish'],
     ['engine', 'road', 'brake'],

@@ -35,7 +35,7 @@ const people = Array.from({ length: 40 }, (_, i) => ({
   member: i % 3 === 0,
 }));
 const leaves = people.map(({ age }) => (age > 40 ? 'yes' : 'no'));
-const one = people[4]!;
+const person = people[4]!;
 
 test('rows: a schema has the type of each column, and allows missing cells', async () => {
   const model = await new Logistic({ threads: 1 }).fit(people, leaves);
@@ -78,9 +78,9 @@ for (const [name, fit] of Object.entries({
   test(`rows: cells that the training data of ${name} did not have`, async () => {
     const model = await fit();
     for (const [i, row] of people.entries()) assert.equal(unusualCells(model, row), [], `row ${i}`);
-    const odd = { ...one, age: 99, city: 'Lima', weight: '3 kg', since: '2031-01-01' };
+    const odd = { ...person, age: 99, city: 'Lima', weight: '3 kg', since: '2031-01-01' };
     assert.equal(unusualCells(model, odd), ['age', 'city', 'weight', 'since']);
-    assert.equal(unusualCells(model, { ...one, age: null, city: null, weight: null }), []);
+    assert.equal(unusualCells(model, { ...person, age: null, city: null, weight: null }), []);
   });
 }
 
@@ -119,9 +119,9 @@ test('docs/service.md: requests have the answers that the page shows', async () 
   await answerTo(`$ ${train}`);
   const port = await freePort();
   process.env['PORT'] = String(port);
-  const { child, ended, seen } = startScript('examples/service.js', ['churn'], folder);
+  const { child, ended, waitForText } = startScript('examples/service.js', ['churn'], folder);
   delete process.env['PORT'];
-  await seen('listening');
+  await waitForText('listening');
   const asked = [...text.matchAll(/^\$ curl localhost:3000(\S+) --json '(.*)'\n(.*)$/gm)];
   assert.is(asked.length, 2);
   const headers = { 'content-type': 'application/json' };
@@ -140,10 +140,10 @@ test('examples/service.js: predictions, reasons, metrics, and a new model', asyn
     openService(folder: string): Promise<Service>;
   };
   const { app, reload } = await openService('churn');
-  const ask = (payload: object) => app.inject({ method: 'POST', url: '/predict', payload });
+  const postPredict = (payload: object) => app.inject({ method: 'POST', url: '/predict', payload });
   const get = (url: string) => app.inject({ method: 'GET', url });
   const customer = { plan: 'free', months: 2, tickets: 3, last_login_days: 40 };
-  const { chances, reasons, ...answer } = (await ask(customer)).json() as {
+  const { chances, reasons, ...answer } = (await postPredict(customer)).json() as {
     readonly chances: Readonly<Record<string, number>>;
     readonly reasons: Readonly<Record<string, number>>;
   };
@@ -153,12 +153,12 @@ test('examples/service.js: predictions, reasons, metrics, and a new model', asyn
   assert.is(first?.[0], 'last_login_days');
   assert.ok(first![1] > second![1] && first![1] < chances['yes']!);
   // 0 would be another prediction than a missing cell.
-  const missing = await ask({ ...customer, last_login_days: null });
+  const missing = await postPredict({ ...customer, last_login_days: null });
   assert.is(missing.statusCode, 200);
-  const wrong = await ask({ plan: 'free' });
+  const wrong = await postPredict({ plan: 'free' });
   assert.is(wrong.statusCode, 400);
   assert.match(wrong.body, "must have required property 'months'");
-  assert.is((await ask({ ...customer, months: 4000 })).statusCode, 200);
+  assert.is((await postPredict({ ...customer, months: 4000 })).statusCode, 200);
   assert.equal((await get('/health')).json(), { status: 'ok' });
   const metrics = (await get('/metrics')).body;
   assert.match(metrics, /^perpetuum_predictions_total 3$/m);
@@ -169,10 +169,10 @@ test('examples/service.js: predictions, reasons, metrics, and a new model', asyn
     '$ perpetuum train boosting examples/data/customers.csv --label churned --out churn',
   );
   await reload();
-  assert.is((await ask(customer)).statusCode, 200);
+  assert.is((await postPredict(customer)).statusCode, 200);
   await answerTo('$ perpetuum train svm examples/data/customers.csv --label churned --out churn');
   await reload();
-  assert.equal((await ask(customer)).json(), { prediction: 'yes' });
+  assert.equal((await postPredict(customer)).json(), { prediction: 'yes' });
   await answerTo(
     '$ perpetuum train logistic examples/data/customers.csv --label churned --drop plan --out churn',
   );

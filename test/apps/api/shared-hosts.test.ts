@@ -1,11 +1,11 @@
-// Fits and predictions of one program share its threads: in turns, with the results that each has alone,
+// Fits and predictions of one program share its threads: one at a time, with the results that each has alone,
 // independent of earlier contents of memory.
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { shareHosts, type SharedHosts } from '../../../src/apps/api/shared-hosts.ts';
+import { createHostPool, type HostPool } from '../../../src/apps/api/shared-hosts.ts';
 import { SystemError } from '../../../src/base/errors.ts';
 import { usableCores } from '../../../src/base/cores.ts';
 import { createPrng } from '../../../src/base/prng.ts';
@@ -26,10 +26,10 @@ test.after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const wanted = { job: 'fit' as const, threads: 1, reproducible: true };
+const hostSpec = { job: 'fit' as const, threads: 1, reproducible: true };
 const never = new AbortController().signal;
 
-async function thrownBy(body: () => Promise<unknown>): Promise<unknown> {
+async function captureError(body: () => Promise<unknown>): Promise<unknown> {
   try {
     await body();
   } catch (error) {
@@ -39,8 +39,8 @@ async function thrownBy(body: () => Promise<unknown>): Promise<unknown> {
 }
 
 /** Runs `body` with hosts of its own, which end with it. */
-async function sharing(cores: number, body: (hosts: SharedHosts) => Promise<void>): Promise<void> {
-  const hosts = shareHosts({ cores, idleMs: 60_000 });
+async function sharing(cores: number, body: (hosts: HostPool) => Promise<void>): Promise<void> {
+  const hosts = createHostPool({ cores, idleMs: 60_000 });
   try {
     await body(hosts);
   } finally {
@@ -52,7 +52,7 @@ test('hosts: as many jobs as there are cores for, in the order in which they cam
   await sharing(2, async (hosts) => {
     const order: string[] = [];
     const job = (name: string, threads: number) =>
-      hosts.use({ ...wanted, threads }, never, async () => {
+      hosts.use({ ...hostSpec, threads }, never, async () => {
         order.push(`+${name}`);
         await new Promise((resolve) => setTimeout(resolve, 20));
         order.push(`-${name}`);
@@ -66,8 +66,8 @@ test('hosts: as many jobs as there are cores for, in the order in which they cam
 test('hosts: predictions do not wait for a fit', async () => {
   await sharing(1, async (hosts) => {
     let predicted = 0;
-    await hosts.use(wanted, never, async () => {
-      const predict = () => hosts.use({ ...wanted, job: 'predict' }, never, count);
+    await hosts.use(hostSpec, never, async () => {
+      const predict = () => hosts.use({ ...hostSpec, job: 'predict' }, never, count);
       const count = () => Promise.resolve((predicted += 1));
       await Promise.all([predict(), predict()]);
     });
@@ -92,16 +92,16 @@ test('hosts: a job that was stopped while it waited never runs; the next one doe
     const abort = new AbortController();
     const ran: string[] = [];
     const job = (name: string, signal: AbortSignal) =>
-      hosts.use(wanted, signal, () => Promise.resolve(ran.push(name)));
-    const first = hosts.use(wanted, never, () => {
+      hosts.use(hostSpec, signal, () => Promise.resolve(ran.push(name)));
+    const first = hosts.use(hostSpec, never, () => {
       abort.abort();
       return Promise.resolve();
     });
-    const second = thrownBy(() => job('second', abort.signal));
+    const second = captureError(() => job('second', abort.signal));
     await Promise.all([first, job('third', never)]);
     const error = await second;
     assert.ok(error instanceof SystemError && error.code === 'ERR_ABORTED', String(error));
-    assert.ok(await thrownBy(() => job('late', abort.signal)));
+    assert.ok(await captureError(() => job('late', abort.signal)));
     assert.equal(ran, ['third']);
   });
 });
@@ -109,14 +109,14 @@ test('hosts: a job that was stopped while it waited never runs; the next one doe
 test('hosts: kept for the next job of the kind, not after an error in a run', async () => {
   await sharing(2, async (hosts) => {
     const arena = (more = {}) =>
-      hosts.use({ ...wanted, ...more }, never, (host) => Promise.resolve(host.arena));
+      hosts.use({ ...hostSpec, ...more }, never, (host) => Promise.resolve(host.arena));
     const first = await arena();
     first.allocate(1000);
     assert.is(await arena(), first);
     assert.is(first.mark(), first.layout.arenaAt, 'it is empty again');
-    assert.is.not(await arena({ ownProgram: true }), first);
-    await thrownBy(() =>
-      hosts.use(wanted, never, () => Promise.reject(new Error('of the caller'))),
+    assert.is.not(await arena({ isCustomProgram: true }), first);
+    await captureError(() =>
+      hosts.use(hostSpec, never, () => Promise.reject(new Error('of the caller'))),
     );
     assert.is(await arena(), first, 'what fails outside of runs leaves no trace');
     await hosts.close();
@@ -149,7 +149,7 @@ test('every model gives in used memory what it gives in new memory', async () =>
       const format = { samples: 'csv', ratings: 'ratings', corpus: 'libsvm' } as const;
       const job = { data: dataFor(model), format: format[model.input], passes: 3, audit: false };
       const hashes = [0, 0x3f, 0xff].map((rubbish) =>
-        hosts.use({ ...wanted, threads: 2 }, never, async (host) => {
+        hosts.use({ ...hostSpec, threads: 2 }, never, async (host) => {
           const { arena } = host;
           arena.u8.fill(rubbish, arena.layout.arenaAt, arena.layout.arenaAt + 2 ** 26);
           return (await trainOn(model.name, job, undefined, () => host)).modelHash;
@@ -172,7 +172,7 @@ test('a signal that fires after a fit does not concern its model', async () => {
   assert.is((await linear.predict(X)).length, X.length);
   assert.is((await model.predict(X)).length, X.length);
   assert.is((await factors.predict(triples)).length, 3);
-  const error = await thrownBy(() => new Lasso(options).fit(X, y));
+  const error = await captureError(() => new Lasso(options).fit(X, y));
   assert.ok(error instanceof SystemError && error.code === 'ERR_ABORTED', String(error));
 });
 
@@ -184,10 +184,13 @@ longTest('a fit is rejected with the error that a callback, or its promise, thro
   const later = () => Promise.reject(own);
   for (const onProgress of [fail, later as () => void]) {
     const fit = () => new Logistic({ threads: 1, lambda: 1e-4, onProgress }).fit(X, classes);
-    assert.is(await thrownBy(fit), own);
+    assert.is(await captureError(fit), own);
   }
   const data = dataFor(models.find(({ name }) => name === 'mlr')!);
-  assert.is(await thrownBy(() => train({ model: 'mlr', data, threads: 1, onEvent: fail })), own);
+  assert.is(
+    await captureError(() => train({ model: 'mlr', data, threads: 1, onEvent: fail })),
+    own,
+  );
   assert.ok(await new Logistic({ threads: 1 }).fit(X, classes), 'the next fit works');
   const warned = new Promise((resolve) => process.once('warning', resolve));
   const onProgress = (): unknown => new Promise((_, reject) => setTimeout(reject, 300, own));

@@ -3,15 +3,15 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import * as P from '../../../src/index.ts';
-import { contentsOf, floatsOf } from '../../../src/apps/api/fitted.ts';
+import { findFitted, readFloatTensor } from '../../../src/apps/api/fitted.ts';
 
 const prng = createPrng(3);
-const one = { threads: 1 };
+const oneThread = { threads: 1 };
 const times = <T>(count: number, make: (i: number) => T) =>
   Array.from({ length: count }, (_, i) => make(i));
 const near = (found: number, wanted: number, slack: number, what: string) =>
   assert.ok(Math.abs(found - wanted) <= slack, `${what}: ${found}, expected ${wanted}`);
-const tensor = (model: object, name: string) => floatsOf(contentsOf(model)!, name)!;
+const tensor = (model: object, name: string) => readFloatTensor(findFitted(model)!, name)!;
 
 const levels: Record<string, number> = { north: 100, south: 300, west: 500, east: 700 };
 const regions = Object.keys(levels);
@@ -25,10 +25,10 @@ const flats = (count: number, some: readonly string[], size?: number) =>
     return { ...row, price: levels[row.region]! + row.size + 5 * row.age + prng.uniform() };
   });
 const first = flats(150, ['north', 'south', 'west']);
-const priceIn = (model: P.NumberModel, region: string) =>
+const predictPrice = (model: P.NumberModel, region: string) =>
   model.predictOne({ size: 50, age: 5, region });
 
-test('linear models: absent categories and constant columns keep their effect, new ones are learnt', async () => {
+test('linear models: absent categories and constant columns keep their effect, new ones are learned', async () => {
   const batches = [
     flats(60, ['south', 'west']),
     flats(60, ['west', 'east']),
@@ -36,14 +36,14 @@ test('linear models: absent categories and constant columns keep their effect, n
     flats(60, ['north', 'south', 'west'], 30),
   ];
   for (const Model of [P.Lasso, P.ElasticNet]) {
-    const options = { ...one, lambda: 1e-3, standardize: true };
+    const options = { ...oneThread, lambda: 1e-3, standardize: true };
     const warmStart = await new Model(options).fit(first, 'price');
     for (const [b, batch] of batches.entries()) {
       const turned = batch.map(({ price, age, region, size }) => ({ price, age, region, size }));
       const model = await new Model({ ...options, warmStart }).fit(turned, 'price');
       const hasEast = batch.some(({ region }) => region === 'east');
       for (const region of regions.slice(0, hasEast ? 4 : 3)) {
-        near(priceIn(model, region), levels[region]! + 75.5, 2, `batch ${b}, ${region}`);
+        near(predictPrice(model, region), levels[region]! + 75.5, 2, `batch ${b}, ${region}`);
       }
     }
   }
@@ -53,10 +53,10 @@ test('a step of size zero changes no prediction, also for a new category', async
   const batch = flats(60, ['west', 'east']);
   const still = { learningRate: 1e-30, passes: 1 };
   const fits = {
-    dnn: (more: object) => new P.DnnRegressor({ ...one, passes: 5, ...more }),
-    boosting: (more: object) => new P.BoostingRegressor({ ...one, trees: 10, ...more }),
+    dnn: (more: object) => new P.DnnRegressor({ ...oneThread, passes: 5, ...more }),
+    boosting: (more: object) => new P.BoostingRegressor({ ...oneThread, trees: 10, ...more }),
     forest: (more: object) =>
-      new P.RandomForestRegressor({ ...one, trees: 5 }).clone(
+      new P.RandomForestRegressor({ ...oneThread, trees: 5 }).clone(
         'warmStart' in more ? { warmStart: more.warmStart as never } : {},
       ),
   };
@@ -64,7 +64,12 @@ test('a step of size zero changes no prediction, also for a new category', async
     const warmStart = await create({}).fit(first, 'price');
     const model = await create({ ...still, warmStart }).fit(batch, 'price');
     for (const region of regions) {
-      near(priceIn(model, region), priceIn(warmStart, region), 1e-3, `${name}, ${region}`);
+      near(
+        predictPrice(model, region),
+        predictPrice(warmStart, region),
+        1e-3,
+        `${name}, ${region}`,
+      );
     }
   }
 });
@@ -83,17 +88,17 @@ const points = (count: number, kinds: string) =>
   });
 
 test('classifiers keep absent classes, append new ones, and are not changed by a single class', async () => {
-  const said = (model: P.ClassModel<P.AnyLabel>, kinds: string) =>
+  const predictKinds = (model: P.ClassModel<P.AnyLabel>, kinds: string) =>
     points(kinds.length, kinds)
       .map((row) => model.predictOne(row))
       .join('');
   for (const Model of [P.Mlr, P.Svm, P.Dnn, P.Neighbours]) {
-    const warmStart = await new Model(one).fit(points(90, 'abc'), 'kind');
+    const warmStart = await new Model(oneThread).fit(points(90, 'abc'), 'kind');
     const update = (kinds: string) =>
-      new Model({ ...one, warmStart }).fit(points(60, kinds), 'kind');
-    assert.is(said(await update('cb'), 'abc'), 'abc', Model.name);
-    assert.is(said(await update('b'), 'abc'), 'abc', Model.name);
-    assert.is(said(await update('dcba'), 'abcd'), 'abcd', Model.name);
+      new Model({ ...oneThread, warmStart }).fit(points(60, kinds), 'kind');
+    assert.is(predictKinds(await update('cb'), 'abc'), 'abc', Model.name);
+    assert.is(predictKinds(await update('b'), 'abc'), 'abc', Model.name);
+    assert.is(predictKinds(await update('dcba'), 'abcd'), 'abcd', Model.name);
   }
 });
 
@@ -106,8 +111,11 @@ test('rows of numbers: labels keep their types, and sparse rows may add columns'
       rowStart: times(index.length + 1, (i) => i),
     };
   };
-  const warmStart = await new P.Mlr(one).fit(sparse(3, [0, 1, 2, 0, 1, 2]), [7, 8, 9, 7, 8, 9]);
-  const model = await new P.Mlr({ ...one, warmStart }).fit(
+  const warmStart = await new P.Mlr(oneThread).fit(
+    sparse(3, [0, 1, 2, 0, 1, 2]),
+    [7, 8, 9, 7, 8, 9],
+  );
+  const model = await new P.Mlr({ ...oneThread, warmStart }).fit(
     sparse(4, [1, 2, 3, 1, 2, 3]),
     [8, 9, 5, 8, 9, 5],
   );
@@ -121,9 +129,12 @@ test('texts in a table: absent words keep their weights and rarity, and later co
       year: prng.below(9),
       liked: i % 2 === 1,
     }));
-  const options = { ...one, table: { text: ['text'], tfIdf: true } };
+  const options = { ...oneThread, table: { text: ['text'], tfIdf: true } };
   const warmStart = await new P.Logistic(options).fit(reviews('great', 'awful'), 'liked');
-  const model = await new P.Logistic({ ...one, warmStart }).fit(reviews('superb', 'dull'), 'liked');
+  const model = await new P.Logistic({ ...oneThread, warmStart }).fit(
+    reviews('superb', 'dull'),
+    'liked',
+  );
   const said = ['great', 'awful', 'superb', 'dull'].map((text) =>
     model.predictOne({ text, year: 4 }),
   );
@@ -135,9 +146,9 @@ test('texts in a table: absent words keep their weights and rarity, and later co
 
 test('models of patterns keep their scales, and the parameters of absent categories', async () => {
   const batch = flats(40, ['west', 'east']).map((row) => ({ ...row, size: 3 * row.size }));
-  const kmeans = new P.Kmeans({ ...one, clusters: 3, standardize: true });
-  const pca = new P.Pca({ ...one, components: 2, standardize: true });
-  const nmf = new P.Nmf({ ...one, rank: 2, passes: 5 });
+  const kmeans = new P.Kmeans({ ...oneThread, clusters: 3, standardize: true });
+  const pca = new P.Pca({ ...oneThread, components: 2, standardize: true });
+  const nmf = new P.Nmf({ ...oneThread, rank: 2, passes: 5 });
   for (const [estimator, name] of [
     [kmeans, 'centres'],
     [pca, 'scales'],
@@ -160,14 +171,14 @@ const ratings = (id: (row: number) => P.Id, [u0, u1]: number[], [i0, i1]: number
     .flat()
     .map(([user, item]) => ({ user: id(user), item: id(item), rating: truth(user, item) }));
 
-test('mf keeps absent users and items, and its mean; new ones are learnt', async () => {
+test('mf keeps absent users and items, and its mean; new ones are learned', async () => {
   const cases = [
     ['sgd', (row: number) => `n${row}`],
     ['als', (row: number) => row + 1],
     ['ccd', (row: number) => row * 10_000_000],
   ] as const;
   for (const [solver, id] of cases) {
-    const options = { ...one, rank: 2, solver };
+    const options = { ...oneThread, rank: 2, solver };
     const warmStart = await new P.Mf(options).fit(ratings(id, [0, 30], [0, 15]));
     const model = await new P.Mf({ ...options, warmStart }).fit(ratings(id, [20, 40], [5, 20]));
     const absent = ratings(id, [0, 20], [0, 5]);
@@ -186,7 +197,7 @@ test('mf keeps absent users and items, and its mean; new ones are learnt', async
 test('sparse coding: atoms keep absent categories, and a length of at most 1', async () => {
   const rows = (some: readonly string[]) =>
     flats(40, some).map(({ region, age }) => ({ region, age: age / 9 }));
-  const estimator = new P.SparseCoding({ ...one, atoms: 2, lambda: 0.1, passes: 5 });
+  const estimator = new P.SparseCoding({ ...oneThread, atoms: 2, lambda: 0.1, passes: 5 });
   const warmStart = await estimator.fit(rows(['north', 'south', 'west']));
   const atoms = tensor(
     await estimator.clone({ warmStart }).fit(rows(['south', 'west'])),
@@ -202,8 +213,10 @@ test('mf: a step of size zero on higher ratings changes no prediction', async ()
   const all = ratings(String, [0, 30], [0, 15]);
   const higher = all.slice(0, 90).filter(({ rating }) => rating > 3);
   for (const bias of [true, false]) {
-    const warmStart = await new P.Mf({ ...one, rank: 2, bias }).fit(all);
-    const model = await new P.Mf({ ...one, bias, warmStart, learningRate: 1e-30 }).fit(higher);
+    const warmStart = await new P.Mf({ ...oneThread, rank: 2, bias }).fit(all);
+    const model = await new P.Mf({ ...oneThread, bias, warmStart, learningRate: 1e-30 }).fit(
+      higher,
+    );
     const pairs = [...all, { user: 'stranger', item: '3' }];
     const before = await warmStart.predict(pairs);
     (await model.predict(pairs)).forEach((value, i) => near(value, before[i]!, 1e-5, `pair ${i}`));
@@ -215,7 +228,7 @@ test('lda keeps absent words and topics, and learns new words', async () => {
     times(count, (d) =>
       times(20, () => topics[d % topics.length]! + letters[prng.below(letters.length)]!).join(' '),
     );
-  const options = { ...one, topics: 2, alpha: 0.1, passes: 30 };
+  const options = { ...oneThread, topics: 2, alpha: 0.1, passes: 30 };
   const warmStart = await new P.Lda(options).fit(texts(40, ['river', 'money'], 'abcdef'));
   const model = await new P.Lda({ ...options, warmStart }).fit(texts(10, ['river'], 'defgh'));
   const asked = [...texts(2, ['river', 'money'], 'abc'), ...texts(1, ['river'], 'gh')];

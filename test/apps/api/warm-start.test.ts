@@ -1,4 +1,4 @@
-// Fits that go on from a fitted or loaded model.
+// Fits that continue from a fitted or loaded model.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ const rows = Array.from({ length: 300 }, () => {
 });
 const options = { threads: 2 };
 
-test('every class goes on from a model of its own kind', async () => {
+test('every class continues from a model of its own kind', async () => {
   type First = ClassModel<AnyLabel> | LassoModel;
   const fits = {
     old: (from: object) => new Logistic({ ...options, ...from }).fit(rows, 'old'),
@@ -52,7 +52,7 @@ test('every class goes on from a model of its own kind', async () => {
   assert.ok((await warm.fit(ratings)).summary.passes <= factors.summary.passes);
 });
 
-test('a loaded model can go on; a model of another kind, other objects and other columns are refused', async () => {
+test('a loaded model can be trained further; a model of another kind, other objects and other columns are refused', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-api-warm-'));
   try {
     await (await new Logistic(options).fit(rows, 'old')).save(folder);

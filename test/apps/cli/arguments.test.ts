@@ -6,17 +6,17 @@ import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
 import { defaultThreads } from '../../../src/base/threads.ts';
 import type { TrainJob } from '../../../src/jobs/job.ts';
-import { nearest } from '../../../src/base/suggest.ts';
-import { parse } from '../../../src/apps/cli/arguments/parse.ts';
+import { findNearestWord } from '../../../src/base/suggest.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import type { JobRequest } from '../../../src/apps/cli/arguments/request.ts';
 import { inputGroups } from '../../../src/apps/cli/arguments/input.ts';
 import { readingOptions } from '../../../src/models/core/unused.ts';
-import { modelsFor } from '../../../src/apps/cli/program-options.ts';
+import { listAvailableModels } from '../../../src/apps/cli/program-options.ts';
 import { withFolder } from '../../helpers/command.ts';
-import { fakeModels, sent } from '../../helpers/fake-models.ts';
+import { fakeModels, jsonRoundTrip } from '../../helpers/fake-models.ts';
 
 /** Splits on spaces; no argument of these tests has one. */
-const request = (line: string) => parse(line === '' ? [] : line.split(' '), fakeModels);
+const request = (line: string) => parseCommandLine(line === '' ? [] : line.split(' '), fakeModels);
 
 function job(line: string): JobRequest {
   const found = request(line);
@@ -49,7 +49,7 @@ const unread = {
 };
 /** People read the result: they are told how good the model is on rows that it has not seen. */
 const train = { ...unread, heldBack: { asked: false } };
-const own = { ...train, model: './p.mjs', byHosts: false, options: {} };
+const customJob = { ...train, model: './p.mjs', byHosts: false, options: {} };
 const mlr = (options: object) => ({ ...train, options: { ...train.options, ...options } });
 const reads = (corpus: object) => ({ ...train, input: { ...input, corpus } });
 const predict = {
@@ -157,11 +157,11 @@ const valid: readonly (readonly [string, object])[] = [
   ['train mlr a --lambda 0 --solver batch', mlr({ lambda: 0, solver: 'batch' })],
   ['train mlr a --learning-rate .5', mlr({ 'learning-rate': 0.5 })],
   ['train mf a --rank 8 --no-bias', { ...train, model: 'mf', options: { rank: 8, bias: false } }],
-  ['train ./p.mjs a', own],
-  ['train p/q.js a --passes 2', { ...own, model: 'p/q.js', passes: 2 }],
+  ['train ./p.mjs a', customJob],
+  ['train p/q.js a --passes 2', { ...customJob, model: 'p/q.js', passes: 2 }],
   [
     'train ./p.mjs a --set rate=0.1 --set name=x --set fast=true --set n=-3 --set e=',
-    { ...own, options: { rate: 0.1, name: 'x', fast: true, n: -3, e: '' } },
+    { ...customJob, options: { rate: 0.1, name: 'x', fast: true, n: -3, e: '' } },
   ],
   ['predict m a', predict],
   ['predict m a b --out p', { ...predict, data: ['a', 'b'], out: 'p' }],
@@ -182,16 +182,16 @@ const valid: readonly (readonly [string, object])[] = [
 for (const [line, expected] of valid) {
   test(`perpetuum ${line}`, () => {
     const { typed: _, ...found } = job(line).job as TrainJob;
-    assert.equal(sent(found), sent(expected));
+    assert.equal(jsonRoundTrip(found), jsonRoundTrip(expected));
   });
 }
 
 test('a train job knows what was typed, defaults or not', () => {
-  const typedIn = (line: string) => (job(line).job as TrainJob).typed;
+  const parseTyped = (line: string) => (job(line).job as TrainJob).typed;
   const line = 'train mlr a --solver sgd --consistency essp --tolerance 0.1 --seed 1 --threads 2';
-  assert.equal(typedIn(line), ['consistency', 'tolerance', 'solver']);
-  assert.equal(typedIn('train mlr a'), []);
-  assert.equal(typedIn('train mf a --user u --text-column t'), ['user', 'text-column']);
+  assert.equal(parseTyped(line), ['consistency', 'tolerance', 'solver']);
+  assert.equal(parseTyped('train mlr a'), []);
+  assert.equal(parseTyped('train mf a --user u --text-column t'), ['user', 'text-column']);
 });
 
 test('options of one kind of data are known, so that models of others can say that they ignore them', () => {
@@ -215,7 +215,7 @@ test('recommend: users may be repeated, and need not be unlike options', () => {
   const found = request('recommend m --user alice --user=-7 --user alice --exclude-known a.csv');
   const job = found.kind === 'job' ? found.job : undefined;
   const { threads: _, input, ...rest } = job?.command === 'recommend' ? job : ({} as never);
-  assert.equal(sent(rest), {
+  assert.equal(jsonRoundTrip(rest), {
     command: 'recommend',
     modelDirectory: 'm',
     users: ['alice', '-7'],
@@ -239,7 +239,7 @@ test('columns of ratings are named where the data is read', () => {
 });
 
 /** What a command that runs by itself is asked for. */
-function asked(line: string): object {
+function parseStandalone(line: string): object {
   const found = request(line);
   if (found.kind !== 'own') throw new Error(`${line} is ${found.kind}`);
   return found.asked;
@@ -247,8 +247,8 @@ function asked(line: string): object {
 
 test('programs: new takes one folder, kernel build takes sources', () => {
   const project = { folder: 'mine', kernel: true, typescript: false };
-  assert.equal(asked('new mine --kernel'), project);
-  assert.equal(asked('kernel build a.ts b.ts'), { sources: ['a.ts', 'b.ts'] });
+  assert.equal(parseStandalone('new mine --kernel'), project);
+  assert.equal(parseStandalone('kernel build a.ts b.ts'), { sources: ['a.ts', 'b.ts'] });
   assert.throws(() => request('new'), /needs one FOLDER, got 0/);
   assert.throws(() => request('kernel a.ts'), /must be followed by build, got "a\.ts"/);
   assert.throws(() => request('kernel build a.wasm'), /files that end in \.ts, got "a\.wasm"/);
@@ -259,16 +259,16 @@ test('profile kernel: another version is a file or a commit, and a percentage ma
   const common = { file: 'a.ts', names: [], notes: new Map() };
   const told = { watch: false, json: false, noColor: false, failAbove: undefined };
   const against = { ...common, ...told, against: 'HEAD~1' };
-  assert.equal(asked(line), against);
-  assert.equal(asked(`${line} --fail-above 2.5%`), { ...against, failAbove: 0.025 });
+  assert.equal(parseStandalone(line), against);
+  assert.equal(parseStandalone(`${line} --fail-above 2.5%`), { ...against, failAbove: 0.025 });
   assert.throws(() => request(`${line} --fail-above much`), /must be a percentage, got "much"/);
   assert.throws(() => request('profile kernel a.ts --fail-above 5'), /needs --against/);
   assert.throws(() => request(`${line} --watch`), /exclude each other/);
 });
 
 test('the demo: hands its options on to train', () => {
-  assert.equal(asked('demo'), { extra: [], out: './model' });
-  assert.equal(asked('demo --out x --passes 3 --json'), {
+  assert.equal(parseStandalone('demo'), { extra: [], out: './model' });
+  assert.equal(parseStandalone('demo --out x --passes 3 --json'), {
     extra: ['--passes', '3', '--json'],
     out: 'x',
   });
@@ -296,17 +296,17 @@ const idle: readonly (readonly [string, ...string[]])[] = [
   ['predict m a.csv --inverse --probabilities', '--probabilities has no effect with --inverse'],
 ];
 for (const [line, ...warnings] of idle) {
-  test(`options without effect are told: ${line}`, () => {
+  test(`options without effect are reported: ${line}`, () => {
     const found = request(line);
     assert.equal(found.kind === 'job' && (found.warnings ?? []), warnings);
   });
 }
 
 test('did you mean: the nearest word, and none when nothing is near', () => {
-  assert.is(nearest('tarin', ['train', 'models']), 'train');
-  assert.is(nearest('pred', ['predict', 'models']), 'predict');
-  assert.is(nearest('zzz', ['train', 'models']), undefined);
-  assert.is(nearest('d', ['a', 'b']), undefined);
+  assert.is(findNearestWord('tarin', ['train', 'models']), 'train');
+  assert.is(findNearestWord('pred', ['predict', 'models']), 'predict');
+  assert.is(findNearestWord('zzz', ['train', 'models']), undefined);
+  assert.is(findNearestWord('d', ['a', 'b']), undefined);
 });
 
 test('arguments: a file called like a program is loaded only where it is the model', async () => {
@@ -316,8 +316,8 @@ test('arguments: a file called like a program is loaded only where it is the mod
     'train ./none.mjs data',
   ];
   for (const line of lines)
-    assert.is(await modelsFor(line.split(' '), fakeModels), fakeModels, line);
-  const wrong = await modelsFor(['train', './none.mjs', '--rate', '1'], fakeModels).then(
+    assert.is(await listAvailableModels(line.split(' '), fakeModels), fakeModels, line);
+  const wrong = await listAvailableModels(['train', './none.mjs', '--rate', '1'], fakeModels).then(
     String,
     String,
   );
@@ -333,9 +333,12 @@ test('an option of a program that train has, too, is refused when it is loaded',
       writeFileSync(path, `export const program = { name: 'p', ${functions}, model: ${model} };`);
     };
     write('rate');
-    assert.is(await modelsFor(['train', path, 'data'], fakeModels), fakeModels);
+    assert.is(await listAvailableModels(['train', path, 'data'], fakeModels), fakeModels);
     write('label');
-    const refused = await modelsFor(['train', path, 'data'], fakeModels).then(String, String);
+    const refused = await listAvailableModels(['train', path, 'data'], fakeModels).then(
+      String,
+      String,
+    );
     assert.match(refused, '--label is an option of perpetuum train');
   }));
 

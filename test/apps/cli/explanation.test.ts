@@ -1,13 +1,13 @@
 // The output of explain: whole texts at 80 columns, which also fit into 60.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { explanationText } from '../../../src/apps/cli/explanation.ts';
-import type { ColumnExplained, Explanation } from '../../../src/models/explain/explanation.ts';
+import { formatExplanation } from '../../../src/apps/cli/explanation.ts';
+import type { ColumnExplanation, Explanation } from '../../../src/models/explain/explanation.ts';
 
 const usual = { width: 80, all: false };
 
 const effect = (change: string, adds: number) => ({ change, adds });
-const columns: readonly ColumnExplained[] = [
+const columns: readonly ColumnExplanation[] = [
   {
     name: 'last_login_days',
     gain: 0.4,
@@ -45,7 +45,7 @@ const churn: Explanation = {
 
 test('explain: a linear model says what a change of a column does', () => {
   assert.is(
-    explanationText(churn, usual),
+    formatExplanation(churn, usual),
     `What changes the odds of churned = yes
 
   column           change           odds  coefficient
@@ -56,7 +56,7 @@ Hardly matter: age.
 Intercept -2.31; rows have 31.0 % on average.
 `,
   );
-  const all = explanationText(churn, { width: 80, all: true });
+  const all = formatExplanation(churn, { width: 80, all: true });
   assert.match(all, /\n {19}team +× 0\.47 +-0\.76\n/);
   assert.match(all, /\n  age +10 more +× 0\.99 +-0\.001\n/);
   assert.not.match(all, 'Hardly');
@@ -67,19 +67,19 @@ test('explain: a linear model says how sure it is', () => {
     return { ...column, effect: { ...column.effect!, margin: 0.2 } };
   });
   assert.match(
-    explanationText({ ...churn, columns: sure }, usual),
+    formatExplanation({ ...churn, columns: sure }, usual),
     `
   column           change                odds (95 %)  coefficient
   last_login_days  10 more         × 1.8 (1.5 … 2.2)       0.0588
   plan             free, not team  × 5.8 (4.8 … 7.1)         1.76
 `,
   );
-  const prices = explanationText(
+  const prices = formatExplanation(
     { ...churn, unit: 'number', columns: sure },
     { ...usual, all: true },
   );
   assert.match(prices, /last_login_days +10 more +\+0\.588 ± 0\.2 +0\.0588 ± 0\.02\n/);
-  const narrow = explanationText({ ...churn, columns: sure }, { ...usual, width: 60 });
+  const narrow = formatExplanation({ ...churn, columns: sure }, { ...usual, width: 60 });
   assert.not.match(narrow, 'coefficient');
 });
 
@@ -121,7 +121,7 @@ const forest: Explanation = {
 
 test('explain: curves have one scale, and columns an importance with its margin', () => {
   assert.is(
-    explanationText(forest, usual),
+    formatExplanation(forest, usual),
     `How the chance of churned = yes changes with each column alone: from 20.0 % (▁)
 to 80.0 % (█).
 
@@ -154,7 +154,7 @@ const segments: Explanation = {
 
 test('explain: clusters stand side by side, with their rows and centres', () => {
   assert.is(
-    explanationText(segments, usual),
+    formatExplanation(segments, usual),
     `  cluster          0          1         all
   rows         1,060        940       2,000
   age           24.6*        65*         46
@@ -165,7 +165,7 @@ test('explain: clusters stand side by side, with their rows and centres', () => 
   );
   const [first] = segments.clusters!;
   const clusters = Array.from({ length: 12 }, (_, cluster) => ({ ...first!, cluster }));
-  const text = explanationText({ ...segments, clusters }, usual);
+  const text = formatExplanation({ ...segments, clusters }, usual);
   assert.match(
     text,
     /^  cluster +rows +age +plan +differs most in\n  0 +1,060 +24\.6\* +free 41 % +age\n/,
@@ -178,21 +178,21 @@ test('explain: texts fit 60 columns', () => {
     name: `${column.name} ${'long '.repeat(9)}`,
   }));
   const texts = [forest, churn, { ...churn, columns: long }, segments].map((one) =>
-    explanationText(one, { width: 60, all: false }),
+    formatExplanation(one, { width: 60, all: false }),
   );
   for (const line of texts.join('').split('\n')) assert.ok([...line].length <= 60, line);
 });
 
 test('explain: curves between numbers that are close together say which', () => {
   const near = { ...forest.columns[0]!, curve: curve([42.013, 42.041], '0', '9') };
-  const text = explanationText({ ...forest, unit: 'number', mean: 42, columns: [near] }, usual);
+  const text = formatExplanation({ ...forest, unit: 'number', mean: 42, columns: [near] }, usual);
   assert.match(text, 'from 42.013 (▁) to 42.041 (█)');
 });
 
 test('explain: a linear model without any weight has no empty table', () => {
   const minor = columns.map((column) => ({ ...column, minor: true as const }));
   assert.is(
-    explanationText({ ...churn, columns: minor }, usual),
+    formatExplanation({ ...churn, columns: minor }, usual),
     `No column changes the odds of churned = yes much.
 
 Hardly matter: last_login_days, plan, age.

@@ -1,8 +1,8 @@
 // Help of the command line: each page has what its readers look for, and the short ones fit on a screen.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { helpText } from '../../../src/apps/cli/arguments/help.ts';
-import { parse } from '../../../src/apps/cli/arguments/parse.ts';
+import { formatHelp } from '../../../src/apps/cli/arguments/help.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import type { ModelInfo } from '../../../src/apps/cli/arguments/request.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { fakeModels } from '../../helpers/fake-models.ts';
@@ -33,15 +33,15 @@ const helps: readonly (readonly [string, readonly string[]])[] = [
   ['launch --local 2 -- train mlr --help', ['--lambda X', '--out DIR', '--help all']],
 ];
 
-function helpOf(line: string, models: readonly ModelInfo[]): string {
-  const found = parse(line.split(' '), models);
+function renderHelp(line: string, models: readonly ModelInfo[]): string {
+  const found = parseCommandLine(line.split(' '), models);
   if (found.kind !== 'help') throw new Error(`${line} is ${found.kind}`);
-  return helpText(found.topic, 80);
+  return formatHelp(found.topic, 80);
 }
 
 for (const [line, words] of helps) {
   test(`perpetuum ${line}: help`, () => {
-    const text = helpOf(line, fakeModels);
+    const text = renderHelp(line, fakeModels);
     const flowing = text.replaceAll(/\s+/g, ' ');
     for (const word of words) assert.ok(flowing.includes(word), `"${word}" in:\n${text}`);
   });
@@ -49,7 +49,7 @@ for (const [line, words] of helps) {
 
 test('the help of every day fits on a screen', () => {
   for (const line of ['--help', 'train --help']) {
-    const rows = helpOf(line, trainable).split('\n').length;
+    const rows = renderHelp(line, trainable).split('\n').length;
     assert.ok(rows <= 40, `${line}: ${rows} lines`);
   }
 });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { exitCodeOf, type ErrorCode } from '../../../src/base/errors.ts';
-import { commandNames, optionsOf } from '../../../src/apps/cli/arguments/commands.ts';
+import { commandNames, listCommandOptions } from '../../../src/apps/cli/arguments/commands.ts';
 import { commonOptions } from '../../../src/apps/cli/arguments/option.ts';
 import type { CommandOption } from '../../../src/apps/cli/arguments/option.ts';
 import { trainable } from '../../helpers/registry.ts';
@@ -46,7 +46,7 @@ function hold(subject: string, found: readonly string[]): void {
 }
 
 /** Name, kind, choices, a fixed default, and the other ways to write it. */
-function linesOf(option: CommandOption): readonly string[] {
+function describeOption(option: CommandOption): readonly string[] {
   const { name, type, short, alone, repeatable, choices = [] } = option;
   const facts = [
     type,
@@ -78,14 +78,14 @@ for (const [name, path] of Object.entries(entryPoints)) {
 
 for (const command of commandNames) {
   test(`interface: options of ${command}`, () => {
-    const options = [...optionsOf(command), ...commonOptions];
-    hold(`perpetuum ${command}`, options.flatMap(linesOf));
+    const options = [...listCommandOptions(command), ...commonOptions];
+    hold(`perpetuum ${command}`, options.flatMap(describeOption));
   });
 }
 
 for (const { name, options } of trainable) {
   test(`interface: options of train ${name}`, () => {
-    hold(`perpetuum train ${name}`, options.flatMap(linesOf));
+    hold(`perpetuum train ${name}`, options.flatMap(describeOption));
   });
 }
 
@@ -104,14 +104,14 @@ test('interface: no command and no model is gone', () => {
 });
 
 /** `done.seconds.load number` for each value in it. */
-function fieldsOf(value: unknown, at: string): readonly string[] {
+function listFields(value: unknown, at: string): readonly string[] {
   if (Array.isArray(value)) {
-    return [`${at} array`, ...value.flatMap((each) => fieldsOf(each, `${at}[]`))];
+    return [`${at} array`, ...value.flatMap((each) => listFields(each, `${at}[]`))];
   }
   if (typeof value !== 'object' || value === null) {
     return [`${at} ${value === null ? 'null' : typeof value}`];
   }
-  return Object.entries(value).flatMap(([name, each]) => fieldsOf(each, `${at}.${name}`));
+  return Object.entries(value).flatMap(([name, each]) => listFields(each, `${at}.${name}`));
 }
 
 const lines = (count: number, line: (i: number) => string) =>
@@ -132,7 +132,7 @@ for (const subject of [...released.keys()].filter((each) => each.startsWith('$ '
     const events = out.trimEnd().split('\n');
     const fields = events.flatMap((line) => {
       const { event, ...values } = JSON.parse(line) as { readonly event: string };
-      return fieldsOf(values, event);
+      return listFields(values, event);
     });
     hold(subject, [...new Set(fields)]);
   });

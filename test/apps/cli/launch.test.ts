@@ -2,10 +2,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
-import { parse } from '../../../src/apps/cli/arguments/parse.ts';
-import { fakeModels, sent } from '../../helpers/fake-models.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
+import { fakeModels, jsonRoundTrip } from '../../helpers/fake-models.ts';
 
-const request = (line: string) => parse(line.split(' '), fakeModels);
+const request = (line: string) => parseCommandLine(line.split(' '), fakeModels);
 
 function launched(line: string) {
   const found = request(line);
@@ -37,7 +37,7 @@ for (const [line, expected] of valid) {
   test(`perpetuum launch ${line} -- train mlr a`, () => {
     const { launch, train } = launched(`launch ${line} -- train mlr a --threads 3`);
     const rest = ['train', 'mlr', 'a', '--threads', '3'];
-    assert.equal(sent(launch), sent({ ...plain, ...expected, line: rest }));
+    assert.equal(jsonRoundTrip(launch), jsonRoundTrip({ ...plain, ...expected, line: rest }));
     assert.equal([train.job.command, train.threads], ['train', 3]);
   });
 }
@@ -70,7 +70,7 @@ test('how long hosts wait for each other, in seconds', () => {
 test('train: options about other hosts', () => {
   const line = 'train mlr a --host-rank 1 --world-size 2 --master h:9 --secret f --insecure';
   const found = request(line);
-  assert.equal(sent(found.kind === 'job' && found.join), {
+  assert.equal(jsonRoundTrip(found.kind === 'job' && found.join), {
     rank: 1,
     size: 2,
     master: 'h:9',
@@ -80,17 +80,18 @@ test('train: options about other hosts', () => {
 });
 
 const example = 'for example perpetuum launch --local 2 -- train mlr data.csv';
-const one = 'perpetuum launch needs one of --local N, -H a:2,b:2, --hosts FILE and --kubernetes N';
+const needsHosts =
+  'perpetuum launch needs one of --local N, -H a:2,b:2, --hosts FILE and --kubernetes N';
 const elsewhere = `${example}; other commands work on one machine, without launch`;
 const invalid: readonly (readonly [string, string, string])[] = [
   ['launch', 'perpetuum launch needs a train line behind --', example],
   ['launch --local 2', 'perpetuum launch needs a train line behind --', example],
   ['launch --local 2 --', 'perpetuum launch needs a train line behind --', example],
-  ['launch train mlr a', `${one}, got none`, example],
+  ['launch train mlr a', `${needsHosts}, got none`, example],
   ['launch --local 2 mlr a', 'perpetuum launch launches train, got "mlr"', elsewhere],
   ['launch x -- train mlr a', 'perpetuum launch takes no arguments before --, got "x"', example],
-  ['launch -- train mlr a', `${one}, got none`, example],
-  ['launch --local 2 -H a -- train mlr a', `${one}, got 2`, example],
+  ['launch -- train mlr a', `${needsHosts}, got none`, example],
+  ['launch --local 2 -H a -- train mlr a', `${needsHosts}, got 2`, example],
   ['launch --local 2 -- predict m a', 'perpetuum launch launches train, got "predict"', elsewhere],
   [
     'launch --local 2 -- evaluate m a',

@@ -53,18 +53,18 @@ function start(program: string, line: string, environment: NodeJS.ProcessEnv = {
       resolve({ code, signal, out, err });
     });
   });
-  const seen = (text: string) =>
+  const waitForText = (text: string) =>
     new Promise<void>((resolve, reject) => {
-      const look = () => {
+      const check = () => {
         if (!err.includes(text) && !over) return;
-        waiting.delete(look);
+        waiting.delete(check);
         if (err.includes(text)) resolve();
         else reject(new Error(`ended without "${text}": ${err.slice(0, 2000)}`));
       };
-      waiting.add(look);
-      look();
+      waiting.add(check);
+      check();
     });
-  return { child, ended, seen, hostPid: () => Number(/^pid (\d+)$/m.exec(err)?.[1]) };
+  return { child, ended, seen: waitForText, hostPid: () => Number(/^pid (\d+)$/m.exec(err)?.[1]) };
 }
 
 const fake = (line: string, environment?: NodeJS.ProcessEnv) =>
@@ -174,7 +174,7 @@ for (const [name, exitCode] of [
   ['SIGHUP', 129],
 ] as const) {
   for (const job of some(['endless', 'deaf', 'blocked'], name === 'SIGTERM' ? 2 : 1)) {
-    test(`${name} to the guardian (${job}): exit ${exitCode}, no process left`, async () => {
+    test(`${name} to the monitor (${job}): exit ${exitCode}, no process left`, async () => {
       const run = fake(`train mlr ${job} --json`);
       await run.seen('10 rows');
       run.child.kill(name);
@@ -209,7 +209,7 @@ longTest('a host that says nothing is killed, too', async () => {
 });
 
 for (const job of ['endless', 'deaf', 'flood']) {
-  test(`the guardian is killed by SIGKILL (${job}): the host goes, too`, async () => {
+  test(`the monitor is killed by SIGKILL (${job}): the host goes, too`, async () => {
     const run = fake(`train mlr ${job}`);
     // Two ways to standard error: either may come first.
     await run.seen('pid ');
@@ -220,7 +220,7 @@ for (const job of ['endless', 'deaf', 'flood']) {
   });
 }
 
-test('Ctrl-C to the whole group: the guardian decides', async () => {
+test('Ctrl-C to the whole group: the monitor decides', async () => {
   const run = fake('train mlr endless');
   await run.seen('pid ');
   await run.seen('10 rows');
@@ -244,7 +244,7 @@ test('| head: a reader that goes away ends the run without a word', async () => 
 test('predictions of several times the pieces that standard output may hold all arrive', async () => {
   const { code, out, err } = await fake('predict m rows --quiet').ended;
   assert.is(code, 0, err);
-  assert.is(out.length, 3 * limits.outputPiecesMax * 80_000);
+  assert.is(out.length, 3 * limits.outputChunksMax * 80_000);
 });
 
 test('usage errors: exit 2, on stderr; with --json on stdout, too', async () => {

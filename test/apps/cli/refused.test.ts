@@ -2,15 +2,15 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
-import { parse } from '../../../src/apps/cli/arguments/parse.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { fakeModels } from '../../helpers/fake-models.ts';
 
 /** Splits on spaces; no argument of these tests has one. */
-const request = (line: string) => parse(line === '' ? [] : line.split(' '), fakeModels);
+const request = (line: string) => parseCommandLine(line === '' ? [] : line.split(' '), fakeModels);
 
 const explains = 'explains all options';
 const trainHelp = `perpetuum train mlr --help all ${explains}`;
-const ownPath = 'a program of your own ends in .js, .mjs or .ts';
+const customPathHint = 'a program of your own ends in .js, .mjs or .ts';
 const lists = 'perpetuum --help lists the commands';
 const finds = 'perpetuum train auto data.csv finds a model for a table';
 
@@ -29,17 +29,17 @@ const invalid: readonly (readonly [string, string, string])[] = [
   [
     'train mrl a',
     'there is no model "mrl": did you mean mlr?',
-    `perpetuum models lists the models\n${ownPath}`,
+    `perpetuum models lists the models\n${customPathHint}`,
   ],
   [
     'train softmax a',
     'there is no model "softmax": did you mean mlr?',
-    `perpetuum models lists the models\n${ownPath}`,
+    `perpetuum models lists the models\n${customPathHint}`,
   ],
   [
     'train data.csv',
     'there is no model "data.csv"',
-    `${finds}\nperpetuum models lists the models\n${ownPath}`,
+    `${finds}\nperpetuum models lists the models\n${customPathHint}`,
   ],
   [
     'train mlr',

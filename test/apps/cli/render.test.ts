@@ -1,28 +1,43 @@
 // The output of a run: on a terminal, on a pipe, as JSON, and for errors.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { bytesText, metricText, numberText, quoted, valuesText } from '../../../src/base/format.ts';
+import {
+  formatBytes,
+  formatMetric,
+  formatNumber,
+  quoteArgument,
+  formatValues,
+} from '../../../src/base/format.ts';
 import {
   checkHugePages,
   checkNode,
   checkTraining,
-  doctorText,
+  formatChecks,
   isReady,
-  reclaimable,
+  parseReclaimableBytes,
   runChecks,
 } from '../../../src/apps/cli/commands/doctor.ts';
-import { failureText, Renderer } from '../../../src/apps/cli/render.ts';
-import { resultText } from '../../../src/apps/cli/result.ts';
-import { parse } from '../../../src/apps/cli/arguments/parse.ts';
-import type { View } from '../../../src/apps/cli/arguments/request.ts';
+import { formatFailure, Renderer } from '../../../src/apps/cli/render.ts';
+import { formatResult } from '../../../src/apps/cli/result.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
+import type { OutputFlags } from '../../../src/apps/cli/arguments/request.ts';
 import type { Job, TrainDone } from '../../../src/jobs/job.ts';
 import { fakeModels } from '../../helpers/fake-models.ts';
 import { TerminalScreen } from '../../helpers/screen.ts';
 
-const plain: View = { json: false, details: false, quiet: false, verbose: false, noColor: false };
+const plain: OutputFlags = {
+  json: false,
+  details: false,
+  quiet: false,
+  verbose: false,
+  noColor: false,
+};
 
 /** A renderer over strings and a clock that the test moves. */
-function screen(view: Partial<View> = {}, has: { terminal?: boolean; color?: boolean } = {}) {
+function screen(
+  view: Partial<OutputFlags> = {},
+  has: { terminal?: boolean; color?: boolean } = {},
+) {
   const now = { ms: 0, out: '', err: '' };
   const { terminal = false, color = false } = has;
   const renderer = new Renderer(
@@ -42,7 +57,7 @@ function screen(view: Partial<View> = {}, has: { terminal?: boolean; color?: boo
 }
 
 function trainJob(line: string): Job {
-  const request = parse(line.split(' '), fakeModels);
+  const request = parseCommandLine(line.split(' '), fakeModels);
   if (request.kind !== 'job') throw new Error('not a job');
   return request.job;
 }
@@ -116,7 +131,7 @@ test('pipe: at most one line a second, and the last', () => {
 
 test('terminal: one line in its place, cut to the width, below all text', () => {
   const { renderer, now, clock } = screen({}, { terminal: true });
-  const seen = () => {
+  const renderScreen = () => {
     const terminal = new TerminalScreen(40);
     terminal.write(now.err);
     return terminal.text.split('\n');
@@ -124,17 +139,17 @@ test('terminal: one line in its place, cut to the width, below all text', () => 
   clock(1);
   now.ms = 50;
   clock(2);
-  assert.equal(seen(), ['clock 1, pass 1 of 9, 0.00 s']);
+  assert.equal(renderScreen(), ['clock 1, pass 1 of 9, 0.00 s']);
   now.ms = 200;
   clock(1_000_000);
-  assert.equal(seen(), ['clock 1000000, pass 1000000 of 9, 0.20']);
+  assert.equal(renderScreen(), ['clock 1000000, pass 1000000 of 9, 0.20']);
   renderer.show({ kind: 'log', thread: 1, line: 'hi' });
-  assert.equal(seen(), ['[worker 1] hi', 'clock 1000000, pass 1000000 of 9, 0.20']);
-  renderer.foreign('half a ');
-  renderer.foreign('line\n');
-  assert.equal(seen().slice(1), ['half a line', 'clock 1000000, pass 1000000 of 9, 0.20']);
+  assert.equal(renderScreen(), ['[worker 1] hi', 'clock 1000000, pass 1000000 of 9, 0.20']);
+  renderer.passThrough('half a ');
+  renderer.passThrough('line\n');
+  assert.equal(renderScreen().slice(1), ['half a line', 'clock 1000000, pass 1000000 of 9, 0.20']);
   renderer.failure({ code: 'ERR_DATA', message: 'bad' }, 3);
-  assert.equal(seen().slice(1), ['half a line', 'perpetuum: ERR_DATA bad']);
+  assert.equal(renderScreen().slice(1), ['half a line', 'perpetuum: ERR_DATA bad']);
 });
 
 test('quiet: no progress, no facts; warnings stay', () => {
@@ -188,7 +203,7 @@ test('json: an error is an event, too', () => {
 test('errors: hint on a line of its own; stack with --verbose and for bugs alone', () => {
   const stack = 'Error: no\n    at there (file.js:1:2)';
   const text = (code: 'ERR_DATA' | 'ERR_INTERNAL', verbose: boolean) =>
-    failureText({ code, message: 'no\ntry this', stack }, { verbose, color: false });
+    formatFailure({ code, message: 'no\ntry this', stack }, { verbose, color: false });
   assert.is(text('ERR_DATA', false), 'perpetuum: ERR_DATA no\n  try this\n');
   const full = 'no\n  try this\n    at there (file.js:1:2)\n';
   assert.is(text('ERR_DATA', true), `perpetuum: ERR_DATA ${full}`);
@@ -197,7 +212,7 @@ test('errors: hint on a line of its own; stack with --verbose and for bugs alone
 
 test('colours: only when the screen has them', () => {
   const fault = { code: 'ERR_DATA', message: 'no' } as const;
-  assert.ok(failureText(fault, { verbose: false, color: true }).includes('\x1b['));
+  assert.ok(formatFailure(fault, { verbose: false, color: true }).includes('\x1b['));
   for (const color of [true, false]) {
     const { renderer, now } = screen({}, { terminal: true, color });
     renderer.show({ kind: 'warning', text: 'careful' });
@@ -209,7 +224,7 @@ const detailed = { width: 80, details: true };
 
 test('result of train: readable, with the next command', () => {
   const job = trainJob('train mlr a --test t.csv --format csv --no-header --delimiter tab');
-  assert.equal(resultText({ command: 'train', result }, job, detailed).split('\n'), [
+  assert.equal(formatResult({ command: 'train', result }, job, detailed).split('\n'), [
     '  test accuracy  84.93 %',
     '  test loss      0.33',
     '',
@@ -242,7 +257,7 @@ test('result of train: a relative tolerance says of what; a path shows what was 
     standardError: 0.125,
   }));
   const read = (changes: Partial<TrainDone>) =>
-    resultText(
+    formatResult(
       { command: 'train', result: { ...result, ...changes } },
       trainJob('train mlr a'),
       detailed,
@@ -264,7 +279,7 @@ test('result of train: a relative tolerance says of what; a path shows what was 
 test('result of train: not converged names the remedy; nothing saved says how', () => {
   const none = { converged: false, stalenessHistogram: [], out: null } as const;
   const read = (changes: Partial<TrainDone>) =>
-    resultText(
+    formatResult(
       { command: 'train', result: { ...result, ...none, ...changes } },
       trainJob('train mlr a'),
       detailed,
@@ -284,14 +299,17 @@ test('result of train: not converged names the remedy; nothing saved says how', 
 });
 
 test('numbers as people read them', () => {
-  assert.equal([numberText(1 / 3), numberText(1e-9), numberText(NaN)], ['0.333333', '1e-9', 'NaN']);
-  assert.equal([bytesText(0), bytesText(999), bytesText(1.25e9)], ['0 B', '999 B', '1.3 GB']);
-  assert.is(metricText('accuracy', 0.5), '50.00 %');
-  assert.is(metricText('rmse', 0.5), '0.5');
-  assert.is(valuesText({ pass: 2, passes: 4, objective: 0.25 }), 'pass 2 of 4, objective 0.25');
-  assert.is(quoted("it's", false), `'it'\\''s'`);
-  assert.is(quoted('C:\\my data\\a.csv', true), '"C:\\my data\\a.csv"');
-  assert.is(quoted('C:\\data\\a.csv', true), 'C:\\data\\a.csv');
+  assert.equal(
+    [formatNumber(1 / 3), formatNumber(1e-9), formatNumber(NaN)],
+    ['0.333333', '1e-9', 'NaN'],
+  );
+  assert.equal([formatBytes(0), formatBytes(999), formatBytes(1.25e9)], ['0 B', '999 B', '1.3 GB']);
+  assert.is(formatMetric('accuracy', 0.5), '50.00 %');
+  assert.is(formatMetric('rmse', 0.5), '0.5');
+  assert.is(formatValues({ pass: 2, passes: 4, objective: 0.25 }), 'pass 2 of 4, objective 0.25');
+  assert.is(quoteArgument("it's", false), `'it'\\''s'`);
+  assert.is(quoteArgument('C:\\my data\\a.csv', true), '"C:\\my data\\a.csv"');
+  assert.is(quoteArgument('C:\\data\\a.csv', true), 'C:\\data\\a.csv');
 });
 
 test('doctor: a model that could not be trained is a failed check, with its remedy', async () => {
@@ -299,8 +317,8 @@ test('doctor: a model that could not be trained is a failed check, with its reme
   assert.equal(good, { state: 'ok', what: 'training', found: 'mlr on 2 threads in 0.3 s' });
   const bad = await checkTraining(() => Promise.reject(new Error('ERR_LIMIT no room\nmake room')));
   assert.not(isReady([good, bad]));
-  assert.ok(doctorText([good, bad]).includes('ERR_LIMIT no room\n'), doctorText([bad]));
-  assert.ok(doctorText([good, bad]).includes(' make room\n'), doctorText([bad]));
+  assert.ok(formatChecks([good, bad]).includes('ERR_LIMIT no room\n'), formatChecks([bad]));
+  assert.ok(formatChecks([good, bad]).includes(' make room\n'), formatChecks([bad]));
 });
 
 test('doctor: memory of a Mac is what its caches give back, too', () => {
@@ -313,8 +331,8 @@ test('doctor: memory of a Mac is what its caches give back, too', () => {
     'Pages wired down:                        100000.',
     'Pages purgeable:                             10.',
   ].join('\n');
-  assert.is(reclaimable(text), 16384 * (61996 + 377102 + 1000 + 10));
-  assert.is(reclaimable('no such command'), undefined);
+  assert.is(parseReclaimableBytes(text), 16384 * (61996 + 377102 + 1000 + 10));
+  assert.is(parseReclaimableBytes('no such command'), undefined);
 });
 
 test('doctor: verdict and advice', () => {
@@ -326,9 +344,9 @@ test('doctor: verdict and advice', () => {
   assert.is(checkHugePages(undefined).state, 'ok');
   assert.not(isReady([checkNode('18.0.0')]));
   const checks = runChecks();
-  assert.ok(isReady(checks), doctorText(checks));
+  assert.ok(isReady(checks), formatChecks(checks));
   for (const word of ['cores', 'memory', 'SIMD', 'relaxed SIMD', 'shared memory', 'free disk']) {
-    assert.ok(doctorText(checks).includes(word), word);
+    assert.ok(formatChecks(checks).includes(word), word);
   }
 });
 

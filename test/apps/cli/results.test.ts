@@ -1,17 +1,17 @@
 // Results as people read them: whole texts at 80 columns.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parse } from '../../../src/apps/cli/arguments/parse.ts';
-import { resultText } from '../../../src/apps/cli/result.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
+import { formatResult } from '../../../src/apps/cli/result.ts';
 import type { JobDone, TrainDone } from '../../../src/jobs/job.ts';
-import { judgeNumbers } from '../../../src/models/metrics/numbers.ts';
-import { metricsIn, type Report } from '../../../src/models/metrics/report.ts';
+import { evaluateNumbers } from '../../../src/models/metrics/numbers.ts';
+import { extractMetrics, type Report } from '../../../src/models/metrics/report.ts';
 import type { TopicsListing } from '../../../src/models/core/listings.ts';
 import type { Explanation } from '../../../src/models/explain/explanation.ts';
 import { metricName } from '../../../src/tools/dashboard/reading/progress.ts';
 import { fakeModels } from '../../helpers/fake-models.ts';
-import { judgeClasses } from '../../helpers/judge-classes.ts';
-import type { Unseen } from '../../../src/jobs/unseen-types.ts';
+import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
+import type { HoldoutEvaluation } from '../../../src/jobs/holdout-types.ts';
 
 const done: TrainDone = {
   model: 'logistic',
@@ -39,29 +39,29 @@ const done: TrainDone = {
 const label = { name: 'churned', at: 8, classes: ['no', 'yes'] };
 
 function train(changes: Partial<TrainDone>, line = 'train mlr a', details = false): string {
-  const request = parse(line.split(' '), fakeModels);
+  const request = parseCommandLine(line.split(' '), fakeModels);
   if (request.kind !== 'job') throw new Error('not a job');
   const result = { ...done, ...changes };
-  return resultText({ command: 'train', result }, request.job, { width: 80, details });
+  return formatResult({ command: 'train', result }, request.job, { width: 80, details });
 }
 
-/** A report of so many rows of each class, said to be of each. */
-function reportOf(classes: readonly string[], counts: readonly (readonly number[])[]): Report {
+/** A report from a confusion matrix: counts by true and predicted class. */
+function createReport(classes: readonly string[], counts: readonly (readonly number[])[]): Report {
   const pairs = counts.flatMap((row, truth) =>
     row.flatMap((rows, best) => Array.from({ length: rows }, () => [truth, best] as const)),
   );
-  return judgeClasses({
+  return evaluateAllClasses({
     classes,
     truth: Int32Array.from(pairs, ([truth]) => truth),
     best: Int32Array.from(pairs, ([, best]) => best),
   })!;
 }
 
-const heldBack = (report: Report): Unseen => {
-  return { from: 'held back', metrics: metricsIn(report), report, folds: 1 };
+const createHoldout = (report: Report): HoldoutEvaluation => {
+  return { from: 'held back', metrics: extractMetrics(report), report, folds: 1 };
 };
 
-const churned = reportOf(
+const churned = createReport(
   ['no', 'yes'],
   [
     [483, 58],
@@ -69,8 +69,8 @@ const churned = reportOf(
   ],
 );
 
-test('train: with --cost, what its mistakes cost beside the cheaper plain guess', () => {
-  const unseen = heldBack({ ...churned, wanted: 'yes' } as typeof churned);
+test('train: with --cost, what its mistakes cost beside the cheaper baseline', () => {
+  const unseen = createHoldout({ ...churned, wanted: 'yes' } as typeof churned);
   // 157 are missed, and 58 are false alarms; 541 are "no".
   assert.match(
     train({ unseen }, 'train mlr a --cost fn=5,fp=1'),
@@ -79,8 +79,8 @@ test('train: with --cost, what its mistakes cost beside the cheaper plain guess'
   assert.not.match(train({ unseen }), 'cost');
 });
 
-test('train: two classes beside a plain guess, and what comes next', () => {
-  const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: heldBack(churned) });
+test('train: two classes beside a baseline, and what comes next', () => {
+  const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: createHoldout(churned) });
   assert.is(
     text,
     `Predicts churned (no or yes) from 7 columns.
@@ -102,13 +102,13 @@ Next:  perpetuum explain churn        what decides?
 });
 
 test('train: the next command has rows where explain needs them', () => {
-  const request = parse(['train', 'mlr', 'a'], fakeModels);
+  const request = parseCommandLine(['train', 'mlr', 'a'], fakeModels);
   if (request.kind !== 'job' || request.job.command !== 'train') throw new Error('not a training');
   const { job } = request;
   const next = (changes: Partial<TrainDone>, options = {}) => {
     const result = { ...done, ...changes };
     const layout = { width: 80, details: false };
-    const text = resultText({ command: 'train', result }, { ...job, options }, layout);
+    const text = formatResult({ command: 'train', result }, { ...job, options }, layout);
     return /perpetuum explain .*/.exec(text)?.[0];
   };
   const alone = 'perpetuum explain churn        what decides?';
@@ -119,101 +119,107 @@ test('train: the next command has rows where explain needs them', () => {
   assert.is(next({ model: 'auto', chosen: { model: 'neighbours', options: {} } }), byRows);
 });
 
-test('train: a model that is no better than a guess is named so', () => {
-  const report = reportOf(
+test('train: a model that is no better than the baseline is flagged', () => {
+  const report = createReport(
     ['no', 'yes'],
     [
       [540, 1],
       [258, 1],
     ],
   );
-  const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: heldBack(report) });
+  const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: createHoldout(report) });
   assert.match(
     text,
     'no better than the plain guess: the columns seem to say nothing about\n"churned".',
   );
-  const good = train({ learnt: { rows: 4000, columns: 7, label }, unseen: heldBack(churned) });
+  const good = train({ learnt: { rows: 4000, columns: 7, label }, unseen: createHoldout(churned) });
   assert.not.match(good, 'no better');
 });
 
-test('train: a rare class is told by its rows and its ranking, not by the share that is right', () => {
-  const judged = (rare: number, shift: number, folds = 1) => {
+test('train: a rare class is described by its rows and its ranking, not by the share that is right', () => {
+  const renderResult = (rare: number, shift: number, folds = 1) => {
     const truth = Int32Array.from({ length: 2000 }, (_, i) => (i < rare ? 1 : 0));
     const chances = [...truth].map((y, i) => 0.01 + 0.2 * ((i % 7) / 7) + shift * y);
     const probabilities = Float32Array.from(chances.flatMap((p) => [1 - p, p]));
     const best = new Int32Array(2000);
-    const report = judgeClasses({ classes: ['no', 'yes'], truth, best, probabilities })!;
-    const unseen = { ...heldBack(report), folds };
+    const report = evaluateAllClasses({ classes: ['no', 'yes'], truth, best, probabilities })!;
+    const unseen = { ...createHoldout(report), folds };
     const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen });
     return text.replaceAll('\n', ' ');
   };
-  assert.match(judged(6, 0), /Only 6 rows of these are "yes": too few .* --cross-validate 5 tries/);
-  assert.not.match(judged(6, 0, 5), '--cross-validate');
   assert.match(
-    judged(60, 0.2),
+    renderResult(6, 0),
+    /Only 6 rows of these are "yes": too few .* --cross-validate 5 tries/,
+  );
+  assert.not.match(renderResult(6, 0, 5), '--cross-validate');
+  assert.match(
+    renderResult(60, 0.2),
     /curve 1.00\), but gives few .* --cost fn=10,fp=1 --positive yes says/,
   );
-  assert.match(judged(60, 0), 'the columns seem to say nothing');
+  assert.match(renderResult(60, 0), 'the columns seem to say nothing');
 });
 
 test('train: numbers of which a few large ones decide alone have another loss', () => {
-  const judged = (power: number) => {
+  const renderResult = (power: number) => {
     const truth = Float64Array.from({ length: 200 }, (_, i) => Math.exp((power * i) / 200));
-    const report = judgeNumbers(
+    const report = evaluateNumbers(
       truth,
       truth.map((y) => 1.3 * y),
     )!;
-    const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: heldBack(report) });
+    const text = train({
+      learnt: { rows: 4000, columns: 7, label },
+      unseen: createHoldout(report),
+    });
     return text.replaceAll('\n', ' ');
   };
-  assert.match(judged(12), /"churned" is 100 times its median or more, .* --loss tweedie/);
-  assert.not.match(judged(4), '--loss tweedie');
+  assert.match(renderResult(12), /"churned" is 100 times its median or more, .* --loss tweedie/);
+  assert.not.match(renderResult(4), '--loss tweedie');
 });
 
 test('train: a model that is hardly ever wrong is questioned', () => {
-  const judged = (wrong: number) => {
-    const report = reportOf(
+  const renderResult = (wrong: number) => {
+    const report = createReport(
       ['no', 'yes'],
       [
         [540, 1],
         [wrong, 259 - wrong],
       ],
     );
-    return train({ learnt: { rows: 4000, columns: 7, label }, unseen: heldBack(report) });
+    return train({ learnt: { rows: 4000, columns: 7, label }, unseen: createHoldout(report) });
   };
-  assert.match(judged(1), 'almost perfect. Does a column follow from "churned"');
-  assert.not.match(judged(9), 'almost perfect');
+  assert.match(renderResult(1), 'almost perfect. Does a column follow from "churned"');
+  assert.not.match(renderResult(9), 'almost perfect');
 });
 
 test('train: what holds for rows drawn at random is not said of others', () => {
-  const said = (by: 'time' | 'group' | 'copies') => {
+  const renderSplit = (by: 'time' | 'group' | 'copies') => {
     const report = churned;
     const others =
       by === 'copies'
         ? { by, copies: 1200, rows: 4000, report }
         : { by, column: 'sold on', report };
-    const unseen = { ...heldBack(churned), others };
+    const unseen = { ...createHoldout(churned), others };
     return train({ unseen }).replaceAll('\n', ' ');
   };
-  assert.match(said('time'), 'Later rows, by "sold on", are harder to predict. Right');
-  assert.match(said('time'), "count on this. --time 'sold on' tries models so.");
-  assert.match(said('copies'), '1,200 of 4,000 rows are copies of others. Right for');
-  assert.match(said('group'), `Rows of the same "sold on" tell each other's answer`);
-  assert.match(said('group'), "count on this. --group 'sold on' tries models so.");
+  assert.match(renderSplit('time'), 'Later rows, by "sold on", are harder to predict. Right');
+  assert.match(renderSplit('time'), "count on this. --time 'sold on' tries models so.");
+  assert.match(renderSplit('copies'), '1,200 of 4,000 rows are copies of others. Right for');
+  assert.match(renderSplit('group'), `Rows of the same "sold on" tell each other's answer`);
+  assert.match(renderSplit('group'), "count on this. --group 'sold on' tries models so.");
 });
 
-test('train: a test on rows that it has learnt from says so', () => {
-  const unseen = { ...heldBack(churned), from: 'files' as const, learntFrom: 700 };
+test('train: a test on training rows says so', () => {
+  const unseen = { ...createHoldout(churned), from: 'files' as const, learntFrom: 700 };
   const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen });
   assert.match(text, '700 of these rows are among those that it learnt from');
 });
 
 test('--quiet: the scores of a training, without advice; no files that were written', () => {
-  const request = parse('train mlr a --quiet'.split(' '), fakeModels);
+  const request = parseCommandLine('train mlr a --quiet'.split(' '), fakeModels);
   if (request.kind !== 'job') throw new Error('not a job');
   const look = { width: 80, details: false };
   const both = (result: JobDone) =>
-    [false, true].map((quiet) => resultText(result, request.job, { ...look, quiet }));
+    [false, true].map((quiet) => formatResult(result, request.job, { ...look, quiet }));
   const [loud = '', quiet] = both({ command: 'train', result: { ...done, out: 'm' } });
   assert.match(loud, /Saved in m, .*\n\nNext: /s);
   assert.is(quiet, '  train accuracy  80.00 %\n');
@@ -237,9 +243,12 @@ test('--quiet: the scores of a training, without advice; no files that were writ
 
 test('evaluate: the mean of squared distances is named so', () => {
   const metrics = { inertia: 12, meanDistance: 3 };
-  const request = parse(['evaluate', 'm', 'a'], fakeModels);
+  const request = parseCommandLine(['evaluate', 'm', 'a'], fakeModels);
   if (request.kind !== 'job') throw new Error('not a job');
-  const text = resultText({ command: 'evaluate', model: 'kmeans', rows: 4, metrics }, request.job);
+  const text = formatResult(
+    { command: 'evaluate', model: 'kmeans', rows: 4, metrics },
+    request.job,
+  );
   assert.match(text, /meanSquaredDistance +3\n/);
   assert.is(metricName('meanDistance'), 'mean squared distance');
 });
@@ -260,12 +269,17 @@ How good is it on rows that it has not seen? --test 20% holds some back.
 });
 
 test('train: rows of a file, parts that differ, an end that came early', () => {
-  const folds = { ...heldBack(churned), folds: 5, metric: 'accuracy', scores: [0.7, 0.76, 0.71] };
+  const folds = {
+    ...createHoldout(churned),
+    folds: 5,
+    metric: 'accuracy',
+    scores: [0.7, 0.76, 0.71],
+  };
   assert.match(
     train({ unseen: folds }),
     'Tested 5 times, each on another part of the rows: accuracy 70.0 % to 76.0 %',
   );
-  const files = { ...heldBack(churned), from: 'files' as const };
+  const files = { ...createHoldout(churned), from: 'files' as const };
   assert.match(train({ unseen: files }, 'train mlr a --test b.csv'), 'of 800 rows of b.csv;');
   assert.match(train({ stoppedEarly: 'SIGTERM' }), 'Ended by SIGTERM, after 9 passes.');
   const open = train({ converged: false });
@@ -277,17 +291,17 @@ test('evaluate: many classes, the largest first', () => {
   const counts = classes.map((_, i) =>
     classes.map((__, j) => (i === j ? 10 + i : i === 11 && j === 0 ? 4 : 0)),
   );
-  const report = reportOf(classes, counts);
+  const report = createReport(classes, counts);
   const evaluated = {
     command: 'evaluate',
     model: 'mlr',
     rows: report.rows,
-    metrics: metricsIn(report),
+    metrics: extractMetrics(report),
     report,
   } as const;
-  const request = parse(['evaluate', 'm', 'a'], fakeModels);
+  const request = parseCommandLine(['evaluate', 'm', 'a'], fakeModels);
   if (request.kind !== 'job') throw new Error('not a job');
-  const text = resultText(evaluated, request.job);
+  const text = formatResult(evaluated, request.job);
   const start = `Right for 97.9 % (± 3.2 %) of 190 rows; always saying "class 11": 13.2 %
 
   class     rows  precision   recall     F1
@@ -299,7 +313,7 @@ test('evaluate: many classes, the largest first', () => {
 
 test('train: numbers, beside their mean', () => {
   const truth = Array.from({ length: 100 }, (_, i) => i);
-  const report = judgeNumbers(
+  const report = evaluateNumbers(
     truth,
     truth.map((value, i) => value + (i % 2 === 0 ? 2 : -1)),
   )!;
@@ -307,7 +321,7 @@ test('train: numbers, beside their mean', () => {
   const text = train({
     model: 'lasso',
     learnt: { rows: 400, columns: 3, label: price },
-    unseen: heldBack(report),
+    unseen: createHoldout(report),
   });
   assert.is(
     text.slice(0, text.indexOf('Saved')),
@@ -324,11 +338,11 @@ Half of them are off by less than 1.5. Root mean squared error 1.58, r2 0.997.
 
 test('evaluate: true numbers that are close together look different', () => {
   const truth = Array.from({ length: 100 }, (_, i) => 42 + i / 10_000);
-  const report = judgeNumbers(
+  const report = evaluateNumbers(
     truth,
     truth.map((value) => value + 0.001),
   )!;
-  const text = train({ model: 'lasso', unseen: heldBack(report) }, 'train mlr a', true);
+  const text = train({ model: 'lasso', unseen: createHoldout(report) }, 'train mlr a', true);
   assert.match(text, 'always saying 42.00495: by\n0.0025\n');
   assert.match(text, /\n  42 to 42\.0009 +10 +0\.001 +0\.001 high\n  42\.001 to 42\.0019 /);
 });
@@ -361,9 +375,9 @@ test('results: a simulated program without a loss has no objective, and no NaN',
     policies: [policy],
     traceHash: '',
   };
-  const request = parse(['train', 'mlr', 'a'], fakeModels);
+  const request = parseCommandLine(['train', 'mlr', 'a'], fakeModels);
   assert.ok(request.kind === 'job');
-  const text = resultText({ command: 'simulate', result }, request.job);
+  const text = formatResult({ command: 'simulate', result }, request.job);
   assert.match(text, /bsp .* none /);
   assert.not.match(text, 'NaN');
 });

@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { loadCompiled } from '../../../src/base/compiled.ts';
+import { loadCompiled } from '../../../src/base/code-cache.ts';
 import { limits } from '../../../src/base/limits.ts';
-import { areSmall } from '../../../src/base/small-files.ts';
-import { parse } from '../../../src/apps/cli/arguments/parse.ts';
+import { isInputSmall } from '../../../src/base/small-files.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { isSmallJob } from '../../../src/apps/cli/small-job.ts';
 import { models } from '../../helpers/registry.ts';
 import { some } from '../../helpers/long.ts';
@@ -24,7 +24,7 @@ const file = (name: string, text: string | Uint8Array) => {
   return join(folder, name);
 };
 
-// More than `limits.threadlessBytes`.
+// More than `limits.computeInlineBytesLimit`.
 const rows = Array.from({ length: 300 }, (_, i) => `${i % 7},${(i * i) % 11},${i % 3}`).join('\n');
 const table = file('table.csv', rows);
 const command = fileURLToPath(new URL('./cli.js', import.meta.url));
@@ -45,16 +45,16 @@ function perpetuum(...args: string[]) {
 
 test('small: a file is small by its bytes, and a compressed one may be large', () => {
   const most = 4096;
-  assert.ok(areSmall([table], most));
-  assert.ok(areSmall([table, folder], most), 'a folder is its files');
-  assert.not(areSmall([file('large.csv', '1,2\n'.repeat(most / 4 + 1))], most));
+  assert.ok(isInputSmall([table], most));
+  assert.ok(isInputSmall([table, folder], most), 'a folder is its files');
+  assert.not(isInputSmall([file('large.csv', '1,2\n'.repeat(most / 4 + 1))], most));
   const zeros = (lines: number) => [file('zeros.csv.gz', gzipSync('0,0\n'.repeat(lines)))];
-  assert.ok(areSmall(zeros(most / 4), most), 'gzip says how much there is');
-  assert.not(areSmall(zeros(most / 4 + 1), most));
+  assert.ok(isInputSmall(zeros(most / 4), most), 'gzip says how much there is');
+  assert.not(isInputSmall(zeros(most / 4 + 1), most));
   const parts = Buffer.concat([gzipSync(randomBytes(most)), gzipSync('0,0\n')]);
-  assert.not(areSmall([file('parts.csv.gz', parts)], most), 'but only of its last part');
-  assert.not(areSmall([file('some.csv.bz2', 'BZh91AY&SY')], most));
-  assert.not(areSmall([join(folder, 'nothing')], most));
+  assert.not(isInputSmall([file('parts.csv.gz', parts)], most), 'but only of its last part');
+  assert.not(isInputSmall([file('some.csv.bz2', 'BZh91AY&SY')], most));
+  assert.not(isInputSmall([join(folder, 'nothing')], most));
   for (const name of ['large.csv', 'zeros.csv.gz', 'parts.csv.gz', 'some.csv.bz2'])
     rmSync(join(folder, name));
 });
@@ -62,7 +62,7 @@ test('small: a file is small by its bytes, and a compressed one may be large', (
 test('small: models of a few passes do without threads on larger files, unless they have more to do', () => {
   const large = file('large.csv', `a,b,y\n${'1,2,3\n2,1,4\n'.repeat(limits.smallJobBytes / 8)}`);
   const isSmall = (...args: string[]) => {
-    const request = parse(['train', ...args], models);
+    const request = parseCommandLine(['train', ...args], models);
     return request.kind === 'job' && isSmallJob(request);
   };
   assert.ok(isSmall('logistic', large));
@@ -113,7 +113,7 @@ test('small: deadlines, mistakes and faults end a run as elsewhere', () => {
 });
 
 /** Source files of models in the code that a command reads. */
-function modelFilesOf(...args: string[]): readonly string[] {
+function listLoadedModelFiles(...args: string[]): readonly string[] {
   const [hook, list] = [join(folder, 'hook.cjs'), join(folder, 'read.txt')];
   const text = `const fs = require('node:fs'), { readFileSync } = fs, read = [];
 fs.readFileSync = (path, ...how) => (read.push(String(path)), readFileSync(path, ...how));
@@ -133,7 +133,7 @@ process.on('exit', () => fs.writeFileSync(${JSON.stringify(list)}, read.join('\\
 }
 
 test('small: a command loads the code of its own model alone', () => {
-  const files = modelFilesOf('train', 'lasso', table);
+  const files = listLoadedModelFiles('train', 'lasso', table);
   assert.ok(
     files.includes('linear/solvers/working-set/solver.ts'),
     'the code of the model is seen',
@@ -146,7 +146,7 @@ test('small: a command loads the code of its own model alone', () => {
   );
   // All models have some 350.
   assert.ok(files.length <= 135, `${files.length} files of models`);
-  assert.ok(modelFilesOf('train', '--help').length <= 15, 'help trains nothing');
+  assert.ok(listLoadedModelFiles('train', '--help').length <= 15, 'help trains nothing');
 });
 
 test('small: the code cache of V8 is kept, and is used for the same source only', () => {

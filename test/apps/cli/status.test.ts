@@ -15,16 +15,16 @@ const endless = ['--solver', 'sgd', '--threads', '2', '--passes', '1000000', '--
 test('status, why: a run that goes on, and one that was killed', () =>
   withFolder(async (folder) => {
     if (process.platform === 'win32') return;
-    const own = (...words: readonly string[]) =>
+    const startCommand = (...words: readonly string[]) =>
       startScript(built('cli.js'), words, undefined, ['env', `TMPDIR=${folder}`]);
     const listed = async () =>
-      lastEvent(await own('status', '--json').ended)['runs'] as readonly Listed[];
+      lastEvent(await startCommand('status', '--json').ended)['runs'] as readonly Listed[];
 
-    assert.match((await own('status').ended).out, /^No run/);
-    const none = await own('why').ended;
+    assert.match((await startCommand('status').ended).out, /^No run/);
+    const none = await startCommand('why').ended;
     assert.is(none.code, 2, none.err);
 
-    const run = own('train', 'mlr', exampleData('a9a.gz'), ...endless);
+    const run = startCommand('train', 'mlr', exampleData('a9a.gz'), ...endless);
     const { pid } = run.child;
     while (
       run.child.exitCode === null &&
@@ -33,7 +33,7 @@ test('status, why: a run that goes on, and one that was killed', () =>
       await sleep(50);
     const [live] = await listed();
     assert.equal([live?.pid, live?.state, live?.model], [pid, 'training', 'mlr']);
-    const why = await own('why', `${pid}`).ended;
+    const why = await startCommand('why', `${pid}`).ended;
     assert.match(why.out, /^run \d+, mlr: training, /);
 
     const runs = join(folder, `perpetuum-${process.getuid?.()}`, 'runs');
@@ -48,7 +48,7 @@ test('status, why: a run that goes on, and one that was killed', () =>
       (await listed()).map(({ pid: of, state }) => [of, state]),
       [[pid, 'killed']],
     );
-    assert.match((await own('why').ended).out, /killed/);
+    assert.match((await startCommand('why').ended).out, /killed/);
   }));
 
 test.run();

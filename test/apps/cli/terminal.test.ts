@@ -2,15 +2,15 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toFault } from '../../../src/base/errors.ts';
-import { helpText, modelsText } from '../../../src/apps/cli/arguments/help.ts';
+import { formatHelp, formatModelList } from '../../../src/apps/cli/arguments/help.ts';
 import { commandNames } from '../../../src/apps/cli/arguments/commands.ts';
-import { parse } from '../../../src/apps/cli/arguments/parse.ts';
-import { inspectionText } from '../../../src/apps/cli/inspection.ts';
-import { failureText } from '../../../src/apps/cli/render.ts';
-import { widthMax } from '../../../src/apps/cli/results/aligned.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
+import { formatInspection } from '../../../src/apps/cli/inspection.ts';
+import { formatFailure } from '../../../src/apps/cli/render.ts';
+import { widthMax } from '../../../src/apps/cli/results/text-layout.ts';
 import type { Inspection } from '../../../src/data/inspect.ts';
 import { trainable } from '../../helpers/registry.ts';
-import { holdGolden } from '../../helpers/golden.ts';
+import { assertGolden } from '../../helpers/golden.ts';
 
 const table: Inspection = {
   path: 'customers.csv',
@@ -77,17 +77,17 @@ const table: Inspection = {
 };
 
 /** The output of `perpetuum LINE` in a terminal of `columns` columns, or the reason why it refuses the line. */
-function said(line: string, columns: number): string {
-  if (line === 'models') return modelsText(trainable, columns);
+function renderOutput(line: string, columns: number): string {
+  if (line === 'models') return formatModelList(trainable, columns);
   try {
-    const request = parse(line.split(' '), trainable);
-    if (request.kind === 'help') return helpText(request.topic, columns);
+    const request = parseCommandLine(line.split(' '), trainable);
+    if (request.kind === 'help') return formatHelp(request.topic, columns);
   } catch (error) {
     const width = Math.min(columns, widthMax);
-    return failureText(toFault(error), { verbose: false, color: false, width });
+    return formatFailure(toFault(error), { verbose: false, color: false, width });
   }
   const look = { width: Math.min(columns, widthMax), details: line.endsWith('--details') };
-  return inspectionText(table, look);
+  return formatInspection(table, look);
 }
 
 const shown = [
@@ -105,8 +105,8 @@ const shown = [
 
 for (const columns of [60, 80, 120]) {
   test(`terminal: ${columns} columns`, () => {
-    const texts = shown.map((line) => `$ perpetuum ${line}\n${said(line, columns)}`);
-    holdGolden(`terminal/${columns}.txt`, texts.join('\n'));
+    const texts = shown.map((line) => `$ perpetuum ${line}\n${renderOutput(line, columns)}`);
+    assertGolden(`terminal/${columns}.txt`, texts.join('\n'));
   });
 }
 
@@ -118,7 +118,7 @@ const lines = subjects.flatMap((subject) => {
 test('terminal: no line is wider than the terminal, from 60 columns on', () => {
   for (const line of [...shown, ...lines]) {
     for (let columns = 60; columns <= 104; columns += 4) {
-      const wide = said(line, columns)
+      const wide = renderOutput(line, columns)
         .split('\n')
         .filter((row) => [...row].length > columns);
       assert.equal(wide, [], `${line} at ${columns}`);
@@ -128,30 +128,30 @@ test('terminal: no line is wider than the terminal, from 60 columns on', () => {
 
 test('terminal: help of any width has the same words', () => {
   for (const line of ['models', ...lines]) {
-    const words = (columns: number) => said(line, columns).replaceAll(/( \\)?\s+/g, ' ');
+    const words = (columns: number) => renderOutput(line, columns).replaceAll(/( \\)?\s+/g, ' ');
     for (const columns of [60, 73, 100]) assert.is(words(columns), words(80), line);
   }
 });
 
 test('terminal: help leads to every option', () => {
-  for (const name of commandNames) assert.match(said('--help', 80), name);
+  for (const name of commandNames) assert.match(renderOutput('--help', 80), name);
   for (const { name, purpose, everyday = [], options } of trainable) {
     assert.ok(purpose, `${name}: what is it for?`);
-    assert.match(said('models', 80), `  ${name} `);
+    assert.match(renderOutput('models', 80), `  ${name} `);
     const known = ['passes', ...options.map((option) => option.name)];
     assert.equal(
       everyday.filter((option) => !known.includes(option)),
       [],
       name,
     );
-    const all = said(`train ${name} --help all`, 80);
+    const all = renderOutput(`train ${name} --help all`, 80);
     for (const option of options) assert.match(all, `--${option.name}`);
   }
 });
 
 test('terminal: research options stand in --help all alone', () => {
   for (const { name } of trainable) {
-    const text = said(`train ${name} --help`, 80);
+    const text = renderOutput(`train ${name} --help`, 80);
     assert.not.match(text, /independent:|--consistency|--schedule|clocks|chosen from the data/);
   }
 });

@@ -15,7 +15,7 @@ import type * as tab from '../../../src/apps/tab/index.ts';
 import { findBrowser, withBrowser } from '../../helpers/browser.ts';
 import { packageFolder } from '../../helpers/command.ts';
 import { all } from '../../helpers/long.ts';
-import { openWebContext } from '../../helpers/web-context.ts';
+import { createWebContext } from '../../helpers/web-context.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-tab-'));
 test.after(() => {
@@ -36,7 +36,7 @@ const [, names = ''] = /export\{([^}]*)\};?\s*$/.exec(text) ?? [];
 const exported = names.replaceAll(/([\w$]+) as ([\w$]+)/g, '$2:$1');
 const script = text.replace(/export\{[^}]*\};?\s*$/, `globalThis.tab={${exported}};`);
 /** `tab` is the library there. */
-const { ask, close } = openWebContext(script);
+const { evaluate, close } = createWebContext(script);
 
 const rows = Array.from({ length: 400 }, (_, i) => {
   const [age, city] = [18 + ((i * 37) % 61), ['Oslo', 'Paris', 'Rome'][(i * 7) % 3]!];
@@ -51,7 +51,7 @@ for (const name of ['Logistic', 'RandomForest', 'Boosting'] satisfies Name[]) {
   test(`tab: ${name} is the model of Node, and Node opens its files`, async () => {
     const options = { consistency: 'bsp' } as const;
     const asked = `new tab.${name}(${JSON.stringify(options)}).fit(${JSON.stringify(rows)}, 'left')`;
-    const files = await ask<tab.ModelFiles>(`tab.filesOf(await ${asked})`);
+    const files = await evaluate<tab.ModelFiles>(`tab.filesOf(await ${asked})`);
     const own = await new library[name](options).fit(rows, 'left');
     const [here, there] = [join(folder, `${name}-node`), join(folder, `${name}-tab`)];
     await own.save(here);
@@ -69,7 +69,7 @@ for (const name of ['Logistic', 'RandomForest', 'Boosting'] satisfies Name[]) {
 
 /** The code of a refused call. */
 const refused = (call: string) =>
-  ask<string>(`${call}.then(() => 'nothing', ({ code, message }) => code + ': ' + message)`);
+  evaluate<string>(`${call}.then(() => 'nothing', ({ code, message }) => code + ': ' + message)`);
 
 test('tab: tables that are too large, files, and what is no model are refused', async () => {
   const many = "Array.from({ length: 50_001 }, () => ({ a: 1, b: 'x' }))";
@@ -85,12 +85,12 @@ test('tab: after a failed fit the next one is as good as the first', async () =>
   const few = JSON.stringify(rows.slice(0, 100));
   const files = `await tab.filesOf(await new tab.Logistic().fit(${few}, 'left'))`;
   const hash = `JSON.parse((${files})['model.json']).modelHash`;
-  const first = await ask<string>(hash);
+  const first = await evaluate<string>(hash);
   const stop = 'signal: AbortSignal.abort()';
   assert.match(await refused(`new tab.Boosting({ ${stop} }).fit(${few}, 'left')`), /^ERR_ABORTED/);
   const wrong = `new tab.Logistic({ onProgress() { throw new Error('mine') } }).fit(${few}, 'left')`;
   assert.match(await refused(wrong), /mine$/);
-  assert.is(await ask(hash), first);
+  assert.is(await evaluate(hash), first);
 });
 
 test('tab: every class that fits models is there', () => {
@@ -104,7 +104,7 @@ test('tab: every class that fits models is there', () => {
 const browser = all ? findBrowser() : undefined;
 if (browser !== undefined) {
   test('tab: a browser trains the models of Node', () =>
-    withBrowser(browser, async ({ open: show, ask: evaluate }) => {
+    withBrowser(browser, async ({ open: show, evaluate: evaluate }) => {
       const server = createServer(({ url }, answer) => {
         const type = url === '/tab.js' ? 'text/javascript' : 'text/html';
         answer

@@ -6,18 +6,18 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { archiveOf } from '../../../src/models/anywhere/page/archive.ts';
+import { readZipArchive } from '../../../src/models/anywhere/page/archive.ts';
 import { load, train } from '../../../src/index.ts';
-import { modelPage } from '../../../src/jobs/model-page.ts';
+import { renderModelPage } from '../../../src/jobs/model-page.ts';
 import type { ModelCard } from '../../../src/models/store/card.ts';
-import type { Answer, PageData, Task } from '../../../src/apps/tab/page/messages.ts';
-import { zipOf } from '../../../src/apps/tab/page/zip.ts';
-import { workbookOf } from '../../helpers/archives.ts';
+import type { WorkerMessage, PageData, Task } from '../../../src/apps/tab/page/messages.ts';
+import { createZip } from '../../../src/apps/tab/page/zip.ts';
+import { createWorkbook } from '../../helpers/archives.ts';
 import { findBrowser, withBrowser } from '../../helpers/browser.ts';
 import { packageFolder } from '../../helpers/command.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 import { all, longTest } from '../../helpers/long.ts';
-import { openWebContext } from '../../helpers/web-context.ts';
+import { createWebContext } from '../../helpers/web-context.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-table-page-'));
 const path = join(packageFolder, 'build/page/index.html');
@@ -28,10 +28,10 @@ const { worker, sample } = JSON.parse(island) as PageData;
 
 type Listener = (event: { readonly data: Task }) => void;
 let listener: Listener = () => undefined;
-let hear: (answer: Answer) => void = () => undefined;
-const context = openWebContext(worker, {
+let hear: (answer: WorkerMessage) => void = () => undefined;
+const context = createWebContext(worker, {
   addEventListener: (_: 'message', own: Listener) => (listener = own),
-  postMessage: (answer: Answer) => hear(answer),
+  postMessage: (answer: WorkerMessage) => hear(answer),
 });
 test.after(() => {
   context.close();
@@ -41,8 +41,8 @@ test.after(() => {
 /** Gives the worker a task; returns its last answer, with those before it. */
 function learn(name: string, table: string | Uint8Array, without: readonly string[] = []) {
   const bytes = typeof table === 'string' ? new TextEncoder().encode(table) : table;
-  const before: Answer[] = [];
-  return new Promise<{ last: Answer; before: readonly Answer[] }>((resolve) => {
+  const before: WorkerMessage[] = [];
+  return new Promise<{ last: WorkerMessage; before: readonly WorkerMessage[] }>((resolve) => {
     hear = (answer) => {
       if (answer.kind === 'done' || answer.kind === 'failed') resolve({ last: answer, before });
       else before.push(answer);
@@ -62,11 +62,11 @@ test('table page: it may load and send nothing, and names its only script by its
 test('table page: the worker finds the model of `perpetuum train auto`, and describes it', async () => {
   const { last, before } = await learn('customers.csv', few);
   assert.ok(last.kind === 'done', JSON.stringify(last));
-  const { found, guess, about, decides, files } = last.outcome;
+  const { found, guess, about, cardsHtml, files } = last.outcome;
   assert.match(found, /^Right for [\d.]+\s% \(±\s[\d.]+\s%\) of \d+ rows held back$/);
   assert.match(guess, /^always saying "no": [\d.]+\s%$/);
   assert.is(about, 'What decides churned = yes');
-  assert.match(decides, '<h3>last_login_days</h3>');
+  assert.match(cardsHtml, '<h3>last_login_days</h3>');
   const [table] = before;
   assert.ok(table?.kind === 'table' && table.table.rows === 160);
   const data = join(folder, 'customers.csv');
@@ -74,13 +74,13 @@ test('table page: the worker finds the model of `perpetuum train auto`, and desc
   const own = await train({ model: 'auto', data, consistency: 'bsp' });
   const card = JSON.parse(files['model.json']) as ModelCard;
   const { text: handed, hasRows } = last.outcome.page!;
-  assert.is(handed, modelPage(card, files['weights.safetensors']));
+  assert.is(handed, renderModelPage(card, files['weights.safetensors']));
   assert.is(hasRows, card.model === 'neighbours');
   assert.equal([card.model, card.modelHash], [own.chosen?.model, own.modelHash]);
 });
 
-longTest('table page: it doubts a model as the terminal does, without options', async () => {
-  const prng = prngOf(5);
+longTest('table page: it warns about a model as the terminal does, without options', async () => {
+  const prng = createTestPrng(5);
   let stock = 500;
   const days = Array.from({ length: 300 }, (_, i) => {
     stock += prng.below(41) - 20;
@@ -88,36 +88,36 @@ longTest('table page: it doubts a model as the terminal does, without options', 
   });
   const later = await learn('stock.csv', `date,stock\n${days.join('\n')}\n`);
   assert.ok(later.last.kind === 'done', JSON.stringify(later.last));
-  const { doubts, isGuess } = later.last.outcome;
+  const { doubts, isAtBaseline } = later.last.outcome;
   assert.match(
     doubts.join(),
     /^Later rows, by "date", are harder to predict\. Off by .* count on this\.$/,
   );
-  assert.is(isGuess, false);
+  assert.is(isAtBaseline, false);
   const coins = Array.from({ length: 300 }, () => `${prng.below(99)},${'ab'[prng.below(2)]}`);
   const chance = await learn('coins.csv', `age,side\n${coins.join('\n')}\n`);
   assert.ok(chance.last.kind === 'done', JSON.stringify(chance.last));
   assert.match(chance.last.outcome.doubts.join(), 'no better than the plain guess');
-  assert.is(chance.last.outcome.isGuess, true);
+  assert.is(chance.last.outcome.isAtBaseline, true);
 });
 
-longTest('table page: a column that tells the answer can be left out', async () => {
-  const prng = prngOf(7);
+longTest('table page: a column that leaks the label can be left out', async () => {
+  const prng = createTestPrng(7);
   const rows = Array.from({ length: 200 }, () => {
     const left = prng.below(3) === 0;
     return `${prng.below(40) + (left ? 20 : 0)},${left ? 0 : 5 + prng.below(90)},${left ? 'yes' : 'no'}`;
   });
   const text = `days,sales_after,left\n${rows.join('\n')}\n`;
-  const doubtsWithout = async (without: readonly string[]) => {
+  const warningsWithout = async (without: readonly string[]) => {
     const { last } = await learn('customers.csv', text, without);
     assert.ok(last.kind === 'done', JSON.stringify(last));
     return last.outcome.doubts.join();
   };
-  assert.match(await doubtsWithout([]), /almost perfect.*clear its box/);
-  assert.is(await doubtsWithout(['1']), '');
+  assert.match(await warningsWithout([]), /almost perfect.*clear its box/);
+  assert.is(await warningsWithout(['1']), '');
 });
 
-test('table page: what cannot be learnt from is told in the words of the command', async () => {
+test('table page: unusable data is reported in the words of the command', async () => {
   const cases: readonly (readonly [string | Uint8Array, RegExp])[] = [
     ['a,b\n1,"x\n', /^bad:2:3: a quoted field begins here and is not closed/],
     ['a,b\n', /^bad:1:1: the file has no rows/],
@@ -146,7 +146,7 @@ const lines = [
 ];
 const sheet = lines.map((line) => `<row>${line.split(';').map(cell).join('')}</row>`).join('');
 const tables: Readonly<Record<string, string | Uint8Array>> = {
-  'a workbook': workbookOf({ Sheet: sheet }),
+  'a workbook': createWorkbook({ Sheet: sheet }),
   'UTF-16': new Uint8Array(Buffer.from(`\ufeff${lines.join('\r\n')}`, 'utf16le')),
   JSON: JSON.stringify(
     lines.slice(1).map((line) => ({ size: +line.split(';')[0]!, place: line.split(';')[1] })),
@@ -175,7 +175,7 @@ for (const [name, table] of Object.entries(tables)) {
 
 test('table page: a zip file has the files of the model', async () => {
   const files = { 'ä/model.json': '{}', 'ä/weights.safetensors': Uint8Array.of(1, 2, 3) };
-  const archive = archiveOf(zipOf(files));
+  const archive = readZipArchive(createZip(files));
   assert.equal(archive.names, Object.keys(files));
   const pieces: Uint8Array[] = [];
   for await (const piece of archive.read('ä/weights.safetensors')) pieces.push(piece);
@@ -188,16 +188,18 @@ if (browser !== undefined) {
     "document.querySelector('.quality') && document.getElementById('said').textContent === ''";
 
   test('table page: a browser learns from the sample, and saves the model that Node trains', () =>
-    withBrowser(browser, async ({ open, ask, until, press, barriers, requests, complaints }) => {
-      await open(pathToFileURL(path).href, { width: 390, height: 800 });
-      // By keyboard alone: the field for a file comes first.
-      for (const key of ['Tab', 'Tab', 'Enter']) await press(key);
-      await until(done);
-      const text = await ask<string>('document.body.innerText');
-      assert.match(text, /Right for 80\.8\s% \(±\s4\.1\s%\) of 400 rows held back/);
-      assert.match(text, /always saying "no": 74\.5\s%/);
-      assert.equal(await barriers(), []);
-      const zip = await ask<number[]>(`(async () => {
+    withBrowser(
+      browser,
+      async ({ open, evaluate, until, press, barriers, requests, complaints }) => {
+        await open(pathToFileURL(path).href, { width: 390, height: 800 });
+        // By keyboard alone: the field for a file comes first.
+        for (const key of ['Tab', 'Tab', 'Enter']) await press(key);
+        await until(done);
+        const text = await evaluate<string>('document.body.innerText');
+        assert.match(text, /Right for 80\.8\s% \(±\s4\.1\s%\) of 400 rows held back/);
+        assert.match(text, /always saying "no": 74\.5\s%/);
+        assert.equal(await barriers(), []);
+        const zip = await evaluate<number[]>(`(async () => {
         let saved;
         const own = URL.createObjectURL;
         URL.createObjectURL = (blob) => own.call(URL, (saved = blob));
@@ -205,53 +207,54 @@ if (browser !== undefined) {
           if (button.textContent === 'Download the model') button.click();
         return [...new Uint8Array(await saved.arrayBuffer())];
       })()`);
-      const archive = archiveOf(Uint8Array.from(zip));
-      for (const name of archive.names) {
-        mkdirSync(dirname(join(folder, name)), { recursive: true });
-        const pieces: Uint8Array[] = [];
-        for await (const piece of archive.read(name)) pieces.push(piece);
-        writeFileSync(join(folder, name), Buffer.concat(pieces));
-      }
-      const data = join(folder, 'customers.csv');
-      writeFileSync(data, sample);
-      const own = await train({
-        model: 'auto',
-        data,
-        out: join(folder, 'own'),
-        consistency: 'bsp',
-      });
-      const card = readFileSync(join(folder, 'churned/model.json'), 'utf8');
-      assert.match(card, own.modelHash);
-      const customer = { plan: 'free', months: 2, tickets: 3, last_login_days: 40 };
-      assert.is((await load(join(folder, 'churned'))).predictOne(customer), 'yes');
-      // The page and its worker.
-      assert.equal([complaints, requests.length], [[], 2]);
-    }));
+        const archive = readZipArchive(Uint8Array.from(zip));
+        for (const name of archive.names) {
+          mkdirSync(dirname(join(folder, name)), { recursive: true });
+          const pieces: Uint8Array[] = [];
+          for await (const piece of archive.read(name)) pieces.push(piece);
+          writeFileSync(join(folder, name), Buffer.concat(pieces));
+        }
+        const data = join(folder, 'customers.csv');
+        writeFileSync(data, sample);
+        const own = await train({
+          model: 'auto',
+          data,
+          out: join(folder, 'own'),
+          consistency: 'bsp',
+        });
+        const card = readFileSync(join(folder, 'churned/model.json'), 'utf8');
+        assert.match(card, own.modelHash);
+        const customer = { plan: 'free', months: 2, tickets: 3, last_login_days: 40 };
+        assert.is((await load(join(folder, 'churned'))).predictOne(customer), 'yes');
+        // The page and its worker.
+        assert.equal([complaints, requests.length], [[], 2]);
+      },
+    ));
 
   test('table page: a wrong table, another column, and numbers in place of classes', () =>
-    withBrowser(browser, async ({ open, ask, until, barriers, complaints }) => {
+    withBrowser(browser, async ({ open, evaluate, until, barriers, complaints }) => {
       await open(pathToFileURL(path).href, { width: 1200, height: 800, dark: true });
       const paste = (text: string) =>
-        ask(`(() => {
+        evaluate(`(() => {
           const clipboardData = new DataTransfer();
           clipboardData.setData('text', ${JSON.stringify(text)});
           document.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
         })()`);
-      const text = () => ask<string>('document.body.innerText');
+      const text = () => evaluate<string>('document.body.innerText');
       await paste('a,b\n1,"x\n');
       await until("document.querySelector('#said.wrong')");
       const stars = Array.from({ length: 100 }, (_, i) => `${i % 5},${1 + (i % 5)},${i % 7}`);
       await paste(`service,stars,day\n${stars.join('\n')}\n`);
       await until(done);
       assert.match(await text(), 'What decides day');
-      await ask(`(() => {
+      await evaluate(`(() => {
         const select = document.getElementById('label');
         select.value = '1';
         select.dispatchEvent(new Event('change'));
       })()`);
       await until(done);
       assert.match(await text(), /Right for [\d.]+\s%/);
-      await ask("document.querySelector('.choice button').click()");
+      await evaluate("document.querySelector('.choice button').click()");
       await until(done);
       assert.match(await text(), /Off by [\d.e-]+ \(±\s[\d.e-]+\) on average/);
       assert.equal([await barriers(), complaints], [[], []]);

@@ -6,9 +6,9 @@ import { brotliCompressSync, deflateRawSync, deflateSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
-import { openScratchFiles } from '../../../src/data/open/scratch.ts';
+import { createScratchFiles } from '../../../src/data/convert/scratch.ts';
 import { openConnection } from '../../../src/data/remote/connection.ts';
-import type { Times } from '../../../src/data/remote/patience.ts';
+import type { RetryTimes } from '../../../src/data/remote/retry.ts';
 import { openRemoteFile } from '../../../src/data/remote/file.ts';
 import { serveFiles, type Fault, type FileServer } from '../../helpers/file-server.ts';
 import type { RemoteFile } from '../../../src/base/files/address.ts';
@@ -16,11 +16,11 @@ import type { RemoteFile } from '../../../src/base/files/address.ts';
 const part = limits.remotePartBytes;
 const quick = { ...limits, remotePauseMinMs: 1, remotePauseMaxMs: 4 };
 /** Gives up soon. */
-const hasty = { ...quick, remotePatienceMs: 300 };
+const hasty = { ...quick, remoteStallMs: 300 };
 
 type Opened = {
   readonly server: FileServer;
-  open(path?: string, times?: Times): Promise<RemoteFile>;
+  open(path?: string, times?: RetryTimes): Promise<RemoteFile>;
 };
 
 /** A server with one file, `/a`, whose address has a secret in its query. */
@@ -31,7 +31,7 @@ async function withFile(
 ): Promise<void> {
   const server = await serveFiles({ a: bytes });
   server.fault = fault;
-  const scratch = openScratchFiles();
+  const scratch = createScratchFiles();
   const abort = new AbortController();
   const opened = {
     server,
@@ -49,12 +49,12 @@ async function withFile(
   }
 }
 
-const whole = async (file: RemoteFile) => {
-  await file.bring(0, file.bytes);
+const readWhole = async (file: RemoteFile) => {
+  await file.fetchRange(0, file.bytes);
   return readFile(file.place);
 };
 
-async function failureOf(work: Promise<unknown>): Promise<string> {
+async function captureFailure(work: Promise<unknown>): Promise<string> {
   const error = await work.then(
     () => assert.unreachable('it was read') as never,
     (thrown: unknown) => thrown as Error & { code: string },
@@ -74,15 +74,15 @@ test('remote file: only the parts that are asked for come, and some ahead', asyn
   await withFile(bytes, async ({ server, open }) => {
     const file = await open();
     assert.is(file.bytes, bytes.length);
-    await file.bring(10, 20);
+    await file.fetchRange(10, 20);
     const read = await readFile(file.place);
     assert.is(read.length, bytes.length);
     assert.ok(read.subarray(0, part).equals(bytes.subarray(0, part)));
     const asked = server.requests.length;
     assert.ok(asked <= 1 + limits.remotePartsAhead, `${asked} requests`);
-    await file.bring(11 * part, file.bytes);
+    await file.fetchRange(11 * part, file.bytes);
     assert.ok((await readFile(file.place)).subarray(11 * part).equals(bytes.subarray(11 * part)));
-    assert.ok((await whole(file)).equals(bytes));
+    assert.ok((await readWhole(file)).equals(bytes));
     assert.is(server.requests.length, 14, 'one for the size, and one for each part');
   });
 });
@@ -100,11 +100,13 @@ test('remote file: a file that the server stores compressed is read as its text'
       response.setHeader('content-encoding', encoding);
       return false;
     };
-    const read = async ({ open }: Opened) => assert.ok((await whole(await open())).equals(text));
+    const read = async ({ open }: Opened) =>
+      assert.ok((await readWhole(await open())).equals(text));
     await withFile(compress(text), read, named);
     await withFile(
       text,
-      async ({ open }) => assert.match(await failureOf(open()), /^ERR_DATA .*damaged or cut off/),
+      async ({ open }) =>
+        assert.match(await captureFailure(open()), /^ERR_DATA .*damaged or cut off/),
       named,
     );
   }
@@ -119,12 +121,12 @@ test('remote file: a server that is busy is asked again', async () => {
   const bytes = randomBytes(1000);
   await withFile(
     bytes,
-    async ({ open }) => assert.ok((await whole(await open())).equals(bytes)),
+    async ({ open }) => assert.ok((await readWhole(await open())).equals(bytes)),
     fault,
   );
 });
 
-test('remote file: a broken answer goes on at its last byte', async () => {
+test('remote file: a broken answer resumes at its last byte', async () => {
   const bytes = randomBytes(3 * part);
   let sent = 0;
   const fault: Fault = ({ range = '' }, response) => {
@@ -143,7 +145,7 @@ test('remote file: a broken answer goes on at its last byte', async () => {
     bytes,
     async ({ server, open }) => {
       server.tag = '"1"';
-      assert.ok((await whole(await open())).equals(bytes));
+      assert.ok((await readWhole(await open())).equals(bytes));
       // What was on its way when a connection broke is sent twice.
       assert.ok(sent >= bytes.length && sent < 2 * bytes.length, `${sent} bytes`);
     },
@@ -155,7 +157,7 @@ test('remote file: a server without ranges sends the file once, even if an answe
   const bytes = randomBytes(3_000_000);
   await withFile(bytes, async ({ server, open }) => {
     server.hasRanges = false;
-    assert.ok((await whole(await open())).equals(bytes));
+    assert.ok((await readWhole(await open())).equals(bytes));
     assert.is(server.requests.length, 2);
     server.fault = (_, response, count) => {
       if (count !== 4) return false;
@@ -163,7 +165,7 @@ test('remote file: a server without ranges sends the file once, even if an answe
       response.write(bytes.subarray(0, 1_000_000), () => response.destroy());
       return true;
     };
-    assert.ok((await whole(await open())).equals(bytes));
+    assert.ok((await readWhole(await open())).equals(bytes));
     assert.is(server.requests.length, 5);
   });
 });
@@ -178,7 +180,7 @@ test('remote file: the size of the file may be unknown', async () => {
   };
   await withFile(
     bytes,
-    async ({ open }) => assert.ok((await whole(await open())).equals(bytes)),
+    async ({ open }) => assert.ok((await readWhole(await open())).equals(bytes)),
     fault,
   );
 });
@@ -187,7 +189,7 @@ test('remote file: an empty file is read', async () => {
   await withFile(Buffer.alloc(0), async ({ open }) => {
     const file = await open();
     assert.is(file.bytes, 0);
-    assert.is((await whole(file)).length, 0);
+    assert.is((await readWhole(file)).length, 0);
   });
 });
 
@@ -195,11 +197,11 @@ test('remote file: a file that changes is an error', async () => {
   const bytes = randomBytes(9 * part);
   await withFile(bytes, async ({ server, open }) => {
     const file = await open();
-    await file.bring(0, 1);
+    await file.fetchRange(0, 1);
     const changed = Buffer.from(bytes);
     changed.write('other', 8 * part);
     server.files.set('/a', changed);
-    const failure = await failureOf(whole(file));
+    const failure = await captureFailure(readWhole(file));
     assert.match(failure, /^ERR_DATA http:.*\/a: the file changed while it was read\n/);
   });
 });
@@ -215,7 +217,7 @@ test('remote file: a file that is shorter than the server says is an error', asy
   await withFile(
     Buffer.alloc(50),
     async ({ open }) => {
-      const failure = await failureOf(whole(await open('/a', hasty)));
+      const failure = await captureFailure(readWhole(await open('/a', hasty)));
       assert.match(failure, /^ERR_DATA http:.*\/a: cannot be read: /);
     },
     fault,
@@ -233,9 +235,9 @@ test('remote file: redirects are followed, remembered, and not for ever', async 
   await withFile(
     bytes,
     async ({ server, open }) => {
-      assert.ok((await whole(await open('/moved'))).equals(bytes));
+      assert.ok((await readWhole(await open('/moved'))).equals(bytes));
       assert.is(server.requests.filter(({ path }) => path === '/moved').length, 1);
-      assert.match(await failureOf(open('/circle')), /the server answers 302/);
+      assert.match(await captureFailure(open('/circle')), /the server answers 302/);
       assert.ok(server.requests.length < 20);
     },
     fault,
@@ -251,11 +253,17 @@ test('remote file: a refusal names address and status, and what to do', async ()
   await withFile(
     Buffer.alloc(1),
     async ({ server, open }) => {
-      assert.match(await failureOf(open('/absent')), /absent: the server answers 404 NoSuchKey\n/);
-      assert.match(await failureOf(open()), /a: the server answers 403 AccessDenied\n.*signed/);
+      assert.match(
+        await captureFailure(open('/absent')),
+        /absent: the server answers 404 NoSuchKey\n/,
+      );
+      assert.match(
+        await captureFailure(open()),
+        /a: the server answers 403 AccessDenied\n.*signed/,
+      );
       assert.is(server.requests.length, 2, 'a refusal is final');
       await server.close();
-      assert.match(await failureOf(open()), /cannot be read: .*ECONNREFUSED/);
+      assert.match(await captureFailure(open()), /cannot be read: .*ECONNREFUSED/);
     },
     fault,
   );
@@ -268,8 +276,8 @@ test('remote file: a silent server is given up, and a silent connection replaced
     bytes,
     async ({ open }) => {
       const silence = { remoteSilenceMs: 100 };
-      assert.ok((await whole(await open('/a', { ...quick, ...silence }))).equals(bytes));
-      const failure = await failureOf(open('/silent', { ...hasty, ...silence }));
+      assert.ok((await readWhole(await open('/a', { ...quick, ...silence }))).equals(bytes));
+      const failure = await captureFailure(open('/silent', { ...hasty, ...silence }));
       assert.match(failure, /cannot be read: nothing came for 0.1 s/);
     },
     fault,

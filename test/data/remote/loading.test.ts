@@ -4,15 +4,27 @@ import { open } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { soloWorld } from '../../../src/base/world.ts';
-import { openFiles } from '../../../src/data/load/borrowed.ts';
+import { singleHostWorld } from '../../../src/base/world.ts';
+import { createFileResolver } from '../../../src/data/load/file-resolver.ts';
 import { openRemoteFiles } from '../../../src/data/remote/files.ts';
 import { CONTROL_BYTES } from '../../../src/data/tasks.ts';
 import { idxFile } from '../../helpers/data-oracle.ts';
 import { ARRAY, MTX } from '../../helpers/data-violations.ts';
 import { serveFiles } from '../../helpers/file-server.ts';
-import { gzipMembers, put, ratingsOf, samplesOf, withChunks } from '../../helpers/loading.ts';
-import { assertShares, closeShares, hostAt, loadShares, values } from '../../helpers/shares.ts';
+import {
+  gzipMembers,
+  put,
+  loadPlainRatings,
+  loadPlainSamples,
+  withChunks,
+} from '../../helpers/loading.ts';
+import {
+  assertShares,
+  closeShares,
+  getTestHost,
+  loadShares,
+  values,
+} from '../../helpers/shares.ts';
 import type { RemoteFile } from '../../../src/base/files/address.ts';
 
 test.after(closeShares);
@@ -27,7 +39,7 @@ async function withServed<T>(
     load: { names: string[]; remote: Map<string, RemoteFile> },
   ) => Promise<T>,
 ): Promise<T> {
-  const paths = contents.map((content) => put(hostAt(), content));
+  const paths = contents.map((content) => put(getTestHost(), content));
   const server = await serveFiles(
     Object.fromEntries(paths.map((path) => [basename(path), readFileSync(path)])),
   );
@@ -62,9 +74,9 @@ const kinds: Readonly<Record<string, readonly (string | Uint8Array)[]>> = {
 for (const [kind, contents] of Object.entries(kinds)) {
   test(`addresses: ${kind} is read as from files, on one host and on two`, () =>
     withServed(contents, async (paths, { names, remote }) => {
-      const host = withChunks(hostAt(), 100);
-      const whole = await samplesOf(host, paths);
-      assert.equal(await samplesOf(host, names, { remote }), whole);
+      const host = withChunks(getTestHost(), 100);
+      const whole = await loadPlainSamples(host, paths);
+      assert.equal(await loadPlainSamples(host, names, { remote }), whole);
       const shares = await loadShares([1, 1], () => names, { remote }, { chunkBytes: 100 });
       assertShares(values(shares), whole, [1, 1], kind);
     }));
@@ -74,8 +86,8 @@ test('addresses: the end of a large table shows what stands below it', () => {
   const words = 'x'.repeat(60_000);
   const rows = Array.from({ length: 150 }, (_, i) => `${i},${words},${i % 2 ? 'a' : 'b'}\n`);
   return withServed([`size,words,kind\n${rows.join('')}\nMade by hand\n`], async (paths, asked) => {
-    const whole = await samplesOf(hostAt(), paths);
-    const got = await samplesOf(hostAt(), asked.names, { remote: asked.remote });
+    const whole = await loadPlainSamples(getTestHost(), paths);
+    const got = await loadPlainSamples(getTestHost(), asked.names, { remote: asked.remote });
     assert.equal([whole.rows, got.rows], [rows.length, rows.length]);
     assert.equal(got.data, whole.data);
   });
@@ -84,40 +96,40 @@ test('addresses: the end of a large table shows what stands below it', () => {
 test('addresses: ratings', () => {
   const rated = 'user,item,rating\n' + 'ada,tea,5\nbob,ink,3\n'.repeat(30);
   return withServed([rated], async (paths, { names, remote }) => {
-    const read = await ratingsOf(hostAt(), names, { remote });
-    assert.equal(read, await ratingsOf(hostAt(), paths));
+    const read = await loadPlainRatings(getTestHost(), names, { remote });
+    assert.equal(read, await loadPlainRatings(getTestHost(), paths));
   });
 });
 
 test('addresses: a task brings its chunk and the end of its last line', async () => {
-  const place = put(hostAt(), text);
-  const packed = put(hostAt(), gzipMembers(text, 1));
+  const place = put(getTestHost(), text);
+  const packed = put(getTestHost(), gzipMembers(text, 1));
   const brought: string[] = [];
   const remote = new Map<string, RemoteFile>();
   for (const [name, path] of Object.entries({ plain: place, packed })) {
     const file = await open(path);
-    const bring = (first: number, last: number) => {
+    const fetchRange = (first: number, last: number) => {
       brought.push(`${name} ${first}-${last}`);
       return Promise.resolve();
     };
-    remote.set(name, { place: path, file, bytes: statSync(path).size, bring });
+    remote.set(name, { place: path, file, bytes: statSync(path).size, fetchRange });
   }
-  const files = openFiles(soloWorld(1), { remote });
+  const files = createFileResolver(singleHostWorld(1), { remote });
   const control = new SharedArrayBuffer(CONTROL_BYTES);
   const parse = (path: string, chunk: number) => {
-    const place = { path: files.placeOf(path), dataAt: 0, endsAt: Infinity };
+    const place = { path: files.resolvePath(path), dataAt: 0, endsAt: Infinity };
     const source = { ...place, chunkBytes: 20, control };
     const rules = { kind: 'libsvm', integers: false } as never;
-    return files.bring({ kind: 'parse', source, chunk, rules, sink: { kind: 'none' } });
+    return files.prefetch({ kind: 'parse', source, chunk, rules, sink: { kind: 'none' } });
   };
   const bytes = text.length;
   await parse('plain', 2);
   assert.equal(brought.splice(0), ['plain 39-60', `plain 60-${bytes}`]);
-  const packing = { path: 'packed', place: files.placeOf('packed'), wrapping: 'gzip' } as const;
-  await files.bring({ kind: 'open', ...packing, to: '', control });
+  const packing = { path: 'packed', place: files.resolvePath('packed'), wrapping: 'gzip' } as const;
+  await files.prefetch({ kind: 'open', ...packing, to: '', control });
   const size = statSync(packed).size;
   assert.equal(brought.splice(0), [`packed 0-${size}`]);
-  await files.bring({ kind: 'steps', control, steps: [] });
+  await files.prefetch({ kind: 'steps', control, steps: [] });
   assert.equal(brought, []);
   for (const { file } of remote.values()) await file.close();
   await files.close();

@@ -1,10 +1,10 @@
 // Requests for an address: where they go, how they are signed, and what messages show of the address.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { shownAddress, withoutSecrets } from '../../../src/base/files/address.ts';
-import { accountOf, type Variables } from '../../../src/data/remote/credentials.ts';
-import { objectUrl, targetOf } from '../../../src/data/remote/target.ts';
-import { signatureOf } from '../../oracle/signature.ts';
+import { redactAddress, redactSecrets } from '../../../src/base/files/address.ts';
+import { resolveAwsAccount, type Environment } from '../../../src/data/remote/credentials.ts';
+import { objectUrl, resolveTarget } from '../../../src/data/remote/target.ts';
+import { computeSignature } from '../../oracle/signature.ts';
 
 const keys = { accessKeyId: 'AKIDEXAMPLE', secretAccessKey: 'sec/ret+key' };
 
@@ -29,8 +29,8 @@ endpoint_url = https://minio.example:9000
 sso_session = corporate
 `,
 };
-const account = (variables: Variables) =>
-  accountOf({ HOME: '/ada', ...variables }, (path) => files[path] ?? '');
+const account = (variables: Environment) =>
+  resolveAwsAccount({ HOME: '/ada', ...variables }, (path) => files[path] ?? '');
 
 test('credentials: variables come first, then the profile in the home folder', () => {
   const own = { AWS_ACCESS_KEY_ID: 'OWN', AWS_SECRET_ACCESS_KEY: 'three', AWS_PROFILE: 'work' };
@@ -51,8 +51,8 @@ test('credentials: variables come first, then the profile in the home folder', (
 test('credentials: none are found for another way of signing in, or without a home folder', () => {
   const sso = account({ AWS_PROFILE: 'sso' });
   assert.is(sso.keys, undefined);
-  assert.match(sso.exporting, 'aws configure export-credentials --profile sso --format env');
-  const nowhere = accountOf({}, (path) => assert.unreachable(`reads ${path}`) as never);
+  assert.match(sso.exportCommand, 'aws configure export-credentials --profile sso --format env');
+  const nowhere = resolveAwsAccount({}, (path) => assert.unreachable(`reads ${path}`) as never);
   assert.is(nowhere.keys, undefined);
   assert.throws(
     () => account({ AWS_PROFILE: 'wrok' }),
@@ -82,34 +82,34 @@ test('addresses: the signature is the one that Amazon computes', async () => {
     authorization: `AWS4-HMAC-SHA256 Credential=${scope},SignedHeaders=host;range;x-amz-content-sha256;x-amz-date`,
   };
   assert.is(
-    signatureOf(
+    computeSignature(
       { method: 'GET', path: '/test.txt', headers: example },
       'wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY',
     ),
     'f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41',
   );
-  const exporting = '';
+  const exportCommand = '';
   for (const key of ['data.csv', "a b/c+d=e%20é!*'(1).csv", 'what?#&.csv']) {
     const own = { keys: { ...keys, sessionToken: 'to+ken/==' }, region: 'eu-west-1' };
-    const target = targetOf(`s3://bucket/${key}`, () => ({
+    const target = resolveTarget(`s3://bucket/${key}`, () => ({
       ...own,
       endpoint: undefined,
-      exporting,
+      exportCommand,
     }));
     const { url, headers } = await target.sign('GET', { range: 'bytes=0-0' });
     const received = { method: 'GET', path: url.pathname, headers: { ...headers, host: url.host } };
-    const expected = signatureOf(received, keys.secretAccessKey);
+    const expected = computeSignature(received, keys.secretAccessKey);
     assert.ok(headers['authorization']?.endsWith(`Signature=${expected}`), key);
     assert.is(headers['x-amz-security-token'], 'to+ken/==');
   }
 });
 
 test('addresses: a bucket of another region is found by the refusal', async () => {
-  const none = { keys: undefined, region: undefined, endpoint: undefined, exporting: 'EXPORT' };
-  const target = targetOf('s3://bucket/a.csv', () => none);
+  const none = { keys: undefined, region: undefined, endpoint: undefined, exportCommand: 'EXPORT' };
+  const target = resolveTarget('s3://bucket/a.csv', () => none);
   const refusal = { status: 301, headers: { 'x-amz-bucket-region': 'eu-north-1' } };
-  assert.ok(target.corrected(refusal));
-  assert.not(target.corrected(refusal), 'it is there already');
+  assert.ok(target.applyRedirect(refusal));
+  assert.not(target.applyRedirect(refusal), 'it is there already');
   const { url, headers } = await target.sign('GET', {});
   assert.is(url.host, 'bucket.s3.eu-north-1.amazonaws.com');
   assert.equal(headers, {}, 'public buckets take requests without a signature');
@@ -118,16 +118,16 @@ test('addresses: a bucket of another region is found by the refusal', async () =
 
 test('addresses: secrets are not shown', () => {
   const secret = 'https://ada:pass@host/a/b.csv?X-Amz-Signature=abc#d';
-  assert.is(shownAddress(secret), 'https://host/a/b.csv');
-  assert.is(shownAddress('s3://KEY:SECRET@bucket/a?b.csv'), 's3://bucket/a?b.csv');
-  assert.is(shownAddress('data/a?b.csv'), 'data/a?b.csv');
-  assert.is(withoutSecrets(`--test=${secret}`), '--test=https://host/a/b.csv');
+  assert.is(redactAddress(secret), 'https://host/a/b.csv');
+  assert.is(redactAddress('s3://KEY:SECRET@bucket/a?b.csv'), 's3://bucket/a?b.csv');
+  assert.is(redactAddress('data/a?b.csv'), 'data/a?b.csv');
+  assert.is(redactSecrets(`--test=${secret}`), '--test=https://host/a/b.csv');
 });
 
 test('addresses: unsupported addresses are refused with advice', () => {
   const refused = (address: string) => {
     try {
-      targetOf(address, () => account({}));
+      resolveTarget(address, () => account({}));
     } catch (error) {
       return (error as Error).message;
     }
@@ -138,10 +138,10 @@ test('addresses: unsupported addresses are refused with advice', () => {
   assert.match(refused('s3://bucket'), /must name a file/);
   assert.match(refused('s3://bucket/folder/'), /must name a file/);
   assert.is(refused('http://localhost:8000/a.csv'), 'accepted');
-  const far = targetOf('https://data.example/a', () => account({}));
+  const far = resolveTarget('https://data.example/a', () => account({}));
   const moved = (location: string) => ({ status: 302, headers: { location } });
-  assert.throws(() => far.corrected(moved('http://localhost/a')), /without TLS/);
-  assert.ok(far.corrected(moved('https://other.example/b?signed=1')));
+  assert.throws(() => far.applyRedirect(moved('http://localhost/a')), /without TLS/);
+  assert.ok(far.applyRedirect(moved('https://other.example/b?signed=1')));
 });
 
 test.run();

@@ -7,7 +7,7 @@ const name = 'bounded memory';
 export class BoundedMemory {
   readonly #limitBytes: number;
   readonly #findings: Findings;
-  readonly #held = new Map<string, number>();
+  readonly #queued = new Map<string, number>();
   #highest = 0;
 
   /** `limitBytes` holds for each ordered pair of hosts. */
@@ -18,19 +18,19 @@ export class BoundedMemory {
 
   offered(from: number, to: number, bytes: number): void {
     const pair = `${from}>${to}`;
-    const held = (this.#held.get(pair) ?? 0) + bytes;
-    this.#held.set(pair, held);
+    const held = (this.#queued.get(pair) ?? 0) + bytes;
+    this.#queued.set(pair, held);
     this.#see(pair, held);
   }
 
   arrived(from: number, to: number, bytes: number): void {
     const pair = `${from}>${to}`;
-    this.#held.set(pair, (this.#held.get(pair) ?? 0) - bytes);
+    this.#queued.set(pair, (this.#queued.get(pair) ?? 0) - bytes);
   }
 
   /** The pair lost each other: packets between them are gone. */
   dropped(from: number, to: number): void {
-    this.#held.delete(`${from}>${to}`);
+    this.#queued.delete(`${from}>${to}`);
   }
 
   /** Bytes that a queue of `from` for `to` reports to hold. */

@@ -7,7 +7,7 @@ const name = 'progress';
 export class Progress {
   readonly #findings: Findings;
   readonly #patienceMs: number;
-  readonly #wanted = new Map<string, number>();
+  readonly #awaited = new Map<string, number>();
   #reported = false;
 
   /** `patienceMs` is longer than any fault lasts, and its recovery. */
@@ -18,21 +18,21 @@ export class Progress {
 
   /** Somebody waits for `what`, a name of its own. */
   want(what: string, nowMs: number): void {
-    this.#wanted.set(what, nowMs);
+    this.#awaited.set(what, nowMs);
   }
 
   /** It has arrived, or is no longer awaited. */
   got(what: string): void {
-    this.#wanted.delete(what);
+    this.#awaited.delete(what);
   }
 
   get waiting(): boolean {
-    return this.#wanted.size > 0;
+    return this.#awaited.size > 0;
   }
 
   /** To be called now and then: is anything waiting for too long? Reports the first such wait. */
   check(nowMs: number): boolean {
-    for (const [what, sinceMs] of this.#wanted) {
+    for (const [what, sinceMs] of this.#awaited) {
       if (nowMs - sinceMs <= this.#patienceMs) continue;
       this.#report(`${what} is awaited since virtual ms ${sinceMs.toFixed(3)}`);
       return false;
@@ -42,7 +42,7 @@ export class Progress {
 
   /** No event is left. */
   idle(): void {
-    const [what] = this.#wanted.keys();
+    const [what] = this.#awaited.keys();
     if (what !== undefined) this.#report(`no event is left, and ${what} is awaited`);
   }
 

@@ -6,11 +6,11 @@ import * as assert from 'uvu/assert';
 import { RowSet, type RowList } from '../../../src/engine/parameter-server/row-set.ts';
 import { VectorClock } from '../../../src/engine/parameter-server/vector-clock.ts';
 import { goldenFiles, runGolden } from '../../helpers/golden.ts';
-import { machineInWords } from '../../helpers/ps-words.ts';
+import { createTextMachine } from '../../helpers/ps-text.ts';
 
 for (const file of goldenFiles('ps')) {
   test(`ps: ${file.replace('.txt', '').replaceAll('-', ' ')} (golden)`, () => {
-    runGolden('ps', file, machineInWords(file));
+    runGolden('ps', file, createTextMachine(file));
   });
 }
 
@@ -24,18 +24,18 @@ const someRows = fc.array(row).map((list) => ({ rows: Int32Array.from(list) }));
 const rowList: fc.Arbitrary<RowList> = fc.oneof(run, someRows);
 type Action =
   | { readonly kind: 'add' | 'delete'; readonly row: number }
-  | { readonly kind: 'addList' | 'addAll' | 'keep'; readonly list: RowList }
+  | { readonly kind: 'addList' | 'addAll' | 'intersect'; readonly list: RowList }
   | { readonly kind: 'clear' };
 const action: fc.Arbitrary<Action> = fc.oneof(
   fc.record({ kind: fc.constantFrom('add' as const, 'delete' as const), row }),
   fc.record({
-    kind: fc.constantFrom('addList' as const, 'addAll' as const, 'keep' as const),
+    kind: fc.constantFrom('addList' as const, 'addAll' as const, 'intersect' as const),
     list: rowList,
   }),
   fc.record({ kind: fc.constant('clear' as const) }),
 );
 
-const numbersOf = (list: RowList): readonly number[] =>
+const listRows = (list: RowList): readonly number[] =>
   'rows' in list ? [...list.rows] : Array.from({ length: list.count }, (_, i) => list.first + i);
 
 test('ps: row set: as a set of numbers (property)', () => {
@@ -47,12 +47,13 @@ test('ps: row set: as a set of numbers (property)', () => {
         set[step.kind](step.row);
         model[step.kind](step.row);
       } else if ('list' in step) {
-        const numbers = numbersOf(step.list);
+        const numbers = listRows(step.list);
         const other = new RowSet(rows);
         other.addList(step.list);
         if (step.kind === 'addList') set.addList(step.list);
         else set[step.kind](other);
-        if (step.kind === 'keep') model = new Set([...model].filter((n) => numbers.includes(n)));
+        if (step.kind === 'intersect')
+          model = new Set([...model].filter((n) => numbers.includes(n)));
         else for (const number of numbers) model.add(number);
       } else {
         set.clear();

@@ -1,4 +1,4 @@
-// The outbox of a host: packets wait for the budget in order, and who waits for room is told of it.
+// The outbox of a host: packets wait for the budget in order, and waiting senders are notified of free capacity.
 import { test } from 'uvu';
 import { fc } from '../../helpers/properties.ts';
 import * as assert from 'uvu/assert';
@@ -6,13 +6,13 @@ import { Outbox } from '../../../src/engine/mailbox/outbox.ts';
 import type { Network } from '../../../src/engine/transport/network.ts';
 
 /** An outbox for one peer with 1000 bytes a second and a burst of 200, on the test's own clock. */
-function openOutbox() {
+function createTestOutbox() {
   const sent: unknown[] = [];
   const at = { nowMs: 0 };
   const network: Network = {
     rank: 0,
     size: 2,
-    hasRoom: () => true,
+    canSend: () => true,
     statistics: () => [],
     send: (_, { header }) => sent.push(header),
   };
@@ -23,10 +23,10 @@ function openOutbox() {
 }
 
 test('outbox: budget: packets wait in order', () => {
-  const { outbox, send, sent, at } = openOutbox();
+  const { outbox, send, sent, at } = createTestOutbox();
   for (const name of ['a', 'b', 'c', 'd']) send(name);
   assert.equal(sent, ['a', 'b']);
-  assert.not(outbox.hasRoom(1));
+  assert.not(outbox.canSend(1));
   assert.not(outbox.isEmpty);
   assert.is(outbox.waitMs, 100);
   at.nowMs = 100;
@@ -35,15 +35,15 @@ test('outbox: budget: packets wait in order', () => {
   at.nowMs = 200;
   assert.equal(outbox.tick(), [1]);
   assert.equal(sent, ['a', 'b', 'c', 'd']);
-  assert.ok(outbox.hasRoom(1));
+  assert.ok(outbox.canSend(1));
   assert.ok(outbox.isEmpty);
   assert.is(outbox.waitMs, undefined);
 });
 
-test('outbox: room: a send that takes along what waited leaves room, and tick says so', () => {
-  const { outbox, send, sent, at } = openOutbox();
+test('outbox: a send that flushes waiting packets frees capacity, and tick says so', () => {
+  const { outbox, send, sent, at } = createTestOutbox();
   for (const name of ['a', 'b', 'c']) send(name);
-  assert.not(outbox.hasRoom(1));
+  assert.not(outbox.canSend(1));
   at.nowMs = 500;
   send('d');
   assert.equal(sent, ['a', 'b', 'c', 'd']);
@@ -64,7 +64,7 @@ test('T17: in any stretch of time, what goes is at most the budget of it and a b
       const network: Network = {
         rank: 0,
         size: 2,
-        hasRoom: () => true,
+        canSend: () => true,
         statistics: () => [],
         send: (_, { payload }) => sent.push({ ms: at.nowMs, bytes: payload.length }),
       };

@@ -1,12 +1,12 @@
 // A run as the mailbox takes part in it: its own host may stop it while the mailbox waits for the table lock.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Link } from '../../../src/engine/mailbox/link.ts';
+import { PacketDispatcher } from '../../../src/engine/mailbox/dispatcher.ts';
 import { runMailbox } from '../../../src/engine/mailbox/run.ts';
 import { defineProgram } from '../../../src/engine/program/program.ts';
 import { Stopped } from '../../../src/engine/parameter-server/control.ts';
 import type { Network } from '../../../src/engine/transport/network.ts';
-import { openFirstOfTwo } from '../../helpers/first-of-two.ts';
+import { createFirstOfTwo } from '../../helpers/first-of-two.ts';
 
 const program = defineProgram({
   name: 'stopped',
@@ -16,8 +16,8 @@ const program = defineProgram({
   push: () => undefined,
 });
 
-test('mailbox: a stop during a wait for the table lock is no fault, and nothing is told of it', async () => {
-  const stage = openFirstOfTwo(program, { consistency: 'essp', staleness: 2 });
+test('mailbox: a stop during a wait for the table lock is no fault, and is not reported', async () => {
+  const stage = createFirstOfTwo(program, { consistency: 'essp', staleness: 2 });
   const { control } = stage;
   let waits = 0;
   const stopped = () => {
@@ -31,10 +31,10 @@ test('mailbox: a stop during a wait for the table lock is no fault, and nothing 
     rank: 0,
     size: 2,
     send: (_, { header }) => void kinds.push((header as { kind: string }).kind),
-    hasRoom: () => true,
+    canSend: () => true,
     statistics: () => [],
   };
-  const link = new Link(network, () => Promise.reject(new Error('no files')));
+  const link = new PacketDispatcher(network, () => Promise.reject(new Error('no files')));
   control.setClock(0, 1);
   const summary = await runMailbox({ ...stage, lock }, network, link, () => undefined);
   assert.is(waits, 1);

@@ -1,13 +1,13 @@
 // The tables of a host as its mailbox sends them: in steps, whatever their size, so that it answers others in between.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { takeAll } from '../../../src/base/steps.ts';
-import { openStore } from '../../../src/engine/mailbox/store.ts';
+import { runToCompletion } from '../../../src/base/steps.ts';
+import { createNodeStore } from '../../../src/engine/mailbox/store.ts';
 import { RowSet } from '../../../src/engine/parameter-server/row-set.ts';
 import { defineProgram } from '../../../src/engine/program/program.ts';
-import { logAt } from '../../../src/engine/runtime/plan.ts';
+import { logAddress } from '../../../src/engine/runtime/plan.ts';
 import { openDeltaLog } from '../../../src/engine/parameter-server/delta-log.ts';
-import { openFirstOfTwo } from '../../helpers/first-of-two.ts';
+import { createFirstOfTwo } from '../../helpers/first-of-two.ts';
 
 const MiB = 2 ** 20;
 const [rows, columns] = [80_000, 128];
@@ -22,23 +22,23 @@ const program = defineProgram({
 });
 
 /** The store of the first of two hosts, which has changed all rows. */
-function openChanged() {
-  const stage = openFirstOfTwo(program, { consistency: 'essp', staleness: 2 });
+function createChangedStore() {
+  const stage = createFirstOfTwo(program, { consistency: 'essp', staleness: 2 });
   const { arena, plan } = stage;
   const { deltas, touched } = plan.cluster!.replicas[0]!;
   arena.u8.fill(1, touched, touched + rows);
   for (const { at } of [deltas!, plan.tables[0]!]) {
     arena.f32.fill(1, at / 4, at / 4 + rows * columns);
   }
-  return { stage, store: openStore(stage, plan.cluster!) };
+  return { stage, store: createNodeStore(stage, plan.cluster!) };
 }
 
 test('mailbox: a cut and its values take steps of some MiB, all within one section of the lock', () => {
-  const { stage, store } = openChanged();
+  const { stage, store } = createChangedStore();
   const all = new RowSet(rows);
   all.addList({ first: 0, count: rows });
   const works = [
-    store.cut({ early: false, last: true }),
+    store.flush({ early: false, last: true }),
     store.values([{ table: 0, rows: all }]),
   ] as const;
   for (const [i, steps] of works.entries()) {
@@ -57,16 +57,16 @@ test('mailbox: a cut and its values take steps of some MiB, all within one secti
 
 test('mailbox: a bulk-synchronous run counts the bytes of each table', () => {
   const tables = ['a', 'b', 'c'].map((name) => ({ name, rows: 8, columns: 4 }));
-  const stage = openFirstOfTwo({ ...program, tables: () => tables }, { consistency: 'bsp' });
+  const stage = createFirstOfTwo({ ...program, tables: () => tables }, { consistency: 'bsp' });
   const { arena, plan } = stage;
-  const log = openDeltaLog(arena, logAt(plan, 0), plan.logs.bytes);
+  const log = openDeltaLog(arena, logAddress(plan, 0), plan.logs.bytes);
   log.clear();
   for (const [table, count] of [[1, 1] as const, [2, 4] as const]) {
     const at = log.range(plan.tables[table]!, 4, count);
     arena.f32.fill(1, at / 4, at / 4 + 4 * count);
   }
-  const store = openStore(stage, plan.cluster!);
-  const { parts } = takeAll(store.cutOrdered());
+  const store = createNodeStore(stage, plan.cluster!);
+  const { parts } = runToCompletion(store.flushOrdered());
   const [a, b, c] = store.bytesSent;
   assert.equal([a, b, c], [0, 16 + 32, 16 + 80], 'a header, row numbers, and rows of 16 bytes');
   const sent = parts.flat().reduce((sum, { length }) => sum + length, 0);

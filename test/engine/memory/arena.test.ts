@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { createMemory, openArena } from '../../../src/engine/memory/arena.ts';
-import { planLayout, scratchAt } from '../../../src/engine/memory/layout.ts';
+import { planLayout, scratchAddress } from '../../../src/engine/memory/layout.ts';
 import type { ArenaAllocatorData } from '../../programs/arena-allocator.ts';
 
 const bytes = 64 * 2 ** 20;
@@ -39,7 +39,7 @@ test('arena: clear writes to memory that somebody has had, and to no other', () 
   const at = arena.allocate(all);
   arena.u8.fill(1, at);
   arena.clear(at, all);
-  const scratch = scratchAt(layout, 0);
+  const scratch = scratchAddress(layout, 0);
   assert.is(arena.u8.subarray(at).indexOf(1), 1008, 'up to the end of what was allocated');
   assert.is(arena.u8.lastIndexOf(1), scratch - 1, 'and from the scratch of the loader on');
 });
@@ -67,7 +67,7 @@ test('arena: loaders have the end of the memory, until they give it back', () =>
   arena.reserveScratch(1);
   assert.throws(() => arena.allocate(all - 64), /memory is full: .* left of 64; use less data/);
   const at = arena.allocate(all - limits.scratchBytes);
-  assert.is(at + all - limits.scratchBytes, scratchAt(layout, 0));
+  assert.is(at + all - limits.scratchBytes, scratchAddress(layout, 0));
   arena.reserveScratch(0);
   arena.allocate(64);
   assert.throws(() => arena.reserveScratch(1), /memory is full: 40 MiB wanted, 39 MiB left/);

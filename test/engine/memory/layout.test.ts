@@ -7,8 +7,8 @@ import {
   controlIndex,
   controlLine,
   planLayout,
-  ringAt,
-  scratchAt,
+  ringAddress,
+  scratchAddress,
 } from '../../../src/engine/memory/layout.ts';
 
 for (const threads of [1, 2, 17, actorsMax]) {
@@ -19,13 +19,13 @@ for (const threads of [1, 2, 17, actorsMax]) {
     regions.push([controlIndex(0) * 4, controlIndex(lastLine) * 4, 'control']);
     for (let thread = 0; thread < threads; thread++) {
       for (const ring of ['inbox', 'reports', 'events'] as const) {
-        const at = ringAt(layout, thread, ring);
+        const at = ringAddress(layout, thread, ring);
         regions.push([at, at + limits.ringBytes, `${ring} ${thread}`]);
       }
     }
     regions.push([layout.arenaAt, arenaEnd(layout, limits.loadersMax), 'arena']);
     for (let slot = limits.loadersMax - 1; slot >= 0; slot--) {
-      const at = scratchAt(layout, slot);
+      const at = scratchAddress(layout, slot);
       regions.push([at, at + limits.scratchBytes, `scratch ${slot}`]);
     }
     regions.reduce((before, now) => {
@@ -59,8 +59,8 @@ test('layout: every actor has control words of its own, one cache line each', ()
 
 test('layout: what is not on the map is refused', () => {
   const layout = planLayout(2);
-  assert.throws(() => ringAt(layout, 2, 'inbox'), /on the map/);
-  assert.throws(() => scratchAt(layout, limits.loadersMax), /has scratch/);
+  assert.throws(() => ringAddress(layout, 2, 'inbox'), /on the map/);
+  assert.throws(() => scratchAddress(layout, limits.loadersMax), /has scratch/);
   assert.throws(() => planLayout(0), /has threads/);
   assert.throws(() => planLayout(2, 2 ** 19), /arena has room/);
   assert.throws(() => planLayout(2, 2 ** 33), /4 GiB/);

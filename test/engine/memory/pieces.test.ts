@@ -1,10 +1,10 @@
-// Rooms of spread state: which piece lies where, and that a room serves one piece after the other.
+// Buffers of sharded state: which piece lies where, and that a buffer is reused by one piece after the other.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemory, openArena } from '../../../src/engine/memory/arena.ts';
 import { planLayout } from '../../../src/engine/memory/layout.ts';
 import { openPieces, planPieces } from '../../../src/engine/memory/pieces.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 
 function open(count: number) {
   const layout = planLayout(1, 64 * 2 ** 20);
@@ -14,7 +14,7 @@ function open(count: number) {
   return { arena, pieces: openPieces(arena, plan), others: openPieces(arena, plan) };
 }
 
-test('pieces: a room is free for the next piece when one has been dropped', () => {
+test('pieces: a buffer is free for the next piece when one has been dropped', () => {
   const { arena, pieces, others } = open(9);
   const first = pieces.make(4, 1000, 1200);
   const second = pieces.make(8, 700);
@@ -30,7 +30,7 @@ test('pieces: a room is free for the next piece when one has been dropped', () =
 });
 
 test('pieces: any order of coming and going takes the rooms of the most that were here at once', () => {
-  const prng = prngOf(3);
+  const prng = createTestPrng(3);
   const { arena, pieces } = open(40);
   const largest = 5000;
   const before = arena.mark();
@@ -60,7 +60,7 @@ test('pieces: one that lies in given memory keeps it for itself', () => {
   assert.is(pieces.rooms().length, 1, 'the memory is not its own');
 });
 
-test('pieces: one changes its size within its room, which it keeps', () => {
+test('pieces: one changes its size within its buffer, which it keeps', () => {
   const { pieces, others } = open(2);
   const at = pieces.make(1, 64, 100);
   pieces.resize(1, 8);

@@ -5,11 +5,11 @@ import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { createMemory, openArena } from '../../../src/engine/memory/arena.ts';
-import { planLayout, ringAt } from '../../../src/engine/memory/layout.ts';
+import { planLayout, ringAddress } from '../../../src/engine/memory/layout.ts';
 import {
-  longSender,
-  receiver,
-  sender,
+  createLongSender,
+  createReceiver,
+  createSender,
   type Assignment,
   type Event,
   type Report,
@@ -26,7 +26,7 @@ import type { RingWriterData } from '../../programs/ring-writer.ts';
 const layout = planLayout(1, 64 * 2 ** 20);
 const memory = createMemory(layout.bytes);
 const arena = openArena(memory, layout, true);
-const at = ringAt(layout, 0, 'reports');
+const at = ringAddress(layout, 0, 'reports');
 const headCell = at / 4;
 const fullCell = (at + 128) / 4;
 
@@ -150,7 +150,7 @@ test('mailbox: every kind of message arrives as it was sent', () => {
     { kind: 'log', line: 'a line\nand “another”' },
   ];
   const messages = [...assignments, ...reports, ...events];
-  const [out, into] = [sender<unknown>(writer), receiver<unknown>(reader)];
+  const [out, into] = [createSender<unknown>(writer), createReceiver<unknown>(reader)];
   for (const message of messages) assert.ok(out.offer(message));
   for (const message of messages) assert.equal(into.take(), message);
   assert.is(into.take(), undefined);
@@ -158,11 +158,11 @@ test('mailbox: every kind of message arrives as it was sent', () => {
 
 test('mailbox: a message is at most messageBytesMax bytes, the largest still travels', () => {
   const { writer, reader } = ringFrom(0);
-  const out = sender<Event>(writer);
+  const out = createSender<Event>(writer);
   const overhead = 18; // MessagePack: map 1, 'kind' 5, 'log' 4, 'line' 5, length of the text 3
   const fits = 'x'.repeat(limits.messageBytesMax - overhead);
   assert.ok(out.offer({ kind: 'log', line: fits }));
-  assert.equal(receiver<Event>(reader).take(), { kind: 'log', line: fits });
+  assert.equal(createReceiver<Event>(reader).take(), { kind: 'log', line: fits });
   assert.throws(
     () => out.offer({ kind: 'log', line: 'x'.repeat(limits.messageBytesMax) }),
     (error: unknown) =>
@@ -176,8 +176,8 @@ test('mailbox: a message is at most messageBytesMax bytes, the largest still tra
 test('mailbox: a message longer than the ring arrives whole, and those around it too', () => {
   const { writer, reader } = ringFrom(nearWrap);
   const woken = { reader: 0, writer: 0 };
-  const out = longSender<unknown>(writer, () => (woken.reader += 1));
-  const into = receiver<unknown>(reader, () => (woken.writer += 1));
+  const out = createLongSender<unknown>(writer, () => (woken.reader += 1));
+  const into = createReceiver<unknown>(reader, () => (woken.writer += 1));
   const long = Float64Array.from({ length: (3 * limits.ringBytes) / 8 }, (_, i) => i / 7);
   const sent = ['before', long, new Uint8Array(limits.messageBytesMax).fill(0xc1), 'after'];
   const got: unknown[] = [];

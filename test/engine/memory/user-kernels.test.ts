@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { userVariants } from '../../../build/compile-kernel.mjs';
-import { openUserKernels } from '../../../src/engine/memory/user-kernels.ts';
+import { instantiateUserKernels } from '../../../src/engine/memory/user-kernels.ts';
 import { loadUserKernels } from '../../../src/engine/supervisor/user-kernels.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-kernels-'));
@@ -32,7 +32,7 @@ async function compile(flags: readonly string[]): Promise<string> {
 
 async function open(flags: readonly string[]) {
   const memory = new WebAssembly.Memory({ initial: 16, maximum: 65536, shared: true });
-  return openUserKernels(await loadUserKernels(await compile(flags)), memory);
+  return instantiateUserKernels(await loadUserKernels(await compile(flags)), memory);
 }
 
 test('user kernels: a module of `perpetuum kernel build` works', async () => {

@@ -2,8 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Consistency } from '../../../src/engine/parameter-server/freshness.ts';
-import { denseRow, runCluster, tableOf } from '../../helpers/cluster.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
+import { denseRow, runCluster, findTable } from '../../helpers/cluster.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import { laggedReads, program } from '../../programs/barrier-program.ts';
 
 const options = { clocks: 25, every: 6 };
@@ -21,8 +21,8 @@ for (const [consistency, staleness] of policies) {
       for (const audit of [true, false]) {
         const run = { consistency, staleness, audit, partitions: 6 };
         const wanted = request('barrier-program', options, run);
-        const { plan } = await host.run(await programOf('barrier-program'), wanted);
-        const table = tableOf(plan, 'pushes');
+        const { plan } = await host.run(await importProgram('barrier-program'), wanted);
+        const table = findTable(plan, 'pushes');
         const counts = Array.from({ length: 6 }, (_, p) => denseRow(host.arena, table, p)[0]);
         assert.equal(counts, new Array(6).fill(options.clocks));
       }
@@ -46,8 +46,8 @@ test('in step: workers of a host read what others wrote there, however stale its
   await withHost(3, async (host) => {
     const run = { consistency: 'essp', staleness: 4, partitions: 3 } as const;
     const wanted = request('stepping-program', { clocks: 60 }, run);
-    const { plan } = await host.run(await programOf('stepping-program'), wanted);
-    assert.is(denseRow(host.arena, tableOf(plan, 'pushes'), 0)[0], 180);
+    const { plan } = await host.run(await importProgram('stepping-program'), wanted);
+    assert.is(denseRow(host.arena, findTable(plan, 'pushes'), 0)[0], 180);
   });
 });
 

@@ -5,9 +5,9 @@ import type { ErrorCode } from '../../../src/base/errors.ts';
 import type { Arena } from '../../../src/engine/memory/arena.ts';
 import type { RunPlan } from '../../../src/engine/runtime/plan.ts';
 import type { Consistency } from '../../../src/engine/parameter-server/freshness.ts';
-import { sparseRow } from '../../../src/engine/parameter-server/sparse-rows.ts';
-import { denseRow, runCluster, tableOf, tryCluster } from '../../helpers/cluster.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
+import { locateSparseRow } from '../../../src/engine/parameter-server/sparse-rows.ts';
+import { denseRow, runCluster, findTable, tryCluster } from '../../helpers/cluster.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import { born, program, type CreatingOptions } from '../../programs/creating-program.ts';
 
 const clocks = 15;
@@ -21,12 +21,12 @@ function checkTables(arena: Arena, plan: RunPlan): void {
   const after = Array.from({ length: clocks }, (_, clock) => clock).filter((c) => c > born.late);
   const sum = after.reduce((a, b) => a + b, 0);
   for (let p = 0; p < partitions; p++) {
-    assert.equal(denseRow(arena, tableOf(plan, 'first'), p), [clocks, clocks]);
-    const late = denseRow(arena, tableOf(plan, 'late'), p);
+    assert.equal(denseRow(arena, findTable(plan, 'first'), p), [clocks, clocks]);
+    const late = denseRow(arena, findTable(plan, 'late'), p);
     assert.equal(late, [after.length, sum, -after.length], `late row ${p}`);
   }
   for (let word = 0; word < 5; word++) {
-    const { columns, values, count } = sparseRow(arena, tableOf(plan, 'words'), word);
+    const { columns, values, count } = locateSparseRow(arena, findTable(plan, 'words'), word);
     const part = (at: number) => [...arena.i32.subarray(at / 4, at / 4 + count)];
     const times = after.filter((clock) => clock % 5 === word).length;
     assert.equal(
@@ -37,7 +37,7 @@ function checkTables(arena: Arena, plan: RunPlan): void {
   }
   for (let clock = born.chosen + 1; clock < clocks; clock++) {
     const all = (partitions * (partitions - 1)) / 2;
-    const row = denseRow(arena, tableOf(plan, 'chosen'), (clock + 1) % 50);
+    const row = denseRow(arena, findTable(plan, 'chosen'), (clock + 1) % 50);
     assert.equal(row, [partitions, all], `chosen at clock ${clock}`);
   }
 }
@@ -58,7 +58,7 @@ for (const [consistency, staleness] of policies) {
       await withHost(3, async (host) => {
         const run = { consistency, staleness, audit, partitions: 6 };
         const wanted = request('creating-program', options, run);
-        const { plan } = await host.run(await programOf('creating-program'), wanted);
+        const { plan } = await host.run(await importProgram('creating-program'), wanted);
         checkTables(host.arena, plan);
       });
     });
@@ -73,7 +73,7 @@ for (const [consistency, staleness] of policies) {
 
 for (const [consistency, staleness] of policies.filter(([name]) => name !== 'bsp')) {
   for (const slowRank of [0, 2]) {
-    test(`created tables: a host far behind is told of them (${consistency}, ${slowRank})`, () => {
+    test(`created tables: a host far behind is notified of them (${consistency}, ${slowRank})`, () => {
       const options: CreatingOptions = { clocks, staleness: 1000 };
       const run = { hosts: 3, consistency, staleness: staleness + 3, options, slowRank } as const;
       for (const { arena, plan } of runCluster(program, run)) checkTables(arena, plan);
@@ -104,7 +104,7 @@ for (const [wrong, code, words] of refusals) {
     assert.match(fault?.message ?? '', words);
     await withHost(2, async (host) => {
       const wanted = request('creating-program', options, { ...run, partitions: 4 });
-      const done = host.run(await programOf('creating-program'), wanted);
+      const done = host.run(await importProgram('creating-program'), wanted);
       const error = await done.then(
         () => undefined,
         (thrown: unknown) => thrown as Error & { code: string },

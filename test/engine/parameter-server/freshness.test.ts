@@ -3,10 +3,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
   mayRead,
-  policyAt,
-  policyOfHosts,
+  resolveReadPolicy,
+  adaptPolicyToHosts,
   requiredClock,
-  tightest,
+  strictestPolicy,
   type Consistency,
   type Policy,
 } from '../../../src/engine/parameter-server/freshness.ts';
@@ -81,8 +81,8 @@ test('freshness: the tightest policy allows a read exactly when every policy doe
   fc.assert(
     fc.property(several, clocks, clocks, (all, clock, minClock) => {
       const everyone = all.every((policy) => mayRead(policy, clock, minClock));
-      assert.is(mayRead(tightest(all), clock, minClock), everyone);
-      assert.ok(all.includes(tightest(all)));
+      assert.is(mayRead(strictestPolicy(all), clock, minClock), everyone);
+      assert.ok(all.includes(strictestPolicy(all)));
     }),
   );
 });
@@ -90,18 +90,18 @@ test('freshness: the tightest policy allows a read exactly when every policy doe
 test('freshness: at a barrier a reader needs all clocks before, with every policy', () => {
   fc.assert(
     fc.property(policies, clocks, (policy, clock) => {
-      assert.is(requiredClock(policyAt(policy, true), clock), clock);
-      assert.equal(policyAt(policy, false), policy);
+      assert.is(requiredClock(resolveReadPolicy(policy, true), clock), clock);
+      assert.equal(resolveReadPolicy(policy, false), policy);
     }),
   );
 });
 
 test('freshness: the default of hosts lets reads lack at most 8 clocks of others together', () => {
   const of = (hosts: number) =>
-    policyOfHosts({ consistency: 'essp', staleness: 1 }, hosts).staleness;
+    adaptPolicyToHosts({ consistency: 'essp', staleness: 1 }, hosts).staleness;
   assert.equal([2, 3, 4, 5, 9, 64].map(of), [8, 4, 2, 2, 1, 1]);
   const strict = { consistency: 'bsp', staleness: 0 } as const;
-  assert.equal(policyOfHosts(strict, 2), strict);
+  assert.equal(adaptPolicyToHosts(strict, 2), strict);
 });
 
 test.run();

@@ -5,11 +5,11 @@ import type { Arena } from '../../../src/engine/memory/arena.ts';
 import type { RunPlan } from '../../../src/engine/runtime/plan.ts';
 import type { Consistency } from '../../../src/engine/parameter-server/freshness.ts';
 import { openDeltaLog } from '../../../src/engine/parameter-server/delta-log.ts';
-import { sparseRow } from '../../../src/engine/parameter-server/sparse-rows.ts';
-import { openView } from '../../../src/engine/parameter-server/views.ts';
-import { denseRow, runCluster, tableOf } from '../../helpers/cluster.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
-import { openBench } from '../../helpers/wire.ts';
+import { locateSparseRow } from '../../../src/engine/parameter-server/sparse-rows.ts';
+import { createTableView } from '../../../src/engine/parameter-server/views.ts';
+import { denseRow, runCluster, findTable } from '../../helpers/cluster.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
+import { createBench } from '../../helpers/wire.ts';
 import { incsOf, program, shape } from '../../programs/kinds-program.ts';
 
 const clocks = 12;
@@ -34,12 +34,12 @@ function sums(partitions: number): { dense: number[][]; topics: number[][] } {
 
 function checkTables(arena: Arena, plan: RunPlan, partitions: number, label: string): void {
   const want = sums(partitions);
-  const [dense, topics] = [tableOf(plan, 'dense'), tableOf(plan, 'topics')];
+  const [dense, topics] = [findTable(plan, 'dense'), findTable(plan, 'topics')];
   want.dense.forEach((values, row) => {
     assert.equal(denseRow(arena, dense, row), values, `${label}: dense row ${row}`);
   });
   want.topics.forEach((values, row) => {
-    const found = sparseRow(arena, topics, row);
+    const found = locateSparseRow(arena, topics, row);
     const part = (at: number) => [...arena.i32.subarray(at / 4, at / 4 + found.count)];
     const entries = values.flatMap((value, column) => (value === 0 ? [] : [[column, value]]));
     const [columns, ordered] = [part(found.columns), part(found.values)];
@@ -59,7 +59,7 @@ for (const access of [undefined, 'rows'] as const) {
     test(`kinds: all incs are in the tables (${consistency}, ${reads}, threads)`, async () => {
       await withHost(threads, async (host) => {
         const wanted = request('kinds-program', options, { consistency, staleness, audit: true });
-        const { plan } = await host.run(await programOf('kinds-program'), wanted);
+        const { plan } = await host.run(await importProgram('kinds-program'), wanted);
         checkTables(host.arena, plan, plan.partitions, consistency);
       });
     });
@@ -80,14 +80,14 @@ for (const access of [undefined, 'rows'] as const) {
 }
 
 test('kinds: a sorted row in place, as schedule and pull see it, is in order', () => {
-  const bench = openBench();
+  const bench = createBench();
   const { arena, place } = bench;
   const [table] = bench.tables([{ name: 't', rows: 2, columns: 9, layout: 'sorted' }]);
   arena.i32.set([arena.allocate(64) / 16, 5, 8], (table!.at + table!.rowBytes) / 4);
-  const { columns, values } = sparseRow(arena, table!, 1);
+  const { columns, values } = locateSparseRow(arena, table!, 1);
   arena.i32.set([0, 2, 3, 5, 8], columns / 4);
   arena.f32.set([1, -2, 7, 1, 7], values / 4);
-  const view = openView(arena, place.kernels, table!);
+  const view = createTableView(arena, place.kernels, table!);
   view.point(table!.at, bench.log(), 2);
   const { columns: order, values: sorted } = view.getSparse(1);
   assert.equal([...order], [3, 8, 0, 5, 2]);
@@ -95,7 +95,7 @@ test('kinds: a sorted row in place, as schedule and pull see it, is in order', (
 });
 
 test('kinds: refused: columns that a table has not, dense incs of sparse rows', () => {
-  const bench = openBench();
+  const bench = createBench();
   const { arena, place } = bench;
   const tables = bench.tables([
     { name: 'dense', rows: 3, columns: 5 },
@@ -104,7 +104,7 @@ test('kinds: refused: columns that a table has not, dense incs of sparse rows', 
   const log = openDeltaLog(arena, arena.allocate(4096), 4096);
   log.clear();
   const [dense, sparse] = tables.map((table) => {
-    const view = openView(arena, place.kernels, table);
+    const view = createTableView(arena, place.kernels, table);
     view.point(table.at, log, 3);
     return view;
   });
@@ -124,12 +124,12 @@ test('kinds: refused: columns that a table has not, dense incs of sparse rows', 
 });
 
 test('kinds: incs of some columns take a few bytes of the log, not a row', () => {
-  const bench = openBench();
+  const bench = createBench();
   const { arena, place } = bench;
   const [table] = bench.tables([{ name: 'wide', rows: 2, columns: 1_000_000 }]);
   const log = openDeltaLog(arena, arena.allocate(4096), 4096);
   log.clear();
-  const view = openView(arena, place.kernels, table!);
+  const view = createTableView(arena, place.kernels, table!);
   view.point(table!.at, log, 2);
   for (let i = 0; i < 20; i++) {
     view.incColumns(1, [999_999, i], [1, 2]);

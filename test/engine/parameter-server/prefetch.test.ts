@@ -5,7 +5,7 @@ import type { Consistency } from '../../../src/engine/parameter-server/freshness
 import { defineProgram, type PartitionWork } from '../../../src/engine/program/program.ts';
 import { openControl } from '../../../src/engine/parameter-server/control.ts';
 import { tryCluster } from '../../helpers/cluster.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import { program, type ReadingOptions } from '../../programs/reading-program.ts';
 
 const policies: [Consistency, number][] = [
@@ -49,7 +49,10 @@ test('prefetch: on one host it is asked, and does nothing', async () => {
   await withHost(2, async (host) => {
     const options = { clocks: 8, staleness: 1, ahead: 2, rows: 50, columns: 3 };
     const run = { consistency: 'ssp', staleness: 1, partitions: 2 } as const;
-    await host.run(await programOf('reading-program'), request('reading-program', options, run));
+    await host.run(
+      await importProgram('reading-program'),
+      request('reading-program', options, run),
+    );
   });
 });
 
@@ -85,12 +88,12 @@ test('prefetch: refused: a table without declared rows, a row that a table has n
       },
       push: () => undefined,
     });
-  const faultOf = (name: string, row: number) =>
+  const captureFault = (name: string, row: number) =>
     tryCluster(wrong(name, row), { hosts: 2, consistency: 'essp' }).fault?.message ?? 'none';
-  assert.match(faultOf('whole', 0), 'access "rows", got table "whole"');
-  assert.match(faultOf('none', 0), 'access "rows", got table "none"');
-  assert.match(faultOf('declared', 5), 'rows 0 to 4, prefetch() declares 5');
-  assert.is(faultOf('declared', 4), 'none');
+  assert.match(captureFault('whole', 0), 'access "rows", got table "whole"');
+  assert.match(captureFault('none', 0), 'access "rows", got table "none"');
+  assert.match(captureFault('declared', 5), 'rows 0 to 4, prefetch() declares 5');
+  assert.is(captureFault('declared', 4), 'none');
 });
 
 test.run();

@@ -6,13 +6,13 @@ import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { fold, wholeTable } from '../../../src/engine/parameter-server/fold.ts';
+import { foldLog, wholeTable } from '../../../src/engine/parameter-server/fold.ts';
 import { addPayload } from '../../../src/engine/parameter-server/wire/apply.ts';
 import { packLog } from '../../../src/engine/parameter-server/wire/values.ts';
-import { denseRow, runCluster, tableOf, tryCluster } from '../../helpers/cluster.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
-import { anyNumbers, openBench, randomLog, readTable } from '../../helpers/wire.ts';
-import { newCell, takeIn } from '../../oracle/reducers.ts';
+import { denseRow, runCluster, findTable, tryCluster } from '../../helpers/cluster.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
+import { anyNumbers, createBench, randomLog, readTable } from '../../helpers/wire.ts';
+import { newCell, applyDelta } from '../../oracle/reducers.ts';
 import { incsOf, program, shape } from '../../programs/reducing-program.ts';
 import type { TableSpec, Reducer } from '../../../src/engine/parameter-server/types.ts';
 
@@ -22,10 +22,10 @@ const reducers: readonly Reducer[] = [
   { softThreshold: 0.05 },
   { adaRevision: { initialStep: 0.3 } },
 ];
-const nameOf = (reducer: Reducer) => JSON.stringify(reducer).replaceAll('"', '');
+const formatReducer = (reducer: Reducer) => JSON.stringify(reducer).replaceAll('"', '');
 
 /** The table after a run whose clocks are folded in partition order. */
-function wanted(reducer: Reducer, partitions: number): number[][] {
+function expectedTable(reducer: Reducer, partitions: number): number[][] {
   const table = Array.from({ length: shape.rows }, () =>
     Array.from({ length: shape.columns }, newCell),
   );
@@ -35,7 +35,7 @@ function wanted(reducer: Reducer, partitions: number): number[][] {
       for (const { row, columns, values } of incsOf(partition, clock)) {
         const delta = new Float32Array(shape.columns);
         columns.forEach((column, i) => (delta[column] = values[i]!));
-        takeIn(reducer, table[row]!, delta, !seen.has(row));
+        applyDelta(reducer, table[row]!, delta, !seen.has(row));
         if (delta.some((value) => value !== 0)) seen.add(row);
       }
     }
@@ -43,40 +43,40 @@ function wanted(reducer: Reducer, partitions: number): number[][] {
   return table.map((row) => row.map(({ value }) => value));
 }
 
-const rowsOf = (run: {
+const readRows = (run: {
   arena: Parameters<typeof denseRow>[0];
-  plan: Parameters<typeof tableOf>[0];
+  plan: Parameters<typeof findTable>[0];
 }) =>
   Array.from({ length: shape.rows }, (_, row) =>
-    denseRow(run.arena, tableOf(run.plan, 'reduced'), row),
+    denseRow(run.arena, findTable(run.plan, 'reduced'), row),
   );
 
 for (const reducer of reducers) {
   for (const threads of [1, 3]) {
-    test(`reducer: ${nameOf(reducer)} in lock-step, ${threads} threads, bit by bit`, async () => {
+    test(`reducer: ${formatReducer(reducer)} in lock-step, ${threads} threads, bit by bit`, async () => {
       await withHost(threads, async (host) => {
         const run = request('reducing-program', { clocks, reducer }, { partitions: 6 });
-        const { plan } = await host.run(await programOf('reducing-program'), run);
-        assert.equal(rowsOf({ arena: host.arena, plan }), wanted(reducer, 6));
+        const { plan } = await host.run(await importProgram('reducing-program'), run);
+        assert.equal(readRows({ arena: host.arena, plan }), expectedTable(reducer, 6));
       });
     });
   }
   for (const hosts of [2, 3]) {
-    test(`reducer: ${nameOf(reducer)} in lock-step, ${hosts} hosts, bit by bit`, () => {
+    test(`reducer: ${formatReducer(reducer)} in lock-step, ${hosts} hosts, bit by bit`, () => {
       const options = { clocks, reducer };
       const run = { hosts, threads: 2, partitions: 6, consistency: 'bsp', options } as const;
       for (const host of runCluster(program, run)) {
-        assert.equal(rowsOf(host), wanted(reducer, 6));
+        assert.equal(readRows(host), expectedTable(reducer, 6));
       }
     });
-    test(`reducer: ${nameOf(reducer)} under staleness: all ${hosts} hosts have the owner's`, () => {
+    test(`reducer: ${formatReducer(reducer)} under staleness: all ${hosts} hosts have the owner's`, () => {
       const run = {
         hosts,
         consistency: 'essp',
         staleness: 2,
         options: { clocks, reducer },
       } as const;
-      const [first, ...others] = runCluster(program, run).map(rowsOf);
+      const [first, ...others] = runCluster(program, run).map(readRows);
       for (const other of others) assert.equal(other, first);
       const values = first!.flat();
       assert.ok(values.some((value) => value !== 0) && values.every(Number.isFinite));
@@ -118,14 +118,14 @@ test('reducer: an export of the user’s kernel module, on threads and on hosts'
     const options = { clocks, reducer: kernel };
     const run = { partitions: 6, userKernels: pathToFileURL(path).href };
     const wish = request('reducing-program', options, run);
-    const { plan } = await host.run(await programOf('reducing-program'), wish);
-    assert.equal(rowsOf({ arena: host.arena, plan }), wanted('nonnegative', 6));
+    const { plan } = await host.run(await importProgram('reducing-program'), wish);
+    assert.equal(readRows({ arena: host.arena, plan }), expectedTable('nonnegative', 6));
   });
   const more = { userModule: new WebAssembly.Module(withoutConstants()) };
   const options = { clocks, reducer: kernel };
   const run = { hosts: 2, threads: 1, partitions: 6, consistency: 'bsp', options, more } as const;
   for (const host of runCluster(program, run)) {
-    assert.equal(rowsOf(host), wanted('nonnegative', 6));
+    assert.equal(readRows(host), expectedTable('nonnegative', 6));
   }
 });
 
@@ -135,7 +135,7 @@ test('reducer: refused: no such export, wrong tables, wrong numbers', () => {
   assert.is(fault?.code, 'ERR_PROGRAM');
   assert.match(fault?.message ?? '', 'table "reduced": its reducer is an export');
   assert.match(fault?.message ?? '', 'which has no "none"');
-  const bench = openBench();
+  const bench = createBench();
   const refusals: [Partial<TableSpec>, RegExp][] = [
     [{ layout: 'sparse', reducer: 'nonnegative' }, /a reducer is for dense rows/],
     [{ access: 'owned', reducer: 'nonnegative' }, /a reducer is for dense rows/],
@@ -150,7 +150,7 @@ test('reducer: refused: no such export, wrong tables, wrong numbers', () => {
 });
 
 test('reducer: a log that is sent record by record gives the same bits as fold()', () => {
-  const bench = openBench();
+  const bench = createBench();
   const { place } = bench;
   for (let seed = 0; seed < 60; seed++) {
     bench.reset();
@@ -164,7 +164,7 @@ test('reducer: a log that is sent record by record gives the same bits as fold()
         fill: 0.1,
         value: anyNumbers,
       });
-      fold(place, [direct!], log, { share: wholeTable, clock });
+      foldLog(place, [direct!], log, { share: wholeTable, clock });
       for (const range of [
         { first: 0, last: 17 },
         { first: 17, last: 40 },
@@ -179,7 +179,7 @@ test('reducer: a log that is sent record by record gives the same bits as fold()
 });
 
 test('reducer: rows that others own take the plain sum', () => {
-  const bench = openBench();
+  const bench = createBench();
   const { place } = bench;
   const spec = { name: 't', rows: 30, columns: 6 };
   const [plain] = bench.tables([spec]);
@@ -192,14 +192,14 @@ test('reducer: rows that others own take the plain sum', () => {
   const prng = createPrng(4, 4);
   const { log } = randomLog(bench, [plain!], prng, { records: 60, fill: 0.3, value: anyNumbers });
   for (const table of [plain!, whole, part]) {
-    fold(place, [table], log, { share: wholeTable, clock: 0 });
+    foldLog(place, [table], log, { share: wholeTable, clock: 0 });
   }
   const [sums, reduced, got] = [plain!, whole, part].map((table) => readTable(bench, table));
   assert.not.equal(sums, reduced);
-  const isOwn = (row: number) => row >= own.first && row < own.last;
+  const isLocal = (row: number) => row >= own.first && row < own.last;
   assert.equal(
     got,
-    sums!.map((values, row) => (isOwn(row) ? reduced![row]! : values)),
+    sums!.map((values, row) => (isLocal(row) ? reduced![row]! : values)),
   );
 });
 

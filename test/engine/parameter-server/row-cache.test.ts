@@ -7,21 +7,21 @@ import type { SimulatedHost } from '../../../src/engine/simulator/simulated-host
 import { defineProgram, type PartitionWork } from '../../../src/engine/program/program.ts';
 import type { Consistency } from '../../../src/engine/parameter-server/freshness.ts';
 import { foldRows } from '../../../src/engine/parameter-server/fold.ts';
-import { openRowCache } from '../../../src/engine/parameter-server/row-cache.ts';
-import { openSnapshots } from '../../../src/engine/parameter-server/snapshot.ts';
+import { createRowCache } from '../../../src/engine/parameter-server/row-cache.ts';
+import { createReadCopies } from '../../../src/engine/parameter-server/read-copies.ts';
 import { planTables } from '../../../src/engine/parameter-server/table.ts';
 import type { TablePlan } from '../../../src/engine/parameter-server/types.ts';
-import { openView } from '../../../src/engine/parameter-server/views.ts';
+import { createTableView } from '../../../src/engine/parameter-server/views.ts';
 import { packValues } from '../../../src/engine/parameter-server/wire/values.ts';
 import { checkPayload } from '../../../src/engine/parameter-server/wire/format.ts';
-import { denseRow, tableOf, tryCluster } from '../../helpers/cluster.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
-import { openBench } from '../../helpers/wire.ts';
+import { denseRow, findTable, tryCluster } from '../../helpers/cluster.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
+import { createBench } from '../../helpers/wire.ts';
 import { incsAt, program, type ReadingOptions } from '../../programs/reading-program.ts';
 import { all } from '../../helpers/long.ts';
 
 const rowsOfValue = new Map<string, Buffer>();
-function rowOf(value: number, columns: number): Buffer {
+function createRow(value: number, columns: number): Buffer {
   const known = rowsOfValue.get(`${value} ${columns}`);
   if (known !== undefined) return known;
   const row = Buffer.from(new Int32Array(columns).fill(value).buffer);
@@ -38,12 +38,12 @@ function checkSums(hosts: readonly SimulatedHost[], options: ReadingOptions, par
     }
   }
   for (const { arena, plan } of hosts) {
-    const table = tableOf(plan, 'counts');
+    const table = findTable(plan, 'counts');
     const { first, last } = table.cache!.own;
     for (let row = first; row < last; row++) {
       const at = table.at + row * table.rowBytes;
       const found = Buffer.from(arena.u8.buffer, at, 4 * options.columns);
-      const filled = rowOf(want[row]!, options.columns);
+      const filled = createRow(want[row]!, options.columns);
       assert.ok(found.equals(filled), `row ${row}: ${arena.i32[at / 4]}, not ${want[row]}`);
     }
   }
@@ -91,8 +91,8 @@ test('row cache: on one host it is not there', async () => {
     const options = { clocks: 8, staleness: 1, ahead: 2, rows: 50, columns: 3, cacheRows: 1 };
     const run = { consistency: 'ssp', staleness: 1, partitions: 2 } as const;
     const wanted = request('reading-program', options, run);
-    const { plan } = await host.run(await programOf('reading-program'), wanted);
-    assert.is(tableOf(plan, 'counts').cache, undefined);
+    const { plan } = await host.run(await importProgram('reading-program'), wanted);
+    assert.is(findTable(plan, 'counts').cache, undefined);
   });
 });
 
@@ -128,7 +128,7 @@ test(`row cache: a table of ${2560 / part} MiB over hosts of ${700 / part} MiB`,
 });
 
 test('row cache: own rows of a table far beyond 4 GiB are read, written and packed', () => {
-  const bench = openBench();
+  const bench = createBench();
   const { arena, place } = bench;
   const own = { first: 900_000, last: 900_040 };
   const spec = {
@@ -142,7 +142,7 @@ test('row cache: own rows of a table far beyond 4 GiB are read, written and pack
   const huge = table as TablePlan;
   assert.ok(huge.at < -(2 ** 37), 'row 0 would be far below the memory');
   const log = bench.log();
-  const view = openView(arena, place.kernels, huge);
+  const view = createTableView(arena, place.kernels, huge);
   view.point(0, log, 0);
   const list = arena.allocate(64);
   arena.i32.set([900_007, 900_039], list / 4);
@@ -150,8 +150,8 @@ test('row cache: own rows of a table far beyond 4 GiB are read, written and pack
   view.incColumns(900_039, [65_535, 4], [5, 6]);
   arena.f32[view.incRows(list, 2) / 4] = 7;
   arena.f32[view.incRange(900_007, 1) / 4 + 65_535] = 8;
-  foldRows(place, [huge], log, { rowsOf: () => [own], clock: 0 });
-  const snapshots = openSnapshots(arena, place.kernels, true);
+  foldRows(place, [huge], log, { selectRows: () => [own], clock: 0 });
+  const snapshots = createReadCopies(arena, place.kernels, true);
   view.point(snapshots.take(huge, { at: list, count: 2 }), log, 2, list);
   const found = [...view.each()].map(([row, values]) => [
     row,
@@ -185,7 +185,7 @@ test('row cache: own rows of a table far beyond 4 GiB are read, written and pack
 });
 
 test('row cache: CLOCK: what was used is spared once, pins and own deltas hold, owners hear', () => {
-  const bench = openBench();
+  const bench = createBench();
   const { arena } = bench;
   const spec = { name: 't', rows: 100, columns: 4, access: 'rows', cacheRows: 3 } as const;
   const [table] = planTables(arena, [spec], { consistency: 'bsp', staleness: 0 }, () => ({
@@ -194,30 +194,30 @@ test('row cache: CLOCK: what was used is spared once, pins and own deltas hold, 
   }));
   const touched = arena.allocate(128);
   const rowClocks = arena.allocate(400);
-  const cache = openRowCache(arena, table!, table!.cache!, { touched, rowClocks });
-  const held = () =>
-    Array.from({ length: 100 }, (_, row) => row).filter((row) => cache.slotOf(row) >= 0);
+  const cache = createRowCache(arena, table!, table!.cache!, { touched, rowClocks });
+  const listResident = () =>
+    Array.from({ length: 100 }, (_, row) => row).filter((row) => cache.findSlot(row) >= 0);
   for (const row of [60, 61, 62]) cache.claim(row);
   arena.i32[rowClocks / 4 + 60] = 5;
   cache.claim(63);
-  assert.equal(held(), [61, 62, 63], 'all were used: the hand went round once');
-  assert.equal([...cache.takeGone()], [60]);
-  assert.equal([...cache.takeGone()], []);
+  assert.equal(listResident(), [61, 62, 63], 'all were used: the hand went round once');
+  assert.equal([...cache.takeEvicted()], [60]);
+  assert.equal([...cache.takeEvicted()], []);
   cache.claim(61);
   cache.claim(64);
-  assert.equal(held(), [61, 63, 64], '61 was used again, 62 was not');
-  assert.equal([...cache.takeGone()], [], 'the owner never thought that 62 is here');
+  assert.equal(listResident(), [61, 63, 64], '61 was used again, 62 was not');
+  assert.equal([...cache.takeEvicted()], [], 'the owner never thought that 62 is here');
   cache.pin(61);
   arena.u8[touched + 63] = 1;
   for (const row of [70, 71, 72]) cache.claim(row);
-  assert.equal(held(), [61, 63, 72], 'pinned, and with own deltas');
+  assert.equal(listResident(), [61, 63, 72], 'pinned, and with own deltas');
   cache.pin(72);
   assert.is(cache.tryClaim(73), undefined);
   assert.throws(() => cache.claim(73), /cacheRows/);
   cache.unpin(61);
-  const slot = cache.slotOf(61);
+  const slot = cache.findSlot(61);
   assert.is(cache.claim(73), slot);
-  assert.equal(held(), [63, 72, 73]);
+  assert.equal(listResident(), [63, 72, 73]);
 });
 
 test('row cache: rows that never fit: random reads and writes, with few slots', () => {
@@ -243,7 +243,7 @@ test('row cache: rows that never fit: random reads and writes, with few slots', 
   assert.is(fault?.message, undefined, fault?.stack);
   let total = 0;
   for (const { arena, plan } of hosts) {
-    const table = tableOf(plan, 'counts');
+    const table = findTable(plan, 'counts');
     const { first, last } = table.cache!.own;
     for (let row = first; row < last; row++) total += denseRow(arena, table, row)[0]!;
   }

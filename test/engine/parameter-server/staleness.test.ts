@@ -4,8 +4,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { exitCodeOf, SystemError } from '../../../src/base/errors.ts';
 import type { Consistency } from '../../../src/engine/parameter-server/freshness.ts';
-import { sparseRow } from '../../../src/engine/parameter-server/sparse-rows.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
+import { locateSparseRow } from '../../../src/engine/parameter-server/sparse-rows.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import type { TwinOptions } from '../../programs/twin-program.ts';
 
 /** Mostly quick pushes and some that hold everybody up. */
@@ -28,7 +28,7 @@ const cases: readonly (readonly [Consistency, number, number])[] = [
 for (const [consistency, staleness, workers] of cases) {
   const name = `${consistency}, s = ${staleness}, ${workers} workers`;
   test(`staleness: reads are whole clocks and keep their bound (${name})`, async () => {
-    const twin = await programOf('twin-program');
+    const twin = await importProgram('twin-program');
     const clocks = 25;
     const partitions = 2 * workers;
     await withHost(workers, async (host) => {
@@ -52,7 +52,7 @@ test('staleness: bounded reads really lag, so the bound is not kept by waiting f
     const options: TwinOptions = { clocks: 40, delays: [0, 0, 4, 0, 0, 0, 3], bound: 3 };
     const run = { consistency: 'ssp', staleness: 3, audit: true, partitions: 3 } as const;
     const wanted = request('twin-program', options, run);
-    const { stalenessHistogram } = await host.run(await programOf('twin-program'), wanted);
+    const { stalenessHistogram } = await host.run(await importProgram('twin-program'), wanted);
     assert.ok(
       stalenessHistogram.slice(1).some((reads) => reads > 0),
       stalenessHistogram.join(' '),
@@ -65,7 +65,10 @@ test('staleness: async waits for nobody, reads are still whole clocks, all ends'
     const options: TwinOptions = { clocks: 30, delays: [0, 0, 0, 6], bound: undefined };
     const run = { consistency: 'async', audit: true, partitions: 3 } as const;
     const wanted = request('twin-program', options, run);
-    const { clocks, stalenessHistogram } = await host.run(await programOf('twin-program'), wanted);
+    const { clocks, stalenessHistogram } = await host.run(
+      await importProgram('twin-program'),
+      wanted,
+    );
     assert.is(clocks, 30);
     assert.is(
       stalenessHistogram.reduce((sum, reads) => sum + reads, 0),
@@ -85,7 +88,7 @@ test('staleness: of several tables the tightest bound holds for the push (s = 1 
     };
     const run = { consistency: 'ssp', staleness: 9, audit: false, partitions: 6 } as const;
     const { plan } = await host.run(
-      await programOf('twin-program'),
+      await importProgram('twin-program'),
       request('twin-program', options, run),
     );
     assert.equal(
@@ -106,7 +109,7 @@ test('staleness: a table with s = 0 makes a push wait for all, beside a stale on
     };
     const run = { consistency: 'essp', staleness: 5, audit: false, partitions: 4 } as const;
     const { plan } = await host.run(
-      await programOf('twin-program'),
+      await importProgram('twin-program'),
       request('twin-program', options, run),
     );
     assert.equal(
@@ -118,7 +121,7 @@ test('staleness: a table with s = 0 makes a push wait for all, beside a stale on
 });
 
 test('staleness: the auditor finds a planted bug, reads one clock too early', async () => {
-  const twin = await programOf('twin-program');
+  const twin = await importProgram('twin-program');
   // Worker 1 is slow at every clock, so worker 0 always reads before it is done.
   const slow = Array.from({ length: 14 }, (_, i) => (i >= 7 ? 8 : 0));
   for (const [consistency, staleness] of [
@@ -142,11 +145,11 @@ test('staleness: the auditor finds a planted bug, reads one clock too early', as
 });
 
 /** Bits of all tables after a lock-step run. */
-async function bitsOf(workers: number, seed: number): Promise<string> {
+async function runForBits(workers: number, seed: number): Promise<string> {
   return withHost(workers, async (host) => {
     const run = { partitions: 8, seed };
     const wanted = request('drifting-program', { clocks: 15 }, run);
-    const { plan } = await host.run(await programOf('drifting-program'), wanted);
+    const { plan } = await host.run(await importProgram('drifting-program'), wanted);
     assert.ok(plan.lockStep);
     const { u8 } = host.arena;
     const bytes = plan.tables.flatMap((table) => {
@@ -154,7 +157,7 @@ async function bitsOf(workers: number, seed: number): Promise<string> {
         return [Buffer.from(u8.subarray(table.at, table.at + table.rows * table.rowBytes))];
       }
       return Array.from({ length: table.rows }, (_, row) => {
-        const { columns, values, count } = sparseRow(host.arena, table, row);
+        const { columns, values, count } = locateSparseRow(host.arena, table, row);
         const part = (at: number) => Buffer.from(u8.subarray(at, at + count * 4));
         return Buffer.concat([part(columns), part(values)]);
       });
@@ -168,11 +171,11 @@ async function bitsOf(workers: number, seed: number): Promise<string> {
 }
 
 test('lock-step: f32 tables have the same bits with 1, 2 and 4 workers', async () => {
-  const one = await bitsOf(1, 3);
-  assert.ok((await bitsOf(2, 3)) === one, '2 workers');
-  assert.ok((await bitsOf(4, 3)) === one, '4 workers');
-  assert.ok((await bitsOf(4, 3)) === one, 'again');
-  assert.not.ok((await bitsOf(2, 4)) === one, 'another seed is another run');
+  const one = await runForBits(1, 3);
+  assert.ok((await runForBits(2, 3)) === one, '2 workers');
+  assert.ok((await runForBits(4, 3)) === one, '4 workers');
+  assert.ok((await runForBits(4, 3)) === one, 'again');
+  assert.not.ok((await runForBits(2, 4)) === one, 'another seed is another run');
 });
 
 test.run();

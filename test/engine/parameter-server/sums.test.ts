@@ -2,8 +2,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { openArena } from '../../../src/engine/memory/arena.ts';
 import type { Consistency } from '../../../src/engine/parameter-server/freshness.ts';
-import { sparseRow } from '../../../src/engine/parameter-server/sparse-rows.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
+import { locateSparseRow } from '../../../src/engine/parameter-server/sparse-rows.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 
 const clocks = 23;
 const partitions = 8;
@@ -21,7 +21,10 @@ for (const [consistency, staleness, threads] of [
       const options = { clocks, delayMs: 0.5 };
       const run = { consistency, staleness, audit: true };
       const wanted = request('counting-program', options, run);
-      const { plan, clocks: done } = await host.run(await programOf('counting-program'), wanted);
+      const { plan, clocks: done } = await host.run(
+        await importProgram('counting-program'),
+        wanted,
+      );
       assert.is(done, clocks);
       const { i32 } = openArena(host.arena.memory, host.arena.layout);
       const [dense, sparse, declared] = plan.tables;
@@ -39,7 +42,7 @@ for (const [consistency, staleness, threads] of [
         const times = Array.from({ length: clocks }, (_, c) => c).filter(
           (c) => c % 7 === row,
         ).length;
-        const found = sparseRow(host.arena, sparse, row);
+        const found = locateSparseRow(host.arena, sparse, row);
         const part = (from: number) => [...i32.subarray(from / 4, from / 4 + found.count)];
         const names = Array.from({ length: partitions }, (_, p) => p);
         assert.equal(part(found.columns), [...names, 999], `sparse columns of row ${row}`);

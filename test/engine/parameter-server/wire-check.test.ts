@@ -11,21 +11,21 @@ import { packLog, packValues } from '../../../src/engine/parameter-server/wire/v
 import {
   anyNumbers,
   emptyModel,
-  openBench,
+  createBench,
   randomLog,
   randomSpecs,
   readTables,
   sameModels,
 } from '../../helpers/wire.ts';
 
-const bench = openBench();
+const bench = createBench();
 const { place, arena } = bench;
-const whole = ({ rows }: TablePlan) => ({ first: 0, last: rows });
+const allRows = ({ rows }: TablePlan) => ({ first: 0, last: rows });
 
 /** A payload with all kinds of sections. */
 function samplePayload(prng: Prng, tables: readonly TablePlan[]): Uint8Array {
   const { log } = randomLog(bench, tables, prng, { records: 25, fill: 0.05, value: anyNumbers });
-  return packLog(place, log, tables, whole)[0] ?? new Uint8Array(0);
+  return packLog(place, log, tables, allRows)[0] ?? new Uint8Array(0);
 }
 
 test('wire: check: a payload that was changed is refused, or is applied inside its tables', () => {
@@ -60,15 +60,15 @@ test('wire: check: a payload that was changed is refused, or is applied inside i
       }
       accepted++;
       if (n % 20 !== 0) continue;
-      const before = guardsOf(tables);
+      const before = listGuardAddresses(tables);
       try {
         addPayload(place, payload, tables, 0);
         setPayload(place, payload, tables, { replay: [payload], accumulators: tables, clock: 0 });
       } catch (error) {
         assert.ok(error instanceof SystemError && error.code === 'ERR_NOT_FINITE', String(error));
       }
-      assert.equal(guardsOf(tables), before, 'padding of rows');
-      assert.ok(fences.every(isWhole), 'what lies around the tables');
+      assert.equal(listGuardAddresses(tables), before, 'padding of rows');
+      assert.ok(fences.every(isFenceIntact), 'what lies around the tables');
     }
     arena.release(grown);
   }
@@ -82,11 +82,11 @@ function fence(): number {
   arena.u8.fill(0xa5, at, at + FENCE_BYTES);
   return at;
 }
-const isWhole = (at: number) =>
+const isFenceIntact = (at: number) =>
   arena.u8.subarray(at, at + FENCE_BYTES).every((byte) => byte === 0xa5);
 
-/** Places that no payload may change: padding of dense rows. */
-function guardsOf(tables: readonly TablePlan[]): number[] {
+/** Addresses that no payload may change: padding of dense rows. */
+function listGuardAddresses(tables: readonly TablePlan[]): number[] {
   return tables.flatMap(({ layout, rows, columns, rowBytes, at }) =>
     layout === 'sparse'
       ? []
@@ -161,7 +161,7 @@ test('wire: check: says what is wrong, and where', () => {
   const tables = bench.tables([{ name: 'w', rows: 40, columns: 5 }]);
   const payload = packValues(place, tables[0]!, { first: 0, last: 40 })[0]!;
   assert.is(checkPayload(payload, tables), undefined);
-  const text = (change: (copy: DataView) => void, rowsOf = whole) => {
+  const text = (change: (copy: DataView) => void, rowsOf = allRows) => {
     const copy = payload.slice();
     change(new DataView(copy.buffer));
     return checkPayload(copy, tables, rowsOf)?.message ?? 'accepted';

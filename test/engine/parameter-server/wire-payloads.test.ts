@@ -4,26 +4,26 @@ import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { fold, wholeTable } from '../../../src/engine/parameter-server/fold.ts';
-import { sparseRow } from '../../../src/engine/parameter-server/sparse-rows.ts';
+import { foldLog, wholeTable } from '../../../src/engine/parameter-server/fold.ts';
+import { locateSparseRow } from '../../../src/engine/parameter-server/sparse-rows.ts';
 import type { TablePlan } from '../../../src/engine/parameter-server/types.ts';
-import { openView } from '../../../src/engine/parameter-server/views.ts';
+import { createTableView } from '../../../src/engine/parameter-server/views.ts';
 import { addPayload } from '../../../src/engine/parameter-server/wire/apply.ts';
 import {
   accumulate,
   takeDeltas,
   takeTouched,
-  type Cut,
+  type FlushOptions,
 } from '../../../src/engine/parameter-server/wire/deltas.ts';
-import { checkPayload, sectionsOf } from '../../../src/engine/parameter-server/wire/format.ts';
+import { checkPayload, parseSections } from '../../../src/engine/parameter-server/wire/format.ts';
 import { setPayload } from '../../../src/engine/parameter-server/wire/set.ts';
 import { packLog, packValues } from '../../../src/engine/parameter-server/wire/values.ts';
-import { openBench, readTables } from '../../helpers/wire.ts';
+import { createBench, readTables } from '../../helpers/wire.ts';
 
-const bench = openBench();
+const bench = createBench();
 const { place, arena } = bench;
-const whole = ({ rows }: TablePlan) => ({ first: 0, last: rows });
-const bytesOf = (payloads: readonly Uint8Array[]) =>
+const allRows = ({ rows }: TablePlan) => ({ first: 0, last: rows });
+const countBytes = (payloads: readonly Uint8Array[]) =>
   payloads.reduce((sum, { byteLength }) => sum + byteLength, 0);
 
 type Shape = { rows: number; columns: number; changed: number; fill: number };
@@ -49,7 +49,7 @@ for (const layout of ['dense', 'sparse'] as const) {
       const [table] = bench.tables([{ name: 't', rows, columns, layout }]);
       const [copy] = bench.tables([{ name: 't', rows, columns, layout }]);
       const [marks] = bench.marks([table!]);
-      const view = openView(arena, place.kernels, table!);
+      const view = createTableView(arena, place.kernels, table!);
       const log = bench.log();
       view.point(table!.at, log, 0);
       let [values, indices] = [0, 0];
@@ -65,7 +65,7 @@ for (const layout of ['dense', 'sparse'] as const) {
             chosen,
             chosen.map(() => 1),
           );
-          fold(place, [table!], log, { share: wholeTable, clock: 0 });
+          foldLog(place, [table!], log, { share: wholeTable, clock: 0 });
           log.clear();
         } else {
           for (const column of chosen)
@@ -79,8 +79,8 @@ for (const layout of ['dense', 'sparse'] as const) {
       }
       const want = readAll(table!);
       const options = { table: copy!, deltas: table!, marks: marks! };
-      const sent = takeDeltas(place, options, whole(table!), { encoding: 'full' });
-      const bytes = bytesOf(sent);
+      const sent = takeDeltas(place, options, allRows(table!), { encoding: 'full' });
+      const bytes = countBytes(sent);
       const ideal = 4 * (values + indices);
       assert.ok(bytes <= 1.1 * ideal, `${bytes} bytes for ${ideal}`);
       for (const payload of sent) {
@@ -96,7 +96,7 @@ for (const layout of ['dense', 'sparse'] as const) {
 function readRow(table: TablePlan, row: number): Buffer {
   const bytes = (from: number, n: number) => Buffer.from(arena.u8.slice(from, from + 4 * n));
   if (table.layout === 'dense') return bytes(table.at + row * table.rowBytes, table.columns);
-  const { columns, values, count } = sparseRow(arena, table, row);
+  const { columns, values, count } = locateSparseRow(arena, table, row);
   return Buffer.concat([bytes(columns, count), bytes(values, count)]);
 }
 
@@ -133,7 +133,7 @@ test('wire: wide rows: their parts take replay and accumulator along', () => {
     ] as const) {
       scatter(deltas!, fill);
       const options = { table: owner!, deltas: deltas!, marks };
-      replay.push(...takeDeltas(place, options, whole(deltas!), { encoding }));
+      replay.push(...takeDeltas(place, options, allRows(deltas!), { encoding }));
     }
     scatter(deltas!, 0.01);
     const values = packValues(place, owner!, { first: 1, last: 3 });
@@ -147,7 +147,7 @@ test('wire: wide rows: their parts take replay and accumulator along', () => {
     for (const payload of values) {
       setPayload(place, payload, [cache!], { replay, accumulators: [deltas!], clock: 0 });
     }
-    for (const payload of takeDeltas(place, add, whole(deltas!), { encoding: 'full' })) {
+    for (const payload of takeDeltas(place, add, allRows(deltas!), { encoding: 'full' })) {
       addPayload(place, payload, [want!], 0);
     }
     for (const row of [1, 2])
@@ -162,7 +162,7 @@ test('wire: long sparse rows: a payload of their own, and a limit', () => {
   const [table, copy] = [bench.tables(specs)[0]!, bench.tables(specs)[0]!];
   const inc = (count: number, first: number) => {
     const log = bench.log();
-    const view = openView(arena, place.kernels, table);
+    const view = createTableView(arena, place.kernels, table);
     view.point(table.at, log, 0);
     const columns = Array.from({ length: count }, (_, i) => first + i);
     view.incSparse(
@@ -170,28 +170,28 @@ test('wire: long sparse rows: a payload of their own, and a limit', () => {
       columns,
       columns.map((column) => column + 1),
     );
-    fold(place, [table], log, { share: wholeTable, clock: 0 });
+    foldLog(place, [table], log, { share: wholeTable, clock: 0 });
     return log;
   };
   const log = inc(400_000, 0);
-  const parts = packLog(place, log, [table], whole);
+  const parts = packLog(place, log, [table], allRows);
   assert.ok(parts.length > 2, 'a record is cut');
   for (const payload of parts) addPayload(place, payload, [copy], 0);
   assert.ok(readRow(copy, 1).equals(readRow(table, 1)));
-  const payloads = packValues(place, table, whole(table));
+  const payloads = packValues(place, table, allRows(table));
   assert.ok(payloads.every((payload) => checkPayload(payload, [table]) === undefined));
   const alone = { replay: [], accumulators: [], clock: 0 };
   for (const payload of payloads) setPayload(place, payload, [copy], alone);
   assert.ok(readRow(copy, 1).equals(readRow(table, 1)));
   inc(200_000, 500_000);
   assert.throws(
-    () => packValues(place, table, whole(table)),
+    () => packValues(place, table, allRows(table)),
     (error: unknown) => error instanceof SystemError && error.code === 'ERR_LIMIT',
   );
 });
 
 /** A table of ten rows of four, deltas 1 … 10 and values that make row 3 the most important. */
-function budget(cut: Omit<Cut, 'encoding'>, layout: 'dense' | 'sparse') {
+function budget(cut: Omit<FlushOptions, 'encoding'>, layout: 'dense' | 'sparse') {
   bench.reset();
   const specs = [{ name: 't', rows: 10, columns: 4, layout }];
   const [table, deltas] = [bench.tables(specs), bench.tables(specs)];
@@ -204,17 +204,17 @@ function budget(cut: Omit<Cut, 'encoding'>, layout: 'dense' | 'sparse') {
       [log, change],
       [values, value],
     ] as const) {
-      const view = openView(arena, place.kernels, table[0]!);
+      const view = createTableView(arena, place.kernels, table[0]!);
       view.point(table[0]!.at, to, 0);
       const all = [what, what, what, what];
       if (layout === 'dense') view.inc(row, all);
       else view.incSparse(row, [0, 1, 2, 3], all);
     }
   }
-  fold(place, table, values, { share: wholeTable, clock: 0 });
-  accumulate(place, deltas, log, { touched: [marks!], rowsOf: (t) => [whole(t)], clock: 0 });
+  foldLog(place, table, values, { share: wholeTable, clock: 0 });
+  accumulate(place, deltas, log, { touched: [marks!], selectRows: (t) => [allRows(t)], clock: 0 });
   const options = { table: table[0]!, deltas: deltas[0]!, marks: marks! };
-  const rows = takeDeltas(place, options, whole(table[0]!), { encoding: 'full', ...cut }).flatMap(
+  const rows = takeDeltas(place, options, allRows(table[0]!), { encoding: 'full', ...cut }).flatMap(
     (payload) =>
       addPayload(place, payload, bench.tables(specs), 0).flatMap((touched) =>
         'rows' in touched
@@ -222,7 +222,7 @@ function budget(cut: Omit<Cut, 'encoding'>, layout: 'dense' | 'sparse') {
           : Array.from({ length: touched.count }, (_, i) => touched.first + i),
       ),
   );
-  const left = [...takeTouched(place, marks!, whole(table[0]!))];
+  const left = [...takeTouched(place, marks!, allRows(table[0]!))];
   assert.equal(
     [...rows, ...left].sort((a, b) => a - b),
     [0, 1, 2, 3, 4, 5, 6, 7, 8, 9],
@@ -290,7 +290,7 @@ test('wire: errors: an update that is not finite names table, row and clock', ()
       if (row === 17) arena.f32[(target.at + row * target.rowBytes) / 4] = 3e38;
     }
     const payloads = packValues(place, table, Int32Array.from(rows));
-    const [head] = sectionsOf(payloads[0]!);
+    const [head] = parseSections(payloads[0]!);
     assert.is(head!.kind, ['range', 'rows', 'entries'].indexOf(kind));
     const isRight = (error: unknown) =>
       error instanceof SystemError &&
@@ -308,18 +308,18 @@ test('wire: log: changes of single rows share sections, in their order, beside s
   const specs = [301, 7].map((columns) => ({ name: `t${columns}`, rows: 40, columns }));
   const [direct, packed] = [bench.tables(specs), bench.tables(specs)];
   const [log, prng] = [bench.log(), createPrng(3)];
-  const views = direct.map((table) => openView(arena, place.kernels, table));
+  const views = direct.map((table) => createTableView(arena, place.kernels, table));
   views.forEach((view, i) => view.point(direct[i]!.at, log, 0));
   const changes = 2500;
   for (let i = 0; i < changes; i++) {
     const table = i % 500 > 490 ? 1 : 0;
     const isSparse = i % 400 === 0;
     // Magnitudes differ, so that sums in another order have other bits.
-    const valueOf = (column: number) => (isSparse && column > 0 ? 0 : 10 ** (6 * prng.uniform()));
-    const delta = Float32Array.from({ length: specs[table]!.columns }, (_, j) => valueOf(j));
+    const drawValue = (column: number) => (isSparse && column > 0 ? 0 : 10 ** (6 * prng.uniform()));
+    const delta = Float32Array.from({ length: specs[table]!.columns }, (_, j) => drawValue(j));
     views[table]!.inc(prng.below(40), delta);
   }
-  fold(place, direct, log, { share: wholeTable, clock: 0 });
+  foldLog(place, direct, log, { share: wholeTable, clock: 0 });
   const halves = [0, 20].map((first) => () => ({ first, last: first + 20 }));
   const sections = halves.flatMap((rangeOf) => {
     const payloads = packLog(place, log, direct, rangeOf);
@@ -329,7 +329,7 @@ test('wire: log: changes of single rows share sections, in their order, beside s
       assert.is(checkPayload(payload, packed, rangeOf), undefined);
       addPayload(place, payload, packed, 0);
     }
-    return payloads.flatMap(sectionsOf);
+    return payloads.flatMap(parseSections);
   });
   assert.equal(readTables(bench, packed), readTables(bench, direct));
   assert.ok(sections.length < changes / 50, `${sections.length} sections`);

@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng, type Prng } from '../../../src/base/prng.ts';
-import { fold, wholeTable } from '../../../src/engine/parameter-server/fold.ts';
+import { foldLog, wholeTable } from '../../../src/engine/parameter-server/fold.ts';
 import type { TablePlan, RowRange } from '../../../src/engine/parameter-server/types.ts';
 import { addPayload } from '../../../src/engine/parameter-server/wire/apply.ts';
 import { accumulate, takeDeltas } from '../../../src/engine/parameter-server/wire/deltas.ts';
@@ -13,7 +13,7 @@ import {
   addIncs,
   anyNumbers,
   emptyModel,
-  openBench,
+  createBench,
   randomLog,
   randomSpecs,
   readTables,
@@ -21,13 +21,13 @@ import {
   wholeNumbers,
 } from '../../helpers/wire.ts';
 
-const bench = openBench();
+const bench = createBench();
 const { place } = bench;
 const cases = 150;
-const whole = ({ rows }: TablePlan): RowRange => ({ first: 0, last: rows });
+const allRows = ({ rows }: TablePlan): RowRange => ({ first: 0, last: rows });
 
 /** Two ranges around the rows of this host. */
-function othersOf(rows: number, rank: number, size: number): RowRange[] {
+function listRemoteRanges(rows: number, rank: number, size: number): RowRange[] {
   const at = (part: number) => Math.floor((rows * part) / size);
   return [
     { first: 0, last: at(rank) },
@@ -49,13 +49,13 @@ test('wire: deltas: accumulated, taken and added elsewhere, they are the log', (
       addIncs(deltas, want, incs);
       accumulate(place, deltas, log, {
         touched: marks,
-        rowsOf: (table) => othersOf(table.rows, 1, 2 + (seed % 3)),
+        selectRows: (table) => listRemoteRanges(table.rows, 1, 2 + (seed % 3)),
         clock,
       });
       // All rows of the log are marked, or sums would be missing below.
       for (const table of deltas) {
         const options = { table: other[table.id]!, deltas: table, marks: marks[table.id]! };
-        const payloads = takeDeltas(place, options, whole(table), { encoding: 'full' });
+        const payloads = takeDeltas(place, options, allRows(table), { encoding: 'full' });
         for (const payload of payloads) {
           assert.is(checkPayload(payload, other), undefined);
           addPayload(place, payload, other, clock);
@@ -64,7 +64,7 @@ test('wire: deltas: accumulated, taken and added elsewhere, they are the log', (
       sameModels(readTables(bench, deltas), emptyModel(deltas), `case ${seed}: the rest`);
     }
     for (const { id, rows } of deltas) {
-      const own = othersOf(rows, 1, 2 + (seed % 3));
+      const own = listRemoteRanges(rows, 1, 2 + (seed % 3));
       for (let row = own[0]!.last; row < own[1]!.first; row++) want[id]![row]!.fill(0);
     }
     sameModels(readTables(bench, other), want, `case ${seed}`);
@@ -83,14 +83,14 @@ test('wire: log: packed range by range and added, it gives the same bits as fold
       const taste = { records: 1 + prng.below(20), fill: 0.05, value: anyNumbers };
       const { log, incs } = randomLog(bench, direct, prng, taste);
       addIncs(direct, want, incs);
-      fold(place, direct, log, { share: wholeTable, clock });
+      foldLog(place, direct, log, { share: wholeTable, clock });
       for (let rank = 0; rank < size; rank++) {
-        const rangeOf = ({ rows }: TablePlan) => ({
+        const localRange = ({ rows }: TablePlan) => ({
           first: Math.floor((rows * rank) / size),
           last: Math.floor((rows * (rank + 1)) / size),
         });
-        for (const payload of packLog(place, log, direct, rangeOf)) {
-          assert.is(checkPayload(payload, packed, rangeOf), undefined);
+        for (const payload of packLog(place, log, direct, localRange)) {
+          assert.is(checkPayload(payload, packed, localRange), undefined);
           addPayload(place, payload, packed, clock);
         }
       }
@@ -104,7 +104,7 @@ test('wire: log: packed range by range and added, it gives the same bits as fold
 function fill(tables: readonly TablePlan[], prng: Prng, records = 30) {
   const taste = { records, fill: 0.1, value: anyNumbers };
   const { log, incs } = randomLog(bench, tables, prng, taste);
-  fold(place, tables, log, { share: wholeTable, clock: 0 });
+  foldLog(place, tables, log, { share: wholeTable, clock: 0 });
   return incs;
 }
 
@@ -123,20 +123,20 @@ for (const encoding of ['f16', 'bf16'] as const) {
         value: (random, type) =>
           type === 'i32' ? anyNumbers(random, type) : random.uniform() - 0.5,
       });
-      accumulate(place, deltas, log, { touched: marks, rowsOf: (t) => [whole(t)], clock: 0 });
+      accumulate(place, deltas, log, { touched: marks, selectRows: (t) => [allRows(t)], clock: 0 });
       const before = readTables(bench, deltas);
-      const cut = (of: 'full' | 'f16' | 'bf16') => {
+      const flush = (of: 'full' | 'f16' | 'bf16') => {
         const sent = bench.tables(specs);
         for (const table of deltas) {
           const options = { table: sent[table.id]!, deltas: table, marks: marks[table.id]! };
-          for (const payload of takeDeltas(place, options, whole(table), { encoding: of })) {
+          for (const payload of takeDeltas(place, options, allRows(table), { encoding: of })) {
             assert.is(checkPayload(payload, sent), undefined);
             addPayload(place, payload, sent, 0);
           }
         }
         return readTables(bench, sent);
       };
-      const first = cut(encoding);
+      const first = flush(encoding);
       const rest = readTables(bench, deltas);
       before.forEach((model, t) =>
         model.forEach((values, row) =>
@@ -149,10 +149,10 @@ for (const encoding of ['f16', 'bf16'] as const) {
         ),
       );
       // Rows with nothing but a rest wait for a full cut.
-      sameModels(cut(encoding), emptyModel(deltas), `case ${seed}: again`);
-      sameModels(cut('full'), rest, `case ${seed}: the last cut`);
+      sameModels(flush(encoding), emptyModel(deltas), `case ${seed}: again`);
+      sameModels(flush('full'), rest, `case ${seed}: the last cut`);
       sameModels(readTables(bench, deltas), emptyModel(deltas), `case ${seed}: empty`);
-      sameModels(cut('full'), emptyModel(deltas), `case ${seed}: all marks are gone`);
+      sameModels(flush('full'), emptyModel(deltas), `case ${seed}: all marks are gone`);
     }
     assert.ok(rounded > 1000, `${rounded} values were rounded`);
   });
@@ -173,20 +173,24 @@ test('wire: values: set rows are the owner’s, with own deltas of these rows on
       const { log } = randomLog(bench, deltas, prng, taste);
       const encoding = (['full', 'f16', 'bf16'] as const)[prng.below(3)]!;
       if (prng.uniform() < 0.3) {
-        for (const payload of packLog(place, log, deltas, whole)) replay.push(payload);
+        for (const payload of packLog(place, log, deltas, allRows)) replay.push(payload);
       } else {
-        accumulate(place, deltas, log, { touched: marks, rowsOf: (t) => [whole(t)], clock: 0 });
+        accumulate(place, deltas, log, {
+          touched: marks,
+          selectRows: (t) => [allRows(t)],
+          clock: 0,
+        });
         for (const table of deltas) {
           const options = { table, deltas: table, marks: marks[table.id]! };
-          replay.push(...takeDeltas(place, options, whole(table), { encoding }));
+          replay.push(...takeDeltas(place, options, allRows(table), { encoding }));
         }
       }
     }
     const { log } = randomLog(bench, deltas, prng, { records: 4, fill: 0.1, value: anyNumbers });
-    accumulate(place, deltas, log, { touched: marks, rowsOf: (t) => [whole(t)], clock: 0 });
+    accumulate(place, deltas, log, { touched: marks, selectRows: (t) => [allRows(t)], clock: 0 });
     // The oracle: the owner's values, then every payload as a whole, then the accumulator.
     const all = bench.tables(specs);
-    const copies = owner.flatMap((table) => packValues(place, table, whole(table)));
+    const copies = owner.flatMap((table) => packValues(place, table, allRows(table)));
     const alone = { replay: [], accumulators: [], clock: 0 };
     for (const payload of copies) setPayload(place, payload, all, alone);
     sameModels(readTables(bench, all), readTables(bench, owner), `case ${seed}: a copy`);

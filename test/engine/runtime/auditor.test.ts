@@ -2,7 +2,12 @@ import { fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
-import { audit, countLag, describeBreach, lagOf } from '../../../src/engine/runtime/auditor.ts';
+import {
+  findStalenessViolation,
+  countLag,
+  formatViolation,
+  computeLag,
+} from '../../../src/engine/runtime/auditor.ts';
 import { mayRead, type Policy } from '../../../src/engine/parameter-server/freshness.ts';
 
 const bsp: Policy = { consistency: 'bsp', staleness: 0 };
@@ -24,14 +29,14 @@ const cases: readonly (readonly [string, Policy, readonly number[], number | und
 
 for (const [name, policy, ledger, writer] of cases) {
   test(`auditor: ${name}`, () => {
-    const breach = audit(policy, { worker: 0, clock: 7, ledger });
+    const breach = findStalenessViolation(policy, { worker: 0, clock: 7, ledger });
     assert.is(breach?.writer, writer);
     if (breach === undefined || writer === undefined) return;
     assert.equal(
       { ...breach },
       { worker: 0, clock: 7, required: policy === bsp ? 7 : 5, writer, seen: ledger[writer] },
     );
-    const words = describeBreach(breach);
+    const words = formatViolation(breach);
     assert.match(words, 'worker 0 at clock 7');
     assert.match(words, `${ledger[writer]} clocks of worker ${writer}`);
     assert.match(words, `promises ${breach.required}`);
@@ -43,18 +48,18 @@ test('auditor: agrees with the rule on every ledger', () => {
   const ledgers = fc.array(fc.nat(12), { minLength: 1, maxLength: 5 });
   fc.assert(
     fc.property(policy, fc.nat(12), ledgers, (rule, clock, ledger) => {
-      const breach = audit(rule, { worker: 0, clock, ledger });
+      const breach = findStalenessViolation(rule, { worker: 0, clock, ledger });
       assert.is(breach === undefined, mayRead(rule, clock, Math.min(...ledger)));
     }),
   );
 });
 
 test('auditor: reads are counted by their lag, however large, up to a limit', () => {
-  assert.is(lagOf(5, 5), 0);
-  assert.is(lagOf(5, 3), 2);
-  assert.is(lagOf(5, 8), 0, 'others may be ahead');
-  assert.is(lagOf(1000, 0), 1000);
-  assert.is(lagOf(1e9, 0), limits.lagsMax);
+  assert.is(computeLag(5, 5), 0);
+  assert.is(computeLag(5, 3), 2);
+  assert.is(computeLag(5, 8), 0, 'others may be ahead');
+  assert.is(computeLag(1000, 0), 1000);
+  assert.is(computeLag(1e9, 0), limits.lagsMax);
   const lags: number[] = [];
   for (const lag of [0, 2, 0, 40]) countLag(lags, lag);
   assert.is(lags.length, 41);

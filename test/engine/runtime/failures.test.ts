@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { SystemError, type ErrorCode } from '../../../src/base/errors.ts';
 import type { RunRequest } from '../../../src/engine/runtime/plan.ts';
 import type { RunHooks } from '../../../src/engine/supervisor/host.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
 /** Far longer than a run needs on a busy machine, but not endless. */
@@ -16,13 +16,13 @@ const portsOpen = () =>
   process.getActiveResourcesInfo().filter((name) => /MessagePort|Worker/.test(name)).length;
 
 /** Runs to the failure that must come; checks that it came in time and left nothing behind. */
-async function failureOf(
+async function runToFailure(
   module: string,
   options: unknown,
   more: Partial<RunRequest> & { pushTimeoutMs?: number; hooks?: RunHooks } = {},
 ): Promise<SystemError> {
   const { pushTimeoutMs = 5000, hooks, ...run } = more;
-  const program = await programOf(run.program === undefined ? module : 'failing-program');
+  const program = await importProgram(run.program === undefined ? module : 'failing-program');
   const startMs = performance.now();
   let found: unknown;
   await withHost(
@@ -45,43 +45,48 @@ function hasWords(error: SystemError, code: ErrorCode, ...words: (string | RegEx
   for (const word of words) assert.match(error.message, word, error.message);
 }
 
-const here = 'worker 1 at clock 2';
+const location = 'worker 1 at clock 2';
 const failures: readonly (readonly [string, ErrorCode, ...(string | RegExp)[]])[] = [
-  ['push', 'ERR_PROGRAM', 'push went wrong', here],
-  ['text', 'ERR_PROGRAM', 'only a text', here],
+  ['push', 'ERR_PROGRAM', 'push went wrong', location],
+  ['text', 'ERR_PROGRAM', 'only a text', location],
   ['start', 'ERR_PROGRAM', 'start went wrong', 'worker 1 at clock 0'],
-  ['reads', 'ERR_PROGRAM', 'reads went wrong', here],
-  ['readsNone', 'ERR_PROGRAM', 'table "declared" has access "rows"', here],
-  ['readsRow', 'ERR_PROGRAM', 'table "declared" has rows 0 to 49, reads() declares 1000000', here],
+  ['reads', 'ERR_PROGRAM', 'reads went wrong', location],
+  ['readsNone', 'ERR_PROGRAM', 'table "declared" has access "rows"', location],
+  [
+    'readsRow',
+    'ERR_PROGRAM',
+    'table "declared" has rows 0 to 49, reads() declares 1000000',
+    location,
+  ],
   ['tables', 'ERR_PROGRAM', 'tables went wrong', 'tables of program "failing"'],
   ['columns', 'ERR_CONFIG', 'table "dense": columns must be at most'],
   ['exit', 'ERR_PROGRAM', /worker 1 .*exit code 3 at clock 2/],
   ['late', 'ERR_PROGRAM', /worker 1 .*at clock \d: later went wrong/],
-  ['gather', 'ERR_PROGRAM', 'out of bounds', here],
-  ['repack', 'ERR_PROGRAM', 'out of bounds', here],
-  ['tableName', 'ERR_PROGRAM', 'no table "wieghts"', 'declares dense, sparse', here],
-  ['bufferName', 'ERR_PROGRAM', 'no buffer "lost"', here],
-  ['getRow', 'ERR_PROGRAM', 'table "dense" has rows 0 to 4, got 5', here],
-  ['getDeclared', 'ERR_PROGRAM', 'table "declared"', 'gives a push 2 rows, get names 2', here],
-  ['getNone', 'ERR_PROGRAM', 'table "writeOnly"', 'gives a push 0 rows', here],
-  ['incRow', 'ERR_PROGRAM', 'table "dense" has rows 0 to 4, got -1', here],
-  ['incLength', 'ERR_PROGRAM', 'table "dense" has 3 columns, inc gives 2', here],
-  ['incColumn', 'ERR_PROGRAM', 'table "sparse" has 100 columns, inc names column 100', here],
-  ['incValues', 'ERR_PROGRAM', 'table "sparse"', 'values for 1', here],
-  ['incRange', 'ERR_PROGRAM', 'table "dense" has rows 0 to 4, inc names 4 (2 rows)', here],
-  ['incRows', 'ERR_PROGRAM', 'table "dense" has rows 0 to 4, inc names 5', here],
-  ['incCount', 'ERR_PROGRAM', 'table "dense"', 'inc gives -1', here],
-  ['log', 'ERR_LIMIT', /at most \d+ bytes of deltas, table "dense"/, 'deltaBytes', here],
-  ['nan', 'ERR_NOT_FINITE', 'table "dense", row 3: the update is not finite', 'smaller', here],
-  ['infinite', 'ERR_NOT_FINITE', 'table "sparse", row 4: the update', here],
+  ['gather', 'ERR_PROGRAM', 'out of bounds', location],
+  ['repack', 'ERR_PROGRAM', 'out of bounds', location],
+  ['tableName', 'ERR_PROGRAM', 'no table "wieghts"', 'declares dense, sparse', location],
+  ['bufferName', 'ERR_PROGRAM', 'no buffer "lost"', location],
+  ['getRow', 'ERR_PROGRAM', 'table "dense" has rows 0 to 4, got 5', location],
+  ['getDeclared', 'ERR_PROGRAM', 'table "declared"', 'gives a push 2 rows, get names 2', location],
+  ['getNone', 'ERR_PROGRAM', 'table "writeOnly"', 'gives a push 0 rows', location],
+  ['incRow', 'ERR_PROGRAM', 'table "dense" has rows 0 to 4, got -1', location],
+  ['incLength', 'ERR_PROGRAM', 'table "dense" has 3 columns, inc gives 2', location],
+  ['incColumn', 'ERR_PROGRAM', 'table "sparse" has 100 columns, inc names column 100', location],
+  ['incValues', 'ERR_PROGRAM', 'table "sparse"', 'values for 1', location],
+  ['incRange', 'ERR_PROGRAM', 'table "dense" has rows 0 to 4, inc names 4 (2 rows)', location],
+  ['incRows', 'ERR_PROGRAM', 'table "dense" has rows 0 to 4, inc names 5', location],
+  ['incCount', 'ERR_PROGRAM', 'table "dense"', 'inc gives -1', location],
+  ['log', 'ERR_LIMIT', /at most \d+ bytes of deltas, table "dense"/, 'deltaBytes', location],
+  ['nan', 'ERR_NOT_FINITE', 'table "dense", row 3: the update is not finite', 'smaller', location],
+  ['infinite', 'ERR_NOT_FINITE', 'table "sparse", row 4: the update', location],
   ['overflow', 'ERR_NOT_FINITE', 'table "dense", row 2, clock 2'],
-  ['allocate', 'ERR_LIMIT', 'memory is full', here],
-  ['report', 'ERR_LIMIT', 'a message is at most', here],
+  ['allocate', 'ERR_LIMIT', 'memory is full', location],
+  ['report', 'ERR_LIMIT', 'a message is at most', location],
 ];
 
 for (const [way, code, ...words] of some(failures, 6)) {
   test(`failing program: ${way} is ${code}`, async () => {
-    hasWords(await failureOf('failing-program', { way }), code, ...words);
+    hasWords(await runToFailure('failing-program', { way }), code, ...words);
   });
 }
 
@@ -92,7 +97,7 @@ for (const [consistency, way, code, words] of [
 ] as const) {
   test(`failing program: the same without a gate, ${way} is ${code} (${consistency})`, async () => {
     const policy = { consistency, staleness: 1 };
-    hasWords(await failureOf('failing-program', { way }, { policy }), code, words);
+    hasWords(await runToFailure('failing-program', { way }, { policy }), code, words);
   });
 }
 
@@ -101,7 +106,7 @@ for (const [way, ...words] of [
   ['startLoop', 'worker 1 is starting at clock 0'],
 ] as const) {
   test(`failing program: an endless ${way} is ERR_TIMEOUT`, async () => {
-    const error = await failureOf('failing-program', { way }, { pushTimeoutMs: 2000 });
+    const error = await runToFailure('failing-program', { way }, { pushTimeoutMs: 2000 });
     const line = /\nat .*failing-program\.js:\d+:\d+/;
     hasWords(error, 'ERR_TIMEOUT', ...words, /since \d+ ms/, line);
   });
@@ -110,7 +115,7 @@ for (const [way, ...words] of [
 longTest('failing program: a module that never ends loading is ERR_TIMEOUT', async () => {
   const url = new URL('./endless-import.js', import.meta.url).href;
   const run = { program: { url }, pushTimeoutMs: 2000 };
-  const error = await failureOf('endless-import', { way: 'none' }, run);
+  const error = await runToFailure('endless-import', { way: 'none' }, run);
   hasWords(error, 'ERR_TIMEOUT', /worker \d is starting at clock 0/);
 });
 
@@ -120,7 +125,7 @@ for (const [what, file, code, word] of [
 ] as const) {
   test(`failing program: a module ${what} is ${code}`, async () => {
     const url = new URL(`./${file}`, import.meta.url).href;
-    const error = await failureOf('failing-program', { way: 'none' }, { program: { url } });
+    const error = await runToFailure('failing-program', { way: 'none' }, { program: { url } });
     hasWords(error, code, word, /worker \d at clock 0/);
   });
 }
@@ -137,13 +142,13 @@ const scheduling: readonly (readonly [string, ErrorCode, ...string[]])[] = [
 ];
 for (const [way, code, ...words] of some(scheduling, 3)) {
   test(`failing schedule: ${way} is ${code}`, async () => {
-    hasWords(await failureOf('failing-schedule', { way }), code, ...words);
+    hasWords(await runToFailure('failing-schedule', { way }), code, ...words);
   });
 }
 
 test('failing schedule: an endless schedule is ERR_TIMEOUT', async () => {
   const way = 'scheduleLoop';
-  const error = await failureOf('failing-schedule', { way }, { pushTimeoutMs: 2000 });
+  const error = await runToFailure('failing-schedule', { way }, { pushTimeoutMs: 2000 });
   hasWords(error, 'ERR_TIMEOUT', 'the scheduler is scheduling at clock 2');
 });
 

@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { SystemError } from '../../../src/base/errors.ts';
-import { takeAll } from '../../../src/base/steps.ts';
+import { runToCompletion } from '../../../src/base/steps.ts';
 import { createMemory, openArena } from '../../../src/engine/memory/arena.ts';
 import { planLayout } from '../../../src/engine/memory/layout.ts';
 import { defineProgram } from '../../../src/engine/program/program.ts';
@@ -83,10 +83,10 @@ test('planning: sizes that a program gives as NaN are its mistake', () => {
       push: () => undefined,
       [size]: () => NaN,
     });
-    const plan = () => takeAll(planRun(arena, program, request('none', {}), 1));
-    const isTold = (error: SystemError) =>
+    const plan = () => runToCompletion(planRun(arena, program, request('none', {}), 1));
+    const isExpectedError = (error: SystemError) =>
       error.code === 'ERR_PROGRAM' && error.message.includes(`${size} must be a number of bytes`);
-    assert.throws(plan, isTold);
+    assert.throws(plan, isExpectedError);
   }
 });
 

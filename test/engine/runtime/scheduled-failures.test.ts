@@ -5,15 +5,15 @@ import * as assert from 'uvu/assert';
 import { SystemError, type ErrorCode } from '../../../src/base/errors.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { withNewCluster } from '../../helpers/joined-hosts.ts';
-import { programOf, request } from '../../helpers/hosts.ts';
-import { openProxy } from '../../helpers/proxy.ts';
+import { importProgram, request } from '../../helpers/hosts.ts';
+import { startProxy } from '../../helpers/proxy.ts';
 import type { SharingOptions } from '../../programs/sharing-program.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
 /** Far longer than a run needs on a busy machine, but not endless. */
 const endMsMax = 20_000;
 
-type Asked = {
+type FailureOptions = {
   readonly way?: SharingOptions['way'];
   readonly module?: string;
   /** Called on rank 0's first progress. */
@@ -23,9 +23,12 @@ type Asked = {
 };
 
 /** Error of each host's run. */
-async function failuresOf(threads: readonly number[], asked: Asked): Promise<SystemError[]> {
+async function runToFailures(
+  threads: readonly number[],
+  asked: FailureOptions,
+): Promise<SystemError[]> {
   const { module = 'sharing-program', way, during, signal, through } = asked;
-  const program = await programOf(module);
+  const program = await importProgram(module);
   const options: SharingOptions = {
     clocks: 100_000,
     bulk: 1000,
@@ -33,7 +36,7 @@ async function failuresOf(threads: readonly number[], asked: Asked): Promise<Sys
   };
   let startMs = 0;
   let told = false;
-  const failureOf = async (hosts: readonly Host[], rank: number) => {
+  const runToFailure = async (hosts: readonly Host[], rank: number) => {
     const hooks = {
       ...(rank === 1 && signal !== undefined && { signal }),
       onEvent: () => {
@@ -51,7 +54,7 @@ async function failuresOf(threads: readonly number[], asked: Asked): Promise<Sys
     threads,
     (hosts) => {
       startMs = performance.now();
-      return Promise.all(hosts.map((_, rank) => failureOf(hosts, rank)));
+      return Promise.all(hosts.map((_, rank) => runToFailure(hosts, rank)));
     },
     through,
   );
@@ -72,7 +75,7 @@ const pushes = [
 ] as const;
 for (const [way, words] of some(pushes, 2)) {
   test(`scheduled: a push that fails on rank 2 ends all (${way})`, async () => {
-    const [zero, one, two] = await failuresOf([1, 1, 2], { way });
+    const [zero, one, two] = await runToFailures([1, 1, 2], { way });
     check(two, 'ERR_PROGRAM', words, /\(worker 1 at clock 2\)/);
     check(zero, 'ERR_PROGRAM', words, /^rank 2: /, /\(worker 1 at clock 2\)/);
     check(one, 'ERR_PROGRAM', words, /^rank 2: /);
@@ -80,7 +83,7 @@ for (const [way, words] of some(pushes, 2)) {
 }
 
 test('scheduled: a schedule that fails on rank 0 ends all', async () => {
-  const [zero, one] = await failuresOf([1, 1], { way: 'schedule', module: 'failing-schedule' });
+  const [zero, one] = await runToFailures([1, 1], { way: 'schedule', module: 'failing-schedule' });
   check(zero, 'ERR_PROGRAM', /^schedule went wrong \(the scheduler at clock 2\)/);
   check(one, 'ERR_PROGRAM', /^rank 0: schedule went wrong/);
 });
@@ -88,25 +91,25 @@ test('scheduled: a schedule that fails on rank 0 ends all', async () => {
 longTest('scheduled: a stop that is asked for on one host ends all', async () => {
   const controller = new AbortController();
   const during = () => controller.abort();
-  const [zero, one] = await failuresOf([1, 1], { during, signal: controller.signal });
+  const [zero, one] = await runToFailures([1, 1], { during, signal: controller.signal });
   check(one, 'ERR_ABORTED', /^the run was stopped before its end$/);
   check(zero, 'ERR_ABORTED', /^rank 1: the run was stopped before its end$/);
 });
 
 test('scheduled: a host that is closed in the middle ends all', async () => {
   const during = (hosts: readonly Host[]) => void hosts[1]?.close();
-  const [zero] = await failuresOf([1, 1, 1], { during });
+  const [zero] = await runToFailures([1, 1, 1], { during });
   check(zero, 'ERR_ABORTED', /rank 1/);
 });
 
 test('scheduled: a host that goes away without a word ends all', async () => {
-  const open = { proxy: undefined as Awaited<ReturnType<typeof openProxy>> | undefined };
+  const open = { proxy: undefined as Awaited<ReturnType<typeof startProxy>> | undefined };
   const through = async (port: number) => {
-    open.proxy = await openProxy(port);
+    open.proxy = await startProxy(port);
     return open.proxy.port;
   };
   const during = () => open.proxy?.block(true);
-  const [zero, one] = await failuresOf([1, 1], { during, through, way: 'slow' });
+  const [zero, one] = await runToFailures([1, 1], { during, through, way: 'slow' });
   open.proxy?.close();
   check(
     zero,
@@ -118,7 +121,7 @@ test('scheduled: a host that goes away without a word ends all', async () => {
 });
 
 test('scheduled: sparse tables are refused on several hosts', async () => {
-  const [zero, one] = await failuresOf([1, 1], { module: 'sparse-schedule' });
+  const [zero, one] = await runToFailures([1, 1], { module: 'sparse-schedule' });
   check(zero, 'ERR_CONFIG', /has no sparse tables on several hosts, .* has "words"/);
   check(one, 'ERR_CONFIG', /has no sparse tables on several hosts/);
 });

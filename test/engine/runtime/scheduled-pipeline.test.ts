@@ -9,16 +9,16 @@ import { SystemError } from '../../../src/base/errors.ts';
 import type { Event } from '../../../src/engine/runtime/messages.ts';
 import type { ScheduleEvent } from '../../../src/engine/program/events.ts';
 import { built, packageFolder, perpetuum } from '../../helpers/command.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
 import type { PipelineOptions } from '../../programs/pipeline-program.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
-const program = await programOf('pipeline-program');
+const program = await importProgram('pipeline-program');
 const count = 1000;
 const squares = (999 * 1000 * 1999) / 6;
 
-type Found = Readonly<Record<string, number>>;
+type ProgressValues = Readonly<Record<string, number>>;
 
 /** Runs it on hosts with that many threads; returns the last report of rank 0. */
 async function piped(threads: readonly number[], options: PipelineOptions, audit = false) {
@@ -29,7 +29,7 @@ async function piped(threads: readonly number[], options: PipelineOptions, audit
     const { clocks, auditedPairs } = await withHost(threads[0]!, (host) =>
       host.run(program, wanted, { onEvent }),
     );
-    return { clocks, auditedPairs, events, found: lastOf(events) };
+    return { clocks, auditedPairs, events, found: findLastProgress(events) };
   }
   return withCluster(threads, async (hosts) => {
     const runs = await Promise.all(
@@ -37,12 +37,12 @@ async function piped(threads: readonly number[], options: PipelineOptions, audit
     );
     const { clocks = 0, auditedPairs } = runs[0] ?? {};
     for (const run of runs) assert.is(run.clocks, clocks, 'all hosts count the same clocks');
-    return { clocks, auditedPairs, events, found: lastOf(events) };
+    return { clocks, auditedPairs, events, found: findLastProgress(events) };
   });
 }
 
-function lastOf(events: readonly Event[]): Found {
-  return events.reduce<Found>((last, e) => (e.kind === 'progress' ? e.values : last), {});
+function findLastProgress(events: readonly Event[]): ProgressValues {
+  return events.reduce<ProgressValues>((last, e) => (e.kind === 'progress' ? e.values : last), {});
 }
 
 for (const threads of some([[3], [1], [1, 1], [2, 1, 1]], 2)) {
@@ -127,7 +127,7 @@ for (const threads of some([[2], [1, 1]], 1)) {
   });
 }
 
-test('audit: pairs in flight are counted, phases are told of at most every 100 ms', async () => {
+test('audit: pairs in flight are counted, phases are reported at most every 100 ms', async () => {
   const { auditedPairs, events } = await piped([2], { count, clocks: 4, depth: 0, items: 4 }, true);
   assert.is(auditedPairs, 0);
   const phases = events.filter((event): event is ScheduleEvent => event.kind === 'schedule');
@@ -150,7 +150,9 @@ longTest('perpetuum train --audit: exit code 6, and phases as JSON lines', async
   const fine = await perpetuum([...train, ...set({ ...options, items: 5 })]);
   assert.is(fine.code, 0, fine.err);
   const lines = fine.out.trim().split('\n');
-  const events = lines.map((line) => JSON.parse(line) as { event: string; metrics?: Found });
+  const events = lines.map(
+    (line) => JSON.parse(line) as { event: string; metrics?: ProgressValues },
+  );
   assert.ok(
     events.some(({ event }) => event === 'schedule'),
     fine.out,
@@ -170,7 +172,7 @@ test('mf --audit: all blocks of a stratum are asked about, and share nothing', a
   );
   rmSync(folder, { recursive: true });
   assert.is(code, 0, err);
-  const done = JSON.parse(out.trim().split('\n').at(-1) ?? '') as { metrics: Found };
+  const done = JSON.parse(out.trim().split('\n').at(-1) ?? '') as { metrics: ProgressValues };
   // 2 passes of 6 strata of 6 blocks.
   assert.is(done.metrics['auditedPairs'], (2 * 6 * (6 * 5)) / 2);
 });

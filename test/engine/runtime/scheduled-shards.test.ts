@@ -5,11 +5,11 @@ import { SystemError } from '../../../src/base/errors.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { createCorrelations } from '../../../src/engine/scheduler/correlations.ts';
 import { createCoordinator, createShard } from '../../../src/engine/scheduler/shards.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
 import type { ShardedOptions } from '../../programs/sharded-program.ts';
 
-const program = await programOf('sharded-program');
+const program = await importProgram('sharded-program');
 
 async function planned(threads: readonly number[], options: ShardedOptions) {
   const wanted = request('sharded-program', options, { audit: true });
@@ -93,11 +93,11 @@ test('shards: where one range is blocked another has its turn', () => {
   const coordinator = createCoordinator({ ...options, correlations, pool: 1 });
   const shards = [0, 1].map((s) => createShard({ ...options, pool: 1 }, s));
   const prng = createPrng(1);
-  const ask = () =>
+  const propose = () =>
     coordinator.propose(coordinator.orders(prng).map((own) => shards[own.shard]!.plan(own)));
   const picked: number[][] = [];
   for (let i = 0; i < 3; i++) {
-    ask();
+    propose();
     picked.push([...(coordinator.next(prng)?.picked ?? [])]);
   }
   assert.equal(picked, [[0], [4], [5]]);

@@ -2,8 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { defineProgram } from '../../../src/engine/program/program.ts';
-import { openSharing } from '../../../src/engine/runtime/sharing.ts';
-import { openFirstOfTwo } from '../../helpers/first-of-two.ts';
+import { createSharing } from '../../../src/engine/runtime/sharing.ts';
+import { createFirstOfTwo } from '../../helpers/first-of-two.ts';
 
 const program = defineProgram({
   name: 'sends',
@@ -14,10 +14,10 @@ const program = defineProgram({
   push: () => undefined,
 });
 
-/** Places of what is sent, [at, first byte in the piece, bytes] each, as the other host gets it. */
-function sentBy(sends: readonly (readonly [number, number, number])[]): number[][] {
-  const { arena, plan } = openFirstOfTwo(program, {});
-  const sharing = openSharing(arena, plan);
+/** Ranges of what is sent, [at, first byte in the piece, bytes] each, as the other host gets it. */
+function listSentRanges(sends: readonly (readonly [number, number, number])[]): number[][] {
+  const { arena, plan } = createFirstOfTwo(program, {});
+  const sharing = createSharing(arena, plan);
   for (const [at, first, bytes] of sends) {
     sharing.send(1, { at, bytes }, { name: 'blocks', piece: 0, first });
   }
@@ -36,7 +36,7 @@ test('sharing: sends that overlap in the piece arrive in the order of the calls'
     [8192, 0, 16],
     [4096, 8, 4],
   ] as const;
-  assert.equal(sentBy(sends), sends);
+  assert.equal(listSentRanges(sends), sends);
 });
 
 test('sharing: sends that touch are joined, and others are in the order of the piece', () => {
@@ -49,7 +49,7 @@ test('sharing: sends that touch are joined, and others are in the order of the p
     [4096, 0, 16],
     [8192, 32, 8],
   ];
-  assert.equal(sentBy(sends), joined);
+  assert.equal(listSentRanges(sends), joined);
 });
 
 test.run();

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
 import type { Consistency } from '../../../src/engine/parameter-server/freshness.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import type { PatientOptions } from '../../programs/patient-program.ts';
 
 /** The longest that a 5 ms timer was late. */
@@ -54,7 +54,7 @@ for (const [way, consistency, what] of cases) {
       };
       const run = { consistency, partitions: 3 };
       const wanted = request('patient-program', { way }, run);
-      const program = await programOf('patient-program');
+      const program = await importProgram('patient-program');
       const found: unknown = await host.run(program, wanted, hooks).catch((e: unknown) => e);
       const tookMs = performance.now() - abortedAtMs;
       const lateMs = loop?.end() ?? Infinity;
@@ -74,7 +74,7 @@ test('stopping: a push that polls is not taken for an endless loop', async () =>
     let reported = false;
     const wanted = request('patient-program', { way: 'polls' });
     const found: unknown = await host
-      .run(await programOf('patient-program'), wanted, {
+      .run(await importProgram('patient-program'), wanted, {
         signal: abort.signal,
         onEvent() {
           if (!reported) setTimeout(() => abort.abort(), 1.5 * pushTimeoutMs);
@@ -90,7 +90,7 @@ test('stopping: a push that polls is not taken for an endless loop', async () =>
 test('stopping: a signal that fired before the run ends it at its start', async () => {
   await withHost(2, async (host) => {
     const wanted = request('patient-program', { way: 'small' });
-    const run = host.run(await programOf('patient-program'), wanted, {
+    const run = host.run(await importProgram('patient-program'), wanted, {
       signal: AbortSignal.abort(),
     });
     const found: unknown = await run.catch((error: unknown) => error);
@@ -103,7 +103,7 @@ test('stopping: a host that is closed in the middle of a run ends the run and it
     const wanted = request('patient-program', { way: 'endless' });
     let reported: (() => void) | undefined;
     const started = new Promise<void>((resolve) => (reported = resolve));
-    const run = host.run(await programOf('patient-program'), wanted, {
+    const run = host.run(await importProgram('patient-program'), wanted, {
       onEvent: () => reported?.(),
     });
     const found = run.catch((error: unknown) => error);

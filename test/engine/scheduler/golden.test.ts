@@ -15,7 +15,7 @@ import {
 import { goldenFiles, runGolden } from '../../helpers/golden.ts';
 
 /** `name=value` words as an object; numbers and booleans as such. */
-function wordsOf(words: readonly string[]): Record<string, unknown> {
+function parseWords(words: readonly string[]): Record<string, unknown> {
   return Object.fromEntries(
     words.map((word) => {
       const [name = '', value = ''] = word.split('=');
@@ -25,7 +25,7 @@ function wordsOf(words: readonly string[]): Record<string, unknown> {
 }
 
 /** A schedule over correlations that the scenario names; all others are 0. */
-function openSchedule() {
+function createScheduleMachine() {
   let schedule: Schedule | undefined;
   let correlations: Correlations | undefined;
   let prng = createPrng(1);
@@ -52,7 +52,7 @@ function openSchedule() {
   return (name: string, words: readonly string[]): readonly string[] => {
     switch (name) {
       case 'schedule': {
-        const { threshold, costs, ...options } = wordsOf(words);
+        const { threshold, costs, ...options } = parseWords(words);
         correlations =
           threshold === undefined
             ? undefined
@@ -93,7 +93,7 @@ function openSchedule() {
 }
 
 /** The auditor over blocks of a 4 × 4 grid. */
-function openAuditor() {
+function createAuditorMachine() {
   const auditor = createScheduleAuditor((a, b) => {
     if (Math.floor(a / 4) === Math.floor(b / 4)) return 'they share a row part';
     return a % 4 === b % 4 ? 'they share a column part' : undefined;
@@ -113,7 +113,7 @@ function openAuditor() {
 
 for (const file of goldenFiles('scheduler')) {
   test(`scheduler, golden: ${file}`, () => {
-    const act = file.startsWith('auditor') ? openAuditor() : openSchedule();
+    const act = file.startsWith('auditor') ? createAuditorMachine() : createScheduleMachine();
     runGolden('scheduler', file, (command) => {
       const [name = '', ...words] = command.split(' ');
       return act(name, words);

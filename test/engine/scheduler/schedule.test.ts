@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { createCorrelations } from '../../../src/engine/scheduler/correlations.ts';
-import { balancedBounds } from '../../../src/engine/scheduler/picker.ts';
+import { computeBalancedBounds } from '../../../src/engine/scheduler/picker.ts';
 import {
   createSchedule,
   type Phase,
@@ -91,7 +91,7 @@ for (const [what, squared, floor] of [
   });
 }
 
-test('random: every variable has the same chance, whatever changed', () => {
+test('random: every variable has the same probability, whatever changed', () => {
   const counts = frequencies([5, 0, 0, 1, 0, 9, 0, 0], { kind: 'random' }, 8000);
   assert.ok(
     chiSquared(
@@ -268,7 +268,7 @@ test('static: blocks cost about the same, and come round', () => {
   const costs = fc.array(fc.integer({ min: 0, max: 50 }), { minLength: 1, maxLength: 200 });
   fc.assert(
     fc.property(costs, fc.integer({ min: 1, max: 20 }), (cost, want) => {
-      const bounds = balancedBounds({ first: 0, last: cost.length }, want, (j) => cost[j]!);
+      const bounds = computeBalancedBounds({ first: 0, last: cost.length }, want, (j) => cost[j]!);
       assert.is(bounds[0], 0);
       assert.is(bounds.at(-1), cost.length);
       const total = cost.reduce((a, b) => a + b, 0);
@@ -283,7 +283,7 @@ test('static: blocks cost about the same, and come round', () => {
   );
 });
 
-test('schedule: a program that does wrong is told what', () => {
+test('schedule: misuse by a program gets a precise error', () => {
   const prng = createPrng(1);
   const correlations = createCorrelations({ threshold: 0.1 });
   const schedule = createSchedule({ kind: 'cyclic', variables: 9, want: 2, correlations });

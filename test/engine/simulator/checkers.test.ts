@@ -2,7 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { BoundedMemory } from '../checkers/bounded-memory.ts';
 import { ExactlyOnce } from '../checkers/exactly-once.ts';
-import { excuses } from '../checkers/excuses.ts';
+import { listAllowedLosses } from '../checkers/allowed-losses.ts';
 import { FinalSums } from '../checkers/final-sums.ts';
 import { Findings } from '../checkers/findings.ts';
 import { OwnWrites } from '../checkers/own-writes.ts';
@@ -92,7 +92,7 @@ test('read my writes: own clocks before the read, not the one under way', () => 
   assert.is(findings.count, 1);
 });
 
-test('checkers: one that was told nothing has not checked anything, and says so', () => {
+test('checkers: one that got no input has not checked anything, and says so', () => {
   const findings = new Findings();
   new StalenessBound({ stalenessOf: () => 0 }, findings).finished();
   new OwnWrites(findings).finished();
@@ -194,15 +194,15 @@ test('progress: what waits for longer than patience, and what waits when all is 
 test('excuses: those who could not hear each other for too long, and nobody else', () => {
   const patience = { peerTimeoutMs: 1000, recoveryMs: 100 };
   const of = (plan: Partial<FaultPlan>) =>
-    excuses({ ...noFaults, ...plan }, 3, patience).map(({ a, b }) => `${a}${b}`);
-  const cut = (fromMs: number, untilMs: number) => ({ from: 2, to: 0, fromMs, untilMs });
-  assert.equal(of({ cuts: [cut(0, 899)] }), []);
-  assert.equal(of({ cuts: [cut(0, 900)] }), ['02']);
-  assert.equal(of({ cuts: [cut(0, 500), cut(600, 900)] }), ['02']);
-  assert.equal(of({ cuts: [cut(0, 500), cut(601, 1100)] }), []);
+    listAllowedLosses({ ...noFaults, ...plan }, 3, patience).map(({ a, b }) => `${a}${b}`);
+  const createCut = (fromMs: number, untilMs: number) => ({ from: 2, to: 0, fromMs, untilMs });
+  assert.equal(of({ cuts: [createCut(0, 899)] }), []);
+  assert.equal(of({ cuts: [createCut(0, 900)] }), ['02']);
+  assert.equal(of({ cuts: [createCut(0, 500), createCut(600, 900)] }), ['02']);
+  assert.equal(of({ cuts: [createCut(0, 500), createCut(601, 1100)] }), []);
   const slow = { rank: 1, fromMs: 400, untilMs: 1300, factor: Infinity };
   assert.equal(of({ slowdowns: [slow] }), ['01', '12']);
-  assert.equal(of({ cuts: [cut(0, 400)], slowdowns: [{ ...slow, rank: 0, untilMs: 900 }] }), [
+  assert.equal(of({ cuts: [createCut(0, 400)], slowdowns: [{ ...slow, rank: 0, untilMs: 900 }] }), [
     '02',
   ]);
 });

@@ -20,7 +20,7 @@ type Read = {
 };
 
 /** All reads of a run in which every worker adds 1 a clock to a row of its own. */
-function readsOf(run: ClusterRun): readonly Read[] {
+function collectReads(run: ClusterRun): readonly Read[] {
   const reads: Read[] = [];
   const counting = defineProgram<unknown, unknown, null>({
     name: 'counting',
@@ -40,7 +40,7 @@ function readsOf(run: ClusterRun): readonly Read[] {
 }
 
 /** Clocks that a read lags behind its reader. */
-const lagOf = ({ clock, seen }: Read) => clock - Math.min(...seen);
+const computeLag = ({ clock, seen }: Read) => clock - Math.min(...seen);
 
 test('T3 and T5: a reader is at most s clocks ahead, its state at most 2s(P − 1) updates off', () => {
   const policies: readonly (readonly [Consistency, number])[] = [
@@ -57,12 +57,12 @@ test('T3 and T5: a reader is at most s clocks ahead, its state at most 2s(P − 
       : []),
   ];
   for (const [consistency, staleness] of policies) {
-    const reads = readsOf({ ...slow, consistency, staleness });
+    const reads = collectReads({ ...slow, consistency, staleness });
     const says = `${consistency}, s = ${staleness}`;
     for (const { worker, clock, seen } of reads) {
       assert.is(seen[worker], clock, `${says}: its own updates are there, each once`);
     }
-    assert.is(Math.max(...reads.map(lagOf)), staleness, `${says}: the greatest lag`);
+    assert.is(Math.max(...reads.map(computeLag)), staleness, `${says}: the greatest lag`);
     const off = reads.map(({ clock, seen }) =>
       seen.reduce((sum, clocks) => sum + Math.abs(clocks - clock), 0),
     );
@@ -110,7 +110,7 @@ longTest('T4: regret of SGD is at most 4FL√(2(s + 1)PT)', () => {
 
 type Moments = { readonly mean: number; readonly variance: number };
 
-function momentsOf(values: readonly number[]): Moments {
+function computeMoments(values: readonly number[]): Moments {
   const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
   const squares = values.reduce((sum, value) => sum + (value - mean) ** 2, 0);
   return { mean, variance: squares / values.length };
@@ -120,7 +120,7 @@ test('T6: reads are fresher under essp than under ssp, and their lags vary less'
   const { slowRank: _, ...even } = slow;
   const lags = (run: typeof even | typeof slow) =>
     (['ssp', 'essp'] as const).map((consistency) =>
-      momentsOf(readsOf({ ...run, consistency, staleness: 6 }).map(lagOf)),
+      computeMoments(collectReads({ ...run, consistency, staleness: 6 }).map(computeLag)),
     ) as [Moments, Moments];
   const [ssp, essp] = lags(even);
   const says = `${JSON.stringify(essp)} and ${JSON.stringify(ssp)}`;
@@ -134,7 +134,7 @@ const normal = (prng: Prng) =>
   Math.sqrt(-2 * Math.log(1 - prng.uniform())) * Math.cos(2 * Math.PI * prng.uniform());
 
 /** Variance over many variables that each descend to 0 alone, with noise of their own: by clock. */
-function variancesOf(staleness: number): readonly number[] {
+function measureVariances(staleness: number): readonly number[] {
   const columns = 512;
   const variances: number[] = [];
   const initial = (_: number, prng: Prng) =>
@@ -161,7 +161,7 @@ function variancesOf(staleness: number): readonly number[] {
 
 test('T7: variance falls on the way to the optimum, and ends higher the staler reads are', () => {
   const last = [0, 2, 8].map((staleness) => {
-    const variances = variancesOf(staleness);
+    const variances = measureVariances(staleness);
     const [first, soon, later] = [0, 20, 40].map((clock) => variances[clock]!);
     assert.ok(soon! < first! / 100 && later! < soon!, `s = ${staleness}: ${variances.join(' ')}`);
     return variances.slice(100).reduce((sum, own) => sum + own, 0) / 60;

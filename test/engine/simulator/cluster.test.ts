@@ -2,7 +2,7 @@
 // on any number of hosts. The seeds of the fuzz are in sim-cluster-seeds-*.test.ts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { networkFaults } from '../../../src/engine/simulator/options.ts';
+import { parseNetworkFaults } from '../../../src/engine/simulator/options.ts';
 import { deliversTwice, skipsOne } from '../../helpers/planted.ts';
 import { fuzz, runPlan, type FuzzOptions } from '../../helpers/ps-fuzz.ts';
 import { drawPlan, type FuzzPlan } from '../../helpers/ps-plan.ts';
@@ -73,7 +73,7 @@ function orderedPlan(seed: number, threads: readonly number[]): FuzzPlan {
     prefetches: false,
     exact: false,
     failure: undefined,
-    faults: networkFaults({ jitter: '5ms' }, 5),
+    faults: parseNetworkFaults({ jitter: '5ms' }, 5),
     tables: [
       { name: 'own', rows: 9, columns: 1, type: 'i32' },
       { ...table, name: 'dense', rows: 3 },
@@ -86,7 +86,7 @@ function orderedPlan(seed: number, threads: readonly number[]): FuzzPlan {
 }
 
 /** The tables of all hosts, which are the same; as many as there are hosts. */
-function tablesOf(seed: number, threads: readonly number[], options: FuzzOptions = {}) {
+function runForTables(seed: number, threads: readonly number[], options: FuzzOptions = {}) {
   const { findings, tables, last } = runPlan(orderedPlan(seed, threads), options);
   if (options.machines === undefined) {
     assert.equal(findings, [], last().join('\n'));
@@ -97,12 +97,12 @@ function tablesOf(seed: number, threads: readonly number[], options: FuzzOptions
 
 test('simulated cluster: bulk-synchronous runs give the same bits on 1 to 5 hosts', () => {
   for (let seed = 1; seed <= (all ? 8 : 2); seed++) {
-    const [expected] = tablesOf(seed, [2]);
+    const [expected] = runForTables(seed, [2]);
     assert.ok(expected?.every((table) => table.some((byte) => byte !== 0)));
     for (const threads of ways) {
       // Also where the thread of a mailbox pauses after every step.
       for (const options of [{}, { turnMs: 0 }]) {
-        for (const tables of tablesOf(seed, threads, options)) {
+        for (const tables of runForTables(seed, threads, options)) {
           assert.equal(tables, expected, `SEED=${seed} threads ${threads.join(' ')}`);
         }
       }
@@ -110,9 +110,9 @@ test('simulated cluster: bulk-synchronous runs give the same bits on 1 to 5 host
   }
 });
 
-test('simulated cluster: bits tell when batches are applied on arrival', () => {
-  const [expected] = tablesOf(1, [2]);
-  const tables = tablesOf(1, [1, 3, 2, 1], { machines: planted.appliesOnArrival });
+test('simulated cluster: bits reveal when batches are applied on arrival', () => {
+  const [expected] = runForTables(1, [2]);
+  const tables = runForTables(1, [1, 3, 2, 1], { machines: planted.appliesOnArrival });
   assert.not.equal(tables[0], expected);
 });
 

@@ -5,12 +5,12 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { encodeHeader, type Frame } from '../../../src/engine/transport/frame.ts';
 import { Connections } from '../../../src/engine/simulator/connections.ts';
 import { noFaults, type FaultPlan } from '../../../src/engine/simulator/faults.ts';
-import { drawFaults } from '../../helpers/drawn-faults.ts';
+import { drawFaults } from '../../helpers/random-faults.ts';
 import { Trace } from '../../../src/engine/simulator/trace.ts';
 import { VirtualTime } from '../../../src/engine/simulator/virtual-time.ts';
 
 const none = new Uint8Array(0);
-const frameOf = (seq: number): Frame => ({
+const createFrame = (seq: number): Frame => ({
   kind: 'packet',
   from: 1,
   to: 1,
@@ -21,7 +21,7 @@ const frameOf = (seq: number): Frame => ({
   payload: none,
 });
 
-function openConnections(seed: number, faults: FaultPlan, size: number) {
+function createConnections(seed: number, faults: FaultPlan, size: number) {
   const time = new VirtualTime({ eventsMax: 100_000 });
   const trace = new Trace(() => time.nowMs);
   const prng = createPrng(seed, 1);
@@ -31,7 +31,7 @@ function openConnections(seed: number, faults: FaultPlan, size: number) {
 
 type End = { readonly seen: number[]; ends: number };
 
-test('connections: frames come in order, without a hole, until the end, which is told once', () => {
+test('connections: frames come in order, without a hole, until the end, which is reported once', () => {
   let frames = 0;
   let cutShort = 0;
   for (let seed = 1; seed <= 500; seed++) {
@@ -40,7 +40,7 @@ test('connections: frames come in order, without a hole, until the end, which is
     const swarm = { size, horizonMs: 500, peerTimeoutMs: 300 };
     const drawn = drawFaults(createPrng(seed, 2), swarm);
     const faults = { ...drawn, channel: noFaults.channel, crashes: [] };
-    const { time, connections } = openConnections(seed, faults, size);
+    const { time, connections } = createConnections(seed, faults, size);
     const ends = new Map<string, End>();
     const written = new Map<string, number>();
     const where = (rank: number, id: number) => {
@@ -54,7 +54,7 @@ test('connections: frames come in order, without a hole, until the end, which is
         if (where(rank, id).ends > 0) return;
         const count = written.get(`${rank} ${id}`) ?? 0;
         written.set(`${rank} ${id}`, count + 1);
-        connections.write(id, rank, frameOf(count));
+        connections.write(id, rank, createFrame(count));
         const more = () => write(id);
         if (count < 30) time.after(20 * prng.uniform(), 'write', more);
         else if (prng.below(2) === 0) connections.close(id, rank, true);
@@ -87,16 +87,16 @@ test('connections: frames come in order, without a hole, until the end, which is
 
 /** Host 1 connects to host 0, and both record the events. */
 function pair(faults: FaultPlan, seed = 1) {
-  const { time, connections } = openConnections(seed, faults, 2);
+  const { time, connections } = createConnections(seed, faults, 2);
   const log: string[] = [];
-  const say = (text: string) => log.push(`${Math.round(time.nowMs)} ${text}`);
+  const record = (text: string) => log.push(`${Math.round(time.nowMs)} ${text}`);
   const startHost = (rank: number) =>
     connections.start(rank, {
       accepts: () => true,
-      connected: (id) => say(`${rank} connected ${id}`),
-      refused: () => say(`${rank} refused`),
-      frame: (id, { seq }) => say(`${rank} frame ${id} ${seq}`),
-      disconnected: (id) => say(`${rank} disconnected ${id}`),
+      connected: (id) => record(`${rank} connected ${id}`),
+      refused: () => record(`${rank} refused`),
+      frame: (id, { seq }) => record(`${rank} frame ${id} ${seq}`),
+      disconnected: (id) => record(`${rank} disconnected ${id}`),
     });
   startHost(0);
   startHost(1);
@@ -111,10 +111,10 @@ test('connections: a connection takes a round trip, and a frame half of one', ()
   connections.connect(1, 0);
   time.runUntilIdle();
   assert.equal(take(), ['20 0 connected 1', '30 1 connected 1']);
-  connections.write(1, 0, frameOf(7));
+  connections.write(1, 0, createFrame(7));
   connections.close(1, 0, false);
-  connections.write(1, 0, frameOf(8));
-  connections.write(1, 1, frameOf(9));
+  connections.write(1, 0, createFrame(8));
+  connections.write(1, 1, createFrame(9));
   time.runUntilIdle();
   assert.equal(take(), ['40 1 frame 1 7', '40 1 disconnected 1']);
 });
@@ -125,9 +125,9 @@ test('connections: a cut holds up what is under way, one way or both, and refuse
   connections.connect(1, 0);
   time.runUntil(100);
   take();
-  connections.write(1, 0, frameOf(0));
-  connections.write(1, 0, frameOf(1));
-  connections.write(1, 1, frameOf(2));
+  connections.write(1, 0, createFrame(0));
+  connections.write(1, 0, createFrame(1));
+  connections.write(1, 1, createFrame(2));
   connections.connect(1, 0);
   time.runUntil(399);
   assert.equal(take(), ['110 0 frame 1 2', '350 1 refused']);
@@ -145,8 +145,8 @@ test('connections: a crash ends them, silently or not, and a restart is reached 
     connections.connect(1, 0);
     time.runUntil(50);
     take();
-    connections.write(1, 0, frameOf(0));
-    connections.write(1, 1, frameOf(1));
+    connections.write(1, 0, createFrame(0));
+    connections.write(1, 1, createFrame(1));
     connections.crash(0, silent);
     time.runUntil(100);
     assert.equal(take(), ['60 1 frame 1 0', ...(silent ? [] : ['60 1 disconnected 1'])]);
@@ -166,10 +166,10 @@ test('connections: nothing of an earlier life reaches a host that started again'
   time.runUntil(50);
   take();
   connections.connect(0, 1);
-  connections.write(1, 1, frameOf(0));
+  connections.write(1, 1, createFrame(0));
   connections.crash(0, true);
   startHost(0);
-  connections.write(1, 1, frameOf(1));
+  connections.write(1, 1, createFrame(1));
   time.runUntil(100);
   assert.equal(take(), []);
 });
@@ -182,7 +182,7 @@ test('connections: a lost segment holds up what is behind it', () => {
     connections.connect(1, 0);
     time.runUntil(100);
     take();
-    for (let seq = 0; seq < 5; seq++) connections.write(1, 0, frameOf(seq));
+    for (let seq = 0; seq < 5; seq++) connections.write(1, 0, createFrame(seq));
     time.runUntilIdle();
     const times = take().map((line) => Number(/^\d+/.exec(line)?.[0]));
     assert.is(times.length, 5);
@@ -192,17 +192,17 @@ test('connections: a lost segment holds up what is behind it', () => {
   assert.ok(late > 160 && late < 240, `${late} of 400 first frames are late`);
 });
 
-test('connections: a reset is told to both ends, and what was under way is lost or late', () => {
+test('connections: a reset is reported to both ends, and what was under way is lost or late', () => {
   const outcomes = new Set<string>();
   for (let seed = 1; seed <= 50; seed++) {
     const { time, connections, take } = pair({ ...noFaults, link: slowLink }, seed);
     connections.connect(1, 0);
     time.runUntil(50);
     take();
-    connections.write(1, 0, frameOf(0));
-    connections.write(1, 1, frameOf(1));
+    connections.write(1, 0, createFrame(0));
+    connections.write(1, 1, createFrame(1));
     connections.reset(0, 1);
-    connections.write(1, 1, frameOf(2));
+    connections.write(1, 1, createFrame(2));
     time.runUntilIdle();
     const log = take().map((line) => line.replace(/^\d+ /, ''));
     assert.is(log.filter((line) => line.endsWith('disconnected 1')).length, 2);

@@ -2,8 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { noFaults, type FaultPlan } from '../../../src/engine/simulator/faults.ts';
-import { networkFaults } from '../../../src/engine/simulator/options.ts';
-import { openVirtualNetwork } from '../../../src/engine/simulator/virtual-network.ts';
+import { parseNetworkFaults } from '../../../src/engine/simulator/options.ts';
+import { createVirtualNetwork } from '../../../src/engine/simulator/virtual-network.ts';
 import { VirtualTime } from '../../../src/engine/simulator/virtual-time.ts';
 import * as planted from '../../helpers/planted.ts';
 import { storm, type StormOptions } from '../../helpers/storm.ts';
@@ -51,7 +51,7 @@ const canaries: readonly (readonly [string, StormOptions, RegExp])[] = [
     { createSession: planted.ignoresIncarnations },
     /new life|came again/,
   ],
-  ['a session always has room', { createSession: planted.alwaysHasRoom }, /the limit is/],
+  ['a session always has room', { createSession: planted.ignoresBackpressure }, /the limit is/],
   ['a session gives up early', { createSession: planted.givesUpEarly }, /nothing happened to it/],
   ['a session loses in silence', { createSession: planted.losesInSilence }, /never told/],
   ['a network breaks order', { meddle: planted.breaksOrder }, /did not/],
@@ -70,10 +70,10 @@ for (const [name, options, words] of canaries) {
 
 test('simulated network: a host that closes delivers everything first, and nobody is lost', () => {
   const resets = Array.from({ length: 40 }, (_, i) => ({ a: 0, b: 1, atMs: 80 + 7 * i }));
-  const faults = { ...networkFaults({ latency: '2ms', jitter: '5ms' }, 2), resets };
+  const faults = { ...parseNetworkFaults({ latency: '2ms', jitter: '5ms' }, 2), resets };
   for (let seed = 1; seed <= 50; seed++) {
     const time = new VirtualTime({ eventsMax: 100_000 });
-    const network = openVirtualNetwork({ size: 2, seed, time, faults });
+    const network = createVirtualNetwork({ size: 2, seed, time, faults });
     const arrived: unknown[] = [];
     const hosts = [0, 1].map((rank) =>
       network.open(rank, {
@@ -100,7 +100,7 @@ test('simulated network: a host that closes delivers everything first, and nobod
 /** Sends `bytes` from host 0 to host 1 and returns when they are there, in virtual ms. */
 function arrivalMs(faults: FaultPlan, sizes: readonly number[]): readonly number[] {
   const time = new VirtualTime();
-  const network = openVirtualNetwork({ size: 2, seed: 1, time, faults });
+  const network = createVirtualNetwork({ size: 2, seed: 1, time, faults });
   const at: number[] = [];
   const quiet = { packet: () => undefined, room: () => undefined, lost: () => undefined };
   const sender = network.open(0, quiet);
@@ -116,15 +116,15 @@ const near = (value: number | undefined, expected: number, share: number) =>
   assert.ok(Math.abs((value ?? NaN) - expected) <= share * expected, `${value}, not ${expected}`);
 
 test('simulated network: a packet takes latency, bytes / bandwidth, and its processing', () => {
-  near(arrivalMs(networkFaults({ latency: '3ms' }, 2), [0])[0], 3, 0.01);
-  const gigabit = networkFaults({ latency: '1ms', bandwidth: '1gbit' }, 2);
+  near(arrivalMs(parseNetworkFaults({ latency: '3ms' }, 2), [0])[0], 3, 0.01);
+  const gigabit = parseNetworkFaults({ latency: '1ms', bandwidth: '1gbit' }, 2);
   const [first, second] = arrivalMs(gigabit, [12_500_000, 12_500_000]);
   near(first, 101, 0.05);
   near(second, 201, 0.05);
 });
 
 test('simulated network: loss costs time and bandwidth, and loses nothing', () => {
-  const lossy = networkFaults({ latency: '1ms', bandwidth: '10gbit', loss: '1%' }, 2);
+  const lossy = parseNetworkFaults({ latency: '1ms', bandwidth: '10gbit', loss: '1%' }, 2);
   const sizes = Array.from({ length: 100 }, () => 100_000);
   const at = arrivalMs(lossy, sizes);
   assert.is(at.length, sizes.length);
@@ -134,7 +134,7 @@ test('simulated network: loss costs time and bandwidth, and loses nothing', () =
 
 test('simulated network: a straggler takes its factor longer, a frozen host catches up', () => {
   const once = arrivalMs(noFaults, [5_000_000])[0] ?? NaN;
-  near(arrivalMs(networkFaults({ straggler: '3x' }, 2), [5_000_000])[0], 3 * once, 0.01);
+  near(arrivalMs(parseNetworkFaults({ straggler: '3x' }, 2), [5_000_000])[0], 3 * once, 0.01);
   const freeze = { rank: 1, fromMs: 500, untilMs: 700, factor: Infinity };
   const frozen = { ...noFaults, slowdowns: [freeze] };
   near(arrivalMs(frozen, [0, 0])[1], 200, 0.01);

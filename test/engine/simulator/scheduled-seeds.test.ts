@@ -27,11 +27,11 @@ test(`simulated scheduled runs: every partial once and in order, same bits (${se
 });
 
 /** Seeds that have found something, and what. */
-const found = [
+const regressionSeeds = [
   [3782, 'a fault that comes when a host has finished is none of its run'],
   [9152, 'a host that was frozen while it gave up still says so'],
 ] as const;
-for (const [seed, what] of found) {
+for (const [seed, what] of regressionSeeds) {
   test(what, () => assert.equal(fuzzScheduled(seed).findings, []));
 }
 

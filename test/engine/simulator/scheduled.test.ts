@@ -2,11 +2,11 @@
 // with their host; planted bugs that have to be found. More seeds are in sim-scheduled-seeds.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { plainSending } from '../../../src/engine/runtime/plan.ts';
+import { defaultSendOptions } from '../../../src/engine/runtime/plan.ts';
 import { noFaults, perfectLink, type FaultPlan } from '../../../src/engine/simulator/faults.ts';
-import type { Meddling } from '../../helpers/fuzz-hosts.ts';
+import type { FaultInjection } from '../../helpers/fuzz-hosts.ts';
 import { deliversTwice, skipsOne } from '../../helpers/planted.ts';
-import { patience } from '../../helpers/ps-plan.ts';
+import { timeouts } from '../../helpers/ps-plan.ts';
 import { fuzzScheduled, runScheduledPlan } from '../../helpers/scheduled-fuzz.ts';
 import { drawScheduled, type ScheduledPlan } from '../../helpers/scheduled-plan.ts';
 import * as planted from '../../helpers/scheduled-planted.ts';
@@ -25,7 +25,7 @@ test('simulated scheduled runs: the same seed gives the same trace, another seed
 });
 
 /** Each with the words that the checkers find for it. */
-const canaries: readonly (readonly [string, Meddling, RegExp])[] = [
+const canaries: readonly (readonly [string, FaultInjection, RegExp])[] = [
   ['a report is dropped', { meddle: planted.drops('report') }, /no event is left/],
   ['work is dropped', { meddle: planted.drops('work') }, /no event is left/],
   ['shared bytes are dropped', { meddle: planted.drops('shared') }, /does not see|has .* not/],
@@ -67,12 +67,12 @@ for (const [name, options, words] of canaries) {
 /** A plan of the fuzz in which nothing goes wrong. */
 function quietPlan(seed: number): ScheduledPlan {
   const drawn = drawScheduled(seed);
-  const sending = { ...plainSending, bytesPerSecond: undefined };
+  const sending = { ...defaultSendOptions, bytesPerSecond: undefined };
   return { ...drawn, sending, clocks: 12, faults: noFaults, failure: undefined };
 }
 
 /** Duration of a plan's run with `faults`, which it survives. */
-function endMsOf(plan: ScheduledPlan, faults: Partial<FaultPlan>): number {
+function measureDuration(plan: ScheduledPlan, faults: Partial<FaultPlan>): number {
   const { findings, finished, endMs, last } = runScheduledPlan({
     ...plan,
     faults: { ...noFaults, ...faults },
@@ -88,11 +88,11 @@ test('simulated scheduled runs: late partials delay the run and change nothing',
   for (const seed of seeds) {
     const plan = quietPlan(seed);
     const slow = { rank: 1, fromMs: 0, untilMs: Infinity, factor: 10 };
-    const alone = endMsOf(plan, {});
-    assert.ok(endMsOf(plan, { slowdowns: [slow] }) > alone, `SEED=${seed}`);
+    const alone = measureDuration(plan, {});
+    assert.ok(measureDuration(plan, { slowdowns: [slow] }) > alone, `SEED=${seed}`);
     const link = { ...perfectLink, latencyMs: 5, jitterMs: 20 };
     // A clock takes two ways at least, when anyone elsewhere has work.
-    assert.ok(endMsOf(plan, { link }) > alone + 20, `SEED=${seed}`);
+    assert.ok(measureDuration(plan, { link }) > alone + 20, `SEED=${seed}`);
   }
 });
 
@@ -101,10 +101,13 @@ test('simulated scheduled runs: what is lost, doubled or overtaken arrives once 
     const plan = quietPlan(seed);
     const channel = { lost: 0.2, twice: 0.2, overtaking: 0.2, stale: true };
     const link = { ...perfectLink, latencyMs: 1 };
-    assert.ok(endMsOf(plan, { channel, link }) > endMsOf(plan, { link }), `SEED=${seed}`);
+    assert.ok(
+      measureDuration(plan, { channel, link }) > measureDuration(plan, { link }),
+      `SEED=${seed}`,
+    );
     const cut = { from: 1, to: 0, fromMs: 2, untilMs: 900 };
     const cuts = [cut, { ...cut, from: 0, to: 1, fromMs: 1500, untilMs: 2500 }];
-    assert.ok(endMsOf(plan, { cuts, link }) > 900, `SEED=${seed}`);
+    assert.ok(measureDuration(plan, { cuts, link }) > 900, `SEED=${seed}`);
   }
 });
 
@@ -119,7 +122,7 @@ test('simulated scheduled runs: a host that is lost ends all in time, with what 
         const ran = runScheduledPlan({ ...plan, faults });
         assert.equal(ran.findings, [], ran.last().join('\n'));
         assert.is(ran.faults, plan.threads.length - 1, `SEED=${seed}`);
-        assert.ok(ran.endMs < 30 + patience.peerTimeoutMs + patience.recoveryMs, `${ran.endMs} ms`);
+        assert.ok(ran.endMs < 30 + timeouts.peerTimeoutMs + timeouts.recoveryMs, `${ran.endMs} ms`);
       }
     }
   }

@@ -1,10 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { noFaults, transientStragglers } from '../../../src/engine/simulator/faults.ts';
-import { drawFaults } from '../../helpers/drawn-faults.ts';
-import { networkFaults, type NetworkOptions } from '../../../src/engine/simulator/options.ts';
-import { finishMs, Processor } from '../../../src/engine/simulator/processor.ts';
+import { noFaults, drawTransientStragglers } from '../../../src/engine/simulator/faults.ts';
+import { drawFaults } from '../../helpers/random-faults.ts';
+import { parseNetworkFaults, type NetworkOptions } from '../../../src/engine/simulator/options.ts';
+import { computeFinishMs, Processor } from '../../../src/engine/simulator/processor.ts';
 import { Trace } from '../../../src/engine/simulator/trace.ts';
 import { VirtualTime } from '../../../src/engine/simulator/virtual-time.ts';
 
@@ -83,9 +83,9 @@ test('virtual time: a clock with offset and drift', () => {
   const time = new VirtualTime();
   time.skew(1, { offsetMs: 500, drift: 0.25 });
   time.runUntil(40);
-  assert.is(time.clockOf(0).nowMs(), 40);
-  assert.is(time.clockOf(1).nowMs(), 550);
-  assert.is(time.clockOf(1).virtualMs(600), 80);
+  assert.is(time.hostClock(0).nowMs(), 40);
+  assert.is(time.hostClock(1).nowMs(), 550);
+  assert.is(time.hostClock(1).virtualMs(600), 80);
 });
 
 test('trace: equal lines give equal hashes, and the last lines are kept', () => {
@@ -131,7 +131,7 @@ const pieces: readonly (readonly [string, number, number, number])[] = [
 
 for (const [name, startMs, costMs, expected] of pieces) {
   test(`processor: work is stretched while its host is slow (${name})`, () => {
-    assert.is(finishMs(slowdowns, startMs, costMs), expected);
+    assert.is(computeFinishMs(slowdowns, startMs, costMs), expected);
   });
 }
 
@@ -150,7 +150,7 @@ test('processor: one thing after the other, nothing after the end', () => {
 
 test('faults: transient stragglers stall one at a time, for their share of the time', () => {
   const options = { size: 4, stallMs: 40, share: 0.5, horizonMs: 100_000 };
-  const stalls = transientStragglers(createPrng(1), options);
+  const stalls = drawTransientStragglers(createPrng(1), options);
   let stalledMs = 0;
   let endMs = 0;
   for (const { fromMs, untilMs } of stalls) {
@@ -194,14 +194,14 @@ test('faults: a seed is a plan; every kind is on in some plans and off in others
 
 test('options: quantities with their units', () => {
   const given = { latency: '1.5ms', jitter: '200us', bandwidth: '100mbit', loss: '1%' };
-  const plan = networkFaults({ ...given, straggler: '3x' }, 16);
+  const plan = parseNetworkFaults({ ...given, straggler: '3x' }, 16);
   assert.equal(plan.link, { latencyMs: 1.5, jitterMs: 0.2, bytesPerMs: 12_500, loss: 0.01 });
   assert.equal(plan.slowdowns, [{ rank: 15, fromMs: 0, untilMs: Infinity, factor: 3 }]);
-  assert.equal(networkFaults({}, 16), noFaults);
-  assert.is(networkFaults({ bandwidth: '1gbit' }, 2).link.bytesPerMs, 125_000);
-  assert.is(networkFaults({ bandwidth: '1GB' }, 2).link.bytesPerMs, 1_000_000);
-  assert.is(networkFaults({ latency: '2s' }, 2).link.latencyMs, 2000);
-  assert.is(networkFaults({ loss: '0.02' }, 2).link.loss, 0.02);
+  assert.equal(parseNetworkFaults({}, 16), noFaults);
+  assert.is(parseNetworkFaults({ bandwidth: '1gbit' }, 2).link.bytesPerMs, 125_000);
+  assert.is(parseNetworkFaults({ bandwidth: '1GB' }, 2).link.bytesPerMs, 1_000_000);
+  assert.is(parseNetworkFaults({ latency: '2s' }, 2).link.latencyMs, 2000);
+  assert.is(parseNetworkFaults({ loss: '0.02' }, 2).link.loss, 0.02);
 });
 
 const refused: readonly (readonly [NetworkOptions, RegExp])[] = [
@@ -223,7 +223,7 @@ const refused: readonly (readonly [NetworkOptions, RegExp])[] = [
 for (const [given, words] of refused) {
   test(`options: refused with the rule and the value (${JSON.stringify(given)})`, () => {
     assert.throws(
-      () => networkFaults(given, 2),
+      () => parseNetworkFaults(given, 2),
       (error: Error & { code: string }) => error.code === 'ERR_CONFIG' && words.test(error.message),
     );
   });

@@ -8,7 +8,7 @@ import { SimulatedHost } from '../../../src/engine/simulator/simulated-host.ts';
 import type { Policy } from '../../../src/engine/parameter-server/freshness.ts';
 import { Findings } from '../checkers/findings.ts';
 import { Progress } from '../checkers/progress.ts';
-import { memoryOf, runHosts } from '../../helpers/fuzz-hosts.ts';
+import { getHostMemory, runHosts } from '../../helpers/fuzz-hosts.ts';
 import { noData } from '../../helpers/hosts.ts';
 import { drawPlan } from '../../helpers/ps-plan.ts';
 
@@ -60,7 +60,7 @@ function collectReads(policy: Policy, seed: number): readonly Read[] {
               module,
               time,
               slowdowns: [],
-              memory: memoryOf(rank),
+              memory: getHostMemory(rank),
               request,
               place: { rank, size: threads.length, run: 1, threads, sending },
               pushMs: (worker, clock) => 1 + ((worker * 7 + clock * 13 + rank * 5) % 16),

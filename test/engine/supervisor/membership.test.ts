@@ -1,16 +1,16 @@
 // Gatherings between the supervisors of hosts with real threads and sockets.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { together } from '../../../src/base/together.ts';
+import { collective } from '../../../src/base/collective.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
 
-test('membership: gathered bytes are freed as the gatherings go on (600 MB in pieces of 1 MB)', async () => {
+test('membership: gathered bytes are freed as the gatherings go on (600 MB in chunks of 1 MB)', async () => {
   const [rounds, piece] = [600, new Uint8Array(1e6).fill(7)];
   await withCluster([1, 1], async (hosts) => {
     const before = process.memoryUsage.rss();
     let most = before;
     const gatherAll = ({ world }: (typeof hosts)[number]) =>
-      together(world, 'pieces', async (talk) => {
+      collective(world, 'pieces', async (talk) => {
         let bytes = 0;
         for (let round = 0; round < rounds; round++) {
           const [, sent] = await talk.gather(world.rank === 1 ? piece : new Uint8Array(0), 0);

@@ -3,12 +3,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { WorkerSummary } from '../../../src/engine/runtime/data-parallel.ts';
 import type { RunPlan } from '../../../src/engine/runtime/plan.ts';
-import { resultOf } from '../../../src/engine/supervisor/run-result.ts';
+import { toRunResult } from '../../../src/engine/supervisor/run-result.ts';
 
-test('run result: a run that rests has the clock at which it was told to, though some workers are ahead', () => {
+test('run result: a run at a checkpoint barrier has the barrier’s clock, though some workers are ahead', () => {
   const worker: WorkerSummary = { clocks: 30, stopped: false, lags: [] };
   const workers = [worker, { ...worker, clocks: 20, rests: true }, { ...worker, clocks: 40 }];
-  assert.is(resultOf({} as RunPlan, workers).clocks, 20);
+  assert.is(toRunResult({} as RunPlan, workers).clocks, 20);
 });
 
 test.run();

@@ -1,9 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { threadFault } from '../../../src/engine/supervisor/thread-fault.ts';
+import { toThreadFault } from '../../../src/engine/supervisor/thread-fault.ts';
 
 const fault = (code: string, message: string) => {
-  const found = threadFault(Object.assign(new Error(message), { code }), 'worker 1', 3);
+  const found = toThreadFault(Object.assign(new Error(message), { code }), 'worker 1', 3);
   return `${found.code} ${found.message}`;
 };
 

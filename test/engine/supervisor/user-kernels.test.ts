@@ -9,7 +9,7 @@ import { loadUserKernels } from '../../../src/engine/supervisor/user-kernels.ts'
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-kernels-'));
 test.after(() => rmSync(folder, { recursive: true }));
 
-function urlOf(name: string, bytes: readonly number[]): string {
+function writeModule(name: string, bytes: readonly number[]): string {
   const path = join(folder, name);
   writeFileSync(path, Uint8Array.from(bytes));
   return pathToFileURL(path).href;
@@ -34,15 +34,18 @@ const foreign = [...imports, 2, body.length, ...body];
 
 test('user kernels: none is none, an empty module is fine', async () => {
   assert.is(await loadUserKernels(undefined), undefined);
-  const module = await loadUserKernels(urlOf('empty.wasm', header));
+  const module = await loadUserKernels(writeModule('empty.wasm', header));
   assert.instance(module, WebAssembly.Module);
 });
 
 test('user kernels: a missing file, other bytes and foreign imports are refused by name', async () => {
   const missing = pathToFileURL(join(folder, 'no.wasm')).href;
   assert.match(await refusal(missing), /^ERR_CONFIG kernel module .*no\.wasm: cannot be read/);
-  assert.match(await refusal(urlOf('bad.wasm', [1, 2, 3])), /bad\.wasm: is no WebAssembly module/);
-  const found = await refusal(urlOf('foreign.wasm', foreign));
+  assert.match(
+    await refusal(writeModule('bad.wasm', [1, 2, 3])),
+    /bad\.wasm: is no WebAssembly module/,
+  );
+  const found = await refusal(writeModule('foreign.wasm', foreign));
   assert.match(found, /may import env\.memory alone, imports env\.abort/);
 });
 

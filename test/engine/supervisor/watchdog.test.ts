@@ -2,9 +2,9 @@ import { fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { activity, type Activity } from '../../../src/engine/parameter-server/control.ts';
-import { Watchdog, type Sighting } from '../../../src/engine/supervisor/watchdog.ts';
+import { Watchdog, type ActivitySample } from '../../../src/engine/supervisor/watchdog.ts';
 
-const at = (now: Activity, steps = 1): Sighting => ({ now, steps });
+const at = (now: Activity, steps = 1): ActivitySample => ({ now, steps });
 
 for (const now of ['starting', 'pushing', 'folding', 'scheduling'] as const) {
   test(`watchdog: an actor that stands still is found after the limit, not before (${now})`, () => {

@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import type { Frame } from '../../../src/engine/transport/frame.ts';
 import { Connection } from '../../../src/engine/transport/tcp/connection.ts';
 
-const frameOf = (seq: number, bytes: number): Frame => ({
+const createFrame = (seq: number, bytes: number): Frame => ({
   kind: 'packet',
   from: 1,
   to: 2,
@@ -64,14 +64,14 @@ function open({ isSlow = false, checksums = true } = {}) {
   return { socket, sender, received };
 }
 
-const turn = () => new Promise<void>((resolve) => setImmediate(resolve));
+const nextTick = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 for (const checksums of [true, false]) {
   test(`connection: the frames of a turn leave in one call (checksums: ${checksums})`, async () => {
     const { socket, sender, received } = open({ checksums });
     const sizes = [10, 40_000, 20, 90_000, 0];
-    sizes.forEach((bytes, seq) => sender.write(frameOf(seq, bytes)));
-    await turn();
+    sizes.forEach((bytes, seq) => sender.write(createFrame(seq, bytes)));
+    await nextTick();
     assert.is(socket.calls.length, 1);
     assert.equal(
       received(),
@@ -83,14 +83,14 @@ for (const checksums of [true, false]) {
 test('connection: a full socket gets no more until it has drained', async () => {
   const { socket, sender, received } = open({ isSlow: true });
   const all = Array.from({ length: 20 }, (_, seq) => [seq, 60_000] as const);
-  for (const [seq, bytes] of all) sender.write(frameOf(seq, bytes));
-  await turn();
+  for (const [seq, bytes] of all) sender.write(createFrame(seq, bytes));
+  await nextTick();
   assert.ok(socket.writableLength < 400_000, `${socket.writableLength} bytes wait`);
   while (socket.release !== undefined) {
     const { release } = socket;
     socket.release = undefined;
     release();
-    await turn();
+    await nextTick();
   }
   assert.equal(received(), all);
 });

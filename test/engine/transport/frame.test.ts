@@ -13,14 +13,14 @@ import {
 } from '../../../src/engine/transport/frame.ts';
 import {
   FrameParser,
-  tailBytes,
+  encodeTail,
   writeFrame,
   writeHead,
 } from '../../../src/engine/transport/frame.ts';
 
 const kinds: readonly FrameKind[] = ['hello', 'resume', 'packet', 'ack', 'gap', 'goodbye'];
 
-function frameOf(prng: Prng, payloadBytes = prng.below(40)): Frame {
+function drawFrame(prng: Prng, payloadBytes = prng.below(40)): Frame {
   const wide = () => prng.below(2 ** 21) * 2 ** 32 + prng.uint32();
   const header = prng.below(3) === 0 ? undefined : { epoch: prng.uint32(), rows: [1, 'two', null] };
   return {
@@ -35,7 +35,7 @@ function frameOf(prng: Prng, payloadBytes = prng.below(40)): Frame {
   };
 }
 
-function bytesOf(frames: readonly Frame[], checksum = true): Buffer {
+function encodeFrames(frames: readonly Frame[], checksum = true): Buffer {
   const sizes = frames.map(({ header, payload }) => frameBytes(header.length, payload.length));
   const bytes = Buffer.alloc(
     sizes.reduce((a, b) => a + b, 0),
@@ -68,8 +68,8 @@ const plain = (frame: Frame) => ({
 test('frame: what is written is read, cut at every byte', () => {
   const prng = createPrng(1);
   for (const checksum of [true, false]) {
-    const frames = [0, 1, 7, 8, 9].map((bytes) => frameOf(prng, bytes));
-    const bytes = bytesOf(frames, checksum);
+    const frames = [0, 1, 7, 8, 9].map((bytes) => drawFrame(prng, bytes));
+    const bytes = encodeFrames(frames, checksum);
     for (let cut = 0; cut <= bytes.length; cut++) {
       const { parser, frames: found } = parserFor(100, checksum);
       assert.is(parser.feed(bytes.subarray(0, cut)), undefined);
@@ -85,11 +85,11 @@ test('frame: what is written is read, cut at every byte', () => {
 test('frame: long payloads in random pieces; head and payload written apart', () => {
   const prng = createPrng(2);
   for (const bytes of [65_535, 65_536, 300_001]) {
-    const frame = frameOf(prng, bytes);
+    const frame = drawFrame(prng, bytes);
     const head = Buffer.alloc(headBytes(frame));
     assert.is(writeHead(head, 0, frame, true), head.length);
-    const stream = Buffer.concat([head, frame.payload, tailBytes(frame, crc32(frame.payload))]);
-    assert.is(Buffer.compare(stream, bytesOf([frame])), 0);
+    const stream = Buffer.concat([head, frame.payload, encodeTail(frame, crc32(frame.payload))]);
+    assert.is(Buffer.compare(stream, encodeFrames([frame])), 0);
     const { parser, frames } = parserFor(300_001);
     for (let at = 0; at < stream.length;) {
       const piece = 1 + prng.below(70_000);
@@ -103,7 +103,7 @@ test('frame: long payloads in random pieces; head and payload written apart', ()
 
 test('frame: payloads start at a multiple of 8, and are the parser’s own memory', () => {
   const prng = createPrng(3);
-  const bytes = Buffer.concat([Buffer.alloc(3), bytesOf([frameOf(prng, 24)])]).subarray(3);
+  const bytes = Buffer.concat([Buffer.alloc(3), encodeFrames([drawFrame(prng, 24)])]).subarray(3);
   const offsets: number[] = [];
   const onFrame = ({ payload }: Frame) => {
     offsets.push(payload.byteOffset % 8);
@@ -138,8 +138,8 @@ const refusals: readonly (readonly [string, Change, RegExp])[] = [
 
 for (const [name, change, reason] of refusals) {
   test(`frame: refused, for good: ${name}`, () => {
-    const frame = { ...frameOf(createPrng(4), 21), header: encodeHeader('8 bytes') };
-    const bytes = bytesOf([frame, frame]);
+    const frame = { ...drawFrame(createPrng(4), 21), header: encodeHeader('8 bytes') };
+    const bytes = encodeFrames([frame, frame]);
     const { parser, frames } = parserFor(100);
     const found = parser.feed(change(bytes));
     assert.match(found ?? 'accepted', reason);
@@ -148,16 +148,16 @@ for (const [name, change, reason] of refusals) {
   });
 }
 
-test('frame: a payload over the limit, or without a checksum, is refused before room is made', () => {
-  const frame = frameOf(createPrng(5), 101);
+test('frame: a payload over the limit, or without a checksum, is refused before memory is allocated', () => {
+  const frame = drawFrame(createPrng(5), 101);
   assert.match(
-    parserFor(100).parser.feed(bytesOf([frame])) ?? '',
+    parserFor(100).parser.feed(encodeFrames([frame])) ?? '',
     /at most 100 bytes here, got 101/,
   );
-  const bare = parserFor(200).parser.feed(bytesOf([frame], false));
+  const bare = parserFor(200).parser.feed(encodeFrames([frame], false));
   assert.match(bare ?? '', /the payload has no checksum/);
   const { parser } = parserFor(0);
-  assert.match(parser.feed(bytesOf([frame])) ?? '', /at most 0 bytes here/);
+  assert.match(parser.feed(encodeFrames([frame])) ?? '', /at most 0 bytes here/);
 });
 
 test('frame: headers over the limit are not encoded; broken ones say why', () => {
@@ -170,8 +170,8 @@ test('frame: headers over the limit are not encoded; broken ones say why', () =>
 
 test('frame: 100 000 random and mutated streams are refused, or decoded as they were', () => {
   const prng = createPrng(6);
-  const originals = Array.from({ length: 50 }, () => frameOf(prng));
-  const written = originals.map((frame) => bytesOf([frame]));
+  const originals = Array.from({ length: 50 }, () => drawFrame(prng));
+  const written = originals.map((frame) => encodeFrames([frame]));
   const texts = originals.map((frame) => JSON.stringify(plain(frame)));
   let [refused, waiting, decoded] = [0, 0, 0];
   for (let i = 0; i < 100_000; i++) {

@@ -9,7 +9,7 @@ import { SystemError } from '../../../src/base/errors.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { joinMesh, type MeshOptions } from '../../../src/engine/transport/tcp/mesh.ts';
 import { base, quick, startAll, startZero, until, watch, type Host } from '../../helpers/meshes.ts';
-import { openProxy } from '../../helpers/proxy.ts';
+import { startProxy } from '../../helpers/proxy.ts';
 import { some } from '../../helpers/long.ts';
 
 const ways: readonly (readonly [string, Partial<MeshOptions>])[] = [
@@ -20,7 +20,7 @@ const ways: readonly (readonly [string, Partial<MeshOptions>])[] = [
 const closeAll = (hosts: readonly Host[]) => Promise.all(hosts.map(({ mesh }) => mesh.close()));
 const hash = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex');
 
-async function codeOf(promise: Promise<unknown>): Promise<{ code: string; message: string }> {
+async function captureError(promise: Promise<unknown>): Promise<{ code: string; message: string }> {
   try {
     await promise;
   } catch (error) {
@@ -86,15 +86,15 @@ for (const [way, options] of some(ways, 1)) {
     await Promise.all([mesh.close(), one.close()]);
   });
 
-  test(`mesh: a full queue says so, and when it has room again (${way})`, async () => {
+  test(`mesh: a full queue says so, and when it has capacity again (${way})`, async () => {
     const session = { ...quick, softBytes: 1 << 20, hardBytes: 4 << 20, windowBytes: 2 << 20 };
     const [zero, one] = await startAll(2, { ...options, session });
     const payload = new Uint8Array(1 << 18);
     let sent = 0;
     for (let round = 0; round < 20; round++) {
-      while (zero!.mesh.hasRoom(1)) zero!.mesh.send(1, { header: sent++, payload });
-      assert.not(zero!.mesh.hasRoom(1));
-      await until('room', () => zero!.mesh.hasRoom(1));
+      while (zero!.mesh.canSend(1)) zero!.mesh.send(1, { header: sent++, payload });
+      assert.not(zero!.mesh.canSend(1));
+      await until('room', () => zero!.mesh.canSend(1));
     }
     assert.is(zero!.seen.rooms.length, 20);
     await until('all', () => one!.seen.packets.length === sent);
@@ -107,9 +107,9 @@ for (const [way, options] of some(ways, 1)) {
 
   test(`mesh: connections cut at any byte, each packet once, in order (${way})`, async () => {
     const prng = createPrng(11);
-    const proxies: Awaited<ReturnType<typeof openProxy>>[] = [];
+    const proxies: Awaited<ReturnType<typeof startProxy>>[] = [];
     const hosts = await startAll(2, options, async (port) => {
-      proxies.push(await openProxy(port));
+      proxies.push(await startProxy(port));
       return proxies[0]!.port;
     });
     const [proxy] = proxies;
@@ -118,18 +118,18 @@ for (const [way, options] of some(ways, 1)) {
     proxy!.block(true);
     proxy!.block(false);
     const packets = 3000;
-    const payloadOf = (rank: number, i: number) =>
+    const createPayload = (rank: number, i: number) =>
       Buffer.alloc((i * 37) % (i % 50 === 0 ? 90_000 : 700), (rank * 101 + i) & 255);
     const sent = [0, 0];
     const offer = () => {
       hosts.forEach(({ mesh }, rank) => {
         for (
           let n = prng.below(40);
-          n > 0 && sent[rank]! < packets && mesh.hasRoom(1 - rank);
+          n > 0 && sent[rank]! < packets && mesh.canSend(1 - rank);
           n--
         ) {
           const i = sent[rank]!++;
-          mesh.send(1 - rank, { header: i, payload: payloadOf(rank, i) });
+          mesh.send(1 - rank, { header: i, payload: createPayload(rank, i) });
         }
       });
       return hosts.every(({ seen }) => seen.packets.length >= packets || seen.lost.length > 0);
@@ -144,7 +144,7 @@ for (const [way, options] of some(ways, 1)) {
         Array.from({ length: packets }, (_, i) => i),
       );
       for (const [i, { bytes }] of seen.packets.entries())
-        assert.is(Buffer.compare(bytes, payloadOf(1 - rank, i)), 0, `packet ${i}`);
+        assert.is(Buffer.compare(bytes, createPayload(1 - rank, i)), 0, `packet ${i}`);
     });
     assert.ok(proxy!.cuts() >= 20, `${proxy!.cuts()} cuts`);
     assert.ok(hosts[0]!.mesh.statistics()[0]!.reconnects >= 10);
@@ -211,9 +211,9 @@ test('mesh: a host that closes with a fault is lost, for its reason', async () =
 test('mesh: a known payload is on the wire in plain TCP, and not under TLS', async () => {
   const known = Buffer.from('the change of row 7 is 0.125, and that is nobody else’s business');
   for (const [way, options] of ways) {
-    const proxies: Awaited<ReturnType<typeof openProxy>>[] = [];
+    const proxies: Awaited<ReturnType<typeof startProxy>>[] = [];
     const hosts = await startAll(2, options, async (port) => {
-      proxies.push(await openProxy(port));
+      proxies.push(await startProxy(port));
       return proxies[0]!.port;
     });
     const payload = Buffer.concat([Buffer.alloc(100_000), known]);
@@ -233,12 +233,14 @@ test('mesh: a known payload is on the wire in plain TCP, and not under TLS', asy
 
 test('mesh: plain TCP stays on the loopback address', async () => {
   const plain = { ...base, secret: undefined, size: 2, rank: 1, host: '10.1.2.3' };
-  const found = await codeOf(joinMesh(plain));
+  const found = await captureError(joinMesh(plain));
   assert.is(found.code, 'ERR_CONFIG');
   assert.match(found.message, /loopback address only, got 10\.1\.2\.3: .*secret, or --insecure/);
-  const wild = await codeOf(joinMesh({ ...base, secret: undefined, size: 2, bind: '0.0.0.0' }));
+  const wild = await captureError(
+    joinMesh({ ...base, secret: undefined, size: 2, bind: '0.0.0.0' }),
+  );
   assert.is(wild.code, 'ERR_CONFIG');
-  const short = await codeOf(joinMesh({ ...base, secret: new Uint8Array(15), size: 2 }));
+  const short = await captureError(joinMesh({ ...base, secret: new Uint8Array(15), size: 2 }));
   assert.match(short.message, /at least 16 bytes, got 15/);
 });
 
@@ -249,7 +251,7 @@ test('mesh: a run of one host needs nobody', async () => {
 });
 
 /** Sends bytes to a port and resolves when the other end closes. */
-function knock(port: number, bytes: Uint8Array): Promise<void> {
+function probePort(port: number, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve) => {
     const socket = connect({ host: '127.0.0.1', port }, () => socket.write(bytes));
     socket.on('data', () => undefined).on('error', () => undefined);
@@ -257,7 +259,7 @@ function knock(port: number, bytes: Uint8Array): Promise<void> {
   });
 }
 
-test('mesh: strangers are refused with the reason, and the run is not disturbed', async () => {
+test('mesh: unauthenticated peers are refused with the reason, and the run is not disturbed', async () => {
   const zero = await startZero({ size: 3 });
   const { port, logs } = zero;
   const as = (changes: Partial<MeshOptions>) =>
@@ -279,21 +281,21 @@ test('mesh: strangers are refused with the reason, and the run is not disturbed'
   ];
   for (const [changes, said, logged] of cases) {
     const count = logs.length;
-    const found = await codeOf(as(changes));
+    const found = await captureError(as(changes));
     assert.match(found.message, said);
     await until(`a log of ${String(logged)}`, () => logs.length > count);
     assert.match(logs.slice(count).join('\n'), logged);
   }
   const prng = createPrng(3);
   for (let i = 0; i < 50; i++) {
-    await knock(
+    await probePort(
       port,
       Uint8Array.from({ length: 64 + prng.below(200) }, () => prng.below(256)),
     );
   }
   const hosts = [one, as({ rank: 2, joinTimeoutMs: 10_000 })];
   const all = [watch(await zero.mesh), ...(await Promise.all(hosts)).map((mesh) => watch(mesh))];
-  await knock(port, Buffer.alloc(300, 1));
+  await probePort(port, Buffer.alloc(300, 1));
   for (const { mesh } of all) {
     for (const to of [0, 1, 2]) {
       if (to !== mesh.rank) mesh.send(to, { header: 'hi', payload: new Uint8Array(9) });
@@ -310,14 +312,14 @@ test('mesh: a rank that is started again waits until its old process is gone', a
   const { port, mesh, logs } = await startZero(run);
   const as = (rank: number, joinTimeoutMs = 10_000) =>
     joinMesh({ ...base, ...run, port, rank, joinTimeoutMs });
-  const old = codeOf(as(1, 600));
+  const old = captureError(as(1, 600));
   await new Promise((resolve) => setTimeout(resolve, 100));
   const again = as(1);
   await until('the place is taken', () => logs.some((line) => line.includes('joined already')));
   assert.is((await old).code, 'ERR_PEER_LOST');
   const hosts = [watch(await as(2)), watch(await again), watch(await mesh)];
   // Another one finds the run complete, and its place taken until the end.
-  const late = await codeOf(as(1, 1));
+  const late = await captureError(as(1, 1));
   assert.is(late.code, 'ERR_PEER_LOST');
   assert.match(late.message, /rank 1 is already connected: give each host its own rank/);
   await closeAll(hosts);
@@ -334,7 +336,7 @@ test('mesh: callers without the secret are refused on plain TCP, too', async () 
   ];
   for (const changes of cases) {
     const count = logs.length;
-    const found = await codeOf(as(changes));
+    const found = await captureError(as(changes));
     assert.is(found.code, 'ERR_CONFIG');
     assert.match(found.message, /it refuses: no proof of belonging to this run/);
     await until('a log', () => logs.length > count);
@@ -354,7 +356,7 @@ test('mesh: callers without the secret are refused on plain TCP, too', async () 
 
 test('mesh: a rank 0 without the secret is not joined', async () => {
   const zero = await startZero({ size: 2, insecure: true, secret: undefined });
-  const found = await codeOf(
+  const found = await captureError(
     joinMesh({ ...base, insecure: true, size: 2, port: zero.port, rank: 1 }),
   );
   assert.match(found.message, /cannot join rank 0 .*: no proof of belonging to this run/);
@@ -363,16 +365,16 @@ test('mesh: a rank 0 without the secret is not joined', async () => {
 
 for (const [way, options] of ways) {
   test(`mesh: recorded bytes of a host that joined let nobody in (${way})`, async () => {
-    const proxies: Awaited<ReturnType<typeof openProxy>>[] = [];
+    const proxies: Awaited<ReturnType<typeof startProxy>>[] = [];
     const hosts = await startAll(2, options, async (port) => {
-      proxies.push(await openProxy(port));
+      proxies.push(await startProxy(port));
       return proxies[0]!.port;
     });
     hosts[1]!.mesh.send(0, { header: 'once', payload: new Uint8Array(10) });
     await until('the packet', () => hosts[0]!.seen.packets.length === 1);
     const target = hosts[0]!.logs.length;
     const bytes = Buffer.concat(proxies[0]!.recorded.toServer);
-    await knock(proxies[0]!.port, bytes);
+    await probePort(proxies[0]!.port, bytes);
     await until('a log', () => hosts[0]!.logs.length > target);
     assert.match(hosts[0]!.logs.slice(target).join('\n'), /refused a connection/);
     hosts[1]!.mesh.send(0, { header: 'twice', payload: new Uint8Array(10) });
@@ -389,7 +391,7 @@ for (const [way, options] of ways) {
 
 test('mesh: a name of rank 0 that nobody knows in time may come late', async () => {
   const unknown = { host: 'no..host', port: 1, joinTimeoutMs: 100 };
-  const found = await codeOf(joinMesh({ ...base, ...unknown, size: 2, rank: 1 }));
+  const found = await captureError(joinMesh({ ...base, ...unknown, size: 2, rank: 1 }));
   assert.is(found.code, 'ERR_PEER_LOST');
   assert.match(
     found.message,
@@ -399,8 +401,10 @@ test('mesh: a name of rank 0 that nobody knows in time may come late', async () 
 
 test('mesh: rank 0 names the ranks that did not join in time', async () => {
   const zero = await startZero({ size: 4, joinTimeoutMs: 400 });
-  const one = codeOf(joinMesh({ ...base, size: 4, rank: 1, port: zero.port, joinTimeoutMs: 900 }));
-  const found = await codeOf(zero.mesh);
+  const one = captureError(
+    joinMesh({ ...base, size: 4, rank: 1, port: zero.port, joinTimeoutMs: 900 }),
+  );
+  const found = await captureError(zero.mesh);
   assert.is(found.code, 'ERR_PEER_LOST');
   assert.match(found.message, /ranks 2, 3 of 4 hosts did not join in time/);
   assert.is((await one).code, 'ERR_PEER_LOST');

@@ -4,9 +4,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import type { Consistency } from '../../../src/engine/parameter-server/freshness.ts';
-import { programOf, request } from '../../helpers/hosts.ts';
+import { importProgram, request } from '../../helpers/hosts.ts';
 import { withNewCluster } from '../../helpers/joined-hosts.ts';
-import { openSlowProxy, type SlowProxy } from '../../helpers/slow-proxy.ts';
+import { startSlowProxy, type SlowProxy } from '../../helpers/slow-proxy.ts';
 import { rows, type CountingOptions } from '../../programs/counting-program.ts';
 
 const clocks = 12;
@@ -20,11 +20,11 @@ for (const [consistency, staleness] of [
   ['async', 0],
 ] as const satisfies readonly (readonly [Consistency, number])[]) {
   test(`delay and jitter: ${consistency}, exact sums on both hosts`, async () => {
-    const program = await programOf('counting-program');
+    const program = await importProgram('counting-program');
     const open: SlowProxy[] = [];
     const through = async (port: number) => {
       const link = { delayMs: 5, jitterMs: 10, prng: createPrng(11, staleness) };
-      const proxy = await openSlowProxy(port, link);
+      const proxy = await startSlowProxy(port, link);
       open.push(proxy);
       return proxy.port;
     };

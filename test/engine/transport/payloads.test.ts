@@ -1,51 +1,56 @@
 // Memory of payloads is used again, but never while a packet may have to be sent again.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { free } from '../../../src/base/free.ts';
+import { freeBuffer } from '../../../src/base/free.ts';
 import { limits } from '../../../src/base/limits.ts';
-import { borrow, borrowCopy, giveBack, hold } from '../../../src/engine/transport/payloads.ts';
+import {
+  acquirePayload,
+  acquirePayloadCopy,
+  releasePayload,
+  retainPayload,
+} from '../../../src/engine/transport/payloads.ts';
 import { startAll, until } from '../../helpers/meshes.ts';
-import { openProxy } from '../../helpers/proxy.ts';
+import { startProxy } from '../../helpers/proxy.ts';
 
 test('payloads: a buffer is lent again after its last holder has given it back', () => {
-  const first = hold(borrow(20_000));
-  giveBack(first);
-  assert.is.not(borrow(30_000).buffer, first.buffer);
-  giveBack(first);
-  giveBack(first);
-  const again = borrow(30_000);
+  const first = retainPayload(acquirePayload(20_000));
+  releasePayload(first);
+  assert.is.not(acquirePayload(30_000).buffer, first.buffer);
+  releasePayload(first);
+  releasePayload(first);
+  const again = acquirePayload(30_000);
   assert.equal([again.buffer === first.buffer, again.length], [true, 30_000]);
-  assert.is.not(borrow(30_000).buffer, first.buffer, 'it was given back once too often');
+  assert.is.not(acquirePayload(30_000).buffer, first.buffer, 'it was given back once too often');
 });
 
 test('payloads: memory that was not borrowed is never lent', () => {
   const own = new Uint8Array(2 ** 16);
-  giveBack(hold(own));
-  giveBack(own);
-  assert.is.not(borrow(own.length).buffer, own.buffer);
+  releasePayload(retainPayload(own));
+  releasePayload(own);
+  assert.is.not(acquirePayload(own.length).buffer, own.buffer);
 });
 
 test('payloads: spare buffers have a limit', () => {
   const count = limits.spareBytes / limits.wireBytes;
-  const some = () => Array.from({ length: count + 2 }, () => borrow(limits.wireBytes));
+  const some = () => Array.from({ length: count + 2 }, () => acquirePayload(limits.wireBytes));
   const first = some();
-  first.forEach(giveBack);
+  first.forEach(releasePayload);
   const known = new Set(first.map(({ buffer }) => buffer));
   const used = some().filter(({ buffer }) => known.has(buffer)).length;
   assert.ok(used > count / 2 && used <= count, `${used} of ${count}`);
 });
 
 test('payloads: over a link that breaks, few buffers carry all packets whole', async () => {
-  let proxy: Awaited<ReturnType<typeof openProxy>> | undefined;
+  let proxy: Awaited<ReturnType<typeof startProxy>> | undefined;
   const [zero, one] = await startAll(2, { secret: undefined, session: {} }, async (port) => {
-    proxy = await openProxy(port);
+    proxy = await startProxy(port);
     proxy.cutAfter(() => 3_000_000);
     return proxy.port;
   });
   const [count, bytes, together] = [100, 100_000, 5];
   const buffers = new Set<ArrayBufferLike>();
   for (let i = 0; i < count; i++) {
-    const payload = borrowCopy(new Uint8Array(bytes).fill(i));
+    const payload = acquirePayloadCopy(new Uint8Array(bytes).fill(i));
     buffers.add(payload.buffer);
     one!.mesh.send(0, { header: i, payload });
     if (i % together > 0) continue;
@@ -67,7 +72,7 @@ test('payloads: over a link that breaks, few buffers carry all packets whole', a
 
 test('free: empties a long buffer, and leaves short and shared ones alone', () => {
   const all = [new ArrayBuffer(2 ** 16), new ArrayBuffer(99), new SharedArrayBuffer(2 ** 16)];
-  for (const buffer of all) free(new Uint8Array(buffer));
+  for (const buffer of all) freeBuffer(new Uint8Array(buffer));
   assert.equal(
     all.map(({ byteLength }) => byteLength),
     [0, 99, 2 ** 16],

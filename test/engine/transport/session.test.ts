@@ -4,12 +4,12 @@ import * as assert from 'uvu/assert';
 import { goldenFiles, runGolden } from '../../helpers/golden.ts';
 import { runChannel } from '../../helpers/session-channel.ts';
 
-import { sessionInWords } from '../../helpers/session-words.ts';
+import { createTextSession } from '../../helpers/session-text.ts';
 import { all } from '../../helpers/long.ts';
 
 for (const file of goldenFiles('session')) {
   test(`session: ${file.replace('.txt', '').replaceAll('-', ' ')} (golden)`, () => {
-    runGolden('session', file, sessionInWords());
+    runGolden('session', file, createTextSession());
   });
 }
 

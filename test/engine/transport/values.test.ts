@@ -3,9 +3,14 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
 import { decodeHeader, encodeHeader } from '../../../src/engine/transport/frame.ts';
-import { copyOf, valueDecoder, valueEncoder } from '../../../src/engine/transport/values.ts';
+import {
+  cloneValue,
+  createValueDecoder,
+  createValueEncoder,
+} from '../../../src/engine/transport/values.ts';
 
-const onThreads = (value: unknown) => valueDecoder().decode(valueEncoder().encode(value));
+const onThreads = (value: unknown) =>
+  createValueDecoder().decode(createValueEncoder().encode(value));
 const onHosts = (value: unknown) => {
   const found = decodeHeader(encodeHeader(value));
   return 'value' in found ? found.value : found;
@@ -28,7 +33,7 @@ const values: readonly (readonly [string, unknown])[] = [
 for (const [road, send] of [
   ['threads', onThreads],
   ['hosts', onHosts],
-  ['one thread', copyOf],
+  ['one thread', cloneValue],
 ] as const) {
   for (const [name, value] of values) {
     test(`values: ${name} arrives as it was (${road})`, () => {
@@ -46,7 +51,7 @@ for (const [road, send] of [
 test('values: loops of one thread get a copy, the same that others would get', () => {
   const numbers = Float64Array.of(1, 2);
   const value = { zero: -0, gap: [1, undefined], none: undefined, deep: [{ numbers }] };
-  const copy = copyOf(value) as typeof value;
+  const copy = cloneValue(value) as typeof value;
   assert.equal(copy, onThreads(value));
   assert.is(Object.is(copy.zero, 0), true, 'without its sign');
   assert.is(Object.hasOwn(copy, 'none'), false);
@@ -61,7 +66,7 @@ for (const [name, value] of [
   ['a function', () => 1],
 ] as const) {
   test(`values: ${name} is refused, not sent as {}`, () => {
-    for (const send of [onThreads, copyOf]) {
+    for (const send of [onThreads, cloneValue]) {
       assert.throws(
         () => send([value]),
         (error: Error) => {

@@ -22,7 +22,7 @@ const doing = (...code: number[]): SmallFunction => ({ name: 'f', takes: 'i', gi
 const nothing: SmallFunction = { name: 'f', takes: '', gives: '', code: [] };
 // A global i32 that may change, and one that may not.
 const globals = [2, 0x7f, 1, 0x41, 0, 0x0b, 0x7f, 0, 0x41, 0, 0x0b];
-const bytesAt = (at: readonly number[]) => [1, 0, 0x41, ...at, 0x0b, 2, 7, 7];
+const dataSegment = (at: readonly number[]) => [1, 0, 0x41, ...at, 0x0b, 2, 7, 7];
 
 /** loop: local ← i32.store offset=1024, local ← local + 4, br_if local < 400 */
 const overArray = (local: number): readonly number[] => [
@@ -75,10 +75,15 @@ const refused = [
   [
     'fills',
     doing(0x20, 0, 0x41, 1, 0x36, 2, 0x80, 0x80, 2),
-    { 11: bytesAt([0x80, 0x80, 2]) },
+    { 11: dataSegment([0x80, 0x80, 2]) },
     /^f writes to a static variable/,
   ],
-  ['has constants at 1024', nothing, { 11: bytesAt([0x80, 8]) }, /lie at 1024.*\n.*global-base/],
+  [
+    'has constants at 1024',
+    nothing,
+    { 11: dataSegment([0x80, 8]) },
+    /lie at 1024.*\n.*global-base/,
+  ],
 ] as const;
 
 for (const [what, kernel, sections, reason] of refused) {
@@ -89,9 +94,11 @@ for (const [what, kernel, sections, reason] of refused) {
   });
 }
 
-test('foreign modules: constants in their room, and writes to arguments, are fine', () => {
+test('foreign modules: constants in their region, and writes to arguments, are fine', () => {
   const store = doing(0x20, 0, 0x41, 1, 0x36, 2, 0x80, 8, ...overArray(0));
-  const bytes = smallModule([store], { sections: { 6: globals, 11: bytesAt([0x80, 0x80, 2]) } });
+  const bytes = smallModule([store], {
+    sections: { 6: globals, 11: dataSegment([0x80, 0x80, 2]) },
+  });
   assert.ok(WebAssembly.validate(bytes), 'a valid module');
   assert.is(adoptModule(bytes, constants), bytes, 'it is made for threads already');
 });

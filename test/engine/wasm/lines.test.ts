@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { adoptModule } from '../../../src/engine/wasm/adopt.ts';
-import { lineMapOf } from '../../../src/engine/wasm/line-map.ts';
+import { buildLineMap } from '../../../src/engine/wasm/line-map.ts';
 import { readModule } from '../../../src/engine/wasm/module.ts';
-import { placeCode } from '../../../src/engine/wasm/sites.ts';
+import { mapSites } from '../../../src/engine/wasm/sites.ts';
 import { packageFolder } from '../../helpers/command.ts';
 import { kernelInC } from '../../helpers/kernel-in-c.ts';
 import { smallModule, sumFunction } from '../../helpers/module.ts';
@@ -16,7 +16,7 @@ const constants = { from: 32_768, to: 65_536 };
 /** Lines with an instruction of this name. */
 function linesWith(name: string, original: Uint8Array, read: () => string | undefined) {
   const bytes = adoptModule(original, constants);
-  const { sites } = placeCode(readModule(bytes).bodies, lineMapOf(original, bytes, read));
+  const { sites } = mapSites(readModule(bytes).bodies, buildLineMap(original, bytes, read));
   const found = sites.filter(({ code }) => code.some(({ opcode }) => opcode.name === name));
   return found.map(({ source, line }) => `${source}:${line}`);
 }

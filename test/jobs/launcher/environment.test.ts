@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
-import { placeFromEnvironment } from '../../../src/jobs/launcher/environment.ts';
-import { joinRun, wayOf, type JoinOptions } from '../../../src/jobs/launcher/join.ts';
+import { readRankEnvironment } from '../../../src/jobs/launcher/environment.ts';
+import { joinRun, chooseDiscovery, type JoinOptions } from '../../../src/jobs/launcher/join.ts';
 import { withFolder } from '../../helpers/command.ts';
 
 function variables(text: string): Record<string, string> {
@@ -24,9 +24,9 @@ const helper =
 const batch = 'SLURM_PROCID=0 SLURM_NTASKS=4 SLURM_JOB_ID=77 SLURM_JOB_NODELIST=n1';
 
 /** rank/size source @host:port launch, pmi, local, cores, own host; the error's first line; or -. */
-function told(text: string): string {
+function describeEnvironment(text: string): string {
   try {
-    const place = placeFromEnvironment(variables(text));
+    const place = readRankEnvironment(variables(text));
     if (place === undefined) return '-';
     const { rank, size, master, source, launch, localSize, cores, coresHere, host } = place;
     const local = localSize === 1 ? undefined : localSize;
@@ -99,15 +99,15 @@ const table: readonly (readonly [string, string])[] = [
   [`${step} ${pmi} PMI_JOBID=77.0`, '2/4 Slurm @n1: 77.0 pmi=6'],
 ];
 for (const [text, expected] of table) {
-  test(`environment: ${text || 'nothing'}`, () => assert.is(told(text), expected));
+  test(`environment: ${text || 'nothing'}`, () => assert.is(describeEnvironment(text), expected));
 }
 
 /** The way in which ranks meet, with their settings; or the first line of the error. */
 function way(text: string, { secured = false, launcher = '' } = {}): string {
-  const place = placeFromEnvironment(variables(text));
+  const place = readRankEnvironment(variables(text));
   assert.ok(place !== undefined);
   try {
-    const found = wayOf(place, { secured, launcherId: () => launcher || undefined });
+    const found = chooseDiscovery(place, { secured, launcherId: () => launcher || undefined });
     if (found.kind === 'here') return `here: ${found.launch}`;
     if (found.kind === 'pmi') return `pmi ${found.descriptor}`;
     return `known: ${found.rankZero.host}:${found.rankZero.port} ${found.runId}`;
@@ -117,7 +117,7 @@ function way(text: string, { secured = false, launcher = '' } = {}): string {
   }
 }
 
-const needs = (source: string, size: number) =>
+const missingSecretMessage = (source: string, size: number) =>
   `a run of ${size} hosts (${source}) needs --secret FILE, the same on all of them`;
 const unnamed = 'MASTER_ADDR is missing, and the ranks are on several machines';
 const near = { ompi: `${ompi} OMPI_COMM_WORLD_LOCAL_SIZE=2`, pmi: `${pmi} MPI_LOCALNRANKS=2` };
@@ -137,9 +137,9 @@ const ways: readonly (readonly [string, Parameters<typeof way>[1], string])[] = 
   [`${step} PMI_FD=5 PMI_JOBID=77.0`, { secured: true }, 'known: n1:21099 Slurm-77.0'],
   [step, { secured: true }, 'known: n1:21099 Slurm-77.0'],
   [step.replace('STEP_ID=0', 'STEP_ID=1'), { secured: true }, 'known: n1:28480 Slurm-77.1'],
-  [step, {}, needs('Slurm', 4)],
+  [step, {}, missingSecretMessage('Slurm', 4)],
   [torch, { secured: true }, 'known: 10.0.0.1:4711 torchrun-10.0.0.1:4711'],
-  [torch, {}, needs('torchrun', 4)],
+  [torch, {}, missingSecretMessage('torchrun', 4)],
   [torch.replace('10.0.0.1', 'localhost'), {}, 'known: localhost:4711 torchrun-localhost:4711'],
   [`${ompi} PMIX_NAMESPACE=j1`, { secured: true }, `Open MPI: ${unnamed}`],
   [`${ompi} PMIX_NAMESPACE=j1 MASTER_ADDR=a`, { secured: true }, 'known: a:19421 Open MPI-j1'],
@@ -193,7 +193,7 @@ test('join: on loopback without a secret', async () => {
 });
 
 test('join: options before the environment', () => {
-  assert.is(joinRun(local, variables(`${torch} LOCAL_WORLD_SIZE=4`), 'me')?.told.size, 2);
+  assert.is(joinRun(local, variables(`${torch} LOCAL_WORLD_SIZE=4`), 'me')?.rankInfo.size, 2);
 });
 
 test('join: off loopback with a secret, or openly', async () => {
@@ -209,11 +209,11 @@ test('join: the secret is the same for the same file, and 32 bytes', () =>
     const [one, two] = [join(folder, 'one'), join(folder, 'two')];
     writeFileSync(one, 'sixteen bytes ok', { mode: 0o600 });
     writeFileSync(two, 'sixteen bytes oh', { mode: 0o600 });
-    const secretOf = async (secret: string) =>
+    const readJoinSecret = async (secret: string) =>
       (await joinRun({ ...far, secret }, {}, 'me')?.place())?.secret;
-    assert.is((await secretOf(one))?.length, 32);
-    assert.equal(await secretOf(one), await secretOf(one));
-    assert.not.equal(await secretOf(one), await secretOf(two));
+    assert.is((await readJoinSecret(one))?.length, 32);
+    assert.equal(await readJoinSecret(one), await readJoinSecret(one));
+    assert.not.equal(await readJoinSecret(one), await readJoinSecret(two));
   }));
 
 test('join: a secret that others may read is used with a warning', () =>

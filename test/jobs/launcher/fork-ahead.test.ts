@@ -4,11 +4,11 @@ import { EventEmitter, once } from 'node:events';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { serveGuardian } from '../../../src/jobs/launcher/host-process.ts';
-import { forkAhead, forkHost, hostFlags } from '../../../src/jobs/launcher/fork-host.ts';
+import { serveMonitor } from '../../../src/jobs/launcher/host-process.ts';
+import { preforkHosts, forkHost, hostFlags } from '../../../src/jobs/launcher/fork-host.ts';
 import { forkRank } from '../../../src/jobs/launcher/rank-process.ts';
 import { built } from '../../helpers/command.ts';
-import type { RankEnd } from '../../../src/jobs/launcher/guardian-machine.ts';
+import type { RankEnd } from '../../../src/jobs/launcher/monitor-machine.ts';
 
 const entry = new URL('./fake-host.js', import.meta.url);
 
@@ -35,9 +35,9 @@ const firstWord = async (host: ChildProcess) => {
   return message.kind;
 };
 
-test('fork ahead: whoever takes it hears what it said before', async () => {
+test('fork ahead: whoever takes it gets its earlier messages', async () => {
   const { hosts, fork } = forking();
-  const ahead = forkAhead(fork);
+  const ahead = preforkHosts(fork);
   // Its first message arrives before there is a listener.
   await new Promise((resolve) => setTimeout(resolve, 500));
   const host = ahead.take();
@@ -52,7 +52,7 @@ test('fork ahead: whoever takes it hears what it said before', async () => {
 
 test('fork ahead: several are taken in their order, and the rest is ended', async () => {
   const { hosts, fork } = forking();
-  const ahead = forkAhead(fork, 3);
+  const ahead = preforkHosts(fork, 3);
   const taken = [ahead.take(), ahead.take()];
   assert.equal(taken, hosts.slice(0, 2));
   ahead.drop();
@@ -64,7 +64,7 @@ test('fork ahead: several are taken in their order, and the rest is ended', asyn
 
 test('fork ahead: one that has ended is replaced', async () => {
   const { hosts, fork } = forking('dies');
-  const ahead = forkAhead(fork);
+  const ahead = preforkHosts(fork);
   await once(hosts[0]!, 'exit');
   const host = ahead.take();
   assert.is(await firstWord(host), 'ready');
@@ -75,7 +75,7 @@ test('fork ahead: one that cannot be started is no crash, and replaced', async (
   const none = forkHost(new URL('file:///'));
   const { hosts, fork } = forking();
   const queue = [spawn('no-such-program'), none];
-  const ahead = forkAhead(() => queue.shift() ?? fork());
+  const ahead = preforkHosts(() => queue.shift() ?? fork());
   await new Promise((resolve) => setImmediate(resolve));
   assert.is(ahead.take(), none, 'the second, whatever it is');
   await end(none);
@@ -84,12 +84,12 @@ test('fork ahead: one that cannot be started is no crash, and replaced', async (
 
 test('fork ahead: one that nobody takes is ended', async () => {
   const { hosts, fork } = forking('mute');
-  forkAhead(fork).drop();
+  preforkHosts(fork).drop();
   await once(hosts[0]!, 'exit');
   assert.is(hosts[0]?.signalCode, 'SIGKILL');
 });
 
-test('fork ahead: a host whose guardian has gone while it started ends', () => {
+test('fork ahead: a host whose monitor has gone while it started ends', () => {
   const said: unknown[] = [];
   const codes: number[] = [];
   const channel = {
@@ -97,7 +97,7 @@ test('fork ahead: a host whose guardian has gone while it started ends', () => {
     on: () => channel as never,
     send: (message: unknown) => Boolean(said.push(message)),
   };
-  serveGuardian({
+  serveMonitor({
     channel: channel,
     exit: (code) => void codes.push(code),
     runJob: () => Promise.reject(new Error('no job')),

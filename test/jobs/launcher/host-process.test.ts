@@ -1,4 +1,4 @@
-// The host's side of the channel, with a guardian of this test.
+// The host's side of the channel, with a fake monitor.
 import { EventEmitter } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
@@ -7,7 +7,7 @@ import { limits } from '../../../src/base/limits.ts';
 import type { JobDone } from '../../../src/jobs/job.ts';
 import { withOutput } from '../../../src/jobs/output.ts';
 import type { FromHost, ToHost } from '../../../src/jobs/launcher/channel.ts';
-import { serveGuardian, type HostEnvironment } from '../../../src/jobs/launcher/host-process.ts';
+import { serveMonitor, type HostEnvironment } from '../../../src/jobs/launcher/host-process.ts';
 
 function* endless(): Generator<string> {
   for (;;) yield 'x'.repeat(10_000);
@@ -23,16 +23,16 @@ function serve(runJob: HostEnvironment['runJob']) {
   };
   const channel = Object.assign(new EventEmitter(), { connected: true, send });
   const ended = new Promise<number>((resolve) => {
-    serveGuardian({
+    serveMonitor({
       channel: channel as unknown as HostEnvironment['channel'],
       exit: resolve,
       runJob,
       folder: undefined,
     });
   });
-  const tell = (message: ToHost) => channel.emit('message', message);
-  tell({ kind: 'job', job: { command: 'train' } as never });
-  return { said, ended, tell };
+  const sendToHost = (message: ToHost) => channel.emit('message', message);
+  sendToHost({ kind: 'job', job: { command: 'train' } as never });
+  return { said, ended, tell: sendToHost };
 }
 
 test('host: a job waits for the reader of its output, and not when it shall stop', async () => {
@@ -47,9 +47,9 @@ test('host: a job waits for the reader of its output, and not when it shall stop
     for (let turn = 0; turn < 200; turn++) await new Promise((resolve) => setImmediate(resolve));
     return said.filter(({ kind }) => kind === 'event').length;
   };
-  assert.is(await pieces(), limits.outputPiecesMax);
+  assert.is(await pieces(), limits.outputChunksMax);
   for (let n = 0; n < 3; n++) tell({ kind: 'taken' });
-  assert.is(await pieces(), limits.outputPiecesMax + 3);
+  assert.is(await pieces(), limits.outputChunksMax + 3);
   tell({ kind: 'stop' });
   await ended;
   const last = said.at(-1);

@@ -2,15 +2,15 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
-import { bindAddress, isLoopback } from '../../../src/base/place.ts';
-import { addressOf, parseHostFile, parseHostList } from '../../../src/jobs/launcher/hosts.ts';
+import { bindAddress, isLoopback } from '../../../src/base/cluster-config.ts';
+import { hostAddress, parseHostFile, parseHostList } from '../../../src/jobs/launcher/hosts.ts';
 import { expandNodes } from '../../../src/jobs/launcher/node-list.ts';
 import {
   planHosts,
   planLocal,
-  planOf,
-  planText,
-  threadsOf,
+  restrictPlan,
+  formatPlan,
+  countRankThreads,
   type LaunchPlan,
 } from '../../../src/jobs/launcher/plan.ts';
 
@@ -186,11 +186,11 @@ test('plan: --local: cores are divided, at least one thread each', () => {
   const [first] = ranks;
   assert.ok(first);
   assert.equal(
-    [8, 3, 2, 1, 1000].map((cores) => threadsOf(first, cores)),
+    [8, 3, 2, 1, 1000].map((cores) => countRankThreads(first, cores)),
     [2, 1, 1, 1, 64],
   );
   const given = planLocal(2, { threads: 5, port: 4000 });
-  assert.equal([given.port, threadsOf(given.ranks[0]!, 2)], [4000, 5]);
+  assert.equal([given.port, countRankThreads(given.ranks[0]!, 2)], [4000, 5]);
 });
 
 test('plan: slots before --threads before cores; this machine needs no ssh', () => {
@@ -210,13 +210,13 @@ test('plan: slots before --threads before cores; this machine needs no ssh', () 
     ['me', 'far', 'far2', 'far2'],
   );
   assert.equal(
-    plan.ranks.map((rank) => threadsOf(rank, 8)),
+    plan.ranks.map((rank) => countRankThreads(rank, 8)),
     [2, 8, 4, 4],
   );
   assert.is(plan.rankZeroHost, 'me');
   const given = planHosts(hosts, 'me', { threads: 3, port: undefined });
   assert.equal(
-    given.ranks.map((rank) => threadsOf(rank, 8)),
+    given.ranks.map((rank) => countRankThreads(rank, 8)),
     [2, 3, 3, 3],
   );
 });
@@ -245,7 +245,7 @@ test('plan: localhost is nobody to another machine', () => {
 
 test('plan: in words', () => {
   const plan = planHosts([{ name: 'a', slots: 2 }, { name: 'b' }], 'me', free);
-  const text = planText(plan, 'perpetuum train mlr x', ({ ssh }) => `ssh ${ssh} …`);
+  const text = formatPlan(plan, 'perpetuum train mlr x', ({ ssh }) => `ssh ${ssh} …`);
   assert.equal(text.split('\n'), [
     '2 hosts; rank 0 listens on a, port chosen when it starts',
     'job: perpetuum train mlr x',
@@ -263,10 +263,10 @@ test('plan: spare hosts wait, and share nothing with those that begin', () => {
   const shares = ({ ranks }: LaunchPlan) => ranks.map(({ host, share }) => `${host} ${share}`);
   assert.equal(shares(plan), ['a 1', 'b 1']);
   assert.match(
-    planText(plan, 'x', () => ''),
+    formatPlan(plan, 'x', () => ''),
     /\nspare: b, c\n$/,
   );
-  const without = planOf(plan, [1, 2]);
+  const without = restrictPlan(plan, [1, 2]);
   assert.equal(shares(without), ['b 2', 'b 2']);
   assert.is(without.rankZeroHost, 'b');
   assert.match(
@@ -283,7 +283,7 @@ test('place: loopback is bound where rank 0 is there, else every address', () =>
   assert.is(bindAddress('127.0.0.1', 'n1'), '127.0.0.1');
   assert.is(bindAddress('10.0.0.1', 'n1'), '0.0.0.0');
   assert.is(bindAddress('fe80::1', 'n1'), '::');
-  assert.is(addressOf({ name: 'me@host' }), 'host');
+  assert.is(hostAddress({ name: 'me@host' }), 'host');
 });
 
 test.run();

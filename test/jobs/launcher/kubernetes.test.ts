@@ -4,7 +4,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { manifestsOf, yamlOf, type Manifest } from '../../../src/jobs/launcher/kubernetes.ts';
+import {
+  createManifests,
+  formatYaml,
+  type Manifest,
+} from '../../../src/jobs/launcher/kubernetes.ts';
 import { built, lastEvent, perpetuum, startScript, withFolder } from '../../helpers/command.ts';
 import { exampleData } from '../../helpers/models.ts';
 
@@ -86,18 +90,18 @@ const plain: Readonly<Record<string, string>> = {
 };
 
 /** The first thing that the API would refuse. */
-function problemIn(value: unknown, type: string, path: string): string | undefined {
+function findProblem(value: unknown, type: string, path: string): string | undefined {
   const found = plain[type];
   if (found !== undefined) return typeof value === found ? undefined : `${path} is no ${type}`;
   if (type.startsWith('[')) {
     if (!Array.isArray(value)) return `${path} is no list`;
-    const items = value.map((item, i) => problemIn(item, type.slice(1, -1), `${path}[${i}]`));
+    const items = value.map((item, i) => findProblem(item, type.slice(1, -1), `${path}[${i}]`));
     return items.find((problem) => problem !== undefined);
   }
   const fields = Object.entries(value as object);
   const problems = fields.map(([name, its]) => {
     const own = type === 'Texts' ? 'text' : types[type]?.[name];
-    return own === undefined ? `${path} has no ${name}` : problemIn(its, own, `${path}.${name}`);
+    return own === undefined ? `${path} has no ${name}` : findProblem(its, own, `${path}.${name}`);
   });
   return problems.find((problem) => problem !== undefined);
 }
@@ -110,24 +114,24 @@ type Pod = {
   }[];
 };
 
-type Pods = Parameters<typeof manifestsOf>[0];
+type Pods = Parameters<typeof createManifests>[0];
 
-function containerOf(pods: Pods): Pod['containers'][number] {
-  const job = manifestsOf(pods).at(-1) as Manifest;
+function findContainer(pods: Pods): Pod['containers'][number] {
+  const job = createManifests(pods).at(-1) as Manifest;
   const { template } = job['spec'] as unknown as { readonly template: PodPart };
   return template.spec.containers[0]!;
 }
 
 for (const isPlainJob of [false, true]) {
-  const manifests = manifestsOf({ ...options, isPlainJob });
+  const manifests = createManifests({ ...options, isPlainJob });
   const kinds = manifests.map(({ kind }) => kind as string);
 
   test(`kubernetes: ${kinds.join(', ')}: fields that the API has`, () => {
     assert.equal(kinds, isPlainJob ? ['Secret', 'Service', 'Job'] : ['Secret', 'JobSet']);
     for (const manifest of manifests) {
-      assert.is(problemIn(manifest, manifest['kind'] as string, ''), undefined);
+      assert.is(findProblem(manifest, manifest['kind'] as string, ''), undefined);
     }
-    const text = yamlOf(manifests);
+    const text = formatYaml(manifests);
     assert.is(text.split('---\n').length, manifests.length);
     assert.match(text, /\n *- name: "RANK"\n *valueFrom:\n *fieldRef:\n/);
   });
@@ -135,14 +139,14 @@ for (const isPlainJob of [false, true]) {
 
 test('kubernetes: words of the command reach the pods as they are', () => {
   const line = ['train', './own.mjs', '--set', 'a=$(B) "c" $$5'];
-  const text = yamlOf(manifestsOf({ ...options, line, isPlainJob: true }));
+  const text = formatYaml(createManifests({ ...options, line, isPlainJob: true }));
   assert.ok(text.includes(String.raw`"a=$$(B) \"c\" $$$$5"`), text);
 });
 
 test('kubernetes: pods have the threads that they ask for, and wait for each other as long as asked', () => {
   const added = (line: readonly string[], asked: Partial<Pods> = {}) => {
     const pods = { ...options, ...asked, line, isPlainJob: true };
-    return containerOf(pods).args.slice(line.length).join(' ');
+    return findContainer(pods).args.slice(line.length).join(' ');
   };
   const line = ['train', 'mlr', 'data.csv'];
   const secret = '--secret /etc/perpetuum/secret';
@@ -155,7 +159,7 @@ test('kubernetes: pods have the threads that they ask for, and wait for each oth
 
 test('kubernetes: pods that were evicted, or lost another one, use up no restart', () => {
   for (const isPlainJob of [false, true]) {
-    const text = yamlOf(manifestsOf({ ...options, isPlainJob, threads: 8, memory: 3e9 }));
+    const text = formatYaml(createManifests({ ...options, isPlainJob, threads: 8, memory: 3e9 }));
     const rules = text.split('"Ignore"\n').slice(1);
     assert.is(rules.length, 2);
     assert.match(rules[0]!, /^ *onPodConditions:\n *- type: "DisruptionTarget"/);
@@ -168,7 +172,7 @@ test('kubernetes: processes with the environment of the pods train together', ()
   withFolder(async (folder) => {
     if (process.platform === 'win32') return;
     const line = ['train', 'mlr', exampleData('digits.csv.gz'), '--passes', '5', '--json'];
-    const container = containerOf({ ...options, line, isPlainJob: true });
+    const container = findContainer({ ...options, line, isPlainJob: true });
     const secret = join(folder, 'secret');
     writeFileSync(secret, options.secret, { mode: 0o600 });
     const port = 15_000 + (process.pid % 15_000);

@@ -9,15 +9,15 @@ import {
   type LauncherConfig,
 } from '../../../src/jobs/launcher/launcher-machine.ts';
 import type { LauncherInput, LauncherOutput } from '../../../src/jobs/launcher/launcher-machine.ts';
-import type { RankEnd } from '../../../src/jobs/launcher/guardian-machine.ts';
+import type { RankEnd } from '../../../src/jobs/launcher/monitor-machine.ts';
 
 const config: LauncherConfig = {
   hosts: ['a', 'b', 'c'],
   port: 0,
   deadlineMs: 5000,
   silentTicksMax: 3,
-  ownProgram: false,
-  keepsStates: false,
+  isCustomProgram: false,
+  hasCheckpoints: false,
 };
 
 const done: JobDone = { command: 'predict', rows: 3, out: null };
@@ -51,15 +51,15 @@ const messages: Readonly<Record<string, FromHost>> = {
 };
 
 const ends: Readonly<Record<string, RankEnd>> = {
-  exit: { code: 0, signal: null, lastWords: [] },
-  exit1: { code: 1, signal: null, lastWords: ['one', 'two'] },
-  sigkill: { code: null, signal: 'SIGKILL', lastWords: [] },
-  sigint: { code: null, signal: 'SIGINT', lastWords: [] },
-  cut: { code: 255, signal: null, lastWords: [], how: 'its connection ended' },
+  exit: { code: 0, signal: null, outputTail: [] },
+  exit1: { code: 1, signal: null, outputTail: ['one', 'two'] },
+  sigkill: { code: null, signal: 'SIGKILL', outputTail: [] },
+  sigint: { code: null, signal: 'SIGINT', outputTail: [] },
+  cut: { code: 255, signal: null, outputTail: [], how: 'its connection ended' },
   nossh: {
     code: 255,
     signal: null,
-    lastWords: [],
+    outputTail: [],
     fault: { code: 'ERR_CONFIG', message: 'b: it refuses our key' },
   },
 };
@@ -115,7 +115,7 @@ function run(words: string, changes: Partial<LauncherConfig> = {}): string[] {
 
 const starts = ['start 0', 'start 1', 'start 2'];
 const jobs = ['job 0 0', 'job 1 4711', 'job 2 4711'];
-const going = [...starts, ...jobs];
+const running = [...starts, ...jobs];
 /** All of them have started, met and got their jobs. */
 const go = 'begin 0:ready 1:ready 2:ready 0:listening';
 const gone = '0:exit 1:exit 2:exit';
@@ -140,18 +140,18 @@ const paths: readonly Path[] = [
   [
     'rank 0 has all that the result needs: other hosts that are lost, silent or failing change nothing',
     `${go} 0:finished 1:sigkill 2:lost tick tick 0:alive tick 0:alive 2:exit1 0:done 0:exit`,
-    [...going, 'result', 'grace', 'exit 0'],
+    [...running, 'result', 'grace', 'exit 0'],
   ],
   [
     'a host is lost just before rank 0 has all that the result needs: the run goes on to its result',
     `${go} 1:sigkill 0:finished 2:aborted 2:exit1 0:done 0:exit`,
-    [...going, 'stop 0', 'stop 2', 'grace', 'endGrace', 'result', 'grace', 'exit 0'],
+    [...running, 'stop 0', 'stop 2', 'grace', 'endGrace', 'result', 'grace', 'exit 0'],
   ],
   [
     'the user has stopped the run: rank 0 gets no more time than before',
     `${go} SIGINT 0:finished graceOver ${gone}`,
     [
-      ...going,
+      ...running,
       ...stops,
       ...kills,
       `failure 130 ERR_ABORTED stopped by SIGINT before the first clock since its start${unsaved}`,
@@ -162,7 +162,7 @@ const paths: readonly Path[] = [
     'rank 0 has all that the result needs, and is lost before it has saved the model',
     `${go} 0:finished 0:sigkill ${gone}`,
     [
-      ...going,
+      ...running,
       'stop 1',
       'stop 2',
       'grace',
@@ -184,17 +184,17 @@ const paths: readonly Path[] = [
   [
     'done: the result at once, the exit when all are gone',
     `${go} 0:clock 2:done 2:exit 0:done 0:exit 1:done 1:exit`,
-    [...going, 'show 0 progress', 'result', 'grace', 'exit 0'],
+    [...running, 'show 0 progress', 'result', 'grace', 'exit 0'],
   ],
   [
     'done, and another fails or dies behind it: the work was complete',
     `${go} 0:done 1:data 1:exit 2:sigkill 0:exit`,
-    [...going, 'result', 'grace', 'exit 0'],
+    [...running, 'result', 'grace', 'exit 0'],
   ],
   [
     'done, and one stays: killed after the grace',
     `${go} 0:done 0:exit 1:done 1:exit graceOver 2:sigkill`,
-    [...going, 'result', 'grace', 'kill 2', 'grace', 'exit 0'],
+    [...running, 'result', 'grace', 'kill 2', 'grace', 'exit 0'],
   ],
   [
     'done before the others had a job: they are stopped',
@@ -210,13 +210,13 @@ const paths: readonly Path[] = [
   [
     'rank 0 speaks for all; warnings and lines are everyone’s',
     `${go} 0:facts 1:facts 0:loading 1:loading 1:clock 1:warning 2:log 0:log`,
-    [...going, 'show 0 facts', 'show 0 load', 'show 1 warning', 'show 2 log', 'show 0 log'],
+    [...running, 'show 0 facts', 'show 0 load', 'show 1 warning', 'show 2 log', 'show 0 log'],
   ],
   [
     'a fault with a cause: stops all, and says who',
     `${go} 1:data 1:exit 0:aborted 0:exit 2:exit`,
     [
-      ...going,
+      ...running,
       'stop 0',
       'stop 2',
       'grace',
@@ -228,7 +228,7 @@ const paths: readonly Path[] = [
     'a loss is a symptom: a cause within its grace wins',
     `${go} 0:lost 2:lost 1:data causeOver ${gone}`,
     [
-      ...going,
+      ...running,
       'causeGrace',
       'grace',
       'failure 3 ERR_DATA a:1:1: bad\nreported by rank 1 (b)',
@@ -239,7 +239,7 @@ const paths: readonly Path[] = [
     'a loss is a symptom: a host that is dead wins',
     `${go} 0:lost 1:clock 1:sigkill 0:exit 2:exit`,
     [
-      ...going,
+      ...running,
       'causeGrace',
       'stop 2',
       'grace',
@@ -252,7 +252,7 @@ const paths: readonly Path[] = [
     'a loss without a cause: after its grace it counts',
     `${go} 0:lost 0:exit causeOver 1:exit 2:exit`,
     [
-      ...going,
+      ...running,
       'causeGrace',
       'stop 1',
       'stop 2',
@@ -265,7 +265,7 @@ const paths: readonly Path[] = [
     'a loss of all: they are gone before the grace is over',
     `${go} 0:lost 1:lost 2:lost ${gone} causeOver`,
     [
-      ...going,
+      ...running,
       'causeGrace',
       'failure 4 ERR_PEER_LOST rank 1 is gone\nreported by rank 0 (a)',
       'exit 4',
@@ -275,7 +275,7 @@ const paths: readonly Path[] = [
     'a signal while a loss waits for its cause: the loss was first',
     `${go} 0:lost SIGINT ${gone}`,
     [
-      ...going,
+      ...running,
       'causeGrace',
       'stop 1',
       'stop 2',
@@ -288,7 +288,7 @@ const paths: readonly Path[] = [
     'the first of two causes',
     `${go} 2:sigkill 1:data ${gone}`,
     [
-      ...going,
+      ...running,
       'stop 0',
       'stop 1',
       'grace',
@@ -301,7 +301,7 @@ const paths: readonly Path[] = [
     'a host that reports no clock of its own is lost at that of the run',
     `${go} 0:clock 1:sigkill 0:exit 2:exit`,
     [
-      ...going,
+      ...running,
       'show 0 progress',
       'stop 0',
       'stop 2',
@@ -315,7 +315,7 @@ const paths: readonly Path[] = [
     'a host exits while it loads: its last words',
     `${go} 1:loading 1:exit1 0:exit 2:exit`,
     [
-      ...going,
+      ...running,
       'stop 0',
       'stop 2',
       'grace',
@@ -328,7 +328,7 @@ const paths: readonly Path[] = [
     'a program of the user’s exits: it is the program',
     `${go} 1:exit 0:exit 2:exit`,
     [
-      ...going,
+      ...running,
       'stop 0',
       'stop 2',
       'grace',
@@ -336,13 +336,13 @@ const paths: readonly Path[] = [
         'first clock since its start\na program must not call process.exit; it ends a run by returning',
       'exit 1',
     ],
-    { ownProgram: true },
+    { isCustomProgram: true },
   ],
   [
     'a connection breaks',
     `${go} 2:clock 2:cut 0:exit 1:exit`,
     [
-      ...going,
+      ...running,
       'stop 0',
       'stop 1',
       'grace',
@@ -368,7 +368,7 @@ const paths: readonly Path[] = [
     'Ctrl-C while training',
     `${go} 0:clock SIGINT 0:aborted 1:aborted 2:aborted ${gone}`,
     [
-      ...going,
+      ...running,
       'show 0 progress',
       ...stops,
       `failure 130 ERR_ABORTED stopped by SIGINT while training, at clock 12${unsaved}`,
@@ -390,7 +390,7 @@ const paths: readonly Path[] = [
     'Ctrl-C twice: all are killed',
     `${go} SIGINT 1:exit SIGINT 0:sigkill 2:sigkill`,
     [
-      ...going,
+      ...running,
       ...stops,
       'kill 0',
       'kill 2',
@@ -403,7 +403,7 @@ const paths: readonly Path[] = [
     'Ctrl-C, and they do not stop: killed; and not even that ends them: we end',
     `${go} SIGHUP graceOver graceOver`,
     [
-      ...going,
+      ...running,
       ...stopsAfter('SIGHUP'),
       ...kills,
       `failure 129 ERR_ABORTED stopped by SIGHUP before the first clock since its start${unsaved}`,
@@ -413,7 +413,7 @@ const paths: readonly Path[] = [
   [
     'Ctrl-C, but the result was under way: it counts',
     `${go} SIGINT 0:done ${gone}`,
-    [...going, ...stops, 'result', 'grace', 'exit 0'],
+    [...running, ...stops, 'result', 'grace', 'exit 0'],
   ],
   [
     'Ctrl-C reached a host before it could ignore it',
@@ -431,7 +431,7 @@ const paths: readonly Path[] = [
     'the deadline, and later a fault: the first reason stays',
     `${go} 0:clock deadline 1:data ${gone}`,
     [
-      ...going,
+      ...running,
       'show 0 progress',
       ...stopsAfter('deadline'),
       `failure 124 ERR_DEADLINE --deadline 5 s passed while training, at clock 12${unsaved}\n` +
@@ -443,7 +443,7 @@ const paths: readonly Path[] = [
     'SIGTERM, and all have a result by the end of their pass',
     `${go} 0:clock SIGTERM 1:ending 0:ending 2:ending 0:clock 1:early 0:early 2:early ${gone}`,
     [
-      ...going,
+      ...running,
       'show 0 progress',
       ...stopsAfter('SIGTERM'),
       'endGrace',
@@ -459,7 +459,7 @@ const paths: readonly Path[] = [
     'SIGTERM, and one of them has none: nobody has',
     `${go} 0:clock SIGTERM 1:ending 2:aborted 0:aborted 1:aborted ${gone}`,
     [
-      ...going,
+      ...running,
       'show 0 progress',
       ...stopsAfter('SIGTERM'),
       'endGrace',
@@ -475,7 +475,7 @@ const paths: readonly Path[] = [
     'SIGTERM twice: the second one does not wait for the pass',
     `${go} SIGTERM 0:ending SIGTERM 0:aborted 1:aborted 2:aborted ${gone}`,
     [
-      ...going,
+      ...running,
       ...stopsAfter('SIGTERM'),
       'endGrace',
       'warn stopped by SIGTERM',
@@ -488,7 +488,7 @@ const paths: readonly Path[] = [
     'SIGTERM, and scores that take too long: the model is saved',
     `${go} 0:clock SIGTERM 0:ending 0:saved graceOver ${gone}`,
     [
-      ...going,
+      ...running,
       'show 0 progress',
       ...stopsAfter('SIGTERM'),
       'endGrace',
@@ -503,18 +503,18 @@ const paths: readonly Path[] = [
   [
     'SIGUSR1, with checkpoints: all hosts that are there save their state',
     `${go} SIGUSR1 0:done SIGUSR1`,
-    [...going, 'warn SIGUSR1', 'keep 0', 'keep 1', 'keep 2', 'result', 'grace'].concat(
+    [...running, 'warn SIGUSR1', 'keep 0', 'keep 1', 'keep 2', 'result', 'grace'].concat(
       'warn SIGUSR1',
       'keep 1',
       'keep 2',
     ),
-    { keepsStates: true },
+    { hasCheckpoints: true },
   ],
   [
     'the deadline, and a pass that takes too long',
     `${go} deadline 0:ending graceOver ${gone}`,
     [
-      ...going,
+      ...running,
       ...stopsAfter('deadline'),
       'grace 30000',
       'warn the deadline has passed',
@@ -527,18 +527,18 @@ const paths: readonly Path[] = [
   [
     'nobody reads the output: ends without a word',
     `${go} outputClosed ${gone}`,
-    [...going, ...stops, 'exit 141'],
+    [...running, ...stops, 'exit 141'],
   ],
   [
     'while it stops: warnings and lines are shown, progress is not',
     `${go} outputClosed 0:clock 1:warning 0:log ${gone}`,
-    [...going, ...stops, 'show 1 warning', 'show 0 log', 'exit 141'],
+    [...running, ...stops, 'show 1 warning', 'show 0 log', 'exit 141'],
   ],
   [
     'silence of one: it is killed, the others are stopped',
     `${go} tick tick 0:alive 2:alive tick 0:exit 2:exit 1:sigkill`,
     [
-      ...going,
+      ...running,
       'kill 1',
       ...stops,
       'failure 4 ERR_PEER_LOST rank 1 (b) has not answered for 3 s, before the first clock since its start; ' +
@@ -549,12 +549,12 @@ const paths: readonly Path[] = [
   [
     'silence of one that is over is none',
     `${go} 1:done tick 0:alive 2:alive tick 0:alive 2:alive tick tick`,
-    going,
+    running,
   ],
   [
     'after the end nothing happens',
     `${go} 0:done ${gone} SIGINT graceOver causeOver deadline 1:data tick outputClosed`,
-    [...going, 'result', 'grace', 'exit 0'],
+    [...running, 'result', 'grace', 'exit 0'],
   ],
 ];
 

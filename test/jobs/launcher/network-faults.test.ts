@@ -3,16 +3,16 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readFileSync } from 'node:fs';
-import { withFolder, type Started } from '../../helpers/command.ts';
-import { childrenOf } from '../../../src/tools/report/killer.ts';
-import { pidsIn, whyNoNamespaces, withNet, type NetHost } from '../../helpers/namespaces.ts';
-import { endAfter, endless, nothingLeft, secretIn } from '../../helpers/network-runs.ts';
+import { withFolder, type RunningProcess } from '../../helpers/command.ts';
+import { listChildProcesses } from '../../../src/tools/report/run-command.ts';
+import { listPids, whyNoNamespaces, withNet, type NetHost } from '../../helpers/namespaces.ts';
+import { endAfter, endless, assertNoProcesses, writeSecret } from '../../helpers/network-runs.ts';
 import { startRanks } from '../../helpers/network-runs.ts';
 
 const reason = whyNoNamespaces();
 if (reason !== undefined) process.stdout.write(`SKIPPED networks that break: ${reason}\n`);
 
-type Scene = { readonly hosts: readonly NetHost[]; readonly ranks: readonly Started[] };
+type Scene = { readonly hosts: readonly NetHost[]; readonly ranks: readonly RunningProcess[] };
 
 type Case = {
   readonly what: string;
@@ -25,8 +25,8 @@ type Case = {
 };
 
 /** The process of a host that does the work. */
-function workerOf({ hosts }: Scene, rank: number): number {
-  const pids = pidsIn(hosts[rank]!.name);
+function findWorkerPid({ hosts }: Scene, rank: number): number {
+  const pids = listPids(hosts[rank]!.name);
   const found = pids.find((pid) => readFileSync(`/proc/${pid}/cmdline`).includes('host-actor'));
   assert.ok(found !== undefined, 'there is a host process');
   return found;
@@ -49,7 +49,7 @@ const cases: readonly Case[] = [
     losers: [0, 2],
     names: silence,
     act(scene) {
-      const pid = workerOf(scene, 1);
+      const pid = findWorkerPid(scene, 1);
       kill(pid, 'SIGSTOP');
       return () => kill(pid, 'SIGCONT');
     },
@@ -73,7 +73,7 @@ const cases: readonly Case[] = [
     size: 3,
     losers: [0, 2],
     names: /lost rank 1/,
-    act: (scene) => kill(workerOf(scene, 1), 'SIGKILL'),
+    act: (scene) => kill(findWorkerPid(scene, 1), 'SIGKILL'),
   },
   {
     what: 'rank 0 is killed, with all that guards it',
@@ -82,7 +82,7 @@ const cases: readonly Case[] = [
     names: /lost rank 0/,
     act({ ranks }) {
       const pid = ranks[0]!.child.pid!;
-      for (const one of [...childrenOf(pid), pid]) kill(one, 'SIGKILL');
+      for (const one of [...listChildProcesses(pid), pid]) kill(one, 'SIGKILL');
       return undefined;
     },
   },
@@ -91,8 +91,8 @@ const cases: readonly Case[] = [
 async function play({ size, act, losers, names }: Case): Promise<void> {
   await withFolder((folder) =>
     withNet(size, async (hosts) => {
-      const ranks = startRanks(hosts, endless, `--secret ${secretIn(folder)}`);
-      await ranks[0]!.seen('"clock":13');
+      const ranks = startRanks(hosts, endless, `--secret ${writeSecret(folder)}`);
+      await ranks[0]!.waitForText('"clock":13');
       const sinceMs = performance.now();
       const after = act({ hosts, ranks });
       const ends = await Promise.all(losers.map((rank) => endAfter(ranks[rank]!, sinceMs)));
@@ -106,7 +106,7 @@ async function play({ size, act, losers, names }: Case): Promise<void> {
         assert.match(failure, rule);
       });
       await Promise.all(ranks.map(({ ended }) => ended));
-      await nothingLeft(hosts);
+      await assertNoProcesses(hosts);
     }),
   );
 }

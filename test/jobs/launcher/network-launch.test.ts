@@ -5,8 +5,13 @@ import * as assert from 'uvu/assert';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { built, lastEvent, packageFolder, perpetuum } from '../../helpers/command.ts';
-import { startScript, withFolder, type Ended, type Started } from '../../helpers/command.ts';
-import { pidsIn, whyNoNamespaces, withNet, type NetHost } from '../../helpers/namespaces.ts';
+import {
+  startScript,
+  withFolder,
+  type ProcessResult,
+  type RunningProcess,
+} from '../../helpers/command.ts';
+import { listPids, whyNoNamespaces, withNet, type NetHost } from '../../helpers/namespaces.ts';
 import { digits, endless } from '../../helpers/network-runs.ts';
 import { startSshds, whyNoSshd } from '../../helpers/sshd.ts';
 import { all } from '../../helpers/long.ts';
@@ -17,7 +22,7 @@ type Scene = {
   readonly hosts: readonly NetHost[];
   /** A path that has the digits on host 0, and nothing on the others. */
   readonly own: string;
-  launch(line: string): Started;
+  launch(line: string): RunningProcess;
   /** Nothing that a launch has started is left on any host. */
   clean(): Promise<void>;
 };
@@ -36,7 +41,7 @@ function withSshds(body: (scene: Scene) => Promise<void>): Promise<void> {
         within: rank === 0 ? [...within, ...mounted] : within,
       }));
       const { ssh, end } = await startSshds(folder, daemons);
-      const running = () => hosts.map(({ name }) => pidsIn(name).length);
+      const running = () => hosts.map(({ name }) => listPids(name).length);
       const before = running();
       const launch = (line: string) => {
         const to = hosts.slice(0, 2).map(({ address }) => `${address}:1`);
@@ -68,7 +73,7 @@ function withSshds(body: (scene: Scene) => Promise<void>): Promise<void> {
   );
 }
 
-const hashOf = (end: Ended): unknown => {
+const readModelHash = (end: ProcessResult): unknown => {
   assert.is(end.code, 0, end.err);
   return lastEvent(end)['modelHash'];
 };
@@ -77,11 +82,11 @@ test('launch: two hosts of a network, data on both or on rank 0 alone: one model
   if (reason !== undefined) return;
   const line = (data: string) =>
     `mlr ${data} --solver sgd --consistency bsp --partitions 6 --threads 1 --passes 3 --json`;
-  const hash = hashOf(await perpetuum(`train ${line(digits)}`.split(' ')));
+  const hash = readModelHash(await perpetuum(`train ${line(digits)}`.split(' ')));
   await withSshds(async ({ own, launch, clean }) => {
-    assert.is(hashOf(await launch(line(digits)).ended), hash);
+    assert.is(readModelHash(await launch(line(digits)).ended), hash);
     await clean();
-    assert.is(hashOf(await launch(line(own)).ended), hash);
+    assert.is(readModelHash(await launch(line(own)).ended), hash);
     await clean();
   });
 });
@@ -94,7 +99,7 @@ test('launch: Ctrl-C, and the end of the launcher: nothing is left on any host',
       ['SIGKILL', null],
     ] as const) {
       const run = launch(`${endless} --json`);
-      await run.seen('"clock":13');
+      await run.waitForText('"clock":13');
       run.child.kill(signal);
       const end = await run.ended;
       assert.is(end.code, code, end.err);
@@ -107,7 +112,7 @@ test('launch: a host is cut off: it is named, and it ends by itself', async () =
   if (reason !== undefined || !all) return;
   await withSshds(async ({ hosts, launch, clean }) => {
     const run = launch(`${endless} --json`);
-    await run.seen('"clock":13');
+    await run.waitForText('"clock":13');
     hosts[1]!.cut();
     const { code, err } = await run.ended;
     assert.is(code, 4, err);

@@ -6,7 +6,13 @@ import { join } from 'node:path';
 import { createPrng } from '../../../src/base/prng.ts';
 import { lastEvent, perpetuum, withFolder } from '../../helpers/command.ts';
 import { whyNoNamespaces, whyNoRates, withNet, type NetHost } from '../../helpers/namespaces.ts';
-import { digits, nothingLeft, resultOf, secretIn, startRanks } from '../../helpers/network-runs.ts';
+import {
+  digits,
+  assertNoProcesses,
+  awaitResult,
+  writeSecret,
+  startRanks,
+} from '../../helpers/network-runs.ts';
 import type { Result } from '../../helpers/network-runs.ts';
 import { all, longTest } from '../../helpers/long.ts';
 
@@ -23,13 +29,13 @@ const withHosts = (
 ): Promise<void> =>
   withFolder((folder) =>
     withNet(size, async (hosts) => {
-      await body(hosts, `--secret ${secretIn(folder)}`, folder);
-      await nothingLeft(hosts);
+      await body(hosts, `--secret ${writeSecret(folder)}`, folder);
+      await assertNoProcesses(hosts);
     }),
   );
 
 /** A run of one host, which others are compared to. */
-async function alone(line: string): Promise<Result> {
+async function runSingleHost(line: string): Promise<Result> {
   const end = await perpetuum(`train ${line} --json`.split(' '));
   assert.is(end.code, 0, end.err);
   return lastEvent(end) as unknown as Result;
@@ -41,14 +47,14 @@ const mlr = (consistency: string, passes: number) =>
 for (const size of [2, 3]) {
   test(`network: mlr on ${size} hosts: bsp as on one, essp close to it`, async () => {
     if (reason !== undefined) return;
-    const [bsp, essp] = [await alone(mlr('bsp', 8)), await alone(mlr('essp', 8))];
+    const [bsp, essp] = [await runSingleHost(mlr('bsp', 8)), await runSingleHost(mlr('essp', 8))];
     await withHosts(size, async (hosts, secret) => {
-      const same = await resultOf(startRanks(hosts, mlr('bsp', 8), secret));
+      const same = await awaitResult(startRanks(hosts, mlr('bsp', 8), secret));
       assert.is(same.modelHash, bsp.modelHash);
       // It is summed up in another order.
       assert.ok(Math.abs(same.objective / bsp.objective - 1) < 1e-12, String(same.objective));
       assert.ok(same.links.every(({ bytesSent, reconnects }) => bytesSent > 0 && reconnects === 0));
-      const close = await resultOf(startRanks(hosts, mlr('essp', 8), secret));
+      const close = await awaitResult(startRanks(hosts, mlr('essp', 8), secret));
       const off = Math.abs(close.objective - essp.objective) / essp.objective;
       assert.ok(off < 0.15, `objective ${close.objective}, on one host ${essp.objective}`);
     });
@@ -58,13 +64,16 @@ for (const size of [2, 3]) {
 test('network: 100 mbit and 2 % of all packets lost: the same model', async () => {
   if (noRates !== undefined) return;
   const passes = all ? 20 : 3;
-  const { modelHash } = await alone(mlr('bsp', passes));
+  const { modelHash } = await runSingleHost(mlr('bsp', passes));
   await withHosts(2, async (hosts, secret) => {
     for (const host of hosts) {
       host.rate(100);
       host.loss(20);
     }
-    assert.is((await resultOf(startRanks(hosts, mlr('bsp', passes), secret))).modelHash, modelHash);
+    assert.is(
+      (await awaitResult(startRanks(hosts, mlr('bsp', passes), secret))).modelHash,
+      modelHash,
+    );
   });
 });
 
@@ -84,8 +93,8 @@ test('network: mf on 2 hosts: the model of one', async () => {
     const path = join(folder, 'ratings.data');
     writeFileSync(path, ratings());
     const line = `mf ${path} --format ratings --rank 8 --passes 3 --threads 1 --blocks 4`;
-    const { modelHash } = await alone(line);
-    assert.is((await resultOf(startRanks(hosts, line, secret))).modelHash, modelHash);
+    const { modelHash } = await runSingleHost(line);
+    assert.is((await awaitResult(startRanks(hosts, line, secret))).modelHash, modelHash);
   });
 });
 
@@ -95,13 +104,13 @@ async function disturbed(
   disturb: (last: NetHost) => Promise<void>,
 ): Promise<Result['links']> {
   const line = mlr('bsp', 100);
-  const { modelHash } = await alone(line);
+  const { modelHash } = await runSingleHost(line);
   let links: Result['links'] = [];
   await withHosts(size, async (hosts, secret) => {
     const ranks = startRanks(hosts, line, secret);
-    await ranks[0]!.seen('"clock":13');
+    await ranks[0]!.waitForText('"clock":13');
     await disturb(hosts.at(-1)!);
-    const result = await resultOf(ranks);
+    const result = await awaitResult(ranks);
     assert.is(result.modelHash, modelHash);
     ({ links } = result);
   });

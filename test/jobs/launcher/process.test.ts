@@ -6,12 +6,12 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { built, isGone, leftIn, withFolder } from '../../helpers/command.ts';
+import { built, isGone, listLeftovers, withFolder } from '../../helpers/command.ts';
 import { startLaunch, type Launch } from '../../helpers/launch.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
 /** An ssh: takes the last of its arguments for a command of this machine. */
-const here = 'for last; do :; done\nexec sh -c "$last"';
+const localSsh = 'for last; do :; done\nexec sh -c "$last"';
 
 /** Two hosts of one machine. macOS has them after `sudo ifconfig lo0 alias 127.0.0.2`, and so on. */
 const addresses = ['127.0.0.2', '127.0.0.3'] as const;
@@ -133,7 +133,7 @@ test('train: processes that are too few for a training are followed by more', as
 
 test('--local: Ctrl-C, twice for one that does not listen; and SIGKILL of the launcher', async () => {
   const once = startLaunch('launch --local 2 -- train mlr endless');
-  await once.seen('[0 localhost] [worker 0] all met');
+  await once.waitForText('[0 localhost] [worker 0] all met');
   once.child.kill('SIGINT');
   const first = await once.ended;
   assert.is(first.code, 130, first.err);
@@ -141,7 +141,7 @@ test('--local: Ctrl-C, twice for one that does not listen; and SIGKILL of the la
   await noOrphan(once, 2);
 
   const twice = startLaunch('launch --local 2 -- train mlr blocked');
-  await twice.seen('[1 localhost] [worker 0] all met');
+  await twice.waitForText('[1 localhost] [worker 0] all met');
   twice.child.kill('SIGINT');
   await new Promise((resolve) => setTimeout(resolve, 50));
   twice.child.kill('SIGINT');
@@ -149,7 +149,7 @@ test('--local: Ctrl-C, twice for one that does not listen; and SIGKILL of the la
   await noOrphan(twice, 2);
 
   const killed = startLaunch('launch --local 2 -- train mlr deaf');
-  await killed.seen('[1 localhost] [worker 0] all met');
+  await killed.waitForText('[1 localhost] [worker 0] all met');
   killed.child.kill('SIGKILL');
   await killed.ended;
   await noOrphan(killed, 2);
@@ -195,11 +195,11 @@ function visible(pids: readonly number[], folders: readonly string[]): string {
 }
 
 test('ssh: the secret is in no command line, no environment, no file and no message', () =>
-  withRemote(here, async ({ folder, launch }) => {
+  withRemote(localSsh, async ({ folder, launch }) => {
     const path = join(folder, '../secret');
     writeFileSync(path, 'sixteen bytes ok', { mode: 0o600 });
     const run = launch(`--secret ${path} ${hosts} -- train mlr endless`);
-    await run.seen('[1 127.0.0.3] [worker 0] all met');
+    await run.waitForText('[1 127.0.0.3] [worker 0] all met');
     const seen = visible([...run.pids(), run.child.pid ?? 0], [folder]);
     const readable = existsSync('/proc/self/cmdline');
     if (readable) assert.ok(seen.includes('perpetuum-host 1 '), 'command lines were read');
@@ -213,10 +213,10 @@ test('ssh: the secret is in no command line, no environment, no file and no mess
   }));
 
 longTest('ssh: the package is unpacked in a private folder, used and removed', () =>
-  withRemote(here, async ({ folder, launch }) => {
+  withRemote(localSsh, async ({ folder, launch }) => {
     const run = launch(`${hosts} -- train mlr endless`);
-    await run.seen('[1 127.0.0.3] [worker 0] all met, 1 threads');
-    const folders = leftIn(folder);
+    await run.waitForText('[1 127.0.0.3] [worker 0] all met, 1 threads');
+    const folders = listLeftovers(folder);
     assert.is(folders.length, 2, folders.join(' '));
     for (const name of folders) {
       assert.is(statSync(join(folder, name)).mode & 0o777, 0o700);
@@ -228,36 +228,46 @@ longTest('ssh: the package is unpacked in a private folder, used and removed', (
     assert.is(code, 130, err);
     words(err, '"host":"127.0.0.3","rankZero":{"host":"127.0.0.2",', '"bind":"127.0.0.3"');
     await noOrphan(run, 4);
-    assert.equal(leftIn(folder), []);
+    assert.equal(listLeftovers(folder), []);
   }),
 );
 
 test('ssh: Ctrl-C to the whole group: nothing but the launcher listens', () =>
-  withRemote(here, async ({ folder }) => {
+  withRemote(localSsh, async ({ folder }) => {
     const ssh = join(folder, '../ssh');
     const line = `launch --ssh ${ssh} -H 127.0.0.1,127.0.0.3 -- train mlr endless`;
     const run = startLaunch(line, { TMPDIR: folder }, undefined, true);
-    await run.seen('[0 127.0.0.1] [worker 0] all met');
-    await run.seen('[1 127.0.0.3] [worker 0] all met');
+    await run.waitForText('[0 127.0.0.1] [worker 0] all met');
+    await run.waitForText('[1 127.0.0.3] [worker 0] all met');
     process.kill(-(run.child.pid ?? 0), 'SIGINT');
     const { code, err } = await run.ended;
     assert.is(code, 130, err);
     words(err, '[1 127.0.0.3] [worker 0] asked to stop');
     words(err, 'ERR_ABORTED stopped by SIGINT while training, at clock 7');
     await noOrphan(run, 3);
-    assert.equal(leftIn(folder), []);
+    assert.equal(listLeftovers(folder), []);
   }));
 
 /** The script of ssh, DATA, exit code, words. */
 const remotely: readonly (readonly [string, string, number, string])[] = [
-  [here, 'good', 0, '[0 127.0.0.2] [worker 0] all met, 2 threads'],
-  [`echo Welcome; echo to us\n${here}`, 'good', 0, '[1 127.0.0.3] [worker 0] all met, 1 threads'],
-  [here, 'data 1', 3, 'found "x"\n  reported by rank 1 (127.0.0.3)'],
-  [here, 'sigkill 1', 4, 'ERR_PEER_LOST rank 1 (127.0.0.3) is lost: its host process was ended by'],
-  [here, 'relaykill 1', 4, 'ERR_PEER_LOST rank 1 (127.0.0.3) is lost: its connection ended'],
+  [localSsh, 'good', 0, '[0 127.0.0.2] [worker 0] all met, 2 threads'],
+  [
+    `echo Welcome; echo to us\n${localSsh}`,
+    'good',
+    0,
+    '[1 127.0.0.3] [worker 0] all met, 1 threads',
+  ],
+  [localSsh, 'data 1', 3, 'found "x"\n  reported by rank 1 (127.0.0.3)'],
+  [
+    localSsh,
+    'sigkill 1',
+    4,
+    'ERR_PEER_LOST rank 1 (127.0.0.3) is lost: its host process was ended by',
+  ],
+  [localSsh, 'relaykill 1', 4, 'ERR_PEER_LOST rank 1 (127.0.0.3) is lost: its connection ended'],
 ];
 for (const [script, line, exitCode, expected] of some(remotely, 2)) {
-  const name = script === here ? '' : ', behind a banner';
+  const name = script === localSsh ? '' : ', behind a banner';
   test(`ssh: ${line}${name}: exit ${exitCode}, no process and no folder left`, () =>
     withRemote(script, async ({ folder, launch }) => {
       const run = launch(`${hosts} -- train mlr ${line}`);
@@ -265,38 +275,38 @@ for (const [script, line, exitCode, expected] of some(remotely, 2)) {
       assert.is(code, exitCode, err);
       words(err, expected);
       await noOrphan(run, 4);
-      assert.equal(leftIn(folder), []);
+      assert.equal(listLeftovers(folder), []);
     }));
 }
 
 longTest('ssh: SIGKILL of the launcher: hosts that do not listen go, and their folders', () =>
-  withRemote(here, async ({ folder, launch }) => {
+  withRemote(localSsh, async ({ folder, launch }) => {
     const run = launch(`${hosts} -- train mlr blocked 1`);
-    await run.seen('[0 127.0.0.2] [worker 0] all met');
-    await run.seen('[1 127.0.0.3] [worker 0] all met');
+    await run.waitForText('[0 127.0.0.2] [worker 0] all met');
+    await run.waitForText('[1 127.0.0.3] [worker 0] all met');
     run.child.kill('SIGKILL');
     await run.ended;
     await noOrphan(run, 4);
     // A relay ends after it has removed its folder.
-    assert.equal(leftIn(folder), []);
+    assert.equal(listLeftovers(folder), []);
   }),
 );
 
 longTest('ssh: Ctrl-C, and a host that does not listen: killed after its grace', () =>
-  withRemote(here, async ({ folder, launch }) => {
+  withRemote(localSsh, async ({ folder, launch }) => {
     const run = launch(`${hosts} -- train mlr blocked 1`);
-    await run.seen('[0 127.0.0.2] [worker 0] all met');
-    await run.seen('[1 127.0.0.3] [worker 0] all met');
+    await run.waitForText('[0 127.0.0.2] [worker 0] all met');
+    await run.waitForText('[1 127.0.0.3] [worker 0] all met');
     run.child.kill('SIGINT');
     const { code, err } = await run.ended;
     assert.is(code, 130, err);
     await noOrphan(run, 4);
-    assert.equal(leftIn(folder), []);
+    assert.equal(listLeftovers(folder), []);
   }),
 );
 
 /** For rank 1 only: `$*` has the host. */
-const onlyThird = (what: string) => `case "$*" in *127.0.0.3*) ${what};; esac\n${here}`;
+const onlyThird = (what: string) => `case "$*" in *127.0.0.3*) ${what};; esac\n${localSsh}`;
 
 /** Failures to reach rank 1, with exit code and message. */
 const unreached: readonly (readonly [string, number, string])[] = [
@@ -329,14 +339,14 @@ const unreached: readonly (readonly [string, number, string])[] = [
 ];
 for (const [what, exitCode, expected] of some(unreached, 2)) {
   test(`ssh: ${expected}: exit ${exitCode}, the others are stopped`, () =>
-    // `here` needs its sh for any PATH.
+    // `localSsh` needs its sh for any PATH.
     withRemote(onlyThird(what).replace('exec sh', 'exec /bin/sh'), async ({ folder, launch }) => {
       const run = launch(`${hosts} -- train mlr endless`);
       const { code, err } = await run.ended;
       assert.is(code, exitCode, err);
       words(err, expected);
       for (const pid of run.pids()) assert.ok(await isGone(pid), `process ${pid}`);
-      assert.equal(leftIn(folder), []);
+      assert.equal(listLeftovers(folder), []);
     }));
 }
 
@@ -345,12 +355,12 @@ longTest('ssh: Ctrl-C while a host is still being reached', () =>
     onlyThird('echo $$ > "$FAKE_FOLDER/pid"; exec sleep 60'),
     async ({ folder, launch }) => {
       const run = launch(`${hosts} -- train mlr endless`);
-      await run.seen('pid 0');
+      await run.waitForText('pid 0');
       run.child.kill('SIGINT');
       const { code, err } = await run.ended;
       assert.is(code, 130, err);
       for (const pid of run.pids()) assert.ok(await isGone(pid), `process ${pid}`);
-      assert.equal(leftIn(folder), []);
+      assert.equal(listLeftovers(folder), []);
     },
   ),
 );
@@ -377,7 +387,7 @@ test('joining by variables: each is one host, and rank 0 speaks for all', () =>
       });
     const first = of(0);
     // Real hosts try again until rank 0 is there; these do not.
-    await first.seen('"rank":0');
+    await first.waitForText('"rank":0');
     await new Promise((resolve) => setTimeout(resolve, 200));
     const second = of(1);
     const [zero, one] = [await first.ended, await second.ended];
@@ -396,14 +406,14 @@ longTest('joining by options: rank 0 alone, on loopback', async () => {
 });
 
 longTest('the package itself: a host of build/dist runs behind ssh', () =>
-  withRemote(here, async ({ folder }) => {
+  withRemote(localSsh, async ({ folder }) => {
     const ssh = join(folder, '../ssh');
     const line = `launch --ssh ${ssh} -H 127.0.0.2 -- train mlr no-such-data --threads 1`;
     const run = startLaunch(line, { TMPDIR: folder }, built('../dist/cli.js'));
     const { code, err } = await run.ended;
     assert.is(code, 3, err);
     words(err, 'ERR_DATA', 'no-such-data', 'reported by rank 0 (127.0.0.2)');
-    assert.equal(leftIn(folder), []);
+    assert.equal(listLeftovers(folder), []);
   }),
 );
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { starterOf } from '../../../src/jobs/launcher/attempt.ts';
+import { createRankStarter } from '../../../src/jobs/launcher/attempt.ts';
 import { planHosts } from '../../../src/jobs/launcher/plan.ts';
 import { packCode, remoteCommand } from '../../../src/jobs/launcher/remote/bootstrap.ts';
 import { encodeFrame, FrameReader } from '../../../src/jobs/launcher/remote/frames.ts';
@@ -13,7 +13,7 @@ import {
   noSshFault,
   sshCommand,
   sshFault,
-  wordsOf,
+  splitShellWords,
 } from '../../../src/jobs/launcher/remote/ssh.ts';
 import { withFolder } from '../../helpers/command.ts';
 
@@ -76,13 +76,13 @@ test('ssh: the package is read for spare hosts, too', () => {
   const startHost = () => {
     throw new Error('no host is started');
   };
-  const start = () => starterOf(plan, { hostEntry, startHost, ssh: ['ssh'] });
+  const start = () => createRankStarter(plan, { hostEntry, startHost, ssh: ['ssh'] });
   assert.throws(start, /the package cannot be read/);
 });
 
 test('ssh: words of --ssh', () => {
-  assert.equal(wordsOf('ssh'), ['ssh']);
-  assert.equal(wordsOf(' ssh  -p 22 -o "A B" -i \'my key\' -x="y z" '), [
+  assert.equal(splitShellWords('ssh'), ['ssh']);
+  assert.equal(splitShellWords(' ssh  -p 22 -o "A B" -i \'my key\' -x="y z" '), [
     'ssh',
     '-p',
     '22',

@@ -4,13 +4,13 @@ import * as assert from 'uvu/assert';
 import type { JobDone, TrainDone } from '../../../src/jobs/job.ts';
 import type { FromHost } from '../../../src/jobs/launcher/channel.ts';
 import { RestartMachine, type RestartOutput } from '../../../src/jobs/launcher/restart-machine.ts';
-import type { RankEnd } from '../../../src/jobs/launcher/guardian-machine.ts';
+import type { RankEnd } from '../../../src/jobs/launcher/monitor-machine.ts';
 
-const end: RankEnd = { code: null, signal: 'SIGKILL', lastWords: [] };
+const end: RankEnd = { code: null, signal: 'SIGKILL', outputTail: [] };
 const away: RankEnd = {
   code: 255,
   signal: null,
-  lastWords: [],
+  outputTail: [],
   fault: { code: 'ERR_PEER_LOST', message: 'b: it cannot be reached' },
 };
 const unknown: RankEnd = {
@@ -26,22 +26,23 @@ function open(restartsMax = 3, spares = 0) {
     port: 0,
     deadlineMs: undefined,
     silentTicksMax: 3,
-    keepsStates: true,
-    ownProgram: false,
+    hasCheckpoints: true,
+    isCustomProgram: false,
     restartsMax,
   });
   machine.step({ kind: 'begin' });
-  const say = (rank: number, message: FromHost) => machine.step({ kind: 'message', rank, message });
+  const sendMessage = (rank: number, message: FromHost) =>
+    machine.step({ kind: 'message', rank, message });
   const leave = (rank: number, how = end) => machine.step({ kind: 'exit', rank, end: how });
   return {
     machine,
-    say,
+    say: sendMessage,
     leave,
     /** All ranks work, and rank 0 has reported a clock. */
     work(size: number, clock: number) {
-      for (let rank = 0; rank < size; rank++) say(rank, { kind: 'ready' });
-      say(0, { kind: 'event', event: { kind: 'listening', host: 'a', port: 1 } });
-      say(0, { kind: 'event', event: { kind: 'progress', clock, values: {} } });
+      for (let rank = 0; rank < size; rank++) sendMessage(rank, { kind: 'ready' });
+      sendMessage(0, { kind: 'event', event: { kind: 'listening', host: 'a', port: 1 } });
+      sendMessage(0, { kind: 'event', event: { kind: 'progress', clock, values: {} } });
     },
     /** Rank `lost` is gone first, then the others; the last outputs. */
     lose(size: number, lost: number, how = end): readonly RestartOutput[] {
@@ -54,7 +55,7 @@ function open(restartsMax = 3, spares = 0) {
 }
 
 const kinds = (outputs: readonly RestartOutput[]) => outputs.map(({ kind }) => kind).join(' ');
-const failureOf = (outputs: readonly RestartOutput[]) => {
+const findFailure = (outputs: readonly RestartOutput[]) => {
   const found = outputs.find((output) => output.kind === 'failure');
   return found?.kind === 'failure' ? found.fault.message : '';
 };
@@ -91,7 +92,10 @@ test('restarts: a process that fails by itself again at the same clock ends the 
   run.work(3, 12);
   const outputs = run.lose(3, 1, crash);
   assert.is(kinds(outputs), 'failure exit');
-  assert.match(failureOf(outputs), /^rank 1 \(b\) is lost: .* at clock 12\n[^]*before the restart/);
+  assert.match(
+    findFailure(outputs),
+    /^rank 1 \(b\) is lost: .* at clock 12\n[^]*before the restart/,
+  );
 });
 
 test('restarts: the first loss of a host that nobody can name, before any clock, is no repetition', () => {
@@ -116,7 +120,7 @@ for (const [why, how] of [
     run.work(2, 30);
     const last = run.lose(2, 1);
     assert.is(kinds(last), 'failure exit');
-    assert.match(failureOf(last), /^rank 1 \(c\) is lost[^]*after 1 restart/);
+    assert.match(findFailure(last), /^rank 1 \(c\) is lost[^]*after 1 restart/);
   });
 
   test(`restarts: a spare host begins in the place of one that ${why}`, () => {
@@ -147,15 +151,15 @@ test('restarts: a machine that is switched off never answers, and is left out, t
 
 test('restarts: a spare host takes the place of one that stays away, until that comes back', () => {
   const run = open(3, 1);
-  const membersOf = ([restart]: readonly RestartOutput[]) =>
+  const readRestart = ([restart]: readonly RestartOutput[]) =>
     restart?.kind === 'restart' && [restart.members, restart.restart];
   run.work(3, 12);
-  assert.equal(membersOf(run.lose(3, 1)), [[0, 1, 2], 1]);
-  assert.equal(membersOf(run.lose(3, 1, away)), [[0, 2, 3], 1]);
+  assert.equal(readRestart(run.lose(3, 1)), [[0, 1, 2], 1]);
+  assert.equal(readRestart(run.lose(3, 1, away)), [[0, 2, 3], 1]);
   run.work(3, 30);
-  assert.equal(membersOf(run.lose(3, 0)), [[0, 1, 2], 2]);
-  assert.equal(membersOf(run.lose(3, 0, away)), [[1, 2, 3], 2]);
-  assert.equal(membersOf(run.lose(3, 2, away)), [[1, 2], 2]);
+  assert.equal(readRestart(run.lose(3, 0)), [[0, 1, 2], 2]);
+  assert.equal(readRestart(run.lose(3, 0, away)), [[1, 2, 3], 2]);
+  assert.equal(readRestart(run.lose(3, 2, away)), [[1, 2], 2]);
 });
 
 test('restarts: none after a signal, and none for other faults', () => {

@@ -17,7 +17,7 @@ const hosts = '-H one:1,two:1';
  * Files that hosts have left, once there are none or after a while: a host that was killed during its start ends
  * shortly after the launcher.
  */
-async function leftIn(tmp: string): Promise<readonly string[]> {
+async function awaitLeftovers(tmp: string): Promise<readonly string[]> {
   for (let waited = 0; waited < 5000 && readdirSync(tmp).length > 0; waited += 20) {
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
@@ -52,19 +52,19 @@ test('sshd: a host behind it does its job, and leaves nothing', async () => {
     for (const pid of run.pids()) assert.ok(await isGone(pid), `process ${pid}`);
 
     const stopped = launch(ssh, 'train mlr apart');
-    await stopped.seen('[0 one] [worker 0] waiting');
+    await stopped.waitForText('[0 one] [worker 0] waiting');
     await until('both have their folder', () => readdirSync(tmp).length === 2);
     stopped.child.kill('SIGINT');
     assert.is((await stopped.ended).code, 130);
     for (const pid of stopped.pids()) assert.ok(await isGone(pid), `process ${pid}`);
-    assert.equal(await leftIn(tmp), []);
+    assert.equal(await awaitLeftovers(tmp), []);
 
     const killed = launch(ssh, 'train mlr apart');
-    await killed.seen('[0 one] [worker 0] waiting');
+    await killed.waitForText('[0 one] [worker 0] waiting');
     killed.child.kill('SIGKILL');
     await killed.ended;
     for (const pid of killed.pids()) assert.ok(await isGone(pid), `process ${pid}`);
-    assert.equal(await leftIn(tmp), []);
+    assert.equal(await awaitLeftovers(tmp), []);
 
     const noKey = await launch(refused, 'train mlr alone').ended;
     assert.is(noKey.code, 2, noKey.err);
@@ -77,7 +77,7 @@ test('sshd: a host behind it does its job, and leaves nothing', async () => {
     const real = await launch(ssh, 'train mlr no-such-data', built('../dist/cli.js'), addresses)
       .ended;
     assert.is(real.code, 3, real.err);
-    assert.equal(await leftIn(tmp), []);
+    assert.equal(await awaitLeftovers(tmp), []);
   });
 });
 

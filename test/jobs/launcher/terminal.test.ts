@@ -1,4 +1,4 @@
-// Signals that reach the guardian and the launcher: repetitions by people count, those of the system do not.
+// Signals that reach the monitor and the launcher: repetitions by people count, those of the system do not.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { SystemError } from '../../../src/base/errors.ts';
 import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { noFaults, perfectLink, type FaultPlan } from '../../../src/engine/simulator/faults.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 import { a9aJob, trainSimulated } from '../../helpers/simulate.ts';
 import { some } from '../../helpers/long.ts';
 
@@ -19,8 +19,8 @@ test.after(() => rmSync(folder, { recursive: true }));
 const columns = 60;
 
 /** Rows of a planted linear model of three columns; sparse ones have a few of the columns. */
-function textOf(rows: number, label: (score: number) => string, isSparse: boolean): string {
-  const prng = prngOf(rows);
+function generateText(rows: number, label: (score: number) => string, isSparse: boolean): string {
+  const prng = createTestPrng(rows);
   const line = () => {
     const values = Array.from({ length: columns }, () =>
       isSparse && prng.below(5) > 0 ? 0 : Number((2 * prng.uniform() - 1).toFixed(3)),
@@ -51,11 +51,11 @@ function put(name: string, text: string): string {
 const number = (score: number) => score.toFixed(4);
 const sign = (score: number) => (score > 0.1 ? '1' : '-1');
 const data = {
-  numbers: put('numbers.csv', textOf(300, number, false)),
-  sparse: put('numbers.svm', textOf(301, number, true)),
-  classes: put('classes.csv', textOf(250, sign, false)),
-  sparseClasses: put('classes.svm', textOf(251, sign, true)),
-  wideClasses: put('wide.svm', widened(textOf(130, sign, true))),
+  numbers: put('numbers.csv', generateText(300, number, false)),
+  sparse: put('numbers.svm', generateText(301, number, true)),
+  classes: put('classes.csv', generateText(250, sign, false)),
+  sparseClasses: put('classes.svm', generateText(251, sign, true)),
+  wideClasses: put('wide.svm', widened(generateText(130, sign, true))),
 };
 
 const link = { ...perfectLink, latencyMs: 1, jitterMs: 3, loss: 0.02 };

@@ -1,13 +1,13 @@
-// The global model in the course of a simulated run: looked at without changing the run, and judged by
+// The global model in the course of a simulated run: observed without changing the run, and evaluated by
 // the program's own formula.
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
-import { Observer, type Observed } from '../../../src/engine/simulator/observer.ts';
+import { Observer, type ObservedHost } from '../../../src/engine/simulator/observer.ts';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
-import { policyFrom } from '../../../src/engine/parameter-server/freshness.ts';
+import { createPolicy } from '../../../src/engine/parameter-server/freshness.ts';
 import { packageFolder, withFolder } from '../../helpers/command.ts';
 import { a9aJob, policies, simulate, trainSimulated } from '../../helpers/simulate.ts';
 import { longTest } from '../../helpers/long.ts';
@@ -18,7 +18,7 @@ function pair() {
   return [0, 1].map((rank) => {
     const u8 = new Uint8Array(256).fill(100 + rank);
     const plan = { tables: [table], cluster: { rank, size: 2 } };
-    return { u8, clock: 0, observed: { arena: { u8 }, plan, clock: 0 } as unknown as Observed };
+    return { u8, clock: 0, observed: { arena: { u8 }, plan, clock: 0 } as unknown as ObservedHost };
   });
 }
 
@@ -28,10 +28,10 @@ test('observer: of every row it has what its owner has', () => {
     hosts.map(({ observed }) => observed),
     10,
   );
-  observer.look(0);
+  observer.observe(0);
   hosts[1]!.u8.fill(7, 32 + 3 * 16, 32 + 4 * 16);
   hosts[0]!.u8.fill(8, 32 + 3 * 16, 32 + 4 * 16); // a copy that is ahead of its owner
-  observer.look(4); // too early
+  observer.observe(4); // too early
   const seen = observer.end(12).map(({ atMs, tables }) => ({ atMs, first: byRow(tables[0]!) }));
   assert.equal(seen, [
     { atMs: 0, first: [100, 100, 101, 101, 101] },
@@ -46,7 +46,7 @@ test('observer: however long a run is, it keeps a bounded number, evenly spaced'
     pair().map(({ observed }) => observed),
     1,
   );
-  for (let ms = 0; ms < 100_000; ms++) observer.look(ms);
+  for (let ms = 0; ms < 100_000; ms++) observer.observe(ms);
   const times = observer.end(100_000).map(({ atMs }) => atMs);
   assert.ok(
     times.length > limits.observationsMax / 2 && times.length <= limits.observationsMax + 1,
@@ -56,7 +56,7 @@ test('observer: however long a run is, it keeps a bounded number, evenly spaced'
 });
 
 longTest('observer: a run has the same trace whether it is observed or not', async () => {
-  const train = a9aJob({ passes: 1, ...policyFrom('essp', 2) });
+  const train = a9aJob({ passes: 1, ...createPolicy('essp', 2) });
   const { runs, done } = await trainSimulated(train, [1, 1, 1], noFaults);
   const only = { train, hosts: 3, push: '1ms', policies: policies('essp:2'), objective: 0.4 };
   const [row] = (await simulate(only)).policies;
@@ -101,7 +101,7 @@ export const program = defineSamples({
   },
 });`;
 
-test('simulate: the objective of an own program is its loss at the global model', async () => {
+test('simulate: the objective of a custom program is its loss at the global model', async () => {
   await withFolder(async (folder) => {
     const [model, data] = [join(folder, 'steady.mjs'), join(folder, 'data.svm')];
     mkdirSync(join(folder, 'node_modules'));

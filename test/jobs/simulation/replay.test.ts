@@ -7,8 +7,8 @@ import * as assert from 'uvu/assert';
 import type { TrainJob } from '../../../src/jobs/job.ts';
 import { replayJob } from '../../../src/jobs/replay.ts';
 import { trainJob } from '../../../src/jobs/train.ts';
-import { loadRecords } from '../../../src/jobs/recording-files.ts';
-import { withTickets } from '../../../src/engine/runtime/record/run-record.ts';
+import { loadRecordings } from '../../../src/jobs/recording-files.ts';
+import { planLockOrder } from '../../../src/engine/runtime/record/run-recording.ts';
 import { perpetuum, withFolder } from '../../helpers/command.ts';
 import { exampleData } from '../../helpers/models.ts';
 import { a9aJob, fewRows, policies } from '../../helpers/simulate.ts';
@@ -182,18 +182,18 @@ longTest('replay: the secret of a launch is not written down', async () => {
   await withFolder(async (folder) => {
     const line = trainLine(folder);
     assert.is((await perpetuum(['launch', '--local', '2', '--', ...line])).code, 0);
-    for (const { job } of await loadRecords<TrainJob>(folder)) assert.is(job.cluster, undefined);
+    for (const { job } of await loadRecordings<TrainJob>(folder)) assert.is(job.cluster, undefined);
   });
 });
 
 test('replay: programs whose caches depend on more than the record has are refused', () => {
-  type Arguments = Parameters<typeof withTickets>;
+  type Arguments = Parameters<typeof planLockOrder>;
   const program = { name: 'ahead', prefetch: () => ({}) } as unknown as Arguments[1];
   const plan = { lockStep: false, tables: [] } as unknown as Arguments[2];
   const arena = { allocate: () => 64 } as unknown as Arguments[0];
-  assert.throws(() => withTickets(arena, program, plan), /--record works without row caches/);
+  assert.throws(() => planLockOrder(arena, program, plan), /--record works without row caches/);
   const plain = { name: 'plain' } as unknown as Arguments[1];
-  assert.is(withTickets(arena, plain, plan).tickets?.at, 64);
+  assert.is(planLockOrder(arena, plain, plan).tickets?.at, 64);
 });
 
 test.run();

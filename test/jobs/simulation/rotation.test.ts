@@ -8,8 +8,8 @@ import type { ldaRotation } from '../../../src/models/topics/lda/program.ts';
 import type { AnyProgram } from '../../../src/engine/program/program.ts';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
 import { withFolder } from '../../helpers/command.ts';
-import { prngOf } from '../../helpers/lab.ts';
-import { libsvmOf, plantTopics } from '../../helpers/lda.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
+import { formatLibsvm, plantTopics } from '../../helpers/lda.ts';
 import { a9aJob, trainSimulated } from '../../helpers/simulate.ts';
 
 type Stratum = {
@@ -21,7 +21,7 @@ type Stratum = {
 
 /** Trains lda on three simulated hosts; returns the strata by pass, and the program's reports of the pass. */
 async function rotated(partitions: number) {
-  const known = plantTopics(prngOf(5), { topics: 6, documents: 400, length: 40 });
+  const known = plantTopics(createTestPrng(5), { topics: 6, documents: 400, length: 40 });
   const passes: { readonly strata: readonly Stratum[]; readonly drift: number }[] = [];
   let strata: Stratum[] = [];
   const change = (any: AnyProgram): AnyProgram => {
@@ -44,14 +44,14 @@ async function rotated(partitions: number) {
       },
       pull(ctx, partials) {
         const stratum = strata.at(-1);
-        if (stratum?.distance === 0) stratum.distance = distanceOf(ctx);
+        if (stratum?.distance === 0) stratum.distance = measureDistance(ctx);
         program.pull!(ctx, partials);
       },
     } satisfies typeof ldaRotation;
   };
   await withFolder(async (folder) => {
     const data = join(folder, 'train.svm');
-    writeFileSync(data, libsvmOf(known.documents));
+    writeFileSync(data, formatLibsvm(known.documents));
     const job = { model: 'lda', options: { topics: 6 }, data: [data], passes: 8, partitions };
     await trainSimulated(a9aJob(job), [1, 2, 1], noFaults, change, (event) => {
       if (event.kind !== 'progress' || event.values['drift'] === undefined) return;
@@ -65,7 +65,7 @@ async function rotated(partitions: number) {
 type Pulling = Parameters<NonNullable<typeof ldaRotation.pull>>[0];
 
 /** Distance between the totals of topics that each part ends with and the true ones. */
-function distanceOf({ arena, buffer, options: { topics }, partitions }: Pulling): number {
+function measureDistance({ arena, buffer, options: { topics }, partitions }: Pulling): number {
   const row = (name: string, index: number) => {
     const at = buffer(name) / 4 + index * topics;
     return Array.from(arena.i32.subarray(at, at + topics));

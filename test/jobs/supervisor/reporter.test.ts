@@ -1,7 +1,7 @@
-// Reports of a watched host about its threads, with a played mailbox, and their end.
+// Reports of a watched host about its threads, with a fake mailbox, and their end.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parse } from '../../../src/apps/cli/arguments/parse.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import type { MailboxReport } from '../../../src/engine/mailbox/actor.ts';
 import { createMemory, openArena } from '../../../src/engine/memory/arena.ts';
@@ -29,11 +29,11 @@ test('reporter: whom a worker waits for follows from where the other hosts are n
     rank: () => 0,
     kernelTimes: () => undefined,
     beganMs: 0,
-    askMailbox: () => {
-      const standing = { clocks: [4, otherClock], waitsFor: 1 };
-      return Promise.resolve<MailboxReport>({ links: [], tableBytes: [], standing });
+    queryMailbox: () => {
+      const clockStatus = { clocks: [4, otherClock], waitsFor: 1 };
+      return Promise.resolve<MailboxReport>({ links: [], tableBytes: [], clockStatus });
     },
-    tell: (status) => void told.push(status),
+    onStatus: (status) => void told.push(status),
   });
   const policy = { consistency: 'ssp', staleness: 1 } as const;
   const plan = { workers: threads, tables: [], policy, scheduled: false } as unknown as RunPlan;
@@ -42,18 +42,21 @@ test('reporter: whom a worker waits for follows from where the other hosts are n
   control.setActivity(0, 'waitingForClocks');
   control.setClock(1, 5);
   control.setActivity(1, 'pushing');
-  const whomAt = async (nowMs: number) => {
+  const readWaitTarget = async (nowMs: number) => {
     reporter.tick(nowMs);
     await new Promise(setImmediate);
     return told.at(-1)?.workers[0]?.waitsFor;
   };
-  assert.equal(await whomAt(1000), { rank: 1 }, 'the other host has done least');
+  assert.equal(await readWaitTarget(1000), { rank: 1 }, 'the other host has done least');
   otherClock = 6;
-  assert.equal(await whomAt(2000), { worker: 1 }, 'its own host has');
+  assert.equal(await readWaitTarget(2000), { worker: 1 }, 'its own host has');
 });
 
 test('reporter: ends when the training fails, without a last report', async () => {
-  const request = parse(['train', 'mlr', exampleData('digits.csv.gz'), '--lambda', '0'], trainable);
+  const request = parseCommandLine(
+    ['train', 'mlr', exampleData('digits.csv.gz'), '--lambda', '0'],
+    trainable,
+  );
   if (request.kind !== 'job' || request.job.command !== 'train')
     throw new Error('it is a training');
   const ends: boolean[] = [];

@@ -1,16 +1,16 @@
 // Cells of single rows have the same meaning as in a file: random ones are read by the kernels and in TypeScript.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openRows } from '../../../src/models/anywhere/rows.ts';
+import { createRowEncoder } from '../../../src/models/anywhere/rows.ts';
 import { createPrng, type Prng } from '../../../src/base/prng.ts';
-import { lineText } from '../../../src/data/open/tables/cells.ts';
-import type { CellForm, FeatureColumn, Schema } from '../../../src/engine/dataset/schema.ts';
-import { put, samplesOf, startHost } from '../../helpers/loading.ts';
+import { formatCsvRow } from '../../../src/data/convert/tables/cells.ts';
+import type { CellFormat, FeatureColumn, Schema } from '../../../src/engine/dataset/schema.ts';
+import { put, loadPlainSamples, startHost } from '../../helpers/loading.ts';
 
 const host = startHost(1);
 test.after(() => host.close());
 
-const forms: readonly (readonly ['number' | 'date', CellForm])[] = [
+const forms: readonly (readonly ['number' | 'date', CellFormat])[] = [
   ['number', { decimal: '.' }],
   ['number', { decimal: ',' }],
   ['number', { decimal: '.', unit: 'kg' }],
@@ -261,9 +261,13 @@ test('random cells are the same numbers in a row as in a file', async () => {
     features.map(({ name }) => name),
     ...cells.map((cell) => features.map(() => cell)),
   ];
-  const text = `${lines.map((line) => lineText(line)).join('\n')}\n`;
-  const { data } = await samplesOf(host, [put(host, text)], { labels: 'none', header: true, like });
-  const read = openRows(schema, like.columns);
+  const text = `${lines.map((line) => formatCsvRow(line)).join('\n')}\n`;
+  const { data } = await loadPlainSamples(host, [put(host, text)], {
+    labels: 'none',
+    header: true,
+    like,
+  });
+  const read = createRowEncoder(schema, like.columns);
   const wrong = cells.flatMap((cell, i) => {
     const own = read(Object.fromEntries(features.map(({ name }) => [name, cell])));
     const wanted = data[i]!.values;

@@ -21,7 +21,7 @@ import * as assert from 'uvu/assert';
 import { findBrowser, withBrowser } from '../../helpers/browser.ts';
 import { packageFolder } from '../../helpers/command.ts';
 import { all } from '../../helpers/long.ts';
-import { folderOf } from '../../helpers/manual-files.ts';
+import { createPageFolder } from '../../helpers/manual-files.ts';
 import { answerTo } from '../../helpers/transcript.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-worker-'));
@@ -53,19 +53,19 @@ test('examples/worker.js answers requests with a model', async () => {
     logLevel: 'error',
   });
   const worker = (await import(pathToFileURL(join(folder, 'bundle.mjs')).href)) as Worker;
-  const ask = async (body: string) => {
+  const post = async (body: string) => {
     const answer = await worker.default.fetch(
       new Request('http://worker/', { method: 'POST', body }),
     );
     return [answer.status, await answer.json()] as const;
   };
   const customer = { plan: 'free', months: 2, tickets: 3, last_login_days: 40 };
-  const [status, found] = await ask(JSON.stringify(customer));
+  const [status, found] = await post(JSON.stringify(customer));
   assert.is(status, 200);
   const { churned, probability } = found as { churned: string; probability: number };
   assert.is(churned, 'yes');
   assert.ok(probability > 0.5 && probability < 1, `${probability}`);
-  assert.equal((await ask('{ "plan": "free" }'))[0], 400);
+  assert.equal((await post('{ "plan": "free" }'))[0], 400);
 });
 
 const types = { '.html': 'text/html', '.js': 'text/javascript' } as const;
@@ -91,7 +91,7 @@ if (browser !== undefined) {
   test('the page of docs/reference/anywhere.md predicts in a browser', async () => {
     const text = readFileSync(join(packageFolder, 'docs/reference/anywhere.md'), 'utf8');
     const [, page = ''] = /```html\n([^]*?)```/.exec(text) ?? [];
-    process.chdir(folderOf(folder, { path: 'docs/reference/anywhere.md', text }, 'page'));
+    process.chdir(createPageFolder(folder, { path: 'docs/reference/anywhere.md', text }, 'page'));
     await answerTo('$ perpetuum train logistic customers.csv --label churned --out churn');
     cpSync(join(packageFolder, 'build/dist/anywhere.js'), 'anywhere.js');
     writeFileSync('index.html', `<!doctype html><title>churn</title><body>${page}</body>`);
@@ -99,8 +99,8 @@ if (browser !== undefined) {
       withBrowser(browser, async (tab) => {
         await tab.open(url, { width: 800, height: 600 });
         await tab.until("document.body.title !== ''");
-        assert.is((await tab.ask<string>('document.body.innerText')).trim(), 'yes');
-        const shares = (await tab.ask<string>('document.body.title')).split(',').map(Number);
+        assert.is((await tab.evaluate<string>('document.body.innerText')).trim(), 'yes');
+        const shares = (await tab.evaluate<string>('document.body.title')).split(',').map(Number);
         assert.ok(shares.length === 2 && shares[1]! > 0.5, shares.join());
       }),
     );
@@ -111,14 +111,14 @@ if (browser !== undefined) {
     cpSync(join(packageFolder, 'examples/browser.html'), 'index.html');
     await answerTo('$ perpetuum train logistic data/customers.csv --label churned --out churn');
     await served((url) =>
-      withBrowser(browser, async ({ open, ask, until, barriers, complaints }) => {
+      withBrowser(browser, async ({ open, evaluate, until, barriers, complaints }) => {
         await open(url, { width: 390, height: 700 });
         const said = "document.querySelector('output').textContent";
         await until(`${said} !== '…'`);
-        const share = async () => Number(/Leaves: (\d+) %/.exec(await ask<string>(said))?.[1]);
+        const share = async () => Number(/Leaves: (\d+) %/.exec(await evaluate<string>(said))?.[1]);
         const before = await share();
         assert.ok(before > 50 && before < 100, `${before} %`);
-        await ask(`(() => {
+        await evaluate(`(() => {
           const days = document.querySelector('[name=last_login_days]');
           days.value = '';
           days.dispatchEvent(new Event('input', { bubbles: true }));

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { allModels, openAny } from '../../../src/models/anywhere/all-models.ts';
 import type { RowModel } from '../../../src/models/anywhere/row-model.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { lineText, type Cell } from '../../../src/data/open/tables/cells.ts';
+import { formatCsvRow, type Cell } from '../../../src/data/convert/tables/cells.ts';
 import { packageFolder } from '../../helpers/command.ts';
 import { models } from '../../helpers/registry.ts';
 import { answerTo } from '../../helpers/transcript.ts';
@@ -26,7 +26,7 @@ const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
 const two = (n: number) => String(n).padStart(2, '0');
 
 /** A row of a table as people have them; `isNew`: it has cells that the training data had not. */
-function rowOf(isNew: boolean): Row {
+function drawRow(isNew: boolean): Row {
   const [size, age] = [random.uniform(), 18 + random.below(60)];
   const odd = <T extends Cell>(cell: T, ...others: readonly Cell[]) =>
     isNew && random.uniform() < 0.3 ? pick(others) : cell;
@@ -52,20 +52,20 @@ function rowOf(isNew: boolean): Row {
 const write = (name: string, rows: readonly Row[]) => {
   const names = Object.keys(rows[0]!);
   const lines = [names, ...rows.map((row) => names.map((column) => row[column]))];
-  writeFileSync(name, `${lines.map((cells) => lineText(cells)).join('\n')}\n`);
+  writeFileSync(name, `${lines.map((cells) => formatCsvRow(cells)).join('\n')}\n`);
   return rows;
 };
 write(
   'people.csv',
-  Array.from({ length: 60 }, () => rowOf(false)),
+  Array.from({ length: 60 }, () => drawRow(false)),
 );
 const later = write(
   'later.csv',
-  Array.from({ length: 40 }, () => rowOf(true)),
+  Array.from({ length: 40 }, () => drawRow(true)),
 );
 
 /** Counts, some of which are missing. */
-const countsOf = (gaps: number): Row => {
+const drawCounts = (gaps: number): Row => {
   const [a, b] = [random.below(9), random.below(9)];
   const cells = [a, a + b, 2 * b, a + 1, b + random.below(3), 3 * a].map((x) =>
     random.uniform() < gaps ? '' : x,
@@ -74,17 +74,17 @@ const countsOf = (gaps: number): Row => {
 };
 write(
   'counts.csv',
-  Array.from({ length: 40 }, () => countsOf(0)),
+  Array.from({ length: 40 }, () => drawCounts(0)),
 );
 write(
   'gaps.csv',
-  Array.from({ length: 40 }, () => countsOf(0.15)),
+  Array.from({ length: 40 }, () => drawCounts(0.15)),
 );
 const whole = write(
   'whole.csv',
-  Array.from({ length: 10 }, () => countsOf(0)),
+  Array.from({ length: 10 }, () => drawCounts(0)),
 );
-const holes = Array.from({ length: 3 }, () => ({ ...countsOf(0), c2: '' }));
+const holes = Array.from({ length: 3 }, () => ({ ...drawCounts(0), c2: '' }));
 
 const words = 'late parcel fine friendly broken great rude order again'.split(' ');
 const review = (): Row => {
@@ -106,7 +106,7 @@ async function trained(words: string): Promise<RowModel> {
   return openAny(card, readFileSync('model/weights.safetensors'));
 }
 
-type Asked = {
+type TestCase = {
   readonly file: string;
   readonly rows: readonly Row[];
   readonly shares?: true;
@@ -115,7 +115,7 @@ type Asked = {
 };
 
 /** Compares a model's predictions for rows with those of the command for their file. */
-async function compare(model: RowModel, asked: Asked): Promise<void> {
+async function compare(model: RowModel, asked: TestCase): Promise<void> {
   const { file, rows, shares, error = 2e-5 } = asked;
   const words = shares ? `${file} --probabilities` : file;
   const said = (await answerTo(`$ perpetuum predict model ${words}`)).split('\n');

@@ -14,12 +14,12 @@ const dist = join(packageFolder, 'build/dist');
 const customers = join(packageFolder, 'test/testdata/releases/8faefe0/customers');
 
 type Card = { readonly model: string; readonly facts: Readonly<Record<string, unknown>> };
-const cardOf = (name: string) =>
+const readCard = (name: string) =>
   JSON.parse(readFileSync(join(customers, name, 'model.json'), 'utf8')) as Card;
-const weightsOf = (name: string) => readFileSync(join(customers, name, 'weights.safetensors'));
+const readWeights = (name: string) => readFileSync(join(customers, name, 'weights.safetensors'));
 
 const row = { age: 33, city: 'Oslo', joined: '2021-03-04', vip: 1, paid: 80.5, member: true };
-const whole = { ...row, income: 3100 };
+const completeRow = { ...row, income: 3100 };
 
 /**
  * Bytes that a page may load, and a model that each file opens. More than half of the smallest file reads cells as
@@ -41,16 +41,19 @@ for (const [name, most, saved] of files) {
 
   test(`${name} runs where there is nothing but JavaScript and TextDecoder`, () => {
     const script = text.replace(/export\{([\w$]+) as open\};?/, 'globalThis.open=$1;');
-    const [card, weights] = [cardOf(saved), weightsOf(saved)];
+    const [card, weights] = [readCard(saved), readWeights(saved)];
     // Edge workers forbid `eval` and compile no WebAssembly.
     const codeGeneration = { strings: false, wasm: false };
-    const context = createContext({ TextDecoder, card, weights, whole }, { codeGeneration });
+    const context = createContext(
+      { TextDecoder, card, weights, whole: completeRow },
+      { codeGeneration },
+    );
     runInContext(
       `delete globalThis.WebAssembly; delete globalThis.SharedArrayBuffer; ${script}`,
       context,
     );
     const found = runInContext('open(card, weights).predict(whole)', context) as Prediction;
-    assert.is(found, openAny(card, weights).predict(whole));
+    assert.is(found, openAny(card, weights).predict(completeRow));
   });
 }
 
@@ -64,7 +67,7 @@ function refused(body: () => unknown): string {
 }
 
 test('a file that is no model, or is cut off, is ERR_CHECKPOINT', () => {
-  const [card, weights] = [cardOf('logistic'), weightsOf('logistic')];
+  const [card, weights] = [readCard('logistic'), readWeights('logistic')];
   const wrong: readonly (readonly [unknown, unknown, RegExp])[] = [
     [undefined, weights, /^ERR_CHECKPOINT the card must be what model.json/],
     [{}, weights, /^ERR_CHECKPOINT the card must be/],
@@ -74,9 +77,9 @@ test('a file that is no model, or is cut off, is ERR_CHECKPOINT', () => {
     [card, new TextEncoder().encode('<!doctype html>'), /^ERR_CHECKPOINT the weights: /],
     [card, weights.subarray(0, 40), /^ERR_CHECKPOINT the weights: header longer than file/],
     [card, weights.subarray(0, -4), /^ERR_CHECKPOINT the weights: tensor "\w+" must/],
-    [card, weightsOf('random-forest'), /^ERR_CHECKPOINT the card and the weights are not of one/],
-    [cardOf('random-forest'), weights, /^ERR_CHECKPOINT the card and the weights are not of one/],
-    [cardOf('dnn'), weights, /^ERR_CHECKPOINT the card and the weights are not of one/],
+    [card, readWeights('random-forest'), /^ERR_CHECKPOINT the card and the weights are not of one/],
+    [readCard('random-forest'), weights, /^ERR_CHECKPOINT the card and the weights are not of one/],
+    [readCard('dnn'), weights, /^ERR_CHECKPOINT the card and the weights are not of one/],
   ];
   for (const [given, bytes, words] of wrong) {
     assert.match(
@@ -87,23 +90,23 @@ test('a file that is no model, or is cut off, is ERR_CHECKPOINT', () => {
 });
 
 test('a model of a program of your own, and one with layers of your own, need the library', () => {
-  const [card, weights] = [cardOf('logistic'), weightsOf('logistic')];
+  const [card, weights] = [readCard('logistic'), readWeights('logistic')];
   const own = { ...card, facts: { ...card.facts, program: 'ridge.mjs' } };
   assert.match(
     refused(() => openAny(own, weights)),
     /^ERR_CONFIG .* use .* perpetuum predict/,
   );
-  const net = cardOf('dnn');
+  const net = readCard('dnn');
   const layers = { ...net, facts: { ...net.facts, layers: '4, own swish', kernels: 'data:,' } };
   assert.match(
-    refused(() => openAny(layers, weightsOf('dnn'))),
+    refused(() => openAny(layers, readWeights('dnn'))),
     /^ERR_CONFIG layers of your own/,
   );
 });
 
 test('a row that lacks a column is refused by its name', () => {
-  const model = openAny(cardOf('logistic'), weightsOf('logistic'));
-  assert.is(model.predict(whole), 'no');
+  const model = openAny(readCard('logistic'), readWeights('logistic'));
+  assert.is(model.predict(completeRow), 'no');
   assert.match(
     refused(() => model.predict(row)),
     /^ERR_CONFIG the row must have "income"/,
@@ -112,7 +115,7 @@ test('a row that lacks a column is refused by its name', () => {
     refused(() => model.probabilities([1, 2])),
     /^ERR_CONFIG the row must be an object, or a list of \d+ numbers, got \[ 1, 2 \]$/,
   );
-  const large = { ...whole, income: 1e39 };
+  const large = { ...completeRow, income: 1e39 };
   assert.match(
     refused(() => model.predict(large)),
     /^ERR_DATA row.income is beyond the range/,

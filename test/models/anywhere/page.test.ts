@@ -9,18 +9,18 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { openAny } from '../../../src/models/anywhere/all-models.ts';
 import {
-  answerNames,
-  csvOf,
-  lateIn,
+  predictionHeaders,
+  formatPredictionsCsv,
+  findLateDates,
   predictRow,
-  reasonsOf,
-  rowOf,
-  tableIn,
-  unknownIn,
+  findTopEffects,
+  toRowObject,
+  findTable,
+  findUnknownCategories,
 } from '../../../src/models/anywhere/page/predictions.ts';
-import { cellsOf, readLines } from '../../../src/models/anywhere/page/separated.ts';
+import { parseDelimited, readLines } from '../../../src/models/anywhere/page/read-table.ts';
 import type { Schema } from '../../../src/engine/dataset/schema.ts';
-import { workbookOf } from '../../helpers/archives.ts';
+import { createWorkbook } from '../../helpers/archives.ts';
 import { findBrowser, withBrowser } from '../../helpers/browser.ts';
 import { packageFolder, perpetuum } from '../../helpers/command.ts';
 import { all } from '../../helpers/long.ts';
@@ -39,33 +39,33 @@ test.after(() => {
 });
 
 test('page: cells with quotes, delimiters and line breaks', () => {
-  assert.equal(cellsOf('a,"b ""c"", d"\r\n"1\n2",\r\n\n3,4', ','), [
+  assert.equal(parseDelimited('a,"b ""c"", d"\r\n"1\n2",\r\n\n3,4', ','), [
     ['a', 'b "c", d'],
     ['1\n2', ''],
     ['3', '4'],
   ]);
-  assert.equal(cellsOf('a;"no end', ';'), [['a', 'no end']]);
+  assert.equal(parseDelimited('a;"no end', ';'), [['a', 'no end']]);
 });
 
 const columns = ['plan', 'months'];
-const bytesOf = (text: string, encoding: BufferEncoding = 'utf8') =>
+const toBytes = (text: string, encoding: BufferEncoding = 'utf8') =>
   new Uint8Array(Buffer.from(text, encoding));
 const cell = (text: string) => `<c t="inlineStr"><is><t>${text}</t></is></c>`;
 const files: Readonly<Record<string, Uint8Array>> = {
-  'a text that begins like a workbook': bytesOf('PK 7\n\nplan;months\nfrée;2\n'),
-  'semicolons, with a title': bytesOf('Our customers\n\nplan;months\nfrée;2\n'),
-  'UTF-16 with tabs': bytesOf('\ufeffplan\tmonths\nfrée\t2\n', 'utf16le'),
-  'UTF-16, big-endian': bytesOf('\ufeffplan\tmonths\nfrée\t2\n', 'utf16le').map(
+  'a text that begins like a workbook': toBytes('PK 7\n\nplan;months\nfrée;2\n'),
+  'semicolons, with a title': toBytes('Our customers\n\nplan;months\nfrée;2\n'),
+  'UTF-16 with tabs': toBytes('\ufeffplan\tmonths\nfrée\t2\n', 'utf16le'),
+  'UTF-16, big-endian': toBytes('\ufeffplan\tmonths\nfrée\t2\n', 'utf16le').map(
     (_, at, all) => all[at ^ 1]!,
   ),
-  'the code page of Windows': bytesOf('plan,months\r\nfrée,2\r\n', 'latin1'),
-  'the Macintosh': bytesOf('plan,months\rfrée,2\r'),
-  'other capitals and signs': bytesOf('PLAN,Months \nfrée,2\n'),
-  JSON: bytesOf('[{"plan": "frée", "months": 2}]'),
+  'the code page of Windows': toBytes('plan,months\r\nfrée,2\r\n', 'latin1'),
+  'the Macintosh': toBytes('plan,months\rfrée,2\r'),
+  'other capitals and signs': toBytes('PLAN,Months \nfrée,2\n'),
+  JSON: toBytes('[{"plan": "frée", "months": 2}]'),
   gzip: gzipSync('plan,months\nfrée,2\n'),
-  'JSON lines': bytesOf('{"plan": "frée", "months": 2}\n'),
-  'an answer of a web service': bytesOf('{"count": 1, "rows": [{"plan": "frée", "months": 2}]}'),
-  'a workbook': workbookOf({
+  'JSON lines': toBytes('{"plan": "frée", "months": 2}\n'),
+  'an answer of a web service': toBytes('{"count": 1, "rows": [{"plan": "frée", "months": 2}]}'),
+  'a workbook': createWorkbook({
     Sheet: [
       `<row>${cell('plan')}${cell('months')}</row>`,
       `<row>${cell('frée')}<c><v>2</v></c></row>`,
@@ -74,7 +74,7 @@ const files: Readonly<Record<string, Uint8Array>> = {
 };
 for (const [name, bytes] of Object.entries(files)) {
   test(`page: a table in ${name}`, async () => {
-    const table = tableIn(await readLines({ name: 'table', bytes }, new Set(columns)), columns);
+    const table = findTable(await readLines({ name: 'table', bytes }, new Set(columns)), columns);
     assert.equal(table, { names: columns, rows: [['frée', '2']] });
   });
 }
@@ -82,30 +82,31 @@ for (const [name, bytes] of Object.entries(files)) {
 test('page: totals below a table are no rows', () => {
   const rows = Array.from({ length: 5 }, (_, i) => ['free', `${i + 1}`]);
   const lines = [columns, ...rows, ['Summe', '15']];
-  assert.equal(tableIn(lines, columns).rows, rows);
+  assert.equal(findTable(lines, columns).rows, rows);
 });
 
 test('page: a table that lacks a column is refused', () => {
-  const wrong = () => tableIn([['plan', 'age']], columns);
+  const wrong = () => findTable([['plan', 'age']], columns);
   assert.throws(wrong, /lacks the column "months"\. It has "plan", "age"/);
 });
 
-test('page: categories that the model does not know are told', () => {
+test('page: categories that the model does not know are reported', () => {
   const { facts } = JSON.parse(readFileSync('churn/model.json', 'utf8')) as {
     facts: { schema: Schema };
   };
   const rows = ['free', 'FREE', 'FREE', '', 'gold'].map((plan) => [plan]);
-  assert.equal(unknownIn({ names: ['plan'], rows }, facts.schema), [
+  assert.equal(findUnknownCategories({ names: ['plan'], rows }, facts.schema), [
     { column: 'plan', cell: 'FREE', rows: 2 },
     { column: 'plan', cell: 'gold', rows: 1 },
   ]);
 });
 
-test('page: dates that the model does not know yet are told', () => {
+test('page: dates that the model does not know yet are reported', () => {
   const feature = { kind: 'date', name: 'last order', at: 0, to: 0, last: 20_361 } as const;
   const facts = { named: true, fields: 1, features: [feature], leftOut: [], label: null } as const;
   const schema = { ...facts, decimal: ',', dayFirst: true } as const;
-  const late = (cell: string) => lateIn({ names: ['last order'], rows: [[''], [cell]] }, schema);
+  const late = (cell: string) =>
+    findLateDates({ names: ['last order'], rows: [[''], [cell]] }, schema);
   assert.equal(late('30.09.2025'), []);
   assert.equal(late('01.10.2025'), [{ column: 'last order', last: '2025-09-30' }]);
 });
@@ -117,33 +118,36 @@ test('page: predictions, what decided them, and a file for spreadsheets', () => 
     names: ['=id', 'plan', 'months', 'tickets', 'last_login_days'],
     rows: [['=1+1', 'free', '2', '3', '40']],
   };
-  const row = rowOf(table, table.rows[0]!);
+  const row = toRowObject(table, table.rows[0]!);
   const asked = { model, wanted: 1 };
   const said = predictRow(asked, row);
   assert.is(said.text, 'yes');
-  const [first] = reasonsOf(asked, row, table.names);
+  const [first] = findTopEffects(asked, row, table.names);
   assert.is(first?.column, 'last_login_days');
   const without = model.probabilities({ ...row, last_login_days: null })[1]!;
-  assert.ok(Math.abs(first!.effect - (said.chance! - without)) < 1e-9);
-  const heads = answerNames(table, asked, 'churned');
-  const how = { heads, order: [0], decimal: ['.', '.'] } as const;
-  const [head, line] = csvOf(table, [said], how).split('\r\n');
+  assert.ok(Math.abs(first!.effect - (said.probability! - without)) < 1e-9);
+  const headers = predictionHeaders(table, asked, 'churned');
+  const how = { headers, order: [0], decimal: ['.', '.'] } as const;
+  const [head, line] = formatPredictionsCsv(table, [said], how).split('\r\n');
   assert.is(head, "'=id,plan,months,tickets,last_login_days,churned,chance of yes");
   assert.match(line ?? '', /^'=1\+1,free,2,3,40,yes,0\.\d+$/);
   const cells = {
     names: ['plz', 'price', 'from', 'note'],
     rows: [['01067', '2.5', '1.2.24', 'a;b']],
   };
-  const german = csvOf(cells, [said], { ...how, decimal: ['.', ','] }).split('\r\n');
+  const german = formatPredictionsCsv(cells, [said], { ...how, decimal: ['.', ','] }).split('\r\n');
   assert.match(german[1]!, /^01067;2,5;1\.2\.24;"a;b";yes;0,\d+$/);
-  assert.is(predictRow(asked, { plan: 'free' }).isWrong, true);
+  assert.is(predictRow(asked, { plan: 'free' }).isError, true);
   // The chance is that of the class that one asks about, whatever is predicted.
   const loyal = { ...row, months: '50', last_login_days: '1', tickets: '0' };
   assert.is(predictRow(asked, loyal).text, 'no');
-  assert.is(predictRow(asked, loyal).chance, model.probabilities(loyal)[1]);
-  assert.is(predictRow({ model, wanted: -1 }, loyal).chance, model.probabilities(loyal)[0]);
+  assert.is(predictRow(asked, loyal).probability, model.probabilities(loyal)[1]);
+  assert.is(predictRow({ model, wanted: -1 }, loyal).probability, model.probabilities(loyal)[0]);
   const known = { ...table, names: [...table.names, 'churned'] };
-  assert.equal(answerNames(known, asked, 'churned'), ['churned (predicted)', 'chance of yes']);
+  assert.equal(predictionHeaders(known, asked, 'churned'), [
+    'churned (predicted)',
+    'chance of yes',
+  ]);
 });
 
 test('page: the ends of an interval are saved beside the prediction', async () => {
@@ -154,13 +158,13 @@ test('page: the ends of an interval are saved beside the prediction', async () =
     names: ['plan', 'tickets', 'last_login_days', 'churned'],
     rows: [['free', '3', '40', 'yes']],
   };
-  const said = predictRow(asked, rowOf(table, table.rows[0]!));
+  const said = predictRow(asked, toRowObject(table, table.rows[0]!));
   const how = {
-    heads: answerNames(table, asked, 'months'),
+    headers: predictionHeaders(table, asked, 'months'),
     order: [0],
     decimal: ['.', '.'],
   } as const;
-  const [head = '', line = ''] = csvOf(table, [said], how).split('\r\n');
+  const [head = '', line = ''] = formatPredictionsCsv(table, [said], how).split('\r\n');
   assert.match(head, /,months,months low,months high$/);
   const [value = 0, low = 0, high = 0] = line.replaceAll("'", '').split(',').slice(-3).map(Number);
   assert.ok(low < value && value < high, line);
@@ -208,26 +212,26 @@ if (browser !== undefined) {
     writeFileSync('rows.txt', '');
     await withBrowser(
       browser,
-      async ({ open: show, ask, until, barriers, requests, complaints }) => {
+      async ({ open: show, evaluate, until, barriers, requests, complaints }) => {
         await show(pathToFileURL(join(folder, 'churn.html')).href, { width: 390, height: 800 });
         const rows =
           'plan\\tmonths\\ttickets\\tlast_login_days\\nfree\\t2\\t3\\t40\\npro\\t50\\t0\\t1';
-        await ask(`(() => {
+        await evaluate(`(() => {
         const clipboardData = new DataTransfer();
         clipboardData.setData('text', '${rows}');
         document.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
       })()`);
         await until("document.querySelectorAll('tbody tr').length === 2");
         assert.match(
-          await ask<string>("document.getElementById('said').textContent"),
+          await evaluate<string>("document.getElementById('said').textContent"),
           /^2 rows: 1 /,
         );
         const plans = () =>
-          ask<string[]>(
+          evaluate<string[]>(
             `[...document.querySelectorAll('tbody tr')].map((row) => row.cells[4].textContent)`,
           );
         const press = (name: string) =>
-          ask(
+          evaluate(
             `[...document.querySelectorAll('th button')].find((one) => one.textContent === '${name}').click()`,
           );
         assert.equal(await plans(), ['free', 'pro'], 'the likeliest to leave is first');

@@ -27,7 +27,7 @@ type Card = {
 };
 
 /** The pixels of each image: a header has how many there are, and their height and width. */
-function imagesOf(file: Buffer): readonly Uint8Array[] {
+function readImages(file: Buffer): readonly Uint8Array[] {
   const [count, pixels] = [file.readUInt32BE(4), file.readUInt32BE(8) * file.readUInt32BE(12)];
   return Array.from({ length: count }, (_, i) =>
     file.subarray(16 + i * pixels).subarray(0, pixels),
@@ -46,8 +46,8 @@ function sparseRow(
 }
 
 /** Rows of a table by the names of its columns; lists of numbers where the model knows no names. */
-function rowsOf(path: string, { model, facts }: Card): readonly object[] {
-  if (path.endsWith('.idx')) return imagesOf(readFileSync(path));
+function readRows(path: string, { model, facts }: Card): readonly object[] {
+  if (path.endsWith('.idx')) return readImages(readFileSync(path));
   const lines = readFileSync(path, 'utf8').trimEnd().split('\n');
   if (path.endsWith('.svm')) return lines.map((line) => sparseRow(line, facts));
   const delimiter = lines[0]!.includes(';') ? ';' : ',';
@@ -98,10 +98,14 @@ async function inPackage(card: Card, weights: Buffer): Promise<ReturnType<typeof
 }
 
 /** The cells of a line of predictions: of several targets side by side, with the ends of an interval or the probabilities. */
-function cellsOf(model: ReturnType<typeof openAny>, row: object, shares: boolean): Prediction[] {
+function predictCells(
+  model: ReturnType<typeof openAny>,
+  row: object,
+  shares: boolean,
+): Prediction[] {
   const { targets } = model;
   if (targets !== undefined) {
-    return Object.values(targets).flatMap((own) => cellsOf(own as typeof model, row, shares));
+    return Object.values(targets).flatMap((own) => predictCells(own as typeof model, row, shares));
   }
   if (model.interval !== undefined) return Object.values(model.interval(row));
   const likely = shares && model.classes.length > 0 ? model.probabilities(row) : [];
@@ -126,13 +130,13 @@ for (const folder of folders) {
       const weights = readFileSync(join(folder, name, 'weights.safetensors'));
       const model = openAny(card, weights);
       const packaged = await inPackage(card, weights);
-      const rows = rowsOf(join(folder, file), card);
+      const rows = readRows(join(folder, file), card);
       const isHeaded = shares !== undefined || model.targets !== undefined;
       const lines = exchange.answer.split('\n').slice(isHeaded ? 1 : 0);
       assert.is(rows.length, lines.length);
       rows.forEach((row, i) => {
         assert.equal(packaged.predict(row), model.predict(row));
-        const found = cellsOf(model, row, shares !== undefined);
+        const found = predictCells(model, row, shares !== undefined);
         const wanted = lines[i]!.split(typeof found[0] === 'number' ? /\s/ : '\t');
         const same =
           found.length === wanted.length && found.every((one, k) => isSame(one, wanted[k]!));
@@ -146,7 +150,7 @@ test('the first document of a file, as counts of words', () => {
   const folder = join(releases, '1e4a981/lda-counts');
   const card = JSON.parse(readFileSync(join(folder, 'model/model.json'), 'utf8')) as Card;
   const model = openAny(card, readFileSync(join(folder, 'model/weights.safetensors')));
-  const [first = []] = rowsOf(join(folder, 'data.svm'), card);
+  const [first = []] = readRows(join(folder, 'data.svm'), card);
   const said = readTranscript(readFileSync(join(folder, 'commands.txt'), 'utf8'));
   const shares = said.find(({ asked: words }) => words.endsWith('--probabilities'));
   const wanted = shares?.answer.split('\n')[1]?.split('\t') ?? [];

@@ -13,7 +13,7 @@ import { packageFolder } from '../../helpers/command.ts';
 
 const stored = join(packageFolder, 'test/testdata/scikit-learn');
 
-type Said = {
+type SklearnOutput = {
   readonly rows: readonly object[];
   /** Rows with missing cells, for the tree that takes them. */
   readonly gaps: readonly object[];
@@ -24,7 +24,7 @@ type Said = {
 };
 
 function checkModels(folder: string): void {
-  const said = JSON.parse(readFileSync(join(folder, 'said.json'), 'utf8')) as Said;
+  const said = JSON.parse(readFileSync(join(folder, 'said.json'), 'utf8')) as SklearnOutput;
   assert.is(Object.keys(said.predictions).length, 17);
   assert.is(Object.keys(said.refused).length, 6);
   for (const [name, want] of Object.entries(said.predictions)) {

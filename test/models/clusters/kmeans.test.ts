@@ -18,7 +18,7 @@ test.after(async () => {
 });
 
 /** `groups` groups of rows around points that lie `apart`, far from 0. */
-function rowsOf(count: number, groups: number, apart: number, offset = 0): number[][] {
+function drawRows(count: number, groups: number, apart: number, offset = 0): number[][] {
   const prng = createPrng(count + groups);
   const centres = Array.from({ length: groups }, () => [0, 0, 0].map(() => prng.uniform() * apart));
   return Array.from({ length: count }, (_, i) =>
@@ -58,14 +58,14 @@ async function checkFixedPoint(X: readonly (readonly number[])[], options: Kmean
 }
 
 test('rows are with their nearest centre, which is their mean; the inertia is theirs', async () => {
-  await checkFixedPoint(rowsOf(900, 9, 20), { clusters: 9 });
-  await checkFixedPoint(rowsOf(900, 5, 3), { clusters: 17, seeding: 'kmeans++' });
-  await checkFixedPoint(rowsOf(50, 3, 5), { clusters: 1 });
-  await checkFixedPoint(rowsOf(12, 3, 5), { clusters: 12 });
+  await checkFixedPoint(drawRows(900, 9, 20), { clusters: 9 });
+  await checkFixedPoint(drawRows(900, 5, 3), { clusters: 17, seeding: 'kmeans++' });
+  await checkFixedPoint(drawRows(50, 3, 5), { clusters: 1 });
+  await checkFixedPoint(drawRows(12, 3, 5), { clusters: 12 });
 });
 
 test('data far from 0 keeps its clusters', async () => {
-  const model = await checkFixedPoint(rowsOf(600, 6, 30, 2000), { clusters: 6, restarts: 5 });
+  const model = await checkFixedPoint(drawRows(600, 6, 30, 2000), { clusters: 6, restarts: 5 });
   assert.ok(model.summary.objective < 600 * 3 * 0.4, `${model.summary.objective}`);
 });
 
@@ -102,10 +102,10 @@ test('bytes, floats and sparse rows have one result', async () => {
 });
 
 test('groups that lie apart are found by the first seeds; restarts never lose', async () => {
-  const X = rowsOf(1200, 12, 200);
+  const X = drawRows(1200, 12, 200);
   const one = await new Kmeans({ clusters: 12, threads: 2 }).fit(X);
   assert.ok(one.summary.objective < 1200 * 3 * 0.4, `${one.summary.objective}`);
-  const near = rowsOf(900, 30, 4);
+  const near = drawRows(900, 30, 4);
   const many = { clusters: 30, threads: 2 };
   const [first, best] = [
     await new Kmeans(many).fit(near),
@@ -115,16 +115,16 @@ test('groups that lie apart are found by the first seeds; restarts never lose', 
 });
 
 test('weights of rows are not taken for their number', async () => {
-  const rows = rowsOf(60, 2, 20).map(([x, y], i) => ({ x, y, w: 0.1 + (i % 7) / 10 }));
+  const rows = drawRows(60, 2, 20).map(([x, y], i) => ({ x, y, w: 0.1 + (i % 7) / 10 }));
   const model = await new Kmeans({ threads: 1, clusters: 2, weights: 'w' }).fit(rows);
-  const rowsIn = async (X?: typeof rows) =>
+  const countClusterRows = async (X?: typeof rows) =>
     (await model.explain(X)).clusters!.map(({ rows: count }) => count);
-  assert.equal(await rowsIn(), [undefined, undefined]);
-  assert.equal(await rowsIn(rows), [30, 30]);
+  assert.equal(await countClusterRows(), [undefined, undefined]);
+  assert.equal(await countClusterRows(rows), [30, 30]);
 });
 
 longTest('after batches of rows the inertia is near that of whole passes', async () => {
-  const X = rowsOf(2000, 8, 20);
+  const X = drawRows(2000, 8, 20);
   const options = { clusters: 8, threads: 2 };
   const whole = await new Kmeans(options).fit(X);
   const batches = await new Kmeans({ ...options, batchSize: 100 }).fit(X);
@@ -151,11 +151,11 @@ test('standardized, a column of large numbers counts as much as another', async 
 
 longTest('auto finds the number of groups, on threads and hosts', async () => {
   for (const groups of [3, 18]) {
-    const X = rowsOf(300, groups, 60);
+    const X = drawRows(300, groups, 60);
     const model = await new Kmeans({ clusters: 'auto' }).fit(X);
     assert.is(model.centres.length / 3, groups);
   }
-  const csv = rowsOf(60, 5, 60).map((row) => `${row.join(',')}\n`);
+  const csv = drawRows(60, 5, 60).map((row) => `${row.join(',')}\n`);
   writeFileSync(join(folder, 'auto.csv'), csv.join(''));
   const fit = { data: join(folder, 'auto.csv'), options: { clusters: 'auto' } };
   const found = [];
@@ -164,15 +164,15 @@ longTest('auto finds the number of groups, on threads and hosts', async () => {
 });
 
 test('a run begins at the centres of a file, whatever the order of its columns', async () => {
-  const rows = rowsOf(300, 3, 9).map(([x = 0, y = 0]) => ({ x, y }));
-  const firstOf = (ids: readonly number[]) => ids.map((i) => rows[i]!);
+  const rows = drawRows(300, 3, 9).map(([x = 0, y = 0]) => ({ x, y }));
+  const pickRows = (ids: readonly number[]) => ids.map((i) => rows[i]!);
   const write = (names: readonly ('x' | 'y')[], centres: typeof rows) => {
     const lines = centres.map((row) => names.map((name) => row[name]).join(','));
     const path = join(folder, `centres-${names.join('')}.csv`);
     writeFileSync(path, `${names.join(',')}\n${lines.join('\n')}\n`);
     return path;
   };
-  const some = firstOf([0, 3, 6, 9]);
+  const some = pickRows([0, 3, 6, 9]);
   const [ordered, turned] = [write(['x', 'y'], some), write(['y', 'x'], some)];
   const once = await new Kmeans({ centers: ordered, passes: 1 }).fit(rows);
   const near = (row: (typeof rows)[0]) => {
@@ -185,7 +185,7 @@ test('a run begins at the centres of a file, whatever the order of its columns',
 });
 
 test('rows as objects, without a label; saved, loaded, and refused', async () => {
-  const rows = rowsOf(90, 3, 50).map(([x, y], i) => ({
+  const rows = drawRows(90, 3, 50).map(([x, y], i) => ({
     x: i % 10 ? x : null,
     y,
     kind: 'abc'[i % 3],

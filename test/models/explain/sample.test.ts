@@ -1,20 +1,24 @@
 // Rows whose cells are changed for an explanation.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { cellsAt, sampleRows, whileShuffled } from '../../../src/models/explain/sample.ts';
+import {
+  readDenseColumn,
+  sampleDenseRows,
+  withShuffledColumns,
+} from '../../../src/models/explain/sample.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { placeSamples, sessionOf } from '../../helpers/models.ts';
+import { placeSamples, createTestSession } from '../../helpers/models.ts';
 
 test('shuffled cells are restored, also after a failure', () =>
   withHost(1, async (host) => {
     const values = Array.from({ length: 30 }, (_, i) => [i, 100 + i]);
     const plain = { values, targets: values.map(() => 0), columns: 2, classes: 1, scale: 1 };
     const data = placeSamples(host.arena, { storage: 'f32', ...plain });
-    const sample = sampleRows(sessionOf(host), data, 30);
-    const read = () => Array.from(cellsAt(host.arena, sample, 1));
+    const sample = sampleDenseRows(createTestSession(host), data, 30);
+    const read = () => Array.from(readDenseColumn(host.arena, sample, 1));
     const before = read();
     const shuffled = { columns: [1], times: 2 };
-    const failed = await whileShuffled(host.arena, sample, shuffled, () => {
+    const failed = await withShuffledColumns(host.arena, sample, shuffled, () => {
       assert.not.equal(read(), before);
       return Promise.reject(new Error('it was ended'));
     }).catch((error: Error) => error.message);

@@ -1,4 +1,4 @@
-// Learned distances: the objective is that of the formula in float64, rows find their like better, and pairs may be given.
+// Learned distances: the objective is that of the formula in float64, rows find similar ones better, and pairs may be given.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { evaluateModel } from '../../../src/models/core/evaluate.ts';
 import { dml } from '../../../src/models/factors/dml/model.ts';
 import { drawPairs } from '../../../src/models/factors/dml/pairs.ts';
 import { noData, withHost } from '../../helpers/hosts.ts';
-import { placeSamples, sessionOf } from '../../helpers/models.ts';
+import { placeSamples, createTestSession } from '../../helpers/models.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-dml-'));
 test.after(async () => {
@@ -117,7 +117,7 @@ test('pairs between classes are drawn soon where nearly all rows are of one clas
     const values = targets.map(() => []);
     const plain = { storage: 'f32', values, targets, columns: 0, classes: 2, scale: 1 } as const;
     const data = placeSamples(host.arena, plain);
-    const { far } = drawPairs(sessionOf(host), data, { count: 5000, seed: 1 });
+    const { far } = drawPairs(createTestSession(host), data, { count: 5000, seed: 1 });
     const drawn = host.arena.i32.subarray(far.at / 4, far.at / 4 + far.count * (1 + far.choices));
     for (let at = 0; at < drawn.length; at += 1 + far.choices) {
       const [first = -1, ...others] = drawn.subarray(at, at + 1 + far.choices);
@@ -134,7 +134,10 @@ test('an evaluation compares distances alone, and maps no rows for a report', ()
       evaluate: () => Promise.resolve({ accuracy: 1 }),
     };
     const trained = { model: 'dml', facts: { rank: 1 }, tensors: [] };
-    const found = await evaluateModel(sessionOf(host), compared, trained, { ...noData, rows: 1 });
+    const found = await evaluateModel(createTestSession(host), compared, trained, {
+      ...noData,
+      rows: 1,
+    });
     assert.equal(found, { metrics: { accuracy: 1 } });
   }));
 

@@ -5,7 +5,7 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { Mf, type Rating } from '../../../src/index.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { fit } from '../../helpers/mf.ts';
-import { tensorOf } from '../../helpers/models.ts';
+import { readTensor } from '../../helpers/models.ts';
 import type { Triple } from '../../oracle/factorization.ts';
 import { choiceScores } from '../../oracle/choices.ts';
 
@@ -83,7 +83,7 @@ test('choices: the scores of a float64 solution, on any number of threads', asyn
     await withHost(threads, async (host) => {
       const { hash } = await fit(host, { train: triples }, { rank: 3 }, {}, (_, trained) => {
         const [p, q] = ['userChoices', 'itemChoices'].map((name) =>
-          tensorOf(host, { trained }, name),
+          readTensor(host, { trained }, name),
         );
         for (let user = 0; user < shape.users; user++) {
           for (let item = 0; item < shape.items; item++) {

@@ -1,21 +1,21 @@
 // mf of implicit feedback against the dense form in float64, and the recommendations for its users.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { rankedUsers } from '../../../src/models/factors/mf/ranking.ts';
+import { rankedUserLimit } from '../../../src/models/factors/mf/ranking.ts';
 import type { TrainedModel } from '../../../src/models/core/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { Mf } from '../../../src/apps/api/mf.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
-import { close, fit, neverUp } from '../../helpers/mf.ts';
-import { tensorOf } from '../../helpers/models.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
+import { close, fit, assertNonIncreasing } from '../../helpers/mf.ts';
+import { readTensor } from '../../helpers/models.ts';
 import { predicted, type Factors, type Triple } from '../../oracle/factorization.ts';
 import { implicitMinimum, implicitObjective } from '../../oracle/implicit.ts';
 import { longTest } from '../../helpers/long.ts';
 
 test('mf --implicit: objective and minimum of the dense form in float64', async () => {
   await withHost(2, async (host) => {
-    const prng = prngOf(5);
+    const prng = createTestPrng(5);
     const known = { users: 40, items: 25 };
     const train: Triple[] = [];
     for (let u = 0; u < known.users; u++) {
@@ -36,7 +36,7 @@ test('mf --implicit: objective and minimum of the dense form in float64', async 
       const { outcome, factors, objectives } = fitted;
       assert.is(factors.userBias.length, 0, 'no biases');
       close(outcome.objective, implicitObjective(shape, train, factors), 1e-5, 'objective');
-      neverUp(objectives, `rank ${rank}`);
+      assertNonIncreasing(objectives, `rank ${rank}`);
       const start = Float64Array.from({ length: 25 * rank }, () => prng.uniform() - 0.5);
       const best = implicitMinimum(shape, train, start);
       assert.ok(outcome.objective <= best * (1 + 2e-3), `${outcome.objective}, want ${best}`);
@@ -46,7 +46,7 @@ test('mf --implicit: objective and minimum of the dense form in float64', async 
 
 longTest('mf: recommended items are compared with liked ones, beside popular items', async () => {
   const known = { users: 60, items: 30 };
-  const prng = prngOf(9);
+  const prng = createTestPrng(9);
   // Users like the items of their own third; a tenth of that is held back.
   const train: Triple[] = [];
   const held: Triple[] = [];
@@ -70,13 +70,13 @@ longTest('mf: recommended items are compared with liked ones, beside popular ite
           { train, held, known },
           options,
           {},
-          (_, trained) => Promise.resolve(choicesIn(host, trained)),
+          (_, trained) => Promise.resolve(readChoiceFactors(host, trained)),
         );
         const { metrics } = outcome;
         const names = ['ndcg10', 'precision10', 'recall10'];
         const popular = ['popularNdcg10', 'popularPrecision10', 'popularRecall10'];
         const shown = (list: readonly string[]) => list.map((name) => metrics[name]!.toFixed(9));
-        const liked = likedIn(held, implicit ? 1e-9 : meanOf(train));
+        const liked = filterLiked(held, implicit ? 1e-9 : meanRating(train));
         const score = (user: number, item: number) =>
           predicted({ ...factors, ...judged, mean: 0 }, user, item);
         assert.equal(shown(names), offered(known, { train, liked, score }));
@@ -93,11 +93,11 @@ longTest('mf: recommended items are compared with liked ones, beside popular ite
 
 test('mf: with many items, recommendations for fewer users are compared', () => {
   assert.equal(
-    [1000, 100_000, 500_000, 3_000_000].map((items) => rankedUsers(items, false)),
+    [1000, 100_000, 500_000, 3_000_000].map((items) => rankedUserLimit(items, false)),
     [10_000, 10_000, 2000, 1000],
   );
   assert.equal(
-    [1000, 2_000_000].map((items) => rankedUsers(items, true)),
+    [1000, 2_000_000].map((items) => rankedUserLimit(items, true)),
     [1_000_000, 1000],
   );
 });
@@ -115,12 +115,12 @@ test('Mf: pairs without ratings are purchases, as objects and as arrays', async 
 });
 
 test('mf --implicit: few items have few factors by default, and a warm start those of its model', async () => {
-  const prng = prngOf(3);
+  const prng = createTestPrng(3);
   const cells = (users: number, items: number) =>
     Array.from({ length: 6 * users }, (_, i): Triple => [i % users, prng.below(items), 1]);
   const options = { solver: 'als', implicit: true };
   await withHost(1, async (host) => {
-    const rankOf = async (items: number, more: object = {}, ask: object = {}) => {
+    const chooseRank = async (items: number, more: object = {}, ask: object = {}) => {
       const known = { users: 50, items };
       const { outcome } = await fit(
         host,
@@ -131,28 +131,28 @@ test('mf --implicit: few items have few factors by default, and a warm start tho
       return outcome.trained;
     };
     const ranks: unknown[] = [];
-    for (const items of [20, 600, 9000]) ranks.push((await rankOf(items)).facts['rank']);
+    for (const items of [20, 600, 9000]) ranks.push((await chooseRank(items)).facts['rank']);
     assert.equal(ranks, [4, 8, 32]);
-    const first = await rankOf(20, { rank: 5 });
-    assert.is((await rankOf(20, {}, { from: first })).facts['rank'], 5);
+    const first = await chooseRank(20, { rank: 5 });
+    assert.is((await chooseRank(20, {}, { from: first })).facts['rank'], 5);
   });
 });
 
 /** The factors that rank, where they are not those of ratings. */
-function choicesIn(host: Host, trained: TrainedModel): Partial<Factors> {
+function readChoiceFactors(host: Host, trained: TrainedModel): Partial<Factors> {
   const choices = trained.facts['choices'] as { readonly rank: number } | undefined;
   if (choices === undefined) return {};
   const [users, items] = ['userChoices', 'itemChoices'].map((name) =>
-    tensorOf(host, { trained }, name),
+    readTensor(host, { trained }, name),
   );
   const none = new Float32Array(0);
   return { rank: choices.rank, users: users!, items: items!, userBias: none, itemBias: none };
 }
 
-const meanOf = (ratings: readonly Triple[]) =>
+const meanRating = (ratings: readonly Triple[]) =>
   ratings.reduce((sum, [, , rating]) => sum + rating, 0) / ratings.length;
 
-const likedIn = (held: readonly Triple[], least: number) =>
+const filterLiked = (held: readonly Triple[], least: number) =>
   held.filter(([, item, rating]) => item >= 0 && rating >= least);
 
 /** NDCG, precision and recall of the first ten, computed independently. */

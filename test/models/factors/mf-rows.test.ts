@@ -4,10 +4,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Ratings } from '../../../src/engine/dataset/dataset.ts';
 import { Mf } from '../../../src/index.ts';
-import { noisePenalty, penaltyOf } from '../../../src/models/factors/mf/rows/penalty.ts';
+import { noisePenalty, penaltyForPass } from '../../../src/models/factors/mf/rows/penalty.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
-import { close, fit, neverUp, plant } from '../../helpers/mf.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
+import { close, fit, assertNonIncreasing, plant } from '../../helpers/mf.ts';
 import {
   alternatingLeastSquares,
   objective,
@@ -43,7 +43,7 @@ for (const solver of some(solvers, 1)) {
           close(metrics['rmse'], rmse(factors, ratings.held), 1e-6, `${label}: rmse`);
           assert.is(objectives.length, 12);
           close(objectives.at(-1), outcome.objective, 1e-5, `${label}: the last pass`);
-          neverUp(objectives, label);
+          assertNonIncreasing(objectives, label);
         }
       }
     });
@@ -68,7 +68,11 @@ for (const solver of some(solvers, 1)) {
         const options = { solver, rank, lambda, subspace, bias: false };
         const ask = { passes: 600, tolerance: 1e-8 };
         const { outcome } = await fit(host, { train, known }, options, ask);
-        const best = alternatingLeastSquares(train, { ...known, rank, lambda }, prngOf(seed));
+        const best = alternatingLeastSquares(
+          train,
+          { ...known, rank, lambda },
+          createTestPrng(seed),
+        );
         const above = outcome.objective / best - 1;
         assert.ok(above <= 1e-3, `rank ${rank}: ${above} above ${best}`);
         assert.is(outcome.converged, true);
@@ -104,7 +108,7 @@ for (const solver of some(solvers, 1)) {
           );
           assert.ok(rows.includes(0), 'some are held at 0');
         }
-        neverUp(objectives, `bias ${bias}`);
+        assertNonIncreasing(objectives, `bias ${bias}`);
         assert.ok(outcome.metrics['trainRmse']! < 0.6, `${outcome.metrics['trainRmse']}`);
       }
     });
@@ -117,7 +121,7 @@ for (const solver of some(solvers, 1)) {
       const ask = { passes: 3, tolerance: 0 };
       const { outcome, factors, objectives } = await fit(host, ratings, options, ask);
       close(outcome.objective, objective(factors, ratings.train, 0.01), 1e-6, 'objective');
-      neverUp(objectives, 'rank 1000');
+      assertNonIncreasing(objectives, 'rank 1000');
       assert.ok(outcome.metrics['trainRmse']! < 0.2);
     });
   });
@@ -146,7 +150,7 @@ for (const solver of some(solvers, 1)) {
             const want = objective(factors, train, lambda);
             const size = train.reduce((sum, [, , rating]) => sum + rating * rating, 0);
             assert.ok(Math.abs(outcome.objective - want) <= 1e-6 * (want + 1e-6 * size), label);
-            neverUp(
+            assertNonIncreasing(
               objectives.filter((value) => value > 1e-9 * size),
               label,
             );
@@ -168,7 +172,7 @@ test('mf: the first penalty is that of noise, and falls to the one asked for', (
   close(noisePenalty(data, 2, 1), 0.6 * 2 * (0.2 + 0.1), 1e-12, 'all');
   close(noisePenalty(data, 2, 4), 0.6 * 2 * (0.2 + 0.2), 1e-12, 'a fourth of the users');
   const course = (noise: number, lambda: number) =>
-    [0, 1, 2, 3, 4, 5].map((pass) => Number(penaltyOf(pass, noise, lambda).toFixed(6)));
+    [0, 1, 2, 3, 4, 5].map((pass) => Number(penaltyForPass(pass, noise, lambda).toFixed(6)));
   assert.equal(course(1, 0.3), [1, 0.6, 0.3, 0.3, 0.3, 0.3]);
   assert.equal(course(1, 0), [1, 0.6, 0.36, 0.216, 0, 0], 'it ends, also where λ is 0');
   assert.equal(course(0.04, 0.05), [0.05, 0.05, 0.05, 0.05, 0.05, 0.05]);
@@ -181,7 +185,7 @@ for (const solver of solvers) {
     async () => {
       await withHost(2, async (host) => {
         const { train, held, known } = plant({ users: 300, items: 200, share: 0.3 }, 5);
-        const prng = prngOf(9);
+        const prng = createTestPrng(9);
         const noisy = (triples: readonly Triple[]) =>
           triples.map(([u, i, r]) => [u, i, r + 3 * (prng.uniform() - 0.5)] as const);
         const ratings = { train: noisy(train), held: noisy(held), known };
@@ -245,7 +249,7 @@ longTest('mf ccd: every schedule ends near the same objective', async () => {
       const options = { solver: 'ccd', rank: 12, subspace: 4, lambda: 0.1, schedule, bias: false };
       const ask = { passes: 300, tolerance: 1e-8, audit: true };
       const { outcome, objectives } = await fit(host, ratings, options, ask);
-      neverUp(objectives, schedule);
+      assertNonIncreasing(objectives, schedule);
       assert.ok((outcome.metrics['auditedPairs'] ?? 0) > 0, 'phases were audited');
       ends.push(outcome.objective);
     }
@@ -265,7 +269,7 @@ longTest(
         const { outcome, factors, objectives } = await fit(host, ratings, options, ask);
         close(outcome.objective, objective(factors, ratings.train, 0.05), 1e-6, solver);
         close(objectives.at(-1), outcome.objective, 1e-5, `${solver}: the last pass`);
-        neverUp(objectives, solver);
+        assertNonIncreasing(objectives, solver);
       }
     });
   },

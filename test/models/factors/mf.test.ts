@@ -2,13 +2,13 @@
 // returns, planted factors are found again, and the objective comes near the best there is.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { numbersOf } from '../../../src/apps/api/estimator.ts';
+import { copyNumbers } from '../../../src/apps/api/estimator.ts';
 import { Mf } from '../../../src/index.ts';
 import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { mf } from '../../../src/models/factors/mf/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 import { close, fit as fitMf } from '../../helpers/mf.ts';
 import {
   alternatingLeastSquares,
@@ -21,12 +21,12 @@ import { longTest, some } from '../../helpers/long.ts';
 
 type Plant = { users: number; items: number; rank: number; noise: number; share: number };
 
-const normal = (prng: ReturnType<typeof prngOf>) =>
+const normal = (prng: ReturnType<typeof createTestPrng>) =>
   Math.sqrt(-2 * Math.log(1 - prng.uniform())) * Math.cos(2 * Math.PI * prng.uniform());
 
 /** Ratings of planted factors around 3.5; one in five is kept for the test. */
 function plant({ users, items, rank, noise, share }: Plant, seed: number) {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const factors = (count: number) =>
     Array.from({ length: count }, () => Array.from({ length: rank }, () => normal(prng)));
   const [p, q] = [factors(users), factors(items)];
@@ -58,13 +58,13 @@ async function fit(
     async (session, trained, held) => {
       const predicted = await mf.predict(session, trained, held(), { probabilities: false });
       const evaluated = await mf.evaluate(session, trained, held());
-      return { evaluated, predictions: numbersOf(predicted) };
+      return { evaluated, predictions: copyNumbers(predicted) };
     },
   );
   return { ...fitted, ...judged! };
 }
 
-const meanOf = (triples: readonly Triple[]) =>
+const meanRating = (triples: readonly Triple[]) =>
   triples.reduce((sum, [, , rating]) => sum + rating, 0) / triples.length;
 /** The printed metrics match the tensors. */
 function checkReport(
@@ -104,7 +104,7 @@ for (const bias of some([true, false], 1)) {
         assert.is(fitted.factors.users.length, 60 * rank);
         assert.is(fitted.factors.userBias.length, bias ? 60 : 0);
         const { mean } = fitted.factors;
-        close(mean, meanOf(ratings.train), 1e-9, 'the mean stays, with or without biases');
+        close(mean, meanRating(ratings.train), 1e-9, 'the mean stays, with or without biases');
         checkReport(fitted, ratings.train, ratings.held, lambda, `rank ${rank}`);
       }
     });
@@ -137,11 +137,11 @@ longTest('mf: within 1 % of the best that alternating least squares finds', asyn
       const options = { rank, lambda, shrinkage: 0, bias: false };
       const { outcome } = await fit(host, ratings, options, { passes: 400 });
       // Without biases sgd factorizes the difference to the mean.
-      const mean = meanOf(ratings.train);
+      const mean = meanRating(ratings.train);
       const best = alternatingLeastSquares(
         ratings.train.map(([user, item, rating]) => [user, item, rating - mean]),
         { users: 50, items: 30, rank, lambda },
-        prngOf(seed),
+        createTestPrng(seed),
       );
       const above = outcome.objective / best - 1;
       assert.ok(above <= 0.01, `rank ${rank} lambda ${lambda}: ${above} above ${best}`);
@@ -317,7 +317,7 @@ longTest(
   'mf: items with tens of thousands of noisy ratings do not end above the noise',
   async () => {
     await withHost(2, async (host) => {
-      const prng = prngOf(3);
+      const prng = createTestPrng(3);
       const shape = { users: 12_000, items: 12, rank: 2, noise: 0, share: 0.9 };
       const { train, held, known } = plant(shape, 3);
       const noisy = (triples: readonly Triple[]) =>
@@ -331,9 +331,9 @@ longTest(
 test('mf: 130,000 items keep their own ratings beside one that most users have rated', async () => {
   const items = 130_000;
   const users = 200_000;
-  const ratingOf = (item: number) => (item % 2 === 0 ? 1 : 5);
+  const makeRating = (item: number) => (item % 2 === 0 ? 1 : 5);
   const train = Array.from({ length: users + items - 1 }, (_, k): Triple => {
-    return k < users ? [k, 0, 3] : [k % 1000, k - users + 1, ratingOf(k - users + 1)];
+    return k < users ? [k, 0, 3] : [k % 1000, k - users + 1, makeRating(k - users + 1)];
   });
   await withHost(1, async (host) => {
     const options = { rank: 1, blocks: 4 };

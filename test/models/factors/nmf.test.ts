@@ -21,7 +21,7 @@ test.after(async () => {
 type Rows = readonly (readonly number[])[];
 
 /** Sums of `rank` parts, of small integers. */
-function rowsOf(count: number, d: number, rank: number): number[][] {
+function drawRows(count: number, d: number, rank: number): number[][] {
   const prng = createPrng(count + d);
   const parts = Array.from({ length: rank }, (_, t) =>
     Array.from({ length: d }, (_, j) => (j % rank === t ? 1 + prng.below(5) : 0)),
@@ -75,7 +75,7 @@ async function check(X: Rows, options: NmfFitOptions) {
 }
 
 test('parts that rows were made of are found', async () => {
-  const X = rowsOf(400, 30, 5);
+  const X = drawRows(400, 30, 5);
   const model = await check(X, { rank: 5, tolerance: 1e-9, passes: 500 });
   assert.ok(model.summary.metrics['error']! < 1e-3, `error ${model.summary.metrics['error']}`);
   for (const part of model.factors) {
@@ -100,7 +100,7 @@ for (const options of [
   { loss: 'kullback-leibler', lambda: 1, l1Ratio: 1, start: 'random' },
 ] as const) {
   test(`the objective is that of the formula: ${JSON.stringify(options)}`, async () => {
-    const X = rowsOf(150, 20, 7);
+    const X = drawRows(150, 20, 7);
     await check(X, { rank: 4, passes: 40, ...options });
   });
 }
@@ -120,7 +120,7 @@ test('where parts describe all of the data, a training ends when the error is sm
 });
 
 test('bytes, floats and sparse rows have the same parts, on threads and hosts', async () => {
-  const X = rowsOf(300, 24, 6);
+  const X = drawRows(300, 24, 6);
   const options = { rank: 6, threads: 2, tolerance: 1e-7 };
   const dense = await new Nmf(options).fit(X);
   const entries = X.map((row) => row.flatMap((x, j) => (x === 0 ? [] : [[j, x] as const])));
@@ -141,7 +141,7 @@ test('bytes, floats and sparse rows have the same parts, on threads and hosts', 
 });
 
 test('missing numbers are left out, and the parts say what they may be', async () => {
-  const X = rowsOf(300, 12, 3);
+  const X = drawRows(300, 12, 3);
   const isMissing = (i: number, j: number) => (i * 5 + j * 7) % 11 === 0;
   const rows = X.map((row, i) =>
     Object.fromEntries(row.map((x, j) => [`c${j}`, isMissing(i, j) ? null : x])),
@@ -164,7 +164,7 @@ test('missing numbers are left out, and the parts say what they may be', async (
 });
 
 test('saved, loaded; its parts by their columns; negative numbers are refused', async () => {
-  const rows = rowsOf(60, 3, 3).map(([river, boat, tax]) => ({ river, boat, tax }));
+  const rows = drawRows(60, 3, 3).map(([river, boat, tax]) => ({ river, boat, tax }));
   const model = await new Nmf({ rank: 2, threads: 2 }).fit(rows);
   assert.equal(model.columns, ['river', 'boat', 'tax']);
   await model.save(join(folder, 'saved'));
@@ -178,7 +178,7 @@ test('saved, loaded; its parts by their columns; negative numbers are refused', 
 });
 
 test('topics says that the words of a part are in order of weight, to those who ask for another', async () => {
-  const lines = rowsOf(40, 4, 2).map((row) => `${row.join()}\n`);
+  const lines = drawRows(40, 4, 2).map((row) => `${row.join()}\n`);
   writeFileSync(join(folder, 'counts.csv'), `river,boat,tax,law\n${lines.join('')}`);
   await runLine(folder, 'train nmf @counts.csv --rank 2 --out @parts');
   for (const [order, isTold] of [

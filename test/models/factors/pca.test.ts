@@ -19,7 +19,7 @@ test.after(async () => {
 });
 
 /** Rows of d small integers, many of them 0, that vary by fewer directions than columns. */
-function rowsOf(count: number, d: number, seed = 1): number[][] {
+function drawRows(count: number, d: number, seed = 1): number[][] {
   const prng = createPrng(seed);
   const along = Array.from({ length: 8 }, () => Array.from({ length: d }, () => prng.below(4)));
   return Array.from({ length: count }, () => {
@@ -59,21 +59,21 @@ async function check(X: readonly (readonly number[])[], k: number, tolerance = 1
 }
 
 test('components are eigenvectors of the covariance: of few columns, of more, of all', async () => {
-  await check(rowsOf(300, 5), 2);
-  await check(rowsOf(500, 40), 6);
-  await check(rowsOf(60, 4), 4);
+  await check(drawRows(300, 5), 2);
+  await check(drawRows(500, 40), 6);
+  await check(drawRows(60, 4), 4);
 });
 
 test('more columns than rows; rows far from 0', async () => {
-  await check(rowsOf(20, 70), 5);
+  await check(drawRows(20, 70), 5);
   await check(
-    rowsOf(400, 12).map((row) => row.map((x, j) => x + 1000 * (j + 1))),
+    drawRows(400, 12).map((row) => row.map((x, j) => x + 1000 * (j + 1))),
     4,
   );
 });
 
 test('bytes, floats and sparse rows have the same components, on threads and hosts', async () => {
-  const X = rowsOf(400, 24);
+  const X = drawRows(400, 24);
   const options = { components: 5, threads: 2, tolerance: 1e-6 };
   const dense = await new Pca(options).fit(X);
   const entries = X.map((row) => row.flatMap((x, j) => (x === 0 ? [] : [[j, x] as const])));
@@ -113,7 +113,7 @@ longTest('standardized, a column of large numbers counts as much as another', as
 });
 
 test('rows as objects; a step before a model; saved, loaded, refused', async () => {
-  const rows = rowsOf(90, 6).map(([x, y, z], i) => ({
+  const rows = drawRows(90, 6).map(([x, y, z], i) => ({
     x,
     y: i % 9 ? y : null,
     z,
@@ -124,7 +124,7 @@ test('rows as objects; a step before a model; saved, loaded, refused', async () 
   await model.save(join(folder, 'saved'));
   const again = await load(join(folder, 'saved'), Pca);
   assert.equal(await again.transform(rows), await model.transform(rows));
-  const X = rowsOf(200, 10);
+  const X = drawRows(200, 10);
   const labels = X.map((row) => (row[0]! + row[1]! > 30 ? 'high' : 'low'));
   const steps = await pipeline(new Pca({ components: 8 }), new Logistic({ threads: 2 })).fit(
     X,
@@ -138,7 +138,7 @@ test('rows as objects; a step before a model; saved, loaded, refused', async () 
       (error: Error) => error.message,
     );
   assert.match(await refused(load(join(folder, 'saved'), Kmeans)), /holds pca: use load\(…, Pca\)/);
-  const many = new Pca({ components: 7 }).fit(rowsOf(9, 6));
+  const many = new Pca({ components: 7 }).fit(drawRows(9, 6));
   assert.match(await refused(many), /components must be at most the number of columns, 6, got 7/);
 });
 

@@ -3,19 +3,19 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { placeRatings } from '../../../src/apps/api/ratings.ts';
+import { copyRatingsToArena } from '../../../src/apps/api/ratings.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { Mf, type Id, type MfModel, type Rating } from '../../../src/index.ts';
 import { openModel, predictsByRows, recommendsByRows } from '../../../src/jobs/saved-model.ts';
 import type { NumberPredictions } from '../../../src/models/core/predictions.ts';
-import { copyOf } from '../../../src/models/store/windows.ts';
-import { sidesOf } from '../../../src/models/factors/mf/ids.ts';
+import { copyTensor } from '../../../src/models/store/windows.ts';
+import { readIdMaps } from '../../../src/models/factors/mf/ids.ts';
 import { mf } from '../../../src/models/factors/mf/model.ts';
-import { rankHere } from '../../../src/models/factors/mf/rank-here.ts';
+import { evaluateRanking } from '../../../src/models/factors/mf/evaluate-ranking.ts';
 import { recommend } from '../../../src/models/factors/mf/recommend.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { sessionOf } from '../../helpers/models.ts';
+import { createTestSession } from '../../helpers/models.ts';
 
 const users = 60;
 const items = 400;
@@ -31,18 +31,18 @@ function ratings(seed: number): Rating[] {
 }
 
 /** All items without those in `known`, and their predicted ratings: by what people choose, or of counts by prediction. */
-async function bestOf(model: MfModel, user: string, known: ReadonlySet<Id>) {
+async function rankItems(model: MfModel, user: string, known: ReadonlySet<Id>) {
   const all = Array.from({ length: items }, (_, i) => `i${i}`);
   const scores = await model.predict(all.map((item) => ({ user, item })));
   const [p, q] = [model.tensor('userChoices'), model.tensor('itemChoices')];
-  const orderOf = (item: string): number | undefined => {
+  const rankingScore = (item: string): number | undefined => {
     const rank = q && q.length / items;
     const row = (factors: Float32Array, at: number) => factors.slice(at * rank!, (at + 1) * rank!);
     const own = p && row(p, model.rowOf('users', user));
     return own && row(q!, model.rowOf('items', item)).reduce((sum, f, k) => sum + f * own[k]!, 0);
   };
   const offered = all.map((item, i) => {
-    return { item, score: scores[i]!, order: orderOf(item) ?? scores[i]! };
+    return { item, score: scores[i]!, order: rankingScore(item) ?? scores[i]! };
   });
   return offered.filter(({ item }) => !known.has(item)).sort((a, b) => b.order - a.order);
 }
@@ -53,7 +53,7 @@ test('recommend: what a user is most likely to choose of all items, less those l
     const model = await new Mf({ ...options, threads: 2 }).fit(data);
     for (const user of ['u0', 'u17']) {
       const known = new Set(data.filter((one) => one.user === user).map(({ item }) => item));
-      const wanted = (await bestOf(model, user, known)).slice(0, 25);
+      const wanted = (await rankItems(model, user, known)).slice(0, 25);
       const found = await model.recommend(user, { top: 25, exclude: known });
       assert.equal(
         found,
@@ -76,12 +76,16 @@ test('recommend: an unknown user gets what most like, not what three liked very 
     const [next] = await model.recommend('nobody', { top: 1, exclude: ['loved', 'unheard of'] });
     assert.is(next?.item, 'liked', solver);
     const often = await model.recommend('u5', { top: 500, minRatings: 4 });
-    assert.is(often.length, new Set(data.map(({ item }) => item)).size + 2 - rareOf(data), solver);
+    assert.is(
+      often.length,
+      new Set(data.map(({ item }) => item)).size + 2 - countRareItems(data),
+      solver,
+    );
   }
 });
 
 /** Items with fewer than four ratings. */
-function rareOf(data: readonly Rating[]): number {
+function countRareItems(data: readonly Rating[]): number {
   const counts = new Map<string, number>();
   for (const { item } of data) counts.set(String(item), (counts.get(String(item)) ?? 0) + 1);
   return [...counts.values()].filter((n) => n < 4).length;
@@ -102,7 +106,7 @@ test('recommend: integers that no item or user has are not offered, nor taken fo
 test('recommend: implicit feedback', async () => {
   const data = ratings(5).filter(({ rating }) => rating > 3);
   const model = await new Mf({ solver: 'als', implicit: true, rank: 6 }).fit(data);
-  const wanted = await bestOf(model, 'u4', new Set());
+  const wanted = await rankItems(model, 'u4', new Set());
   const [best] = await model.recommend('u4', { top: 1 });
   assert.is(best?.score, wanted[0]?.score);
   assert.is(Number(String(best?.item).slice(1)) % 3, 4 % 3);
@@ -116,23 +120,23 @@ function fans(): Rating[] {
     .map(([u, i]) => ({ user: `u${u}`, item: `i${i}`, rating: u % 2 === i % 2 ? 5 : 1 }));
 }
 
-const parityOf = ({ item }: { readonly item: Id }) => Number(String(item).slice(1)) % 2;
+const itemParity = ({ item }: { readonly item: Id }) => Number(String(item).slice(1)) % 2;
 
-test('items alike, and what somebody new would like by their own ratings', async () => {
+test('similar items, and what somebody new would like by their own ratings', async () => {
   const data = fans();
   const likes = data.filter(({ rating }) => rating > 3);
   for (const options of [{}, { solver: 'als' }, { solver: 'als', implicit: true }] as const) {
     const implicit = 'implicit' in options;
     const model = await new Mf({ ...options, rank: 4, threads: 2 }).fit(implicit ? likes : data);
     const near = await model.similarItems('i3', { top: 5 });
-    assert.equal(near.map(parityOf), [1, 1, 1, 1, 1]);
+    assert.equal(near.map(itemParity), [1, 1, 1, 1, 1]);
     assert.ok(near.every(({ item, score }) => item !== 'i3' && score > 0 && score < 1.0001));
     const own = [1, 3, 5].map((i) => ({ item: `i${i}`, rating: 5 }));
     const others = implicit ? [] : [0, 2].map((i) => ({ item: `i${i}`, rating: 1 }));
     const found = await model.recommend([...own, ...others, { item: 'unheard of', rating: 3 }], {
       top: 8,
     });
-    assert.equal(found.map(parityOf), [1, 1, 1, 1, 1, 1, 1, 1], JSON.stringify(options));
+    assert.equal(found.map(itemParity), [1, 1, 1, 1, 1, 1, 1, 1], JSON.stringify(options));
     assert.not(found.some(({ item }) => own.some((one) => one.item === item)));
   }
 });
@@ -211,7 +215,7 @@ test('recommend: many unknown users take no more memory than one', async () => {
         const before = host.arena.mark();
         const asked = Array.from({ length: count }, () => ({ user: -1, known: [] }));
         const request = { users: asked, top: 5, leastRatings: 1 };
-        const found = await recommend(sessionOf(host), trained, request);
+        const found = await recommend(createTestSession(host), trained, request);
         assert.equal(found.at(-1), found[0]);
         return host.arena.mark() - before;
       };
@@ -225,22 +229,22 @@ test('recommend, predict, evaluate: rows are read from the files of a large mode
   await withFolder(async (folder) => {
     await model.save(folder);
     await withHost(2, async (host) => {
-      const session = sessionOf(host);
+      const session = createTestSession(host);
       const answers = async (readsRows?: typeof predictsByRows) => {
         const { trained } = await openModel(folder, host.arena, readsRows);
         const filed = trained.tensors.flatMap(({ name, files }) => (files ? [name] : []));
-        const data = placeRatings(
+        const data = copyRatingsToArena(
           host.arena,
           {
             users: ['u3', 'u5', 'nobody', 'u3'],
             items: ['i1', 'i2', 'i3', 'new'],
             ratings: [1, 2, 3, 4],
           },
-          sidesOf({
+          readIdMaps({
             facts: trained.facts,
             tensors: trained.tensors.flatMap((tensor) =>
               tensor.name.endsWith('Ids')
-                ? [{ name: tensor.name, values: copyOf(host.arena, tensor) }]
+                ? [{ name: tensor.name, values: copyTensor(host.arena, tensor) }]
                 : [],
             ),
           }),
@@ -253,7 +257,7 @@ test('recommend, predict, evaluate: rows are read from the files of a large mode
           probabilities: false,
         })) as NumberPredictions;
         const errors = await mf.evaluate(session, trained, data);
-        const ranked = await rankHere(session, trained, { data, seen: data, top: 10 });
+        const ranked = await evaluateRanking(session, trained, { data, seen: data, top: 10 });
         return { filed: filed.sort(), found, answers: { values: [...values], errors, ranked } };
       };
       const { residentBytes } = limits;

@@ -6,15 +6,15 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Autoencoder, close, Dml, Nmf, Pca, SparseCoding } from '../../../src/index.ts';
 import { decodeImage } from '../../../src/data/images/decode.ts';
-import { pictureOf } from '../../../src/models/explain/page/pictures.ts';
+import { toImageUrl } from '../../../src/models/explain/page/pictures.ts';
 import { lastEvent, perpetuum, withFolder } from '../../helpers/command.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 
 test.after(() => close());
 
 /** Rows of a plane in four dimensions, the first column far from 0, and some noise. */
 function plane(count: number, noise = 0): number[][] {
-  const prng = prngOf(4);
+  const prng = createTestPrng(4);
   return Array.from({ length: count }, () => {
     const [a, b] = [prng.uniform(), prng.uniform()];
     const row = [100 + a, 2 * a + b, b, a - b + 2];
@@ -121,7 +121,7 @@ test('predict --inverse reads what predict has written', async () => {
 test('vectors of pixels become images: black is 0, or grey where there are negative numbers', async () => {
   const shape = { width: 3, height: 2, channels: 1 };
   const decoded = async (vector: readonly number[], image = shape) => {
-    const address = pictureOf(Float32Array.from(vector), image)!;
+    const address = toImageUrl(Float32Array.from(vector), image)!;
     const bytes = Buffer.from(address.replace('data:image/png;base64,', ''), 'base64');
     const found = await decodeImage(bytes, false);
     assert.ok(typeof found === 'object', vector.join());
@@ -131,7 +131,7 @@ test('vectors of pixels become images: black is 0, or grey where there are negat
   assert.equal(await decoded([-2, 2, 0, 1, 0, 0]), [3, 2, 0, 255, 128, 191, 128, 128]);
   const colours = { width: 1, height: 2, channels: 3 };
   assert.equal(await decoded([5, 0, 0, 1, 0, 0], colours), [1, 2, 255, 51]);
-  assert.is(pictureOf(new Float32Array(5), shape), undefined);
+  assert.is(toImageUrl(new Float32Array(5), shape), undefined);
 });
 
 test.run();

@@ -66,10 +66,10 @@ type Fitted = {
 };
 type Fits = Readonly<Record<string, (table: Table) => Promise<Fitted>>>;
 
-const one = { threads: 1 } as const;
+const oneThread = { threads: 1 } as const;
 const [few, scaled] = [
-  { ...one, trees: 15 },
-  { ...one, standardize: true },
+  { ...oneThread, trees: 15 },
+  { ...oneThread, standardize: true },
 ];
 const forXgboost: Fits = {
   'boosting, two classes': ({ rows, two }) => new P.Boosting(few).fit(rows, two),
@@ -98,9 +98,9 @@ const forOnnx: Fits = {
     new P.Svm({ ...scaled, kernel: 'rbf', landmarks: 30, calibrationFolds: 3 }).fit(rows, two),
   kmeans: ({ rows }) => new P.Kmeans({ ...scaled, clusters: 5 }).fit(rows),
   'dnn, classes': ({ rows, three }) =>
-    new P.Dnn({ ...one, layers: '8', passes: 5 }).fit(rows, three),
+    new P.Dnn({ ...oneThread, layers: '8', passes: 5 }).fit(rows, three),
   'dnn, numbers': ({ rows, numbers }) =>
-    new P.DnnRegressor({ ...one, layers: '8', passes: 5 }).fit(rows, numbers),
+    new P.DnnRegressor({ ...oneThread, layers: '8', passes: 5 }).fit(rows, numbers),
 };
 
 let count = 0;
@@ -115,7 +115,7 @@ async function exportModel(model: Fitted, extension: string) {
   return { file: `${saved}.${extension}`, ...facts };
 }
 
-const daysIn = (date: string | null) =>
+const toDays = (date: string | null) =>
   date === null ? NaN : Date.parse(`${date.padEnd(16, 'T00:00')}Z`) / DAY_MS;
 
 /** The features of a row by name, as trees take them: NaN is missing, and a category is its index. */
@@ -124,9 +124,9 @@ function codeRow({ size, city, sold, listed }: Row, { features }: Schema): Recor
     categories?: readonly string[];
   };
   const parts = Object.entries({ sold, listed }).flatMap(([name, text]) => {
-    const date = new Date(Math.round(daysIn(text) * DAY_MS));
+    const date = new Date(Math.round(toDays(text) * DAY_MS));
     return [
-      [name, daysIn(text)],
+      [name, toDays(text)],
       [`weekday of ${name}`, (date.getUTCDay() + 6) % 7],
       [`month of ${name}`, date.getUTCMonth()],
       [`hour of ${name}`, date.getUTCHours()],
@@ -135,7 +135,7 @@ function codeRow({ size, city, sold, listed }: Row, { features }: Schema): Recor
   return {
     size: size ?? NaN,
     city: city === null ? NaN : categories.indexOf(city),
-    'days from listed to sold': daysIn(sold) - daysIn(listed),
+    'days from listed to sold': toDays(sold) - toDays(listed),
     ...Object.fromEntries(parts),
   };
 }
@@ -164,7 +164,7 @@ function makeInputs(file: Uint8Array, rows: readonly Row[], encode: (row: Row) =
       if (name === 'city') return [name, [rows.map(({ city }) => city ?? ''), rows.length, 1]];
       const cells = rows.flatMap((row) => {
         if (name === 'columns') return encode(row);
-        return name === 'size' ? (row.size ?? NaN) : daysIn(row[name as 'sold' | 'listed']);
+        return name === 'size' ? (row.size ?? NaN) : toDays(row[name as 'sold' | 'listed']);
       });
       const isDouble = input.messages(2)[0]!.messages(1)[0]!.integers(1)[0] === 11;
       return [

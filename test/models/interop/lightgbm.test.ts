@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { close, convert, load } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
-import { openWalk } from '../../../src/models/trees/one-row.ts';
+import { createTreeScorer } from '../../../src/models/trees/one-row.ts';
 import { readLightgbm } from '../../../src/models/interop/lightgbm/read.ts';
 import { packageFolder } from '../../helpers/command.ts';
 
@@ -33,7 +33,7 @@ const input = { format: undefined, label: 'last', delimiter: undefined, header: 
  * Converts LightGBM's predictions: for two classes it gives the probability of the second, and others need not add
  * up to 1.
  */
-function sharesOf(found: readonly number[]): readonly number[] {
+function toProbabilities(found: readonly number[]): readonly number[] {
   const both = found.length === 1 ? [1 - found[0]!, found[0]!] : found;
   const sum = both.reduce((a, b) => a + b, 0);
   return both.map((x) => x / sum);
@@ -52,7 +52,7 @@ for (const [name, { model, json, rows, predictions }] of Object.entries(cases)) 
   for (const text of isText ? [] : [model, ...(json === undefined ? [] : [json])]) {
     test(`lightgbm: ${name}: one row at a time (${text === model ? 'text' : 'JSON'})`, () => {
       const { facts, values } = readLightgbm('model.txt', text);
-      const walk = openWalk({ ...facts, scale: 1 }, values);
+      const walk = createTreeScorer({ ...facts, scale: 1 }, values);
       rows.forEach((row, i) => {
         const scores = walk(row.map((x) => (x === null ? NaN : Number(x))));
         if (facts.classes.length === 0) return compare(scores, predictions[i]!, i);
@@ -60,7 +60,7 @@ for (const [name, { model, json, rows, predictions }] of Object.entries(cases)) 
         const sum = powers.reduce((a, b) => a + b, 0);
         compare(
           powers.map((power) => power / sum),
-          sharesOf(predictions[i]!),
+          toProbabilities(predictions[i]!),
           i,
         );
       });
@@ -85,12 +85,12 @@ for (const [name, { model, json, rows, predictions }] of Object.entries(cases)) 
         probabilities?: Record<string, number>;
       };
       if (probabilities === undefined) return compare([prediction!], predictions[i]!, i);
-      compare(Object.values(probabilities), sharesOf(predictions[i]!), i);
+      compare(Object.values(probabilities), toProbabilities(predictions[i]!), i);
     });
   });
 }
 
-test('lightgbm: a taken-over model is one of the library, and goes on to XGBoost', async () => {
+test('lightgbm: an imported model is one of the library, and exports to XGBoost', async () => {
   const model = await load(join(folder, 'numbers'));
   const { rows, predictions } = cases['numbers']!;
   const row = rows.find((cells) => cells.every((cell) => cell !== null)) as readonly number[];
@@ -139,7 +139,7 @@ pandas_categorical:${JSON.stringify(texts)}
 `;
 
 let converted = 0;
-async function taken(model: string) {
+async function importModel(model: string) {
   const [from, to] = [`own${(converted += 1)}.txt`, `own${converted}`].map((name) =>
     join(folder, name),
   ) as [string, string];
@@ -148,7 +148,7 @@ async function taken(model: string) {
   return load(to);
 }
 
-const failureOf = (wrong: () => unknown): Promise<string> =>
+const captureFailure = (wrong: () => unknown): Promise<string> =>
   Promise.resolve()
     .then(wrong)
     .then(
@@ -158,7 +158,7 @@ const failureOf = (wrong: () => unknown): Promise<string> =>
 
 test('lightgbm: columns are found by the names that they had before it rewrote them', async () => {
   const columns = { infos: '[20:70] -1:0:1:2', texts: [['Bern', 'Oslo', 'Rome']] };
-  const model = await taken(treeOn({ ...columns, names: 'age_(years) home_town' }));
+  const model = await importModel(treeOn({ ...columns, names: 'age_(years) home_town' }));
   const rows = [
     { 'home town': 'Oslo', 'age (years)': 30 },
     { 'home town': 'Rome', 'age (years)': 30 },
@@ -171,8 +171,8 @@ test('lightgbm: columns are found by the names that they had before it rewrote t
   );
   const twice = rows.map((row) => ({ ...row, 'home-town': 'Oslo' }));
   const doubt = /"home_town", which may be "home town" or "home-town"; name it as the model does/;
-  assert.match(await failureOf(() => model.predict(twice)), doubt);
-  assert.match(await failureOf(() => model.predictOne(twice[0]!)), doubt);
+  assert.match(await captureFailure(() => model.predict(twice)), doubt);
+  assert.match(await captureFailure(() => model.predictOne(twice[0]!)), doubt);
   const plain = twice.map((row) => ({ ...row, home_town: 'Bern' }));
   assert.equal(Array.from(await model.predict(plain)), [2, 2, 3], 'its own name comes first');
 });
@@ -185,7 +185,7 @@ test('lightgbm: texts go to the columns whose categories they are', async () => 
     { infos: '[0:60] -1:0:1:2 none [0:1]', texts: [towns, ['only'], ['low', 'high']], early: true },
   ];
   for (const shape of shapes) {
-    const model = await taken(treeOn({ ...shape, names: 'age town shop grade' }));
+    const model = await importModel(treeOn({ ...shape, names: 'age town shop grade' }));
     assert.equal(Array.from(await model.predict(rows)), [2, 1, 3], shape.infos);
     assert.equal(
       rows.map((row) => model.predictOne(row)),
@@ -193,7 +193,7 @@ test('lightgbm: texts go to the columns whose categories they are', async () => 
     );
   }
   const numbered = treeOn({ names: 'age town', infos: '[0:60] 0:1:7', texts: [] });
-  const model = await taken(numbered);
+  const model = await importModel(numbered);
   assert.equal(
     [0, 1, 7].map((town) => model.predictOne({ age: 50, town })),
     [3, 1, 3],
@@ -204,7 +204,7 @@ test('lightgbm: texts go to the columns whose categories they are', async () => 
   ];
   const open = treeOn({ names: 'a b c', infos: 'none 0:1:2 none', texts: lists });
   assert.match(
-    await failureOf(() => taken(open)),
+    await captureFailure(() => importModel(open)),
     /ERR_DATA .*categories of column b may be \["a","b","c"\] or \["d","e","f"\]/,
   );
 });
@@ -212,7 +212,7 @@ test('lightgbm: texts go to the columns whose categories they are', async () => 
 test('lightgbm: infinite ends of ranges and thresholds are numbers', () => {
   const model = treeOn({ names: 'a b', infos: '[-inf:inf] 0:1', texts: null });
   const { facts, values } = readLightgbm('model.txt', model.replace('=0 45', '=0 inf'));
-  const walk = openWalk({ ...facts, scale: 1 }, values);
+  const walk = createTreeScorer({ ...facts, scale: 1 }, values);
   assert.equal([walk([1e30, 0]), walk([-5, 0]), walk([5, 1])].flat(), [2, 2, 1]);
   assert.equal(facts.schema, readLightgbm('', model.replace('[-inf:inf]', '[0:70]')).facts.schema);
 });
@@ -227,7 +227,7 @@ test('lightgbm: columns are explained by weights, numbers of rows, or neither', 
     [weighed, 1 / 3],
     ['', 1 / 2],
   ] as const) {
-    const model = await taken(plain.replace('cat_boundaries', `${lines}cat_boundaries`));
+    const model = await importModel(plain.replace('cat_boundaries', `${lines}cat_boundaries`));
     const { columns } = await model.explain();
     const { curve = [] } = columns.find(({ name }) => name === 'age') ?? {};
     const wanted = [2, 3].map((value) => share + (1 - share) * value);

@@ -8,7 +8,7 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { Autoencoder, close, Cnn, Dnn, DnnRegressor, Kmeans } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { runOnnx } from '../../helpers/onnx-runtimes.ts';
-import { openOnnx } from '../../oracle/onnx.ts';
+import { readOnnxGraph } from '../../oracle/onnx.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-onnx-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -24,7 +24,7 @@ const hooks = { signal: new AbortController().signal, onEvent: () => undefined }
 
 type Saved = { save(directory: string): Promise<void> };
 
-async function fileOf(model: Saved, name: string): Promise<Buffer> {
+async function exportFile(model: Saved, name: string): Promise<Buffer> {
   const [from, to] = [join(folder, name.replace('.', '-')), join(folder, name)];
   await model.save(from);
   await runJob({ command: 'convert', from, to }, hooks);
@@ -32,7 +32,7 @@ async function fileOf(model: Saved, name: string): Promise<Buffer> {
 }
 
 const converted = async (model: Saved, name: string) =>
-  openOnnx(await fileOf(model, `${name}.onnx`));
+  readOnnxGraph(await exportFile(model, `${name}.onnx`));
 
 function same(found: readonly (readonly number[])[], want: readonly (readonly number[])[]): void {
   assert.is(found.length, want.length);
@@ -83,7 +83,7 @@ test('onnx: onnxruntime finds the same, of rows and of images', async () => {
     images: await new Cnn({ ...how, layers, image: '9x8' }).fit(images, marks),
   };
   for (const [name, model] of Object.entries(models)) {
-    const file = await fileOf(model, `run-${name}.onnx`);
+    const file = await exportFile(model, `run-${name}.onnx`);
     const { probabilities } = await runOnnx(file, {
       columns: [Float32Array.from(images.flat()), 40, 72],
     });
@@ -96,7 +96,7 @@ test('onnx: onnxruntime finds the same, of rows and of images', async () => {
 test('safetensors: convolutions of PyTorch, with channels before height and width', async () => {
   const how = { ...short, passes: 2, layers: 'conv 2, pool, residual 3, 5' } as const;
   const model = await new Cnn({ ...how, image: '9x8' }).fit(images, marks);
-  const bytes = await fileOf(model, 'images.safetensors');
+  const bytes = await exportFile(model, 'images.safetensors');
   const length = Number(bytes.readBigUInt64LE(0));
   const head = JSON.parse(bytes.toString('utf8', 8, 8 + length)) as Record<string, Entry>;
   const shapes = Object.entries(head).map(([name, { shape }]) => `${name} ${String(shape)}`);
@@ -142,7 +142,7 @@ test('safetensors: the layers of PyTorch, which take columns as they are', async
 
 test('safetensors: columns with scales of their own do not go through pooling', async () => {
   const row = { ...short, image: '72x1', layers: 'pool 2x1, 4' } as const;
-  const message = await fileOf(await new Cnn(row).fit(images, marks), 'row.safetensors').then(
+  const message = await exportFile(await new Cnn(row).fit(images, marks), 'row.safetensors').then(
     () => 'converted',
     (error: Error) => error.message,
   );
@@ -154,7 +154,7 @@ test('safetensors: columns with scales of their own do not go through pooling', 
 
 test('safetensors: only networks', async () => {
   const model = await new Kmeans({ clusters: 2 }).fit(X);
-  const message = await fileOf(model, 'clusters.safetensors').then(
+  const message = await exportFile(model, 'clusters.safetensors').then(
     () => 'converted',
     (error: Error) => error.message,
   );

@@ -9,9 +9,13 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { close, Kmeans, load } from '../../../src/index.ts';
 import type { JobEvent } from '../../../src/jobs/job.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
-import { tensor } from '../../../src/models/interop/onnx/file.ts';
+import { describeTensor } from '../../../src/models/interop/onnx/file.ts';
 import { tableDomain, types } from '../../../src/models/interop/onnx/graph.ts';
-import { message, packed, type Fields } from '../../../src/models/interop/onnx/protobuf.ts';
+import {
+  encodeMessage,
+  encodePacked,
+  type Fields,
+} from '../../../src/models/interop/onnx/protobuf.ts';
 import { runOnnx, type Cells } from '../../helpers/onnx-runtimes.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-onnx-read-'));
@@ -29,21 +33,21 @@ type Node = readonly [
 ];
 
 /** Fields of an attribute with its type, by the numbers of onnx.proto. */
-function valueOf(value: Exclude<Setting, Float>): Fields {
+function encodeValue(value: Exclude<Setting, Float>): Fields {
   if (typeof value === 'number') return { 3: value, 20: 2 };
   if (typeof value === 'string') return { 4: value, 20: 3 };
   if (value instanceof Float32Array) return { 7: new Uint8Array(value.buffer), 20: 6 };
   const isText = typeof value[0] === 'string';
-  return isText ? { 9: value, 20: 8 } : { 8: packed(value as number[]), 20: 7 };
+  return isText ? { 9: value, 20: 8 } : { 8: encodePacked(value as number[]), 20: 7 };
 }
 
-function settingOf([name, value]: readonly [string, Setting]): Uint8Array {
+function encodeAttribute([name, value]: readonly [string, Setting]): Uint8Array {
   if (typeof value !== 'object' || !('float' in value)) {
-    return message({ 1: name, ...valueOf(value) });
+    return encodeMessage({ 1: name, ...encodeValue(value) });
   }
   const own = Buffer.alloc(5, 2 * 8 + 5);
   own.writeFloatLE(value.float, 1);
-  return Buffer.concat([message({ 1: name, 20: 1 }), own]);
+  return Buffer.concat([encodeMessage({ 1: name, 20: 1 }), own]);
 }
 
 const inMl = /^(Scaler|Imputer|OneHot|Linear|Tree|Normalizer|ArrayFeature|TfIdf)/;
@@ -61,20 +65,20 @@ type Model = {
 
 function write({ inputs, nodes, constants = {}, outputs }: Model): Buffer {
   const operations = nodes.map(([operator, from, to, how = {}]) => {
-    const own = { 4: operator, 5: Object.entries(how).map(settingOf) };
+    const own = { 4: operator, 5: Object.entries(how).map(encodeAttribute) };
     const domain = inMl.test(operator) && { 7: tableDomain };
-    return message({ 1: from.split(' '), 2: to.split(' '), ...own, ...domain });
+    return encodeMessage({ 1: from.split(' '), 2: to.split(' '), ...own, ...domain });
   });
   const tensors = Object.entries(constants).map(([name, [values, ...shape]]) => {
     const type = values instanceof Float32Array ? types.single : types.long;
-    return message({ 1: shape, 2: type, 8: name, 9: new Uint8Array(values.buffer) });
+    return encodeMessage({ 1: shape, 2: type, 8: name, 9: new Uint8Array(values.buffer) });
   });
   const columns = Object.entries(inputs).map(([name, count]) =>
-    tensor(name, count || 1, count === 0 ? 'text' : 'single'),
+    describeTensor(name, count || 1, count === 0 ? 'text' : 'single'),
   );
-  const graph = message({ 1: operations, 2: 'model', 5: tensors, 11: columns, 12: outputs });
-  const sets = [message({ 2: 13 }), message({ 1: tableDomain, 2: 1 })];
-  return Buffer.from(message({ 1: 7, 7: graph, 8: sets }));
+  const graph = encodeMessage({ 1: operations, 2: 'model', 5: tensors, 11: columns, 12: outputs });
+  const sets = [encodeMessage({ 2: 13 }), encodeMessage({ 1: tableDomain, 2: 1 })];
+  return Buffer.from(encodeMessage({ 1: 7, 7: graph, 8: sets }));
 }
 
 const { uniform, below } = createPrng(11);
@@ -135,8 +139,8 @@ function near(found: ArrayLike<unknown>, want: readonly unknown[]): void {
 const gaps = { replaced_value_float: { float: NaN } };
 const lists = rows.map(({ age, income }) => [age, income]);
 const classified = (classes: number) => [
-  tensor('label', undefined, 'long'),
-  tensor('shares', classes),
+  describeTensor('label', undefined, 'long'),
+  describeTensor('shares', classes),
 ];
 
 /** Holds a classifier to onnxruntime: all rows at once, and one alone. */
@@ -292,7 +296,7 @@ test('onnx read: numbers of lines, of trees, and of lines behind a logarithm', a
       nodes: [
         ['Imputer', 'table', 'whole', { imputed_value_floats: Float32Array.of(12, 0), ...gaps }],
       ],
-      outputs: [tensor('number', 1)],
+      outputs: [describeTensor('number', 1)],
     };
     const [, ...rest] = own as readonly Node[];
     const [operator, , output, how] = own[0] as Node;
@@ -329,7 +333,7 @@ test('onnx read: clusters behind a scaler', async () => {
       ['Add', 'lengths half', 'apart'],
       ['ArgMin', 'apart', 'label', { axis: 1, keepdims: 0 }],
     ],
-    outputs: [tensor('label', undefined, 'long')],
+    outputs: [describeTensor('label', undefined, 'long')],
   };
   const bytes = write(model);
   const { label } = await run(bytes, model);
@@ -347,7 +351,7 @@ test('onnx read: an encoder that refuses unknown categories, as it is by default
   const model: Model = {
     inputs: { city: 0 },
     nodes: [signs, ['LinearRegressor', 'signs', 'number', line]],
-    outputs: [tensor('number', 1)],
+    outputs: [describeTensor('number', 1)],
   };
   const taken = await takeOver(write(model));
   assert.equal(
@@ -358,14 +362,14 @@ test('onnx read: an encoder that refuses unknown categories, as it is by default
 });
 
 test('onnx read: unsupported operators are named, with advice', async () => {
-  const said = (bytes: Uint8Array) =>
+  const captureError = (bytes: Uint8Array) =>
     takeOver(bytes).then(
       () => 'taken over',
       (error: Error) => error.message,
     );
   const model = { inputs: { table: 2 }, outputs: classified(3) };
   const texts = write({ ...model, nodes: [['TfIdfVectorizer', 'table', 'label shares']] });
-  assert.match(await said(texts), /operator TfIdfVectorizer \(of "label"\).*\ntrain here/s);
+  assert.match(await captureError(texts), /operator TfIdfVectorizer \(of "label"\).*\ntrain here/s);
   const apart: Node = [
     'LinearClassifier',
     'table',
@@ -378,9 +382,9 @@ test('onnx read: unsupported operators are named, with advice', async () => {
     },
   ];
   const whole = write({ ...model, nodes: [apart] });
-  assert.match(await said(whole), /a model of its own for each class.*multinomial/);
+  assert.match(await captureError(whole), /a model of its own for each class.*multinomial/);
   for (let end = 1; end < whole.length; end += 7) {
-    assert.match(await said(whole.subarray(0, end)), /must be a model in ONNX|its |it /);
+    assert.match(await captureError(whole.subarray(0, end)), /must be a model in ONNX|its |it /);
   }
 });
 

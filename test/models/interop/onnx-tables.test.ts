@@ -212,7 +212,7 @@ test('onnx of tables: numbers of clusters, svm without probabilities, and a thre
 });
 
 test('onnx of tables: models that ONNX cannot express are refused', async () => {
-  const said = async (model: Saved, name: string) =>
+  const captureError = async (model: Saved, name: string) =>
     convert(model, name).then(
       () => 'converted',
       (error: Error) => error.message,
@@ -220,7 +220,7 @@ test('onnx of tables: models that ONNX cannot express are refused', async () => 
   const numbers = people.map(({ visits }) => [visits, visits ** 2]);
   const components = await new Pca({ ...few, components: 1 }).fit(numbers);
   assert.match(
-    await said(components, 'pca'),
+    await captureError(components, 'pca'),
     /ONNX files are for networks, linear models, .* got pca/,
   );
   const texts = people.map((_, i) => ({
@@ -228,7 +228,10 @@ test('onnx of tables: models that ONNX cannot express are refused', async () => 
     visits: i,
   }));
   const words = await new Logistic({ ...few, table: { text: ['note'] } }).fit(texts, leaves);
-  assert.match(await said(words, 'words'), /"note" has texts, whose words ONNX cannot count/);
+  assert.match(
+    await captureError(words, 'words'),
+    /"note" has texts, whose words ONNX cannot count/,
+  );
 });
 
 test.run();

@@ -8,10 +8,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Boosting, BoostingRegressor, close, load } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
-import { openWalk } from '../../../src/models/trees/one-row.ts';
-import { neighbour } from '../../../src/models/interop/foreign-trees.ts';
+import { createTreeScorer } from '../../../src/models/trees/one-row.ts';
+import { nextFloat } from '../../../src/models/interop/foreign-trees.ts';
 import {
-  treesIn,
+  getBoosterTrees,
   type JsonModel,
   type JsonTree,
 } from '../../../src/models/interop/xgboost/json.ts';
@@ -37,7 +37,7 @@ test.after(async () => {
 for (const [name, { model, rows, predictions }] of Object.entries(cases)) {
   test(`xgboost: a model of ${name} predicts what it predicts there`, () => {
     const { facts, values } = readXgboost('model.json', model);
-    const walk = openWalk({ ...facts, scale: 1 }, values);
+    const walk = createTreeScorer({ ...facts, scale: 1 }, values);
     rows.forEach((row, i) => {
       const scores = walk(row.map((x) => x ?? NaN));
       const sum = scores.reduce((all, score) => all + Math.exp(score), 0);
@@ -92,7 +92,7 @@ test('xgboost: a split between missing and present values is kept', async () => 
   await model.save(own);
   await convert(own, json);
   const { facts, values } = readXgboost(json, readFileSync(json, 'utf8'));
-  const walk = openWalk({ ...facts, scale: 1 }, values);
+  const walk = createTreeScorer({ ...facts, scale: 1 }, values);
   for (const row of rows.slice(0, 20)) {
     const [there = NaN] = walk([row.size, row.age ?? NaN]);
     assert.ok(Math.abs(there - model.predictOne(row)) < 1e-4, `${there}, ${model.predictOne(row)}`);
@@ -108,7 +108,7 @@ test('xgboost: the right child follows the left one, also at splits by categorie
   await model.save(saved);
   await convert(saved, json);
   const text = readFileSync(json, 'utf8');
-  const { trees } = treesIn((JSON.parse(text) as JsonModel).learner.gradient_booster);
+  const { trees } = getBoosterTrees((JSON.parse(text) as JsonModel).learner.gradient_booster);
   assert.ok(trees.some((tree) => tree.categories_nodes.length > 0));
   for (const { left_children: left, right_children: right, parents } of trees) {
     assert.equal(
@@ -120,7 +120,7 @@ test('xgboost: the right child follows the left one, also at splits by categorie
     );
   }
   const { facts, values } = readXgboost(json, text);
-  const walk = openWalk({ ...facts, scale: 1 }, values);
+  const walk = createTreeScorer({ ...facts, scale: 1 }, values);
   for (const row of rows) {
     const [there = NaN] = walk([row.size, cities.indexOf(row.city)]);
     assert.ok(Math.abs(there - model.predictOne(row)) < 1e-4, `${there}, ${model.predictOne(row)}`);
@@ -161,7 +161,7 @@ type Shape = {
   readonly best?: number;
 };
 
-function textOf(shape: Shape): string {
+function createModelText(shape: Shape): string {
   const { trees, parallel = 1, classes = 0, targets = 1, weights, version = '3.2', best } = shape;
   const { info = trees.map(() => 0), ends, enc } = shape;
   const model = {
@@ -193,29 +193,33 @@ function textOf(shape: Shape): string {
   });
 }
 
-function scoresOf(shape: Shape, x: number): readonly number[] {
-  const { facts, values } = readXgboost('model.json', textOf(shape));
-  return openWalk({ ...facts, scale: 1 }, values)([x]);
+function predictScores(shape: Shape, x: number): readonly number[] {
+  const { facts, values } = readXgboost('model.json', createModelText(shape));
+  return createTreeScorer({ ...facts, scale: 1 }, values)([x]);
 }
 
 test('xgboost: dropped trees count by their weight, forests as a whole, and turns up to the best', () => {
   const trees = [stump(1, 2), stump(10, 20), stump(100, 200), stump(1000, 2000)];
   for (const version of ['3.2', '3.3', '3.4'] as const) {
-    assert.equal(scoresOf({ trees, version, weights: [1, 0.5, 0.25, 0] }, 0), [1 + 5 + 25]);
-    assert.equal(scoresOf({ trees, version, weights: [0.5] }, 0), [0.5 + 1110], 'others have 1');
+    assert.equal(predictScores({ trees, version, weights: [1, 0.5, 0.25, 0] }, 0), [1 + 5 + 25]);
+    assert.equal(
+      predictScores({ trees, version, weights: [0.5] }, 0),
+      [0.5 + 1110],
+      'others have 1',
+    );
   }
-  assert.equal(scoresOf({ trees, parallel: 2 }, 1), [2222]);
-  assert.equal(scoresOf({ trees, parallel: 2, best: 0 }, 1), [22]);
-  assert.equal(scoresOf({ trees, best: 2 }, 0), [111]);
+  assert.equal(predictScores({ trees, parallel: 2 }, 1), [2222]);
+  assert.equal(predictScores({ trees, parallel: 2, best: 0 }, 1), [22]);
+  assert.equal(predictScores({ trees, best: 2 }, 0), [111]);
   assert.equal(
-    scoresOf({ trees, ends: [0, 1, 4], best: 0 }, 0),
+    predictScores({ trees, ends: [0, 1, 4], best: 0 }, 0),
     [1],
     'turns of one and three trees',
   );
   const info = [0, 0, 1, 1];
-  assert.equal(scoresOf({ trees, info, parallel: 2, classes: 2 }, 0), [11, 1100]);
-  assert.throws(() => scoresOf({ trees, info: [0, 0, 0, 1], classes: 2 }, 0), /as many trees/);
-  assert.throws(() => scoresOf({ trees, targets: 2 }, 0), /several numbers of a row/);
+  assert.equal(predictScores({ trees, info, parallel: 2, classes: 2 }, 0), [11, 1100]);
+  assert.throws(() => predictScores({ trees, info: [0, 0, 0, 1], classes: 2 }, 0), /as many trees/);
+  assert.throws(() => predictScores({ trees, targets: 2 }, 0), /several numbers of a row/);
 });
 
 test('xgboost: categories have the texts that later versions write', async () => {
@@ -229,7 +233,7 @@ test('xgboost: categories have the texts that later versions write', async () =>
   const cells = { texts: ['Bern', 'Zürich'], years: [1990, 2000] };
   for (const name of ['texts', 'years'] as const) {
     const [file, to] = [join(folder, `${name}.json`), join(folder, name)];
-    writeFileSync(file, textOf({ trees: [tree], enc: [lists[name]] }));
+    writeFileSync(file, createModelText({ trees: [tree], enc: [lists[name]] }));
     await convert(file, to);
     const model = await load(to);
     assert.equal(
@@ -253,7 +257,10 @@ test('xgboost: other files are refused with the reason', async () => {
     ],
     ['{L\0\0\0\0\0\0\0\x07learner{', /ERR_DATA .*it is UBJSON.*save_model\('model.json'\)/],
     [
-      textOf({ trees: [{ ...stump(1, 2), tree_param: { size_leaf_vector: '2' } }], classes: 2 }),
+      createModelText({
+        trees: [{ ...stump(1, 2), tree_param: { size_leaf_vector: '2' } }],
+        classes: 2,
+      }),
       /ERR_DATA .*multi_strategy='one_output_per_tree'/,
     ],
     [
@@ -274,7 +281,7 @@ test('xgboost: other files are refused with the reason', async () => {
 
 test('xgboost: neighbours of f32 have nothing between them', () => {
   for (const x of [0, 1, -1, 3.5, 1e-45, -2e30, Math.fround(0.1)]) {
-    const [up, down] = [neighbour(x, 1), neighbour(x, -1)];
+    const [up, down] = [nextFloat(x, 1), nextFloat(x, -1)];
     assert.ok(down < x && x < up, `${down} ${x} ${up}`);
     for (const other of [up, down]) {
       const middle = Math.fround((x + other) / 2);

@@ -1,7 +1,12 @@
 // Ways to execute a training, and a seeded all-pairs sample of them.
 import { createPrng } from '../../../src/base/prng.ts';
 import { trainShared } from '../../helpers/models.ts';
-import { goOn, jobOf, takeAll, trainAt } from '../../helpers/resumed.ts';
+import {
+  resumeTraining,
+  parseTrainJob,
+  takeAllCheckpoints,
+  trainOnSite,
+} from '../../helpers/resumed.ts';
 import { drawRows, drawTestRows, drawTrainingRows, sortRows } from './datasets.ts';
 import { isListed, refusals } from './exemptions.ts';
 import {
@@ -53,10 +58,13 @@ async function execute(variant: Variant, training: Training, execution: Executio
   const line = `${base} --out ${directory}`;
   const place = { threads: new Array<number>(hosts).fill(threads), makeHost };
   const train = async () => {
-    if (!checkpoint && hosts === 1 && threads > 1) return trainShared(jobOf(line), quietHooks);
-    const { states } = checkpoint ? await takeAll(base, place) : { states: [] };
+    if (!checkpoint && hosts === 1 && threads > 1)
+      return trainShared(parseTrainJob(line), quietHooks);
+    const { states } = checkpoint ? await takeAllCheckpoints(base, place) : { states: [] };
     const state = states[states.length >> 1];
-    return state ? goOn(line, place, state) : trainAt(jobOf(line), place, () => ({}));
+    return state
+      ? resumeTraining(line, place, state)
+      : trainOnSite(parseTrainJob(line), place, () => ({}));
   };
   return { variant, directory, result: await train() };
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import { limits } from '../../../src/base/limits.ts';
-import { parse } from '../../../src/apps/cli/arguments/parse.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import type { Job, JobEvent, JobHooks, TrainDone, TrainJob } from '../../../src/jobs/job.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { createMemory } from '../../../src/engine/memory/arena.ts';
@@ -13,7 +13,7 @@ import { compileKernels } from '../../../src/engine/memory/kernels.ts';
 import type { Metrics } from '../../../src/models/core/options.ts';
 import { createInlineHost } from '../../../src/jobs/inline-host.ts';
 import { trainable } from '../../helpers/registry.ts';
-import { jobOf, trainAt } from '../../helpers/resumed.ts';
+import { parseTrainJob, trainOnSite } from '../../helpers/resumed.ts';
 import { drawTrainingRows, formatRows, type Row } from './datasets.ts';
 import { hasOption, isClassifier, isImplicit, mergeOptions, type Variant } from './variants.ts';
 
@@ -81,7 +81,7 @@ export function formatTraining(variant: Variant, { rows, options = '' }: Trainin
 
 function parseJob(line: string): Job {
   const words = (line.match(/"[^"]*"|\S+/g) ?? []).map((word) => word.replaceAll('"', ''));
-  const request = parse(words, trainable);
+  const request = parseCommandLine(words, trainable);
   if (request.kind !== 'job') throw new Error(`not a job: ${line}`);
   return request.job;
 }
@@ -94,13 +94,13 @@ export function fit(variant: Variant, training: Training): Promise<Fit> {
   const train = async () => {
     const [directory, warnings] = [createPath(), [] as string[]];
     const whole = `${line} --out ${directory}`;
-    // `jobOf` leaves out the evaluation on held-out rows.
+    // `parseTrainJob` leaves out the evaluation on held-out rows.
     const job = line.includes('--cross-validate')
       ? (parseJob(`train ${whole}`) as TrainJob)
-      : jobOf(whole);
+      : parseTrainJob(whole);
     const onEvent = (event: JobEvent) =>
       void (event.kind === 'warning' && warnings.push(event.text));
-    const result = await trainAt(job, { threads: [1], makeHost }, () => ({ onEvent }));
+    const result = await trainOnSite(job, { threads: [1], makeHost }, () => ({ onEvent }));
     return { variant, directory, result, warnings };
   };
   if (!fits.has(line)) fits.set(line, train());
@@ -171,7 +171,7 @@ export async function evaluate(
 }
 
 const parseOptions = (variant: Variant) =>
-  jobOf(`${variant.model.name} rows.csv ${variant.options}`).options;
+  parseTrainJob(`${variant.model.name} rows.csv ${variant.options}`).options;
 
 export const takesWarmStart = (variant: Variant): boolean =>
   variant.model.startsAnew?.(parseOptions(variant)) === undefined;

@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { openAny } from '../../../src/models/anywhere/all-models.ts';
-import { loadingOf } from '../../../src/apps/api/class-of.ts';
+import { findLoadSpec } from '../../../src/apps/api/estimator-class.ts';
 import * as estimators from '../../../src/apps/api/estimators.ts';
 import { load } from '../../../src/apps/api/load.ts';
 import type { Dataset } from '../../../src/engine/dataset/dataset.ts';
-import { openSession, withHost } from '../../../src/jobs/housing.ts';
+import { createSession, withHost } from '../../../src/jobs/job-host.ts';
 import type { TrainDone } from '../../../src/jobs/job.ts';
-import { requestOf, withLoaded } from '../../../src/jobs/load.ts';
+import { createTrainingRequest, withLoadedTraining } from '../../../src/jobs/load.ts';
 import type { Arena } from '../../../src/engine/memory/arena.ts';
-import { jobOf } from '../../helpers/resumed.ts';
+import { parseTrainJob } from '../../helpers/resumed.ts';
 import { drawRows, drawTestRows, drawTrainingRows, toVector, type Row } from './datasets.ts';
 import {
   evaluate,
@@ -77,7 +77,7 @@ async function predictInLibrary(
   const { name, purpose } = variant.model;
   const isAutoencoder = variant.options.includes('autoencoder');
   const type = Object.values(estimators).find(
-    (one) => loadingOf(one)?.of === (isAutoencoder ? `${name} autoencoder` : name),
+    (one) => findLoadSpec(one)?.of === (isAutoencoder ? `${name} autoencoder` : name),
   );
   const isPredictor = !isAutoencoder && (purpose === 'column' || variant.layout === 'images');
   if (type === undefined && !isPredictor) return undefined;
@@ -131,16 +131,16 @@ function hashRows({ u8 }: Arena, data: Dataset): string {
 
 async function checkRowsUnchanged(variant: Variant): Promise<void> {
   const job = {
-    ...jobOf(formatTraining(variant, { rows: drawTrainingRows(variant) })),
+    ...parseTrainJob(formatTraining(variant, { rows: drawTrainingRows(variant) })),
     threads: 1,
   };
-  const asked = { job, hooks: quietHooks, given: undefined, startMs: 0, folders: [] };
+  const asked = { job, hooks: quietHooks, explicitWorld: undefined, startMs: 0, folders: [] };
   await withHost({ threads: 1, makeHost }, (host) =>
-    withLoaded(host, asked, async (loaded) => {
+    withLoadedTraining(host, asked, async (loaded) => {
       const before = hashRows(host.arena, loaded.data);
       await loaded.model.train(
-        openSession(host, quietHooks, loaded.world),
-        requestOf(loaded, loaded),
+        createSession(host, quietHooks, loaded.world),
+        createTrainingRequest(loaded, loaded),
       );
       assert.ok(
         hashRows(host.arena, loaded.data) === before,

@@ -10,7 +10,12 @@ import { selectRowColumns } from '../../../src/models/core/row-columns.ts';
 import { elasticNet } from '../../../src/models/linear/lasso/model.ts';
 import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { placeSamples, requestOf, sessionOf, tensorOf } from '../../helpers/models.ts';
+import {
+  placeSamples,
+  createTrainRequest,
+  createTestSession,
+  readTensor,
+} from '../../helpers/models.ts';
 
 const [rows, columns] = [200, 5];
 /** The last column has the exposures. */
@@ -89,12 +94,12 @@ for (const { y, options, objective, coefficients } of cases) {
           placed,
           selectRowColumns(elasticNet, options),
         );
-        const request = requestOf('elastic-net', data, options, { tolerance: 1e-9 });
-        const outcome = await elasticNet.train(sessionOf(host), request);
+        const request = createTrainRequest('elastic-net', data, options, { tolerance: 1e-9 });
+        const outcome = await elasticNet.train(createTestSession(host), request);
         const off = outcome.objective / objective - 1;
         assert.ok(Math.abs(off) <= 1e-6, `${storage}: ${outcome.objective}, not ${objective}`);
         assert.ok(outcome.converged, `${storage}: gap ${outcome.gap}`);
-        const found = [...tensorOf(host, outcome, 'weights')];
+        const found = [...readTensor(host, outcome, 'weights')];
         [...coefficients, 0].forEach((want, j) => {
           assert.ok(Math.abs(found[j]! - want) <= 1e-3, `${storage}: ${found.join(' ')}`);
         });
@@ -148,13 +153,13 @@ test('elastic-net: folds choose λ by the loss', async () => {
       return { x, ...Object.fromEntries(noise), y: Math.floor(4 * Math.exp(x) * prng.uniform()) };
     });
   const [known, fresh] = [draw(120), draw(600)];
-  const devianceOf = async (options: object) => {
+  const fitDeviance = async (options: object) => {
     const model = await new ElasticNet({ loss: 'poisson', l1Ratio: 1, ...options }).fit(known, 'y');
     return (await model.score(fresh))['deviance']!;
   };
-  const chosen = await devianceOf({ folds: 5 });
-  const loose = await devianceOf({ lambdaRatio: 1e-3 });
-  const none = await devianceOf({ lambdaRatio: 1 });
+  const chosen = await fitDeviance({ folds: 5 });
+  const loose = await fitDeviance({ lambdaRatio: 1e-3 });
+  const none = await fitDeviance({ lambdaRatio: 1 });
   assert.ok(chosen < loose, `${chosen}, ${loose}`);
   assert.ok(chosen < none, `${chosen}, ${none}`);
 });

@@ -2,11 +2,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { close, ElasticNet, Lasso, Svr } from '../../../src/index.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 
 test.after(() => close());
 
-const prng = prngOf(7);
+const prng = createTestPrng(7);
 
 /** Numbers whose errors are skewed, and counts that spread more, the larger they are. */
 function draw(count: number) {
@@ -22,7 +22,7 @@ function draw(count: number) {
 const [known, few, fresh] = [draw(1500), draw(200), draw(2000)];
 
 /** Share of fresh rows in their intervals. */
-function shareIn(ends: readonly { low: number; high: number }[], truth: readonly number[]) {
+function computeCoverage(ends: readonly { low: number; high: number }[], truth: readonly number[]) {
   return (
     truth.filter((y, row) => y >= ends[row]!.low && y <= ends[row]!.high).length / truth.length
   );
@@ -34,7 +34,7 @@ for (const [name, Model] of Object.entries({ Lasso, ElasticNet, Svr })) {
       const all = rows.map(({ x, z, y }) => ({ x, z, y }));
       const model = await new Model({ interval: 80, threads: 1 }).fit(all, 'y');
       const ends = await model.predictIntervals(fresh);
-      const share = shareIn(
+      const share = computeCoverage(
         ends,
         fresh.map(({ y }) => y),
       );
@@ -57,7 +57,7 @@ test('ElasticNet: intervals of counts are wider where counts are larger', async 
   for (const isLarge of [false, true]) {
     const some = fresh.filter(({ x }) => x > 0.5 === isLarge);
     const ends = await model.predictIntervals(some);
-    const share = shareIn(
+    const share = computeCoverage(
       ends,
       some.map(({ amount }) => amount),
     );

@@ -9,7 +9,7 @@ import { load } from '../../../src/apps/api/load.ts';
 import { Svm } from '../../../src/apps/api/predicting.ts';
 import { svm } from '../../../src/models/linear/svm/model.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { placeSamples, requestOf, sessionOf } from '../../helpers/models.ts';
+import { placeSamples, createTrainRequest, createTestSession } from '../../helpers/models.ts';
 
 const rows = 80;
 const X = Array.from({ length: rows }, (_, i) =>
@@ -24,8 +24,8 @@ test('svm --kernel rbf: the optimum of SVC(C=1.25, gamma=4)', async () => {
       const given = { storage, values: X, targets, columns: 3, classes: 2, scale: 1 };
       const data = placeSamples(host.arena, given);
       const options = { kernel: 'rbf', gamma: 4, lambda: 0.01, landmarks: rows };
-      const request = requestOf('svm', data, options, { tolerance: 1e-5 });
-      const { objective, trained } = await svm.train(sessionOf(host), request);
+      const request = createTrainRequest('svm', data, options, { tolerance: 1e-5 });
+      const { objective, trained } = await svm.train(createTestSession(host), request);
       const off = objective / 0.5430722461209682 - 1;
       // A ten-thousandth is added to the kernel of each row with itself.
       assert.ok(Math.abs(off) <= 1e-3, `${storage}: ${objective}`);

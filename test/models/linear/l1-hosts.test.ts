@@ -1,13 +1,18 @@
 // L1 on wide sparse rows of several hosts, which share the vectors over the columns. Hosts are simulated.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { goOn, jobOf, takeAll, trainAt } from '../../helpers/resumed.ts';
+import {
+  resumeTraining,
+  parseTrainJob,
+  takeAllCheckpoints,
+  trainOnSite,
+} from '../../helpers/resumed.ts';
 import { smallData } from '../../helpers/small-data.ts';
 
 const { broad } = smallData('l1-hosts');
 
 const train = (line: string, threads: readonly number[]) =>
-  trainAt(jobOf(line), { threads }, () => ({}));
+  trainOnSite(parseTrainJob(line), { threads }, () => ({}));
 
 // The last training keeps more columns than a block has room for.
 const lines = [
@@ -34,13 +39,13 @@ for (const line of lines) {
   });
 }
 
-test('runs with shared vectors and L1 go on after any pass, on other hosts', async () => {
+test('runs with shared vectors and L1 resume after any pass, on other hosts', async () => {
   const line = `lasso ${broad} --path 5`;
-  const { done, states } = await takeAll(line, { threads: [1, 1] });
+  const { done, states } = await takeAllCheckpoints(line, { threads: [1, 1] });
   assert.ok(states.length > 3);
   for (const state of [states[0], states.at(-2)]) {
     for (const threads of [[1], [1, 1, 1]]) {
-      assert.is((await goOn(line, { threads }, state!)).modelHash, done.modelHash);
+      assert.is((await resumeTraining(line, { threads }, state!)).modelHash, done.modelHash);
     }
   }
 });

@@ -7,14 +7,14 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Lasso } from '../../../src/apps/api/predicting.ts';
 import { loadSamples } from '../../../src/data/load-samples.ts';
-import { lasso, type LassoFacts } from '../../../src/models/linear/lasso/model.ts';
+import { lasso, type LassoMetadata } from '../../../src/models/linear/lasso/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
-import { poolOf } from '../../helpers/fit-cluster.ts';
+import { createLoaderPool } from '../../helpers/fit-cluster.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
-import { close, prngOf } from '../../helpers/lab.ts';
-import { fit, problemOf, randomRegression, type Regression } from '../../helpers/lasso.ts';
-import { requestOf, sessionOf, tensorOf } from '../../helpers/models.ts';
+import { close, createTestPrng } from '../../helpers/lab.ts';
+import { fit, createLassoProblem, randomRegression, type Regression } from '../../helpers/lasso.ts';
+import { createTrainRequest, createTestSession, readTensor } from '../../helpers/models.ts';
 import { lassoGap, lassoObjective, solveLasso } from '../../oracle/lasso.ts';
 import { all, longTest, some } from '../../helpers/long.ts';
 
@@ -45,7 +45,11 @@ for (const shape of shapes) {
         const ratio = { ...rest, 'lambda-ratio': 0.05, 'l1-ratio': alpha, model } as const;
         const { outcome, beta, intercept, facts } = await fit(host, data, ratio);
         const label = JSON.stringify(kind);
-        const problem = problemOf(data, { ...kind, alpha: facts.alpha, lambda: facts.lambda });
+        const problem = createLassoProblem(data, {
+          ...kind,
+          alpha: facts.alpha,
+          lambda: facts.lambda,
+        });
         const best = lassoObjective(problem, solveLasso(problem));
         assert.is(outcome.converged, true, label);
         const scale = lassoObjective(problem, { beta: beta.map(() => 0), intercept: 3 });
@@ -81,7 +85,7 @@ test('lasso: a given λ, also above λmax; ridge regression by --l1-ratio 0', as
     assert.is(none.facts.nonzeros, 0);
     close(none.intercept, data.y.reduce((sum, y) => sum + y, 0) / 90, 1e-9, 'the mean');
     const ridge = await fit(host, data, { model: 'elastic-net', 'l1-ratio': 0, lambda: 0.3 });
-    const problem = problemOf(data, { alpha: 0, lambda: 0.3 });
+    const problem = createLassoProblem(data, { alpha: 0, lambda: 0.3 });
     const best = lassoObjective(problem, solveLasso(problem));
     close(ridge.outcome.objective, best, 1e-8 * best, 'ridge');
     assert.is(ridge.outcome.converged, true);
@@ -92,14 +96,14 @@ test('lasso: a warning tells that units alone have left columns out, and what he
   const { values, ...data } = randomRegression({ ...shapes[0], rows: 150 });
   const apart = values.map(([x = 0, ...others]) => [Math.fround(1000 * x), ...others]);
   await withHost(1, async (host) => {
-    const told = async (rows: typeof values, standardize: boolean) =>
+    const collectWarnings = async (rows: typeof values, standardize: boolean) =>
       (await fit(host, { ...data, values: rows }, { standardize })).warnings.join();
     assert.match(
-      await told(apart, false),
+      await collectWarnings(apart, false),
       /^\d+ of 12 columns are left out, and columns with small.*--standardize/,
     );
-    assert.is(await told(apart, true), '');
-    assert.is(await told(values, false), '');
+    assert.is(await collectWarnings(apart, true), '');
+    assert.is(await collectWarnings(values, false), '');
   });
 });
 
@@ -123,7 +127,7 @@ test('lasso: an orthogonal design is soft thresholding', async () => {
 });
 
 test('lasso: the support that made the labels is found', async () => {
-  const prng = prngOf(21);
+  const prng = createTestPrng(21);
   const values = Array.from({ length: 100 }, () =>
     Array.from({ length: 100 }, () => (prng.uniform() < 0.5 ? Math.fround(prng.uniform()) : 0)),
   );
@@ -143,7 +147,7 @@ test('lasso: every λ of a path is solved, and the last is the model', async () 
     assert.is(facts.path.length, 12);
     assert.is(facts.path[0]!['nonzeros'], 0, 'λmax');
     facts.path.forEach(({ lambda, objective, gap }) => {
-      const problem = problemOf(data, { lambda: lambda });
+      const problem = createLassoProblem(data, { lambda: lambda });
       const best = lassoObjective(problem, solveLasso(problem));
       close(objective, best, 1e-8 * best, `λ ${lambda}`);
       assert.ok(objective - best <= gap + 1e-12, 'the gap bounds what is left');
@@ -166,7 +170,7 @@ function foldErrors(
   masks: readonly (readonly number[])[],
   lambda: number,
 ): number[] {
-  const { x } = problemOf(data, { lambda: 1 });
+  const { x } = createLassoProblem(data, { lambda: 1 });
   return masks.map((mask) => {
     const pick = <T>(rows: readonly T[], kept: number) => rows.filter((_, i) => mask[i] === kept);
     const solution = solveLasso({ x: pick(x, 1), y: pick(data.y, 1), lambda });
@@ -223,16 +227,16 @@ test('lasso, elastic-net: without a given λ a relation that is exact is not shr
   await withHost(2, async (host) => {
     for (const model of ['lasso', 'elastic-net'] as const) {
       const given = { model, 'lambda-ratio': 0.01 };
-      const errorOf = async (options: Parameters<typeof fit>[2], y = exact) =>
+      const computeError = async (options: Parameters<typeof fit>[2], y = exact) =>
         (await fit(host, { ...data, y }, options)).outcome.metrics['trainRmse']!;
-      assert.ok((await errorOf({ model })) < 0.1 * (await errorOf(given)), model);
+      assert.ok((await computeError({ model })) < 0.1 * (await computeError(given)), model);
       const noise = data.y.map((_, i) => Math.fround(Math.sin(i * i)));
-      assert.is(await errorOf({ model }, noise), await errorOf(given, noise));
+      assert.is(await computeError({ model }, noise), await computeError(given, noise));
     }
   });
 });
 
-test('lasso: a path whose best λ is its last goes on, and says so', async () => {
+test('lasso: a path whose best λ is its last is extended, and says so', async () => {
   const data = randomRegression(shapes[0]);
   const exact = data.values.map(([a = 0, b = 0, c = 0]) => Math.fround(a + 2 * b - c));
   const options = { folds: 3, path: 4, 'path-ratio': 0.1 };
@@ -283,16 +287,16 @@ test('elastic-net: folds that one worker solves take the memory of one', async (
   // The working set has too little room for the columns that stay: all of them are packed.
   const options = { 'working-set': 8, 'l1-ratio': 0.1, path: 3, 'path-ratio': 0.01 };
   await withHost(1, async (host) => {
-    const bytesOf = async (folds: number) => {
+    const measureBytes = async (folds: number) => {
       const own = { model: 'elastic-net', ...options, folds } as const;
       return (await fit(host, data, own, { tolerance: 1e-6 })).bytes;
     };
-    const more = (await bytesOf(6)) - (await bytesOf(2));
+    const more = (await measureBytes(6)) - (await measureBytes(2));
     assert.ok(more < 1e5, `${more} bytes for 4 more folds`);
   });
 });
 
-test('lasso: folds that did not get there are told of', async () => {
+test('lasso: folds that did not converge are reported', async () => {
   const data = randomRegression(shapes[1]);
   await withHost(1, async (host) => {
     const { outcome, warnings } = await fit(
@@ -340,7 +344,11 @@ longTest('lasso: more coefficients than the working set holds', async () => {
         const few = { 'lambda-ratio': 0.01, 'working-set': 8 };
         const options = { ...few, ...rest, 'l1-ratio': alpha, model } as const;
         const { outcome, facts, hash } = await fit(host, data, options, { partitions: 3 });
-        const problem = problemOf(data, { ...kind, alpha: facts.alpha, lambda: facts.lambda });
+        const problem = createLassoProblem(data, {
+          ...kind,
+          alpha: facts.alpha,
+          lambda: facts.lambda,
+        });
         const best = lassoObjective(problem, solveLasso(problem));
         assert.ok(facts.nonzeros > 16);
         assert.is(outcome.converged, true, label);
@@ -383,7 +391,7 @@ test('lasso: degenerate data has its answer', async () => {
           { 'lambda-ratio': 0.1 },
           { tolerance: 1e-7 },
         );
-        const problem = problemOf(data, { lambda: facts.lambda });
+        const problem = createLassoProblem(data, { lambda: facts.lambda });
         const best = lassoObjective(problem, solveLasso(problem));
         close(outcome.objective, best, 1e-6 * best, `${label}, ${storage}`);
         assert.is(outcome.converged, true, label);
@@ -409,7 +417,7 @@ const folder = mkdtempSync(join(tmpdir(), 'perpetuum-lasso-'));
 test.after(() => rmSync(folder, { recursive: true }));
 
 const loadOn = (host: Host, path: string) =>
-  loadSamples([path], { labels: 'number' }, { ...host, pool: poolOf(host, 20_000) });
+  loadSamples([path], { labels: 'number' }, { ...host, pool: createLoaderPool(host, 20_000) });
 
 test('lasso: several hosts reach the same objective, folds too', async () => {
   const data = randomRegression({ storage: 'csr', rows: 400, columns: 40, seed: 11 });
@@ -419,19 +427,23 @@ test('lasso: several hosts reach the same objective, folds too', async () => {
     return `${data.y[i]} ${entries.join(' ')}\n`;
   });
   writeFileSync(path, lines.join(''));
-  const found: { objective: number; facts: LassoFacts; beta: Float32Array }[] = [];
+  const found: { objective: number; facts: LassoMetadata; beta: Float32Array }[] = [];
   for (const threads of some([[2], [1, 2, 1], [1, 1]], 2)) {
     const all = await withCluster(threads, (hosts) =>
       Promise.all(
         hosts.map(async (host) => {
-          const session = { ...sessionOf(host), world: host.world };
+          const session = { ...createTestSession(host), world: host.world };
           const options = { folds: 3, path: 4, 'path-ratio': 0.05 };
           const asked = { audit: false, partitions: 16, tolerance: 1e-9 };
           const samples = await loadOn(host, path);
-          const request = requestOf('lasso', samples, options, asked);
+          const request = createTrainRequest('lasso', samples, options, asked);
           const outcome = await lasso.train(session, request);
-          const facts = outcome.trained.facts as LassoFacts;
-          return { objective: outcome.objective, facts, beta: tensorOf(host, outcome, 'weights') };
+          const facts = outcome.trained.facts as LassoMetadata;
+          return {
+            objective: outcome.objective,
+            facts,
+            beta: readTensor(host, outcome, 'weights'),
+          };
         }),
       ),
     );
@@ -442,17 +454,17 @@ test('lasso: several hosts reach the same objective, folds too', async () => {
     withCluster([1, 1], (hosts) =>
       Promise.all(
         hosts.map(async (host) => {
-          const session = { ...sessionOf(host), world: host.world };
+          const session = { ...createTestSession(host), world: host.world };
           const options = { 'lambda-ratio': 0.01, 'working-set': 8 };
           const asked = { audit: false, partitions: 16, tolerance: 1e-6 };
           const samples = await loadOn(host, path);
-          return lasso.train(session, requestOf('lasso', samples, options, asked));
+          return lasso.train(session, createTrainRequest('lasso', samples, options, asked));
         }),
       ),
     );
   for (const { converged, objective, trained } of all ? await fewAtOnce() : []) {
-    const { lambda, nonzeros } = trained.facts as LassoFacts;
-    const problem = problemOf(data, { lambda });
+    const { lambda, nonzeros } = trained.facts as LassoMetadata;
+    const problem = createLassoProblem(data, { lambda });
     const best = lassoObjective(problem, solveLasso(problem));
     assert.ok(nonzeros > 16);
     assert.is(converged, true, 'a part of the support at a time');
@@ -468,7 +480,7 @@ test('lasso: several hosts reach the same objective, folds too', async () => {
 });
 
 test('lasso: with few rows for each column λ is found by cross-validation, and new rows are predicted', async () => {
-  const { uniform } = prngOf(11);
+  const { uniform } = createTestPrng(11);
   const draw = (count: number) =>
     Array.from({ length: count }, () => Array.from({ length: 50 }, () => uniform() - 0.5));
   const [known, later] = [draw(60), draw(500)];
@@ -478,9 +490,9 @@ test('lasso: with few rows for each column λ is found by cross-validation, and 
     known.map((row) => truth(row) + 2 * (uniform() - 0.5)),
   );
   const found = await model.predict(later);
-  const errorOf = (guess: (i: number) => number) =>
+  const computeError = (guess: (i: number) => number) =>
     later.reduce((sum, row, i) => sum + (truth(row) - guess(i)) ** 2, 0);
-  assert.ok(errorOf((i) => found[i]!) < 0.8 * errorOf(() => 0));
+  assert.ok(computeError((i) => found[i]!) < 0.8 * computeError(() => 0));
 });
 
 test.run();

@@ -11,13 +11,18 @@ import { close } from '../../helpers/lab.ts';
 import {
   exampleData,
   placeSamples,
-  requestOf,
-  sessionOf,
+  createTrainRequest,
+  createTestSession,
   trainOn,
   type PlainSamples,
 } from '../../helpers/models.ts';
-import { checkCertificate, problemOf, randomSamples, solve } from '../../helpers/logistic.ts';
-import { gapOf, objective, optimum } from '../../oracle/logistic.ts';
+import {
+  checkCertificate,
+  createLogisticProblem,
+  randomSamples,
+  solve,
+} from '../../helpers/logistic.ts';
+import { computeGap, objective, optimum } from '../../oracle/logistic.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
 for (const storage of ['u8', 'f32', 'csr'] as const) {
@@ -30,7 +35,7 @@ for (const storage of ['u8', 'f32', 'csr'] as const) {
             const shape = { storage, columns: 5 + (seed % 4), rows: 90 + seed, seed: ++seed };
             const samples = randomSamples(shape);
             const ask = { lambda, ratio, intercept };
-            const problem = problemOf(samples, ask);
+            const problem = createLogisticProblem(samples, ask);
             const solved = await solve(host, samples, ask);
             const { value } = optimum(problem);
             const label = `lambda=${lambda} intercept=${intercept}`;
@@ -49,7 +54,7 @@ test('logistic: the gap is one that scores alone can show, in the end (L2)', asy
     const samples = randomSamples({ storage: 'csr', columns: 30, rows: 300, seed: 4 });
     const ask = { lambda: 1e-3, tolerance: 1e-8 };
     const { weights, outcome } = await solve(host, samples, ask);
-    const gap = gapOf(problemOf(samples, ask), weights) / outcome.objective;
+    const gap = computeGap(createLogisticProblem(samples, ask), weights) / outcome.objective;
     assert.ok(outcome.converged && gap <= 2e-8, `${outcome.gap}, of the weights ${gap}`);
   });
 });
@@ -100,7 +105,7 @@ longTest('logistic: wide, sparse rows end at the optimum by way of the dual (L2)
       { lambda: 1e-2, balanced: true },
       { lambda: 1e-2, intercept: true, positive: 3 },
     ]) {
-      const problem = problemOf(samples, ask);
+      const problem = createLogisticProblem(samples, ask);
       const solved = await solve(host, samples, { ...ask, tolerance: 1e-7 });
       const { value } = optimum(problem);
       checkCertificate(problem, solved, value, JSON.stringify(ask));
@@ -116,14 +121,14 @@ longTest('logistic: turns over the columns where very many features are in use',
     for (const intercept of [true, false]) {
       const ask = { lambda: 1e-3, ratio: 0.01, intercept, tolerance: 1e-6 };
       const { outcome, weights } = await solve(host, samples, ask);
-      const problem = problemOf(samples, ask);
+      const problem = createLogisticProblem(samples, ask);
       assert.ok((outcome.metrics['nonzeros'] ?? 0) > 1600, 'so many are in use');
       assert.ok(outcome.converged, `gap ${outcome.gap}`);
       // A wrong direction still goes down, but not by Newton's few steps.
       assert.ok(outcome.clocks <= 60, `${outcome.clocks} clocks`);
       const at = objective(problem, weights);
       assert.ok(Math.abs(outcome.objective / at - 1) <= 1e-10, `${outcome.objective}, is ${at}`);
-      const gap = gapOf(problem, weights) / at;
+      const gap = computeGap(problem, weights) / at;
       assert.ok(gap <= 1e-4, `of the weights alone ${gap}`);
     }
   });
@@ -144,7 +149,7 @@ test('logistic: a path is the optimum of each λ, from λmax on', async () => {
       assert.is(values[0]?.nonzeros, 0, 'none is in use at λmax');
       assert.is(outcome.metrics['lambda'], values[4]?.lambda);
       for (const { lambda, objective: found, gap, nonzeros } of values) {
-        const problem = problemOf(samples, { ...asked, lambda });
+        const problem = createLogisticProblem(samples, { ...asked, lambda });
         const { value } = optimum(problem);
         const label = `${storage} ${columns} λ=${lambda}: ${found}, optimum ${value}`;
         assert.ok(Math.abs(found / value - 1) <= 2e-7 && gap <= 1e-7 * found, label);
@@ -163,10 +168,10 @@ longTest('logistic: any schedule of a block ends at the same optimum', async () 
       const solved = await solve(host, samples, ask);
       assert.ok(solved.outcome.converged, `${schedule}: gap ${solved.outcome.gap}`);
       passes.set(schedule, solved.outcome.passes);
-      const problem = problemOf(samples, ask);
+      const problem = createLogisticProblem(samples, ask);
       const at = objective(problem, solved.weights);
       assert.ok(Math.abs(solved.outcome.objective / at - 1) <= 1e-10, schedule);
-      assert.ok(gapOf(problem, solved.weights) <= 1e-3 * at, schedule);
+      assert.ok(computeGap(problem, solved.weights) <= 1e-3 * at, schedule);
     }
     const [dynamic = 0, ...others] = passes.values();
     assert.ok(
@@ -188,10 +193,10 @@ test('logistic: λ in two ways, or a share of what is not there, are refused', a
       [{ lambda: 1e-3, 'lambda-ratio': 0.1 }, /leave one out/],
       [{ 'lambda-ratio': 0.1, 'l1-ratio': 0 }, /no λmax/],
     ] as const) {
-      const request = requestOf('logistic', data, { ...base, ...options });
+      const request = createTrainRequest('logistic', data, { ...base, ...options });
       let message = '';
       try {
-        await logistic.train(sessionOf(host), request);
+        await logistic.train(createTestSession(host), request);
       } catch (error) {
         message = String(error);
       }
@@ -209,8 +214,8 @@ longTest('logistic: a path by independent updates is that of joint ones', async 
     for (const updates of ['joint', 'independent']) {
       const phases = { damping: true, 'dependency-threshold': 1, 'phase-size': 1, schedulers: 1 };
       const options = { ...base, ...phases, pipeline: 0, path: 4, 'path-ratio': 0.05, updates };
-      const request = requestOf('logistic', data, options, { tolerance: 1e-7 });
-      const { path, converged, metrics } = await logistic.train(sessionOf(host), request);
+      const request = createTrainRequest('logistic', data, options, { tolerance: 1e-7 });
+      const { path, converged, metrics } = await logistic.train(createTestSession(host), request);
       assert.is(converged, true, updates);
       assert.is(metrics['lambda'], path?.values[3]?.lambda, updates);
       paths.push(path?.values ?? []);
@@ -258,7 +263,7 @@ test('logistic: class weights are rows that stand there more than once', async (
       assert.ok(Math.abs(weighted.outcome.objective / other - 1) <= 3e-7, `l1-ratio ${ratio}`);
     }
     const ask = { lambda: 1e-3, balanced: true };
-    const problem = problemOf(samples, ask);
+    const problem = createLogisticProblem(samples, ask);
     checkCertificate(problem, await solve(host, samples, ask), optimum(problem).value, 'balanced');
   });
 });
@@ -270,7 +275,7 @@ test('logistic: columns that are constant, empty, twice there or huge', async ()
     const samples = { ...plain, values, columns: 7 };
     for (const ratio of [0, 0.5, 1]) {
       const ask = { lambda: 1e-2, ratio, tolerance: 1e-5 };
-      const problem = problemOf(samples, ask);
+      const problem = createLogisticProblem(samples, ask);
       const solved = await solve(host, samples, ask);
       checkCertificate(problem, solved, optimum(problem).value, `l1-ratio ${ratio}`);
       assert.ok(solved.outcome.converged, `l1-ratio ${ratio}: gap ${solved.outcome.gap}`);
@@ -287,7 +292,7 @@ test('logistic: separable rows and a single row of each class have an optimum wi
     for (const ratio of [0, 1]) {
       for (const lambda of [1e-1, 1e-4]) {
         const ask = { lambda, ratio };
-        const problem = problemOf(two, ask);
+        const problem = createLogisticProblem(two, ask);
         const solved = await solve(host, two, ask);
         checkCertificate(problem, solved, optimum(problem).value, `${lambda} ${ratio}`);
         assert.ok(
@@ -374,8 +379,8 @@ test('logistic: λ is 1 / rows by default; a solver that ended by itself says so
   const samples = randomSamples({ storage: 'f32', columns: 4, rows: 250, seed: 6 });
   await withHost(1, async (host) => {
     const { objective } = (await solve(host, samples, { lambda: 1 / 250 })).outcome;
-    const request = requestOf('logistic', placeSamples(host.arena, samples), {});
-    close((await logistic.train(sessionOf(host), request)).objective, objective, 1e-9, 'λ');
+    const request = createTrainRequest('logistic', placeSamples(host.arena, samples), {});
+    close((await logistic.train(createTestSession(host), request)).objective, objective, 1e-9, 'λ');
     // Weights in f32 are too coarse for columns that lie so far from 0.
     const far = { ...samples, values: samples.values.map((row) => row.map((x) => x + 1000)) };
     const stalled = await solve(host, far, { lambda: 1e-2, tolerance: 1e-14 });

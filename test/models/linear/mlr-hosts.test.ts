@@ -1,13 +1,13 @@
 // mlr on wide sparse rows of several hosts, which share the vectors over the columns. Hosts are simulated.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { jobOf, trainAt } from '../../helpers/resumed.ts';
+import { parseTrainJob, trainOnSite } from '../../helpers/resumed.ts';
 import { smallData } from '../../helpers/small-data.ts';
 
 const { broadClasses } = smallData('mlr-hosts');
 
 const train = (options: string, threads: readonly number[]) =>
-  trainAt(jobOf(`mlr ${broadClasses} ${options}`), { threads }, () => ({}));
+  trainOnSite(parseTrainJob(`mlr ${broadClasses} ${options}`), { threads }, () => ({}));
 
 for (const options of ['--lambda 2e-3', '--lambda 1e-2 --class-weight balanced --no-intercept']) {
   test(`hosts share the vectors of mlr ${options}: the same bits, and a gap that holds`, async () => {

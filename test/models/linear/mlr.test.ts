@@ -7,23 +7,23 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Storage } from '../../../src/engine/dataset/dataset.ts';
 import { readSamples, withLoaders } from '../../../src/jobs/input.ts';
-import { correlatedPasses } from '../../../src/models/linear/solvers/softmax-batch/layout.ts';
+import { estimateCorrelationPasses } from '../../../src/models/linear/solvers/softmax-batch/layout.ts';
 import { mlr } from '../../../src/models/linear/mlr/model.ts';
 import { mlrShape } from '../../../src/models/linear/mlr/shape.ts';
 import type { TrainOutcome } from '../../../src/models/core/model.ts';
 import type { Policy } from '../../../src/engine/parameter-server/freshness.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 import {
   checkGap,
   exampleData,
-  hashOf,
-  pairsOf,
+  hashTensors,
+  toPairs,
   placeSamples,
-  requestOf,
-  sessionOf,
-  tensorOf,
+  createTrainRequest,
+  createTestSession,
+  readTensor,
   trainOn,
   type PlainSamples,
 } from '../../helpers/models.ts';
@@ -34,7 +34,7 @@ type Shape = { storage: Storage; classes: number; columns: number; rows: number;
 
 /** Rows scattered around a centre per class, one label in ten wrong. */
 function randomSamples({ storage, classes, columns, rows, seed }: Shape): PlainSamples {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const centres = Array.from({ length: classes }, () =>
     Array.from({ length: columns }, () => prng.uniform()),
   );
@@ -53,7 +53,7 @@ function randomSamples({ storage, classes, columns, rows, seed }: Shape): PlainS
 }
 
 type Method = 'auto' | 'ascent' | 'descent';
-type Ask = {
+type SolveOptions = {
   lambda: number;
   intercept: boolean;
   method?: Method;
@@ -61,20 +61,28 @@ type Ask = {
   tolerance?: number;
 };
 
-async function solve(host: Host, samples: PlainSamples, ask: Ask) {
+async function solve(host: Host, samples: PlainSamples, ask: SolveOptions) {
   const { lambda, intercept, method = 'auto', passes = 5000, tolerance = 1e-6 } = ask;
   const mark = host.arena.mark();
   const data = placeSamples(host.arena, samples);
-  const request = requestOf('mlr', data, { lambda, intercept, method }, { passes, tolerance });
-  const outcome = await mlr.train(sessionOf(host), request);
-  const weights = [...tensorOf(host, outcome, 'weights'), ...tensorOf(host, outcome, 'intercept')];
+  const request = createTrainRequest(
+    'mlr',
+    data,
+    { lambda, intercept, method },
+    { passes, tolerance },
+  );
+  const outcome = await mlr.train(createTestSession(host), request);
+  const weights = [
+    ...readTensor(host, outcome, 'weights'),
+    ...readTensor(host, outcome, 'intercept'),
+  ];
   host.arena.release(mark);
   return { outcome, weights };
 }
 
-function problemOf(samples: PlainSamples, { lambda, intercept }: Ask): MlrProblem {
+function createProblem(samples: PlainSamples, { lambda, intercept }: SolveOptions): MlrProblem {
   const { targets, columns, classes } = samples;
-  return { rows: pairsOf(samples), targets, columns, classes, intercept, lambda };
+  return { rows: toPairs(samples), targets, columns, classes, intercept, lambda };
 }
 
 /** Relative errors of the objective and of the bound. */
@@ -102,7 +110,7 @@ for (const storage of ['u8', 'f32', 'csr'] as const) {
             const shape = { storage, classes, columns, rows: 20 * classes + 3, seed: ++seed };
             const samples = randomSamples(shape);
             const ask = { lambda, intercept, method };
-            const problem = problemOf(samples, ask);
+            const problem = createProblem(samples, ask);
             const solved = await solve(host, samples, ask);
             const { value } = optimum(problem);
             const label = `${method} K=${classes} lambda=${lambda}`;
@@ -173,8 +181,8 @@ longTest(
       for (const [consistency, staleness] of all ? [...usual, ...others] : usual) {
         const policy = { consistency, staleness };
         const options = { lambda: 1e-4, solver: 'sgd' };
-        const request = requestOf('mlr', data, options, { policy, passes: 10 });
-        const { objective, ...outcome } = await mlr.train(sessionOf(host), request);
+        const request = createTrainRequest('mlr', data, options, { policy, passes: 10 });
+        const { objective, ...outcome } = await mlr.train(createTestSession(host), request);
         host.arena.release(loaded);
         const label = `${consistency} s=${staleness}: ${objective}`;
         assert.ok(objective <= a9aOptimum * 1.03, label);
@@ -187,17 +195,17 @@ longTest(
 );
 
 /** The hash of the weights of a model trained on `samples`, by a new host of its own. */
-function hashWith(threads: number, samples: PlainSamples, ask: HashAsk): Promise<string> {
+function hashWith(threads: number, samples: PlainSamples, ask: HashOptions): Promise<string> {
   const { solver, method = 'auto', seed = 1, consistency = 'bsp' } = ask;
   const policy = { consistency, staleness: consistency === 'bsp' ? 0 : 2 };
   return withHost(threads, async (host) => {
     const data = placeSamples(host.arena, samples);
     const options = { solver, method, lambda: 1e-3, 'batch-size': 32 };
-    const request = requestOf('mlr', data, options, { policy, seed, passes: 3 });
-    return hashOf(host, await mlr.train(sessionOf(host), request));
+    const request = createTrainRequest('mlr', data, options, { policy, seed, passes: 3 });
+    return hashTensors(host, await mlr.train(createTestSession(host), request));
   });
 }
-type HashAsk = {
+type HashOptions = {
   solver: 'batch' | 'sgd';
   method?: Method;
   seed?: number;
@@ -236,10 +244,14 @@ test('batch: the same bits in every consistency mode', async () => {
 });
 
 /** Trains until tolerance 1e-6 and checks the certificate against the oracle. */
-async function reaches(samples: PlainSamples, ask: Ask, label: string): Promise<TrainOutcome> {
+async function reaches(
+  samples: PlainSamples,
+  ask: SolveOptions,
+  label: string,
+): Promise<TrainOutcome> {
   return withHost(2, async (host) => {
     const solved = await solve(host, samples, ask);
-    const problem = problemOf(samples, ask);
+    const problem = createProblem(samples, ask);
     const at = objective(problem, solved.weights);
     checkGap(solved.outcome, { at, least: optimum(problem).value, near }, label);
     assert.ok(solved.outcome.converged, `${label}: gap ${solved.outcome.gap}`);
@@ -310,7 +322,7 @@ test('batch: a descent that ended by itself says so', async () => {
 });
 
 test('batch: correlations cost few passes where classes are many or columns few', () => {
-  const passesOf = (rows: number, columns: number, classes: number) => {
+  const countPasses = (rows: number, columns: number, classes: number) => {
     const names = Array.from({ length: classes }, String);
     const data = {
       storage: 'f32',
@@ -319,13 +331,13 @@ test('batch: correlations cost few passes where classes are many or columns few'
       classes: names,
       nonzeros: rows * columns,
     } as const;
-    return correlatedPasses(data, mlrShape(data, true));
+    return estimateCorrelationPasses(data, mlrShape(data, true));
   };
-  assert.ok(passesOf(20_000, 1000, 2) > 20);
-  assert.ok(passesOf(60_000, 784, 10) < 5);
-  assert.ok(passesOf(4601, 57, 2) < 10);
+  assert.ok(countPasses(20_000, 1000, 2) > 20);
+  assert.ok(countPasses(60_000, 784, 10) < 5);
+  assert.ok(countPasses(4601, 57, 2) < 10);
   // Too many columns have none.
-  assert.is(passesOf(20_000, 5000, 2), 0);
+  assert.is(countPasses(20_000, 5000, 2), 0);
 });
 
 test('batch: two rows of two classes', async () => {
@@ -378,7 +390,7 @@ test('batch: columns of any scale take about as many passes as scaled ones', asy
   }
 });
 
-longTest('sgd: columns of any scale are learnt as well as scaled ones', async () => {
+longTest('sgd: columns of any scale are learned as well as scaled ones', async () => {
   const samples = randomSamples({
     storage: 'f32',
     classes: 2,
@@ -411,8 +423,10 @@ longTest('sgd: columns of any scale are learnt as well as scaled ones', async ()
     const data = moved(samples, change);
     const least = (await reaches(data, ask, change.join(' '))).objective;
     await withHost(2, async (host) => {
-      const request = requestOf('mlr', placeSamples(host.arena, data), options, { passes: 20 });
-      const { objective } = await mlr.train(sessionOf(host), request);
+      const request = createTrainRequest('mlr', placeSamples(host.arena, data), options, {
+        passes: 20,
+      });
+      const { objective } = await mlr.train(createTestSession(host), request);
       assert.ok(objective <= 1.03 * least, `${change.join(' ')}: ${objective}, best ${least}`);
     });
   }

@@ -2,33 +2,39 @@
 // rest, and the same bits for any number of threads.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { correlationsOf, gapAt, objective, optimum, type Design } from '../../oracle/coordinate.ts';
+import {
+  computeCorrelations,
+  computeGap,
+  objective,
+  optimum,
+  type Design,
+} from '../../oracle/coordinate.ts';
 import type { SystemError } from '../../../src/base/errors.ts';
 import type { ModelOptions } from '../../../src/models/core/options.ts';
-import { linearPhases } from '../../../src/models/linear/solvers/scheduled-cd/program.ts';
+import { scheduledCdProgram } from '../../../src/models/linear/solvers/scheduled-cd/program.ts';
 import { lasso } from '../../../src/models/linear/lasso/model.ts';
 import { logistic } from '../../../src/models/linear/logistic/model.ts';
-import { drive, driving } from '../../helpers/driven.ts';
-import { programOf, withHost } from '../../helpers/hosts.ts';
+import { drive, withDrivenHost } from '../../helpers/driven.ts';
+import { importProgram, withHost } from '../../helpers/hosts.ts';
 import { withCluster, withNewCluster } from '../../helpers/joined-hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
-import { requestOf, sessionOf } from '../../helpers/models.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
+import { createTrainRequest, createTestSession } from '../../helpers/models.ts';
 import {
   autoregressive,
   blocks,
-  designOf,
+  createDesign,
   duplicates,
   phasesRequest,
   placeDesign,
   solveDesign,
-  solvedOf,
+  readSolution,
   textLike,
-  type Ask,
-  type Solved,
+  type PhasesTestOptions,
+  type Solution,
 } from '../../helpers/designs.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
-const strictPhases = await programOf('strict-phases');
+const strictPhases = await importProgram('strict-phases');
 
 async function rejects(run: Promise<unknown>, code: string, words: RegExp): Promise<void> {
   const failed = (await run.catch((error: unknown) => error)) as SystemError;
@@ -41,7 +47,7 @@ const tolerance = 1e-6;
 const slack = 1e-9;
 
 /** Conditions for every end: the printed objective and gap are those of the returned model. */
-function checkEnd(design: Design, solved: Solved, least: number, label: string): void {
+function checkEnd(design: Design, solved: Solution, least: number, label: string): void {
   const at = objective(design, solved.v, solved.b);
   const off = Math.abs(solved.objective - at);
   assert.ok(off <= slack * solved.start, `${label}: says ${solved.objective}, is ${at}`);
@@ -52,11 +58,11 @@ function checkEnd(design: Design, solved: Solved, least: number, label: string):
   );
 }
 
-function checkOptimal(design: Design, solved: Solved, least: number, label: string): void {
+function checkOptimal(design: Design, solved: Solution, least: number, label: string): void {
   checkEnd(design, solved, least, label);
   assert.is(solved.diverged, 0, label);
   assert.ok(solved.gap <= tolerance * solved.start, `${label}: gap ${solved.gap}`);
-  const own = gapAt(design, solved.v, solved.b);
+  const own = computeGap(design, solved.v, solved.b);
   assert.ok(own <= 3 * tolerance * solved.start, `${label}: gap by float64 ${own}`);
 }
 
@@ -72,7 +78,7 @@ const shapes = {
 for (const loss of ['square', 'logistic'] as const) {
   for (const [name, rows] of Object.entries(shapes)) {
     test(`phases: the optimum of plain coordinate descent (${loss}, ${name})`, async () => {
-      await driving((host) => {
+      await withDrivenHost((host) => {
         for (const [i, kind] of (['dynamic', 'static', 'random', 'cyclic'] as const).entries()) {
           const options = {
             loss,
@@ -80,11 +86,11 @@ for (const loss of ['square', 'logistic'] as const) {
             standardize: i > 1,
             ...(i === 3 && { l1: 0.01, l2: 0.02 }),
           };
-          const design = designOf(rows, 5, options);
+          const design = createDesign(rows, 5, options);
           const { value } = optimum(design, 1e-9);
           const storage = i % 2 === 0 ? 'csr' : 'f32';
           const plan = { damping: true, refresh: true };
-          const ask: Ask = { kind, storage, tolerance, passes: 20_000, ...plan };
+          const ask: PhasesTestOptions = { kind, storage, tolerance, passes: 20_000, ...plan };
           checkOptimal(design, drive(host, design, ask), value, `${kind} ${storage}`);
         }
       });
@@ -94,12 +100,22 @@ for (const loss of ['square', 'logistic'] as const) {
 
 test('phases: what diverges says where it stands, beside the best on the way', async () => {
   await withHost(1, async (host) => {
-    const design = designOf(shapes.duplicates, 5, {});
-    const ask: Ask = { kind: 'random', phaseSize: 32, threshold: 1, passes: 50, tolerance: 0 };
+    const design = createDesign(shapes.duplicates, 5, {});
+    const ask: PhasesTestOptions = {
+      kind: 'random',
+      phaseSize: 32,
+      threshold: 1,
+      passes: 50,
+      tolerance: 0,
+    };
     const told: Readonly<Record<string, number>>[] = [];
-    await host.run(linearPhases, phasesRequest(placeDesign(host.arena, design), design, ask), {
-      onEvent: (event) => event.kind === 'progress' && told.push(event.values),
-    });
+    await host.run(
+      scheduledCdProgram,
+      phasesRequest(placeDesign(host.arena, design), design, ask),
+      {
+        onEvent: (event) => event.kind === 'progress' && told.push(event.values),
+      },
+    );
     const [first, last] = [told[0]!, told.at(-1)];
     assert.is(first['latest'], undefined);
     assert.is(last['objective'], Math.min(...told.map((values) => values['objective']!)));
@@ -108,9 +124,9 @@ test('phases: what diverges says where it stands, beside the best on the way', a
 });
 
 test('phases: an end without convergence is certified too', async () => {
-  await driving((host) => {
+  await withDrivenHost((host) => {
     for (const loss of ['square', 'logistic'] as const) {
-      const design = designOf(shapes.ar, 5, { loss, intercept: true });
+      const design = createDesign(shapes.ar, 5, { loss, intercept: true });
       const { value } = optimum(design, 1e-9);
       const solved = drive(host, design, { passes: 2, tolerance: 0 });
       checkEnd(design, solved, value, loss);
@@ -122,13 +138,13 @@ test('phases: an end without convergence is certified too', async () => {
 
 for (const pipeline of [1, 2, 3]) {
   test(`phases: the same optimum with ${pipeline} more phases in flight`, async () => {
-    await driving((host) => {
+    await withDrivenHost((host) => {
       for (const loss of ['square', 'logistic'] as const) {
-        const design = designOf(shapes.ar, 5, { loss, intercept: true });
+        const design = createDesign(shapes.ar, 5, { loss, intercept: true });
         const { value } = optimum(design, 1e-9);
         for (const kind of ['dynamic', 'random'] as const) {
           const plan = { phaseSize: 3, threshold: 0.4, damping: true, refresh: true };
-          const ask: Ask = { kind, pipeline, tolerance, passes: 20_000, ...plan };
+          const ask: PhasesTestOptions = { kind, pipeline, tolerance, passes: 20_000, ...plan };
           // Some reports come as late as the pipeline lets them, some at once.
           const solved = drive(host, design, { ...ask, late: pipeline });
           checkOptimal(design, solved, value, `${loss} ${kind}`);
@@ -141,7 +157,7 @@ for (const pipeline of [1, 2, 3]) {
 const losses = ['square', 'logistic'] as const;
 
 test('phases: the same bits for 1, 2 and 3 threads', async () => {
-  const asks: Ask[] = [
+  const asks: PhasesTestOptions[] = [
     { kind: 'dynamic', squared: true, refresh: true },
     { kind: 'random', threshold: 1, phaseSize: 3 },
     { kind: 'dynamic', pipeline: 2, schedulers: 3 },
@@ -150,9 +166,9 @@ test('phases: the same bits for 1, 2 and 3 threads', async () => {
   for (const threads of some([1, 2, 3], 2)) {
     await withHost(threads, async (host) => {
       for (const loss of losses) {
-        const design = designOf(shapes.blocks, 7, { loss, intercept: true });
+        const design = createDesign(shapes.blocks, 7, { loss, intercept: true });
         for (const ask of some(asks, 2)) {
-          const own: Ask = { partitions: 5, passes: 6, ...ask };
+          const own: PhasesTestOptions = { partitions: 5, passes: 6, ...ask };
           const { v, b, updates, trace } = await solveDesign(host, design, own);
           const what = `${loss} ${JSON.stringify(ask)}`;
           const found = ends.get(what) ?? new Set();
@@ -169,14 +185,14 @@ longTest('phases: the same bits on 1, 2 and 4 hosts', async () => {
   for (const threads of some([[2], [1, 1], [1, 1, 1, 1]], 2)) {
     await withCluster(threads, async (hosts) => {
       for (const loss of losses) {
-        const design = designOf(shapes.ar, 7, { loss, intercept: true });
+        const design = createDesign(shapes.ar, 7, { loss, intercept: true });
         const solved = await Promise.all(
           hosts.map(async (host) => {
             const data = placeDesign(host.arena, design);
             const plan = { pipeline: 1, passes: 1, partitions: 5, tolerance: 0, audit: true };
-            const ask: Ask = { ...plan, damping: true };
-            const run = await host.run(linearPhases, phasesRequest(data, design, ask));
-            return { ...solvedOf(host, run), audited: run.auditedPairs };
+            const ask: PhasesTestOptions = { ...plan, damping: true };
+            const run = await host.run(scheduledCdProgram, phasesRequest(data, design, ask));
+            return { ...readSolution(host, run), audited: run.auditedPairs };
           }),
         );
         for (const { v, b, trace } of solved) ends[loss].add(JSON.stringify([[...v], b, trace]));
@@ -189,13 +205,19 @@ longTest('phases: the same bits on 1, 2 and 4 hosts', async () => {
 
 for (const threads of [[2], [1, 2]]) {
   test(`phases: a pair that correlates is found by the auditor (${threads.join('+')})`, async () => {
-    const design = designOf(shapes.ar, 7, { intercept: true });
-    const correlations = correlationsOf(design);
+    const design = createDesign(shapes.ar, 7, { intercept: true });
+    const correlations = computeCorrelations(design);
     const [failed] = await withNewCluster(threads, (hosts) =>
       Promise.all(
         hosts.map(async (host) => {
           const data = placeDesign(host.arena, design, 'csr');
-          const ask: Ask = { pipeline: 1, phaseSize: 4, threshold: 0.5, passes: 3, audit: true };
+          const ask: PhasesTestOptions = {
+            pipeline: 1,
+            phaseSize: 4,
+            threshold: 0.5,
+            passes: 3,
+            audit: true,
+          };
           const url = new URL('./strict-phases.js', import.meta.url).href;
           const asked = { ...phasesRequest(data, design, ask), program: { url } };
           return host.run(strictPhases, asked).catch((error: unknown) => error as SystemError);
@@ -214,14 +236,14 @@ for (const threads of [[2], [1, 2]]) {
 
 longTest('phases: a path ends at each λ where a run of its own does', async () => {
   await withHost(2, async (host) => {
-    const design = designOf(shapes.wide, 7, { intercept: true });
+    const design = createDesign(shapes.wide, 7, { intercept: true });
     const mark = host.arena.mark();
     const data = placeDesign(host.arena, design);
     const solve = async (options: ModelOptions, passes?: number) => {
       const own = { updates: 'independent', 'phase-size': 4, 'dependency-threshold': 0.3 };
       const asked = { tolerance: 1e-6, ...(passes !== undefined && { passes }) };
-      const request = requestOf('lasso', data, { ...own, ...options }, asked);
-      return lasso.train(sessionOf(host), request);
+      const request = createTrainRequest('lasso', data, { ...own, ...options }, asked);
+      return lasso.train(createTestSession(host), request);
     };
     const { path, converged } = await solve({ path: 5, 'path-ratio': 0.05 });
     const values = path?.values ?? [];
@@ -246,7 +268,7 @@ longTest('phases: a path ends at each λ where a run of its own does', async () 
 
 longTest('phases: class weights end where those of joint updates do', async () => {
   await withHost(2, async (host) => {
-    const design = designOf(shapes.text, 5, { loss: 'logistic', intercept: true });
+    const design = createDesign(shapes.text, 5, { loss: 'logistic', intercept: true });
     // Fewer of the second class.
     design.y.forEach((_, i) => (design.y[i] = i % 4 === 0 ? 1 : -1));
     for (const [storage, ratio, weights] of [
@@ -258,8 +280,8 @@ longTest('phases: class weights end where those of joint updates do', async () =
       const objectives: number[] = [];
       for (const updates of ['joint', 'independent']) {
         const options = { lambda: 0.02, 'l1-ratio': ratio, ...weights, updates };
-        const request = requestOf('logistic', data, options, { tolerance: 1e-6 });
-        const { converged, objective } = await logistic.train(sessionOf(host), request);
+        const request = createTrainRequest('logistic', data, options, { tolerance: 1e-6 });
+        const { converged, objective } = await logistic.train(createTestSession(host), request);
         assert.is(converged, true, `${updates} ${JSON.stringify(weights)}`);
         objectives.push(objective);
       }
@@ -272,7 +294,7 @@ longTest('phases: class weights end where those of joint updates do', async () =
 
 /** By column: constant, one twice, its negative, none, huge, tiny, and two plain ones. */
 function degenerate(rows: number): number[][] {
-  const prng = prngOf(3);
+  const prng = createTestPrng(3);
   const normal = () => prng.uniform() + prng.uniform() + prng.uniform() - 1.5;
   return Array.from({ length: rows }, () => {
     const [a, b, c, d, e] = [normal(), normal(), normal(), normal(), normal()];
@@ -281,7 +303,7 @@ function degenerate(rows: number): number[][] {
 }
 
 test('phases: constant, equal, empty, huge and tiny columns; one row', async () => {
-  await driving((host) => {
+  await withDrivenHost((host) => {
     for (const rows of [1, 40]) {
       for (const [loss, intercept, standardize, storage] of [
         ['square', true, true, 'csr'],
@@ -290,12 +312,12 @@ test('phases: constant, equal, empty, huge and tiny columns; one row', async () 
         ['logistic', false, false, 'csr'],
       ] as const) {
         const values = degenerate(rows);
-        const made = designOf(values, 5, { loss, intercept, standardize, truth: 1 });
+        const made = createDesign(values, 5, { loss, intercept, standardize, truth: 1 });
         // Only plain columns, because the huge one would dominate the target.
         const y = made.y.map((_, i) => (loss === 'square' ? values[i]![7]! - 2 : i % 2 ? 1 : -1));
         const design = { ...made, y, l1: 0.02, l2: 0.01 };
         const plan = { damping: true, refresh: true, passes: 2000, tolerance, storage };
-        const ask: Ask = { ...plan, threshold: 0.3, phaseSize: 4, partitions: 3 };
+        const ask: PhasesTestOptions = { ...plan, threshold: 0.3, phaseSize: 4, partitions: 3 };
         const solved = drive(host, design, ask);
         const label = `${rows} rows, ${loss}, ${storage}`;
         assert.is(solved.diverged, 0, label);
@@ -315,15 +337,18 @@ longTest('phases: --updates independent ends where joint updates do', async () =
   await withHost(2, async (host) => {
     for (const model of [lasso, logistic]) {
       const loss = model === lasso ? 'square' : 'logistic';
-      const design = designOf(shapes.wide, 7, { loss, intercept: true });
+      const design = createDesign(shapes.wide, 7, { loss, intercept: true });
       const mark = host.arena.mark();
       const data = placeDesign(host.arena, design);
       const least = model === lasso ? { 'lambda-ratio': 0.2 } : { lambda: 0.05, 'l1-ratio': 0.9 };
       const objectives: number[] = [];
       for (const updates of ['joint', 'independent']) {
         const options = { ...least, updates, 'phase-size': 4, 'dependency-threshold': 0.3 };
-        const request = requestOf(model.name, data, options, { tolerance: 1e-8, audit: true });
-        const { converged, objective } = await model.train(sessionOf(host), request);
+        const request = createTrainRequest(model.name, data, options, {
+          tolerance: 1e-8,
+          audit: true,
+        });
+        const { converged, objective } = await model.train(createTestSession(host), request);
         assert.is(converged, true, `${model.name} ${updates}`);
         objectives.push(objective);
       }

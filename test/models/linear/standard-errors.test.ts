@@ -5,11 +5,11 @@ import { close, ElasticNet, Lasso, Logistic, Mlr } from '../../../src/index.ts';
 import type { Explanation } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
-  addMoments,
-  covariancesOf,
-  errorsAmong,
-  openMoments,
-  slopesOfNumber,
+  addSandwichMoments,
+  computeCovariances,
+  computeQuasiErrors,
+  createSandwichMoments,
+  computeRegressionDerivatives,
 } from '../../../src/models/linear/shared/standard-errors.ts';
 
 test.after(close);
@@ -21,26 +21,27 @@ const near = (found: number, wanted: number, share: number, what: string) =>
   assert.ok(Math.abs(found / wanted - 1) < share, `${what}: ${found}, not ${wanted}`);
 
 test('standard errors: of a line those of the formula σ² / Σ (x − x̄)², far from 0, too', () => {
-  const moments = openMoments(2);
+  const moments = createSandwichMoments(2);
   const xs = Array.from({ length: 4000 }, () => 2000 + 5 * normal());
-  for (const x of xs) addMoments(moments, Float64Array.of(x, 1), { slope: 3 * normal(), bend: 1 });
+  for (const x of xs)
+    addSandwichMoments(moments, Float64Array.of(x, 1), { gradient: 3 * normal(), hessian: 1 });
   const mean = xs.reduce((sum, x) => sum + x, 0) / xs.length;
   const squares = xs.reduce((sum, x) => sum + (x - mean) ** 2, 0);
-  near(covariancesOf(moments)[0]![0]!, 9 / squares, 0.1, 'variance');
+  near(computeCovariances(moments)[0]![0]!, 9 / squares, 0.1, 'variance');
 });
 
 test('standard errors: the difference of two categories has the errors of both', () => {
-  const moments = openMoments(4);
+  const moments = createSandwichMoments(4);
   const counts = [50, 200, 800];
   counts.forEach((count, k) => {
     for (let i = 0; i < count; i++) {
       const x = Float64Array.from({ length: 4 }, (_, column) =>
         Number(column === k || column === 3),
       );
-      addMoments(moments, x, { slope: i % 2 === 0 ? 1 : -1, bend: 1 });
+      addSandwichMoments(moments, x, { gradient: i % 2 === 0 ? 1 : -1, hessian: 1 });
     }
   });
-  const errors = errorsAmong(covariancesOf(moments), [0, 1, 2]);
+  const errors = computeQuasiErrors(computeCovariances(moments), [0, 1, 2]);
   counts.forEach((count, k) => near(errors[k]!, 1 / Math.sqrt(count), 0.01, `category ${k}`));
 });
 
@@ -48,17 +49,22 @@ test('standard errors: derivatives of all losses', () => {
   const [y, z] = [3, 0.7];
   const mean = Math.exp(z);
   // Deviances are twice the negative logarithm of the likelihood.
-  const poisson = slopesOfNumber({ kind: 'poisson' }, y, z);
-  near(poisson.slope, 2 * (mean - y), 1e-4, 'poisson');
-  near(poisson.bend, 2 * mean, 1e-4, 'poisson');
-  near(slopesOfNumber({ kind: 'gamma' }, y, z).bend, (2 * y) / mean, 1e-4, 'gamma');
-  const far = slopesOfNumber({ kind: 'huber', delta: 1e4 }, 5e5, 0);
-  near(far.slope, -1e4, 1e-4, 'huber');
-  assert.ok(Math.abs(far.bend) < 1e-4, `huber: ${far.bend}`);
+  const poisson = computeRegressionDerivatives({ kind: 'poisson' }, y, z);
+  near(poisson.gradient, 2 * (mean - y), 1e-4, 'poisson');
+  near(poisson.hessian, 2 * mean, 1e-4, 'poisson');
+  near(
+    computeRegressionDerivatives({ kind: 'gamma' }, y, z).hessian,
+    (2 * y) / mean,
+    1e-4,
+    'gamma',
+  );
+  const far = computeRegressionDerivatives({ kind: 'huber', delta: 1e4 }, 5e5, 0);
+  near(far.gradient, -1e4, 1e-4, 'huber');
+  assert.ok(Math.abs(far.hessian) < 1e-4, `huber: ${far.hessian}`);
 });
 
 /** Tables of the same kind: two columns that go together, a rare one, and categories. */
-const tableOf = () =>
+const drawTable = () =>
   Array.from({ length: 300 }, () => {
     const size = normal();
     const [a, b] = [100 + 10 * size, size + normal()];
@@ -87,7 +93,7 @@ const others = ['yes', 'three', 'line', 'count'];
 const dropping = (label: string) => {
   return { threads: 1, table: { drop: others.filter((one) => one !== label) } };
 };
-type Fit = (rows: ReturnType<typeof tableOf>) => Promise<{ explain(): Promise<Explanation> }>;
+type Fit = (rows: ReturnType<typeof drawTable>) => Promise<{ explain(): Promise<Explanation> }>;
 const fits: Readonly<Record<string, Fit>> = {
   logistic: (rows) => new Logistic(dropping('yes')).fit(rows, 'yes'),
   mlr: (rows) => new Mlr({ ...dropping('three'), lambda: 1e-4 }).fit(rows, 'three'),
@@ -100,7 +106,7 @@ for (const [name, fit] of Object.entries(fits)) {
   test(`explain: ${name} says how far its effects differ from table to table`, async () => {
     const effects = new Map<string, { adds: number; margin: number }[]>();
     for (let i = 0; i < 40; i++) {
-      for (const { name: column, effect } of (await (await fit(tableOf())).explain()).columns) {
+      for (const { name: column, effect } of (await (await fit(drawTable())).explain()).columns) {
         // Which category is the highest changes.
         if (column === 'place') continue;
         const { adds, margin = NaN } = effect!;

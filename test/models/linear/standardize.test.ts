@@ -10,12 +10,12 @@ import { mlr } from '../../../src/models/linear/mlr/model.ts';
 import { svm } from '../../../src/models/linear/svm/model.ts';
 import { fitSamples } from '../../helpers/fit-cluster.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 import {
   placeSamples,
-  requestOf,
-  sessionOf,
-  tensorOf,
+  createTrainRequest,
+  createTestSession,
+  readTensor,
   trainOn,
   type PlainSamples,
 } from '../../helpers/models.ts';
@@ -25,8 +25,8 @@ import { longTest } from '../../helpers/long.ts';
 const storages = ['u8', 'f32', 'csr'] as const;
 
 /** Columns of different scales; the last does not vary. */
-function samplesOf(storage: PlainSamples['storage'], classes: number): PlainSamples {
-  const prng = prngOf(4);
+function drawSamples(storage: PlainSamples['storage'], classes: number): PlainSamples {
+  const prng = createTestPrng(4);
   const sizes = storage === 'u8' ? [200, 9, 40] : [3000, 0.01, 1];
   const targets = Array.from({ length: 150 }, () => prng.below(classes));
   const values = targets.map((k) => {
@@ -59,7 +59,7 @@ for (const storage of storages) {
     `mlr --standardize: the optimum on scaled columns, weights of the data (${storage})`,
     async () => {
       for (const classes of [2, 3]) {
-        const samples = samplesOf(storage, classes);
+        const samples = drawSamples(storage, classes);
         const { rows, deviations } = scaledRows(samples);
         const { targets, columns } = samples;
         const problem = { rows, targets, columns, classes, intercept: true, lambda: 1e-2 };
@@ -68,13 +68,13 @@ for (const storage of storages) {
           const options = { lambda: 1e-2, standardize: true };
           const data = placeSamples(host.arena, samples);
           const test = placeSamples(host.arena, samples);
-          const request = requestOf('mlr', data, options, { test, tolerance: 1e-7 });
-          const outcome = await mlr.train(sessionOf(host), request);
+          const request = createTrainRequest('mlr', data, options, { test, tolerance: 1e-7 });
+          const outcome = await mlr.train(createTestSession(host), request);
           const label = `K=${classes}: ${outcome.objective}, best ${least}`;
           assert.ok(Math.abs(outcome.objective / least - 1) < 1e-6, label);
           assert.is(outcome.metrics['accuracy'], outcome.metrics['trainAccuracy']);
-          const weights = [...tensorOf(host, outcome, 'weights')];
-          const intercepts = [...tensorOf(host, outcome, 'intercept')];
+          const weights = [...readTensor(host, outcome, 'weights')];
+          const intercepts = [...readTensor(host, outcome, 'intercept')];
           assert.ok(
             weights.slice(-classes).every((w) => w === 0),
             'a column that does not vary',
@@ -92,7 +92,7 @@ for (const storage of storages) {
 longTest(
   'logistic --standardize: solvers and updates agree, whatever the scale of a column',
   async () => {
-    const samples = samplesOf('f32', 2);
+    const samples = drawSamples('f32', 2);
     const larger = {
       ...samples,
       values: samples.values.map(([a = 0, ...row]) => [1024 * a, ...row]),
@@ -101,9 +101,12 @@ longTest(
       for (const ratio of [0, 0.5]) {
         const solve = async (own: PlainSamples, more = {}) => {
           const options = { lambda: 1e-2, 'l1-ratio': ratio, standardize: true, ...more };
-          const request = requestOf('logistic', placeSamples(host.arena, own), options);
-          const outcome = await logistic.train(sessionOf(host), { ...request, tolerance: 1e-7 });
-          return { objective: outcome.objective, weights: tensorOf(host, outcome, 'weights') };
+          const request = createTrainRequest('logistic', placeSamples(host.arena, own), options);
+          const outcome = await logistic.train(createTestSession(host), {
+            ...request,
+            tolerance: 1e-7,
+          });
+          return { objective: outcome.objective, weights: readTensor(host, outcome, 'weights') };
         };
         const { objective: value, weights } = await solve(samples);
         const other = await solve(larger);

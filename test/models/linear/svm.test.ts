@@ -3,55 +3,65 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Svm, Svr } from '../../../src/apps/api/predicting.ts';
-import type { Keeping, TrainOutcome } from '../../../src/models/core/model.ts';
+import type { Checkpointer, TrainOutcome } from '../../../src/models/core/model.ts';
 import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { svm } from '../../../src/models/linear/svm/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 import { randomSamples } from '../../helpers/logistic.ts';
 import {
   checkGap,
-  hashOf,
-  pairsOf,
+  hashTensors,
+  toPairs,
   placeSamples,
-  requestOf,
-  sessionOf,
-  tensorOf,
+  createTrainRequest,
+  createTestSession,
+  readTensor,
   type PlainSamples,
 } from '../../helpers/models.ts';
-import { objective, optimum, togetherObjective, type MarginProblem } from '../../oracle/margin.ts';
+import {
+  objective,
+  optimum,
+  crammerSingerObjective,
+  type MarginProblem,
+} from '../../oracle/margin.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
-type Ask = Readonly<Record<string, number | string | boolean>> & { readonly lambda: number };
+type SolveOptions = Readonly<Record<string, number | string | boolean>> & {
+  readonly lambda: number;
+};
 
 async function solve(
   host: Host,
   samples: PlainSamples,
-  ask: Ask,
+  ask: SolveOptions,
   request: { tolerance?: number; partitions?: number } = {},
-  keeping?: Keeping,
+  keeping?: Checkpointer,
 ) {
   const mark = host.arena.mark();
   const data = placeSamples(host.arena, samples);
-  const asked = requestOf('svm', data, ask as ModelOptions, { tolerance: 1e-6, ...request });
-  const outcome = await svm.train({ ...sessionOf(host), keeping }, asked);
-  const weights = tensorOf(host, outcome, 'weights');
-  const intercept = tensorOf(host, outcome, 'intercept');
-  const hash = hashOf(host, outcome);
+  const asked = createTrainRequest('svm', data, ask as ModelOptions, {
+    tolerance: 1e-6,
+    ...request,
+  });
+  const outcome = await svm.train({ ...createTestSession(host), keeping }, asked);
+  const weights = readTensor(host, outcome, 'weights');
+  const intercept = readTensor(host, outcome, 'intercept');
+  const hash = hashTensors(host, outcome);
   host.arena.release(mark);
   return { outcome, weights, intercept, hash };
 }
 
-function problemOf(samples: PlainSamples, ask: Ask, wanted = 1): MarginProblem {
+function createProblem(samples: PlainSamples, ask: SolveOptions, positiveClass = 1): MarginProblem {
   const { targets, columns } = samples;
   return {
-    rows: pairsOf(samples),
+    rows: toPairs(samples),
     columns,
     lambda: ask.lambda,
     numbers: false,
     epsilon: 0,
-    labels: targets.map((target) => (target === wanted ? 1 : -1)),
+    labels: targets.map((target) => (target === positiveClass ? 1 : -1)),
     costs: targets.map((target) => (target === 1 ? ((ask['positive-weight'] as number) ?? 1) : 1)),
     squared: ask['loss'] !== 'hinge',
     intercept: ask['intercept'] !== false,
@@ -66,7 +76,7 @@ function check(outcome: TrainOutcome, at: number, least: number, label: string):
 longTest(
   'svm: many columns, whose means are far from 0, take a few of Newton’s steps',
   async () => {
-    const { uniform } = prngOf(8);
+    const { uniform } = createTestPrng(8);
     const columns = 520;
     const values = Array.from({ length: 8 * columns }, () =>
       Array.from({ length: columns }, (_, j) => Math.fround(uniform() + (j % 5))),
@@ -81,7 +91,7 @@ longTest(
           const request = { tolerance: 1e-4, partitions: 2 };
           const { outcome, weights, hash, ...solved } = await solve(host, samples, ask, request);
           if (intercept) hashes.add(hash);
-          const at = objective(problemOf(samples, ask), [...weights, ...solved.intercept]);
+          const at = objective(createProblem(samples, ask), [...weights, ...solved.intercept]);
           assert.ok(
             Math.abs(at / outcome.objective - 1) < 1e-5,
             `${at}, said ${outcome.objective}`,
@@ -95,7 +105,7 @@ longTest(
 );
 
 test('svm: many rows end at the weights of Newton’s last step, far within the tolerance', async () => {
-  const { uniform } = prngOf(3);
+  const { uniform } = createTestPrng(3);
   const values = Array.from({ length: 20_000 }, () =>
     Array.from({ length: 10 }, () => Math.fround(uniform())),
   );
@@ -117,7 +127,7 @@ for (const storage of ['u8', 'f32', 'csr'] as const) {
             const samples = randomSamples({ storage, columns: 4, rows: 20 + seed, seed: ++seed });
             const ask = { lambda, loss, intercept, 'positive-weight': 1 + (seed % 2) };
             const { outcome, weights, intercept: b } = await solve(host, samples, ask);
-            const problem = problemOf(samples, ask);
+            const problem = createProblem(samples, ask);
             const at = objective(problem, [...weights, ...b]);
             check(outcome, at, optimum(problem), JSON.stringify(ask));
           }
@@ -129,7 +139,7 @@ for (const storage of ['u8', 'f32', 'csr'] as const) {
 
 /** Rows of three classes, each about a place of its own. */
 function threeClasses(storage: PlainSamples['storage'], rows: number, columns: number) {
-  const prng = prngOf(rows);
+  const prng = createTestPrng(rows);
   const targets = Array.from({ length: rows }, (_, i) => i % 3);
   const values = targets.map((k) =>
     Array.from({ length: columns }, (_, j) =>
@@ -148,7 +158,7 @@ test('svm: each of three classes against the rest', async () => {
     const { outcome, weights, intercept } = await solve(host, samples, ask);
     let [at, least] = [0, 0];
     for (const k of [0, 1, 2]) {
-      const problem = problemOf(samples, ask, k);
+      const problem = createProblem(samples, ask, k);
       const own = Array.from({ length: 5 }, (_, j) => weights[j * 3 + k]!);
       at += objective(problem, [...own, intercept[k]!]);
       least += optimum(problem);
@@ -159,7 +169,7 @@ test('svm: each of three classes against the rest', async () => {
 
 /** Sparse rows with so many columns that hosts share the vectors. */
 function wideRows(rows: number, classes: number): PlainSamples {
-  const { uniform } = prngOf(rows);
+  const { uniform } = createTestPrng(rows);
   const columns = 16_400;
   const targets = Array.from({ length: rows }, (_, i) => (i * i) % classes);
   const values = targets.map((k) => {
@@ -172,7 +182,7 @@ function wideRows(rows: number, classes: number): PlainSamples {
 }
 
 /** A job that goes on from a state of two hosts, before its first run: it takes their solver. */
-const ofHosts: Keeping = {
+const ofHosts: Checkpointer = {
   everyMs: Infinity,
   hosts: 2,
   begin: () => ({ keep: () => undefined }),
@@ -190,7 +200,7 @@ test('svm: wide sparse rows end at the optimum of an oracle by the solver of sev
       const width = classes === 2 ? 1 : classes;
       let [at, least] = [0, 0];
       for (let k = 0; k < width; k++) {
-        const problem = problemOf(samples, ask, width === 1 ? 1 : k);
+        const problem = createProblem(samples, ask, width === 1 ? 1 : k);
         const own = Array.from({ length: samples.columns }, (_, j) => weights[j * width + k]!);
         at += objective(problem, [...own, intercept[k]!]);
         least += optimum(problem);
@@ -201,16 +211,16 @@ test('svm: wide sparse rows end at the optimum of an oracle by the solver of sev
 });
 
 test('svm: scores of several classes are comparable', async () => {
-  const prng = prngOf(7);
+  const prng = createTestPrng(7);
   const rows = Array.from({ length: 300 }, () => [3 * prng.uniform()]);
   const labels = rows.map(([x = 0]) => (x < 1.3 ? 'low' : x < 1.7 ? 'middle' : 'high'));
-  const accuracyOf = async (options: ConstructorParameters<typeof Svm>[0]) =>
+  const fitAccuracy = async (options: ConstructorParameters<typeof Svm>[0]) =>
     (await (await new Svm(options).fit(rows, labels)).score(rows, labels)).accuracy ?? 0;
   // The machine of the rare class in the middle has no line, and its score is low everywhere.
-  const apart = await accuracyOf({ multiClass: 'one-vs-rest' });
+  const apart = await fitAccuracy({ multiClass: 'one-vs-rest' });
   assert.ok(apart < 0.9, `apart ${apart}`);
   for (const options of [{}, { calibrationFolds: 3 }, { classWeight: 'balanced' }] as const) {
-    const coupled = await accuracyOf(options);
+    const coupled = await fitAccuracy(options);
     assert.ok(coupled > 0.95, `${JSON.stringify(options)}: ${coupled}`);
   }
 });
@@ -223,23 +233,28 @@ test('svm: one margin for all classes is the least there is', async () => {
         const ask = { lambda: 1e-2, 'multi-class': 'crammer-singer', intercept };
         const solved = await solve(host, samples, ask, { tolerance: 1e-4 });
         const { outcome } = solved;
-        const rows = pairsOf(samples);
-        const valueAt = (weights: ArrayLike<number>, b: ArrayLike<number>) => {
+        const rows = toPairs(samples);
+        const evaluateObjective = (weights: ArrayLike<number>, b: ArrayLike<number>) => {
           const own = [0, 1, 2].map((k) =>
             Array.from({ length: 6 }, (_, j) => weights[j * 3 + k]!),
           );
-          return togetherObjective({ rows, lambda: 1e-2 }, samples.targets, own, Array.from(b));
+          return crammerSingerObjective(
+            { rows, lambda: 1e-2 },
+            samples.targets,
+            own,
+            Array.from(b),
+          );
         };
-        const at = valueAt(solved.weights, solved.intercept);
+        const at = evaluateObjective(solved.weights, solved.intercept);
         assert.ok(Math.abs(outcome.objective - at) <= 1e-9 * at, `${outcome.objective}, is ${at}`);
         assert.ok(outcome.converged, `${storage} ${intercept}: gap ${outcome.gap}`);
         // No way leads down from it: a convex function that does not fall in any direction is at its least.
-        const prng = prngOf(5);
+        const prng = createTestPrng(5);
         for (let turn = 0; turn < 300; turn++) {
           const size = 10 ** -(turn % 4);
           const off = (values: Float32Array) =>
             values.map((w) => w + size * (prng.uniform() - 0.5));
-          const there = valueAt(off(solved.weights), off(solved.intercept));
+          const there = evaluateObjective(off(solved.weights), off(solved.intercept));
           assert.ok(there >= at * (1 - 1e-4), `${there} is below ${at}`);
         }
       }
@@ -276,7 +291,7 @@ test('svm: columns of any scale end at the optimum all the same', async () => {
     for (const loss of ['hinge', 'squared']) {
       const ask = { lambda: 1e-3, loss };
       const { outcome, weights, intercept } = await solve(host, samples, ask, { tolerance: 1e-4 });
-      const at = objective(problemOf(samples, ask), [...weights, ...intercept]);
+      const at = objective(createProblem(samples, ask), [...weights, ...intercept]);
       assert.ok(Math.abs(outcome.objective - at) <= 1e-9 * at, `${outcome.objective}, is ${at}`);
       assert.ok(outcome.converged, `${loss}: gap ${outcome.gap}`);
       assert.ok(outcome.passes < 400, `${loss}: ${outcome.passes} passes`);
@@ -294,7 +309,7 @@ test('svm: columns of any scale end at the optimum all the same', async () => {
 });
 
 test('svr: the optimum of an oracle', async () => {
-  const prng = prngOf(3);
+  const prng = createTestPrng(3);
   const X = Array.from({ length: 24 }, () => [prng.uniform(), prng.uniform(), prng.uniform()]);
   const y = X.map(([a = 0, b = 0]) => Math.fround(50 + 3 * a - 2 * b + prng.uniform()));
   for (const loss of ['hinge', 'squared'] as const) {
@@ -327,7 +342,7 @@ test('svr: the optimum of an oracle', async () => {
 });
 
 test('svr: labels in another unit give the same line in that unit', async () => {
-  const prng = prngOf(4);
+  const prng = createTestPrng(4);
   const X = Array.from({ length: 80 }, () => [prng.uniform(), prng.uniform()]);
   const y = X.map(([a = 0, b = 0]) => 1 + a - b + prng.uniform() / 9);
   const [plain, large] = await Promise.all(
@@ -344,16 +359,16 @@ test('svr: labels in another unit give the same line in that unit', async () => 
 });
 
 longTest('svm: probabilities are those that scores of held-out rows had', async () => {
-  const prng = prngOf(6);
+  const prng = createTestPrng(6);
   const rows = Array.from({ length: 900 }, () => [prng.uniform() * 4 - 2, prng.uniform()]);
-  const chance = (x: number) => 1 / (1 + Math.exp(-3 * x));
-  const labels = rows.map(([x = 0]) => (prng.uniform() < chance(x) ? 'yes' : 'no'));
+  const probability = (x: number) => 1 / (1 + Math.exp(-3 * x));
+  const labels = rows.map(([x = 0]) => (prng.uniform() < probability(x) ? 'yes' : 'no'));
   const model = await new Svm({ calibrationFolds: 5 }).fit(rows, labels);
   const places = [-1.5, -0.5, 0, 0.5, 1.5].map((x) => [x, 0.5]);
   const found = await model.predictProbabilities(places);
   places.forEach(([x = 0, z = 0], i) => {
     const [no = NaN, yes = NaN] = found[i]!;
-    assert.ok(Math.abs(yes - chance(x)) < 0.08, `at ${x}: ${yes}, is ${chance(x)}`);
+    assert.ok(Math.abs(yes - probability(x)) < 0.08, `at ${x}: ${yes}, is ${probability(x)}`);
     assert.ok(Math.abs(no + yes - 1) < 1e-6, `${no} + ${yes}`);
     assert.ok(Math.abs(model.probabilitiesOf([x, z])[1]! - yes) < 1e-5, `one row at ${x}`);
   });

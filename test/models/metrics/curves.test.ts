@@ -3,14 +3,14 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import type { Point } from '../../../src/base/chart/frame.ts';
-import type { Judged } from '../../../src/models/metrics/classes.ts';
-import { classCurves, numberCurves } from '../../../src/models/metrics/curves.ts';
-import { judgeNumbers } from '../../../src/models/metrics/numbers.ts';
-import { judgedPage } from '../../../src/models/metrics/page/html.ts';
-import { judgeClasses } from '../../helpers/judge-classes.ts';
+import type { PredictedRows } from '../../../src/models/metrics/classes.ts';
+import { computeClassCurves, computeNumberCurves } from '../../../src/models/metrics/curves.ts';
+import { evaluateNumbers } from '../../../src/models/metrics/numbers.ts';
+import { renderEvaluationPage } from '../../../src/models/metrics/page/html.ts';
+import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
 
 /** Rows of `K` classes; scores are sure of some, wrong of some, and many are equal. */
-function judgedRows(rows: number, K: number, seed: number): Judged {
+function drawScoredRows(rows: number, K: number, seed: number): PredictedRows {
   const prng = createPrng(seed);
   const truth = Int32Array.from({ length: rows }, () => Math.floor(prng.uniform() ** 2 * K));
   const probabilities = new Float32Array(rows * K);
@@ -44,9 +44,9 @@ for (const [rows, K, off] of [
   [20_000, 3, 0.005],
 ] as const) {
   test(`curves: areas are those of the report (${rows} rows, ${K} classes)`, () => {
-    const judged = judgedRows(rows, K, 7);
-    const report = judgeClasses(judged)!;
-    const curves = classCurves(judged, report);
+    const judged = drawScoredRows(rows, K, 7);
+    const report = evaluateAllClasses(judged)!;
+    const curves = computeClassCurves(judged, report);
     assert.is(curves.length, K);
     for (const { label, roc, precision, calibration } of curves) {
       const one = report.classes.find((own) => own.label === label)!;
@@ -61,19 +61,22 @@ for (const [rows, K, off] of [
 }
 
 test('curves: a class without rows, and models without scores, have none', () => {
-  const judged = { ...judgedRows(50, 2, 1), classes: ['a', 'b'] };
+  const judged = { ...drawScoredRows(50, 2, 1), classes: ['a', 'b'] };
   const { classes, truth, best } = judged;
-  assert.equal(classCurves({ classes, truth }, judgeClasses({ classes, truth, best })!), []);
+  assert.equal(
+    computeClassCurves({ classes, truth }, evaluateAllClasses({ classes, truth, best })!),
+    [],
+  );
   const alone = { ...judged, truth: truth.map(() => 0) };
-  assert.equal(classCurves(alone, judgeClasses(alone)!), []);
+  assert.equal(computeClassCurves(alone, evaluateAllClasses(alone)!), []);
 });
 
 const truth = Float64Array.from({ length: 1000 }, (_, i) => (i * 37) % 1000);
-const said = truth.map((value, i) => value + (i % 11) - 5);
+const predicted = truth.map((value, i) => value + (i % 11) - 5);
 
 test('curves: numbers, and their errors by tenths', () => {
-  const report = judgeNumbers(truth, said)!;
-  const { points, errors } = numberCurves(truth, said, report);
+  const report = evaluateNumbers(truth, predicted)!;
+  const { points, errors } = computeNumberCurves(truth, predicted, report);
   assert.is(points.length, 200);
   assert.ok(points.every(([x, y]) => Math.abs(x - y) <= 5));
   assert.ok(points.every(([x], i) => i === 0 || x > points[i - 1]![0]));
@@ -81,11 +84,16 @@ test('curves: numbers, and their errors by tenths', () => {
   for (const { low, middle, high } of errors) assert.equal([low, middle, high], [-4, 0, 4]);
 });
 
-test('page of a judged model: the result first, curves of the class that is looked for, no markup of labels', () => {
-  const judged = { ...judgedRows(400, 2, 3), classes: ['no', '<b>yes'] };
-  const report = judgeClasses(judged)!;
-  const curves = classCurves(judged, report);
-  const page = judgedPage({ about: 'm on <i>.csv', command: 'perpetuum x', report, curves });
+test('page of an evaluated model: the result first, curves of the positive class, no markup of labels', () => {
+  const judged = { ...drawScoredRows(400, 2, 3), classes: ['no', '<b>yes'] };
+  const report = evaluateAllClasses(judged)!;
+  const curves = computeClassCurves(judged, report);
+  const page = renderEvaluationPage({
+    about: 'm on <i>.csv',
+    command: 'perpetuum x',
+    report,
+    curves,
+  });
   const [, title] = /<h1>(.*?)<\/h1>/.exec(page)!;
   assert.match(title!, /^Right for \d\d\.\d\u00a0% \(±\u00a0\d\.\d\u00a0%\) of 400 rows$/);
   assert.match(page, /A plain guess, always saying &quot;no&quot;: \d/);
@@ -93,9 +101,9 @@ test('page of a judged model: the result first, curves of the class that is look
   assert.match(page, /<option value="1" selected>&lt;b&gt;yes</);
   assert.match(page, /id="class-0" hidden>/);
   assert.match(page, /<footer class="made"><code><span>perpetuum<\/span> <span>x<\/span><\/code>/);
-  const numbers = judgeNumbers(truth, said)!;
-  const own = { report: numbers, curves: numberCurves(truth, said, numbers) };
-  const other = judgedPage({ about: 'm', ...own });
+  const numbers = evaluateNumbers(truth, predicted)!;
+  const own = { report: numbers, curves: computeNumberCurves(truth, predicted, numbers) };
+  const other = renderEvaluationPage({ about: 'm', ...own });
   assert.match(other, /<h1>Off by 2\.73 \(±\u00a00\.\d+\) on average for 1,000 rows<\/h1>/);
   assert.not.match(other + page, /NaN|undefined/);
 });

@@ -1,7 +1,7 @@
 // The threshold between two classes: rows on both sides of it, however near to 1 their probabilities are.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { chooseThreshold, decide } from '../../../src/models/metrics/operating-point.ts';
+import { chooseThreshold, applyThreshold } from '../../../src/models/metrics/operating-point.ts';
 
 test('operating point: a class that only nearly certain rows may have is predicted for these', () => {
   const shares = [0.99999, 0.99995, 0.6, 0.1];
@@ -14,7 +14,7 @@ test('operating point: a class that only nearly certain rows may have is predict
   const costs = { missed: 1, falseAlarm: 10 };
   const point = chooseThreshold(judged, { label: 'yes', costs });
   assert.ok(point.threshold < 1, String(point.threshold));
-  assert.equal([...decide(judged.classes, judged.probabilities, point)], [1, 0, 0, 0]);
+  assert.equal([...applyThreshold(judged.classes, judged.probabilities, point)], [1, 0, 0, 0]);
 });
 
 test.run();

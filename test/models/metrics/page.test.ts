@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { classCurves } from '../../../src/models/metrics/curves.ts';
-import { judgedPage } from '../../../src/models/metrics/page/html.ts';
+import { computeClassCurves } from '../../../src/models/metrics/curves.ts';
+import { renderEvaluationPage } from '../../../src/models/metrics/page/html.ts';
 import { findBrowser, withBrowser } from '../../helpers/browser.ts';
 import { all } from '../../helpers/long.ts';
-import { judgeClasses } from '../../helpers/judge-classes.ts';
+import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
 
 const classes = ['small', 'medium', 'large'];
 const truth = Int32Array.from({ length: 90 }, (_, row) => row % 3);
@@ -20,10 +20,14 @@ const probabilities = Float32Array.from({ length: 270 }, (_, at) => {
 });
 const best = truth.map((label, row) => (row % 7 === 0 ? (label + 1) % 3 : label));
 
-test('page of a judged model: every class has its curves, one is shown', () => {
+test('page of an evaluated model: every class has its curves, one is shown', () => {
   const judged = { classes, truth, best, probabilities };
-  const report = judgeClasses(judged)!;
-  const page = judgedPage({ about: 'a', report, curves: classCurves(judged, report) });
+  const report = evaluateAllClasses(judged)!;
+  const page = renderEvaluationPage({
+    about: 'a',
+    report,
+    curves: computeClassCurves(judged, report),
+  });
   assert.is(page.match(/class="curves"/g)?.length, 3);
   assert.is(page.match(/class="curves"[^>]* hidden/g)?.length, 2);
 });
@@ -37,9 +41,12 @@ if (browser === undefined) {
     try {
       const file = join(folder, 'report.html');
       const judged = { classes, truth, best, probabilities };
-      const report = judgeClasses(judged)!;
-      const curves = classCurves(judged, report);
-      writeFileSync(file, judgedPage({ about: 'a', command: 'perpetuum b', report, curves }));
+      const report = evaluateAllClasses(judged)!;
+      const curves = computeClassCurves(judged, report);
+      writeFileSync(
+        file,
+        renderEvaluationPage({ about: 'a', command: 'perpetuum b', report, curves }),
+      );
       await withBrowser(browser, async (tab) => {
         for (const [width, dark] of [
           [360, false],
@@ -47,13 +54,13 @@ if (browser === undefined) {
           [2560, false],
         ] as const) {
           await tab.open(pathToFileURL(file).href, { width, height: 800, dark });
-          assert.is(await tab.ask('document.documentElement.scrollWidth'), width);
+          assert.is(await tab.evaluate('document.documentElement.scrollWidth'), width);
           assert.equal(await tab.barriers(), [], `${width} px, dark: ${dark}`);
         }
         const shown =
           '[...document.querySelectorAll(".curves:not([hidden])")].map((one) => one.id)';
-        assert.equal(await tab.ask(shown), ['class-0']);
-        await tab.ask('document.querySelector("select").focus()');
+        assert.equal(await tab.evaluate(shown), ['class-0']);
+        await tab.evaluate('document.querySelector("select").focus()');
         await tab.press('ArrowDown');
         await tab.until(`${shown}.join() === "class-1"`);
         assert.equal(tab.complaints, []);

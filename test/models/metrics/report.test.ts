@@ -1,15 +1,15 @@
 // Reports of predictions hold the numbers of scikit-learn 1.2.1, computed once on the same predictions.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openKnownRows } from '../../../src/models/metrics/known-rows.ts';
-import { judgeNumbers } from '../../../src/models/metrics/numbers.ts';
-import { judgeRanking } from '../../../src/models/metrics/ranking.ts';
-import { metricsIn } from '../../../src/models/metrics/report.ts';
-import { headline, intervalText } from '../../../src/models/metrics/words.ts';
-import { chooseThreshold, decide } from '../../../src/models/metrics/operating-point.ts';
-import { openJudge } from '../../../src/models/core/evaluate.ts';
-import { prngOf } from '../../helpers/lab.ts';
-import { judgeClasses } from '../../helpers/judge-classes.ts';
+import { createLabelledRows } from '../../../src/models/metrics/labelled-rows.ts';
+import { evaluateNumbers } from '../../../src/models/metrics/numbers.ts';
+import { evaluateRanking } from '../../../src/models/metrics/ranking.ts';
+import { extractMetrics } from '../../../src/models/metrics/report.ts';
+import { formatHeadline, describeCoverage } from '../../../src/models/metrics/format.ts';
+import { chooseThreshold, applyThreshold } from '../../../src/models/metrics/operating-point.ts';
+import { createEvaluator } from '../../../src/models/core/evaluate.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
+import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
 
 /** Probabilities are f32: 7 digits. */
 const near = (value: number | null | undefined, wanted: number, what: string) =>
@@ -30,10 +30,10 @@ const ofTwo = {
   probabilities: Float32Array.from(second.flatMap((p) => [1 - p, p])),
 };
 
-test('report: the plain guess for dates is a date', () => {
-  const report = judgeNumbers([18628, 18630, 18632], [18629, 18630, 18631], { dated: true });
+test('report: the baseline for dates is a date', () => {
+  const report = evaluateNumbers([18628, 18630, 18632], [18629, 18630, 18631], { dated: true });
   assert.match(
-    headline(report!).join('; '),
+    formatHeadline(report!).join('; '),
     /^Off by 0.667.* days on .*; always saying 2021-01-03: by/,
   );
 });
@@ -42,7 +42,7 @@ test('report: intervals that hold far too few rows are doubted', () => {
   const truth = Array.from({ length: 100 }, (_, i) => i);
   const textFor = (inside: number) => {
     const ends = { percent: 90, low: truth.map(() => 0), high: truth.map(() => inside - 1) };
-    return intervalText(judgeNumbers(truth, truth, { ends })!) ?? '';
+    return describeCoverage(evaluateNumbers(truth, truth, { ends })!) ?? '';
   };
   assert.match(textFor(72), 'too few');
   assert.not.match(textFor(85), 'too few');
@@ -50,14 +50,14 @@ test('report: intervals that hold far too few rows are doubted', () => {
 
 test('report: intervals hold the rows whose number lies in them', () => {
   const ends = { percent: 50, low: [0, 2, 3, 9], high: [1, 4, 3.5, 10] };
-  const report = judgeNumbers([1, 5, 3.2, NaN], [0.5, 3, 3.2, 9.5], { ends });
+  const report = evaluateNumbers([1, 5, 3.2, NaN], [0.5, 3, 3.2, 9.5], { ends });
   assert.equal(report?.interval, { percent: 50, inside: 2, meanWidth: 3.5 / 3 });
   const said = 'Intervals for 50 % hold 2 of 3 rows (66.7 %), 1.17 wide on average.';
-  assert.is(report && intervalText(report), said);
+  assert.is(report && describeCoverage(report), said);
 });
 
 test('report: two classes', () => {
-  const report = judgeClasses(ofTwo)!;
+  const report = evaluateAllClasses(ofTwo)!;
   near(report.accuracy, 0.725, 'accuracy');
   near(report.auc, 0.864010989010989, 'auc');
   near(report.averagePrecision, 0.77663906142167, 'average precision');
@@ -98,7 +98,7 @@ test('report: three classes, each against the others', () => {
     const own = shares.slice(3 * row, 3 * row + 3);
     return own.indexOf(Math.max(...own));
   });
-  const report = judgeClasses({
+  const report = evaluateAllClasses({
     classes: ['a', 'b', 'c'],
     truth: Int32Array.from(three.truth, Number),
     best,
@@ -122,21 +122,25 @@ test('report: labels that the model does not know are wrong, and have no loss', 
   const truth = Int32Array.from([1, 0, -1, -1]);
   const best = Int32Array.from([1, 0, 0, 1]);
   const probabilities = Float32Array.from([0.25, 0.75, 0.75, 0.25, 0.5, 0.5, 0.5, 0.5]);
-  const report = judgeClasses({ classes: ['no', 'yes'], truth, best, probabilities })!;
+  const report = evaluateAllClasses({ classes: ['no', 'yes'], truth, best, probabilities })!;
   assert.equal([report.accuracy, report.unknown, report.rows], [0.5, 2, 4]);
   near(report.logLoss, -Math.log(0.75), 'log loss');
-  assert.is(judgeClasses({ classes: ['no'], truth: new Int32Array(0), best }), undefined);
+  assert.is(evaluateAllClasses({ classes: ['no'], truth: new Int32Array(0), best }), undefined);
 });
 
-test('report: classes and numbers that come in parts are judged as one', () => {
-  const { uniform, below } = prngOf(3);
+test('report: classes and numbers that come in parts are evaluated as one', () => {
+  const { uniform, below } = createTestPrng(3);
   const rows = 300;
   const truth = Int32Array.from({ length: rows }, () => below(4) - 1);
   const best = Int32Array.from({ length: rows }, () => below(3));
   const probabilities = Float32Array.from({ length: 3 * rows }, uniform);
   const numbers = Float32Array.from({ length: rows }, uniform);
   const values = Float64Array.from({ length: rows }, uniform);
-  const [all, own, others] = [openJudge(truth), openJudge(truth), openJudge(numbers)];
+  const [all, own, others] = [
+    createEvaluator(truth),
+    createEvaluator(truth),
+    createEvaluator(numbers),
+  ];
   all.add({ kind: 'classes', classes: ['a', 'b', 'c'], best, probabilities }, 0);
   for (const [from, to] of [
     [0, 7],
@@ -150,17 +154,17 @@ test('report: classes and numbers that come in parts are judged as one', () => {
     own.add({ kind: 'classes', classes: ['a', 'b', 'c'], ...some }, from);
     others.add({ kind: 'numbers', values: values.slice(from, to) }, from);
   }
-  assert.equal(own.end()!.draw(), all.end()!.draw());
-  assert.equal(others.end()!.report, judgeNumbers(numbers, values));
+  assert.equal(own.end()!.withCurves(), all.end()!.withCurves());
+  assert.equal(others.end()!.report, evaluateNumbers(numbers, values));
 });
 
 test('report: median and tenths are those of sorted numbers, with equal and negative ones', () => {
-  const { uniform, below } = prngOf(8);
+  const { uniform, below } = createTestPrng(8);
   for (const rows of [1, 2, 3, 9, 10, 11, 250, 999]) {
     const spread = 10 ** (below(8) - 4);
     const truth = Array.from({ length: rows }, () => (below(40) - 20) * spread);
     const said = truth.map((value) => value + (uniform() - 0.5) * spread);
-    const { medianAbsoluteError, deciles } = judgeNumbers(truth, said)!;
+    const { medianAbsoluteError, deciles } = evaluateNumbers(truth, said)!;
     const ascending = (values: readonly number[]) => values.toSorted((a, b) => a - b);
     const sizes = ascending(truth.map((value, i) => Math.abs(said[i]! - value)));
     const middle = (sizes[(rows - 1) >> 1]! + sizes[rows >> 1]!) / 2;
@@ -177,7 +181,7 @@ test('report: median and tenths are those of sorted numbers, with equal and nega
 });
 
 test('report: places among a million and more numbers, many of which are equal or close together', () => {
-  const { uniform, below } = prngOf(9);
+  const { uniform, below } = createTestPrng(9);
   const rows = 1_500_000;
   const kinds = [
     () => below(3) - 1,
@@ -189,7 +193,7 @@ test('report: places among a million and more numbers, many of which are equal o
     const values = Float64Array.from({ length: rows }, draw);
     const wanted = values.toSorted();
     const places = [0, 1, 149_999, 750_000, 750_001, rows - 1];
-    const found = openKnownRows(values).sortedAt((row) => values[row]!, places);
+    const found = createLabelledRows(values).sortedAt((row) => values[row]!, places);
     assert.equal(
       found,
       places.map((place) => wanted[place]),
@@ -207,7 +211,7 @@ test('report: numbers, and their errors by tenths', () => {
     [53.4, 54.8, 53.6, 49.7, 54, 39, 31.9, 59.4, 47.3, 67, 67.8, 47.4],
   ].flat();
   // A row without a number is left out.
-  const report = judgeNumbers([...truth, NaN], [...said, 7])!;
+  const report = evaluateNumbers([...truth, NaN], [...said, 7])!;
   near(report.rmse, 3.6704223190254286, 'rmse');
   near(report.meanAbsoluteError, 3.152, 'mean absolute error');
   near(report.medianAbsoluteError, 2.7, 'median absolute error');
@@ -225,8 +229,8 @@ test('report: numbers, and their errors by tenths', () => {
     [...ends.flat()].sort((a, b) => a - b),
   );
   assert.is(report.deciles.at(-1)!.to, 67.4);
-  const flat = judgeNumbers([5, 5, 5], [5, 6, 4])!;
-  assert.equal([flat.r2, flat.deciles.length, 'r2' in metricsIn(flat)], [null, 1, false]);
+  const flat = evaluateNumbers([5, 5, 5], [5, 6, 4])!;
+  assert.equal([flat.r2, flat.deciles.length, 'r2' in extractMetrics(flat)], [null, 1, false]);
 });
 
 test('ranking: ties count half', () => {
@@ -237,14 +241,14 @@ test('ranking: ties count half', () => {
     [[1, 3], [1, 2], 5 / 8],
   ] as const;
   for (const [ones, zeros, area] of areas) {
-    assert.is(judgeRanking(Float64Array.from(ones), Float64Array.from(zeros))?.auc, area);
+    assert.is(evaluateRanking(Float64Array.from(ones), Float64Array.from(zeros))?.auc, area);
   }
-  assert.is(judgeRanking(new Float64Array(0), new Float64Array(1)), undefined);
-  assert.is(judgeRanking(Float64Array.of(NaN), new Float64Array(1)), undefined);
+  assert.is(evaluateRanking(new Float64Array(0), new Float64Array(1)), undefined);
+  assert.is(evaluateRanking(Float64Array.of(NaN), new Float64Array(1)), undefined);
 });
 
 test('two classes: scores are about the one that is asked about', () => {
-  const of = (wanted: number) => judgeClasses({ ...ofTwo, wanted })!;
+  const of = (wanted: number) => evaluateAllClasses({ ...ofTwo, wanted })!;
   for (const wanted of [0, 1]) {
     const { averagePrecision, classes, wanted: named } = of(wanted);
     assert.is(named, ofTwo.classes[wanted]);
@@ -252,7 +256,7 @@ test('two classes: scores are about the one that is asked about', () => {
   }
   assert.ok(of(0).averagePrecision !== of(1).averagePrecision);
   const turned = { ...ofTwo, classes: ['ja', 'nein'] };
-  assert.is(judgeClasses(turned)!.wanted, 'ja');
+  assert.is(evaluateAllClasses(turned)!.wanted, 'ja');
 });
 
 test('operating point: no threshold would have cost less', () => {
@@ -260,7 +264,7 @@ test('operating point: no threshold would have cost less', () => {
     threshold: number,
     { missed, falseAlarm }: { missed: number; falseAlarm: number },
   ) => {
-    const best = decide(ofTwo.classes, ofTwo.probabilities, { label: 'yes', threshold });
+    const best = applyThreshold(ofTwo.classes, ofTwo.probabilities, { label: 'yes', threshold });
     return best.reduce((sum, said, row) => {
       if (said === ofTwo.truth[row]) return sum;
       return sum + (said === 1 ? falseAlarm : missed);

@@ -7,9 +7,9 @@ import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { close, Cnn, CnnRegressor, load } from '../../../src/index.ts';
 import type { ModelOptions } from '../../../src/models/core/options.ts';
-import { itemsOf } from '../../../src/models/nets/description.ts';
-import { lineOf } from '../../../src/models/nets/given-layers.ts';
-import { batchSizeFor } from '../../../src/models/nets/options.ts';
+import { parseLayers } from '../../../src/models/nets/description.ts';
+import { readLayersOption } from '../../../src/models/nets/read-layers.ts';
+import { chooseBatchSize } from '../../../src/models/nets/options.ts';
 import { trainOn } from '../../helpers/models.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-cnn-'));
@@ -85,8 +85,8 @@ test('layers: in words, or in a file', () => {
     '# of digits\nconv 16   5x5\npool\n\nresidual 32 stride 2 tanh, dropout 0.2\n64',
   );
   const line = 'conv 16 5x5, pool, residual 32 stride 2 tanh, dropout 0.2, 64';
-  assert.is(lineOf(path), line);
-  assert.equal(itemsOf(line), [
+  assert.is(readLayersOption(path), line);
+  assert.equal(parseLayers(line), [
     { kind: 'conv', units: 16, across: 5, down: 5, stride: 1, inside: false },
     { kind: 'max', across: 2, down: 2, stride: 2 },
     { kind: 'residual', units: 32, stride: 2, activation: 'tanh' },
@@ -107,15 +107,18 @@ test('layers: refuses what is none, and says how it is written', () => {
     ['residual 8 tanh relu', /write residual 64, or/],
     [Array(65).fill(1).join(), /at most 64 layers, got 65/],
   ];
-  for (const [text, message] of refused) assert.throws(() => itemsOf(text), message, text);
-  assert.throws(() => lineOf(join(folder, 'none.txt')), /none\.txt cannot be read: ENOENT/);
+  for (const [text, message] of refused) assert.throws(() => parseLayers(text), message, text);
+  assert.throws(
+    () => readLayersOption(join(folder, 'none.txt')),
+    /none\.txt cannot be read: ENOENT/,
+  );
 });
 
 test('batch size: of large images so many as memory is for', () => {
-  assert.is(batchSizeFor(60_000, 100_000, { batchSize: undefined }), 128);
-  assert.is(batchSizeFor(60_000, 2 ** 26, { batchSize: undefined }), 16);
-  assert.is(batchSizeFor(60_000, 2 ** 26, { batchSize: 40 }), 40);
-  assert.is(batchSizeFor(200, 1, { batchSize: undefined }), 16);
+  assert.is(chooseBatchSize(60_000, 100_000, { batchSize: undefined }), 128);
+  assert.is(chooseBatchSize(60_000, 2 ** 26, { batchSize: undefined }), 16);
+  assert.is(chooseBatchSize(60_000, 2 ** 26, { batchSize: 40 }), 40);
+  assert.is(chooseBatchSize(200, 1, { batchSize: undefined }), 16);
 });
 
 test('cnn: refuses images of another size', async () => {

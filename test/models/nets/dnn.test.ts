@@ -7,16 +7,16 @@ import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { Autoencoder, close, Dnn, DnnRegressor, load } from '../../../src/index.ts';
 import type { ModelOptions } from '../../../src/models/core/options.ts';
-import { rateAt } from '../../../src/models/nets/optimizer.ts';
+import { learningRateAt } from '../../../src/models/nets/optimizer.ts';
 import {
-  bestPass,
-  firstIdle,
+  findBestPass,
+  findPlateauPass,
   meanLoss,
   lossRow,
-  unitsOf,
+  toLossUnits,
 } from '../../../src/models/nets/pass-loss.ts';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
-import { policyFrom } from '../../../src/engine/parameter-server/freshness.ts';
+import { createPolicy } from '../../../src/engine/parameter-server/freshness.ts';
 import { packageFolder } from '../../helpers/command.ts';
 import { all, longTest, some } from '../../helpers/long.ts';
 import { trainOn } from '../../helpers/models.ts';
@@ -55,7 +55,7 @@ const corner = put(
   }).join(''),
 );
 
-test('dnn: pixels of a table count alike, whatever number is black', async () => {
+test('dnn: pixels of a table are scaled equally, whatever number is black', async () => {
   const draw = createPrng(9);
   const drawings = Array.from({ length: 200 }, (_, i) => {
     const ink = (j: number) => (j % 6 === i % 2 || draw.below(20) === 0 ? 51 * draw.below(6) : 0);
@@ -71,7 +71,7 @@ test('dnn: pixels of a table count alike, whatever number is black', async () =>
   bright.forEach((p, i) => assert.ok(Math.abs(p - signed[i]!) < 1e-3, `${p}, ${signed[i]}`));
 });
 
-test('dnn: few rows with much chance in them are not learnt by heart', async () => {
+test('dnn: few rows with much noise are not memorized', async () => {
   const rows = Array.from({ length: 600 }, () => {
     const values = Array.from({ length: 8 }, (_, j) => [`x${j}`, prng.uniform()] as const);
     const side = values[0]![1] + prng.uniform() > 1 ? 'over' : 'under';
@@ -162,7 +162,7 @@ test('dnn: rows go through layers of a user, too', async () => {
   assert.ok(metrics['trainAccuracy']! > 0.97, `${metrics['trainAccuracy']}`);
 });
 
-longTest('dnn: every optimizer, schedule, bend and loss learns', async () => {
+longTest('dnn: every optimizer, schedule, activation and loss learns', async () => {
   const ways: readonly ModelOptions[] = [
     { optimizer: 'momentum', schedule: 'linear', activation: 'tanh', 'learning-rate': 0.2 },
     { optimizer: 'adarevision', 'learning-rate': 0.3, schedule: 'constant', patience: 0 },
@@ -181,7 +181,7 @@ test('dnn: partitions of their own, and hosts that lag behind, reach the same lo
   const job = { ...a9aJob({ model: 'dnn', options }), data: [corner] };
   const found = [];
   for (const staleness of all ? [0, 1, 2, 4, 8] : [0, 8]) {
-    const policy = policyFrom(staleness === 0 ? 'bsp' : 'essp', staleness);
+    const policy = createPolicy(staleness === 0 ? 'bsp' : 'essp', staleness);
     const faults = { ...noFaults, resets: [5, 40].map((atMs) => ({ a: 0, b: 1, atMs })) };
     const { done } = await trainSimulated({ ...job, ...policy, passes: 8 }, [2, 1], faults);
     assert.is(done.staleness, staleness);
@@ -199,7 +199,7 @@ test('dnn: the threads of several hosts change no bit of the model', async () =>
     [2, 2],
     [3, 3],
   ]) {
-    const { done } = await trainSimulated({ ...job, ...policyFrom('bsp', 0) }, threads, noFaults);
+    const { done } = await trainSimulated({ ...job, ...createPolicy('bsp', 0) }, threads, noFaults);
     hashes.push(done.modelHash);
   }
   assert.equal(
@@ -217,7 +217,7 @@ test('dnn: training ends when rows that are held out have long not got better', 
   assert.ok(passes < 100, `${passes} passes`);
 });
 
-test('dnn: refuses what cannot be learnt, and says what can', async () => {
+test('dnn: refuses what cannot be learned, and says what can', async () => {
   const refused = async (options: ModelOptions, data = spirals) =>
     trainOn('dnn', { data, options, passes: 1 }).then(
       () => 'trained',
@@ -238,13 +238,13 @@ test('dnn: refuses what cannot be learnt, and says what can', async () => {
 test('learning rate: rises, then falls to 0 by its schedule', () => {
   const rates = (schedule: 'cosine' | 'linear' | 'constant') => {
     const options = { learningRate: 1, momentum: 0, lambda: 0, warmUp: 0.2, schedule };
-    const rate = (t: number) => rateAt({ ...options, optimizer: 'adam' }, t, { steps: 10 });
+    const rate = (t: number) => learningRateAt({ ...options, optimizer: 'adam' }, t, { steps: 10 });
     return [0, 1, 2, 6, 10].map((t) => Number(rate(t).toFixed(3)));
   };
-  const early = { steps: 10, falling: { from: 6, count: 2 } };
+  const early = { steps: 10, cooldown: { from: 6, count: 2 } };
   const given = { learningRate: 1, momentum: 0, lambda: 0, warmUp: 0.2 };
   const falls = [5, 6, 7, 8, 9].map((t) => {
-    return rateAt({ ...given, schedule: 'linear', optimizer: 'adam' }, t, early).toFixed(3);
+    return learningRateAt({ ...given, schedule: 'linear', optimizer: 'adam' }, t, early).toFixed(3);
   });
   assert.equal(falls, ['0.625', '0.500', '0.250', '0.000', '0.000'], 'early, where it has been');
   assert.equal(rates('linear'), [0.333, 0.667, 1, 0.5, 0]);
@@ -254,14 +254,14 @@ test('learning rate: rises, then falls to 0 by its schedule', () => {
 
 test('scores: sums of integers in any order, and the earliest of the best passes', () => {
   const rows = [0.75, 0.5, 0.5, NaN].map((loss) => {
-    const parts = [0.3 * loss, 0.7 * loss].map((part) => lossRow(unitsOf(100 * part), 50, 100));
+    const parts = [0.3 * loss, 0.7 * loss].map((part) => lossRow(toLossUnits(100 * part), 50, 100));
     return parts[0]!.map((x, i) => x + parts[1]![i]!);
   });
   const read = (pass: number) => rows[pass]!;
   assert.ok(Math.abs(meanLoss(read, 1) - 0.5) < 1e-6);
-  assert.is(bestPass(read, 4), 1);
+  assert.is(findBestPass(read, 4), 1);
   assert.equal(
-    [1, 2, 3].map((patience) => firstIdle(read, 4, patience)),
+    [1, 2, 3].map((patience) => findPlateauPass(read, 4, patience)),
     [3, 4, undefined],
   );
 });
@@ -269,13 +269,13 @@ test('scores: sums of integers in any order, and the earliest of the best passes
 test('scores: a pass that has diverged on many rows is the worst', () => {
   const [chunks, rows] = [1000, 64];
   const passes = [0.5, NaN, 1e9].map((loss) => {
-    const units = chunks * unitsOf(rows * loss);
+    const units = chunks * toLossUnits(rows * loss);
     const own = lossRow(units, chunks * rows, 2 * chunks * rows);
     // The table adds up the rows of two threads.
     return Int32Array.from(own, (x) => 2 * x);
   });
   const read = (pass: number) => passes[pass]!;
-  assert.is(bestPass(read, 3), 0);
+  assert.is(findBestPass(read, 3), 0);
   assert.ok(meanLoss(read, 1) > 1e4 && meanLoss(read, 2) > 1e4, `${meanLoss(read, 1)}`);
 });
 

@@ -9,7 +9,7 @@ import type { ModelOptions } from '../../../src/models/core/options.ts';
 import type { AnyProgram } from '../../../src/engine/program/program.ts';
 import type { NetOptions } from '../../../src/models/nets/state.ts';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
-import { policyFrom, type Policy } from '../../../src/engine/parameter-server/freshness.ts';
+import { createPolicy, type Policy } from '../../../src/engine/parameter-server/freshness.ts';
 import { all, some } from '../../helpers/long.ts';
 import { a9aJob, fewRows, trainSimulated } from '../../helpers/simulate.ts';
 
@@ -43,7 +43,8 @@ const job = (policy: Policy, options: ModelOptions = {}) => ({
 });
 
 type Simulated = Awaited<ReturnType<typeof trainSimulated>>;
-const bytesOf = ({ runs }: Simulated) => runs.reduce((sum, { bytesSent }) => sum + bytesSent, 0);
+const countBytesSent = ({ runs }: Simulated) =>
+  runs.reduce((sum, { bytesSent }) => sum + bytesSent, 0);
 
 const casts = [
   [{ optimizer: 'adam', 'batch-norm': true }, [1, 2]],
@@ -54,16 +55,16 @@ for (const [options, threads] of some(casts, 1)) {
   const name = `${Object.values(options).join()}, ${threads.length} hosts`;
   test(`factors: the sums of weights bit by bit, in fewer bytes (${name})`, async () => {
     const said: string[] = [];
-    const tell = (event: JobEvent) => event.kind === 'facts' && said.push(event.text);
+    const recordEvent = (event: JobEvent) => event.kind === 'facts' && said.push(event.text);
     // With little patience both go back to the best weights.
-    const train = { ...job(policyFrom('bsp'), { ...options, patience: 1 }), passes: 12 };
-    const factors = await trainSimulated(train, threads, noFaults, undefined, tell);
+    const train = { ...job(createPolicy('bsp'), { ...options, patience: 1 }), passes: 12 };
+    const factors = await trainSimulated(train, threads, noFaults, undefined, recordEvent);
     const weights = await trainSimulated(train, threads, noFaults, withWeights);
     assert.is(factors.done.modelHash, weights.done.modelHash);
     assert.ok(factors.done.passes < 12, `${factors.done.passes} passes`);
     const rule = /layer 1, 2: a host has sent about (.*) of factors instead of (.*) of weights/;
     const [, sent = '', instead = ''] = rule.exec(said.join()) ?? [];
-    const [few, many] = [bytesOf(factors), bytesOf(weights)];
+    const [few, many] = [countBytesSent(factors), countBytesSent(weights)];
     assert.ok(few < 0.9 * many, `${few} bytes instead of ${many}: ${sent} instead of ${instead}`);
     // Reported bytes are fewer than those on the network: packets have headers, and values are sent back.
     const saved = (parseFloat(instead) - parseFloat(sent)) * 1e6;
@@ -77,9 +78,9 @@ for (const [options, threads] of some(casts, 1)) {
 
 test('factors: a run says why weights travel where factors would be fewer bytes', async () => {
   const said: string[] = [];
-  const tell = (event: JobEvent) => event.kind === 'facts' && said.push(event.text);
-  const train = { ...job(policyFrom('bsp'), { optimizer: 'adarevision' }), passes: 1 };
-  await trainSimulated(train, [1, 1], noFaults, undefined, tell);
+  const recordEvent = (event: JobEvent) => event.kind === 'facts' && said.push(event.text);
+  const train = { ...job(createPolicy('bsp'), { optimizer: 'adarevision' }), passes: 1 };
+  await trainSimulated(train, [1, 1], noFaults, undefined, recordEvent);
   assert.match(said.join(), /layer 1, 2: hosts send weights;.* not with --optimizer adarevision/);
 });
 
@@ -91,7 +92,7 @@ test('factors: late ones are taken too, whatever the staleness and the network d
     resets: [20, 90].map((atMs) => ({ a: 0, b: 1, atMs })),
   };
   for (const staleness of all ? [0, 1, 2, 3, 4, 8] : [4]) {
-    const policy = policyFrom(staleness === 0 ? 'bsp' : 'essp', staleness);
+    const policy = createPolicy(staleness === 0 ? 'bsp' : 'essp', staleness);
     const train = { ...job(policy), passes: 4 };
     const factors = (await trainSimulated(train, [2, 1], faults)).done.objective;
     const weights = (await trainSimulated(train, [2, 1], faults, withWeights)).done.objective;

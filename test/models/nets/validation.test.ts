@@ -26,7 +26,7 @@ const data = write('known.csv', 300, 0);
 const [same, other] = [write('same.csv', 101, 0), write('other.csv', 101, 0.5)];
 
 for (const model of ['dnn', 'cnn']) {
-  test(`${model}: rows of a file judge the passes, and none is learnt from`, async () => {
+  test(`${model}: rows of a file validate the passes, and none is trained on`, async () => {
     const weights = model === 'dnn' && { weights: 'weight' };
     const trainBy = (validation: string, passes: number) =>
       trainOn(model, {

@@ -3,26 +3,26 @@
 // times; drawn by seeds.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { correlationsOf, oneByOne, optimum, spectralRadius } from '../../oracle/coordinate.ts';
+import { computeCorrelations, oneByOne, optimum, spectralRadius } from '../../oracle/coordinate.ts';
 import {
   autoregressive,
   blocks,
-  designOf,
+  createDesign,
   textLike,
-  type Ask,
-  type Solved,
+  type PhasesTestOptions,
+  type Solution,
 } from '../../helpers/designs.ts';
-import { drive, driving } from '../../helpers/driven.ts';
+import { drive, withDrivenHost } from '../../helpers/driven.ts';
 import { all, longTest, some } from '../../helpers/long.ts';
 
 /** Distance of a run from the optimum after `updates` updates. */
-function above({ trace }: Solved, updates: number, least: number): number {
+function above({ trace }: Solution, updates: number, least: number): number {
   const row = trace.find((own) => own.updates >= updates) ?? trace.at(-1)!;
   return row.objective - least;
 }
 
 /** Updates and phases until the objective was within `share` of the way from start to optimum. */
-function reached({ trace, start }: Solved, least: number, share: number) {
+function reached({ trace, start }: Solution, least: number, share: number) {
   const row = trace.find(({ objective }) => objective - least <= share * (start - least));
   return row ?? { updates: Infinity, phases: Infinity, objective: NaN, gap: NaN };
 }
@@ -30,14 +30,15 @@ function reached({ trace, start }: Solved, least: number, share: number) {
 const fine = { certifyEvery: 0.1, tolerance: 1e-9 } as const;
 
 test('T8: priorities |δβ| + η and (δβ)² get further than uniform with as many updates', async () => {
-  await driving((host) => {
+  await withDrivenHost((host) => {
     for (const seed of [1, 2, 3]) {
       const J = 300;
       const rows = autoregressive({ rows: 200, columns: J, seed }, 0.8);
-      const design = designOf(rows, seed, { truth: 8 });
+      const design = createDesign(rows, seed, { truth: 8 });
       const { value } = optimum(design, 1e-8);
-      const ask: Ask = { ...fine, phaseSize: 1, threshold: 1, passes: 2, seed };
-      const far = (own: Ask) => above(drive(host, design, { ...ask, ...own }), 2 * J, value);
+      const ask: PhasesTestOptions = { ...fine, phaseSize: 1, threshold: 1, passes: 2, seed };
+      const far = (own: PhasesTestOptions) =>
+        above(drive(host, design, { ...ask, ...own }), 2 * J, value);
       const uniform = far({ kind: 'random' });
       const linear = far({ kind: 'dynamic' });
       const squared = far({ kind: 'dynamic', squared: true });
@@ -50,10 +51,10 @@ test('T8: priorities |δβ| + η and (δβ)² get further than uniform with as m
 longTest(
   'T9: U at once take 1/U of the phases while correlation is small, or filtered',
   async () => {
-    await driving((host) => {
+    await withDrivenHost((host) => {
       const size = { rows: 400, columns: 128, seed: 4 };
-      const loose = designOf(autoregressive(size, 0.2), 4, { truth: 12 });
-      const tight = designOf(blocks(size, 16, 0.9), 4, { truth: 12 });
+      const loose = createDesign(autoregressive(size, 0.2), 4, { truth: 12 });
+      const tight = createDesign(blocks(size, 16, 0.9), 4, { truth: 12 });
       for (const [design, threshold, least] of [
         [loose, 1, 0.7],
         [loose, 0.5, 0.7],
@@ -63,7 +64,13 @@ longTest(
         const { value } = optimum(design, 1e-9);
         // Added up over seeds: a single run ends when chance finds the last variable.
         const phases = (phaseSize: number) => {
-          const ask: Ask = { kind: 'random', passes: 50, ...fine, threshold, phaseSize };
+          const ask: PhasesTestOptions = {
+            kind: 'random',
+            passes: 50,
+            ...fine,
+            threshold,
+            phaseSize,
+          };
           const seeds = some([1, 2, 3, 4, 5, 6], 3);
           return seeds.reduce((sum, seed) => {
             return sum + reached(drive(host, design, { ...ask, seed }), value, 1e-3).phases;
@@ -79,7 +86,13 @@ longTest(
         const says = `U = 64, threshold ${threshold}: ${most}-fold`;
         assert.ok(isTight ? most > 5 && most < 12 : most > 20, says);
       }
-      const ask: Ask = { kind: 'random', passes: 200, ...fine, threshold: 1, phaseSize: 64 };
+      const ask: PhasesTestOptions = {
+        kind: 'random',
+        passes: 200,
+        ...fine,
+        threshold: 1,
+        phaseSize: 64,
+      };
       const { diverged } = drive(host, tight, ask);
       assert.is(diverged, 1, 'U = 64 without the filter, correlated');
     });
@@ -87,13 +100,20 @@ longTest(
 );
 
 test('T10: updates at once end near where the same ones do one after the other, if filtered', async () => {
-  await driving((host) => {
+  await withDrivenHost((host) => {
     for (const seed of [1, 2, 3]) {
       const size = { rows: 400, columns: 96, seed };
-      const design = designOf(blocks(size, 12, 0.9), seed, { truth: 8 });
+      const design = createDesign(blocks(size, 12, 0.9), seed, { truth: 8 });
       /** Error of the coefficients after a pass, as a share of their length. */
       const off = (threshold: number) => {
-        const ask: Ask = { kind: 'random', phaseSize: 8, threshold, passes: 1, tolerance: 0, seed };
+        const ask: PhasesTestOptions = {
+          kind: 'random',
+          phaseSize: 8,
+          threshold,
+          passes: 1,
+          tolerance: 0,
+          seed,
+        };
         const { dispatched, v } = drive(host, design, ask);
         const ideal = oneByOne(
           design,
@@ -109,7 +129,7 @@ test('T10: updates at once end near where the same ones do one after the other, 
 });
 
 test('T11: every pair of a dispatched set, and of the sets in flight, has |corr| < ρ', async () => {
-  await driving((host) => {
+  await withDrivenHost((host) => {
     for (const kind of ['dynamic', 'static', 'random', 'cyclic'] as const) {
       for (const pipeline of [0, 2]) {
         const intercept = kind !== 'random';
@@ -119,11 +139,11 @@ test('T11: every pair of a dispatched set, and of the sets in flight, has |corr|
           storage === 'csr'
             ? textLike({ rows: 90, columns: 60, seed: 6 })
             : blocks({ rows: 50, columns: 60, seed: 6 }, 6, 0.6);
-        const design = designOf(rows, 6, { intercept });
-        const correlations = correlationsOf(design);
+        const design = createDesign(rows, 6, { intercept });
+        const correlations = computeCorrelations(design);
         const threshold = storage === 'csr' ? 0.15 : 0.3;
         const plan = { phaseSize: 6, passes: 10, tolerance: 0 };
-        const ask: Ask = { kind, pipeline, threshold, storage, ...plan };
+        const ask: PhasesTestOptions = { kind, pipeline, threshold, storage, ...plan };
         const { dispatched, turnedDown, updates } = drive(host, design, ask);
         let pairs = 0;
         for (const { picked, flying } of dispatched) {
@@ -145,14 +165,16 @@ test('T11: every pair of a dispatched set, and of the sets in flight, has |corr|
 });
 
 test('T12: unscheduled, more than J/ρ(XᵀX) + 1 at once diverges; scheduled it converges', async () => {
-  await driving((host) => {
+  await withDrivenHost((host) => {
     const J = 120;
-    const design = designOf(blocks({ rows: 300, columns: J, seed: 8 }, 24, 0.9), 8, { truth: 10 });
+    const design = createDesign(blocks({ rows: 300, columns: J, seed: 8 }, 24, 0.9), 8, {
+      truth: 10,
+    });
     const { value } = optimum(design, 1e-10);
-    const limit = J / spectralRadius(correlationsOf(design)) + 1;
-    const ask: Ask = { kind: 'random', passes: 300, tolerance: 1e-6 };
-    const run = (own: Ask) => drive(host, design, { ...ask, ...own });
-    const above = (solved: Solved) => (solved.objective - value) / solved.start;
+    const limit = J / spectralRadius(computeCorrelations(design)) + 1;
+    const ask: PhasesTestOptions = { kind: 'random', passes: 300, tolerance: 1e-6 };
+    const run = (own: PhasesTestOptions) => drive(host, design, { ...ask, ...own });
+    const above = (solved: Solution) => (solved.objective - value) / solved.start;
     const below = run({ threshold: 1, phaseSize: Math.floor(limit) });
     const beyond = run({ threshold: 1, phaseSize: 48 });
     const scheduled = run({ threshold: 0.5, phaseSize: 48 });
@@ -165,13 +187,19 @@ test('T12: unscheduled, more than J/ρ(XᵀX) + 1 at once diverges; scheduled it
 });
 
 longTest('dynamic needs at most a third of the updates of random, to the same gap', async () => {
-  await driving((host) => {
+  await withDrivenHost((host) => {
     // Random sees its end as soon as it comes.
     const often = { certifyEvery: 0.1 } as const;
     for (const seed of [1, 2, 3]) {
       const rows = autoregressive({ rows: 200, columns: 400, seed }, 0.9);
-      const design = designOf(rows, seed, { truth: 8, share: 0.05 });
-      const ask: Ask = { phaseSize: 8, threshold: 0.3, tolerance: 1e-4, passes: 200, seed };
+      const design = createDesign(rows, seed, { truth: 8, share: 0.05 });
+      const ask: PhasesTestOptions = {
+        phaseSize: 8,
+        threshold: 0.3,
+        tolerance: 1e-4,
+        passes: 200,
+        seed,
+      };
       const { updates: random } = drive(host, design, { ...ask, kind: 'random', ...often });
       const own = { certifyEvery: 0.5, refresh: true } as const;
       const { updates, certificates } = drive(host, design, { ...ask, kind: 'dynamic', ...own });
@@ -187,12 +215,18 @@ longTest('dynamic needs at most a third of the updates of random, to the same ga
 });
 
 test('late reports: who does what when changes no bit', async () => {
-  await driving((host) => {
+  await withDrivenHost((host) => {
     for (const loss of ['square', 'logistic'] as const) {
       const rows = autoregressive({ rows: 40, columns: 30, seed: 2 }, 0.6);
-      const design = designOf(rows, 2, { loss, intercept: true });
+      const design = createDesign(rows, 2, { loss, intercept: true });
       for (const pipeline of [0, 1, 3]) {
-        const ask: Ask = { pipeline, phaseSize: 3, passes: 8, tolerance: 0, partitions: 4 };
+        const ask: PhasesTestOptions = {
+          pipeline,
+          phaseSize: 3,
+          passes: 8,
+          tolerance: 0,
+          partitions: 4,
+        };
         const ends = [undefined, 1, 2, 3].map((late) => {
           const workers = late === undefined ? 1 : late + 1;
           const { v, b, trace, latest } = drive(host, design, { ...ask, late, workers });

@@ -1,12 +1,12 @@
 import { fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { partOf, rangeOf } from '../../../src/base/ranges.ts';
+import { findPartIndex, splitRange } from '../../../src/base/ranges.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { createCosts } from '../../../src/engine/scheduler/costs.ts';
 import { onStratum } from '../../../src/models/core/parallel/parts.ts';
 import { balance, ranges } from '../../../src/engine/scheduler/rotation.ts';
-import { programOf, request, withHost } from '../../helpers/hosts.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import { draws } from '../../programs/drawing-program.ts';
 import type { SummingOptions } from '../../programs/summing-program.ts';
 
@@ -35,9 +35,9 @@ test('ranges: partOf is the inverse of rangeOf, and the ranges cover all', () =>
     fc.property(...sizes, (count, parts) => {
       let next = 0;
       for (let part = 0; part < parts; part++) {
-        const { first, last } = rangeOf(count, parts, part);
+        const { first, last } = splitRange(count, parts, part);
         assert.is(first, next, `part ${part} of ${parts} goes on where the one before ended`);
-        for (; next < last; next++) assert.is(partOf(count, parts, next), part);
+        for (; next < last; next++) assert.is(findPartIndex(count, parts, next), part);
       }
       assert.is(next, count);
     }),
@@ -90,7 +90,7 @@ test('balance: ties go to the lower index, so that two runs share alike', () => 
   );
 });
 
-test('costs: what blocks really cost is learnt from what workers took, and shared out evenly', () => {
+test('costs: what blocks really cost is learned from what workers took, and shared out evenly', () => {
   const blocks = Array.from({ length: 24 }, (_, b) => b);
   const prng = createPrng(5);
   // Blocks of equal size that are up to four times as slow as others.
@@ -122,7 +122,7 @@ test('ranges: cover 0 … count in order, sizes differ by at most 1', () => {
       let next = 0;
       const sizes = ranges(count, workers).map(({ first, last }, worker) => {
         assert.is(first, next);
-        assert.equal({ first, last }, rangeOf(count, workers, worker));
+        assert.equal({ first, last }, splitRange(count, workers, worker));
         next = last;
         return last - first;
       });
@@ -136,7 +136,7 @@ async function summed(workers: number, options: SummingOptions) {
   return withHost(workers, async (host) => {
     let found: Readonly<Record<string, number>> = {};
     const { clocks, plan } = await host.run(
-      await programOf('summing-program'),
+      await importProgram('summing-program'),
       request('summing-program', options),
       {
         onEvent(event) {
@@ -178,7 +178,7 @@ test('random numbers: every draw of a push is another one, the same for any work
   const drawn = async (workers: number) =>
     withHost(workers, async (host) => {
       const wanted = request('drawing-program', null, { partitions: 4 });
-      const { plan } = await host.run(await programOf('drawing-program'), wanted);
+      const { plan } = await host.run(await importProgram('drawing-program'), wanted);
       const { at, rows } = plan.tables[0]!; // 4 columns: no padding
       return Array.from(host.arena.i32.subarray(at / 4, at / 4 + rows * draws));
     });

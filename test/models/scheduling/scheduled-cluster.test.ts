@@ -11,15 +11,20 @@ import { logistic } from '../../../src/models/linear/logistic/model.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { mf } from '../../../src/models/factors/mf/model.ts';
 import { mlr } from '../../../src/models/linear/mlr/model.ts';
-import { fitSamples, poolOf, type Fitted } from '../../helpers/fit-cluster.ts';
+import { fitSamples, createLoaderPool, type Fitted } from '../../helpers/fit-cluster.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
-import { programOf, request } from '../../helpers/hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
-import { exampleData, hashOfAll, requestOf, sessionOf } from '../../helpers/models.ts';
+import { importProgram, request } from '../../helpers/hosts.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
+import {
+  exampleData,
+  hashClusterTensors,
+  createTrainRequest,
+  createTestSession,
+} from '../../helpers/models.ts';
 import type { SharingOptions } from '../../programs/sharing-program.ts';
 import { all, longTest, some } from '../../helpers/long.ts';
 
-const program = await programOf('sharing-program');
+const program = await importProgram('sharing-program');
 
 for (const threads of all ? [[2], [1, 1], [1, 2, 1, 3]] : [[2], [1, 1]]) {
   test(`scheduled: what is shared is there in time (threads ${threads.join('+')})`, async () => {
@@ -49,7 +54,7 @@ function put(name: string, text: string): string {
 
 /** Sparse rows over so many columns that only a diagonal preconditions them. */
 function wideText(rows: number): string {
-  const prng = prngOf(5);
+  const prng = createTestPrng(5);
   const line = () => {
     const label = prng.below(3);
     const columns = [1, 2, 3, 4, 5].map((n) => n * 300 - prng.below(280) + label);
@@ -131,7 +136,7 @@ test('mlr batch: several hosts do not ascend', async () => {
 
 /** Ratings of planted biases, some users with many, ids in no order. */
 function ratingText(users: number, items: number, count: number, seed: number): string {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const line = () => {
     const user = Math.floor(users * prng.uniform() ** 2);
     const item = Math.floor(items * prng.uniform() ** 1.5);
@@ -150,22 +155,25 @@ async function fitMf(
     const fitted = await Promise.all(
       hosts.map(async (host) => {
         const { world, arena } = host;
-        const place = { arena, pool: poolOf(host, 5_000), world };
+        const place = { arena, pool: createLoaderPool(host, 5_000), world };
         const data = await loadRatings([paths.data], {}, place);
         const held =
           paths.test === undefined
             ? undefined
             : await loadRatings([paths.test], { like: data }, place);
-        const session = { ...sessionOf(host), world };
+        const session = { ...createTestSession(host), world };
         const asked = { audit: false, test: held, passes: 4 };
-        return { host, outcome: await mf.train(session, requestOf('mf', data, options, asked)) };
+        return {
+          host,
+          outcome: await mf.train(session, createTrainRequest('mf', data, options, asked)),
+        };
       }),
     );
     const [first, ...others] = fitted.map(({ outcome: { objective, metrics } }) => {
       return { objective, metrics };
     });
     for (const other of others) assert.equal(other, first, 'all hosts have the result');
-    return { ...first!, hash: hashOfAll(fitted), clocks: 0 };
+    return { ...first!, hash: hashClusterTensors(fitted), clocks: 0 };
   });
 }
 
@@ -179,7 +187,7 @@ const factorings = [
   ['ccd, not negative', { solver: 'ccd', rank: 6, subspace: 4, 'non-negative': true }],
 ] as const;
 // Hosts bring rows of others in several rounds, for some of their parts at a time.
-Object.assign(limits, { nearBytes: 4000 });
+Object.assign(limits, { remoteRowCacheBytes: 4000 });
 for (const [what, options] of some(factorings, 3)) {
   test(`mf: several hosts find the same bits as one (${what})`, async () => {
     const data = put('ratings', ratingText(311, 97, 4000, 1));

@@ -8,7 +8,7 @@ import { test } from 'uvu';
 import { limits } from '../../../src/base/limits.ts';
 import { evaluateJob } from '../../../src/jobs/predict.ts';
 import type { JobDone, JobEvent, TopicsJob } from '../../../src/jobs/job.ts';
-import { resultJson, resultText } from '../../../src/apps/cli/result.ts';
+import { createResultEvents, formatResult } from '../../../src/apps/cli/result.ts';
 import { topicsJob } from '../../../src/jobs/topics.ts';
 import type { PageData } from '../../../src/models/topics/shared/page/types.ts';
 import type { TopicPredictions } from '../../../src/models/core/predictions.ts';
@@ -16,7 +16,7 @@ import { loadModel } from '../../../src/models/store/saved.ts';
 import { lda } from '../../../src/models/topics/lda/model.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { placeCorpus } from '../../helpers/lda.ts';
-import { sessionOf, trainOn } from '../../helpers/models.ts';
+import { createTestSession, trainOn } from '../../helpers/models.ts';
 import { plantedDocuments } from '../../helpers/topics.ts';
 
 const topics = 6;
@@ -24,7 +24,7 @@ const folder = mkdtempSync(join(tmpdir(), 'perpetuum-topics-'));
 test.after(() => rmSync(folder, { recursive: true, force: true }));
 
 /** Planted documents as libsvm counts: words from 1, and labels in turns. */
-function fileOf(name: string, documents: number, seed: number, labels = 1): string {
+function writeDocuments(name: string, documents: number, seed: number, labels = 1): string {
   const rows = plantedDocuments(documents, topics, seed);
   const line = (row: (typeof rows)[0], d: number) =>
     [d % labels, ...row.map(([w, n]) => `${w + 1}:${n}`)].join(' ');
@@ -33,8 +33,8 @@ function fileOf(name: string, documents: number, seed: number, labels = 1): stri
   return path;
 }
 
-const data = fileOf('train.svm', 300, 1);
-const held = fileOf('test.svm', 60, 2);
+const data = writeDocuments('train.svm', 300, 1);
+const holdoutFile = writeDocuments('test.svm', 60, 2);
 const options = { topics, alpha: 0.1 };
 
 test('train lda: a table of topics, a page, and perplexity of both kinds', async () => {
@@ -43,7 +43,7 @@ test('train lda: a table of topics, a page, and perplexity of both kinds', async
   const train = (particles: number) =>
     trainOn('lda', {
       data,
-      test: held,
+      test: holdoutFile,
       passes: 200,
       out,
       options: { ...options, particles, ...(particles > 0 && { page }) },
@@ -68,7 +68,7 @@ test('train lda: a table of topics, a page, and perplexity of both kinds', async
   const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
   const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
   const scored = await evaluateJob(
-    { command: 'evaluate', modelDirectory: out, data: [held], threads: 1, input },
+    { command: 'evaluate', modelDirectory: out, data: [holdoutFile], threads: 1, input },
     hooks,
   );
   const { metrics } = scored as { metrics: Record<string, number> };
@@ -90,7 +90,9 @@ test('predict: a large model stays in its files, but for the words of the docume
     const asked = placeCorpus(arena, documents, { words: whole.facts['words'] as number });
     const predicted: unknown[] = [];
     for (const trained of [whole, filed]) {
-      const found = await lda.predict(sessionOf(host), trained, asked, { probabilities: true });
+      const found = await lda.predict(createTestSession(host), trained, asked, {
+        probabilities: true,
+      });
       predicted.push(documents.map((_, d) => (found as TopicPredictions).of(d)));
     }
     assert.equal(predicted[1], predicted[0]);
@@ -100,7 +102,7 @@ test('predict: a large model stays in its files, but for the words of the docume
 for (const model of ['lda', 'medlda']) {
   test(`topics, evaluate: a large ${model} stays in its files, and is read in parts`, async () => {
     const modelDirectory = join(folder, `${model}-in-files`);
-    const labelled = fileOf('labelled.svm', 120, 3, 2);
+    const labelled = writeDocuments('labelled.svm', 120, 3, 2);
     await trainOn(model, { data: labelled, passes: 12, out: modelDirectory, options: { topics } });
     const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
@@ -114,14 +116,14 @@ for (const model of ['lda', 'medlda']) {
       ];
       return { found, page: readFileSync(page.file, 'utf8') };
     };
-    const { residentBytes, savedBytes } = limits;
+    const { residentBytes, saveBatchBytes } = limits;
     const whole = await say();
     try {
       // Parts of 5 entries.
-      Object.assign(limits, { residentBytes: 0, savedBytes: 20 });
+      Object.assign(limits, { residentBytes: 0, saveBatchBytes: 20 });
       assert.equal(await say(), whole);
     } finally {
-      Object.assign(limits, { residentBytes, savedBytes });
+      Object.assign(limits, { residentBytes, saveBatchBytes });
     }
   });
 }
@@ -199,7 +201,7 @@ test('topics: scores are those of the saved counts', async () => {
   assert.match(one.details[0]!.documents[0]!.document, /^document \d+$/);
   for (const [more, said] of [
     [{ ask: { ...ask, topic: topics } }, /--topic is a number from 0 to 5, got 6/],
-    [{ data: [held] }, /the 300 documents that the model was trained on, got 60/],
+    [{ data: [holdoutFile] }, /the 300 documents that the model was trained on, got 60/],
   ] as const) {
     try {
       await show(more);
@@ -226,7 +228,10 @@ test('topics: coherence of each topic and of all is that of an evaluation', asyn
   const mean = own.reduce((sum, x) => sum + x, 0) / own.length;
   assert.ok(Math.abs(mean - coherence) < 1e-9, `${mean}, not ${coherence}`);
   assert.is(coherence, evaluated.metrics['coherence']);
-  assert.match(resultText(done, job), /share +coherence +words[^]*mean coherence \(NPMI\): 0\.\d/);
+  assert.match(
+    formatResult(done, job),
+    /share +coherence +words[^]*mean coherence \(NPMI\): 0\.\d/,
+  );
   const without = await topicsJob({ ...job, data: [] }, hooks).catch(
     (error: Error) => error.message,
   );
@@ -248,11 +253,11 @@ test('topics: names and dates of the documents, as text and as JSON', async () =
   const base = { command: 'topics', modelDirectory: out, threads: 1, input } as const;
   const job = { ...base, data: [named], ask, page: undefined };
   const done = await topicsJob(job, hooks);
-  const lines = resultText(done, job).split('\n');
+  const lines = formatResult(done, job).split('\n');
   assert.match(lines[0]!, /^ +share +1900 ─+ 1975 +words$/, lines.join('|'));
   assert.is(lines.length, 5);
   assert.match(lines[1]!, /^ +\d +\d+\.\d % +[▁-█ ]{16} +word\d+ word\d+ word\d+ word\d+$/);
-  const [first, , , last] = resultJson(done) as [
+  const [first, , , last] = createResultEvents(done) as [
     { overTime: number[]; documents: { document: string; share: number }[] },
     ...unknown[],
   ];
@@ -262,7 +267,7 @@ test('topics: names and dates of the documents, as text and as JSON', async () =
   for (const { document } of first.documents) assert.match(document, /^speech \d+$/);
   assert.equal(last, { event: 'done', model: 'lda', years: [1900, 1975] });
   const alone = { ...job, ask: { ...ask, topic: 1 } };
-  const text = resultText(await topicsJob(alone, hooks), alone);
+  const text = formatResult(await topicsJob(alone, hooks), alone);
   assert.match(text, /^topic 1, \d+\.?\d* % of all tokens\n +word +weight +lift +relevance\n/);
   assert.match(text, /\nnearest topics \(distance\): \d \(0\.\d+\), /);
   assert.match(text, /\nmost typical documents .*\n +\d+\.?\d* % {2}speech \d+\n/);
@@ -301,10 +306,10 @@ test('a page shows how documents begin; one of a training that is tried has all 
   const ask = { by: 'weight', show: 3, words: 4, topic: undefined } as const;
   const base = { command: 'topics', modelDirectory: out, threads: 1, input, ask } as const;
   const again = { ...base, data: [texts], page: { file: page, title: 'Again' } };
-  const text = resultText(await topicsJob(again, hooks), again);
+  const text = formatResult(await topicsJob(again, hooks), again);
   assert.match(text, `in a browser; it shows how ${shown()} of the texts begin\n`);
   const without = { ...again, data: [] };
-  assert.match(resultText(await topicsJob(without, hooks), without), /in a browser\n$/);
+  assert.match(formatResult(await topicsJob(without, hooks), without), /in a browser\n$/);
 });
 
 test('train lda: a page that cannot be written is a warning, and the model is there', async () => {

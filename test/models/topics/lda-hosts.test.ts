@@ -3,34 +3,38 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
-import { rangeOf, type Range } from '../../../src/base/ranges.ts';
-import { partitionsOf } from '../../../src/base/world.ts';
+import { splitRange, type Range } from '../../../src/base/ranges.ts';
+import { hostPartitionRange } from '../../../src/base/world.ts';
 import type { Corpus } from '../../../src/engine/dataset/dataset.ts';
 import type { Arena } from '../../../src/engine/memory/arena.ts';
 import { hashModel } from '../../../src/models/store/weights.ts';
 import { lda } from '../../../src/models/topics/lda/model.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
-import type { Known } from '../../helpers/lda-fits.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
+import type { TestCorpus } from '../../helpers/lda-fits.ts';
 import { placeCorpus, plantTopics, samplers } from '../../helpers/lda.ts';
-import { hashOf, hashOfAll, requestOf, sessionOf } from '../../helpers/models.ts';
+import {
+  hashTensors,
+  hashClusterTensors,
+  createTrainRequest,
+  createTestSession,
+} from '../../helpers/models.ts';
 import { some } from '../../helpers/long.ts';
 
 const partitions = 8;
 const shared = { topics: 9, 'optimize-interval': 2, 'evaluate-interval': 2 };
-const ask = { passes: 5, audit: false };
-/** Year of document d. */
-const yearOf = (d: number) => (d % 7 === 0 ? NaN : 1900 + (d % 40));
+const runOptions = { passes: 5, audit: false };
+const documentYear = (d: number) => (d % 7 === 0 ? NaN : 1900 + (d % 40));
 
 /** Documents [first, last) of all, as a loader would place them on their host. */
 function placePart(
   arena: Arena,
-  { documents, words, isDated }: Known & { readonly isDated: boolean },
+  { documents, words, isDated }: TestCorpus & { readonly isDated: boolean },
   { first, last }: Range,
 ): Corpus {
   const here = placeCorpus(arena, documents.slice(first, last), { words });
-  const dates = Float64Array.from({ length: last - first }, (_, i) => yearOf(first + i));
+  const dates = Float64Array.from({ length: last - first }, (_, i) => documentYear(first + i));
   const tokens = documents.flat().length;
   return { ...here, first, documents: documents.length, tokens, ...(isDated && { dates }) };
 }
@@ -41,15 +45,24 @@ for (const [sampler, isDated] of [
 ]) {
   test(`lda: several hosts find the same bits as one (${sampler}, ${isDated ? 'dated' : 'undated'})`, async () => {
     const options = { ...shared, sampler };
-    const known = { ...plantTopics(prngOf(3), { topics: 5, documents: 90, length: 18 }), isDated };
-    const held = { ...known, ...plantTopics(prngOf(4), { topics: 5, documents: 30, length: 18 }) };
+    const known = {
+      ...plantTopics(createTestPrng(3), { topics: 5, documents: 90, length: 18 }),
+      isDated,
+    };
+    const held = {
+      ...known,
+      ...plantTopics(createTestPrng(4), { topics: 5, documents: 30, length: 18 }),
+    };
     const alone = await withHost(2, async (host) => {
       const whole = (of: typeof known) =>
         placePart(host.arena, of, { first: 0, last: of.documents.length });
-      const request = requestOf('lda', whole(known), options, { ...ask, test: whole(held) });
-      const outcome = await lda.train(sessionOf(host), request);
+      const request = createTrainRequest('lda', whole(known), options, {
+        ...runOptions,
+        test: whole(held),
+      });
+      const outcome = await lda.train(createTestSession(host), request);
       const { objective, topics } = outcome;
-      return { hash: hashOf(host, outcome), objective, topics };
+      return { hash: hashTensors(host, outcome), objective, topics };
     });
     const casts = [
       [1, 1],
@@ -62,13 +75,16 @@ for (const [sampler, isDated] of [
           hosts.map(async (host) => {
             const { world, arena } = host;
             const mine = (of: typeof known) => {
-              const own = partitionsOf(world, partitions, world.rank);
-              const { first } = rangeOf(of.documents.length, partitions, own.first);
-              const { last } = rangeOf(of.documents.length, partitions, own.last - 1);
+              const own = hostPartitionRange(world, partitions, world.rank);
+              const { first } = splitRange(of.documents.length, partitions, own.first);
+              const { last } = splitRange(of.documents.length, partitions, own.last - 1);
               return placePart(arena, of, { first, last });
             };
-            const request = requestOf('lda', mine(known), options, { ...ask, test: mine(held) });
-            const outcome = await lda.train({ ...sessionOf(host), world }, request);
+            const request = createTrainRequest('lda', mine(known), options, {
+              ...runOptions,
+              test: mine(held),
+            });
+            const outcome = await lda.train({ ...createTestSession(host), world }, request);
             const topics = world.rank === 0 ? alone.topics : undefined;
             assert.equal(outcome.topics, topics, 'its table');
             assert.ok(outcome.metrics['perplexity']! > 1);
@@ -81,29 +97,29 @@ for (const [sampler, isDated] of [
         for (const one of said) assert.equal(one, said[0], 'all have the result');
         const where = `hosts of ${threads.join(', ')} threads`;
         assert.is(said[0]!.objective, alone.objective, where);
-        assert.is(hashOfAll(fitted), alone.hash, where);
+        assert.is(hashClusterTensors(fitted), alone.hash, where);
       });
     }
   });
 }
 
-test('lda: without room for all topics on each host there is a model, but no score and no dates', async () => {
-  const known = { ...plantTopics(prngOf(3), { topics: 5, documents: 96, length: 18 }) };
+test('lda: without memory for all topics on each host there is a model, but no score and no dates', async () => {
+  const known = { ...plantTopics(createTestPrng(3), { topics: 5, documents: 96, length: 18 }) };
   await withCluster([1, 1], async (hosts) => {
     const said: string[] = [];
     const outcomes = await Promise.all(
       hosts.map(async (host) => {
         const { world, arena, loaders } = host;
-        const range = rangeOf(96, 2, world.rank);
+        const range = splitRange(96, 2, world.rank);
         const data = placePart(arena, { ...known, isDated: true }, range);
-        const request = requestOf('lda', data, shared, { ...ask, test: data });
+        const request = createTrainRequest('lda', data, shared, { ...runOptions, test: data });
         // Once the model is trained, loaders take the memory of one host.
         const arrived = () => {
           if (world.rank === 1) Object.assign(host, { loaders: 1e6 });
           return Promise.resolve();
         };
         const warn = (text: string) => void said.push(text);
-        const session = { ...sessionOf(host), world, arrived, warn };
+        const session = { ...createTestSession(host), world, arrived, warn };
         return lda.train(session, request).finally(() => Object.assign(host, { loaders }));
       }),
     );
@@ -116,17 +132,17 @@ test('lda: without room for all topics on each host there is a model, but no sco
 });
 
 test('lda: each of several hosts has its share of the words and documents, and saves it', async () => {
-  const known = { ...plantTopics(prngOf(3), { topics: 5, documents: 96, length: 18 }) };
+  const known = { ...plantTopics(createTestPrng(3), { topics: 5, documents: 96, length: 18 }) };
   /** Trains on hosts of a thread each; returns the hash of the model in parts, and the share of each tensor by host. */
   const train = (size: number) =>
     withCluster(Array<number>(size).fill(1), (hosts) =>
       Promise.all(
         hosts.map(async (host) => {
           const { world, arena } = host;
-          const range = rangeOf(96, size, world.rank);
+          const range = splitRange(96, size, world.rank);
           const data = placePart(arena, { ...known, isDated: false }, range);
-          const request = requestOf('lda', data, shared, ask);
-          const { trained } = await lda.train({ ...sessionOf(host), world }, request);
+          const request = createTrainRequest('lda', data, shared, runOptions);
+          const { trained } = await lda.train({ ...createTestSession(host), world }, request);
           const shares = trained.tensors.flatMap(({ own, shape }) =>
             own ? [(own.last - own.first) / shape[0]!] : [],
           );

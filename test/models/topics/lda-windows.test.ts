@@ -3,28 +3,33 @@
 import { rmSync, truncateSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { programOptions, type LdaRequest } from '../../../src/models/topics/lda/options.ts';
+import { resolveLdaOptions, type LdaRequest } from '../../../src/models/topics/lda/options.ts';
 import type { Corpus } from '../../../src/engine/dataset/dataset.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 import { plantTopics } from '../../helpers/lda.ts';
-import { fitLda, objectiveOf } from '../../helpers/lda-fits.ts';
+import { fitLda, computeLdaObjective } from '../../helpers/lda-fits.ts';
 import { spillCorpus, withFolder } from '../../helpers/spilled.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
-const known = plantTopics(prngOf(21), { topics: 5, documents: 160, length: 20 });
+const known = plantTopics(createTestPrng(21), { topics: 5, documents: 160, length: 20 });
 const tokens = known.documents.flat().length;
 const options = { topics: 9, 'optimize-interval': 2, 'evaluate-interval': 2 };
 /** The option that makes n windows of the documents. */
-const windowOf = (n: number) => ({ window: (tokens * 16) / (n - 0.5) / 2 ** 20 });
+const windowOption = (n: number) => ({ window: (tokens * 16) / (n - 0.5) / 2 ** 20 });
 
 longTest('lda: a window more is another order, and loses no count', async () => {
   await withHost(2, async (host) => {
     const hashes = new Set<string>();
     for (const windows of [1, 2, 7, 12]) {
-      const fitted = await fitLda(host, known, { ...options, ...windowOf(windows) }, { passes: 5 });
-      const want = objectiveOf(fitted, known);
+      const fitted = await fitLda(
+        host,
+        known,
+        { ...options, ...windowOption(windows) },
+        { passes: 5 },
+      );
+      const want = computeLdaObjective(fitted, known);
       const { objective } = fitted.outcome;
       assert.ok(Math.abs(objective - want) < 1e-10 * Math.abs(want), `${windows}: ${objective}`);
       hashes.add(fitted.hash);
@@ -41,7 +46,7 @@ longTest('lda: windows find the same likelihood as none', async () => {
       for (const seed of [1, 2, 3]) {
         const fixed = { topics: 5, alpha: 0.5, beta: 0.2, 'evaluate-interval': 4 };
         const ask = { passes: 64, seed };
-        const { progress } = await fitLda(host, known, { ...fixed, ...windowOf(windows) }, ask);
+        const { progress } = await fitLda(host, known, { ...fixed, ...windowOption(windows) }, ask);
         const told = progress.flatMap((values) => values['logLikelihood'] ?? []).slice(-8);
         found.push(told.reduce((sum, value) => sum + value, 0) / told.length);
       }
@@ -70,7 +75,7 @@ test('lda: memory above 2 GiB is memory', async () => {
         // Untouched memory costs nothing.
         if (above) host.arena.allocate(2 ** 31);
         const keep = (data: Corpus) => (filed ? spillCorpus(host.arena, data, folder) : data);
-        const asked = { ...options, ...windowOf(3) };
+        const asked = { ...options, ...windowOption(3) };
         const { outcome, progress } = await fitLda(host, known, asked, { passes: 3 }, { keep });
         return [outcome.objective, progress];
       }),
@@ -85,7 +90,7 @@ test('lda: α is fitted to the documents of all windows', async () => {
   // The last of four windows has only one of the two topics.
   const documents = [...group(0, 150), ...group(6, 50)];
   await withHost(1, async (host) => {
-    const windows = windowOf(4).window * (1000 / tokens);
+    const windows = windowOption(4).window * (1000 / tokens);
     const asked = { topics: 2, alpha: 0.5, 'optimize-interval': 1, window: windows };
     const ask = { passes: 30, partitions: 1 };
     const { outcome, arrays } = await fitLda(host, { documents, words: 12 }, asked, ask);
@@ -102,7 +107,7 @@ test('lda: files change no bit, for any windows and threads', async () => {
     [3, 'mh'],
     [12, 'exact'],
   ] as const) {
-    const asked = { ...options, ...windowOf(windows), sampler };
+    const asked = { ...options, ...windowOption(windows), sampler };
     const memory = await withHost(2, (host) => fitLda(host, known, asked, { passes: 5 }));
     for (const threads of some([3, 1], 1)) {
       await withFolder((folder) =>
@@ -126,7 +131,7 @@ test('lda: files change no bit, for any windows and threads', async () => {
 longTest('lda: files of several hosts change no bit', async () => {
   const partitions = 8;
   const ask = { partitions, passes: 4, audit: false };
-  const asked = { ...options, ...windowOf(5) };
+  const asked = { ...options, ...windowOption(5) };
   const train = (threads: readonly number[], filed: boolean) =>
     withCluster(threads, (hosts) =>
       Promise.all(
@@ -180,7 +185,7 @@ test('lda: a window has 64 tokens for each word, unless a small one is asked for
   const windowsFor = (words: number, window: number) => {
     const data = { words, tokens: 2 ** 26, documents: 2 ** 20 };
     const asked = { data, options: { topics: 10, sampler: 'exact', window } };
-    return programOptions(asked as unknown as LdaRequest, 8).windows;
+    return resolveLdaOptions(asked as unknown as LdaRequest, 8).windows;
   };
   assert.equal(
     [windowsFor(2 ** 16, 64), windowsFor(2 ** 18, 64), windowsFor(2 ** 18, 32)],

@@ -3,9 +3,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { withHost } from '../../helpers/hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 import { placeCorpus, plantTopics, samplers } from '../../helpers/lda.ts';
-import { fitLda, objectiveOf, type Fitted } from '../../helpers/lda-fits.ts';
+import { fitLda, computeLdaObjective, type Fitted } from '../../helpers/lda-fits.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
 test('lda: prints the formula at the saved counts, and loses none', async () => {
@@ -20,12 +20,12 @@ test('lda: prints the formula at the saved counts, and loses none', async () => 
       [300, 8, 3, 'mh'],
     ] as const;
     for (const [topics, partitions, optimize, sampler] of some(ways, 3)) {
-      const known = plantTopics(prngOf(topics), { topics: 4, documents: 120, length: 15 });
+      const known = plantTopics(createTestPrng(topics), { topics: 4, documents: 120, length: 15 });
       const intervals = { 'optimize-interval': optimize, 'evaluate-interval': 2 };
       const options = { topics, sampler, ...intervals };
       const fitted = await fitLda(host, known, options, { passes: 8, partitions });
       const label = `${sampler} K=${topics} G=${partitions}`;
-      const want = objectiveOf(fitted, known);
+      const want = computeLdaObjective(fitted, known);
       const { objective } = fitted.outcome;
       assert.ok(
         Math.abs(objective - want) < 1e-10 * Math.abs(want),
@@ -50,7 +50,7 @@ for (const sampler of some(samplers, 1)) {
   test(`lda: planted topics come back (${sampler})`, async () => {
     await withHost(2, async (host) => {
       const topics = 8;
-      const known = plantTopics(prngOf(11), { topics, documents: 400, length: 30 });
+      const known = plantTopics(createTestPrng(11), { topics, documents: 400, length: 30 });
       const options = { topics, alpha: 0.5, beta: 0.2, sampler };
       // A chain may stay where one topic is two and two are one: the best of some.
       const runs: Fitted[] = [];
@@ -87,7 +87,7 @@ for (const sampler of some(samplers, 1)) {
 
 for (const sampler of samplers) {
   test(`lda: the seed fixes every bit, for 1, 2 and 3 threads (${sampler})`, async () => {
-    const known = plantTopics(prngOf(5), { topics: 6, documents: 150, length: 20 });
+    const known = plantTopics(createTestPrng(5), { topics: 6, documents: 150, length: 20 });
     const hashes = new Set<string>();
     const options = { topics: 10, 'optimize-interval': 2, sampler };
     for (const threads of [1, 2, 3, 2]) {
@@ -106,7 +106,7 @@ for (const sampler of samplers) {
 
 test('lda: α and β that are fitted raise the likelihood, and rare topics get less', async () => {
   await withHost(2, async (host) => {
-    const known = plantTopics(prngOf(7), { topics: 3, documents: 300, length: 25 });
+    const known = plantTopics(createTestPrng(7), { topics: 3, documents: 300, length: 25 });
     const options = { topics: 6, alpha: 2, beta: 0.5 };
     const fixed = await fitLda(host, known, options, { passes: 40 });
     const fitted = await fitLda(
@@ -127,8 +127,8 @@ test('lda: α and β that are fitted raise the likelihood, and rare topics get l
 longTest(
   'lda: auto proposes where documents are long and topics many, else draws exactly',
   async () => {
-    const long = plantTopics(prngOf(3), { topics: 30, documents: 2, length: 3000 });
-    const short = plantTopics(prngOf(3), { topics: 30, documents: 60, length: 60 });
+    const long = plantTopics(createTestPrng(3), { topics: 30, documents: 2, length: 3000 });
+    const short = plantTopics(createTestPrng(3), { topics: 30, documents: 60, length: 60 });
     await withHost(1, async (host) => {
       for (const [known, topics, alpha, sampler] of [
         [long, 2000, 1, 'mh'],
@@ -155,7 +155,7 @@ longTest(
 
 /** Documents of two topics each; topics share their words: each word is in two of them. */
 function plantShared(seed: number, sizes: { readonly documents: number; readonly topics: number }) {
-  const prng = prngOf(seed);
+  const prng = createTestPrng(seed);
   const words = 12 * sizes.topics;
   const documents = Array.from({ length: sizes.documents }, () => {
     const own = [prng.below(sizes.topics), prng.below(sizes.topics)];
@@ -199,8 +199,8 @@ test('lda: refuses documents without words', async () => {
 test('lda: perplexity of held-out documents, and mixtures of a line each', async () => {
   await withHost(2, async (host) => {
     const sizes = { topics: 4, documents: 200, length: 25 };
-    const known = plantTopics(prngOf(9), sizes);
-    const held = plantTopics(prngOf(10), { ...sizes, documents: 40 });
+    const known = plantTopics(createTestPrng(9), sizes);
+    const held = plantTopics(createTestPrng(10), { ...sizes, documents: 40 });
     const test = placeCorpus(host.arena, held.documents, { words: held.words });
     const { outcome } = await fitLda(host, known, { topics: 4, alpha: 0.1 }, { passes: 50, test });
     const { perplexity } = outcome.metrics;
@@ -209,9 +209,9 @@ test('lda: perplexity of held-out documents, and mixtures of a line each', async
   });
 });
 
-test('lda: a part of the documents keeps places of its own words alone', () =>
+test('lda: a part of the documents indexes only its own words', () =>
   withHost(1, async (host) => {
-    const known = plantTopics(prngOf(1), { topics: 4, documents: 40, length: 15 });
+    const known = plantTopics(createTestPrng(1), { topics: 4, documents: 40, length: 15 });
     const words = 1_000_000;
     const before = host.arena.mark();
     let taken = 0;

@@ -5,19 +5,25 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
-import { rangeOf } from '../../../src/base/ranges.ts';
-import { partitionsOf } from '../../../src/base/world.ts';
-import { predictionLines } from '../../../src/jobs/predictions.ts';
+import { splitRange } from '../../../src/base/ranges.ts';
+import { hostPartitionRange } from '../../../src/base/world.ts';
+import { formatPredictions } from '../../../src/jobs/predictions.ts';
 import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { medlda } from '../../../src/models/topics/medlda/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { lastEvent, perpetuum, withFolder } from '../../helpers/command.ts';
 import { withCluster, withNewCluster } from '../../helpers/joined-hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
-import { libsvmOf } from '../../helpers/lda.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
+import { formatLibsvm } from '../../helpers/lda.ts';
 import { placeClasses, plantClasses } from '../../helpers/medlda.ts';
-import { hashOf, requestOf, sessionOf, tensorOf, trainOn } from '../../helpers/models.ts';
-import { openProxy } from '../../helpers/proxy.ts';
+import {
+  hashTensors,
+  createTrainRequest,
+  createTestSession,
+  readTensor,
+  trainOn,
+} from '../../helpers/models.ts';
+import { startProxy } from '../../helpers/proxy.ts';
 import { a9aJob, simulate } from '../../helpers/simulate.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
@@ -29,17 +35,17 @@ type Fit = {
   readonly onProgress?: () => void;
 };
 const classes = 3;
-const known = plantClasses(prngOf(31), { classes, documents: 150, length: 12 });
-const held = plantClasses(prngOf(32), { classes, documents: 60, length: 12 });
+const known = plantClasses(createTestPrng(31), { classes, documents: 150, length: 12 });
+const holdout = plantClasses(createTestPrng(32), { classes, documents: 60, length: 12 });
 
 /** Those of `all` that the parts of a host have. */
-function shareOf({ arena, world }: Host, all: Known, partitions: number) {
-  const own = partitionsOf(world, partitions, world.rank);
+function placeShare({ arena, world }: Host, all: Known, partitions: number) {
+  const own = hostPartitionRange(world, partitions, world.rank);
   const { length } = all.documents;
-  const first = rangeOf(length, partitions, own.first).first;
-  const last = own.last > own.first ? rangeOf(length, partitions, own.last - 1).last : first;
-  const cut = <T>(values: readonly T[]) => values.slice(first, last);
-  const mine = { ...all, documents: cut(all.documents), targets: cut(all.targets) };
+  const first = splitRange(length, partitions, own.first).first;
+  const last = own.last > own.first ? splitRange(length, partitions, own.last - 1).last : first;
+  const sliceShare = <T>(values: readonly T[]) => values.slice(first, last);
+  const mine = { ...all, documents: sliceShare(all.documents), targets: sliceShare(all.targets) };
   const tokens = all.documents.flat().length;
   return { ...placeClasses(arena, mine, classes), first, documents: length, tokens };
 }
@@ -47,11 +53,11 @@ function shareOf({ arena, world }: Host, all: Known, partitions: number) {
 async function fit(host: Host, { options, partitions, passes, onProgress }: Fit) {
   const { world } = host;
   const onEvent = ({ kind }: { kind: string }) => void (kind === 'progress' && onProgress?.());
-  const session = { ...sessionOf(host), world, onEvent };
-  const test = shareOf(host, held, partitions);
+  const session = { ...createTestSession(host), world, onEvent };
+  const test = placeShare(host, holdout, partitions);
   const ask = { partitions, passes, test, audit: false };
-  const data = shareOf(host, known, partitions);
-  const outcome = await medlda.train(session, requestOf('medlda', data, options, ask));
+  const data = placeShare(host, known, partitions);
+  const outcome = await medlda.train(session, createTrainRequest('medlda', data, options, ask));
   const { objective, metrics, trained, topics } = outcome;
   const everywhere = [
     'word_starts',
@@ -64,15 +70,15 @@ async function fit(host: Host, { options, partitions, passes, onProgress }: Fit)
     'mean_totals',
     'class_weights',
   ];
-  const tensors = everywhere.map((name) => [...tensorOf(host, outcome, name)]);
+  const tensors = everywhere.map((name) => [...readTensor(host, outcome, name)]);
   const here = test.blocks.reduce((sum, { documents }) => sum + documents, 0);
   const predictions = await medlda.predict(session, trained, test, { probabilities: false });
   const form = { as: 'lines', probabilities: false, raw: false } as const;
-  const hash = hashOf(host, outcome);
+  const hash = hashTensors(host, outcome);
   return {
     hash,
     topics,
-    lines: [...predictionLines(predictions, form)].slice(0, here),
+    lines: [...formatPredictions(predictions, form)].slice(0, here),
     same: { objective, metrics, facts: trained.facts, tensors },
   };
 }
@@ -111,9 +117,9 @@ test('medlda: several hosts find the same bits as one', async () => {
 });
 
 test('medlda: a host that goes away ends all, with the usual error', async () => {
-  const open = { proxy: undefined as Awaited<ReturnType<typeof openProxy>> | undefined };
+  const open = { proxy: undefined as Awaited<ReturnType<typeof startProxy>> | undefined };
   const through = async (port: number) => {
-    open.proxy = await openProxy(port);
+    open.proxy = await startProxy(port);
     return open.proxy.port;
   };
   const onProgress = () => open.proxy?.block(true);
@@ -136,7 +142,7 @@ longTest(
     await withFolder(async (folder) => {
       const data = join(folder, 'train.svm');
       const records = join(folder, 'records');
-      writeFileSync(data, libsvmOf(known.documents, known.targets));
+      writeFileSync(data, formatLibsvm(known.documents, known.targets));
       const options = { topics: 6, samples: 2 };
       const job = { data, options, passes: 4, partitions: 16, audit: false };
       const real = await trainOn('medlda', job);

@@ -8,9 +8,14 @@ import { medlda } from '../../../src/models/topics/medlda/model.ts';
 import type { TrainRequest } from '../../../src/models/core/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 import { placeClasses, plantClasses } from '../../helpers/medlda.ts';
-import { hashOf, requestOf, sessionOf, tensorOf } from '../../helpers/models.ts';
+import {
+  hashTensors,
+  createTrainRequest,
+  createTestSession,
+  readTensor,
+} from '../../helpers/models.ts';
 import { logGamma } from '../../oracle/lda.ts';
 
 type Known = ReturnType<typeof plantClasses>;
@@ -26,26 +31,30 @@ async function fit(
 ) {
   const progress: Metrics[] = [];
   const session = {
-    ...sessionOf(host),
+    ...createTestSession(host),
     onEvent(event: { kind: string; values?: Metrics }) {
       if (event.kind === 'progress') progress.push(event.values ?? {});
     },
   };
   const data = placeClasses(host.arena, known, classes);
-  const outcome = await medlda.train(session, requestOf('medlda', data, options, ask));
-  const weights = tensorOf(host, outcome, 'class_weights');
+  const outcome = await medlda.train(session, createTrainRequest('medlda', data, options, ask));
+  const weights = readTensor(host, outcome, 'class_weights');
   const arrays = new Map(
     outcome.trained.tensors.map(({ name, shape, at }) => [
       name,
       host.arena.i32.slice(at / 4, at / 4 + shape[0]!),
     ]),
   );
-  return { outcome, weights, arrays, hash: hashOf(host, outcome), progress, session };
+  return { outcome, weights, arrays, hash: hashTensors(host, outcome), progress, session };
 }
 type Fitted = Awaited<ReturnType<typeof fit>>;
 
 /** The formula of the model's header at the saved model; the sums of the counts are checked. */
-function formulaOf({ outcome, arrays, weights }: Fitted, known: Known, [cost, margin]: number[]) {
+function computeObjective(
+  { outcome, arrays, weights }: Fitted,
+  known: Known,
+  [cost, margin]: number[],
+) {
   const { alpha, beta } = outcome.trained.facts as { alpha: number[]; beta: number };
   const get = (name: string) => arrays.get(name)!;
   const { documents, words, targets } = known;
@@ -114,10 +123,10 @@ test('medlda: prints the formula at what is saved, and loses no count', async ()
       [9, 8, 0.5, 3],
       [40, 3, 2, 10],
     ] as const) {
-      const known = plantClasses(prngOf(topics), sizes);
+      const known = plantClasses(createTestPrng(topics), sizes);
       const options = { topics, cost, margin, samples: 2 };
       const fitted = await fit(host, known, options, { passes: 6, partitions });
-      const want = formulaOf(fitted, known, [cost, margin]);
+      const want = computeObjective(fitted, known, [cost, margin]);
       const { objective } = fitted.outcome;
       const label = `K=${topics}: ${objective} ${want}`;
       assert.ok(Math.abs(objective - want) < 1e-5 * Math.abs(want), label);
@@ -131,8 +140,8 @@ test('medlda: prints the formula at what is saved, and loses no count', async ()
 
 test('medlda: tells planted classes apart in documents that it has not seen', async () => {
   await withHost(2, async (host) => {
-    const known = plantClasses(prngOf(21), { ...sizes, documents: 400 });
-    const held = plantClasses(prngOf(22), sizes);
+    const known = plantClasses(createTestPrng(21), { ...sizes, documents: 400 });
+    const held = plantClasses(createTestPrng(22), sizes);
     const test = placeClasses(host.arena, held, classes);
     const fitted = await fit(host, known, { topics: 6, alpha: 0.5 }, { test });
     const { metrics, trained } = fitted.outcome;
@@ -151,10 +160,10 @@ test('medlda: tells planted classes apart in documents that it has not seen', as
   });
 });
 
-test('medlda: labels that no word tells are not told by its accuracy', async () => {
+test('medlda: labels that no word predicts do not leak into its accuracy', async () => {
   await withHost(2, async (host) => {
-    const prng = prngOf(27);
-    const planted = plantClasses(prngOf(28), { ...sizes, documents: 300 });
+    const prng = createTestPrng(27);
+    const planted = plantClasses(createTestPrng(28), { ...sizes, documents: 300 });
     const known = { ...planted, targets: planted.targets.map(() => prng.below(classes)) };
     const { outcome, session } = await fit(host, known, { topics: 20 });
     const { trainAccuracy = 1 } = outcome.metrics;
@@ -167,17 +176,17 @@ test('medlda: labels that no word tells are not told by its accuracy', async () 
 
 test('medlda: documents without a label are read too', async () => {
   await withHost(2, async (host) => {
-    const planted = plantClasses(prngOf(23), { ...sizes, documents: 400 });
+    const planted = plantClasses(createTestPrng(23), { ...sizes, documents: 400 });
     const targets = planted.targets.map((target, d) => (d % 3 === 0 ? -1 : target));
-    const test = placeClasses(host.arena, plantClasses(prngOf(24), sizes), classes);
+    const test = placeClasses(host.arena, plantClasses(createTestPrng(24), sizes), classes);
     const fitted = await fit(host, { ...planted, targets }, { topics: 6, alpha: 0.5 }, { test });
     assert.ok(fitted.outcome.metrics['accuracy']! > 0.8);
-    formulaOf(fitted, { ...planted, targets }, [1.6, 64]);
+    computeObjective(fitted, { ...planted, targets }, [1.6, 64]);
   });
 });
 
 test('medlda: the seed fixes every bit, for 1, 2 and 3 threads', async () => {
-  const known = plantClasses(prngOf(25), sizes);
+  const known = plantClasses(createTestPrng(25), sizes);
   const hashes = new Set<string>();
   for (const threads of [1, 2, 3, 2]) {
     await withHost(threads, async (host) => {
@@ -194,16 +203,16 @@ test('medlda: the seed fixes every bit, for 1, 2 and 3 threads', async () => {
 
 test('medlda: refuses no words, and less than two classes', async () => {
   await withHost(1, async (host) => {
-    const known = plantClasses(prngOf(26), sizes);
+    const known = plantClasses(createTestPrng(26), sizes);
     const data = placeClasses(host.arena, known, classes);
-    const session = sessionOf(host);
+    const session = createTestSession(host);
     for (const [corpus, text] of [
       [{ ...data, classes: [] }, /no labels/],
       [{ ...data, classes: ['a'] }, /one class/],
       [{ ...data, tokens: 0 }, /words/],
     ] as const) {
       try {
-        await medlda.train(session, requestOf('medlda', corpus, {}));
+        await medlda.train(session, createTrainRequest('medlda', corpus, {}));
         assert.unreachable();
       } catch (thrown) {
         assert.is((thrown as { code?: string }).code, 'ERR_DATA');

@@ -5,21 +5,21 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
-import { pageData } from '../../../src/models/topics/shared/report/page-data.ts';
+import { buildPageData } from '../../../src/models/topics/shared/report/page-data.ts';
 import { topicsPage } from '../../../src/models/topics/shared/page/html.ts';
-import { circlesOf } from '../../../src/models/topics/shared/page/map.ts';
+import { layOutCircles } from '../../../src/models/topics/shared/page/map.ts';
 import {
-  changedMost,
-  circleName,
-  letters,
-  wordsBy,
-} from '../../../src/models/topics/shared/page/reading.ts';
+  findMostChangedTopic,
+  chooseCircleLabel,
+  labelFont,
+  rankTopicWords,
+} from '../../../src/models/topics/shared/page/queries.ts';
 import { mapHeight, type PageData } from '../../../src/models/topics/shared/page/types.ts';
-import { placeTopics } from '../../../src/models/topics/shared/placed.ts';
+import { loadTopics } from '../../../src/models/topics/shared/arena-topics.ts';
 import { findBrowser, withBrowser, type Tab } from '../../helpers/browser.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { prngOf } from '../../helpers/lab.ts';
-import { modelOf, plantedCounts, sparseOf } from '../../helpers/topics.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
+import { toWordTopics, plantedCounts, toDocTopics } from '../../helpers/topics.ts';
 import { all } from '../../helpers/long.ts';
 
 /** Words that would be markup or code in a careless page. */
@@ -39,10 +39,10 @@ function planted(topics: number, vocabulary: readonly string[] = []): Promise<Pa
   return withHost(1, (host) => {
     // A last word that all topics use often.
     const counts = [...plantedCounts(topics, 4000), new Array<number>(topics).fill(700)];
-    const model = modelOf(counts, new Array<number>(topics).fill(0.1), 0.01);
-    const prng = prngOf(topics);
+    const model = toWordTopics(counts, new Array<number>(topics).fill(0.1), 0.01);
+    const prng = createTestPrng(topics);
     const count = 8 * topics;
-    const documents = sparseOf(
+    const documents = toDocTopics(
       Array.from({ length: count }, (_, d) => {
         const [main, other] = [d % topics, prng.below(topics)];
         const rest = other === main ? [] : [[other, 60 + prng.below(100)] as const];
@@ -56,9 +56,9 @@ function planted(topics: number, vocabulary: readonly string[] = []): Promise<Pa
     const words = Array.from({ length: model.words }, (_, w) => {
       return vocabulary[w] ?? hostile[w] ?? `term${String.fromCharCode(97 + (w % 26))}${w}`;
     });
-    const placed = placeTopics(host, model);
+    const placed = loadTopics(host, model);
     const source = { title: 'Letters & <b>more</b>', placed, vocabulary: words, documents };
-    return pageData(host, { ...source, names, dates }).then(({ page }) => page);
+    return buildPageData(host, { ...source, names, dates }).then(({ page }) => page);
   });
 }
 
@@ -77,7 +77,7 @@ test('page data: topics by size, with words of all λ, documents, neighbours and
   );
   assert.is(data.topicCount, 12);
   const [topic] = data.topics;
-  const words = wordsBy(data, topic!, 1).map(({ word }) => word);
+  const words = rankTopicWords(data, topic!, 1).map(({ word }) => word);
   const name = (w: number) => hostile[w] ?? `term${String.fromCharCode(97 + (w % 26))}${w}`;
   const own = 5 * topic!.id;
   assert.equal(words.slice(0, 3), [name(own), name(own + 1), name(60)]);
@@ -97,17 +97,20 @@ test('page data: topics by size, with words of all λ, documents, neighbours and
 test('page: every circle has a word that fits, and the topic that changed most is found', async () => {
   const data = await planted(20);
   for (const topic of data.topics) {
-    const { word, size, isBeside = false } = circleName(data, topic);
-    assert.ok(wordsBy(data, topic, 0.6).some((own) => own.word === word));
-    assert.ok(isBeside || size * letters.width * word.length <= 2 * topic.at[2] + 1e-9, word);
+    const { word, size, isBeside = false } = chooseCircleLabel(data, topic);
+    assert.ok(rankTopicWords(data, topic, 0.6).some((own) => own.word === word));
+    assert.ok(isBeside || size * labelFont.width * word.length <= 2 * topic.at[2] + 1e-9, word);
   }
   const small = { ...data.topics[0]!, at: [500, 300, 20] as const };
-  assert.is(circleName(data, small).isBeside, true);
+  assert.is(chooseCircleLabel(data, small).isBeside, true);
   const time = (topic: number) =>
     data.periods.documents.map((_, p) => (topic === 5 ? 100 * p : 500));
   const topics = data.topics.map((topic, place) => ({ ...topic, time: time(place) }));
-  assert.is(changedMost({ ...data, topics }), 5);
-  assert.is(changedMost({ ...data, periods: { first: 0, years: 1, documents: [] } }), undefined);
+  assert.is(findMostChangedTopic({ ...data, topics }), 5);
+  assert.is(
+    findMostChangedTopic({ ...data, periods: { first: 0, years: 1, documents: [] } }),
+    undefined,
+  );
 });
 
 test('page: no word, name or title is markup; the data comes back as it went in', async () => {
@@ -132,11 +135,11 @@ test('page: 100 topics are at most 200 kB', async () => {
 });
 
 test('the map: circles of the sizes of their topics lie inside and hardly overlap', () => {
-  const prng = prngOf(3);
+  const prng = createTestPrng(3);
   const shares = Array.from({ length: 60 }, () => prng.uniform());
   const sum = shares.reduce((a, b) => a + b);
   const points = shares.map(() => ({ x: prng.uniform() ** 2, y: prng.uniform() }));
-  const circles = circlesOf(
+  const circles = layOutCircles(
     points,
     shares.map((share) => share / sum),
   );
@@ -153,7 +156,7 @@ test('the map: circles of the sizes of their topics lie inside and hardly overla
     }),
   );
   assert.ok(Math.max(...deepest) < 0.25, `overlap ${Math.max(...deepest)}`);
-  assert.equal(circlesOf([{ x: 0, y: 0 }], [1]).length, 1);
+  assert.equal(layOutCircles([{ x: 0, y: 0 }], [1]).length, 1);
 });
 
 const browser = all ? findBrowser() : undefined;
@@ -178,7 +181,7 @@ function inBrowser(name: string, topics: number, body: (tab: Tab, url: string) =
           [...new Set(tab.requests)].filter((asked) => !asked.startsWith(url)),
           [],
         );
-        assert.is(await tab.ask('typeof window.hacked'), 'undefined', 'no word ran');
+        assert.is(await tab.evaluate('typeof window.hacked'), 'undefined', 'no word ran');
       });
     } finally {
       rmSync(folder, { recursive: true, force: true });
@@ -190,42 +193,44 @@ const texts = (selector: string) =>
   `[...document.querySelectorAll('${selector}')].map((found) => found.textContent)`;
 
 inBrowser('every topic is listed and drawn; hostile words are text', 6, async (tab) => {
-  const rows = await tab.ask<string[]>(texts('#topics .name'));
+  const rows = await tab.evaluate<string[]>(texts('#topics .name'));
   assert.is(rows.length, 6);
-  assert.is(await tab.ask('document.querySelectorAll("#map circle").length'), 6);
-  const all = await tab.ask<string>('document.body.innerText');
+  assert.is(await tab.evaluate('document.querySelectorAll("#map circle").length'), 6);
+  const all = await tab.evaluate<string>('document.body.innerText');
   for (const word of hostile.slice(0, 4)) assert.ok(all.includes(word), word);
-  const begins = await tab.ask<string[]>(texts('#documents p'));
+  const begins = await tab.evaluate<string[]>(texts('#documents p'));
   assert.ok(begins.length > 0 && begins.some((text) => text.startsWith('Dear Letter')));
-  assert.is(await tab.ask('document.querySelectorAll("img").length'), 0);
+  assert.is(await tab.evaluate('document.querySelectorAll("img").length'), 0);
 });
 
 inBrowser('a topic is chosen by click, by keys and by address; back goes back', 8, async (tab) => {
-  const title = () => tab.ask<string>('document.querySelector("#name").textContent');
-  const names = await tab.ask<string[]>(texts('#topics .name'));
+  const title = () => tab.evaluate<string>('document.querySelector("#name").textContent');
+  const names = await tab.evaluate<string[]>(texts('#topics .name'));
   assert.ok(names.includes(await title()));
   const stops = '#topics button:not([tabindex="-1"])';
-  assert.is(await tab.ask(`document.querySelectorAll('${stops}').length`), 1, 'one Tab stop');
-  await tab.ask('document.querySelectorAll("#topics button")[2].click()');
-  await tab.ask('new Promise((done) => setTimeout(done))');
+  assert.is(await tab.evaluate(`document.querySelectorAll('${stops}').length`), 1, 'one Tab stop');
+  await tab.evaluate('document.querySelectorAll("#topics button")[2].click()');
+  await tab.evaluate('new Promise((done) => setTimeout(done))');
   assert.is(await title(), names[2]);
-  assert.is(await tab.ask('document.querySelectorAll("#topics [aria-current]").length'), 1);
-  await tab.ask('document.querySelectorAll("#topics button")[2].focus()');
+  assert.is(await tab.evaluate('document.querySelectorAll("#topics [aria-current]").length'), 1);
+  await tab.evaluate('document.querySelectorAll("#topics button")[2].focus()');
   await tab.press('ArrowDown');
   await tab.press('ArrowDown');
   await tab.press('Enter');
-  await tab.ask('new Promise((done) => setTimeout(done))');
+  await tab.evaluate('new Promise((done) => setTimeout(done))');
   assert.is(await title(), names[4]);
-  await tab.ask('new Promise((done) => { addEventListener("hashchange", done); history.back(); })');
+  await tab.evaluate(
+    'new Promise((done) => { addEventListener("hashchange", done); history.back(); })',
+  );
   assert.is(await title(), names[2]);
-  await tab.ask('document.querySelector("#near button").click()');
-  await tab.ask('new Promise((done) => setTimeout(done))');
+  await tab.evaluate('document.querySelector("#near button").click()');
+  await tab.evaluate('new Promise((done) => setTimeout(done))');
   assert.ok(names.includes(await title()) && (await title()) !== names[2]);
 });
 
 inBrowser('the slider goes from words used most to words typical of a topic', 8, async (tab) => {
   const shown = (value: number) =>
-    tab.ask<string[]>(
+    tab.evaluate<string[]>(
       `(() => { const slider = document.querySelector('#lambda'); slider.value = ${value};
         slider.dispatchEvent(new Event('input')); return ${texts('#words .word')}; })()`,
     );
@@ -239,17 +244,17 @@ inBrowser('the slider goes from words used most to words typical of a topic', 8,
 inBrowser('a search finds a word’s topics; a word of a topic leads there', 8, async (tab) => {
   await tab.press('/');
   for (const key of 'terml') await tab.press(key);
-  const found = await tab.ask<string[]>(texts('#found li p b'));
+  const found = await tab.evaluate<string[]>(texts('#found li p b'));
   assert.ok(found.length > 0 && found.every((word) => word.startsWith('terml')), found.join());
-  await tab.ask('document.querySelector("#found .chip").click()');
-  await tab.ask('new Promise((done) => setTimeout(done))');
-  const words = await tab.ask<string[]>(texts('#words .word'));
+  await tab.evaluate('document.querySelector("#found .chip").click()');
+  await tab.evaluate('new Promise((done) => setTimeout(done))');
+  const words = await tab.evaluate<string[]>(texts('#words .word'));
   assert.ok(words.includes(found[0]!));
   await tab.press('/');
   await tab.press('Escape');
-  assert.is(await tab.ask('document.querySelector("#found").hidden'), true);
-  await tab.ask('document.querySelector("#words .word").click()');
-  assert.is(await tab.ask('document.querySelector("#search").value'), words[0]);
+  assert.is(await tab.evaluate('document.querySelector("#found").hidden'), true);
+  await tab.evaluate('document.querySelector("#words .word").click()');
+  assert.is(await tab.evaluate('document.querySelector("#search").value'), words[0]);
 });
 
 inBrowser(
@@ -261,21 +266,24 @@ inBrowser(
     return box.width > 0 && (box.right > innerWidth + 0.5 || box.left < -0.5);
   }).map((found) => found.tagName + '.' + found.className)`;
     const background = 'getComputedStyle(document.body).backgroundColor';
-    const light = await tab.ask<string>(background);
+    const light = await tab.evaluate<string>(background);
     for (const width of [360, 600, 800, 1000, 1280]) {
       await tab.open('about:blank', { width, height: 800 });
       await tab.open(url, { width, height: 800 });
-      assert.equal(await tab.ask(wider), [], `${width} px`);
-      assert.is(await tab.ask('document.documentElement.scrollWidth'), width);
+      assert.equal(await tab.evaluate(wider), [], `${width} px`);
+      assert.is(await tab.evaluate('document.documentElement.scrollWidth'), width);
     }
     await tab.open(url, { width: 800, height: 800, dark: true });
-    const dark = await tab.ask<string>(background);
+    const dark = await tab.evaluate<string>(background);
     assert.is.not(dark, light);
     await tab.open(url, { width: 800, height: 800, print: true });
-    assert.is(await tab.ask('getComputedStyle(document.querySelector("#find")).display'), 'none');
+    assert.is(
+      await tab.evaluate('getComputedStyle(document.querySelector("#find")).display'),
+      'none',
+    );
     const list = 'document.querySelector("#topics")';
     assert.ok(
-      await tab.ask(`${list}.scrollHeight <= ${list}.clientHeight + 1`),
+      await tab.evaluate(`${list}.scrollHeight <= ${list}.clientHeight + 1`),
       'no row is hidden',
     );
   },

@@ -2,11 +2,11 @@
 import type { TopicRow } from '../../../src/models/core/listings.ts';
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
-import { topicRows } from '../../../src/models/topics/shared/report/report.ts';
-import { placeTopics } from '../../../src/models/topics/shared/placed.ts';
-import { sparkline, topicTable } from '../../../src/models/topics/shared/report/table.ts';
+import { buildTopicRows } from '../../../src/models/topics/shared/report/report.ts';
+import { loadTopics } from '../../../src/models/topics/shared/arena-topics.ts';
+import { sparkline, formatTopicTable } from '../../../src/models/topics/shared/report/table.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { modelOf, placeCorpus, plantedModel, sparseOf } from '../../helpers/topics.ts';
+import { toWordTopics, placeCorpus, plantedModel, toDocTopics } from '../../helpers/topics.ts';
 
 const row = (topic: number, words: string, overTime?: readonly number[]): TopicRow => ({
   topic,
@@ -22,7 +22,7 @@ test('sparkline: heights relative to the largest, a blank where there is nothing
 });
 
 test('table: numbers, shares, words as far as they fit', () => {
-  const text = topicTable([row(0, 'war peace nations'), row(11, 'labor wages men strike')], {
+  const text = formatTopicTable([row(0, 'war peace nations'), row(11, 'labor wages men strike')], {
     width: 32,
   });
   assert.is(
@@ -38,7 +38,9 @@ test('table: numbers, shares, words as far as they fit', () => {
 
 test('table: a timeline of a year has months above it', () => {
   const rows = [row(3, 'gold', new Array<number>(20).fill(1))];
-  const [head = ''] = topicTable(rows, { width: 90, years: [2022, 2022 + 19 / 12] }).split('\n');
+  const [head = ''] = formatTopicTable(rows, { width: 90, years: [2022, 2022 + 19 / 12] }).split(
+    '\n',
+  );
   assert.match(head, /share {2}2022-01 ─+ 2023-08 {2}words/);
 });
 
@@ -46,19 +48,19 @@ test('table: with a timeline under its years', () => {
   const times = [0, 0.1, 0.2, 0.4, NaN, 0, 0, 0, 0, 0, 0.1, 0.1];
   const rows = [row(3, 'gold silver', times)];
   assert.is(
-    topicTable(rows, { width: 60, years: [1790, 1900] }),
+    formatTopicTable(rows, { width: 60, years: [1790, 1900] }),
     ['      share  1790 ── 1900  words', '  3   2.0 %  ▁▃▅█ ▁▁▁▁▁▃▃  gold silver', ''].join('\n'),
   );
-  const narrow = topicTable([row(3, 'gold', [1, 2])], { width: 60, years: [1790, 1800] });
+  const narrow = formatTopicTable([row(3, 'gold', [1, 2])], { width: 60, years: [1790, 1800] });
   assert.is(narrow.split('\n')[0], '      share  17  words', 'years are cut where they do not fit');
-  assert.is(topicTable([], { width: 60 }), '      share  words\n');
-  assert.is(topicTable([], { width: 60, things: 'columns' }), '      share  columns\n');
+  assert.is(formatTopicTable([], { width: 60 }), '      share  words\n');
+  assert.is(formatTopicTable([], { width: 60, wordsHeading: 'columns' }), '      share  columns\n');
 });
 
 test('table: no line is wider than asked, but for one word', () => {
   const rows = [row(1, 'a-rather-long-word another third fourth', [1, 2, 3])];
   for (const width of [20, 40, 60, 80]) {
-    const [, line = ''] = topicTable(rows, { width, years: [1, 3] }).split('\n');
+    const [, line = ''] = formatTopicTable(rows, { width, years: [1, 3] }).split('\n');
     assert.ok([...line].length <= Math.max(width, 36), `${width}: ${line}`);
     assert.match(line, 'a-rather-long-word');
   }
@@ -67,8 +69,8 @@ test('table: no line is wider than asked, but for one word', () => {
 test('report: the largest topics with words, and over time where documents have dates', async () => {
   await withHost(1, async (host) => {
     const model = plantedModel(3);
-    const placed = placeTopics(host, model);
-    const documents = sparseOf([[[0, 9]], [[1, 9]], [[2, 9]], [[2, 9]]]);
+    const placed = loadTopics(host, model);
+    const documents = toDocTopics([[[0, 9]], [[1, 9]], [[2, 9]], [[2, 9]]]);
     const vocabulary = Array.from({ length: 15 }, (_, w) => `w${w}`);
     const rows = documents.starts.subarray(1);
     const plain = placeCorpus(
@@ -76,12 +78,12 @@ test('report: the largest topics with words, and over time where documents have 
       [...rows].map(() => [[0, 1] as const]),
       15,
     );
-    const undated = await topicRows(host, { placed, documents, data: plain });
+    const undated = await buildTopicRows(host, { placed, documents, data: plain });
     assert.is(undated.years, undefined);
     assert.is(undated.rows[0]?.overTime, undefined);
     assert.is(undated.rows[0]?.words[0], `word ${5 * undated.rows[0]!.topic}`);
     const dates = Float64Array.of(1805, 1805, 1825, NaN);
-    const dated = await topicRows(host, {
+    const dated = await buildTopicRows(host, {
       placed,
       documents,
       data: { ...plain, vocabulary, dates },
@@ -110,11 +112,11 @@ test('report: a rare word is left out unless words are ranked by weight alone, a
       [20, 20],
       [3, 0],
     ];
-    const placed = placeTopics(host, modelOf(counts, [0.1, 0.1], 0.01));
+    const placed = loadTopics(host, toWordTopics(counts, [0.1, 0.1], 0.01));
     const data = placeCorpus(host.arena, [[[0, 1]]], 3);
-    const trained = { placed, documents: sparseOf([[[0, 1]]]), data };
+    const trained = { placed, documents: toDocTopics([[[0, 1]]]), data };
     const hasRareWord = async (lambda: number) => {
-      const { rows } = await topicRows(host, trained, { show: 1, words: 3, lambda });
+      const { rows } = await buildTopicRows(host, trained, { show: 1, words: 3, lambda });
       return rows[0]!.words.includes('word 2');
     };
     assert.is(await hasRareWord(1), true, 'weight');

@@ -1,35 +1,45 @@
 // Uses of trained topics, on real hosts: held-out scores, mixtures, coherence, distances, the map, time.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
-import { predictionLines } from '../../../src/jobs/predictions.ts';
-import { coherence, coherenceOf, npmiOf } from '../../../src/models/topics/shared/coherence.ts';
-import { periodsOf, timelineOf } from '../../../src/models/topics/shared/report/periods.ts';
-import { placeTopics } from '../../../src/models/topics/shared/placed.ts';
+import { formatPredictions } from '../../../src/jobs/predictions.ts';
 import {
-  heldOut,
-  mixtures,
+  computeCoherence,
+  coherenceFromCounts,
+  computeNpmi,
+} from '../../../src/models/topics/shared/coherence.ts';
+import {
+  choosePeriods,
+  computeTimeline,
+} from '../../../src/models/topics/shared/report/periods.ts';
+import { loadTopics } from '../../../src/models/topics/shared/arena-topics.ts';
+import {
+  scoreHoldout,
+  createMixtureReader,
   predictTopics,
-  type Reading,
-} from '../../../src/models/topics/shared/run.ts';
-import { hellinger, planeOf } from '../../../src/models/topics/shared/similarity.ts';
+  type InferenceInput,
+} from '../../../src/models/topics/shared/run-inference.ts';
 import {
-  topWords,
-  typicalDocuments,
-  type Ranked,
+  computeHellingerDistances,
+  embedInPlane,
+} from '../../../src/models/topics/shared/similarity.ts';
+import {
+  rankTopWords,
+  findTypicalDocuments,
+  type RankedLists,
 } from '../../../src/models/topics/shared/words.ts';
 import type { WordTopics } from '../../../src/models/topics/shared/trained-topics.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { allClose, close } from '../../helpers/lab.ts';
-import { sessionOf } from '../../helpers/models.ts';
+import { createTestSession } from '../../helpers/models.ts';
 import {
-  modelOf,
+  toWordTopics,
   placeCorpus,
   plantedDocuments,
   plantedModel,
   randomModel,
-  sparseOf,
+  toDocTopics,
 } from '../../helpers/topics.ts';
-import { enumerate, hellingerOf, meanOf, phiOf } from '../../oracle/topics.ts';
+import { enumerate, hellingerDistance, estimateMean, computePhi } from '../../oracle/topics.ts';
 
 type Rows = readonly (readonly (readonly [number, number])[])[];
 
@@ -37,17 +47,17 @@ type Rows = readonly (readonly (readonly [number, number])[])[];
 function reading<T>(
   model: WordTopics,
   rows: Rows,
-  body: (reading: Reading) => Promise<T>,
+  body: (reading: InferenceInput) => Promise<T>,
   { threads = 2, seed = 1 } = {},
 ): Promise<T> {
   return withHost(threads, async (host) => {
-    const placed = placeTopics(host, model);
+    const placed = loadTopics(host, model);
     const data = placeCorpus(host.arena, rows, model.words);
-    return body({ session: sessionOf(host), placed, data, seed });
+    return body({ session: createTestSession(host), placed, data, seed });
   });
 }
 
-const tiny = modelOf(
+const tiny = toWordTopics(
   [
     [9, 0, 1],
     [0, 4, 0],
@@ -67,9 +77,9 @@ test('held out: completion is the exact predictive of the second half, in the me
     [3, 2],
   ]);
   const got = await reading(tiny, rows, (read) =>
-    heldOut(read, { sweeps: { burn: 20, samples: 600 } }),
+    scoreHoldout(read, { sweeps: { burn: 20, samples: 600 } }),
   );
-  const phi = phiOf(tiny);
+  const phi = computePhi(tiny);
   const splits: number[] = [];
   for (let a = 0; a < 5; a++) {
     for (let b = a + 1; b < 5; b++) {
@@ -79,8 +89,10 @@ test('held out: completion is the exact predictive of the second half, in the me
       splits.push(rest.reduce((sum, w) => sum + Math.log(p(w)), 0));
     }
   }
-  const { mean } = meanOf(splits);
-  const spread = Math.sqrt(meanOf(splits.map((value) => (value - mean) ** 2)).mean / rows.length);
+  const { mean } = estimateMean(splits);
+  const spread = Math.sqrt(
+    estimateMean(splits.map((value) => (value - mean) ** 2)).mean / rows.length,
+  );
   assert.is(got.tokens, 3 * rows.length);
   close(got.logLikelihood / rows.length, mean, 4.5 * spread + 0.002, 'Σ ln p a document');
   close(got.perplexity, Math.exp(-got.logLikelihood / got.tokens), 1e-12, 'perplexity');
@@ -91,7 +103,9 @@ test('held out: left to right finds the probability of whole documents', async (
   const rows = documents.map((list) =>
     [...new Set(list)].sort().map((w) => [w, list.filter((v) => v === w).length] as const),
   );
-  const got = await reading(tiny, [...rows, []], (read) => heldOut(read, { particles: 20_000 }));
+  const got = await reading(tiny, [...rows, []], (read) =>
+    scoreHoldout(read, { particles: 20_000 }),
+  );
   const want = documents.map((list) => Math.log(enumerate(tiny, list).probability));
   assert.is(got.tokens, 9);
   close(
@@ -106,7 +120,7 @@ test('held out: the same bits for any number of threads, others for another seed
   const rows = plantedDocuments(60, 6);
   const model = plantedModel(6);
   const score = (threads: number, seed: number, particles: number) =>
-    reading(model, rows, (read) => heldOut(read, { particles }), { threads, seed });
+    reading(model, rows, (read) => scoreHoldout(read, { particles }), { threads, seed });
   for (const particles of [0, 4]) {
     const one = await score(1, 1, particles);
     assert.is((await score(3, 1, particles)).logLikelihood, one.logLikelihood);
@@ -124,7 +138,7 @@ test('held out: words that the model does not have are not scored', async () => 
     ],
     [[9, 1]],
   ];
-  const got = await reading(tiny, rows, (read) => heldOut(read));
+  const got = await reading(tiny, rows, (read) => scoreHoldout(read));
   assert.is(got.tokens, 1);
 });
 
@@ -137,7 +151,7 @@ test('mixtures: a planted document’s topics, sorted, at least 1 %, on any thre
       model,
       rows,
       async (read) => {
-        const mixture = await mixtures(read);
+        const mixture = await createMixtureReader(read);
         return rows.map((_, d) => mixture(d));
       },
       { threads },
@@ -165,7 +179,7 @@ test('predict: sparse lines, or every topic under a header', async () => {
   const lines = (dense: boolean) =>
     reading(model, rows, async (read) => {
       const form = { as: 'lines', probabilities: dense, raw: false } as const;
-      return [...predictionLines(await predictTopics(read, dense), form)];
+      return [...formatPredictions(await predictTopics(read, dense), form)];
     });
   const sparse = await lines(false);
   assert.is(sparse.length, 2);
@@ -179,15 +193,15 @@ test('predict: sparse lines, or every topic under a header', async () => {
 });
 
 test('NPMI: never together −1, independent 0, always together 1', () => {
-  assert.is(npmiOf(0, 5, 5, 100), -1);
-  close(npmiOf(25, 50, 50, 100), 0, 1e-15, 'independent');
-  close(npmiOf(10, 10, 10, 100), 1, 1e-15, 'together');
-  assert.is(npmiOf(100, 100, 100, 100), 1);
+  assert.is(computeNpmi(0, 5, 5, 100), -1);
+  close(computeNpmi(25, 50, 50, 100), 0, 1e-15, 'independent');
+  close(computeNpmi(10, 10, 10, 100), 1, 1e-15, 'together');
+  assert.is(computeNpmi(100, 100, 100, 100), 1);
 });
 
 test('coherence: a pair with a word that is nowhere says nothing', () => {
   const counts = (_: number, i: number, j: number) => (i === 2 || j === 2 ? 0 : i === j ? 4 : 3);
-  const { npmi, meanNpmi } = coherenceOf(Int32Array.of(3, 1), 10, counts);
+  const { npmi, meanNpmi } = coherenceFromCounts(Int32Array.of(3, 1), 10, counts);
   close(npmi[0]!, Math.log(30 / 16) / -Math.log(0.3), 1e-15, 'NPMI');
   assert.ok(isNaN(npmi[1]!), 'one word makes no pair');
   assert.is(meanNpmi, npmi[0]);
@@ -197,19 +211,19 @@ test('coherence: from the documents, on any threads; planted topics above mixed 
   const rows = plantedDocuments(200, 6);
   const model = plantedModel(6);
   const of = (of: WordTopics, threads: number) =>
-    reading(of, rows, (read) => coherence(read, 4), { threads });
+    reading(of, rows, (read) => computeCoherence(read, 4), { threads });
   const planted = await of(model, 1);
   const has = (w: number) => (row: Rows[0]) => row.some(([word]) => word === w);
   const documents = (...list: number[]) =>
     rows.filter((row) => list.every((w) => has(w)(row))).length;
   const pairs = [0, 1, 2, 3].flatMap((j) => [0, 1, 2, 3].slice(0, j).map((i) => [15 + i, 15 + j]));
   const want = pairs.map(([i, j]) =>
-    npmiOf(documents(i!, j!), documents(i!), documents(j!), rows.length),
+    computeNpmi(documents(i!, j!), documents(i!), documents(j!), rows.length),
   );
-  close(planted.npmi[3]!, meanOf(want).mean, 1e-12, 'NPMI of topic 3');
+  close(planted.npmi[3]!, estimateMean(want).mean, 1e-12, 'NPMI of topic 3');
   assert.equal(await of(model, 3), planted);
   // Word w of topic (w mod 6): one word of each planted topic.
-  const mixed = modelOf(
+  const mixed = toWordTopics(
     Array.from({ length: 30 }, (_, w) =>
       Array.from({ length: 6 }, (_, k) => (w % 6 === k ? 9 : 0)),
     ),
@@ -221,11 +235,13 @@ test('coherence: from the documents, on any threads; planted topics above mixed 
 
 test('Hellinger: exact though φ is dense', async () => {
   const model = randomModel(40, 7, 3);
-  const phi = phiOf(model);
+  const phi = computePhi(model);
   const chosen = [6, 0, 3, 2];
-  const { values } = await withHost(1, (host) => hellinger(host, placeTopics(host, model), chosen));
+  const { values } = await withHost(1, (host) =>
+    computeHellingerDistances(host, loadTopics(host, model), chosen),
+  );
   const want = chosen.flatMap((j) =>
-    chosen.map((k) => (j === k ? 0 : hellingerOf(phi[j]!, phi[k]!))),
+    chosen.map((k) => (j === k ? 0 : hellingerDistance(phi[j]!, phi[k]!))),
   );
   allClose(values, want, 1e-12, 'distances');
 });
@@ -241,49 +257,49 @@ test('the map: points of a plane come back with their distances', () => {
   const distance = (a: readonly number[], b: readonly number[]) =>
     Math.hypot(a[0]! - b[0]!, a[1]! - b[1]!);
   const values = Float64Array.from(points.flatMap((a) => points.map((b) => distance(a, b))));
-  const plane = planeOf({ n: 5, values }).map(({ x, y }) => [x, y]);
+  const plane = embedInPlane({ n: 5, values }).map(({ x, y }) => [x, y]);
   allClose(
     plane.flatMap((a) => plane.map((b) => distance(a, b))),
     values,
     1e-6,
     'distances',
   );
-  assert.equal(planeOf({ n: 1, values: new Float64Array(1) }), [{ x: 0, y: 0 }]);
-  const two = planeOf({ n: 2, values: Float64Array.of(0, 1, 1, 0) });
+  assert.equal(embedInPlane({ n: 1, values: new Float64Array(1) }), [{ x: 0, y: 0 }]);
+  const two = embedInPlane({ n: 2, values: Float64Array.of(0, 1, 1, 0) });
   close(Math.abs(two[0]!.x - two[1]!.x), 1, 1e-9, 'two points');
 });
 
 test('periods: the shortest usual length that makes at most 60', () => {
   const years = (from: number, to: number) =>
     Array.from({ length: to - from + 1 }, (_, i) => from + i);
-  assert.is(periodsOf([NaN, NaN]), undefined);
-  assert.equal(periodsOf([2001, NaN, 2003]), {
+  assert.is(choosePeriods([NaN, NaN]), undefined);
+  assert.equal(choosePeriods([2001, NaN, 2003]), {
     first: 2001,
     years: 1,
     count: 3,
     documents: [1, 0, 1],
   });
-  assert.is(periodsOf(years(1790, 2019))?.years, 5);
-  const decades = periodsOf(years(1793, 2019), 30);
+  assert.is(choosePeriods(years(1790, 2019))?.years, 5);
+  const decades = choosePeriods(years(1793, 2019), 30);
   assert.equal([decades?.first, decades?.count], [1790, 23]);
   assert.equal(decades?.documents.slice(0, 2), [7, 10]);
   // As the reader of dates keeps them: f32, a month a twelfth of a year and a day a 31st of that.
   const when = (month: number, day: number) => Math.fround(2023 + month / 12 + day / 372);
   const months = Array.from({ length: 12 }, (_, month) => [when(month, 0), when(month, 27)]).flat();
-  const year = periodsOf(months, 30);
+  const year = choosePeriods(months, 30);
   assert.equal([year?.first, year?.documents], [2023, new Array<number>(12).fill(2)]);
-  const days = periodsOf([when(3, 4), when(3, 6), when(3, 6)], 30);
+  const days = choosePeriods([when(3, 4), when(3, 6), when(3, 6)], 30);
   assert.equal(days?.documents, [1, 0, 2]);
 });
 
 test('timeline: mean θ of each period', async () => {
   const rows = plantedDocuments(40, 5).map((row) => row.filter(([w]) => w < 5));
   const dates = rows.map((_, d) => (d % 7 === 0 ? NaN : 1900 + (d % 3) * 10));
-  const documents = sparseOf(rows);
-  const periods = periodsOf(dates, 3)!;
+  const documents = toDocTopics(rows);
+  const periods = choosePeriods(dates, 3)!;
   const model = randomModel(20, 5, 2);
   const shareOf = await withHost(1, (host) =>
-    timelineOf(host, placeTopics(host, model), { documents, dates, periods }),
+    computeTimeline(host, loadTopics(host, model), { documents, dates, periods }),
   );
   const norm = Array.from(model.alpha).reduce((a, b) => a + b);
   for (let p = 0; p < 3; p++) {
@@ -293,7 +309,7 @@ test('timeline: mean θ of each period', async () => {
         const tokens = row.reduce((sum, [, n]) => sum + n, 0);
         return ((row.find(([topic]) => topic === k)?.[1] ?? 0) + model.alpha[k]!) / (tokens + norm);
       });
-      close(shareOf(k, p), meanOf(theta).mean, 1e-12, `topic ${k}, period ${p}`);
+      close(shareOf(k, p), estimateMean(theta).mean, 1e-12, `topic ${k}, period ${p}`);
     }
   }
 });
@@ -301,12 +317,12 @@ test('timeline: mean θ of each period', async () => {
 test('top words: the planted ones, with nothing left in the arena', async () => {
   const model = plantedModel(6);
   await withHost(1, async (host) => {
-    const placed = placeTopics(host, model);
+    const placed = loadTopics(host, model);
     const mark = host.arena.mark();
-    const words = await topWords(host, placed, { top: 3 });
-    const itemsOf = (ranked: Ranked, list: number) => ranked(list).map(({ item }) => item);
-    assert.equal(itemsOf(words, 4), [20, 21, 22]);
-    const documents = sparseOf([
+    const words = await rankTopWords(host, placed, { top: 3 });
+    const listItems = (ranked: RankedLists, list: number) => ranked(list).map(({ item }) => item);
+    assert.equal(listItems(words, 4), [20, 21, 22]);
+    const documents = toDocTopics([
       [[1, 9]],
       [[1, 2]],
       [
@@ -314,9 +330,9 @@ test('top words: the planted ones, with nothing left in the arena', async () => 
         [1, 5],
       ],
     ]);
-    const typical = await typicalDocuments(host, placed, { documents, top: 2, least: 3 });
-    assert.equal(itemsOf(typical, 1), [0, 2]);
-    assert.equal(itemsOf(typical, 3), []);
+    const typical = await findTypicalDocuments(host, placed, { documents, top: 2, least: 3 });
+    assert.equal(listItems(typical, 1), [0, 2]);
+    assert.equal(listItems(typical, 3), []);
     assert.is(host.arena.mark(), mark);
   });
 });

@@ -3,7 +3,11 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { Boosting, BoostingRegressor, close, RandomForestRegressor } from '../../../src/index.ts';
-import { childrenOf, choose, type Node } from '../../../src/models/trees/boosting/tree.ts';
+import {
+  createChildren,
+  selectSplits,
+  type Node,
+} from '../../../src/models/trees/boosting/tree.ts';
 import { longTest } from '../../helpers/long.ts';
 
 test.after(() => close());
@@ -32,7 +36,7 @@ const [known, fresh] = [houses(3000, 1), houses(1000, 2)];
 const without = (rows: typeof known, name: 'price' | 'kind') =>
   rows.map((row) => Object.fromEntries(Object.entries(row).filter(([key]) => key !== name)));
 
-test('prices are learnt to their noise, and one row is predicted as many are', async () => {
+test('prices are learned to their noise, and one row is predicted as many are', async () => {
   const model = await new BoostingRegressor({ threads: 2 }).fit(without(known, 'kind'), 'price');
   const { rmse = 99 } = await model.score(without(fresh, 'kind'));
   // The noise alone, uniform in [0, 20), has a deviation of 5.8.
@@ -52,11 +56,11 @@ test('a column with ten rows for each of its categories, which say nothing, does
       return { a, b, shop: `shop ${i % 200}`, spent: a + b + 1.5 * normal() };
     });
   const [rows, others] = [visits(2000), visits(2000)];
-  const errorOf = async (drop: string[]) => {
+  const fitError = async (drop: string[]) => {
     const model = await new BoostingRegressor({ threads: 1, table: { drop } }).fit(rows, 'spent');
     return (await model.score(others)).rmse ?? NaN;
   };
-  const [all, best] = [await errorOf([]), await errorOf(['shop'])];
+  const [all, best] = [await fitError([]), await fitError(['shop'])];
   assert.ok(all < 1.02 * best, `${all} with the column, ${best} without`);
 });
 
@@ -76,13 +80,13 @@ longTest(
 
 longTest('a quantile has its share of the rows below it, wherever they are', async () => {
   const prng = createPrng(9);
-  const rowsOf = (count: number) =>
+  const drawRows = (count: number) =>
     Array.from({ length: count }, () => {
       const [x, z] = [prng.uniform(), prng.uniform()];
       // The spread grows with x.
       return { x, z, y: 5 * x + (1 + 4 * x) * prng.uniform() };
     });
-  const [rows, others] = [rowsOf(4000), rowsOf(4000)];
+  const [rows, others] = [drawRows(4000), drawRows(4000)];
   const options = { threads: 2, trees: 120, depth: 3, minLeaf: 50 };
   for (const quantile of [0.1, 0.8]) {
     const model = await new BoostingRegressor({ ...options, quantile }).fit(rows, 'y');
@@ -162,14 +166,14 @@ test('columns act together only in the groups that allow it, and each tree draws
     // The effect of a depends on b, and that of c on nothing.
     return { a, b, c, y: a * b + c };
   });
-  const errorOf = async (more: object) => {
+  const fitError = async (more: object) => {
     const model = await new BoostingRegressor({ threads: 1, trees: 100, ...more }).fit(rows, 'y');
     return (await model.score(rows))['rmse']!;
   };
-  assert.ok((await errorOf({ interactions: 'a,b' })) < 0.01);
+  assert.ok((await fitError({ interactions: 'a,b' })) < 0.01);
   // Without interactions a · b is missed by a quarter.
-  assert.ok(Math.abs((await errorOf({ interactions: 'a,c;b' })) - 0.25) < 0.01);
-  assert.ok(Math.abs((await errorOf({ columnSample: 0.3 })) - 0.25) < 0.01, 'one column a tree');
+  assert.ok(Math.abs((await fitError({ interactions: 'a,c;b' })) - 0.25) < 0.01);
+  assert.ok(Math.abs((await fitError({ columnSample: 0.3 })) - 0.25) < 0.01, 'one column a tree');
 });
 
 test('weights may be shares of all rows', async () => {
@@ -213,7 +217,7 @@ test('a tree has as many leaves as its depth allows', async () => {
   assert.ok(rmse < 0.01, `rmse ${rmse} of 64 numbers, a leaf each`);
 });
 
-test('a tree goes on until its rows are told apart, however many leaves are open', async () => {
+test('a tree grows until its rows are separated, however many leaves are open', async () => {
   const X = Array.from({ length: 12_000 }, (_, i) => [i % 120, Math.floor(i / 120)]);
   const y = X.map((_, i) => i);
   const options = { threads: 2, trees: 1, learningRate: 1, lambda: 0, depth: 30 };
@@ -239,12 +243,12 @@ test('leaves are split best first, whatever is tried ahead', () => {
   };
   let nodes = 1;
   const expand = (node: Node) => {
-    node.children = childrenOf(node, { split: node.split!, id: nodes, lambda: 1, sign: 0 });
+    node.children = createChildren(node, { split: node.split!, id: nodes, lambda: 1, sign: 0 });
     nodes += 2;
     for (const child of node.children)
       if (child.depth < 7) child.split = split(prng.uniform() * 10);
   };
-  for (let next = choose(root, 9).next; next.length > 0; next = choose(root, 9).next)
+  for (let next = selectSplits(root, 9).next; next.length > 0; next = selectSplits(root, 9).next)
     next.forEach(expand);
   // One at a time: the leaf with the largest gain, eight times.
   const open = [root];
@@ -256,10 +260,10 @@ test('leaves are split best first, whatever is tried ahead', () => {
     open.push(...node.children!);
   }
   assert.equal(
-    choose(root, 9).done.map(({ id }) => id),
+    selectSplits(root, 9).done.map(({ id }) => id),
     wanted,
   );
-  assert.is(choose(root, 9).leaves.length, 9);
+  assert.is(selectSplits(root, 9).leaves.length, 9);
 });
 
 test('trees of a small table are as deep as suits it', async () => {

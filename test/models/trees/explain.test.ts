@@ -9,20 +9,26 @@ import type { SystemError } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import type { Explanation } from '../../../src/models/explain/explanation.ts';
-import { explanationPage } from '../../../src/models/explain/page/html.ts';
-import { dependenceOf, gainsOf } from '../../../src/models/trees/explain/columns.ts';
-import { contributionsOf } from '../../../src/models/trees/explain/shap.ts';
-import type { Tree } from '../../../src/models/trees/explain/trees.ts';
+import { renderExplanationPage } from '../../../src/models/explain/page/html.ts';
+import { partialDependence, computeGainShares } from '../../../src/models/trees/explain/columns.ts';
+import { computeShapValues } from '../../../src/models/trees/explain/shap.ts';
+import type { WeightedTree } from '../../../src/models/trees/explain/trees.ts';
 import { trainOn } from '../../helpers/models.ts';
 
 const columns = 4;
 
-type Plain = { column: number; threshold: number; child: number; weight: number; value: number };
+type PlainNode = {
+  column: number;
+  threshold: number;
+  child: number;
+  weight: number;
+  value: number;
+};
 
 /** A tree of random splits; columns come again below each other. */
-function treeOf(seed: number, depth: number): Tree {
+function drawTree(seed: number, depth: number): WeightedTree {
   const prng = createPrng(seed);
-  const nodes: Plain[] = [{ column: -1, threshold: 0, child: 0, weight: 64, value: 0 }];
+  const nodes: PlainNode[] = [{ column: -1, threshold: 0, child: 0, weight: 64, value: 0 }];
   const grow = (at: number, level: number) => {
     const node = nodes[at]!;
     node.value = prng.uniform() * 10;
@@ -53,7 +59,7 @@ function treeOf(seed: number, depth: number): Tree {
 }
 
 /** The mean of a tree where some columns of a row are known. */
-function known(tree: Tree, row: readonly number[], set: number, node = 0): number {
+function known(tree: WeightedTree, row: readonly number[], set: number, node = 0): number {
   const column = tree.column(node);
   if (column < 0) return tree.value(node);
   const child = tree.child(node);
@@ -67,13 +73,13 @@ function known(tree: Tree, row: readonly number[], set: number, node = 0): numbe
 const factorial = (n: number): number => (n < 2 ? 1 : n * factorial(n - 1));
 const size = (set: number): number => (set === 0 ? 0 : (set & 1) + size(set >> 1));
 
-const trees = Array.from({ length: 12 }, (_, i) => treeOf(i + 1, 2 + (i % 5)));
+const trees = Array.from({ length: 12 }, (_, i) => drawTree(i + 1, 2 + (i % 5)));
 
 test('explain: contributions are Shapley values, and add up to the prediction', () => {
   const prng = createPrng(77);
   for (let n = 0; n < 8; n++) {
     const row = Array.from({ length: columns }, () => prng.uniform());
-    const { mean, columns: found } = contributionsOf({ trees, offset: 3 }, row);
+    const { mean, columns: found } = computeShapValues({ trees, offset: 3 }, row);
     const of = (set: number) => trees.reduce((sum, tree) => sum + known(tree, row, set), 3);
     for (let column = 0; column < columns; column++) {
       let wanted = 0;
@@ -94,7 +100,7 @@ test('explain: contributions are Shapley values, and add up to the prediction', 
 
 test('explain: a column that is known alone gives its partial dependence', () => {
   const values = [0.05, 0.3, 0.55, 0.9];
-  const found = dependenceOf({ trees, offset: 1 }, 2, values);
+  const found = partialDependence({ trees, offset: 1 }, 2, values);
   values.forEach((x, i) => {
     const wanted = trees.reduce((sum, tree) => sum + known(tree, [0, 0, x, 0], 4), 1);
     assert.ok(Math.abs(found[i]! - wanted) < 1e-9, `${found[i]}, ${wanted}`);
@@ -102,7 +108,7 @@ test('explain: a column that is known alone gives its partial dependence', () =>
 });
 
 test('explain: gains are shares', () => {
-  const gains = gainsOf(trees, columns);
+  const gains = computeGainShares(trees, columns);
   assert.ok(Math.abs(gains.reduce((a, b) => a + b, 0) - 1) < 1e-12);
   assert.ok(gains.every((gain) => gain > 0));
 });
@@ -121,20 +127,26 @@ test('explain: the page shows names and cells as texts, and asks for nothing', (
     parts: [{ name: odd, cell: odd, adds: 3 }],
   };
   const columns = [{ name: odd, gain: 1, curve }];
-  const page = explanationPage({ score: odd, subject: odd, columns, row }, { title: odd });
+  const page = renderExplanationPage({ score: odd, subject: odd, columns, row }, { title: odd });
   assert.not.match(page, /<script>window/);
   assert.is(page.split('&lt;script&gt;window.hacked=1').length - 1 >= 6, true);
   assert.not.match(page.replace(/xmlns="[^"]*"/g, ''), /https?:|src=|@import/);
 });
 
 test('explain: pictures of all columns have one scale', () => {
-  const curveOf = (...scores: readonly number[]) =>
+  const createCurve = (...scores: readonly number[]) =>
     scores.map((score, x) => ({ at: String(x), score, x }));
   const columns = [
-    { name: 'large', gain: 0.9, curve: curveOf(0, 1) },
-    { name: 'small', gain: 0.1, curve: curveOf(0.5, 0.51) },
+    { name: 'large', gain: 0.9, curve: createCurve(0, 1) },
+    { name: 'small', gain: 0.1, curve: createCurve(0.5, 0.51) },
   ];
-  const page = explanationPage({ score: 'y', unit: 'number', subject: 'y', mean: 0.5, columns });
+  const page = renderExplanationPage({
+    score: 'y',
+    unit: 'number',
+    subject: 'y',
+    mean: 0.5,
+    columns,
+  });
   const heights = [...page.matchAll(/<polyline points="[\d.]+,([\d.]+) [\d.]+,([\d.]+)"/g)].map(
     ([, from, to]) => Number(from) - Number(to),
   );

@@ -41,7 +41,7 @@ const [known, fresh] = [people(2500, 3), people(1000, 4)];
 const without = <T extends object>(rows: readonly T[], name: keyof T) =>
   rows.map((row) => Object.fromEntries(Object.entries(row).filter(([key]) => key !== name)));
 
-test('a rule of categories, numbers and missing cells is learnt, which no column alone tells', async () => {
+test('a rule of categories, numbers and missing cells is learned, which no single column predicts', async () => {
   const model = await new RandomForest({ threads: 2, tries: 2 }).fit(
     without(known, 'price'),
     'good',

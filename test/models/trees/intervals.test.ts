@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { BoostingRegressor, close, load, RandomForestRegressor } from '../../../src/index.ts';
-import { predictionLines } from '../../../src/jobs/predictions.ts';
+import { formatPredictions } from '../../../src/jobs/predictions.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-intervals-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -14,12 +14,12 @@ test.after(() => close());
 
 const prng = createPrng(9);
 /** The spread grows with x. */
-const rowsOf = (count: number) =>
+const drawRows = (count: number) =>
   Array.from({ length: count }, () => {
     const [x, z] = [prng.uniform(), prng.uniform()];
     return { x, z, y: 5 * x + (1 + 4 * x) * prng.uniform() };
   });
-const [rows, others] = [rowsOf(2000), rowsOf(1000)];
+const [rows, others] = [drawRows(2000), drawRows(1000)];
 
 const models = {
   boosting: new BoostingRegressor({ threads: 2, trees: 60, depth: 3, interval: 80 }),
@@ -32,11 +32,11 @@ for (const [name, learner] of Object.entries(models)) {
     const found = await model.predict(others, { interval: true });
     const inside = found.filter(({ low, high }, i) => others[i]!.y >= low && others[i]!.y <= high);
     assert.ok(Math.abs(inside.length / others.length - 0.8) < 0.07, `${inside.length} of 1000`);
-    const widthOf = (from: number, to: number) => {
+    const meanWidth = (from: number, to: number) => {
       const some = found.filter((_, i) => others[i]!.x >= from && others[i]!.x < to);
       return some.reduce((sum, { low, high }) => sum + high - low, 0) / some.length;
     };
-    assert.ok(widthOf(0.8, 1) > 1.8 * widthOf(0, 0.2));
+    assert.ok(meanWidth(0.8, 1) > 1.8 * meanWidth(0, 0.2));
     await model.save(join(folder, name));
     const type = name === 'boosting' ? BoostingRegressor : RandomForestRegressor;
     const saved = await load(join(folder, name), type);
@@ -66,12 +66,12 @@ for (const [name, type] of Object.entries({ BoostingRegressor, RandomForestRegre
 test('intervals stand beside predictions in every form', () => {
   const ends = { percent: 90, low: Float64Array.of(1, 2), high: Float64Array.of(3, 4.5) };
   const found = { kind: 'numbers', values: Float64Array.of(2, 4), ends } as const;
-  const linesOf = (as: 'lines' | 'csv' | 'jsonl') => [
-    ...predictionLines(found, { as, probabilities: false, raw: false }),
+  const formatLines = (as: 'lines' | 'csv' | 'jsonl') => [
+    ...formatPredictions(found, { as, probabilities: false, raw: false }),
   ];
-  assert.equal(linesOf('csv'), ['prediction,low,high', '2,1,3', '4,2,4.5']);
-  assert.is(linesOf('jsonl')[1], '{"prediction":4,"low":2,"high":4.5}');
-  assert.is(linesOf('lines')[0], '2.00000000 1.00000000 3.00000000');
+  assert.equal(formatLines('csv'), ['prediction,low,high', '2,1,3', '4,2,4.5']);
+  assert.is(formatLines('jsonl')[1], '{"prediction":4,"low":2,"high":4.5}');
+  assert.is(formatLines('lines')[0], '2.00000000 1.00000000 3.00000000');
 });
 
 test('a model without an interval says so', async () => {

@@ -1,4 +1,4 @@
-// Boosting by other losses than squares: against XGBoost, with exposures, beside a plain guess, and what is refused.
+// Boosting by other losses than squares: against XGBoost, with exposures, beside a baseline, and what is refused.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ const rows = Array.from({ length: 1200 }, (_, i) => {
   return { a, b, c, time: (1 + (i % 4)) / 4, count: Math.floor(level * noise), paid, cost };
 });
 type Row = (typeof rows)[number];
-const columnsOf = (...names: readonly (keyof Row)[]) =>
+const pickColumns = (...names: readonly (keyof Row)[]) =>
   rows.map((row) => Object.fromEntries(names.map((name) => [name, row[name]])));
 
 /** Half the mean deviance after ten trees of depth 4, by XGBoost 1.7.4 with tree_method exact and max_delta_step 0. */
@@ -35,7 +35,13 @@ const known = [
 
 for (const [label, loss, half] of known) {
   test(`boosting: ${JSON.stringify(loss)} finds what XGBoost does`, async () => {
-    const data = columnsOf('a', 'b', 'c', ...('exposure' in loss ? ['time' as const] : []), label);
+    const data = pickColumns(
+      'a',
+      'b',
+      'c',
+      ...('exposure' in loss ? ['time' as const] : []),
+      label,
+    );
     // XGBoost's λ and minimum leaf weight are 1 in any unit of the labels.
     const options = { threads: 2, trees: 10, depth: 4, lambda: 1, minLeaf: 1, ...loss };
     const model = await new BoostingRegressor(options).fit(data, label);
@@ -55,10 +61,10 @@ for (const [label, loss, half] of known) {
 test('boosting: a row without its exposure gets a rate', async () => {
   const options = { threads: 1, trees: 5, loss: 'poisson', exposure: 'time' } as const;
   const model = await new BoostingRegressor(options).fit(
-    columnsOf('a', 'b', 'time', 'count'),
+    pickColumns('a', 'b', 'time', 'count'),
     'count',
   );
-  const [counts, rates] = [await model.predict(rows), await model.predict(columnsOf('a', 'b'))];
+  const [counts, rates] = [await model.predict(rows), await model.predict(pickColumns('a', 'b'))];
   rows.slice(0, 20).forEach(({ a, b, time }, i) => {
     assert.ok(Math.abs(counts[i]! / time / rates[i]! - 1) < 1e-6, `row ${i}`);
     assert.ok(Math.abs(model.predictOne({ a, b }) / rates[i]! - 1) < 1e-5, `row ${i} alone`);
@@ -68,12 +74,12 @@ test('boosting: a row without its exposure gets a rate', async () => {
 test("boosting: Huber's loss follows most rows, not the few that are far off", async () => {
   const wild = rows.map(({ a, b }, i) => ({ a, b, y: i % 20 === 0 ? 1e4 : a + (i % 3) }));
   const options = { threads: 1, trees: 100, minLeaf: 20 };
-  const errorOf = async (loss: 'huber' | 'squared') => {
+  const fitError = async (loss: 'huber' | 'squared') => {
     const model = await new BoostingRegressor({ ...options, loss }).fit(wild, 'y');
     return (await model.report(wild)).medianAbsoluteError;
   };
-  assert.ok((await errorOf('huber')) < 5);
-  assert.ok((await errorOf('squared')) > 50);
+  assert.ok((await fitError('huber')) < 5);
+  assert.ok((await fitError('squared')) > 50);
 });
 
 test('boosting: a quantile is that of most rows, however far off the others are', async () => {
@@ -88,16 +94,16 @@ test('boosting: a quantile is that of most rows, however far off the others are'
   assert.ok(Math.abs(own) < 0.01, `${own}, not 0`);
 });
 
-test('boosting: numbers of which a few are much larger are learnt by their logarithm', async () => {
+test('boosting: numbers of which a few are much larger are learned by their logarithm', async () => {
   const options = { threads: 1, trees: 60, earlyStopping: 'no' } as const;
   const fit = (data: readonly { y: number }[], loss?: 'squared') =>
     new BoostingRegressor({ ...options, ...(loss && { loss }) }).fit(data, 'y');
-  const saidOf = async (data: readonly { y: number }[]) => {
+  const compareLosses = async (data: readonly { y: number }[]) => {
     const [usual, squared] = [await fit(data), await fit(data, 'squared')];
     return { said: await usual.predict(data), bySquares: await squared.predict(data) };
   };
   const heavy = rows.map(({ a, b }, i) => ({ a, b, y: Math.exp((a + b) / 20) * (1 + (i % 3)) }));
-  const { said, bySquares } = await saidOf(heavy);
+  const { said, bySquares } = await compareLosses(heavy);
   const farOff = (values: ArrayLike<number>) =>
     heavy.filter(({ y }, i) => Math.abs(Math.log(y / Math.max(values[i]!, 1e-9))) > 1).length;
   assert.ok(3 * farOff(said) < farOff(bySquares), `${farOff(said)}, ${farOff(bySquares)}`);
@@ -107,7 +113,7 @@ test('boosting: numbers of which a few are much larger are learnt by their logar
     heavy.map((row) => ({ ...row, y: Math.log(row.y) })),
     heavy.map((row) => ({ ...row, y: row.y - 2 })),
   ]) {
-    const both = await saidOf(others);
+    const both = await compareLosses(others);
     assert.equal(both.said, both.bySquares);
   }
 });

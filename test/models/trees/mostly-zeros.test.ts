@@ -6,7 +6,12 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { boosting } from '../../../src/models/trees/boosting/model.ts';
 import { randomForest } from '../../../src/models/trees/forest/model.ts';
 import { withHost } from '../../helpers/hosts.ts';
-import { hashOf, placeSamples, requestOf, sessionOf } from '../../helpers/models.ts';
+import {
+  hashTensors,
+  placeSamples,
+  createTrainRequest,
+  createTestSession,
+} from '../../helpers/models.ts';
 
 const prng = createPrng(31);
 const values = Array.from({ length: 400 }, () => {
@@ -22,26 +27,26 @@ test('boosting: mostly zeros grow the same trees in either storage', async () =>
     await withHost(threads, async (host) => {
       const grown = async (storage: 'csr' | 'f32') => {
         const data = placeSamples(host.arena, { ...samples, storage });
-        const request = requestOf('boosting', data, { trees: 12, 'early-stopping': 'no' });
-        return hashOf(host, await boosting.train(sessionOf(host), request));
+        const request = createTrainRequest('boosting', data, { trees: 12, 'early-stopping': 'no' });
+        return hashTensors(host, await boosting.train(createTestSession(host), request));
       };
       assert.is(await grown('csr'), await grown('f32'));
     });
   }
 });
 
-test('random-forest: mostly zeros are learnt as well in either storage, on any number of threads', async () => {
+test('random-forest: mostly zeros are learned as well in either storage, on any number of threads', async () => {
   const hashes = new Set<string>();
   for (const threads of [1, 2]) {
     await withHost(threads, async (host) => {
-      const errorOf = async (storage: 'csr' | 'f32') => {
+      const fitError = async (storage: 'csr' | 'f32') => {
         const data = placeSamples(host.arena, { ...samples, storage });
-        const request = requestOf('random-forest', data, { trees: 60 });
-        const trained = await randomForest.train(sessionOf(host), request);
-        if (storage === 'csr') hashes.add(hashOf(host, trained));
+        const request = createTrainRequest('random-forest', data, { trees: 60 });
+        const trained = await randomForest.train(createTestSession(host), request);
+        if (storage === 'csr') hashes.add(hashTensors(host, trained));
         return trained.objective;
       };
-      const [own, wanted] = [await errorOf('csr'), await errorOf('f32')];
+      const [own, wanted] = [await fitError('csr'), await fitError('f32')];
       // Three standard errors of the share of 400 rows.
       const most = 3 * Math.sqrt((wanted * (1 - wanted)) / values.length);
       assert.ok(Math.abs(own - wanted) < most, `${own} instead of ${wanted}`);

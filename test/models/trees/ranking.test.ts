@@ -18,10 +18,10 @@ test.after(async () => {
   await close();
 });
 
-type Found = { query: string; words: number; age: number; clicks: number; grade: number };
+type SearchResult = { query: string; words: number; age: number; clicks: number; grade: number };
 
 /** Results of some queries: a good result for one query is not good for another. */
-function findings(queries: number, seed: number): Found[] {
+function findings(queries: number, seed: number): SearchResult[] {
   const prng = createPrng(seed);
   return Array.from({ length: queries }, (_, query) => {
     const level = 2 * prng.uniform();
@@ -41,16 +41,16 @@ function findings(queries: number, seed: number): Found[] {
 const [known, fresh] = [findings(200, 1), findings(100, 2)];
 
 /** Mean NDCG of the first five by the scores. */
-function ndcgOf(rows: readonly Found[], scores: readonly number[]): number {
+function computeNdcg(rows: readonly SearchResult[], scores: readonly number[]): number {
   const groups = new Map<string, number[]>();
   rows.forEach(({ query }, row) => groups.set(query, [...(groups.get(query) ?? []), row]));
-  const worth = (own: readonly number[], by: (row: number) => number) =>
+  const computeDcg = (own: readonly number[], by: (row: number) => number) =>
     [...own]
       .sort((a, b) => by(b) - by(a))
       .slice(0, 5)
       .reduce((sum, row, place) => sum + (2 ** rows[row]!.grade - 1) / Math.log2(place + 2), 0);
   const all = [...groups.values()].map(
-    (own) => worth(own, (row) => scores[row]!) / worth(own, (row) => rows[row]!.grade),
+    (own) => computeDcg(own, (row) => scores[row]!) / computeDcg(own, (row) => rows[row]!.grade),
   );
   return all.reduce((a, b) => a + b, 0) / all.length;
 }
@@ -62,10 +62,10 @@ test('it orders what is found for new queries, better than predicted grades do',
     'grade',
   );
   const scores = await ranker.predict(fresh);
-  const found = ndcgOf(fresh, scores);
+  const found = computeNdcg(fresh, scores);
   const grades = known.map(({ query: _, ...row }) => row);
   const regressor = await new BoostingRegressor(options).fit(grades, 'grade');
-  const usual = ndcgOf(fresh, await regressor.predict(fresh));
+  const usual = computeNdcg(fresh, await regressor.predict(fresh));
   assert.ok(found > 0.85 && found > usual + 0.05, `NDCG ${found}, of grades ${usual}`);
   const { ndcg = 0 } = await ranker.score(fresh);
   // Rows with the same score come in any order.
@@ -79,7 +79,7 @@ test('it orders what is found for new queries, better than predicted grades do',
 });
 
 const names = ['query', 'words', 'age', 'clicks', 'grade'] as const;
-const csvOf = (rows: readonly Found[]) =>
+const formatCsv = (rows: readonly SearchResult[]) =>
   [names.join(), ...rows.map((row) => names.map((name) => row[name]).join())].join('\n') + '\n';
 function put(name: string, text: string): string {
   const path = join(folder, name);
@@ -87,7 +87,7 @@ function put(name: string, text: string): string {
   return path;
 }
 const some = known.slice(0, 400);
-const table = put('found.csv', csvOf(some));
+const table = put('found.csv', formatCsv(some));
 const ranking = { task: 'ranking', group: 'query', trees: 6, 'held-out': 0.2 } as const;
 
 test('the model is the same on 1, 2 and 3 threads, on two hosts, and for scattered groups', async () => {
@@ -100,14 +100,14 @@ test('the model is the same on 1, 2 and 3 threads, on two hosts, and for scatter
   const { done } = await trainSimulated({ ...own, passes: undefined }, [2, 1], noFaults);
   hashes.push(done.modelHash);
   // By turns a row of each query, the queries in their order.
-  const rank = new Map<Found, number>();
+  const rank = new Map<SearchResult, number>();
   const seen = new Map<string, number>();
   for (const row of some) {
     rank.set(row, seen.get(row.query) ?? 0);
     seen.set(row.query, (seen.get(row.query) ?? 0) + 1);
   }
   const scattered = [...some].sort((a, b) => rank.get(a)! - rank.get(b)!);
-  const data = put('scattered.csv', csvOf(scattered));
+  const data = put('scattered.csv', formatCsv(scattered));
   hashes.push((await trainOn('boosting', { data, options: ranking, partitions: 8 })).modelHash);
   assert.equal(new Set(hashes).size, 1, hashes.join('\n'));
 });
@@ -115,8 +115,8 @@ test('the model is the same on 1, 2 and 3 threads, on two hosts, and for scatter
 const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
 const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
 
-test('a validation file has groups of its own, and none of its rows is learnt from', async () => {
-  const write = (name: string, rows: readonly Found[]) => {
+test('a validation file has groups of its own, and none of its rows is trained on', async () => {
+  const write = (name: string, rows: readonly SearchResult[]) => {
     const path = join(folder, name);
     const lines = rows.map((row) => Object.values(row).join());
     writeFileSync(path, [Object.keys(rows[0]!).join(), ...lines, ''].join('\n'));
@@ -138,7 +138,7 @@ test('a validation file has groups of its own, and none of its rows is learnt fr
 });
 
 test('libsvm has its groups as qid: entries', async () => {
-  const line = ({ query, words, age, clicks, grade }: Found) =>
+  const line = ({ query, words, age, clicks, grade }: SearchResult) =>
     `${grade} qid:${query.slice(6)} 1:${words} 2:${age} 3:${clicks}`;
   const data = put('found.svm', some.map((row) => `${line(row)}\n`).join(''));
   const options = { task: 'ranking', trees: 30 } as const;
@@ -176,9 +176,12 @@ test('what is no ranking is refused with the reason', async () => {
     await refused(table, { group: 'grade' }, 'grade'),
     /ERR_CONFIG --group grade names the column to/,
   );
-  const high = put('high.csv', csvOf(some.map((row) => ({ ...row, grade: 40 }))));
+  const high = put('high.csv', formatCsv(some.map((row) => ({ ...row, grade: 40 }))));
   assert.match(await refused(high, {}, 'grade'), /ERR_DATA .*grades from 0 to 31, .*got 40/);
-  const gap = put('gap.csv', csvOf(some.map((row, i) => (i === 4 ? { ...row, query: '' } : row))));
+  const gap = put(
+    'gap.csv',
+    formatCsv(some.map((row, i) => (i === 4 ? { ...row, query: '' } : row))),
+  );
   assert.match(await refused(gap, {}), /ERR_DATA .*query is empty in row 5/);
   const svm = put('none.svm', '1 qid:1 1:2\n0 1:3\n');
   assert.match(await refused(svm, { group: 'qid' }), /ERR_DATA .*no qid: entry in row 2/);

@@ -35,7 +35,7 @@ function write(name: string, all: readonly Row[], label: 'y' | 'kind'): string {
 
 const [known, late] = [rows(400, 1), rows(150, 2)];
 
-test('boosting: rows of a file decide when to stop, and none of them is learnt from', async () => {
+test('boosting: rows of a file decide when to stop, and none of them is trained on', async () => {
   const data = write('known.csv', known, 'y');
   const validation = write('late.csv', late, 'y');
   const objectives: number[] = [];
@@ -63,20 +63,20 @@ test('boosting: rows of a file decide when to stop, and none of them is learnt f
 test('boosting: a metric decides which turn was the best', async () => {
   const validation = write('kinds.csv', late, 'kind');
   const asked = known.map(({ x, z, kind }) => ({ x, z, kind }));
-  const aucOf = async (own: object) => {
+  const fitAuc = async (own: object) => {
     const model = await new Boosting({ threads: 1, trees: 60, validation, ...own }).fit(
       asked,
       'kind',
     );
     return (await model.score(late.map(({ x, z, kind }) => ({ x, z, kind })))).auc!;
   };
-  const best = await aucOf({ stopBy: 'auc', patience: 60 });
-  const turns = await Promise.all([5, 15, 30, 60].map((trees) => aucOf({ trees, patience: 60 })));
+  const best = await fitAuc({ stopBy: 'auc', patience: 60 });
+  const turns = await Promise.all([5, 15, 30, 60].map((trees) => fitAuc({ trees, patience: 60 })));
   assert.ok(
     turns.every((auc) => auc <= best + 1e-9),
     `${best}, ${turns.join()}`,
   );
-  const plain = await aucOf({ patience: 60 });
+  const plain = await fitAuc({ patience: 60 });
   assert.ok(best >= plain);
 });
 

@@ -6,16 +6,16 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
 import type { LogLine } from '../../../src/tools/dashboard/log-line.ts';
-import { Backlog, Pending } from '../../../src/tools/dashboard/serve/backlog.ts';
-import { openDashboard, type Dashboard } from '../../../src/tools/dashboard/serve/dashboard.ts';
-import { openSite, readRequest } from '../../../src/tools/dashboard/serve/loopback.ts';
-import { endOf, linesOf } from '../../helpers/watched.ts';
+import { Backlog, PendingLines } from '../../../src/tools/dashboard/serve/backlog.ts';
+import { startDashboard, type Dashboard } from '../../../src/tools/dashboard/serve/dashboard.ts';
+import { startLoopbackServer, readRequest } from '../../../src/tools/dashboard/serve/loopback.ts';
+import { createEndLine, createLogLines } from '../../helpers/watched.ts';
 
-const lines = linesOf({ clockMs: [50, 80], staleness: 1, clocks: 50 });
-const last = endOf(lines);
+const lines = createLogLines({ clockMs: [50, 80], staleness: 1, clocks: 50 });
+const last = createEndLine(lines);
 
 async function withDashboard(body: (dashboard: Dashboard) => Promise<void>): Promise<void> {
-  const dashboard = await openDashboard({ port: 0, name: 'mlr' });
+  const dashboard = await startDashboard({ port: 0, name: 'mlr' });
   try {
     await body(dashboard);
   } finally {
@@ -23,7 +23,7 @@ async function withDashboard(body: (dashboard: Dashboard) => Promise<void>): Pro
   }
 }
 
-const ask = async (url: string, method = 'GET'): Promise<IncomingMessage> => {
+const sendRequest = async (url: string, method = 'GET'): Promise<IncomingMessage> => {
   const [response] = (await once(request(url, { method }).end(), 'response')) as [IncomingMessage];
   return response.resume();
 };
@@ -57,44 +57,44 @@ function listen(address: string) {
 
 test('the address needs its token, a name of this computer, and GET', () => {
   const token = 'aBcD';
-  const asked = (url: string, host = '127.0.0.1:80', method = 'GET') => {
+  const parseRequest = (url: string, host = '127.0.0.1:80', method = 'GET') => {
     const found = readRequest({ method, url, host }, token);
     return typeof found === 'string' ? found : found.status;
   };
-  assert.is(asked('/aBcD'), '');
-  assert.is(asked('/aBcD/events?x=1', 'localhost:9000'), 'events');
-  assert.is(asked('/aBcD/events', '[::1]:9000'), 'events');
+  assert.is(parseRequest('/aBcD'), '');
+  assert.is(parseRequest('/aBcD/events?x=1', 'localhost:9000'), 'events');
+  assert.is(parseRequest('/aBcD/events', '[::1]:9000'), 'events');
   for (const url of ['/', '/events', '/abcd', '/aBcD1/events', '//aBcD', '']) {
-    assert.is(asked(url), 404, url);
+    assert.is(parseRequest(url), 404, url);
   }
   for (const host of ['evil.example', 'localhost.evil.example', '127.0.0.1.evil.example', '']) {
-    assert.is(asked('/aBcD', host), 403, host);
+    assert.is(parseRequest('/aBcD', host), 403, host);
   }
-  assert.is(asked('/aBcD', '127.0.0.1:80', 'POST'), 405);
+  assert.is(parseRequest('/aBcD', '127.0.0.1:80', 'POST'), 405);
 });
 
 test('the page comes from its whole address alone, and may ask nobody else', () =>
   withDashboard(async ({ address }) => {
-    const page = await ask(address);
+    const page = await sendRequest(address);
     assert.is(page.statusCode, 200);
     assert.is(page.headers['referrer-policy'], 'no-referrer');
     const { origin } = new URL(address);
-    assert.is((await ask(`${origin}/`)).statusCode, 404);
-    assert.is((await ask(`${origin}/events`)).statusCode, 404);
-    assert.is((await ask(`${address}/nothing`)).statusCode, 404);
-    assert.is((await ask(address, 'POST')).statusCode, 405);
+    assert.is((await sendRequest(`${origin}/`)).statusCode, 404);
+    assert.is((await sendRequest(`${origin}/events`)).statusCode, 404);
+    assert.is((await sendRequest(`${address}/nothing`)).statusCode, 404);
+    assert.is((await sendRequest(address, 'POST')).statusCode, 405);
   }));
 
 test('no request ends the run', () =>
   withDashboard(async ({ address }) => {
     for (const path of ['__proto__', 'constructor', 'toString', 'hasOwnProperty', '%00', 'a/b']) {
-      assert.is((await ask(`${address}/${path}`)).statusCode, 404, path);
+      assert.is((await sendRequest(`${address}/${path}`)).statusCode, 404, path);
     }
-    assert.is((await ask(address)).statusCode, 200);
+    assert.is((await sendRequest(address)).statusCode, 200);
   }));
 
 test('an answer that fails ends its own request', async () => {
-  const site = await openSite(
+  const site = await startLoopbackServer(
     0,
     new Map<string, (response: ServerResponse) => void | Promise<void>>([
       ['', (response) => void response.end('here')],
@@ -110,13 +110,13 @@ test('an answer that fails ends its own request', async () => {
     ]),
   );
   try {
-    assert.is((await ask(`${site.address}/throws`)).statusCode, 500);
-    assert.is((await ask(`${site.address}/rejects`)).statusCode, 500);
+    assert.is((await sendRequest(`${site.address}/throws`)).statusCode, 500);
+    assert.is((await sendRequest(`${site.address}/rejects`)).statusCode, 500);
     const text = await fetch(`${site.address}/breaks`)
       .then((response) => response.text())
       .catch(() => 'cut');
     assert.is(text, 'cut');
-    assert.is((await ask(site.address)).statusCode, 200);
+    assert.is((await sendRequest(site.address)).statusCode, 200);
   } finally {
     site.close();
   }
@@ -142,7 +142,7 @@ async function unread(): Promise<void> {
   const send = (response: ServerResponse) => {
     response.on('close', given).end(Buffer.alloc(40_000_000));
   };
-  const site = await openSite(0, new Map([['', send]]));
+  const site = await startLoopbackServer(0, new Map([['', send]]));
   const { hostname, port, pathname } = new URL(site.address);
   const deaf = connect(Number(port), hostname).pause();
   deaf.on('error', () => undefined);
@@ -175,7 +175,7 @@ test('connections that do not finish what they ask are closed, also many at once
     const tookMs = performance.now() - began;
     // Node by itself looks for them every 30 s.
     assert.ok(tookMs < 4 * limits.pageRequestMs, `closed after ${tookMs} ms`);
-    assert.is((await ask(address)).statusCode, 200);
+    assert.is((await sendRequest(address)).statusCode, 200);
   }));
 
 test('events: a late client gets the past events, then the new ones, then the end', () =>
@@ -218,7 +218,7 @@ test('a port that is taken is refused in words', () =>
   withDashboard(async ({ address }) => {
     const port = Number(new URL(address).port);
     try {
-      await openDashboard({ port, name: 'mlr' });
+      await startDashboard({ port, name: 'mlr' });
       assert.unreachable();
     } catch (error) {
       const { code, message } = error as { code: string; message: string };
@@ -247,7 +247,7 @@ test('the backlog has a limit, and keeps the first line, all hosts, and the late
 });
 
 test('what waits for a slow client has of each host’s status the latest', () => {
-  const pending = new Pending();
+  const pending = new PendingLines();
   for (const line of lines) pending.add(line, JSON.stringify(line));
   const waiting = pending.take().map((text) => JSON.parse(text) as LogLine);
   const status = waiting.filter(({ kind }) => kind === 'status');

@@ -8,7 +8,7 @@ import { perpetuum, withFolder } from '../../helpers/command.ts';
 
 const digits = 'examples/data/digits.csv.gz';
 
-const linesOf = (log: string): LogLine[] =>
+const readLogLines = (log: string): LogLine[] =>
   readFileSync(join(log, 'events.jsonl'), 'utf8')
     .trimEnd()
     .split('\n')
@@ -20,7 +20,7 @@ test('--log: two hosts, from the first line to the result', () =>
     const line = ['train', 'mlr', digits, '--solver', 'sgd', '--passes', '4', '--log', log];
     const { code, out, err } = await perpetuum(['launch', '--local', '2', '--', ...line, '--json']);
     assert.is(code, 0, err);
-    const lines = linesOf(log);
+    const lines = readLogLines(log);
     const [first, last] = [lines[0], lines.at(-1)];
     assert.is(first?.kind === 'begin' && first.hosts.length, 2);
     const done = JSON.parse(out.trimEnd().split('\n').at(-1) ?? '') as { modelHash: string };

@@ -1,13 +1,13 @@
 // Metrics of a run for Prometheus.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { metricsText } from '../../../src/tools/dashboard/metrics.ts';
+import { formatPrometheusMetrics } from '../../../src/tools/dashboard/metrics.ts';
 import { Run } from '../../../src/tools/dashboard/reading/run.ts';
-import { openDashboard } from '../../../src/tools/dashboard/serve/dashboard.ts';
-import { endOf, linesOf } from '../../helpers/watched.ts';
+import { startDashboard } from '../../../src/tools/dashboard/serve/dashboard.ts';
+import { createEndLine, createLogLines } from '../../helpers/watched.ts';
 
 /** Samples of the text format by name and labels. */
-function samplesOf(text: string): ReadonlyMap<string, number> {
+function parseSamples(text: string): ReadonlyMap<string, number> {
   const lines = text.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   return new Map(
     lines.map((line) => {
@@ -19,19 +19,19 @@ function samplesOf(text: string): ReadonlyMap<string, number> {
 }
 
 test('metrics: the latest of every host, and totals that only grow', () => {
-  const lines = linesOf({ clockMs: [20, 80], staleness: 2, clocks: 100 });
+  const lines = createLogLines({ clockMs: [20, 80], staleness: 2, clocks: 100 });
   const run = new Run();
   let before = new Map<string, number>() as ReadonlyMap<string, number>;
   for (const [i, line] of lines.entries()) {
     run.add(line);
     if (i % 20 > 0) continue;
-    const now = samplesOf(metricsText(run));
+    const now = parseSamples(formatPrometheusMetrics(run));
     for (const [name, value] of before) {
       if (/_total/.test(name)) assert.ok(now.get(name)! >= value, `${name} ${now.get(name)}`);
     }
     before = now;
   }
-  const found = samplesOf(metricsText(run));
+  const found = parseSamples(formatPrometheusMetrics(run));
   const last = lines.findLast((line) => line.kind === 'status' && line.rank === 0);
   if (last?.kind !== 'status') throw new Error('there is a status');
   assert.is(
@@ -43,34 +43,37 @@ test('metrics: the latest of every host, and totals that only grow', () => {
   assert.is(found.get('perpetuum_sent_bytes_total{rank="0",to="1"}'), last.links[0]?.bytesSent);
   assert.is(found.get('perpetuum_progress{name="pass"}'), 10);
   assert.not([...found.keys()].some((name) => name.startsWith('perpetuum_run_ended')));
-  run.add(endOf(lines));
-  assert.is(samplesOf(metricsText(run)).get('perpetuum_run_ended{exit_code="0"}'), 1);
+  run.add(createEndLine(lines));
+  assert.is(
+    parseSamples(formatPrometheusMetrics(run)).get('perpetuum_run_ended{exit_code="0"}'),
+    1,
+  );
 });
 
 test('metrics: the dashboard has them, for who asks late, too', async () => {
-  const lines = linesOf({ clockMs: [20], staleness: 0, clocks: 100 });
+  const lines = createLogLines({ clockMs: [20], staleness: 0, clocks: 100 });
   const half = lines.length / 2;
-  const dashboard = await openDashboard({ port: 0, name: 'mlr' });
-  const ask = async () => {
+  const dashboard = await startDashboard({ port: 0, name: 'mlr' });
+  const scrape = async () => {
     const response = await fetch(`${dashboard.address}/metrics`);
     assert.match(response.headers.get('content-type') ?? '', /^text\/plain; version=0\.0\.4/);
-    return samplesOf(await response.text()).get('perpetuum_progress{name="pass"}');
+    return parseSamples(await response.text()).get('perpetuum_progress{name="pass"}');
   };
   try {
     lines.slice(0, half).forEach(dashboard.line);
-    const early = await ask();
+    const early = await scrape();
     assert.ok(early !== undefined && early > 1 && early < 9, `pass ${early}`);
     lines.slice(half).forEach(dashboard.line);
-    assert.is(await ask(), 10);
+    assert.is(await scrape(), 10);
   } finally {
     await dashboard.end?.();
   }
 });
 
-test('metrics: numbers that are not finite are told as such, before and after the first scrape', async () => {
-  const dashboard = await openDashboard({ port: 0, name: 'mlr' });
+test('metrics: numbers that are not finite are reported as such, before and after the first scrape', async () => {
+  const dashboard = await startDashboard({ port: 0, name: 'mlr' });
   const values = { best: Infinity, loss: NaN, gap: -0 };
-  const ask = async () => {
+  const scrape = async () => {
     const response = await fetch(`${dashboard.address}/metrics`);
     assert.is(response.status, 200);
     const text = await response.text();
@@ -82,7 +85,7 @@ test('metrics: numbers that are not finite are told as such, before and after th
   try {
     for (const clock of [1, 2]) {
       dashboard.line({ at: clock, rank: 0, kind: 'progress', clock, values });
-      assert.equal(await ask(), told);
+      assert.equal(await scrape(), told);
     }
   } finally {
     await dashboard.end?.();

@@ -6,7 +6,7 @@ import { runsPage } from '../../../src/tools/dashboard/serve/html.ts';
 import { findBrowser, withBrowser, type Tab } from '../../helpers/browser.ts';
 import { built, perpetuum, withFolder } from '../../helpers/command.ts';
 import { startLaunch, type Launch } from '../../helpers/launch.ts';
-import { beginOf } from '../../helpers/watched.ts';
+import { createBeginLine } from '../../helpers/watched.ts';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -23,7 +23,7 @@ const digits = 'examples/data/digits.csv.gz';
 const program = [built('straggling-program.js'), digits, '--threads', '1'];
 
 const title = 'document.querySelector("h1").textContent.replaceAll("\\u00a0", " ")';
-const says = (text: string) => `${title}.includes(${JSON.stringify(text)})`;
+const titleIncludes = (text: string) => `${title}.includes(${JSON.stringify(text)})`;
 
 /** Two hosts, of which host 1 is slow, and their page. */
 async function watched(
@@ -33,7 +33,7 @@ async function watched(
   const words = ['launch', '--local', '2', '--dashboard', '--', 'train', ...program];
   const run = startLaunch([...words, '--passes', String(passes)], {}, built('cli.js'));
   try {
-    const address = /dashboard: (\S+)\n/.exec(await run.seen('\n'))![1]!;
+    const address = /dashboard: (\S+)\n/.exec(await run.waitForText('\n'))![1]!;
     await withBrowser(browser!, async (tab) => {
       await tab.open(address, wide);
       await body(tab, run, address);
@@ -50,11 +50,11 @@ function inBrowser(name: string, body: () => Promise<void>): void {
 
 inBrowser('the slow host is named, and the end is told', () =>
   watched(25, async (tab, run, address) => {
-    await tab.until(says('Host 1 holds host 0 back'));
-    await tab.until(says('Converging'));
+    await tab.until(titleIncludes('Host 1 holds host 0 back'));
+    await tab.until(titleIncludes('Converging'));
     const slow = '[...document.querySelectorAll("tr.slow th")].map((found) => found.innerText)';
-    assert.match((await tab.ask<string[]>(slow)).join(), /^host 1/);
-    await tab.until(says('Finished: objective'));
+    assert.match((await tab.evaluate<string[]>(slow)).join(), /^host 1/);
+    await tab.until(titleIncludes('Finished: objective'));
     assert.is((await run.ended).code, 0);
     assert.equal(tab.complaints, []);
     const { origin } = new URL(address);
@@ -67,10 +67,10 @@ inBrowser('the slow host is named, and the end is told', () =>
 
 inBrowser('a run that is killed is told from one that ended', () =>
   watched(10_000, async (tab, run) => {
-    await tab.until(says('Converging'));
+    await tab.until(titleIncludes('Converging'));
     run.child.kill('SIGKILL');
-    await tab.until(says('Connection lost'));
-    assert.ok(await tab.ask(says('the run was killed, or cannot be reached')));
+    await tab.until(titleIncludes('Connection lost'));
+    assert.ok(await tab.evaluate(titleIncludes('the run was killed, or cannot be reached')));
   }),
 );
 
@@ -100,7 +100,7 @@ inBrowser('no barrier on any screen, light or dark, for one run or several', () 
         for (const size of [360, 1440, 3840]) {
           for (const dark of [false, true]) {
             await tab.open(pathToFileURL(file).href, { width: size, height: 900, dark });
-            assert.is(await tab.ask('document.documentElement.scrollWidth'), size);
+            assert.is(await tab.evaluate('document.documentElement.scrollWidth'), size);
             assert.equal(await tab.barriers(), [], `${name}, ${size} px, dark: ${dark}`);
           }
         }
@@ -121,7 +121,7 @@ inBrowser('charts are read by arrow keys', () =>
     );
     await withBrowser(browser!, async (tab) => {
       await tab.open(pathToFileURL(file).href, wide);
-      await tab.ask('document.querySelector(".plot").focus()');
+      await tab.evaluate('document.querySelector(".plot").focus()');
       await tab.press('ArrowLeft');
       await tab.until('/objective 0\\.\\d+$/.test(document.querySelector(".readout").textContent)');
     });
@@ -130,7 +130,7 @@ inBrowser('charts are read by arrow keys', () =>
 
 test('the page is one file that asks nobody else, and what runs say is no markup', () => {
   const model = '</script><img src=x onerror="alert(1)">';
-  const lines = [{ ...beginOf({ clockMs: [1], staleness: 1, clocks: 1 }), model }];
+  const lines = [{ ...createBeginLine({ clockMs: [1], staleness: 1, clocks: 1 }), model }];
   const page = runsPage({ live: false, runs: [{ name: '<b>run</b>', lines }] });
   assert.is(page.match(/<\/script>/g)?.length, 2, 'data and script');
   assert.not.match(page, /<img|<b>|<link|<iframe/);

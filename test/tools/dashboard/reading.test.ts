@@ -2,29 +2,44 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { TrainDone } from '../../../src/jobs/job.ts';
-import type { Awaited } from '../../../src/engine/program/events.ts';
+import type { WaitTarget } from '../../../src/engine/program/events.ts';
 import type { BeginLine, LogLine } from '../../../src/tools/dashboard/log-line.ts';
-import { comparisonOf, differencesOf } from '../../../src/tools/dashboard/reading/compare.ts';
-import { metricsOf } from '../../../src/tools/dashboard/reading/progress.ts';
+import {
+  describeComparison,
+  findDifferences,
+} from '../../../src/tools/dashboard/reading/compare.ts';
+import { listMetrics } from '../../../src/tools/dashboard/reading/progress.ts';
 import { Run } from '../../../src/tools/dashboard/reading/run.ts';
-import { smoothed } from '../../../src/tools/dashboard/reading/smooth.ts';
-import { Thinned } from '../../../src/tools/dashboard/reading/thinned.ts';
+import { smoothCurve } from '../../../src/tools/dashboard/reading/smooth.ts';
+import { DownsampledSeries } from '../../../src/tools/dashboard/reading/downsampled-series.ts';
 import {
   isSilent,
-  textOf,
-  verdictOf,
+  toPlainText,
+  buildVerdict,
   type Silence,
 } from '../../../src/tools/dashboard/reading/verdict.ts';
-import { duration, share, short } from '../../../src/tools/dashboard/reading/words.ts';
-import { beginOf, doneOf, endOf, linesOf, type Plan } from '../../helpers/watched.ts';
-import { judgeClasses } from '../../helpers/judge-classes.ts';
+import {
+  formatTimeSpan,
+  formatPercent,
+  formatNumber,
+} from '../../../src/tools/dashboard/reading/format.ts';
+import {
+  createBeginLine,
+  createTrainDone,
+  createEndLine,
+  createLogLines,
+  type Plan,
+} from '../../helpers/watched.ts';
+import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
 
 const plain = (text: string) => text.replaceAll('\u00a0', ' ');
 
 /** All sentences. */
-function said(lines: Iterable<LogLine>, over?: Silence): string {
-  const { result, progress, hindrance } = verdictOf(Run.of(lines), over);
-  return plain([...(result ? [result] : []), progress, hindrance ?? []].map(textOf).join(' '));
+function describeRun(lines: Iterable<LogLine>, over?: Silence): string {
+  const { result, progress, bottleneck } = buildVerdict(Run.of(lines), over);
+  return plain(
+    [...(result ? [result] : []), progress, bottleneck ?? []].map(toPlainText).join(' '),
+  );
 }
 
 const even: Plan = { clockMs: [50, 50, 50], staleness: 1, clocks: 200 };
@@ -32,23 +47,34 @@ const even: Plan = { clockMs: [50, 50, 50], staleness: 1, clocks: 200 };
 test('verdict: the host that others wait for is named, with what it costs them', () => {
   const slowed = { ...even, clockMs: [50, 50, 80] };
   // The others wait 30 of 80 ms in each clock.
-  assert.match(said(linesOf(slowed)), /Host 2 holds the others back: they wait 3[5-9] % of/);
-  const two = said(linesOf({ ...even, clockMs: [100, 50] }));
+  assert.match(
+    describeRun(createLogLines(slowed)),
+    /Host 2 holds the others back: they wait 3[5-9] % of/,
+  );
+  const two = describeRun(createLogLines({ ...even, clockMs: [100, 50] }));
   assert.match(two, /Host 0 holds host 1 back, which waits (4[7-9]|5\d) % of its time for it\./);
-  const past = said([...linesOf(slowed), endOf(linesOf(slowed), { done: doneOf(slowed) })]);
+  const past = describeRun([
+    ...createLogLines(slowed),
+    createEndLine(createLogLines(slowed), { done: createTrainDone(slowed) }),
+  ]);
   assert.match(past, /Host 2 held the others back: they waited 3[5-9] % of/);
 });
 
 test('verdict: a slow host that nobody waits for yet is named, too', () => {
-  const text = said(linesOf({ clockMs: [50, 50, 100], staleness: 1000, clocks: 200 }));
+  const text = describeRun(
+    createLogLines({ clockMs: [50, 50, 100], staleness: 1000, clocks: 200 }),
+  );
   assert.match(text, /Host 2 takes 2\.0 times as long for a clock, but the others hardly wait/);
 });
 
 test('verdict: a host that says nothing is named at once, whoever waits for whom', () => {
-  const lines = [...linesOf(even)];
+  const lines = [...createLogLines(even)];
   const stopped = (lines.at(-1)?.at ?? 0) - 1.5;
   const heard = lines.filter((line) => !('rank' in line) || line.rank !== 1 || line.at < stopped);
-  assert.match(said(heard), /Host 1 \(.*\) has said nothing for 1\.\d s: is its process stopped/);
+  assert.match(
+    describeRun(heard),
+    /Host 1 \(.*\) has said nothing for 1\.\d s: is its process stopped/,
+  );
   const before = Run.of(heard);
   const silent = before.hosts.filter((host) => isSilent(before, host));
   assert.equal(
@@ -65,16 +91,19 @@ test('verdict: a host that says nothing is named at once, whoever waits for whom
     text: 'rank 1 is lost\nrestart 1 of 3, on 3 hosts',
   };
   const run = Run.of([...heard, again]);
-  assert.not.match(plain(textOf(verdictOf(run).hindrance ?? [])), /said nothing/);
+  assert.not.match(plain(toPlainText(buildVerdict(run).bottleneck ?? [])), /said nothing/);
   assert.is(run.restarts.count, 1);
 });
 
 test('verdict: where all hosts are as fast, nothing holds them back', () => {
-  assert.match(said(linesOf(even)), /Nothing holds it back: workers compute (9\d|100) % of/);
+  assert.match(
+    describeRun(createLogLines(even)),
+    /Nothing holds it back: workers compute (9\d|100) % of/,
+  );
 });
 
 test('verdict: workers that wait for their scheduler, or for each other', () => {
-  const status = (atMs: number, waitsFor: (worker: number) => Awaited): LogLine => ({
+  const status = (atMs: number, waitsFor: (worker: number) => WaitTarget): LogLine => ({
     at: atMs / 1000,
     kind: 'status',
     rank: 0,
@@ -90,11 +119,14 @@ test('verdict: workers that wait for their scheduler, or for each other', () => 
       return { clock: atMs, doing: 'wait', waitsFor: waitsFor(worker), waitedMs: 0.6 * atMs };
     }),
   });
-  const told = (waitsFor: (worker: number) => Awaited) =>
-    said([beginOf({ ...even, clockMs: [1] }), ...[1, 250, 500].map((at) => status(at, waitsFor))]);
-  const forWork = told(() => ({ scheduler: true }));
+  const describeWaits = (waitsFor: (worker: number) => WaitTarget) =>
+    describeRun([
+      createBeginLine({ ...even, clockMs: [1] }),
+      ...[1, 250, 500].map((at) => status(at, waitsFor)),
+    ]);
+  const forWork = describeWaits(() => ({ scheduler: true }));
   assert.match(forWork, /The scheduler holds workers back: they wait 60 % of their time for it\./);
-  const mutual = told((worker) => ({ worker: 1 - worker }));
+  const mutual = describeWaits((worker) => ({ worker: 1 - worker }));
   assert.match(
     mutual,
     /Workers wait 60 % of their time for each other: a clock has only 0\.4 ms of/,
@@ -102,77 +134,93 @@ test('verdict: workers that wait for their scheduler, or for each other', () => 
 });
 
 test('verdict: where the objective goes', () => {
-  const going = (loss: (pass: number) => number) => said(linesOf({ ...even, loss }));
+  const describeProgress = (loss: (pass: number) => number) =>
+    describeRun(createLogLines({ ...even, loss }));
   assert.match(
-    going((pass) => 0.98 ** pass),
+    describeProgress((pass) => 0.98 ** pass),
     /^Converging: loss 0\.6676, falls 2\.0 % a pass\./,
   );
   assert.match(
-    going((pass) => 0.5 + 0.01 * pass),
+    describeProgress((pass) => 0.5 + 0.01 * pass),
     /^Getting worse: loss 0\.7000, rises 1\.\d % a/,
   );
   assert.match(
-    going((pass) => 0.5 + 1e-6 * (pass % 2)),
+    describeProgress((pass) => 0.5 + 1e-6 * (pass % 2)),
     /^Levelled off: loss 0\.5000 hardly/,
   );
-  const dip = going((pass) => 0.3 + 0.01 * Math.abs(pass - 12));
+  const dip = describeProgress((pass) => 0.3 + 0.01 * Math.abs(pass - 12));
   assert.match(dip, /^Getting worse: loss 0\.3800, rises .* a pass, after 0\.3000 at its best\./);
   const lost = /^Not a finite number: loss NaN, after 0\.5000 at its best\./;
   assert.match(
-    going((pass) => (pass < 5 ? 0.5 : NaN)),
+    describeProgress((pass) => (pass < 5 ? 0.5 : NaN)),
     lost,
   );
-  const asLogged = linesOf({ ...even, loss: (pass) => (pass < 5 ? 0.5 : Infinity) });
-  assert.match(said(JSON.parse(JSON.stringify(asLogged)) as LogLine[]), lost);
+  const asLogged = createLogLines({ ...even, loss: (pass) => (pass < 5 ? 0.5 : Infinity) });
+  assert.match(describeRun(JSON.parse(JSON.stringify(asLogged)) as LogLine[]), lost);
 });
 
 test('verdict: how a run ended', () => {
-  const lines = linesOf(even);
+  const lines = createLogLines(even);
   const fault = { code: 'ERR_NOT_FINITE', message: 'weights[3] is NaN\nlower the rate' } as const;
   assert.match(
-    said([...lines, endOf(lines, { exitCode: 5, fault })]),
+    describeRun([...lines, createEndLine(lines, { exitCode: 5, fault })]),
     /^Failed: weights\[3\] is NaN lower the rate$/,
   );
   const stop = { code: 'ERR_ABORTED', message: 'stopped by SIGINT at clock 7' } as const;
-  assert.match(said([...lines, endOf(lines, { exitCode: 130, fault: stop })]), /^Stopped: /);
   assert.match(
-    said(lines, 'lost'),
+    describeRun([...lines, createEndLine(lines, { exitCode: 130, fault: stop })]),
+    /^Stopped: /,
+  );
+  assert.match(
+    describeRun(lines, 'lost'),
     /^Connection lost after 10\.0 s: .* Last reported: loss 0\.3200\./,
   );
-  assert.match(said(lines, 'unfinished'), /^No end after 10\.0 s: the run was killed, or still/);
-  assert.is(said([beginOf(even)]), 'Starting; then it reads a9a.gz. ');
+  assert.match(
+    describeRun(lines, 'unfinished'),
+    /^No end after 10\.0 s: the run was killed, or still/,
+  );
+  assert.is(describeRun([createBeginLine(even)]), 'Starting; then it reads a9a.gz. ');
   const load: LogLine = { at: 1, rank: 0, kind: 'load', bytesDone: 5e5, bytesTotal: 2e6 };
-  assert.is(said([beginOf(even), load]), 'Reading a9a.gz: 500.0 kB of 2.0 MB. ');
+  assert.is(describeRun([createBeginLine(even), load]), 'Reading a9a.gz: 500.0 kB of 2.0 MB. ');
   const begun = lines.filter(({ kind }) => kind !== 'progress');
-  assert.match(said(begun), /^Training has begun; no pass is over yet\. /);
+  assert.match(describeRun(begun), /^Training has begun; no pass is over yet\. /);
 });
 
 test('verdict: the result first, best on rows that the model has not seen', () => {
-  const lines = linesOf(even);
-  const told = (more: Partial<TrainDone>) =>
-    said([...lines, endOf(lines, { done: { ...doneOf(even), ...more } })]);
+  const lines = createLogLines(even);
+  const describeResult = (more: Partial<TrainDone>) =>
+    describeRun([...lines, createEndLine(lines, { done: { ...createTrainDone(even), ...more } })]);
   const truth = Int32Array.from({ length: 100 }, (_, row) => (row < 30 ? 1 : 0));
   const best = truth.map((label, row) => (row % 10 === 0 ? 1 - label : label));
-  const report = judgeClasses({ classes: ['no', 'yes'], truth, best })!;
+  const report = evaluateAllClasses({ classes: ['no', 'yes'], truth, best })!;
   const unseen = { from: 'held back', metrics: { accuracy: 0.9 }, report } as const;
   const metrics = { trainAccuracy: 0.99 };
   assert.match(
-    told({ metrics, unseen }),
+    describeResult({ metrics, unseen }),
     /^Right for 90\.0 % \(± 7\.4 %\) of 100 rows held back; always saying "no": 70\.0 %\. Finished: objective/,
   );
-  assert.match(told({ metrics }), /^Right for 99\.0 % of the rows that it learnt from\. Finished/);
+  assert.match(
+    describeResult({ metrics }),
+    /^Right for 99\.0 % of the rows that it learnt from\. Finished/,
+  );
   const trees = { nodes: 70, outOfBagAccuracy: 0.737, outOfBagLogLoss: 0.5 };
-  assert.match(told({ metrics: trees }), /^Right for 73\.7 % of its rows, each by trees that have/);
-  assert.match(told({ metrics: { nonzeros: 3, trainRmse: 2.5 } }), /^Train RMSE 2\.500\. Finished/);
-  assert.match(told({}), /^Finished: objective/);
-  assert.match(told({ metrics: { loss: 0.32 } }), /^Finished: objective/, 'said once');
+  assert.match(
+    describeResult({ metrics: trees }),
+    /^Right for 73\.7 % of its rows, each by trees that have/,
+  );
+  assert.match(
+    describeResult({ metrics: { nonzeros: 3, trainRmse: 2.5 } }),
+    /^Train RMSE 2\.500\. Finished/,
+  );
+  assert.match(describeResult({}), /^Finished: objective/);
+  assert.match(describeResult({ metrics: { loss: 0.32 } }), /^Finished: objective/, 'said once');
 });
 
 test('verdict: waiting is no matter in a run of less than ten seconds', () => {
   const ended = (clocks: number) => {
     const plan = { ...even, clockMs: [50, 100], clocks };
-    const lines = linesOf(plan);
-    return said([...lines, endOf(lines, { done: doneOf(plan) })]);
+    const lines = createLogLines(plan);
+    return describeRun([...lines, createEndLine(lines, { done: createTrainDone(plan) })]);
   };
   assert.match(ended(200), /Host 1 held host 0 back/);
   assert.not.match(ended(50), /held|wait|back/);
@@ -180,9 +228,9 @@ test('verdict: waiting is no matter in a run of less than ten seconds', () => {
 
 test('noisy losses have a line through them, others are read as they are', () => {
   const points = Array.from({ length: 120 }, (_, i) => [i, 1 / (i + 5)] as const);
-  assert.is(smoothed(points), undefined);
+  assert.is(smoothCurve(points), undefined);
   const noisy = points.map(([x, y]) => [x, y + (x % 2 ? 0.05 : -0.05)] as const);
-  const line = smoothed(noisy)!;
+  const line = smoothCurve(noisy)!;
   assert.is(line.length, 120);
   // A mean of 2n + 1 values that go up and down by d is off by d / (2n + 1): n is 5 here, less at the ends.
   const off = line.slice(5, -5).map(([, y], i) => Math.abs(y - points[i + 5]![1]));
@@ -196,53 +244,53 @@ test('comparison: the run that is first at what all reach, and the settings that
     staleness: number,
     more: Partial<BeginLine> = {},
   ) => {
-    const [begin, ...rest] = linesOf({ clockMs: [clockMs], staleness, clocks: 200 });
+    const [begin, ...rest] = createLogLines({ clockMs: [clockMs], staleness, clocks: 200 });
     return { name, run: Run.of([{ ...begin, ...more } as LogLine, ...rest]) };
   };
   const runs = [named('slow', 80, 0), named('quick', 40, 1), named('middle', 50, 1)];
   const best =
     'quick reaches loss 0.3200 first, 7.6 s after its first clock; middle, the next one, takes 25 % longer.';
-  assert.is(plain(textOf(comparisonOf(runs))), best);
-  assert.equal(differencesOf(runs), [{ name: 'staleness', values: ['0', '1', '1'] }]);
+  assert.is(plain(toPlainText(describeComparison(runs))), best);
+  assert.equal(findDifferences(runs), [{ name: 'staleness', values: ['0', '1', '1'] }]);
   const other = [named('a', 50, 1), named('b', 50, 1, { model: 'lda' })];
-  assert.is(textOf(comparisonOf(other)), 'These runs have different models.');
+  assert.is(toPlainText(describeComparison(other)), 'These runs have different models.');
   // Reading took longer, training as long.
   const late = named('late', 50, 1);
-  const steps = linesOf({ clockMs: [50], staleness: 1, clocks: 200 });
+  const steps = createLogLines({ clockMs: [50], staleness: 1, clocks: 200 });
   const read = { name: 'read', run: Run.of(steps.map((line) => ({ ...line, at: line.at + 9 }))) };
   assert.match(
-    textOf(comparisonOf([late, read])),
+    toPlainText(describeComparison([late, read])),
     /^late and read reach .* at about the same time/,
   );
 });
 
 test('comparison: with another lambda models compare by their scores, not by objectives', () => {
   const named = (name: string, lambda: number | undefined, accuracy: number) => {
-    const lines = linesOf(even);
-    const done = { ...doneOf(even), metrics: { trainAccuracy: accuracy } };
-    const begin = { ...beginOf(even), options: lambda === undefined ? {} : { lambda } };
-    return { name, run: Run.of([begin, ...lines.slice(1), endOf(lines, { done })]) };
+    const lines = createLogLines(even);
+    const done = { ...createTrainDone(even), metrics: { trainAccuracy: accuracy } };
+    const begin = { ...createBeginLine(even), options: lambda === undefined ? {} : { lambda } };
+    return { name, run: Run.of([begin, ...lines.slice(1), createEndLine(lines, { done })]) };
   };
   assert.is(
-    plain(textOf(comparisonOf([named('a', 0.1, 0.8), named('b', 0.01, 0.9)]))),
+    plain(toPlainText(describeComparison([named('a', 0.1, 0.8), named('b', 0.01, 0.9)]))),
     'b is better: train accuracy 90.0 %, a 80.0 %.',
   );
   const given = [named('a', 0.1, 0.8), named('b', undefined, 0.9)];
-  assert.equal(differencesOf(given), [{ name: 'lambda', values: ['0.1', 'default'] }]);
-  assert.match(textOf(comparisonOf(given)), /^b is better/);
+  assert.equal(findDifferences(given), [{ name: 'lambda', values: ['0.1', 'default'] }]);
+  assert.match(toPlainText(describeComparison(given)), /^b is better/);
 });
 
-test('metrics: what tells most comes first, counters are none, a rare one waits', () => {
+test('metrics: the most informative comes first, counters are none, a rare one waits', () => {
   const steps = Array.from({ length: 9 }, (_, i) => ({
     at: i,
     clock: i,
     values: { pass: i, drift: 1, custom: 2, ...(i === 8 && { logLikelihood: -9 }) },
   }));
-  assert.equal(metricsOf(steps), ['drift', 'custom', 'logLikelihood']);
+  assert.equal(listMetrics(steps), ['drift', 'custom', 'logLikelihood']);
 });
 
 test('a run of any length stays small, with its first and its latest point', () => {
-  const series = new Thinned<number>(100);
+  const series = new DownsampledSeries<number>(100);
   for (let i = 0; i < 12_345; i++) series.add(i);
   const { items } = series;
   assert.ok(items.length >= 49 && items.length <= 101, `${items.length} items`);
@@ -253,18 +301,23 @@ test('a run of any length stays small, with its first and its latest point', () 
 });
 
 test('numbers are short', () => {
-  assert.equal([0.31, 1191688.87, 2e-7, -9.69897, 0].map(short), [
+  assert.equal([0.31, 1191688.87, 2e-7, -9.69897, 0].map(formatNumber), [
     '0.3100',
     '1,192,000',
     '2.0e−7',
     '−9.699',
     '0',
   ]);
-  assert.equal([999.7, 0.99996].map(short), ['1,000', '1.000']);
-  assert.equal([0.38, 0.024, 0.0003, 0].map(share).map(plain), ['38 %', '2.4 %', '0.03 %', '0 %']);
+  assert.equal([999.7, 0.99996].map(formatNumber), ['1,000', '1.000']);
+  assert.equal([0.38, 0.024, 0.0003, 0].map(formatPercent).map(plain), [
+    '38 %',
+    '2.4 %',
+    '0.03 %',
+    '0 %',
+  ]);
   const seconds = [0.34, 0.9996, 12.34, 59.97, 250, 11_100];
   const texts = ['340 ms', '1.0 s', '12.3 s', '1 min 0 s', '4 min 10 s', '3 h 5 min'];
-  assert.equal(seconds.map(duration).map(plain), texts);
+  assert.equal(seconds.map(formatTimeSpan).map(plain), texts);
 });
 
 test.run();

@@ -6,9 +6,15 @@ import type { LogLine } from '../../../src/tools/dashboard/log-line.ts';
 import { computeLags } from '../../../src/tools/dashboard/reading/lag.ts';
 import { resultSentence } from '../../../src/tools/dashboard/reading/result.ts';
 import { Run } from '../../../src/tools/dashboard/reading/run.ts';
-import { textOf } from '../../../src/tools/dashboard/reading/verdict.ts';
-import { judgeClasses } from '../../helpers/judge-classes.ts';
-import { beginOf, doneOf, endOf, linesOf, type Plan } from '../../helpers/watched.ts';
+import { toPlainText } from '../../../src/tools/dashboard/reading/verdict.ts';
+import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
+import {
+  createBeginLine,
+  createTrainDone,
+  createEndLine,
+  createLogLines,
+  type Plan,
+} from '../../helpers/watched.ts';
 
 const plan: Plan = { clockMs: [50, 80], staleness: 1000, clocks: 40 };
 
@@ -19,13 +25,16 @@ test('run page: the size is that of the training set, whatever is said before an
     'test.csv: 500 rows × 4 columns',
     'the best: boosting',
   ].map((text): LogLine => ({ at: 0, rank: 0, kind: 'facts', text }));
-  assert.is(Run.of([beginOf(plan), ...notes]).trainingSize, '2,000 rows × 4 columns');
+  assert.is(Run.of([createBeginLine(plan), ...notes]).trainingSize, '2,000 rows × 4 columns');
 });
 
 function writeHeadline(done: Partial<TrainDone>): string {
-  const lines = [beginOf(plan)];
-  const run = Run.of([...lines, endOf(lines, { done: { ...doneOf(plan), ...done } })]);
-  return textOf(resultSentence(run) ?? []).replaceAll('\u00a0', ' ');
+  const lines = [createBeginLine(plan)];
+  const run = Run.of([
+    ...lines,
+    createEndLine(lines, { done: { ...createTrainDone(plan), ...done } }),
+  ]);
+  return toPlainText(resultSentence(run) ?? []).replaceAll('\u00a0', ' ');
 }
 
 test('run page: the headline has the test score, else a held-out one, else that of the training', () => {
@@ -38,7 +47,7 @@ test('run page: the headline has the test score, else a held-out one, else that 
   ].map((metrics) => writeHeadline({ metrics }));
   for (const headline of headlines) assert.match(headline, /0\.75|75\.0 %/);
   const [truth, best] = [Int32Array.of(0, 0, 1, 1), Int32Array.of(0, 0, 1, 0)];
-  const report = judgeClasses({ classes: ['a', 'b'], truth, best })!;
+  const report = evaluateAllClasses({ classes: ['a', 'b'], truth, best })!;
   const targets = [{ name: 'plan', metrics: {}, report }];
   const unseen = { from: 'files', metrics: {}, targets } as const;
   assert.match(writeHeadline({ metrics: { trainAccuracy: 1 }, unseen }), /^plan: .* 75\.0 %/);
@@ -47,11 +56,11 @@ test('run page: the headline has the test score, else a held-out one, else that 
 test('run page: a slow host lags, and a host or a worker that the schedule gives no work does not', () => {
   const largestLags = (lines: readonly LogLine[]) =>
     computeLags(Run.of(lines).hosts).map(({ points }) => Math.max(...points.map(([, lag]) => lag)));
-  const [fast, slow] = largestLags(linesOf(plan));
+  const [fast, slow] = largestLags(createLogLines(plan));
   assert.ok(fast === 0 && slow! > 10, `${fast}, ${slow}`);
   const resting = { clock: 0, doing: 'wait', waitedMs: 0 } as const;
   const schedule = (hasWork: boolean) =>
-    linesOf({ ...plan, clockMs: [50, 50] }).map((line): LogLine => {
+    createLogLines({ ...plan, clockMs: [50, 50] }).map((line): LogLine => {
       if (line.kind !== 'status') return line;
       if (line.rank === 0) return { ...line, scheduler: resting };
       return { ...line, workers: [...(hasWork ? line.workers : []), resting] };

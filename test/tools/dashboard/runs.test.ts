@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import type { TrainJob } from '../../../src/jobs/job.ts';
 import { train } from '../../../src/index.ts';
 import { built, isGone, perpetuum, start, withFolder } from '../../helpers/command.ts';
-import { childrenOf } from '../../../src/tools/report/killer.ts';
+import { listChildProcesses } from '../../../src/tools/report/run-command.ts';
 import { longTest } from '../../helpers/long.ts';
 
 const digits = 'examples/data/digits.csv.gz';
@@ -14,7 +14,7 @@ const mlr = ['train', 'mlr', digits, '--solver', 'sgd', '--passes', '3', '--thre
 
 type Diff = Readonly<Record<'asked' | 'found', readonly { name: string; values: string[] }[]>>;
 
-async function diffOf(
+async function runDiff(
   a: string,
   b: string,
 ): Promise<(name: string) => readonly string[] | undefined> {
@@ -39,13 +39,13 @@ longTest('rerun: the same model, or why not; diff: what was asked for, and what 
     const { job } = JSON.parse(readFileSync(join(b, 'run.json'), 'utf8')) as { job: TrainJob };
     assert.equal([job.out, job.outElse], [undefined, undefined], 'places of the first run');
     assert.match(again.err, /the same model as in .*a: [0-9a-f]{12}\n$/);
-    const same = await diffOf(a, b);
+    const same = await runDiff(a, b);
     assert.equal(same('model')?.[0], same('model')?.[1]);
     assert.is(same('data'), undefined);
 
     const other = join(folder, 'c');
     await perpetuum([...line, '--consistency', 'bsp', '--lambda', '0.5', '--log', other]);
-    const differs = await diffOf(a, other);
+    const differs = await runDiff(a, other);
     assert.equal(differs('lambda'), ['0.0001', '0.5']);
     assert.is(differs('seed'), undefined);
     assert.ok(['time to loss', 'end'].every((name) => differs(name) !== null));
@@ -75,13 +75,13 @@ test('a killed run says so, and when', () =>
     while (!hasTrained()) await new Promise((resolve) => setTimeout(resolve, 50));
     const running = await perpetuum([...slow, '--passes', '1', '--log', whole]);
     assert.is(running.code, 0, running.err);
-    const meanwhile = await diffOf(log, whole);
+    const meanwhile = await runDiff(log, whole);
     assert.match(meanwhile('end')?.[0] ?? '', /^still runs, for \d+\.\d\u00a0s so far$/);
-    const hosts = childrenOf(child.pid!);
+    const hosts = listChildProcesses(child.pid!);
     child.kill('SIGKILL');
     await ended;
     for (const pid of hosts) assert.ok(await isGone(pid));
-    const after = await diffOf(log, whole);
+    const after = await runDiff(log, whole);
     assert.match(after('end')?.[0] ?? '', /^was killed after \d+\.\d\u00a0s$/);
   }));
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { HostStatus } from '../../../src/engine/program/events.ts';
-import { awaitedBy, type ThreadState } from '../../../src/engine/runtime/waiting.ts';
+import { findWaitTarget, type ThreadState } from '../../../src/engine/runtime/waiting.ts';
 import type { EndLine, LogLine } from '../../../src/tools/dashboard/log-line.ts';
 import { built, perpetuum, withFolder } from '../../helpers/command.ts';
 
@@ -29,7 +29,7 @@ const digits = 'examples/data/digits.csv.gz';
 const straggler = built('straggling-program.js');
 /** 180 clocks of 20 ms give some 14 reports. On a busy machine many of them find worker 0 not yet waiting. */
 const manyReports = ['--passes', '12'];
-const lastOf = ({ statuses }: Watched, rank: number) =>
+const findLastStatus = ({ statuses }: Watched, rank: number) =>
   statuses.findLast((status) => status.rank === rank)!;
 const sum = (values: readonly number[] = []) => values.reduce((all, value) => all + value, 0);
 
@@ -49,7 +49,7 @@ function agree(first: HostStatus, second: HostStatus): void {
 
 test('status: two hosts agree with each other and with the result; the slow one is named', async () => {
   const run = await watch(2, [straggler, digits, '--threads', '1', ...manyReports]);
-  const [first, second] = [lastOf(run, 0), lastOf(run, 1)];
+  const [first, second] = [findLastStatus(run, 0), findLastStatus(run, 1)];
   const { done } = run.end;
   assert.equal(first.staleness, done?.stalenessHistogram);
   assert.equal(first.hostClocks, [done?.clocks, done?.clocks]);
@@ -76,7 +76,7 @@ test('status: threads of one host wait for the slow one, and clocks never go bac
   const waits = run.statuses.flatMap(({ workers }) => workers[0]?.waitsFor ?? []);
   assert.ok(waits.length >= 3, `${waits.length} times`);
   for (const whom of waits) assert.equal(whom, { worker: 1 });
-  assert.equal(lastOf(run, 0).staleness, run.end.done?.stalenessHistogram);
+  assert.equal(findLastStatus(run, 0).staleness, run.end.done?.stalenessHistogram);
   const clocks = run.statuses.map(({ workers }) => workers[1]!.clock);
   assert.equal(
     clocks,
@@ -86,7 +86,7 @@ test('status: threads of one host wait for the slow one, and clocks never go bac
 
 test('status: a scheduled program on two hosts has a scheduler, on rank 0 alone', async () => {
   const run = await watch(2, ['logistic', 'examples/data/a9a.gz', '--tolerance', '1e-9']);
-  const [first, second] = [lastOf(run, 0), lastOf(run, 1)];
+  const [first, second] = [findLastStatus(run, 0), findLastStatus(run, 1)];
   assert.ok(run.statuses.some(({ scheduler }) => scheduler !== undefined));
   assert.ok(run.statuses.every(({ rank, scheduler }) => rank === 0 || scheduler === undefined));
   assert.is(first.stalenessBound, null);
@@ -99,48 +99,53 @@ const at = (clock: number, doing: ThreadState['doing'], pushed = clock): ThreadS
   pushed,
   doing,
 });
-const alone = { scheduler: undefined, scheduled: false, host: undefined };
-const scheduled = { ...alone, scheduled: true };
+const singleHost = { scheduler: undefined, scheduled: false, host: undefined };
+const scheduled = { ...singleHost, scheduled: true };
 const far = { rank: 2, clock: 4 };
 
 /** Causes of waiting: threads, the waiting one, and the expected answer. */
-const cases: readonly (readonly [string, Parameters<typeof awaitedBy>, object | undefined])[] = [
+const cases: readonly (readonly [string, Parameters<typeof findWaitTarget>, object | undefined])[] =
   [
-    'the slowest',
-    [{ ...alone, workers: [at(5, 'wait'), at(4, 'push'), at(3, 'push')] }, 0],
-    { worker: 2 },
-  ],
-  [
-    'who has not pushed',
-    [{ ...alone, workers: [at(5, 'wait', 6), at(5, 'push')] }, 0],
-    { worker: 1 },
-  ],
-  ['a host', [{ ...alone, workers: [at(5, 'wait'), at(5, 'wait')], host: far }, 0], { rank: 2 }],
-  [
-    'a worker behind it',
-    [{ ...alone, workers: [at(5, 'wait'), at(3, 'push')], host: far }, 0],
-    { worker: 1 },
-  ],
-  ['nobody', [{ ...alone, workers: [at(5, 'wait'), at(5, 'wait')] }, 0], undefined],
-  [
-    'the scheduler',
-    [{ ...scheduled, workers: [at(5, 'wait'), at(5, 'wait')], scheduler: at(5, 'schedule') }, 0],
-    { scheduler: true },
-  ],
-  [
-    'a report',
-    [{ ...scheduled, workers: [at(5, 'wait'), at(5, 'push')], scheduler: at(5, 'wait') }, 2],
-    { worker: 1 },
-  ],
-  [
-    'the schedule',
-    [{ ...scheduled, workers: [at(5, 'wait')], host: { rank: 0, clock: 5 } }, 0],
-    { rank: 0 },
-  ],
-];
+    [
+      'the slowest',
+      [{ ...singleHost, workers: [at(5, 'wait'), at(4, 'push'), at(3, 'push')] }, 0],
+      { worker: 2 },
+    ],
+    [
+      'who has not pushed',
+      [{ ...singleHost, workers: [at(5, 'wait', 6), at(5, 'push')] }, 0],
+      { worker: 1 },
+    ],
+    [
+      'a host',
+      [{ ...singleHost, workers: [at(5, 'wait'), at(5, 'wait')], host: far }, 0],
+      { rank: 2 },
+    ],
+    [
+      'a worker behind it',
+      [{ ...singleHost, workers: [at(5, 'wait'), at(3, 'push')], host: far }, 0],
+      { worker: 1 },
+    ],
+    ['nobody', [{ ...singleHost, workers: [at(5, 'wait'), at(5, 'wait')] }, 0], undefined],
+    [
+      'the scheduler',
+      [{ ...scheduled, workers: [at(5, 'wait'), at(5, 'wait')], scheduler: at(5, 'schedule') }, 0],
+      { scheduler: true },
+    ],
+    [
+      'a report',
+      [{ ...scheduled, workers: [at(5, 'wait'), at(5, 'push')], scheduler: at(5, 'wait') }, 2],
+      { worker: 1 },
+    ],
+    [
+      'the schedule',
+      [{ ...scheduled, workers: [at(5, 'wait')], host: { rank: 0, clock: 5 } }, 0],
+      { rank: 0 },
+    ],
+  ];
 for (const [name, asked, expected] of cases) {
   test(`who waits for ${name}`, () => {
-    assert.equal(awaitedBy(...asked), expected);
+    assert.equal(findWaitTarget(...asked), expected);
   });
 }
 

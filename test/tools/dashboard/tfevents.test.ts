@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { crc32c, EventRecords } from '../../../src/tools/dashboard/tfevents.ts';
 import type { LogLine } from '../../../src/tools/dashboard/log-line.ts';
-import { linesOf } from '../../helpers/watched.ts';
+import { createLogLines } from '../../helpers/watched.ts';
 
 test('crc32c: the vectors of RFC 3720, B.4', () => {
   const bytes = (make: (i: number) => number) => Uint8Array.from({ length: 32 }, (_, i) => make(i));
@@ -23,19 +23,19 @@ const written =
 
 test('tfevents: the first record and a number', () => {
   const records = new EventRecords();
-  const [begin] = linesOf({ clockMs: [1], staleness: 0, clocks: 10 });
+  const [begin] = createLogLines({ clockMs: [1], staleness: 0, clocks: 10 });
   const values = { loss: 0.25, pass: 300, passes: 300 };
   const bytes = [
-    ...records.of(begin!),
-    ...records.of({ at: 2.5, rank: 0, kind: 'progress', clock: 7, values }),
-    ...records.of({ at: 2.5, rank: 1, kind: 'progress', clock: 7, values }),
+    ...records.encode(begin!),
+    ...records.encode({ at: 2.5, rank: 0, kind: 'progress', clock: 7, values }),
+    ...records.encode({ at: 2.5, rank: 1, kind: 'progress', clock: 7, values }),
   ];
   assert.is(Buffer.concat(bytes).toString('hex'), written);
 });
 
 /** Steps and tags of records: their varints and texts, read by the rules of protobuf. */
-function eventsOf(records: readonly Buffer[]) {
-  const fieldsOf = (
+function parseEvents(records: readonly Buffer[]) {
+  const parseFields = (
     bytes: Buffer,
   ): readonly (readonly [field: number, value: number | Buffer])[] => {
     let at = 0;
@@ -58,14 +58,14 @@ function eventsOf(records: readonly Buffer[]) {
     }
     return found;
   };
-  const partsOf = (bytes: Buffer, field: number) =>
-    fieldsOf(bytes).flatMap(([own, value]) => (own === field ? [value as Buffer] : []));
+  const findFields = (bytes: Buffer, field: number) =>
+    parseFields(bytes).flatMap(([own, value]) => (own === field ? [value as Buffer] : []));
   return records.map((record) => {
     const event = record.subarray(12, -4);
-    const [step] = fieldsOf(event).flatMap(([field, value]) => (field === 2 ? [value] : []));
-    const values = partsOf(event, 5).flatMap((summary) => partsOf(summary, 1));
+    const [step] = parseFields(event).flatMap(([field, value]) => (field === 2 ? [value] : []));
+    const values = findFields(event, 5).flatMap((summary) => findFields(summary, 1));
     const scalars = values.map((value) => {
-      const [tag, number] = [partsOf(value, 1)[0]!, partsOf(value, 2)[0]!];
+      const [tag, number] = [findFields(value, 1)[0]!, findFields(value, 2)[0]!];
       return [tag.toString(), number.readFloatLE()] as const;
     });
     return { step, scalars: Object.fromEntries(scalars) };
@@ -74,10 +74,10 @@ function eventsOf(records: readonly Buffer[]) {
 
 test('tfevents: whatever a program reports, steps are counts and its numbers are kept', () => {
   const records = new EventRecords();
-  records.of(linesOf({ clockMs: [1], staleness: 0, clocks: 10 })[0]!);
+  records.encode(createLogLines({ clockMs: [1], staleness: 0, clocks: 10 })[0]!);
   const written = (values: Record<string, unknown>) => {
     const line = { at: 1, rank: 0, kind: 'progress', clock: 7, values } as LogLine;
-    return eventsOf(records.of(line))[0];
+    return parseEvents(records.encode(line))[0];
   };
   assert.equal(written({ value: -0.25, rows: 3 }), { step: 7, scalars: { value: -0.25, rows: 3 } });
   assert.equal(written({ pass: 0.5, passes: 2 }), { step: 7, scalars: { pass: 0.5, passes: 2 } });
@@ -87,8 +87,8 @@ test('tfevents: whatever a program reports, steps are counts and its numbers are
     step: 7,
     scalars: { best: Infinity, loss: NaN },
   });
-  const [status] = linesOf({ clockMs: [300], staleness: 0, clocks: 2 }).slice(1);
-  assert.equal(records.of({ ...status, workers: [] } as LogLine), [], 'no worker has begun');
+  const [status] = createLogLines({ clockMs: [300], staleness: 0, clocks: 2 }).slice(1);
+  assert.equal(records.encode({ ...status, workers: [] } as LogLine), [], 'no worker has begun');
 });
 
 test.run();

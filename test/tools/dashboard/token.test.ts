@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { SystemError } from '../../../src/base/errors.ts';
-import { openDashboard } from '../../../src/tools/dashboard/serve/dashboard.ts';
-import { tokenIn } from '../../../src/tools/dashboard/serve/token.ts';
+import { startDashboard } from '../../../src/tools/dashboard/serve/dashboard.ts';
+import { loadToken } from '../../../src/tools/dashboard/serve/token.ts';
 import { withFolder } from '../../helpers/command.ts';
 
 const isRefused = (why: RegExp) => (error: SystemError) =>
@@ -16,7 +16,7 @@ test('token file: one run after the other has the same address', () =>
     const tokenFile = join(folder, 'token');
     const paths: string[] = [];
     for (let run = 0; run < 2; run++) {
-      const dashboard = await openDashboard({ port: 0, name: 'mlr', tokenFile });
+      const dashboard = await startDashboard({ port: 0, name: 'mlr', tokenFile });
       paths.push(new URL(dashboard.address).pathname);
       await dashboard.end?.();
     }
@@ -28,19 +28,19 @@ test('token file: one run after the other has the same address', () =>
 test('token file: refused when others can read it, or when it has no token', () =>
   withFolder((folder) => {
     const path = join(folder, 'token');
-    const token = tokenIn(path);
+    const token = loadToken(path);
     if (process.platform !== 'win32') {
       chmodSync(path, 0o644);
-      assert.throws(() => tokenIn(path), isRefused(/read by others\nchmod 600/));
+      assert.throws(() => loadToken(path), isRefused(/read by others\nchmod 600/));
       chmodSync(path, 0o600);
     }
-    assert.is(tokenIn(path), token);
+    assert.is(loadToken(path), token);
     for (const text of ['', 'short', 'a/b/c/d/e/f/g/h/i/j/k', 'x'.repeat(2000)]) {
       writeFileSync(path, text);
-      assert.throws(() => tokenIn(path), isRefused(/16 to 128 letters/));
+      assert.throws(() => loadToken(path), isRefused(/16 to 128 letters/));
     }
-    assert.throws(() => tokenIn(folder), isRefused(/--token-file/));
-    assert.throws(() => tokenIn(join(folder, 'none', 'token')), isRefused(/cannot be written/));
+    assert.throws(() => loadToken(folder), isRefused(/--token-file/));
+    assert.throws(() => loadToken(join(folder, 'none', 'token')), isRefused(/cannot be written/));
   }));
 
 test.run();

@@ -6,12 +6,12 @@ import * as assert from 'uvu/assert';
 import { readLog } from '../../../src/tools/dashboard/read-log.ts';
 import type { LogLine, PageData } from '../../../src/tools/dashboard/log-line.ts';
 import { perpetuum, start, withFolder } from '../../helpers/command.ts';
-import { endOf, linesOf } from '../../helpers/watched.ts';
+import { createEndLine, createLogLines } from '../../helpers/watched.ts';
 
-const lines = linesOf({ clockMs: [50, 80], staleness: 1, clocks: 50 });
-const whole = [...lines, endOf(lines)];
+const lines = createLogLines({ clockMs: [50, 80], staleness: 1, clocks: 50 });
+const completeLog = [...lines, createEndLine(lines)];
 
-const textOf = (some: readonly object[]) =>
+const formatJsonLines = (some: readonly object[]) =>
   some.map((line) => `${JSON.stringify(line)}\n`).join('');
 
 function write(folder: string, text: string, name = 'events.jsonl'): string {
@@ -20,30 +20,32 @@ function write(folder: string, text: string, name = 'events.jsonl'): string {
   return folder;
 }
 
-function dataOf(page: string): PageData {
+function readPageData(page: string): PageData {
   const json = /<script type="application\/json" id="data">(.*?)<\/script>/s.exec(page)?.[1] ?? '';
   return JSON.parse(json) as PageData;
 }
 
 test('view --out: several runs in one page, by the names that tell them apart', () =>
   withFolder(async (folder) => {
-    const runs = ['a/run', 'b/run'].map((name) => write(join(folder, name), textOf(whole)));
+    const runs = ['a/run', 'b/run'].map((name) =>
+      write(join(folder, name), formatJsonLines(completeLog)),
+    );
     const out = join(folder, 'page.html');
     const { code, err } = await perpetuum(['view', ...runs, '--out', out]);
     assert.is(code, 0, err);
-    const data = dataOf(readFileSync(out, 'utf8'));
+    const data = readPageData(readFileSync(out, 'utf8'));
     assert.equal(
       data.runs.map(({ name }) => name),
       ['a/run', 'b/run'],
     );
-    assert.equal(data.runs[1]!.lines, whole);
+    assert.equal(data.runs[1]!.lines, completeLog);
   }));
 
 test('view: the page is served until Ctrl-C', () =>
   withFolder(async (folder) => {
-    const run = write(join(folder, 'a'), textOf(whole));
-    const { child, ended, seen } = start(['view', run]);
-    await seen('\n');
+    const run = write(join(folder, 'a'), formatJsonLines(completeLog));
+    const { child, ended, waitForText } = start(['view', run]);
+    await waitForText('\n');
     child.kill('SIGINT');
     const { code, out } = await ended;
     assert.is(code, 0);
@@ -60,7 +62,7 @@ const refused = async (folder: string) => {
 
 test('a run that was killed while it wrote has all its whole lines', () =>
   withFolder(async (folder) => {
-    write(folder, textOf(lines) + '{"at":9,"kind":"sta');
+    write(folder, formatJsonLines(lines) + '{"at":9,"kind":"sta');
     assert.equal(await readLog(folder), lines);
   }));
 
@@ -77,9 +79,9 @@ test('folders without a run, and damaged or foreign lines, are refused with thei
     assert.match((await refused(join(folder, 'none'))).message, /must have the log of a run/);
     const faults: readonly (readonly [string, number])[] = [
       ['{"name": "thesis"}\n', 1],
-      [textOf(lines.slice(1)), 1],
-      [`${textOf(lines.slice(0, 3))}{"at":1,\n${textOf(lines.slice(3))}`, 4],
-      [textOf([lines[0]!, { at: 1, kind: 'status', rank: 0 }]), 2],
+      [formatJsonLines(lines.slice(1)), 1],
+      [`${formatJsonLines(lines.slice(0, 3))}{"at":1,\n${formatJsonLines(lines.slice(3))}`, 4],
+      [formatJsonLines([lines[0]!, { at: 1, kind: 'status', rank: 0 }]), 2],
       ['null\n', 1],
     ];
     for (const [text, line] of faults) {
@@ -91,13 +93,13 @@ test('folders without a run, and damaged or foreign lines, are refused with thei
 
 test('hosts that each wrote for themselves are one run', () =>
   withFolder(async (folder) => {
-    const own = (rank: number, later: number): readonly LogLine[] => {
+    const createHostLines = (rank: number, later: number): readonly LogLine[] => {
       const startedAt = new Date(1e12 + 1000 * later).toISOString();
       const begin = { ...lines[0]!, hosts: [{ rank, host: `node${rank}` }], startedAt } as LogLine;
-      return [begin, { at: 1, rank, kind: 'warning', text: 'hot' }, endOf(lines)];
+      return [begin, { at: 1, rank, kind: 'warning', text: 'hot' }, createEndLine(lines)];
     };
-    write(folder, textOf(own(0, 0)));
-    write(folder, textOf(own(1, 2)), 'events-1.jsonl');
+    write(folder, formatJsonLines(createHostLines(0, 0)));
+    write(folder, formatJsonLines(createHostLines(1, 2)), 'events-1.jsonl');
     const [begin, ...rest] = await readLog(folder);
     assert.equal(begin?.kind === 'begin' && begin.hosts.map(({ host }) => host), [
       'node0',
@@ -108,7 +110,7 @@ test('hosts that each wrote for themselves are one run', () =>
       [
         [1, 'warning'],
         [3, 'warning'],
-        [endOf(lines).at, 'end'],
+        [createEndLine(lines).at, 'end'],
       ],
     );
   }));

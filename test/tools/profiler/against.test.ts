@@ -5,16 +5,16 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
-  comparedJson,
-  comparedText,
-  slowerText,
-} from '../../../src/tools/profiler/own/against-text.ts';
+  formatComparisonJson,
+  formatComparison,
+  formatRegressions,
+} from '../../../src/tools/profiler/custom/against-text.ts';
 import {
-  changeOf,
+  classifyChange,
   compareFiles,
-  spreadOf,
-  type Compared,
-} from '../../../src/tools/profiler/own/against.ts';
+  medianInterval,
+  type FileComparison,
+} from '../../../src/tools/profiler/custom/against.ts';
 import { packageFolder } from '../../helpers/command.ts';
 
 // A folder with a compiler, which is looked for in the project of the file.
@@ -24,18 +24,19 @@ test.after(() => rmSync(folder, { recursive: true, force: true }));
 const noise = [0, 0.02, -0.03, 0.01, -0.01, 0.4, 0.015, -0.02, 0.005, -0.3, 0.01];
 
 test('change: one outlier on each side does not count', () => {
-  const { median, low, high } = spreadOf(noise);
+  const { median, low, high } = medianInterval(noise);
   assert.equal([median, low, high], [0.005, -0.03, 0.02]);
 });
 
 test('change: noise makes no difference, and no noise hides one', () => {
-  const verdict = (factor: number) => changeOf(noise.map((off) => factor * (1 + off))).verdict;
+  const verdict = (factor: number) =>
+    classifyChange(noise.map((off) => factor * (1 + off))).verdict;
   assert.is(verdict(1), 'no difference');
   assert.is(verdict(1.02), 'no difference');
   assert.is(verdict(1.1), 'slower');
   assert.is(verdict(0.9), 'faster');
   // Certain, but too small to matter.
-  assert.is(changeOf(noise.map(() => 1.004)).verdict, 'no difference');
+  assert.is(classifyChange(noise.map(() => 1.004)).verdict, 'no difference');
 });
 
 const repeat = (times: number) => `
@@ -52,7 +53,7 @@ const step = (factor: number) => `export function step(x: f32): f32 { return x *
 const git = (...args: readonly string[]) =>
   execFileSync('git', ['-C', folder, '-c', 'user.name=a', '-c', 'user.email=a@b', ...args]);
 
-let compared: Compared;
+let compared: FileComparison;
 
 test('against: a commit has its sources, also those that the kernel imports', async () => {
   const file = join(folder, 'sums.kernel.ts');
@@ -63,8 +64,8 @@ test('against: a commit has its sources, also those that the kernel imports', as
   git('commit', '-q', '-m', 'first');
   writeFileSync(file, `${repeat(8)}export function other(n: i32): void {}\n`);
   writeFileSync(join(folder, 'step.ts'), step(0.5));
-  const notes = new Map([['n', '4096']]);
-  compared = await compareFiles({ file, names: [], notes }, 'HEAD', 3);
+  const annotations = new Map([['n', '4096']]);
+  compared = await compareFiles({ file, names: [], annotations }, 'HEAD', 3);
   assert.equal(compared.fresh, ['other']);
   const [change] = compared.kernels;
   const { by, verdict } = change!.sizes[0]!;
@@ -77,21 +78,26 @@ test('against: a commit has its sources, also those that the kernel imports', as
 
 test('against: people get a table, programs an object, and CI a failure', () => {
   assert.match(
-    comparedText(compared, 'HEAD'),
+    formatComparison(compared, 'HEAD'),
     /sums, n 4096, against HEAD: .*slower\nDIFFERENT RES/s,
   );
-  const event = JSON.parse(comparedJson(compared, 'HEAD')) as { sizes: { verdict: string }[] };
+  const event = JSON.parse(formatComparisonJson(compared, 'HEAD')) as {
+    sizes: { verdict: string }[];
+  };
   assert.is(event.sizes[0]!.verdict, 'slower');
-  assert.match(slowerText(compared, 0.05) ?? '', /more than 5 %: sums by \+\d+\.\d % with 16 KiB/);
-  assert.is(slowerText(compared, 20), undefined);
+  assert.match(
+    formatRegressions(compared, 0.05) ?? '',
+    /more than 5 %: sums by \+\d+\.\d % with 16 KiB/,
+  );
+  assert.is(formatRegressions(compared, 20), undefined);
 });
 
-test('against: what is neither a file nor a commit is told', async () => {
-  const asked = { file: join(folder, 'sums.kernel.ts'), names: [], notes: new Map() };
-  const said = async (other: string) => compareFiles(asked, other).then(() => '', String);
-  assert.match(await said('nothing'), /nothing is no file and no commit/);
-  assert.match(await said('--all'), /--all is no file and no commit/);
-  assert.match(await said('gone.kernel.ts'), /gone.kernel.ts is not there/);
+test('against: what is neither a file nor a commit is reported', async () => {
+  const asked = { file: join(folder, 'sums.kernel.ts'), names: [], annotations: new Map() };
+  const captureError = async (other: string) => compareFiles(asked, other).then(() => '', String);
+  assert.match(await captureError('nothing'), /nothing is no file and no commit/);
+  assert.match(await captureError('--all'), /--all is no file and no commit/);
+  assert.match(await captureError('gone.kernel.ts'), /gone.kernel.ts is not there/);
 });
 
 test.run();

@@ -1,14 +1,22 @@
 // Arguments of a user's kernel: what its source says of them, and how large their data is.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { growthOf, numbersOf, sizeFor } from '../../../src/tools/profiler/own/inputs.ts';
-import { amountOf, argumentsOf, declaredIn } from '../../../src/tools/profiler/own/notes.ts';
+import {
+  growthFactor,
+  evaluateScalars,
+  findSize,
+} from '../../../src/tools/profiler/custom/inputs.ts';
+import {
+  evaluateAmount,
+  resolveArguments,
+  parseDeclarations,
+} from '../../../src/tools/profiler/custom/annotations.ts';
 
-const argsOf = (source: string, given?: ReadonlyMap<string, string>) =>
-  argumentsOf(declaredIn(source)[0]!, given).args;
+const inferArgs = (source: string, given?: ReadonlyMap<string, string>) =>
+  resolveArguments(parseDeclarations(source)[0]!, given).args;
 
 test('profile kernel: arguments are what notes say, then what their names mean', () => {
-  const args = argsOf(
+  const args = inferArgs(
     '/** @profile k=3 ids=i32[n*k]<n */ export function f(n: i32, k: i32, ids: usize, w: usize): void {}',
   );
   assert.equal(args, [
@@ -18,28 +26,28 @@ test('profile kernel: arguments are what notes say, then what their names mean',
     { name: 'w', kind: 'array', element: 'f32', length: 'k' },
   ]);
   const sparse = 'export function f(rows: i32, rowStart: usize, index: usize): void {}';
-  assert.equal(argsOf(sparse)[1], {
+  assert.equal(inferArgs(sparse)[1], {
     name: 'rowStart',
     kind: 'array',
     element: 'i32',
     length: 'rows+1',
     step: '32',
   });
-  assert.equal(argsOf(sparse, new Map([['rows', '7']]))[0], {
+  assert.equal(inferArgs(sparse, new Map([['rows', '7']]))[0], {
     name: 'rows',
     kind: 'number',
     value: '7',
   });
-  assert.is(amountOf('2*n+1', new Map([['n', 5]])), 11);
+  assert.is(evaluateAmount('2*n+1', new Map([['n', 5]])), 11);
 });
 
-test('profile kernel: what is not known or not meant is told', () => {
+test('profile kernel: what is not known or not meant is reported', () => {
   const unknown = 'export function f(n: i32, mode: i32, x: usize): void {}';
-  assert.throws(() => argsOf(unknown), /nothing says what mode of f is\nwrite @profile mode=1/);
+  assert.throws(() => inferArgs(unknown), /nothing says what mode of f is\nwrite @profile mode=1/);
   const wrong = '/** @profile x=4 */ export function f(x: usize): void {}';
-  assert.throws(() => argsOf(wrong), /x of f must be an array such as f32\[rows\].*got "4"/);
+  assert.throws(() => inferArgs(wrong), /x of f must be an array such as f32\[rows\].*got "4"/);
   assert.throws(
-    () => amountOf('m', new Map([['n', 5]])),
+    () => evaluateAmount('m', new Map([['n', 5]])),
     /"m" in "m" is no number; arguments are n/,
   );
 });
@@ -50,19 +58,21 @@ test('profile kernel: numbers are written as in any program', () => {
     ['l1', '1e-3'],
     ['l2', '-2.5E+2'],
   ]);
-  const numbers = numbersOf(argsOf(source, notes), 8);
+  const numbers = evaluateScalars(inferArgs(source, notes), 8);
   assert.equal([...numbers.values()], [8, 1e-3, -250]);
 });
 
 test('profile kernel: data has the size that is asked for, also where it is a square', () => {
-  const row = argsOf('export function f(n: i32, x: usize, y: usize): void {}');
-  assert.is(sizeFor(row, 2 ** 14), 2 ** 11);
-  const square = argsOf('/** @profile A=f32[n*n] */ export function f(n: i32, A: usize): void {}');
-  assert.is(sizeFor(square, 2 ** 14), 64);
-  assert.is(sizeFor(square, 2 ** 26), 4096);
+  const row = inferArgs('export function f(n: i32, x: usize, y: usize): void {}');
+  assert.is(findSize(row, 2 ** 14), 2 ** 11);
+  const square = inferArgs(
+    '/** @profile A=f32[n*n] */ export function f(n: i32, A: usize): void {}',
+  );
+  assert.is(findSize(square, 2 ** 14), 64);
+  assert.is(findSize(square, 2 ** 26), 4096);
   // The work is counted on little data.
-  assert.is(growthOf(row, 8, 64), 8);
-  assert.is(growthOf(square, 64, 4096), 4096);
+  assert.is(growthFactor(row, 8, 64), 8);
+  assert.is(growthFactor(square, 64, 4096), 4096);
 });
 
 test.run();

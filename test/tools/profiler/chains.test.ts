@@ -1,9 +1,9 @@
 // Dependencies that a loop carries from round to round, and the latencies of their steps.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { chainsOf } from '../../../src/tools/profiler/own/chains.ts';
+import { findChains } from '../../../src/tools/profiler/custom/chains.ts';
 import { readModule } from '../../../src/engine/wasm/module.ts';
-import { placeCode } from '../../../src/engine/wasm/sites.ts';
+import { mapSites } from '../../../src/engine/wasm/sites.ts';
 import { smallModule, sumFunction } from '../../helpers/module.ts';
 
 /** A loop whose body is `code`: local 0 is an i32, 1 and 2 are f32, 3 is an f64. */
@@ -11,15 +11,15 @@ function chains(...code: number[]) {
   const loop = { name: 'f', takes: 'iffF', gives: '', code: [0x03, 0x40, ...code, 0x0b] };
   const module = readModule(smallModule([loop]));
   const body = module.bodies[0]!;
-  const { steps, sites } = placeCode([body]);
+  const { steps, sites } = mapSites([body]);
   const own = steps.get(body)!.filter(({ site }) => sites[site]!.loop !== undefined);
-  return chainsOf(module, body, own);
+  return findChains(module, body, own);
 }
 
 test('chains: a sum waits for one addition each round', () => {
   const module = readModule(smallModule([sumFunction]));
   const body = module.bodies[0]!;
-  assert.equal(chainsOf(module, body, placeCode([body]).steps.get(body)!), {
+  assert.equal(findChains(module, body, mapSites([body]).steps.get(body)!), {
     carried: 1,
     steps: 1,
   });

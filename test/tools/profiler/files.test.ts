@@ -2,13 +2,13 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { cpuProfileOf } from '../../../src/tools/profiler/files/cpuprofile.ts';
-import { speedscopeOf } from '../../../src/tools/profiler/files/speedscope.ts';
-import { lanesOf, withSources } from '../../../src/tools/profiler/lanes.ts';
-import { merged, overTime, totalsOf } from '../../../src/tools/profiler/page/levels.ts';
+import { toCpuProfile } from '../../../src/tools/profiler/files/cpuprofile.ts';
+import { toSpeedscope } from '../../../src/tools/profiler/files/speedscope.ts';
+import { buildTracks, resolveSources } from '../../../src/tools/profiler/tracks.ts';
+import { mergeStacks, overTime, sumNodeTimes } from '../../../src/tools/profiler/page/levels.ts';
 import type { Frame } from '../../../src/engine/runtime/meter/thread-profile.ts';
 import { requirePackage } from '../../helpers/packages.ts';
-import { threadOf } from '../../helpers/profiles.ts';
+import { createThreadProfile } from '../../helpers/profiles.ts';
 
 const [push, kernel, idle]: readonly Frame[] = [
   ['push', 'file:///program.js', 3, 5],
@@ -16,43 +16,43 @@ const [push, kernel, idle]: readonly Frame[] = [
   ['idle', '', 0, 0],
 ];
 const threads = [
-  threadOf({ rank: 1, role: 'worker', number: 0, beganMs: 10 }, [
+  createThreadProfile({ rank: 1, role: 'worker', number: 0, beganMs: 10 }, [
     [[push!, kernel!], 4000],
     [[idle!], 1000],
   ]),
-  threadOf({ rank: 0, role: 'scheduler', number: 0, beganMs: 0 }, [[[idle!], 9000]]),
-  threadOf({ rank: 0, role: 'worker', number: 0, beganMs: 2 }, [
+  createThreadProfile({ rank: 0, role: 'scheduler', number: 0, beganMs: 0 }, [[[idle!], 9000]]),
+  createThreadProfile({ rank: 0, role: 'worker', number: 0, beganMs: 2 }, [
     [[push!], 500],
     [[push!, kernel!], 1500],
   ]),
 ];
-const lanes = lanesOf(
+const tracks = buildTracks(
   threads.map((thread) =>
-    withSources(thread, ([name, ...rest]) => [name === 'push' ? 'PUSH' : name, ...rest]),
+    resolveSources(thread, ([name, ...rest]) => [name === 'push' ? 'PUSH' : name, ...rest]),
   ),
   2,
 );
 
 test('lanes: workers first, from when they began, and the same stack is the same node', () => {
   assert.equal(
-    lanes.lanes.map(({ name, beganUs }) => [name, beganUs]),
+    tracks.lanes.map(({ name, beganUs }) => [name, beganUs]),
     [
       ['rank 0, worker 0', 2000],
       ['rank 0, scheduler', 0],
       ['rank 1, worker 0', 10_000],
     ],
   );
-  const [first, , last] = lanes.lanes;
+  const [first, , last] = tracks.lanes;
   assert.is(first!.runs[2], last!.runs[0], 'both are in the kernel');
-  assert.is(lanes.frames[lanes.frameOf[lanes.parents[last!.runs[0]!]!]!]![0], 'PUSH');
+  assert.is(tracks.frames[tracks.frameOf[tracks.parents[last!.runs[0]!]!]!]![0], 'PUSH');
 });
 
-test('levels: one graph of all threads has their time, a lane has its own', () => {
-  const totals = totalsOf(lanes, lanes.lanes, () => true);
+test('levels: one graph of all threads has their time, a track has its own', () => {
+  const totals = sumNodeTimes(tracks, tracks.lanes, () => true);
   assert.is(totals[0], 16_000);
-  const levels = merged(lanes, totals);
+  const levels = mergeStacks(tracks, totals);
   const boxes = levels.map(({ from, to, nodes }) =>
-    nodes.map((node, i) => [lanes.frames[lanes.frameOf[node]!]![0], to[i]! - from[i]!]),
+    nodes.map((node, i) => [tracks.frames[tracks.frameOf[node]!]![0], to[i]! - from[i]!]),
   );
   assert.equal(boxes, [
     [['all', 16_000]],
@@ -63,7 +63,7 @@ test('levels: one graph of all threads has their time, a lane has its own', () =
     [['f32_dot', 5500]],
   ]);
   assert.is(levels[2]!.from[0], 10_000, 'on top of its caller');
-  const [bottom, top] = overTime(lanes, lanes.lanes[0]!);
+  const [bottom, top] = overTime(tracks, tracks.lanes[0]!);
   assert.equal(
     [bottom!.from, bottom!.to],
     [[2000], [4000]],
@@ -117,7 +117,7 @@ function breach(value: unknown, rule: Schema, at = '$'): string | undefined {
 const written = (value: object) => JSON.parse(JSON.stringify(value)) as unknown;
 
 test('speedscope: the file keeps to the schema, and has a profile for each thread', () => {
-  const file = written(speedscopeOf(lanes, 'mlr', 'perpetuum'));
+  const file = written(toSpeedscope(tracks, 'mlr', 'perpetuum'));
   assert.is(breach(file, schema), undefined);
   const { profiles, shared } = file as {
     profiles: { name: string; samples: number[][]; weights: number[]; endValue: number }[];
@@ -138,13 +138,15 @@ test('speedscope: the file keeps to the schema, and has a profile for each threa
 });
 
 test('speedscope: the schema of the test finds what is wrong', () => {
-  const file = written(speedscopeOf(lanes, 'mlr', 'perpetuum')) as { profiles: { unit: string }[] };
+  const file = written(toSpeedscope(tracks, 'mlr', 'perpetuum')) as {
+    profiles: { unit: string }[];
+  };
   file.profiles[0]!.unit = 'µs';
   assert.match(breach(file, schema) ?? '', 'unit');
 });
 
 test('cpuprofile: lanes stand end to end, each under its name, and no time is lost', () => {
-  const file = written(cpuProfileOf(lanes)) as {
+  const file = written(toCpuProfile(tracks)) as {
     nodes: { id: number; callFrame: { functionName: string }; children: number[] }[];
     samples: number[];
     timeDeltas: number[];

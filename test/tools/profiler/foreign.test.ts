@@ -4,17 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { declaredBy } from '../../../src/tools/profiler/own/declared.ts';
-import { argumentsOf } from '../../../src/tools/profiler/own/notes.ts';
-import { profileFile } from '../../../src/tools/profiler/own/profile-file.ts';
+import { listDeclarations } from '../../../src/tools/profiler/custom/declarations.ts';
+import { resolveArguments } from '../../../src/tools/profiler/custom/annotations.ts';
+import { profileFile } from '../../../src/tools/profiler/custom/profile-file.ts';
 import { packageFolder } from '../../helpers/command.ts';
 import { kernelInC } from '../../helpers/kernel-in-c.ts';
 import { smallModule } from '../../helpers/module.ts';
 
 const hinge = smallModule([{ name: 'hinge', takes: 'iiiii', gives: '', code: [] }]);
 const map = { version: 3, file: '', sources: [], names: [], mappings: '', sourceRoot: '' };
-const argsOf = (...sourcesContent: string[]) =>
-  argumentsOf(declaredBy({ bytes: hinge, map: { ...map, sourcesContent } })[0]!).args;
+const inferArgs = (...sourcesContent: string[]) =>
+  resolveArguments(listDeclarations({ bytes: hinge, map: { ...map, sourcesContent } })[0]!).args;
 
 const languages = [
   'void hinge(int rows, int columns, const float *x, const double y[], unsigned char* out) {',
@@ -25,7 +25,7 @@ const languages = [
 for (const declaration of languages) {
   test(`profile kernel: arguments of ${declaration.slice(0, 24)}…`, () => {
     const source = `int hinge;\n\n// @profile y=f64[rows]\n${declaration}\n  hinge(1);\n}`;
-    assert.equal(argsOf(source), [
+    assert.equal(inferArgs(source), [
       { name: 'rows', kind: 'size' },
       { name: 'columns', kind: 'number', value: '64' },
       { name: 'x', kind: 'array', element: 'f32', length: 'rows*columns' },
@@ -37,7 +37,7 @@ for (const declaration of languages) {
 
 test('profile kernel: arguments that no source names are asked for', () => {
   assert.throws(
-    () => argsOf(),
+    () => inferArgs(),
     /what p1 of hinge is\n.*--set p1=1, or an array such as p1=f32\[p0\]/,
   );
 });
@@ -48,7 +48,7 @@ test('profile kernel: one in C is shown with its lines', async () => {
     const file = join(folder, 'dot.wasm');
     writeFileSync(file, kernelInC(4));
     copyFileSync(join(packageFolder, 'test/testdata/kernels/dot.c'), join(folder, 'dot.c'));
-    const asked = { file, names: [], columns: 100, notes: new Map<string, string>() };
+    const asked = { file, names: [], columns: 100, annotations: new Map<string, string>() };
     const { text } = await profileFile(asked, new Map());
     assert.match(text, /^dot, n 4096$/m);
     assert.match(text, /\d+ % +11 +sum \+= x\[i\] \* y\[i\];/);

@@ -4,20 +4,20 @@ import * as assert from 'uvu/assert';
 import type { KernelName } from '../../../src/engine/memory/signatures.ts';
 import { readPackageFile } from '../../../src/base/package-files.ts';
 import { cases } from '../../../src/tools/profiler/cases.ts';
-import { Lab } from '../../../src/tools/profiler/kernel-lab.ts';
+import { KernelLab } from '../../../src/tools/profiler/kernel-lab.ts';
 import { chooseKernels, timeKernels } from '../../../src/tools/profiler/kernels.ts';
-import { workOf, type KernelTimes } from '../../../src/tools/profiler/measure-kernels.ts';
+import { countWork, type KernelTimes } from '../../../src/tools/profiler/measure-kernels.ts';
 import { readModule } from '../../../src/engine/wasm/module.ts';
 import { longTest } from '../../helpers/long.ts';
 
 // The plain build: its kernels are those whose work is counted.
 process.env['PERPETUUM_KERNELS'] = 'release';
-const lab = new Lab(64 * 2 ** 20);
+const lab = new KernelLab(64 * 2 ** 20);
 const plain = readModule(new Uint8Array(readPackageFile('../wasm/kernels.release.wasm')));
 
 test('profile kernels: the data of every case is right for its kernel, which does some work on it', () => {
   for (const name of Object.keys(cases) as KernelName[]) {
-    const work = workOf(plain, name, lab);
+    const work = countWork(plain, name, lab);
     if (work !== undefined) assert.ok(work.bytes > 0 && work.bytes < 1e5, `${name} ${work.bytes}`);
   }
 });
@@ -44,7 +44,7 @@ longTest(
 
 test('profile kernels: what a step has to do is counted', () => {
   // x and y are read, y is written; a multiplication and an addition.
-  assert.equal(workOf(plain, 'f32_axpy', lab), { bytes: 12, operations: 2, loads: 0 });
+  assert.equal(countWork(plain, 'f32_axpy', lab), { bytes: 12, operations: 2, loads: 0 });
 });
 
 test('profile kernels: a part of a name means all kernels with it that have a case', () => {

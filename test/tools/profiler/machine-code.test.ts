@@ -1,16 +1,16 @@
 // The machine code of a kernel in C, by line: Node.js prints it where V8 has a disassembler.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { machineText } from '../../../src/tools/profiler/own/source-table.ts';
-import { openMachineCode } from '../../../src/tools/profiler/own/machine-code.ts';
-import { lineMapOf } from '../../../src/engine/wasm/line-map.ts';
+import { machineText } from '../../../src/tools/profiler/custom/source-table.ts';
+import { loadMachineCode } from '../../../src/tools/profiler/custom/machine-code.ts';
+import { buildLineMap } from '../../../src/engine/wasm/line-map.ts';
 import { kernelInC } from '../../helpers/kernel-in-c.ts';
 
 test('machine code: stands with its line, without what ends the function', async () => {
   const bytes = kernelInC(4);
-  const machineOf = await openMachineCode({
+  const machineOf = await loadMachineCode({
     bytes,
-    map: lineMapOf(bytes, bytes, () => undefined),
+    map: buildLineMap(bytes, bytes, () => undefined),
   });
   if (machineOf === undefined) return;
   const lines = [...machineOf('dot')];

@@ -7,16 +7,16 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { JobEvent } from '../../../src/jobs/job.ts';
 import { trainJob } from '../../../src/jobs/train.ts';
-import { compileKernels, instantiate } from '../../../src/engine/memory/kernels.ts';
+import { compileKernels, instantiateKernels } from '../../../src/engine/memory/kernels.ts';
 import { kernelRows } from '../../../src/tools/profiler/kernel-rows.ts';
 import {
-  lanesOf,
-  withSources,
-  type Lanes,
+  buildTracks,
+  resolveSources,
+  type Tracks,
   type RankProfile,
-} from '../../../src/tools/profiler/lanes.ts';
-import { kindOf } from '../../../src/tools/profiler/page/kinds.ts';
-import { openSources } from '../../../src/tools/profiler/sources.ts';
+} from '../../../src/tools/profiler/tracks.ts';
+import { classifyFrame } from '../../../src/tools/profiler/page/kinds.ts';
+import { createFrameResolver } from '../../../src/tools/profiler/sources.ts';
 import { built, perpetuum } from '../../helpers/command.ts';
 import { exampleData } from '../../helpers/models.ts';
 import { smallModule, sumFunction } from '../../helpers/module.ts';
@@ -47,10 +47,10 @@ writeFileSync(
 
 const sums = 4096;
 /** A program with a kernel of its own, which adds up numbers. */
-const ownKernel = join(folder, 'own.mjs');
+const customKernel = join(folder, 'own.mjs');
 writeFileSync(join(folder, 'own.wasm'), smallModule([sumFunction]));
 writeFileSync(
-  ownKernel,
+  customKernel,
   `export const kernels = './own.wasm';
   export const program = {
     name: 'own', start: () => undefined, clocks: () => 20,
@@ -87,7 +87,7 @@ test('profile: a planted slow kernel ranks first, bound by what it was made to w
 });
 
 test('profile: bytes and operations of a kernel of the program are counted', async () => {
-  const { threads } = await profile({ model: ownKernel, options: {} });
+  const { threads } = await profile({ model: customKernel, options: {} });
   const [row] = kernelRows(threads, { threads: 2, one: rates, all: rates }).filter(
     ({ own }) => own,
   );
@@ -120,12 +120,12 @@ test('profile: every thread accounts for its time', () => {
 });
 
 /** Share of the active time whose frames have a name. */
-function named({ frames, frameOf, lanes }: Lanes): number {
+function named({ frames, frameOf, lanes }: Tracks): number {
   let [busy, known] = [0, 0];
   for (const { runs } of lanes) {
     for (let i = 0; i < runs.length; i += 2) {
       const frame = frames[frameOf[runs[i]!]!]!;
-      if (['idle', 'wait'].includes(kindOf(frame))) continue;
+      if (['idle', 'wait'].includes(classifyFrame(frame))) continue;
       busy += runs[i + 1]!;
       if (frame[0] !== '' && frame[0] !== 'native code') known += runs[i + 1]!;
     }
@@ -134,9 +134,9 @@ function named({ frames, frameOf, lanes }: Lanes): number {
 }
 
 test('profile: samples have names, and places in the sources', () => {
-  const sourceOf = openSources(folder);
-  const lanes = lanesOf(
-    run.threads.map((thread) => withSources(thread, sourceOf)),
+  const sourceOf = createFrameResolver(folder);
+  const lanes = buildTracks(
+    run.threads.map((thread) => resolveSources(thread, sourceOf)),
     1,
   );
   assert.ok(named(lanes) > 0.95, `${named(lanes)} of busy samples`);
@@ -150,7 +150,7 @@ test('profile: samples have names, and places in the sources', () => {
 longTest('profile: other runs call the kernels themselves', () => {
   const memory = new WebAssembly.Memory({ initial: 16, maximum: 65536, shared: true });
   const module = compileKernels('release');
-  assert.match(String(instantiate(module, memory).f32_dot), '[native code]');
+  assert.match(String(instantiateKernels(module, memory).f32_dot), '[native code]');
 });
 
 longTest(

@@ -5,14 +5,14 @@ import { readPackageFile } from '../../../src/base/package-files.ts';
 import { kernelArguments } from '../../../src/engine/memory/kernel-arguments.ts';
 import type { KernelName } from '../../../src/engine/memory/signatures.ts';
 import { cases } from '../../../src/tools/profiler/cases.ts';
-import { Lab } from '../../../src/tools/profiler/kernel-lab.ts';
+import { KernelLab } from '../../../src/tools/profiler/kernel-lab.ts';
 import { readModule } from '../../../src/engine/wasm/module.ts';
 import { opcodes } from '../../../src/engine/wasm/opcodes.ts';
-import { withoutVectors } from '../../../src/engine/wasm/scalar.ts';
+import { scalarizeKernel } from '../../../src/engine/wasm/scalar.ts';
 
 // The plain build: without vectors there is no fused multiply-add.
 process.env['PERPETUUM_KERNELS'] = 'release';
-const lab = new Lab(64 * 2 ** 20);
+const lab = new KernelLab(64 * 2 ** 20);
 const memory = Buffer.from(lab.memory.buffer);
 const plain = readModule(new Uint8Array(readPackageFile('../wasm/kernels.release.wasm')));
 const names = Object.keys(cases) as KernelName[];
@@ -24,12 +24,12 @@ function outcome(name: KernelName, call: Call): { result: number; bytes: Buffer 
   lab.reset();
   const named = cases[name]!.args(lab, 512) as unknown as Record<string, number>;
   const result = call(...kernelArguments[name].map((argument) => named[argument]!));
-  return { result, bytes: Buffer.from(memory.subarray(0, lab.room(0))) };
+  return { result, bytes: Buffer.from(memory.subarray(0, lab.allocate(0))) };
 }
 
 test('profile kernels: without vectors each kernel does the same, bit for bit', () => {
   const lowered = names.filter((name) => {
-    const scalar = withoutVectors(plain, name);
+    const scalar = scalarizeKernel(plain, name);
     if (scalar === undefined) return false;
     const instance = new WebAssembly.Instance(new WebAssembly.Module(scalar), {
       env: { memory: lab.memory },
@@ -45,7 +45,7 @@ test('profile kernels: without vectors each kernel does the same, bit for bit', 
 });
 
 test('profile kernels: what is left of a kernel on numbers has none but small lanes', () => {
-  const scalar = readModule(withoutVectors(plain, 'f32_dot')!);
+  const scalar = readModule(scalarizeKernel(plain, 'f32_dot')!);
   const { code } = scalar.bodies[scalar.exports.get('f32_dot')!]!;
   const vectors = code.filter(
     ({ opcode }) => /x\d+\./.test(opcode.name) || opcode.name.startsWith('v128'),
@@ -56,7 +56,7 @@ test('profile kernels: what is left of a kernel on numbers has none but small la
 
 test('profile kernels: every exported kernel can be taken apart', () => {
   for (const name of plain.exports.keys()) {
-    const scalar = withoutVectors(plain, name);
+    const scalar = scalarizeKernel(plain, name);
     if (scalar) assert.ok(WebAssembly.validate(scalar), name);
   }
 });

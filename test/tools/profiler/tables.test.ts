@@ -2,11 +2,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { KernelTimes } from '../../../src/engine/memory/kernel-meter.ts';
-import { digits } from '../../../src/tools/profiler/figures.ts';
+import { formatSignificant } from '../../../src/tools/profiler/format.ts';
 import { kernelRows } from '../../../src/tools/profiler/kernel-rows.ts';
 import { profileText } from '../../../src/tools/profiler/text.ts';
 import { timeColumns } from '../../../src/tools/profiler/times.ts';
-import { threadOf } from '../../helpers/profiles.ts';
+import { createThreadProfile } from '../../helpers/profiles.ts';
 import type { MachineLimits, Rates } from '../../../src/tools/profiler/rates.ts';
 
 const rates: Rates = {
@@ -31,18 +31,18 @@ const dot = (ms: number) =>
   kernel('f32_dot', ms, { bytes: 4e6 * ms, operations: 1e6 * ms, loads: 0 });
 
 const threads = [
-  threadOf({
+  createThreadProfile({
     ...({ rank: 0, role: 'worker', number: 0, beganMs: 0 } as const),
     kernels: [dot(500), kernel('mine', 300)],
     causes: { other: 100, waiting: 100 },
     waits: [{ whom: 'worker 1', ms: 100 }],
   }),
-  threadOf({
+  createThreadProfile({
     ...({ rank: 0, role: 'worker', number: 1, beganMs: 0 } as const),
     kernels: [dot(900)],
     causes: { folding: 100 },
   }),
-  threadOf({
+  createThreadProfile({
     ...({ rank: 0, role: 'supervisor', number: 0, beganMs: 0 } as const),
     kernels: [kernel('cholesky', 10, { bytes: 1e3, operations: 8e7, loads: 0 })],
     causes: { idle: 990 },
@@ -102,7 +102,7 @@ test('times: the rows of a column are all of its threads’ time', () => {
 
 test('text: the largest part of the workers’ time comes first', () => {
   const causes = { starting: 600, collecting: 100 };
-  const slow = threadOf({ ...threads[0]!, kernels: [dot(300)], causes, waits: [] });
+  const slow = createThreadProfile({ ...threads[0]!, kernels: [dot(300)], causes, waits: [] });
   const profile = { seconds: 1, hosts: 1, times: timeColumns([slow]), kernels: [] };
   const names = profileText(profile).split('\n').slice(3, 6);
   assert.equal(
@@ -136,7 +136,7 @@ test('text: shares by cause, and a dash where nothing is known', () => {
 });
 
 test('figures of kernels have three digits, and never lose a power of ten', () => {
-  assert.equal([999.7, 99.97, 0.1234, 2e-7, 12345].map(digits), [
+  assert.equal([999.7, 99.97, 0.1234, 2e-7, 12345].map(formatSignificant), [
     '1000',
     '100',
     '0.123',

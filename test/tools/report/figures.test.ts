@@ -1,33 +1,37 @@
 // Conclusions of the report: each figure from made-up results, once as claimed and once not.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { exampleData, exampleProgram } from '../../../src/apps/cli/commands/demo.ts';
-import { linear, logarithmic } from '../../../src/base/chart/scale.ts';
-import { dataText } from '../../../src/tools/report/data.ts';
+import { findExampleData, findExampleProgram } from '../../../src/apps/cli/commands/demo.ts';
+import { linearScale, logScale } from '../../../src/base/chart/scale.ts';
+import { formatReportData } from '../../../src/tools/report/data.ts';
 import type { SimulatedPolicy } from '../../../src/jobs/job.ts';
-import type { Extent } from '../../../src/tools/report/figure.ts';
-import { reachedAt } from '../../../src/tools/report/figures/reached.ts';
-import { countText, reportPage, type Shown } from '../../../src/tools/report/page.ts';
-import { figuresOf } from '../../../src/tools/report/report.ts';
-import { doneOf, keyOf, progressOf } from '../../../src/tools/report/run.ts';
-import { carryOut } from '../../../src/tools/report/runner.ts';
-import { spreadOf, together } from '../../../src/tools/report/spread.ts';
+import type { ReportSettings } from '../../../src/tools/report/figure.ts';
+import { findConvergencePoint } from '../../../src/tools/report/figures/reached.ts';
+import {
+  formatOutcomeCounts,
+  reportPage,
+  type FigureResult,
+} from '../../../src/tools/report/page.ts';
+import { listFigures } from '../../../src/tools/report/report.ts';
+import { findDone, runKey, listProgress } from '../../../src/tools/report/run.ts';
+import { executeRuns } from '../../../src/tools/report/runner.ts';
+import { medianRange, combineCurves } from '../../../src/tools/report/median-range.ts';
 import { findBrowser, withBrowser } from '../../helpers/browser.ts';
 import { perpetuum, withFolder } from '../../helpers/command.ts';
 import { all, longTest } from '../../helpers/long.ts';
-import { resultsOf } from '../../helpers/report-runs.ts';
+import { createResults } from '../../helpers/report-runs.ts';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 const paths = { data: (name: string) => name, program: (name: string) => name };
-const extent: Extent = { quick: false, seeds: [1, 2, 3], threads: 2, ...paths };
-const figures = figuresOf(extent);
+const extent: ReportSettings = { quick: false, seeds: [1, 2, 3], threads: 2, ...paths };
+const figures = listFigures(extent);
 
-const shownIn = (claimed: boolean): readonly Shown[] =>
-  figures.map((figure) => ({ figure, drawn: figure.draw(resultsOf(claimed)) }));
+const drawFigures = (claimed: boolean): readonly FigureResult[] =>
+  figures.map((figure) => ({ figure, drawn: figure.draw(createResults(claimed)) }));
 
-const failed: Shown = { figure: figures[0]!, drawn: new Error('train <mlr>: no disk') };
+const failed: FigureResult = { figure: figures[0]!, drawn: new Error('train <mlr>: no disk') };
 const facts = {
   command: 'perpetuum report',
   machine: 'a <machine>',
@@ -38,9 +42,9 @@ const facts = {
 
 for (const figure of figures) {
   test(`report: ${figure.id}: the verdict follows from the runs`, () => {
-    const [yes, no] = [true, false].map((claimed) => figure.draw(resultsOf(claimed)));
-    assert.ok(yes!.isShown, yes!.finding);
-    assert.not(no!.isShown, no!.finding);
+    const [yes, no] = [true, false].map((claimed) => figure.draw(createResults(claimed)));
+    assert.ok(yes!.holds, yes!.finding);
+    assert.not(no!.holds, no!.finding);
     for (const { svg, data } of [yes!, no!].flatMap(({ charts }) => charts)) {
       assert.not.match(svg, /NaN|undefined|Infinity/);
       assert.ok(data.length > 0 && data.every(({ y }) => Number.isFinite(y)));
@@ -50,7 +54,7 @@ for (const figure of figures) {
 
 test('report: a training is near the optimum when it stays there, not when chance takes it there once', () => {
   const at = (objectives: readonly number[]) =>
-    reachedAt(
+    findConvergencePoint(
       {
         ...({} as SimulatedPolicy),
         objectives: objectives.map((objective, seconds) => {
@@ -67,12 +71,12 @@ test('report: a training is near the optimum when it stays there, not when chanc
 
 test('report: every run that a figure reads is one that it asks for', () => {
   for (const figure of figures) {
-    const asked = new Set(figure.runs.map(keyOf));
-    const { of, machine } = resultsOf(true);
+    const asked = new Set(figure.runs.map(runKey));
+    const { of, machine } = createResults(true);
     figure.draw({
       machine,
       of(run) {
-        assert.ok(asked.has(keyOf(run)), `${figure.id}: ${keyOf(run)}`);
+        assert.ok(asked.has(runKey(run)), `${figure.id}: ${runKey(run)}`);
         return of(run);
       },
     });
@@ -80,13 +84,13 @@ test('report: every run that a figure reads is one that it asks for', () => {
 });
 
 test('report: the page counts what is shown, names what failed, and takes nothing for markup', () => {
-  const shown = [...shownIn(true).slice(1, 3), ...shownIn(false).slice(3, 4), failed];
-  assert.is(countText(shown), '2 shown, 1 not shown, 1 no data');
+  const shown = [...drawFigures(true).slice(1, 3), ...drawFigures(false).slice(3, 4), failed];
+  assert.is(formatOutcomeCounts(shown), '2 shown, 1 not shown, 1 no data');
   const page = reportPage(shown, facts);
   assert.match(page, /Not shown: reads are/);
   assert.match(page, /decided by 3 runs on this machine: 2 shown/);
   assert.match(reportPage(shown, { ...facts, done: 1 }), /decided by 1 of 3 runs on this machine/);
-  const here = figuresOf({
+  const here = listFigures({
     ...extent,
     data: (name) => `/opt/lib/examples/data/${name}`,
     program: (name) => `/opt/lib/build/examples/${name}`,
@@ -108,57 +112,62 @@ test('report: the page counts what is shown, names what failed, and takes nothin
 });
 
 test('report: --data has every number that is drawn, as CSV or JSON', () => {
-  const shown = shownIn(true);
+  const shown = drawFigures(true);
   const count = shown.reduce(
     (sum, { drawn }) =>
       sum + (drawn instanceof Error ? 0 : drawn.charts.flatMap(({ data }) => data).length),
     0,
   );
-  const [head, ...rows] = dataText(shown, 'a.csv').trimEnd().split('\n');
+  const [head, ...rows] = formatReportData(shown, 'a.csv').trimEnd().split('\n');
   assert.is(head, 'figure,chart,series,seed,x,y');
   assert.is(rows.length, count);
   assert.ok(rows.includes('time,no stragglers,bsp,1,0,0.5'));
-  assert.is((JSON.parse(dataText(shown, 'a.json')) as unknown[]).length, count);
+  assert.is((JSON.parse(formatReportData(shown, 'a.json')) as unknown[]).length, count);
 });
 
 test('report: axes end at round numbers around the data; seeds are joined at their median', () => {
-  const texts = ({ ticks }: ReturnType<typeof linear>) => ticks.map(({ text }) => text).join(' ');
-  assert.is(texts(linear({ from: 0, to: 0.93 })), '0 0.2 0.4 0.6 0.8 1');
-  assert.is(texts(linear({ from: -8.13, to: -7.2 })), '−8.2 −8 −7.8 −7.6 −7.4 −7.2');
-  assert.is(texts(logarithmic({ from: 0.01, to: 100 })), '0.01 0.1 1 10 100');
+  const texts = ({ ticks }: ReturnType<typeof linearScale>) =>
+    ticks.map(({ text }) => text).join(' ');
+  assert.is(texts(linearScale({ from: 0, to: 0.93 })), '0 0.2 0.4 0.6 0.8 1');
+  assert.is(texts(linearScale({ from: -8.13, to: -7.2 })), '−8.2 −8 −7.8 −7.6 −7.4 −7.2');
+  assert.is(texts(logScale({ from: 0.01, to: 100 })), '0.01 0.1 1 10 100');
   // Equal values, such as errors that are all 0, have a place, too.
-  assert.is(linear({ from: 0, to: 0 }).place(0), 0);
-  assert.is(linear({ from: 5, to: 5 }).place(5), 0);
-  assert.equal(spreadOf([4, 1, 2, 9]), { low: 1, middle: 3, high: 9 });
+  assert.is(linearScale({ from: 0, to: 0 }).toFraction(0), 0);
+  assert.is(linearScale({ from: 5, to: 5 }).toFraction(5), 0);
+  assert.equal(medianRange([4, 1, 2, 9]), { low: 1, middle: 3, high: 9 });
   const courses = [1, 2, 6].map((slope) => [0, 1, 2].map((x) => ({ x, y: slope * x })));
-  assert.equal(together(courses).at(-1), { x: 2, low: 2, middle: 4, high: 12 });
+  assert.equal(combineCurves(courses).at(-1), { x: 2, low: 2, middle: 4, high: 12 });
 });
 
 longTest('report: a run without a process of its own gives what its command gives', async () => {
-  const digits = exampleData('digits.csv.gz');
+  const digits = findExampleData('digits.csv.gz');
   // A program has options of its own.
   const options = ['--drop', '64', '--rank', '3', '--consistency', 'bsp'];
-  const program = [exampleProgram('10-factorization.js'), digits, ...options];
+  const program = [findExampleProgram('10-factorization.js'), digits, ...options];
   for (const named of [['mlr', digits], program]) {
     const job = ['train', ...named, '--passes', '5'];
     const run = { args: [...job, '--threads', '2', '--partitions', '3'], label: '', cost: 1 };
     const { signal } = new AbortController();
     const typed = { ...run, timed: 'alone' } as const;
-    const results = await carryOut([run, typed], { lanes: 1, signal, onRun: () => undefined });
-    const [own, other] = [run, typed].map((one) => doneOf(results.of(one)));
+    const results = await executeRuns([run, typed], {
+      concurrency: 1,
+      signal,
+      onRun: () => undefined,
+    });
+    const [own, other] = [run, typed].map((one) => findDone(results.of(one)));
     assert.is(own!.modelHash, other!.modelHash);
-    assert.equal(progressOf(results.of(run)), progressOf(results.of(typed)));
+    assert.equal(listProgress(results.of(run)), listProgress(results.of(typed)));
   }
 });
 
 test('report: a run whose hosts may be killed reads data where the others do, and leaves no state', async () => {
-  const data = relative(process.cwd(), exampleData('digits.csv.gz'));
+  const data = relative(process.cwd(), findExampleData('digits.csv.gz'));
   const args = ['train', 'mlr', data, '--passes', '3', '--checkpoint', 'state-of-report'];
   const run = { args, label: '', cost: 1, kills: [] };
   const { signal } = new AbortController();
-  const results = await carryOut([run], { lanes: 1, signal, onRun: () => undefined });
+  const results = await executeRuns([run], { concurrency: 1, signal, onRun: () => undefined });
   const lines = results.of(run);
-  assert.ok(doneOf(lines).modelHash.length > 0);
+  assert.ok(findDone(lines).modelHash.length > 0);
   assert.ok(lines.every(({ sinceStart }) => Number(sinceStart) > 0));
   assert.not(existsSync('state-of-report'));
 });
@@ -166,7 +175,7 @@ test('report: a run whose hosts may be killed reads data where the others do, an
 test('report: a run that fails leaves its figure without data, with the reason', async () => {
   const run = { args: ['train', 'mlr', 'nowhere.csv'], label: '', cost: 1 };
   const { signal } = new AbortController();
-  const results = await carryOut([run], { lanes: 1, signal, onRun: () => undefined });
+  const results = await executeRuns([run], { concurrency: 1, signal, onRun: () => undefined });
   assert.throws(() => results.of(run), /perpetuum train mlr nowhere\.csv: .*nowhere\.csv/);
 });
 
@@ -189,13 +198,13 @@ if (browser === undefined) {
   test('in a browser: the report fits any screen, light or dark, and bars nobody', () =>
     withFolder(async (folder) => {
       const file = join(folder, 'report.html');
-      const mixed = [failed, ...shownIn(true).slice(1, 4), ...shownIn(false).slice(4)];
+      const mixed = [failed, ...drawFigures(true).slice(1, 4), ...drawFigures(false).slice(4)];
       writeFileSync(file, reportPage(mixed, facts));
       await withBrowser(browser, async (tab) => {
         for (const width of [360, 1280, 3840]) {
           for (const dark of [false, true]) {
             await tab.open(pathToFileURL(file).href, { width, height: 900, dark });
-            assert.is(await tab.ask('document.documentElement.scrollWidth'), width);
+            assert.is(await tab.evaluate('document.documentElement.scrollWidth'), width);
             assert.equal(await tab.barriers(), [], `${width} px, dark: ${dark}`);
           }
         }

@@ -1,12 +1,12 @@
 // A command as a value, from which parsing, help, docs/reference and execution are derived. commands.ts lists them.
-import { shellText } from '../../../base/format.ts';
+import { quoteForShell } from '../../../base/format.ts';
 import type { Job } from '../../../jobs/job.ts';
-import { listed } from '../../../models/core/unused.ts';
+import { formatFlagList } from '../../../models/core/unused.ts';
 import type { Environment } from '../environment.ts';
-import { named, valuesOf } from './option.ts';
-import type { CommandOption, Given, OptionGroup, Options, ValuesOf } from './option.ts';
-import type { JobRequest, LaunchRequest, ModelInfo, View } from './request.ts';
-import { readArguments, usage, type Grammar } from './values.ts';
+import { toOptionList, resolveValues } from './option.ts';
+import type { CommandOption, Flags, OptionGroup, Options, OptionValues } from './option.ts';
+import type { JobRequest, LaunchRequest, ModelInfo, OutputFlags } from './request.ts';
+import { readArguments, usageError, type Grammar } from './values.ts';
 
 export type HelpTopic = {
   readonly models: readonly ModelInfo[];
@@ -42,10 +42,10 @@ export type Command = {
   /** Further options, by purpose: for reading files, or for a training. */
   readonly groups?: readonly OptionGroup[];
   /** Reads the arguments after the command. @throws ERR_CONFIG for the first violated rule */
-  readonly read: (args: readonly string[], line: Line) => Request;
+  readonly read: (args: readonly string[], line: ParseContext) => Request;
 };
 
-export type Line = {
+export type ParseContext = {
   /** The command's own options, plus the options common to all commands. */
   readonly grammar: Grammar;
   readonly models: readonly ModelInfo[];
@@ -54,13 +54,13 @@ export type Line = {
 };
 
 /** A command line, parsed with its command's options. */
-export type Typed<O extends Options = Options> = {
+export type ParsedArguments<O extends Options = Options> = {
   /** Positional arguments: files, folders, names. */
   readonly words: readonly string[];
   /** Values of the command's own options, with their defaults. */
-  readonly options: ValuesOf<O>;
+  readonly options: OptionValues<O>;
   /** The values that the user typed, without defaults. Includes the options of the command's groups. */
-  readonly given: Given;
+  readonly given: Flags;
   /** Beginning of the command line, for messages: `perpetuum predict`. */
   readonly context: string;
   /** The whole line in a form that can be typed again. */
@@ -68,72 +68,76 @@ export type Typed<O extends Options = Options> = {
 };
 
 /** Defines a command whose options and positional arguments may come in any order. */
-export const command = <O extends Options>({
+export const defineCommand = <O extends Options>({
   options,
   read,
   ...about
 }: Omit<Command, 'options' | 'read'> & {
   readonly options: O;
-  readonly read: (typed: Typed<O>) => Request;
+  readonly read: (parsed: ParsedArguments<O>) => Request;
 }): Command => ({
   ...about,
-  options: named(options),
+  options: toOptionList(options),
   read(args, { grammar }) {
     const { context } = grammar;
-    const line = [context, ...args.map(shellText)].join(' ');
-    const { words, given } = readArguments(args, grammar);
-    return read({ words, given, options: valuesOf(options, given), context, line });
+    const line = [context, ...args.map(quoteForShell)].join(' ');
+    const { words, given: flags } = readArguments(args, grammar);
+    return read({ words, given: flags, options: resolveValues(options, flags), context, line });
   },
 });
 
 /** The only argument. `what`: its name in messages. @throws ERR_CONFIG for none and for several */
-export function onlyWord(
-  { words, context }: Pick<Typed, 'words' | 'context'>,
+export function requireOneArgument(
+  { words, context }: Pick<ParsedArguments, 'words' | 'context'>,
   what: string,
-  next: string,
+  remedy: string,
 ): string {
-  const [word] = words;
-  if (word !== undefined && words.length === 1) return word;
-  throw usage(`${context} needs one ${what}, got ${words.length}`, next);
+  const [argument] = words;
+  if (argument !== undefined && words.length === 1) return argument;
+  throw usageError(`${context} needs one ${what}, got ${words.length}`, remedy);
 }
 
 /** @throws ERR_CONFIG for an argument of a command that takes options alone */
-export function noWords(
-  { words: [extra], context }: Pick<Typed, 'words' | 'context'>,
-  next = `write ${context}`,
+export function requireNoArguments(
+  { words: [extra], context }: Pick<ParsedArguments, 'words' | 'context'>,
+  remedy = `write ${context}`,
 ): void {
-  if (extra !== undefined) throw usage(`${context} takes no arguments, got "${extra}"`, next);
+  if (extra !== undefined)
+    throw usageError(`${context} takes no arguments, got "${extra}"`, remedy);
 }
 
 /** The request of a command that runs by itself, without a job. `load`: loads its code. */
-export const own = <Asked extends object>(
-  asked: Asked,
-  load: () => Promise<(asked: Asked, environment: Environment) => Promise<number>>,
+export const createStandaloneRequest = <Args extends object>(
+  args: Args,
+  load: () => Promise<(args: Args, environment: Environment) => Promise<number>>,
 ): Request => ({
   kind: 'own',
-  asked,
-  run: async (environment) => (await load())(asked, environment),
+  asked: args,
+  run: async (environment) => (await load())(args, environment),
 });
 
 /** The request of a command that writes files, and prints their names. */
-export const writing = <Asked extends object>(
-  { given, warning }: Pick<Typed, 'given'> & { readonly warning?: string | undefined },
-  asked: Asked,
-  load: () => Promise<(asked: Asked) => string | Promise<string>>,
+export const createWriteRequest = <Args extends object>(
+  {
+    given: flags,
+    warning,
+  }: Pick<ParsedArguments, 'given'> & { readonly warning?: string | undefined },
+  args: Args,
+  load: () => Promise<(args: Args) => string | Promise<string>>,
 ): Request =>
-  own(asked, async () => {
+  createStandaloneRequest(args, async () => {
     const write = await load();
     return async (_, { streams }) => {
-      const text = await write(asked);
+      const text = await write(args);
       if (warning !== undefined) streams.err.write(`perpetuum: warning: ${warning}\n`);
-      if (given['quiet'] !== true) streams.out.write(text);
+      if (flags['quiet'] !== true) streams.out.write(text);
       return 0;
     };
   });
 
 /** The output flags. `train`: the flags of the train command after `--`, which apply too. */
-export function viewOf(given: Given, train?: View): View {
-  const has = (name: string) => given[name] === true;
+export function parseOutputFlags(flags: Flags, train?: OutputFlags): OutputFlags {
+  const has = (name: string) => flags[name] === true;
   return {
     json: has('json') || train?.json === true,
     details: has('details') || train?.details === true,
@@ -144,26 +148,30 @@ export function viewOf(given: Given, train?: View): View {
 }
 
 /** Converts an option's seconds to milliseconds. */
-export const msOf = (seconds: Given[string]): number | undefined =>
+export const secondsToMs = (seconds: Flags[string]): number | undefined =>
   typeof seconds === 'number' ? seconds * 1000 : undefined;
 
-/** A warning that the typed options among `names` have no effect. `why`: the reason, such as `without --page`. */
-export function idleTexts(given: Given, names: readonly string[], why: string): readonly string[] {
-  const idle = names.filter((name) => given[name] !== undefined);
-  return idle.length === 0
+/** A warning that the typed options among `names` have no effect. `reason` is a phrase such as `without --page`. */
+export function listNoEffectWarnings(
+  flags: Flags,
+  names: readonly string[],
+  reason: string,
+): readonly string[] {
+  const ignored = names.filter((name) => flags[name] !== undefined);
+  return ignored.length === 0
     ? []
-    : [`${listed(idle)} ${idle.length > 1 ? 'have' : 'has'} no effect ${why}`];
+    : [`${formatFlagList(ignored)} ${ignored.length > 1 ? 'have' : 'has'} no effect ${reason}`];
 }
 
-export const jobRequest = (
-  given: Given,
+export const createJobRequest = (
+  flags: Flags,
   job: Job,
   warnings: readonly string[] = [],
 ): JobRequest => ({
   kind: 'job',
   job,
   ...(warnings.length > 0 && { warnings }),
-  deadlineMs: msOf(given['deadline']),
-  view: viewOf(given),
-  threads: typeof given['threads'] === 'number' ? given['threads'] : undefined,
+  deadlineMs: secondsToMs(flags['deadline']),
+  view: parseOutputFlags(flags),
+  threads: typeof flags['threads'] === 'number' ? flags['threads'] : undefined,
 });

@@ -45,13 +45,13 @@ export const commands: readonly Command[] = [
 export const commandNames = commands.map(({ name }) => name);
 
 /** The options of a command besides the common ones, by purpose. */
-export const groupsOf = ({ options, groups = [] }: Command): readonly OptionGroup[] => [
+export const listOptionGroups = ({ options, groups = [] }: Command): readonly OptionGroup[] => [
   { title: 'Options', options },
   ...groups,
 ];
 
-export const optionsOf = (name: string): readonly CommandOption[] =>
+export const listCommandOptions = (name: string): readonly CommandOption[] =>
   commands
     .filter((command) => command.name === name)
-    .flatMap(groupsOf)
+    .flatMap(listOptionGroups)
     .flatMap(({ options }) => options);

@@ -1,9 +1,9 @@
 // perpetuum convert: exports saved models to the formats of other programs, and imports models from them.
-import { command, jobRequest } from './command.ts';
+import { defineCommand, createJobRequest } from './command.ts';
 import { deadline, json } from './train-options.ts';
-import { usage } from './values.ts';
+import { usageError } from './values.ts';
 
-export const convert = command({
+export const convert = defineCommand({
   name: 'convert',
   summary: 'exports models to other programs, or imports theirs',
   usage: ['convert MODELDIR FILE', 'convert FILE MODELDIR'],
@@ -18,8 +18,9 @@ export const convert = command({
   read({ words: [from, to, extra], given, context }) {
     const example = `${context} MODELDIR FILE.json, or ${context} FILE.json MODELDIR`;
     if (from === undefined || to === undefined)
-      throw usage(`${context} needs FROM and TO`, example);
-    if (extra !== undefined) throw usage(`${context} takes FROM and TO, got "${extra}"`, example);
-    return jobRequest(given, { command: 'convert', from, to });
+      throw usageError(`${context} needs FROM and TO`, example);
+    if (extra !== undefined)
+      throw usageError(`${context} takes FROM and TO, got "${extra}"`, example);
+    return createJobRequest(given, { command: 'convert', from, to });
   },
 });

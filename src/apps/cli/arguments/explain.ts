@@ -1,10 +1,17 @@
 // perpetuum explain: shows which columns drive the predictions of a saved model.
 import { integer } from '../../../models/core/options.ts';
-import { command, idleTexts, jobRequest } from './command.ts';
-import { idleInput, inputGroups, inputOf, meansOf, savedModel, typedInput } from './input.ts';
-import { flag, text, typedIn } from './option.ts';
+import { defineCommand, listNoEffectWarnings, createJobRequest } from './command.ts';
+import {
+  warnOfUnusedInput,
+  inputGroups,
+  parseInputOptions,
+  resolveResources,
+  splitModelArgument,
+  listExplicitInput,
+} from './input.ts';
+import { flag, text, pickExplicit } from './option.ts';
 import { deadline } from './train-options.ts';
-import { usage } from './values.ts';
+import { usageError } from './values.ts';
 
 const options = {
   row: integer('a row of FILE, from 1: what each of its cells adds to its prediction', { min: 1 }),
@@ -26,7 +33,7 @@ const options = {
   json: flag('a line of JSON for each column'),
 };
 
-export const explain = command({
+export const explain = defineCommand({
   name: 'explain',
   summary: 'shows what decides in a saved model',
   usage: ['explain MODELDIR [FILE…] [options]'],
@@ -43,23 +50,23 @@ export const explain = command({
   options,
   groups: inputGroups,
   read({ words, given, context, line }) {
-    const model = savedModel(words, context);
+    const model = splitModelArgument(words, context);
     // Typed values only: the defaults of --title and --show depend on the model.
-    const { row, rows, show, page: file, title, class: label } = typedIn(options, given);
-    const alone = row === undefined ? rows && `--rows ${rows}` : `--row ${row}`;
-    if (alone !== undefined && model.data.length === 0) {
-      const example = `${context} ${model.modelDirectory} test.csv ${alone}`;
-      throw usage(`${context} ${alone.split(' ')[0]} needs DATA`, example);
+    const { row, rows, show, page: file, title, class: label } = pickExplicit(options, given);
+    const rowOption = row === undefined ? rows && `--rows ${rows}` : `--row ${row}`;
+    if (rowOption !== undefined && model.data.length === 0) {
+      const example = `${context} ${model.modelDirectory} test.csv ${rowOption}`;
+      throw usageError(`${context} ${rowOption.split(' ')[0]} needs DATA`, example);
     }
     const job = {
       command: 'explain',
       ...model,
-      threads: meansOf(given).threads,
-      input: inputOf(given),
-      ...(model.data.length > 0 && typedInput(given)),
+      threads: resolveResources(given).threads,
+      input: parseInputOptions(given),
+      ...(model.data.length > 0 && listExplicitInput(given)),
       ask: { row, label, show, rows, page: file ? { file, title, command: line } : undefined },
     } as const;
-    const idle = file ? [] : idleTexts(given, ['title'], 'without --page');
-    return jobRequest(given, job, [...idle, ...idleInput(given, model.data)]);
+    const ignored = file ? [] : listNoEffectWarnings(given, ['title'], 'without --page');
+    return createJobRequest(given, job, [...ignored, ...warnOfUnusedInput(given, model.data)]);
   },
 });

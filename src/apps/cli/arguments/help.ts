@@ -1,25 +1,32 @@
 // The help texts, formatted for the width of the terminal. Parser and help use the same tables of options.
 import { exitCodeOf } from '../../../base/errors.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
-import { hanging, linesOf, listText, textsBegin, widthMax, wrapped } from '../results/aligned.ts';
-import type { Meaning } from '../results/aligned.ts';
-import { rangeText } from '../../../models/core/check-option.ts';
+import {
+  wrapHanging,
+  wrapLine,
+  formatDefinitions,
+  computeListIndent,
+  widthMax,
+  wrapText,
+} from '../results/text-layout.ts';
+import type { Definition } from '../results/text-layout.ts';
+import { describeRange } from '../../../models/core/check-option.ts';
 import type { Command, HelpTopic } from './command.ts';
-import { commands, groupsOf } from './commands.ts';
+import { commands, listOptionGroups } from './commands.ts';
 import { errorMeanings } from './error-meanings.ts';
 import { commonOptions, type CommandOption, type OptionGroup } from './option.ts';
 import type { ModelInfo } from './request.ts';
-import { ofTraining, train } from './train.ts';
+import { generalTrainOptions, train } from './train.ts';
 
 /** Maximum length of a list of choices beside an option's name. A longer list follows the option's help text. */
 const choicesMax = 45;
 
-const areLong = (choices: readonly string[]) => choices.join('|').length > choicesMax;
+const isLongList = (choices: readonly string[]) => choices.join('|').length > choicesMax;
 
-const integerText = { none: 'N', auto: 'N|auto', share: 'N|P%' } as const;
+const integerPlaceholders = { none: 'N', auto: 'N|auto', share: 'N|P%' } as const;
 
 /** An option with its value: `--trees N`. */
-export function spelling(option: CommandOption): string {
+export function formatOptionSyntax(option: CommandOption): string {
   const { name, type, short, placeholder, choices = [] } = option;
   const long = `${short === undefined ? '' : `-${short}, `}--${name}`;
   switch (type) {
@@ -31,44 +38,47 @@ export function spelling(option: CommandOption): string {
         ? long
         : `${long}, --no-${name}`;
     case 'choice':
-      return `${long} ${areLong(choices) ? (placeholder ?? 'NAME') : choices.join('|')}`;
+      return `${long} ${isLongList(choices) ? (placeholder ?? 'NAME') : choices.join('|')}`;
     case 'text':
     case 'number':
     case 'integer':
-      return `${long} ${placeholder ?? (type === 'integer' ? integerText[option.or ?? 'none'] : 'X')}`;
+      return `${long} ${placeholder ?? (type === 'integer' ? integerPlaceholders[option.or ?? 'none'] : 'X')}`;
   }
 }
 
 /** The default as a text; undefined without one. */
-export function defaultOf(option: CommandOption): string | undefined {
+export function formatDefault(option: CommandOption): string | undefined {
   const { defaultText, type } = option;
   if (defaultText !== undefined) return defaultText;
   if (option.default === undefined || option.default === false) return undefined;
   if (type === 'boolean') return 'yes';
-  const { default: usual } = option;
-  const isSmall = typeof usual === 'number' && usual > 0 && usual < 1e-4;
-  return isSmall ? usual.toExponential() : String(usual);
+  const { default: defaultValue } = option;
+  const isSmall = typeof defaultValue === 'number' && defaultValue > 0 && defaultValue < 1e-4;
+  return isSmall ? defaultValue.toExponential() : String(defaultValue);
 }
 
 /** Adapts a common training option (--passes, --tolerance) to a model's own help text and default. */
-export function optionOf(model: ModelInfo, option: CommandOption): CommandOption {
+export function specializeOption(model: ModelInfo, option: CommandOption): CommandOption {
   const { defaultPasses, tolerance } = model;
   if (option.name === 'passes') return { ...option, defaultText: String(defaultPasses) };
   if (option.name !== 'tolerance' || tolerance === undefined) return option;
   return { name: option.name, ...tolerance };
 }
 
-/** An option's help entry, with its default. `ruled`: also show its valid range. */
-function optionMeaning(option: CommandOption, ruled: boolean): Meaning {
+/** An option's help entry, with its default. `showRange`: also show its valid range. */
+function describeOption(option: CommandOption, showRange: boolean): Definition {
   const { type, minimum, maximum, choices = [] } = option;
   const numeric = type === 'number' || type === 'integer';
-  const usual = defaultOf(option);
-  const facts = [
-    ...(ruled && numeric && (minimum ?? maximum) !== undefined ? [rangeText(option)] : []),
-    ...(type === 'choice' && areLong(choices) ? [choices.join(', ')] : []),
-    ...(usual === undefined ? [] : [`default: ${usual}`]),
+  const defaultValue = formatDefault(option);
+  const details = [
+    ...(showRange && numeric && (minimum ?? maximum) !== undefined ? [describeRange(option)] : []),
+    ...(type === 'choice' && isLongList(choices) ? [choices.join(', ')] : []),
+    ...(defaultValue === undefined ? [] : [`default: ${defaultValue}`]),
   ];
-  return [spelling(option), option.help + (facts.length > 0 ? ` (${facts.join('; ')})` : '')];
+  return [
+    formatOptionSyntax(option),
+    option.help + (details.length > 0 ? ` (${details.join('; ')})` : ''),
+  ];
 }
 
 const dataText =
@@ -77,54 +87,56 @@ const dataText =
   'Texts are a folder of files, a file of lines, a column of a table, or counts of words (libsvm, ' +
   'lda-c, UCI bag of words, Matrix Market). The format is detected; --format overrides it.';
 
-const narrowest = 60;
+const widthMin = 60;
 const allOptions = 'All options: ';
 const common: OptionGroup = { title: 'Options of all commands', options: commonOptions };
 
 /** A section of a help page: a title, and a list below it. */
 type Section = {
   readonly title?: string;
-  readonly list: readonly Meaning[];
+  readonly list: readonly Definition[];
   readonly note?: string;
 };
 
 /** Formats the sections of one page, with all descriptions aligned in the same column. */
-function sectionsText(sections: readonly Section[], width: number): string {
+function formatSections(sections: readonly Section[], width: number): string {
   const names = sections.flatMap(({ list }) => list.map(([name]) => name));
-  const at = textsBegin(names);
+  const indent = computeListIndent(names);
   return sections
     .filter(({ list }) => list.length > 0)
     .map(({ title, list, note }) => {
-      const below = note === undefined ? '' : `\n${wrapped(note, width)}\n`;
-      return `\n${title === undefined ? '' : `${title}\n`}${listText(list, width, at)}${below}`;
+      const below = note === undefined ? '' : `\n${wrapText(note, width)}\n`;
+      return `\n${title === undefined ? '' : `${title}\n`}${formatDefinitions(list, width, indent)}${below}`;
     })
     .join('');
 }
 
-const groupsText = (groups: readonly OptionGroup[], width: number) =>
-  sectionsText(
+const formatGroups = (groups: readonly OptionGroup[], width: number) =>
+  formatSections(
     groups.map(({ options, ...group }) => {
-      return { ...group, list: options.map((option) => optionMeaning(option, true)) };
+      return { ...group, list: options.map((option) => describeOption(option, true)) };
     }),
     width,
   );
 
-const paragraphs = (texts: readonly string[], width: number) =>
-  texts.map((text) => `\n${wrapped(text, width)}\n`).join('');
+const formatParagraphs = (texts: readonly string[], width: number) =>
+  texts.map((text) => `\n${wrapText(text, width)}\n`).join('');
 
-function usageText(lines: readonly string[], width: number): string {
+function formatUsage(lines: readonly string[], width: number): string {
   const [first, ...others] = lines.map((line, i) => {
-    return hanging(i === 0 ? 'Usage: ' : '       ', `perpetuum ${line}`, width);
+    return wrapHanging(i === 0 ? 'Usage: ' : '       ', `perpetuum ${line}`, width);
   });
   return `\n${[first, ...others].join('\n')}\n`;
 }
 
 /** Commands as they are typed; long ones continue on the next line. */
-function examplesText(examples: readonly string[], width: number): string {
+function formatExamples(examples: readonly string[], width: number): string {
   if (examples.length === 0) return '';
-  const typed = examples.map((line) => linesOf(`perpetuum ${line}`, width - 6).join(' \\\n    '));
+  const wrappedLines = examples.map((line) =>
+    wrapLine(`perpetuum ${line}`, width - 6).join(' \\\n    '),
+  );
   const title = examples.length === 1 ? 'Example' : 'Examples';
-  return `\n${title}\n${typed.map((line) => `  ${line}\n`).join('')}`;
+  return `\n${title}\n${wrappedLines.map((line) => `  ${line}\n`).join('')}`;
 }
 
 const purposes = {
@@ -136,12 +148,12 @@ const purposes = {
 /** Models grouped by purpose. */
 function modelSections(models: readonly ModelInfo[]): readonly Section[] {
   return Object.entries(purposes).map(([purpose, title]) => {
-    const own = models.filter((model) => (model.purpose ?? 'column') === purpose);
-    return { title, list: own.map(({ name, summary }) => [name, summary] as const) };
+    const matching = models.filter((model) => (model.purpose ?? 'column') === purpose);
+    return { title, list: matching.map(({ name, summary }) => [name, summary] as const) };
   });
 }
 
-const journeys: readonly Section[] = [
+const workflows: readonly Section[] = [
   {
     title: 'From a file to predictions',
     list: [
@@ -173,9 +185,9 @@ const journeys: readonly Section[] = [
   },
 ];
 
-const exitCodes: readonly Meaning[] = [
+const exitCodes: readonly Definition[] = [
   ['0', 'done'],
-  ...(Object.keys(errorMeanings) as (keyof typeof errorMeanings)[]).map((code): Meaning => [
+  ...(Object.keys(errorMeanings) as (keyof typeof errorMeanings)[]).map((code): Definition => [
     `${exitCodeOf(code)} ${code}`,
     errorMeanings[code].when,
   ]),
@@ -183,58 +195,58 @@ const exitCodes: readonly Meaning[] = [
 ];
 
 /** All commands as they are typed, with their descriptions. */
-export const everyCommand: readonly Meaning[] = commands.map(({ name, usage, summary }) => [
+export const commandEntries: readonly Definition[] = commands.map(({ name, usage, summary }) => [
   (usage[0] ?? name).replace(' [options]', ''),
   summary,
 ]);
 
-function overview({ models, all }: HelpTopic, width: number): string {
+function formatOverview({ models, all }: HelpTopic, width: number): string {
   const everything = [
-    sectionsText([{ title: 'Commands', list: everyCommand }], width),
-    sectionsText(modelSections(models), width),
-    groupsText([common], width),
-    sectionsText([{ title: 'Exit codes', list: exitCodes }], width),
+    formatSections([{ title: 'Commands', list: commandEntries }], width),
+    formatSections(modelSections(models), width),
+    formatGroups([common], width),
+    formatSections([{ title: 'Exit codes', list: exitCodes }], width),
   ];
   return [
     'perpetuum: machine learning for tables, ratings and texts\n',
-    usageText(['COMMAND …'], width),
-    ...(all ? everything : [sectionsText(journeys, width)]),
-    examplesText(['train auto customers.csv --label churned --out churn'], width),
-    `\n${wrapped('perpetuum COMMAND --help says more, --help all everything.', width)}\n`,
+    formatUsage(['COMMAND …'], width),
+    ...(all ? everything : [formatSections(workflows, width)]),
+    formatExamples(['train auto customers.csv --label churned --out churn'], width),
+    `\n${wrapText('perpetuum COMMAND --help says more, --help all everything.', width)}\n`,
   ].join('');
 }
 
-function trainHelp({ models, all }: HelpTopic, width: number): string {
-  const own = all
+function formatTrainHelp({ models, all }: HelpTopic, width: number): string {
+  const programNote = all
     ? 'MODEL may be a program of your own: a .js or .mjs module that exports `program`, with options of its ' +
       'own as --set NAME=VALUE.'
     : 'MODEL may be a program of your own: perpetuum new FOLDER begins one.';
   const more = 'More: perpetuum train MODEL --help, perpetuum train --help all';
   return [
     'perpetuum train: learns from a file\n',
-    usageText(['train MODEL FILE… [options]'], width),
-    sectionsText(
-      [...modelSections(models), { list: all ? [] : meaningsOf(train.everyday) }],
+    formatUsage(['train MODEL FILE… [options]'], width),
+    formatSections(
+      [...modelSections(models), { list: all ? [] : describeOptions(train.everyday) }],
       width,
     ),
-    paragraphs(all ? [own, dataText] : [own], width),
-    all ? groupsText([...groupsOf(train), common], width) : `${wrapped(more, width)}\n`,
+    formatParagraphs(all ? [programNote, dataText] : [programNote], width),
+    all ? formatGroups([...listOptionGroups(train), common], width) : `${wrapText(more, width)}\n`,
   ].join('');
 }
 
 /** Help entries for the named options, in the order of `names`. */
-function meaningsOf(
+function describeOptions(
   names: readonly string[] = [],
-  options: readonly CommandOption[] = ofTraining,
-): readonly Meaning[] {
+  options: readonly CommandOption[] = generalTrainOptions,
+): readonly Definition[] {
   return names.flatMap((name) => {
     const option = options.find((each) => each.name === name);
-    return option === undefined ? [] : [optionMeaning(option, false)];
+    return option === undefined ? [] : [describeOption(option, false)];
   });
 }
 
 /** The common options for a model's kind of data and evaluation. */
-function everydayOf({ input = 'samples', labels, purpose }: ModelInfo): readonly string[] {
+function listBasicOptions({ input = 'samples', labels, purpose }: ModelInfo): readonly string[] {
   if (input === 'ratings') return ['user', 'item', 'rating', 'out', 'test'];
   if (input === 'corpus') return ['text-column', 'date-column', 'stop-words', 'out', 'test'];
   if (purpose === 'media') return ['image-size', 'out', 'test'];
@@ -242,7 +254,7 @@ function everydayOf({ input = 'samples', labels, purpose }: ModelInfo): readonly
 }
 
 /** An example command, with a file of the kind that the model reads. */
-function exampleOf({ name, input = 'samples', labels, purpose }: ModelInfo): string {
+function createExample({ name, input = 'samples', labels, purpose }: ModelInfo): string {
   if (input === 'ratings') return `train ${name} ratings.csv --out taste`;
   if (input === 'corpus') return `train ${name} speeches.csv --out speeches`;
   if (purpose === 'media') return `train ${name} photos --out photos-model`;
@@ -253,69 +265,69 @@ function exampleOf({ name, input = 'samples', labels, purpose }: ModelInfo): str
     : `train ${name} customers.csv --label churned --out churn`;
 }
 
-function formulaText(formula: string, width: number): string {
-  const lines = formula.split('\n').map((line) => hanging('  ', line, width));
+function formatFormula(formula: string, width: number): string {
+  const lines = formula.split('\n').map((line) => wrapHanging('  ', line, width));
   return `\nObjective\n${lines.join('\n')}\n`;
 }
 
-function modelHelp(model: ModelInfo, all: boolean, width: number): string {
+function formatModelHelp(model: ModelInfo, all: boolean, width: number): string {
   const { name, summary, formula, options, everyday } = model;
   const taken = new Set(options.map((option) => option.name));
-  const others = groupsOf(train).map((group) => {
+  const others = listOptionGroups(train).map((group) => {
     return {
       ...group,
       options: group.options
         .filter((each) => !taken.has(each.name))
-        .map((each) => optionOf(model, each)),
+        .map((each) => specializeOption(model, each)),
     };
   });
-  const known = [...options, ...others.flatMap((group) => group.options)];
-  const first = everydayOf(model).filter((each) => !taken.has(each));
+  const available = [...options, ...others.flatMap((group) => group.options)];
+  const first = listBasicOptions(model).filter((each) => !taken.has(each));
   const lists = [first, everyday ?? options.map((option) => option.name)];
   return [
-    `${hanging('', `perpetuum train ${name}: ${summary}`, width)}\n`,
-    usageText([`train ${name} FILE… [options]`], width),
-    all && formula !== undefined ? formulaText(formula, width) : '',
+    `${wrapHanging('', `perpetuum train ${name}: ${summary}`, width)}\n`,
+    formatUsage([`train ${name} FILE… [options]`], width),
+    all && formula !== undefined ? formatFormula(formula, width) : '',
     all
-      ? groupsText([{ title: 'The model', options }, ...others, common], width)
-      : sectionsText(
-          lists.map((names) => ({ list: meaningsOf(names, known) })),
+      ? formatGroups([{ title: 'The model', options }, ...others, common], width)
+      : formatSections(
+          lists.map((names) => ({ list: describeOptions(names, available) })),
           width,
         ),
-    examplesText([exampleOf(model)], width),
+    formatExamples([createExample(model)], width),
     all ? '' : `\n${allOptions}perpetuum train ${name} --help all\n`,
   ].join('');
 }
 
-function commandHelp(command: Command, all: boolean, width: number): string {
+function formatCommandHelp(command: Command, all: boolean, width: number): string {
   const { name, summary, usage, about = [], everyday, notes = [], examples = [] } = command;
-  const groups = groupsOf(command);
-  const known = groups.flatMap(({ options }) => options);
-  const isWhole = all || everyday === undefined;
+  const groups = listOptionGroups(command);
+  const available = groups.flatMap(({ options }) => options);
+  const showsAll = all || everyday === undefined;
   const readsData = groups.length > 1;
   return [
-    `${hanging('', `perpetuum ${name}: ${summary}`, width)}\n`,
-    usageText(usage, width),
-    paragraphs(all && readsData ? [...about, dataText] : about, width),
-    isWhole
-      ? groupsText([...groups, common], width)
-      : sectionsText([{ list: meaningsOf(everyday, known) }], width),
-    paragraphs(notes, width),
-    examplesText(examples, width),
-    isWhole ? '' : `\n${allOptions}perpetuum ${name} --help all\n`,
+    `${wrapHanging('', `perpetuum ${name}: ${summary}`, width)}\n`,
+    formatUsage(usage, width),
+    formatParagraphs(all && readsData ? [...about, dataText] : about, width),
+    showsAll
+      ? formatGroups([...groups, common], width)
+      : formatSections([{ list: describeOptions(everyday, available) }], width),
+    formatParagraphs(notes, width),
+    formatExamples(examples, width),
+    showsAll ? '' : `\n${allOptions}perpetuum ${name} --help all\n`,
   ].join('');
 }
 
-export function helpText(topic: HelpTopic, columns: number): string {
+export function formatHelp(topic: HelpTopic, columns: number): string {
   const { command, model, all } = topic;
-  const width = Math.min(Math.max(columns, narrowest), widthMax);
-  if (model) return modelHelp(model, all, width);
-  if (command === undefined) return overview(topic, width);
-  return command === train ? trainHelp(topic, width) : commandHelp(command, all, width);
+  const width = Math.min(Math.max(columns, widthMin), widthMax);
+  if (model) return formatModelHelp(model, all, width);
+  if (command === undefined) return formatOverview(topic, width);
+  return command === train ? formatTrainHelp(topic, width) : formatCommandHelp(command, all, width);
 }
 
-export function modelsText(models: readonly ModelInfo[], columns: number): string {
-  const width = Math.min(Math.max(columns, narrowest), widthMax);
+export function formatModelList(models: readonly ModelInfo[], columns: number): string {
+  const width = Math.min(Math.max(columns, widthMin), widthMax);
   const more = 'perpetuum train MODEL --help says how.';
-  return `${sectionsText(modelSections(models), width).trimStart()}\n${more}\n`;
+  return `${formatSections(modelSections(models), width).trimStart()}\n${more}\n`;
 }

@@ -1,21 +1,21 @@
 // Arguments of commands that read data: their options, grouped by kind of data, and their files.
-import { bytesOf } from '../../../base/byte-sizes.ts';
-import { defaultThreads, emptyBytes } from '../../../base/threads.ts';
-import { encodingNamed } from '../../../data/open/encoding/pages.ts';
+import { parseByteSize } from '../../../base/byte-sizes.ts';
+import { defaultThreads, estimateOverheadBytes } from '../../../base/threads.ts';
+import { canonicalEncoding } from '../../../data/convert/encoding/decoders.ts';
 import { formats } from '../../../data/probe/shapes.ts';
 import type { InputOptions } from '../../../jobs/job.ts';
-import { byData, choice, integer, number } from '../../../models/core/options.ts';
-import { idleTexts } from './command.ts';
-import { either, flag, named, text, texts, typedIn, valuesOf } from './option.ts';
-import type { Given, OptionGroup } from './option.ts';
-import { partOf, usage } from './values.ts';
+import { dataDependent, choice, integer, number } from '../../../models/core/options.ts';
+import { listNoEffectWarnings } from './command.ts';
+import { toggle, flag, toOptionList, text, texts, pickExplicit, resolveValues } from './option.ts';
+import type { Flags, OptionGroup } from './option.ts';
+import { optionalGroup, usageError } from './values.ts';
 
 export const fileOptions = {
-  format: byData(choice('format of the data', formats), 'detected'),
+  format: dataDependent(choice('format of the data', formats), 'detected'),
   delimiter: text('CHAR', 'what separates columns: one character, or tab', {
     defaultText: 'detected',
   }),
-  header: either('the first line has names', 'detected'),
+  header: toggle('the first line has names', 'detected'),
   encoding: text('NAME', 'encoding of the text, as windows-1252, shift_jis, utf-16le', {
     defaultText: 'detected',
   }),
@@ -33,11 +33,11 @@ const columnOptions = {
   categorical: texts('A,B', 'columns to treat as categories, even if they hold numbers'),
   numeric: texts('A,B', 'columns to treat as numbers, even if they look like identifiers'),
   text: texts('A,B', 'columns of free text, whose words become features'),
-  tfIdf: either(
+  tfIdf: toggle(
     'weight the words of these texts by how rare they are',
     'no; mlr, logistic: if a trial is better',
   ),
-  missing: byData(
+  missing: dataDependent(
     choice(
       'missing numbers: fill in the mean; also mark them in a new column; drop their rows; or stop',
       ['mean', 'category', 'drop', 'error'],
@@ -45,9 +45,9 @@ const columnOptions = {
     'mean',
   ),
   missingValues: texts('A,B', 'values that mean missing, such as 99,-999'),
-  decimal: byData(choice('decimal separator', [',', '.']), 'detected'),
-  dayFirst: either('read 04/03/2001 as 4 March', 'detected'),
-  joinCase: either(
+  decimal: dataDependent(choice('decimal separator', [',', '.']), 'detected'),
+  dayFirst: toggle('read 04/03/2001 as 4 March', 'detected'),
+  joinCase: toggle(
     'treat labels that differ only in capitals, such as yes and Yes, as one class',
     'no',
   ),
@@ -84,7 +84,7 @@ const corpusOptions = {
   nameColumn: text('COLUMN', 'column with the title of each text', {
     defaultText: 'name or title, if there is one',
   }),
-  documents: byData(
+  documents: dataDependent(
     choice('what counts as one text', ['files', 'lines']),
     'files of a folder, lines of a file',
   ),
@@ -105,101 +105,101 @@ const corpusOptions = {
 };
 
 export const inputGroups: readonly OptionGroup[] = [
-  { title: 'Files', options: named(fileOptions) },
-  { title: 'Columns of tables', options: named({ label, ...columnOptions }) },
-  { title: 'Images', options: named({ imageSize }) },
-  { title: 'Ratings', options: named(ratingOptions) },
-  { title: 'Texts', options: named(corpusOptions) },
+  { title: 'Files', options: toOptionList(fileOptions) },
+  { title: 'Columns of tables', options: toOptionList({ label, ...columnOptions }) },
+  { title: 'Images', options: toOptionList({ imageSize }) },
+  { title: 'Ratings', options: toOptionList(ratingOptions) },
+  { title: 'Texts', options: toOptionList(corpusOptions) },
 ];
 
-function delimiterOf(typed: string): string {
-  const character = typed === 'tab' || typed === '\\t' ? '\t' : typed;
+function parseDelimiter(value: string): string {
+  const character = value === 'tab' || value === '\\t' ? '\t' : value;
   if (/^[^\r\n"\w.+-]$/.test(character)) return character;
   const rule =
     '--delimiter must be tab, or one character other than a-z, A-Z, 0-9, _ . + - and the double quote';
-  throw usage(`${rule}, got "${typed}"`, "for example --delimiter ';'");
+  throw usageError(`${rule}, got "${value}"`, "for example --delimiter ';'");
 }
 
-function encodingOf(name: string): NonNullable<ReturnType<typeof encodingNamed>> {
-  const encoding = encodingNamed(name);
+function parseEncoding(name: string): NonNullable<ReturnType<typeof canonicalEncoding>> {
+  const encoding = canonicalEncoding(name);
   if (encoding !== undefined) return encoding;
   const next = 'for example --encoding windows-1252, iso-8859-2, shift_jis or utf-16le';
-  throw usage(`--encoding must be the name of an encoding, got "${name}"`, next);
+  throw usageError(`--encoding must be the name of an encoding, got "${name}"`, next);
 }
 
 /** 64 means 64x64. */
-function sizeOf(typed: string): NonNullable<InputOptions['imageSize']> {
-  const [, width, height = width] = /^([1-9]\d{0,4})(?:[x×*]([1-9]\d{0,4}))?$/.exec(typed) ?? [];
+function parseImageSize(value: string): NonNullable<InputOptions['imageSize']> {
+  const [, width, height = width] = /^([1-9]\d{0,4})(?:[x×*]([1-9]\d{0,4}))?$/.exec(value) ?? [];
   if (width !== undefined) return { width: Number(width), height: Number(height) };
   const rule = '--image-size must be a width and a height in pixels';
-  throw usage(`${rule}, got "${typed}"`, 'for example --image-size 96x64');
+  throw usageError(`${rule}, got "${value}"`, 'for example --image-size 96x64');
 }
 
-export function inputOf(given: Given): InputOptions {
-  const options = valuesOf({ ...fileOptions, label, imageSize }, given);
+export function parseInputOptions(flags: Flags): InputOptions {
+  const options = resolveValues({ ...fileOptions, label, imageSize }, flags);
   const { format, delimiter, header, encoding, sheet } = options;
-  const { minDf: minDocuments, maxDf: maxShare, ...corpus } = typedIn(corpusOptions, given);
+  const { minDf: minDocuments, maxDf: maxShare, ...corpus } = pickExplicit(corpusOptions, flags);
   return {
     format,
     label: options.label ?? 'last',
-    delimiter: delimiter && delimiterOf(delimiter),
+    delimiter: delimiter && parseDelimiter(delimiter),
     header,
-    ...partOf('table', typedIn({ ...columnOptions, phrases }, given)),
-    ...partOf('opening', { encoding: encoding && encodingOf(encoding), sheet }),
-    ...(options.imageSize && { imageSize: sizeOf(options.imageSize) }),
-    ...partOf('corpus', { ...corpus, minDocuments, maxShare }),
-    ...partOf('columns', typedIn(ratingOptions, given)),
+    ...optionalGroup('table', pickExplicit({ ...columnOptions, phrases }, flags)),
+    ...optionalGroup('opening', { encoding: encoding && parseEncoding(encoding), sheet }),
+    ...(options.imageSize && { imageSize: parseImageSize(options.imageSize) }),
+    ...optionalGroup('corpus', { ...corpus, minDocuments, maxShare }),
+    ...optionalGroup('columns', pickExplicit(ratingOptions, flags)),
   };
 }
 
 const inputNames = inputGroups.flatMap(({ options }) => options.map(({ name }) => name));
 
 /** Names of the input options that the user gave, so that the job can warn if the saved model ignores any. */
-export function typedInput(given: Given): { readonly typed?: readonly string[] } {
-  const typed = inputNames.filter((name) => given[name] !== undefined);
+export function listExplicitInput(flags: Flags): { readonly typed?: readonly string[] } {
+  const typed = inputNames.filter((name) => flags[name] !== undefined);
   return typed.length === 0 ? {} : { typed };
 }
 
 /** Warns if input options are given without a file. --label is exempt: it may select one of several targets. */
-export const idleInput = (given: Given, data: readonly string[]): readonly string[] =>
+export const warnOfUnusedInput = (flags: Flags, data: readonly string[]): readonly string[] =>
   data.length > 0
     ? []
-    : idleTexts(
-        given,
+    : listNoEffectWarnings(
+        flags,
         inputNames.filter((name) => name !== 'label'),
         'without FILE',
       );
 
 /** Splits the arguments into MODELDIR and the rest. `by`: the command that writes such models, for the error. */
-export function savedModel(
+export function splitModelArgument(
   [modelDirectory, ...data]: readonly string[],
   context: string,
   { by = 'train', needs = 'MODELDIR' } = {},
 ) {
   if (modelDirectory !== undefined) return { modelDirectory, data };
   const next = `MODELDIR is the folder that perpetuum ${by} --out wrote`;
-  throw usage(`${context} needs ${needs}`, next);
+  throw usageError(`${context} needs ${needs}`, next);
 }
 
 export function checkData(data: readonly string[], context: string): readonly string[] {
   if (data.length > 0) return data;
-  throw usage(`${context} needs DATA`, `name one or more files: ${context} DATA …`);
+  throw usageError(`${context} needs DATA`, `name one or more files: ${context} DATA …`);
 }
 
 /**
  * The thread count of a job that reads `files`, and the part of --memory that is left for data and model. Without
  * --threads, the count depends on the size of the files.
  */
-export function meansOf(
-  { threads: asked, memory: text }: Given,
+export function resolveResources(
+  { threads: requested, memory: text }: Flags,
   files: readonly string[] = [],
 ): { readonly threads: number; readonly memory: number | undefined } {
-  const threads = typeof asked === 'number' ? asked : defaultThreads(files);
+  const threads = typeof requested === 'number' ? requested : defaultThreads(files);
   if (typeof text !== 'string') return { threads, memory: undefined };
-  const own = emptyBytes(threads);
-  const memory = bytesOf('--memory', text) - own;
+  const baseBytes = estimateOverheadBytes(threads);
+  const memory = parseByteSize('--memory', text) - baseBytes;
   if (memory > 0) return { threads, memory };
   const takes = threads === 1 ? 'one thread takes' : `${threads} threads take`;
-  const least = `${Math.ceil(own / 2 ** 20)}M`;
-  throw usage(`--memory ${text} is less than ${takes} without data`, `give more than ${least}`);
+  const min = `${Math.ceil(baseBytes / 2 ** 20)}M`;
+  throw usageError(`--memory ${text} is less than ${takes} without data`, `give more than ${min}`);
 }

@@ -1,10 +1,10 @@
 // perpetuum inspect: how a file is read.
-import { command, jobRequest } from './command.ts';
-import { checkData, inputGroups, inputOf, meansOf } from './input.ts';
+import { defineCommand, createJobRequest } from './command.ts';
+import { checkData, inputGroups, parseInputOptions, resolveResources } from './input.ts';
 import { flag } from './option.ts';
 import { deadline, json, threads } from './train-options.ts';
 
-export const inspect = command({
+export const inspect = defineCommand({
   name: 'inspect',
   summary: 'shows how a file is read, before training',
   usage: ['inspect FILE… [options]'],
@@ -28,10 +28,10 @@ export const inspect = command({
   options: { details: flag('also what becomes of each column'), json, threads, deadline },
   groups: inputGroups,
   read: ({ words, given, context }) =>
-    jobRequest(given, {
+    createJobRequest(given, {
       command: 'inspect',
       data: checkData(words, context),
-      threads: meansOf(given, words).threads,
-      input: inputOf(given),
+      threads: resolveResources(given, words).threads,
+      input: parseInputOptions(given),
     }),
 });

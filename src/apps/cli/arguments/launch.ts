@@ -1,13 +1,13 @@
 // perpetuum launch: its own options, then `--`, then the training command for all hosts.
 import { limits } from '../../../base/limits.ts';
 import { integer } from '../../../models/core/options.ts';
-import { msOf } from './command.ts';
-import { flag, text, type ValuesOf } from './option.ts';
+import { secondsToMs } from './command.ts';
+import { flag, text, type OptionValues } from './option.ts';
 import type { Launch } from './request.ts';
-import { watchOf } from './train.ts';
-import { commandBefore } from './train-line.ts';
+import { parseWatchOptions } from './train.ts';
+import { defineWrapperCommand } from './wrapper-command.ts';
 import { joinTimeout, watchOptions } from './train-options.ts';
-import { usage } from './values.ts';
+import { usageError } from './values.ts';
 
 const example = 'for example perpetuum launch --local 2 -- train mlr data.csv';
 
@@ -47,28 +47,28 @@ const options = {
   dryRun: flag('print the plan and start nothing'),
 };
 
-function hostsOf(asked: ValuesOf<typeof options>): Launch['hosts'] {
-  const { local, host, hosts, kubernetes: size } = asked;
-  const given = [local, host, hosts, size].filter((value) => value !== undefined).length;
-  if (given !== 1) {
+function parseHostSource(values: OptionValues<typeof options>): Launch['hosts'] {
+  const { local, host, hosts, kubernetes: size } = values;
+  const count = [local, host, hosts, size].filter((value) => value !== undefined).length;
+  if (count !== 1) {
     const ways = '--local N, -H a:2,b:2, --hosts FILE and --kubernetes N';
     const rule = `perpetuum launch needs one of ${ways}`;
-    throw usage(`${rule}, got ${given === 0 ? 'none' : given}`, example);
+    throw usageError(`${rule}, got ${count === 0 ? 'none' : count}`, example);
   }
-  const { image, claim, plainJob } = asked;
+  const { image, claim, plainJob } = values;
   if (size !== undefined) {
     const pods = { image: image ?? 'perpetuum', claim: claim ?? 'data', isPlainJob: plainJob };
     return { kind: 'kubernetes', size, ...pods };
   }
-  const only = image ? '--image' : claim ? '--claim' : plainJob ? '--plain-job' : undefined;
-  if (only !== undefined) {
-    throw usage(`${only} needs --kubernetes N`, 'add --kubernetes 3');
+  const podOption = image ? '--image' : claim ? '--claim' : plainJob ? '--plain-job' : undefined;
+  if (podOption !== undefined) {
+    throw usageError(`${podOption} needs --kubernetes N`, 'add --kubernetes 3');
   }
   if (local !== undefined) return { kind: 'local', size: local };
   return host === undefined ? { kind: 'file', path: hosts! } : { kind: 'list', text: host };
 }
 
-export const launch = commandBefore({
+export const launch = defineWrapperCommand({
   name: 'launch',
   summary: 'trains on several hosts',
   usage: ['launch HOSTS [options] -- train MODEL …'],
@@ -93,14 +93,14 @@ export const launch = commandBefore({
   verb: 'launches',
   example,
   otherwise: `${example}; other commands work on one machine, without launch`,
-  read({ options: asked, given }, train, line) {
-    const { port, secret, insecure, ssh = 'ssh', dryRun, maxRestarts, spares } = asked;
-    const hosts = hostsOf(asked);
+  read({ options: values, given }, train, line) {
+    const { port, secret, insecure, ssh = 'ssh', dryRun, maxRestarts, spares } = values;
+    const hosts = parseHostSource(values);
     if (spares !== undefined && hosts.kind !== 'list' && hosts.kind !== 'file') {
-      throw usage('--spares needs hosts with names', 'give -H a,b,c or --hosts FILE');
+      throw usageError('--spares needs hosts with names', 'give -H a,b,c or --hosts FILE');
     }
-    const joinTimeoutMs = msOf(given['join-timeout']) ?? train.join?.joinTimeoutMs;
-    const watch = { ...train.watch, ...watchOf(given).watch };
+    const joinTimeoutMs = secondsToMs(given['join-timeout']) ?? train.join?.joinTimeoutMs;
+    const watch = { ...train.watch, ...parseWatchOptions(given).watch };
     return {
       kind: 'launch',
       launch: { hosts, port, secret, insecure, ssh, dryRun, maxRestarts, spares, line },

@@ -1,34 +1,40 @@
 // Commands for a first look: the models, this machine, and a training on the package's own data.
-import { command, noWords, own } from './command.ts';
+import { defineCommand, requireNoArguments, createStandaloneRequest } from './command.ts';
 import { text } from './option.ts';
 import { trainOptions } from './train-options.ts';
 
-export const models = command({
+export const models = defineCommand({
   name: 'models',
   summary: 'lists the models',
   usage: ['models'],
   options: {},
-  read(typed) {
-    noWords(typed);
-    return own({}, async () => (await import('../commands/models.ts')).showModels);
+  read(parsed) {
+    requireNoArguments(parsed);
+    return createStandaloneRequest(
+      {},
+      async () => (await import('../commands/models.ts')).showModels,
+    );
   },
 });
 
-export const doctor = command({
+export const doctor = defineCommand({
   name: 'doctor',
   summary: 'checks this machine',
   usage: ['doctor'],
   about: ['Ends with exit code 1 when perpetuum cannot run here.'],
   options: {},
-  read(typed) {
-    noWords(typed);
-    return own({}, async () => (await import('../commands/doctor.ts')).runDoctor);
+  read(parsed) {
+    requireNoArguments(parsed);
+    return createStandaloneRequest(
+      {},
+      async () => (await import('../commands/doctor.ts')).runDoctor,
+    );
   },
 });
 
 const { threads, passes, seed, deadline, json } = trainOptions;
 
-export const demo = command({
+export const demo = defineCommand({
   name: 'demo',
   summary: 'trains on the data that comes with the package',
   usage: ['demo [options]'],
@@ -42,13 +48,13 @@ export const demo = command({
     json,
   },
   /** All options but --out are passed on to the training. */
-  read(typed) {
-    noWords(typed);
-    const { out = './model', ...others } = typed.given;
+  read(parsed) {
+    requireNoArguments(parsed);
+    const { out = './model', ...others } = parsed.given;
     const extra = Object.entries(others).flatMap(([name, value]) =>
       value === true ? [`--${name}`] : [`--${name}`, String(value)],
     );
-    return own(
+    return createStandaloneRequest(
       { extra, out: String(out) },
       async () => (await import('../commands/demo.ts')).runDemo,
     );

@@ -1,9 +1,9 @@
 // Reads the options of a built-in model (from its option table) or of a user's program.
 import { assert } from '../../../base/assert.ts';
 import type { ModelOptions, OptionSpec } from '../../../models/core/options.ts';
-import type { Given } from './option.ts';
+import type { Flags } from './option.ts';
 import type { ModelInfo } from './request.ts';
-import { usage } from './values.ts';
+import { usageError } from './values.ts';
 
 type Options = Record<string, number | string | boolean>;
 
@@ -11,23 +11,26 @@ type Options = Record<string, number | string | boolean>;
  * Options of a user's program: `--name value` for declared ones, or `--set name=value`. With --set, numbers and
  * true/false are parsed, and everything else is a string. The program adds its own defaults.
  */
-export function ownOptions(
+export function parseProgramOptions(
   settings: readonly string[],
   program: Pick<ModelInfo, 'options'> | undefined,
-  given: Given,
+  flags: Flags,
 ): ModelOptions {
   const options: Options = {};
   for (const { name } of program?.options ?? []) {
-    const value = given[name];
+    const value = flags[name];
     if (value !== undefined && typeof value !== 'object') options[name] = value;
   }
   for (const setting of settings) {
     const [, name, text] = /^([A-Za-z_][\w.-]*)=(.*)$/s.exec(setting) ?? [];
     if (name === undefined || text === undefined) {
-      throw usage(`--set must be NAME=VALUE, got "${setting}"`, 'for example --set lambda=0.1');
+      throw usageError(
+        `--set must be NAME=VALUE, got "${setting}"`,
+        'for example --set lambda=0.1',
+      );
     }
     if (Object.hasOwn(options, name)) {
-      throw usage(`--set ${name} must be given once`, 'leave one of them out');
+      throw usageError(`--set ${name} must be given once`, 'leave one of them out');
     }
     const number = text.trim() === '' ? NaN : Number(text);
     const boolean = text === 'true' || text === 'false';
@@ -37,13 +40,13 @@ export function ownOptions(
 }
 
 /** The given options of a model, and its constant defaults. */
-export function givenOptions(
+export function parseModelOptions(
   model: { readonly options: readonly OptionSpec[] },
-  given: Given,
+  flags: Flags,
 ): ModelOptions {
   const options: Options = {};
   for (const spec of model.options) {
-    const value = given[spec.name] ?? spec.default;
+    const value = flags[spec.name] ?? spec.default;
     if (value === undefined) continue;
     assert(typeof value !== 'object', `--${spec.name} is not repeatable`);
     options[spec.name] = value;
@@ -52,14 +55,14 @@ export function givenOptions(
 }
 
 /** True if --standardize should default to on. Not with --lambda, whose value is meant for unscaled columns. */
-export function areAlike(
+export function shouldStandardize(
   { options }: { readonly options: readonly OptionSpec[] },
-  given: Given,
+  flags: Flags,
 ): boolean {
-  const isOption = options.some(({ name, default: usual }) => {
-    return name === 'standardize' && usual === false;
+  const isSupported = options.some(({ name, default: defaultValue }) => {
+    return name === 'standardize' && defaultValue === false;
   });
   // With --kernel rbf, weights belong to rows, so the penalty does not depend on the columns' units.
-  const isInUnits = given['lambda'] !== undefined && given['kernel'] !== 'rbf';
-  return isOption && given['standardize'] === undefined && !isInUnits;
+  const hasUnscaledPenalty = flags['lambda'] !== undefined && flags['kernel'] !== 'rbf';
+  return isSupported && flags['standardize'] === undefined && !hasUnscaledPenalty;
 }

@@ -1,6 +1,6 @@
 // Command options as data, keyed by camelCase name: `joinTimeout` is --join-timeout. The parser, the help and the
 // types of the values are all derived from these tables.
-import { onCommandLine, type OptionSpec } from '../../../models/core/options.ts';
+import { kebabCase, type OptionSpec } from '../../../models/core/options.ts';
 
 export type CommandOption = Omit<OptionSpec, 'type'> & {
   /** switch: no value and no --no- form; the others are as in OptionSpec. */
@@ -27,63 +27,63 @@ export type Options = Readonly<Record<string, Omit<CommandOption, 'name'>>>;
 type Value = number | string | boolean | readonly string[];
 
 /** The values that were typed, keyed by the options' command-line names. */
-export type Given = Readonly<Record<string, Value | undefined>>;
+export type Flags = Readonly<Record<string, Value | undefined>>;
 
 /** Values of all options: the given ones, and defaults for the others. */
-export type ValuesOf<O extends Options> = {
+export type OptionValues<O extends Options> = {
   readonly [Name in keyof O]: O[Name] extends { readonly repeatable: true }
     ? readonly string[]
     : O[Name]['default'];
 };
 
-export const valuesOf = <O extends Options>(options: O, given: Given): ValuesOf<O> =>
+export const resolveValues = <O extends Options>(options: O, flags: Flags): OptionValues<O> =>
   Object.fromEntries(
-    Object.entries(options).map(([name, { repeatable, default: usual }]) => {
-      return [name, given[onCommandLine(name)] ?? (repeatable ? [] : usual)];
+    Object.entries(options).map(([name, { repeatable, default: defaultValue }]) => {
+      return [name, flags[kebabCase(name)] ?? (repeatable ? [] : defaultValue)];
     }),
-  ) as ValuesOf<O>;
+  ) as OptionValues<O>;
 
-type TypedOf<O extends Options> = {
-  readonly [Name in keyof O]?: Exclude<ValuesOf<O>[Name], undefined>;
+type ExplicitValues<O extends Options> = {
+  readonly [Name in keyof O]?: Exclude<OptionValues<O>[Name], undefined>;
 };
 
 /** The values that were typed, keyed by the options' camelCase names. */
-export const typedIn = <O extends Options>(options: O, given: Given): TypedOf<O> =>
+export const pickExplicit = <O extends Options>(options: O, flags: Flags): ExplicitValues<O> =>
   Object.fromEntries(
     Object.keys(options).flatMap((name) => {
-      const value = given[onCommandLine(name)];
+      const value = flags[kebabCase(name)];
       return value === undefined ? [] : [[name, value]];
     }),
-  ) as TypedOf<O>;
+  ) as ExplicitValues<O>;
 
-export const named = (options: Options): readonly CommandOption[] =>
-  Object.entries(options).map(([name, option]) => ({ name: onCommandLine(name), ...option }));
+export const toOptionList = (options: Options): readonly CommandOption[] =>
+  Object.entries(options).map(([name, option]) => ({ name: kebabCase(name), ...option }));
 
 /** Other ways to write an option, and its default in words. */
-type Rest = Partial<Pick<CommandOption, 'alone' | 'defaultText' | 'short'>>;
+type OptionExtras = Partial<Pick<CommandOption, 'alone' | 'defaultText' | 'short'>>;
 
 /** An option without a value. */
-export const flag = (help: string, rest: Rest = {}) => ({
+export const flag = (help: string, extras: OptionExtras = {}) => ({
   type: 'switch' as const,
   help,
   default: false as boolean,
-  ...rest,
+  ...extras,
 });
 
 /** `--x` or `--no-x`. */
-export const either = (help: string, defaultText: string) => ({
+export const toggle = (help: string, defaultText: string) => ({
   type: 'boolean' as const,
   help,
   default: undefined as boolean | undefined,
   defaultText,
 });
 
-export const text = (placeholder: string, help: string, rest: Rest = {}) => ({
+export const text = (placeholder: string, help: string, extras: OptionExtras = {}) => ({
   type: 'text' as const,
   placeholder,
   help,
   default: undefined as string | undefined,
-  ...rest,
+  ...extras,
 });
 
 /** An option that may be repeated. */
@@ -92,7 +92,7 @@ export const texts = (placeholder: string, help: string) => ({
   repeatable: true as const,
 });
 
-export const commonOptions = named({
+export const commonOptions = toOptionList({
   quiet: flag('no progress; only warnings, errors and the result'),
   verbose: flag('stacks of errors'),
   noColor: flag('no colours (also: the environment variable NO_COLOR)'),
@@ -101,7 +101,7 @@ export const commonOptions = named({
 });
 
 /** Options that do not exist but that users try, and the advice to give instead. */
-export const takenBy: Readonly<Record<string, string>> = {
+export const unsupportedOptions: Readonly<Record<string, string>> = {
   slurm: 'under srun, perpetuum train joins by itself',
   kubernetes: 'perpetuum launch --kubernetes N -- train … prints a manifest',
 };

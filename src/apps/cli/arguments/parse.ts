@@ -1,34 +1,34 @@
 // Converts the command line to a Request, which configures all later steps, and validates it once.
 import { didYouMean } from '../../../base/suggest.ts';
 import type { Command, Request } from './command.ts';
-import { commandNames, commands, groupsOf } from './commands.ts';
+import { commandNames, commands, listOptionGroups } from './commands.ts';
 import { commonOptions } from './option.ts';
 import type { ModelInfo } from './request.ts';
-import { withFile } from './train.ts';
-import { isOption, readArguments, usage, type Grammar } from './values.ts';
+import { suggestForFile } from './train.ts';
+import { isOption, readArguments, usageError, type Grammar } from './values.ts';
 
 const overview = 'perpetuum --help lists the commands';
 
 /** The command, and all other arguments in their order. @throws ERR_CONFIG without a command */
 function splitCommand(argv: readonly string[]): { command: Command; args: readonly string[] } {
-  const at = argv.findIndex((argument) => !isOption(argument));
-  const before = at < 0 ? argv : argv.slice(0, at);
+  const index = argv.findIndex((argument) => !isOption(argument));
+  const before = index < 0 ? argv : argv.slice(0, index);
   const unknownHint = 'options of a command stand after it: perpetuum train MODEL DATA --threads 2';
   readArguments(before, { options: commonOptions, context: 'perpetuum', unknownHint });
-  const word = argv[at];
+  const word = argv[index];
   if (word === undefined) {
-    throw usage('a command is missing', `perpetuum demo is a first run\n${overview}`);
+    throw usageError('a command is missing', `perpetuum demo is a first run\n${overview}`);
   }
   const command = commands.find(({ name }) => name === word);
-  if (command) return { command, args: [...before, ...argv.slice(at + 1)] };
-  throw usage(
+  if (command) return { command, args: [...before, ...argv.slice(index + 1)] };
+  throw usageError(
     `there is no command "${word}"${didYouMean(word, commandNames)}`,
-    `${withFile(word)}${overview}`,
+    `${suggestForFile(word)}${overview}`,
   );
 }
 
-const grammarOf = (command: Command): Grammar => ({
-  options: [...groupsOf(command).flatMap(({ options }) => options), ...commonOptions],
+const createGrammar = (command: Command): Grammar => ({
+  options: [...listOptionGroups(command).flatMap(({ options }) => options), ...commonOptions],
   context: `perpetuum ${command.name}`,
   help: command.everyday === undefined ? '--help' : '--help all',
 });
@@ -37,10 +37,10 @@ const grammarOf = (command: Command): Grammar => ({
 function parseHelp(argv: readonly string[], models: readonly ModelInfo[]): Request | undefined {
   const end = argv.indexOf('--');
   const line = end < 0 ? argv : argv.slice(0, end);
-  const at = line.findIndex((argument) => argument === '--help' || argument === '-h');
-  const all = at >= 0 && line[at + 1] === 'all';
-  const words = line.filter((argument, i) => !isOption(argument) && !(all && i === at + 1));
-  if (at < 0 && words[0] !== 'help') return undefined;
+  const index = line.findIndex((argument) => argument === '--help' || argument === '-h');
+  const all = index >= 0 && line[index + 1] === 'all';
+  const words = line.filter((argument, i) => !isOption(argument) && !(all && i === index + 1));
+  if (index < 0 && words[0] !== 'help') return undefined;
   const [word, ...rest] = words[0] === 'help' ? words.slice(1) : words;
   if (word === undefined) return { kind: 'help', topic: { models, all } };
   const { command } = splitCommand([word]);
@@ -51,12 +51,12 @@ function parseHelp(argv: readonly string[], models: readonly ModelInfo[]): Reque
 }
 
 /** @throws ERR_CONFIG for the first violated rule */
-export function parse(argv: readonly string[], models: readonly ModelInfo[]): Request {
+export function parseCommandLine(argv: readonly string[], models: readonly ModelInfo[]): Request {
   const help = parseHelp(argv, models);
   if (help) return help;
   const end = argv.indexOf('--');
   if (argv.slice(0, end < 0 ? undefined : end).includes('--version')) return { kind: 'version' };
   const { command, args } = splitCommand(argv);
-  const grammar = grammarOf(command);
-  return command.read(args, { grammar, models, parse: (line) => parse(line, models) });
+  const grammar = createGrammar(command);
+  return command.read(args, { grammar, models, parse: (line) => parseCommandLine(line, models) });
 }

@@ -1,50 +1,70 @@
 // perpetuum predict and perpetuum evaluate: apply a saved model to rows.
-import { byData, choice } from '../../../models/core/options.ts';
-import { listed } from '../../../models/core/unused.ts';
-import { command, idleTexts, jobRequest, writing, type Request, type Typed } from './command.ts';
-import { checkData, inputGroups, inputOf, meansOf, savedModel, typedInput } from './input.ts';
+import { dataDependent, choice } from '../../../models/core/options.ts';
+import { formatFlagList } from '../../../models/core/unused.ts';
+import {
+  defineCommand,
+  listNoEffectWarnings,
+  createJobRequest,
+  createWriteRequest,
+  type Request,
+  type ParsedArguments,
+} from './command.ts';
+import {
+  checkData,
+  inputGroups,
+  parseInputOptions,
+  resolveResources,
+  splitModelArgument,
+  listExplicitInput,
+} from './input.ts';
 import { commonOptions, flag, text, texts } from './option.ts';
 import { top } from './recommend.ts';
 import { deadline, json, memory, threads } from './train-options.ts';
-import { usage } from './values.ts';
+import { usageError } from './values.ts';
 
 /** The model, the rows, and how these are read. */
-function rowsOf({ words, given, context }: Typed) {
-  const { modelDirectory, data } = savedModel(words, context, { needs: 'MODELDIR and DATA' });
+function parseModelInput({ words, given, context }: ParsedArguments) {
+  const { modelDirectory, data } = splitModelArgument(words, context, {
+    needs: 'MODELDIR and DATA',
+  });
   return {
     modelDirectory,
     data: checkData(data, `${context} ${modelDirectory}`),
-    ...meansOf(given, data),
-    input: inputOf(given),
-    ...typedInput(given),
+    ...resolveResources(given, data),
+    input: parseInputOptions(given),
+    ...listExplicitInput(given),
   };
 }
 
 /** The request for `predict --page`: writes an HTML page that predicts in the browser. */
-function pageRequest(
-  typed: Typed,
-  asked: { readonly file: string; readonly title: string | undefined; readonly isSure: boolean },
+function createPageRequest(
+  parsed: ParsedArguments,
+  pageOptions: {
+    readonly file: string;
+    readonly title: string | undefined;
+    readonly isConfirmed: boolean;
+  },
 ): Request {
   const {
     words: [modelDirectory, ...rows],
     context,
     given,
-  } = typed;
+  } = parsed;
   if (modelDirectory === undefined || rows.length > 0) {
     const rule = `${context} --page takes a MODELDIR and no rows`;
-    throw usage(rule, 'the page asks for a table when it is open');
+    throw usageError(rule, 'the page asks for a table when it is open');
   }
   const used = new Set(['page', 'title', 'yes', 'json', ...commonOptions.map(({ name }) => name)]);
-  const idle = Object.keys(given).filter((name) => !used.has(name));
-  const warning = `--page ignores ${listed(idle)}: the page predicts when it is open`;
-  return writing(
-    { given, ...(idle.length > 0 && { warning }) },
-    { modelDirectory, ...asked },
+  const ignored = Object.keys(given).filter((name) => !used.has(name));
+  const warning = `--page ignores ${formatFlagList(ignored)}: the page predicts when it is open`;
+  return createWriteRequest(
+    { given, ...(ignored.length > 0 && { warning }) },
+    { modelDirectory, ...pageOptions },
     async () => (await import('../commands/model-page.ts')).writeModelPage,
   );
 }
 
-export const predict = command({
+export const predict = defineCommand({
   name: 'predict',
   summary: 'applies a saved model to new rows',
   usage: ['predict MODELDIR FILE… [options]', 'predict MODELDIR --page FILE'],
@@ -61,7 +81,7 @@ export const predict = command({
   options: {
     out: text('FILE', 'file to write, one prediction a line', { defaultText: 'stdout' }),
     probabilities: flag('probability of every class instead of the class'),
-    as: byData(
+    as: dataDependent(
       choice(
         'a table with a header, or an object a line: names of rows, prediction, probabilities',
         ['csv', 'jsonl'],
@@ -81,24 +101,31 @@ export const predict = command({
     json: flag('errors as JSON, too'),
   },
   groups: inputGroups,
-  read(typed) {
-    const { out, probabilities, as, raw, inverse, page, title, yes } = typed.options;
-    if (page !== undefined) return pageRequest(typed, { file: page, title, isSure: yes });
-    const alone = title !== undefined ? '--title' : yes ? '--yes' : undefined;
-    if (alone !== undefined)
-      throw usage(`${alone} is for --page FILE`, 'add it, or leave this out');
-    const rows = rowsOf(typed);
+  read(parsed) {
+    const { out, probabilities, as, raw, inverse, page, title, yes } = parsed.options;
+    if (page !== undefined)
+      return createPageRequest(parsed, { file: page, title, isConfirmed: yes });
+    const pageOption = title !== undefined ? '--title' : yes ? '--yes' : undefined;
+    if (pageOption !== undefined)
+      throw usageError(`${pageOption} is for --page FILE`, 'add it, or leave this out');
+    const rows = parseModelInput(parsed);
     if (raw && as !== 'csv') {
       const rule = '--raw is for --as csv: nothing else is changed for spreadsheets';
-      throw usage(rule, 'leave it out');
+      throw usageError(rule, 'leave it out');
     }
-    const how = { out, probabilities, as, raw, inverse };
-    const idle = inverse ? idleTexts(typed.given, ['probabilities'], 'with --inverse') : [];
-    return jobRequest(typed.given, { command: 'predict', ...rows, ...how }, idle);
+    const outputOptions = { out, probabilities, as, raw, inverse };
+    const ignored = inverse
+      ? listNoEffectWarnings(parsed.given, ['probabilities'], 'with --inverse')
+      : [];
+    return createJobRequest(
+      parsed.given,
+      { command: 'predict', ...rows, ...outputOptions },
+      ignored,
+    );
   },
 });
 
-export const evaluate = command({
+export const evaluate = defineCommand({
   name: 'evaluate',
   summary: 'says how good a saved model is on rows with labels',
   usage: ['evaluate MODELDIR FILE… [options]'],
@@ -121,18 +148,18 @@ export const evaluate = command({
     deadline,
   },
   groups: inputGroups,
-  read(typed) {
-    const { page: file, excludeKnown: seen, top: most } = typed.options;
-    const rows = rowsOf(typed);
-    if (typed.given['top'] !== undefined && seen.length === 0) {
+  read(parsed) {
+    const { page: file, excludeKnown: seen, top: topK } = parsed.options;
+    const rows = parseModelInput(parsed);
+    if (parsed.given['top'] !== undefined && seen.length === 0) {
       const next = 'name the ratings that the model was trained on';
-      throw usage('--top needs --exclude-known DATA', next);
+      throw usageError('--top needs --exclude-known DATA', next);
     }
-    return jobRequest(typed.given, {
+    return createJobRequest(parsed.given, {
       command: 'evaluate',
       ...rows,
-      page: file === undefined ? undefined : { file, command: typed.line },
-      ranking: seen.length === 0 ? undefined : { seen, top: most },
+      page: file === undefined ? undefined : { file, command: parsed.line },
+      ranking: seen.length === 0 ? undefined : { seen, top: topK },
     });
   },
 });

@@ -1,8 +1,19 @@
 // perpetuum profile: times kernels in isolation, or profiles the training command after `--`.
-import { own, viewOf, type Command, type Request } from './command.ts';
-import { flag, named, text, texts, valuesOf, type ValuesOf } from './option.ts';
+import {
+  createStandaloneRequest,
+  parseOutputFlags,
+  type Command,
+  type Request,
+} from './command.ts';
+import { flag, toOptionList, text, texts, resolveValues, type OptionValues } from './option.ts';
 import type { JobRequest } from './request.ts';
-import { firstPositional, percentIn, readArguments, usage, type Grammar } from './values.ts';
+import {
+  findFirstPositional,
+  matchPercent,
+  readArguments,
+  usageError,
+  type Grammar,
+} from './values.ts';
 
 const options = {
   out: text('DIR', 'of a training: folder for the page and the files that show its stacks', {
@@ -16,20 +27,20 @@ const options = {
   set: texts('ARGUMENT=VALUE', 'kernel: what an argument is, such as rows=1000 or x=f32[rows]'),
 };
 
-type Asked = ValuesOf<typeof options>;
+type ProfileValues = OptionValues<typeof options>;
 
 /** Profiles kernels of the package. */
-export type KernelsRequest = Pick<Asked, 'list' | 'json'> & {
+export type KernelsRequest = Pick<ProfileValues, 'list' | 'json'> & {
   /** Substrings that select kernels by name; empty for all kernels. */
   readonly names: readonly string[];
 };
 
 /** Profiles kernels of a user's program. */
-export type OwnKernelRequest = Pick<Asked, 'watch' | 'json' | 'against'> & {
+export type UserKernelRequest = Pick<ProfileValues, 'watch' | 'json' | 'against'> & {
   readonly file: string;
   readonly names: readonly string[];
   /** Descriptions of arguments, by name. */
-  readonly notes: ReadonlyMap<string, string>;
+  readonly annotations: ReadonlyMap<string, string>;
   /** The command fails if a kernel is slower than `against` by more than this fraction. */
   readonly failAbove: number | undefined;
   readonly noColor: boolean;
@@ -39,40 +50,49 @@ const example =
   'for example perpetuum profile -- train mlr data.csv, or perpetuum profile kernels f32_dot';
 
 /** `5%` or `5` as 0.05. */
-function shareOf(typed: string): number {
-  const percent = percentIn(typed) ?? percentIn(`${typed}%`);
+function parsePercent(value: string): number {
+  const percent = matchPercent(value) ?? matchPercent(`${value}%`);
   if (percent !== undefined) return Number(percent) / 100;
-  throw usage(`--fail-above must be a percentage, got "${typed}"`, 'for example --fail-above 5%');
+  throw usageError(
+    `--fail-above must be a percentage, got "${value}"`,
+    'for example --fail-above 5%',
+  );
 }
 
-function ownKernel(
+function parseUserKernel(
   [file, ...names]: readonly string[],
-  { set, against, failAbove, watch, json }: Asked,
-): Omit<OwnKernelRequest, 'noColor'> {
+  { set, against, failAbove, watch, json }: ProfileValues,
+): Omit<UserKernelRequest, 'noColor'> {
   if (file === undefined || !/\.(ts|wasm)$/.test(file)) {
     const rule = `perpetuum profile kernel needs a file that ends in .ts or .wasm, got "${file ?? ''}"`;
-    throw usage(rule, 'for example perpetuum profile kernel program.kernel.ts --watch');
+    throw usageError(rule, 'for example perpetuum profile kernel program.kernel.ts --watch');
   }
   const notes = set.map((setting) => {
     const [, name, value] = /^(\w+)=(\S+)$/.exec(setting) ?? [];
     if (name !== undefined && value !== undefined) return [name, value] as const;
-    throw usage(`--set must be ARGUMENT=VALUE, got "${setting}"`, 'for example --set rows=1000');
+    throw usageError(
+      `--set must be ARGUMENT=VALUE, got "${setting}"`,
+      'for example --set rows=1000',
+    );
   });
-  const share = failAbove === undefined ? undefined : shareOf(failAbove);
+  const share = failAbove === undefined ? undefined : parsePercent(failAbove);
   if (share !== undefined && against === undefined) {
-    throw usage('--fail-above needs --against', 'for example --against HEAD~1 --fail-above 5%');
+    throw usageError(
+      '--fail-above needs --against',
+      'for example --against HEAD~1 --fail-above 5%',
+    );
   }
   if (against !== undefined && watch) {
-    throw usage('--watch and --against exclude each other', 'leave one out');
+    throw usageError('--watch and --against exclude each other', 'leave one out');
   }
-  return { file, names, notes: new Map(notes), watch, against, failAbove: share, json };
+  return { file, names, annotations: new Map(notes), watch, against, failAbove: share, json };
 }
 
 /** Index at which a training command begins; the length of `args` if there is none. */
-function lineAt(args: readonly string[], grammar: Grammar): number {
+function findTrainCommand(args: readonly string[], grammar: Grammar): number {
   const dashes = args.indexOf('--');
   if (dashes >= 0) return dashes + 1;
-  const first = firstPositional(args, grammar);
+  const first = findFirstPositional(args, grammar);
   return ['train', 'launch'].includes(args[first] ?? '') ? first : args.length;
 }
 
@@ -101,42 +121,42 @@ export const profile: Command = {
     'profile kernels f32_dot mf_block',
     'profile kernel program.kernel.ts --watch',
   ],
-  options: named(options),
+  options: toOptionList(options),
   read(args, { grammar, parse }) {
     const { context } = grammar;
-    const at = lineAt(args, grammar);
+    const at = findTrainCommand(args, grammar);
     const line = args.slice(at);
     const before = args.slice(0, args[at - 1] === '--' ? at - 1 : at);
     const { words, given } = readArguments(before, grammar);
-    const asked = valuesOf(options, given);
-    const [what, ...names] = words;
-    if (line.length > 0 && what === undefined) {
+    const values = resolveValues(options, given);
+    const [subcommand, ...names] = words;
+    if (line.length > 0 && subcommand === undefined) {
       if (!['train', 'launch'].includes(line[0]!)) {
-        throw usage(`${context} profiles train and launch, got "${line[0]}"`, example);
+        throw usageError(`${context} profiles train and launch, got "${line[0]}"`, example);
       }
       /** Turns profiling on. Output flags given before `--` apply to the training too. */
       const profiled = <T extends JobRequest>(train: T): T => ({
         ...train,
-        view: viewOf(given, train.view),
-        watch: { ...train.watch, profile: asked.out ?? 'profile' },
+        view: parseOutputFlags(given, train.view),
+        watch: { ...train.watch, profile: values.out ?? 'profile' },
       });
       const request: Request = parse(line);
       if (request.kind === 'launch') return { ...request, train: profiled(request.train) };
       return request.kind === 'job' ? profiled(request) : request;
     }
-    if (what === 'kernel') {
+    if (subcommand === 'kernel') {
       const noColor = given['no-color'] === true;
-      return own(
-        { ...ownKernel(names, asked), noColor },
+      return createStandaloneRequest(
+        { ...parseUserKernel(names, values), noColor },
         async () => (await import('../commands/profile.ts')).profileKernel,
       );
     }
-    if (what !== 'kernels') {
+    if (subcommand !== 'kernels') {
       const rule = `${context} needs -- and a train line, or kernels, or kernel`;
-      throw usage(`${rule}, got "${what ?? ''}"`, example);
+      throw usageError(`${rule}, got "${subcommand ?? ''}"`, example);
     }
-    const { list, json } = asked;
-    return own(
+    const { list, json } = values;
+    return createStandaloneRequest(
       { names, list, json },
       async () => (await import('../commands/profile.ts')).profileKernels,
     );

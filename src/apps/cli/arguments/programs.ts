@@ -1,9 +1,9 @@
 // perpetuum new and perpetuum kernel: commands for users who write programs.
-import { command, onlyWord, writing } from './command.ts';
+import { defineCommand, requireOneArgument, createWriteRequest } from './command.ts';
 import { flag } from './option.ts';
-import { usage } from './values.ts';
+import { usageError } from './values.ts';
 
-export const newProgram = command({
+export const newProgram = defineCommand({
   name: 'new',
   summary: 'begins a program of your own',
   usage: ['new FOLDER [--kernel] [--typescript]'],
@@ -17,17 +17,21 @@ export const newProgram = command({
     kernel: flag('with a kernel in AssemblyScript, and what compiles it'),
     typescript: flag('in TypeScript, with what checks its types'),
   },
-  read(typed) {
-    const folder = onlyWord(typed, 'FOLDER', 'for example perpetuum new my-program --kernel');
-    return writing(
-      typed,
-      { folder, ...typed.options },
+  read(parsed) {
+    const folder = requireOneArgument(
+      parsed,
+      'FOLDER',
+      'for example perpetuum new my-program --kernel',
+    );
+    return createWriteRequest(
+      parsed,
+      { folder, ...parsed.options },
       async () => (await import('../commands/new.ts')).writeProject,
     );
   },
 });
 
-export const kernel = command({
+export const kernel = defineCommand({
   name: 'kernel',
   summary: 'compiles the kernels of a program',
   usage: ['kernel build FILE.ts…'],
@@ -38,20 +42,23 @@ export const kernel = command({
   ],
   examples: ['kernel build program.kernel.ts'],
   options: {},
-  read(typed) {
+  read(parsed) {
     const {
       words: [verb, ...sources],
       context,
-    } = typed;
+    } = parsed;
     const next = 'for example perpetuum kernel build program.kernel.ts';
     if (verb !== 'build')
-      throw usage(`${context} must be followed by build, got "${verb ?? ''}"`, next);
-    const wrong = sources.find((source) => !source.endsWith('.ts'));
-    if (wrong !== undefined || sources.length === 0) {
-      throw usage(`${context} build needs files that end in .ts, got "${wrong ?? ''}"`, next);
+      throw usageError(`${context} must be followed by build, got "${verb ?? ''}"`, next);
+    const invalid = sources.find((source) => !source.endsWith('.ts'));
+    if (invalid !== undefined || sources.length === 0) {
+      throw usageError(
+        `${context} build needs files that end in .ts, got "${invalid ?? ''}"`,
+        next,
+      );
     }
-    return writing(
-      typed,
+    return createWriteRequest(
+      parsed,
       { sources },
       async () => (await import('../commands/kernel.ts')).buildUserKernels,
     );

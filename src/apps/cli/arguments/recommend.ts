@@ -1,11 +1,11 @@
 // perpetuum recommend: the top items for a user, or the items most similar to an item.
 import { limits } from '../../../base/limits.ts';
 import { integer } from '../../../models/core/options.ts';
-import { command, idleTexts, jobRequest } from './command.ts';
-import { fileOptions, inputOf, meansOf, savedModel } from './input.ts';
+import { defineCommand, listNoEffectWarnings, createJobRequest } from './command.ts';
+import { fileOptions, parseInputOptions, resolveResources, splitModelArgument } from './input.ts';
 import { flag, text, texts } from './option.ts';
 import { deadline, memory, threads } from './train-options.ts';
-import { usage } from './values.ts';
+import { usageError } from './values.ts';
 
 /** Number of items that are recommended to a user. */
 export const top = integer('items of each user', {
@@ -17,7 +17,7 @@ export const top = integer('items of each user', {
 /** Options for reading the files of --exclude-known and --ratings. */
 const { format, delimiter, header } = fileOptions;
 
-export const recommend = command({
+export const recommend = defineCommand({
   name: 'recommend',
   summary: 'says what users would like best, by a saved model of ratings',
   usage: ['recommend MODELDIR --user ID [options]', 'recommend MODELDIR --item ID [options]'],
@@ -54,22 +54,23 @@ export const recommend = command({
     header,
   },
   read({ words, options, given, context }) {
-    const { modelDirectory, data } = savedModel(words, context, { by: 'train mf' });
+    const { modelDirectory, data } = splitModelArgument(words, context, { by: 'train mf' });
     const [extra] = data;
     const example = `write ${context} MODELDIR --user ID`;
-    if (extra !== undefined) throw usage(`${context} takes one MODELDIR, got "${extra}"`, example);
-    const { ratings, excludeKnown, minRatings: leastRatings, out, json, top: most } = options;
+    if (extra !== undefined)
+      throw usageError(`${context} takes one MODELDIR, got "${extra}"`, example);
+    const { ratings, excludeKnown, minRatings: leastRatings, out, json, top: topK } = options;
     const [users, items] = [options.user, options.item].map((ids) => [...new Set(ids)]);
     const other = `${context} MODELDIR --item ID shows items that are like one`;
     if (users!.length === 0 && items!.length === 0) {
-      throw usage(`${context} needs a user or an item`, `${example}; ${other}`);
+      throw usageError(`${context} needs a user or an item`, `${example}; ${other}`);
     }
-    const ofUsers = [...users!, ...ratings, ...excludeKnown];
-    if (items!.length > 0 && ofUsers.length > 0) {
-      throw usage('--item stands without --user, --ratings and --exclude-known', other);
+    const userArguments = [...users!, ...ratings, ...excludeKnown];
+    if (items!.length > 0 && userArguments.length > 0) {
+      throw usageError('--item stands without --user, --ratings and --exclude-known', other);
     }
-    // `inputOf` would take --user and --item for column names, as in `train`, so they are removed.
-    const { user: _, item: __, ...reading } = given;
+    // `parseInputOptions` would take --user and --item for column names, as in `train`, so they are removed.
+    const { user: _, item: __, ...inputFlags } = given;
     const job = {
       command: 'recommend',
       modelDirectory,
@@ -77,16 +78,16 @@ export const recommend = command({
       items: items!,
       ratings,
       data: excludeKnown,
-      top: most,
+      top: topK,
       leastRatings,
       out,
       json,
-      input: inputOf(reading),
-      ...meansOf(given),
+      input: parseInputOptions(inputFlags),
+      ...resolveResources(given),
     } as const;
     const files = ['format', 'delimiter', 'header'];
     const hasNone = ratings.length + excludeKnown.length === 0;
-    const why = 'without --ratings and --exclude-known';
-    return jobRequest(given, job, hasNone ? idleTexts(given, files, why) : []);
+    const reason = 'without --ratings and --exclude-known';
+    return createJobRequest(given, job, hasNone ? listNoEffectWarnings(given, files, reason) : []);
   },
 });

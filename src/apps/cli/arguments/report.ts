@@ -1,10 +1,15 @@
 // perpetuum report: measures the claims of the papers on this machine, and writes a page of figures.
 import { limits } from '../../../base/limits.ts';
 import { figureNames, type FigureName } from '../../../tools/report/figure.ts';
-import { command, msOf, noWords, own } from './command.ts';
+import {
+  defineCommand,
+  secondsToMs,
+  requireNoArguments,
+  createStandaloneRequest,
+} from './command.ts';
 import { flag, text } from './option.ts';
 import { deadline } from './train-options.ts';
-import { usage } from './values.ts';
+import { usageError } from './values.ts';
 
 export type ReportRequest = {
   /** File of the page. */
@@ -18,19 +23,19 @@ export type ReportRequest = {
 };
 
 /** The figures that are asked for. @throws ERR_CONFIG */
-function figuresIn(only: string | undefined): readonly FigureName[] {
+function parseFigureNames(only: string | undefined): readonly FigureName[] {
   if (only === undefined) return figureNames;
   return only.split(',').map((word) => {
     const name = figureNames.find((known) => known === word.trim());
     if (name !== undefined) return name;
-    throw usage(
+    throw usageError(
       `--only takes names of figures, got "${word}"`,
       `there are ${figureNames.join(', ')}`,
     );
   });
 }
 
-export const report = command({
+export const report = defineCommand({
   name: 'report',
   summary: 'measures here what the papers claim, and draws it',
   usage: ['report [options]'],
@@ -46,16 +51,29 @@ export const report = command({
     data: text('FILE', 'the numbers that are drawn, .csv or .json'),
     deadline: { ...deadline, defaultText: String(limits.reportMs / 1000) },
   },
-  read(typed) {
-    const { words, context, given, options } = typed;
-    noWords(typed, `write ${context} --out ${words[0]}`);
+  read(parsed) {
+    const { words, context, given, options } = parsed;
+    requireNoArguments(parsed, `write ${context} --out ${words[0]}`);
     const { out = 'report.html', data, quick, only } = options;
     if (data !== undefined && !/\.(csv|json)$/.test(data)) {
-      throw usage(`--data must end in .csv or .json, got "${data}"`, `write --data ${data}.csv`);
+      throw usageError(
+        `--data must end in .csv or .json, got "${data}"`,
+        `write --data ${data}.csv`,
+      );
     }
     const quiet = given['quiet'] === true;
-    const deadlineMs = msOf(options.deadline);
-    const asked: ReportRequest = { out, data, quick, only: figuresIn(only), quiet, deadlineMs };
-    return own(asked, async () => (await import('../commands/report.ts')).runReport);
+    const deadlineMs = secondsToMs(options.deadline);
+    const request: ReportRequest = {
+      out,
+      data,
+      quick,
+      only: parseFigureNames(only),
+      quiet,
+      deadlineMs,
+    };
+    return createStandaloneRequest(
+      request,
+      async () => (await import('../commands/report.ts')).runReport,
+    );
   },
 });

@@ -5,13 +5,13 @@ import type { JoinOptions } from '../../../jobs/launcher/join.ts';
 import type { Model } from '../../../models/core/model.ts';
 import type { LineListener } from '../../../tools/dashboard/run-lines.ts';
 
-/** The facts about a model that the command line uses. */
+/** The properties of a model that the command line uses. */
 export type ModelInfo = Pick<Model<Dataset>, 'name' | 'summary' | 'options' | 'defaultPasses'> &
   Partial<
     Pick<Model<Dataset>, 'formula' | 'purpose' | 'everyday' | 'input' | 'labels' | 'tolerance'>
   >;
 
-export type View = {
+export type OutputFlags = {
   readonly json: boolean;
   /** Shows details of the training, in addition to the model's quality. */
   readonly details: boolean;
@@ -29,7 +29,7 @@ export type WatchRequest = {
   /** File that stores the token in the dashboard's URL. */
   readonly tokenFile?: string;
   /** An extra listener, set by the calling command. */
-  readonly also?: LineListener;
+  readonly extraListener?: LineListener;
   /** Folder for the files of a profile. */
   readonly profile?: string;
 };
@@ -42,7 +42,7 @@ export type JobRequest = {
   readonly threads: number | undefined;
   readonly watch?: WatchRequest;
   readonly deadlineMs: number | undefined;
-  readonly view: View;
+  readonly view: OutputFlags;
   /** Warnings about options that have no effect. */
   readonly warnings?: readonly string[];
 };
@@ -70,7 +70,7 @@ export type Launch = {
   readonly dryRun: boolean;
   /** Default: `limits.restartsDefault` if there are checkpoints or spare hosts, else 0. */
   readonly maxRestarts?: number | undefined;
-  /** Number of spare hosts: the last ones of the list, which take the places of lost ones. */
+  /** Number of spare hosts: the last ones of the list, which replace lost ones. */
   readonly spares?: number | undefined;
   /** The unchanged arguments of the training. */
   readonly line: readonly string[];

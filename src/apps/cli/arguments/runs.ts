@@ -1,9 +1,16 @@
 // Commands that inspect trainings: status and why read this machine's list of runs; view, diff and rerun read logs.
-import { command, msOf, noWords, onlyWord, own, viewOf } from './command.ts';
+import {
+  defineCommand,
+  secondsToMs,
+  requireNoArguments,
+  requireOneArgument,
+  createStandaloneRequest,
+  parseOutputFlags,
+} from './command.ts';
 import { flag, text } from './option.ts';
-import type { View } from './request.ts';
+import type { OutputFlags } from './request.ts';
 import { deadline, json, log, out, port } from './train-options.ts';
-import { usage } from './values.ts';
+import { usageError } from './values.ts';
 
 const runText = 'RUN is a folder that perpetuum train --log RUN wrote.';
 
@@ -20,11 +27,11 @@ export type RerunRequest = {
   /** Folders for the model and for a log of this run. */
   readonly out: string | undefined;
   readonly log: string | undefined;
-  readonly view: View;
+  readonly view: OutputFlags;
   readonly deadlineMs: number | undefined;
 };
 
-export const status = command({
+export const status = defineCommand({
   name: 'status',
   summary: 'lists the runs of this machine',
   usage: ['status [options]'],
@@ -34,13 +41,16 @@ export const status = command({
   ],
   examples: ['status', 'status --json'],
   options: { json: flag('the runs as one line of JSON') },
-  read(typed) {
-    noWords(typed);
-    return own(typed.options, async () => (await import('../commands/status.ts')).runStatus);
+  read(parsed) {
+    requireNoArguments(parsed);
+    return createStandaloneRequest(
+      parsed.options,
+      async () => (await import('../commands/status.ts')).runStatus,
+    );
   },
 });
 
-export const why = command({
+export const why = defineCommand({
   name: 'why',
   summary: 'says what a run waits for',
   usage: ['why [RUN] [options]'],
@@ -54,13 +64,16 @@ export const why = command({
     const [run] = words;
     if (words.length > 1) {
       const rule = `${context} takes one run, got ${words.length}`;
-      throw usage(rule, 'perpetuum status lists them');
+      throw usageError(rule, 'perpetuum status lists them');
     }
-    return own({ run, ...options }, async () => (await import('../commands/status.ts')).runWhy);
+    return createStandaloneRequest(
+      { run, ...options },
+      async () => (await import('../commands/status.ts')).runWhy,
+    );
   },
 });
 
-export const view = command({
+export const view = defineCommand({
   name: 'view',
   summary: 'shows finished runs on a page',
   usage: ['view RUN… [options]'],
@@ -77,14 +90,17 @@ export const view = command({
   read({ words: directories, options, given, context }) {
     if (directories.length === 0) {
       const next = 'RUN is a folder that perpetuum train --log wrote';
-      throw usage(`${context} needs one RUN or more`, next);
+      throw usageError(`${context} needs one RUN or more`, next);
     }
-    const asked: ViewRequest = { directories, ...options, quiet: given['quiet'] === true };
-    return own(asked, async () => (await import('../commands/view.ts')).runView);
+    const request: ViewRequest = { directories, ...options, quiet: given['quiet'] === true };
+    return createStandaloneRequest(
+      request,
+      async () => (await import('../commands/view.ts')).runView,
+    );
   },
 });
 
-export const diff = command({
+export const diff = defineCommand({
   name: 'diff',
   summary: 'shows what differs between two runs',
   usage: ['diff RUN RUN [options]'],
@@ -98,16 +114,16 @@ export const diff = command({
   read({ words: directories, options, context }) {
     if (directories.length !== 2) {
       const next = 'name two folders that perpetuum train --log wrote; perpetuum view takes more';
-      throw usage(`${context} needs two runs, got ${directories.length}`, next);
+      throw usageError(`${context} needs two runs, got ${directories.length}`, next);
     }
-    return own(
+    return createStandaloneRequest(
       { directories, ...options },
       async () => (await import('../commands/diff.ts')).runDiff,
     );
   },
 });
 
-export const rerun = command({
+export const rerun = defineCommand({
   name: 'rerun',
   summary: 'repeats a training from its log',
   usage: ['rerun RUN [options]'],
@@ -117,16 +133,23 @@ export const rerun = command({
   ],
   examples: ['rerun runs/a'],
   options: { out, deadline, json, log },
-  read(typed) {
-    const directory = onlyWord(typed, 'run', 'name the folder that perpetuum train --log wrote');
-    const { out: folder, log: ownLog, deadline: seconds } = typed.options;
-    const asked: RerunRequest = {
+  read(parsed) {
+    const directory = requireOneArgument(
+      parsed,
+      'run',
+      'name the folder that perpetuum train --log wrote',
+    );
+    const { out: folder, log: logDirectory, deadline: seconds } = parsed.options;
+    const request: RerunRequest = {
       directory,
       out: folder,
-      log: ownLog,
-      view: viewOf(typed.given),
-      deadlineMs: msOf(seconds),
+      log: logDirectory,
+      view: parseOutputFlags(parsed.given),
+      deadlineMs: secondsToMs(seconds),
     };
-    return own(asked, async () => (await import('../commands/rerun.ts')).runAgain);
+    return createStandaloneRequest(
+      request,
+      async () => (await import('../commands/rerun.ts')).runRerun,
+    );
   },
 });

@@ -2,36 +2,36 @@
 // repeats a recorded run in the same way.
 import { limits } from '../../../base/limits.ts';
 import { integer, number } from '../../../models/core/options.ts';
-import { networkFaults, pushMsOf } from '../../../engine/simulator/options.ts';
+import { parseNetworkFaults, parsePushMs } from '../../../engine/simulator/options.ts';
 import {
-  policyFrom,
+  createPolicy,
   type Consistency,
   type Policy,
 } from '../../../engine/parameter-server/freshness.ts';
-import { command, jobRequest, onlyWord } from './command.ts';
-import { flag, text, typedIn } from './option.ts';
+import { defineCommand, createJobRequest, requireOneArgument } from './command.ts';
+import { flag, text, pickExplicit } from './option.ts';
 import type { TrainingRequest } from './request.ts';
-import { commandBefore } from './train-line.ts';
+import { defineWrapperCommand } from './wrapper-command.ts';
 import { deadline, json } from './train-options.ts';
-import { usage } from './values.ts';
+import { usageError } from './values.ts';
 
 const example = 'for example perpetuum simulate --hosts 4 -- train mlr data.csv --solver sgd';
 const defaultPolicies = 'bsp,ssp:1,ssp:2,ssp:4,ssp:8,essp:1,essp:4,auto';
 const names: readonly Consistency[] = ['bsp', 'ssp', 'essp', 'async', 'auto'];
 
 /** Parses `essp:4`, or only a name. */
-function policyOf(word: string): Policy {
+function parsePolicy(word: string): Policy {
   const [name = '', staleness, ...rest] = word.split(':');
   const consistency = names.find((known) => known === name);
   const count = staleness === undefined ? undefined : Number(staleness);
-  const right = rest.length === 0 && staleness !== '' && /^\d*$/.test(staleness ?? '');
-  if (consistency !== undefined && right) return policyFrom(consistency, count);
+  const isValid = rest.length === 0 && staleness !== '' && /^\d*$/.test(staleness ?? '');
+  if (consistency !== undefined && isValid) return createPolicy(consistency, count);
   const rule = `--only must be of ${names.join(', ')}, each with or without :STALENESS`;
-  throw usage(`${rule}, got "${word}"`, 'for example --only bsp,essp:4');
+  throw usageError(`${rule}, got "${word}"`, 'for example --only bsp,essp:4');
 }
 
-function policiesOf(list: string): readonly Policy[] {
-  const policies = list.split(',').map((word) => policyOf(word.trim()));
+function parsePolicies(list: string): readonly Policy[] {
+  const policies = list.split(',').map((word) => parsePolicy(word.trim()));
   const same = (a: Policy) => (b: Policy) =>
     a.consistency === b.consistency && a.staleness === b.staleness;
   return policies.filter((policy, i) => policies.findIndex(same(policy)) === i);
@@ -48,17 +48,17 @@ const networkOptions = {
 /** @throws ERR_CONFIG for options that only real runs have */
 function checkSimulated({ job: { out }, watch }: TrainingRequest): void {
   if (out !== undefined) {
-    throw usage(`perpetuum simulate saves no model, got --out ${out}`, 'leave --out out');
+    throw usageError(`perpetuum simulate saves no model, got --out ${out}`, 'leave --out out');
   }
   const { log, dashboard } = watch ?? {};
   const watched = dashboard === undefined ? log && '--log' : '--dashboard';
   if (watched !== undefined) {
     const rule = `${watched} is for real runs, not for perpetuum simulate`;
-    throw usage(rule, `leave ${watched} out`);
+    throw usageError(rule, `leave ${watched} out`);
   }
 }
 
-export const simulate = commandBefore({
+export const simulate = defineWrapperCommand({
   name: 'simulate',
   summary: 'compares policies on simulated hosts',
   usage: ['simulate [options] -- train MODEL …'],
@@ -108,17 +108,17 @@ export const simulate = commandBefore({
   read({ options, given }, train) {
     checkSimulated(train);
     const { hosts, push = '5ms', simSeed: seed, only = defaultPolicies, objective } = options;
-    const [own, other] = [given['threads'], train.threads];
-    if (own !== undefined && other !== undefined && own !== other) {
-      const rule = `--threads must be given once, got ${options.threads} and ${other}`;
-      throw usage(rule, 'leave out the one behind --');
+    const [outer, inner] = [given['threads'], train.threads];
+    if (outer !== undefined && inner !== undefined && outer !== inner) {
+      const rule = `--threads must be given once, got ${options.threads} and ${inner}`;
+      throw usageError(rule, 'leave out the one behind --');
     }
-    const threads = other ?? options.threads;
-    const network = typedIn(networkOptions, given);
-    networkFaults(network, hosts);
-    pushMsOf(push);
-    const policies = policiesOf(only);
-    const { deadlineMs = train.deadlineMs, ...request } = jobRequest(given, {
+    const threads = inner ?? options.threads;
+    const network = pickExplicit(networkOptions, given);
+    parseNetworkFaults(network, hosts);
+    parsePushMs(push);
+    const policies = parsePolicies(only);
+    const { deadlineMs = train.deadlineMs, ...request } = createJobRequest(given, {
       command: 'simulate',
       train: train.job,
       hosts,
@@ -133,7 +133,7 @@ export const simulate = commandBefore({
   },
 });
 
-export const replay = command({
+export const replay = defineCommand({
   name: 'replay',
   summary: 'repeats a recorded run, bit for bit',
   usage: ['replay DIR [options]'],
@@ -145,9 +145,9 @@ export const replay = command({
   ],
   examples: ['launch --local 2 -- train mlr a9a.gz --solver sgd --record run1', 'replay run1'],
   options: { deadline, json },
-  read(typed) {
+  read(parsed) {
     const next = 'DIR is the folder that perpetuum train --record wrote';
-    const directory = onlyWord(typed, 'DIR', next);
-    return { ...jobRequest(typed.given, { command: 'replay', directory }), threads: 1 };
+    const directory = requireOneArgument(parsed, 'DIR', next);
+    return { ...createJobRequest(parsed.given, { command: 'replay', directory }), threads: 1 };
   },
 });

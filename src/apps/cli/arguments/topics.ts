@@ -1,11 +1,17 @@
 // perpetuum topics: the topics of a saved model.
 import { choice, integer } from '../../../models/core/options.ts';
-import { command, idleTexts, jobRequest } from './command.ts';
-import { idleInput, inputGroups, inputOf, savedModel, typedInput } from './input.ts';
+import { defineCommand, listNoEffectWarnings, createJobRequest } from './command.ts';
+import {
+  warnOfUnusedInput,
+  inputGroups,
+  parseInputOptions,
+  splitModelArgument,
+  listExplicitInput,
+} from './input.ts';
 import { flag, text } from './option.ts';
 import { deadline } from './train-options.ts';
 
-export const topics = command({
+export const topics = defineCommand({
   name: 'topics',
   summary: 'shows the topics of a saved model',
   usage: ['topics MODELDIR [FILE…] [options]'],
@@ -38,23 +44,23 @@ export const topics = command({
   },
   groups: inputGroups,
   read({ words, options, given, context }) {
-    const { page: file, title, coherence, words: most, show, topic } = options;
+    const { page: file, title, coherence, words: wordCount, show, topic } = options;
     // Pass --by only if it was typed. Otherwise a model that supports a single order would warn about the default.
     const by = given['by'] === undefined ? undefined : options.by;
-    const model = savedModel(words, context, { by: 'train lda' });
+    const model = splitModelArgument(words, context, { by: 'train lda' });
     const job = {
       command: 'topics',
       ...model,
       threads: 1,
-      input: inputOf(given),
-      ...(model.data.length > 0 && typedInput(given)),
-      ask: { by, show, words: most, topic, ...(coherence && { coherence }) },
+      input: parseInputOptions(given),
+      ...(model.data.length > 0 && listExplicitInput(given)),
+      ask: { by, show, words: wordCount, topic, ...(coherence && { coherence }) },
       page: file === undefined ? undefined : { file, title },
     } as const;
-    return jobRequest(given, job, [
-      ...(file === undefined ? idleTexts(given, ['title'], 'without --page') : []),
-      ...(topic === undefined ? [] : idleTexts(given, ['show'], 'with --topic')),
-      ...idleInput(given, model.data),
+    return createJobRequest(given, job, [
+      ...(file === undefined ? listNoEffectWarnings(given, ['title'], 'without --page') : []),
+      ...(topic === undefined ? [] : listNoEffectWarnings(given, ['show'], 'with --topic')),
+      ...warnOfUnusedInput(given, model.data),
     ]);
   },
 });

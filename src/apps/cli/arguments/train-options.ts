@@ -2,8 +2,8 @@
 import { limits } from '../../../base/limits.ts';
 import { choice, integer, number } from '../../../models/core/options.ts';
 import { runTable } from '../../../models/core/run-options.ts';
-import { judgingOptions } from './judging.ts';
-import { flag, named, text, texts, type OptionGroup } from './option.ts';
+import { evaluationOptions } from './evaluation-options.ts';
+import { flag, toOptionList, text, texts, type OptionGroup } from './option.ts';
 
 export const threads = integer('worker threads', {
   defaultText: 'one per core, fewer for short steps',
@@ -53,7 +53,7 @@ export const log = text('DIR', 'new folder for the log of the run, to view or re
 
 export const out = text('DIR', 'folder to save the model in', { defaultText: 'not saved' });
 
-const saving = {
+const savingOptions = {
   out,
   outElse: text('DIR', 'folder for the model if --out cannot be written'),
   warmStart: text(
@@ -68,10 +68,10 @@ const saving = {
   fresh: flag('with --checkpoint: start over instead of resuming'),
 };
 
-const { consistency, staleness, ...limitsOfRun } = runTable;
-export const ending = { ...limitsOfRun, deadline };
+const { consistency, staleness, ...runLimits } = runTable;
+export const stoppingOptions = { ...runLimits, deadline };
 
-const telling = {
+const outputOptions = {
   details: flag('also print solver, clocks, memory and model hash'),
   json,
   ...watchOptions,
@@ -79,14 +79,14 @@ const telling = {
   record: text('DIR', 'folder for what perpetuum replay needs, host-R for each host'),
 };
 
-const means = {
+const resourceOptions = {
   threads,
   partitions: integer('partitions of the data', { min: 1, defaultText: "the model's" }),
   memory,
   spill: text('DIR', 'keep documents and rows in files in this folder instead of memory'),
 };
 
-const ofPrograms = {
+const programOptions = {
   set: texts('NAME=VALUE', 'option of the program; may be repeated'),
   check: flag('stop if a kernel writes outside its own memory, and say where; slower'),
   pushTimeout: number('treat a push that takes longer as an endless loop', {
@@ -95,13 +95,13 @@ const ofPrograms = {
   }),
 };
 
-export const ofReads = {
+export const consistencyOptions = {
   consistency,
   staleness,
   audit: flag('check reads against their staleness bound, schedules against their conflicts'),
 };
 
-const sending = {
+const networkOptions = {
   linkRate: number('megabits per second that each link between hosts may use', {
     defaultText: 'no limit',
     above: 0,
@@ -125,7 +125,7 @@ export const joinTimeout = number(
 );
 
 /** Options for a host that an external launcher starts. */
-const joining = {
+const joinOptions = {
   hostRank: integer('rank of this host, from 0', {
     min: 0,
     placeholder: 'R',
@@ -147,29 +147,29 @@ const joining = {
 };
 
 export const trainOptions = {
-  ...judgingOptions,
-  ...saving,
-  ...ending,
-  ...telling,
-  ...means,
-  ...ofPrograms,
-  ...ofReads,
-  ...sending,
-  ...joining,
+  ...evaluationOptions,
+  ...savingOptions,
+  ...stoppingOptions,
+  ...outputOptions,
+  ...resourceOptions,
+  ...programOptions,
+  ...consistencyOptions,
+  ...networkOptions,
+  ...joinOptions,
 };
 
 export const trainGroups: readonly OptionGroup[] = [
-  { title: 'How good it is', options: named(judgingOptions) },
-  { title: 'Saving, and going on', options: named(saving) },
-  { title: 'When it ends', options: named(ending) },
-  { title: 'What it tells', options: named(telling) },
-  { title: 'Threads and memory', options: named(means) },
-  { title: 'Programs of your own', options: named(ofPrograms) },
-  { title: 'Consistency', options: named(ofReads) },
-  { title: 'Between hosts', options: named(sending) },
+  { title: 'How good it is', options: toOptionList(evaluationOptions) },
+  { title: 'Saving, and going on', options: toOptionList(savingOptions) },
+  { title: 'When it ends', options: toOptionList(stoppingOptions) },
+  { title: 'What it tells', options: toOptionList(outputOptions) },
+  { title: 'Threads and memory', options: toOptionList(resourceOptions) },
+  { title: 'Programs of your own', options: toOptionList(programOptions) },
+  { title: 'Consistency', options: toOptionList(consistencyOptions) },
+  { title: 'Between hosts', options: toOptionList(networkOptions) },
   {
     title: 'Joining other hosts',
-    options: named(joining),
+    options: toOptionList(joinOptions),
     note:
       'Under torchrun, mpirun (Open MPI, MPICH) and srun, every process of perpetuum train becomes ' +
       'one host of the run; with the options above, under anything else. Rank 0 prints the result ' +

@@ -2,20 +2,20 @@
 import { execFileSync } from 'node:child_process';
 import { statfsSync } from 'node:fs';
 import { cpus, freemem, totalmem } from 'node:os';
-import { readSystem } from '../../../base/allowance.ts';
+import { readSystemFile } from '../../../base/resource-limits.ts';
 import { addressSpaceRemedy } from '../../../base/address-space.ts';
 import { SystemError, toFault, type Fault } from '../../../base/errors.ts';
-import { bytesText } from '../../../base/format.ts';
+import { formatBytes } from '../../../base/format.ts';
 import { limits } from '../../../base/limits.ts';
 import { usableCores } from '../../../base/cores.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import { hostFlags, relaxedSimd } from '../../../jobs/launcher/fork-host.ts';
-import { guard } from '../../../jobs/launcher/guardian.ts';
+import { monitorJob } from '../../../jobs/launcher/monitor.ts';
 import type { Renderer } from '../../../jobs/launcher/renderer.ts';
 import { chooseVariant, compileKernels } from '../../../engine/memory/kernels.ts';
-import { parse } from '../arguments/parse.ts';
+import { parseCommandLine } from '../arguments/parse.ts';
 import type { Environment } from '../environment.ts';
-import { exampleData } from './demo.ts';
+import { findExampleData } from './demo.ts';
 
 /** `bad`: perpetuum cannot run here; `advice`: it could run better. */
 export type Check = {
@@ -29,7 +29,7 @@ const nodeMinimum = [20, 19] as const;
 const freeDiskBytes = 1e9;
 const freeMemoryBytes = 1e9;
 
-function attempt(what: string, advice: string, probe: () => string): Check {
+function runProbe(what: string, advice: string, probe: () => string): Check {
   try {
     return { state: 'ok', what, found: probe() };
   } catch (error) {
@@ -55,7 +55,7 @@ function checkCores(): Check {
 }
 
 /** Bytes of free pages and caches on macOS, from the output of `vm_stat`. */
-export function reclaimable(text: string): number | undefined {
+export function parseReclaimableBytes(text: string): number | undefined {
   const page = Number(/page size of (\d+) bytes/.exec(text)?.[1]);
   const pages = (kind: string) =>
     Number(new RegExp(`^Pages ${kind}: +(\\d+)`, 'm').exec(text)?.[1]);
@@ -69,7 +69,7 @@ function availableMemory(): number {
   if (process.platform !== 'darwin') return process.availableMemory();
   try {
     const options = { encoding: 'utf8', timeout: 1000 } as const;
-    return reclaimable(execFileSync('/usr/bin/vm_stat', options)) ?? freemem();
+    return parseReclaimableBytes(execFileSync('/usr/bin/vm_stat', options)) ?? freemem();
   } catch {
     return freemem();
   }
@@ -83,7 +83,7 @@ function memoryLimit(): number {
 
 function checkMemory(): Check {
   const free = availableMemory();
-  const found = `${bytesText(memoryLimit())}, ${bytesText(free)} free`;
+  const found = `${formatBytes(memoryLimit())}, ${formatBytes(free)} free`;
   if (free >= freeMemoryBytes) return { state: 'ok', what: 'memory', found };
   return { state: 'advice', what: 'memory', found, advice: 'close other programs' };
 }
@@ -96,7 +96,7 @@ const SIMD_PROBE = Uint8Array.of(
 
 function checkSimd(): Check {
   const update = 'use a processor and a Node.js that have WebAssembly SIMD';
-  return attempt('SIMD', update, () => {
+  return runProbe('SIMD', update, () => {
     if (!WebAssembly.validate(SIMD_PROBE)) throw new Error('refused by this Node.js');
     return 'yes, 128 bits';
   });
@@ -104,7 +104,7 @@ function checkSimd(): Check {
 
 function checkRelaxed(): Check {
   const what = 'relaxed SIMD';
-  const variant = attempt(what, 'unset PERPETUUM_KERNELS', () =>
+  const variant = runProbe(what, 'unset PERPETUUM_KERNELS', () =>
     chooseVariant({
       reproducible: false,
       ...(hostFlags.includes(relaxedSimd) && { relaxed: true }),
@@ -119,14 +119,14 @@ function checkRelaxed(): Check {
 }
 
 function checkKernels(): Check {
-  return attempt('kernels', 'build or install perpetuum again', () => {
+  return runProbe('kernels', 'build or install perpetuum again', () => {
     compileKernels('release');
     return 'compiled';
   });
 }
 
 function checkSharedMemory(): Check {
-  return attempt('shared memory', addressSpaceRemedy, () => {
+  return runProbe('shared memory', addressSpaceRemedy, () => {
     const pages = limits.memoryBytes / 65536;
     // Pages take no memory until they are written, and the space is freed at once.
     const memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
@@ -150,9 +150,9 @@ export function checkHugePages(setting: string | undefined): Check {
 }
 
 function checkDisk(): Check {
-  return attempt('free disk', 'start in a folder that exists and can be read', () => {
+  return runProbe('free disk', 'start in a folder that exists and can be read', () => {
     const { bavail, bsize } = statfsSync(process.cwd());
-    const found = `${bytesText(bavail * bsize)} in this folder`;
+    const found = `${formatBytes(bavail * bsize)} in this folder`;
     return bavail * bsize < freeDiskBytes ? `${found}: models may not fit` : found;
   });
 }
@@ -175,31 +175,31 @@ const trialMs = 60_000;
  * Trains a small model like `train`, in a host process and on its threads, to check that everything works together.
  * Returns a description of the training. @throws the error that `train` would report
  */
-async function trainTrial({ models, startHost, streams }: Environment): Promise<string> {
-  const line = ['train', 'mlr', exampleData('digits.csv.gz'), '--passes', '5'];
-  const request = parse(line, models);
-  let said: string | undefined;
+async function runTrialTraining({ models, startHost, streams }: Environment): Promise<string> {
+  const line = ['train', 'mlr', findExampleData('digits.csv.gz'), '--passes', '5'];
+  const request = parseCommandLine(line, models);
+  let summary: string | undefined;
   let fault: Fault = toFault('the host process ended without a result');
   const silent = () => undefined;
   const renderer: Renderer = {
     show: silent,
-    foreign: silent,
+    passThrough: silent,
     tick: silent,
     remark: silent,
     result(done) {
       if (done.command !== 'train') return;
       const { threads, seconds } = done.result;
-      said = `${line[1]} on ${threads} ${threads === 1 ? 'thread' : 'threads'}`;
-      said += ` in ${seconds.total.toFixed(1)} s`;
+      summary = `${line[1]} on ${threads} ${threads === 1 ? 'thread' : 'threads'}`;
+      summary += ` in ${seconds.total.toFixed(1)} s`;
     },
-    failure(found) {
-      fault = found;
+    failure(error) {
+      fault = error;
     },
   };
   if (request.kind === 'job') {
-    await guard({ job: request.job, deadlineMs: trialMs, renderer, startHost, streams });
+    await monitorJob({ job: request.job, deadlineMs: trialMs, renderer, startHost, streams });
   }
-  if (said !== undefined) return said;
+  if (summary !== undefined) return summary;
   throw new SystemError(fault.code, `${fault.code} ${fault.message}`);
 }
 
@@ -213,12 +213,12 @@ export function runChecks(): readonly Check[] {
     checkSharedMemory(),
     checkKernels(),
     // The file exists only on Linux, and only if its kernel supports huge pages.
-    checkHugePages(readSystem(hugePagesPath)),
+    checkHugePages(readSystemFile(hugePagesPath)),
     checkDisk(),
   ];
 }
 
-export function doctorText(checks: readonly Check[]): string {
+export function formatChecks(checks: readonly Check[]): string {
   const marks = { ok: 'ok', advice: 'hint', bad: 'BAD' };
   const rows = checks.map(({ state, what, found, advice }) => {
     const more = advice === undefined ? '' : `${' '.repeat(22)}${advice}\n`;
@@ -235,7 +235,7 @@ export function isReady(checks: readonly Check[]): boolean {
 }
 
 export async function runDoctor(_: object, environment: Environment): Promise<number> {
-  const checks = [...runChecks(), await checkTraining(() => trainTrial(environment))];
-  environment.streams.out.write(doctorText(checks));
+  const checks = [...runChecks(), await checkTraining(() => runTrialTraining(environment))];
+  environment.streams.out.write(formatChecks(checks));
   return isReady(checks) ? 0 : 1;
 }

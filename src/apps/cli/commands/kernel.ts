@@ -3,9 +3,9 @@ import { existsSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { compileWith, userVariants } from '../../../../build/compile-kernel.mjs';
 import { SystemError } from '../../../base/errors.ts';
-import { findCompiler } from '../../../tools/profiler/own/compiler.ts';
+import { findCompiler } from '../../../tools/profiler/custom/compiler.ts';
 
-const changedMs = (path: string) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+const modifiedMs = (path: string) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 
 /** Compiles FILE.ts to FILE.wasm and FILE.debug.wasm, if they are out of date. @throws ERR_CONFIG */
 async function build(source: string): Promise<string | undefined> {
@@ -17,7 +17,8 @@ async function build(source: string): Promise<string | undefined> {
     debug: source.replace(/\.ts$/, '.debug.wasm'),
     release: source.replace(/\.ts$/, '.wasm'),
   };
-  if (Object.values(outputs).every((path) => changedMs(path) > changedMs(source))) return undefined;
+  if (Object.values(outputs).every((path) => modifiedMs(path) > modifiedMs(source)))
+    return undefined;
   const asc = findCompiler(cwd);
   for (const variant of ['debug', 'release'] as const) {
     const output = resolve(outputs[variant]);

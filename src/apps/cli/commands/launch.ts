@@ -12,134 +12,136 @@ import { launch } from '../../../jobs/launcher/launch.ts';
 import {
   planHosts,
   planLocal,
-  planText,
-  threadsOf,
+  formatPlan,
+  countRankThreads,
   type LaunchPlan,
 } from '../../../jobs/launcher/plan.ts';
-import { sshCommand, wordsOf } from '../../../jobs/launcher/remote/ssh.ts';
-import { freshSecret, readSecret } from '../../../jobs/launcher/secret.ts';
+import { sshCommand, splitShellWords } from '../../../jobs/launcher/remote/ssh.ts';
+import { generateSecret, readSecret } from '../../../jobs/launcher/secret.ts';
 import type { Launch, LaunchRequest, TrainingRequest } from '../arguments/request.ts';
-import { screenOf, type Environment } from '../environment.ts';
-import { commandText } from './demo.ts';
-import { shellText } from '../../../base/format.ts';
+import { createScreen, type Environment } from '../environment.ts';
+import { formatCommand } from './demo.ts';
+import { quoteForShell } from '../../../base/format.ts';
 import { Renderer } from '../render.ts';
-import { watch } from '../watching.ts';
+import { attachWatchers } from '../watching.ts';
 
 function readHosts(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const reason = cause instanceof Error ? cause.message : String(cause);
     const next = 'it should have one host a line: name slots=N';
-    throw new SystemError('ERR_CONFIG', `--hosts ${path} cannot be read: ${why}\n${next}`);
+    throw new SystemError('ERR_CONFIG', `--hosts ${path} cannot be read: ${reason}\n${next}`);
   }
 }
 
-type Printed = Extract<Launch['hosts'], { readonly kind: 'kubernetes' }>;
-type Started = Exclude<Launch['hosts'], Printed>;
+type KubernetesHosts = Extract<Launch['hosts'], { readonly kind: 'kubernetes' }>;
+type LaunchedHosts = Exclude<Launch['hosts'], KubernetesHosts>;
 
-function planOf(
-  { hosts, ...own }: Pick<Launch, 'port' | 'spares'> & { readonly hosts: Started },
+function createPlan(
+  { hosts, ...options }: Pick<Launch, 'port' | 'spares'> & { readonly hosts: LaunchedHosts },
   threads: number | undefined,
 ): LaunchPlan {
   switch (hosts.kind) {
     case 'local':
-      return planLocal(hosts.size, { threads, ...own });
+      return planLocal(hosts.size, { threads, ...options });
     case 'list':
-      return planHosts(parseHostList(hosts.text), hostname(), { threads, ...own });
+      return planHosts(parseHostList(hosts.text), hostname(), { threads, ...options });
     case 'file': {
       const { path } = hosts;
-      return planHosts(parseHostFile(readHosts(path), path), hostname(), { threads, ...own });
+      return planHosts(parseHostFile(readHosts(path), path), hostname(), { threads, ...options });
     }
   }
 }
 
 /** Makes paths absolute, so that the launch can be repeated from any folder. */
-function absolute(asked: Launch): Launch {
-  const { hosts, secret } = asked;
+function resolvePaths(options: Launch): Launch {
+  const { hosts, secret } = options;
   return {
-    ...asked,
+    ...options,
     hosts: hosts.kind === 'file' ? { ...hosts, path: resolve(hosts.path) } : hosts,
     secret: secret && resolve(secret),
   };
 }
 
 async function printManifests(
-  { hosts, secret, line }: Omit<Launch, 'hosts'> & { readonly hosts: Printed },
+  { hosts, secret, line }: Omit<Launch, 'hosts'> & { readonly hosts: KubernetesHosts },
   { job, threads, join }: TrainingRequest,
   { streams }: Environment,
 ): Promise<number> {
-  const { manifestsOf, yamlOf } = await import('../../../jobs/launcher/kubernetes.ts');
+  const { createManifests, formatYaml } = await import('../../../jobs/launcher/kubernetes.ts');
   const name = isProgramPath(job.model) ? 'perpetuum' : `perpetuum-${job.model}`;
-  const own = secret === undefined ? freshSecret() : readSecret(secret).secret;
+  const sharedSecret = secret === undefined ? generateSecret() : readSecret(secret).secret;
   const { memory } = job;
-  const asked = { threads, memory, joinTimeoutMs: join?.joinTimeoutMs };
-  const pods = { ...hosts, ...asked, hosts: hosts.size, name, line, secret: own };
-  streams.out.write(yamlOf(manifestsOf(pods)));
+  const resources = { threads, memory, joinTimeoutMs: join?.joinTimeoutMs };
+  const pods = { ...hosts, ...resources, hosts: hosts.size, name, line, secret: sharedSecret };
+  streams.out.write(formatYaml(createManifests(pods)));
   return 0;
 }
 
 export async function runLaunch(
-  { launch: asked, train }: LaunchRequest,
+  { launch: options, train }: LaunchRequest,
   environment: Environment,
   command: readonly string[],
-  spread?: (fault: Fault) => void,
+  onOutOfMemory?: (fault: Fault) => void,
 ): Promise<number> {
   const { deadlineMs, view, threads } = train;
   const { hostEntry, startHost, streams } = environment;
-  const { hosts: wanted } = asked;
-  if (wanted.kind === 'kubernetes') {
-    return printManifests({ ...asked, hosts: wanted }, train, environment);
+  const { hosts: hostSource } = options;
+  if (hostSource.kind === 'kubernetes') {
+    return printManifests({ ...options, hosts: hostSource }, train, environment);
   }
-  const plan = planOf({ ...asked, hosts: wanted }, threads);
-  const ssh = wordsOf(asked.ssh);
-  const read = asked.secret === undefined ? undefined : readSecret(asked.secret);
-  if (asked.dryRun) {
+  const plan = createPlan({ ...options, hosts: hostSource }, threads);
+  const ssh = splitShellWords(options.ssh);
+  const secretFile = options.secret === undefined ? undefined : readSecret(options.secret);
+  if (options.dryRun) {
     const local = [process.execPath, fileURLToPath(hostEntry)];
-    const text = planText(plan, commandText(asked.line), (rank) =>
+    const text = formatPlan(plan, formatCommand(options.line), (rank) =>
       (rank.ssh === undefined ? local : sshCommand(ssh, rank.ssh, 'node -e …'))
-        .map(shellText)
+        .map(quoteForShell)
         .join(' '),
     );
     streams.out.write(text);
     return 0;
   }
-  const renderer = new Renderer(screenOf(environment, view.noColor), view);
-  if (read?.warning !== undefined) renderer.show({ kind: 'warning', text: read.warning });
+  const renderer = new Renderer(createScreen(environment, view.noColor), view);
+  if (secretFile?.warning !== undefined)
+    renderer.show({ kind: 'warning', text: secretFile.warning });
   const hosts = plan.ranks.map(({ rank, host }) => ({ rank, host }));
   const [first] = plan.ranks;
-  const each = first ? threadsOf(first, defaultThreads()) : train.job.threads;
+  const threadsPerHost = first ? countRankThreads(first, defaultThreads()) : train.job.threads;
   const run = {
-    job: { ...train.job, threads: each },
+    job: { ...train.job, threads: threadsPerHost },
     hosts,
     rank: 0,
     command,
-    launch: absolute(asked),
+    launch: resolvePaths(options),
     renderer,
     block: renderer.isLive,
     isListed: true,
   };
-  const { job, watcher } = await watch(train.watch, run);
+  const { job, watcher } = await attachWatchers(train.watch, run);
   return launch({
     plan,
     job,
-    ownProgram: isProgramPath(job.model),
+    isCustomProgram: isProgramPath(job.model),
     deadlineMs,
     renderer,
     hostEntry,
     startHost,
     watcher,
     streams,
-    spread,
+    spread: onOutOfMemory,
     ssh,
-    secret: read?.secret,
-    insecure: asked.insecure,
-    restartsMax: asked.maxRestarts ?? (job.checkpoint || asked.spares ? limits.restartsDefault : 0),
+    secret: secretFile?.secret,
+    insecure: options.insecure,
+    restartsMax:
+      options.maxRestarts ?? (job.checkpoint || options.spares ? limits.restartsDefault : 0),
     joinTimeoutMs: train.join?.joinTimeoutMs ?? limits.joinTimeoutMs,
   });
 }
 
-type Cramped = {
+type RelaunchContext = {
   readonly command: readonly string[];
   /** The out-of-memory fault. Its `hosts` is the number of processes that the training would fit into. */
   readonly fault: Fault;
@@ -150,20 +152,20 @@ type Cramped = {
  * Relaunches a training in several local processes, because it does not fit into one. Retries if it then needs even
  * more. --threads and --memory are divided among the processes, and the deadline keeps running.
  */
-export async function runSpread(
-  asked: TrainingRequest,
-  { command, fault, renderer }: Cramped,
+export async function relaunchSharded(
+  original: TrainingRequest,
+  { command, fault, renderer }: RelaunchContext,
   environment: Environment,
 ): Promise<number> {
-  const { job, threads, deadlineMs, ...request } = asked;
+  const { job, threads, deadlineMs, ...request } = original;
   const { hosts: size = 1, message } = fault;
-  const [why] = message.split('\n');
-  renderer.show({ kind: 'facts', text: `${why}; ${size} processes train it` });
-  const shareOf = (all: number | undefined) => all && Math.max(1, Math.floor(all / size));
+  const [reason] = message.split('\n');
+  renderer.show({ kind: 'facts', text: `${reason}; ${size} processes train it` });
+  const divide = (total: number | undefined) => total && Math.max(1, Math.floor(total / size));
   const train = {
     ...request,
     job: { ...job, memory: job.memory && Math.floor(job.memory / size) },
-    threads: shareOf(threads),
+    threads: divide(threads),
     deadlineMs: deadlineMs && Math.max(1, deadlineMs - performance.now()),
   };
   const launch = {
@@ -175,8 +177,15 @@ export async function runSpread(
     dryRun: false,
     line: command,
   } as const;
-  let cramped: Fault | undefined;
-  const spread = (more: Fault) => void (cramped = more);
-  const code = await runLaunch({ kind: 'launch', launch, train }, environment, command, spread);
-  return cramped ? runSpread(asked, { command, fault: cramped, renderer }, environment) : code;
+  let memoryFault: Fault | undefined;
+  const onOutOfMemory = (more: Fault) => void (memoryFault = more);
+  const code = await runLaunch(
+    { kind: 'launch', launch, train },
+    environment,
+    command,
+    onOutOfMemory,
+  );
+  return memoryFault
+    ? relaunchSharded(original, { command, fault: memoryFault, renderer }, environment)
+    : code;
 }

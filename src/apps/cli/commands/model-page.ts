@@ -3,20 +3,20 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openAny } from '../../../models/anywhere/all-models.ts';
-import { refuse, SystemError } from '../../../base/errors.ts';
-import { writeWhole } from '../../../base/files/file.ts';
-import { requireOne } from '../../../models/core/targets.ts';
-import { canHavePage, hasRows, modelPage } from '../../../jobs/model-page.ts';
+import { throwConfigError, SystemError } from '../../../base/errors.ts';
+import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
+import { requireSingleTarget } from '../../../models/core/targets.ts';
+import { canHavePage, containsTrainingRows, renderModelPage } from '../../../jobs/model-page.ts';
 import { cardName, weightsName } from '../../../models/store/model-folder.ts';
 import { parseCard, type ModelCard } from '../../../models/store/card.ts';
-import { pageText } from '../results/written.ts';
+import { formatPageHint } from '../results/written.ts';
 
 type ModelPageRequest = {
   readonly modelDirectory: string;
   readonly file: string;
   readonly title: string | undefined;
   /** True if the user agrees that rows of the training data may be in the page. */
-  readonly isSure: boolean;
+  readonly isConfirmed: boolean;
 };
 
 function read(path: string): Buffer {
@@ -43,21 +43,21 @@ function readModel(directory: string): { readonly card: ModelCard; readonly weig
 function checkColumns(card: ModelCard, directory: string): void {
   if (canHavePage(card)) return;
   const rule = `--page: ${directory} was trained on columns without names, which a page cannot find in a table`;
-  refuse(`${rule}\ntrain it on a file that begins with a line of names`);
+  throwConfigError(`${rule}\ntrain it on a file that begins with a line of names`);
 }
 
 /** Writes the page; returns a line for the terminal. @throws ERR_CONFIG, ERR_CHECKPOINT, ERR_LIMIT */
 export async function writeModelPage(request: ModelPageRequest): Promise<string> {
-  const { modelDirectory, file, isSure } = request;
+  const { modelDirectory, file, isConfirmed } = request;
   const { card, weights } = readModel(modelDirectory);
-  requireOne(card.facts, '--page');
+  requireSingleTarget(card.facts, '--page');
   checkColumns(card, modelDirectory);
-  if (hasRows(card) && !isSure) {
+  if (containsTrainingRows(card) && !isConfirmed) {
     const rule = `--page: a model of ${card.model} has rows of its training data in it, and so would the page`;
     throw new SystemError('ERR_CONFIG', `${rule}; --yes writes it all the same`);
   }
   // Checked here: otherwise only the readers of the page would learn that its model cannot be opened.
   openAny(card, weights);
-  await writeWhole(file, `--page ${file}`, [modelPage(card, weights, request.title)]);
-  return pageText(file, ', or send it to somebody');
+  await writeFileAtomic(file, `--page ${file}`, [renderModelPage(card, weights, request.title)]);
+  return formatPageHint(file, ', or send it to somebody');
 }

@@ -1,9 +1,9 @@
 // perpetuum models: lists the models.
-import { modelsText } from '../arguments/help.ts';
-import { screenOf, type Environment } from '../environment.ts';
+import { formatModelList } from '../arguments/help.ts';
+import { createScreen, type Environment } from '../environment.ts';
 
 export function showModels(_: object, environment: Environment): Promise<number> {
-  const columns = screenOf(environment, true).columns();
-  environment.streams.out.write(modelsText(environment.models, columns));
+  const columns = createScreen(environment, true).columns();
+  environment.streams.out.write(formatModelList(environment.models, columns));
   return Promise.resolve(0);
 }

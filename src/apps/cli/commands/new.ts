@@ -4,8 +4,8 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { SystemError } from '../../../base/errors.ts';
-import { shellText } from '../../../base/format.ts';
-import { writeFailure } from '../../../base/files/failure.ts';
+import { quoteForShell } from '../../../base/format.ts';
+import { toWriteError } from '../../../base/files/failure.ts';
 
 // This file lies in build/dist or build/test, two levels below the package in both cases.
 const packageFolder = fileURLToPath(new URL('../../', import.meta.url));
@@ -29,23 +29,25 @@ function packageName(folder: string): string {
 }
 
 /** A project's dependency specifier for this package: its npm version, or else its path relative to `folder`. */
-function ownSource(folder: string): string {
-  const near = (path: string) => `file:${relative(folder, path).replaceAll('\\', '/') || '.'}`;
+function resolveSelfDependency(folder: string): string {
+  const toFileSpecifier = (path: string) =>
+    `file:${relative(folder, path).replaceAll('\\', '/') || '.'}`;
   const modules = dirname(packageFolder.replace(/[\\/]$/, ''));
   const lock = join(modules, '.package-lock.json');
-  if (basename(modules) !== 'node_modules' || !existsSync(lock)) return near(packageFolder);
+  if (basename(modules) !== 'node_modules' || !existsSync(lock))
+    return toFileSpecifier(packageFolder);
   const { packages } = readJson(lock) as {
     packages?: Record<string, { resolved?: string; version?: string }>;
   };
   const { resolved = '', version = '' } = packages?.['node_modules/perpetuum'] ?? {};
   if (resolved.startsWith('http')) return `^${version}`;
   const path = /^file:(.*)/.exec(resolved)?.[1];
-  if (path !== undefined) return near(resolve(dirname(modules), path));
-  return resolved === '' ? near(packageFolder) : resolved;
+  if (path !== undefined) return toFileSpecifier(resolve(dirname(modules), path));
+  return resolved === '' ? toFileSpecifier(packageFolder) : resolved;
 }
 
 /** Adds the scripts and dependencies of the second package to the first. */
-function merged(first: Package, second: Package): Package {
+function mergePackages(first: Package, second: Package): Package {
   const fields = (['scripts', 'dependencies', 'devDependencies'] as const).flatMap((field) => {
     const both = { ...first[field], ...second[field] };
     return Object.keys(both).length === 0 ? [] : [[field, both] as const];
@@ -54,44 +56,50 @@ function merged(first: Package, second: Package): Package {
 }
 
 function projectPackage(folder: string, templates: readonly string[]): Package {
-  const { devDependencies = {}, ...whole } = templates
+  const { devDependencies = {}, ...base } = templates
     .map((template) => readJson(join(template, 'package.json')))
-    .reduce(merged);
+    .reduce(mergePackages);
   const { devDependencies: tools } = readJson(join(packageFolder, 'package.json'));
-  const own = Object.keys(devDependencies).map((name) => [name, tools?.[name] ?? '*'] as const);
+  const versions = Object.keys(devDependencies).map(
+    (name) => [name, tools?.[name] ?? '*'] as const,
+  );
   return {
-    ...whole,
+    ...base,
     name: packageName(folder),
-    dependencies: { perpetuum: ownSource(folder) },
-    ...(own.length > 0 && { devDependencies: Object.fromEntries(own) }),
+    dependencies: { perpetuum: resolveSelfDependency(folder) },
+    ...(versions.length > 0 && { devDependencies: Object.fromEntries(versions) }),
   };
 }
 
 /** @throws ERR_CONFIG if the folder is not empty */
-function checkPlace(path: string): void {
+function checkEmptyFolder(path: string): void {
   if (!existsSync(path)) return;
-  let found: string[];
+  let entries: string[];
   try {
-    found = readdirSync(path);
+    entries = readdirSync(path);
   } catch (cause) {
     throw new SystemError('ERR_CONFIG', `${path} is a file\nname a folder that is not there yet`, {
       cause,
     });
   }
-  if (found.length === 0) return;
-  const rule = `${path} must be empty or not there yet, it has ${found.slice(0, 3).join(', ')}`;
+  if (entries.length === 0) return;
+  const rule = `${path} must be empty or not there yet, it has ${entries.slice(0, 3).join(', ')}`;
   throw new SystemError('ERR_CONFIG', `${rule}\nname another folder`);
 }
 
-function writeFiles(folder: string, templates: readonly string[], { typescript }: Asked): void {
+function writeFiles(
+  folder: string,
+  templates: readonly string[],
+  { typescript }: ProjectOptions,
+): void {
   mkdirSync(folder, { recursive: true });
   const readme = templates.map((template) => readFileSync(join(template, 'README.md'), 'utf8'));
   for (const template of templates) cpSync(template, folder, { recursive: true });
   // The template has this file without its dot: npm would apply a real .gitignore when it packs the package.
   renameSync(join(folder, 'gitignore'), join(folder, '.gitignore'));
   writeFileSync(join(folder, 'README.md'), readme.join(''));
-  const about = JSON.stringify(projectPackage(folder, templates), null, 2);
-  writeFileSync(join(folder, 'package.json'), `${about}\n`);
+  const manifest = JSON.stringify(projectPackage(folder, templates), null, 2);
+  writeFileSync(join(folder, 'package.json'), `${manifest}\n`);
   const program = typescript ? 'program.ts' : 'program.js';
   renameSync(join(folder, 'program.js'), join(folder, program));
   for (const file of [program, 'README.md', 'package.json', 'program.test.js', 'train.js']) {
@@ -101,26 +109,26 @@ function writeFiles(folder: string, templates: readonly string[], { typescript }
   }
 }
 
-type Asked = {
+type ProjectOptions = {
   readonly folder: string;
   readonly kernel: boolean;
   readonly typescript: boolean;
 };
 
 /** Writes the project, and returns the next steps. @throws ERR_CONFIG */
-export function writeProject(request: Asked): string {
+export function writeProject(request: ProjectOptions): string {
   const { folder, kernel, typescript } = request;
-  checkPlace(folder);
+  checkEmptyFolder(folder);
   const names = ['program', ...(kernel ? ['kernel'] : []), ...(typescript ? ['typescript'] : [])];
   const templates = names.map((name) => join(packageFolder, 'template', name));
   try {
     writeFiles(resolve(folder), templates, request);
   } catch (cause) {
-    throw writeFailure(folder, cause);
+    throw toWriteError(folder, cause);
   }
   return [
     `${folder} has a program that trains. What to do next:`,
-    `  cd ${shellText(folder)}`,
+    `  cd ${quoteForShell(folder)}`,
     '  npm install',
     `  npm run train      then change ${typescript ? 'program.ts' : 'program.js'} and data.csv`,
     '',

@@ -15,25 +15,29 @@ import {
 import type { KernelTimes } from '../../../tools/profiler/measure-kernels.ts';
 import {
   profileFile,
-  type First,
-  type Profiled,
-} from '../../../tools/profiler/own/profile-file.ts';
-import type { KernelsRequest, OwnKernelRequest } from '../arguments/profile.ts';
-import { screenOf, type Environment } from '../environment.ts';
-import { failureText } from '../render.ts';
+  type FirstVersion,
+  type FileProfile,
+} from '../../../tools/profiler/custom/profile-file.ts';
+import type { KernelsRequest, UserKernelRequest } from '../arguments/profile.ts';
+import { createScreen, type Environment } from '../environment.ts';
+import { formatFailure } from '../render.ts';
 
 /** Polling interval for file changes. Editors replace files on save, which fs.watch reports inconsistently. */
-const lookEveryMs = 200;
+const pollMs = 200;
 
-const changedMs = (paths: readonly string[]) =>
+const modifiedMs = (paths: readonly string[]) =>
   Math.max(...paths.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0));
 
-async function untilSaved(paths: readonly string[], before: number): Promise<void> {
-  while (changedMs(paths) <= before) await wait(lookEveryMs);
+async function waitForSave(paths: readonly string[], before: number): Promise<void> {
+  while (modifiedMs(paths) <= before) await wait(pollMs);
 }
 
 /** Formats each kernel's speed-up over the previous version and over the first version. */
-function changeText(now: Profiled, last: Profiled, first: ReadonlyMap<string, number>): string {
+function formatSpeedups(
+  now: FileProfile,
+  last: FileProfile,
+  first: ReadonlyMap<string, number>,
+): string {
   const lines = [...now.ns].flatMap(([name, ns]) => {
     const [before, start] = [last.ns.get(name), first.get(name)];
     if (before === undefined || start === undefined) return [];
@@ -45,16 +49,16 @@ function changeText(now: Profiled, last: Profiled, first: ReadonlyMap<string, nu
 
 /** Compares with another version; returns the exit code. */
 async function compareKernel(
-  request: OwnKernelRequest & { readonly against: string },
+  request: UserKernelRequest & { readonly against: string },
   { out, err }: Environment['streams'],
 ): Promise<number> {
   const { against, failAbove = Infinity, json } = request;
-  const { compareFiles } = await import('../../../tools/profiler/own/against.ts');
-  const { comparedJson, comparedText, slowerText } =
-    await import('../../../tools/profiler/own/against-text.ts');
+  const { compareFiles } = await import('../../../tools/profiler/custom/against.ts');
+  const { formatComparisonJson, formatComparison, formatRegressions } =
+    await import('../../../tools/profiler/custom/against-text.ts');
   const compared = await compareFiles(request, against);
-  out.write((json ? comparedJson : comparedText)(compared, against));
-  const slower = slowerText(compared, failAbove);
+  out.write((json ? formatComparisonJson : formatComparison)(compared, against));
+  const slower = formatRegressions(compared, failAbove);
   if (slower === undefined) return 0;
   err.write(slower);
   return 1;
@@ -62,7 +66,7 @@ async function compareKernel(
 
 /** Returns the exit code. @throws ERR_CONFIG */
 export async function profileKernel(
-  request: OwnKernelRequest,
+  request: UserKernelRequest,
   environment: Environment,
 ): Promise<number> {
   const { file, against } = request;
@@ -75,22 +79,25 @@ export async function profileKernel(
 }
 
 /** Profiles a file. With `watch`, profiles it again after each save. */
-async function profileVersions(request: OwnKernelRequest, environment: Environment): Promise<void> {
+async function profileVersions(
+  request: UserKernelRequest,
+  environment: Environment,
+): Promise<void> {
   const { file, watch, json } = request;
   const { streams } = environment;
-  const screen = screenOf(environment, request.noColor);
-  const asked = { ...request, columns: screen.columns() };
-  const first = new Map<string, First>();
+  const screen = createScreen(environment, request.noColor);
+  const options = { ...request, columns: screen.columns() };
+  const first = new Map<string, FirstVersion>();
   const firstNs = new Map<string, number>();
-  let last: Profiled | undefined;
+  let last: FileProfile | undefined;
   let paths: readonly string[] = [file];
   for (;;) {
-    const began = changedMs(paths);
+    const lastModifiedMs = modifiedMs(paths);
     try {
-      const now = await profileFile(asked, first);
+      const now = await profileFile(options, first);
       if (json) for (const event of now.events) streams.out.write(`${JSON.stringify(event)}\n`);
       else streams.out.write(now.text);
-      if (last && !json) streams.out.write(changeText(now, last, firstNs));
+      if (last && !json) streams.out.write(formatSpeedups(now, last, firstNs));
       for (const kernel of now.kernels) {
         if (first.has(kernel.name)) continue;
         first.set(kernel.name, { bytes: now.compiled.bytes, kernel });
@@ -100,11 +107,11 @@ async function profileVersions(request: OwnKernelRequest, environment: Environme
       paths = now.compiled.sources;
     } catch (thrown) {
       if (!watch) throw thrown;
-      streams.err.write(failureText(toFault(thrown), { verbose: false, color: screen.color }));
+      streams.err.write(formatFailure(toFault(thrown), { verbose: false, color: screen.color }));
     }
     if (!watch) return;
     streams.err.write(`\nwaiting until ${file} is saved; Ctrl-C ends\n`);
-    await untilSaved(paths, began);
+    await waitForSave(paths, lastModifiedMs);
   }
 }
 

@@ -1,26 +1,26 @@
 // perpetuum status and perpetuum why: the runs of this machine, and what one of them waits for.
 import { SystemError } from '../../../base/errors.ts';
-import { alignedLines } from '../../../base/format.ts';
+import { alignColumns } from '../../../base/format.ts';
 import { printable, printableLines } from '../../../base/printable.ts';
 import { readRecords, type RunRecord } from '../../../tools/dashboard/listing/record.ts';
-import { duration, fileName, short } from '../../../tools/dashboard/reading/words.ts';
+import { formatTimeSpan, fileName, formatNumber } from '../../../tools/dashboard/reading/format.ts';
 import type { Environment } from '../environment.ts';
 
-const heads = ['run', 'state', 'model', 'data', 'pass', 'objective', 'since'];
+const headers = ['run', 'state', 'model', 'data', 'pass', 'objective', 'since'];
 
-function cellsOf(record: RunRecord): readonly string[] {
+function toCells(record: RunRecord): readonly string[] {
   const { pid, state, model, data, pass, objective, startedAt, restarts = 0 } = record;
   const now = restarts > 0 ? `${state}, restart ${restarts}` : state;
-  const value = objective && `${objective.name} ${short(objective.value ?? NaN)}`;
+  const value = objective && `${objective.name} ${formatNumber(objective.value ?? NaN)}`;
   const since = new Date(startedAt).toLocaleString('sv-SE').slice(0, 16);
   const files = data.map(fileName).join(' ');
   return [`${pid}`, now, fileName(model), files, `${pass ?? ''}`, value ?? '', since];
 }
 
-function listText(records: readonly RunRecord[]): string {
+function formatRuns(records: readonly RunRecord[]): string {
   if (records.length === 0) return 'No run of yours lasted a second on this machine.\n';
-  const rows = [heads, ...records.map(cellsOf)].map((row) => row.map(printable));
-  const lines = alignedLines(rows, new Set(heads.keys())).flatMap((line, row) => {
+  const rows = [headers, ...records.map(toCells)].map((row) => row.map(printable));
+  const lines = alignColumns(rows, new Set(headers.keys())).flatMap((line, row) => {
     const { exitCode, page } = records[row - 1] ?? {};
     return exitCode === null && page ? [line, `  ${printable(page)}`] : [line];
   });
@@ -32,16 +32,20 @@ export async function runStatus(
   { streams }: Environment,
 ): Promise<number> {
   const runs = await readRecords();
-  const text = json ? `${printable(JSON.stringify({ event: 'status', runs }))}\n` : listText(runs);
+  const text = json
+    ? `${printable(JSON.stringify({ event: 'status', runs }))}\n`
+    : formatRuns(runs);
   streams.out.write(text);
   return 0;
 }
 
 /** The run with this process id, or the latest run. @throws ERR_CONFIG */
-function find(records: readonly RunRecord[], wanted: string | undefined): RunRecord {
-  const found = wanted === undefined ? records[0] : records.find(({ pid }) => `${pid}` === wanted);
-  if (found !== undefined) return found;
-  const rule = wanted === undefined ? 'there is no run here' : `there is no run ${wanted} here`;
+function findRun(records: readonly RunRecord[], requested: string | undefined): RunRecord {
+  const record =
+    requested === undefined ? records[0] : records.find(({ pid }) => `${pid}` === requested);
+  if (record !== undefined) return record;
+  const rule =
+    requested === undefined ? 'there is no run here' : `there is no run ${requested} here`;
   throw new SystemError('ERR_CONFIG', `${rule}\nperpetuum status lists them by their numbers`);
 }
 
@@ -50,12 +54,12 @@ export async function runWhy(
   { run, json }: { readonly run: string | undefined; readonly json: boolean },
   { streams }: Environment,
 ): Promise<number> {
-  const found = find(await readRecords(), run);
-  const { pid, model, state, seconds, says, waits } = found;
-  const head = `run ${pid}, ${fileName(model)}: ${state}, ${duration(seconds)}`;
-  const lines = [head, ...says, ...waits.map((one) => `  ${one}`)];
+  const record = findRun(await readRecords(), run);
+  const { pid, model, state, seconds, says, waits } = record;
+  const head = `run ${pid}, ${fileName(model)}: ${state}, ${formatTimeSpan(seconds)}`;
+  const lines = [head, ...says, ...waits.map((wait) => `  ${wait}`)];
   const text = json
-    ? printable(JSON.stringify({ event: 'why', ...found }))
+    ? printable(JSON.stringify({ event: 'why', ...record }))
     : printableLines(lines.join('\n'));
   streams.out.write(`${text}\n`);
   return 0;

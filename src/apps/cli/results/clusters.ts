@@ -4,106 +4,110 @@
 //   rows     60     41     49      150          0          45  24.6   19.8*  visits, age
 //   age    45.0   24.6*  65.0*    46.0
 import type { CentreCell, Cluster } from '../../../models/core/listings.ts';
-import { tableText, widthOf } from '../../../base/format.ts';
+import { formatTable, textWidth } from '../../../base/format.ts';
 import { printable } from '../../../base/printable.ts';
-import { cut, wrapped } from './aligned.ts';
-import { countText } from '../../../models/metrics/words.ts';
+import { truncate, wrapText } from './text-layout.ts';
+import { formatCount } from '../../../models/metrics/format.ts';
 
 const clustersShown = 20;
 const columnsShown = 20;
 const cellMax = 16;
 
-const textOf = (text: string) => cut(printable(text), cellMax);
+const truncateCell = (text: string) => truncate(printable(text), cellMax);
 
 /** A centre counts as far if it is at least this many standard deviations from the mean of all rows. */
-const farApart = 0.8;
-const isFar = ({ apart }: CentreCell) => Math.abs(apart) >= farApart;
-const cellText = (cell: CentreCell) => `${textOf(cell.value)}${isFar(cell) ? '*' : ' '}`;
+const farStdDevs = 0.8;
+const isFar = ({ apart }: CentreCell) => Math.abs(apart) >= farStdDevs;
+const formatCell = (cell: CentreCell) => `${truncateCell(cell.value)}${isFar(cell) ? '*' : ' '}`;
 
 /** Column indices, sorted so that the columns in which clusters differ most come first. */
-function orderOf(clusters: readonly Cluster[]): readonly number[] {
+function rankColumns(clusters: readonly Cluster[]): readonly number[] {
   const far = (i: number) =>
-    clusters.reduce((most, { centre }) => Math.max(most, Math.abs(centre[i]!.apart)), 0);
-  const places = (clusters[0]?.centre ?? []).map((_, i) => i);
-  return places.sort((a, b) => far(b) - far(a));
+    clusters.reduce((max, { centre }) => Math.max(max, Math.abs(centre[i]!.apart)), 0);
+  const indices = (clusters[0]?.centre ?? []).map((_, i) => i);
+  return indices.sort((a, b) => far(b) - far(a));
 }
 
-const rowsText = ({ rows }: Pick<Cluster, 'rows'>) =>
-  rows === undefined ? 'not known' : countText(rows);
+const formatRowCount = ({ rows }: Pick<Cluster, 'rows'>) =>
+  rows === undefined ? 'not known' : formatCount(rows);
 
-function sumOf(clusters: readonly Cluster[]): Pick<Cluster, 'rows'> {
+function sumRows(clusters: readonly Cluster[]): Pick<Cluster, 'rows'> {
   if (clusters.some(({ rows }) => rows === undefined)) return {};
   return { rows: clusters.reduce((sum, { rows = 0 }) => sum + rows, 0) };
 }
 
 /** A column for each cluster, and one for all rows if there is room. */
-function besideText(
+function formatSideBySide(
   clusters: readonly Cluster[],
   columns: readonly number[],
   withAll: boolean,
 ): string {
   const first = clusters[0]!.centre;
   const last = (text: string) => (withAll ? [text] : []);
-  return tableText([
+  return formatTable([
     ['cluster', ...clusters.map(({ cluster }) => `${cluster} `), ...last('all')],
-    ['rows', ...clusters.map((one) => `${rowsText(one)} `), ...last(rowsText(sumOf(clusters)))],
+    [
+      'rows',
+      ...clusters.map((entry) => `${formatRowCount(entry)} `),
+      ...last(formatRowCount(sumRows(clusters))),
+    ],
     ...columns.map((i) => [
-      textOf(first[i]!.name),
-      ...clusters.map(({ centre }) => cellText(centre[i]!)),
-      ...last(textOf(first[i]!.overall)),
+      truncateCell(first[i]!.name),
+      ...clusters.map(({ centre }) => formatCell(centre[i]!)),
+      ...last(truncateCell(first[i]!.overall)),
     ]),
   ]);
 }
 
 /** The columns that distinguish a cluster most, the clearest first. */
-function strikingText({ centre }: Cluster): string {
+function formatDistinctive({ centre }: Cluster): string {
   const far = centre.filter(isFar).sort((a, b) => Math.abs(b.apart) - Math.abs(a.apart));
-  const names = far.slice(0, 2).map(({ name }) => textOf(name));
+  const names = far.slice(0, 2).map(({ name }) => truncateCell(name));
   return names.join(', ');
 }
 
 /** A line for each cluster, and one for all rows. */
-function belowText(clusters: readonly Cluster[], columns: readonly number[]): string {
+function formatStacked(clusters: readonly Cluster[], columns: readonly number[]): string {
   const first = clusters[0]!.centre;
-  const head = columns.map((i) => `${textOf(first[i]!.name)} `);
-  const rows = clusters.map((one) => [
-    String(one.cluster),
-    rowsText(one),
-    ...columns.map((i) => cellText(one.centre[i]!)),
-    strikingText(one),
+  const head = columns.map((i) => `${truncateCell(first[i]!.name)} `);
+  const rows = clusters.map((entry) => [
+    String(entry.cluster),
+    formatRowCount(entry),
+    ...columns.map((i) => formatCell(entry.centre[i]!)),
+    formatDistinctive(entry),
   ]);
-  const mean = columns.map((i) => `${textOf(first[i]!.overall)} `);
+  const mean = columns.map((i) => `${truncateCell(first[i]!.overall)} `);
   const last = columns.length + 2;
-  return tableText(
+  return formatTable(
     [
       ['cluster', 'rows', ...head, 'differs most in'],
       ...rows,
-      ['all', rowsText(sumOf(clusters)), ...mean, ''],
+      ['all', formatRowCount(sumRows(clusters)), ...mean, ''],
     ],
     new Set([0, last]),
   );
 }
 
 /** `all`: shows every cluster and every column, for any width. */
-export function clustersText(
+export function formatClusters(
   clusters: readonly Cluster[],
   { width, all }: { readonly width: number; readonly all: boolean },
 ): string {
   const shown = all ? clusters : clusters.slice(0, clustersShown);
-  const order = orderOf(shown);
-  const fits = (text: string) => text.split('\n').every((line) => widthOf(line) <= width);
+  const order = rankColumns(shown);
+  const fits = (text: string) => text.split('\n').every((line) => textWidth(line) <= width);
   let count = all ? order.length : Math.min(order.length, columnsShown);
-  let table = besideText(shown, order.slice(0, count), true);
-  if (!fits(table)) table = besideText(shown, order.slice(0, count), false);
+  let table = formatSideBySide(shown, order.slice(0, count), true);
+  if (!fits(table)) table = formatSideBySide(shown, order.slice(0, count), false);
   if (!fits(table)) {
-    while (!all && count > 1 && !fits(belowText(shown, order.slice(0, count)))) count -= 1;
-    table = belowText(shown, order.slice(0, count));
+    while (!all && count > 1 && !fits(formatStacked(shown, order.slice(0, count)))) count -= 1;
+    table = formatStacked(shown, order.slice(0, count));
   }
   const [more, hidden] = [clusters.length - shown.length, order.length - count];
   const notes = [
     shown.some(({ centre }) => centre.some(isFar)) && '* far from the mean of all rows',
-    more > 0 && `${countText(more)} more ${more === 1 ? 'cluster' : 'clusters'}: --show N`,
-    hidden > 0 && `${countText(hidden)} more ${hidden === 1 ? 'column' : 'columns'}: --show N`,
+    more > 0 && `${formatCount(more)} more ${more === 1 ? 'cluster' : 'clusters'}: --show N`,
+    hidden > 0 && `${formatCount(hidden)} more ${hidden === 1 ? 'column' : 'columns'}: --show N`,
   ].filter((note) => note !== false);
-  return notes.length === 0 ? table : `${table}\n${wrapped(notes.join('\n'), width)}\n`;
+  return notes.length === 0 ? table : `${table}\n${wrapText(notes.join('\n'), width)}\n`;
 }

@@ -4,26 +4,26 @@
 //           0  43.1 %  43.1 %  income 0.71, age 0.52, city=Paris −0.3
 import { printable } from '../../../base/printable.ts';
 import type { Factor } from '../../../models/core/listings.ts';
-import { fittedText } from './aligned.ts';
+import { formatFittedTable } from './text-layout.ts';
 
 const columnsShown = 5;
 const percent = (share: number) => `${(100 * share).toFixed(1)} %`;
-const weightText = (weight: number) => String(Number(weight.toPrecision(2))).replace('-', '−');
+const formatWeight = (weight: number) => String(Number(weight.toPrecision(2))).replace('-', '−');
 
-export function factorsText(
+export function formatFactors(
   factors: readonly Factor[],
   { width, what }: { readonly width: number; readonly what: string },
 ): string {
-  const isShared = factors.some(({ share }) => share !== undefined);
+  const hasShares = factors.some(({ share }) => share !== undefined);
   let sum = 0;
   const rows = factors.map(({ factor, share = 0, columns }) => {
     sum += share;
-    const most = columns.slice(0, columnsShown).map(({ name, weight }) => {
-      return `${printable(name)} ${weightText(weight)}`;
+    const topColumns = columns.slice(0, columnsShown).map(({ name, weight }) => {
+      return `${printable(name)} ${formatWeight(weight)}`;
     });
-    const shares = isShared ? [percent(share), percent(sum)] : [];
-    return [String(factor), ...shares, most.join(', ')];
+    const shares = hasShares ? [percent(share), percent(sum)] : [];
+    return [String(factor), ...shares, topColumns.join(', ')];
   });
-  const head = [what, ...(isShared ? ['share', 'in all'] : []), 'most of'];
-  return fittedText([head, ...rows], { width, left: new Set([head.length - 1]) });
+  const head = [what, ...(hasShares ? ['share', 'in all'] : []), 'most of'];
+  return formatFittedTable([head, ...rows], { width, left: new Set([head.length - 1]) });
 }

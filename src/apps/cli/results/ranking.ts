@@ -1,13 +1,13 @@
 // Prints the ranking metrics of recommendations, with the most popular items as a baseline.
-import { numberText, percentText, tableText } from '../../../base/format.ts';
+import { formatNumber, formatPercent, formatTable } from '../../../base/format.ts';
 import type { Metrics } from '../../../models/core/options.ts';
 
 const measures = ['Precision', 'Recall', 'Ndcg'] as const;
-const own = (measure: string) => measure.toLowerCase();
+const modelMetricName = (measure: string) => measure.toLowerCase();
 
 /** The k of the top-k metrics; undefined if there are no ranking metrics. */
-function lengthOf(metrics: Metrics): number | undefined {
-  const name = Object.keys(metrics).find((one) => /^popularNdcg\d+$/.test(one));
+function findTopK(metrics: Metrics): number | undefined {
+  const name = Object.keys(metrics).find((key) => /^popularNdcg\d+$/.test(key));
   return name === undefined ? undefined : Number(name.slice('popularNdcg'.length));
 }
 
@@ -15,27 +15,29 @@ const remedy =
   '\nThe most popular items do better: recommend these, or train on more ratings.\n' +
   'With --implicit, a smaller --confidence trusts counts less.\n';
 
-/** The metrics that `rankingText` does not show. */
+/** The metrics that `formatRanking` does not show. */
 export function withoutRanking(metrics: Metrics): Metrics {
-  const k = lengthOf(metrics);
+  const k = findTopK(metrics);
   if (k === undefined) return metrics;
-  const shown = new Set(measures.flatMap((name) => [`${own(name)}${k}`, `popular${name}${k}`]));
+  const shown = new Set(
+    measures.flatMap((name) => [`${modelMetricName(name)}${k}`, `popular${name}${k}`]),
+  );
   return Object.fromEntries(Object.entries(metrics).filter(([name]) => !shown.has(name)));
 }
 
-export function rankingText(metrics: Metrics): string {
-  const k = lengthOf(metrics);
+export function formatRanking(metrics: Metrics): string {
+  const k = findTopK(metrics);
   if (k === undefined) return '';
-  const row = (title: string, nameOf: (measure: string) => string) => {
+  const row = (title: string, toMetricName: (measure: string) => string) => {
     const [precision = 0, recall = 0, ndcg = 0] = measures.map(
-      (name) => metrics[`${nameOf(name)}${k}`] ?? 0,
+      (name) => metrics[`${toMetricName(name)}${k}`] ?? 0,
     );
-    const shares = [precision, recall].map(percentText);
-    return [title, ...shares, numberText(Number(ndcg.toFixed(3)))];
+    const shares = [precision, recall].map(formatPercent);
+    return [title, ...shares, formatNumber(Number(ndcg.toFixed(3)))];
   };
-  const table = tableText([
+  const table = formatTable([
     ['', 'precision', 'recall', 'NDCG'],
-    row('this model', own),
+    row('this model', modelMetricName),
     row('most popular items', (name) => `popular${name}`),
   ]);
   const isWorse = (metrics[`ndcg${k}`] ?? 0) < (metrics[`popularNdcg${k}`] ?? 0);

@@ -1,18 +1,18 @@
 // Says which files a job has written beside its result.
-import { shellText } from '../../../base/format.ts';
+import { quoteForShell } from '../../../base/format.ts';
 import type { JobDone } from '../../../jobs/job.ts';
 
-export const pageText = (page: string, more = '') =>
-  `page: open ${shellText(page)} in a browser${more}\n`;
+export const formatPageHint = (page: string, more = '') =>
+  `page: open ${quoteForShell(page)} in a browser${more}\n`;
 
-type Written = {
+type WrittenFiles = {
   readonly page?: string | undefined;
   /** Number of documents whose text is in the page. */
   readonly quoted?: number | undefined;
   readonly file?: string | undefined;
 };
 
-function writtenBy(done: JobDone): Written {
+function findWrittenFiles(done: JobDone): WrittenFiles {
   switch (done.command) {
     case 'train':
       return done.result.topics ?? {};
@@ -33,11 +33,11 @@ function writtenBy(done: JobDone): Written {
   }
 }
 
-export function writtenText(done: JobDone): string {
-  const { page, quoted, file } = writtenBy(done);
+export function formatWrittenFiles(done: JobDone): string {
+  const { page, quoted, file } = findWrittenFiles(done);
   const texts = quoted === undefined ? '' : `; it shows how ${quoted} of the texts begin`;
   const lines = [
-    page === undefined ? '' : pageText(page, texts),
+    page === undefined ? '' : formatPageHint(page, texts),
     file === undefined ? '' : `written: ${file}\n`,
   ];
   return lines.join('');

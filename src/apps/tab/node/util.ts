@@ -1,11 +1,11 @@
-type Answer<T> = (error: Error | null, value: T) => void;
+type Callback<T> = (error: Error | null, value: T) => void;
 
 /** Turns a function that takes a Node-style callback into one that returns a promise. */
 export const promisify =
-  <A extends readonly unknown[], T>(call: (...given: [...A, Answer<T>]) => void) =>
-  (...given: A): Promise<T> =>
+  <A extends readonly unknown[], T>(call: (...args: [...A, Callback<T>]) => void) =>
+  (...args: A): Promise<T> =>
     new Promise((resolve, reject) => {
-      call(...given, (error, value) => {
+      call(...args, (error, value) => {
         if (error === null) resolve(value);
         else reject(error);
       });

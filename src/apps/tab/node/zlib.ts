@@ -1,11 +1,11 @@
-type Answer = (error: Error | null, bytes: Buffer) => void;
+type Callback = (error: Error | null, bytes: Buffer) => void;
 
 /** Needed for the rating counts that are saved with a matrix factorization model. */
-export function deflate(bytes: Uint8Array, answer: Answer): void {
+export function deflate(bytes: Uint8Array, callback: Callback): void {
   const packed = new Blob([Uint8Array.from(bytes)]).stream();
-  const through = packed.pipeThrough(new CompressionStream('deflate'));
-  new Response(through).arrayBuffer().then(
-    (all) => answer(null, Buffer.from(all)),
-    (error: Error) => answer(error, Buffer.alloc(0)),
+  const compressed = packed.pipeThrough(new CompressionStream('deflate'));
+  new Response(compressed).arrayBuffer().then(
+    (all) => callback(null, Buffer.from(all)),
+    (error: Error) => callback(error, Buffer.alloc(0)),
   );
 }

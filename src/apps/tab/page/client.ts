@@ -2,18 +2,26 @@
 // script is embedded in the page, which makes no network requests.
 import { openAny } from '../../../models/anywhere/all-models.ts';
 import { download, onTable } from '../../../models/anywhere/page/files.ts';
-import { neededColumns, tableIn } from '../../../models/anywhere/page/predictions.ts';
-import { readLines, type GivenTable } from '../../../models/anywhere/page/separated.ts';
+import { listRequiredColumns, findTable } from '../../../models/anywhere/page/predictions.ts';
+import { readLines, type TableFile } from '../../../models/anywhere/page/read-table.ts';
 import { showPredictions } from '../../../models/anywhere/page/view.ts';
-import { button, byId, h, rowOf, styled, tableOf, type Child } from '../../../base/page/dom.ts';
+import {
+  button,
+  byId,
+  h,
+  createTableRow,
+  setStyles,
+  createTable,
+  type Child,
+} from '../../../base/page/dom.ts';
 import type { InspectedColumn, Inspection } from '../../../data/inspect.ts';
-import { wantedIn } from '../../../models/metrics/wanted.ts';
+import { readPositiveClass } from '../../../models/metrics/positive-class.ts';
 import type { Schema } from '../../../engine/dataset/schema.ts';
-import type { Answer, Outcome, PageData, Task } from './messages.ts';
-import { zipOf } from './zip.ts';
+import type { WorkerMessage, Outcome, PageData, Task } from './messages.ts';
+import { createZip } from './zip.ts';
 
 const { worker: script, sample } = JSON.parse(byId('data').textContent) as PageData;
-const [said, warnings, table, result] = ['said', 'warnings', 'table', 'result'].map(byId) as [
+const [statusLine, warnings, table, result] = ['said', 'warnings', 'table', 'result'].map(byId) as [
   HTMLElement,
   HTMLElement,
   HTMLElement,
@@ -23,21 +31,21 @@ const [said, warnings, table, result] = ['said', 'warnings', 'table', 'result'].
 const section = (title: string, ...children: readonly Child[]) =>
   h('section', {}, h('h2', {}, title), ...children);
 
-function say(text: string, isWrong = false): void {
-  said.className = isWrong ? 'wrong' : '';
-  said.textContent = text;
+function setStatus(text: string, isError = false): void {
+  statusLine.className = isError ? 'wrong' : '';
+  statusLine.textContent = text;
 }
 
 /** A checkbox for a column that can be left out. */
-function boxOf({ name, at, role }: InspectedColumn, task: Task): HTMLElement | string {
-  const own = String(at);
-  const isOut = task.without.includes(own);
-  if (role !== 'feature' && !isOut) return '';
-  const about = { type: 'checkbox', autocomplete: 'off', 'aria-label': `Learn from ${name}` };
-  const box = h('input', { ...about, checked: !isOut });
+function createCheckbox({ name, at, role }: InspectedColumn, task: Task): HTMLElement | string {
+  const columnId = String(at);
+  const isExcluded = task.without.includes(columnId);
+  if (role !== 'feature' && !isExcluded) return '';
+  const attributes = { type: 'checkbox', autocomplete: 'off', 'aria-label': `Learn from ${name}` };
+  const box = h('input', { ...attributes, checked: !isExcluded });
   box.addEventListener('change', () => {
-    const others = task.without.filter((column) => column !== own);
-    learn({ ...task, without: box.checked ? others : [...others, own] });
+    const others = task.without.filter((column) => column !== columnId);
+    startTraining({ ...task, without: box.checked ? others : [...others, columnId] });
   });
   return h('td', {}, box);
 }
@@ -51,15 +59,21 @@ function showTable({ rows, columns = [] }: Inspection, task: Task): void {
   }
   select.addEventListener('change', () => {
     const without = task.without.filter((column) => column !== select.value);
-    learn({ ...task, label: select.value, without, predicts: 'auto' });
+    startTraining({ ...task, label: select.value, without, predicts: 'auto' });
   });
   const lines = columns.map((column) => {
     const { name, kind, missing, use } = column;
-    const gaps = missing > 0 ? missing.toLocaleString('en') : '';
-    return rowOf(name, boxOf(column, task), kind, use.replace(/; --.*/, ''), gaps);
+    const missingCount = missing > 0 ? missing.toLocaleString('en') : '';
+    return createTableRow(
+      name,
+      createCheckbox(column, task),
+      kind,
+      use.replace(/; --.*/, ''),
+      missingCount,
+    );
   });
-  const heads = ['column', 'learn from it', 'has', 'is read as', 'missing'];
-  const about = { class: 'scrolls', tabindex: 0, role: 'group', 'aria-label': 'Columns' };
+  const headers = ['column', 'learn from it', 'has', 'is read as', 'missing'];
+  const attributes = { class: 'scrolls', tabindex: 0, role: 'group', 'aria-label': 'Columns' };
   table.replaceChildren(
     h(
       'p',
@@ -72,15 +86,15 @@ function showTable({ rows, columns = [] }: Inspection, task: Task): void {
       'details',
       { open: task.without.length > 0 },
       h('summary', {}, 'Columns to learn from'),
-      h('div', about, tableOf(heads, lines)),
+      h('div', attributes, createTable(headers, lines)),
     ),
   );
 }
 
-/** Two bars: for the model, and for a plain guess. */
-function qualityPart({ found, guess, finds, bars, doubts }: Outcome): HTMLElement {
+/** Two bars: for the model, and for the baseline. */
+function renderQuality({ found, guess, positiveSummary, bars, doubts }: Outcome): HTMLElement {
   const bar = (share: number, kind: string) =>
-    styled(h('div', { class: `bar ${kind}` }), { width: `${100 * share}%` });
+    setStyles(h('div', { class: `bar ${kind}` }), { width: `${100 * share}%` });
   return h(
     'section',
     { class: 'quality' },
@@ -88,113 +102,118 @@ function qualityPart({ found, guess, finds, bars, doubts }: Outcome): HTMLElemen
     bar(bars[0], 'model'),
     h('p', { class: 'guess' }, `A plain guess, ${guess}`),
     bar(bars[1], 'guess'),
-    ...(finds === undefined ? [] : [h('p', {}, finds)]),
-    ...doubts.map((doubt) => h('p', { class: 'doubt' }, doubt)),
+    ...(positiveSummary === undefined ? [] : [h('p', {}, positiveSummary)]),
+    ...doubts.map((warning) => h('p', { class: 'doubt' }, warning)),
   );
 }
 
 /** Download buttons: the model as a zipped folder, and as a standalone page to share. */
-function modelPart({ files, isGuess, page }: Outcome, name: string): HTMLElement {
-  const entries = Object.entries(files).map(([file, own]) => [`${name}/${file}`, own] as const);
-  const save = () => download(`${name}.zip`, 'application/zip', zipOf(Object.fromEntries(entries)));
+function renderDownloads({ files, isAtBaseline, page }: Outcome, name: string): HTMLElement {
+  const entries = Object.entries(files).map(
+    ([file, content]) => [`${name}/${file}`, content] as const,
+  );
+  const save = () =>
+    download(`${name}.zip`, 'application/zip', createZip(Object.fromEntries(entries)));
   const children = [
     h('p', {}, button({ class: 'main' }, save, 'Download the model')),
     h('p', {}, 'Unzip it, and predict the rows of another file:'),
     h('pre', { tabindex: 0 }, `npx perpetuum predict ${name} new.csv`),
   ];
   if (page !== undefined) {
-    const hand = () => download(`${name}.html`, 'text/html', page.text);
+    const downloadPage = () => download(`${name}.html`, 'text/html', page.text);
     const rows = page.hasRows ? ' It has rows of your table in it.' : '';
-    const about = `It predicts new tables without anything else: for colleagues, and for you.${rows}`;
+    const description = `It predicts new tables without anything else: for colleagues, and for you.${rows}`;
     children.push(
-      h('p', {}, button({ class: 'main' }, hand, 'Download a page that predicts')),
-      h('p', {}, about),
+      h('p', {}, button({ class: 'main' }, downloadPage, 'Download a page that predicts')),
+      h('p', {}, description),
     );
   }
   return section(
-    isGuess ? 'The model, which knows no more than a guess' : 'The model is yours',
+    isAtBaseline ? 'The model, which knows no more than a guess' : 'The model is yours',
     ...children,
   );
 }
 
-const folderOf = (label: string) => label.replace(/[^\p{L}\p{N}_-]+/gu, '-') || 'model';
+const toFolderName = (label: string) => label.replace(/[^\p{L}\p{N}_-]+/gu, '-') || 'model';
 
 /** The predictions for the table's rows. Omitted if the table has no column names. */
-async function predictionsPart({ files }: Outcome, task: Task): Promise<readonly HTMLElement[]> {
+async function renderPredictions({ files }: Outcome, task: Task): Promise<readonly HTMLElement[]> {
   const card = JSON.parse(files['model.json']) as { readonly facts: { readonly schema: Schema } };
   const { schema } = card.facts;
   if (!schema.named) return [];
-  const columns = neededColumns(schema);
+  const columns = listRequiredColumns(schema);
   const lines = await readLines(task, new Set(columns));
   const model = openAny(card, files['weights.safetensors']);
-  const place = h('div');
+  const container = h('div');
   const label = schema.label?.name ?? 'prediction';
-  const wanted = wantedIn(card.facts);
-  const shown = { model, wanted, schema, columns, label, rowsAtOnce: 10 };
-  const summary = await showPredictions(shown, tableIn(lines, columns), place, say);
+  const positiveClass = readPositiveClass(card.facts);
+  const shown = { model, wanted: positiveClass, schema, columns, label, pageSize: 10 };
+  const summary = await showPredictions(shown, findTable(lines, columns), container, setStatus);
   const note = 'It has learnt from these rows, so it knows them better than new ones.';
-  return [section('Predictions for your rows', h('p', {}, `${summary} ${note}`), place)];
+  return [section('Predictions for your rows', h('p', {}, `${summary} ${note}`), container)];
 }
 
 async function show(outcome: Outcome, task: Task): Promise<void> {
   if (outcome.mayBeNumbers) {
-    const other = () => learn({ ...task, predicts: 'regression' });
+    const retrain = () => startTraining({ ...task, predicts: 'regression' });
     table
       .querySelector('.choice')
-      ?.append(button({ class: 'more' }, other, 'Predict numbers, not classes'));
+      ?.append(button({ class: 'more' }, retrain, 'Predict numbers, not classes'));
   }
-  const decides = h('div');
+  const cards = h('div');
   // Safe as HTML: the worker escapes all text from the table.
-  decides.innerHTML = outcome.decides;
+  cards.innerHTML = outcome.cardsHtml;
   const card = JSON.parse(outcome.files['model.json']) as { facts: { schema: Schema } };
   const label = card.facts.schema.label?.name ?? '';
   result.replaceChildren(
-    ...(outcome.found === '' ? [] : [qualityPart(outcome)]),
-    section(outcome.about, decides),
-    ...(await predictionsPart(outcome, task)),
-    modelPart(outcome, folderOf(label)),
+    ...(outcome.found === '' ? [] : [renderQuality(outcome)]),
+    section(outcome.about, cards),
+    ...(await renderPredictions(outcome, task)),
+    renderDownloads(outcome, toFolderName(label)),
   );
-  say('');
+  setStatus('');
 }
 
 let worker: Worker | undefined;
 
 /** Starts a worker with the task; a worker with an earlier task is ended. */
-function learn(task: Task): void {
+function startTraining(task: Task): void {
   worker?.terminate();
   const url = URL.createObjectURL(new Blob([script], { type: 'text/javascript' }));
   worker = new Worker(url);
   URL.revokeObjectURL(url);
   let tried = 0;
-  const take = (answer: Answer) => {
-    switch (answer.kind) {
+  const onMessage = (message: WorkerMessage) => {
+    switch (message.kind) {
       case 'table':
-        return showTable(answer.table, task);
+        return showTable(message.table, task);
       case 'step':
         tried += 1;
-        return say(`Trying models that suit the table … ${tried}`);
+        return setStatus(`Trying models that suit the table … ${tried}`);
       case 'warning':
-        return warnings.append(h('li', {}, answer.text));
+        return warnings.append(h('li', {}, message.text));
       case 'failed':
-        return say(answer.message.split('\n')[0]!, true);
+        return setStatus(message.message.split('\n')[0]!, true);
       case 'done':
-        return void show(answer.outcome, task).catch((error: Error) => say(error.message, true));
+        return void show(message.outcome, task).catch((error: Error) =>
+          setStatus(error.message, true),
+        );
     }
   };
-  worker.addEventListener('message', ({ data }: MessageEvent<Answer>) => take(data));
-  worker.addEventListener('error', ({ message }) => say(message, true));
+  worker.addEventListener('message', ({ data }: MessageEvent<WorkerMessage>) => onMessage(data));
+  worker.addEventListener('error', ({ message }) => setStatus(message, true));
   worker.postMessage(task);
-  say(`Reading ${task.name} …`);
+  setStatus(`Reading ${task.name} …`);
   warnings.replaceChildren();
   result.replaceChildren();
 }
 
-function begin({ name, bytes }: GivenTable): void {
+function onNewTable({ name, bytes }: TableFile): void {
   table.replaceChildren();
-  learn({ name, bytes, label: undefined, without: [], predicts: 'auto' });
+  startTraining({ name, bytes, label: undefined, without: [], predicts: 'auto' });
 }
 
-onTable(begin);
+onTable(onNewTable);
 byId('sample').addEventListener('click', () => {
-  begin({ name: 'customers.csv', bytes: new TextEncoder().encode(sample) });
+  onNewTable({ name: 'customers.csv', bytes: new TextEncoder().encode(sample) });
 });

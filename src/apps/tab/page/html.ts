@@ -1,5 +1,5 @@
 // The page "drop your table, get a model" as one file: the build writes it, and it works from a disk or any server.
-import { pageFile } from '../../../base/page/document.ts';
+import { renderHtmlPage } from '../../../base/page/document.ts';
 import { text as script } from './client.ts?page';
 import type { PageData } from './messages.ts';
 import { text as style } from './style.css?page';
@@ -21,4 +21,4 @@ page sends nothing anywhere, and works without a network.</p></header>
 
 /** @returns text of an HTML file */
 export const tablePage = (data: PageData): string =>
-  pageFile({ title, style, script, body, data, hasWorker: true });
+  renderHtmlPage({ title, style, script, body, data, hasWorker: true });

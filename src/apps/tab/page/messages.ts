@@ -22,29 +22,28 @@ export type Task = {
 };
 
 export type Outcome = {
-  /** Quality of the model and of a plain guess, in words; empty if the model could not be tested. */
+  /** Quality of the model and of the baseline, in words; empty if the model could not be tested. */
   readonly found: string;
   readonly guess: string;
-  /** Lengths of the bars for the model and for the guess, as shares of the longer one. */
+  /** Lengths of the bars for the model and for the baseline, as shares of the longer one. */
   readonly bars: readonly [model: number, guess: number];
   /** Precision and recall of the class of interest. */
-  readonly finds: string | undefined;
+  readonly positiveSummary: string | undefined;
   /** Warnings that the measured quality may be misleading, as sentences. */
   readonly doubts: readonly string[];
-  /** The model is no better than the plain guess. */
-  readonly isGuess: boolean;
+  readonly isAtBaseline: boolean;
   /** True if the class labels could also be treated as numbers. */
   readonly mayBeNumbers: boolean;
-  /** Heading above the cards in `decides`. */
+  /** Heading above the cards in `cardsHtml`. */
   readonly about: string;
   /** HTML with a card for each important column. */
-  readonly decides: string;
+  readonly cardsHtml: string;
   readonly files: ModelFiles;
   /** A standalone page that predicts; absent if the table has no column names. */
   readonly page?: { readonly text: string; readonly hasRows: boolean };
 };
 
-export type Answer =
+export type WorkerMessage =
   /** How the table is read. */
   | { readonly kind: 'table'; readonly table: Inspection }
   /** A step of the training, in words. */

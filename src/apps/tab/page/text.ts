@@ -1,22 +1,23 @@
 // Converts a file that was given to the page into the text that parsers read.
 import {
-  delimiterOf,
-  linesOrText,
-  type GivenTable,
-} from '../../../models/anywhere/page/separated.ts';
-import { createPlainer } from '../../../data/open/lines.ts';
-import { lineText } from '../../../data/open/tables/cells.ts';
+  detectDelimiter,
+  readLinesOrText,
+  type TableFile,
+} from '../../../models/anywhere/page/read-table.ts';
+import { createLineNormalizer } from '../../../data/convert/normalize-lines.ts';
+import { formatCsvRow } from '../../../data/convert/tables/cells.ts';
 
-async function plainText(table: GivenTable): Promise<string> {
-  const found = await linesOrText(table);
-  if (typeof found !== 'string') return found.map((cells) => `${lineText(cells)}\n`).join('');
-  const plainer = createPlainer(table.name, delimiterOf(found, new Set()));
-  return plainer.push(found) + plainer.end();
+async function toPlainText(table: TableFile): Promise<string> {
+  const content = await readLinesOrText(table);
+  if (typeof content !== 'string')
+    return content.map((cells) => `${formatCsvRow(cells)}\n`).join('');
+  const normalizer = createLineNormalizer(table.name, detectDelimiter(content, new Set()));
+  return normalizer.push(content) + normalizer.end();
 }
 
 /** @throws ERR_DATA for an unclosed quote or unsupported JSON; RangeError for a zip file that is not a workbook */
-export async function tableText(table: GivenTable): Promise<SharedArrayBuffer> {
-  const text = new TextEncoder().encode(await plainText(table));
+export async function encodeTable(table: TableFile): Promise<SharedArrayBuffer> {
+  const text = new TextEncoder().encode(await toPlainText(table));
   const shared = new SharedArrayBuffer(text.length);
   new Uint8Array(shared).set(text);
   return shared;

@@ -1,30 +1,38 @@
 // Learns to predict a column of a table, like `perpetuum train auto`, and describes the model. Runs in a worker.
-import { checkCount } from '../../api/given.ts';
-import { threadsOfProgram } from '../../api/shared-hosts.ts';
+import { checkRowLimit } from '../../api/input-data.ts';
+import { sharedHostPool } from '../../api/shared-hosts.ts';
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { doubtsOf, isGuess, type Doubt } from '../../cli/results/doubts.ts';
+import {
+  listScoreWarnings,
+  isAtBaseline,
+  type ScoreWarning,
+} from '../../cli/results/score-warnings.ts';
 import { explainTrained } from '../../../jobs/explain.ts';
 import { inspectJob } from '../../../jobs/inspect.ts';
 import type { InputOptions, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
-import { canHavePage, hasRows, modelPage } from '../../../jobs/model-page.ts';
-import { trainingFacts } from '../../../jobs/saving.ts';
+import { canHavePage, containsTrainingRows, renderModelPage } from '../../../jobs/model-page.ts';
+import { createTrainingMetadata } from '../../../jobs/model-saver.ts';
 import { trainJob } from '../../../jobs/train.ts';
 import type { Report } from '../../../models/metrics/report.ts';
-import { findsText, headline, unbroken } from '../../../models/metrics/words.ts';
+import {
+  describePrecisionRecall,
+  formatHeadline,
+  withNoBreakSpaces,
+} from '../../../models/metrics/format.ts';
 import { auto } from '../../../models/auto/model.ts';
 import type { ModelCard } from '../../../models/store/card.ts';
-import { filesOfModel } from '../../../models/store/weights.ts';
+import { serializeModelFiles } from '../../../models/store/weights.ts';
 import type { Explanation } from '../../../models/explain/explanation.ts';
-import { columnsPart } from '../../../models/explain/page/columns.ts';
-import { headingOf } from '../../../models/explain/words.ts';
+import { renderColumnCards } from '../../../models/explain/page/columns.ts';
+import { formatHeading } from '../../../models/explain/format.ts';
 import { findModel } from '../../../models/registry.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
-import { policyFrom } from '../../../engine/parameter-server/freshness.ts';
+import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
 import { withDefaults } from '../../api/estimator.ts';
-import type { Answer, Outcome, Task } from './messages.ts';
-import { tableText } from './text.ts';
+import type { WorkerMessage, Outcome, Task } from './messages.ts';
+import { encodeTable } from './text.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -32,7 +40,7 @@ declare const PERPETUUM_VERSION: string;
 const budget = '20s';
 const columnsShown = 12;
 
-type Tell = (answer: Answer) => void;
+type PostMessage = (message: WorkerMessage) => void;
 
 /** The table as a job reads it. */
 type Table = Pick<Task, 'name' | 'predicts'> & { readonly input: InputOptions };
@@ -47,14 +55,14 @@ async function inspect(host: JobHost, { name, input }: Table, hooks: JobHooks) {
   return done.files[0];
 }
 
-const jobFor = ({ name, input, predicts }: Table): TrainJob => ({
+const createJob = ({ name, input, predicts }: Table): TrainJob => ({
   command: 'train',
   model: 'auto',
   data: [name],
   test: [],
   out: undefined,
   threads: 1,
-  ...policyFrom(),
+  ...createPolicy(),
   partitions: undefined,
   passes: undefined,
   tolerance: undefined,
@@ -66,95 +74,106 @@ const jobFor = ({ name, input, predicts }: Table): TrainJob => ({
   heldBack: { asked: true },
 });
 
-type Found = Pick<Outcome, 'mayBeNumbers' | 'files'> & { readonly explanation: Explanation };
+type ModelArtifacts = Pick<Outcome, 'mayBeNumbers' | 'files'> & {
+  readonly explanation: Explanation;
+};
 
 /** True if the class labels could also be treated as numbers, such as 1 to 60. */
 const mayBeNumbers = ({ labels, label }: Samples): boolean =>
   labels === 'class' && label?.why !== undefined;
 
 /** Trains, and extracts the model's files and explanation while the model is still in the host's memory. */
-async function train(host: JobHost, table: Table, hooks: JobHooks): Promise<Found & TrainDone> {
-  const job = jobFor(table);
-  const found: Found[] = [];
+async function train(
+  host: JobHost,
+  table: Table,
+  hooks: JobHooks,
+): Promise<ModelArtifacts & TrainDone> {
+  const job = createJob(table);
+  const artifacts: ModelArtifacts[] = [];
   const done = await trainJob(job, {
     ...hooks,
     async onTrained({ data, session, outcome, end, unseen }) {
       const { trained } = outcome;
-      const training = trainingFacts(job, { ...outcome, ...end, unseen });
+      const training = createTrainingMetadata(job, { ...outcome, ...end, unseen });
       const card = { version: PERPETUUM_VERSION, options: job.options, training };
-      const files = await filesOfModel(host.arena, trained, card);
+      const files = await serializeModelFiles(host.arena, trained, card);
       const model = (await findModel(trained.model))!;
       const ask = { row: undefined, label: undefined, show: columnsShown, page: undefined };
-      const asked = { ...job, modelDirectory: '', ask };
+      const explainJob = { ...job, modelDirectory: '', ask };
       const quiet = { ...hooks, onEvent: () => undefined };
       const silent = { ...session, warn: () => undefined, say: () => undefined };
       const applied = { host, session: silent, model, trained };
-      const explanation = await explainTrained(applied, asked, quiet);
-      found.push({ files, explanation, mayBeNumbers: mayBeNumbers(data as Samples) });
+      const explanation = await explainTrained(applied, explainJob, quiet);
+      artifacts.push({ files, explanation, mayBeNumbers: mayBeNumbers(data as Samples) });
     },
   });
-  return { ...done, ...found[0]! };
+  return { ...done, ...artifacts[0]! };
 }
 
-/** Bar lengths for the model and the plain guess: their accuracies, or their errors divided by the larger error. */
-function barsOf(report: Report | undefined): Outcome['bars'] {
+/** Bar lengths for the model and the baseline: their accuracies, or their errors divided by the larger error. */
+function computeBars(report: Report | undefined): Outcome['bars'] {
   if (report === undefined) return [0, 0];
   if (report.kind === 'classes') return [report.accuracy, report.guess.accuracy];
   const errors = [report.meanAbsoluteError, report.guess.meanAbsoluteError] as const;
-  const most = Math.max(...errors, Number.MIN_VALUE);
-  return [errors[0] / most, errors[1] / most];
+  const max = Math.max(...errors, Number.MIN_VALUE);
+  return [errors[0] / max, errors[1] / max];
 }
 
-const doubtText = ({ text, mayTell }: Doubt) =>
-  mayTell ? `${text} Then clear its box under “Columns to learn from”.` : text;
+const formatWarning = ({ text, suspectsLeakage }: ScoreWarning) =>
+  suspectsLeakage ? `${text} Then clear its box under “Columns to learn from”.` : text;
 
-function describe(done: Found & TrainDone): Outcome {
+function describe(done: ModelArtifacts & TrainDone): Outcome {
   const { unseen, learnt, files, explanation, mayBeNumbers } = done;
   const { report } = unseen ?? {};
   const card = JSON.parse(files['model.json']) as ModelCard;
-  const [found, guess] = report === undefined ? ['', ''] : headline(report, 'held back');
+  const [modelScore, guess] = report === undefined ? ['', ''] : formatHeadline(report, 'held back');
   return {
-    found: unbroken(found),
-    guess: unbroken(guess),
-    bars: barsOf(report),
-    finds: report?.kind === 'classes' ? findsText(report) : undefined,
-    doubts: unseen === undefined ? [] : doubtsOf(unseen, learnt?.label?.name).map(doubtText),
-    isGuess: report !== undefined && isGuess(report),
+    found: withNoBreakSpaces(modelScore),
+    guess: withNoBreakSpaces(guess),
+    bars: computeBars(report),
+    positiveSummary: report?.kind === 'classes' ? describePrecisionRecall(report) : undefined,
+    doubts:
+      unseen === undefined ? [] : listScoreWarnings(unseen, learnt?.label?.name).map(formatWarning),
+    isAtBaseline: report !== undefined && isAtBaseline(report),
     mayBeNumbers,
-    about: headingOf(explanation),
-    decides: columnsPart(explanation),
+    about: formatHeading(explanation),
+    cardsHtml: renderColumnCards(explanation),
     files,
     ...(canHavePage(card) && {
-      page: { text: modelPage(card, files['weights.safetensors']), hasRows: hasRows(card) },
+      page: {
+        text: renderModelPage(card, files['weights.safetensors']),
+        hasRows: containsTrainingRows(card),
+      },
     }),
   };
 }
 
 /** Strips advice about command-line options from a message: the page has none. */
-const withoutOptions = (text: string) => text.replace(/[;:] [^;:]*--[a-z][^]*$/, '');
+const stripOptionAdvice = (text: string) => text.replace(/[;:] [^;:]*--[a-z][^]*$/, '');
 
 /**
- * Trains on a table. `tell` receives the table's inspection, and then each step.
+ * Trains on a table. `post` receives the table's inspection, and then each step.
  * @throws errors of reading and of training
  */
-export async function learnFrom(task: Task, tell: Tell): Promise<Outcome> {
+export async function trainOnTable(task: Task, post: PostMessage): Promise<Outcome> {
   const { name, label = 'last', without, predicts } = task;
-  const given = new Map([[name, await tableText(task)]]);
+  const given = new Map([[name, await encodeTable(task)]]);
   const table = { name, predicts, input: { label, table: { drop: without }, opening: { given } } };
   const { signal } = new AbortController();
-  const wanted = { job: 'fit', threads: 1, reproducible: true } as const;
-  return threadsOfProgram.use(wanted, signal, async (host) => {
+  const hostRequest = { job: 'fit', threads: 1, reproducible: true } as const;
+  return sharedHostPool.use(hostRequest, signal, async (host) => {
     const hooks: JobHooks = {
       signal,
       makeHost: () => host,
       onEvent(event) {
-        if (event.kind === 'warning') tell({ kind: 'warning', text: withoutOptions(event.text) });
-        if (event.kind === 'facts') tell({ kind: 'step', text: event.text });
+        if (event.kind === 'warning')
+          post({ kind: 'warning', text: stripOptionAdvice(event.text) });
+        if (event.kind === 'facts') post({ kind: 'step', text: event.text });
       },
     };
     const inspection = await inspect(host, table, hooks);
-    tell({ kind: 'table', table: inspection });
-    checkCount(inspection.rows);
+    post({ kind: 'table', table: inspection });
+    checkRowLimit(inspection.rows);
     return describe(await train(host, table, hooks));
   });
 }

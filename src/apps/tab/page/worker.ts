@@ -1,12 +1,12 @@
 // The worker of the page: takes one task, and ends with its outcome.
-import type { Answer, Task } from './messages.ts';
-import { learnFrom } from './train.ts';
+import type { WorkerMessage, Task } from './messages.ts';
+import { trainOnTable } from './train.ts';
 
-const tell = (answer: Answer) => globalThis.postMessage(answer);
+const post = (message: WorkerMessage) => globalThis.postMessage(message);
 
 globalThis.addEventListener('message', ({ data }: MessageEvent<Task>) => {
-  learnFrom(data, tell).then(
-    (outcome) => tell({ kind: 'done', outcome }),
-    (error: Error) => tell({ kind: 'failed', message: error.message }),
+  trainOnTable(data, post).then(
+    (outcome) => post({ kind: 'done', outcome }),
+    (error: Error) => post({ kind: 'failed', message: error.message }),
   );
 });

@@ -5,7 +5,7 @@ import { strToU8, zipSync } from 'fflate';
 const mtime = new Date(1980, 0, 1);
 
 /** `files`: texts and bytes by their paths. */
-export function zipOf(
+export function createZip(
   files: Readonly<Record<string, string | Uint8Array>>,
 ): Uint8Array<ArrayBuffer> {
   const entries = Object.entries(files).map(

@@ -1,14 +1,14 @@
 // Reads samples in blocks. A block is in memory while it is leased, so models need not know where the data is stored.
 //
-//   { name: 'directory', bytes: directoryBytes(data) }                    a buffer of the program
-//   const rows = openRowReader(ctx, data, { directory, grain });          once a thread
+//   { name: 'directory', bytes: rowIndexBytes(data) }                    a buffer of the program
+//   const rows = createRowReader(ctx, data, { directory, grain });          once per thread
 //   rows.open(range);                                                     before the first visit
 //   visitRows(rows, range, ({ first, last, directory }) => …);            `grain` rows at a time
 import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../dataset.ts';
-import { openRowsAt, type Tools } from './directory.ts';
-import { openFileBlocks } from './file-blocks.ts';
+import { writeRowIndex, type KernelContext } from './row-index.ts';
+import { createFileBlockSource } from './file-blocks.ts';
 import type { RowBlock, BlockSource } from './block-source.ts';
 
 export type RowReader = {
@@ -22,7 +22,7 @@ export type RowReader = {
   shuffle(range: Range, weights: number): void;
 };
 
-export type Visits = (range: Range, use: (rows: RowBlock) => void) => void;
+export type RowVisitor = (range: Range, use: (rows: RowBlock) => void) => void;
 
 /** Calls `use` with the rows of a range in order, `grain` at a time. */
 export function visitRows(
@@ -41,15 +41,15 @@ export function visitRows(
   }
 }
 
-/** Bytes of the directory that a program keeps for all rows. */
-export const directoryBytes = ({ rows, spill }: Samples): number => (spill ? 0 : rows * 16);
+/** Bytes of the row index that a program keeps for all rows. */
+export const rowIndexBytes = ({ rows, spill }: Samples): number => (spill ? 0 : rows * 16);
 
 /**
- * Reads rows through an in-memory directory, or from their spill file. `grain`: rows per kernel call. Block sizes are
+ * Reads rows through an in-memory row index, or from their spill file. `grain`: rows per kernel call. Block sizes are
  * multiples of `grain`, so that sums are added in the same order whether rows come from memory or from a file.
  */
-export function openRowReader(
-  tools: Tools,
+export function createRowReader(
+  tools: KernelContext,
   data: Samples,
   { directory, grain }: { readonly directory: number; readonly grain: number },
 ): RowReader {
@@ -59,21 +59,26 @@ export function openRowReader(
     return {
       grain,
       open: () => undefined,
-      blocks: openFileBlocks(tools, data, spill, grain),
+      blocks: createFileBlockSource(tools, data, spill, grain),
       shuffle,
     };
   }
-  const at = ({ first }: Range) => directory + first * 16;
+  const entryAddress = ({ first }: Range) => directory + first * 16;
   return {
     grain,
-    open: (range) => void openRowsAt(tools, data, range, at(range)),
+    open: (range) => void writeRowIndex(tools, data, range, entryAddress(range)),
     blocks: (range) => ({
       count: 1,
-      lease: () => ({ ...range, directory: at(range) }),
+      lease: () => ({ ...range, directory: entryAddress(range) }),
       release: () => undefined,
     }),
     shuffle: (range, weights) =>
-      void tools.kernels.directory_shuffle(range.last - range.first, 1, at(range), weights),
+      void tools.kernels.directory_shuffle(
+        range.last - range.first,
+        1,
+        entryAddress(range),
+        weights,
+      ),
   };
 }
 
@@ -81,18 +86,22 @@ export function openRowReader(
  * Returns a per-thread row visitor for single-pass programs. It calls `use` with the rows of a range in order, `grain`
  * at a time. Rows from a file overwrite the rows of the previous visit.
  */
-export function openVisits(tools: Tools & { poll(): void }, data: Samples, grain: number): Visits {
-  const filed = data.spill && openRowReader(tools, data, { directory: 0, grain });
-  const listed = (range: Range): RowReader => {
+export function createRowVisitor(
+  tools: KernelContext & { poll(): void },
+  data: Samples,
+  grain: number,
+): RowVisitor {
+  const diskReader = data.spill && createRowReader(tools, data, { directory: 0, grain });
+  const createMemoryReader = (range: Range): RowReader => {
     const entries = range.last - range.first;
     const directory = tools.arena.allocate(entries * 16) - range.first * 16;
-    const rows = openRowReader(tools, data, { directory, grain });
+    const rows = createRowReader(tools, data, { directory, grain });
     rows.open(range);
     return rows;
   };
   return (range, use) =>
-    visitRows(filed ?? listed(range), range, (some) => {
+    visitRows(diskReader ?? createMemoryReader(range), range, (block) => {
       tools.poll();
-      use(some);
+      use(block);
     });
 }

@@ -3,7 +3,7 @@ import { SystemError } from '../../../base/errors.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { SampleBlock, Samples } from '../dataset.ts';
 import type { Schema } from '../schema.ts';
-import { changeBlocks } from './file-blocks.ts';
+import { transformBlocks } from './file-blocks.ts';
 
 /** Index of a column, given by its name or, in data without names, by its number. @throws ERR_CONFIG */
 export function findColumn(
@@ -11,8 +11,8 @@ export function findColumn(
   name: string,
   option: string,
 ): number {
-  const at = columnNames.indexOf(name);
-  if (at >= 0) return at;
+  const index = columnNames.indexOf(name);
+  if (index >= 0) return index;
   const number = /^\d+$/.test(name) ? Number(name) - base : -1;
   if (columnNames.length === 0 && number >= 0 && number < columns) return number;
   const known = columnNames.slice(0, 12).join(', ');
@@ -20,8 +20,8 @@ export function findColumn(
   throw new SystemError('ERR_CONFIG', `${rule}, got "${name}"`);
 }
 
-/** The numbers of a column, over the rows on this host. */
-export function columnOf(
+/** The values of a column in this host's rows. */
+export function readColumn(
   { i32, f32, u8 }: Arena,
   { blocks, storage, stride, scale }: Samples,
   column: number,
@@ -74,11 +74,11 @@ export function clearColumn(arena: Arena, data: Samples, column: number) {
 export async function clearWeightColumn<Data extends Samples>(
   arena: Arena,
   data: Data,
-  like: Pick<Samples, 'weightColumn'> | undefined,
+  reference: Pick<Samples, 'weightColumn'> | undefined,
 ): Promise<Data> {
-  const column = like?.weightColumn;
+  const column = reference?.weightColumn;
   if (column === undefined || column >= data.columns) return data;
-  return { ...data, blocks: await changeBlocks(arena, data, clearColumn(arena, data, column)) };
+  return { ...data, blocks: await transformBlocks(arena, data, clearColumn(arena, data, column)) };
 }
 
 /** Moves the feature in `column` to the columns that are left out. */

@@ -2,8 +2,8 @@
 import type { Range } from '../../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Corpus } from '../dataset.ts';
-import { cutBlocks, cutDocuments, type RawRows } from './cut.ts';
-import { retire, type Rows } from './samples.ts';
+import { sliceBlocks, sliceDocuments, type RawRows } from './slice.ts';
+import { invalidateRow, type Rows } from './samples.ts';
 
 /** A document. The object is reused for every document of a loop. `words` and `counts` are read-only views. */
 export type DocumentRow = {
@@ -19,28 +19,28 @@ export type DocumentRow = {
 /** The documents [range.first, range.last) of a data set; they lie on this host, in memory. */
 export function documentRows(arena: Arena, data: Corpus, range: Range): Rows<DocumentRow, RawRows> {
   const { i32 } = arena;
-  const blocks = cutBlocks<RawRows>(data.blocks, {
+  const blocks = sliceBlocks<RawRows>(data.blocks, {
     first: data.first,
     range,
-    rowsOf: ({ documents }) => documents,
-    cut: (block, from, to) => cutDocuments(arena, block, from, to),
+    countRows: ({ documents }) => documents,
+    slice: (block, from, to) => sliceDocuments(arena, block, from, to),
   });
   return {
     count: range.last - range.first,
     blocks,
     *[Symbol.iterator]() {
-      const shown = { number: range.first - 1, y: -1, words: i32, counts: i32 };
+      const current = { number: range.first - 1, y: -1, words: i32, counts: i32 };
       for (const { documents, rowStart, index, count, target } of blocks) {
         for (let row = 0; row < documents; row++) {
           const [from = 0, to = 0] = [i32[rowStart / 4 + row], i32[rowStart / 4 + row + 1]];
-          shown.number += 1;
-          shown.y = i32[target / 4 + row] ?? -1;
-          shown.words = i32.subarray(index / 4 + from, index / 4 + to);
-          shown.counts = i32.subarray(count / 4 + from, count / 4 + to);
-          yield shown;
+          current.number += 1;
+          current.y = i32[target / 4 + row] ?? -1;
+          current.words = i32.subarray(index / 4 + from, index / 4 + to);
+          current.counts = i32.subarray(count / 4 + from, count / 4 + to);
+          yield current;
         }
       }
-      retire(shown, ['number', 'y', 'words', 'counts']);
+      invalidateRow(current, ['number', 'y', 'words', 'counts']);
     },
   };
 }

@@ -1,16 +1,16 @@
-// A per-thread reader of ratings, one piece of a block at a time. It reads in place from memory, or copies from the
-// spill file (spill/places.ts).
+// A per-thread reader of ratings, one slice of a block at a time. It reads in place from memory, or copies from the
+// spill file (spill/locations.ts).
 import type { Arena } from '../../memory/arena.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { RatingBlock, Ratings } from '../dataset.ts';
-import { withSpill, type OpenSpill } from '../spill/file.ts';
-import { byteOf } from '../spill/places.ts';
+import { withSpill, type SpillIo } from '../spill/file.ts';
+import { toFileOffset } from '../spill/locations.ts';
 
 /** Bytes of a rating in each of its columns. */
 const widths = { user: 4, item: 4, value: 4, time: 8 } as const;
 export type Column = keyof typeof widths;
 /** The columns that every rating has. */
-export const triple = ['user', 'item', 'value'] as const;
+export const baseColumns = ['user', 'item', 'value'] as const;
 
 export type RatingReader = {
   /** Returns a block, or a `range` of it, with the given columns in memory. Valid until the next call. */
@@ -24,32 +24,32 @@ type Source = Pick<Ratings, 'blocks' | 'spill'>;
 /** Size of the buffer that a reader needs, in bytes. */
 export function readerBytes({ blocks, spill }: Source): number {
   if (spill === undefined) return 0;
-  const most = blocks.reduce((high, { count }) => Math.max(high, count), 0);
-  return blocks.some(({ time }) => time !== undefined) ? most * 20 : most * 12;
+  const maxCount = blocks.reduce((max, { count }) => Math.max(max, count), 0);
+  return blocks.some(({ time }) => time !== undefined) ? maxCount * 20 : maxCount * 12;
 }
 
-/** `room`: address of a private, 8-byte-aligned buffer of `readerBytes` bytes. */
-export function openRatingReader(
+/** `buffer`: address of a private, 8-byte-aligned buffer of `readerBytes` bytes. */
+export function createRatingReader(
   arena: Pick<Arena, 'u8'>,
   { spill }: Pick<Ratings, 'spill'>,
-  room: number,
+  buffer: number,
 ): RatingReader {
-  const each = (
+  const forEachColumn = (
     { count }: RatingBlock,
     columns: readonly Column[],
     use: (column: Column, address: number) => void,
   ) => {
     // Timestamps come first, because they need 8-byte alignment.
-    let address = room;
+    let address = buffer;
     for (const column of columns.toSorted((a, b) => widths[b] - widths[a])) {
       use(column, address);
       address += count * widths[column];
     }
   };
-  const inFile = (mode: 'read' | 'write', use: (file: OpenSpill) => void) =>
+  const withFile = (mode: 'read' | 'write', use: (file: SpillIo) => void) =>
     withSpill(arena, { ...spill!, mode }, use);
   return {
-    read(block, columns = triple, { first, last } = { first: 0, last: block.count }) {
+    read(block, columns = baseColumns, { first, last } = { first: 0, last: block.count }) {
       const { user, item, value, time } = block;
       const part: RatingBlock = {
         ...block,
@@ -60,31 +60,34 @@ export function openRatingReader(
         ...(time !== undefined && { time: time + first * widths.time }),
       };
       if (spill === undefined) return part;
-      const found: Partial<Record<Column, number>> = {};
-      inFile('read', (file) =>
-        each(part, columns, (column, address) => {
-          const at = byteOf(part[column]!);
+      const addresses: Partial<Record<Column, number>> = {};
+      withFile('read', (file) =>
+        forEachColumn(part, columns, (column, address) => {
+          const at = toFileOffset(part[column]!);
           file.read({ at, address, bytes: part.count * widths[column] });
-          found[column] = address;
+          addresses[column] = address;
         }),
       );
-      return { ...part, ...found };
+      return { ...part, ...addresses };
     },
     write(block, read, { first, last } = { first: 0, last: read.count }) {
       if (spill === undefined || first === last) return;
-      inFile('write', (file) => {
-        for (const column of [...triple, ...(read.time === undefined ? [] : ['time' as const])]) {
+      withFile('write', (file) => {
+        for (const column of [
+          ...baseColumns,
+          ...(read.time === undefined ? [] : ['time' as const]),
+        ]) {
           const [skipped, bytes] = [first * widths[column], (last - first) * widths[column]];
           const address = read[column]! + skipped;
-          file.write({ at: byteOf(block[column]!) + skipped, address, bytes });
+          file.write({ at: toFileOffset(block[column]!) + skipped, address, bytes });
         }
       });
     },
   };
 }
 
-/** A reader with memory of its own. */
-export const ownRatingReader = (
+/** Creates a reader, and allocates its buffer. */
+export const allocateRatingReader = (
   arena: Pick<Arena, 'u8' | 'allocate'>,
   ratings: Source,
-): RatingReader => openRatingReader(arena, ratings, arena.allocate(readerBytes(ratings)));
+): RatingReader => createRatingReader(arena, ratings, arena.allocate(readerBytes(ratings)));

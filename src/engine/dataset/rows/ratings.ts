@@ -2,8 +2,8 @@
 import type { Range } from '../../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { RatingBlock, Ratings } from '../dataset.ts';
-import { cutRatings } from './cut.ts';
-import { retire, type Rows } from './samples.ts';
+import { sliceRatings } from './slice.ts';
+import { invalidateRow, type Rows } from './samples.ts';
 
 /** A rating. The object is reused for every rating of a loop: copy any values that you need later. */
 export type RatingRow = {
@@ -21,22 +21,22 @@ export function ratingRows(
   { blocks: all }: Ratings,
   range: Range,
 ): Rows<RatingRow, RatingBlock> {
-  const blocks = cutRatings(all, range);
+  const blocks = sliceRatings(all, range);
   return {
     count: range.last - range.first,
     blocks,
     *[Symbol.iterator]() {
-      const shown = { number: range.first - 1, user: 0, item: 0, rating: 0 };
+      const current = { number: range.first - 1, user: 0, item: 0, rating: 0 };
       for (const { count, user, item, value } of blocks) {
         for (let i = 0; i < count; i++) {
-          shown.number += 1;
-          shown.user = i32[user / 4 + i] ?? -1;
-          shown.item = i32[item / 4 + i] ?? -1;
-          shown.rating = f32[value / 4 + i] ?? NaN;
-          yield shown;
+          current.number += 1;
+          current.user = i32[user / 4 + i] ?? -1;
+          current.item = i32[item / 4 + i] ?? -1;
+          current.rating = f32[value / 4 + i] ?? NaN;
+          yield current;
         }
       }
-      retire(shown, ['number', 'user', 'item', 'rating']);
+      invalidateRow(current, ['number', 'user', 'item', 'rating']);
     },
   };
 }

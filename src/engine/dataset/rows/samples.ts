@@ -3,7 +3,7 @@ import { SystemError } from '../../../base/errors.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { SampleBlock, Samples } from '../dataset.ts';
-import { cutSamples } from './cut.ts';
+import { sliceSamples } from './slice.ts';
 
 /**
  * Rows of a data set. `blocks` are the same rows for kernels: byte offsets, nothing decoded.
@@ -35,13 +35,13 @@ export type SampleRow = {
 /** An array of numbers, typed or not, that can be written to. */
 type NumberList = { readonly length: number; [index: number]: number };
 
-type Place = Pick<Samples, 'storage' | 'stride' | 'columns' | 'scale' | 'labels'>;
+type RowLayout = Pick<Samples, 'storage' | 'stride' | 'columns' | 'scale' | 'labels'>;
 
 /**
  * Makes the row's properties throw once the loop has ended. The object is reused, so code that kept it would otherwise
  * silently see the last row every time.
  */
-export function retire<Row extends object>(row: Row, names: readonly (keyof Row)[]): void {
+export function invalidateRow<Row extends object>(row: Row, names: readonly (keyof Row)[]): void {
   const get = () => {
     const rule = 'a row is valid only during its own iteration, and was used after the loop';
     throw new SystemError('ERR_PROGRAM', `${rule}\ncopy what you need later: x.slice(), y`);
@@ -50,10 +50,10 @@ export function retire<Row extends object>(row: Row, names: readonly (keyof Row)
 }
 
 /** The row object of a loop; `move` sets it to the next row. */
-class Shown implements SampleRow {
+class SampleCursor implements SampleRow {
   number = -1;
   readonly #arena: Arena;
-  readonly #data: Place;
+  readonly #data: RowLayout;
   /** The range of the row's values, as indices into the u8 or f32 view. */
   #from = 0;
   #to = 0;
@@ -63,7 +63,7 @@ class Shown implements SampleRow {
   #x: Float32Array | undefined;
   #decoded = -1;
 
-  constructor(arena: Arena, data: Place) {
+  constructor(arena: Arena, data: RowLayout) {
     this.#arena = arena;
     this.#data = data;
   }
@@ -128,13 +128,13 @@ class Shown implements SampleRow {
     const { storage, scale } = this.#data;
     const { f32, i32, u8 } = this.#arena;
     const [from, to, toIndex] = [this.#from, this.#to, this.#toIndex];
-    const by = factor * scale;
+    const multiplier = factor * scale;
     if (storage === 'csr') {
-      for (let e = from; e < to; e++) sums[i32[e + toIndex]!]! += f32[e]! * by;
+      for (let e = from; e < to; e++) sums[i32[e + toIndex]!]! += f32[e]! * multiplier;
       return;
     }
     const values = storage === 'u8' ? u8 : f32;
-    for (let e = from; e < to; e++) sums[e - from]! += values[e]! * by;
+    for (let e = from; e < to; e++) sums[e - from]! += values[e]! * multiplier;
   }
 }
 
@@ -144,20 +144,20 @@ export function sampleRows(
   data: Samples,
   range: Range,
 ): Rows<SampleRow, SampleBlock> {
-  const blocks = cutSamples(arena, data, range);
+  const blocks = sliceSamples(arena, data, range);
   return {
     count: range.last - range.first,
     blocks,
     *[Symbol.iterator]() {
-      const shown = new Shown(arena, data);
+      const cursor = new SampleCursor(arena, data);
       let number = range.first;
       for (const block of blocks) {
         for (let row = 0; row < block.rows; row++) {
-          shown.move(number++, block, row);
-          yield shown;
+          cursor.move(number++, block, row);
+          yield cursor;
         }
       }
-      retire<SampleRow>(shown, ['number', 'y', 'x', 'dot', 'addTo']);
+      invalidateRow<SampleRow>(cursor, ['number', 'y', 'x', 'dot', 'addTo']);
     },
   };
 }

@@ -4,34 +4,34 @@
 //   file     │ a │ b │ c │ d │ e │ f │ g │ h │ i │         the first rows of each block may be held out
 //   pass     │ f  b  i │ a  h  d │ g  c  e │               three windows
 import { createPrng } from '../../../base/prng.ts';
-import { partOf, rangeOf, type Range } from '../../../base/ranges.ts';
+import { findPartIndex, splitRange, type Range } from '../../../base/ranges.ts';
 import type { Samples } from '../dataset.ts';
 import type { RowReader } from './blocks.ts';
 import { rowBytes } from './file-blocks.ts';
-import { spare } from './rooms.ts';
-import type { Tools } from './directory.ts';
+import { overAllocation } from './buffer-pool.ts';
+import type { KernelContext } from './row-index.ts';
 
 /** Minimum windows per pass, and maximum bytes per window, so that a window is a small part of the data. */
-const [windowsLeast, windowBytesMax] = [16, 2 ** 28];
+const [windowsMin, windowBytesMax] = [16, 2 ** 28];
 /** Target number of blocks per window. A block is one read, so its size must also stay within `blockBytes`. */
-const blocksOfWindow = 64;
-const blockBytes = { least: 2 ** 12, most: 2 ** 18 } as const;
+const blocksPerWindow = 64;
+const blockBytes = { min: 2 ** 12, max: 2 ** 18 } as const;
 type Sizes = Pick<Samples, 'storage' | 'stride' | 'nonzeros' | 'rows' | 'spill'>;
 
 /** Number of windows of a pass with `steps` steps; 0: all rows are in memory. */
-export function windowsOf(data: Sizes, steps: number): number {
+export function countWindows(data: Sizes, steps: number): number {
   if (data.spill === undefined) return 0;
   const bytes = data.rows * rowBytes(data);
-  return Math.min(steps, Math.max(windowsLeast, Math.ceil(bytes / windowBytesMax)));
+  return Math.min(steps, Math.max(windowsMin, Math.ceil(bytes / windowBytesMax)));
 }
 
-/** Bytes that the rows of a window take in memory, besides their directory. */
+/** Bytes that the rows of a window take in memory, besides their row index. */
 export function windowBytes(data: Sizes, steps: number): number {
-  const windows = windowsOf(data, steps);
-  return windows === 0 ? 0 : (spare * data.rows * rowBytes(data)) / windows;
+  const windows = countWindows(data, steps);
+  return windows === 0 ? 0 : (overAllocation * data.rows * rowBytes(data)) / windows;
 }
 
-/** Memory for the batches of a pass and their directory, not counting rows that are in memory anyway. */
+/** Memory for the batches of a pass and their row index, not counting rows that are in memory anyway. */
 export function batchBytes(data: Sizes, steps: number): number {
   const entries = data.spill === undefined ? data.rows : windowRows(data, steps, data.rows);
   return windowBytes(data, steps) + entries * 16;
@@ -39,49 +39,49 @@ export function batchBytes(data: Sizes, steps: number): number {
 
 /** Maximum rows per window, if a pass of `steps` steps covers `rows` rows. */
 export function windowRows(data: Sizes, steps: number, rows: number): number {
-  const windows = windowsOf(data, steps);
+  const windows = countWindows(data, steps);
   return windows === 0 ? 0 : Math.ceil((rows * Math.ceil(steps / windows)) / steps) + 1;
 }
 
 /** The window of a step, and the range of steps that share it. Data in memory is a single window. */
-export function windowOf(
+export function findWindow(
   data: Sizes,
   steps: number,
   step: number,
 ): Range & { readonly window: number } {
-  const windows = Math.max(1, windowsOf(data, steps));
-  const window = partOf(steps, windows, step);
-  return { window, ...rangeOf(steps, windows, window) };
+  const windows = Math.max(1, countWindows(data, steps));
+  const window = findPartIndex(steps, windows, step);
+  return { window, ...splitRange(steps, windows, window) };
 }
 
 /**
- * A pass is a sequence of turns: load a window, run its steps, load the next window, and so on. Returns the step or
- * the window of turn `turn`. Steps and windows are numbered from 0.
+ * A pass is a sequence of slots: load a window, run its steps, load the next window, and so on. Returns the step or the
+ * window of `slot`. Steps and windows are numbered from 0.
  */
-export function turnOf(
+export function resolveSlot(
   data: Sizes,
   steps: number,
-  turn: number,
+  slot: number,
 ): { readonly step: number } | { readonly window: number } {
-  const windows = windowsOf(data, steps);
-  const begins = (window: number) => rangeOf(steps, windows, window).first + window;
+  const windows = countWindows(data, steps);
+  const firstSlot = (window: number) => splitRange(steps, windows, window).first + window;
   let next = 0;
-  while (next < windows && begins(next) <= turn) next += 1;
-  if (next > 0 && begins(next - 1) === turn) return { window: next - 1 };
-  return { step: turn - next };
+  while (next < windows && firstSlot(next) <= slot) next += 1;
+  if (next > 0 && firstSlot(next - 1) === slot) return { window: next - 1 };
+  return { step: slot - next };
 }
 
-/** Splits the concatenation of `ranges` at the ascending positions `cuts`. The last cut must be the total length. */
-export function cutRanges(
+/** Splits the concatenation of `ranges` at the ascending positions `boundaries`. The last one must be the total length. */
+export function splitRangesAt(
   ranges: readonly Range[],
-  cuts: readonly number[],
+  boundaries: readonly number[],
 ): readonly (readonly Range[])[] {
-  const parts = cuts.map((): Range[] => []);
+  const parts = boundaries.map((): Range[] => []);
   let [part, before] = [0, 0];
   for (const { first, last } of ranges) {
     for (let row = first; row < last;) {
-      while (cuts[part]! <= before) part += 1;
-      const end = Math.min(last, row + cuts[part]! - before);
+      while (boundaries[part]! <= before) part += 1;
+      const end = Math.min(last, row + boundaries[part]! - before);
       parts[part]!.push({ first: row, last: end });
       before += end - row;
       row = end;
@@ -90,77 +90,81 @@ export function cutRanges(
   return parts;
 }
 
-/** Number of rows in all ranges. */
-export const countOf = (ranges: readonly Range[]): number =>
+export const countRangeRows = (ranges: readonly Range[]): number =>
   ranges.reduce((sum, { first, last }) => sum + last - first, 0);
 
 export type Windows = {
   /** Rows that are held out, in order. */
-  readonly held: readonly Range[];
+  readonly holdout: readonly Range[];
   /** The row ranges of a window, in the pass that is shuffled with `seed`. */
-  rowsOf(seed: number, window: number): readonly Range[];
+  getRanges(seed: number, window: number): readonly Range[];
 };
 
-type Asked = {
+type WindowOptions = {
   /** The range of the data set's rows that the steps cover. */
   readonly rows: Range;
   readonly steps: number;
-  /** Share that is held out. */
-  readonly held?: number;
+  readonly holdoutFraction?: number;
 };
 
-/** Cuts the rows of a file into windows. */
-export function openWindows(data: Samples, { rows, steps, held = 0 }: Asked): Windows {
-  const windows = windowsOf(data, steps);
+/** Splits the rows of a file into windows. */
+export function createWindows(
+  data: Samples,
+  { rows, steps, holdoutFraction = 0 }: WindowOptions,
+): Windows {
+  const windows = countWindows(data, steps);
   const count = rows.last - rows.first;
   const bytes = count * rowBytes(data);
-  const most = Math.min(blocksOfWindow * windows, bytes / blockBytes.least);
-  const blocks = Math.min(count, Math.ceil(Math.max(most, bytes / blockBytes.most)));
-  const heldBefore = (row: number) => Math.floor(row * held);
-  const [aside, taken]: [Range[], Range[]] = [[], []];
+  const preferred = Math.min(blocksPerWindow * windows, bytes / blockBytes.min);
+  const blocks = Math.min(count, Math.ceil(Math.max(preferred, bytes / blockBytes.max)));
+  const countHoldoutBefore = (row: number) => Math.floor(row * holdoutFraction);
+  const [holdoutRanges, trainRanges]: [Range[], Range[]] = [[], []];
   for (let i = 0; i < blocks; i++) {
-    const { first, last } = rangeOf(count, blocks, i);
-    const from = first + heldBefore(last) - heldBefore(first);
-    if (from > first) aside.push({ first: rows.first + first, last: rows.first + from });
-    if (from < last) taken.push({ first: rows.first + from, last: rows.first + last });
+    const { first, last } = splitRange(count, blocks, i);
+    const from = first + countHoldoutBefore(last) - countHoldoutBefore(first);
+    if (from > first) holdoutRanges.push({ first: rows.first + first, last: rows.first + from });
+    if (from < last) trainRanges.push({ first: rows.first + from, last: rows.first + last });
   }
-  const all = countOf(taken);
-  const cuts = Array.from({ length: windows }, (_, window) =>
-    Math.floor((all * rangeOf(steps, windows, window).last) / steps),
+  const trainRows = countRangeRows(trainRanges);
+  const boundaries = Array.from({ length: windows }, (_, window) =>
+    Math.floor((trainRows * splitRange(steps, windows, window).last) / steps),
   );
-  let drawn: { readonly seed: number; readonly parts: readonly (readonly Range[])[] } | undefined;
-  const draw = (seed: number) => {
+  let cached: { readonly seed: number; readonly parts: readonly (readonly Range[])[] } | undefined;
+  const shuffleBlocks = (seed: number) => {
     const prng = createPrng(seed);
-    const order = [...taken];
+    const order = [...trainRanges];
     for (let i = order.length - 1; i > 0; i--) {
       const j = prng.below(i + 1);
       [order[i], order[j]] = [order[j]!, order[i]!];
     }
-    return { seed, parts: cutRanges(order, cuts) };
+    return { seed, parts: splitRangesAt(order, boundaries) };
   };
   return {
-    held: aside,
-    rowsOf(seed, window) {
-      if (drawn?.seed !== seed) drawn = draw(seed);
-      return drawn.parts[window]!;
+    holdout: holdoutRanges,
+    getRanges(seed, window) {
+      if (cached?.seed !== seed) cached = shuffleBlocks(seed);
+      return cached.parts[window]!;
     },
   };
 }
 
 /**
- * Loads rows, valid until the next call, and writes their directory entries contiguously to `at`. With `share`, several
+ * Loads rows, valid until the next call, and writes their row index entries contiguously to `at`. With `share`, several
  * threads split the work, and each writes only its own entries.
  */
-export type TakeRows = (
+export type RangeLoader = (
   ranges: readonly Range[],
   at: number,
   share?: { readonly member: number; readonly members: number },
 ) => void;
 
-/** Creates the `TakeRows` function of one thread. `reader` must be private to that thread. */
-export function openTaking({ arena }: Pick<Tools, 'arena'>, reader: RowReader): TakeRows {
+/** Creates the `RangeLoader` of one thread. `reader` must be private to that thread. */
+export function createRangeLoader(
+  { arena }: Pick<KernelContext, 'arena'>,
+  reader: RowReader,
+): RangeLoader {
   let leased: (() => void)[] = [];
-  const bring = (range: Range, at: number) => {
+  const loadRange = (range: Range, at: number) => {
     const source = reader.blocks(range);
     for (let i = 0; i < source.count; i++) {
       const { first, last, directory } = source.lease(i);
@@ -172,10 +176,10 @@ export function openTaking({ arena }: Pick<Tools, 'arena'>, reader: RowReader): 
   return (ranges, at, { member, members } = { member: 0, members: 1 }) => {
     for (const release of leased) release();
     leased = [];
-    const own = rangeOf(ranges.length, members, member);
+    const localRanges = splitRange(ranges.length, members, member);
     let to = at;
     ranges.forEach((range, i) => {
-      if (i >= own.first && i < own.last) bring(range, to);
+      if (i >= localRanges.first && i < localRanges.last) loadRange(range, to);
       to += (range.last - range.first) * 16;
     });
   };

@@ -3,21 +3,21 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { makeOwnFolder } from '../../../base/own-folders.ts';
+import { makeTempFolder } from '../../../base/temp-folders.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { Arena } from '../../memory/arena.ts';
-import { writeFailure } from '../../../base/files/failure.ts';
-import { makeFolder } from '../../../base/files/file.ts';
-import type { SpillFile } from './places.ts';
+import { toWriteError } from '../../../base/files/failure.ts';
+import { makeFolder } from '../../../base/files/atomic-file.ts';
+import type { SpillFile } from './locations.ts';
 import { readInto } from '../../../base/files/bytes.ts';
 
 /** `bytes` bytes at offset `at` of the file, and their `address` in memory. */
 export type Extent = { readonly at: number; readonly address: number; readonly bytes: number };
 
 /** A file, identified by its path or, once unlinked, by its descriptor. */
-type Named = { readonly path: string; readonly descriptor?: number };
+type SpillHandle = { readonly path: string; readonly descriptor?: number };
 
-export type OpenSpill = {
+export type SpillIo = {
   /** @throws ERR_DATA if the file is too short */
   read(extent: Extent): void;
   write(extent: Extent): void;
@@ -30,37 +30,38 @@ export type OpenSpill = {
 export async function openSpill(directory: string, rank: number): Promise<SpillFile> {
   try {
     await makeFolder(resolve(directory));
-    const path = join(await makeOwnFolder(join(directory, 'perpetuum-')), `rows-${rank}`);
+    const path = join(await makeTempFolder(join(directory, 'perpetuum-')), `rows-${rank}`);
     const descriptor = openSync(path, 'wx+', 0o600);
     await removeFolder({ path }).catch(() => undefined);
     return { path, descriptor, end: new SharedArrayBuffer(8) };
   } catch (error) {
-    throw writeFailure(`--spill ${directory}`, error);
+    throw toWriteError(`--spill ${directory}`, error);
   }
 }
 
-const removeFolder = ({ path }: Named) =>
+const removeFolder = ({ path }: SpillHandle) =>
   rm(dirname(path), { recursive: true, force: true, maxRetries: 3 });
 
 /** Closes a spill file, and removes it if it still exists. */
-export async function closeSpill(file: Named): Promise<void> {
+export async function closeSpill(file: SpillHandle): Promise<void> {
   if (file.descriptor !== undefined) closeSync(file.descriptor);
   await removeFolder(file);
 }
 
 const modes = { read: 'r', write: 'r+' } as const;
 
-function refused(path: string, mode: keyof typeof modes, cause: Error): SystemError {
-  if (mode === 'write') return writeFailure(`${path}: data`, cause);
+function toSpillError(path: string, mode: keyof typeof modes, cause: Error): SystemError {
+  if (mode === 'write') return toWriteError(`${path}: data`, cause);
   const text = `${path}: data cannot be read back (${cause.message})`;
   return new SystemError('ERR_DATA', `${text}; leave the file alone while the job runs`, { cause });
 }
 
-function opened(file: number, path: string, { u8 }: Pick<Arena, 'u8'>): OpenSpill {
+function createSpillIo(file: number, path: string, { u8 }: Pick<Arena, 'u8'>): SpillIo {
   return {
     read({ at, address, bytes }) {
-      const got = readInto(file, u8.subarray(address, address + bytes), at);
-      if (got < bytes) throw refused(path, 'read', new Error(`it ends at byte ${at + got}`));
+      const bytesRead = readInto(file, u8.subarray(address, address + bytes), at);
+      if (bytesRead < bytes)
+        throw toSpillError(path, 'read', new Error(`it ends at byte ${at + bytesRead}`));
     },
     write({ at, address, bytes }) {
       for (let done = 0; done < bytes;) {
@@ -76,16 +77,16 @@ function opened(file: number, path: string, { u8 }: Pick<Arena, 'u8'>): OpenSpil
  */
 export function withSpill<R>(
   memory: Pick<Arena, 'u8'>,
-  { path, descriptor, mode }: Named & { readonly mode: keyof typeof modes },
-  body: (file: OpenSpill) => R,
+  { path, descriptor, mode }: SpillHandle & { readonly mode: keyof typeof modes },
+  body: (file: SpillIo) => R,
 ): R {
   let file: number | undefined;
   try {
     if (descriptor === undefined) file = openSync(path, modes[mode]);
-    return body(opened(descriptor ?? file!, path, memory));
+    return body(createSpillIo(descriptor ?? file!, path, memory));
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
-    throw refused(path, mode, error);
+    throw toSpillError(path, mode, error);
   } finally {
     if (file !== undefined) closeSync(file);
   }

@@ -1,14 +1,14 @@
 // Costs of kernels of clusters: see ../costs.ts.
 import type { Costs } from '../cost.ts';
-import { chosenBytes, rowsOf } from './rows.ts';
+import { countTouchedBytes, estimateRowStats } from './rows.ts';
 
-export const clusters: Costs = {
+export const clusterCosts: Costs = {
   /** Counts all distances, even if bounds skip them. So late passes seem far faster than the machine's limit. */
   kmeans_assign(args, data) {
-    const { bytes, entries } = rowsOf(data, args);
+    const { bytes, entries } = estimateRowStats(data, args);
     const { count, d, rowBytes } = args;
     return {
-      bytes: bytes + 24 * count + chosenBytes(entries, d, rowBytes),
+      bytes: bytes + 24 * count + countTouchedBytes(entries, d, rowBytes),
       operations: (rowBytes / 4) * (2 * entries + 3 * count) + entries,
       loads: entries,
       among: d * rowBytes,

@@ -1,24 +1,29 @@
 // Costs of kernels of matrix factorization: see ../costs.ts. A rating has 2 bytes for its item, 1 or 4 for its value.
-import type { Costs, Data } from '../cost.ts';
+import type { Costs, MemoryReader } from '../cost.ts';
 
-const looks = 1024;
+const maxSamples = 1024;
 
 /** Number of ratings of users below `end`, from runs { user, length }. Sampled if there are many runs. */
-function ratingsOf(data: Data, runCount: number, runs: number, end = Infinity): number {
-  const most = Math.min(runCount, looks);
-  let found = 0;
-  for (let i = 0; i < most; i++) {
-    const run = runs + 8 * Math.floor((i * runCount) / most);
-    if (data.i32(run) < end) found += data.i32(run + 4);
+function estimateRatings(
+  data: MemoryReader,
+  runCount: number,
+  runs: number,
+  end = Infinity,
+): number {
+  const samples = Math.min(runCount, maxSamples);
+  let total = 0;
+  for (let i = 0; i < samples; i++) {
+    const run = runs + 8 * Math.floor((i * runCount) / samples);
+    if (data.i32(run) < end) total += data.i32(run + 4);
   }
-  return most === 0 ? 0 : (found * runCount) / most;
+  return samples === 0 ? 0 : (total * runCount) / samples;
 }
 
-type Chosen = Readonly<Record<'runCount' | 'end' | 'rowBytes' | 'runs' | 'code', number>>;
+type ChoiceArguments = Readonly<Record<'runCount' | 'end' | 'rowBytes' | 'runs' | 'code', number>>;
 
 /** For each rating, a user's row is added to an item's row, or the other way round. */
-function choices({ runCount, end, rowBytes, runs, code }: Chosen, data: Data) {
-  const ratings = ratingsOf(data, runCount, runs, end);
+function choiceCost({ runCount, end, rowBytes, runs, code }: ChoiceArguments, data: MemoryReader) {
+  const ratings = estimateRatings(data, runCount, runs, end);
   return {
     bytes: 8 * runCount + (code ? 3 : 6) * ratings,
     operations: (2 * ratings * rowBytes) / 4,
@@ -26,11 +31,11 @@ function choices({ runCount, end, rowBytes, runs, code }: Chosen, data: Data) {
   };
 }
 
-export const factors: Costs = {
-  mf_choice_users: choices,
-  mf_choice_items: choices,
+export const factorCosts: Costs = {
+  mf_choice_users: choiceCost,
+  mf_choice_items: choiceCost,
   mf_block({ runCount, rowBytes, itemCount, runs, code }, data) {
-    const ratings = ratingsOf(data, runCount, runs);
+    const ratings = estimateRatings(data, runCount, runs);
     const rows = 2 * rowBytes * (runCount + itemCount);
     return {
       bytes: rows + 8 * runCount + (code ? 3 : 6) * ratings,
@@ -43,13 +48,13 @@ export const factors: Costs = {
   mf_rows({ first, last, from, to, plan, part }, data) {
     const [b, other] = [data.i32(plan), data.i32(plan + 12)];
     const [starts, ends] = [data.address(part + 4), data.address(part + 8)];
-    const most = Math.min(last - first, looks);
+    const samples = Math.min(last - first, maxSamples);
     let ratings = 0;
-    for (let i = 0; i < most; i++) {
-      const row = 4 * (first + Math.floor((i * (last - first)) / most));
+    for (let i = 0; i < samples; i++) {
+      const row = 4 * (first + Math.floor((i * (last - first)) / samples));
       ratings += data.i32(ends + row) - data.i32(starts + row);
     }
-    ratings *= (last - first) / Math.max(1, most);
+    ratings *= (last - first) / Math.max(1, samples);
     const blocks = to - from;
     return {
       bytes: 8 * ratings + 4 * b * blocks * (2 * (last - first) + Math.min(ratings, other)),

@@ -1,28 +1,34 @@
 // Costs of kernels of two-class logistic regression: see ../costs.ts. Vectors are f64.
-import type { Costs, Data } from '../cost.ts';
-import { exponential, rowsOf } from './rows.ts';
+import type { Costs, MemoryReader } from '../cost.ts';
+import { expOps, estimateRowStats } from './rows.ts';
 
-type Arguments = Parameters<typeof rowsOf>[1];
+type Arguments = Parameters<typeof estimateRowStats>[1];
 
-/** Cost of `passes` products of the rows with a vector, plus `rowBytes` bytes and `each` operations per row. */
-function overRows(data: Data, args: Arguments, passes: number, rowBytes: number, each: number) {
-  const { bytes, entries } = rowsOf(data, args);
+/** Cost of `passes` products of the rows with a vector, plus `rowBytes` bytes and `extraOps` operations per row. */
+function rowPassCost(
+  data: MemoryReader,
+  args: Arguments,
+  passes: number,
+  rowBytes: number,
+  extraOps: number,
+) {
+  const { bytes, entries } = estimateRowStats(data, args);
   return {
     bytes: bytes + args.count * rowBytes + 8 * args.d * passes,
-    operations: 2 * passes * entries + each * args.count,
+    operations: 2 * passes * entries + extraOps * args.count,
     loads: passes * entries,
     among: 8 * args.d,
   };
 }
 
-export const logistic: Costs = {
-  logistic_evaluate: (args, data) => overRows(data, args, 2, 32, 2 * exponential),
-  losses_evaluate: (args, data) => overRows(data, args, 2, 48, 4 * exponential),
-  logistic_product: (args, data) => overRows(data, args, 2, 8, 2),
-  logistic_diagonal: (args, data) => overRows(data, args, 1, 8, 1),
+export const logisticCosts: Costs = {
+  logistic_evaluate: (args, data) => rowPassCost(data, args, 2, 32, 2 * expOps),
+  losses_evaluate: (args, data) => rowPassCost(data, args, 2, 48, 4 * expOps),
+  logistic_product: (args, data) => rowPassCost(data, args, 2, 8, 2),
+  logistic_diagonal: (args, data) => rowPassCost(data, args, 1, 8, 1),
   /** Assumes that every row has a nonzero weight, because the sampled rows do not show how many have one. */
   logistic_gram({ k, ...args }, data) {
-    const { bytes, entries } = rowsOf(data, args);
+    const { bytes, entries } = estimateRowStats(data, args);
     // Entries per row of the features with slots, assuming that they are as frequent as the others.
     const picked = Math.min(k, (entries / Math.max(1, args.count)) * Math.min(1, k / args.d) + 1);
     return { bytes: bytes + 2 * k * k, operations: args.count * picked * picked };

@@ -1,22 +1,22 @@
 // Costs of kernels of readers: see ../costs.ts. They read the text; their arithmetic is negligible.
 import type { Costs } from '../cost.ts';
 
-const text = ({ text: at, end }: { readonly text: number; readonly end: number }) => ({
+const textCost = ({ text: at, end }: { readonly text: number; readonly end: number }) => ({
   bytes: end - at,
   operations: 0,
 });
 
-export const parse: Costs = {
-  parse_libsvm: text,
-  parse_csv: text,
-  parse_ratings: text,
-  parse_named_ratings: text,
-  parse_bags: text,
-  parse_text: text,
-  parse_documents: text,
-  table_profile: text,
-  table_words: text,
-  table_encode: text,
+export const parseCosts: Costs = {
+  parse_libsvm: textCost,
+  parse_csv: textCost,
+  parse_ratings: textCost,
+  parse_named_ratings: textCost,
+  parse_bags: textCost,
+  parse_text: textCost,
+  parse_documents: textCost,
+  table_profile: textCost,
+  table_words: textCost,
+  table_encode: textCost,
   text_oddities: ({ p, end }) => ({ bytes: end - p, operations: 0 }),
   bytes_copy: ({ n }) => ({ bytes: 2 * n, operations: 0 }),
   bytes_zero: ({ n }) => ({ bytes: n, operations: 0 }),

@@ -1,6 +1,6 @@
-// The cost of reading the rows of a directory, for each storage format. The costs of kernels over rows build on it.
+// The cost of reading the rows of a row index, for each storage format. The costs of kernels over rows build on it.
 // If there are many rows, only a sample is read: computing a cost must be much faster than the call.
-import type { Data } from '../cost.ts';
+import type { MemoryReader } from '../cost.ts';
 
 /** Arguments of kernels over rows: see assembly/data.ts. */
 type RowArguments = {
@@ -11,42 +11,42 @@ type RowArguments = {
   readonly d: number;
 };
 
-type Rows = {
-  /** Bytes of the data and its directory. */
+type RowStats = {
+  /** Bytes of the data and its row index. */
   readonly bytes: number;
   /** Nonzero values: kernels skip the others. */
   readonly entries: number;
 };
 
-const [sparseLooks, denseLooks] = [256, 4];
+const [sparseSamples, denseSamples] = [256, 4];
 const entryBytes = 16;
 
-function nonzeros(data: Data, { storage, d }: RowArguments, entry: number): number {
+function countNonzeros(data: MemoryReader, { storage, d }: RowArguments, entry: number): number {
   if (storage > 1) return data.i32(entry + 8);
   const row = data.address(entry);
-  let found = 0;
+  let total = 0;
   for (let j = 0; j < d; j++)
-    found += Number((storage === 0 ? data.u8(row + j) : data.f32(row + 4 * j)) !== 0);
-  return found;
+    total += Number((storage === 0 ? data.u8(row + j) : data.f32(row + 4 * j)) !== 0);
+  return total;
 }
 
-export function rowsOf(data: Data, rows: RowArguments): Rows {
+export function estimateRowStats(data: MemoryReader, rows: RowArguments): RowStats {
   const { storage, count, directory, d } = rows;
-  const looks = Math.min(count, storage > 1 ? sparseLooks : denseLooks);
-  let found = 0;
-  for (let i = 0; i < looks; i++) {
-    const row = Math.floor((i * count) / looks);
-    found += nonzeros(data, rows, directory + row * entryBytes);
+  const samples = Math.min(count, storage > 1 ? sparseSamples : denseSamples);
+  let total = 0;
+  for (let i = 0; i < samples; i++) {
+    const row = Math.floor((i * count) / samples);
+    total += countNonzeros(data, rows, directory + row * entryBytes);
   }
-  const entries = looks === 0 ? 0 : (found * count) / looks;
-  const each = storage === 0 ? count * d : storage === 1 ? 4 * count * d : 8 * entries;
-  return { bytes: each + entryBytes * count, entries };
+  const entries = samples === 0 ? 0 : (total * count) / samples;
+  const dataBytes = storage === 0 ? count * d : storage === 1 ? 4 * count * d : 8 * entries;
+  return { bytes: dataBytes + entryBytes * count, entries };
 }
 
 /** Bytes of the weight rows that `entries` entries touch. Each of the `columns` weight rows is read at most once. */
-export function chosenBytes(entries: number, columns: number, rowBytes: number): number {
+export function countTouchedBytes(entries: number, columns: number, rowBytes: number): number {
   return Math.min(entries, columns) * rowBytes;
 }
 
 /** Operations of an exponential and of a logarithm: assembly/math.ts. */
-export const exponential = 16;
+export const expOps = 16;

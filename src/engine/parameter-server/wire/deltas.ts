@@ -1,87 +1,87 @@
 // Accumulates the deltas for rows of other hosts from the logs of this host's workers, and takes them out for sending:
 // either all, or the most important ones. The accumulator is a separate table next to the cache.
-import { joined } from '../../../base/joined.ts';
+import { concatArrays } from '../../../base/concat.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Prng } from '../../../base/prng.ts';
 import { recordKind, type DeltaLog } from '../delta-log.ts';
 import { foldRows } from '../fold.ts';
-import { sparseRow } from '../sparse-rows.ts';
-import type { TablePlan, FoldPlace, RowRange } from '../types.ts';
-import { encodings, widthOf, type Encoding } from './format.ts';
-import { packList, packNumbers, type Source } from './pack-rows.ts';
-import { listRows, openWriter, stageOf, type Writer } from './writer.ts';
+import { locateSparseRow } from '../sparse-rows.ts';
+import type { TablePlan, FoldContext, RowRange } from '../types.ts';
+import { encodings, valueBytes, type Encoding } from './format.ts';
+import { packList, packRowIds, type PackSource } from './pack-rows.ts';
+import { listRows, createPayloadWriter, getStaging, type PayloadWriter } from './writer.ts';
 
 /** For each table of a run, the address of its marks (one u8 per row). */
 type Marks = readonly number[];
 
 /**
- * Adds the records of `log` that lie in `rowsOf` to the accumulators `deltas`, which have the shapes of the run's
+ * Adds the records of `log` that lie in `selectRows` to the accumulators `deltas`, which have the shapes of the run's
  * tables. Marks every row of the log. Call it under the write lock, together with fold().
  * @throws ERR_NOT_FINITE naming table, row and clock.
  */
 export function accumulate(
-  place: FoldPlace,
+  ctx: FoldContext,
   deltas: readonly TablePlan[],
   log: DeltaLog,
-  at: {
+  scope: {
     readonly touched: Marks;
-    readonly rowsOf: (table: TablePlan) => readonly RowRange[];
+    readonly selectRows: (table: TablePlan) => readonly RowRange[];
     readonly clock: number;
   },
 ): void {
-  foldRows(place, deltas, log, at);
+  foldRows(ctx, deltas, log, scope);
   for (const { table, kind, first, count, keys, values } of log.records(deltas)) {
-    const marks = at.touched[table];
+    const marks = scope.touched[table];
     const rowBytes = deltas[table]?.rowBytes;
     assert(marks !== undefined && rowBytes !== undefined, 'a table of a delta has marks');
     switch (kind) {
       case recordKind.range:
-        place.kernels.marks_of_rows(count, rowBytes, values, marks + first);
+        ctx.kernels.marks_of_rows(count, rowBytes, values, marks + first);
         break;
       case recordKind.rows:
-        place.kernels.marks_set(count, 1, keys, marks);
+        ctx.kernels.marks_set(count, 1, keys, marks);
         break;
       default:
-        place.arena.u8[marks + first] = 1;
+        ctx.arena.u8[marks + first] = 1;
     }
   }
 }
 
 /**
- * Yields the rows of `range` whose mark equals `wanted`; 0 matches any mark. The row numbers are written to the scratch
+ * Yields the rows of `range` whose mark equals `mark`; 0 matches any mark. The row numbers are written to the scratch
  * list `touched`, at most `listRows` at a time.
  */
-export function* markedRows(
-  place: FoldPlace,
+export function* iterateMarkedRows(
+  ctx: FoldContext,
   marks: number,
   range: RowRange,
-  { wanted, clear }: { readonly wanted: number; readonly clear: 0 | 1 },
+  { mark, clear }: { readonly mark: number; readonly clear: 0 | 1 },
 ) {
-  const { touched } = stageOf(place);
-  let found = 0;
+  const { touched } = getStaging(ctx);
+  let listed = 0;
   for (let from = range.first; from < range.last;) {
-    const n = Math.min(listRows - found, range.last - from);
-    const out = touched + 4 * found;
-    found += place.kernels.marks_list(n, from, wanted, clear, marks + from, out);
+    const n = Math.min(listRows - listed, range.last - from);
+    const out = touched + 4 * listed;
+    listed += ctx.kernels.marks_list(n, from, mark, clear, marks + from, out);
     from += n;
     // Keep collecting until the list is half full, to avoid many small payload sections.
-    if (found < listRows / 2 && from < range.last) continue;
-    if (found > 0) yield { list: touched, count: found };
-    found = 0;
+    if (listed < listRows / 2 && from < range.last) continue;
+    if (listed > 0) yield { list: touched, count: listed };
+    listed = 0;
   }
 }
 
 /** The rows of `range` whose marks are set, ascending; clears the marks. */
-export function takeTouched(place: FoldPlace, marks: number, range: RowRange): Int32Array {
-  const { i32 } = place.arena;
+export function takeTouched(ctx: FoldContext, marks: number, range: RowRange): Int32Array {
+  const { i32 } = ctx.arena;
   const lists: Int32Array[] = [];
-  for (const { list, count } of markedRows(place, marks, range, { wanted: 0, clear: 1 })) {
+  for (const { list, count } of iterateMarkedRows(ctx, marks, range, { mark: 0, clear: 1 })) {
     lists.push(i32.slice(list / 4, list / 4 + count));
   }
-  return joined(lists, Int32Array);
+  return concatArrays(lists, Int32Array);
 }
 
-export type Cut = {
+export type FlushOptions = {
   /**
    * f16 and bf16 round the values. The rounding error stays in the accumulator until the row has new deltas, or until
    * deltas are taken with `full`. So a run must take its last deltas with `full`. Integers are not rounded.
@@ -98,37 +98,47 @@ export type Cut = {
 function shuffle(rows: Int32Array, prng: Prng): void {
   for (let i = rows.length - 1; i > 0; i--) {
     const j = prng.below(i + 1);
-    const keep = rows[i] ?? 0;
+    const swapped = rows[i] ?? 0;
     rows[i] = rows[j] ?? 0;
-    rows[j] = keep;
+    rows[j] = swapped;
   }
 }
 
 /** Importance of a sparse row's delta: the delta's L1 norm divided by the row's L1 norm. */
-function sparseImportance({ arena }: FoldPlace, table: TablePlan, deltas: TablePlan, row: number) {
+function sparseImportance(
+  { arena }: FoldContext,
+  table: TablePlan,
+  deltas: TablePlan,
+  row: number,
+) {
   const words = table.type === 'f32' ? arena.f32 : arena.i32;
-  const size = (of: TablePlan) => {
-    const { count, values } = sparseRow(arena, of, row);
+  const l1Norm = (source: TablePlan) => {
+    const { count, values } = locateSparseRow(arena, source, row);
     let sum = 0;
     for (let i = 0; i < count; i++) sum += Math.abs(words[values / 4 + i] ?? 0);
     return sum;
   };
-  return size(deltas) / (size(table) + 1e-6);
+  return l1Norm(deltas) / (l1Norm(table) + 1e-6);
 }
 
 /** The relative change that each row's delta makes. */
-function importanceOf(place: FoldPlace, table: TablePlan, deltas: TablePlan, rows: Int32Array) {
+function computeImportance(
+  ctx: FoldContext,
+  table: TablePlan,
+  deltas: TablePlan,
+  rows: Int32Array,
+) {
   if (table.layout === 'sparse') {
-    return Float32Array.from(rows, (row) => sparseImportance(place, table, deltas, row));
+    return Float32Array.from(rows, (row) => sparseImportance(ctx, table, deltas, row));
   }
-  const { touched, counts } = stageOf(place);
+  const { touched, counts } = getStaging(ctx);
   const scores = new Float32Array(rows.length);
   const isFloat = table.type === 'f32' ? 1 : 0;
   const { columns, rowBytes } = table;
   for (let done = 0; done < rows.length; done += listRows) {
     const part = rows.subarray(done, done + listRows);
-    place.arena.i32.set(part, touched / 4);
-    place.kernels.rows_importance(
+    ctx.arena.i32.set(part, touched / 4);
+    ctx.kernels.rows_importance(
       isFloat,
       part.length,
       columns,
@@ -138,15 +148,20 @@ function importanceOf(place: FoldPlace, table: TablePlan, deltas: TablePlan, row
       table.at,
       counts,
     );
-    scores.set(place.arena.f32.subarray(counts / 4, counts / 4 + part.length), done);
+    scores.set(ctx.arena.f32.subarray(counts / 4, counts / 4 + part.length), done);
   }
   return scores;
 }
 
 /** Bytes of each row in a payload. */
-function sizesOf(place: FoldPlace, deltas: TablePlan, rows: Int32Array, width: number): Int32Array {
-  const { touched, counts } = stageOf(place);
-  const { kernels, arena } = place;
+function computeRowSizes(
+  ctx: FoldContext,
+  deltas: TablePlan,
+  rows: Int32Array,
+  width: number,
+): Int32Array {
+  const { touched, counts } = getStaging(ctx);
+  const { kernels, arena } = ctx;
   const { columns, rowBytes, at } = deltas;
   const sizes = new Int32Array(rows.length);
   const dense = deltas.layout === 'dense' ? columns * width + 4 : Infinity;
@@ -163,25 +178,34 @@ function sizesOf(place: FoldPlace, deltas: TablePlan, rows: Int32Array, width: n
   return sizes;
 }
 
-type Taking = { readonly table: TablePlan; readonly deltas: TablePlan; readonly cut: Cut };
+type FlushRequest = {
+  readonly table: TablePlan;
+  readonly deltas: TablePlan;
+  readonly options: FlushOptions;
+};
 
 /** As many of the marked rows as `bytesMax` allows, ascending. */
-function chooseRows(place: FoldPlace, rows: Int32Array, width: number, taking: Taking): Int32Array {
-  const { table, deltas, cut } = taking;
-  const sizes = sizesOf(place, deltas, rows, width);
+function chooseRows(
+  ctx: FoldContext,
+  rows: Int32Array,
+  width: number,
+  request: FlushRequest,
+): Int32Array {
+  const { table, deltas, options } = request;
+  const sizes = computeRowSizes(ctx, deltas, rows, width);
   const order = Int32Array.from(rows, (_, i) => i);
-  if (cut.order === 'magnitude') {
-    const scores = importanceOf(place, table, deltas, rows);
+  if (options.order === 'magnitude') {
+    const scores = computeImportance(ctx, table, deltas, rows);
     order.sort((a, b) => (scores[b] ?? 0) - (scores[a] ?? 0));
-  } else if (cut.order === 'random') {
-    assert(cut.prng !== undefined, 'a random order has a source of randomness');
-    shuffle(order, cut.prng);
+  } else if (options.order === 'random') {
+    assert(options.prng !== undefined, 'a random order has a source of randomness');
+    shuffle(order, options.prng);
   }
   let bytes = 0;
   let taken = 0;
   for (; taken < order.length; taken++) {
     bytes += sizes[order[taken] ?? 0] ?? 0;
-    if (bytes > (cut.bytesMax ?? Infinity) && taken > 0) break;
+    if (bytes > (options.bytesMax ?? Infinity) && taken > 0) break;
   }
   return order
     .slice(0, taken)
@@ -189,23 +213,29 @@ function chooseRows(place: FoldPlace, rows: Int32Array, width: number, taking: T
     .sort();
 }
 
-function takeSome(writer: Writer, source: Source, marks: number, range: RowRange, taking: Taking) {
-  const { place } = writer;
-  const { i32 } = place.arena;
-  const { touched } = stageOf(place);
-  const wanted = source.encoding === encodings.full ? 0 : 1;
+function takeWithinBudget(
+  writer: PayloadWriter,
+  source: PackSource,
+  marks: number,
+  range: RowRange,
+  request: FlushRequest,
+) {
+  const { place: ctx } = writer;
+  const { i32 } = ctx.arena;
+  const { touched } = getStaging(ctx);
+  const mark = source.encoding === encodings.full ? 0 : 1;
   const marked: number[] = [];
-  for (const { list, count } of markedRows(place, marks, range, { wanted, clear: 0 })) {
+  for (const { list, count } of iterateMarkedRows(ctx, marks, range, { mark, clear: 0 })) {
     for (let i = 0; i < count; i++) marked.push(i32[list / 4 + i] ?? 0);
   }
-  const width = widthOf(source.encoding);
-  const rows = chooseRows(place, Int32Array.from(marked), width, taking);
+  const width = valueBytes(source.encoding);
+  const rows = chooseRows(ctx, Int32Array.from(marked), width, request);
   for (let done = 0; done < rows.length; done += listRows) {
     const part = rows.subarray(done, done + listRows);
     i32.set(part, touched / 4);
-    place.kernels.marks_set(part.length, 0, touched, marks);
+    ctx.kernels.marks_set(part.length, 0, touched, marks);
   }
-  packNumbers(writer, source, rows);
+  packRowIds(writer, source, rows);
 }
 
 /**
@@ -213,20 +243,20 @@ function takeSome(writer: Writer, source: Source, marks: number, range: RowRange
  * (at `marks`). Returns payloads with them, in no particular order.
  */
 export function takeDeltas(
-  place: FoldPlace,
+  ctx: FoldContext,
   tables: { readonly table: TablePlan; readonly deltas: TablePlan; readonly marks: number },
   range: RowRange,
-  cut: Cut,
+  options: FlushOptions,
 ): readonly Uint8Array[] {
   const { table, deltas, marks } = tables;
-  const encoding = encodings[table.type === 'i32' ? 'full' : cut.encoding];
+  const encoding = encodings[table.type === 'i32' ? 'full' : options.encoding];
   const source = { table: deltas, encoding, take: true, skip: true, marks };
-  const writer = openWriter(place);
-  if (cut.bytesMax === undefined) {
-    const wanted = encoding === encodings.full ? 0 : 1;
-    for (const { list, count } of markedRows(place, marks, range, { wanted, clear: 1 })) {
+  const writer = createPayloadWriter(ctx);
+  if (options.bytesMax === undefined) {
+    const mark = encoding === encodings.full ? 0 : 1;
+    for (const { list, count } of iterateMarkedRows(ctx, marks, range, { mark, clear: 1 })) {
       packList(writer, source, list, count);
     }
-  } else takeSome(writer, source, marks, range, { table, deltas, cut });
+  } else takeWithinBudget(writer, source, marks, range, { table, deltas, options });
   return writer.finish();
 }

@@ -25,7 +25,7 @@ export type Encoding = keyof typeof encodings;
 export const padded = (bytes: number): number => Math.ceil(bytes / 16) * 16;
 
 /** Bytes of one value. */
-export const widthOf = (encoding: number): number => (encoding === encodings.full ? 4 : 2);
+export const valueBytes = (encoding: number): number => (encoding === encodings.full ? 4 : 2);
 
 export type Section = {
   readonly table: number;
@@ -38,7 +38,7 @@ export type Section = {
   readonly bodyBytes: number;
 };
 
-function sectionAt(view: DataView, at: number): Section {
+function readSection(view: DataView, at: number): Section {
   return {
     table: view.getUint16(at, true),
     kind: view.getUint8(at + 2),
@@ -50,14 +50,14 @@ function sectionAt(view: DataView, at: number): Section {
   };
 }
 
-export const viewOf = (payload: Uint8Array): DataView =>
+export const toDataView = (payload: Uint8Array): DataView =>
   new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
 
-export function sectionsOf(payload: Uint8Array): Section[] {
-  const view = viewOf(payload);
+export function parseSections(payload: Uint8Array): Section[] {
+  const view = toDataView(payload);
   const sections: Section[] = [];
   for (let at = 0; at < payload.byteLength;) {
-    const section = sectionAt(view, at);
+    const section = readSection(view, at);
     sections.push(section);
     at = section.body + padded(section.bodyBytes);
   }
@@ -65,26 +65,26 @@ export function sectionsOf(payload: Uint8Array): Section[] {
 }
 
 /** Two sizes of a section's body: the bytes of its keys (row and column numbers), and the count of its values. */
-function sizesOf({ kind, first, count }: Section, columns: number) {
+function measureKeysAndValues({ kind, first, count }: Section, columns: number) {
   if (kind === sectionKind.entries) return { keyBytes: 8 * count + 4 * first, values: first };
   if (kind === sectionKind.part) return { keyBytes: 4, values: count };
   return { keyBytes: kind === sectionKind.rows ? 4 * count : 0, values: count * columns };
 }
 
 /** Sizes of a section's body: the bytes of its keys, the number of its values, and its total bytes. */
-export function bodyOf(section: Section, columns: number) {
-  const { keyBytes, values } = sizesOf(section, columns);
-  return { keyBytes, values, bytes: keyBytes + values * widthOf(section.encoding) };
+export function measureBody(section: Section, columns: number) {
+  const { keyBytes, values } = measureKeysAndValues(section, columns);
+  return { keyBytes, values, bytes: keyBytes + values * valueBytes(section.encoding) };
 }
 
-type Check = {
+type SectionCheck = {
   readonly view: DataView;
   readonly section: Section;
   readonly table: TablePlan;
   readonly allowed: RowRange;
 };
 
-function wrongRows({ view, section, allowed }: Check): string | undefined {
+function findRowProblem({ view, section, allowed }: SectionCheck): string | undefined {
   for (let i = 0; i < section.count; i++) {
     const row = view.getInt32(section.body + 4 * i, true);
     if (row < allowed.first || row >= allowed.last) return `row ${row}`;
@@ -92,7 +92,7 @@ function wrongRows({ view, section, allowed }: Check): string | undefined {
   return undefined;
 }
 
-function wrongEntries(check: Check): string | undefined {
+function findEntryProblem(check: SectionCheck): string | undefined {
   const { view, section, table } = check;
   const { body, count, first } = section;
   let at = body + 8 * count;
@@ -100,18 +100,18 @@ function wrongEntries(check: Check): string | undefined {
   for (let i = 0; i < count; i++) {
     const entries = view.getUint32(body + 4 * (count + i), true);
     if (entries > (end - at) / 4) return `more entries than the ${first} of its header`;
-    let before = -1;
+    let previous = -1;
     for (const stop = at + 4 * entries; at < stop; at += 4) {
       const column = view.getInt32(at, true);
-      if (column <= before) return `column ${column} after ${before}`;
-      before = column;
+      if (column <= previous) return `column ${column} after ${previous}`;
+      previous = column;
     }
-    if (before >= table.columns) return `column ${before} of ${table.columns}`;
+    if (previous >= table.columns) return `column ${previous} of ${table.columns}`;
   }
   return at === end ? undefined : `fewer entries than the ${first} of its header`;
 }
 
-function wrongSection(check: Check): string | undefined {
+function findSectionProblem(check: SectionCheck): string | undefined {
   const { view, section, table, allowed } = check;
   const { kind, encoding, first, count, bodyBytes } = section;
   if (kind > sectionKind.part) return `kind ${kind}`;
@@ -119,50 +119,50 @@ function wrongSection(check: Check): string | undefined {
   if (encoding !== encodings.full && table.type === 'i32') return 'rounded integers';
   if (table.layout === 'sparse' && kind !== sectionKind.entries) return 'dense rows of it';
   if (count === 0) return 'no rows';
-  const want = bodyOf(section, table.columns).bytes;
-  if (bodyBytes !== want) return `${bodyBytes} bytes where ${want} belong`;
-  const one = kind === sectionKind.part;
-  if (kind === sectionKind.range || one) {
-    const last = first + (one ? 1 : count);
+  const expectedBytes = measureBody(section, table.columns).bytes;
+  if (bodyBytes !== expectedBytes) return `${bodyBytes} bytes where ${expectedBytes} belong`;
+  const isPart = kind === sectionKind.part;
+  if (kind === sectionKind.range || isPart) {
+    const last = first + (isPart ? 1 : count);
     const fits = first >= allowed.first && last <= allowed.last;
     if (!fits) return `rows ${first} to ${last - 1}`;
   } else {
-    const wrong = wrongRows(check);
-    if (wrong !== undefined) return wrong;
+    const problem = findRowProblem(check);
+    if (problem !== undefined) return problem;
   }
-  if (kind === sectionKind.entries) return wrongEntries(check);
-  if (!one) return first === 0 || kind === sectionKind.range ? undefined : `first ${first}`;
+  if (kind === sectionKind.entries) return findEntryProblem(check);
+  if (!isPart) return first === 0 || kind === sectionKind.range ? undefined : `first ${first}`;
   const column = view.getUint32(section.body, true);
   return column + count <= table.columns ? undefined : `column ${column + count - 1}`;
 }
 
 /**
  * Validates a payload from the network. Returns an error, or undefined if every section lies within the payload and
- * names only rows of `rowsOf` (default: all rows) and columns of its table.
+ * names only rows of `allowedRows` (default: all rows) and columns of its table.
  */
 export function checkPayload(
   payload: Uint8Array,
   tables: readonly TablePlan[],
-  rowsOf: (table: TablePlan) => RowRange = (table) => ({ first: 0, last: table.rows }),
+  allowedRows: (table: TablePlan) => RowRange = (table) => ({ first: 0, last: table.rows }),
 ): SystemError | undefined {
-  const refuse = (at: number, found: string): SystemError => {
+  const createError = (at: number, actual: string): SystemError => {
     const rule = 'a payload holds whole sections that name rows of the run’s tables';
     const remedy = 'run the same version, command and options on every host';
-    return new SystemError('ERR_DATA', `${rule}, got ${found} at byte ${at}; ${remedy}`);
+    return new SystemError('ERR_DATA', `${rule}, got ${actual} at byte ${at}; ${remedy}`);
   };
   const { byteLength } = payload;
   if (byteLength > limits.wireBytesMax || byteLength % 16 !== 0) {
-    return refuse(0, `${byteLength} bytes`);
+    return createError(0, `${byteLength} bytes`);
   }
-  const view = viewOf(payload);
+  const view = toDataView(payload);
   for (let at = 0; at < byteLength;) {
-    const section = sectionAt(view, at);
+    const section = readSection(view, at);
     const end = section.body + padded(section.bodyBytes);
-    if (end > byteLength) return refuse(at, `a body of ${section.bodyBytes} bytes`);
+    if (end > byteLength) return createError(at, `a body of ${section.bodyBytes} bytes`);
     const table = tables[section.table];
-    if (table === undefined) return refuse(at, `table ${section.table} of ${tables.length}`);
-    const wrong = wrongSection({ view, section, table, allowed: rowsOf(table) });
-    if (wrong !== undefined) return refuse(at, `table "${table.name}", ${wrong}`);
+    if (table === undefined) return createError(at, `table ${section.table} of ${tables.length}`);
+    const problem = findSectionProblem({ view, section, table, allowed: allowedRows(table) });
+    if (problem !== undefined) return createError(at, `table "${table.name}", ${problem}`);
     at = end;
   }
   return undefined;

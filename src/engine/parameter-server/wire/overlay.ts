@@ -1,19 +1,19 @@
 // Re-applies this host's own deltas to rows that were just overwritten: from sent payloads, and from the accumulator.
 import { assert } from '../../../base/assert.ts';
-import { notFinite } from '../fold.ts';
-import { mergeSparseRow, sparseRow } from '../sparse-rows.ts';
-import type { TablePlan, FoldPlace } from '../types.ts';
-import { stageSection, type Staged } from './apply.ts';
-import { sectionKind, sectionsOf, viewOf, type Section } from './format.ts';
-import { lowerBound, type Part, type WrittenRows } from './written-rows.ts';
-import { stageOf } from './writer.ts';
+import { notFiniteError } from '../fold.ts';
+import { mergeSparseRow, locateSparseRow } from '../sparse-rows.ts';
+import type { TablePlan, FoldContext } from '../types.ts';
+import { stageSection, type StagedSection } from './apply.ts';
+import { sectionKind, parseSections, toDataView, type Section } from './format.ts';
+import { lowerBound, type RowSpan, type WrittenRows } from './written-rows.ts';
+import { getStaging } from './writer.ts';
 import { recordKind } from '../delta-log.ts';
 
 /** Target rows in a dense table. Row `picks[i]` of the values is added to row `rows[i]`. */
 type Picked = { readonly rows: Int32Array; readonly picks: Int32Array };
 
-type Values = {
-  readonly place: FoldPlace;
+type DeltaValues = {
+  readonly place: FoldContext;
   readonly table: TablePlan;
   /** Address of row 0 of the values, and the stride between rows in bytes. */
   readonly at: number;
@@ -24,10 +24,10 @@ type Values = {
 const isFloat = ({ type }: TablePlan): number => (type === 'f32' ? 1 : 0);
 
 /** Adds `count` rows of the values, from `pick` on, to the rows of the table from `first` on. */
-function addRun(values: Values, first: number, pick: number, count: number): void {
-  const { place, table, at, stride, clock } = values;
+function addRun(values: DeltaValues, first: number, pick: number, count: number): void {
+  const { place: ctx, table, at, stride, clock } = values;
   const { columns, rowBytes } = table;
-  const bad = place.kernels.rows_add(
+  const bad = ctx.kernels.rows_add(
     isFloat(table),
     count,
     columns,
@@ -38,46 +38,50 @@ function addRun(values: Values, first: number, pick: number, count: number): voi
     at + pick * stride,
     table.at + first * rowBytes,
   );
-  if (bad >= 0) throw notFinite(table, first + bad, clock);
+  if (bad >= 0) throw notFiniteError(table, first + bad, clock);
 }
 
-function addPicked(values: Values, { rows, picks }: Picked): void {
-  const { place, table, at, stride, clock } = values;
-  const stage = stageOf(place);
-  const most = (stage.rows - stage.picks) / 4;
-  for (let done = 0; done < rows.length; done += most) {
-    const part = rows.subarray(done, done + most);
-    place.arena.i32.set(part, stage.rows / 4);
-    place.arena.i32.set(picks.subarray(done, done + most), stage.picks / 4);
-    const bad = place.kernels.rows_add(
+function addPicked(values: DeltaValues, { rows, picks }: Picked): void {
+  const { place: ctx, table, at, stride, clock } = values;
+  const staging = getStaging(ctx);
+  const rowsPerChunk = (staging.rows - staging.picks) / 4;
+  for (let done = 0; done < rows.length; done += rowsPerChunk) {
+    const part = rows.subarray(done, done + rowsPerChunk);
+    ctx.arena.i32.set(part, staging.rows / 4);
+    ctx.arena.i32.set(picks.subarray(done, done + rowsPerChunk), staging.picks / 4);
+    const bad = ctx.kernels.rows_add(
       isFloat(table),
       part.length,
       table.columns,
       table.rowBytes,
       stride,
-      stage.picks,
-      stage.rows,
+      staging.picks,
+      staging.rows,
       at,
       table.at,
     );
-    if (bad >= 0) throw notFinite(table, part[bad] ?? 0, clock);
+    if (bad >= 0) throw notFiniteError(table, part[bad] ?? 0, clock);
   }
 }
 
 /** Adds values to the columns of `part`. The values at `source.at` cover the columns [from, to). */
-function addColumns(values: Values, part: Part, source: { at: number; from: number; to: number }) {
-  const { place, table, clock } = values;
+function addColumns(
+  values: DeltaValues,
+  part: RowSpan,
+  source: { at: number; from: number; to: number },
+) {
+  const { place: ctx, table, clock } = values;
   const from = Math.max(part.column, source.from);
   const to = Math.min(part.column + part.count, source.to);
   if (from >= to) return;
   const target = table.at + part.row * table.rowBytes + 4 * from;
   const at = source.at + 4 * (from - source.from);
-  const bad = place.kernels.rows_add(isFloat(table), 1, to - from, 0, 0, 0, 0, at, target);
-  if (bad >= 0) throw notFinite(table, part.row, clock);
+  const bad = ctx.kernels.rows_add(isFloat(table), 1, to - from, 0, 0, 0, 0, at, target);
+  if (bad >= 0) throw notFiniteError(table, part.row, clock);
 }
 
 /** Adds the values of rows first … first + count − 1 to the table, but only for the rows that are in `set`. */
-function addRange(values: Values, first: number, count: number, set: WrittenRows): void {
+function addRange(values: DeltaValues, first: number, count: number, set: WrittenRows): void {
   const last = first + count;
   for (const range of set.ranges) {
     const from = Math.max(first, range.first);
@@ -94,7 +98,7 @@ function addRange(values: Values, first: number, count: number, set: WrittenRows
   }
 }
 
-function addListed(values: Values, { section, keys }: Staged, set: WrittenRows): void {
+function addListed(values: DeltaValues, { section, keys }: StagedSection, set: WrittenRows): void {
   const { i32 } = values.place.arena;
   const [rows, picks]: [number[], number[]] = [[], []];
   for (let i = 0; i < section.count; i++) {
@@ -115,27 +119,27 @@ function addListed(values: Values, { section, keys }: Staged, set: WrittenRows):
 
 type Entries = { row: number; count: number; columns: number; values: number };
 
-function addEntries(values: Values, { row, count, ...at }: Entries): void {
-  const { place, table, clock } = values;
+function addEntries(values: DeltaValues, { row, count, ...at }: Entries): void {
+  const { place: ctx, table, clock } = values;
   if (count === 0) return;
   let bad: number;
   if (table.layout === 'sparse') {
     const record = { table: table.id, kind: recordKind.entries, first: row, count };
     const keys = { keys: at.columns, values: at.values };
-    bad = mergeSparseRow(stageOf(place).merge, table, { ...record, ...keys });
+    bad = mergeSparseRow(getStaging(ctx).merge, table, { ...record, ...keys });
   } else {
-    const { rows, picks } = stageOf(place);
-    place.arena.i32[rows / 4] = row;
-    place.arena.i32[picks / 4] = count;
-    const { entries_add } = place.kernels;
+    const { rows, picks } = getStaging(ctx);
+    ctx.arena.i32[rows / 4] = row;
+    ctx.arena.i32[picks / 4] = count;
+    const { entries_add } = ctx.kernels;
     const { rowBytes } = table;
-    const one = [isFloat(table), 0, 1, rowBytes] as const;
-    bad = entries_add(...one, rows, picks, at.columns, at.values, table.at);
+    const leadingArgs = [isFloat(table), 0, 1, rowBytes] as const;
+    bad = entries_add(...leadingArgs, rows, picks, at.columns, at.values, table.at);
   }
-  if (bad >= 0) throw notFinite(table, row, clock);
+  if (bad >= 0) throw notFiniteError(table, row, clock);
 }
 
-function addEntrySection(values: Values, staged: Staged, set: WrittenRows): void {
+function addEntrySection(values: DeltaValues, staged: StagedSection, set: WrittenRows): void {
   const { i32 } = values.place.arena;
   const { section, keys, counts } = staged;
   let done = 0;
@@ -146,18 +150,18 @@ function addEntrySection(values: Values, staged: Staged, set: WrittenRows): void
     if (set.has(row)) addEntries(values, { row, count, columns, values: at });
     for (const part of set.parts) {
       if (part.row !== row) continue;
-      const names = i32.subarray(columns / 4, columns / 4 + count);
-      const from = lowerBound(names, part.column);
-      const to = lowerBound(names, part.column + part.count);
-      const place = { columns: columns + 4 * from, values: at + 4 * from };
-      addEntries(values, { row, count: to - from, ...place });
+      const columnIds = i32.subarray(columns / 4, columns / 4 + count);
+      const from = lowerBound(columnIds, part.column);
+      const to = lowerBound(columnIds, part.column + part.count);
+      const addresses = { columns: columns + 4 * from, values: at + 4 * from };
+      addEntries(values, { row, count: to - from, ...addresses });
     }
     done += count;
   }
 }
 
 /** True if the section contains a row of `set`. Does not copy the section. */
-function meets(
+function intersects(
   payload: Uint8Array,
   { kind, first, count, body }: Section,
   set: WrittenRows,
@@ -166,13 +170,13 @@ function meets(
   if (kind === sectionKind.part) return set.has(first) || isPart(first);
   if (kind === sectionKind.range) {
     const [all, last] = [set.rows(), first + count];
-    const near = all[lowerBound(all, first)];
-    if (near !== undefined && near < last) return true;
-    const inside = ({ first: from, count: n }: { first: number; count: number }) =>
+    const nextRow = all[lowerBound(all, first)];
+    if (nextRow !== undefined && nextRow < last) return true;
+    const overlaps = ({ first: from, count: n }: { first: number; count: number }) =>
       from < last && from + n > first;
-    return set.ranges.some(inside) || set.parts.some(({ row }) => row >= first && row < last);
+    return set.ranges.some(overlaps) || set.parts.some(({ row }) => row >= first && row < last);
   }
-  const view = viewOf(payload);
+  const view = toDataView(payload);
   for (let i = 0; i < count; i++) {
     const row = view.getInt32(body + 4 * i, true);
     if (set.has(row) || isPart(row)) return true;
@@ -182,18 +186,18 @@ function meets(
 
 /** Adds the deltas of a payload, but only to rows that were just overwritten. */
 export function addReplay(
-  place: FoldPlace,
+  ctx: FoldContext,
   payload: Uint8Array,
   tables: readonly TablePlan[],
   sets: ReadonlyMap<number, WrittenRows>,
   clock: number,
 ): void {
-  for (const section of sectionsOf(payload)) {
+  for (const section of parseSections(payload)) {
     const set = sets.get(section.table);
-    if (set === undefined || !meets(payload, section, set)) continue;
-    const staged = stageSection(place, payload, section, tables);
+    if (set === undefined || !intersects(payload, section, set)) continue;
+    const staged = stageSection(ctx, payload, section, tables);
     const { table } = staged;
-    const values = { place, table, at: staged.values, stride: table.columns * 4, clock };
+    const values = { place: ctx, table, at: staged.values, stride: table.columns * 4, clock };
     switch (section.kind) {
       case sectionKind.range:
         addRange(values, section.first, section.count, set);
@@ -205,7 +209,7 @@ export function addReplay(
         addEntrySection(values, staged, set);
         break;
       default: {
-        const from = place.arena.i32[staged.keys / 4] ?? 0;
+        const from = ctx.arena.i32[staged.keys / 4] ?? 0;
         const source = { at: staged.values, from, to: from + section.count };
         const row = section.first;
         const whole = { row, column: 0, count: table.columns };
@@ -218,20 +222,20 @@ export function addReplay(
 
 /** Adds the accumulator's rows, but only to rows that were just overwritten. */
 export function addAccumulated(
-  place: FoldPlace,
+  ctx: FoldContext,
   table: TablePlan,
   deltas: TablePlan,
   set: WrittenRows,
   clock: number,
 ): void {
   assert(deltas.id === table.id, 'an accumulator belongs to its table');
-  const values = { place, table, at: deltas.at, stride: deltas.rowBytes, clock };
+  const values = { place: ctx, table, at: deltas.at, stride: deltas.rowBytes, clock };
   if (table.layout === 'dense') {
     addRange(values, 0, table.rows, set);
     return;
   }
   for (const row of set.rows()) {
-    const { count, columns, values: at } = sparseRow(place.arena, deltas, row);
+    const { count, columns, values: at } = locateSparseRow(ctx.arena, deltas, row);
     addEntries(values, { row, count, columns, values: at });
   }
 }

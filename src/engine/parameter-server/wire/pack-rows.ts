@@ -4,16 +4,16 @@ import { assert } from '../../../base/assert.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { mergeSparseRow } from '../sparse-rows.ts';
-import type { TablePlan, FoldPlace } from '../types.ts';
-import { encodings, HEADER_BYTES, sectionKind, widthOf, SLACK_BYTES } from './format.ts';
-import { listRows, stageOf, type Writer } from './writer.ts';
+import type { TablePlan, FoldContext } from '../types.ts';
+import { encodings, HEADER_BYTES, sectionKind, valueBytes, SLACK_BYTES } from './format.ts';
+import { listRows, getStaging, type PayloadWriter } from './writer.ts';
 import { align } from '../../memory/address.ts';
 
 /** Bytes of rows that are measured and packed at a time, few enough to stay in the CPU cache. */
 const BATCH_BYTES = 256 * 1024;
 const BATCH_ROWS_MIN = 64;
 
-export type Source = {
+export type PackSource = {
   /** The table's plan, with `at` pointing at the rows to pack. */
   readonly table: TablePlan;
   readonly encoding: number;
@@ -30,22 +30,22 @@ type Rows = { readonly list: number; readonly first: number; readonly count: num
 
 const RESIDUAL = 2;
 
-function keepResidual(place: FoldPlace, source: Source, rows: Rows): void {
+function keepResidual(ctx: FoldContext, source: PackSource, rows: Rows): void {
   if (source.marks === undefined) return;
   const { first, count, list } = rows;
-  if (list !== 0) place.kernels.marks_set(count, RESIDUAL, list, source.marks);
-  else place.arena.u8.fill(RESIDUAL, source.marks + first, source.marks + first + count);
+  if (list !== 0) ctx.kernels.marks_set(count, RESIDUAL, list, source.marks);
+  else ctx.arena.u8.fill(RESIDUAL, source.marks + first, source.marks + first + count);
 }
 
-function copyRows(place: FoldPlace, source: Source, rows: Rows, out: number): void {
-  const { kernels } = place;
+function copyRows(ctx: FoldContext, source: PackSource, rows: Rows, out: number): void {
+  const { kernels } = ctx;
   const { table, encoding } = source;
   const { columns, rowBytes } = table;
   const { list, count } = rows;
   const take = source.take ? 1 : 0;
   const base = list === 0 ? table.at + rows.first * rowBytes : table.at;
   const isFull = encoding === encodings.full;
-  const full = isFull ? out : stageOf(place).values;
+  const full = isFull ? out : getStaging(ctx).values;
   const oneRow = list === 0 && columns * 4 === rowBytes;
   const [n, width] = oneRow ? [1, count * columns] : [count, columns];
   kernels.rows_pack(take, n, width, rowBytes, list, base, full);
@@ -54,13 +54,13 @@ function copyRows(place: FoldPlace, source: Source, rows: Rows, out: number): vo
   if (!source.take) return;
   const bad = kernels.rows_add(1, count, columns, rowBytes, columns * 4, 0, list, full, base);
   assert(bad < 0, 'what an accumulator holds is finite');
-  keepResidual(place, source, rows);
+  keepResidual(ctx, source, rows);
 }
 
 /** Adds the rounding errors of the entries of `rows` back into the accumulator. */
-function returnEntries(
-  place: FoldPlace,
-  source: Source,
+function restoreResiduals(
+  ctx: FoldContext,
+  source: PackSource,
   rows: Rows,
   entries: { readonly counts: number; readonly columns: number; readonly values: number },
 ): void {
@@ -68,31 +68,36 @@ function returnEntries(
   const { list, count } = rows;
   const { counts, columns, values } = entries;
   if (table.layout === 'dense') {
-    const { entries_add } = place.kernels;
+    const { entries_add } = ctx.kernels;
     entries_add(1, 0, count, table.rowBytes, list, counts, columns, values, table.at);
   } else {
-    const { merge } = stageOf(place);
+    const { merge } = getStaging(ctx);
     let done = 0;
     for (let i = 0; i < count; i++) {
-      const n = place.arena.i32[counts / 4 + i] ?? 0;
-      const first = place.arena.i32[list / 4 + i] ?? 0;
+      const n = ctx.arena.i32[counts / 4 + i] ?? 0;
+      const first = ctx.arena.i32[list / 4 + i] ?? 0;
       const at = { keys: columns + done * 4, values: values + done * 4 };
       const record = { table: table.id, kind: sectionKind.entries, first, count: n, ...at };
       mergeSparseRow(merge, table, record);
       done += n;
     }
   }
-  keepResidual(place, source, rows);
+  keepResidual(ctx, source, rows);
 }
 
 /** Packs the first `count` rows of `entryRows` as an `entries` section. Returns the address of its body. */
-function packEntries(writer: Writer, source: Source, count: number, entries: number): number {
-  const { place } = writer;
-  const { kernels, arena } = place;
+function packEntries(
+  writer: PayloadWriter,
+  source: PackSource,
+  count: number,
+  entries: number,
+): number {
+  const { place: ctx } = writer;
+  const { kernels, arena } = ctx;
   const { table, encoding } = source;
-  const { entryRows: list, entryCounts, values: decoded } = stageOf(place);
+  const { entryRows: list, entryCounts, values: decoded } = getStaging(ctx);
   const header = { table: table.id, kind: sectionKind.entries, encoding, first: entries, count };
-  const bytes = 8 * count + entries * (4 + widthOf(encoding));
+  const bytes = 8 * count + entries * (4 + valueBytes(encoding));
   const body = writer.section(header, bytes);
   arena.copy(body, list, 4 * count);
   const counts = body + 4 * count;
@@ -110,41 +115,41 @@ function packEntries(writer: Writer, source: Source, count: number, entries: num
   if (encoding === encodings.full) return body;
   kernels.halves_encode(encoding, entries, values, out);
   const rows = { list, first: 0, count };
-  if (source.take) returnEntries(place, source, rows, { counts, columns, values });
+  if (source.take) restoreResiduals(ctx, source, rows, { counts, columns, values });
   return body;
 }
 
-function packRun(writer: Writer, source: Source, first: number, count: number): void {
+function packRun(writer: PayloadWriter, source: PackSource, first: number, count: number): void {
   const { table, encoding } = source;
   const header = { table: table.id, kind: sectionKind.range, encoding, first, count };
-  const body = writer.section(header, count * table.columns * widthOf(encoding));
+  const body = writer.section(header, count * table.columns * valueBytes(encoding));
   copyRows(writer.place, source, { list: 0, first, count }, body);
 }
 
 /** Packs a `rows` section. `names`: address of the row numbers. `picks`: address of their indices in the source. */
 export function packListed(
-  writer: Writer,
-  source: Source,
+  writer: PayloadWriter,
+  source: PackSource,
   rows: { readonly names: number; readonly picks: number; readonly count: number },
 ): void {
   const { table, encoding } = source;
-  const { names, picks, count } = rows;
+  const { names: rowIds, picks, count } = rows;
   const header = { table: table.id, kind: sectionKind.rows, encoding, first: 0, count };
-  const body = writer.section(header, count * (4 + table.columns * widthOf(encoding)));
-  writer.place.arena.copy(body, names, 4 * count);
+  const body = writer.section(header, count * (4 + table.columns * valueBytes(encoding)));
+  writer.place.arena.copy(body, rowIds, 4 * count);
   copyRows(writer.place, source, { list: picks, first: 0, count }, body + 4 * count);
 }
 
 /** Packs a sparse row that exceeds the usual payload size into a payload of its own. */
-function packLongRow(writer: Writer, source: Source, row: number): void {
+function packLongRow(writer: PayloadWriter, source: PackSource, row: number): void {
   const { arena } = writer.place;
-  const { entryRows, entryCounts } = stageOf(writer.place);
+  const { entryRows, entryCounts } = getStaging(writer.place);
   const entries = arena.i32[(source.table.at + row * source.table.rowBytes) / 4 + 1] ?? 0;
   if (HEADER_BYTES + 32 + entries * 8 > limits.wireBytesMax) {
-    const most = Math.floor((limits.wireBytesMax - HEADER_BYTES - 32) / 8);
-    const rule = `a sparse row has at most ${most} entries in a run of several hosts`;
-    const found = `table "${source.table.name}", row ${row}: ${entries}`;
-    throw new SystemError('ERR_LIMIT', `${rule}, got ${found}; use one host, or shorter rows`);
+    const maxCount = Math.floor((limits.wireBytesMax - HEADER_BYTES - 32) / 8);
+    const rule = `a sparse row has at most ${maxCount} entries in a run of several hosts`;
+    const actual = `table "${source.table.name}", row ${row}: ${entries}`;
+    throw new SystemError('ERR_LIMIT', `${rule}, got ${actual}; use one host, or shorter rows`);
   }
   arena.i32[entryRows / 4] = row;
   arena.i32[entryCounts / 4] = entries;
@@ -152,46 +157,46 @@ function packLongRow(writer: Writer, source: Source, row: number): void {
 }
 
 /** Packs a dense row that is larger than a payload, a range of columns at a time. */
-export function packWideRow(writer: Writer, source: Source, row: number): void {
-  const { place } = writer;
+export function packWideRow(writer: PayloadWriter, source: PackSource, row: number): void {
+  const { place: ctx } = writer;
   const { table, encoding } = source;
-  const { counts, entryRows, entryCounts } = stageOf(place);
-  const { i32 } = place.arena;
-  const most = 4 * Math.floor((limits.wireBytes - SLACK_BYTES) / 16);
-  for (let column = 0; column < table.columns; column += most) {
-    const n = Math.min(most, table.columns - column);
+  const { counts, entryRows, entryCounts } = getStaging(ctx);
+  const { i32 } = ctx.arena;
+  const maxCount = 4 * Math.floor((limits.wireBytes - SLACK_BYTES) / 16);
+  for (let column = 0; column < table.columns; column += maxCount) {
+    const n = Math.min(maxCount, table.columns - column);
     // A range of columns is packed like a table with one row.
     const at = table.at + row * table.rowBytes + column * 4;
     const rowBytes = align(n * 4, 16);
     const part = { ...table, columns: n, rowBytes, at };
     const window = { ...source, table: part, marks: undefined };
-    place.kernels.rows_nonzeros(1, n, rowBytes, 0, at, counts);
+    ctx.kernels.rows_nonzeros(1, n, rowBytes, 0, at, counts);
     const entries = i32[counts / 4] ?? 0;
     if (entries === 0 && source.skip) continue;
     writer.flush();
     const header = { table: table.id, kind: sectionKind.part, encoding, first: row, count: n };
-    const isPart = !source.skip || entries * (4 + widthOf(encoding)) >= n * widthOf(encoding);
+    const isPart = !source.skip || entries * (4 + valueBytes(encoding)) >= n * valueBytes(encoding);
     if (isPart) {
-      const body = writer.section(header, 4 + n * widthOf(encoding));
+      const body = writer.section(header, 4 + n * valueBytes(encoding));
       i32[body / 4] = column;
-      copyRows(place, window, { list: 0, first: 0, count: 1 }, body + 4);
+      copyRows(ctx, window, { list: 0, first: 0, count: 1 }, body + 4);
     } else {
       i32[entryRows / 4] = 0;
       i32[entryCounts / 4] = entries;
       const body = packEntries(writer, window, 1, entries);
       i32[body / 4] = row;
-      place.kernels.i32_shift(entries, column, body + 8);
+      ctx.kernels.i32_shift(entries, column, body + 8);
     }
     if (source.take && encoding !== encodings.full) {
-      keepResidual(place, source, { list: 0, first: row, count: 1 });
+      keepResidual(ctx, source, { list: 0, first: row, count: 1 });
     }
   }
 }
 
 /** Packs at most `listRows` rows: one batch. */
-function packBatch(writer: Writer, source: Source, { list, first, count }: Rows): void {
+function packBatch(writer: PayloadWriter, source: PackSource, { list, first, count }: Rows): void {
   const { kernels, arena } = writer.place;
-  const { counts, head, runs, listed, entryRows, entryCounts } = stageOf(writer.place);
+  const { counts, head, runs, listed, entryRows, entryCounts } = getStaging(writer.place);
   const { table, encoding } = source;
   const { columns, rowBytes } = table;
   const isSparse = table.layout === 'sparse';
@@ -205,8 +210,8 @@ function packBatch(writer: Writer, source: Source, { list, first, count }: Rows)
       count - done,
       first + done,
       columns,
-      widthOf(encoding),
-      writer.room(),
+      valueBytes(encoding),
+      writer.freeBytes(),
       ...flags,
       skipped,
       counts + 4 * done,
@@ -217,7 +222,7 @@ function packBatch(writer: Writer, source: Source, { list, first, count }: Rows)
       entryCounts,
     );
     const plan = arena.i32.slice(head / 4, head / 4 + 5);
-    const [looked = 0, runCount = 0, listedCount = 0, entryRowCount = 0, entries = 0] = plan;
+    const [examined = 0, runCount = 0, listedCount = 0, entryRowCount = 0, entries = 0] = plan;
     for (let i = 0; i < runCount; i++) {
       const at = runs / 4 + 2 * i;
       packRun(writer, source, arena.i32[at] ?? 0, arena.i32[at + 1] ?? 0);
@@ -226,9 +231,9 @@ function packBatch(writer: Writer, source: Source, { list, first, count }: Rows)
       packListed(writer, source, { names: listed, picks: listed, count: listedCount });
     }
     if (entryRowCount > 0) packEntries(writer, source, entryRowCount, entries);
-    done += looked;
+    done += examined;
     if (done === count) return;
-    if (looked > 0 || !writer.isEmpty()) writer.flush();
+    if (examined > 0 || !writer.isEmpty()) writer.flush();
     else {
       const row = list === 0 ? first + done : (arena.i32[list / 4 + done] ?? 0);
       if (isSparse) packLongRow(writer, source, row);
@@ -243,25 +248,35 @@ function batchRows(table: TablePlan): number {
 }
 
 /** Packs rows from `first` up to `last`. */
-export function packRange(writer: Writer, source: Source, first: number, last: number): void {
-  const most = batchRows(source.table);
-  for (let from = first; from < last; from += most) {
-    packBatch(writer, source, { list: 0, first: from, count: Math.min(most, last - from) });
+export function packRange(
+  writer: PayloadWriter,
+  source: PackSource,
+  first: number,
+  last: number,
+): void {
+  const maxCount = batchRows(source.table);
+  for (let from = first; from < last; from += maxCount) {
+    packBatch(writer, source, { list: 0, first: from, count: Math.min(maxCount, last - from) });
   }
 }
 
 /** Packs the rows whose ascending numbers are at `list`. `count` is at most `listRows`. */
-export function packList(writer: Writer, source: Source, list: number, count: number): void {
-  const most = batchRows(source.table);
-  for (let done = 0; done < count; done += most) {
-    const batch = { list: list + 4 * done, first: 0, count: Math.min(most, count - done) };
+export function packList(
+  writer: PayloadWriter,
+  source: PackSource,
+  list: number,
+  count: number,
+): void {
+  const maxCount = batchRows(source.table);
+  for (let done = 0; done < count; done += maxCount) {
+    const batch = { list: list + 4 * done, first: 0, count: Math.min(maxCount, count - done) };
     packBatch(writer, source, batch);
   }
 }
 
 /** Like `packList`, for ascending row numbers in an array outside the shared memory. */
-export function packNumbers(writer: Writer, source: Source, rows: Int32Array): void {
-  const { touched } = stageOf(writer.place);
+export function packRowIds(writer: PayloadWriter, source: PackSource, rows: Int32Array): void {
+  const { touched } = getStaging(writer.place);
   for (let done = 0; done < rows.length; done += listRows) {
     const part = rows.subarray(done, done + listRows);
     writer.place.arena.i32.set(part, touched / 4);

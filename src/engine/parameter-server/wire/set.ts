@@ -2,14 +2,20 @@
 // contain yet, so that a host reads its own writes.
 import { assert } from '../../../base/assert.ts';
 import { directoryBytes } from '../table.ts';
-import type { TablePlan, FoldPlace } from '../types.ts';
-import { addSection, stageSection, touchedBy, type Staged, type Touched } from './apply.ts';
+import type { TablePlan, FoldContext } from '../types.ts';
+import {
+  addSection,
+  stageSection,
+  listTouchedRows,
+  type StagedSection,
+  type Touched,
+} from './apply.ts';
 import { addAccumulated, addReplay } from './overlay.ts';
-import { openWrittenRows, type WrittenRows } from './written-rows.ts';
-import { sectionKind, sectionsOf, type Section } from './format.ts';
-import { setSlots, type Cached } from './slots.ts';
+import { createWrittenRows, type WrittenRows } from './written-rows.ts';
+import { sectionKind, parseSections, type Section } from './format.ts';
+import { setSlots, type CachedTable } from './slots.ts';
 
-function clearSparse({ arena }: FoldPlace, staged: Staged): void {
+function clearSparse({ arena }: FoldContext, staged: StagedSection): void {
   const { section, table, keys } = staged;
   for (let i = 0; i < section.count; i++) {
     const row = arena.i32[keys / 4 + i] ?? 0;
@@ -17,14 +23,14 @@ function clearSparse({ arena }: FoldPlace, staged: Staged): void {
   }
 }
 
-function setSection(place: FoldPlace, staged: Staged, clock: number): void {
-  const { kernels, arena } = place;
+function setSection(ctx: FoldContext, staged: StagedSection, clock: number): void {
+  const { kernels, arena } = ctx;
   const { section, table, keys, counts, columns, values } = staged;
   const { kind, first, count } = section;
   const { rowBytes, at } = table;
   if (table.layout === 'sparse') {
-    clearSparse(place, staged);
-    addSection(place, staged, clock);
+    clearSparse(ctx, staged);
+    addSection(ctx, staged, clock);
     return;
   }
   const width = table.columns;
@@ -49,13 +55,13 @@ function setSection(place: FoldPlace, staged: Staged, clock: number): void {
   }
 }
 
-type Own = {
+type LocalDeltas = {
   /** This host's sent deltas that the owner's values do not include yet, as checked payloads, oldest first. */
   readonly replay: readonly Uint8Array[];
   /** The accumulators by table; undefined for a table without one. */
   readonly accumulators: readonly (TablePlan | undefined)[];
   /** By table: its cache, if rows of other hosts are in slots. */
-  readonly cached?: readonly (Cached | undefined)[];
+  readonly cached?: readonly (CachedTable | undefined)[];
   readonly clock: number;
 };
 
@@ -64,40 +70,41 @@ type Own = {
  * section by section. @throws ERR_NOT_FINITE naming table, row and clock.
  */
 export function setPayload(
-  place: FoldPlace,
+  ctx: FoldContext,
   payload: Uint8Array,
   tables: readonly TablePlan[],
-  own: Own,
+  local: LocalDeltas,
 ): readonly Touched[] {
   const sets = new Map<number, WrittenRows>();
-  const isAlone = own.replay.length === 0 && own.accumulators.every((table) => table === undefined);
-  const all = sectionsOf(payload);
-  const isCached = ({ table }: Section) => own.cached?.[table] !== undefined;
-  if (own.cached !== undefined && all.some(isCached)) {
-    const { cached, replay, clock } = own;
-    setSlots(place, payload, all.filter(isCached), { tables, cached, replay, clock });
+  const hasNoDeltas =
+    local.replay.length === 0 && local.accumulators.every((table) => table === undefined);
+  const sections = parseSections(payload);
+  const isCached = ({ table }: Section) => local.cached?.[table] !== undefined;
+  if (local.cached !== undefined && sections.some(isCached)) {
+    const { cached, replay, clock } = local;
+    setSlots(ctx, payload, sections.filter(isCached), { tables, cached, replay, clock });
   }
-  const touched = all.flatMap((section) => {
+  const touched = sections.flatMap((section) => {
     if (isCached(section)) return [];
-    const staged = stageSection(place, payload, section, tables);
-    setSection(place, staged, own.clock);
-    const rows = touchedBy(place, staged);
-    if (isAlone) return rows;
-    const set = sets.get(section.table) ?? openWrittenRows();
+    const staged = stageSection(ctx, payload, section, tables);
+    setSection(ctx, staged, local.clock);
+    const rows = listTouchedRows(ctx, staged);
+    if (hasNoDeltas) return rows;
+    const set = sets.get(section.table) ?? createWrittenRows();
     sets.set(section.table, set);
     if (section.kind === sectionKind.part) {
-      const column = place.arena.i32[staged.keys / 4] ?? 0;
+      const column = ctx.arena.i32[staged.keys / 4] ?? 0;
       set.addPart({ row: section.first, column, count: section.count });
     } else if ('rows' in rows) set.addRows(rows.rows);
     else set.addRange(rows);
     return rows;
   });
-  if (isAlone) return touched;
-  for (const delta of own.replay) addReplay(place, delta, tables, sets, own.clock);
+  if (hasNoDeltas) return touched;
+  for (const delta of local.replay) addReplay(ctx, delta, tables, sets, local.clock);
   for (const [id, set] of sets) {
-    const [table, accumulator] = [tables[id], own.accumulators[id]];
+    const [table, accumulator] = [tables[id], local.accumulators[id]];
     assert(table !== undefined, 'the payload was checked');
-    if (accumulator !== undefined) addAccumulated(place, table, accumulator, set, own.clock);
+    if (accumulator !== undefined) addAccumulated(ctx, table, accumulator, set, local.clock);
   }
   return touched;
 }

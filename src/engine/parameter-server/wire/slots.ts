@@ -3,17 +3,17 @@
 // row at a time.
 import { assert } from '../../../base/assert.ts';
 import { recordKind, type DeltaLog, type DeltaRecord } from '../delta-log.ts';
-import { notFinite } from '../fold.ts';
+import { notFiniteError } from '../fold.ts';
 import type { RowCache } from '../row-cache.ts';
-import type { TablePlan, FoldPlace, RowRange } from '../types.ts';
-import { stageSection, type Staged } from './apply.ts';
-import { markedRows } from './deltas.ts';
-import { encodings, sectionKind, sectionsOf, SLACK_BYTES, type Section } from './format.ts';
+import type { TablePlan, FoldContext, RowRange } from '../types.ts';
+import { stageSection, type StagedSection } from './apply.ts';
+import { iterateMarkedRows } from './deltas.ts';
+import { encodings, sectionKind, parseSections, SLACK_BYTES, type Section } from './format.ts';
 import { packListed } from './pack-rows.ts';
-import { openWriter, stageOf } from './writer.ts';
+import { createPayloadWriter, getStaging } from './writer.ts';
 
 /** A cached table and its accumulator, both indexed by slot. */
-export type Cached = {
+export type CachedTable = {
   readonly cache: RowCache;
   /** The accumulator; its `at` is the address of slot 0. A lock-step run has none. */
   readonly deltas: TablePlan | undefined;
@@ -23,13 +23,13 @@ export type Cached = {
 
 /** Adds one row of a record to the values at `target`. Returns −1 if all are finite. */
 function addRow(
-  place: FoldPlace,
+  ctx: FoldContext,
   table: TablePlan,
   record: DeltaRecord,
   i: number,
   target: number,
 ) {
-  const { kernels, arena } = place;
+  const { kernels, arena } = ctx;
   const { kind, count, keys, values } = record;
   const isFloat = table.type === 'f32' ? 1 : 0;
   if (kind === recordKind.entries) {
@@ -48,27 +48,28 @@ function addRow(
  * @throws ERR_NOT_FINITE naming table, row and clock; ERR_LIMIT when all slots are pinned.
  */
 export function foldSlots(
-  place: FoldPlace,
+  ctx: FoldContext,
   tables: readonly TablePlan[],
-  cached: readonly (Cached | undefined)[],
+  cached: readonly (CachedTable | undefined)[],
   log: DeltaLog,
   clock: number,
 ): void {
-  const { i32, u8 } = place.arena;
+  const { i32, u8 } = ctx.arena;
   for (const record of log.records(tables)) {
-    const [of, table] = [cached[record.table], tables[record.table]];
-    if (of === undefined || table === undefined) continue;
-    const { cache, deltas, marks } = of;
+    const [entry, table] = [cached[record.table], tables[record.table]];
+    if (entry === undefined || table === undefined) continue;
+    const { cache, deltas, marks } = entry;
     assert(deltas !== undefined, 'deltas are added up only under bounded staleness');
     const { kind, first, count, keys } = record;
-    const isOne = kind === recordKind.entries || kind === recordKind.span;
-    for (let i = 0; i < (isOne ? 1 : count); i++) {
-      const row = kind === recordKind.rows ? (i32[keys / 4 + i] ?? 0) : isOne ? first : first + i;
-      if (cache.isOwn(row)) continue;
+    const isSingleRow = kind === recordKind.entries || kind === recordKind.span;
+    for (let i = 0; i < (isSingleRow ? 1 : count); i++) {
+      const row =
+        kind === recordKind.rows ? (i32[keys / 4 + i] ?? 0) : isSingleRow ? first : first + i;
+      if (cache.isOwned(row)) continue;
       const slot = cache.claim(row);
       u8[marks + row] = 1; // from here on it is pinned
-      for (const target of [cache.placeOf(slot), deltas.at + slot * table.rowBytes]) {
-        if (addRow(place, table, record, i, target) >= 0) throw notFinite(table, row, clock);
+      for (const target of [cache.slotAddress(slot), deltas.at + slot * table.rowBytes]) {
+        if (addRow(ctx, table, record, i, target) >= 0) throw notFiniteError(table, row, clock);
       }
     }
   }
@@ -79,14 +80,14 @@ export function foldSlots(
  * always takes all of them and never rounds: rounding errors would keep the slots pinned.
  */
 export function takeSlotDeltas(
-  place: FoldPlace,
-  { cache, deltas, marks }: Cached,
+  ctx: FoldContext,
+  { cache, deltas, marks }: CachedTable,
   range: RowRange,
 ): readonly Uint8Array[] {
   if (deltas === undefined) return [];
-  const { i32 } = place.arena;
-  const writer = openWriter(place);
-  const { counts: picks, touched: names } = stageOf(place);
+  const { i32 } = ctx.arena;
+  const writer = createPayloadWriter(ctx);
+  const { counts: picks, touched: rowIds } = getStaging(ctx);
   const source = {
     table: deltas,
     encoding: encodings.full,
@@ -95,24 +96,24 @@ export function takeSlotDeltas(
     marks: undefined,
   };
   const rowBytes = 4 + deltas.columns * 4;
-  for (const { list, count } of markedRows(place, marks, range, { wanted: 0, clear: 1 })) {
-    let kept = 0;
+  for (const { list, count } of iterateMarkedRows(ctx, marks, range, { mark: 0, clear: 1 })) {
+    let packed = 0;
     for (let i = 0; i < count; i++) {
       const row = i32[list / 4 + i] ?? 0;
-      const slot = cache.slotOf(row);
+      const slot = cache.findSlot(row);
       if (slot < 0) continue; // marked by a record of zeros
-      i32[names / 4 + kept] = row;
-      i32[picks / 4 + kept] = slot;
-      kept += 1;
+      i32[rowIds / 4 + packed] = row;
+      i32[picks / 4 + packed] = slot;
+      packed += 1;
     }
-    for (let from = 0; from < kept;) {
-      const fit = Math.floor((writer.room() - SLACK_BYTES) / rowBytes);
+    for (let from = 0; from < packed;) {
+      const fit = Math.floor((writer.freeBytes() - SLACK_BYTES) / rowBytes);
       if (fit <= 0) {
         writer.flush();
         continue;
       }
-      const n = Math.min(fit, kept - from);
-      const rows = { names: names + 4 * from, picks: picks + 4 * from, count: n };
+      const n = Math.min(fit, packed - from);
+      const rows = { names: rowIds + 4 * from, picks: picks + 4 * from, count: n };
       packListed(writer, source, rows);
       from += n;
     }
@@ -120,14 +121,14 @@ export function takeSlotDeltas(
   return writer.finish();
 }
 
-/** Calls `act` with every row of a staged section. `put` writes or adds that row's values to an address. */
+/** Calls `visit` with every row of a staged section. `put` writes or adds that row's values to an address. */
 function eachRow(
-  place: FoldPlace,
-  staged: Staged,
-  act: (row: number, put: (target: number, add: boolean) => number) => void,
+  ctx: FoldContext,
+  staged: StagedSection,
+  visit: (row: number, put: (target: number, add: boolean) => number) => void,
 ): void {
-  const { i32 } = place.arena;
-  const { kernels } = place;
+  const { i32 } = ctx.arena;
+  const { kernels } = ctx;
   const { section, table, keys, counts, columns, values } = staged;
   const { kind, first, count } = section;
   assert(kind !== sectionKind.part, 'rows of cached tables are not cut');
@@ -138,7 +139,7 @@ function eachRow(
     const row = kind === sectionKind.range ? first + i : (i32[keys / 4 + i] ?? 0);
     const from = done;
     const at = values + 4 * (kind === sectionKind.entries ? from : i * width);
-    act(row, (target, add) => {
+    visit(row, (target, add) => {
       if (kind === sectionKind.entries) {
         // To overwrite f32 values, the kernel's integer mode is used: it stores the bits unchanged.
         return kernels.entries_add(
@@ -166,56 +167,56 @@ function eachRow(
  * payloads `replay`, and from the accumulators. @throws ERR_NOT_FINITE naming table, row and clock.
  */
 export function setSlots(
-  place: FoldPlace,
+  ctx: FoldContext,
   payload: Uint8Array,
   sections: readonly Section[],
-  own: {
+  local: {
     readonly tables: readonly TablePlan[];
-    readonly cached: readonly (Cached | undefined)[];
+    readonly cached: readonly (CachedTable | undefined)[];
     readonly replay: readonly Uint8Array[];
     readonly clock: number;
   },
 ): void {
-  const { tables, cached, clock } = own;
-  const { kernels } = place;
-  const set = new Map<number, Set<number>>();
+  const { tables, cached, clock } = local;
+  const { kernels } = ctx;
+  const writtenRows = new Map<number, Set<number>>();
   for (const section of sections) {
-    const of = cached[section.table];
-    assert(of !== undefined, 'the table is cached');
+    const entry = cached[section.table];
+    assert(entry !== undefined, 'the table is cached');
     // Without an accumulator there are no own deltas to add, and the rows need not be noted.
-    const rows = of.deltas && (set.get(section.table) ?? new Set<number>());
-    if (rows !== undefined) set.set(section.table, rows);
-    eachRow(place, stageSection(place, payload, section, tables), (row, put) => {
-      const slot = of.cache.slotOf(row);
+    const rows = entry.deltas && (writtenRows.get(section.table) ?? new Set<number>());
+    if (rows !== undefined) writtenRows.set(section.table, rows);
+    eachRow(ctx, stageSection(ctx, payload, section, tables), (row, put) => {
+      const slot = entry.cache.findSlot(row);
       if (slot < 0) return; // evicted while its values were in flight
-      put(of.cache.placeOf(slot), false);
+      put(entry.cache.slotAddress(slot), false);
       rows?.add(row);
     });
   }
-  for (const delta of own.replay) {
-    for (const section of sectionsOf(delta)) {
-      const [rows, of] = [set.get(section.table), cached[section.table]];
-      if (rows === undefined || of === undefined || rows.size === 0) continue;
-      const { cache } = of;
-      eachRow(place, stageSection(place, delta, section, tables), (row, put) => {
+  for (const delta of local.replay) {
+    for (const section of parseSections(delta)) {
+      const [rows, entry] = [writtenRows.get(section.table), cached[section.table]];
+      if (rows === undefined || entry === undefined || rows.size === 0) continue;
+      const { cache } = entry;
+      eachRow(ctx, stageSection(ctx, delta, section, tables), (row, put) => {
         if (!rows.has(row)) return;
-        if (put(cache.placeOf(cache.slotOf(row)), true) >= 0) {
-          throw notFinite(cache.table, row, clock);
+        if (put(cache.slotAddress(cache.findSlot(row)), true) >= 0) {
+          throw notFiniteError(cache.table, row, clock);
         }
       });
     }
   }
-  for (const [table, rows] of set) {
-    const of = cached[table];
-    if (of?.deltas === undefined) continue;
-    const { columns, rowBytes, type } = of.deltas;
+  for (const [table, rows] of writtenRows) {
+    const entry = cached[table];
+    if (entry?.deltas === undefined) continue;
+    const { columns, rowBytes, type } = entry.deltas;
     for (const row of rows) {
-      const slot = of.cache.slotOf(row);
-      const from = of.deltas.at + slot * rowBytes;
+      const slot = entry.cache.findSlot(row);
+      const from = entry.deltas.at + slot * rowBytes;
       const isFloat = type === 'f32' ? 1 : 0;
-      const to = of.cache.placeOf(slot);
+      const to = entry.cache.slotAddress(slot);
       const bad = kernels.rows_add(isFloat, 1, columns, 0, 0, 0, 0, from, to);
-      if (bad >= 0) throw notFinite(of.deltas, row, clock);
+      if (bad >= 0) throw notFiniteError(entry.deltas, row, clock);
     }
   }
 }

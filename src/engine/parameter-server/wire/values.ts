@@ -2,42 +2,42 @@
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
 import { recordKind, type DeltaLog, type DeltaRecord } from '../delta-log.ts';
-import type { TablePlan, FoldPlace, RowRange } from '../types.ts';
+import type { TablePlan, FoldContext, RowRange } from '../types.ts';
 import { encodings, sectionKind, SLACK_BYTES } from './format.ts';
-import { packListed, packNumbers, packRange, packWideRow } from './pack-rows.ts';
-import { openWriter, stageOf, type Writer } from './writer.ts';
+import { packListed, packRowIds, packRange, packWideRow } from './pack-rows.ts';
+import { createPayloadWriter, getStaging, type PayloadWriter } from './writer.ts';
 
 /** Packs the current values of `rows`: either ascending row numbers, or a range. */
 export function packValues(
-  place: FoldPlace,
+  ctx: FoldContext,
   table: TablePlan,
   rows: Int32Array | RowRange,
 ): readonly Uint8Array[] {
-  const writer = openWriter(place);
+  const writer = createPayloadWriter(ctx);
   const source = { table, encoding: encodings.full, take: false, skip: false, marks: undefined };
-  if (rows instanceof Int32Array) packNumbers(writer, source, rows);
+  if (rows instanceof Int32Array) packRowIds(writer, source, rows);
   else packRange(writer, source, rows.first, rows.last);
   return writer.finish();
 }
 
 /** Packs a `rows` record. The order of its rows is kept, since a row may be listed twice. */
 function packRowsRecord(
-  writer: Writer,
+  writer: PayloadWriter,
   table: TablePlan,
   record: DeltaRecord,
   range: RowRange,
 ): void {
   const { kernels } = writer.place;
-  const { rows, picks } = stageOf(writer.place);
+  const { rows, picks } = getStaging(writer.place);
   const rowBytes = 4 + table.columns * 4;
   const listMax = limits.wireBytesMax / 8;
   for (let done = 0; done < record.count; done += listMax) {
     const n = Math.min(listMax, record.count - done);
     const keys = record.keys + 4 * done;
     const at = record.values + done * table.rowBytes;
-    const found = kernels.rows_within(n, range.first, range.last, keys, rows, picks);
+    const matched = kernels.rows_within(n, range.first, range.last, keys, rows, picks);
     const source = { table: { ...table, at }, encoding: encodings.full };
-    for (let from = 0; from < found;) {
+    for (let from = 0; from < matched;) {
       if (rowBytes + SLACK_BYTES > limits.wireBytes) {
         // packWideRow addresses by row number, so shift the table's base until `row` points at the record's values.
         const { i32 } = writer.place.arena;
@@ -49,12 +49,12 @@ function packRowsRecord(
         from++;
         continue;
       }
-      const fit = Math.floor((writer.room() - SLACK_BYTES) / rowBytes);
+      const fit = Math.floor((writer.freeBytes() - SLACK_BYTES) / rowBytes);
       if (fit <= 0) {
         writer.flush();
         continue;
       }
-      const count = Math.min(fit, found - from);
+      const count = Math.min(fit, matched - from);
       const lists = { names: rows + 4 * from, picks: picks + 4 * from, count };
       packListed(writer, { ...source, take: false, skip: false, marks: undefined }, lists);
       from += count;
@@ -62,15 +62,15 @@ function packRowsRecord(
   }
 }
 
-/** Packs a span, in pieces if it is larger than a payload. */
-function packSpan(writer: Writer, record: DeltaRecord): void {
+/** Packs a span, in chunks if it is larger than a payload. */
+function packSpan(writer: PayloadWriter, record: DeltaRecord): void {
   const { u8, i32 } = writer.place.arena;
   const { table, first, values } = record;
   const column = i32[record.keys / 4] ?? 0;
-  const need = 4 * record.count + SLACK_BYTES;
-  if (need > writer.room()) writer.flush();
+  const neededBytes = 4 * record.count + SLACK_BYTES;
+  if (neededBytes > writer.freeBytes()) writer.flush();
   for (let from = 0; from < record.count;) {
-    const fit = Math.floor((writer.room() - SLACK_BYTES) / 4);
+    const fit = Math.floor((writer.freeBytes() - SLACK_BYTES) / 4);
     if (fit <= 0) {
       writer.flush();
       continue;
@@ -85,7 +85,7 @@ function packSpan(writer: Writer, record: DeltaRecord): void {
 }
 
 /** Combines consecutive records of entries in one section, as many as fit. */
-function openEntryRun(writer: Writer) {
+function createEntryBatcher(writer: PayloadWriter) {
   let records: DeltaRecord[] = [];
   let bytes = 0;
   let entries = 0;
@@ -109,23 +109,23 @@ function openEntryRun(writer: Writer) {
     [records, bytes, entries] = [[], 0, 0];
   };
   const add = (record: DeltaRecord): void => {
-    const need = 8 + 8 * record.count;
+    const neededBytes = 8 + 8 * record.count;
     if (records[0] !== undefined && records[0].table !== record.table) flush();
-    if (bytes + need + SLACK_BYTES > writer.room()) {
+    if (bytes + neededBytes + SLACK_BYTES > writer.freeBytes()) {
       flush();
       writer.flush();
     }
     records.push(record);
-    bytes += need;
+    bytes += neededBytes;
     entries += record.count;
   };
   return {
     flush,
-    /** Adds the record, in pieces if it is larger than a payload. */
+    /** Adds the record, in chunks if it is larger than a payload. */
     add(record: DeltaRecord): void {
-      const most = Math.floor((limits.wireBytes - 2 * SLACK_BYTES) / 8);
-      for (let from = 0; from < record.count; from += most) {
-        const count = Math.min(most, record.count - from);
+      const maxEntries = Math.floor((limits.wireBytes - 2 * SLACK_BYTES) / 8);
+      for (let from = 0; from < record.count; from += maxEntries) {
+        const count = Math.min(maxEntries, record.count - from);
         const at = { keys: record.keys + 4 * from, values: record.values + 4 * from };
         add({ ...record, ...at, count });
       }
@@ -134,9 +134,9 @@ function openEntryRun(writer: Writer) {
 }
 
 /** Packs consecutive single-row dense records into one section, since each section is staged and applied singly. */
-function openRowRun(writer: Writer) {
+function createRowBatcher(writer: PayloadWriter) {
   const { arena, kernels } = writer.place;
-  const { counts } = stageOf(writer.place);
+  const { counts } = getStaging(writer.place);
   let records: DeltaRecord[] = [];
   let valueBytes = 0;
   const flush = (): void => {
@@ -154,7 +154,7 @@ function openRowRun(writer: Writer) {
   return {
     flush,
     /** True if the record has a single row that fits into a payload and is at least half nonzero. */
-    takes({ columns, rowBytes }: TablePlan, { kind, count, values }: DeltaRecord): boolean {
+    accepts({ columns, rowBytes }: TablePlan, { kind, count, values }: DeltaRecord): boolean {
       if (kind !== recordKind.range || count !== 1) return false;
       if (4 + rowBytes + SLACK_BYTES > limits.wireBytes) return false;
       kernels.rows_nonzeros(1, columns, rowBytes, 0, values, counts);
@@ -163,7 +163,7 @@ function openRowRun(writer: Writer) {
     add({ columns }: TablePlan, record: DeltaRecord): void {
       if (records[0] !== undefined && records[0].table !== record.table) flush();
       valueBytes = 4 * columns;
-      if ((records.length + 1) * (4 + valueBytes) + SLACK_BYTES > writer.room()) {
+      if ((records.length + 1) * (4 + valueBytes) + SLACK_BYTES > writer.freeBytes()) {
         flush();
         writer.flush();
       }
@@ -174,12 +174,12 @@ function openRowRun(writer: Writer) {
 
 /** Packs the rows of a range record that lie within `range`. */
 function packRangeRecord(
-  writer: Writer,
+  writer: PayloadWriter,
   table: TablePlan,
   { first, count, values }: DeltaRecord,
   range: RowRange,
 ): void {
-  const at = values - first * table.rowBytes; // the place that row 0 would have
+  const at = values - first * table.rowBytes; // the address that row 0 would have
   const source = { table: { ...table, at }, encoding: encodings.full, take: false, skip: true };
   const last = Math.min(first + count, range.last);
   packRange(writer, { ...source, marks: undefined }, Math.max(first, range.first), last);
@@ -192,25 +192,25 @@ function mayChange({ kind, first, count }: DeltaRecord, range: RowRange): boolea
 }
 
 /**
- * Packs the records of `log` that lie within `rangeOf` of their table, unmerged and in order. Applied in order with
+ * Packs the records of `log` that lie within `selectRange` of their table, unmerged and in order. Applied in order with
  * addPayload, they give the same bits as fold().
  */
 export function packLog(
-  place: FoldPlace,
+  ctx: FoldContext,
   log: DeltaLog,
   tables: readonly TablePlan[],
-  rangeOf: (table: TablePlan) => RowRange,
+  selectRange: (table: TablePlan) => RowRange,
 ): readonly Uint8Array[] {
-  const writer = openWriter(place);
-  const entries = openEntryRun(writer);
-  const rows = openRowRun(writer);
-  const ranges = tables.map(rangeOf);
+  const writer = createPayloadWriter(ctx);
+  const entries = createEntryBatcher(writer);
+  const rows = createRowBatcher(writer);
+  const ranges = tables.map(selectRange);
   for (const record of log.records(tables)) {
     const [table, range] = [tables[record.table], ranges[record.table]];
     assert(table !== undefined && range !== undefined, 'a delta names a table of the run');
     if (!mayChange(record, range)) continue;
     const { kind } = record;
-    const isRow = rows.takes(table, record);
+    const isRow = rows.accepts(table, record);
     if (!isRow) rows.flush();
     if (kind !== recordKind.entries) entries.flush();
     if (isRow) rows.add(table, record);

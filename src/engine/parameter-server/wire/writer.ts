@@ -3,19 +3,19 @@
 //
 //   scratch = stage (wireBytesMax) │ values, decoded or not yet (2 ×) │ lists (1 ×) │ rows to merge
 import { limits } from '../../../base/limits.ts';
-import { borrowCopy } from '../../transport/payloads.ts';
-import type { FoldPlace } from '../types.ts';
+import { acquirePayloadCopy } from '../../transport/payloads.ts';
+import type { FoldContext } from '../types.ts';
 import { HEADER_BYTES, padded, type Section } from './format.ts';
 
 const LIST_BYTES = 256 * 1024;
 export const listRows = LIST_BYTES / 4;
 
-function layOutStage(place: FoldPlace) {
-  const stage = place.scratch;
+function layOutStaging(ctx: FoldContext) {
+  const stage = ctx.scratch;
   const values = stage + limits.wireBytesMax;
   const lists = values + 2 * limits.wireBytesMax;
   const merge = lists + limits.wireBytesMax;
-  const scratchBytes = place.scratch + place.scratchBytes - merge;
+  const scratchBytes = ctx.scratch + ctx.scratchBytes - merge;
   const list = (index: number) => lists + index * LIST_BYTES;
   return {
     stage,
@@ -31,39 +31,39 @@ function layOutStage(place: FoldPlace) {
     runs: list(5),
     head: list(6),
     /** For merging sparse rows without touching the other parts. */
-    merge: { ...place, scratch: merge, scratchBytes },
+    merge: { ...ctx, scratch: merge, scratchBytes },
   };
 }
 
-type Stage = ReturnType<typeof layOutStage>;
+type StagingLayout = ReturnType<typeof layOutStaging>;
 
 /** Cached, since every section of a payload needs the layout. */
-const stages = new WeakMap<FoldPlace, Stage>();
+const layouts = new WeakMap<FoldContext, StagingLayout>();
 
 /** The parts of a thread's scratch, as byte offsets. */
-export function stageOf(place: FoldPlace): Stage {
-  const stage = stages.get(place) ?? layOutStage(place);
-  stages.set(place, stage);
-  return stage;
+export function getStaging(ctx: FoldContext): StagingLayout {
+  const layout = layouts.get(ctx) ?? layOutStaging(ctx);
+  layouts.set(ctx, layout);
+  return layout;
 }
 
 type Header = Omit<Section, 'body' | 'bodyBytes'>;
 
-export type Writer = ReturnType<typeof openWriter>;
+export type PayloadWriter = ReturnType<typeof createPayloadWriter>;
 
-export function openWriter(place: FoldPlace) {
-  const { u8, i32 } = place.arena;
-  const { stage } = stageOf(place);
+export function createPayloadWriter(ctx: FoldContext) {
+  const { u8, i32 } = ctx.arena;
+  const { stage } = getStaging(ctx);
   const payloads: Uint8Array[] = [];
   let used = 0;
   const flush = (): void => {
-    if (used > 0) payloads.push(borrowCopy(u8.subarray(stage, stage + used)));
+    if (used > 0) payloads.push(acquirePayloadCopy(u8.subarray(stage, stage + used)));
     used = 0;
   };
   return {
-    place,
+    place: ctx,
     /** Bytes that still fit into this payload. */
-    room: () => limits.wireBytes - used,
+    freeBytes: () => limits.wireBytes - used,
     isEmpty: () => used === 0,
     /** Appends a section header and returns the address of its body. The caller must fill all `bodyBytes`. */
     section(header: Header, bodyBytes: number): number {

@@ -1,9 +1,9 @@
 // The rows of a table that a payload has set: ranges, single rows, and parts of wide rows.
 
 type Range = { readonly first: number; readonly count: number };
-export type Part = { readonly row: number; readonly column: number; readonly count: number };
+export type RowSpan = { readonly row: number; readonly column: number; readonly count: number };
 
-export type WrittenRows = ReturnType<typeof openWrittenRows>;
+export type WrittenRows = ReturnType<typeof createWrittenRows>;
 
 /** Binary search: index of the first element of the ascending `rows` that is >= `row`. */
 export function lowerBound(rows: Int32Array, row: number): number {
@@ -16,13 +16,13 @@ export function lowerBound(rows: Int32Array, row: number): number {
   return low;
 }
 
-export function openWrittenRows() {
+export function createWrittenRows() {
   const ranges: Range[] = [];
-  const parts: Part[] = [];
+  const parts: RowSpan[] = [];
   let rows = new Int32Array(0);
   return {
     ranges: ranges as readonly Range[],
-    parts: parts as readonly Part[],
+    parts: parts as readonly RowSpan[],
     /** Row numbers, ascending. */
     rows: () => rows,
     addRange(range: Range): void {
@@ -37,7 +37,7 @@ export function openWrittenRows() {
       all.set(more, rows.length);
       rows = all.sort();
     },
-    addPart: (part: Part): number => parts.push(part),
+    addPart: (part: RowSpan): number => parts.push(part),
     /** True if the whole row was set. */
     has(row: number): boolean {
       if (rows[lowerBound(rows, row)] === row) return true;

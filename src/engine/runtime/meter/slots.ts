@@ -3,27 +3,27 @@
 import { limits } from '../../../base/limits.ts';
 import { kernelArguments } from '../../memory/kernel-arguments.ts';
 
-const ours = new Map(Object.keys(kernelArguments).map((name, slot) => [name, slot]));
+const builtInSlots = new Map(Object.keys(kernelArguments).map((name, slot) => [name, slot]));
 
-export function slotOf(name: string, own: number | undefined): number {
-  if (own === undefined) return ours.get(name) ?? 0;
-  return ours.size + Math.min(own, limits.ownKernelSlots - 1);
+export function findKernelSlot(name: string, customIndex: number | undefined): number {
+  if (customIndex === undefined) return builtInSlots.get(name) ?? 0;
+  return builtInSlots.size + Math.min(customIndex, limits.customKernelSlots - 1);
 }
 
 /** Shared memory for the times of one thread, in milliseconds. */
-export function makeSlots(): SharedArrayBuffer {
-  return new SharedArrayBuffer(8 * (ours.size + limits.ownKernelSlots));
+export function createKernelSlots(): SharedArrayBuffer {
+  return new SharedArrayBuffer(8 * (builtInSlots.size + limits.customKernelSlots));
 }
 
 /** Milliseconds by kernel, of all threads together, the longest first. */
-export function kernelTimes(
+export function sumKernelTimes(
   threads: readonly SharedArrayBuffer[],
   userModule: WebAssembly.Module | undefined,
 ): readonly { readonly name: string; readonly ms: number }[] {
   const exported = userModule ? WebAssembly.Module.exports(userModule) : [];
-  const own = exported.filter(({ kind }) => kind === 'function').map(({ name }) => name);
+  const customNames = exported.filter(({ kind }) => kind === 'function').map(({ name }) => name);
   const views = threads.map((slots) => new Float64Array(slots));
-  return [...ours.keys(), ...own.slice(0, limits.ownKernelSlots)]
+  return [...builtInSlots.keys(), ...customNames.slice(0, limits.customKernelSlots)]
     .map((name, slot) => ({ name, ms: views.reduce((sum, view) => sum + (view[slot] ?? 0), 0) }))
     .filter(({ ms }) => ms > 0)
     .sort((a, b) => b.ms - a.ms);

@@ -12,9 +12,9 @@ import type { Pause, Wait } from './time-sheet.ts';
 type CallFrame = Profiler.ProfileNode['callFrame'];
 
 const none = -1;
-const plain = (name: string): Frame => [name, '', 0, 0];
-const garbage = plain('garbage collection');
-const idle = plain('idle');
+const labelFrame = (name: string): Frame => [name, '', 0, 0];
+const garbage = labelFrame('garbage collection');
+const idle = labelFrame('idle');
 
 /** The kernel compiler prefixes a function's name with its file: `folder/file/f32_dot`. */
 function kernelFrame(name: string): Frame {
@@ -29,7 +29,7 @@ const isEntry = (name: string) => /^(js-to-wasm|GenericJSToWasmWrapper)/.test(na
 export class Stacks {
   /** Files whose frames are left out. */
   readonly #hidden: (url: string) => boolean;
-  readonly #frames: Frame[] = [plain('all')];
+  readonly #frames: Frame[] = [labelFrame('all')];
   readonly #frameNumbers = new Map<string, number>();
   /** Parent and frame of each node, in pairs. */
   readonly #nodes: number[] = [none, 0];
@@ -45,11 +45,11 @@ export class Stacks {
   /** Appends a profile and returns the pauses in it. `gap` labels the time since the previous profile. */
   add(profile: Profiler.Profile, waits: readonly Wait[], gap: string): readonly Pause[] {
     const { samples = [], timeDeltas = [] } = profile;
-    const own = this.#convert(profile);
+    const nodeIds = this.#convert(profile);
     const pauses: Pause[] = [];
     const idleNode = this.#child(0, idle);
     let fromUs = profile.startTime;
-    this.pass(fromUs / 1000, gap);
+    this.recordGap(fromUs / 1000, gap);
     let [next, below] = [0, 0];
     // Each sample lasts until the next one is taken.
     let takenUs = fromUs + (timeDeltas[0] ?? 0);
@@ -57,7 +57,7 @@ export class Stacks {
       takenUs += timeDeltas[i + 1] ?? Infinity;
       const toUs = Math.max(fromUs, Math.min(takenUs, profile.endTime));
       const at = { atMs: fromUs / 1000, ms: (toUs - fromUs) / 1000 };
-      let node = own.get(id) ?? 0;
+      let node = nodeIds.get(id) ?? 0;
       if (node === none) {
         node = this.#child(below, garbage);
         pauses.push({ cause: 'collecting', ...at });
@@ -66,9 +66,9 @@ export class Stacks {
       while (next < waits.length && waits[next]!.toMs * 1000 <= fromUs) next += 1;
       const wait = waits[next];
       if (wait !== undefined && wait.fromMs * 1000 <= fromUs) {
-        node = this.#child(node, plain(`waiting for ${wait.whom}`));
+        node = this.#child(node, labelFrame(`waiting for ${wait.whom}`));
       }
-      this.#run(node, toUs - fromUs);
+      this.#appendRun(node, toUs - fromUs);
       fromUs = toUs;
     });
     return pauses;
@@ -80,8 +80,8 @@ export class Stacks {
   }
 
   /** Records the time until `toMs`, which has no profile, under the label `gap`. */
-  pass(toMs: number, gap: string): void {
-    this.#run(this.#child(0, plain(gap)), toMs * 1000 - this.#endUs);
+  recordGap(toMs: number, gap: string): void {
+    this.#appendRun(this.#child(0, labelFrame(gap)), toMs * 1000 - this.#endUs);
   }
 
   /** Halves the runs if they exceed the limit. Returns true if so: the sampler should then sample less often. */
@@ -98,24 +98,24 @@ export class Stacks {
 
   /** Adds the profile's nodes to the tree. Returns their numbers by V8's ids; `none` stands for garbage collection. */
   #convert({ nodes }: Profiler.Profile): ReadonlyMap<number, number> {
-    const own = new Map<number, number>();
+    const nodeIds = new Map<number, number>();
     const byId = new Map(nodes.map((node) => [node.id, node]));
     const visit = (id: number, parent: number) => {
       const node = byId.get(id);
       if (node === undefined) return;
-      const at = this.#nodeOf(node.callFrame, parent);
-      own.set(id, at);
+      const at = this.#resolveNode(node.callFrame, parent);
+      nodeIds.set(id, at);
       for (const child of node.children ?? []) visit(child, Math.max(at, 0));
     };
     const [root] = nodes;
     if (root) visit(root.id, 0);
-    return own;
+    return nodeIds;
   }
 
-  #nodeOf({ functionName: name, url, lineNumber, columnNumber }: CallFrame, parent: number) {
+  #resolveNode({ functionName: name, url, lineNumber, columnNumber }: CallFrame, parent: number) {
     if (name === '(root)' || isEntry(name) || this.#hidden(url)) return parent;
     if (name === '(garbage collector)') return none;
-    if (name === '(program)') return this.#child(parent, plain('native code'));
+    if (name === '(program)') return this.#child(parent, labelFrame('native code'));
     if (name === '(idle)') return this.#child(parent, idle);
     if (url.startsWith('wasm://')) return this.#child(parent, kernelFrame(name));
     return this.#child(parent, [name, url, lineNumber + 1, columnNumber + 1]);
@@ -130,16 +130,16 @@ export class Stacks {
       this.#frameNumbers.set(name, number);
     }
     const key = parent * 2 ** 24 + number;
-    const known = this.#children.get(key);
-    if (known !== undefined) return known;
-    const made = this.#nodes.length / 2;
-    if (made >= limits.profileNodesMax) return parent;
+    const existing = this.#children.get(key);
+    if (existing !== undefined) return existing;
+    const created = this.#nodes.length / 2;
+    if (created >= limits.profileNodesMax) return parent;
     this.#nodes.push(parent, number);
-    this.#children.set(key, made);
-    return made;
+    this.#children.set(key, created);
+    return created;
   }
 
-  #run(node: number, us: number): void {
+  #appendRun(node: number, us: number): void {
     addRun(this.#runs, node, us);
     if (us > 0) this.#endUs += us;
   }

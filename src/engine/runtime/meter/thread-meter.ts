@@ -7,22 +7,22 @@
 import { BroadcastChannel } from 'node:worker_threads';
 import { limits } from '../../../base/limits.ts';
 import type { Arena } from '../../memory/arena.ts';
-import { openCosts } from '../../memory/costs.ts';
+import { createCostLookup } from '../../memory/costs.ts';
 import { KernelMeter } from '../../memory/kernel-meter.ts';
 import type { MeterKernels } from '../../memory/kernels.ts';
 import type { Activity, Control } from '../../parameter-server/control.ts';
 import type { RunPlan } from '../plan.ts';
-import { openCounting } from './counting.ts';
-import { Naming } from './naming.ts';
-import { openSampler } from './sampler.ts';
-import { slotOf } from './slots.ts';
+import { createInstrumenter } from './counting.ts';
+import { LookupThrottle } from './lookup-throttle.ts';
+import { createSampler } from './sampler.ts';
+import { findKernelSlot } from './slots.ts';
 import { causeNames, type Cause } from './thread-profile.ts';
 import type { Samples, ThreadName, ThreadProfile, ThreadRole } from './thread-profile.ts';
 import { tableLock, TimeSheet, unnamed, type Moment } from './time-sheet.ts';
-import { others, whomFor } from './whom.ts';
+import { unknownTarget, describeWaitTarget } from './wait-target.ts';
 
 /** Settings of a thread's meter. */
-export type Metering = ThreadName & {
+export type MeterConfig = ThreadName & {
   /** A time for each kernel: see slots.ts. */
   readonly slots: SharedArrayBuffer;
   /** Start of the thread, by the machine's clock in milliseconds. */
@@ -34,10 +34,10 @@ export type Metering = ThreadName & {
 };
 
 /** An actor's instrumented control, and its hook for the meter. */
-export type Followed = {
+export type MeteredControl = {
   readonly control: Control;
   /** The mailbox calls this to report which other host this host is waiting for. */
-  readonly onStanding?: (standing: {
+  readonly onStanding?: (status: {
     readonly clocks: readonly number[];
     readonly waitsFor: number | undefined;
   }) => void;
@@ -48,7 +48,7 @@ export type ThreadMeter = {
   readonly kernels: MeterKernels;
   ownKernels<K extends object>(kernels: K, module: WebAssembly.Module, arena: Arena): K;
   /** Wraps the control, to record the thread's activities and waits. */
-  follow(control: Control, plan: RunPlan, thread: number): Followed;
+  follow(control: Control, plan: RunPlan, thread: number): MeteredControl;
   /** Runs a task that reads data, between runs, and counts its time as loading. */
   loading<T>(task: () => Promise<T>): Promise<T>;
   end(): ThreadProfile;
@@ -65,7 +65,7 @@ const causes: Readonly<Record<Activity, Cause>> = {
 };
 
 /** Default cause by thread role: time is attributed to this cause when the thread reports no other activity. */
-const natures: Readonly<Record<ThreadRole, Cause>> = {
+const defaultCauses: Readonly<Record<ThreadRole, Cause>> = {
   worker: 'other',
   scheduler: 'other',
   supervisor: 'other',
@@ -74,20 +74,20 @@ const natures: Readonly<Record<ThreadRole, Cause>> = {
 };
 
 /** Threads that never compute for long. */
-const idling: ReadonlySet<ThreadRole> = new Set(['mailbox', 'supervisor']);
+const mostlyIdleRoles: ReadonlySet<ThreadRole> = new Set(['mailbox', 'supervisor']);
 
 /** A thread that repeats the same step reads the clock once in this many steps. */
-const stepsEach = 256;
-/** Interval at which a timer extends the lane of a thread that reports nothing. */
-const passMs = 200;
+const stepsPerSample = 256;
+/** Interval at which a timer extends the track of a thread that reports nothing. */
+const tickMs = 200;
 /** A thread that gets no further request for this long is taken to have finished loading. */
-const restMs = 2;
+const loadIdleMs = 2;
 
 /** The machine's clock, which all its processes and V8's samples use. */
 export const machineMs = () => Number(process.hrtime.bigint()) / 1e6;
 
 /** Difference between the machine's clock and the thread's own, which is quicker to read. */
-function aheadMs(): number {
+function measureClockOffset(): number {
   let best = { tookMs: Infinity, aheadMs: 0 };
   // Keeps the quickest of several readings: a slow one may have been interrupted by another thread.
   for (let i = 0; i < 8; i++) {
@@ -98,38 +98,38 @@ function aheadMs(): number {
 }
 
 /** Name of the channel that carries the replies to requests on `channel`. */
-export const answersOf = (channel: string) => `${channel} answers`;
+export const replyChannelName = (channel: string) => `${channel} answers`;
 
 /** Opens the calling thread's meter, and sends its profile when the host asks for it. */
-export function answerMeter(metering: Metering): ThreadMeter {
-  const number = Atomics.add(new Int32Array(metering.opened), 0, 1);
+export function serveThreadMeter(config: MeterConfig): ThreadMeter {
+  const number = Atomics.add(new Int32Array(config.opened), 0, 1);
   // Loaders have no numbers of their own, and are numbered here.
-  const meter = openThreadMeter(metering.role === 'loader' ? { ...metering, number } : metering);
-  const channel = new BroadcastChannel(metering.channel);
+  const meter = createThreadMeter(config.role === 'loader' ? { ...config, number } : config);
+  const channel = new BroadcastChannel(config.channel);
   channel.onmessage = () => {
     // The channel is open only while replying. Otherwise this thread would receive the other threads' replies.
-    const answers = new BroadcastChannel(answersOf(metering.channel));
-    answers.postMessage(meter.end());
-    answers.close();
+    const replies = new BroadcastChannel(replyChannelName(config.channel));
+    replies.postMessage(meter.end());
+    replies.close();
     channel.close();
   };
   return meter;
 }
 
-/** Records the calling thread's timeline (its "lane"): its activities, and the stacks that V8 samples. */
-function openLane(
-  { role, number, startedMs }: Pick<Metering, 'role' | 'number' | 'startedMs'>,
+/** Records the calling thread's timeline (its track): its activities, and the stacks that V8 samples. */
+function createTrack(
+  { role, number, startedMs }: Pick<MeterConfig, 'role' | 'number' | 'startedMs'>,
   { nowMs, meter }: { nowMs(): number; readonly meter: KernelMeter },
 ) {
-  const nature = natures[role];
-  let rests = false;
-  const sheet = new TimeSheet(nature, { nowMs: startedMs, kernelMs: 0 });
-  const sampler = openSampler({
+  const defaultCause = defaultCauses[role];
+  let isIdle = false;
+  const sheet = new TimeSheet(defaultCause, { nowMs: startedMs, kernelMs: 0 });
+  const sampler = createSampler({
     beganMs: startedMs,
-    everyUs: limits.profileEveryUs * (idling.has(role) ? 4 : 1),
-    worthMs: role === 'worker' && number === 0 ? 0 : limits.profileWorthMs,
+    everyUs: limits.profileEveryUs * (mostlyIdleRoles.has(role) ? 4 : 1),
+    minWorkMs: role === 'worker' && number === 0 ? 0 : limits.profileMinWorkMs,
     thread: {
-      isFree: () => rests || sheet.cause === 'waiting',
+      isFree: () => isIdle || sheet.cause === 'waiting',
       waitedMs: () => sheet.waitedMs,
       waits: () => sheet.takeLongWaits(),
     },
@@ -137,40 +137,40 @@ function openLane(
   });
 
   const moment = (): Moment => ({ nowMs: nowMs(), kernelMs: meter.totalMs() });
-  const doing = () => {
+  const describeActivity = () => {
     const { cause, whom } = sheet;
-    return cause === 'waiting' ? `waiting for ${whom || others}` : causeNames[cause];
+    return cause === 'waiting' ? `waiting for ${whom || unknownTarget}` : causeNames[cause];
   };
   const enter = (cause: Cause, whom?: string) => {
     const now = moment();
-    sampler.passed(now, doing);
+    sampler.recordActivity(now, describeActivity);
     sheet.enter(cause, now, whom);
-    for (const pause of sampler.turn(now.nowMs)) sheet.paused(pause);
+    for (const pause of sampler.tick(now.nowMs)) sheet.paused(pause);
   };
   let steps = 0;
-  /** Like `enter`, but cheaper: while the cause stays the same, it records only one step in `stepsEach`. */
+  /** Like `enter`, but cheaper: while the cause stays the same, it records only one step in `stepsPerSample`. */
   const step = (cause: Cause) => {
     steps += 1;
-    if (cause !== sheet.cause || steps % stepsEach === 0) enter(cause);
+    if (cause !== sheet.cause || steps % stepsPerSample === 0) enter(cause);
   };
-  enter(nature);
+  enter(defaultCause);
   /** Called by timers, which fire only while the thread is idle and so reports nothing itself. */
-  const rest = () => {
-    rests = true;
+  const onIdle = () => {
+    isIdle = true;
     enter(sheet.cause);
-    rests = false;
+    isIdle = false;
   };
-  const resting = setInterval(rest, passMs).unref();
+  const idleTimer = setInterval(onIdle, tickMs).unref();
   return {
     sheet,
     moment,
     enter,
     step,
-    rest,
+    onIdle,
     /** Stops sampling stacks. The time sheet keeps counting. */
     end(): Samples {
-      clearInterval(resting);
-      enter(nature);
+      clearInterval(idleTimer);
+      enter(defaultCause);
       const { samples, pauses } = sampler.end(nowMs());
       for (const pause of pauses) sheet.paused(pause);
       return samples;
@@ -178,18 +178,18 @@ function openLane(
   };
 }
 
-/** Wraps a computing thread's control so that its activities and waits are recorded in the lane. */
-function followActivities(
+/** Wraps a computing thread's control so that its activities and waits are recorded in the track. */
+function instrumentActivities(
   control: Control,
-  { enter, step }: ReturnType<typeof openLane>,
+  { enter, step }: ReturnType<typeof createTrack>,
   { nowMs, plan, thread }: { nowMs(): number; readonly plan: RunPlan; readonly thread: number },
 ): Control {
-  const naming = new Naming();
-  const whomNow = (): string | undefined => {
+  const throttle = new LookupThrottle();
+  const lookUpTarget = (): string | undefined => {
     const fromMs = nowMs();
-    if (!naming.isDue(fromMs)) return undefined;
-    const whom = whomFor(control, plan, thread);
-    naming.took(fromMs, nowMs());
+    if (!throttle.isDue(fromMs)) return undefined;
+    const whom = describeWaitTarget(control, plan, thread);
+    throttle.record(fromMs, nowMs());
     return whom;
   };
   return {
@@ -200,40 +200,43 @@ function followActivities(
       if (causes[now] !== 'waiting') step(causes[now]);
     },
     waitUntil(ready) {
-      let waits = false;
+      let isWaiting = false;
       control.waitUntil(() => {
         const isOver = ready();
         if (isOver) {
-          if (waits) enter('other');
+          if (isWaiting) enter('other');
           return true;
         }
-        const whom = whomNow();
-        if (!waits || whom !== undefined) enter('waiting', whom ?? unnamed);
-        waits = true;
+        const whom = lookUpTarget();
+        if (!isWaiting || whom !== undefined) enter('waiting', whom ?? unnamed);
+        isWaiting = true;
         return false;
       });
     },
   };
 }
 
-/** Opens the meter of the calling thread. */
-export function openThreadMeter(metering: Omit<Metering, 'channel' | 'opened'>): ThreadMeter {
-  const { role, number, startedMs } = metering;
-  const originMs = aheadMs();
+export function createThreadMeter(config: Omit<MeterConfig, 'channel' | 'opened'>): ThreadMeter {
+  const { role, number, startedMs } = config;
+  const originMs = measureClockOffset();
   const nowMs = () => performance.now() + originMs;
-  const meter = new KernelMeter(new Float64Array(metering.slots), nowMs);
-  const lane = openLane(metering, { nowMs, meter });
-  const { sheet, enter } = lane;
+  const meter = new KernelMeter(new Float64Array(config.slots), nowMs);
+  const track = createTrack(config, { nowMs, meter });
+  const { sheet, enter } = track;
 
   return {
     kernels: (kernels, memory) =>
       meter.watch(kernels, {
         own: false,
-        slotOf: (name) => slotOf(name, undefined),
-        costOf: openCosts(memory),
+        findSlot: (name) => findKernelSlot(name, undefined),
+        findCostFunction: createCostLookup(memory),
       }),
     ownKernels(kernels, module, arena) {
-      return meter.watch(kernels, { own: true, slotOf, countingOf: openCounting(module, arena) });
+      return meter.watch(kernels, {
+        own: true,
+        findSlot: findKernelSlot,
+        instrument: createInstrumenter(module, arena),
+      });
     },
     follow(control, plan, thread) {
       /** Called only when the lock is contended, so a free lock has no metering overhead. */
@@ -243,26 +246,28 @@ export function openThreadMeter(metering: Omit<Metering, 'channel' | 'opened'>):
         sheet.waited({ fromMs, toMs: nowMs(), whom: tableLock });
       };
       if (role === 'mailbox') {
-        const onStanding: Followed['onStanding'] = ({ clocks, waitsFor }) =>
+        const onStanding: MeteredControl['onStanding'] = ({ clocks, waitsFor }) =>
           control.setAwaitedHost(waitsFor, clocks[waitsFor ?? 0] ?? 0);
         return { control: { ...control, sleep }, onStanding };
       }
-      return { control: { ...followActivities(control, lane, { nowMs, plan, thread }), sleep } };
+      return {
+        control: { ...instrumentActivities(control, track, { nowMs, plan, thread }), sleep },
+      };
     },
     async loading(task) {
       enter('loading');
       try {
         return await task();
       } finally {
-        enter(natures[role]);
+        enter(defaultCauses[role]);
         // Lets the sampler start before the run. During the run, its slow start would hold up other threads.
-        setTimeout(lane.rest, restMs).unref();
+        setTimeout(track.onIdle, loadIdleMs).unref();
       }
     },
     end() {
-      const samples = lane.end();
+      const samples = track.end();
       const kernels = meter.rows();
-      const now = lane.moment();
+      const now = track.moment();
       return {
         kind: 'profile',
         role,

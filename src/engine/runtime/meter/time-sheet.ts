@@ -1,7 +1,7 @@
 // Time of one thread outside kernels, by cause. Pure: its owner reports when each cause begins. Every moment
 // belongs to one cause, so the sums are the elapsed time.
 import type { Cause, ThreadProfile } from './thread-profile.ts';
-import { others } from './whom.ts';
+import { unknownTarget } from './wait-target.ts';
 
 /** An interval of idling or garbage collection. Only the profiler's samples show these intervals. */
 export type Pause = {
@@ -19,7 +19,7 @@ export type Wait = { readonly fromMs: number; readonly toMs: number; readonly wh
 /** A moment: the time, and the milliseconds that the thread has spent in kernels by then. */
 export type Moment = { readonly nowMs: number; readonly kernelMs: number };
 
-const seenMs = 0.5;
+const longWaitMs = 0.5;
 
 /** Name of a wait whose cause is not known yet. */
 export const unnamed = '';
@@ -27,7 +27,7 @@ export const unnamed = '';
 /** Causes that garbage collection may have interrupted. Pauses in loading are matched by time instead: see `paused`. */
 const allocating: readonly Cause[] = ['other', 'scheduling', 'folding', 'mailbox', 'starting'];
 
-type Stretch = { fromMs: number; toMs: number };
+type Interval = { fromMs: number; toMs: number };
 
 export class TimeSheet {
   readonly #causes: Record<Cause, number> = {
@@ -43,16 +43,16 @@ export class TimeSheet {
   };
   readonly #waits = new Map<string, number>();
   #longWaits: Wait[] = [];
-  readonly #loads: Stretch[] = [];
-  readonly #nature: Cause;
+  readonly #loads: Interval[] = [];
+  readonly #defaultCause: Cause;
   #cause: Cause = 'starting';
   #whom = '';
   #since: Moment;
   #waitingSinceMs = 0;
 
-  /** `nature`: the default cause, for time without another activity. The sheet starts in `starting`. */
-  constructor(nature: Cause, now: Moment) {
-    this.#nature = nature;
+  /** `defaultCause`: the default cause, for time without another activity. The sheet starts in `starting`. */
+  constructor(defaultCause: Cause, now: Moment) {
+    this.#defaultCause = defaultCause;
     this.#since = now;
   }
 
@@ -73,9 +73,9 @@ export class TimeSheet {
   /** Counts time towards `cause` from `now` on. For a wait, `whom` names what is awaited. */
   enter(cause: Cause, now: Moment, whom = unnamed): void {
     // If a later lookup names the awaited thread, the whole wait so far is attributed to it.
-    const isOpen = this.#whom === others || this.#whom === unnamed;
+    const isOpen = this.#whom === unknownTarget || this.#whom === unnamed;
     if (cause === 'waiting' && this.#cause === cause && isOpen) this.#whom = whom;
-    this.#pass(now);
+    this.#advance(now);
     if (cause === this.#cause && whom === this.#whom) return;
     if (this.#cause === 'waiting') this.#endWait(now.nowMs);
     if (cause === 'waiting') this.#waitingSinceMs = now.nowMs;
@@ -92,7 +92,7 @@ export class TimeSheet {
     this.#causes[this.#cause] -= ms;
     this.#causes.waiting += ms;
     this.#waits.set(wait.whom, (this.#waits.get(wait.whom) ?? 0) + ms);
-    if (ms >= seenMs) this.#longWaits.push(wait);
+    if (ms >= longWaitMs) this.#longWaits.push(wait);
   }
 
   /** Waits since the last call. */
@@ -107,12 +107,12 @@ export class TimeSheet {
     this.#causes[cause] += ms;
     const isLoading = this.#loads.some(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs);
     if (isLoading) this.#causes.loading -= ms;
-    else if (cause === 'idle') this.#causes[this.#nature] -= ms;
-    else this.#takeFromAll(ms);
+    else if (cause === 'idle') this.#causes[this.#defaultCause] -= ms;
+    else this.#subtractProportionally(ms);
   }
 
   end(now: Moment): Pick<ThreadProfile, 'causes' | 'waits'> {
-    this.#pass(now);
+    this.#advance(now);
     const waits = this.#namedWaits().map(([whom, ms]) => ({ whom, ms }));
     return { causes: this.#causes, waits: waits.sort((a, b) => b.ms - a.ms) };
   }
@@ -121,13 +121,19 @@ export class TimeSheet {
   #namedWaits(): readonly (readonly [string, number])[] {
     const ms = this.#waits.get(unnamed) ?? 0;
     const named = [...this.#waits].filter(([whom]) => whom !== unnamed);
-    const all = named.reduce((sum, [whom, own]) => (whom === tableLock ? sum : sum + own), 0);
+    const total = named.reduce(
+      (sum, [whom, waitMs]) => (whom === tableLock ? sum : sum + waitMs),
+      0,
+    );
     if (ms === 0) return named;
-    if (all === 0) return [...named, [others, ms]];
-    return named.map(([whom, own]) => [whom, whom === tableLock ? own : own * (1 + ms / all)]);
+    if (total === 0) return [...named, [unknownTarget, ms]];
+    return named.map(([whom, waitMs]) => [
+      whom,
+      whom === tableLock ? waitMs : waitMs * (1 + ms / total),
+    ]);
   }
 
-  #pass(now: Moment): void {
+  #advance(now: Moment): void {
     const ms = now.nowMs - this.#since.nowMs - (now.kernelMs - this.#since.kernelMs);
     this.#causes[this.#cause] += ms;
     if (this.#cause === 'waiting') {
@@ -138,15 +144,15 @@ export class TimeSheet {
 
   #endWait(toMs: number): void {
     const fromMs = this.#waitingSinceMs;
-    if (toMs - fromMs >= seenMs) this.#longWaits.push({ fromMs, toMs, whom: this.#whom });
+    if (toMs - fromMs >= longWaitMs) this.#longWaits.push({ fromMs, toMs, whom: this.#whom });
   }
 
   /** Subtracts `ms` from all causes that allocate, in proportion to their times. */
-  #takeFromAll(ms: number): void {
-    const own = allocating.map((cause) => Math.max(0, this.#causes[cause]));
-    const all = own.reduce((sum, each) => sum + each, 0);
+  #subtractProportionally(ms: number): void {
+    const times = allocating.map((cause) => Math.max(0, this.#causes[cause]));
+    const total = times.reduce((sum, each) => sum + each, 0);
     allocating.forEach((cause, i) => {
-      this.#causes[cause] -= all > 0 ? (ms * own[i]!) / all : ms / allocating.length;
+      this.#causes[cause] -= total > 0 ? (ms * times[i]!) / total : ms / allocating.length;
     });
   }
 }

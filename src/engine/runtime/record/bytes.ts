@@ -1,17 +1,15 @@
-// Writes and reads the numbers of a record as varints: one byte for a number below 128.
+// Writes and reads the numbers of a recording as varints: one byte for a number below 128.
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 
-/** The error for a record that is full. */
-export function recordFull(what: string): SystemError {
+export function recordingFullError(what: string): SystemError {
   const rule = `a record has room for ${limits.recordBytes} ${what} of a host`;
   return new SystemError('ERR_LIMIT', `${rule}: record fewer --passes, or a larger --batch-size`);
 }
 
-/** The error for a replay that diverges from its record. */
-export function diverged(where: string, what: string): SystemError {
-  const next = 'the data, the program or the record are not what they were when it was recorded';
-  return new SystemError('ERR_PROGRAM', `the replay diverged at ${where}: ${what}\n${next}`);
+export function divergedError(where: string, what: string): SystemError {
+  const remedy = 'the data, the program or the record are not what they were when it was recorded';
+  return new SystemError('ERR_PROGRAM', `the replay diverged at ${where}: ${what}\n${remedy}`);
 }
 
 export class ByteWriter {
@@ -23,11 +21,11 @@ export class ByteWriter {
   }
 
   /** Removes everything after the first `length` bytes. */
-  cut(length: number): void {
+  truncate(length: number): void {
     this.#length = length;
   }
 
-  /** @throws ERR_LIMIT when the record is full. */
+  /** @throws ERR_LIMIT when the recording is full. */
   write(value: number): void {
     let rest = value;
     for (; rest >= 128; rest = Math.floor(rest / 128)) this.#byte((rest % 128) | 128);
@@ -39,7 +37,7 @@ export class ByteWriter {
   }
 
   #byte(value: number): void {
-    if (this.#length >= limits.recordBytes) throw recordFull('bytes of decisions');
+    if (this.#length >= limits.recordBytes) throw recordingFullError('bytes of decisions');
     if (this.#length === this.#bytes.length) {
       const longer = new Uint8Array(2 * this.#length);
       longer.set(this.#bytes);

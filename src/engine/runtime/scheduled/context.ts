@@ -1,30 +1,30 @@
 // The context that `startSchedule`, `schedule` and `pull` receive. One object serves the whole run; its `clock` is the
 // clock that is being scheduled or pulled.
 import { resumePrng, type Prng } from '../../../base/prng.ts';
-import { pushPrng } from '../../../base/push-prng.ts';
-import { atOnce } from '../../program/module.ts';
+import { createPushPrng } from '../../../base/push-prng.ts';
+import { requireSync } from '../../program/module.ts';
 import type { ScheduleContext } from '../../program/program.ts';
-import { openBounds } from '../bounds.ts';
-import { makeContext, schedulerStream, type Stage } from '../context.ts';
-import { openKeeping } from '../keeping/keeping.ts';
-import { openPieceWorks } from '../keeping/piece-works.ts';
-import { openOwnArrays } from '../own-arrays.ts';
-import { openSharing, type OpenSharing } from '../sharing.ts';
-import { openChanges } from './changes.ts';
-import type { Heard } from './mailboxes.ts';
-import { openWatch } from './watch.ts';
-import type { PiecesOf, Plain } from '../../program/pass-state.ts';
+import { createBoundsChecker } from '../bounds.ts';
+import { createContext, schedulerStream, type ProgramActorContext } from '../context.ts';
+import { createCheckpointer } from '../checkpoint/checkpointer.ts';
+import { createPieceTasks } from '../checkpoint/piece-tasks.ts';
+import { createProgramArrays } from '../program-arrays.ts';
+import { createSharing, type SharingBuffer } from '../sharing.ts';
+import { createSchedulerTables } from './changes.ts';
+import type { PushResult } from './mailboxes.ts';
+import { createScheduleObserver } from './observer.ts';
+import type { PieceSizer, Plain } from '../../program/pass-state.ts';
 
 /** Random generators of the clocks in flight: `pull` continues the sequence of `schedule`. */
-function openRandomness(seed: number) {
+function createRandomStreams(seed: number) {
   const streams = new Map<number, Prng>();
   return {
-    of(clock: number): Prng {
-      const known = streams.get(clock);
-      if (known !== undefined) return known;
-      const made = pushPrng(seed, schedulerStream, clock);
-      streams.set(clock, made);
-      return made;
+    get(clock: number): Prng {
+      const existing = streams.get(clock);
+      if (existing !== undefined) return existing;
+      const created = createPushPrng(seed, schedulerStream, clock);
+      streams.set(clock, created);
+      return created;
     },
     end: (clock: number) => void streams.delete(clock),
     put: (clock: number, stream: Prng) => void streams.set(clock, stream),
@@ -37,73 +37,80 @@ type Clocks = {
   jumpTo(clock: number): void;
 };
 
-type Tools = {
-  readonly randomness: ReturnType<typeof openRandomness>;
+type PassServices = {
+  readonly random: ReturnType<typeof createRandomStreams>;
   /** Folds the changes of a pass into the tables, so that the saved state has them. */
   settle(): void;
-  readonly sharing: OpenSharing;
+  readonly sharing: SharingBuffer;
 };
 
 /** Saves the state of a schedule between two passes, and resumes a schedule from a saved state. */
-function openPasses(stage: Stage, clocks: Clocks, { randomness, settle, sharing }: Tools) {
-  const { control } = stage;
-  const keeping = openKeeping(stage);
-  const works = openPieceWorks(stage, sharing);
+function createPassTracker(
+  actor: ProgramActorContext,
+  clocks: Clocks,
+  { random, settle, sharing }: PassServices,
+) {
+  const { control } = actor;
+  const checkpointer = createCheckpointer(actor);
+  const pieceTasks = createPieceTasks(actor, sharing);
   let pass: number | undefined;
   return {
     /** Notes the number of finished passes, which the program reports as `pass`. */
     noteReport: (values: Readonly<Record<string, number>>) => void (pass = values['pass'] ?? pass),
-    isDue: keeping.isDue,
-    checkPasses: keeping.checkPasses,
+    isDue: checkpointer.isDue,
+    checkPasses: checkpointer.checkPasses,
     isEnding(): boolean {
-      if (control.endAsked() === 0 || !keeping.mayEnd()) return false;
+      if (control.endAsked() === 0 || !checkpointer.mayEnd()) return false;
       control.endEarly();
       return true;
     },
-    resume(piecesOf?: PiecesOf): Plain {
-      const kept = keeping.restore((name, bytes) => sharing.share(name, 0, bytes), piecesOf);
-      if (kept === undefined) return undefined;
-      clocks.jumpTo(kept.clock);
-      if (kept.random) randomness.put(kept.clock, resumePrng(kept.random));
-      return structuredClone(kept.state);
+    resume(sizePieces?: PieceSizer): Plain {
+      const snapshot = checkpointer.restore(
+        (name, bytes) => sharing.share(name, 0, bytes),
+        sizePieces,
+      );
+      if (snapshot === undefined) return undefined;
+      clocks.jumpTo(snapshot.clock);
+      if (snapshot.random) random.put(snapshot.clock, resumePrng(snapshot.random));
+      return structuredClone(snapshot.state);
     },
-    sendHome: works.sendHome,
-    collect: works.collect,
+    sendHome: pieceTasks.sendHome,
+    collect: pieceTasks.collect,
     passed(keeps: Parameters<ScheduleContext<unknown, unknown>['passed']>[0]): void {
       const clock = clocks.now();
-      keeping.passed(() => {
+      checkpointer.passed(() => {
         settle();
-        const kept = keeps();
-        if (kept === undefined) return undefined;
-        const { pieces, ...own } = kept;
-        const { filed } = works;
-        const spread = filed ? { filed } : { pieces };
-        return { clock, pass, random: randomness.of(clock).state(), ...own, ...spread };
+        const description = keeps();
+        if (description === undefined) return undefined;
+        const { pieces, ...rest } = description;
+        const { filed } = pieceTasks;
+        const sharded = filed ? { filed } : { pieces };
+        return { clock, pass, random: random.get(clock).state(), ...rest, ...sharded };
       });
-      works.forget();
+      pieceTasks.dropCopies();
     },
   };
 }
 
-/** Opens the context, and creates the private state of the program's schedule. */
-export function openScheduleContext(stage: Stage, clocks: Clocks) {
-  const { arena, plan, program } = stage;
-  const arrays = openOwnArrays(arena, plan.check);
-  const bounds = openBounds(stage, arrays);
-  const sharing = openSharing(stage.arena, plan, 'scheduler');
-  const changes = openChanges(stage, { bounds, sharing });
-  const foldOwn = () => changes.foldOwn(clocks.now());
+/** Creates the context, and the private state of the program's schedule. */
+export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks) {
+  const { arena, plan, program } = actor;
+  const arrays = createProgramArrays(arena, plan.check);
+  const bounds = createBoundsChecker(actor, arrays);
+  const sharing = createSharing(actor.arena, plan, 'scheduler');
+  const tables = createSchedulerTables(actor, { bounds, sharing });
+  const foldLocal = () => tables.foldLocal(clocks.now());
   const settle = () => {
-    bounds.settle();
-    foldOwn();
+    bounds.commit();
+    foldLocal();
   };
-  const randomness = openRandomness(plan.seed);
-  const passes = openPasses(stage, clocks, { randomness, settle, sharing });
-  const watch = openWatch(stage, () => ctx);
-  const context = makeContext(stage, clocks.now, arrays);
-  let heard: readonly Heard[] = [];
+  const random = createRandomStreams(plan.seed);
+  const passes = createPassTracker(actor, clocks, { random, settle, sharing });
+  const observer = createScheduleObserver(actor, () => ctx);
+  const context = createContext(actor, clocks.now, arrays);
+  let lastReports: readonly PushResult[] = [];
   const state = bounds.within('starting', () =>
-    atOnce(program.startSchedule?.(context) as unknown, 'startSchedule'),
+    requireSync(program.startSchedule?.(context) as unknown, 'startSchedule'),
   );
   const ctx: ScheduleContext<unknown, unknown> = {
     ...context,
@@ -112,7 +119,7 @@ export function openScheduleContext(stage: Stage, clocks: Clocks) {
       return clocks.now();
     },
     get prng() {
-      return randomness.of(clocks.now());
+      return random.get(clocks.now());
     },
     get ending() {
       return passes.isEnding();
@@ -128,31 +135,31 @@ export function openScheduleContext(stage: Stage, clocks: Clocks) {
       passes.noteReport(values);
       context.report(values);
     },
-    table: (name: string) => changes.views.table(name),
+    table: (name: string) => tables.views.table(name),
     share: sharing.share,
     send: sharing.send,
     pass: sharing.pass,
-    began: (phase) => watch.began(phase),
-    ended: (phase) => watch.ended(phase),
-    pushMs: (worker) => heard[worker]?.pushMs ?? 0,
+    began: (phase) => observer.began(phase),
+    ended: (phase) => observer.ended(phase),
+    pushMs: (worker) => lastReports[worker]?.pushMs ?? 0,
   };
-  const within = <T>(act: () => T): T => bounds.within('scheduling', act);
+  const within = <T>(action: () => T): T => bounds.within('scheduling', action);
   return {
     workers: ctx.workers,
-    auditedPairs: () => watch.auditedPairs,
-    foldOwn,
+    auditedPairs: () => observer.auditedPairs,
+    foldLocal,
     /** Calls the program's `schedule` for the next work items. */
-    schedule: () => within(() => atOnce(program.schedule?.(ctx), 'schedule')),
+    schedule: () => within(() => requireSync(program.schedule?.(ctx), 'schedule')),
     /** Takes the shared bytes that all hosts must receive before the next work items are sent. */
     shared: () => sharing.take(),
     /** Folds the deltas of the workers that reported, in worker order, and pulls. */
-    pull(reports: readonly Heard[]): void {
-      heard = reports;
-      changes.foldWorkers(reports.length, clocks.now());
+    pull(reports: readonly PushResult[]): void {
+      lastReports = reports;
+      tables.foldWorkers(reports.length, clocks.now());
       const partials = reports.map(({ partial }) => partial);
-      within(() => atOnce(program.pull?.(ctx, partials), 'pull'));
+      within(() => requireSync(program.pull?.(ctx, partials), 'pull'));
       if (clocks.now() === 0) passes.checkPasses();
-      randomness.end(clocks.now());
+      random.end(clocks.now());
     },
   };
 }

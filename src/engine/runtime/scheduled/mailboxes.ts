@@ -3,34 +3,38 @@
 // out work never keeps a worker from reporting.
 import { assert } from '../../../base/assert.ts';
 import {
-  longSender,
-  receiver,
+  createLongSender,
+  createReceiver,
   type Assignment,
-  type Order,
+  type SchedulerMessage,
   type Report,
-  type Reported,
+  type WorkerReport,
   type Sender,
-  type Passed,
-  type Shared,
+  type PieceTransfer,
+  type SharedBytes,
 } from '../messages.ts';
 import { openRingReader, openRingWriter } from '../../memory/ring.ts';
-import { ringAt } from '../../memory/layout.ts';
-import type { Stage } from '../context.ts';
+import { ringAddress } from '../../memory/layout.ts';
+import type { ProgramActorContext } from '../context.ts';
 
-export type Heard = Pick<Report, 'partial' | 'pushMs'>;
+export type PushResult = Pick<Report, 'partial' | 'pushMs'>;
 
-export type Workers = {
+export type WorkerChannels = {
   /** Sends `works[w]` to worker w, once all hosts have the shared bytes. */
-  send(works: readonly unknown[], clock: number, shared: readonly (Shared | Passed)[]): void;
+  send(
+    works: readonly unknown[],
+    clock: number,
+    shared: readonly (SharedBytes | PieceTransfer)[],
+  ): void;
   /** The reports of the first `count` workers, in worker order; undefined until all are there. */
-  heard(count: number, clock: number): readonly Heard[] | undefined;
-  end(clocks: number, shared: readonly (Shared | Passed)[]): void;
+  collect(count: number, clock: number): readonly PushResult[] | undefined;
+  end(clocks: number, shared: readonly (SharedBytes | PieceTransfer)[]): void;
   /** True once all messages have been written to the rings. */
-  isSaid(): boolean;
+  isFlushed(): boolean;
 };
 
 /** Queues messages that do not fit into the ring yet. */
-function backlog<M>(ring: Sender<M>) {
+function createBacklog<M>(ring: Sender<M>) {
   const waiting: M[] = [];
   return {
     push: (message: M) => void waiting.push(message),
@@ -48,15 +52,15 @@ function backlog<M>(ring: Sender<M>) {
 
 /** Groups reports by clock: with several clocks in flight, they arrive in any order. */
 function createReports() {
-  const byClock = new Map<number, Map<number, Heard>>();
+  const byClock = new Map<number, Map<number, PushResult>>();
   return {
     expect: (clock: number) => void byClock.set(clock, new Map()),
-    add({ worker, clock, ...heard }: Reported): void {
+    add({ worker, clock, ...result }: WorkerReport): void {
       const reports = byClock.get(clock);
       assert(reports !== undefined, 'a report answers a clock that was assigned');
-      reports.set(worker, heard);
+      reports.set(worker, result);
     },
-    take(count: number, clock: number): readonly Heard[] | undefined {
+    take(count: number, clock: number): readonly PushResult[] | undefined {
       const reports = byClock.get(clock);
       if (reports?.size !== count) return undefined;
       byClock.delete(clock);
@@ -65,16 +69,16 @@ function createReports() {
   };
 }
 
-export function openLocalWorkers(stage: Stage): Workers {
-  const { arena, control, plan, desks } = stage;
+export function createLocalWorkerChannels(actor: ProgramActorContext): WorkerChannels {
+  const { arena, control, plan, localChannels } = actor;
   const reports = createReports();
   const workers = Array.from({ length: plan.workers }, (_, worker) => {
-    const at = (ring: 'inbox' | 'reports') => ringAt(arena.layout, worker, ring);
-    const { inbox, reports: said } = desks?.[worker] ?? {
-      inbox: longSender<Assignment>(openRingWriter(arena, at('inbox')), control.wake),
-      reports: receiver<Report>(openRingReader(arena, at('reports')), control.wake),
+    const at = (ring: 'inbox' | 'reports') => ringAddress(arena.layout, worker, ring);
+    const { inbox, reports: incoming } = localChannels?.[worker] ?? {
+      inbox: createLongSender<Assignment>(openRingWriter(arena, at('inbox')), control.wake),
+      reports: createReceiver<Report>(openRingReader(arena, at('reports')), control.wake),
     };
-    return { inbox: backlog(inbox), said };
+    return { inbox: createBacklog(inbox), incoming };
   });
   const flush = () => {
     // `filter`, not `some`: every ring must be offered its messages.
@@ -86,10 +90,10 @@ export function openLocalWorkers(stage: Stage): Workers {
       works.forEach((work, worker) => workers[worker]?.inbox.push({ kind: 'work', clock, work }));
       flush();
     },
-    heard(count, clock) {
+    collect(count, clock) {
       flush();
-      workers.forEach(({ said }, worker) => {
-        for (let report = said.take(); report !== undefined; report = said.take()) {
+      workers.forEach(({ incoming }, worker) => {
+        for (let report = incoming.take(); report !== undefined; report = incoming.take()) {
           reports.add({ worker, ...report });
         }
       });
@@ -99,18 +103,20 @@ export function openLocalWorkers(stage: Stage): Workers {
       for (const { inbox } of workers) inbox.push({ kind: 'end' });
       flush();
     },
-    isSaid() {
+    isFlushed() {
       flush();
       return workers.every(({ inbox }) => inbox.isEmpty);
     },
   };
 }
 
-export function openAllWorkers(stage: Stage): Workers {
-  const { arena, control, thread } = stage;
-  const at = (ring: 'inbox' | 'reports') => ringAt(arena.layout, thread, ring);
-  const orders = backlog(longSender<Order>(openRingWriter(arena, at('reports')), control.wake));
-  const said = receiver<Reported>(openRingReader(arena, at('inbox')), control.wake);
+export function createClusterWorkerChannels(actor: ProgramActorContext): WorkerChannels {
+  const { arena, control, thread } = actor;
+  const at = (ring: 'inbox' | 'reports') => ringAddress(arena.layout, thread, ring);
+  const orders = createBacklog(
+    createLongSender<SchedulerMessage>(openRingWriter(arena, at('reports')), control.wake),
+  );
+  const incoming = createReceiver<WorkerReport>(openRingReader(arena, at('inbox')), control.wake);
   const reports = createReports();
   const flush = () => {
     if (orders.flush()) control.wake();
@@ -122,9 +128,9 @@ export function openAllWorkers(stage: Stage): Workers {
       works.forEach((work, worker) => orders.push({ kind: 'work', worker, clock, work }));
       flush();
     },
-    heard(count, clock) {
+    collect(count, clock) {
       flush();
-      for (let report = said.take(); report !== undefined; report = said.take()) {
+      for (let report = incoming.take(); report !== undefined; report = incoming.take()) {
         reports.add(report);
       }
       return reports.take(count, clock);
@@ -134,7 +140,7 @@ export function openAllWorkers(stage: Stage): Workers {
       orders.push({ kind: 'end', clocks });
       flush();
     },
-    isSaid() {
+    isFlushed() {
       flush();
       return orders.isEmpty;
     },

@@ -5,11 +5,11 @@
 // When the socket is full, frames wait here until it drains.
 import type { Socket } from 'node:net';
 import { crc32 } from 'node:zlib';
-import { free } from '../../../base/free.ts';
+import { freeBuffer } from '../../../base/free.ts';
 import { limits } from '../../../base/limits.ts';
-import { FrameParser, frameBytes, headBytes, tailBytes, writeFrame, writeHead } from '../frame.ts';
+import { FrameParser, frameBytes, headBytes, encodeTail, writeFrame, writeHead } from '../frame.ts';
 import type { Frame } from '../frame.ts';
-import { textOf } from './security.ts';
+import { formatSocketError } from './security.ts';
 
 type ConnectionHandlers = {
   /** The header and payload of the frame are valid during the call only. */
@@ -17,7 +17,7 @@ type ConnectionHandlers = {
   /** Bytes came in. */
   readonly heard?: () => void;
   /** Called once: the connection has ended, whichever end closed it. */
-  readonly ended: (why: string) => void;
+  readonly ended: (reason: string) => void;
 };
 
 /** Payloads from this size on are not copied. */
@@ -26,12 +26,12 @@ const LONG_BYTES = 16 * 1024;
 const BATCH_BYTES = 64 * 1024;
 
 /** Bytes of a payload that are checksummed at a time. */
-const PIECE_BYTES = 128 * 1024;
+const CHUNK_BYTES = 128 * 1024;
 
 /** The socket counts as full from this many queued bytes on. Its own limit, 16 KiB, is too low for long payloads. */
 const FULL_BYTES = 256 * 1024;
 
-const none = new Uint8Array(0);
+const empty = new Uint8Array(0);
 
 const isLong = (frame: Frame) => frame.payload.length >= LONG_BYTES;
 
@@ -46,7 +46,7 @@ export class Connection {
   #over = false;
   #ending = false;
   /** The tail of the last long payload, which has yet to be written. */
-  #owedTail: Uint8Array = none;
+  #pendingTail: Uint8Array = empty;
   bytesSent = 0;
   bytesReceived = 0;
 
@@ -63,13 +63,13 @@ export class Connection {
     socket.on('data', (chunk: Buffer) => {
       this.take(chunk);
       // Node allocates a buffer for each read.
-      if (chunk.length === chunk.buffer.byteLength) free(chunk);
+      if (chunk.length === chunk.buffer.byteLength) freeBuffer(chunk);
     });
     socket.on('drain', () => {
       this.#blocked = false;
       this.#flush();
     });
-    socket.on('error', (error) => this.#finish(textOf(error)));
+    socket.on('error', (error) => this.#finish(formatSocketError(error)));
     socket.on('end', () => this.#finish('the other end closed it'));
     socket.on('close', () => this.#finish('it was closed'));
   }
@@ -134,12 +134,12 @@ export class Connection {
     });
   }
 
-  #finish(why: string): void {
+  #finish(reason: string): void {
     if (this.#over) return;
     this.#over = true;
     this.#pending = [];
     if (!this.#ending) this.#socket.destroy();
-    this.#handlers.ended(why);
+    this.#handlers.ended(reason);
   }
 
   #flush(): void {
@@ -148,7 +148,7 @@ export class Connection {
     this.#socket.cork();
     while (next < frames.length && !this.#blocked && !this.#over) next = this.#batch(frames, next);
     this.#pending = next === frames.length ? [] : frames.slice(next);
-    if (this.#owedTail.length > 0 && !this.#over) this.#put(this.#room(0));
+    if (this.#pendingTail.length > 0 && !this.#over) this.#put(this.#allocate(0));
     this.#socket.uncork();
   }
 
@@ -162,8 +162,8 @@ export class Connection {
       if (isLong(frame)) long = frame;
       bytes += long ? headBytes(long) : frameBytes(frame.header.length, frame.payload.length);
     }
-    let at = this.#owedTail.length;
-    const buffer = this.#room(bytes);
+    let at = this.#pendingTail.length;
+    const buffer = this.#allocate(bytes);
     for (const frame of frames.slice(next, long ? end - 1 : end))
       at = writeFrame(buffer, at, frame, this.#checksums);
     if (long === undefined) {
@@ -171,15 +171,15 @@ export class Connection {
       return end;
     }
     writeHead(buffer, at, long, this.#checksums);
-    this.#owedTail = tailBytes(long, this.#putWith(buffer, long.payload));
+    this.#pendingTail = encodeTail(long, this.#putLong(buffer, long.payload));
     return end;
   }
 
   /** Allocates a buffer that holds the pending tail, followed by `bytes` free bytes. */
-  #room(bytes: number): Buffer {
-    const buffer = Buffer.allocUnsafe(this.#owedTail.length + bytes);
-    buffer.set(this.#owedTail, 0);
-    this.#owedTail = none;
+  #allocate(bytes: number): Buffer {
+    const buffer = Buffer.allocUnsafe(this.#pendingTail.length + bytes);
+    buffer.set(this.#pendingTail, 0);
+    this.#pendingTail = empty;
     return buffer;
   }
 
@@ -191,24 +191,24 @@ export class Connection {
 
   /**
    * Writes a head and a long payload, and returns the payload's checksum (0 if the link has none). A payload above
-   * PIECE_BYTES is written in pieces. Each piece is then still in the CPU cache when the operating system copies it,
+   * PIECE_BYTES is written in chunks. Each chunk is then still in the CPU cache when the operating system copies it,
    * and is sent while the next is checksummed.
    */
-  #putWith(head: Buffer, payload: Uint8Array): number {
+  #putLong(head: Buffer, payload: Uint8Array): number {
     this.#put(head);
     if (!this.#checksums) {
       this.#put(payload);
       return 0;
     }
     let crc = 0;
-    const isOne = payload.length <= PIECE_BYTES;
-    if (!isOne) this.#socket.uncork();
-    for (let at = 0; at < payload.length; at += PIECE_BYTES) {
-      const piece = payload.subarray(at, at + PIECE_BYTES);
-      crc = crc32(piece, crc);
-      this.#put(piece);
+    const isSingleChunk = payload.length <= CHUNK_BYTES;
+    if (!isSingleChunk) this.#socket.uncork();
+    for (let at = 0; at < payload.length; at += CHUNK_BYTES) {
+      const slice = payload.subarray(at, at + CHUNK_BYTES);
+      crc = crc32(slice, crc);
+      this.#put(slice);
     }
-    if (!isOne) this.#socket.cork();
+    if (!isSingleChunk) this.#socket.cork();
     return crc;
   }
 }

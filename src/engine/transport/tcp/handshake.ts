@@ -11,23 +11,29 @@
 import { randomBytes } from 'node:crypto';
 import { limits } from '../../../base/limits.ts';
 import { decodeHeader, encodeHeader, type Frame, type FrameKind } from '../frame.ts';
-import { mismatch, parseJoin, type Join, type Member } from '../rendezvous.ts';
-import { parseMember } from '../rendezvous.ts';
+import { findJoinMismatch, parseJoin, type Join, type HostInfo } from '../rendezvous.ts';
+import { parseHostInfo } from '../rendezvous.ts';
 import { Connection } from './connection.ts';
-import { isDisagreement, isProof, openLink, proofOf, textOf } from './security.ts';
+import {
+  isTlsMismatch,
+  isValidProof,
+  openLink,
+  computeProof,
+  formatSocketError,
+} from './security.ts';
 import type { Key, Target } from './security.ts';
 
 const NONCE_BYTES = 16;
-const none = new Uint8Array(0);
+const empty = new Uint8Array(0);
 
 /** A frame outside sessions: it has only a kind and a header. */
 function plainFrame(kind: FrameKind, header: unknown): Frame {
   const numbers = { from: 0, to: 0, seq: 0, ack: 0, credit: 0 };
-  return { kind, ...numbers, header: encodeHeader(header), payload: none };
+  return { kind, ...numbers, header: encodeHeader(header), payload: empty };
 }
 
 /** Decodes a frame's header as a map. Returns an empty map if it is anything else. */
-function mapOf(frame: Frame): Readonly<Record<string, unknown>> {
+function decodeFields(frame: Frame): Readonly<Record<string, unknown>> {
   const header = decodeHeader(frame.header);
   if ('problem' in header || typeof header.value !== 'object' || header.value === null) return {};
   return header.value as Record<string, unknown>;
@@ -38,25 +44,25 @@ const isNonce = (value: unknown): value is Uint8Array =>
 
 const noProof = 'no proof of belonging to this run: do both ends have the same secret?';
 
-const same = (a: unknown, b: Buffer) => isNonce(a) && b.equals(a);
+const isSameNonce = (a: unknown, b: Buffer) => isNonce(a) && b.equals(a);
 
 /** A caller that has identified itself and belongs to the run. It waits for `welcome` or `refuse`. */
 export type Caller = {
   readonly join: Join;
   readonly connection: Connection;
-  readonly welcome: (members: readonly Member[]) => void;
+  readonly welcome: (members: readonly HostInfo[]) => void;
   /** Refuses a caller whose rank is taken. The caller may try again: the process with that rank may have died unnoticed. */
   readonly refuse: (reason: string) => void;
 };
 
 /** Identifies the other end of an accepted connection. `done` is called once. */
-export function receive(
+export function acceptHandshake(
   open: (handlers: ConstructorParameters<typeof Connection>[2]) => Connection,
   { self, key }: { readonly self: Join; readonly key: Key },
   done: (result: Caller | string) => void,
 ): Connection {
-  const own = randomBytes(NONCE_BYTES);
-  let theirs: Uint8Array | undefined;
+  const localNonce = randomBytes(NONCE_BYTES);
+  let remoteNonce: Uint8Array | undefined;
   let over = false;
   const settle = (result: Caller | string) => {
     if (over) return;
@@ -69,39 +75,40 @@ export function receive(
     void connection.end(limits.handshakeMs / 10);
   };
   const onHello = (frame: Frame) => {
-    const said = mapOf(frame);
-    const join = parseJoin(said);
+    const fields = decodeFields(frame);
+    const join = parseJoin(fields);
     if (typeof join === 'string') return settle(`its hello is refused: ${join}`);
-    const reason = mismatch(self, join);
+    const reason = findJoinMismatch(self, join);
     if (reason !== undefined) return settle(reason);
-    if (theirs === undefined || !same(said['nonce'], own))
+    if (remoteNonce === undefined || !isSameNonce(fields['nonce'], localNonce))
       return settle(`its hello (rank ${join.rank}) does not answer our challenge`);
-    const nonce = theirs;
-    if (!isProof(proofOf(key, 'hello', [own, nonce]), said['proof'])) return settle(noProof);
-    const proof = proofOf(key, 'welcome', [own, nonce]);
-    const welcome = (members: readonly Member[]) =>
+    const nonce = remoteNonce;
+    if (!isValidProof(computeProof(key, 'hello', [localNonce, nonce]), fields['proof']))
+      return settle(noProof);
+    const proof = computeProof(key, 'welcome', [localNonce, nonce]);
+    const welcome = (members: readonly HostInfo[]) =>
       connection.write(plainFrame('welcome', { nonce, rank: self.rank, members, proof }));
     settle({ join, connection, welcome, refuse: (why) => refuse(why, false) });
   };
   const connection = open({
     frame: (frame) => {
-      const { nonce } = frame.kind === 'challenge' ? mapOf(frame) : {};
-      if (isNonce(nonce)) theirs ??= nonce;
+      const { nonce } = frame.kind === 'challenge' ? decodeFields(frame) : {};
+      if (isNonce(nonce)) remoteNonce ??= nonce;
       else if (frame.kind === 'hello') onHello(frame);
       else settle(`a ${frame.kind} is no hello`);
     },
     ended: (why) => settle(why),
   });
-  connection.write(plainFrame('challenge', { nonce: own }));
+  connection.write(plainFrame('challenge', { nonce: localNonce }));
   return connection;
 }
 
-export type Called =
-  | { readonly kind: 'welcome'; readonly connection: Connection; readonly members: Member[] }
+export type DialResult =
+  | { readonly kind: 'welcome'; readonly connection: Connection; readonly members: HostInfo[] }
   /** `final`: trying again would not help. */
   | { readonly kind: 'failed'; readonly why: string; readonly final: boolean };
 
-type Call = Target & {
+type DialOptions = Target & {
   /** The rank that is expected to answer. */
   readonly rank: number;
   readonly self: Join;
@@ -110,13 +117,13 @@ type Call = Target & {
 };
 
 /** Opens a connection and identifies this host. `done` is called once, unless the returned function cancels the call. */
-export function call(work: Call, done: (result: Called) => void): () => void {
-  const { key, self } = work;
-  const own = randomBytes(NONCE_BYTES);
-  const { socket, ready } = openLink(work, (bytes) => connection.take(bytes));
+export function dial(options: DialOptions, done: (result: DialResult) => void): () => void {
+  const { key, self } = options;
+  const localNonce = randomBytes(NONCE_BYTES);
+  const { socket, ready } = openLink(options, (bytes) => connection.take(bytes));
   let over = false;
-  let theirs: Uint8Array | undefined;
-  const settle = (result: Called) => {
+  let remoteNonce: Uint8Array | undefined;
+  const settle = (result: DialResult) => {
     if (over) return;
     over = true;
     clearTimeout(timer);
@@ -128,39 +135,40 @@ export function call(work: Call, done: (result: Called) => void): () => void {
     setTimeout(() => fail(`${what} in ${Math.round(ms)} ms`), ms);
   let timer = deadline('no answer', limits.handshakeMs);
   const onFrame = (frame: Frame) => {
-    const said = mapOf(frame);
-    const { nonce, reason, final, members } = said;
+    const fields = decodeFields(frame);
+    const { nonce, reason, final, members } = fields;
     if (frame.kind === 'refuse') return fail(`it refuses: ${String(reason)}`, final !== false);
     if (frame.kind === 'challenge' && isNonce(nonce)) {
-      theirs = nonce.slice();
-      const proof = proofOf(key, 'hello', [theirs, own]);
+      remoteNonce = nonce.slice();
+      const proof = computeProof(key, 'hello', [remoteNonce, localNonce]);
       connection.write(plainFrame('hello', { ...self, nonce, proof }));
       clearTimeout(timer);
-      timer = deadline('no welcome', work.welcomeMs);
+      timer = deadline('no welcome', options.welcomeMs);
       return;
     }
-    const isAnswer = frame.kind === 'welcome' && same(nonce, own) && said['rank'] === work.rank;
-    const proof = theirs && proofOf(key, 'welcome', [theirs, own]);
-    if (isAnswer && !isProof(proof, said['proof'])) return fail(noProof, true);
-    const table = (Array.isArray(members) ? members : []).map(parseMember);
-    const known = table.filter((member) => typeof member !== 'string');
-    if (!isAnswer || known.length !== self.size) return fail(`its ${frame.kind} is not for us`);
-    settle({ kind: 'welcome', connection, members: known });
+    const isAnswer =
+      frame.kind === 'welcome' && isSameNonce(nonce, localNonce) && fields['rank'] === options.rank;
+    const proof = remoteNonce && computeProof(key, 'welcome', [remoteNonce, localNonce]);
+    if (isAnswer && !isValidProof(proof, fields['proof'])) return fail(noProof, true);
+    const table = (Array.isArray(members) ? members : []).map(parseHostInfo);
+    const valid = table.filter((member) => typeof member !== 'string');
+    if (!isAnswer || valid.length !== self.size) return fail(`its ${frame.kind} is not for us`);
+    settle({ kind: 'welcome', connection, members: valid });
   };
   socket.on('error', (error) => {
     const hint = 'do both ends have the same secret and run?';
-    if (isDisagreement(error)) fail(`${textOf(error)}; ${hint}`, true);
+    if (isTlsMismatch(error)) fail(`${formatSocketError(error)}; ${hint}`, true);
   });
   const ended = (why: string) => {
-    const wordless = key.kind === 'plain' && theirs === undefined && socket.bytesWritten > 0;
+    const wasSilent = key.kind === 'plain' && remoteNonce === undefined && socket.bytesWritten > 0;
     fail(
-      wordless
+      wasSilent
         ? `${why} before it sent anything: does it have a secret that this host lacks?`
         : why,
     );
   };
   const connection = new Connection(socket, key.checksums, { frame: onFrame, ended });
-  socket.once(ready, () => connection.write(plainFrame('challenge', { nonce: own })));
+  socket.once(ready, () => connection.write(plainFrame('challenge', { nonce: localNonce })));
   return () => {
     if (over) return;
     over = true;

@@ -1,6 +1,6 @@
 // The mesh: every host is connected to every other by a session over TCP. This is the production Network.
 //
-//   1. Every rank listens on a port (door.ts). Ranks 1… connect to rank 0, which waits for all of them
+//   1. Every rank listens on a port (listener.ts). Ranks 1… connect to rank 0, which waits for all of them
 //      (rendezvous) and then tells every rank the addresses of all.
 //   2. Each rank connects to the ranks below it; the connection to rank 0 already exists.
 //      A rank that waits for such a connection probes the peer's port: if it is closed, the peer has ended.
@@ -8,20 +8,23 @@
 import type { Server } from 'node:net';
 import { SystemError, fromFault, type Fault } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import type { ClusterPlace } from '../../../base/place.ts';
+import type { ClusterConfig } from '../../../base/cluster-config.ts';
 import type { LinkStatistics, Network, NetworkListener, Packet } from '../network.ts';
-import { Rendezvous, type Join, type Member } from '../rendezvous.ts';
+import { Rendezvous, type Join, type HostInfo } from '../rendezvous.ts';
 import { sessionDefaults, type SessionConfig } from '../session-types.ts';
 import type { Connection } from './connection.ts';
-import { Door, type Listen } from './door.ts';
-import { call, type Called, type Caller } from './handshake.ts';
+import { Listener, type ListenAddress } from './listener.ts';
+import { dial, type DialResult, type Caller } from './handshake.ts';
 import { Peer } from './peer.ts';
-import { Repeats } from './repeats.ts';
-import { keyOf, type Key } from './security.ts';
+import { ThrottledLog } from './throttled-log.ts';
+import { deriveKey, type Key } from './security.ts';
 
-type Shared = Pick<ClusterPlace, 'rank' | 'size' | 'bind' | 'secret' | 'insecure' | 'runId'>;
+type CommonOptions = Pick<
+  ClusterConfig,
+  'rank' | 'size' | 'bind' | 'secret' | 'insecure' | 'runId'
+>;
 
-export type MeshOptions = Shared & {
+export type MeshOptions = CommonOptions & {
   /** Address of rank 0, as the others reach it. Rank 0 itself listens at `bind`. */
   readonly host: string;
   readonly port: number;
@@ -50,8 +53,8 @@ export type Mesh = Network & {
   close(fault?: Fault): Promise<void>;
 };
 
-type Together = {
-  readonly members: readonly Member[];
+type JoinedHosts = {
+  readonly members: readonly HostInfo[];
   /** By rank; undefined until a peer has connected. */
   readonly connections: readonly (Connection | undefined)[];
 };
@@ -77,35 +80,38 @@ export async function joinMesh(options: MeshOptions): Promise<Mesh> {
     throw new SystemError('ERR_CONFIG', `${rule}, got rank ${rank} of ${size}`);
   }
   const addresses = size === 1 ? [] : rank === 0 ? [bind] : [bind, host];
-  const key = keyOf({ secret, insecure, runId, addresses });
-  const listen: Listen = options.listen ?? { host: bind, port: rank === 0 ? options.port : 0 };
-  const door = size > 1 ? new Door({ listen, key, log, nowMs }) : undefined;
-  const port = (await door?.open()) ?? 0;
-  const own = { threads, host: wildcards.has(bind) ? '' : bind, port };
-  const self: Join = { rank, size, version, runId, incarnation: Date.now(), ...own };
-  door?.know(self);
+  const key = deriveKey({ secret, insecure, runId, addresses });
+  const listen: ListenAddress = options.listen ?? {
+    host: bind,
+    port: rank === 0 ? options.port : 0,
+  };
+  const acceptor = size > 1 ? new Listener({ listen, key, log, nowMs }) : undefined;
+  const port = (await acceptor?.open()) ?? 0;
+  const address = { threads, host: wildcards.has(bind) ? '' : bind, port };
+  const self: Join = { rank, size, version, runId, incarnation: Date.now(), ...address };
+  acceptor?.setIdentity(self);
   options.onListening?.(port);
-  const joining = { options, key, self, door, repeats: new Repeats(log) };
+  const context = { options, key, self, acceptor, throttledLog: new ThrottledLog(log) };
   try {
-    if (size === 1) return new TcpMesh(joining, { members: [self], connections: [] });
-    return new TcpMesh(joining, await (rank === 0 ? gather(joining) : enter(joining)));
+    if (size === 1) return new TcpMesh(context, { members: [self], connections: [] });
+    return new TcpMesh(context, await (rank === 0 ? awaitPeers(context) : joinRankZero(context)));
   } catch (error) {
-    door?.close();
+    acceptor?.close();
     throw error;
   }
 }
 
-type Joining = {
+type JoinContext = {
   readonly options: MeshOptions;
   readonly key: Key;
   readonly self: Join;
-  readonly door: Door | undefined;
+  readonly acceptor: Listener | undefined;
   /** Rate-limits the log of repeatedly refused connections. */
-  readonly repeats: Repeats;
+  readonly throttledLog: ThrottledLog;
 };
 
 /** Rank 0: waits for all others. */
-function gather({ options, self, door, repeats }: Joining): Promise<Together> {
+function awaitPeers({ options, self, acceptor, throttledLog }: JoinContext): Promise<JoinedHosts> {
   const { log, joinTimeoutMs = limits.joinTimeoutMs } = options;
   const rendezvous = new Rendezvous({ self, deadlineMs: nowMs() + joinTimeoutMs });
   const callers: Caller[] = [];
@@ -114,7 +120,7 @@ function gather({ options, self, door, repeats }: Joining): Promise<Together> {
       for (const output of rendezvous.step(input, nowMs())) {
         if (output.kind === 'refuse') {
           const caller = callers[output.link];
-          repeats.say(`refused ${caller?.connection.remoteHost}: ${output.reason}`);
+          throttledLog.log(`refused ${caller?.connection.remoteHost}: ${output.reason}`);
           caller?.refuse(output.reason);
         } else {
           clearInterval(timer);
@@ -131,10 +137,10 @@ function gather({ options, self, door, repeats }: Joining): Promise<Together> {
       }
     };
     const timer = setInterval(() => {
-      door?.tick();
+      acceptor?.tick();
       feed({ kind: 'tick' });
     }, limits.sessionTickMs);
-    door?.admit((caller) => {
+    acceptor?.admit((caller) => {
       const link = callers.push(caller) - 1;
       const { connection, join } = caller;
       connection.promote({
@@ -144,7 +150,7 @@ function gather({ options, self, door, repeats }: Joining): Promise<Together> {
           feed({ kind: 'unlinked', link });
         },
         ended: (why) => {
-          repeats.say(`rank ${join.rank} went away before all were there: ${why}`);
+          throttledLog.log(`rank ${join.rank} went away before all were there: ${why}`);
           feed({ kind: 'unlinked', link });
         },
       });
@@ -155,18 +161,24 @@ function gather({ options, self, door, repeats }: Joining): Promise<Together> {
 }
 
 /** Ranks above 0: connect to rank 0, and retry until it sends a welcome. */
-async function enter({ options, key, self, door, repeats }: Joining): Promise<Together> {
+async function joinRankZero({
+  options,
+  key,
+  self,
+  acceptor,
+  throttledLog,
+}: JoinContext): Promise<JoinedHosts> {
   const { host, port, joinTimeoutMs = limits.joinTimeoutMs } = options;
   const beganMs = nowMs();
   const deadlineMs = beganMs + joinTimeoutMs;
-  const timer = setInterval(() => door?.tick(), limits.sessionTickMs);
+  const timer = setInterval(() => acceptor?.tick(), limits.sessionTickMs);
   try {
     let pauseMs: number = limits.reconnectMinMs;
     for (;;) {
       // Even the last attempt has time for an answer: a timeout would hide why rank 0 refuses.
       const welcomeMs = Math.max(limits.reconnectMaxMs, deadlineMs - nowMs());
-      const work = { host, port, rank: 0, key, self, welcomeMs };
-      const result = await new Promise<Called>((resolve) => void call(work, resolve));
+      const target = { host, port, rank: 0, key, self, welcomeMs };
+      const result = await new Promise<DialResult>((resolve) => void dial(target, resolve));
       if (result.kind === 'welcome') {
         // Keep the address at which rank 0 was reached, not the one that it reports.
         const members = result.members.map((m) => (m.rank === 0 ? { ...m, host, port } : m));
@@ -177,11 +189,11 @@ async function enter({ options, key, self, door, repeats }: Joining): Promise<To
       if (nowMs() + pauseMs >= deadlineMs) {
         // A DNS failure is retried until the deadline: the name may be right, and rank 0's machine not up yet.
         const isUnknown = /ENOTFOUND|EAI_/.test(result.why);
-        const next = `\n${host} cannot be resolved: give rank 0 a name or an address that all hosts know`;
-        throw new SystemError('ERR_PEER_LOST', `${what}${isUnknown ? next : ''}`);
+        const remedy = `\n${host} cannot be resolved: give rank 0 a name or an address that all hosts know`;
+        throw new SystemError('ERR_PEER_LOST', `${what}${isUnknown ? remedy : ''}`);
       }
       // Early failures are not logged: rank 0 may simply not be listening yet.
-      if (nowMs() - beganMs >= limits.reconnectMaxMs) repeats.say(what);
+      if (nowMs() - beganMs >= limits.reconnectMaxMs) throttledLog.log(what);
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
       pauseMs = Math.min(2 * pauseMs, limits.reconnectMaxMs);
     }
@@ -194,7 +206,7 @@ class TcpMesh implements Mesh {
   readonly rank: number;
   readonly size: number;
   readonly threads: readonly number[];
-  readonly #joining: Joining;
+  readonly #context: JoinContext;
   readonly #peers: readonly (Peer | undefined)[];
   readonly #timer: NodeJS.Timeout;
   #listener: NetworkListener | undefined;
@@ -202,16 +214,16 @@ class TcpMesh implements Mesh {
   #early: ((listener: NetworkListener) => void)[] = [];
   #closing: Promise<void> | undefined;
 
-  constructor(joining: Joining, { members, connections }: Together) {
-    const { self, door } = joining;
-    this.#joining = joining;
+  constructor(context: JoinContext, { members, connections }: JoinedHosts) {
+    const { self, acceptor } = context;
+    this.#context = context;
     this.rank = self.rank;
     this.size = self.size;
     this.threads = members.map(({ threads }) => threads);
     this.#peers = members.map((member) =>
-      member.rank === self.rank ? undefined : this.#peerOf(member),
+      member.rank === self.rank ? undefined : this.#createPeer(member),
     );
-    const { heartbeatMs = limits.heartbeatMs } = joining.options.session ?? {};
+    const { heartbeatMs = limits.heartbeatMs } = context.options.session ?? {};
     // Each tick wakes the thread, and takes a core from a worker for a moment.
     const tickMs = Math.max(limits.sessionTickMs, heartbeatMs / 10);
     this.#timer = setInterval(() => this.#tick(), tickMs);
@@ -219,7 +231,7 @@ class TcpMesh implements Mesh {
       // The connection may have broken while others joined.
       if (connection?.isOver === false) this.#peers[rank]?.attach(connection);
     });
-    door?.admit((caller) => this.#onCaller(caller, members));
+    acceptor?.admit((caller) => this.#onCaller(caller, members));
     this.#tick(); // calls the ranks below
   }
 
@@ -227,15 +239,15 @@ class TcpMesh implements Mesh {
     this.#listener = listener;
     const early = this.#early;
     this.#early = [];
-    for (const tell of early) tell(listener);
+    for (const dispatch of early) dispatch(listener);
   }
 
   send(to: number, packet: Packet): void {
     this.#peer(to).send(packet);
   }
 
-  hasRoom(to: number): boolean {
-    return this.#peer(to).hasRoom;
+  canSend(to: number): boolean {
+    return this.#peer(to).canSend;
   }
 
   statistics(): readonly LinkStatistics[] {
@@ -250,7 +262,7 @@ class TcpMesh implements Mesh {
   async #close(fault: Fault | undefined): Promise<void> {
     await Promise.all(this.#all().map((peer) => peer.close(fault)));
     clearInterval(this.#timer);
-    this.#joining.door?.close();
+    this.#context.acceptor?.close();
   }
 
   #all(): readonly Peer[] {
@@ -264,8 +276,8 @@ class TcpMesh implements Mesh {
     throw new SystemError('ERR_INTERNAL', `${rule}, and none to ${rank}`);
   }
 
-  #peerOf(member: Member): Peer {
-    const { options, self, key } = this.#joining;
+  #createPeer(member: HostInfo): Peer {
+    const { options, self, key } = this.#context;
     const { rank } = member;
     const config: SessionConfig = {
       ...sessionDefaults,
@@ -294,44 +306,45 @@ class TcpMesh implements Mesh {
           this.#listener.packet(rank, packet);
           return consumed(bytes);
         }
-        const kept = { header: packet.header, payload: new Uint8Array(packet.payload) };
+        const copy = { header: packet.header, payload: new Uint8Array(packet.payload) };
         this.#early.push((listener) => {
-          listener.packet(rank, kept);
+          listener.packet(rank, copy);
           consumed(bytes);
         });
       },
-      room: () => this.#tell((listener) => listener.room(rank)),
-      lost: (fault) => this.#tell((listener) => listener.lost(rank, fault)),
+      room: () => this.#emit((listener) => listener.room(rank)),
+      lost: (fault) => this.#emit((listener) => listener.lost(rank, fault)),
     });
   }
 
-  #tell(what: (listener: NetworkListener) => void): void {
+  #emit(what: (listener: NetworkListener) => void): void {
     if (this.#listener === undefined) this.#early.push(what);
     else what(this.#listener);
   }
 
   #tick(): void {
-    this.#joining.door?.tick();
+    this.#context.acceptor?.tick();
     for (const peer of this.#all()) peer.tick();
   }
 
   /** Handles a connection from a higher rank: its first one, or a reconnect. */
-  #onCaller({ join, connection, welcome, refuse }: Caller, members: readonly Member[]): void {
+  #onCaller({ join, connection, welcome, refuse }: Caller, members: readonly HostInfo[]): void {
     const peer = this.#peers[join.rank];
-    const { repeats } = this.#joining;
-    const no = (reason: string) => {
+    const { throttledLog } = this.#context;
+    const reject = (reason: string) => {
       // Not logged while this host is closing: its run has already reported the reason.
       if (this.#closing === undefined)
-        repeats.say(`refused rank ${join.rank} from ${connection.remoteHost}: ${reason}`);
+        throttledLog.log(`refused rank ${join.rank} from ${connection.remoteHost}: ${reason}`);
       refuse(reason);
     };
-    if (peer === undefined || join.rank < this.rank) return no('only ranks above call this one');
-    if (peer.isLost) return no('it was reported lost, and this run goes on without it');
+    if (peer === undefined || join.rank < this.rank)
+      return reject('only ranks above call this one');
+    if (peer.isLost) return reject('it was reported lost, and this run goes on without it');
     if (join.incarnation !== peer.incarnation) {
       // A second process of the same rank was started by mistake: the first one is not affected.
       if (peer.isConnected)
-        return no(`rank ${join.rank} is already connected: give each host its own rank`);
-      no(`rank ${join.rank} is another process, and this run goes on without it`);
+        return reject(`rank ${join.rank} is already connected: give each host its own rank`);
+      reject(`rank ${join.rank} is another process, and this run goes on without it`);
       return peer.restarted(join.incarnation);
     }
     welcome(members);

@@ -3,19 +3,19 @@ import type { Fault } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Frame } from '../frame.ts';
 import type { LinkStatistics, Packet } from '../network.ts';
-import { giveBack } from '../payloads.ts';
-import type { Join, Member } from '../rendezvous.ts';
+import { releasePayload } from '../payloads.ts';
+import type { Join, HostInfo } from '../rendezvous.ts';
 import type { SessionConfig, SessionInput, SessionOutput } from '../session-types.ts';
 import { Session } from '../session.ts';
 import type { Connection } from './connection.ts';
-import { call } from './handshake.ts';
-import { knock } from './knock.ts';
-import { Repeats } from './repeats.ts';
+import { dial } from './handshake.ts';
+import { probePort } from './probe-port.ts';
+import { ThrottledLog } from './throttled-log.ts';
 import type { Key } from './security.ts';
 
 type PeerOptions = {
   readonly config: SessionConfig;
-  readonly member: Member;
+  readonly member: HostInfo;
   readonly self: Join;
   readonly key: Key;
   readonly nowMs: () => number;
@@ -30,35 +30,35 @@ export class Peer {
   readonly rank: number;
   readonly #options: PeerOptions;
   readonly #session: Session;
-  readonly #failures: Repeats;
+  readonly #failures: ThrottledLog;
   #connection: Connection | undefined;
-  #giveUp: (() => void) | undefined;
+  #cancelDial: (() => void) | undefined;
   /** Queue of the session's outputs. It keeps them in order even if a listener sends during a delivery. */
   #outputs: SessionOutput[] = [];
-  #carryingOut = false;
+  #isDispatching = false;
   #onClosed: (() => void) | undefined;
   /** Traffic of earlier connections. */
-  #before = { bytesSent: 0, bytesReceived: 0 };
+  #earlierTraffic = { bytesSent: 0, bytesReceived: 0 };
   #packets = { packetsSent: 0, packetsReceived: 0 };
   /** Payloads of the last packets that were sent, until they are acknowledged. */
-  readonly #unsettled: Uint8Array[] = [];
+  readonly #unacknowledged: Uint8Array[] = [];
   #connections = 0;
-  /** True once the peer's port has answered a knock: only then does a closed port mean that the peer has ended. */
-  #canKnock = false;
-  #isKnocking = false;
-  #knockAtMs = 0;
+  /** True once the peer's port has answered a probe: only then does a closed port mean that the peer has ended. */
+  #canProbe = false;
+  #isProbing = false;
+  #probeAtMs = 0;
   /** True if this host is closing after a failure: undelivered packets are then not worth logging. */
-  #givingUp = false;
+  #isAborting = false;
 
   constructor(options: PeerOptions) {
     this.rank = options.member.rank;
     this.#options = options;
-    this.#failures = new Repeats((text) => this.#log(text));
+    this.#failures = new ThrottledLog((text) => this.#log(text));
     this.#session = new Session(options.config, options.nowMs());
   }
 
-  get hasRoom(): boolean {
-    return this.#session.hasRoom;
+  get canSend(): boolean {
+    return this.#session.canSend;
   }
 
   get incarnation(): number {
@@ -89,8 +89,8 @@ export class Peer {
 
   tick(): void {
     this.#step({ kind: 'tick' });
-    const isWaiting = !this.isConnected && !this.isLost && !this.#givingUp;
-    if (isWaiting && this.#canKnock && this.#options.nowMs() >= this.#knockAtMs) this.#knock();
+    const isWaiting = !this.isConnected && !this.isLost && !this.#isAborting;
+    if (isWaiting && this.#canProbe && this.#options.nowMs() >= this.#probeAtMs) this.#probe();
   }
 
   /** Another process of the same rank has connected: the session was with the old one. */
@@ -98,8 +98,8 @@ export class Peer {
     const { rank, config } = { rank: this.rank, config: this.#options.config };
     this.#options.log(`rank ${rank} is connecting again as a new process`);
     const numbers = { from: incarnation, to: config.incarnation, seq: 0, ack: 0, credit: 0 };
-    const none = new Uint8Array(0);
-    const frame: Frame = { kind: 'resume', ...numbers, header: none, payload: none };
+    const empty = new Uint8Array(0);
+    const frame: Frame = { kind: 'resume', ...numbers, header: empty, payload: empty };
     this.#step({ kind: 'frame', frame });
   }
 
@@ -119,35 +119,35 @@ export class Peer {
     });
     this.#step({ kind: 'connected' });
     // Probes the port once while the peer is known to be alive: behind a gateway, the port always looks closed.
-    if (this.#connections === 1 && !this.#options.config.connects) this.#knock();
+    if (this.#connections === 1 && !this.#options.config.connects) this.#probe();
   }
 
   /** Says goodbye; resolves when the peer has everything, or is gone. */
   async close(fault: Fault | undefined): Promise<void> {
-    this.#givingUp = fault !== undefined;
+    this.#isAborting = fault !== undefined;
     await new Promise<void>((resolve) => {
       this.#onClosed = resolve;
       if (this.isLost) return resolve();
       this.#step(fault === undefined ? { kind: 'close' } : { kind: 'close', fault });
     });
-    this.#giveUp?.();
+    this.#cancelDial?.();
     await this.#detach()?.end(limits.handshakeMs / 10);
   }
 
   #log(text: string): void {
-    if (!this.#givingUp) this.#options.log(text);
+    if (!this.#isAborting) this.#options.log(text);
   }
 
   #traffic(): { readonly bytesSent: number; readonly bytesReceived: number } {
     const { bytesSent = 0, bytesReceived = 0 } = this.#connection ?? {};
     return {
-      bytesSent: this.#before.bytesSent + bytesSent,
-      bytesReceived: this.#before.bytesReceived + bytesReceived,
+      bytesSent: this.#earlierTraffic.bytesSent + bytesSent,
+      bytesReceived: this.#earlierTraffic.bytesReceived + bytesReceived,
     };
   }
 
   #detach(): Connection | undefined {
-    this.#before = this.#traffic();
+    this.#earlierTraffic = this.#traffic();
     const connection = this.#connection;
     this.#connection = undefined;
     return connection;
@@ -160,16 +160,16 @@ export class Peer {
     }
     if (input.kind === 'send') {
       this.#packets.packetsSent += 1;
-      this.#unsettled.push(input.packet.payload);
+      this.#unacknowledged.push(input.packet.payload);
     }
-    this.#giveBackSettled();
-    if (this.#carryingOut) return;
-    this.#carryingOut = true;
+    this.#releaseAcknowledged();
+    if (this.#isDispatching) return;
+    this.#isDispatching = true;
     try {
-      for (let i = 0; i < this.#outputs.length; i++) this.#carryOut(this.#outputs[i]!);
+      for (let i = 0; i < this.#outputs.length; i++) this.#handleOutput(this.#outputs[i]!);
     } finally {
       this.#outputs = [];
-      this.#carryingOut = false;
+      this.#isDispatching = false;
     }
   }
 
@@ -177,17 +177,17 @@ export class Peer {
    * A socket may still hold a second copy of an acknowledged packet, sent again after a break. If that is overwritten,
    * no harm is done: the peer ignores it, or finds its checksum wrong and connects anew.
    */
-  #giveBackSettled(): void {
+  #releaseAcknowledged(): void {
     const { acknowledged } = this.#session;
     // After the end of a session, payloads that the socket may not have written yet are left to the collector.
-    if (acknowledged === undefined) this.#unsettled.length = 0;
+    if (acknowledged === undefined) this.#unacknowledged.length = 0;
     const open = this.#packets.packetsSent - (acknowledged ?? 0);
-    if (this.#unsettled.length <= open) return;
-    for (const payload of this.#unsettled.splice(0, this.#unsettled.length - open))
-      giveBack(payload);
+    if (this.#unacknowledged.length <= open) return;
+    for (const payload of this.#unacknowledged.splice(0, this.#unacknowledged.length - open))
+      releasePayload(payload);
   }
 
-  #carryOut(output: SessionOutput): void {
+  #handleOutput(output: SessionOutput): void {
     const { deliver, room, lost } = this.#options;
     switch (output.kind) {
       case 'write':
@@ -204,7 +204,7 @@ export class Peer {
         if (!this.isLost) this.#log(`rank ${this.rank}: connection dropped: ${output.why}`);
         return this.#detach()?.destroy();
       case 'lost':
-        this.#giveUp?.();
+        this.#cancelDial?.();
         return lost(output.fault);
       case 'left':
         if (output.dropped > 0)
@@ -220,27 +220,27 @@ export class Peer {
   /**
    * Probes the peer's port. Only the accepting end needs this: the connecting end sees a closed port when it connects.
    */
-  #knock(): void {
+  #probe(): void {
     const { member, nowMs } = this.#options;
-    if (this.#isKnocking || member.port === 0) return;
-    this.#isKnocking = true;
-    void knock(member).then((answer) => {
-      this.#isKnocking = false;
-      this.#knockAtMs = nowMs() + limits.knockMs;
-      this.#canKnock ||= answer === 'there';
-      if (answer === 'there') this.#step({ kind: 'answered' });
-      if (this.#canKnock && answer === 'gone') this.#step({ kind: 'refused' });
+    if (this.#isProbing || member.port === 0) return;
+    this.#isProbing = true;
+    void probePort(member).then((result) => {
+      this.#isProbing = false;
+      this.#probeAtMs = nowMs() + limits.portProbeMs;
+      this.#canProbe ||= result === 'there';
+      if (result === 'there') this.#step({ kind: 'answered' });
+      if (this.#canProbe && result === 'gone') this.#step({ kind: 'refused' });
     });
   }
 
   #connect(): void {
     const { member, key, self } = this.#options;
     const { host, port, rank } = member;
-    const work = { host, port, rank, key, self, welcomeMs: limits.handshakeMs };
-    this.#giveUp = call(work, (result) => {
-      this.#giveUp = undefined;
+    const target = { host, port, rank, key, self, welcomeMs: limits.handshakeMs };
+    this.#cancelDial = dial(target, (result) => {
+      this.#cancelDial = undefined;
       if (result.kind === 'welcome') return this.attach(result.connection);
-      this.#failures.say(`rank ${rank} at ${host}:${port}: ${result.why}`);
+      this.#failures.log(`rank ${rank} at ${host}:${port}: ${result.why}`);
       this.#step({ kind: 'disconnected', why: result.why });
       if (result.why.includes('ECONNREFUSED')) this.#step({ kind: 'refused' });
     });

@@ -7,7 +7,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectSecure, createSecureContext, TLSSocket } from 'node:tls';
 import { SystemError } from '../../../base/errors.ts';
-import { isLoopback } from '../../../base/place.ts';
+import { isLoopback } from '../../../base/cluster-config.ts';
 
 /**
  * Security of the run's links. Only unencrypted traffic between machines needs checksums: TLS has its own, and loopback
@@ -36,25 +36,25 @@ const IDENTITY = 'perpetuum';
 const SECRET_BYTES_MIN = 16;
 
 /** @throws ERR_CONFIG when bytes would cross a network unencrypted without `insecure` */
-export function keyOf({ secret, insecure, runId, addresses }: SecurityOptions): Key {
+export function deriveKey({ secret, insecure, runId, addresses }: SecurityOptions): Key {
   if (secret !== undefined && secret.length < SECRET_BYTES_MIN) {
     const rule = `a secret has at least ${SECRET_BYTES_MIN} bytes, got ${secret.length}`;
     throw new SystemError('ERR_CONFIG', `${rule}: make one with openssl rand 32`);
   }
   const psk = secret && createHmac('sha256', secret).update(`${IDENTITY} ${runId}`).digest();
-  const away = addresses.find((address) => !isLoopback(address));
+  const remote = addresses.find((address) => !isLoopback(address));
   if (insecure) {
-    return { kind: 'plain', checksums: away !== undefined, ...(psk && { proof: psk }) };
+    return { kind: 'plain', checksums: remote !== undefined, ...(psk && { proof: psk }) };
   }
   if (psk !== undefined) return { kind: 'tls', psk, checksums: false };
-  if (away === undefined) return { kind: 'plain', checksums: false };
-  const rule = `without a secret hosts speak on the loopback address only, got ${away}`;
+  if (remote === undefined) return { kind: 'plain', checksums: false };
+  const rule = `without a secret hosts speak on the loopback address only, got ${remote}`;
   throw new SystemError('ERR_CONFIG', `${rule}: give all hosts a secret, or --insecure`);
 }
 
 const tls13 = { ciphers: 'TLS_AES_128_GCM_SHA256:PSK', minVersion: 'TLSv1.3' } as const;
 
-type Opening = {
+type PendingSocket = {
   readonly socket: Socket;
   /** The socket event that signals that the link is open. */
   readonly ready: 'connect' | 'secureConnect' | 'secure';
@@ -69,7 +69,10 @@ export type Target = { readonly host: string; readonly port: number; readonly ke
  * Opens a link; the socket emits `ready` or `error`. A plain socket passes its bytes to `take`, in a reused buffer. TLS
  * sockets, like accepted ones, allocate a buffer for each read and emit it as `data`.
  */
-export function openLink({ host, port, key }: Target, take: (bytes: Uint8Array) => void): Opening {
+export function openLink(
+  { host, port, key }: Target,
+  take: (bytes: Uint8Array) => void,
+): PendingSocket {
   if (key.kind === 'plain') {
     const callback = (count: number, buffer: Uint8Array) => {
       take(buffer.subarray(0, count));
@@ -86,7 +89,7 @@ export function openLink({ host, port, key }: Target, take: (bytes: Uint8Array) 
 }
 
 /** The accepting end of a link, on a socket that was just accepted. */
-export function acceptLink(raw: Socket, key: Buffer): Opening {
+export function acceptLink(raw: Socket, key: Buffer): PendingSocket {
   const pskCallback = (_: unknown, identity: string) => (identity === IDENTITY ? key : null);
   const secureContext = createSecureContext(tls13);
   const options = { isServer: true, secureContext, pskCallback };
@@ -94,26 +97,30 @@ export function acceptLink(raw: Socket, key: Buffer): Opening {
 }
 
 /** Text of a socket error, without OpenSSL's source locations. */
-export function textOf(error: Error): string {
+export function formatSocketError(error: Error): string {
   return 'reason' in error && typeof error.reason === 'string' ? error.reason : error.message;
 }
 
 /** True if an error means that the two ends have different keys, or different security. */
-export function isDisagreement(error: Error): boolean {
+export function isTlsMismatch(error: Error): boolean {
   return 'code' in error && typeof error.code === 'string' && error.code.startsWith('ERR_SSL_');
 }
 
 /** Proof of having the key, for a kind of message and the two nonces of a connection. */
-export function proofOf(key: Key, kind: string, nonces: readonly Uint8Array[]): Buffer | undefined {
+export function computeProof(
+  key: Key,
+  kind: string,
+  nonces: readonly Uint8Array[],
+): Buffer | undefined {
   if (key.kind === 'tls' || key.proof === undefined) return undefined;
   const hmac = createHmac('sha256', key.proof).update(kind);
   for (const nonce of nonces) hmac.update(nonce);
   return hmac.digest();
 }
 
-/** True if `shown` is the expected proof. Without a key, anything is accepted. */
-export function isProof(expected: Buffer | undefined, shown: unknown): boolean {
+/** True if `actual` is the expected proof. Without a key, anything is accepted. */
+export function isValidProof(expected: Buffer | undefined, actual: unknown): boolean {
   if (expected === undefined) return true;
-  const is = shown instanceof Uint8Array && shown.length === expected.length;
-  return is && timingSafeEqual(expected, shown);
+  const hasLength = actual instanceof Uint8Array && actual.length === expected.length;
+  return hasLength && timingSafeEqual(expected, actual);
 }

@@ -63,10 +63,10 @@ function u32(value: number): Buffer {
 export function packCode(hostEntry: URL): Buffer {
   const dist = fileURLToPath(new URL('.', hostEntry));
   const wasm = fileURLToPath(new URL('../wasm/', hostEntry));
-  const about = fileURLToPath(new URL('../../package.json', hostEntry));
+  const manifest = fileURLToPath(new URL('../../package.json', hostEntry));
   try {
     const files = [
-      ['package.json', about] as const,
+      ['package.json', manifest] as const,
       ...readdirSync(dist)
         .filter(isShipped)
         .map((name) => [`build/dist/${name}`, join(dist, name)]),
@@ -79,8 +79,8 @@ export function packCode(hostEntry: URL): Buffer {
     const block = Buffer.concat([u32(list.length), list, ...bodies]);
     return Buffer.concat([u32(block.length), block]);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    const rule = `the package cannot be read: ${why}\ninstall perpetuum again, or npm run build`;
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    const rule = `the package cannot be read: ${reason}\ninstall perpetuum again, or npm run build`;
     throw new SystemError('ERR_CONFIG', rule, { cause });
   }
 }

@@ -5,7 +5,7 @@
 // message has keys that begin with $.
 import { SystemError } from '../../../base/errors.ts';
 
-/** Real frames stay far below this limit: even predictions are sent in pieces of 64 KiB. */
+/** Real frames stay far below this limit: even predictions are sent in chunks of 64 KiB. */
 const frameBytesMax = 16 * 1024 * 1024;
 const prefixBytes = 4;
 
@@ -31,15 +31,15 @@ export function encodeFrame(message: unknown): Buffer {
   return frame;
 }
 
-/** Takes bytes in pieces of any size, and returns whole messages. */
+/** Takes bytes in chunks of any size, and returns whole messages. */
 export class FrameReader {
-  #pieces: Buffer[] = [];
+  #chunks: Buffer[] = [];
   #bytes = 0;
 
   /** @throws ERR_INTERNAL for bytes that are not frames */
-  push(piece: Buffer): unknown[] {
-    this.#pieces.push(piece);
-    this.#bytes += piece.length;
+  push(chunk: Buffer): unknown[] {
+    this.#chunks.push(chunk);
+    this.#bytes += chunk.length;
     const messages: unknown[] = [];
     for (;;) {
       const body = this.#take();
@@ -50,21 +50,21 @@ export class FrameReader {
 
   #take(): Buffer | undefined {
     if (this.#bytes < prefixBytes) return undefined;
-    const [first] = this.#pieces;
+    const [first] = this.#chunks;
     const head = first && first.length >= prefixBytes ? first : this.#join();
     const end = prefixBytes + head.readUInt32LE();
-    if (end > frameBytesMax) throw broken(`a frame of ${end} bytes`);
+    if (end > frameBytesMax) throw protocolError(`a frame of ${end} bytes`);
     if (this.#bytes < end) return undefined;
     const all = this.#join();
-    this.#pieces = all.length > end ? [all.subarray(end)] : [];
+    this.#chunks = all.length > end ? [all.subarray(end)] : [];
     this.#bytes = all.length - end;
     return all.subarray(prefixBytes, end);
   }
 
   #join(): Buffer {
-    const [first] = this.#pieces;
-    const all = first && this.#pieces.length === 1 ? first : Buffer.concat(this.#pieces);
-    this.#pieces = [all];
+    const [first] = this.#chunks;
+    const all = first && this.#chunks.length === 1 ? first : Buffer.concat(this.#chunks);
+    this.#chunks = [all];
     return all;
   }
 }
@@ -73,11 +73,11 @@ function parse(body: Buffer): unknown {
   try {
     return JSON.parse(body.toString(), fromJson);
   } catch {
-    throw broken(`"${body.subarray(0, 40).toString()}"`);
+    throw protocolError(`"${body.subarray(0, 40).toString()}"`);
   }
 }
 
-function broken(found: string): SystemError {
+function protocolError(actual: string): SystemError {
   const rule = 'the connection to a host must carry frames of perpetuum';
-  return new SystemError('ERR_INTERNAL', `${rule}, got ${found}`);
+  return new SystemError('ERR_INTERNAL', `${rule}, got ${actual}`);
 }

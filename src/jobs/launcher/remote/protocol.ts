@@ -4,7 +4,7 @@
 //   launcher                         remote: node -e (bootstrap.ts)
 //            <--- stdout  a line: perpetuum-host 1 {"node":"20.19.0","cores":8}
 //   stdin    ---> the package: u32 length, u32 length of a list, list of [path, bytes], the files
-//                                    writes them to a folder of its own, and becomes the relay:
+//                                    writes them to a folder of its own, and becomes the agent:
 //   frames   ---> start                forks the host process from there
 //            ---> job, stop            to the host process
 //            ---> beat                 every limits.aliveMs
@@ -13,17 +13,17 @@
 //            <--- exit                 the host process is gone, and the folder too; the last frame
 //            <--- stderr               output of all remote processes, unchanged
 //
-// If stdin ends or falls silent, the launcher is gone: the relay kills the host process, removes the folder and exits.
-// If the relay itself is killed, the host process removes the folder and exits.
+// If stdin ends or falls silent, the launcher is gone: the agent kills the host process, removes the folder and exits.
+// If the agent itself is killed, the host process removes the folder and exits.
 import type { FromHost, ToHost } from '../channel.ts';
 
-export type ToRelay =
+export type ToAgent =
   /** `entry`: the host's entry file in the package. `cwd`: the working directory, used if it exists on the host. */
   | { readonly kind: 'start'; readonly entry: string; readonly cwd: string }
   | { readonly kind: 'beat' }
   | ToHost;
 
-export type FromRelay =
+export type FromAgent =
   | FromHost
   | { readonly kind: 'note'; readonly text: string }
   | { readonly kind: 'exit'; readonly code: number | null; readonly signal: string | null };
@@ -33,8 +33,8 @@ export const helloMark = 'perpetuum-host 1 ';
 
 export type Hello = { readonly node: string; readonly cores: number };
 
-/** Data that the bootstrap hands to the relay. */
-export type RelayBoot = {
+/** Data that the bootstrap hands to the agent. */
+export type AgentBoot = {
   readonly folder: string;
   /** Bytes after the package that the bootstrap has already read from stdin. */
   readonly rest: Buffer;

@@ -2,13 +2,13 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Fault } from '../../../base/errors.ts';
 import type { ToHost } from '../channel.ts';
-import { howEnded, LastWords } from '../last-words.ts';
-import { endChild, lastWordsMs, onExit, passOn } from '../rank-process.ts';
+import { describeExit, OutputTail } from '../exit-diagnosis.ts';
+import { endChild, outputTailMs, onExit, forwardOutput } from '../rank-process.ts';
 import type { RankListener, RankProcess } from '../rank-process.ts';
 import { encodeFrame, FrameReader } from './frames.ts';
-import { helloMark, type FromRelay, type Hello, type ToRelay } from './protocol.ts';
+import { helloMark, type FromAgent, type Hello, type ToAgent } from './protocol.ts';
 import { nodeFault, noSshFault, sshCommand, sshFault } from './ssh.ts';
-import type { RankEnd } from '../guardian-machine.ts';
+import type { RankEnd } from '../monitor-machine.ts';
 
 export type RemoteOptions = {
   readonly ssh: readonly string[];
@@ -29,8 +29,8 @@ class Greeting {
   #text = Buffer.alloc(0);
 
   /** Returns the greeting and the bytes after it, once it is complete. @throws if too many other bytes come first */
-  push(piece: Buffer): { hello: Hello; rest: Buffer } | undefined {
-    this.#text = Buffer.concat([this.#text, piece]);
+  push(chunk: Buffer): { hello: Hello; rest: Buffer } | undefined {
+    this.#text = Buffer.concat([this.#text, chunk]);
     const mark = this.#text.indexOf(`\n${helloMark}`);
     const end = mark < 0 ? -1 : this.#text.indexOf('\n', mark + 1);
     if (end >= 0) {
@@ -50,26 +50,26 @@ class RemoteRank implements RankProcess {
   readonly #options: RemoteOptions;
   readonly #listener: RankListener;
   readonly #ssh: ChildProcessWithoutNullStreams;
-  readonly #lastWords = new LastWords();
+  readonly #outputTail = new OutputTail();
   readonly #greeting = new Greeting();
   readonly #frames = new FrameReader();
   #hello: Hello | undefined;
   #refusal: Fault | undefined;
-  #exited: Extract<FromRelay, { kind: 'exit' }> | undefined;
-  #over = false;
+  #exited: Extract<FromAgent, { kind: 'exit' }> | undefined;
+  #ended = false;
 
   constructor(options: RemoteOptions, listener: RankListener) {
     this.#options = options;
     this.#listener = listener;
-    const [command = '', ...words] = sshCommand(options.ssh, options.host);
+    const [command = '', ...args] = sshCommand(options.ssh, options.host);
     // A separate session: Ctrl-C in the terminal must not end ssh before the host has stopped.
-    const ssh = spawn(command, words, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
+    const ssh = spawn(command, args, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
     this.#ssh = ssh;
     // Stream errors are ignored: ssh is about to end, and its exit is reported instead.
     ssh.stdin.on('error', () => undefined);
     ssh.stdout.on('error', () => undefined);
-    ssh.stdout.on('data', (piece: Buffer) => this.#read(piece));
-    passOn(ssh.stderr, this.#lastWords, listener);
+    ssh.stdout.on('data', (chunk: Buffer) => this.#read(chunk));
+    forwardOutput(ssh.stderr, this.#outputTail, listener);
     ssh.on('error', (error) => {
       if (ssh.pid !== undefined) return;
       this.#refusal = noSshFault(command, error.message);
@@ -90,7 +90,7 @@ class RemoteRank implements RankProcess {
   }
 
   kill(): void {
-    // When stdin ends, the relay kills the host process and removes its files.
+    // When stdin ends, the agent kills the host process and removes its files.
     this.#ssh.stdin.end();
     if (this.#hello === undefined) endChild(this.#ssh, 'SIGTERM');
   }
@@ -104,44 +104,44 @@ class RemoteRank implements RankProcess {
     return this.#hello?.cores ?? 1;
   }
 
-  #write(message: ToRelay): void {
+  #write(message: ToAgent): void {
     if (this.#ssh.stdin.writable) this.#ssh.stdin.write(encodeFrame(message));
   }
 
-  #read(piece: Buffer): void {
+  #read(chunk: Buffer): void {
     try {
       if (this.#hello !== undefined) {
-        for (const one of this.#frames.push(piece)) this.#take(one as FromRelay);
+        for (const frame of this.#frames.push(chunk)) this.#onMessage(frame as FromAgent);
         return;
       }
-      const found = this.#greeting.push(piece);
-      if (found) this.#greet(found);
+      const greeting = this.#greeting.push(chunk);
+      if (greeting) this.#greet(greeting);
     } catch (thrown) {
-      const why = thrown instanceof Error ? thrown.message : String(thrown);
+      const reason = thrown instanceof Error ? thrown.message : String(thrown);
       const next = 'does its login shell print something? it must be silent without a terminal';
-      const message = `${this.#options.host}: the answer is not from perpetuum: ${why}\n${next}`;
+      const message = `${this.#options.host}: the answer is not from perpetuum: ${reason}\n${next}`;
       this.#refuse({ code: 'ERR_PEER_LOST', message });
     }
   }
 
-  #greet(found: { hello: Hello; rest: Buffer }): void {
+  #greet(greeting: { hello: Hello; rest: Buffer }): void {
     const { host, code, entry, cwd } = this.#options;
-    this.#hello = found.hello;
-    const old = nodeFault(host, found.hello.node);
-    if (old !== undefined) return this.#refuse(old);
+    this.#hello = greeting.hello;
+    const versionFault = nodeFault(host, greeting.hello.node);
+    if (versionFault !== undefined) return this.#refuse(versionFault);
     this.#listener.message({ kind: 'alive' });
     this.#ssh.stdin.write(code);
     this.#write({ kind: 'start', entry, cwd });
-    this.#read(found.rest);
+    this.#read(greeting.rest);
   }
 
-  #take(message: FromRelay): void {
+  #onMessage(message: FromAgent): void {
     if (message.kind === 'note') this.#listener.text(`${message.text}\n`);
     else if (message.kind !== 'exit') this.#listener.message(message);
     else {
       this.#exited = message;
       // Waits for the last output, which may still arrive on stderr.
-      setTimeout(() => this.#end(null), lastWordsMs);
+      setTimeout(() => this.#end(null), outputTailMs);
     }
   }
 
@@ -152,22 +152,22 @@ class RemoteRank implements RankProcess {
   }
 
   #end(code: number | null): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#ended) return;
+    this.#ended = true;
     this.#ssh.stdin.end();
-    this.#listener.ended({ ...this.#endOf(code), lastWords: this.#lastWords.lines() });
+    this.#listener.ended({ ...this.#describeEnd(code), outputTail: this.#outputTail.lines() });
   }
 
   /** `code`: exit code of ssh. */
-  #endOf(code: number | null): Omit<RankEnd, 'lastWords'> {
+  #describeEnd(code: number | null): Omit<RankEnd, 'outputTail'> {
     const exited = this.#exited;
     if (this.#refusal !== undefined) return { code, signal: null, fault: this.#refusal };
     if (exited !== undefined) return { code: exited.code, signal: exited.signal };
     if (this.#hello === undefined) {
-      const fault = sshFault(this.#options.host, code, this.#lastWords.lines());
+      const fault = sshFault(this.#options.host, code, this.#outputTail.lines());
       return { code, signal: null, fault };
     }
-    const how = howEnded({ code, signal: null });
+    const how = describeExit({ code, signal: null });
     return { code, signal: null, how: `its connection ended (ssh ${how})` };
   }
 }

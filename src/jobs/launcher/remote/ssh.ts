@@ -13,18 +13,18 @@ const settings = [
 ];
 
 /** Splits a command into words like a shell, without its other features. */
-export function wordsOf(command: string): readonly string[] {
+export function splitShellWords(command: string): readonly string[] {
   const words = command.match(/(?:"[^"]*"|'[^']*'|[^\s"'])+/g) ?? [];
   return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'));
 }
 
-/** The command line that starts `command`, a host process's relay, on `host`. */
+/** The command line that starts `command`, a host process's agent, on `host`. */
 export function sshCommand(
   ssh: readonly string[],
   host: string,
   command = remoteCommand,
 ): readonly string[] {
-  return [...ssh, '-T', ...settings.flatMap((one) => ['-o', one]), host, command];
+  return [...ssh, '-T', ...settings.flatMap((setting) => ['-o', setting]), host, command];
 }
 
 /** The oldest Node that the package runs on, as in its package.json. */
@@ -33,13 +33,13 @@ const nodeMin = { major: 20, minor: 19 } as const;
 /** The error for a host whose Node is too old; undefined if the version is fine. */
 export function nodeFault(host: string, version: string): Fault | undefined {
   const [major = 0, minor = 0] = version.split('.').map(Number);
-  const { major: least, minor: leastMinor } = nodeMin;
-  if (major > least || (major === least && minor >= leastMinor)) return undefined;
-  const rule = `${host}: Node must be ${least}.${leastMinor} or newer, found ${version}`;
+  const { major: minMajor, minor: minMinor } = nodeMin;
+  if (major > minMajor || (major === minMajor && minor >= minMinor)) return undefined;
+  const rule = `${host}: Node must be ${minMajor}.${minMinor} or newer, found ${version}`;
   return { code: 'ERR_CONFIG', message: `${rule}\ninstall a newer one there: see nodejs.org` };
 }
 
-type Meaning = {
+type Diagnosis = {
   readonly pattern: RegExp;
   readonly code: Fault['code'];
   readonly what: string;
@@ -48,7 +48,7 @@ type Meaning = {
 };
 
 /** Explanations of ssh's messages: the first match counts. */
-const meanings: readonly Meaning[] = [
+const diagnoses: readonly Diagnosis[] = [
   {
     pattern: /host key verification failed|host identification has changed/i,
     code: 'ERR_CONFIG',
@@ -81,22 +81,22 @@ const meanings: readonly Meaning[] = [
   },
 ];
 
-/** The reason why no host process could be started by ssh, which ended with `code` and wrote `lastWords`. */
-export function sshFault(host: string, code: number | null, lastWords: readonly string[]): Fault {
-  const text = lastWords.join(' | ');
-  const said = text === '' ? '' : `: ${text}`;
-  const known = meanings.find(({ pattern }) => pattern.test(text));
-  if (known) {
-    const { what, next } = known;
-    const message = `${host}: ${what}${said}\n${next.replaceAll('HOST', host)}`;
-    return { code: known.code, message };
+/** The reason why no host process could be started by ssh, which ended with `code` and wrote `outputTail`. */
+export function sshFault(host: string, code: number | null, outputTail: readonly string[]): Fault {
+  const text = outputTail.join(' | ');
+  const detail = text === '' ? '' : `: ${text}`;
+  const diagnosis = diagnoses.find(({ pattern }) => pattern.test(text));
+  if (diagnosis) {
+    const { what, next } = diagnosis;
+    const message = `${host}: ${what}${detail}\n${next.replaceAll('HOST', host)}`;
+    return { code: diagnosis.code, message };
   }
-  const what = `${host}: ssh ended with code ${code} before a host process was there${said}`;
+  const what = `${host}: ssh ended with code ${code} before a host process was there${detail}`;
   return { code: 'ERR_PEER_LOST', message: `${what}\ntry ssh ${host} node --version` };
 }
 
 /** The fault for an ssh command that cannot be started at all. */
-export function noSshFault(command: string, why: string): Fault {
-  const message = `the command "${command}" cannot be started: ${why}`;
+export function noSshFault(command: string, reason: string): Fault {
+  const message = `the command "${command}" cannot be started: ${reason}`;
   return { code: 'ERR_CONFIG', message: `${message}\ninstall OpenSSH's client, or give --ssh` };
 }

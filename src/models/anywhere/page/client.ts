@@ -1,11 +1,11 @@
 // Script of a model's page: takes a table, and shows and saves predictions. The model is embedded; there is no server.
 import { byId } from '../../../base/page/dom.ts';
-import { wantedIn } from '../../metrics/wanted.ts';
+import { readPositiveClass } from '../../metrics/positive-class.ts';
 import type { Schema } from '../../../engine/dataset/schema.ts';
 import { openAny } from '../all-models.ts';
 import { onTable } from './files.ts';
-import { tableIn } from './predictions.ts';
-import { readLines, type GivenTable } from './separated.ts';
+import { findTable } from './predictions.ts';
+import { readLines, type TableFile } from './read-table.ts';
 import { showPredictions } from './view.ts';
 import { countOffsetDigits } from '../../core/label-offset.ts';
 
@@ -21,34 +21,34 @@ export type PageData = {
 const { card, weights, label, columns } = JSON.parse(byId('data').textContent) as PageData;
 const model = openAny(
   card,
-  Uint8Array.from(atob(weights), (sign) => sign.charCodeAt(0)),
+  Uint8Array.from(atob(weights), (character) => character.charCodeAt(0)),
 );
 const { facts } = card;
-const wanted = wantedIn(facts);
+const wanted = readPositiveClass(facts);
 const offsetDigits = countOffsetDigits(facts);
-const shown = {
+const view = {
   model,
   wanted,
   offsetDigits,
   schema: facts.schema,
   label,
   columns,
-  rowsAtOnce: 100,
+  pageSize: 100,
 };
 const names = new Set(columns);
 
-async function take(given: GivenTable): Promise<void> {
-  const [said, result] = [byId('said'), byId('result')];
-  const tell = (text: string) => (said.textContent = text);
-  said.className = '';
+async function handleTable(file: TableFile): Promise<void> {
+  const [status, result] = [byId('said'), byId('result')];
+  const setStatus = (text: string) => (status.textContent = text);
+  status.className = '';
   result.replaceChildren();
   try {
-    const table = tableIn(await readLines(given, names), columns);
-    tell(await showPredictions(shown, table, result, tell));
+    const table = findTable(await readLines(file, names), columns);
+    setStatus(await showPredictions(view, table, result, setStatus));
   } catch (error) {
-    said.className = 'wrong';
-    tell((error as Error).message);
+    status.className = 'wrong';
+    setStatus((error as Error).message);
   }
 }
 
-onTable((table) => void take(table));
+onTable((table) => void handleTable(table));

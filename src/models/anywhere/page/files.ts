@@ -1,21 +1,21 @@
 // A page's downloads and table input. A table comes from the `file` input, by drag and drop, or pasted as cells.
 import { byId } from '../../../base/page/dom.ts';
-import type { GivenTable } from './separated.ts';
+import type { TableFile } from './read-table.ts';
 
-export function onTable(take: (table: GivenTable) => void): void {
-  const takeFile = async (file: File | null | undefined) => {
-    if (file) take({ name: file.name, bytes: new Uint8Array(await file.arrayBuffer()) });
+export function onTable(handle: (table: TableFile) => void): void {
+  const handleFile = async (file: File | null | undefined) => {
+    if (file) handle({ name: file.name, bytes: new Uint8Array(await file.arrayBuffer()) });
   };
   const input = byId('file') as HTMLInputElement;
-  input.addEventListener('change', () => void takeFile(input.files?.[0]));
+  input.addEventListener('change', () => void handleFile(input.files?.[0]));
   document.addEventListener('dragover', (event) => event.preventDefault());
   document.addEventListener('drop', (event) => {
     event.preventDefault();
-    void takeFile(event.dataTransfer?.files[0]);
+    void handleFile(event.dataTransfer?.files[0]);
   });
   document.addEventListener('paste', (event) => {
     const text = event.clipboardData?.getData('text') ?? '';
-    if (text.includes('\n')) take({ name: 'cells', bytes: new TextEncoder().encode(text) });
+    if (text.includes('\n')) handle({ name: 'cells', bytes: new TextEncoder().encode(text) });
   });
 }
 

@@ -1,19 +1,23 @@
 // Predictions for the rows of a table, and the cells that influenced each prediction most.
-import { aboveTotals } from '../../../data/probe/below.ts';
+import { dropTotalRows } from '../../../data/probe/footer.ts';
 import { attempt } from '../../../base/attempt.ts';
-import { dayText } from '../../../base/day-text.ts';
-import { readerOf } from '../../../data/cells/read.ts';
-import { cellName, ownColumns, type Schema } from '../../../engine/dataset/schema.ts';
+import { formatDay } from '../../../base/format-day.ts';
+import { createCellParser } from '../../../data/cells/parser.ts';
+import {
+  sourceColumnName,
+  uniqueBySourceColumn,
+  type Schema,
+} from '../../../engine/dataset/schema.ts';
 import { csvCell } from '../../../base/files/csv.ts';
-import { chanceName } from '../../metrics/wanted.ts';
-import { isUnknown } from '../cells.ts';
+import { probabilityHeader } from '../../metrics/positive-class.ts';
+import { isUnknownCategory } from '../cells.ts';
 import type { Prediction, RowModel } from '../row-model.ts';
-import type { Lines } from './separated.ts';
+import type { Lines } from './read-table.ts';
 
-export const neededColumns = ({ features }: Pick<Schema, 'features'>): readonly string[] =>
-  ownColumns(features)
+export const listRequiredColumns = ({ features }: Pick<Schema, 'features'>): readonly string[] =>
+  uniqueBySourceColumn(features)
     .filter(({ aside }) => aside !== true)
-    .map(cellName);
+    .map(sourceColumnName);
 
 export type Table = {
   readonly names: readonly string[];
@@ -21,57 +25,66 @@ export type Table = {
 };
 
 /** Number of leading lines searched for the header, since titles may precede it. */
-const titlesMax = 20;
+const headerSearchLines = 20;
 
-const listed = (names: readonly string[]) => names.map((name) => `"${name}"`).join(', ');
+const quoteNames = (names: readonly string[]) => names.map((name) => `"${name}"`).join(', ');
 
 /** A name in lower case, without spaces and punctuation: people write "Last login days" for last_login_days. */
-const loose = (name: string) =>
+const normalizeName = (name: string) =>
   name
     .normalize('NFC')
     .toLowerCase()
     .replace(/[^\p{L}\p{N}]/gu, '');
 
 /** Returns a function that maps a header line to the model's column names. Unknown names are kept. */
-function namedBy(wanted: readonly string[]): (line: readonly string[]) => readonly string[] {
-  const known = new Set(wanted);
-  const keys = wanted.map(loose);
-  const alike = new Map(keys.map((key, i) => [key, wanted[i]!]));
+function createHeaderMapper(
+  required: readonly string[],
+): (line: readonly string[]) => readonly string[] {
+  const known = new Set(required);
+  const keys = required.map(normalizeName);
+  const byNormalized = new Map(keys.map((key, i) => [key, required[i]!]));
   return (line) => {
     const names = line.map((cell) => cell.normalize('NFC').trim());
     // If some of the model's columns differ only in punctuation or case, names must match exactly.
-    if (alike.size < wanted.length) return names;
+    if (byNormalized.size < required.length) return names;
     return names.map((name) => {
-      const own = known.has(name) ? name : alike.get(loose(name));
-      return own === undefined || (own !== name && names.includes(own)) ? name : own;
+      const match = known.has(name) ? name : byNormalized.get(normalizeName(name));
+      return match === undefined || (match !== name && names.includes(match)) ? name : match;
     });
   };
 }
 
 /**
- * Finds the table in `lines`. Its header is the line with the most `wanted` names.
- * @throws Error if the header lacks a wanted name
+ * Finds the table in `lines`. Its header is the line with the most `required` names.
+ * @throws Error if the header lacks a required name
  */
-export function tableIn(lines: Lines, wanted: readonly string[]): Table {
-  const known = new Set(wanted);
-  const heads = lines.slice(0, titlesMax).map(namedBy(wanted));
-  const counts = heads.map((line) => new Set(line.filter((cell) => known.has(cell))).size);
+export function findTable(lines: Lines, required: readonly string[]): Table {
+  const known = new Set(required);
+  const headers = lines.slice(0, headerSearchLines).map(createHeaderMapper(required));
+  const counts = headers.map((line) => new Set(line.filter((cell) => known.has(cell))).size);
   const at = counts.indexOf(Math.max(...counts));
-  const names = heads[at] ?? [];
-  const missing = wanted.filter((name) => !names.includes(name));
+  const names = headers[at] ?? [];
+  const missing = required.filter((name) => !names.includes(name));
   if (missing.length > 0) {
     const columns = missing.length === 1 ? 'the column' : 'the columns';
-    const found = names.length === 0 ? 'It is empty.' : `It has ${listed(names)}.`;
-    throw new Error(`The table lacks ${columns} ${listed(missing)}. ${found}`);
+    const actual = names.length === 0 ? 'It is empty.' : `It has ${quoteNames(names)}.`;
+    throw new Error(`The table lacks ${columns} ${quoteNames(missing)}. ${actual}`);
   }
   const rows = lines.slice(at + 1).filter((cells) => cells.some((cell) => cell.trim() !== ''));
-  return { names, rows: aboveTotals(rows) };
+  return { names, rows: dropTotalRows(rows) };
 }
 
-export type Unknown = { readonly column: string; readonly cell: string; readonly rows: number };
+export type UnknownCategory = {
+  readonly column: string;
+  readonly cell: string;
+  readonly rows: number;
+};
 
 /** Categories that the training data did not have, the most frequent first. */
-export function unknownIn({ names, rows }: Table, { features }: Schema): readonly Unknown[] {
+export function findUnknownCategories(
+  { names, rows }: Table,
+  { features }: Schema,
+): readonly UnknownCategory[] {
   return features
     .flatMap((feature) => {
       if (!('categories' in feature) || feature.part !== undefined) return [];
@@ -79,7 +92,8 @@ export function unknownIn({ names, rows }: Table, { features }: Schema): readonl
       const counts = new Map<string, number>();
       for (const cells of rows) {
         const cell = (cells[at] ?? '').trim();
-        if (isUnknown(feature.categories, cell)) counts.set(cell, (counts.get(cell) ?? 0) + 1);
+        if (isUnknownCategory(feature.categories, cell))
+          counts.set(cell, (counts.get(cell) ?? 0) + 1);
       }
       return Array.from(counts, ([cell, count]) => ({ column: feature.name, cell, rows: count }));
     })
@@ -87,124 +101,142 @@ export function unknownIn({ names, rows }: Table, { features }: Schema): readonl
 }
 
 /** Lists the columns with dates later than the training data, each with its last training date. */
-export function lateIn(
+export function findLateDates(
   { names, rows }: Table,
   schema: Schema,
 ): readonly { readonly column: string; readonly last: string }[] {
   return schema.features.flatMap((feature) => {
     if (feature.kind !== 'date' || feature.part !== undefined) return [];
     const { last = Infinity } = feature;
-    const [column, read] = [cellName(feature), readerOf(feature, schema)];
+    const [column, read] = [sourceColumnName(feature), createCellParser(feature, schema)];
     const at = names.indexOf(column);
     const isLate = rows.some((cells) => read((cells[at] ?? '').trim()) > last);
-    return isLate ? [{ column, last: dayText(last) }] : [];
+    return isLate ? [{ column, last: formatDay(last) }] : [];
   });
 }
 
 /** The effect of a cell: how much lower the prediction would be if the cell were missing. */
-export type Reason = { readonly column: string; readonly cell: string; readonly effect: number };
+export type CellEffect = {
+  readonly column: string;
+  readonly cell: string;
+  readonly effect: number;
+};
 
-/** A model, and the class of interest. */
-export type Asked = {
+export type Predictor = {
   readonly model: RowModel;
-  /** Index of the class of interest, or −1. */
+  /** Index of the positive class, or −1. */
   readonly wanted: number;
   /** Leading digits that predicted numbers share, which are shown beside the usual ones. */
   readonly offsetDigits?: number;
 };
 
-export type Said = {
+export type RowPrediction = {
   readonly text: string;
-  /** Probability of the class of interest, or of the predicted class if no such class is set. */
-  readonly chance?: number;
+  /** Probability of the positive class, or of the predicted class if no such class is set. */
+  readonly probability?: number;
   /** Low and high end of the interval, for models that have one. */
   readonly ends?: readonly [low: string, high: string];
   /** True if the prediction failed; `text` has the reason. */
-  readonly isWrong?: true;
+  readonly isError?: true;
 };
 
 type Row = Readonly<Record<string, string | null>>;
 
-export const rowOf = ({ names }: Table, cells: readonly string[]): Row =>
+export const toRowObject = ({ names }: Table, cells: readonly string[]): Row =>
   Object.fromEntries(names.map((name, i) => [name, cells[i] || null]));
 
-const rounded = (x: number, moreDigits = 0) => String(Number(x.toPrecision(6 + moreDigits)));
-const textOf = (value: Prediction, offsetDigits?: number) =>
+const formatRounded = (x: number, moreDigits = 0) => String(Number(x.toPrecision(6 + moreDigits)));
+const formatPrediction = (value: Prediction, offsetDigits?: number) =>
   typeof value === 'number'
-    ? rounded(value, offsetDigits)
+    ? formatRounded(value, offsetDigits)
     : typeof value === 'object'
-      ? value.map((x) => rounded(x)).join(' ')
+      ? value.map((x) => formatRounded(x)).join(' ')
       : String(value);
 
 /** Probabilities of classes; undefined for models that have none. */
-function sharesOf(model: RowModel, row: Row): readonly number[] | undefined {
+function tryProbabilities(model: RowModel, row: Row): readonly number[] | undefined {
   if (model.classes.length === 0) return undefined;
   return attempt(() => model.probabilities(row));
 }
 
 /** The class whose probability is shown and explained for a prediction, or −1. */
-const classOf = ({ model, wanted }: Asked, value: Prediction) =>
+const pickShownClass = ({ model, wanted }: Predictor, value: Prediction) =>
   wanted < 0 ? model.classes.indexOf(value) : wanted;
 
-export function predictRow(asked: Asked, row: Row): Said {
-  const { model, offsetDigits } = asked;
+export function predictRow(predictor: Predictor, row: Row): RowPrediction {
+  const { model, offsetDigits } = predictor;
   try {
     const value = model.predict(row);
-    const chance = sharesOf(model, row)?.[classOf(asked, value)];
+    const probability = tryProbabilities(model, row)?.[pickShownClass(predictor, value)];
     const range = model.interval?.(row);
     return {
-      text: textOf(value, offsetDigits),
-      ...(chance !== undefined && { chance }),
-      ...(range && { ends: [textOf(range.low, offsetDigits), textOf(range.high, offsetDigits)] }),
+      text: formatPrediction(value, offsetDigits),
+      ...(probability !== undefined && { probability }),
+      ...(range && {
+        ends: [
+          formatPrediction(range.low, offsetDigits),
+          formatPrediction(range.high, offsetDigits),
+        ],
+      }),
     };
   } catch (error) {
-    return { text: (error as Error).message, isWrong: true };
+    return { text: (error as Error).message, isError: true };
   }
 }
 
-const reasonsShown = 3;
+const effectsShown = 3;
 /** Cells whose effect is below this share of the largest one are not named. */
-const leastShare = 0.1;
+const minEffectFraction = 0.1;
 
 /** The cells with the largest effects on the shown probability, or on the predicted number, the largest first. */
-export function reasonsOf(asked: Asked, row: Row, columns: readonly string[]): readonly Reason[] {
-  const { model } = asked;
-  const place = classOf(asked, model.predict(row));
-  const scoreOf = (own: Row): number => {
-    const value = place < 0 ? model.predict(own) : sharesOf(model, own)?.[place];
+export function findTopEffects(
+  predictor: Predictor,
+  row: Row,
+  columns: readonly string[],
+): readonly CellEffect[] {
+  const { model } = predictor;
+  const classIndex = pickShownClass(predictor, model.predict(row));
+  const scoreRow = (input: Row): number => {
+    const value =
+      classIndex < 0 ? model.predict(input) : tryProbabilities(model, input)?.[classIndex];
     return typeof value === 'number' ? value : NaN;
   };
-  const score = scoreOf(row);
+  const score = scoreRow(row);
   const effects = columns.flatMap((column) => {
     const cell = row[column];
     if (cell === null || cell === undefined) return [];
-    return [{ column, cell, effect: score - scoreOf({ ...row, [column]: null }) }];
+    return [{ column, cell, effect: score - scoreRow({ ...row, [column]: null }) }];
   });
-  const size = ({ effect }: Reason) => Math.abs(effect);
+  const size = ({ effect }: CellEffect) => Math.abs(effect);
   const sorted = effects
     .filter(({ effect }) => Math.abs(effect) > 0)
     .sort((a, b) => size(b) - size(a));
-  const most = sorted[0] ? size(sorted[0]) : 0;
-  return sorted.slice(0, reasonsShown).filter((own) => size(own) >= leastShare * most);
+  const largest = sorted[0] ? size(sorted[0]) : 0;
+  return sorted
+    .slice(0, effectsShown)
+    .filter((cellEffect) => size(cellEffect) >= minEffectFraction * largest);
 }
 
 /**
  * Headers of the prediction and probability columns. The prediction column is named `label`, with " (predicted)"
  * appended if the table already has a column of that name.
  */
-export function answerNames(
+export function predictionHeaders(
   { names }: Table,
-  { model, wanted }: Asked,
+  { model, wanted }: Predictor,
   label: string,
 ): readonly [answer: string, chance: string] {
   const isTaken = names.includes(label);
-  const one = wanted < 0 ? undefined : String(model.classes[wanted]);
-  return [isTaken ? `${label} (predicted)` : label, chanceName(one)];
+  const className = wanted < 0 ? undefined : String(model.classes[wanted]);
+  return [isTaken ? `${label} (predicted)` : label, probabilityHeader(className)];
 }
 
 /** Headers of the interval's low and high columns, derived from `answer`. Empty if the model has no intervals. */
-export const endNames = (answer: string, said: readonly Said[]): readonly string[] =>
-  said.some(({ ends }) => ends) ? [`${answer} low`, `${answer} high`] : [];
+export const intervalHeaders = (
+  answer: string,
+  predictions: readonly RowPrediction[],
+): readonly string[] =>
+  predictions.some(({ ends }) => ends) ? [`${answer} low`, `${answer} high`] : [];
 
 type Decimal = '.' | ',';
 
@@ -212,35 +244,45 @@ type Decimal = '.' | ',';
  * A CSV file for spreadsheets: the rows of a table in the given order, with predictions. `decimal`: the decimal signs
  * of the table and of the spreadsheet. Spreadsheets with decimal commas expect semicolons between cells.
  */
-export function csvOf(
+export function formatPredictionsCsv(
   { names, rows }: Table,
-  said: readonly Said[],
+  predictions: readonly RowPrediction[],
   {
-    heads: [answer, chance],
+    headers: [answer, probabilityHeader],
     order,
-    decimal: [own, wanted],
+    decimal: [tableDecimal, outputDecimal],
   }: {
-    readonly heads: ReturnType<typeof answerNames>;
+    readonly headers: ReturnType<typeof predictionHeaders>;
     readonly order: readonly number[];
     readonly decimal: readonly [own: Decimal, wanted: Decimal];
   },
 ): string {
-  const separator = wanted === ',' ? ';' : ',';
-  const numberWith = (sign: Decimal) => (cell: string) => {
+  const separator = outputDecimal === ',' ? ';' : ',';
+  const convertDecimal = (sign: Decimal) => (cell: string) => {
     const [whole = '', fraction = '', ...others] = cell.split(sign);
     const isFraction = /^[+-]?\d+$/.test(whole) && /^\d+$/.test(fraction) && others.length === 0;
-    return isFraction ? `${whole}${wanted}${fraction}` : cell;
+    return isFraction ? `${whole}${outputDecimal}${fraction}` : cell;
   };
-  const hasChances = said.some((own) => own.chance !== undefined);
-  const endHeads = endNames(answer, said);
+  const hasProbabilities = predictions.some((prediction) => prediction.probability !== undefined);
+  const extraHeaders = intervalHeaders(answer, predictions);
   const lines = order.map((row) => {
-    const { text, chance: share, ends = endHeads.map(() => ''), isWrong } = said[row]!;
-    const cells = names.map((_, column) => rows[row]![column] ?? '').map(numberWith(own));
-    const shown = share === undefined ? '' : String(Number(share.toPrecision(4)));
-    const found = [isWrong ? '' : text, ...ends, ...(hasChances ? [shown] : [])];
-    return [...cells, ...found.map(numberWith('.'))];
+    const {
+      text,
+      probability: share,
+      ends = extraHeaders.map(() => ''),
+      isError,
+    } = predictions[row]!;
+    const cells = names
+      .map((_, column) => rows[row]![column] ?? '')
+      .map(convertDecimal(tableDecimal));
+    const probabilityText = share === undefined ? '' : String(Number(share.toPrecision(4)));
+    const outputs = [isError ? '' : text, ...ends, ...(hasProbabilities ? [probabilityText] : [])];
+    return [...cells, ...outputs.map(convertDecimal('.'))];
   });
-  return [[...names, answer, ...endHeads, ...(hasChances ? [chance] : [])], ...lines]
+  return [
+    [...names, answer, ...extraHeaders, ...(hasProbabilities ? [probabilityHeader] : [])],
+    ...lines,
+  ]
     .map((line) => `${line.map((cell) => csvCell(cell, false, separator)).join(separator)}\r\n`)
     .join('');
 }

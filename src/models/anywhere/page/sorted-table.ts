@@ -20,7 +20,7 @@ const { compare } = new Intl.Collator(undefined, { numeric: true });
 type Direction = 'ascending' | 'descending';
 
 /** Row indices sorted by `values`. Rows without a value come last. */
-function sorted(values: NonNullable<Column['values']>, direction: Direction): readonly number[] {
+function sortRows(values: NonNullable<Column['values']>, direction: Direction): readonly number[] {
   const sign = direction === 'ascending' ? 1 : -1;
   const isEmpty = (row: number) => values[row] === '' || Number.isNaN(values[row]);
   return [...values.keys()].sort((i, j) => {
@@ -31,54 +31,56 @@ function sorted(values: NonNullable<Column['values']>, direction: Direction): re
 }
 
 /** Builds a sortable table whose first column holds the row headers. `by`: the initial sort column. */
-export function sortedTable(
+export function createSortedTable(
   columns: readonly Column[],
   {
     rows,
     by,
-    rowsAtOnce,
-    about,
+    pageSize,
+    ariaLabel,
   }: {
     readonly rows: number;
     readonly by: Column | undefined;
-    readonly rowsAtOnce: number;
-    readonly about: string;
+    readonly pageSize: number;
+    readonly ariaLabel: string;
   },
 ): SortedTable {
   let order: readonly number[] = Array.from({ length: rows }, (_, row) => row);
   const body = h('tbody');
   const more = h('button', { type: 'button', class: 'more' }, 'Show more rows');
-  const lineOf = (row: number) => {
+  const renderRow = (row: number) => {
     const [name, ...cells] = columns.map((column, i) =>
       h(i === 0 ? 'th' : 'td', { class: column.class, scope: i === 0 && 'row' }, column.text(row)),
     );
     return h('tr', {}, name!, ...cells);
   };
-  const add = () => {
+  const appendPage = () => {
     const from = body.rows.length;
-    body.append(...order.slice(from, from + rowsAtOnce).map(lineOf));
+    body.append(...order.slice(from, from + pageSize).map(renderRow));
     more.hidden = body.rows.length >= rows;
   };
-  const heads = columns.map(({ name, values }) =>
+  const headers = columns.map(({ name, values }) =>
     h('th', { scope: 'col' }, values === undefined ? name : h('button', { type: 'button' }, name)),
   );
   /** Sorts numbers descending and texts ascending. A second click reverses the order. */
-  const sortBy = (place: number) => {
-    const values = columns[place]!.values!;
-    const usual = typeof values[0] === 'number' ? 'descending' : 'ascending';
-    const other = usual === 'ascending' ? 'descending' : 'ascending';
-    const direction = heads[place]!.getAttribute('aria-sort') === usual ? other : usual;
-    for (const head of heads) head.removeAttribute('aria-sort');
-    heads[place]!.setAttribute('aria-sort', direction);
-    order = sorted(values, direction);
+  const sortBy = (index: number) => {
+    const values = columns[index]!.values!;
+    const initial = typeof values[0] === 'number' ? 'descending' : 'ascending';
+    const reversed = initial === 'ascending' ? 'descending' : 'ascending';
+    const direction = headers[index]!.getAttribute('aria-sort') === initial ? reversed : initial;
+    for (const header of headers) header.removeAttribute('aria-sort');
+    headers[index]!.setAttribute('aria-sort', direction);
+    order = sortRows(values, direction);
     body.replaceChildren();
-    add();
+    appendPage();
   };
-  heads.forEach((head, i) => head.firstElementChild?.addEventListener('click', () => sortBy(i)));
-  more.addEventListener('click', add);
-  if (by === undefined) add();
+  headers.forEach((header, i) =>
+    header.firstElementChild?.addEventListener('click', () => sortBy(i)),
+  );
+  more.addEventListener('click', appendPage);
+  if (by === undefined) appendPage();
   else sortBy(columns.indexOf(by));
-  const whole = h('table', {}, h('thead', {}, h('tr', {}, ...heads)), body);
-  const scrolls = { class: 'scrolls', tabindex: 0, role: 'group', 'aria-label': about };
-  return { parts: [h('div', scrolls, whole), more], order: () => order };
+  const table = h('table', {}, h('thead', {}, h('tr', {}, ...headers)), body);
+  const scrolls = { class: 'scrolls', tabindex: 0, role: 'group', 'aria-label': ariaLabel };
+  return { parts: [h('div', scrolls, table), more], order: () => order };
 }

@@ -1,5 +1,5 @@
 // Calls the kernels of models with named arguments.
-import { callsBy } from '../../../engine/memory/named.ts';
+import { createNamedCaller } from '../../../engine/memory/named.ts';
 import { modelArguments } from '../../../engine/memory/model-arguments.ts';
 
-export const call = callsBy(modelArguments);
+export const call = createNamedCaller(modelArguments);

@@ -2,18 +2,18 @@
 // passed from host to host, and end on the scheduler's host:
 //
 //   buffer `workerCounts`    counts of each worker of a host
-//   spread state `counts`    one piece: the sums
+//   sharded state `counts`    one piece: the sums
 import type { BufferSpec, Context, PushContext, Setup } from '../../../engine/program/program.ts';
-import { onHosts, runPhase, type Walk } from './parts.ts';
+import { onHosts, runPhase, type PhaseSteps } from './parts.ts';
 
 /** A buffer for the counts of each worker of a host, `bytes` for each worker. */
 export function countBuffer({ hosts }: Pick<Setup<unknown>, 'hosts'>, bytes: number): BufferSpec {
-  const most = Math.max(...hosts.map(({ first, last }) => last - first));
-  return { name: 'workerCounts', bytes: most * bytes };
+  const maxWorkers = Math.max(...hosts.map(({ first, last }) => last - first));
+  return { name: 'workerCounts', bytes: maxWorkers * bytes };
 }
 
 /** Address of the counts of a worker of this host. */
-function countsHere(
+function workerCountsAddress(
   { buffer, hosts }: Pick<Context<unknown>, 'buffer' | 'hosts'>,
   worker: number,
   bytes: number,
@@ -23,11 +23,11 @@ function countsHere(
 }
 
 /** Zeroes the calling worker's counts, and returns their address. */
-export function openCounts(
+export function resetCounts(
   ctx: Pick<PushContext<unknown, unknown>, 'arena' | 'buffer' | 'hosts' | 'worker'>,
   bytes: number,
 ): number {
-  const at = countsHere(ctx, ctx.worker, bytes);
+  const at = workerCountsAddress(ctx, ctx.worker, bytes);
   ctx.arena.wipe(at, bytes);
   return at;
 }
@@ -49,7 +49,7 @@ export function addCounts(ctx: Counting, host: number, bytes: number): void {
   const sums = isFirst ? counts.make(0, bytes) : counts.at(0);
   if (isFirst) arena.wipe(sums, bytes);
   for (let worker = first; worker < last; worker++) {
-    kernels.i32_add(bytes / 4, countsHere(ctx, worker, bytes), sums);
+    kernels.i32_add(bytes / 4, workerCountsAddress(ctx, worker, bytes), sums);
   }
   if (host > 0) ctx.pass('counts', 0, hosts[host - 1]!.first);
 }
@@ -57,7 +57,7 @@ export function addCounts(ctx: Counting, host: number, bytes: number): void {
 /** After counting, collects the sums on the scheduler's host by running the phase `addCounts` on each host. */
 export function* sumCounts<Answer>(
   ctx: Pick<Setup<unknown>, 'hosts' | 'workers'>,
-): Walk<void, Answer> {
+): PhaseSteps<void, Answer> {
   for (let host = ctx.hosts.length - 1; host >= 0; host--) {
     yield* runPhase<Answer>('addCounts', onHosts(ctx, host));
   }

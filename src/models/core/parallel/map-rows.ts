@@ -8,8 +8,8 @@
 // `mapOnce` makes a program that goes over the rows of this host once, such as one that scores them.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
-  directoryBytes,
-  openRowReader,
+  rowIndexBytes,
+  createRowReader,
   visitRows,
   type RowReader,
 } from '../../../engine/dataset/rows/blocks.ts';
@@ -24,19 +24,19 @@ import {
   type Setup,
 } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
-import { onEveryPartition, type Shared, type Stepping } from './phases.ts';
-import { partitionRows, storageCode, unpackBytes, weightsAt } from './rows.ts';
+import { onEveryPartition, type PartitionTask, type ScheduleSteps } from './phases.ts';
+import { partitionRows, storageCode, unpackBytes, weightsAddress } from './rows.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { align } from '../../../engine/memory/address.ts';
 
 /** The arguments that describe rows to a kernel: storage, count, directory, columns, scale. */
 export type RowArguments = readonly [number, number, number, number, number];
 /** Returns the address of the first row's values in the `perRow` buffer `name`. */
-type PlaceOf = (name: string) => number;
+type RowAddress = (name: string) => number;
 
 export type PartitionRows = {
   readonly count: number;
-  readonly at: PlaceOf;
+  readonly at: RowAddress;
   /** Address of the partition's sums: f64 cells, initially 0. */
   readonly sums: number;
   /** Address of the thread's private memory: a buffer for an unpacked row, and the program's `work` bytes. */
@@ -44,7 +44,7 @@ export type PartitionRows = {
   /** Calls `call` with the rows of part `part` of `parts`, in chunks of about a millisecond's work. */
   each(
     which: { readonly part?: number; readonly parts?: number },
-    call: (rows: RowArguments, at: PlaceOf, weights: number) => void,
+    call: (rows: RowArguments, at: RowAddress, weights: number) => void,
   ): void;
   /** Address of the rows' weights, f64; 0 if all rows weigh the same. */
   readonly weights: number;
@@ -52,19 +52,19 @@ export type PartitionRows = {
   shuffle(): void;
 };
 
-export type Call = Shared<{
+export type MapCall = PartitionTask<{
   readonly map: string;
   readonly cells: number;
-  readonly given: unknown;
+  readonly argument: unknown;
 }>;
-type State = StepState<Call, void>;
-/** A thread's own private memory and rows. */
-type Own = { readonly work: number; readonly rows: RowReader };
-type Pushing<Options, Shape> = PushContext<Options, Own> & { readonly shape: Shape };
+type State = StepState<MapCall, void>;
+/** A thread's private memory and row reader. */
+type ThreadState = { readonly work: number; readonly rows: RowReader };
+type MapContext<Options, Shape> = PushContext<Options, ThreadState> & { readonly shape: Shape };
 type Maps<Options, Shape> = Readonly<
-  Record<string, (ctx: Pushing<Options, Shape>, rows: PartitionRows, given: never) => void>
+  Record<string, (ctx: MapContext<Options, Shape>, rows: PartitionRows, argument: never) => void>
 >;
-export type Given<Map> = Map extends (ctx: never, rows: never, given: infer G) => void
+export type MapArgument<Map> = Map extends (ctx: never, rows: never, argument: infer G) => void
   ? G
   : unknown;
 
@@ -76,8 +76,8 @@ export type AllRows<M> = {
   map<Name extends keyof M & string>(
     name: Name,
     cells: number,
-    ...given: unknown extends Given<M[Name]> ? [] : [Given<M[Name]>]
-  ): Stepping<Call, void, number>;
+    ...argument: unknown extends MapArgument<M[Name]> ? [] : [MapArgument<M[Name]>]
+  ): ScheduleSteps<MapCall, void, number>;
   /**
    * Draws rows with probability proportional to `weights`, an f32 for each row. The first cell of the previous map
    * must be the sum of these weights. The drawn rows are written to `buffer`, as dense f32 rows from byte `to` on.
@@ -85,7 +85,7 @@ export type AllRows<M> = {
   draw(
     count: number,
     from: { readonly weights: string; readonly buffer: string; readonly to: number },
-  ): Stepping<Call, void, void>;
+  ): ScheduleSteps<MapCall, void, void>;
 };
 
 /** Buffer sizes in bytes, by name. Three names are reserved for the buffers that every program has. */
@@ -95,7 +95,7 @@ type Sizes = Readonly<Record<string, number>> & {
   readonly total?: never;
 };
 
-type Parts<Options, Shape, M extends Maps<Options, Shape>> = {
+type MapRowsDefinition<Options, Shape, M extends Maps<Options, Shape>> = {
   readonly name: string;
   /** Computes the `shape` (the program's sizes) that the other callbacks receive. */
   shape(setup: Setup<Options>): Shape;
@@ -116,11 +116,11 @@ type Parts<Options, Shape, M extends Maps<Options, Shape>> = {
     ctx: ScheduleContext<Options, State>,
     rows: AllRows<M>,
     shape: Shape,
-  ): Stepping<Call, void, void>;
+  ): ScheduleSteps<MapCall, void, void>;
 };
 
 /** Built-in maps. The brackets keep their names from clashing with a program's own maps. */
-const [opening, drawing] = ['(open)', '(draw)'];
+const [openMapName, drawMapName] = ['(open)', '(draw)'];
 
 const chunkRows = 512;
 /** Bytes of a partition's sums: whole cache lines, so that no two threads write to the same one. */
@@ -130,44 +130,48 @@ const lineBytes = (cells: number) => align(cells, 8) * 8;
  * Rows to draw by weight. `rest`: the point in the cumulative weights of `partition` that selects the row.
  * `to`: the row's destination offset in `buffer`.
  */
-type Drawn = {
+type DrawRequest = {
   readonly weights: string;
   readonly buffer: string;
   readonly rows: readonly { partition: number; rest: number; to: number }[];
 };
 
-const ownRange = (ctx: PushContext<unknown, Own>, partition: number): Range =>
+const partitionRange = (ctx: PushContext<unknown, ThreadState>, partition: number): Range =>
   partitionRows((ctx.data as Samples).rows, ctx.partitions, partition);
 
-/** Describes the rows of a directory to a kernel. */
-export function rowsAt(data: Samples, directory: number, count: number): RowArguments {
+/** Describes the rows of a row index to a kernel. */
+export function toRowArguments(data: Samples, directory: number, count: number): RowArguments {
   return [storageCode[data.storage], count, directory, data.columns, data.scale];
 }
 
-function takeDrawn(ctx: PushContext<unknown, Own>, partition: number, drawn: Drawn): void {
+function copyDrawnRows(
+  ctx: PushContext<unknown, ThreadState>,
+  partition: number,
+  request: DrawRequest,
+): void {
   const { kernels, state } = ctx;
   const data = ctx.data as Samples;
-  const { first, last } = ownRange(ctx, partition);
-  for (const { partition: own, rest, to } of drawn.rows) {
-    if (own !== partition) continue;
-    const weights = ctx.buffer(drawn.weights) + first * 4;
-    const row = first + kernels.f32_draw(last - first, weights, weightsAt(data, first), rest);
-    const at = ctx.buffer(drawn.buffer) + to;
+  const { first, last } = partitionRange(ctx, partition);
+  for (const { partition: owner, rest, to } of request.rows) {
+    if (owner !== partition) continue;
+    const weights = ctx.buffer(request.weights) + first * 4;
+    const row = first + kernels.f32_draw(last - first, weights, weightsAddress(data, first), rest);
+    const at = ctx.buffer(request.buffer) + to;
     visitRows(state.rows, { first: row, last: row + 1 }, ({ directory }) => {
       const { columns, scale, storage } = data;
       kernels.row_dense(storageCode[storage], directory, columns, scale, at, state.work);
     });
-    ctx.share(drawn.buffer, to, data.columns * 4);
+    ctx.share(request.buffer, to, data.columns * 4);
   }
 }
 
-function openAllRows<M>(ctx: ScheduleContext<unknown, State>): AllRows<M> {
+function createAllRows<M>(ctx: ScheduleContext<unknown, State>): AllRows<M> {
   const { arena, kernels, partitions } = ctx;
   /** Bytes of a partition's sums in the last map. */
   let bytes = 0;
   return {
-    *map(map, cells, ...[given]) {
-      yield* onEveryPartition(ctx, { map, cells, given });
+    *map(map, cells, ...[argument]) {
+      yield* onEveryPartition(ctx, { map, cells, argument });
       bytes = lineBytes(cells);
       const [from, to] = [ctx.buffer('sums'), ctx.buffer('total')];
       kernels.f64_sum_parts(bytes / 8, partitions, from, to);
@@ -184,30 +188,30 @@ function openAllRows<M>(ctx: ScheduleContext<unknown, State>): AllRows<M> {
         }
         return { partition, rest, to: to + i * (ctx.data as Samples).columns * 4 };
       });
-      yield* onEveryPartition(ctx, { map: drawing, cells: 0, given: { ...from, rows } });
+      yield* onEveryPartition(ctx, { map: drawMapName, cells: 0, argument: { ...from, rows } });
     },
   };
 }
 
 /** The rows of a partition, in the form that maps receive. */
-function rowsOf(
-  ctx: PushContext<unknown, Own>,
+function createPartitionRows(
+  ctx: PushContext<unknown, ThreadState>,
   partition: number,
   sums: number,
   perRow: Sizes,
 ): PartitionRows {
   const data = ctx.data as Samples;
   const { work, rows } = ctx.state;
-  const range = ownRange(ctx, partition);
+  const range = partitionRange(ctx, partition);
   const { first, last } = range;
-  const placesFrom = (row: number) => (name: string) =>
+  const addressesFrom = (row: number) => (name: string) =>
     ctx.buffer(name) + row * (perRow[name] ?? 0);
   return {
     count: last - first,
-    at: placesFrom(first),
+    at: addressesFrom(first),
     sums,
     work,
-    weights: weightsAt(data, first),
+    weights: weightsAddress(data, first),
     each({ part = 0, parts = 1 }, call) {
       const visited = {
         first: first + Math.floor(((last - first) * part) / parts),
@@ -215,29 +219,33 @@ function rowsOf(
       };
       visitRows(rows, visited, ({ first: row, last: end, directory }) => {
         ctx.poll();
-        call(rowsAt(data, directory, end - row), placesFrom(row), weightsAt(data, row));
+        call(
+          toRowArguments(data, directory, end - row),
+          addressesFrom(row),
+          weightsAddress(data, row),
+        );
       });
     },
-    shuffle: () => rows.shuffle(range, weightsAt(data, first)),
+    shuffle: () => rows.shuffle(range, weightsAddress(data, first)),
   };
 }
 
 /** The buffers that every program has, plus its per-row buffers. */
-function buffersFor(setup: Setup<unknown>, perRow: Sizes, cells: number): readonly BufferSpec[] {
+function listBuffers(setup: Setup<unknown>, perRow: Sizes, cells: number): readonly BufferSpec[] {
   const data = setup.data as Samples;
   return [
     ...Object.entries(perRow).map(([name, bytes]) => ({ name, bytes: data.rows * bytes })),
-    { name: 'directory', bytes: directoryBytes(data) },
+    { name: 'directory', bytes: rowIndexBytes(data) },
     { name: 'sums', bytes: setup.partitions * lineBytes(cells) },
   ];
 }
 
 /** Memory of a thread, with `work` bytes for the program's own kernels. */
-function openOwn(ctx: Context<unknown>, work: number): Own {
+function createThreadState(ctx: Context<unknown>, work: number): ThreadState {
   const data = ctx.data as Samples;
   return {
     work: ctx.arena.allocate(unpackBytes(data, work)),
-    rows: openRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: chunkRows }),
+    rows: createRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: chunkRows }),
   };
 }
 
@@ -249,7 +257,7 @@ function clearSums({ arena, buffer }: Context<unknown>, partition: number, cells
   return sums;
 }
 
-type Once<Options> = {
+type MapOnceDefinition<Options> = {
   readonly name: string;
   /** Per-row buffers, with their bytes per row. */
   perRow(setup: Setup<Options>): Sizes;
@@ -257,61 +265,65 @@ type Once<Options> = {
   readonly sums: number;
   /** Bytes of private memory for kernels. */
   work?(setup: Setup<Options>): number;
-  map(ctx: PushContext<Options, Own>, rows: PartitionRows): void;
+  map(ctx: PushContext<Options, ThreadState>, rows: PartitionRows): void;
 };
 
-export const mapOnce = <Options>({ name, perRow, sums, work, map }: Once<Options>) =>
-  defineProgram<Options, PartitionWork, Own>({
+export const mapOnce = <Options>({ name, perRow, sums, work, map }: MapOnceDefinition<Options>) =>
+  defineProgram<Options, PartitionWork, ThreadState>({
     name,
     tables: () => [],
     clocks: () => 1,
     deltaBytes: () => 0,
-    buffers: (setup) => buffersFor(setup, perRow(setup), sums),
-    start: (ctx) => openOwn(ctx, work?.(ctx) ?? 0),
+    buffers: (setup) => listBuffers(setup, perRow(setup), sums),
+    start: (ctx) => createThreadState(ctx, work?.(ctx) ?? 0),
     push(ctx, { partition }) {
-      ctx.state.rows.open(ownRange(ctx, partition));
-      map(ctx, rowsOf(ctx, partition, clearSums(ctx, partition, sums), perRow(ctx)));
+      ctx.state.rows.open(partitionRange(ctx, partition));
+      map(ctx, createPartitionRows(ctx, partition, clearSums(ctx, partition, sums), perRow(ctx)));
     },
   });
 
 export function mapRows<Options, Shape, M extends Maps<Options, Shape>>(
-  parts: Parts<Options, Shape, M>,
-): Program<Options, Call, Own, State, void> {
-  function runMap(ctx: PushContext<Options, Own>, { map, cells, given, first, last }: Call): void {
-    const shape = parts.shape(ctx);
+  definition: MapRowsDefinition<Options, Shape, M>,
+): Program<Options, MapCall, ThreadState, State, void> {
+  function runMap(
+    ctx: PushContext<Options, ThreadState>,
+    { map, cells, argument, first, last }: MapCall,
+  ): void {
+    const shape = definition.shape(ctx);
     // Copies the context once for all partitions: a copy takes as long as mapping a small partition.
-    const [own, perRow] = [{ ...ctx, shape }, parts.perRow(shape)];
+    const [mapContext, perRow] = [{ ...ctx, shape }, definition.perRow(shape)];
     for (let partition = first; partition < last; partition++) {
-      const rows = rowsOf(ctx, partition, clearSums(ctx, partition, cells), perRow);
-      parts.maps[map]!(own, rows, given as never);
+      const rows = createPartitionRows(ctx, partition, clearSums(ctx, partition, cells), perRow);
+      definition.maps[map]!(mapContext, rows, argument as never);
     }
   }
   return defineProgram({
-    name: parts.name,
+    name: definition.name,
     endsEarly: true,
     tables: () => [],
     buffers(setup) {
-      const shape = parts.shape(setup);
-      const cells = parts.sums(shape);
-      const shared = { total: lineBytes(cells), ...parts.buffers(shape) };
+      const shape = definition.shape(setup);
+      const cells = definition.sums(shape);
+      const shared = { total: lineBytes(cells), ...definition.buffers(shape) };
       return [
-        ...buffersFor(setup, parts.perRow(shape), cells),
+        ...listBuffers(setup, definition.perRow(shape), cells),
         ...Object.entries(shared).map(([name, bytes]) => ({ name, bytes })),
       ];
     },
-    start: (ctx) => openOwn(ctx, parts.work(parts.shape(ctx))),
+    start: (ctx) => createThreadState(ctx, definition.work(definition.shape(ctx))),
     push(ctx, call) {
       const { map, cells, first, last } = call;
-      if (map === opening) for (let p = first; p < last; p++) ctx.state.rows.open(ownRange(ctx, p));
-      else if (map === drawing)
-        for (let p = first; p < last; p++) takeDrawn(ctx, p, call.given as Drawn);
+      if (map === openMapName)
+        for (let p = first; p < last; p++) ctx.state.rows.open(partitionRange(ctx, p));
+      else if (map === drawMapName)
+        for (let p = first; p < last; p++) copyDrawnRows(ctx, p, call.argument as DrawRequest);
       else runMap(ctx, call);
       const bytes = lineBytes(cells);
       if (bytes > 0) ctx.share('sums', first * bytes, (last - first) * bytes);
     },
-    ...stepwise<Options, Call, void>(function* (ctx) {
-      yield* onEveryPartition(ctx, { map: opening, cells: 0, given: undefined });
-      yield* parts.steps(ctx, openAllRows(ctx), parts.shape(ctx));
+    ...stepwise<Options, MapCall, void>(function* (ctx) {
+      yield* onEveryPartition(ctx, { map: openMapName, cells: 0, argument: undefined });
+      yield* definition.steps(ctx, createAllRows(ctx), definition.shape(ctx));
     }),
   });
 }

@@ -4,35 +4,35 @@ import type { ScheduleContext, Sharing } from '../../../engine/program/program.t
 import { ranges } from '../../../engine/scheduler/rotation.ts';
 
 /** A phase, with the partitions [first, last) that a worker carries it out for. */
-export type Shared<Phase> = Phase & Range;
+export type PartitionTask<Phase> = Phase & Range;
 /** Steps of a schedule that end with a result of type T. */
-export type Stepping<Work, Answer, T> = Generator<readonly Work[], T, readonly Answer[]>;
+export type ScheduleSteps<Work, Answer, T> = Generator<readonly Work[], T, readonly Answer[]>;
 
-type Crew = Pick<ScheduleContext<unknown, unknown>, 'partitions' | 'workers' | 'hosts'>;
+type WorkerLayout = Pick<ScheduleContext<unknown, unknown>, 'partitions' | 'workers' | 'hosts'>;
 
 /** Divides the partitions of a phase among the workers, each partition on the host that has its rows. */
-export function sharesOf<Phase>(
-  { partitions, workers, hosts }: Crew,
+export function assignPartitions<Phase>(
+  { partitions, workers, hosts }: WorkerLayout,
   phase: Phase,
-): readonly Shared<Phase>[] {
-  const most = hosts.length > 1 ? workers : Math.min(workers, partitions);
+): readonly PartitionTask<Phase>[] {
+  const taskCount = hosts.length > 1 ? workers : Math.min(workers, partitions);
   // `Object.assign`, because a spread of objects with many shapes is several times slower in V8.
-  return ranges(partitions, most).map((own) => Object.assign({}, phase, own));
+  return ranges(partitions, taskCount).map((range) => Object.assign({}, phase, range));
 }
 
 /** Runs a phase over all partitions; returns the workers' answers. */
 export function* onEveryPartition<Phase, Answer = void>(
-  ctx: Crew,
+  ctx: WorkerLayout,
   phase: Phase,
-): Stepping<Shared<Phase>, Answer, readonly Answer[]> {
-  return yield sharesOf(ctx, phase);
+): ScheduleSteps<PartitionTask<Phase>, Answer, readonly Answer[]> {
+  return yield assignPartitions(ctx, phase);
 }
 
 /**
  * For each phase: `run` processes one partition, and `writes` names the buffers that `run` fills for the scheduler.
  * Each such buffer has one section per partition.
  */
-type Parts<Ctx> = Readonly<
+type PhaseHandlers<Ctx> = Readonly<
   Record<
     string,
     { run(ctx: Ctx, partition: number, phase: never): void; readonly writes: readonly string[] }
@@ -40,10 +40,10 @@ type Parts<Ctx> = Readonly<
 >;
 
 /** Runs a worker's share of a phase, and shares what it wrote. `bytes`: size of a partition's part, by buffer. */
-export function carryOut<Ctx extends Pick<Sharing, 'share'>>(
+export function runPartitionTask<Ctx extends Pick<Sharing, 'share'>>(
   ctx: Ctx,
-  phases: Parts<Ctx>,
-  work: Shared<{ readonly kind: string }>,
+  phases: PhaseHandlers<Ctx>,
+  work: PartitionTask<{ readonly kind: string }>,
   bytes: Readonly<Record<string, number>>,
 ): void {
   const { kind, first, last } = work;

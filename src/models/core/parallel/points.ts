@@ -6,7 +6,7 @@ import {
   type PartitionWork,
   type PushContext,
 } from '../../../engine/program/program.ts';
-import { openVisits, type Visits } from '../../../engine/dataset/rows/blocks.ts';
+import { createRowVisitor, type RowVisitor } from '../../../engine/dataset/rows/blocks.ts';
 import { partitionRows, unpackBytes, storageCode } from './rows.ts';
 
 /** Number of rows in a chunk. Rows are read, and compared with points, one chunk at a time. */
@@ -32,7 +32,7 @@ type Chunk = { readonly first: number; readonly count: number; readonly director
 
 /** Calls `use` with the rows of a partition, some at a time. */
 export function visitChunks(
-  ctx: PushContext<Scaling, { readonly visit: Visits }>,
+  ctx: PushContext<Scaling, { readonly visit: RowVisitor }>,
   partition: number,
   use: (rows: Chunk) => void,
 ): void {
@@ -43,15 +43,15 @@ export function visitChunks(
   );
 }
 
-type PlaceOptions = Scaling & {
+type AppendOptions = Scaling & {
   /** Number of points that come before these rows. */
   readonly before: number;
 };
 
-type PlaceState = { readonly work: number; readonly visit: Visits };
+type AppendState = { readonly work: number; readonly visit: RowVisitor };
 
 /** Appends the rows of a data set to the points. */
-export const neighboursPlace = defineProgram<PlaceOptions, PartitionWork, PlaceState>({
+export const appendPointsProgram = defineProgram<AppendOptions, PartitionWork, AppendState>({
   name: 'neighbours-place',
   tables: () => [],
   clocks: () => 1,
@@ -64,7 +64,7 @@ export const neighboursPlace = defineProgram<PlaceOptions, PartitionWork, PlaceS
   },
   start: (ctx) => ({
     work: ctx.arena.allocate(unpackBytes(ctx.data as Samples, 0)),
-    visit: openVisits(ctx, ctx.data as Samples, chunkRows),
+    visit: createRowVisitor(ctx, ctx.data as Samples, chunkRows),
   }),
   push(ctx, { partition }) {
     const { i32 } = ctx.arena;

@@ -13,7 +13,7 @@ function chunk(type: string, content: Uint8Array): Buffer {
 }
 
 /** A PNG file with 8 bits for each channel. */
-function pngOf({ width, height, channels }: ImageShape, pixels: Uint8Array): Buffer {
+function encodePng({ width, height, channels }: ImageShape, pixels: Uint8Array): Buffer {
   const header = Buffer.alloc(13);
   header.writeUInt32BE(width, 0);
   header.writeUInt32BE(height, 4);
@@ -30,13 +30,16 @@ function pngOf({ width, height, channels }: ImageShape, pixels: Uint8Array): Buf
 }
 
 /** A vector as the data URL of an image; undefined if `image` is absent or does not fit the vector. */
-export function pictureOf(vector: Float32Array, image: ImageShape | undefined): string | undefined {
+export function toImageUrl(
+  vector: Float32Array,
+  image: ImageShape | undefined,
+): string | undefined {
   const { width = 0, height = 0, channels = 0 } = image ?? {};
   const isImage = (channels === 1 || channels === 3) && vector.length === width * height * channels;
   if (image === undefined || !isImage) return undefined;
-  const most = vector.reduce((high, value) => Math.max(high, Math.abs(value)), 0) || 1;
+  const maxAbs = vector.reduce((high, value) => Math.max(high, Math.abs(value)), 0) || 1;
   const isSigned = vector.some((value) => value < 0);
-  const [from, step] = isSigned ? [127.5, 127.5 / most] : [0, 255 / most];
+  const [from, step] = isSigned ? [127.5, 127.5 / maxAbs] : [0, 255 / maxAbs];
   const pixels = Uint8Array.from(vector, (value) => Math.round(from + step * value));
-  return `data:image/png;base64,${pngOf(image, pixels).toString('base64')}`;
+  return `data:image/png;base64,${encodePng(image, pixels).toString('base64')}`;
 }

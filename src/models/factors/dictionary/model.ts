@@ -5,25 +5,32 @@
 // The dictionary D begins with rows of the data, or in a warm start with the model's dictionary. It is updated after
 // every pass, or after batches (Mairal et al. 2010). New rows get their codes by the same lasso, by orthogonal
 // matching pursuit or by a threshold.
-import { partitionsFor } from '../../../base/world.ts';
+import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { checkShape, tensorAt } from '../../core/begin.ts';
+import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
-import type { Learnt } from '../../core/learnt.ts';
+import type { FitResult } from '../../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import { bufferBytes } from '../../core/needs.ts';
-import { choice, flag, integer, leastFall, number, type ValuesOf } from '../../core/options.ts';
-import { partSums } from '../../../engine/dataset/rows/parts.ts';
-import { bufferOf, entriesOf, limitsOf } from '../../core/run.ts';
-import { judgeConvergence } from '../factorize/convergence.ts';
+import { estimateBufferBytes } from '../../core/size-estimate.ts';
+import {
+  choice,
+  flag,
+  integer,
+  improvementTolerance,
+  number,
+  type OptionValues,
+} from '../../core/options.ts';
+import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
+import { bufferAddress, countEntries, resolveLimits } from '../../core/run.ts';
+import { checkConvergence } from '../factorize/convergence.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
-import { codingBy, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
+import { defineCoding, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
-import { spreadOf, tellOfScales } from '../../core/parallel/moments.ts';
+import { computeMeanAndStdDev, warnIfScalesDiffer } from '../../core/parallel/moments.ts';
 import { unauditedLockStep } from '../../core/unused.ts';
-import { weightsInMemory, weightsOption } from '../../core/weighing.ts';
+import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
 
-const usualLimits = { passes: 50, tolerance: 1e-3 };
+const defaultLimits = { passes: 50, tolerance: 1e-3 };
 
 const options = {
   atoms: integer('number of vectors that rows are composed of', {
@@ -50,7 +57,7 @@ const options = {
   ...weightsOption,
 };
 
-type Facts = {
+type SparseCodingFacts = {
   readonly atoms: number;
   readonly lambda: number;
   readonly nonNegative: boolean;
@@ -58,7 +65,12 @@ type Facts = {
   readonly nonzeros: number;
 };
 
-const optionsFor = ({ atoms: rank, lambda, nonNegative, nonzeros }: Omit<Facts, 'transform'>) => ({
+const toFactorizeOptions = ({
+  atoms: rank,
+  lambda,
+  nonNegative,
+  nonzeros,
+}: Omit<SparseCodingFacts, 'transform'>) => ({
   ...({ rank, loss: 'frobenius', solver: 'coordinate', atoms: true } as const),
   signed: !nonNegative,
   l1: lambda,
@@ -66,49 +78,48 @@ const optionsFor = ({ atoms: rank, lambda, nonNegative, nonzeros }: Omit<Facts, 
   nonzeros,
 });
 
-/** Codes of rows for given atoms. */
-function solve(session: Session, trained: TrainedModel, data: Samples) {
-  const facts = trained.facts as Facts;
-  const first = tensorAt(trained, 'dictionary');
-  return encodeRows(session, data, { ...optionsFor(facts), coder: facts.transform, first });
+function computeCodes(session: Session, trained: TrainedModel, data: Samples) {
+  const facts = trained.facts as SparseCodingFacts;
+  const first = tensorAddress(trained, 'dictionary');
+  return encodeRows(session, data, { ...toFactorizeOptions(facts), coder: facts.transform, first });
 }
 
-type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
+type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 
-async function trainRows(session: Session, request: Request): Promise<Learnt> {
-  const { data, options: given, seed, from } = request;
-  const { partitions, ...limits } = limitsOf(session, request, usualLimits);
-  const { atoms, lambda, nonNegative, batchSize, transform } = given;
+async function trainRows(session: Session, request: Request): Promise<FitResult> {
+  const { data, options: modelOptions, seed, from } = request;
+  const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
+  const { atoms, lambda, nonNegative, batchSize, transform } = modelOptions;
   if (from !== undefined) checkShape(from, 'atoms', atoms);
   if (data.storage === 'f32') {
-    const { deviations } = await spreadOf(session, data);
+    const { deviations } = await computeMeanAndStdDev(session, data);
     const remedy = 'atoms describe those that vary most; bring all to one scale in the data';
-    tellOfScales(session, data, { deviations, remedy });
+    warnIfScalesDiffer(session, data, { deviations, remedy });
   }
-  const nonzeros = Math.min(atoms, given.nonzeros ?? Math.ceil(atoms / 10));
+  const nonzeros = Math.min(atoms, modelOptions.nonzeros ?? Math.ceil(atoms / 10));
   const facts = { atoms, lambda, nonNegative, transform, nonzeros };
-  const first = from === undefined ? 0 : tensorAt(from, 'dictionary');
-  const own = { coder: 'lasso', batchSize, first, fresh: from === undefined } as const;
+  const first = from === undefined ? 0 : tensorAddress(from, 'dictionary');
+  const trainOptions = { coder: 'lasso', batchSize, first, fresh: from === undefined } as const;
   const result = await factorize(session, data, {
     seed,
     partitions,
-    stepNs: entriesOf(data) * atoms,
-    options: { ...optionsFor(facts), ...own, ...limits, leastGain: 0 },
+    stepNs: countEntries(data) * atoms,
+    options: { ...toFactorizeOptions(facts), ...trainOptions, ...limits, leastGain: 0 },
   });
-  const { done, objective, passes, left, squares } = result;
+  const { done: runResult, objective, passes, left, squares } = result;
   return {
-    run: done,
+    run: runResult,
     facts,
-    tensors: { dictionary: bufferOf(done, 'parts') },
+    tensors: { dictionary: bufferAddress(runResult, 'parts') },
     objective,
     passes,
-    metrics: metricsOf([objective, left, squares], data.weights?.total ?? data.rows),
-    ...(await judgeConvergence(session, data, { ...result, ...limits, isDivergence: false })),
+    metrics: computeMetrics([objective, left, squares], data.weights?.total ?? data.rows),
+    ...(await checkConvergence(session, data, { ...result, ...limits, isDivergence: false })),
   };
 }
 
 /** Relative error ‖X − C D‖ / ‖X‖, and the mean objective of a row, which can be compared between data sets. */
-const metricsOf = (
+const computeMetrics = (
   [objective = NaN, left = NaN, squares = NaN]: readonly number[],
   rows: number,
 ) => ({
@@ -128,19 +139,19 @@ export const sparseCoding = defineModel({
   everyday: ['atoms', 'lambda', 'nonNegative', 'weights'],
   ...({ input: 'samples', labels: 'none' } as const),
   options,
-  defaultPasses: usualLimits.passes,
-  tolerance: leastFall(usualLimits.tolerance),
+  defaultPasses: defaultLimits.passes,
+  tolerance: improvementTolerance(defaultLimits.tolerance),
   unused: ({ transform }) => ({
     ...unauditedLockStep,
     nonzeros: transform !== 'omp' && 'without --transform omp',
   }),
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
   // A mini-batch is a contiguous slice of each partition.
-  shuffles: (given) => Number(given['batch-size'] ?? 0) > 0,
-  needs(sketched, { atoms: rank }) {
-    const partitions = partitionsFor({ threads: [sketched.threads] });
+  shuffles: (flags) => Number(flags['batch-size'] ?? 0) > 0,
+  needs(sizeEstimate, { atoms: rank }) {
+    const partitions = defaultPartitionCount({ threads: [sizeEstimate.threads] });
     const options = { rank, atoms: true, coder: 'lasso', first: 0 };
-    return bufferBytes(factorizeRows, sketched, { options, partitions });
+    return estimateBufferBytes(factorizeRows, sizeEstimate, { options, partitions });
   },
   state(stored) {
     const [atoms, features] = [stored.count('atoms', 1), stored.count('features', 1)];
@@ -153,12 +164,12 @@ export const sparseCoding = defineModel({
   axes: () => ({ tensors: { dictionary: { column: 1, keepsAbsent: true, isNormalized: true } } }),
   sampleWeights: { scale: 'given' },
   train: trainRows,
-  ...codingBy({ name: 'atom', count: 'atoms', tensor: 'dictionary', solve }),
+  ...defineCoding({ name: 'atom', count: 'atoms', tensor: 'dictionary', solve: computeCodes }),
   async evaluate(session, trained, data) {
-    const sums = await partSums(session, data, async (part) => {
-      const { objective, left, squares } = await solve(session, trained, part);
+    const sums = await sumOverParts(session, data, async (part) => {
+      const { objective, left, squares } = await computeCodes(session, trained, part);
       return [objective, left, squares];
     });
-    return { ...metricsOf(sums, data.rows), objective: sums[0]! };
+    return { ...computeMetrics(sums, data.rows), objective: sums[0]! };
   },
 });

@@ -3,28 +3,42 @@
 //   objective   `formula` below
 //
 // L has `--rank` rows. A warm start begins with the model's L.
-import { refuse } from '../../../base/errors.ts';
-import { soloWorld } from '../../../base/world.ts';
+import { throwConfigError } from '../../../base/errors.ts';
+import { singleHostWorld } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { checkShape, tensorAt } from '../../core/begin.ts';
+import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import { alikeFlag, integer, leastFall, type Metrics, number, text } from '../../core/options.ts';
-import { bufferOf, cellsOf, endedBy, limitsOf, run, runHere } from '../../core/run.ts';
-import { truthOf } from '../../core/evaluate.ts';
-import { denseRows } from '../../explain/sample.ts';
-import { columnScales, spreadOf } from '../../core/parallel/moments.ts';
-import { nearestAccuracy } from '../../neighbours/search.ts';
+import {
+  standardizeFlag,
+  integer,
+  improvementTolerance,
+  type Metrics,
+  number,
+  text,
+} from '../../core/options.ts';
+import {
+  bufferAddress,
+  viewBufferF64,
+  convergenceFields,
+  resolveLimits,
+  run,
+  runLocal,
+} from '../../core/run.ts';
+import { readLabels } from '../../core/evaluate.ts';
+import { allocateDenseRows } from '../../explain/sample.ts';
+import { columnScales, computeMeanAndStdDev } from '../../core/parallel/moments.ts';
+import { computeNearestAccuracy } from '../../neighbours/search.ts';
 import { pickSampleRows } from '../../core/row-sample.ts';
 import { takeSamples } from '../../core/subset.ts';
 import { project } from '../project.ts';
-import { atMostColumns, subspaceProgram } from '../pca/subspace.ts';
+import { resolveDirectionCount, subspaceProgram } from '../pca/subspace.ts';
 import { drawPairs, readPairs } from './pairs.ts';
 import { findPreconditioner, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
 import { unauditedLockStep } from '../../core/unused.ts';
 
-const usualLimits = { passes: 100, tolerance: 1e-3 };
+const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
 const options = {
   rank: integer('number of dimensions of the result', {
@@ -51,14 +65,13 @@ const options = {
     { placeholder: 'FILE' },
   ),
   dissimilar: text('pairs of rows that are not alike', { placeholder: 'FILE' }),
-  standardize: alikeFlag('scale numbers to the same spread, so that units do not matter'),
+  standardize: standardizeFlag('scale numbers to the same spread, so that units do not matter'),
 };
 
-/** Default number of dimensions. */
-const usual = 100;
+const defaultRank = 100;
 
 /** Computes the initial L, the principal components, and returns its address. */
-async function begin(
+async function computePrincipalAxes(
   session: Session,
   data: Samples,
   {
@@ -76,9 +89,17 @@ async function begin(
   const { arena } = session.host;
   const origin = arena.allocate((data.columns + 4) * 4);
   arena.f32.fill(0, origin / 4, origin / 4 + data.columns + 4);
-  const own = { components: rank, first: 0, passes: 2, tolerance: 0.1, scales, means, origin };
-  return bufferOf(
-    await run(session, subspaceProgram, { data, partitions, options: own }),
+  const pcaOptions = {
+    components: rank,
+    first: 0,
+    passes: 2,
+    tolerance: 0.1,
+    scales,
+    means,
+    origin,
+  };
+  return bufferAddress(
+    await run(session, subspaceProgram, { data, partitions, options: pcaOptions }),
     'vectors',
   );
 }
@@ -91,105 +112,123 @@ async function prepareStart(
 ) {
   const { arena, threads } = session.host;
   const { standardize } = options;
-  const place = (values: Float64Array) => {
+  const allocateFloats = (values: Float64Array) => {
     const at = arena.allocate(values.length * 4);
     arena.f32.set(values, at / 4);
     return at;
   };
   // Every host has all rows, and finds the same result.
-  const { deviations, ...spread } = await spreadOf({ ...session, world: soloWorld(threads) }, data);
+  const { deviations, ...moments } = await computeMeanAndStdDev(
+    { ...session, world: singleHostWorld(threads) },
+    data,
+  );
   const scales = from
-    ? tensorAt(from, 'scales')
-    : place(columnScales(data, { deviations, standardize }));
-  const means = place(spread.means);
-  const axes = await begin(session, data, { ...shape, scales, means });
-  const start = { scales, axes, first: from === undefined ? axes : tensorAt(from, 'matrix') };
+    ? tensorAddress(from, 'scales')
+    : allocateFloats(columnScales(data, { deviations, standardize }));
+  const means = allocateFloats(moments.means);
+  const axes = await computePrincipalAxes(session, data, { ...shape, scales, means });
+  const start = { scales, axes, first: from === undefined ? axes : tensorAddress(from, 'matrix') };
   const scaled = deviations.map((deviation, j) => deviation * arena.f32[scales / 4 + j]!);
   const factors =
     standardize || session.keeping?.hasRawColumns === true
       ? undefined
       : findPreconditioner(data, scaled);
   if (factors === undefined) return start;
-  const preconditioner = place(factors);
+  const preconditioner = allocateFloats(factors);
   if (from !== undefined) return { ...start, preconditioner };
-  const components = await begin(session, data, { ...shape, scales: preconditioner, means });
+  const components = await computePrincipalAxes(session, data, {
+    ...shape,
+    scales: preconditioner,
+    means,
+  });
   return { ...start, preconditioner, first: scaleColumns(arena, components, shape.rank, factors) };
 }
 
 /** Maps the rows by L. It runs locally, because every host has all rows. */
-async function mapped(session: Session, trained: TrainedModel, data: Samples) {
+async function projectRows(session: Session, trained: TrainedModel, data: Samples) {
   const { arena } = session.host;
   const means = arena.allocate(data.columns * 4);
   arena.f32.fill(0, means / 4, means / 4 + data.columns);
   const count = trained.facts['rank'] as number;
-  const places = {
-    vectors: tensorAt(trained, 'matrix'),
-    scales: tensorAt(trained, 'scales'),
+  const addresses = {
+    vectors: tensorAddress(trained, 'matrix'),
+    scales: tensorAddress(trained, 'scales'),
     means,
   };
-  return { count, values: (await project(session, data, { count, ...places }, runHere)).values };
+  return {
+    count,
+    values: (await project(session, data, { count, ...addresses }, runLocal)).values,
+  };
 }
 
 /** Leave-one-out nearest-neighbour accuracy after mapping the rows by L. */
-async function accuracyOf(session: Session, trained: TrainedModel, data: Samples): Promise<number> {
+async function computeMappedAccuracy(
+  session: Session,
+  trained: TrainedModel,
+  data: Samples,
+): Promise<number> {
   const { arena } = session.host;
-  const { count: columns, values } = await mapped(session, trained, data);
+  const { count: columns, values } = await projectRows(session, trained, data);
   const { rows, classes } = data;
-  const like = { kind: 'samples', columns, classes, base: 0, columnNames: [] } as const;
-  const places = denseRows(session.host, like, rows);
-  const { x, target } = places.blocks[0]!;
-  arena.i32.set(truthOf(arena, data), target / 4);
+  const template = { kind: 'samples', columns, classes, base: 0, columnNames: [] } as const;
+  const projected = allocateDenseRows(session.host, template, rows);
+  const { x, target } = projected.blocks[0]!;
+  arena.i32.set(readLabels(arena, data), target / 4);
   for (let i = 0; i < rows; i++) {
-    arena.f32.set(values.subarray(i * columns, (i + 1) * columns), x / 4 + i * places.stride);
+    arena.f32.set(values.subarray(i * columns, (i + 1) * columns), x / 4 + i * projected.stride);
   }
-  return nearestAccuracy(session, places);
+  return computeNearestAccuracy(session, projected);
 }
 
 /** Leave-one-out nearest-neighbour accuracy on the scaled columns (`plainAccuracy`) and under L (`accuracy`). */
-async function compare(session: Session, trained: TrainedModel, data: Samples): Promise<Metrics> {
+async function compareAccuracy(
+  session: Session,
+  trained: TrainedModel,
+  data: Samples,
+): Promise<Metrics> {
   if (data.classes.length === 0) return {};
   return {
-    plainAccuracy: await nearestAccuracy(session, data, tensorAt(trained, 'scales')),
-    accuracy: await accuracyOf(session, trained, data),
+    plainAccuracy: await computeNearestAccuracy(session, data, tensorAddress(trained, 'scales')),
+    accuracy: await computeMappedAccuracy(session, trained, data),
   };
 }
 
 /** Weights to try for L in a blend with the principal components. The components preserve the original distances. */
-const learntShares = [1, 0.75, 0.5, 0.25, 0];
+const blendWeights = [1, 0.75, 0.5, 0.25, 0];
 /** Maximum number of rows used to compare these blends. */
-const comparedMax = 5000;
+const maxBlendRows = 5000;
 
 /**
  * Finds the blend of L and the principal components with the best nearest-neighbour accuracy. Where the original
  * distances already work well, L alone may be worse.
  * @returns the address of the blend, or undefined if L alone is best
  */
-async function betterMap(
+async function findBestBlend(
   session: Session,
   all: Samples,
   { axes, trained }: { readonly axes: number; readonly trained: TrainedModel },
 ): Promise<number | undefined> {
   const { arena, kernels } = session.host;
   const [matrix, scales] = trained.tensors;
-  const [learnt, length] = [matrix!.at, matrix!.shape.reduce((a, b) => a * b, 1)];
-  const sizeOf = (at: number) => Math.sqrt(kernels.f32_sum_squares(length, at));
-  const size = sizeOf(learnt) / (sizeOf(axes) || 1);
-  const count = Math.min(all.rows, comparedMax);
+  const [learnedMatrix, length] = [matrix!.at, matrix!.shape.reduce((a, b) => a * b, 1)];
+  const norm = (at: number) => Math.sqrt(kernels.f32_sum_squares(length, at));
+  const normRatio = norm(learnedMatrix) / (norm(axes) || 1);
+  const count = Math.min(all.rows, maxBlendRows);
   const rows = pickSampleRows(arena, all, count);
-  const some = takeSamples(arena, all, rows);
-  let best = { accuracy: -1, at: learnt };
-  for (const share of learntShares) {
-    const at = share === 1 ? learnt : arena.allocate(length * 4);
-    if (share < 1) {
+  const sample = takeSamples(arena, all, rows);
+  let best = { accuracy: -1, at: learnedMatrix };
+  for (const weight of blendWeights) {
+    const at = weight === 1 ? learnedMatrix : arena.allocate(length * 4);
+    if (weight < 1) {
       arena.f32.fill(0, at / 4, at / 4 + length);
-      kernels.f32_axpy(length, share, learnt, at);
-      kernels.f32_axpy(length, (1 - share) * size, axes, at);
+      kernels.f32_axpy(length, weight, learnedMatrix, at);
+      kernels.f32_axpy(length, (1 - weight) * normRatio, axes, at);
     }
     const tensors = [{ ...matrix!, at }, scales!];
-    const accuracy = await accuracyOf(session, { ...trained, tensors }, some);
+    const accuracy = await computeMappedAccuracy(session, { ...trained, tensors }, sample);
     if (accuracy > best.accuracy) best = { accuracy, at };
   }
-  return best.at === learnt ? undefined : best.at;
+  return best.at === learnedMatrix ? undefined : best.at;
 }
 
 export const dml = defineModel({
@@ -203,8 +242,8 @@ export const dml = defineModel({
   everyday: ['rank', 'similar', 'dissimilar', 'standardize'],
   ...({ input: 'samples', whole: true } as const),
   options,
-  defaultPasses: usualLimits.passes,
-  tolerance: leastFall(usualLimits.tolerance),
+  defaultPasses: defaultLimits.passes,
+  tolerance: improvementTolerance(defaultLimits.tolerance),
   unused: () => unauditedLockStep,
   state(stored) {
     const [rank, features] = [stored.count('rank', 1), stored.count('features', 1)];
@@ -215,14 +254,14 @@ export const dml = defineModel({
     tensors: { matrix: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
   }),
   async train(session, request) {
-    const { data, options: given, seed, from } = request;
-    const { partitions, ...limits } = limitsOf(session, request, usualLimits);
-    const wanted = given.rank ?? (from?.facts['rank'] as number | undefined);
-    const rank = atMostColumns(data, { option: 'rank', wanted, usual });
+    const { data, options: modelOptions, seed, from } = request;
+    const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
+    const requested = modelOptions.rank ?? (from?.facts['rank'] as number | undefined);
+    const rank = resolveDirectionCount(data, { option: 'rank', requested, usual: defaultRank });
     if (from !== undefined) checkShape(from, 'rank', rank);
-    const { similar, dissimilar, lambda, margin, pairs: count } = given;
+    const { similar, dissimilar, lambda, margin, pairs: count } = modelOptions;
     if ((similar === undefined) !== (dissimilar === undefined)) {
-      refuse('--similar and --dissimilar go together, got one of them');
+      throwConfigError('--similar and --dissimilar go together, got one of them');
     }
     const pairs =
       similar === undefined
@@ -233,47 +272,48 @@ export const dml = defineModel({
           };
     const start = await prepareStart(session, request, { rank, partitions });
     const { scales, axes } = start;
-    const own = { rank, lambda, margin, ...pairs, ...start, sized: from !== undefined };
-    const learn = (options: typeof own, passes: number) =>
+    const programOptions = { rank, lambda, margin, ...pairs, ...start, sized: from !== undefined };
+    const fit = (options: typeof programOptions, passes: number) =>
       run(session, dmlProgram, {
         data,
         seed,
         partitions,
         options: { ...options, ...limits, passes },
       });
-    const placesOf = (matrix: number) => [
+    const listTensors = (matrix: number) => [
       { name: 'matrix', shape: [rank, data.columns], at: matrix },
       { name: 'scales', shape: [data.columns], at: scales },
     ];
-    const trainedAs = (matrix: number) => {
-      return { model: 'dml', facts: { rank }, tensors: placesOf(matrix) };
+    const toTrainedModel = (matrix: number) => {
+      return { model: 'dml', facts: { rank }, tensors: listTensors(matrix) };
     };
-    let done = await learn(own, limits.passes);
-    const [, steps = 0, fall = 0] = cellsOf(session, done, 'results');
-    const learnt = trainedAs(bufferOf(done, 'matrix'));
-    const better =
+    let runResult = await fit(programOptions, limits.passes);
+    const [, steps = 0, improvement = 0] = viewBufferF64(session, runResult, 'results');
+    const fitted = toTrainedModel(bufferAddress(runResult, 'matrix'));
+    const blend =
       data.classes.length > 0 && similar === undefined
-        ? await betterMap(session, data, { axes, trained: learnt })
+        ? await findBestBlend(session, data, { axes, trained: fitted })
         : undefined;
     // A single pass evaluates the objective of the blend.
-    if (better !== undefined) done = await learn({ ...own, first: better, sized: true }, 1);
-    const [objective = NaN] = cellsOf(session, done, 'results');
-    const tensors = { matrix: bufferOf(done, 'matrix'), scales };
-    const trained = trainedAs(tensors.matrix);
+    if (blend !== undefined)
+      runResult = await fit({ ...programOptions, first: blend, sized: true }, 1);
+    const [objective = NaN] = viewBufferF64(session, runResult, 'results');
+    const tensors = { matrix: bufferAddress(runResult, 'matrix'), scales };
+    const trained = toTrainedModel(tensors.matrix);
     return {
-      run: done,
+      run: runResult,
       facts: { rank },
       tensors,
       objective,
       passes: steps,
-      metrics: await compare(session, trained, data),
-      ...endedBy(fall, limits),
+      metrics: await compareAccuracy(session, trained, data),
+      ...convergenceFields(improvement, limits),
     };
   },
   factors: 'matrix',
-  evaluate: compare,
+  evaluate: compareAccuracy,
   async predict(session, trained, data) {
-    const { count, values } = await mapped(session, trained, data);
+    const { count, values } = await projectRows(session, trained, data);
     return { kind: 'codes', name: 'place', columns: count, values };
   },
 });

@@ -2,25 +2,29 @@
 // works on standardized columns. That changes the variables and the start, but not the objective.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { areOfOneUnit, isOfOneScale, measuredColumns } from '../../core/parallel/moments.ts';
+import {
+  hasUniformUnit,
+  hasUniformScale,
+  listMeasuredColumns,
+} from '../../core/parallel/moments.ts';
 
 /** Ratio of the largest to the smallest standard deviation from which the columns are standardized. */
-const ratioMax = 100;
+const maxDeviationRatio = 100;
 
 /** Factors that standardize the columns; undefined if the solver needs none. */
 export function findPreconditioner(
   data: Samples,
   deviations: Float64Array,
 ): Float64Array | undefined {
-  if (data.storage === 'u8' || isOfOneScale(data) || areOfOneUnit(data, deviations))
+  if (data.storage === 'u8' || hasUniformScale(data) || hasUniformUnit(data, deviations))
     return undefined;
-  const measured = measuredColumns(data);
+  const measured = listMeasuredColumns(data);
   const varying = measured.filter((j) => deviations[j]! > 0);
   // Categories count as columns of deviation 1.
   const sorted = Float64Array.from(varying, (j) => deviations[j]!).sort();
   const others = measured.length < deviations.length ? [1] : [];
-  const ends = [...sorted.subarray(0, 1), ...sorted.subarray(-1), ...others];
-  if (!(Math.max(...ends) > ratioMax * Math.min(...ends))) return undefined;
+  const extremes = [...sorted.subarray(0, 1), ...sorted.subarray(-1), ...others];
+  if (!(Math.max(...extremes) > maxDeviationRatio * Math.min(...extremes))) return undefined;
   const factors = new Float64Array(deviations.length).fill(1);
   for (const j of varying) factors[j] = Math.fround(1 / deviations[j]!);
   return factors;

@@ -8,10 +8,22 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import type { StepState } from '../../../engine/program/steps.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
-import { mapRows, type AllRows, type Call } from '../../core/parallel/map-rows.ts';
-import type { Stepping } from '../../core/parallel/phases.ts';
-import { eachBlock, factorBytes, packFactor, productBytes, widthFor } from '../products.ts';
-import { descend, openVectors, remember, vectorBytes, type Steps } from './lbfgs.ts';
+import { mapRows, type AllRows, type MapCall } from '../../core/parallel/map-rows.ts';
+import type { ScheduleSteps } from '../../core/parallel/phases.ts';
+import {
+  forEachRowBlock,
+  factorBytes,
+  packFactor,
+  productBytes,
+  paddedWidth,
+} from '../products.ts';
+import {
+  findDescentDirection,
+  createLbfgsVectors,
+  recordStep,
+  lbfgsBytes,
+  type LbfgsHistory,
+} from './lbfgs.ts';
 
 /** `count` lists of i32 row indices: a row, then `choices` candidates. The row is paired with its nearest candidate. */
 export type Pairs = { readonly at: number; readonly count: number; readonly choices: number };
@@ -34,18 +46,18 @@ export type DmlOptions = {
   readonly tolerance: number;
 };
 
-type State = Steps & { value: number; pass: number; fall: number };
+type State = LbfgsHistory & { value: number; pass: number; fall: number };
 
-function shapeOf({ data, options: { rank, near, far } }: Setup<DmlOptions>) {
+function computeShape({ data, options: { rank, near, far } }: Setup<DmlOptions>) {
   const { columns: d, rows: n, storage } = data as Samples;
-  const width = widthFor(rank);
+  const width = paddedWidth(rank);
   return { d, n, rank, width, near, far, data: { storage, columns: d } };
 }
-type Shape = ReturnType<typeof shapeOf>;
+type Shape = ReturnType<typeof computeShape>;
 
 export const dmlProgram = mapRows({
   name: 'dml',
-  shape: shapeOf,
+  shape: computeShape,
   perRow: ({ width }) => ({ z: width * 4, u: width * 4 }),
   buffers: ({ d, rank, width, near, far, data }) => ({
     ...factorBytes(data, width),
@@ -53,7 +65,7 @@ export const dmlProgram = mapRows({
     by: d * 8,
     factors: d * 8,
     inverses: d * 4,
-    vectors: vectorBytes(d * width),
+    vectors: lbfgsBytes(d * width),
     matrix: rank * d * 4,
     results: 24,
     near: near.count * 8,
@@ -65,9 +77,9 @@ export const dmlProgram = mapRows({
     place(ctx, { each, work }) {
       const { width } = ctx.shape;
       const factor = { V: ctx.buffer('V'), panels: ctx.buffer('panels') };
-      const place = { width, work, origin: ctx.buffer('origin'), sums: 0 };
+      const blockOptions = { width, work, origin: ctx.buffer('origin'), sums: 0 };
       each({}, (rows, at) => {
-        eachBlock(ctx, rows, place, ({ first, count, z, times }) => {
+        forEachRowBlock(ctx, rows, blockOptions, ({ first, count, z, times }) => {
           times(factor);
           const to = at('z') + first * width * 4;
           ctx.arena.copy(to, z, count * width * 4);
@@ -77,65 +89,70 @@ export const dmlProgram = mapRows({
     },
     turn(ctx, { each, sums, work }) {
       const { width } = ctx.shape;
-      const place = { width, work, origin: ctx.buffer('origin'), sums };
+      const blockOptions = { width, work, origin: ctx.buffer('origin'), sums };
       each({}, (rows, at) => {
-        eachBlock(ctx, rows, place, ({ first, collect }) => collect(at('u') + first * width * 4));
+        forEachRowBlock(ctx, rows, blockOptions, ({ first, collect }) =>
+          collect(at('u') + first * width * 4),
+        );
       });
     },
   },
   *steps(ctx, rows, shape) {
     const { arena, kernels, options } = ctx;
     const { d, rank, width } = shape;
-    const map = openMap(ctx, rows, shape);
+    const map = createLinearMap(ctx, rows, shape);
     // If all pairs are separable, the objective tends to 0 and the relative improvement never gets small. So the
     // improvement is divided by at least this floor: `tolerance` times the objective at L = 0.
-    const nothing = Math.max(options.tolerance * options.lambda * options.margin, Number.MIN_VALUE);
+    const objectiveFloor = Math.max(
+      options.tolerance * options.lambda * options.margin,
+      Number.MIN_VALUE,
+    );
     const { point, before, gradient, direction, start, add, copy } = map.vectors;
-    map.take(options.axes);
+    map.setMatrix(options.axes);
     yield* map.place();
-    map.pair(options.near, 'near');
-    map.pair(options.far, 'far');
+    map.selectPairs(options.near, 'near');
+    map.selectPairs(options.far, 'far');
 
     /** Backtracking line search from `start` along `direction`. Returns the objective at the last point tried. */
-    function* search(state: State, slope: number) {
-      let now = Infinity;
-      for (let size = 1; state.pass < options.passes; size /= 2) {
+    function* lineSearch(state: State, slope: number) {
+      let objective = Infinity;
+      for (let stepSize = 1; state.pass < options.passes; stepSize /= 2) {
         copy(start, point);
-        add(size, direction, point);
-        now = yield* map.evaluate();
+        add(stepSize, direction, point);
+        objective = yield* map.evaluate();
         state.pass += 1;
-        if (now <= state.value + 1e-4 * size * slope || size < 1e-8) break;
+        if (objective <= state.value + 1e-4 * stepSize * slope || stepSize < 1e-8) break;
       }
-      return now;
+      return objective;
     }
 
-    const { value, pass, fall } = yield* walkPasses<DmlOptions, Call, void, State>(ctx, {
+    const { value, pass, fall } = yield* walkPasses<DmlOptions, MapCall, void, State>(ctx, {
       *begin() {
-        if (options.first !== options.axes) map.take(options.first);
+        if (options.first !== options.axes) map.setMatrix(options.first);
         if (!options.sized && options.first !== options.axes) yield* map.place();
-        if (!options.sized) map.fit();
+        if (!options.sized) map.scaleToMargin();
         return { value: yield* map.evaluate(), pass: 1, fall: 1, next: 0, steps: [] };
       },
       *pass(state) {
         if (state.pass >= options.passes || state.fall <= options.tolerance || ctx.ending) {
           return true;
         }
-        const slope = descend(map.vectors, state);
+        const slope = findDescentDirection(map.vectors, state);
         copy(point, start);
         copy(gradient, before);
-        const now = yield* search(state, slope);
-        if (!(now < state.value)) {
+        const objective = yield* lineSearch(state, slope);
+        if (!(objective < state.value)) {
           copy(start, point);
           state.fall = 0;
           return true;
         }
-        remember(map.vectors, state);
-        state.fall = (state.value - now) / Math.max(state.value, nothing);
-        state.value = now;
-        ctx.report({ pass: state.pass, objective: now });
+        recordStep(map.vectors, state);
+        state.fall = (state.value - objective) / Math.max(state.value, objectiveFloor);
+        state.value = objective;
+        ctx.report({ pass: state.pass, objective: objective });
         return false;
       },
-      keeps: () => ({ vectors: vectorBytes(d * width) }),
+      keeps: () => ({ vectors: lbfgsBytes(d * width) }),
     });
     const [V, factors] = [ctx.buffer('V'), ctx.buffer('factors')];
     kernels.basis_floats(d, width, factors, width * 8, point, V);
@@ -146,11 +163,11 @@ export const dmlProgram = mapRows({
   },
 });
 
-type Ctx = ScheduleContext<DmlOptions, StepState<Call, void>>;
+type Ctx = ScheduleContext<DmlOptions, StepState<MapCall, void>>;
 type Maps = Readonly<Record<'place' | 'turn', (ctx: never, rows: never) => void>>;
 
 /** The map L at `vectors.point`, and operations on L and the pairs. */
-function openMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, data }: Shape) {
+function createLinearMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, data }: Shape) {
   const { arena, kernels, options } = ctx;
   const { f32, f64 } = arena;
   const { lambda, margin, scales, preconditioner } = options;
@@ -158,21 +175,25 @@ function openMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, data }: Sha
   const [nearCount, farCount] = [options.near.count, options.far.count];
   const [V, panels, origin] = [ctx.buffer('V'), ctx.buffer('panels'), ctx.buffer('origin')];
   const [Z, U] = [ctx.buffer('z'), ctx.buffer('u')];
-  const [by, factors, inverses] = [ctx.buffer('by'), ctx.buffer('factors'), ctx.buffer('inverses')];
+  const [columnFactors, factors, inverses] = [
+    ctx.buffer('by'),
+    ctx.buffer('factors'),
+    ctx.buffer('inverses'),
+  ];
   f32.fill(0, origin / 4, origin / 4 + d + 4);
   ctx.share('origin', 0, (d + 4) * 4);
   for (let j = 0; j < d; j++) {
     const p = preconditioner === undefined ? 1 : f32[preconditioner / 4 + j]!;
     f64[factors / 8 + j] = p;
     f32[inverses / 4 + j] = 1 / p;
-    f64[by / 8 + j] = p * f32[scales / 4 + j]!;
+    f64[columnFactors / 8 + j] = p * f32[scales / 4 + j]!;
   }
-  const vectors = openVectors(ctx, ctx.buffer('vectors'), d * width);
+  const vectors = createLbfgsVectors(ctx, ctx.buffer('vectors'), d * width);
   const { point, gradient, add } = vectors;
 
   /** Computes z of all rows. */
-  function* place(): Stepping<Call, void, void> {
-    kernels.basis_floats(d, width, by, width * 8, point, V);
+  function* projectRows(): ScheduleSteps<MapCall, void, void> {
+    kernels.basis_floats(d, width, columnFactors, width * 8, point, V);
     const packed = packFactor(ctx, data, { V, panels, width });
     ctx.share(packed, 0, factorBytes(data, width)[packed]);
     yield* rows.map('place', 0);
@@ -180,31 +201,31 @@ function openMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, data }: Sha
   }
   return {
     vectors,
-    place,
+    place: projectRows,
     /** Computes the objective of L and its gradient. */
-    *evaluate(): Stepping<Call, void, number> {
-      yield* place();
+    *evaluate(): ScheduleSteps<MapCall, void, number> {
+      yield* projectRows();
       const value =
         kernels.pairs_pull(nearCount, width, near, 1 / nearCount, 0, Z, U) +
         kernels.pairs_pull(farCount, width, far, lambda / farCount, margin, Z, U);
       ctx.share('u', 0, n * width * 4);
       const sums = yield* rows.map('turn', d * width);
-      kernels.basis_scale(d, width, by, width * 8, sums, width * 8, gradient);
+      kernels.basis_scale(d, width, columnFactors, width * 8, sums, width * 8, gradient);
       return value;
     },
     /** Sets L to a map of rank × d f32. */
-    take(L: number): void {
+    setMatrix(L: number): void {
       kernels.factor_columns(rank, d, inverses, L, width, V);
       for (let i = 0; i < d * width; i++) f64[point / 8 + i] = f32[V / 4 + i]!;
     },
     /** Pairs the first row of each list with its nearest candidate. */
-    pair({ count, choices, at }: Pairs, to: 'near' | 'far'): void {
+    selectPairs({ count, choices, at }: Pairs, to: 'near' | 'far'): void {
       kernels.pairs_nearest(count, choices, width, at, Z, ctx.buffer(to));
     },
     /** Scales L so that the mean squared distance of dissimilar pairs equals the margin. */
-    fit(): void {
-      const apart = kernels.pairs_pull(farCount, width, far, 1 / farCount, 0, Z, U);
-      if (apart > 0) add(Math.sqrt(margin / apart) - 1, point, point);
+    scaleToMargin(): void {
+      const meanDistance = kernels.pairs_pull(farCount, width, far, 1 / farCount, 0, Z, U);
+      if (meanDistance > 0) add(Math.sqrt(margin / meanDistance) - 1, point, point);
     },
   };
 }

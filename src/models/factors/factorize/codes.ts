@@ -1,26 +1,26 @@
 // Shared by models that express rows as sums of a few vectors: runs the factorization, encodes rows, and decodes them.
 import { SystemError } from '../../../base/errors.ts';
-import { partitionsFor } from '../../../base/world.ts';
+import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { tensorAt } from '../../core/begin.ts';
+import { tensorAddress } from '../../core/warm-start-checks.ts';
 import type { Model, Session, TrainedModel } from '../../core/model.ts';
-import { bufferOf, cellsOf, run, type Ask } from '../../core/run.ts';
-import { seenOf } from '../../core/seen.ts';
-import { widthFor } from '../products.ts';
+import { bufferAddress, viewBufferF64, run, type RunOptions } from '../../core/run.ts';
+import { computeLocalFeatureStats } from '../../core/feature-stats.ts';
+import { paddedWidth } from '../products.ts';
 import type { FactorizeOptions } from './layout.ts';
 import { factorizeRows } from './program.ts';
 
 /** Maximum number of columns named in a message. */
-const namedColumns = 5;
+const maxNamedColumns = 5;
 
 /** Names the columns that have negative values in a sample of the rows, for a message. Empty if too many or none. */
-function negativeColumns({ host: { arena } }: Pick<Session, 'host'>, data: Samples): string {
-  const { least = [] } = (data.spill === undefined && seenOf(arena, data)) || {};
+function formatNegativeColumns({ host: { arena } }: Pick<Session, 'host'>, data: Samples): string {
+  const { least = [] } = (data.spill === undefined && computeLocalFeatureStats(arena, data)) || {};
   const names = least.flatMap((x, column) =>
     x < 0 ? [data.columnNames[column] ?? String(column + data.base)] : [],
   );
-  return names.length === 0 || names.length > namedColumns ? '' : ` of ${names.join(', ')}`;
+  return names.length === 0 || names.length > maxNamedColumns ? '' : ` of ${names.join(', ')}`;
 }
 
 /** @throws ERR_DATA if the objective is infinite, which is how the program signals data that it cannot factorize */
@@ -28,27 +28,29 @@ function checkObjective(session: Pick<Session, 'host'>, data: Samples, objective
   if (Number.isFinite(objective) || Number.isNaN(objective)) return;
   const text =
     objective < 0
-      ? `all numbers must be from 0 on, and some${negativeColumns(session, data)} are negative: leave their columns out with --drop`
+      ? `all numbers must be from 0 on, and some${formatNegativeColumns(session, data)} are negative: leave their columns out with --drop`
       : 'sparse data must have no missing numbers: fill them with --missing mean';
   throw new SystemError('ERR_DATA', text);
 }
 
-type Factorize = Omit<Ask, 'data' | 'options'> & { readonly options: FactorizeOptions };
+type FactorizeRequest = Omit<RunOptions, 'data' | 'options'> & {
+  readonly options: FactorizeOptions;
+};
 
 /** Factorizes the rows. With 0 passes it only computes their codes. @throws ERR_DATA */
-export async function factorize(session: Session, data: Samples, ask: Factorize) {
-  const { rank } = ask.options;
-  const done = await run(session, factorizeRows, { ...ask, data });
-  const results = cellsOf(session, done, 'results').slice(0, rank + 6);
-  const [objective = NaN, passes = 0, fall = 0, left = NaN, squares = NaN] = results;
+export async function factorize(session: Session, data: Samples, request: FactorizeRequest) {
+  const { rank } = request.options;
+  const runResult = await run(session, factorizeRows, { ...request, data });
+  const results = viewBufferF64(session, runResult, 'results').slice(0, rank + 6);
+  const [objective = NaN, passes = 0, improvement = 0, loss = NaN, squares = NaN] = results;
   checkObjective(session, data, objective);
   return {
-    done,
+    done: runResult,
     objective,
     passes,
-    fall,
-    /** `left`: the loss, ½ ‖X − W H‖² or the divergence. `squares`: ‖X‖². */
-    left,
+    fall: improvement,
+    /** `loss`: the loss, ½ ‖X − W H‖² or the divergence. `squares`: ‖X‖². */
+    left: loss,
     squares,
     /** For each vector, the sum of its codes w over the rows. */
     weights: [...results.slice(5, rank + 5)],
@@ -66,15 +68,15 @@ export const encodeRows = (
   options: Omit<FactorizeOptions, keyof typeof codesOnly>,
 ) =>
   factorize(session, data, {
-    partitions: partitionsFor(session.world),
+    partitions: defaultPartitionCount(session.world),
     options: { ...options, ...codesOnly },
   });
 
 /** ‖X − W H‖ / ‖X‖ */
-export const relativeError = (left: number, squares: number): number =>
-  squares > 0 ? Math.sqrt((2 * Math.max(0, left)) / squares) : 0;
+export const relativeError = (loss: number, squares: number): number =>
+  squares > 0 ? Math.sqrt((2 * Math.max(0, loss)) / squares) : 0;
 
-type Coding = {
+type CodingSpec = {
   /** `name`: the term for one vector, such as "atom". `count`, `tensor`: keys of the vectors' count and tensor. */
   readonly name: string;
   readonly count: string;
@@ -84,25 +86,28 @@ type Coding = {
 };
 
 /** The fields of a model's definition that deal with codes. */
-export function codingBy({ name, count, tensor, solve }: Coding) {
-  const of = (facts: TrainedModel['facts']) => ({ name, columns: facts[count] as number });
+export function defineCoding({ name, count, tensor, solve }: CodingSpec) {
+  const describeCodes = (facts: TrainedModel['facts']) => ({
+    name,
+    columns: facts[count] as number,
+  });
   return {
     factors: tensor,
     async predict(session, trained, data) {
-      const codes = of(trained.facts);
-      const { done } = await solve(session, trained, data);
+      const codes = describeCodes(trained.facts);
+      const { done: runResult } = await solve(session, trained, data);
       const { kernels, arena } = session.host;
-      const [w, rowBytes] = [bufferOf(done, 'w'), codes.columns * 4];
-      kernels.rows_repack(data.rows, rowBytes, widthFor(codes.columns) * 4, rowBytes, w, w);
+      const [w, rowBytes] = [bufferAddress(runResult, 'w'), codes.columns * 4];
+      kernels.rows_repack(data.rows, rowBytes, paddedWidth(codes.columns) * 4, rowBytes, w, w);
       const values = arena.f32.subarray(w / 4, w / 4 + data.rows * codes.columns);
       return { kind: 'codes', ...codes, values };
     },
     codes: {
-      of,
+      of: describeCodes,
       async restore(session, trained, codes) {
-        const { restoreSums } = await import('../restore.ts');
+        const { decodeRows } = await import('../restore.ts');
         const columns = trained.facts['features'] as number;
-        return restoreSums(session, codes, { vectors: tensorAt(trained, tensor), columns });
+        return decodeRows(session, codes, { vectors: tensorAddress(trained, tensor), columns });
       },
     },
   } satisfies Partial<Model<Samples>>;

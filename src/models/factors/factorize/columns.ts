@@ -2,73 +2,77 @@
 import type { ScheduleContext } from '../../../engine/program/program.ts';
 import { factorBytes, packFactor } from '../products.ts';
 import { call } from '../../core/parallel/call.ts';
-import { effort, sumsAt, type FactorizeOptions, type Shape } from './layout.ts';
+import { solverLimits, locateSums, type FactorizeOptions, type FactorizeShape } from './layout.ts';
 
 type Scheduler = ScheduleContext<FactorizeOptions, unknown>;
 
 /** Converts drawn rows, k × d f32 at `rows`, to atoms. */
 export function makeAtoms(
   { arena, kernels, prng }: Scheduler,
-  { d, k }: Shape,
+  { d, k }: FactorizeShape,
   rows: number,
 ): void {
-  const lengthAt = (at: number) => Math.max(Math.sqrt(kernels.f32_sum_squares(d, at)), 1e-30);
+  const norm = (at: number) => Math.max(Math.sqrt(kernels.f32_sum_squares(d, at)), 1e-30);
   for (let t = 0, at = rows; t < k; t++, at += d * 4) {
     // Noise makes atoms distinct even if rows are equal.
-    const size = lengthAt(at) / Math.sqrt(d);
+    const size = norm(at) / Math.sqrt(d);
     for (let j = at / 4; j < at / 4 + d; j++) arena.f32[j]! += 0.1 * size * prng.uniform();
-    kernels.f32_scale(d, 1 / lengthAt(at), at);
+    kernels.f32_scale(d, 1 / norm(at), at);
   }
 }
 
 /** Scales the initial H to match the mean of the data, and fills unset entries with random values. */
-export function fill(ctx: Scheduler, { d, k, width }: Shape, mean: number): void {
+export function initializeFactors(
+  ctx: Scheduler,
+  { d, k, width }: FactorizeShape,
+  mean: number,
+): void {
   const { arena, kernels, options, prng } = ctx;
   const { first, fresh, atoms, loss, solver } = options;
   const H = arena.f32.subarray(ctx.buffer('V') / 4, ctx.buffer('V') / 4 + d * width);
-  const isStuck = loss === 'kullback-leibler' || solver === 'multiplicative';
+  const isMultiplicative = loss === 'kullback-leibler' || solver === 'multiplicative';
   const size = Math.sqrt(mean / k);
   if (first > 0 && fresh && !atoms) {
-    const all = H.reduce((a, b) => a + b, 0);
-    kernels.f32_scale(d * width, (size * k * d) / Math.max(all, 1e-30), ctx.buffer('V'));
+    const total = H.reduce((a, b) => a + b, 0);
+    kernels.f32_scale(d * width, (size * k * d) / Math.max(total, 1e-30), ctx.buffer('V'));
   }
   for (let i = 0; i < H.length; i++) {
     if (i % width >= k) H[i] = 0;
     else if (!atoms && (first === 0 || !(H[i]! >= 0))) H[i] = size * (0.5 + prng.uniform());
     // Multiplicative steps cannot change a 0, so it becomes a small number.
-    else if (isStuck && fresh && H[i]! < size / 100) H[i] = size / 100;
+    else if (isMultiplicative && fresh && H[i]! < size / 100) H[i] = size / 100;
   }
 }
 
-const sumOf = (values: Float32Array, first: number, count: number) =>
+const sumRange = (values: Float32Array, first: number, count: number) =>
   values.subarray(first, first + count).reduce((a, b) => a + b, 0);
 
-/** Returns the operations on H. `gaps`: true if the data has missing values. */
-export function openColumns(ctx: Scheduler, shape: Shape, gaps: boolean) {
+/** Returns the operations on H. `hasMissing`: true if the data has missing values. */
+export function createColumnUpdater(ctx: Scheduler, shape: FactorizeShape, hasMissing: boolean) {
   const { arena, kernels, options } = ctx;
   const { f32, f64 } = arena;
   const { d, k, width, isDivergence, data } = shape;
   const { atoms, signed, solver } = options;
   const [l1, l2] = atoms ? [0, 0] : [options.l1, options.l2];
   const [V, panels, gram] = [ctx.buffer('V'), ctx.buffer('panels'), ctx.buffer('gram')];
-  const [ones, own, totals] = [ctx.buffer('ones'), ctx.buffer('own'), ctx.buffer('totals')];
+  const [ones, scratch, totals] = [ctx.buffer('ones'), ctx.buffer('own'), ctx.buffer('totals')];
   f64.fill(1, ones / 8, ones / 8 + d + width);
   const share = (name: string, bytes: number) => ctx.share(name, 0, bytes);
   return {
     /** Computes the arrays for the next pass; returns the penalty of H. */
     publish(isFinal: boolean): number {
-      let [all, squares] = [0, 0];
-      f64.fill(0, own / 8, own / 8 + width * width);
-      kernels.codes_gram(d, k, width, 0, V, own);
-      for (let t = 0; t < k; t++) squares += f64[own / 8 + t * width + t]!;
-      kernels.basis_floats(width, width, ones, width * 8, own, gram);
+      let [total, squares] = [0, 0];
+      f64.fill(0, scratch / 8, scratch / 8 + width * width);
+      kernels.codes_gram(d, k, width, 0, V, scratch);
+      for (let t = 0; t < k; t++) squares += f64[scratch / 8 + t * width + t]!;
+      kernels.basis_floats(width, width, ones, width * 8, scratch, gram);
       // Computes each vector's sum, Σ_j h_j. `rows_shift` subtracts a shift before it sums, so pass it zeros.
       f32.fill(0, totals / 4, totals / 4 + width);
-      f64.fill(0, own / 8, own / 8 + width);
-      kernels.rows_shift(d, width, totals, 0, V, own);
-      for (let t = 0; t < k; t++) all += f32[totals / 4 + t] = f64[own / 8 + t]!;
+      f64.fill(0, scratch / 8, scratch / 8 + width);
+      kernels.rows_shift(d, width, totals, 0, V, scratch);
+      for (let t = 0; t < k; t++) total += f32[totals / 4 + t] = f64[scratch / 8 + t]!;
       const packed = packFactor(ctx, data, { V, panels, width });
-      if (packed !== 'V' && (isDivergence || gaps)) share('V', d * width * 4);
+      if (packed !== 'V' && (isDivergence || hasMissing)) share('V', d * width * 4);
       share(packed, factorBytes(data, width)[packed]);
       if (isFinal && data.storage !== 'csr') {
         kernels.gemm_pack(1, width, d, width * 4, V, ctx.buffer('across'));
@@ -76,11 +80,11 @@ export function openColumns(ctx: Scheduler, shape: Shape, gaps: boolean) {
       }
       share('gram', width * width * 4);
       share('totals', width * 4);
-      return (l2 / 2) * squares + l1 * all;
+      return (l2 / 2) * squares + l1 * total;
     },
     /** Updates H by the sums of a pass. */
-    improve(sums: number): void {
-      const { sizes, moments, products } = sumsAt(sums, width);
+    update(sums: number): void {
+      const { sizes, moments, products } = locateSums(sums, width);
       if (isDivergence) {
         kernels.divergence_columns(d, width, l1, l2, products, sizes, V);
         return;
@@ -101,14 +105,14 @@ export function openColumns(ctx: Scheduler, shape: Shape, gaps: boolean) {
         nonnegative,
         l1,
         l2,
-        ...effort.passing,
+        ...solverLimits.training,
         weights: 0,
         A,
         W: V,
-        work: own,
+        work: scratch,
       });
     },
     /** Initial value for all codes w, chosen so that a reconstructed row has the same mean as the data. */
-    even: (mean: number) => (mean * d) / Math.max(sumOf(f32, totals / 4, k), 1e-30),
+    initialCode: (mean: number) => (mean * d) / Math.max(sumRange(f32, totals / 4, k), 1e-30),
   };
 }

@@ -3,7 +3,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import { descentWorkBytes, scaleWorkBytes } from '../../core/work-sizes.ts';
 import type { Setup } from '../../../engine/program/program.ts';
-import { widthFor } from '../products.ts';
+import { paddedWidth } from '../products.ts';
 
 export type FactorizeOptions = {
   readonly rank: number;
@@ -33,38 +33,39 @@ export type FactorizeOptions = {
 };
 
 /**
- * Maximum sweeps and convergence tolerance for a row's codes: `passing` during training, `final` for the final codes.
+ * Maximum sweeps and convergence tolerance for a row's codes: `training` during training, `final` for the final codes.
  * `newton`: maximum number of nonzero codes in one Newton step.
  */
-export const effort = {
-  passing: { sweeps: 10, tolerance: 0.01 },
+export const solverLimits = {
+  training: { sweeps: 10, tolerance: 0.01 },
   final: { sweeps: 2000, tolerance: 1e-10 },
   newton: 64,
 } as const;
 /** Limits for iterating on the codes with H fixed. `steps`: multiplicative steps per pass, for the divergence. */
-export const settling = { passes: 300, steps: 20, tolerance: 1e-7 };
+export const encodingLimits = { passes: 300, steps: 20, tolerance: 1e-7 };
 
-export function shapeOf({ data, options }: Setup<FactorizeOptions>) {
+export function computeFactorizeShape({ data, options }: Setup<FactorizeOptions>) {
   const { columns: d, rows: n, storage } = data as Samples;
-  const width = widthFor(options.rank);
+  const width = paddedWidth(options.rank);
   const isDivergence = options.loss === 'kullback-leibler';
-  const { rank: k, first, atoms, coder, nonzeros: most } = options;
+  const { rank: k, first, atoms, coder, nonzeros: maxNonzeros } = options;
   const scaling = options.solver === 'multiplicative' ? scaleWorkBytes(width) : 0;
-  const pursuit = coder === 'omp' ? 8 * (most + 2) * most + 4 * (width + most) : 0;
-  const together = Math.min(k, effort.newton);
-  const newton = (8 * together + 12) * together + 4 * width;
+  const pursuit =
+    coder === 'omp' ? 8 * (maxNonzeros + 2) * maxNonzeros + 4 * (width + maxNonzeros) : 0;
+  const newtonSize = Math.min(k, solverLimits.newton);
+  const newton = (8 * newtonSize + 12) * newtonSize + 4 * width;
   /** Bytes of work memory for the methods that compute codes, besides the gradient of a row. */
   const coding = align(Math.max(scaling, pursuit, newton, descentWorkBytes(width)), 64);
   const isDrawn = atoms && first === 0;
   return { d, n, k, width, isDivergence, isDrawn, coding, data: { storage, columns: d } };
 }
-export type Shape = ReturnType<typeof shapeOf>;
+export type FactorizeShape = ReturnType<typeof computeFactorizeShape>;
 
 /** Number of f64 cells in the row-weighted sums of a pass: objective, penalty of w, Σ w, Σ w wᵀ, Σ x wᵀ. */
-export const cellsOf = ({ d, width }: Pick<Shape, 'd' | 'width'>) =>
+export const countSumCells = ({ d, width }: Pick<FactorizeShape, 'd' | 'width'>) =>
   2 + width + (width + d) * width;
 /** Addresses of Σ w (`sizes`), Σ w wᵀ (`moments`) and Σ x wᵀ (`products`) within the sums of a pass. */
-export function sumsAt(sums: number, width: number) {
+export function locateSums(sums: number, width: number) {
   const [sizes, moments] = [sums + 16, sums + 16 + width * 8];
   return { sizes, moments, products: moments + width * width * 8 };
 }

@@ -14,16 +14,22 @@ import { scaleWorkBytes } from '../../core/work-sizes.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import type { ScheduleContext } from '../../../engine/program/program.ts';
 import type { StepState } from '../../../engine/program/steps.ts';
-import { mapRows, type AllRows, type Call } from '../../core/parallel/map-rows.ts';
-import type { Stepping } from '../../core/parallel/phases.ts';
+import { mapRows, type AllRows, type MapCall } from '../../core/parallel/map-rows.ts';
+import type { ScheduleSteps } from '../../core/parallel/phases.ts';
 import { unpackBytes } from '../../core/parallel/rows.ts';
-import { eachBlock, factorBytes, productBytes } from '../products.ts';
-import { fill, makeAtoms, openColumns } from './columns.ts';
-import { cellsOf, settling, shapeOf, sumsAt, type FactorizeOptions } from './layout.ts';
-import { squaresOf, encode, solveDivergence } from './encode.ts';
+import { forEachRowBlock, factorBytes, productBytes } from '../products.ts';
+import { initializeFactors, makeAtoms, createColumnUpdater } from './columns.ts';
+import {
+  countSumCells,
+  encodingLimits,
+  computeFactorizeShape,
+  locateSums,
+  type FactorizeOptions,
+} from './layout.ts';
+import { sumWeightedSquares, updateCodes, solveDivergence } from './encode.ts';
 import { call } from '../../core/parallel/call.ts';
 
-type Pass = {
+type PassArgs = {
   /** Initial value of every w. If undefined, w continues from the previous pass. */
   readonly begin: number | undefined;
   readonly isFinal: boolean;
@@ -46,30 +52,30 @@ type State = {
 };
 
 /** True if the training should end: the last pass has hardly lowered the objective. */
-const isEnd = ({ fall, isSmall = false }: Omit<State, 'value'>, tolerance: number) =>
+const hasConverged = ({ fall, isSmall = false }: Omit<State, 'value'>, tolerance: number) =>
   fall <= tolerance || isSmall;
 
-/** Records a finished pass in the state. `now`: the new objective. */
-function advance(
+/** Records a finished pass in the state. `objective`: the new objective. */
+function recordPass(
   state: State,
-  now: number,
+  objective: number,
   { parts, squares }: Readonly<Record<'parts' | 'squares', number>>,
 ): void {
   const { pass, value, leastGain = 0 } = state;
   // With batches the objective may rise, too.
-  const gain = parts > 1 ? Math.abs(value - now) : Math.max(0, value - now);
+  const gain = parts > 1 ? Math.abs(value - objective) : Math.max(0, value - objective);
   state.fall = pass > 0 ? gain / Math.max(Math.abs(value), Number.MIN_VALUE) : 1;
   state.isSmall = gain <= (leastGain * squares) / 2;
-  state.value = now;
+  state.value = objective;
   state.pass += 1;
 }
 
-type Ctx = ScheduleContext<FactorizeOptions, StepState<Call, void>>;
+type Ctx = ScheduleContext<FactorizeOptions, StepState<MapCall, void>>;
 
-type Maps = { update(ctx: never, rows: never, pass: Pass): void };
+type Maps = { update(ctx: never, rows: never, pass: PassArgs): void };
 
 /** Computes Σ x², Σ x, and the counts of negative and missing values. `absent`: the row-weighted missing count. */
-function* measure(
+function* computeDataStats(
   ctx: Ctx,
   rows: AllRows<{ extent(ctx: never, rows: never): void }>,
   columns: number,
@@ -79,48 +85,56 @@ function* measure(
   f32.fill(0, origin / 4, origin / 4 + columns + 4);
   ctx.share('origin', 0, (columns + 4) * 4);
   const extent = yield* rows.map('extent', 5);
-  const found = f64.slice(extent / 8, extent / 8 + 5);
-  const [squares = 0, sum = 0, below = 0, missing = 0, absent = 0] = found;
-  return { squares, sum, below, missing, absent };
+  const stats = f64.slice(extent / 8, extent / 8 + 5);
+  const [squares = 0, sum = 0, negativeCount = 0, missing = 0, absent = 0] = stats;
+  return { squares, sum, below: negativeCount, missing, absent };
 }
 
 /** Computes the rows' codes for the final H, whose penalty is `cost`; reports and returns the objective. */
-function* settle(
+function* computeFinalCodes(
   ctx: Ctx,
   rows: AllRows<Maps>,
-  shape: ReturnType<typeof shapeOf>,
-  given: Readonly<Record<'pass' | 'cost' | 'constant' | 'squares', number>> &
-    Pick<Pass, 'begin' | 'gaps'>,
-): Stepping<Call, void, number> {
+  shape: ReturnType<typeof computeFactorizeShape>,
+  args: Readonly<Record<'pass' | 'cost' | 'constant' | 'squares', number>> &
+    Pick<PassArgs, 'begin' | 'gaps'>,
+): ScheduleSteps<MapCall, void, number> {
   const { f64 } = ctx.arena;
   const { k, isDivergence, data } = shape;
-  const { cost, gaps, constant, squares } = given;
-  let { begin } = given;
-  const turns = isDivergence || gaps ? settling.passes : 1;
-  let [before, objective] = [Infinity, 0];
-  for (let turn = 0; turn < turns; turn++) {
-    const sums = yield* rows.map('update', cellsOf(shape), { begin, isFinal: true, gaps });
+  const { cost, gaps: hasMissing, constant, squares } = args;
+  let { begin } = args;
+  const maxIterations = isDivergence || hasMissing ? encodingLimits.passes : 1;
+  let [previousObjective, objective] = [Infinity, 0];
+  for (let iteration = 0; iteration < maxIterations; iteration++) {
+    const sums = yield* rows.map('update', countSumCells(shape), {
+      begin,
+      isFinal: true,
+      gaps: hasMissing,
+    });
     begin = undefined;
-    const [found = 0, penalty = 0, ...weights] = f64.slice(sums / 8, sums / 8 + 2 + k);
-    // With dense rows and the squared loss, `found` is the loss. Otherwise it includes `penalty` and lacks `constant`.
-    const isLeft = !isDivergence && data.storage !== 'csr';
-    const loss = isLeft ? found : found + constant - penalty;
+    const [value = 0, penalty = 0, ...weights] = f64.slice(sums / 8, sums / 8 + 2 + k);
+    // With dense rows and the squared loss, `value` is the loss. Otherwise it includes `penalty` and lacks `constant`.
+    const isPlainLoss = !isDivergence && data.storage !== 'csr';
+    const loss = isPlainLoss ? value : value + constant - penalty;
     objective = loss + penalty + cost;
     f64.set([loss, squares, ...weights], ctx.buffer('results') / 8 + 3);
-    if (turn > 0 && before - objective <= settling.tolerance * Math.abs(before)) break;
-    before = objective;
+    if (
+      iteration > 0 &&
+      previousObjective - objective <= encodingLimits.tolerance * Math.abs(previousObjective)
+    )
+      break;
+    previousObjective = objective;
   }
-  ctx.report({ pass: given.pass, objective });
+  ctx.report({ pass: args.pass, objective });
   return objective;
 }
 
 /** Chooses the initial H: random rows, the vectors of a model, or random numbers around the mean. */
-function* beginColumns(
+function* initializeColumns(
   ctx: Ctx,
   rows: AllRows<{ sizes(ctx: never, rows: never): void }>,
-  shape: ReturnType<typeof shapeOf>,
+  shape: ReturnType<typeof computeFactorizeShape>,
   mean: number,
-): Stepping<Call, void, void> {
+): ScheduleSteps<MapCall, void, void> {
   const { d, k, width, isDrawn } = shape;
   const unit = ctx.buffer('products');
   ctx.arena.f32.fill(1, unit / 4, unit / 4 + d);
@@ -132,12 +146,12 @@ function* beginColumns(
   }
   const from = isDrawn ? ctx.buffer('drawn') : ctx.options.first;
   if (from > 0) ctx.kernels.factor_columns(k, d, unit, from, width, ctx.buffer('V'));
-  fill(ctx, shape, mean);
+  initializeFactors(ctx, shape, mean);
 }
 
 export const factorizeRows = mapRows({
   name: 'factorize-rows',
-  shape: shapeOf,
+  shape: computeFactorizeShape,
   perRow: ({ width, isDrawn }) => ({ w: width * 4, ...(isDrawn ? { norms: 8, sizes: 4 } : {}) }),
   buffers: ({ d, k, width, isDrawn, data }) => ({
     ...factorBytes(data, width),
@@ -150,10 +164,10 @@ export const factorizeRows = mapRows({
     own: Math.max(width * width * 12, scaleWorkBytes(width)),
     parts: k * d * 4,
     results: (k + 6) * 8,
-    kept: cellsOf({ d, width }) * 8,
+    kept: countSumCells({ d, width }) * 8,
     drawn: isDrawn ? k * d * 4 : 0,
   }),
-  sums: ({ d, width }) => cellsOf({ d, width }),
+  sums: ({ d, width }) => countSumCells({ d, width }),
   work: ({ data, width, coding }) =>
     width * 8 +
     coding +
@@ -192,60 +206,70 @@ export const factorizeRows = mapRows({
       const rowBytes = ctx.shape.width * 4;
       ctx.share('w', at('w') - ctx.buffer('w'), count * rowBytes);
     },
-    update(ctx, { each, sums, work }, { begin, isFinal, gaps, ...which }: Pass) {
+    update(ctx, { each, sums, work }, { begin, isFinal, gaps: hasMissing, ...which }: PassArgs) {
       const { arena, kernels, options, shape } = ctx;
       const { d, k, width, isDivergence, coding, data } = shape;
       const { l1, l2 } = options;
       const [V, panels] = [ctx.buffer('V'), ctx.buffer('panels')];
-      const { sizes, moments, products } = sumsAt(sums, width);
+      const { sizes, moments, products } = locateSums(sums, width);
       const add = (value: number) => (arena.f64[sums / 8]! += value);
       const penalize = (count: number, weights: number, w: number) =>
         (arena.f64[sums / 8 + 1]! += kernels.codes_penalty(count, width, l1, l2, weights, w));
       /** Writes the codes times their row weights to z, and adds them to `sizes`. */
-      const weigh = (count: number, weights: number, w: number, z: number) => {
+      const applyWeights = (count: number, weights: number, w: number, z: number) => {
         arena.f32.fill(0, work / 4, work / 4 + width);
         arena.copy(z, w, count * width * 4);
         kernels.rows_shift(count, width, work, weights, z, sizes);
         return z;
       };
-      const own = work + width * 8 + coding;
-      const place = { width, work: own, origin: ctx.buffer('origin'), sums: products };
-      each(which, (rows, at, costs) => {
-        const all = at('w');
-        if (begin !== undefined) arena.f32.fill(0, all / 4, all / 4 + rows[1] * width);
+      const productWork = work + width * 8 + coding;
+      const blockOptions = {
+        width,
+        work: productWork,
+        origin: ctx.buffer('origin'),
+        sums: products,
+      };
+      each(which, (rows, at, rowWeights) => {
+        const codeRows = at('w');
+        if (begin !== undefined) arena.f32.fill(0, codeRows / 4, codeRows / 4 + rows[1] * width);
         for (let i = 0; i < rows[1] && begin !== undefined && begin > 0; i++) {
-          arena.f32.fill(begin, all / 4 + i * width, all / 4 + i * width + k);
+          arena.f32.fill(begin, codeRows / 4 + i * width, codeRows / 4 + i * width + k);
         }
         if (isDivergence) {
-          const codes = { W: all, steps: isFinal ? settling.steps : 1, weights: costs };
+          const codes = {
+            W: codeRows,
+            steps: isFinal ? encodingLimits.steps : 1,
+            weights: rowWeights,
+          };
           add(solveDivergence(ctx, rows, { ...codes, N: products, sizes, work }));
-          penalize(rows[1], costs, all);
+          penalize(rows[1], rowWeights, codeRows);
           return;
         }
-        eachBlock(ctx, rows, place, (block) => {
+        forEachRowBlock(ctx, rows, blockOptions, (block) => {
           const { first, count, x, z } = block;
-          const w = all + first * width * 4;
-          const weights = costs === 0 ? 0 : costs + first * 8;
-          if (gaps) {
+          const w = codeRows + first * width * 4;
+          const weights = rowWeights === 0 ? 0 : rowWeights + first * 8;
+          if (hasMissing) {
             kernels.rows_complete(count, d, x, width, w, V);
-            if (!isFinal) add(squaresOf(ctx, { count, length: align(d, 4), x, weights }) / 2);
+            if (!isFinal)
+              add(sumWeightedSquares(ctx, { count, length: align(d, 4), x, weights }) / 2);
           }
           block.times({ V, panels });
-          const value = encode(ctx, { count, weights, z, w, work }, isFinal);
+          const value = updateCodes(ctx, { count, weights, z, w, work }, isFinal);
           if (!isFinal || data.storage === 'csr') add(value);
           if (!isFinal) {
             kernels.codes_gram(count, k, width, weights, w, moments);
-            block.collect(weights === 0 ? w : weigh(count, weights, w, z));
+            block.collect(weights === 0 ? w : applyWeights(count, weights, w, z));
             return;
           }
-          weigh(count, weights, w, z);
+          applyWeights(count, weights, w, z);
           penalize(count, weights, w);
           if (data.storage === 'csr') return;
           // Computes the residuals directly, which avoids cancellation when they are small.
           arena.copy(z, w, count * width * 4);
           kernels.f32_scale(count * width, -1, z);
           block.add(ctx.buffer('across'));
-          add(squaresOf(ctx, { count, length: align(d, 4), x, weights }) / 2);
+          add(sumWeightedSquares(ctx, { count, length: align(d, 4), x, weights }) / 2);
         });
       });
     },
@@ -255,60 +279,67 @@ export const factorizeRows = mapRows({
     const { f64 } = arena;
     const { d, n, k, width, isDivergence, data } = shape;
     const { passes, signed, solver, tolerance, leastGain } = options;
-    const { squares, sum, below, missing, absent } = yield* measure(ctx, rows, d);
-    const gaps = missing > 0;
-    const done = (objective: number, state: Omit<State, 'value'>) => {
+    const {
+      squares,
+      sum,
+      below: negativeCount,
+      missing,
+      absent,
+    } = yield* computeDataStats(ctx, rows, d);
+    const hasMissing = missing > 0;
+    const writeResults = (objective: number, state: Omit<State, 'value'>) => {
       kernels.factor_rows(k, d, width, ctx.buffer('V'), ctx.buffer('parts'));
       const results = ctx.buffer('results') / 8;
       f64.set([objective, state.pass, state.fall], results);
-      f64[results + k + 5] = isEnd(state, tolerance) ? 1 : 0;
+      f64[results + k + 5] = hasConverged(state, tolerance) ? 1 : 0;
       ctx.share('parts', 0, k * d * 4);
       ctx.share('results', 0, (k + 6) * 8);
     };
     // An infinite objective signals invalid data: see `checkObjective` in codes.ts.
-    if (below > 0 && !signed) return done(-Infinity, { pass: 0, fall: 0 });
-    if (gaps && !isDivergence && data.storage === 'csr')
-      return done(Infinity, { pass: 0, fall: 0 });
+    if (negativeCount > 0 && !signed) return writeResults(-Infinity, { pass: 0, fall: 0 });
+    if (hasMissing && !isDivergence && data.storage === 'csr')
+      return writeResults(Infinity, { pass: 0, fall: 0 });
 
-    const known = (ctx.data as Samples).weights?.total ?? n;
-    const mean = Math.max(sum / Math.max(1, known * d - absent), 1e-30);
-    const H = openColumns(ctx, shape, gaps);
-    const constant = isDivergence || gaps ? 0 : squares / 2;
-    const cells = cellsOf(shape);
+    const totalWeight = (ctx.data as Samples).weights?.total ?? n;
+    const mean = Math.max(sum / Math.max(1, totalWeight * d - absent), 1e-30);
+    const H = createColumnUpdater(ctx, shape, hasMissing);
+    const constant = isDivergence || hasMissing ? 0 : squares / 2;
+    const cells = countSumCells(shape);
     const parts = Math.ceil(n / (options.batchSize || n));
-    const kept = ctx.buffer('kept');
+    const runningSums = ctx.buffer('kept');
     // Multiplicative steps and the imputation of missing values cannot start from w = 0.
-    const isEven = isDivergence || gaps || solver === 'multiplicative';
+    const needsPositiveStart = isDivergence || hasMissing || solver === 'multiplicative';
     /** Initial value of every w, or undefined to keep the results of earlier passes. */
-    const beginOf = (pass: number) => (pass > 0 ? undefined : isEven ? H.even(mean) : 0);
+    const initialCodeForPass = (pass: number) =>
+      pass > 0 ? undefined : needsPositiveStart ? H.initialCode(mean) : 0;
 
-    const end = yield* walkPasses<FactorizeOptions, Call, void, State>(ctx, {
+    const end = yield* walkPasses<FactorizeOptions, MapCall, void, State>(ctx, {
       *begin() {
-        yield* beginColumns(ctx, rows, shape, mean);
-        f64.fill(0, kept / 8, kept / 8 + cells);
+        yield* initializeColumns(ctx, rows, shape, mean);
+        f64.fill(0, runningSums / 8, runningSums / 8 + cells);
         return { pass: 0, value: Infinity, fall: 1, leastGain };
       },
       *pass(state) {
         const { pass } = state;
-        if (pass >= passes || isEnd(state, tolerance) || ctx.ending) return true;
-        let now = constant + H.publish(false);
-        const begin = beginOf(pass);
+        if (pass >= passes || hasConverged(state, tolerance) || ctx.ending) return true;
+        let objective = constant + H.publish(false);
+        const begin = initialCodeForPass(pass);
         for (let part = 0; part < parts; part++) {
           if (part > 0) H.publish(false);
           const sums = yield* rows.map('update', cells, {
             begin,
             isFinal: false,
-            gaps,
+            gaps: hasMissing,
             part,
             parts,
           });
-          now += f64[sums / 8]!;
+          objective += f64[sums / 8]!;
           // The sums of earlier batches decay exponentially.
-          if (parts > 1) kernels.f64_xpay(cells, 1 - 1 / parts, sums, kept);
-          H.improve(parts > 1 ? kept : sums);
+          if (parts > 1) kernels.f64_xpay(cells, 1 - 1 / parts, sums, runningSums);
+          H.update(parts > 1 ? runningSums : sums);
         }
-        advance(state, now, { parts, squares });
-        ctx.report({ pass: state.pass, objective: now });
+        recordPass(state, objective, { parts, squares });
+        ctx.report({ pass: state.pass, objective: objective });
         return false;
       },
       keeps: () => ({ V: d * width * 4, w: n * width * 4, kept: parts > 1 ? cells * 8 : 0 }),
@@ -316,7 +347,14 @@ export const factorizeRows = mapRows({
     });
 
     const cost = H.publish(true);
-    const given = { pass: end.pass, cost, begin: beginOf(end.pass), gaps, constant, squares };
-    return done(yield* settle(ctx, rows, shape, given), end);
+    const args = {
+      pass: end.pass,
+      cost,
+      begin: initialCodeForPass(end.pass),
+      gaps: hasMissing,
+      constant,
+      squares,
+    };
+    return writeResults(yield* computeFinalCodes(ctx, rows, shape, args), end);
   },
 });

@@ -2,11 +2,11 @@
 // ratings are spilled to a file and memory is short, the arrays are appended to that file instead.
 //
 //   file   │ ratings │ arrays │ arrays │ …        each group of arrays begins at a multiple of 64 bytes
-//   make   take room ─▶ fill it ─▶ keep           pass   open ─▶ use, until another group is opened
+//   make   allocate ─▶ fill it ─▶ commit           pass   open ─▶ use, until another group is opened
 import { assert } from '../../../base/assert.ts';
 import type { RatingFile, Ratings } from '../../../engine/dataset/dataset.ts';
-import { openRooms, type Room } from '../../../engine/dataset/rows/rooms.ts';
-import { withSpill, type OpenSpill } from '../../../engine/dataset/spill/file.ts';
+import { createBufferPool, type PooledBuffer } from '../../../engine/dataset/rows/buffer-pool.ts';
+import { withSpill, type SpillIo } from '../../../engine/dataset/spill/file.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Context } from '../../../engine/program/program.ts';
 
@@ -14,63 +14,63 @@ import type { Context } from '../../../engine/program/program.ts';
 const unitBytes = 64;
 
 /** Position of a group of arrays in the file. `unit` 0 means that the group is in memory. */
-export type Place = { readonly unit: number; readonly bytes: number };
+export type StoreLocation = { readonly unit: number; readonly bytes: number };
 
 /** Arrays that form a group, which is read at once. */
-type Made = readonly { readonly at: number; readonly bytes: number }[];
-type Kept = Place & {
+type ArrayGroup = readonly { readonly at: number; readonly bytes: number }[];
+type StoredGroup = StoreLocation & {
   /** Offsets of the arrays from the address that `open` returns. */
   readonly offsets: readonly number[];
 };
 
 export type ArrayStore = {
-  /** Allocates memory for an array that is about to be made. */
-  take(bytes: number): number;
-  /** Stores groups of finished arrays, and frees the memory that `take` has allocated. */
-  keep(groups: readonly Made[]): readonly Kept[];
+  /** Allocates memory for an array that is about to be built. */
+  allocate(bytes: number): number;
+  /** Stores groups of finished arrays, and frees the memory that `allocate` has allocated. */
+  commit(groups: readonly ArrayGroup[]): readonly StoredGroup[];
   /** Brings a group into memory, and returns its address, which is valid until the next call. */
-  open(place: Place): number;
+  open(location: StoreLocation): number;
   /** Writes the opened group back to the file, from offset `from` to the group's end. */
-  save(place: Place, from: number): void;
+  save(location: StoreLocation, from: number): void;
 };
 
-type Tools = Pick<Context<unknown>, 'arena' | 'buffer'>;
+type StoreContext = Pick<Context<unknown>, 'arena' | 'buffer'>;
 
 /** A buffer with two counters, in multiples of `unitBytes`: the end of this host's file, and memory left for arrays. */
-export const storeEnds = { name: 'storeEnds', bytes: 8 };
+export const storeCountersBuffer = { name: 'storeEnds', bytes: 8 };
 
-/** Opens the store of a worker. All workers must have opened theirs before any makes an array. */
-export const openArrayStore = (tools: Tools, { spill }: Ratings): ArrayStore =>
-  spill === undefined ? inMemory(tools) : inFile(tools, spill);
+/** Creates the store of a worker. All workers must have created theirs before any builds an array. */
+export const createArrayStore = (ctx: StoreContext, { spill }: Ratings): ArrayStore =>
+  spill === undefined ? createMemoryStore(ctx) : createFileStore(ctx, spill);
 
-const inMemory = ({ arena }: Tools): ArrayStore => ({
-  take: (bytes) => arena.allocate(bytes),
-  keep: (groups) =>
+const createMemoryStore = ({ arena }: StoreContext): ArrayStore => ({
+  allocate: (bytes) => arena.allocate(bytes),
+  commit: (groups) =>
     groups.map((arrays) => ({ unit: 0, bytes: 0, offsets: arrays.map(({ at }) => at) })),
   open: () => 0,
   save: () => undefined,
 });
 
-function inFile({ arena, buffer }: Tools, spill: RatingFile): ArrayStore {
-  const fileEnd = buffer(storeEnds.name) / 4;
+function createFileStore({ arena, buffer }: StoreContext, spill: RatingFile): ArrayStore {
+  const fileEnd = buffer(storeCountersBuffer.name) / 4;
   const unitsLeft = fileEnd + 1;
   Atomics.store(arena.i32, fileEnd, Math.max(1, Math.ceil(spill.bytes / unitBytes)));
   Atomics.store(arena.i32, unitsLeft, Math.floor(spill.arrayBytes / unitBytes));
-  const rooms = openRooms({ arena });
-  let taken: Room[] = [];
-  let opened: (Room & Place) | undefined;
-  const copied = (arrays: Made): Kept => {
+  const pool = createBufferPool({ arena });
+  let allocated: PooledBuffer[] = [];
+  let opened: (PooledBuffer & StoreLocation) | undefined;
+  const copyToMemory = (arrays: ArrayGroup): StoredGroup => {
     const offsets = arrays.map(({ at, bytes }) => {
-      const own = arena.allocate(bytes + 16);
-      arena.copy(own, at, bytes);
-      return own;
+      const address = arena.allocate(bytes + 16);
+      arena.copy(address, at, bytes);
+      return address;
     });
     return { unit: 0, bytes: 0, offsets };
   };
-  const store = (file: OpenSpill) => (arrays: Made) => {
+  const storeGroup = (file: SpillIo) => (arrays: ArrayGroup) => {
     const bytes = arrays.reduce((sum, array) => sum + align(array.bytes, 16), 0);
     const units = Math.ceil(bytes / unitBytes);
-    if (Atomics.sub(arena.i32, unitsLeft, units) >= units) return copied(arrays);
+    if (Atomics.sub(arena.i32, unitsLeft, units) >= units) return copyToMemory(arrays);
     Atomics.add(arena.i32, unitsLeft, units);
     const unit = Atomics.add(arena.i32, fileEnd, units) >>> 0;
     const offsets: number[] = [];
@@ -85,26 +85,28 @@ function inFile({ arena, buffer }: Tools, spill: RatingFile): ArrayStore {
     return { unit, bytes: end, offsets };
   };
   return {
-    take(bytes) {
-      const room = rooms.take(bytes);
-      taken.push(room);
-      return room.at;
+    allocate(bytes) {
+      const buffer = pool.acquire(bytes);
+      allocated.push(buffer);
+      return buffer.at;
     },
-    keep(groups) {
-      const kept = withSpill(arena, { ...spill, mode: 'write' }, (file) => groups.map(store(file)));
-      taken.forEach((room) => rooms.give(room));
-      taken = [];
-      return kept;
+    commit(groups) {
+      const stored = withSpill(arena, { ...spill, mode: 'write' }, (file) =>
+        groups.map(storeGroup(file)),
+      );
+      allocated.forEach((buffer) => pool.release(buffer));
+      allocated = [];
+      return stored;
     },
     open({ unit, bytes }) {
       if (unit === 0) return 0;
-      if (opened !== undefined) rooms.give(opened);
-      const room = rooms.take(bytes);
-      opened = { ...room, unit };
+      if (opened !== undefined) pool.release(opened);
+      const buffer = pool.acquire(bytes);
+      opened = { ...buffer, unit };
       withSpill(arena, { ...spill, mode: 'read' }, (file) =>
-        file.read({ at: unit * unitBytes, address: room.at, bytes }),
+        file.read({ at: unit * unitBytes, address: buffer.at, bytes }),
       );
-      return room.at;
+      return buffer.at;
     },
     save({ unit, bytes }, from) {
       if (unit === 0) return;

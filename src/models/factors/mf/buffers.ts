@@ -2,16 +2,16 @@
 import { limits } from '../../../base/limits.ts';
 import type { BufferSpec, Setup } from '../../../engine/program/program.ts';
 import { countBuffer } from '../../core/parallel/host-counts.ts';
-import { storeEnds } from './array-store.ts';
+import { storeCountersBuffer } from './array-store.ts';
 import { choiceBuffers } from './choice-sizes.ts';
 import { rankBuffers } from './ranking.ts';
-import { shownBuffers } from './spread.ts';
+import { contiguousBuffers } from './shards.ts';
 import {
   sides,
-  ratingsOf,
-  sizeOf,
+  getRatings,
+  sideSize,
   mfShape,
-  gridLine,
+  gridEntryBytes,
   countBytes,
   resultsBytes,
   type MfOptions,
@@ -23,17 +23,17 @@ export function commonBuffers(
   { grid, rowBytes }: Pick<MfShape, 'grid' | 'rowBytes'>,
 ): readonly BufferSpec[] {
   const { options } = setup;
-  const { blocks, users, items } = ratingsOf(setup);
+  const { blocks, users, items } = getRatings(setup);
   const chunks = blocks.length;
   const testChunks = options.test?.blocks.length ?? 0;
   const perSide = sides.flatMap((side) => [
     // `Rank` maps an id to its row, and `Part` maps a row to its part. Every host needs both to sort the ratings.
-    { name: `${side}Rank`, bytes: sizeOf(setup, side) * 4 },
-    { name: `${side}Part`, bytes: sizeOf(setup, side) * 4 },
+    { name: `${side}Rank`, bytes: sideSize(setup, side) * 4 },
+    { name: `${side}Part`, bytes: sideSize(setup, side) * 4 },
     { name: `${side}Starts`, bytes: (grid + 1) * 4 },
   ]);
-  // Buffer size for one range of rows, which laid.ts reorders by id.
-  const laidBytes = Math.min(limits.savedBytes, Math.max(users, items) * options.rank * 4);
+  // Buffer size for one range of rows, which factor-tensors.ts reorders by id.
+  const reorderBytes = Math.min(limits.saveBatchBytes, Math.max(users, items) * options.rank * 4);
   return [
     ...perSide,
     countBuffer(setup, countBytes(setup)),
@@ -43,12 +43,12 @@ export function commonBuffers(
     { name: 'testEnds', bytes: testChunks * grid * 4 },
     { name: 'testSums', bytes: testChunks * grid * 16 },
     ...(options.test === undefined ? [] : rankBuffers(grid, items)),
-    ...shownBuffers(setup, rowBytes),
+    ...contiguousBuffers(setup, rowBytes),
     ...choiceBuffers(setup, grid),
     { name: 'results', bytes: resultsBytes },
     { name: 'places', bytes: grid * 4 },
-    { name: 'laid', bytes: 2 * Math.max(options.rank * 4, laidBytes) },
-    storeEnds,
+    { name: 'laid', bytes: 2 * Math.max(options.rank * 4, reorderBytes) },
+    storeCountersBuffer,
   ];
 }
 
@@ -57,7 +57,7 @@ export function mfBuffers(setup: Setup<MfOptions>): readonly BufferSpec[] {
   return [
     ...commonBuffers(setup, shape),
     { name: 'code', bytes: 16 },
-    { name: 'grid', bytes: shape.grid * shape.grid * gridLine },
+    { name: 'grid', bytes: shape.grid * shape.grid * gridEntryBytes },
     { name: 'losses', bytes: shape.grid * shape.grid * 8 },
     { name: 'penalties', bytes: shape.grid * 8 },
   ];

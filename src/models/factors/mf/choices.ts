@@ -1,85 +1,91 @@
 // Learns the choice factors: a second set of factors that models which items people choose and like. `recommend` ranks
 // items by them, while the main factors predict ratings. The formulas are in assembly/models/mf-choices.ts.
 //
-//   a turn   users' rows from items' ──▶ items' rows from users' ──▶ moments ──▶ new directions
+//   a round  users' rows from items' ──▶ items' rows from users' ──▶ moments ──▶ new directions
 //
-// The directions are found on a sample of the users, since more users change them little. The last turn takes all
+// The directions are found on a sample of the users, since more users change them little. The last round takes all
 // users, so that each item gets a row, however rare it is. Each solver supplies its own loop over the ratings.
 import {
   onParts,
   onStratum,
   runPhase,
-  type Run,
+  type PhaseRunner,
   type Scheduler,
-  type Walk,
+  type PhaseSteps,
 } from '../../core/parallel/parts.ts';
-import { openTall } from '../tall.ts';
+import { createTallOps } from '../tall.ts';
 import {
-  codeOf,
+  dequantizerAddress,
   mfShape,
   openGridBlock,
-  ratingsIn,
-  ratingsOf,
+  countBlockRatings,
+  getRatings,
   sides,
   type MfOptions,
   type Side,
 } from './layout.ts';
 import type { MfContext } from './context.ts';
-import { idsOf, makePiece, passItems, rowsOf, showItems } from './spread.ts';
-import { choiceRank, choiceBytes, choiceLanes } from './choice-sizes.ts';
+import {
+  getPartIds,
+  ensurePiece,
+  forwardItems,
+  getPartRows,
+  broadcastItemBlock,
+} from './shards.ts';
+import { choiceRank, choiceRowBytes, choiceWidth } from './choice-sizes.ts';
 import { call } from '../../core/parallel/call.ts';
 
 /** Approximate number of ratings in the sample. */
 const sampleRatings = 500_000;
-/** Number of turns (iterations) that use only the sample of users. */
-const sampleTurns = 3;
+/** Number of rounds that use only the sample of users. */
+const sampleRounds = 3;
 /** Directions weaker than this share of the mean strength count as noise, even if there are few of them. */
 const noiseShare = 0.25;
 
 /**
- * Writes the matrix that orthonormalises the item rows. In the last turn it yields the final factors instead: each
+ * Writes the matrix that orthonormalises the item rows. In the last round it yields the final factors instead: each
  * direction is shrunk according to the noise level, and directions that are only noise become 0.
  */
-function planTurn(ctx: Scheduler<MfOptions>, grid: number, isLast: boolean): void {
+function computeRotation(ctx: Scheduler<MfOptions>, grid: number, isLast: boolean): void {
   const { arena, kernels } = ctx;
-  const { users, items } = ratingsOf(ctx);
-  const [lanes, rank] = [choiceLanes(ctx), choiceRank(ctx)];
-  const cells = lanes * lanes;
+  const { users, items } = getRatings(ctx);
+  const [width, rank] = [choiceWidth(ctx), choiceRank(ctx)];
+  const cells = width * width;
   const sums = ctx.buffer('choiceMoments');
   for (let part = 1; part < grid; part++) kernels.f32_add(cells, sums + part * cells * 4, sums);
-  const { eigen } = openTall(ctx, { d: 0, most: lanes, work: ctx.buffer('choiceWork') });
-  const { values, vectors } = eigen(lanes, (i, j) => arena.f32[sums / 4 + i * lanes + j]!);
+  const { eigen } = createTallOps(ctx, { d: 0, maxColumns: width, work: ctx.buffer('choiceWork') });
+  const { values, vectors } = eigen(width, (i, j) => arena.f32[sums / 4 + i * width + j]!);
   // The rows were multiplied by XᵀX, so `values` are the squared eigenvalues of XᵀX.
   const strengths = values.map((value) => Math.sqrt(Math.max(0, value)));
-  const mean = strengths.reduce((sum, one) => sum + one, 0) / Math.min(users, items);
+  const mean = strengths.reduce((sum, value) => sum + value, 0) / Math.min(users, items);
   const noise = Math.max(strengths[rank]!, noiseShare * mean);
   const scales = strengths.map((strength, t) => {
     if (!(strength > 1e-4 * strengths[0]!)) return 0;
     if (!isLast) return 1 / strength;
     return t < rank && strength > noise ? Math.sqrt(1 - noise / strength) / strength : 0;
   });
-  const turn = ctx.buffer('choiceTurn');
-  for (let i = 0; i < lanes; i++) {
-    for (let t = 0; t < lanes; t++) {
-      arena.f32[turn / 4 + i * lanes + t] = vectors(i, t) * scales[t]!;
+  const rotation = ctx.buffer('choiceTurn');
+  for (let i = 0; i < width; i++) {
+    for (let t = 0; t < width; t++) {
+      arena.f32[rotation / 4 + i * width + t] = vectors(i, t) * scales[t]!;
     }
   }
   ctx.share('choiceTurn', 0, cells * 4);
 }
 
 /** The items of a part, for the phases below. */
-function itemsIn(ctx: MfContext, part: number) {
-  const rowBytes = choiceBytes(ctx);
-  return { rowBytes, ...rowsOf(ctx, 'item', part, 'itemChoices') };
+function getItemChoiceRows(ctx: MfContext, part: number) {
+  const rowBytes = choiceRowBytes(ctx);
+  return { rowBytes, ...getPartRows(ctx, 'item', part, 'itemChoices') };
 }
 
 /** Phases on the items of one part, shared by all solvers. */
 export const choicePhases = {
   startChoices(ctx: MfContext, part: number) {
-    const each = choiceBytes(ctx);
-    for (const side of sides) makePiece(ctx, `${side}Choices`, { side, part, each });
-    const { rows, rowBytes, count } = itemsIn(ctx, part);
-    const { ids } = idsOf(ctx, 'item', part);
+    const bytesPerRow = choiceRowBytes(ctx);
+    for (const side of sides) ensurePiece(ctx, `${side}Choices`, { side, part, bytesPerRow });
+    const { rows, rowBytes, count } = getItemChoiceRows(ctx, part);
+    const { ids } = getPartIds(ctx, 'item', part);
     call(ctx, 'mf_start_rows', {
       n: count,
       rowBytes,
@@ -93,45 +99,45 @@ export const choicePhases = {
     });
   },
   turnMoments(ctx: MfContext, part: number) {
-    const { rows, rowBytes, count } = itemsIn(ctx, part);
+    const { rows, rowBytes, count } = getItemChoiceRows(ctx, part);
     const bytes = (rowBytes * rowBytes) / 4;
     ctx.kernels.mf_moments(count, rowBytes, rows, ctx.buffer('choiceMoments') + part * bytes);
     ctx.share('choiceMoments', part * bytes, bytes);
   },
   turnChoices(ctx: MfContext, part: number) {
-    const { rows, rowBytes, count } = itemsIn(ctx, part);
-    const room = ctx.state.rooms.take(rowBytes);
-    ctx.kernels.mf_choice_turn(count, rowBytes, rows, ctx.buffer('choiceTurn'), room.at);
-    ctx.state.rooms.give(room);
+    const { rows, rowBytes, count } = getItemChoiceRows(ctx, part);
+    const scratch = ctx.state.scratchPool.acquire(rowBytes);
+    ctx.kernels.mf_choice_turn(count, rowBytes, rows, ctx.buffer('choiceTurn'), scratch.at);
+    ctx.state.scratchPool.release(scratch);
   },
   scoreChoices(ctx: MfContext, part: number) {
-    const { rows, rowBytes, count } = itemsIn(ctx, part);
+    const { rows, rowBytes, count } = getItemChoiceRows(ctx, part);
     ctx.kernels.mf_choice_scores(count, rowBytes, rows);
   },
 };
 
 /**
- * Learns the choice factors of users and items. The callback `choose` computes the rows of one side from the rows of
+ * Learns the choice factors of users and items. The callback `accumulate` computes the rows of one side from the rows of
  * the other, using the ratings of the given share of the users.
  */
 export function* learnChoices(
   ctx: Scheduler<MfOptions>,
   grid: number,
-  choose: (side: Side, share: number) => Walk<void>,
-): Walk<void> {
-  if (choiceBytes(ctx) === 0) return;
-  const run: Run<typeof choicePhases> = runPhase;
+  accumulate: (side: Side, share: number) => PhaseSteps<void>,
+): PhaseSteps<void> {
+  if (choiceRowBytes(ctx) === 0) return;
+  const run: PhaseRunner<typeof choicePhases> = runPhase;
   const parts = onParts(ctx, grid);
-  const sample = Math.min(1, sampleRatings / ratingsOf(ctx).count);
+  const sample = Math.min(1, sampleRatings / getRatings(ctx).count);
   yield* run('startChoices', parts);
-  for (let turn = 0; turn <= sampleTurns; turn++) {
-    const isLast = turn === sampleTurns;
-    for (const side of sides) yield* choose(side, isLast ? 1 : sample);
+  for (let round = 0; round <= sampleRounds; round++) {
+    const isLast = round === sampleRounds;
+    for (const side of sides) yield* accumulate(side, isLast ? 1 : sample);
     yield* run('turnMoments', parts);
-    planTurn(ctx, grid, isLast);
+    computeRotation(ctx, grid, isLast);
     yield* run('turnChoices', parts);
   }
-  yield* choose('user', 1);
+  yield* accumulate('user', 1);
   yield* run('scoreChoices', parts);
 }
 
@@ -147,24 +153,24 @@ export const gridChoicePhases = {
     const { arena } = ctx;
     const { grid } = ctx.state.shape;
     const [row, column] = [Math.floor(block / grid), block % grid];
-    const rowBytes = choiceBytes(ctx);
-    const users = rowsOf(ctx, 'user', row, 'userChoices');
-    const items = rowsOf(ctx, 'item', column, 'itemChoices');
-    const own = side === 'user' ? users : items;
+    const rowBytes = choiceRowBytes(ctx);
+    const users = getPartRows(ctx, 'user', row, 'userChoices');
+    const items = getPartRows(ctx, 'item', column, 'itemChoices');
+    const target = side === 'user' ? users : items;
     // The first stratum (the diagonal) starts new sums, so the rows are cleared.
-    if (row === column) arena.wipe(own.rows, own.count * rowBytes);
+    if (row === column) arena.wipe(target.rows, target.count * rowBytes);
     call(ctx, side === 'user' ? 'mf_choice_users' : 'mf_choice_items', {
       ...openGridBlock(ctx, block),
       end: Math.ceil(users.count * share),
       rowBytes,
       users: users.rows,
       items: items.rows,
-      code: codeOf(ctx),
+      code: dequantizerAddress(ctx),
     });
-    passItems(ctx, 'itemChoices', block);
+    forwardItems(ctx, 'itemChoices', block);
   },
   showChoices(ctx: MfContext, part: number) {
-    showItems(ctx, part, { name: 'itemChoices', rowBytes: choiceBytes(ctx) });
+    broadcastItemBlock(ctx, part, { name: 'itemChoices', rowBytes: choiceRowBytes(ctx) });
   },
 };
 
@@ -172,11 +178,11 @@ export const gridChoicePhases = {
  * `learnChoices` for sgd. On several hosts items rotate as in its passes. On a single host a worker processes all
  * blocks of a part, in the order of the strata, without waiting for other workers.
  */
-export function* learnGridChoices(ctx: Scheduler<MfOptions>): Walk<void> {
+export function* learnGridChoices(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
   const { grid } = mfShape(ctx);
-  const run: Run<typeof gridChoicePhases> = runPhase;
+  const run: PhaseRunner<typeof gridChoicePhases> = runPhase;
   const strata = Array.from({ length: grid }, (_, t) => t);
-  const blocksOf = (side: Side, part: number) =>
+  const listBlocks = (side: Side, part: number) =>
     strata.map((t) =>
       side === 'user'
         ? part * grid + ((part + t) % grid)
@@ -185,17 +191,19 @@ export function* learnGridChoices(ctx: Scheduler<MfOptions>): Walk<void> {
   yield* learnChoices(ctx, grid, function* (side, share) {
     if (ctx.hosts.length === 1) {
       const parts = onParts(ctx, grid);
-      const blocks = parts.map((own) => own.flatMap((part) => blocksOf(side, part)));
+      const blocks = parts.map((workerParts) =>
+        workerParts.flatMap((part) => listBlocks(side, part)),
+      );
       yield* run('choose', blocks, { side, share });
       return;
     }
     for (const t of strata) {
-      const blocks = onStratum(ctx, { grid, t }, (block) => ratingsIn(ctx, block));
+      const blocks = onStratum(ctx, { grid, t }, (block) => countBlockRatings(ctx, block));
       yield* run('choose', blocks, { side, share });
     }
   });
   if (ctx.options.test === undefined || ctx.hosts.length === 1) return;
   // Each host ranks items for its own users.
   yield* run('showChoices', onParts(ctx, grid));
-  ctx.share('shownItems', 0, ratingsOf(ctx).items * choiceBytes(ctx));
+  ctx.share('shownItems', 0, getRatings(ctx).items * choiceRowBytes(ctx));
 }

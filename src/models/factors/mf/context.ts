@@ -1,6 +1,6 @@
 // The state of a worker of mf, and the context that its phases get. `startWorker` (prepare.ts) creates the state.
 import type { RatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
-import type { Rooms } from '../../../engine/dataset/rows/rooms.ts';
+import type { BufferPool } from '../../../engine/dataset/rows/buffer-pool.ts';
 import type { PushContext } from '../../../engine/program/program.ts';
 import type { ArrayStore } from './array-store.ts';
 import type { MfOptions, MfShape } from './layout.ts';
@@ -15,7 +15,7 @@ export type MfState = {
   readonly testRatings: RatingReader;
   readonly store: ArrayStore;
   /** Temporary memory of this thread. */
-  readonly rooms: Rooms;
+  readonly scratchPool: BufferPool;
 };
 
 export type MfContext = PushContext<MfOptions, MfState>;

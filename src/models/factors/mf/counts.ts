@@ -24,23 +24,27 @@ async function unpack(name: string, text: string, size: number): Promise<Buffer>
 }
 
 /** Cache of unpacked bytes, keyed by the model's facts. A service needs them per request, and they can be megabytes. */
-const unpacked = {
+const unpackCache = {
   userRated: new WeakMap<object, Buffer>(),
   itemRatings: new WeakMap<object, Buffer>(),
 };
 
 async function unpackOnce(
   { facts }: TrainedModel,
-  name: keyof typeof unpacked,
+  name: keyof typeof unpackCache,
   size: number,
 ): Promise<Buffer> {
-  const bytes = unpacked[name].get(facts) ?? (await unpack(name, facts[name] as string, size));
-  unpacked[name].set(facts, bytes);
+  const bytes = unpackCache[name].get(facts) ?? (await unpack(name, facts[name] as string, size));
+  unpackCache[name].set(facts, bytes);
   return bytes;
 }
 
 /** Packs a byte for each user: 1 if the user has ratings. */
-export async function packRated({ host }: Session, counts: number, users: number): Promise<string> {
+export async function packRatedUsers(
+  { host }: Session,
+  counts: number,
+  users: number,
+): Promise<string> {
   // A plain loop, because `Uint8Array.from` with a callback would first copy the counts to an array.
   const rated = new Uint8Array(users);
   for (let user = 0; user < users; user++) {
@@ -49,11 +53,11 @@ export async function packRated({ host }: Session, counts: number, users: number
   return (await promisify(deflate)(rated)).toString('base64');
 }
 
-export const ratedOf = (trained: TrainedModel, users: number) =>
+export const unpackRatedUsers = (trained: TrainedModel, users: number) =>
   unpackOnce(trained, 'userRated', users);
 
 /** Copies the counts into the arena, and returns their address. @throws ERR_CHECKPOINT if they do not fit the model */
-export async function placeCounts(
+export async function loadItemCounts(
   { host }: Session,
   trained: TrainedModel,
   items: number,

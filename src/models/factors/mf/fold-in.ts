@@ -4,26 +4,26 @@
 //   every user      p_u += Σ_i x_ui a_i
 //   a new item      a_it = Σ_u x_ui p_ut / w_t        w_t = Σ_u p_ut² / Σ_i a_it², the eigenvalue of direction t
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
-import { ownRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
+import { allocateRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Tensor, TrainedModel } from '../../core/model.ts';
-import { placed } from '../../core/row-columns.ts';
-import { loadTensor } from './first-rows.ts';
+import { storeFloats } from '../../core/row-columns.ts';
+import { loadTensor } from './initial-rows.ts';
 import { sides, type Side } from './layout.ts';
-import { factsOf, fitOf } from './packed.ts';
+import { getMfFacts, getFitSettings } from './packed.ts';
 
 /** Upper bound on ‖a_i‖² of a new item, which keeps s_i = a_i / (1 − ‖a_i‖²) in the range of the other items. */
-const squaresMax = 0.5;
+const maxSquaredNorm = 0.5;
 
 /** Multiplies each row by a function of its squared length. */
 function scaleRows(
   rows: Float32Array,
   rank: number,
-  by: (squares: number) => number,
+  computeFactor: (squares: number) => number,
 ): Float32Array {
   for (let at = 0; at < rows.length; at += rank) {
     const row = rows.subarray(at, at + rank);
-    const factor = by(row.reduce((sum, value) => sum + value * value, 0));
+    const factor = computeFactor(row.reduce((sum, value) => sum + value * value, 0));
     for (let t = 0; t < rank; t++) row[t]! *= factor;
   }
   return rows;
@@ -35,17 +35,17 @@ function sumColumnSquares(rows: Float32Array, rank: number): Float64Array {
   return sums;
 }
 
-/** The choice tensors for the ids of `data`; none if the saved model has none. `known`: see `knownIds`. */
+/** The choice tensors for the ids of `data`; none if the saved model has none. `known`: see `mapIdsToModelRows`. */
 export function foldInChoices(
   arena: Arena,
   from: TrainedModel,
   data: Ratings,
   known: Readonly<Record<Side, Int32Array>>,
 ): readonly Tensor[] {
-  const { choices } = factsOf(from);
+  const { choices } = getMfFacts(from);
   if (choices === undefined) return [];
   const { rank, deviation } = choices;
-  const { mean = 0 } = fitOf(from);
+  const { mean = 0 } = getFitSettings(from);
   const [users, scores] = sides.map((side) => {
     const saved = loadTensor(arena, from, `${side}Choices`) / 4;
     const rows = new Float32Array(known[side].length * rank);
@@ -56,7 +56,7 @@ export function foldInChoices(
     return rows;
   }) as [Float32Array, Float32Array];
   const items = scaleRows(scores.slice(), rank, (squares) => 2 / (1 + Math.sqrt(1 + 4 * squares)));
-  const reader = ownRatingReader(arena, data);
+  const reader = allocateRatingReader(arena, data);
   /** For each rating, adds x_ui times the row of the other side to the row of `side`. */
   const addRows = (side: Side, to: Float32Array, others: Float32Array) => {
     for (const block of data.blocks) {
@@ -72,17 +72,17 @@ export function foldInChoices(
     return to;
   };
   addRows('user', users, items);
-  const [ofUsers, ofItems] = [sumColumnSquares(users, rank), sumColumnSquares(items, rank)];
+  const [userSquares, itemSquares] = [sumColumnSquares(users, rank), sumColumnSquares(items, rank)];
   const added = addRows('item', new Float32Array(items.length), users).map(
-    (value, at) => (value * ofItems[at % rank]!) / (ofUsers[at % rank]! || 1),
+    (value, at) => (value * itemSquares[at % rank]!) / (userSquares[at % rank]! || 1),
   );
-  scaleRows(added, rank, (squares) => 1 / (1 - Math.min(squares, squaresMax)));
+  scaleRows(added, rank, (squares) => 1 / (1 - Math.min(squares, maxSquaredNorm)));
   for (let at = 0; at < scores.length; at += rank) {
     const isNew = scores.subarray(at, at + rank).every((value) => value === 0);
     if (isNew) scores.set(added.subarray(at, at + rank), at);
   }
   return [
-    { name: 'userChoices', shape: [data.users, rank], at: placed(arena, users) },
-    { name: 'itemChoices', shape: [data.items, rank], at: placed(arena, scores) },
+    { name: 'userChoices', shape: [data.users, rank], at: storeFloats(arena, users) },
+    { name: 'itemChoices', shape: [data.items, rank], at: storeFloats(arena, scores) },
   ];
 }

@@ -7,7 +7,7 @@ import type { NamedTensor } from '../../store/tensors.ts';
 /** Id of a user or an item. 7 and '7' are the same. */
 export type Id = number | string;
 
-export type Ids = {
+export type IdMap = {
   /** Number of rows of the model. */
   readonly size: number;
   /** All ids in the order of their rows; absent if they are the integers from `base` on. */
@@ -21,12 +21,12 @@ export type Ids = {
 /** @throws ERR_CONFIG if a value is neither an integer nor a text */
 export function checkId(id: unknown, what: string): asserts id is Id {
   if (typeof id === 'string' ? id !== '' : Number.isSafeInteger(id) && Number(id) >= 0) return;
-  const found = typeof id === 'string' ? '""' : String(id);
-  throw new SystemError('ERR_CONFIG', `${what} must be a text or an integer >= 0, got ${found}`);
+  const actual = typeof id === 'string' ? '""' : String(id);
+  throw new SystemError('ERR_CONFIG', `${what} must be a text or an integer >= 0, got ${actual}`);
 }
 
 /** Integer ids. Every id in [base, base + size) has a row, whether or not it occurs in the data. */
-export function integers(size: number, base = 0): Ids {
+export function createIntegerIdMap(size: number, base = 0): IdMap {
   return {
     size,
     base,
@@ -40,30 +40,33 @@ export function integers(size: number, base = 0): Ids {
 }
 
 /** Ids in order of appearance. */
-export function numbered(known: readonly Id[]): Ids {
-  const texts = known.map(String);
+export function createListedIdMap(ids: readonly Id[]): IdMap {
+  const texts = ids.map(String);
   const rows = new Map(texts.map((text, row) => [text, row]));
   const rowOf = (id: Id) => rows.get(String(id)) ?? -1;
-  return { size: known.length, base: 0, texts, rowOf, idOf: (row) => known[row] ?? row };
+  return { size: ids.length, base: 0, texts, rowOf, idOf: (row) => ids[row] ?? row };
 }
 
-export type Sides = { readonly users: Ids; readonly items: Ids };
+export type IdMaps = { readonly users: IdMap; readonly items: IdMap };
 
-type SavedSides = {
+type SavedIds = {
   readonly facts: Readonly<Record<string, unknown>>;
   readonly tensors: readonly Pick<NamedTensor, 'name' | 'values'>[];
 };
 
 /** The users and items of a saved model. */
-export function sidesOf({ facts, tensors }: SavedSides): Sides {
+export function readIdMaps({ facts, tensors }: SavedIds): IdMaps {
   const { users, items, userBase, itemBase } = facts as Pick<
     Ratings,
     'users' | 'items' | 'userBase' | 'itemBase'
   >;
-  const side = (name: string, size: number, base: number): Ids => {
-    const found = tensors.find((tensor) => tensor.name === name)?.values;
-    if (!(found instanceof Uint8Array)) return integers(size, base);
-    return numbered(new TextDecoder().decode(found).split('\n').slice(0, size));
+  const readIdMap = (name: string, size: number, base: number): IdMap => {
+    const bytes = tensors.find((tensor) => tensor.name === name)?.values;
+    if (!(bytes instanceof Uint8Array)) return createIntegerIdMap(size, base);
+    return createListedIdMap(new TextDecoder().decode(bytes).split('\n').slice(0, size));
   };
-  return { users: side('userIds', users, userBase), items: side('itemIds', items, itemBase) };
+  return {
+    users: readIdMap('userIds', users, userBase),
+    items: readIdMap('itemIds', items, itemBase),
+  };
 }

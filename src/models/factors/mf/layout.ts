@@ -3,7 +3,7 @@
 //   row of a user   [b_u, 1, f_1 … f_rank, 0…]     row of an item   [1, b_i, f_1 … f_rank, 0…]
 //   without biases  [f_1 … f_rank, 0…]             K = lanes padded to 4
 //
-//   grid buffer, one line of 32 bytes per block (a, b), at (a·G + b)·32:
+//   grid buffer, one entry of 32 bytes per block (a, b), at (a·G + b)·32:
 //     { runs, runCount, ix, values, count, unit, bytes }   counts and offsets, i32; unit, bytes: see array-store.ts
 import { assert } from '../../../base/assert.ts';
 import type { Dataset, Ratings } from '../../../engine/dataset/dataset.ts';
@@ -12,7 +12,7 @@ import type { Context, Setup } from '../../../engine/program/program.ts';
 import type { ArrayStore } from './array-store.ts';
 
 /** One side of a trained model for a warm start: addresses in the host's memory. */
-export type FirstSide = {
+export type WarmStartSide = {
   /** An i32 array that maps each id of the data to its row in the model, or to −1 if it is new. */
   readonly known: number;
   readonly factors: number;
@@ -20,9 +20,9 @@ export type FirstSide = {
   readonly biases: number;
 };
 
-export type FirstRows = {
-  readonly user: FirstSide;
-  readonly item: FirstSide;
+export type WarmStartRows = {
+  readonly user: WarmStartSide;
+  readonly item: WarmStartSide;
   /** The model's mean, which a warm start keeps. */
   readonly mean: number;
 };
@@ -49,29 +49,29 @@ export type MfOptions = {
   /** True for als and ccd, which solve one row after the other. */
   readonly byRow?: boolean;
   /** Rows of a trained model for a warm start. */
-  readonly from?: FirstRows;
+  readonly from?: WarmStartRows;
 };
 
 export type Side = 'user' | 'item';
 export const sides = ['user', 'item'] as const;
 export const otherSide = (side: Side): Side => (side === 'user' ? 'item' : 'user');
 
-export function ratingsOf({ data }: { readonly data: Dataset }): Ratings {
+export function getRatings({ data }: { readonly data: Dataset }): Ratings {
   assert(data.kind === 'ratings', 'mf trains on ratings');
   return data;
 }
 
 /** Number of users or items. */
-export const sizeOf = (setup: { readonly data: Dataset }, side: Side): number =>
-  ratingsOf(setup)[`${side}s`];
+export const sideSize = (setup: { readonly data: Dataset }, side: Side): number =>
+  getRatings(setup)[`${side}s`];
 
 /** Data and options, from which all sizes follow. */
-export type Sized<Options = MfOptions> = Pick<Setup<Options>, 'data' | 'options'>;
+export type SizeInputs<Options = MfOptions> = Pick<Setup<Options>, 'data' | 'options'>;
 
 /** Maximum number of items in a part, because their indices are u16. */
-export const partItemsMax = 65_536;
+export const maxPartItems = 65_536;
 /** Number of slices per block. Weight decay is applied to the items once per slice. */
-export const slices = 4;
+export const slicesPerBlock = 4;
 
 export type MfShape = {
   readonly grid: number;
@@ -86,51 +86,51 @@ export type MfShape = {
  * The shape of the grid. G depends only on the data, so the result is the same for any number of workers.
  * With G = 8, a block's items fit into the cache up to tens of millions of ratings. More ratings or items raise G.
  */
-export function mfShape(setup: Sized): MfShape {
-  const { count, items } = ratingsOf(setup);
+export function mfShape(setup: SizeInputs): MfShape {
+  const { count, items } = getRatings(setup);
   const { blocks, rank, bias } = setup.options;
   let grid = blocks;
   if (grid === 0) {
     grid = 8;
     while (count / grid > 4e6 && grid < 64) grid *= 2;
   }
-  while (items / grid > partItemsMax / 2) grid *= 2;
+  while (items / grid > maxPartItems / 2) grid *= 2;
   const skip = bias ? 2 : 0;
   const lanes = rank + skip;
   const columns = align(lanes, 4);
   return { grid, skip, lanes, columns, rowBytes: columns * 4 };
 }
 
-export const gridLine = 32;
+export const gridEntryBytes = 32;
 
-export type Buffers = Pick<Context<unknown>, 'arena' | 'buffer'>;
+export type BufferAccess = Pick<Context<unknown>, 'arena' | 'buffer'>;
 
-export const ratingsIn = ({ arena, buffer }: Buffers, block: number): number =>
-  readInteger(arena, buffer('grid') + block * gridLine + 16);
+export const countBlockRatings = ({ arena, buffer }: BufferAccess, block: number): number =>
+  readInteger(arena, buffer('grid') + block * gridEntryBytes + 16);
 
 /** Opens a block: its arrays are in memory until this thread opens another one. */
 export function openGridBlock(
-  { arena, buffer, state }: Buffers & { readonly state: { readonly store: ArrayStore } },
+  { arena, buffer, state }: BufferAccess & { readonly state: { readonly store: ArrayStore } },
   block: number,
 ) {
-  const line = buffer('grid') + block * gridLine;
-  const unit = readAddress(arena, line + 20);
-  const base = state.store.open({ unit, bytes: readInteger(arena, line + 24) });
+  const entry = buffer('grid') + block * gridEntryBytes;
+  const unit = readAddress(arena, entry + 20);
+  const base = state.store.open({ unit, bytes: readInteger(arena, entry + 24) });
   return {
-    runs: base + readAddress(arena, line),
-    runCount: readInteger(arena, line + 4),
-    ix: base + readAddress(arena, line + 8),
-    values: base + readAddress(arena, line + 12),
+    runs: base + readAddress(arena, entry),
+    runCount: readInteger(arena, entry + 4),
+    ix: base + readAddress(arena, entry + 8),
+    values: base + readAddress(arena, entry + 12),
   };
 }
 
 /** Bytes of the rating counts of all users and items: │ users × i32 │ items × i32 │. */
 export const countBytes = (setup: { readonly data: Dataset }): number =>
-  (sizeOf(setup, 'user') + sizeOf(setup, 'item')) * 4;
+  (sideSize(setup, 'user') + sideSize(setup, 'item')) * 4;
 
 export const resultsBytes = 80;
 /** f64 cells of the results buffer. */
-export const result = {
+export const resultCells = {
   mean: 0,
   scale: 1,
   objective: 2,
@@ -146,21 +146,23 @@ export const result = {
   longest: 9,
 } as const;
 
-export const resultOf = ({ arena, buffer }: Buffers, name: keyof typeof result): number =>
-  arena.f64[buffer('results') / 8 + result[name]]!;
+export const readResult = (
+  { arena, buffer }: BufferAccess,
+  name: keyof typeof resultCells,
+): number => arena.f64[buffer('results') / 8 + resultCells[name]]!;
 
-export function setResults(
-  { arena, buffer }: Buffers,
-  values: Partial<Record<keyof typeof result, number>>,
+export function writeResults(
+  { arena, buffer }: BufferAccess,
+  values: Partial<Record<keyof typeof resultCells, number>>,
 ): void {
   for (const [name, value] of Object.entries(values)) {
-    arena.f64[buffer('results') / 8 + result[name as keyof typeof result]] = value;
+    arena.f64[buffer('results') / 8 + resultCells[name as keyof typeof resultCells]] = value;
   }
 }
 
 /** Mean and standard deviation of the ratings, from the sums of the chunks in their order. */
-export function spreadOfRatings(ctx: Buffers & { readonly data: Dataset }) {
-  const { blocks, count } = ratingsOf(ctx);
+export function computeRatingStats(ctx: BufferAccess & { readonly data: Dataset }) {
+  const { blocks, count } = getRatings(ctx);
   const sums = ctx.buffer('chunkSums') / 8;
   let [sum, squares] = [0, 0];
   for (let cell = sums; cell < sums + 2 * blocks.length; cell += 2) {
@@ -172,7 +174,7 @@ export function spreadOfRatings(ctx: Buffers & { readonly data: Dataset }) {
 }
 
 /** λ of the objective. `deviation`: standard deviation of the ratings. */
-export const lambdaFor = ({ lambda, relative }: MfOptions, deviation: number): number =>
+export const resolveLambda = ({ lambda, relative }: MfOptions, deviation: number): number =>
   lambda * (relative.lambda ? deviation : 1);
 
 /**
@@ -182,5 +184,5 @@ export const lambdaFor = ({ lambda, relative }: MfOptions, deviation: number): n
 export const ratingSteps = [1, 0.5, 0.25, 0.1] as const;
 
 /** Address of the {scale, base} that decodes quantised ratings; 0 if the grid has f32 ratings. */
-export const codeOf = (ctx: Buffers): number =>
-  resultOf(ctx, 'step') === 0 ? 0 : ctx.buffer('code');
+export const dequantizerAddress = (ctx: BufferAccess): number =>
+  readResult(ctx, 'step') === 0 ? 0 : ctx.buffer('code');

@@ -9,162 +9,178 @@
 //               als and ccd, row by row: src/models/factors/mf/rows/program.ts
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { openPieces } from '../../../engine/memory/pieces.ts';
-import { leastFall, type Metrics } from '../../core/options.ts';
+import { improvementTolerance, type Metrics } from '../../core/options.ts';
 import type { NumberPredictions } from '../../core/predictions.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferOf, cellsOf, run, runHere, totalsOf } from '../../core/run.ts';
+import { bufferAddress, viewBufferF64, run, runLocal, sumPartitions } from '../../core/run.ts';
 import { auditMetrics, type Session, type TrainedModel } from '../../core/model.ts';
 import { choiceRank } from './choice-sizes.ts';
-import { packCounts, packRated } from './counts.ts';
-import { firstRowsOf } from './first-rows.ts';
-import { resultOf, type Side } from './layout.ts';
-import { checkShape } from '../../core/begin.ts';
+import { packCounts, packRatedUsers } from './counts.ts';
+import { loadWarmStartRows } from './initial-rows.ts';
+import { readResult, type Side } from './layout.ts';
+import { checkShape } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
-import type { Learnt } from '../../core/learnt.ts';
-import { laidFactors } from './laid.ts';
-import { mfNeeds, mfWrites } from './needs.ts';
+import type { FitResult } from '../../core/fit-result.ts';
+import { createFactorTensors } from './factor-tensors.ts';
+import { estimateMfMemory, estimateMfDiskBytes } from './size-estimate.ts';
 import {
   defaultPasses,
   defaultTolerance,
   options,
-  programOptions,
-  unusedOf,
+  resolveSolverConfig,
+  listUnusedOptions,
   type MfRequest,
 } from './options.ts';
 import {
-  factsOf,
-  fitOf,
+  getMfFacts,
+  getFitSettings,
   mfState,
   packRows,
   ratingFactors,
-  rowBytesOf,
-  type Choices,
-  type Facts,
+  packedRowBytes,
+  type ChoiceFacts,
+  type MfFacts,
 } from './packed.ts';
-import { mfPredict, rowsIn } from './predict.ts';
-import { tensorsOf } from '../../store/stored.ts';
-import { idTensors } from '../../core/facts.ts';
-import { rankHere } from './rank-here.ts';
-import { offered, rankCells, rankingMetrics } from './ranking.ts';
-import { itemsAlike, recommend } from './recommend.ts';
+import { mfPredict, findUsedRows } from './predict.ts';
+import { listDeclaredTensors } from '../../store/stored.ts';
+import { idTensors } from '../../core/metadata.ts';
+import { evaluateRanking } from './evaluate-ranking.ts';
+import { rankingTopK, rankCells, rankingMetrics } from './ranking.ts';
+import { findSimilarItems, recommend } from './recommend.ts';
 import { mfRows } from './rows/program.ts';
 import { mfSgd } from './sgd.ts';
 
 /** Warns if all ratings are equal: there is no negative feedback, and all predictions would be this number. */
-function warnOfAlike(
+function warnIfRatingsEqual(
   session: Session,
   { minimum, maximum, count }: Ratings,
   implicit: boolean,
 ): void {
   if (implicit || minimum !== maximum || count < 2) return;
-  const what = `all ratings are ${Number(minimum.toPrecision(6))}: this is implicit feedback`;
-  session.warn(`${what}, from which --implicit learns; predictions are all alike`);
+  const problem = `all ratings are ${Number(minimum.toPrecision(6))}: this is implicit feedback`;
+  session.warn(`${problem}, from which --implicit learns; predictions are all alike`);
 }
 
 /** Ratings are f32, whose values are up to 2^−23 of their size apart. This range has at least 64 such steps. */
-const RANGE_MIN = 2 ** -17;
+const MIN_RELATIVE_RANGE = 2 ** -17;
 
 /** Warns if the ratings lie so far from 0 that reading them has lost their differences. */
-function warnOfRounding(session: Session, { minimum, maximum, mean }: Ratings): void {
+function warnIfRatingsRounded(session: Session, { minimum, maximum, mean }: Ratings): void {
   const isRounded = maximum > minimum || Math.abs(mean) > 2 ** 24;
-  if (!isRounded || maximum - minimum >= RANGE_MIN * Math.abs(mean)) return;
-  const what = `ratings near ${Number(mean.toPrecision(6))} lose their last digits as 32-bit floats`;
-  session.warn(`${what}, also in scores: subtract a constant from them`);
+  if (!isRounded || maximum - minimum >= MIN_RELATIVE_RANGE * Math.abs(mean)) return;
+  const problem = `ratings near ${Number(mean.toPrecision(6))} lose their last digits as 32-bit floats`;
+  session.warn(`${problem}, also in scores: subtract a constant from them`);
 }
 
 /** Metrics of the test set: errors of explicit ratings, and how well recommendations rank. */
-function testMetrics(session: Session, done: RunResult, rmse: number | undefined): Metrics {
-  const sums = [...cellsOf(session, done, 'ranking').subarray(0, rankCells)];
-  return { ...(rmse !== undefined && { rmse }), ...rankingMetrics(sums, offered) };
+function testMetrics(session: Session, runResult: RunResult, rmse: number | undefined): Metrics {
+  const sums = [...viewBufferF64(session, runResult, 'ranking').subarray(0, rankCells)];
+  return { ...(rmse !== undefined && { rmse }), ...rankingMetrics(sums, rankingTopK) };
 }
 
 /** Counts the ratings of each item, and marks users with ratings: recommendations need both besides the factors. */
-async function countFacts(session: Session, done: RunResult, data: Ratings) {
+async function packCountFacts(session: Session, runResult: RunResult, data: Ratings) {
   if (session.world.rank > 0) return {};
   const { items, users, userIds } = data;
-  const counts = openPieces(session.host.arena, done.plan.pieces['counts']!).at(0);
+  const counts = openPieces(session.host.arena, runResult.plan.pieces['counts']!).at(0);
   const itemRatings = await packCounts(session, counts + users * 4, items);
   // With text ids, every user has ratings.
   if (userIds !== undefined) return { itemRatings };
-  return { itemRatings, userRated: await packRated(session, counts, users) };
+  return { itemRatings, userRated: await packRatedUsers(session, counts, users) };
 }
 
 /** The lowest and the highest rating, including those of a warm start's model. */
 function findRange({ minimum, maximum }: Ratings, from: TrainedModel | undefined) {
-  const saved = from ? factsOf(from) : { minimum, maximum };
+  const saved = from ? getMfFacts(from) : { minimum, maximum };
   return [Math.min(minimum, saved.minimum), Math.max(maximum, saved.maximum)] as const;
 }
 
 async function trainBatch(session: Session, request: MfRequest) {
   const { data, test, seed, audit, from } = request;
-  const chosen = programOptions(request);
-  const { solver, options: own } = chosen;
-  if (from === undefined) warnOfAlike(session, data, own.implicit);
-  warnOfRounding(session, data);
-  const options = { ...own, ...(from !== undefined && { from: firstRowsOf(session, from, data) }) };
+  const config = resolveSolverConfig(request);
+  const { solver, options: baseOptions } = config;
+  if (from === undefined) warnIfRatingsEqual(session, data, baseOptions.implicit);
+  warnIfRatingsRounded(session, data);
+  const options = {
+    ...baseOptions,
+    ...(from !== undefined && { from: loadWarmStartRows(session, from, data) }),
+  };
   const partitions = session.host.threads;
   const program = solver === 'sgd' ? mfSgd : mfRows;
-  const done = await run(session, program, { data, seed, audit, partitions, options });
+  const runResult = await run(session, program, { data, seed, audit, partitions, options });
   const { arena } = session.host;
-  const found = (name: Parameters<typeof resultOf>[1]) =>
-    resultOf({ arena, buffer: (buffer) => bufferOf(done, buffer) }, name);
+  const readCell = (name: Parameters<typeof readResult>[1]) =>
+    readResult({ arena, buffer: (buffer) => bufferAddress(runResult, buffer) }, name);
   const implicit = 'confidence' in options && options.confidence > 0;
   const { users, items, userBase, itemBase, columns } = data;
   const [minimum, maximum] = implicit ? [0, 1] : findRange(data, from);
   const { rank, bias } = options;
-  const mean = found('mean');
-  const sizes: Facts = { mean, users, items, userBase, itemBase, minimum, maximum, rank, bias };
-  const deviation = found('scale') || 1;
-  const choices: Choices = { rank: choiceRank({ data, options }), deviation };
-  const facts: Facts = implicit ? sizes : { ...sizes, choices };
+  const mean = readCell('mean');
+  const baseFacts: MfFacts = {
+    mean,
+    users,
+    items,
+    userBase,
+    itemBase,
+    minimum,
+    maximum,
+    rank,
+    bias,
+  };
+  const deviation = readCell('scale') || 1;
+  const choices: ChoiceFacts = { rank: choiceRank({ data, options }), deviation };
+  const facts: MfFacts = implicit ? baseFacts : { ...baseFacts, choices };
   const fit = {
-    lambda: found('lambda'),
+    lambda: readCell('lambda'),
     confidence: implicit ? options.confidence : 0,
     shrinkage: solver === 'sgd' ? options.shrinkage : 0,
     mean: data.mean,
   };
-  const factors = laidFactors({ session, run: done, data, chosen }, tensorsOf(mfState, facts, {}));
+  const factors = createFactorTensors(
+    { session, run: runResult, data, chosen: config },
+    listDeclaredTensors(mfState, facts, {}),
+  );
   // By default als and ccd stop before convergence on purpose, to avoid overfitting. That is not a failure.
-  const ended = request.passes === undefined ? null : false;
-  const end =
+  const convergedFallback = request.passes === undefined ? null : false;
+  const convergence =
     'tolerance' in options
       ? {
-          converged: found('converged') === 1 || ended,
+          converged: readCell('converged') === 1 || convergedFallback,
           tolerance: options.tolerance,
-          passes: found('passes'),
+          passes: readCell('passes'),
         }
       : // SGD has no stopping criterion: its step size decays to 0, and its distance from the optimum is unknown.
         { converged: null, tolerance: null, passes: options.passes };
   return {
-    run: done,
+    run: runResult,
     facts: {
       ...facts,
       ...(columns !== undefined && { columns }),
-      ...(await countFacts(session, done, data)),
+      ...(await packCountFacts(session, runResult, data)),
       fit,
     },
     tensors: [...factors, ...idTensors(data)],
-    objective: found('objective'),
+    objective: readCell('objective'),
     metrics: {
-      ...(!implicit && { trainRmse: found('rmse') }),
-      ...auditMetrics(done),
+      ...(!implicit && { trainRmse: readCell('rmse') }),
+      ...auditMetrics(runResult),
       ...(test !== undefined &&
-        testMetrics(session, done, implicit ? undefined : found('testRmse'))),
+        testMetrics(session, runResult, implicit ? undefined : readCell('testRmse'))),
     },
-    ...end,
+    ...convergence,
   };
 }
 
-async function train(session: Session, request: MfRequest): Promise<Learnt> {
+async function train(session: Session, request: MfRequest): Promise<FitResult> {
   const { data, test, from } = request;
   if (from === undefined) return trainBatch(session, request);
-  const { rank, bias, implicit } = programOptions(request).options;
+  const { rank, bias, implicit } = resolveSolverConfig(request).options;
   checkShape(from, 'rank', rank);
   checkShape(from, 'bias', bias);
   const { copyRatings, planUpdate } = await import('./update.ts');
   const merge = await planUpdate(session, from, data);
   if (merge === undefined) return trainBatch(session, request);
-  checkShape({ facts: { implicit: fitOf(from).confidence > 0 } }, 'implicit', implicit);
+  checkShape({ facts: { implicit: getFitSettings(from).confidence > 0 } }, 'implicit', implicit);
   const seen = copyRatings(session.host.arena, data);
   const batch = await trainBatch(session, { ...request, test: undefined });
   const trained = await merge({ model: 'mf', facts: batch.facts, tensors: batch.tensors });
@@ -173,30 +189,32 @@ async function train(session: Session, request: MfRequest): Promise<Learnt> {
     ...batch.metrics,
     ...(!implicit && seen && { trainRmse: await rmse(seen) }),
     ...(!implicit && test && { rmse: await rmse(test) }),
-    ...(test && seen && (await rankHere(session, trained, { data: test, seen, top: offered }))),
+    ...(test &&
+      seen &&
+      (await evaluateRanking(session, trained, { data: test, seen, top: rankingTopK }))),
   };
   return { ...batch, facts: trained.facts, tensors: trained.tensors, metrics };
 }
 
 /**
- * Runs mf-predict over `data`. `kept`: stores predictions, clipped to the range of the training ratings; otherwise it
+ * Runs mf-predict over `data`. `storePredictions`: stores predictions, clipped to the range of the training ratings; otherwise it
  * measures the errors of unclipped predictions.
  */
-function score(
+function runPredict(
   session: Session,
   trained: TrainedModel,
   data: Ratings,
-  kept: boolean,
+  storePredictions: boolean,
 ): Promise<RunResult> {
-  const facts = factsOf(trained);
-  const [low, high] = kept ? [facts.minimum, facts.maximum] : [-Infinity, Infinity];
+  const facts = getMfFacts(trained);
+  const [low, high] = storePredictions ? [facts.minimum, facts.maximum] : [-Infinity, Infinity];
   const factors = ratingFactors(trained);
   const pack = (side: Side) => {
-    const isFiled = trained.tensors.some(({ name, files }) => name === `${side}s` && files);
-    const some = isFiled
-      ? rowsIn(session, data, { side, count: facts[`${side}s`] })
-      : { places: 0 };
-    return [packRows(session, trained, side, { factors, ...some }), some.places] as const;
+    const isOnDisk = trained.tensors.some(({ name, files }) => name === `${side}s` && files);
+    const subset = isOnDisk
+      ? findUsedRows(session, data, { side, count: facts[`${side}s`] })
+      : { indexByRow: 0 };
+    return [packRows(session, trained, side, { factors, ...subset }), subset.indexByRow] as const;
   };
   const [[users, userRows], [items, itemRows]] = [pack('user'), pack('item')];
   const scorer = {
@@ -204,18 +222,18 @@ function score(
     items,
     userRows,
     itemRows,
-    rowBytes: rowBytesOf(facts),
+    rowBytes: packedRowBytes(facts),
     bias: facts.bias,
     mean: facts.mean,
     low,
     high,
   };
-  return runHere(session, mfPredict, { data, options: { scorer, kept } });
+  return runLocal(session, mfPredict, { data, options: { scorer, kept: storePredictions } });
 }
 
 async function evaluate(session: Session, trained: TrainedModel, data: Ratings): Promise<Metrics> {
-  const done = await score(session, trained, data, false);
-  const [squares = 0, absolutes = 0] = totalsOf(session, done, 2);
+  const runResult = await runPredict(session, trained, data, false);
+  const [squares = 0, absolutes = 0] = sumPartitions(session, runResult, 2);
   return { rmse: Math.sqrt(squares / data.count), mae: absolutes / data.count };
 }
 
@@ -224,7 +242,7 @@ async function predict(
   trained: TrainedModel,
   data: Ratings,
 ): Promise<NumberPredictions> {
-  const first = bufferOf(await score(session, trained, data, true), 'predictions') / 4;
+  const first = bufferAddress(await runPredict(session, trained, data, true), 'predictions') / 4;
   const values = session.host.arena.f32.subarray(first, first + data.count);
   return { kind: 'numbers', values };
 }
@@ -241,13 +259,13 @@ export const mf = defineModel({
   input: 'ratings',
   takesPairs: ({ implicit }) => implicit,
   defaultPasses: `${defaultPasses.sgd} (sgd; up to 40 with few ratings), ${defaultPasses.als} (als, ccd)`,
-  tolerance: leastFall(defaultTolerance),
+  tolerance: improvementTolerance(defaultTolerance),
   options,
-  unused: unusedOf,
+  unused: listUnusedOptions,
   mustNotSpill: () => undefined,
-  needs: mfNeeds,
+  needs: estimateMfMemory,
   spreads: () => true,
-  writes: mfWrites,
+  writes: estimateMfDiskBytes,
   train,
   // Training evaluates the test ratings itself.
   test: false,
@@ -256,7 +274,7 @@ export const mf = defineModel({
   predictsByRows: true,
   recommendsByRows: ['users', 'userBias', 'userChoices'],
   recommend,
-  itemsAlike,
-  ranking: rankHere,
+  itemsAlike: findSimilarItems,
+  ranking: evaluateRanking,
   state: mfState,
 });

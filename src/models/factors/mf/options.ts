@@ -2,16 +2,23 @@
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
-import { byData, choice, flag, integer, number, type ValuesOf } from '../../core/options.ts';
+import {
+  dataDependent,
+  choice,
+  flag,
+  integer,
+  number,
+  type OptionValues,
+} from '../../core/options.ts';
 import type { TrainRequest } from '../../core/model.ts';
 import type { MfOptions } from './layout.ts';
-import { factsOf } from './packed.ts';
+import { getMfFacts } from './packed.ts';
 import type { RowsOptions } from './rows/layout.ts';
 import { lockStepOnly, type Unused } from '../../core/unused.ts';
 
 export const defaultPasses = { sgd: 8, als: 10, ccd: 10 } as const;
-/** With few ratings sgd takes more passes, until there are `updatesMin` updates, but at most `sgdPassesMax` passes. */
-const [updatesMin, sgdPassesMax] = [200_000, 40];
+/** With few ratings sgd takes more passes, until there are `minUpdates` updates, but at most `maxSgdPasses` passes. */
+const [minUpdates, maxSgdPasses] = [200_000, 40];
 export const defaultTolerance = 1e-4;
 const defaultShrinkage = 5;
 /**
@@ -39,7 +46,7 @@ export const options = {
     'user and item biases; without them ratings are p·q, with sgd around their mean',
     true,
   ),
-  solver: byData(
+  solver: dataDependent(
     choice(
       'sgd: many ratings, and good predictions soon; als: the minimum of the objective in few passes; ' +
         'ccd: the same, a few factors at a time (CCD++), for ranks of hundreds',
@@ -48,7 +55,7 @@ export const options = {
     'sgd; implicit: als',
   ),
   nonNegative: flag('als, ccd: factors of at least 0', false),
-  implicit: byData(
+  implicit: dataDependent(
     flag(
       'ratings are counts, such as purchases; missing ones are zeros with low confidence',
       false,
@@ -87,121 +94,124 @@ export const options = {
   ),
 };
 
-type Given = ValuesOf<typeof options>;
-export type MfRequest = TrainRequest<Ratings, Given>;
+type MfOptionValues = OptionValues<typeof options>;
+export type MfRequest = TrainRequest<Ratings, MfOptionValues>;
 
 /** The options, with defaults that follow from the data. */
-function settled({ options: given, data }: Pick<MfRequest, 'options' | 'data'>) {
-  const implicit = given.implicit ?? data.areEvents === true;
-  return { ...given, implicit, solver: given.solver ?? (implicit ? 'als' : 'sgd') } as const;
+function resolveOptions({ options: values, data }: Pick<MfRequest, 'options' | 'data'>) {
+  const implicit = values.implicit ?? data.areEvents === true;
+  return { ...values, implicit, solver: values.solver ?? (implicit ? 'als' : 'sgd') } as const;
 }
-type Settled = ReturnType<typeof settled>;
+type ResolvedOptions = ReturnType<typeof resolveOptions>;
 
 /**
- * Default learning rate. Every rating updates its user and its item, so more ratings per row need shorter steps. The
+ * Every rating updates its user and its item, so more ratings per row need shorter steps. The
  * rate depends on the mean number of ratings per user or per item, whichever is larger.
  * On MovieLens-100K, with 95 ratings per user, the best rate is 0.12.
  */
-function learningRateFor({ users, items, count }: Ratings): number {
-  const most = count / Math.min(users, items);
-  return 0.12 * Math.min(1, (100 / most) ** 0.25);
+function defaultLearningRate({ users, items, count }: Ratings): number {
+  const ratingsPerRow = count / Math.min(users, items);
+  return 0.12 * Math.min(1, (100 / ratingsPerRow) ** 0.25);
 }
 
 /**
- * Default rank. For implicit feedback with few items, a high rank overfits. About 0.4 √items gave the best
+ * For implicit feedback with few items, a high rank overfits. About 0.4 √items gave the best
  * recommendations, both on 60 to 1,682 films of MovieLens 100K and on 100 to 1,600 words of news.
  */
-function rankFor({ data: { items }, from }: MfRequest, implicit: boolean): number {
-  if (from !== undefined) return factsOf(from).rank;
+function defaultRank({ data: { items }, from }: MfRequest, implicit: boolean): number {
+  if (from !== undefined) return getMfFacts(from).rank;
   if (!implicit) return 32;
   return Math.min(32, Math.max(4, 4 * Math.round(0.1 * Math.sqrt(items))));
 }
 
-function passesFor(solver: Settled['solver'], { count }: Ratings): number {
+function defaultPassCount(solver: ResolvedOptions['solver'], { count }: Ratings): number {
   if (solver !== 'sgd') return defaultPasses[solver];
-  const passes = Math.ceil(updatesMin / count);
-  return Math.min(sgdPassesMax, Math.max(defaultPasses.sgd, passes));
+  const passes = Math.ceil(minUpdates / count);
+  return Math.min(maxSgdPasses, Math.max(defaultPasses.sgd, passes));
 }
 
 /** Options that all solvers share. */
-function common(request: MfRequest, given: Settled): MfOptions {
+function createCommonOptions(request: MfRequest, values: ResolvedOptions): MfOptions {
   return {
-    rank: given.rank ?? rankFor(request, given.implicit),
-    lambda: given.lambda ?? defaultLambda[given.implicit ? 'implicit' : given.solver],
+    rank: values.rank ?? defaultRank(request, values.implicit),
+    lambda: values.lambda ?? defaultLambda[values.implicit ? 'implicit' : values.solver],
     relative: {
-      lambda: given.lambda === undefined && !given.implicit,
-      shrinkage: given.shrinkage === undefined,
+      lambda: values.lambda === undefined && !values.implicit,
+      shrinkage: values.shrinkage === undefined,
     },
-    shrinkage: given.shrinkage ?? defaultShrinkage,
-    bias: given.bias && !given.implicit,
-    learningRate: given.learningRate ?? learningRateFor(request.data),
-    halvings: given.learningRate === undefined ? 6 : 0,
-    blocks: given.blocks,
-    passes: request.passes ?? passesFor(given.solver, request.data),
+    shrinkage: values.shrinkage ?? defaultShrinkage,
+    bias: values.bias && !values.implicit,
+    learningRate: values.learningRate ?? defaultLearningRate(request.data),
+    halvings: values.learningRate === undefined ? 6 : 0,
+    blocks: values.blocks,
+    passes: request.passes ?? defaultPassCount(values.solver, request.data),
     test: request.test,
-    implicit: given.implicit,
+    implicit: values.implicit,
   };
 }
 
-function check(given: Settled, data: Ratings): void {
-  const { solver, implicit } = given;
-  const wrong = (rule: string, found: string): never => {
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${found}`);
+function checkOptions(values: ResolvedOptions, data: Ratings): void {
+  const { solver, implicit } = values;
+  const fail = (rule: string, actual: string): never => {
+    throw new SystemError('ERR_CONFIG', `${rule}, got ${actual}`);
   };
-  if (given.nonNegative && solver === 'sgd') {
-    wrong('--non-negative needs --solver als or ccd', '--solver sgd');
+  if (values.nonNegative && solver === 'sgd') {
+    fail('--non-negative needs --solver als or ccd', '--solver sgd');
   }
-  if (implicit && solver !== 'als') wrong('--implicit needs --solver als', `--solver ${solver}`);
+  if (implicit && solver !== 'als') fail('--implicit needs --solver als', `--solver ${solver}`);
   if (implicit && data.minimum < 0) {
-    wrong('with --implicit every rating must be a count, at least 0', `${data.minimum}`);
+    fail('with --implicit every rating must be a count, at least 0', `${data.minimum}`);
   }
-  if (given.subspace % 4 !== 0) {
-    wrong('--subspace must be 0 or a multiple of 4', `${given.subspace}`);
+  if (values.subspace % 4 !== 0) {
+    fail('--subspace must be 0 or a multiple of 4', `${values.subspace}`);
   }
 }
 
 /** The program of the chosen solver, and its options. @throws ERR_CONFIG for options that exclude each other */
-export function programOptions(request: MfRequest) {
-  const given = settled(request);
-  check(given, request.data);
-  const { solver } = given;
-  if (solver === 'sgd') return { solver, options: common(request, given) } as const;
+export function resolveSolverConfig(request: MfRequest) {
+  const values = resolveOptions(request);
+  checkOptions(values, request.data);
+  const { solver } = values;
+  if (solver === 'sgd') return { solver, options: createCommonOptions(request, values) } as const;
   const options: RowsOptions = {
-    ...common(request, given),
+    ...createCommonOptions(request, values),
     byRow: true,
     solver,
     // By default a pair with the mean count has twice the confidence of a missing pair.
-    confidence: given.implicit ? (given.confidence ?? 1 / (request.data.mean || 1)) : 0,
-    nonNegative: given.nonNegative,
-    subspace: given.subspace,
+    confidence: values.implicit ? (values.confidence ?? 1 / (request.data.mean || 1)) : 0,
+    nonNegative: values.nonNegative,
+    subspace: values.subspace,
     tolerance: request.tolerance ?? defaultTolerance,
-    schedule: given.schedule,
-    continuation: given.continuation && !given.implicit,
-    nearBytes: limits.nearBytes,
+    schedule: values.schedule,
+    continuation: values.continuation && !values.implicit,
+    nearBytes: limits.remoteRowCacheBytes,
   };
   return { solver, options } as const;
 }
 
-export function unusedOf(options: Given, data: Ratings): Unused<keyof Given> {
-  const { implicit, solver } = settled({ options, data });
+export function listUnusedOptions(
+  options: MfOptionValues,
+  data: Ratings,
+): Unused<keyof MfOptionValues> {
+  const { implicit, solver } = resolveOptions({ options, data });
   const confidence = !implicit && 'without --implicit';
   if (solver === 'sgd') {
-    const alone = 'without --solver als or ccd';
+    const reason = 'without --solver als or ccd';
     return {
       ...lockStepOnly,
-      subspace: alone,
-      continuation: alone,
-      tolerance: alone,
+      subspace: reason,
+      continuation: reason,
+      tolerance: reason,
       confidence,
       schedule: 'without --solver ccd',
     };
   }
-  const alone = 'without --solver sgd';
+  const reason = 'without --solver sgd';
   return {
     ...lockStepOnly,
-    learningRate: alone,
-    shrinkage: alone,
-    blocks: alone,
+    learningRate: reason,
+    shrinkage: reason,
+    blocks: reason,
     confidence,
     schedule: solver === 'als' && 'without --solver ccd',
     bias: implicit && 'with --implicit',

@@ -1,37 +1,37 @@
 // The facts of a saved factorization, and its rows packed for prediction: consecutive, padded, and with the biases
 // stored inside the rows.
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
-import { sizeOf } from '../../store/tensors.ts';
+import { tensorSize } from '../../store/tensors.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { openRows, type FiledTensor } from '../../store/filed-rows.ts';
+import { getTensorReader, type OnDiskTensor } from '../../store/on-disk-rows.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
-import type { Stored } from '../../store/stored-rules.ts';
-import { runsOf, windowsOf } from '../../store/windows.ts';
+import type { StateRules } from '../../store/stored-rules.ts';
+import { iterateRowRuns, iterateWindows } from '../../store/windows.ts';
 import { align } from '../../../engine/memory/address.ts';
-import { likedFrom } from './ranking.ts';
+import { likedThreshold } from './ranking.ts';
 
 /** Describes the choice factors, a second set of factors that ranks items: see assembly/models/mf-choices.ts. */
-export type Choices = {
+export type ChoiceFacts = {
   readonly rank: number;
   /** Standard deviation of the training ratings. */
   readonly deviation: number;
 };
 
 /** Facts about a factorization in model.json. */
-export type Facts = Pick<
+export type MfFacts = Pick<
   Ratings,
   'mean' | 'users' | 'items' | 'userBase' | 'itemBase' | 'minimum' | 'maximum'
 > & {
   readonly rank: number;
   readonly bias: boolean;
   /** Absent in implicit models and models saved by older versions. Those rank items by predicted rating. */
-  readonly choices?: Choices;
+  readonly choices?: ChoiceFacts;
 };
 
-export const factsOf = (trained: TrainedModel) => trained.facts as Facts;
+export const getMfFacts = (trained: TrainedModel) => trained.facts as MfFacts;
 
 /** Declares the facts and tensors of a model: see src/models/store/stored.ts. */
-export function mfState(stored: Stored): void {
+export function mfState(stored: StateRules): void {
   const [users, items] = [stored.count('users', 1), stored.count('items', 1)];
   const rank = stored.count('rank', 1);
   stored.count('userBase', 0);
@@ -45,14 +45,14 @@ export function mfState(stored: Stored): void {
     stored.floats('userBias', [users]);
     stored.floats('itemBias', [items]);
   }
-  const choices = stored.fact('choices') as Choices | undefined;
+  const choices = stored.fact('choices') as ChoiceFacts | undefined;
   if (choices === undefined) return;
   stored.floats('userChoices', [users, choices.rank]);
   stored.floats('itemChoices', [items, choices.rank]);
 }
 
 /** Settings and facts of a training that are needed later: for new users, and for ranking metrics. */
-export type Fit = {
+export type FitSettings = {
   readonly lambda: number;
   readonly confidence: number;
   readonly shrinkage: number;
@@ -61,65 +61,71 @@ export type Fit = {
 };
 
 /** Settings of a model's training. Models of earlier versions lack them, and get the defaults for star ratings. */
-export function fitOf(trained: TrainedModel): Fit {
-  const { fit } = trained.facts as { readonly fit?: Fit };
+export function getFitSettings(trained: TrainedModel): FitSettings {
+  const { fit } = trained.facts as { readonly fit?: FitSettings };
   if (fit !== undefined) return fit;
-  const { minimum, maximum, bias, mean } = factsOf(trained);
+  const { minimum, maximum, bias, mean } = getMfFacts(trained);
   const isImplicit = !bias && mean === 0 && minimum === 0 && maximum === 1;
   if (isImplicit) return { lambda: 0.02, confidence: 40, shrinkage: 0 };
   return { lambda: (0.05 * (maximum - minimum)) / 4, confidence: 0, shrinkage: 0 };
 }
 
-/** The lowest rating that counts as "liked". */
-export function leastLiked(trained: TrainedModel): number {
-  const { minimum, maximum, mean } = factsOf(trained);
-  const { confidence, mean: own } = fitOf(trained);
+export function minLikedRating(trained: TrainedModel): number {
+  const { minimum, maximum, mean } = getMfFacts(trained);
+  const { confidence, mean: trainingMean } = getFitSettings(trained);
   // Models of earlier versions that have no biases do not store the mean.
   const middle = mean === 0 ? (minimum + maximum) / 2 : mean;
-  return likedFrom({ mean: own ?? middle }, confidence > 0);
+  return likedThreshold({ mean: trainingMean ?? middle }, confidence > 0);
 }
 
 /** Sizes and tensor names of a set of user and item factors. Their dot product is the score of a user–item pair. */
-export type Factors = Pick<Facts, 'users' | 'items' | 'rank' | 'bias'> & {
+export type FactorSet = Pick<MfFacts, 'users' | 'items' | 'rank' | 'bias'> & {
   readonly tensors: { readonly user: string; readonly item: string };
 };
 
 /** Factors that predict ratings. */
-export function ratingFactors(trained: TrainedModel): Factors {
-  const { users, items, rank, bias } = factsOf(trained);
+export function ratingFactors(trained: TrainedModel): FactorSet {
+  const { users, items, rank, bias } = getMfFacts(trained);
   return { users, items, rank, bias, tensors: { user: 'users', item: 'items' } };
 }
 
 /** Factors that rank items. */
-export function rankingFactors(trained: TrainedModel): Factors {
-  const { rank } = factsOf(trained).choices ?? {};
+export function rankingFactors(trained: TrainedModel): FactorSet {
+  const { rank } = getMfFacts(trained).choices ?? {};
   if (rank === undefined) return ratingFactors(trained);
   const tensors = { user: 'userChoices', item: 'itemChoices' };
   return { ...ratingFactors(trained), rank, bias: false, tensors };
 }
 
-/** Bytes of a packed row. */
-export const rowBytesOf = ({ rank, bias }: Pick<Factors, 'rank' | 'bias'>) =>
+export const packedRowBytes = ({ rank, bias }: Pick<FactorSet, 'rank' | 'bias'>) =>
   align(rank + (bias ? 2 : 0), 4) * 4;
 
 /** Yields the rows listed in `only`, each with its index in `only` as the new row index. Entries of −1 are skipped. */
-function* someOf(arena: Arena, tensor: Tensor, only: readonly number[]): ReturnType<typeof runsOf> {
-  const { rowBytes } = sizeOf(tensor);
+function* selectRowRuns(
+  arena: Arena,
+  tensor: Tensor,
+  only: readonly number[],
+): ReturnType<typeof iterateRowRuns> {
+  const { rowBytes } = tensorSize(tensor);
   const { files, lay } = tensor;
-  const filed = files && { at: arena.allocate(rowBytes + 16), ...openRows({ ...tensor, files }) };
-  for (const [place, row] of only.entries()) {
+  const diskRows = files && {
+    at: arena.allocate(rowBytes + 16),
+    ...getTensorReader({ ...tensor, files }),
+  };
+  for (const [index, row] of only.entries()) {
     if (row < 0) continue;
-    if (filed) arena.u8.set(filed.readRow(row), filed.at);
-    const at = filed?.at ?? lay?.({ first: row, last: row + 1 }).at ?? tensor.at + row * rowBytes;
-    yield { first: place, last: place + 1, at };
+    if (diskRows) arena.u8.set(diskRows.readRow(row), diskRows.at);
+    const at =
+      diskRows?.at ?? lay?.({ first: row, last: row + 1 }).at ?? tensor.at + row * rowBytes;
+    yield { first: index, last: index + 1, at };
   }
 }
 
 /** Yields the rows of an on-disk tensor, a window at a time. All windows share one buffer. */
-function* filedRuns(arena: Arena, tensor: FiledTensor): ReturnType<typeof runsOf> {
-  const { readRows } = openRows(tensor);
+function* readDiskRuns(arena: Arena, tensor: OnDiskTensor): ReturnType<typeof iterateRowRuns> {
+  const { readRows } = getTensorReader(tensor);
   let at = 0;
-  for (const rows of windowsOf(tensor)) {
+  for (const rows of iterateWindows(tensor)) {
     const bytes = readRows(rows);
     at ||= arena.allocate(bytes.length);
     arena.u8.set(bytes, at);
@@ -127,35 +133,35 @@ function* filedRuns(arena: Arena, tensor: FiledTensor): ReturnType<typeof runsOf
   }
 }
 
-/** Packs a model's tensors for mf_predict: user rows [b, 1, f…], item rows [1, b, f…]. `only`: see `someOf`. */
+/** Packs a model's tensors for mf_predict: user rows [b, 1, f…], item rows [1, b, f…]. `only`: see `selectRowRuns`. */
 export function packRows(
   session: Session,
   trained: TrainedModel,
   side: 'user' | 'item',
-  { factors, only }: { readonly factors: Factors; readonly only?: readonly number[] },
+  { factors, only }: { readonly factors: FactorSet; readonly only?: readonly number[] },
 ): number {
   const { arena, kernels } = session.host;
   const count = only?.length ?? factors[`${side}s`];
   const skip = factors.bias ? 2 : 0;
-  const rowBytes = rowBytesOf(factors);
+  const rowBytes = packedRowBytes(factors);
   const at = arena.allocate(count * rowBytes);
   if (only || rowBytes > factors.rank * 4) arena.wipe(at, count * rowBytes);
-  const pack = (name: string, bytes: number, lane: number) => {
-    const tensor = trained.tensors.find((one) => one.name === name);
+  const pack = (name: string, bytes: number, column: number) => {
+    const tensor = trained.tensors.find((candidate) => candidate.name === name);
     if (tensor === undefined) return;
     const { files } = tensor;
-    const all = files ? filedRuns(arena, { ...tensor, files }) : runsOf(tensor);
-    for (const { first, last, at: from } of only ? someOf(arena, tensor, only) : all) {
-      const to = at + first * rowBytes + lane * 4;
+    const all = files ? readDiskRuns(arena, { ...tensor, files }) : iterateRowRuns(tensor);
+    for (const { first, last, at: from } of only ? selectRowRuns(arena, tensor, only) : all) {
+      const to = at + first * rowBytes + column * 4;
       kernels.rows_repack(last - first, bytes, bytes, rowBytes, from, to);
     }
   };
   pack(factors.tensors[side], factors.rank * 4, skip);
   if (!factors.bias) return at;
-  const [biasLane, oneLane] = side === 'user' ? [0, 1] : [1, 0];
-  pack(`${side}Bias`, 4, biasLane);
+  const [biasColumn, oneColumn] = side === 'user' ? [0, 1] : [1, 0];
+  pack(`${side}Bias`, 4, biasColumn);
   const one = arena.allocate(16);
   arena.f32[one / 4] = 1;
-  kernels.rows_repack(count, 4, 0, rowBytes, one, at + oneLane * 4);
+  kernels.rows_repack(count, 4, 0, rowBytes, one, at + oneColumn * 4);
   return at;
 }

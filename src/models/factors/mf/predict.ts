@@ -3,7 +3,10 @@
 //
 //   sums: Σ e², Σ |e|
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
-import { ownRatingReader, type RatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
+import {
+  allocateRatingReader,
+  type RatingReader,
+} from '../../../engine/dataset/rows/rating-reader.ts';
 import {
   defineProgram,
   type Context,
@@ -13,7 +16,7 @@ import { ranges } from '../../../engine/scheduler/rotation.ts';
 import type { Session } from '../../core/model.ts';
 import { sumsBytes } from '../../core/run.ts';
 import { call } from '../../core/parallel/call.ts';
-import { ratingsOf, type Side } from './layout.ts';
+import { getRatings, type Side } from './layout.ts';
 
 /** Arguments of mf_predict in assembly/models/mf.ts that stay the same for all ratings. */
 export type Scorer = {
@@ -32,7 +35,7 @@ export type Scorer = {
   readonly itemRows: number;
 };
 
-/** Predicts some ratings. `out`, `sums`: addresses for the predictions and the error sums; 0 if not wanted. */
+/** Predicts some ratings. `out`, `sums`: addresses for the predictions and the error sums; 0 if not needed. */
 export function predictRatings(
   ctx: Pick<Context<unknown>, 'kernels'>,
   { bias, scale = 1, userRows: userRow, itemRows: itemRow, ...scorer }: Scorer,
@@ -54,28 +57,28 @@ export const mfPredict = defineProgram<MfPredictOptions, PartitionWork, RatingRe
   tables: () => [],
   clocks: () => 1,
   buffers: ({ data, partitions, options }) => [
-    { name: 'predictions', bytes: options.kept ? ratingsOf({ data }).count * 4 : 0 },
+    { name: 'predictions', bytes: options.kept ? getRatings({ data }).count * 4 : 0 },
     { name: 'sums', bytes: partitions * sumsBytes },
   ],
-  start: (ctx) => ownRatingReader(ctx.arena, ratingsOf(ctx)),
+  start: (ctx) => allocateRatingReader(ctx.arena, getRatings(ctx)),
   push(ctx, { partition }) {
     const { arena, options } = ctx;
-    const { blocks } = ratingsOf(ctx);
-    const own = ranges(blocks.length, ctx.partitions)[partition]!;
-    const before = blocks.slice(0, own.first).reduce((sum, block) => sum + block.count, 0);
-    let out = options.kept ? ctx.buffer('predictions') + before * 4 : 0;
+    const { blocks } = getRatings(ctx);
+    const range = ranges(blocks.length, ctx.partitions)[partition]!;
+    const ratingsBefore = blocks.slice(0, range.first).reduce((sum, block) => sum + block.count, 0);
+    let out = options.kept ? ctx.buffer('predictions') + ratingsBefore * 4 : 0;
     const sums = ctx.buffer('sums') + partition * sumsBytes;
     arena.f64.fill(0, sums / 8, sums / 8 + 2);
-    for (const place of blocks.slice(own.first, own.last)) {
-      const { count: all, ...block } = ctx.state.read(place);
-      for (let first = 0; first < all; first += chunkRatings) {
+    for (const blockRef of blocks.slice(range.first, range.last)) {
+      const { count: total, ...block } = ctx.state.read(blockRef);
+      for (let first = 0; first < total; first += chunkRatings) {
         ctx.poll();
-        const count = Math.min(chunkRatings, all - first);
+        const count = Math.min(chunkRatings, total - first);
         const [user, item, value] = [block.user, block.item, block.value].map(
           (at) => at + first * 4,
         );
-        const some = { count, user: user!, item: item!, value: value! };
-        predictRatings(ctx, options.scorer, some, { out, sums });
+        const chunk = { count, user: user!, item: item!, value: value! };
+        predictRatings(ctx, options.scorer, chunk, { out, sums });
         if (options.kept) out += count * 4;
       }
     }
@@ -83,17 +86,17 @@ export const mfPredict = defineProgram<MfPredictOptions, PartitionWork, RatingRe
 });
 
 /**
- * Finds the users or items that occur in the data. `only`: their rows. `places`: address of an i32 array that maps each
+ * Finds the users or items that occur in the data. `only`: their rows. `indexByRow`: address of an i32 array that maps each
  * row to its index in `only`, or to −1.
  */
-export function rowsIn(
+export function findUsedRows(
   { host: { arena } }: Session,
   data: Ratings,
   { side, count }: { readonly side: Side; readonly count: number },
-): { readonly only: readonly number[]; readonly places: number } {
-  const places = arena.allocate(count * 4 + 16);
-  const cells = arena.i32.subarray(places / 4, places / 4 + count).fill(-1);
-  const reader = ownRatingReader(arena, data);
+): { readonly only: readonly number[]; readonly indexByRow: number } {
+  const indexByRow = arena.allocate(count * 4 + 16);
+  const cells = arena.i32.subarray(indexByRow / 4, indexByRow / 4 + count).fill(-1);
+  const reader = allocateRatingReader(arena, data);
   for (const block of data.blocks) {
     const { count: size, [side]: rows } = reader.read(block);
     for (const row of arena.i32.subarray(rows / 4, rows / 4 + size)) if (row >= 0) cells[row] = 0;
@@ -103,5 +106,5 @@ export function rowsIn(
   cells.forEach((cell, row) => {
     if (cell === 0) cells[row] = only.push(row) - 1;
   });
-  return { only, places };
+  return { only, indexByRow };
 }

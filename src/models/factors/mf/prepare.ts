@@ -4,65 +4,65 @@
 import type { Range } from '../../../base/ranges.ts';
 import type { RatingBlock } from '../../../engine/dataset/dataset.ts';
 import {
-  ownRatingReader,
-  triple,
+  allocateRatingReader,
+  baseColumns,
   type RatingReader,
 } from '../../../engine/dataset/rows/rating-reader.ts';
-import { openRooms } from '../../../engine/dataset/rows/rooms.ts';
+import { createBufferPool } from '../../../engine/dataset/rows/buffer-pool.ts';
 import type { Context } from '../../../engine/program/program.ts';
-import { addCounts, openCounts, sumCounts } from '../../core/parallel/host-counts.ts';
+import { addCounts, resetCounts, sumCounts } from '../../core/parallel/host-counts.ts';
 import {
-  everywhere,
+  onEveryHost,
   hostOfWorker,
   hostParts,
   onParts,
   runPhase,
-  workerNear,
-  type Run,
+  firstWorkerOfPart,
+  type PhaseRunner,
   type Scheduler,
-  type Walk,
+  type PhaseSteps,
 } from '../../core/parallel/parts.ts';
-import { openArrayStore } from './array-store.ts';
+import { createArrayStore } from './array-store.ts';
 import {
   countBytes,
-  gridLine,
+  gridEntryBytes,
   mfShape,
   otherSide,
-  ratingsOf,
+  getRatings,
   ratingSteps,
-  resultOf,
+  readResult,
   sides,
-  sizeOf,
+  sideSize,
   type MfOptions,
   type MfShape,
   type Side,
 } from './layout.ts';
 import { call } from '../../core/parallel/call.ts';
-import { partRange, placePart } from './spread.ts';
+import { partRange, allocatePart } from './shards.ts';
 import type { MfState, MfContext } from './context.ts';
 
 export function startWorker(
   ctx: Context<MfOptions> & { readonly worker: number },
   shape: MfShape = mfShape(ctx),
 ): MfState {
-  const data = ratingsOf(ctx);
-  const largest = data.blocks.reduce((most, block) => Math.max(most, block.count), 0);
+  const data = getRatings(ctx);
+  const largest = data.blocks.reduce((max, block) => Math.max(max, block.count), 0);
   return {
     shape,
     host: hostOfWorker(ctx, ctx.worker),
-    counts: openCounts(ctx, countBytes(ctx)),
+    counts: resetCounts(ctx, countBytes(ctx)),
     work: ctx.arena.allocate(largest * 12 + shape.grid * 4 + 64),
-    ratings: ownRatingReader(ctx.arena, data),
-    testRatings: ownRatingReader(ctx.arena, ctx.options.test ?? data),
-    store: openArrayStore(ctx, data),
-    rooms: openRooms(ctx),
+    ratings: allocateRatingReader(ctx.arena, data),
+    testRatings: allocateRatingReader(ctx.arena, ctx.options.test ?? data),
+    store: createArrayStore(ctx, data),
+    scratchPool: createBufferPool(ctx),
   };
 }
 
 /** Counts n_u and n_i in a chunk. Also computes Σ r and Σ r², and which `ratingSteps` fit all its ratings. */
 function countChunk(ctx: MfContext, index: number): void {
   const { kernels, arena, state } = ctx;
-  const { blocks, users, minimum } = ratingsOf(ctx);
+  const { blocks, users, minimum } = getRatings(ctx);
   const { count, user, item, value } = state.ratings.read(blocks[index]!);
   const sums = ctx.buffer('chunkSums') + index * 16;
   arena.f64.fill(0, sums / 8, sums / 8 + 2);
@@ -76,9 +76,9 @@ function countChunk(ctx: MfContext, index: number): void {
 }
 
 /** Addresses of the total rating counts per user and per item, on the scheduler's host. */
-export function countsOf(ctx: Pick<Context<unknown>, 'pieces' | 'data'>) {
+export function locateCounts(ctx: Pick<Context<unknown>, 'pieces' | 'data'>) {
   const user = ctx.pieces('counts').at(0);
-  return { user, item: user + sizeOf(ctx, 'user') * 4 };
+  return { user, item: user + sideSize(ctx, 'user') * 4 };
 }
 
 /** Fills in the row-to-part maps for the rows of one part. */
@@ -91,10 +91,10 @@ function markPart(ctx: MfContext, part: number): void {
 }
 
 /** The ratings of this host's parts in a sorted chunk. `ends`: address of the parts' end offsets in the chunk. */
-export function ownRatings(ctx: MfContext, ends: number): Range {
+export function findLocalRatings(ctx: MfContext, ends: number): Range {
   const { first, last } = hostParts(ctx, ctx.state.shape.grid, ctx.state.host);
-  const endOf = (part: number) => (part < 0 ? 0 : ctx.arena.i32[ends / 4 + part]!);
-  return { first: endOf(first - 1), last: endOf(last - 1) };
+  const partEnd = (part: number) => (part < 0 ? 0 : ctx.arena.i32[ends / 4 + part]!);
+  return { first: partEnd(first - 1), last: partEnd(last - 1) };
 }
 
 /**
@@ -109,7 +109,7 @@ function partitionChunk(
   const { state } = ctx;
   const other = otherSide(side);
   const { grid } = state.shape;
-  const block = ratingsOf(ctx).blocks[index]!;
+  const block = getRatings(ctx).blocks[index]!;
   const chunk = state.ratings.read(block);
   const ends = ctx.buffer('chunkEnds') + index * grid * 4;
   const parts = isLast ? hostParts(ctx, grid, state.host) : { first: 0, last: grid };
@@ -128,30 +128,30 @@ function partitionChunk(
     ends,
     work: state.work,
   });
-  state.ratings.write(block, chunk, isLast ? ownRatings(ctx, ends) : undefined);
+  state.ratings.write(block, chunk, isLast ? findLocalRatings(ctx, ends) : undefined);
 }
 
 export const commonPhases = {
   count: countChunk,
   addCounts: (ctx: MfContext, host: number) => addCounts(ctx, host, countBytes(ctx)),
-  place: placePart,
+  place: allocatePart,
   mark: markPart,
   partition: partitionChunk,
 };
 
-export function* countRatings(ctx: Scheduler<MfOptions>): Walk<void> {
-  const run: Run<typeof commonPhases> = runPhase;
-  yield* run('count', onParts(ctx, ratingsOf(ctx).blocks.length));
+export function* countRatings(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
+  const run: PhaseRunner<typeof commonPhases> = runPhase;
+  yield* run('count', onParts(ctx, getRatings(ctx).blocks.length));
   yield* sumCounts(ctx);
 }
 
-type Order = {
+type OrderOptions = {
   readonly grid: number;
   /** Seed of the shuffle of each side; 0: ids stay in their order. */
   readonly seeds: Readonly<Record<Side, number>>;
   /** Fixed cost per row for load balancing, in units of one rating. */
-  readonly each: number;
-  readonly itemsMax?: number;
+  readonly rowCost: number;
+  readonly maxItems?: number;
 };
 
 /**
@@ -160,17 +160,17 @@ type Order = {
  */
 export function* orderSides(
   ctx: Scheduler<MfOptions>,
-  { grid, seeds, each, itemsMax = Infinity }: Order,
-): Walk<void> {
-  const run: Run<typeof commonPhases> = runPhase;
+  { grid, seeds, rowCost, maxItems = Infinity }: OrderOptions,
+): PhaseSteps<void> {
+  const run: PhaseRunner<typeof commonPhases> = runPhase;
   // Reuse this buffer as scratch: the workers' counts are already summed, and the parts are not marked yet.
-  const counted = ctx.buffer('workerCounts');
-  const orders = { user: counted, item: counted + sizeOf(ctx, 'user') * 4 };
+  const scratch = ctx.buffer('workerCounts');
+  const orders = { user: scratch, item: scratch + sideSize(ctx, 'user') * 4 };
   for (const side of sides) {
     const at = (name: string) => ctx.buffer(side + name);
-    const [size, seed, counts] = [sizeOf(ctx, side), seeds[side], countsOf(ctx)[side]];
+    const [size, seed, counts] = [sideSize(ctx, side), seeds[side], locateCounts(ctx)[side]];
     const [order, rank, sorted, starts] = [orders[side], at('Rank'), at('Part'), at('Starts')];
-    const cut = (cost: number) =>
+    const partition = (cost: number) =>
       call(ctx, 'mf_order', {
         n: size,
         G: grid,
@@ -182,14 +182,14 @@ export function* orderSides(
         sorted,
         starts,
       });
-    cut(each);
+    partition(rowCost);
     const sizes = Array.from({ length: grid }, (_, part) => {
       const { first, last } = partRange(ctx, side, part);
       return last - first;
     });
     // If a few items have most of the ratings, balance the parts by item count instead of rating count.
-    if (side === 'item' && Math.max(...sizes) > itemsMax) {
-      cut(4 * Math.ceil(ratingsOf(ctx).count / size));
+    if (side === 'item' && Math.max(...sizes) > maxItems) {
+      partition(4 * Math.ceil(getRatings(ctx).count / size));
     }
     ctx.share(`${side}Rank`, 0, size * 4);
     ctx.share(`${side}Starts`, 0, (grid + 1) * 4);
@@ -201,49 +201,57 @@ export function* orderSides(
       const bytes = (last - first) * 4;
       [orders[side], ctx.buffer(`${side}Part`)].forEach((list, i) => {
         const into = { name: `${side}Ids`, piece: part, first: i * bytes };
-        ctx.send(workerNear(ctx, grid, part), { at: list + first * 4, bytes }, into);
+        ctx.send(firstWorkerOfPart(ctx, grid, part), { at: list + first * 4, bytes }, into);
       });
     }
   }
-  yield* run('mark', everywhere(ctx, grid));
+  yield* run('mark', onEveryHost(ctx, grid));
 }
 
 /** The ratings of a part in one chunk: their count, and the addresses of their users, items and values. */
 type Segment = Readonly<Record<'chunk' | 'count' | 'user' | 'item' | 'value', number>>;
 
-type Sorted = {
+type SortedRatings = {
   readonly blocks: readonly RatingBlock[];
   readonly reader: RatingReader;
   /** Name of the buffer with the ends of the parts in each chunk. */
   readonly ends: string;
 };
 
-/** Calls `each` with the segment of every chunk that belongs to part a, in input order. */
-function eachSegment(
+/** Calls `visit` with the segment of every chunk that belongs to part a, in input order. */
+function forEachSegment(
   ctx: MfContext,
-  { blocks, reader, ends }: Sorted,
+  { blocks, reader, ends }: SortedRatings,
   a: number,
-  each: (segment: Segment) => void,
+  visit: (segment: Segment) => void,
 ): void {
   const { i32 } = ctx.arena;
   blocks.forEach((block, chunk) => {
     ctx.poll();
     const end = ctx.buffer(ends) / 4 + chunk * ctx.state.shape.grid + a;
     const range = { first: a === 0 ? 0 : i32[end - 1]!, last: i32[end]! };
-    if (range.first < range.last) each({ ...reader.read(block, triple, range), chunk });
+    if (range.first < range.last) visit({ ...reader.read(block, baseColumns, range), chunk });
   });
 }
 
-/** Calls `each` with the segments of user part a in the training data. */
-export function segments(ctx: MfContext, a: number, each: (segment: Segment) => void): void {
-  const { blocks } = ratingsOf(ctx);
-  eachSegment(ctx, { blocks, reader: ctx.state.ratings, ends: 'chunkEnds' }, a, each);
+/** Calls `visit` with the segments of user part a in the training data. */
+export function forEachTrainSegment(
+  ctx: MfContext,
+  a: number,
+  visit: (segment: Segment) => void,
+): void {
+  const { blocks } = getRatings(ctx);
+  forEachSegment(ctx, { blocks, reader: ctx.state.ratings, ends: 'chunkEnds' }, a, visit);
 }
 
-/** Calls `each` with the segments of user part a in the test set. */
-export function testSegments(ctx: MfContext, a: number, each: (segment: Segment) => void): void {
+/** Calls `visit` with the segments of user part a in the test set. */
+export function forEachTestSegment(
+  ctx: MfContext,
+  a: number,
+  visit: (segment: Segment) => void,
+): void {
   const { blocks = [] } = ctx.options.test ?? {};
-  eachSegment(ctx, { blocks, reader: ctx.state.testRatings, ends: 'testEnds' }, a, each);
+  forEachSegment(ctx, { blocks, reader: ctx.state.testRatings, ends: 'testEnds' }, a, visit);
 }
 
 /** Builds the blocks (a, 0 … G−1): counts the runs, sets their offsets, and writes the ratings. */
@@ -254,34 +262,34 @@ export function buildPart(ctx: MfContext, a: number): void {
   const { first, last } = partRange(ctx, 'user', a);
   const users = last - first;
   const itemPart = ctx.buffer('itemPart');
-  const counting = state.rooms.take(users * grid * 4 + 16);
-  const cells = counting.at;
+  const countBuffer = state.scratchPool.acquire(users * grid * 4 + 16);
+  const cells = countBuffer.at;
   arena.wipe(cells, users * grid * 4);
   let total = 0;
-  segments(ctx, a, ({ count, user, item }) => {
+  forEachTrainSegment(ctx, a, ({ count, user, item }) => {
     kernels.mf_count_runs(count, grid, first, user, item, itemPart, cells);
     total += count;
   });
   // Space for 4 more ratings after each block, as a batch loads 4 values at once.
-  const room = total + 4 * grid;
-  const ix = store.take(room * 2 + 16);
-  const step = resultOf(ctx, 'step');
+  const capacity = total + 4 * grid;
+  const ix = store.allocate(capacity * 2 + 16);
+  const step = readResult(ctx, 'step');
   const valueBytes = step === 0 ? 4 : 1;
-  const values = store.take(room * valueBytes + 16);
-  arena.wipe(values, room * valueBytes);
-  let place = 0;
+  const values = store.allocate(capacity * valueBytes + 16);
+  arena.wipe(values, capacity * valueBytes);
+  let offset = 0;
   const blocks = Array.from({ length: grid }, (_, b) => {
     const runCount = kernels.mf_runs(users, grid, b, cells);
-    const runs = store.take(runCount * 8 + 16);
-    const begin = place;
+    const runs = store.allocate(runCount * 8 + 16);
+    const begin = offset;
     const count = kernels.mf_lay_out(users, grid, b, begin, cells, runs);
-    place += count + 4;
+    offset += count + 4;
     return { runs, runCount, begin, count };
   });
-  const mean = step === 0 ? resultOf(ctx, 'mean') : ratingsOf(ctx).minimum;
-  const scale = 1 / resultOf(ctx, 'scale');
+  const mean = step === 0 ? readResult(ctx, 'mean') : getRatings(ctx).minimum;
+  const scale = 1 / readResult(ctx, 'scale');
   const itemStarts = ctx.buffer('itemStarts');
-  segments(ctx, a, ({ count, user, item, value }) => {
+  forEachTrainSegment(ctx, a, ({ count, user, item, value }) => {
     call(ctx, 'mf_place', {
       count,
       G: grid,
@@ -299,8 +307,8 @@ export function buildPart(ctx: MfContext, a: number): void {
       values,
     });
   });
-  state.rooms.give(counting);
-  const kept = store.keep(
+  state.scratchPool.release(countBuffer);
+  const stored = store.commit(
     blocks.map(({ runs, runCount, begin, count }) => [
       { at: runs, bytes: runCount * 8 },
       { at: ix + begin * 2, bytes: (count + 4) * 2 },
@@ -308,11 +316,11 @@ export function buildPart(ctx: MfContext, a: number): void {
     ]),
   );
   blocks.forEach(({ runCount, count }, b) => {
-    const { unit, bytes, offsets } = kept[b]!;
+    const { unit, bytes, offsets } = stored[b]!;
     const [runsAt = 0, ixAt = 0, valuesAt = 0] = offsets;
-    const line = [runsAt, runCount, ixAt, valuesAt, count, unit, bytes];
-    arena.i32.set(line, (ctx.buffer('grid') + (a * grid + b) * gridLine) / 4);
+    const entry = [runsAt, runCount, ixAt, valuesAt, count, unit, bytes];
+    arena.i32.set(entry, (ctx.buffer('grid') + (a * grid + b) * gridEntryBytes) / 4);
   });
-  // The scheduler balances the work by these counts. The addresses in the lines are only valid on this host.
-  ctx.share('grid', a * grid * gridLine, grid * gridLine);
+  // The scheduler balances the work by these counts. The addresses in the entries are only valid on this host.
+  ctx.share('grid', a * grid * gridEntryBytes, grid * gridEntryBytes);
 }

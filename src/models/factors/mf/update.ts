@@ -2,32 +2,32 @@
 //
 //   row = (m · saved + n · trained) / (m + n)      m, n: ratings of the user or item before, and in the batch
 //
-// So absent users and items keep their rows, new ones get the trained rows, and a day's few ratings do not replace what
-// many have taught. A model stores m for items only; users count as having the mean number.
-// If the batch has all saved users, and at least the saved number of ratings of each item, it is taken to include the
-// earlier ratings, as when an interrupted training goes on. The trained rows then replace the saved ones.
+// So absent users and items keep their rows, new ones get the trained rows, and a small batch does not overwrite what
+// was learned from many ratings. A model stores m for items only; users count as having the mean number. If the batch
+// has all saved users, and at least the saved number of ratings of each item, it is assumed to include the earlier
+// ratings, as when an interrupted training resumes. The trained rows then replace the saved ones.
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { countRatings } from '../../../data/load/extend-ids.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { findTensor, viewFloats } from '../../core/axes.ts';
-import { knownIds, refuseWarmStart } from '../../core/begin.ts';
-import { onAllHosts } from '../../core/exchange.ts';
+import { mapIdsToModelRows, throwWarmStartError } from '../../core/warm-start-checks.ts';
+import { replicateTensors } from '../../core/exchange.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
-import { placeIntegers } from '../../../engine/memory/integer-arrays.ts';
-import { packCounts, packRated, placeCounts, ratedOf } from './counts.ts';
-import { loadTensor } from './first-rows.ts';
+import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
+import { packCounts, packRatedUsers, loadItemCounts, unpackRatedUsers } from './counts.ts';
+import { loadTensor } from './initial-rows.ts';
 import { foldInChoices } from './fold-in.ts';
 import { sides, type Side } from './layout.ts';
-import { factsOf, fitOf } from './packed.ts';
+import { getMfFacts, getFitSettings } from './packed.ts';
 
 /** By row of the batch: its row in the saved model or −1, and its numbers of ratings before and in the batch. */
 type Counts = Readonly<Record<'known' | 'before' | 'batch', Int32Array>>;
 
-const sum = (counts: Int32Array) => counts.reduce((all, count) => all + count, 0);
+const sum = (counts: Int32Array) => counts.reduce((total, count) => total + count, 0);
 
 /** 1 for each saved row that has ratings. For models of earlier versions, which lack the counts, that is a row not all 0. */
 function findRated(arena: Arena, from: TrainedModel, side: Side): Int32Array {
-  const { rank, [`${side}s` as const]: rows } = factsOf(from);
+  const { rank, [`${side}s` as const]: rows } = getMfFacts(from);
   if (findTensor(from, `${side}Ids`)) return new Int32Array(rows).fill(1);
   const factors = viewFloats(arena, {
     at: loadTensor(arena, from, `${side}s`),
@@ -38,22 +38,22 @@ function findRated(arena: Arena, from: TrainedModel, side: Side): Int32Array {
   );
 }
 
-/** The number of ratings of each saved user and item. `usual`: assumed for the items of a model that lacks the counts. */
-async function countSaved(session: Session, from: TrainedModel, usual: number) {
+/** The number of ratings of each saved user and item. `defaultCount`: assumed for the items of a model that lacks the counts. */
+async function countSaved(session: Session, from: TrainedModel, defaultCount: number) {
   const { arena } = session.host;
-  const { users, items } = factsOf(from);
+  const { users, items } = getMfFacts(from);
   const at =
-    'itemRatings' in from.facts ? (await placeCounts(session, from, items)) / 4 : undefined;
+    'itemRatings' in from.facts ? (await loadItemCounts(session, from, items)) / 4 : undefined;
   const item =
     at === undefined
-      ? findRated(arena, from, 'item').map((isRated) => isRated * usual)
+      ? findRated(arena, from, 'item').map((isRated) => isRated * defaultCount)
       : arena.i32.slice(at, at + items);
   const rated =
     'userRated' in from.facts
-      ? Int32Array.from(await ratedOf(from, users))
+      ? Int32Array.from(await unpackRatedUsers(from, users))
       : findRated(arena, from, 'user');
-  const each = Math.max(1, Math.round(sum(item) / sum(rated)));
-  return { item, user: rated.map((isRated) => isRated * each) };
+  const meanCount = Math.max(1, Math.round(sum(item) / sum(rated)));
+  return { item, user: rated.map((isRated) => isRated * meanCount) };
 }
 
 function blendRows(arena: Arena, tensor: Tensor, saved: number, counts: Counts): void {
@@ -71,16 +71,16 @@ function blendRows(arena: Arena, tensor: Tensor, saved: number, counts: Counts):
 }
 
 /** The facts that count the ratings of the saved model and of the batch together. */
-async function countAll(session: Session, { user, item }: Readonly<Record<Side, Counts>>) {
+async function mergeCountFacts(session: Session, { user, item }: Readonly<Record<Side, Counts>>) {
   const [users, items] = [user, item].map(({ before, batch }) =>
-    placeIntegers(
+    allocateIntegers(
       session.host.arena,
       before.map((count, row) => count + batch[row]!),
     ),
   );
   return {
     itemRatings: await packCounts(session, items!, item.batch.length),
-    userRated: await packRated(session, users!, user.batch.length),
+    userRated: await packRatedUsers(session, users!, user.batch.length),
   };
 }
 
@@ -88,7 +88,8 @@ async function countAll(session: Session, { user, item }: Readonly<Record<Side, 
 export function copyRatings(arena: Arena, data: Ratings): Ratings | undefined {
   if (data.spill !== undefined) return undefined;
   const blocks = data.blocks.map(({ count, user, item, value }) => {
-    const copy = (at: number) => placeIntegers(arena, arena.i32.subarray(at / 4, at / 4 + count));
+    const copy = (at: number) =>
+      allocateIntegers(arena, arena.i32.subarray(at / 4, at / 4 + count));
     return { count, user: copy(user), item: copy(item), value: copy(value) };
   });
   return { ...data, blocks };
@@ -101,26 +102,30 @@ export function copyRatings(arena: Arena, data: Ratings): Ratings | undefined {
 export async function planUpdate(session: Session, from: TrainedModel, data: Ratings) {
   const { arena } = session.host;
   const batch = countRatings(arena, data);
-  const usual = Math.ceil(data.count / batch.item.filter((count) => count > 0).length);
-  const saved = await countSaved(session, from, usual);
+  const defaultCount = Math.ceil(data.count / batch.item.filter((count) => count > 0).length);
+  const saved = await countSaved(session, from, defaultCount);
   const [user, item] = sides.map((side): Counts => {
-    const known = knownIds(from, data, side);
+    const known = mapIdsToModelRows(from, data, side);
     return { known, before: known.map((row) => saved[side][row] ?? 0), batch: batch[side] };
   }) as [Counts, Counts];
   const counts = { user, item };
-  if (![user, item].some((one) => one.before.some((m, row) => m > 0 && one.batch[row]! > 0))) {
+  if (
+    ![user, item].some((sideCounts) =>
+      sideCounts.before.some((m, row) => m > 0 && sideCounts.batch[row]! > 0),
+    )
+  ) {
     const rule = "no user and no item of the data is one of the model's";
-    refuseWarmStart(rule);
+    throwWarmStartError(rule);
   }
-  const least = (m: number) => ('itemRatings' in from.facts ? m : Math.min(m, 1));
+  const requiredCount = (m: number) => ('itemRatings' in from.facts ? m : Math.min(m, 1));
   const isIncluded =
     user.before.every((m, row) => m === 0 || user.batch[row]! > 0) &&
-    item.before.every((m, row) => item.batch[row]! >= least(m));
+    item.before.every((m, row) => item.batch[row]! >= requiredCount(m));
   if (isIncluded) return undefined;
   const choices = foldInChoices(arena, from, data, { user: user.known, item: item.known });
   return async (trained: TrainedModel): Promise<TrainedModel> => {
     const isChoice = (name: string) => name.endsWith('Choices');
-    const { tensors: all } = await onAllHosts(session, trained, (name) => !isChoice(name));
+    const { tensors: all } = await replicateTensors(session, trained, (name) => !isChoice(name));
     const tensors = all.filter(({ name }) => !isChoice(name));
     for (const side of sides) {
       for (const name of [`${side}s`, `${side}Bias`]) {
@@ -129,12 +134,12 @@ export async function planUpdate(session: Session, from: TrainedModel, data: Rat
       }
     }
     const { choices: _, ...unranked } = trained.facts;
-    const { mean } = fitOf(from);
+    const { mean } = getFitSettings(from);
     const facts = {
       ...unranked,
-      ...(choices.length > 0 && { choices: factsOf(from).choices }),
-      ...(await countAll(session, counts)),
-      fit: { ...fitOf(trained), ...(mean !== undefined && { mean }) },
+      ...(choices.length > 0 && { choices: getMfFacts(from).choices }),
+      ...(await mergeCountFacts(session, counts)),
+      fit: { ...getFitSettings(trained), ...(mean !== undefined && { mean }) },
     };
     return { ...trained, facts, tensors: [...tensors, ...choices] };
   };

@@ -8,33 +8,33 @@
 // and Gallopoulos 2008). Both sections of each vector are used, so half as many vectors suffice (Atif et al. 2019). A
 // warm start begins with the model's parts.
 import { createPrng } from '../../../base/prng.ts';
-import { partitionsFor } from '../../../base/world.ts';
+import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { checkShape, tensorAt } from '../../core/begin.ts';
+import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
-import type { Learnt } from '../../core/learnt.ts';
+import type { FitResult } from '../../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import { bufferBytes } from '../../core/needs.ts';
+import { estimateBufferBytes } from '../../core/size-estimate.ts';
 import {
   choice,
   integer,
-  leastFall,
+  improvementTolerance,
   number,
   type Metrics,
-  type ValuesOf,
+  type OptionValues,
 } from '../../core/options.ts';
-import { partSums } from '../../../engine/dataset/rows/parts.ts';
-import { bufferOf, cellsOf, entriesOf, limitsOf, run } from '../../core/run.ts';
-import { judgeConvergence } from '../factorize/convergence.ts';
+import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
+import { bufferAddress, viewBufferF64, countEntries, resolveLimits, run } from '../../core/run.ts';
+import { checkConvergence } from '../factorize/convergence.ts';
 import { subspaceBytes, subspaceProgram } from '../pca/subspace.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
-import { codingBy, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
+import { defineCoding, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
-import { partsDone, partShares, partsListing } from './parts.ts';
+import { summarizeParts, computePartShares, listParts } from './parts.ts';
 import { unauditedLockStep } from '../../core/unused.ts';
-import { weightsInMemory, weightsOption } from '../../core/weighing.ts';
+import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
 
-const usualLimits = { passes: 500, tolerance: 1e-5 };
+const defaultLimits = { passes: 500, tolerance: 1e-5 };
 /**
  * Without --tolerance, training also stops when a pass gains at most this share of Σ x²/2. If the parts fit nearly all
  * of the data, the objective is tiny, and its relative decrease would stay large for hundreds of passes. On six public
@@ -58,20 +58,20 @@ const options = {
   ...weightsOption,
 };
 
-type Facts = {
+type NmfFacts = {
   readonly rank: number;
   readonly loss: FactorizeOptions['loss'];
   readonly lambda: number;
   readonly l1Ratio: number;
 };
 
-const penaltyOf = ({ lambda, l1Ratio }: Pick<Facts, 'lambda' | 'l1Ratio'>) => ({
+const splitPenalty = ({ lambda, l1Ratio }: Pick<NmfFacts, 'lambda' | 'l1Ratio'>) => ({
   l1: lambda * l1Ratio,
   l2: lambda * (1 - l1Ratio),
 });
 
 /** Initial parts, rank × d: the positive and negative sections of the singular vectors, by descending value. */
-async function sections(
+async function initializeNndsvd(
   session: Session,
   data: Samples,
   { rank, seed, partitions }: Readonly<Record<'rank' | 'seed' | 'partitions', number>>,
@@ -80,28 +80,28 @@ async function sections(
   const { arena } = session.host;
   const { columns: d } = data;
   const components = Math.min(d, Math.floor(rank / 2) + 1);
-  const place = (value: number) => {
+  const allocateFilled = (value: number) => {
     const at = arena.allocate((d + 4) * 4);
     arena.f32.fill(value, at / 4, at / 4 + d + 4);
     return at;
   };
-  const none = place(0);
-  const done = await run(session, subspaceProgram, {
+  const zeros = allocateFilled(0);
+  const runResult = await run(session, subspaceProgram, {
     data,
     partitions,
     options: {
       components,
-      scales: place(1),
-      means: none,
-      origin: none,
+      scales: allocateFilled(1),
+      means: zeros,
+      origin: zeros,
       first: 0,
       passes: 6,
       tolerance: 0.1,
       gaps: data.storage === 'f32',
     },
   });
-  const [, , ...values] = cellsOf(session, done, 'values').slice(0, components + 2);
-  const vectors = bufferOf(done, 'vectors') / 4;
+  const [, , ...values] = viewBufferF64(session, runResult, 'values').slice(0, components + 2);
+  const vectors = bufferAddress(runResult, 'vectors') / 4;
   const parts = arena.allocate(rank * d * 4);
   const { f32 } = arena;
   f32.fill(0, parts / 4, parts / 4 + rank * d);
@@ -124,20 +124,27 @@ async function sections(
 }
 
 /** Options of nmf: w and H are not negative, and have the same penalty. */
-const kind = { atoms: false, signed: false, coder: 'lasso', nonzeros: 0 } as const;
+const nmfOptions = { atoms: false, signed: false, coder: 'lasso', nonzeros: 0 } as const;
 
 /** Computes the codes w of rows for the model's parts. */
-function solve(session: Session, trained: TrainedModel, data: Samples) {
-  const { rank, loss, ...penalty } = trained.facts as Facts;
-  const own = { rank, loss, solver: 'coordinate', first: tensorAt(trained, 'parts') } as const;
-  return encodeRows(session, data, { ...kind, ...own, ...penaltyOf(penalty) });
+function computeCodes(session: Session, trained: TrainedModel, data: Samples) {
+  const { rank, loss, ...penalty } = trained.facts as NmfFacts;
+  const solverOptions = {
+    rank,
+    loss,
+    solver: 'coordinate',
+    first: tensorAddress(trained, 'parts'),
+  } as const;
+  return encodeRows(session, data, { ...nmfOptions, ...solverOptions, ...splitPenalty(penalty) });
 }
 
 /** The error metric: the total KL divergence of X from W H for that loss, else the relative error ‖X − W H‖ / ‖X‖. */
-const errorOf = (loss: Facts['loss'], left: number, squares: number): Metrics =>
-  loss === 'kullback-leibler' ? { divergence: left } : { error: relativeError(left, squares) };
+const computeErrorMetric = (loss: NmfFacts['loss'], lossValue: number, squares: number): Metrics =>
+  loss === 'kullback-leibler'
+    ? { divergence: lossValue }
+    : { error: relativeError(lossValue, squares) };
 
-type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
+type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 
 /**
  * Copies the parts at `at`, and gives each column that is 0 in all of them the mean of its part. A new category starts
@@ -160,39 +167,39 @@ function seedNewColumns(
   return copy;
 }
 
-async function trainRows(session: Session, request: Request): Promise<Learnt> {
-  const { data, options: given, seed, from } = request;
-  const { partitions, ...limits } = limitsOf(session, request, usualLimits);
-  const { rank, loss, lambda, l1Ratio, solver } = given;
+async function trainRows(session: Session, request: Request): Promise<FitResult> {
+  const { data, options: modelOptions, seed, from } = request;
+  const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
+  const { rank, loss, lambda, l1Ratio, solver } = modelOptions;
   if (from !== undefined) checkShape(from, 'rank', rank);
   const fresh = from === undefined;
-  let first = fresh ? 0 : tensorAt(from, 'parts');
+  let first = fresh ? 0 : tensorAddress(from, 'parts');
   if (!fresh && (solver === 'multiplicative' || loss === 'kullback-leibler'))
     first = seedNewColumns(session, first, { rank, columns: data.columns });
-  if (fresh && given.start === 'nndsvd')
-    first = await sections(session, data, { rank, seed, partitions });
-  const isUsual = request.tolerance === undefined && loss === 'frobenius';
-  const leastGain = isUsual ? defaultGain : 0;
-  const own = { rank, loss, solver, first, fresh, batchSize: 0, ...limits, leastGain };
+  if (fresh && modelOptions.start === 'nndsvd')
+    first = await initializeNndsvd(session, data, { rank, seed, partitions });
+  const usesDefaultStop = request.tolerance === undefined && loss === 'frobenius';
+  const leastGain = usesDefaultStop ? defaultGain : 0;
+  const solverOptions = { rank, loss, solver, first, fresh, batchSize: 0, ...limits, leastGain };
   const result = await factorize(session, data, {
     seed,
     partitions,
-    stepNs: entriesOf(data) * rank,
-    options: { ...kind, ...own, ...penaltyOf(given) },
+    stepNs: countEntries(data) * rank,
+    options: { ...nmfOptions, ...solverOptions, ...splitPenalty(modelOptions) },
   });
-  const { done, objective, passes, left, squares, weights } = result;
+  const { done: runResult, objective, passes, left, squares, weights } = result;
   const isDivergence = loss === 'kullback-leibler';
-  const parts = bufferOf(done, 'parts');
-  const shares = partShares(session.host.arena, { parts, weights, columns: data.columns });
+  const parts = bufferAddress(runResult, 'parts');
+  const shares = computePartShares(session.host.arena, { parts, weights, columns: data.columns });
   return {
-    run: done,
+    run: runResult,
     facts: { rank, loss, lambda, l1Ratio, shares },
     tensors: { parts },
     objective,
     passes,
-    metrics: errorOf(loss, left, squares),
-    topics: partsDone(session.host.arena, { ...data, shares, parts }),
-    ...(await judgeConvergence(session, data, { ...result, ...limits, isDivergence })),
+    metrics: computeErrorMetric(loss, left, squares),
+    topics: summarizeParts(session.host.arena, { ...data, shares, parts }),
+    ...(await checkConvergence(session, data, { ...result, ...limits, isDivergence })),
   };
 }
 
@@ -208,20 +215,20 @@ export const nmf = defineModel({
   everyday: ['rank', 'lambda', 'weights'],
   ...({ input: 'samples', labels: 'none', coded: 'numbers' } as const),
   options,
-  defaultPasses: usualLimits.passes,
-  tolerance: leastFall(usualLimits.tolerance),
+  defaultPasses: defaultLimits.passes,
+  tolerance: improvementTolerance(defaultLimits.tolerance),
   unused: ({ lambda, loss }) => ({
     ...unauditedLockStep,
     l1Ratio: lambda === 0 && 'without --lambda',
     solver: loss === 'kullback-leibler' && 'with --loss kullback-leibler',
   }),
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
-  needs(sketched, { rank, loss, solver, start }) {
-    const partitions = partitionsFor({ threads: [sketched.threads] });
-    const options = { ...kind, rank, loss, solver, first: 1 };
-    const first =
-      start === 'random' ? 0 : subspaceBytes(sketched, { components: rank, partitions });
-    return first + bufferBytes(factorizeRows, sketched, { options, partitions });
+  needs(sizeEstimate, { rank, loss, solver, start }) {
+    const partitions = defaultPartitionCount({ threads: [sizeEstimate.threads] });
+    const options = { ...nmfOptions, rank, loss, solver, first: 1 };
+    const initBytes =
+      start === 'random' ? 0 : subspaceBytes(sizeEstimate, { components: rank, partitions });
+    return initBytes + estimateBufferBytes(factorizeRows, sizeEstimate, { options, partitions });
   },
   state(stored) {
     const [rank, features] = [stored.count('rank', 1), stored.count('features', 1)];
@@ -234,18 +241,18 @@ export const nmf = defineModel({
   axes: () => ({ tensors: { parts: { column: 1, keepsAbsent: true } } }),
   sampleWeights: { scale: 'given' },
   train: trainRows,
-  ...codingBy({ name: 'part', count: 'rank', tensor: 'parts', solve }),
+  ...defineCoding({ name: 'part', count: 'rank', tensor: 'parts', solve: computeCodes }),
   async evaluate(session, trained, data) {
-    const sums = await partSums(session, data, async (part) => {
-      const { left, squares } = await solve(session, trained, part);
+    const sums = await sumOverParts(session, data, async (part) => {
+      const { left, squares } = await computeCodes(session, trained, part);
       return [left, squares];
     });
-    return errorOf((trained.facts as Facts).loss, sums[0]!, sums[1]!);
+    return computeErrorMetric((trained.facts as NmfFacts).loss, sums[0]!, sums[1]!);
   },
   topics: (session, trained, request) => {
     const { by = 'weight' } = request.ask;
     if (by !== 'weight')
       session.warn('nmf ignores --by because its columns are in order of weight');
-    return Promise.resolve(partsListing(session.host.arena, trained, request));
+    return Promise.resolve(listParts(session.host.arena, trained, request));
   },
 });

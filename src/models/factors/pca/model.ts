@@ -4,61 +4,74 @@
 //
 // A row becomes z = Vᵀ y; with --whiten each component is divided by its standard deviation. A warm start begins with
 // the model's components.
-import { partitionsFor } from '../../../base/world.ts';
+import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { findTensor, viewFloats } from '../../core/axes.ts';
-import { checkShape, tensorAt } from '../../core/begin.ts';
+import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
-import type { Learnt } from '../../core/learnt.ts';
+import type { FitResult } from '../../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import { alikeFlag, flag, integer, number, orShare, type ValuesOf } from '../../core/options.ts';
-import { partSums } from '../../../engine/dataset/rows/parts.ts';
-import { bufferOf, cellsOf, endedBy, limitsOf, run } from '../../core/run.ts';
+import {
+  standardizeFlag,
+  flag,
+  integer,
+  number,
+  orShare,
+  type OptionValues,
+} from '../../core/options.ts';
+import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
+import {
+  bufferAddress,
+  viewBufferF64,
+  convergenceFields,
+  resolveLimits,
+  run,
+} from '../../core/run.ts';
 import {
   columnScales,
   momentBytes,
-  momentsOf,
-  spreadOf,
-  tellOfScales,
+  computeMoments,
+  computeMeanAndStdDev,
+  warnIfScalesDiffer,
 } from '../../core/parallel/moments.ts';
 import { project } from '../project.ts';
 import type { SubspaceOptions } from './subspace.ts';
-import { atMostColumns, subspaceBytes, subspaceProgram } from './subspace.ts';
-import { whitenFacts, whitening, type WhitenFacts } from './whiten.ts';
+import { resolveDirectionCount, subspaceBytes, subspaceProgram } from './subspace.ts';
+import { createWhitenFacts, computeWhiteningFactors, type WhitenFacts } from './whiten.ts';
 import { unauditedLockStep } from '../../core/unused.ts';
-import { weightsInMemory, weightsOption } from '../../core/weighing.ts';
+import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
 
-const usualLimits = { passes: 100, tolerance: 1e-3 };
-const componentsMax = 10_000;
+const defaultLimits = { passes: 100, tolerance: 1e-3 };
+const maxComponents = 10_000;
 
 const options = {
   components: orShare(
     integer('number of components, or the share of the variance that they explain', {
       min: 1,
-      max: componentsMax,
+      max: maxComponents,
       defaultText: '10, or one for each column',
     }),
   ),
   whiten: flag('scale each component to variance 1', false),
-  standardize: alikeFlag('scale numbers to the same spread, so that units do not matter'),
+  standardize: standardizeFlag('scale numbers to the same spread, so that units do not matter'),
   ...weightsOption,
 };
 
-type Request = TrainRequest<Samples, ValuesOf<typeof options>>;
+type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 
 /**
- * `usual`: the default number of components.
- * `sharedMost`: the number that memory estimates assume if the user asks for a share of the variance, such as 95%.
+ * The default number of components, and the number that memory estimates assume if the user asks for a share of the
+ * variance, such as 95%.
  */
-const [usual, sharedMost] = [10, 100];
+const [defaultComponents, assumedComponents] = [10, 100];
 
 /** Writes the column scales and means to the arena, and computes the total variance. */
-async function placeColumns(session: Session, { data, from, options: { standardize } }: Request) {
+async function prepareColumns(session: Session, { data, from, options: { standardize } }: Request) {
   const { arena } = session.host;
-  const { means, deviations } = await spreadOf(session, data);
+  const { means, deviations } = await computeMeanAndStdDev(session, data);
   const remedy = '--standardize makes all columns count alike';
-  if (!standardize && from === undefined) tellOfScales(session, data, { deviations, remedy });
-  const place = (values: Float64Array) => {
+  if (!standardize && from === undefined) warnIfScalesDiffer(session, data, { deviations, remedy });
+  const allocateFloats = (values: Float64Array) => {
     const at = arena.allocate((values.length + 4) * 4);
     arena.f32.set(values, at / 4);
     return at;
@@ -75,32 +88,37 @@ async function placeColumns(session: Session, { data, from, options: { standardi
   );
   // Dense numbers are centred before they are multiplied. Bytes and sparse rows are not, so that zeros stay 0.
   const origin = data.storage === 'f32' ? means : new Float64Array(data.columns);
-  const places = { magnitudes, scales: place(scales), means: place(means), origin: place(origin) };
-  return { total, columnVariances, places };
+  const addresses = {
+    magnitudes,
+    scales: allocateFloats(scales),
+    means: allocateFloats(means),
+    origin: allocateFloats(origin),
+  };
+  return { total, columnVariances, places: addresses };
 }
 
-type Facts = WhitenFacts & { readonly components: number; readonly features: number };
+type PcaFacts = WhitenFacts & { readonly components: number; readonly features: number };
 
-const placesOf = (trained: TrainedModel) => ({
+const locateTensors = (trained: TrainedModel) => ({
   count: trained.facts['components'] as number,
-  vectors: tensorAt(trained, 'components'),
-  scales: tensorAt(trained, 'scales'),
-  means: tensorAt(trained, 'means'),
+  vectors: tensorAddress(trained, 'components'),
+  scales: tensorAddress(trained, 'scales'),
+  means: tensorAddress(trained, 'means'),
 });
 
 /** Address of the vectors whose products with a row are its codes; with --whiten they are scaled. */
-function codingVectors({ host: { arena, kernels } }: Session, trained: TrainedModel): number {
-  const { components, features, ...facts } = trained.facts as Facts;
-  const vectors = tensorAt(trained, 'components');
-  const factors = whitening(facts);
+function getCodingVectors({ host: { arena, kernels } }: Session, trained: TrainedModel): number {
+  const { components, features, ...facts } = trained.facts as PcaFacts;
+  const vectors = tensorAddress(trained, 'components');
+  const factors = computeWhiteningFactors(facts);
   if (factors === undefined) return vectors;
-  const own = arena.allocate(components * features * 4 + 16);
-  arena.copy(own, vectors, components * features * 4);
-  factors.forEach((factor, t) => kernels.f32_scale(features, factor, own + t * features * 4));
-  return own;
+  const whitened = arena.allocate(components * features * 4 + 16);
+  arena.copy(whitened, vectors, components * features * 4);
+  factors.forEach((factor, t) => kernels.f32_scale(features, factor, whitened + t * features * 4));
+  return whitened;
 }
 
-type Search = Omit<SubspaceOptions, 'components'> & {
+type SearchOptions = Omit<SubspaceOptions, 'components'> & {
   readonly seed: number;
   readonly partitions: number;
 };
@@ -109,30 +127,39 @@ type Search = Omit<SubspaceOptions, 'components'> & {
 async function findDirections(
   session: Session,
   data: Samples,
-  { components, seed, partitions, ...options }: Search & { readonly components: number },
+  { components, seed, partitions, ...options }: SearchOptions & { readonly components: number },
 ) {
-  const own = { ...options, components };
-  const done = await run(session, subspaceProgram, { data, seed, partitions, options: own });
-  const [gap = NaN, count = 0, ...variances] = cellsOf(session, done, 'values').slice(
+  const programOptions = { ...options, components };
+  const runResult = await run(session, subspaceProgram, {
+    data,
+    seed,
+    partitions,
+    options: programOptions,
+  });
+  const [gap = NaN, count = 0, ...variances] = viewBufferF64(session, runResult, 'values').slice(
     0,
     components + 2,
   );
-  return { done, gap, count, variances };
+  return { done: runResult, gap, count, variances };
 }
 
 /** Finds the directions that explain `share` of the variance, doubling their number until they suffice. */
-async function findShare(
+async function findDirectionsForShare(
   session: Session,
   data: Samples,
-  { share, total, ...search }: Search & Readonly<Record<'share' | 'total', number>>,
+  { share, total, ...search }: SearchOptions & Readonly<Record<'share' | 'total', number>>,
 ) {
-  const most = Math.min(data.columns, componentsMax);
-  for (let components = Math.min(usual, most); ; components = Math.min(most, 2 * components)) {
-    const found = await findDirections(session, data, { ...search, components });
-    let [kept, enough] = [0, 0];
-    while (enough < components && kept < share * total) kept += found.variances[enough++]!;
-    if (kept < share * total && components < most) continue;
-    return { ...found, variances: found.variances.slice(0, Math.max(1, enough)) };
+  const limit = Math.min(data.columns, maxComponents);
+  for (
+    let components = Math.min(defaultComponents, limit);
+    ;
+    components = Math.min(limit, 2 * components)
+  ) {
+    const result = await findDirections(session, data, { ...search, components });
+    let [explained, count] = [0, 0];
+    while (count < components && explained < share * total) explained += result.variances[count++]!;
+    if (explained < share * total && components < limit) continue;
+    return { ...result, variances: result.variances.slice(0, Math.max(1, count)) };
   }
 }
 
@@ -149,84 +176,96 @@ function residualVariance(
   variances: readonly number[],
 ): number {
   const d = columnVariances.length;
-  return columnVariances.reduce((sum, all, j) => {
-    const left = variances.reduce(
+  return columnVariances.reduce((sum, columnVariance, j) => {
+    const residual = variances.reduce(
       (rest, variance, t) => rest - variance * vectors[t * d + j]! ** 2,
-      all,
+      columnVariance,
     );
-    return left > varianceError * all ? sum + left : sum;
+    return residual > varianceError * columnVariance ? sum + residual : sum;
   }, 0);
 }
 
-async function train(session: Session, request: Request): Promise<Learnt> {
-  const { data, options: given, seed, from } = request;
-  const { partitions, ...limits } = limitsOf(session, request, usualLimits);
-  const wanted = given.components ?? (from?.facts['components'] as number | undefined);
-  const isShare = wanted !== undefined && wanted < 1;
-  const asked = isShare ? 0 : atMostColumns(data, { option: 'components', wanted, usual });
-  if (from !== undefined) checkShape(from, 'components', asked);
-  const { total, columnVariances, places } = await placeColumns(session, request);
-  const first = from === undefined ? 0 : tensorAt(from, 'components');
-  const search = { first, ...limits, seed, partitions, ...places };
-  const rest = (data.rows - 1) / data.rows;
+async function train(session: Session, request: Request): Promise<FitResult> {
+  const { data, options: modelOptions, seed, from } = request;
+  const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
+  const requested = modelOptions.components ?? (from?.facts['components'] as number | undefined);
+  const isShare = requested !== undefined && requested < 1;
+  const componentCount = isShare
+    ? 0
+    : resolveDirectionCount(data, { option: 'components', requested, usual: defaultComponents });
+  if (from !== undefined) checkShape(from, 'components', componentCount);
+  const { total, columnVariances, places: addresses } = await prepareColumns(session, request);
+  const first = from === undefined ? 0 : tensorAddress(from, 'components');
+  const search = { first, ...limits, seed, partitions, ...addresses };
+  const biasFactor = (data.rows - 1) / data.rows;
   // The variances of the search are divided by rows − 1, but whole weights count rows too.
-  const counted = data.weights?.areWhole === true ? data.weights.sum : data.rows;
-  const correction = counted === data.rows ? 1 : (rest * counted) / (counted - 1);
-  const { done, gap, count, variances } = isShare
-    ? await findShare(session, data, { ...search, share: wanted, total: total / rest })
-    : await findDirections(session, data, { ...search, components: asked });
+  const effectiveRows = data.weights?.areWhole === true ? data.weights.sum : data.rows;
+  const correction =
+    effectiveRows === data.rows ? 1 : (biasFactor * effectiveRows) / (effectiveRows - 1);
+  const {
+    done: runResult,
+    gap,
+    count,
+    variances,
+  } = isShare
+    ? await findDirectionsForShare(session, data, {
+        ...search,
+        share: requested,
+        total: total / biasFactor,
+      })
+    : await findDirections(session, data, { ...search, components: componentCount });
   const components = variances.length;
-  const kept = rest * variances.reduce((sum, x) => sum + x, 0);
-  const shares = variances.map((variance) => (total > 0 ? (rest * variance) / total : 0));
-  const vectors = session.host.arena.f32.subarray(bufferOf(done, 'vectors') / 4);
+  const explained = biasFactor * variances.reduce((sum, x) => sum + x, 0);
+  const shares = variances.map((variance) => (total > 0 ? (biasFactor * variance) / total : 0));
+  const vectors = session.host.arena.f32.subarray(bufferAddress(runResult, 'vectors') / 4);
   const corrected = variances.map((variance) => correction * variance);
-  const isPrecise = total - kept > 1000 * varianceError * total;
+  const isPrecise = total - explained > 1000 * varianceError * total;
   return {
-    run: done,
+    run: runResult,
     facts: {
       components,
       variances: corrected,
       shares,
-      ...(given.whiten && whitenFacts(corrected)),
+      ...(modelOptions.whiten && createWhitenFacts(corrected)),
     },
     tensors: {
-      components: bufferOf(done, 'vectors'),
-      means: places.means,
-      scales: places.scales,
+      components: bufferAddress(runResult, 'vectors'),
+      means: addresses.means,
+      scales: addresses.scales,
     },
-    metrics: { explained: total > 0 ? Math.min(1, kept / total) : 1 },
+    metrics: { explained: total > 0 ? Math.min(1, explained / total) : 1 },
     objective: isPrecise
-      ? total - kept
+      ? total - explained
       : residualVariance(
           columnVariances,
           vectors,
-          variances.map((x) => rest * x),
+          variances.map((x) => biasFactor * x),
         ),
     passes: count,
-    ...endedBy(gap, limits),
+    ...convergenceFields(gap, limits),
   };
 }
 
-const codesOf = (facts: TrainedModel['facts']) => {
+const describeCodes = (facts: TrainedModel['facts']) => {
   return { name: 'component', columns: facts['components'] as number };
 };
 
 async function restore(session: Session, trained: TrainedModel, codes: Samples) {
-  const { restoreSums } = await import('../restore.ts');
-  const { features: columns, ...facts } = trained.facts as Facts;
-  const lengths = whitening(facts)?.map((factor) => (factor > 0 ? 1 / factor : 0));
-  const sum = { ...placesOf(trained), columns, ...(lengths && { lengths }) };
-  return restoreSums(session, codes, sum);
+  const { decodeRows } = await import('../restore.ts');
+  const { features: columns, ...facts } = trained.facts as PcaFacts;
+  const lengths = computeWhiteningFactors(facts)?.map((factor) => (factor > 0 ? 1 / factor : 0));
+  const decoder = { ...locateTensors(trained), columns, ...(lengths && { lengths }) };
+  return decodeRows(session, codes, decoder);
 }
 
 /** Σ s² (x − mean)² over all rows and columns. */
-async function varianceOf(
+async function sumSquaredDeviations(
   session: Session,
   data: Samples,
-  { means, scales }: Pick<ReturnType<typeof placesOf>, 'means' | 'scales'>,
+  { means, scales }: Pick<ReturnType<typeof locateTensors>, 'means' | 'scales'>,
 ): Promise<number> {
   const { f32 } = session.host.arena;
-  const moments = await momentsOf(session, data);
+  const moments = await computeMoments(session, data);
   let total = 0;
   for (let j = 0; j < data.columns; j++) {
     const [mean, scale] = [f32[means / 4 + j]!, f32[scales / 4 + j]!];
@@ -248,19 +287,20 @@ export const pca = defineModel({
   everyday: ['components', 'standardize', 'weights'],
   ...({ input: 'samples', labels: 'none' } as const),
   options,
-  defaultPasses: usualLimits.passes,
+  defaultPasses: defaultLimits.passes,
   tolerance: number('stop when ‖C v − θ v‖ ≤ tolerance · θ for each direction v of variance θ', {
-    default: usualLimits.tolerance,
+    default: defaultLimits.tolerance,
     min: 0,
   }),
   unused: () => unauditedLockStep,
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
   startsAnew: ({ components = 1 }) =>
     components < 1 ? 'the number of --components follows from the data' : undefined,
-  needs(sketched, { components: wanted = usual }) {
-    const components = wanted < 1 ? Math.min(sharedMost, sketched.data.columns) : wanted;
-    const partitions = partitionsFor({ threads: [sketched.threads] });
-    return momentBytes(sketched) + subspaceBytes(sketched, { components, partitions });
+  needs(sizeEstimate, { components: requested = defaultComponents }) {
+    const components =
+      requested < 1 ? Math.min(assumedComponents, sizeEstimate.data.columns) : requested;
+    const partitions = defaultPartitionCount({ threads: [sizeEstimate.threads] });
+    return momentBytes(sizeEstimate) + subspaceBytes(sizeEstimate, { components, partitions });
   },
   state(stored) {
     const [count, features] = [stored.count('components', 1), stored.count('features', 1)];
@@ -275,18 +315,18 @@ export const pca = defineModel({
   }),
   train,
   async predict(session, trained, data) {
-    const places = placesOf(trained);
-    const vectors = codingVectors(session, trained);
-    const { values } = await project(session, data, { ...places, vectors });
-    return { kind: 'codes', ...codesOf(trained.facts), values };
+    const addresses = locateTensors(trained);
+    const vectors = getCodingVectors(session, trained);
+    const { values } = await project(session, data, { ...addresses, vectors });
+    return { kind: 'codes', ...describeCodes(trained.facts), values };
   },
   factors: 'components',
-  codes: { of: codesOf, restore },
+  codes: { of: describeCodes, restore },
   async evaluate(session, trained, data) {
-    const places = placesOf(trained);
-    const total = await varianceOf(session, data, places);
-    const [squares = 0] = await partSums(session, data, async (part) => {
-      return [(await project(session, part, places)).squares];
+    const addresses = locateTensors(trained);
+    const total = await sumSquaredDeviations(session, data, addresses);
+    const [squares = 0] = await sumOverParts(session, data, async (part) => {
+      return [(await project(session, part, addresses)).squares];
     });
     return {
       explained: total > 0 ? Math.min(1, squares / total) : 1,

@@ -15,18 +15,18 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
-import { bufferBytes, type Sketched } from '../../core/needs.ts';
-import { mapRows, type Call } from '../../core/parallel/map-rows.ts';
+import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate.ts';
+import { mapRows, type MapCall } from '../../core/parallel/map-rows.ts';
 import {
-  eachBlock,
+  forEachRowBlock,
   factorBytes,
   packFactor,
   productBytes,
-  widthFor,
-  type Factor,
+  paddedWidth,
+  type FactorMatrix,
 } from '../products.ts';
-import { openTall, tallBytes, type Eigen, type Tall } from '../tall.ts';
-import { solveGraded } from './graded.ts';
+import { createTallOps, tallWorkBytes, type Eigen, type TallMatrix } from '../tall.ts';
+import { solveGradedEigen } from './graded.ts';
 
 export type SubspaceOptions = {
   readonly components: number;
@@ -44,16 +44,16 @@ export type SubspaceOptions = {
   readonly magnitudes?: number;
 };
 
-/** Oversampling: extra directions, which make the last wanted ones converge sooner. */
-const spare = 4;
+/** Extra directions, which make the last requested ones converge sooner. */
+const oversampling = 4;
 
-const shapeOf = ({ data, options }: Setup<SubspaceOptions>) => {
+const computeShape = ({ data, options }: Setup<SubspaceOptions>) => {
   const { columns: d, rows: n, storage } = data as Samples;
   const { components: k } = options;
-  const W = widthFor(k + spare);
+  const W = paddedWidth(k + oversampling);
   return { d, n, k, W, M: 4 * W, data: { storage, columns: d } };
 };
-type Shape = ReturnType<typeof shapeOf>;
+type Shape = ReturnType<typeof computeShape>;
 
 /** `m`: columns of the basis B; `projected`: Bᵀ C B; `count`: directions that the next pass adds to B. */
 type State = {
@@ -67,88 +67,103 @@ type State = {
 };
 
 /**
- * Opens the basis B, its product C B (`images`), and the block of directions that will be added next: d rows each,
+ * Creates the basis B, its product C B (`images`), and the block of directions that will be added next: d rows each,
  * f64. The functions below add directions, keep them orthonormal, and drop the worst ones when the basis is full.
  */
-function openBasis(ctx: ScheduleContext<SubspaceOptions, unknown>, shape: Shape) {
+function createBasis(ctx: ScheduleContext<SubspaceOptions, unknown>, shape: Shape) {
   const { f32, f64 } = ctx.arena;
   const { options } = ctx;
   const { d, n, W, M } = shape;
-  const tall = openTall(ctx, { d, most: M + W, work: ctx.buffer('small') });
-  const of = (name: string, columns: number) => ({ at: ctx.buffer(name), rowBytes: columns * 8 });
-  const [by, means] = [ctx.buffer('by'), of('means', 1)];
+  const tall = createTallOps(ctx, { d, maxColumns: M + W, work: ctx.buffer('small') });
+  const viewMatrix = (name: string, columns: number) => ({
+    at: ctx.buffer(name),
+    rowBytes: columns * 8,
+  });
+  const [by, means] = [ctx.buffer('by'), viewMatrix('means', 1)];
   for (let j = 0; j < d; j++) {
     f64[by / 8 + j] = f32[options.scales / 4 + j]! / Math.sqrt(Math.max(1, n - 1));
     f64[means.at / 8 + j] = f32[options.means / 4 + j]! - f32[options.origin / 4 + j]!;
   }
-  const sides = { basis: of('basis', M), images: of('images', M), block: of('block', W) };
-  return { ctx, shape, tall, by, means, ...sides };
+  const matrices = {
+    basis: viewMatrix('basis', M),
+    images: viewMatrix('images', M),
+    block: viewMatrix('block', W),
+  };
+  return { ctx, shape, tall, by, means, ...matrices };
 }
-type Basis = ReturnType<typeof openBasis>;
+type Basis = ReturnType<typeof createBasis>;
 
 /**
  * Makes the first `count` columns of the block orthonormal, to each other and to the m columns of the basis. Returns
  * the number of columns that remain: dependent ones are dropped.
  */
-function straighten({ tall, basis, block }: Basis, m: number, count: number): number {
-  let left = count;
-  for (let turn = 0; turn < 2 && left > 0; turn++) {
+function orthonormalize({ tall, basis, block }: Basis, m: number, count: number): number {
+  let remaining = count;
+  for (let round = 0; round < 2 && remaining > 0; round++) {
     if (m > 0) {
-      const shared = tall.cross(basis, m, block, left);
-      tall.turn(basis, m, (i, j) => -shared(i, j), block, left, true);
+      const overlap = tall.cross(basis, m, block, remaining);
+      tall.multiply(basis, m, (i, j) => -overlap(i, j), block, remaining, true);
     }
-    const gram = tall.cross(block, left, block, left);
-    const lengths = Array.from({ length: left }, (_, i) => Math.sqrt(gram(i, i)));
-    const own = lengths.flatMap((length, i) => (length > 1e-10 ? [i] : []));
-    const found = tall.eigen(own.length, (i, j) => {
-      return gram(own[i]!, own[j]!) / (lengths[own[i]!]! * lengths[own[j]!]!);
+    const gram = tall.cross(block, remaining, block, remaining);
+    const lengths = Array.from({ length: remaining }, (_, i) => Math.sqrt(gram(i, i)));
+    const nonzero = lengths.flatMap((length, i) => (length > 1e-10 ? [i] : []));
+    const eigen = tall.eigen(nonzero.length, (i, j) => {
+      return gram(nonzero[i]!, nonzero[j]!) / (lengths[nonzero[i]!]! * lengths[nonzero[j]!]!);
     });
-    const kept = found.values.filter((value) => value > 1e-12).length;
-    const place = new Map(own.map((i, at) => [i, at]));
+    const rank = eigen.values.filter((value) => value > 1e-12).length;
+    const indexByColumn = new Map(nonzero.map((i, at) => [i, at]));
     const U = (i: number, t: number) => {
-      const at = place.get(i);
-      if (at === undefined || t >= kept) return 0;
-      return found.vectors(at, t) / (lengths[i]! * Math.sqrt(found.values[t]!));
+      const at = indexByColumn.get(i);
+      if (at === undefined || t >= rank) return 0;
+      return eigen.vectors(at, t) / (lengths[i]! * Math.sqrt(eigen.values[t]!));
     };
-    tall.turn(block, left, U, block, widthFor(kept));
-    left = kept;
+    tall.multiply(block, remaining, U, block, paddedWidth(rank));
+    remaining = rank;
   }
-  return left;
+  return remaining;
 }
 
 /** Fills the block with the initial directions, given or random, and returns their number. */
-function beginBlock(own: Basis): number {
-  const { options, prng, arena } = own.ctx;
-  const { d, k, W } = own.shape;
-  const begin = Math.min(W, d);
+function initializeBlock(space: Basis): number {
+  const { options, prng, arena } = space.ctx;
+  const { d, k, W } = space.shape;
+  const count = Math.min(W, d);
   for (let j = 0; j < d; j++) {
     for (let t = 0; t < W; t++) {
-      const isGiven = options.first > 0 && t < k;
-      const value = isGiven ? arena.f32[options.first / 4 + t * d + j]! : prng.uniform() - 0.5;
-      arena.f64[own.block.at / 8 + j * W + t] = t < begin ? value : 0;
+      const hasInitial = options.first > 0 && t < k;
+      const value = hasInitial ? arena.f32[options.first / 4 + t * d + j]! : prng.uniform() - 0.5;
+      arena.f64[space.block.at / 8 + j * W + t] = t < count ? value : 0;
     }
   }
-  return straighten(own, 0, begin);
+  return orthonormalize(space, 0, count);
 }
 
-const right = ({ at, rowBytes }: Tall, columns: number) => ({ at: at + columns * 8, rowBytes });
+const skipColumns = ({ at, rowBytes }: TallMatrix, columns: number) => ({
+  at: at + columns * 8,
+  rowBytes,
+});
 
 /** Multiplies the rows of `from` by the scales of the columns. */
-function scale({ ctx, shape, by }: Basis, count: number, from: Tall, to: Tall): void {
+function scaleRows(
+  { ctx, shape, by }: Basis,
+  count: number,
+  from: TallMatrix,
+  to: TallMatrix,
+): void {
   const width = align(count, 2);
   ctx.kernels.basis_scale(shape.d, width, by, from.rowBytes, from.at, to.rowBytes, to.at);
 }
 
 /** Copies the block to the buffer `V`, which the next pass over the rows reads. Returns its padded width. */
-function publishBlock(own: Basis, { m, count }: State): number {
-  const { ctx, shape, tall, by, block } = own;
-  const width = widthFor(count);
+function publishBlock(space: Basis, { m, count }: State): number {
+  const { ctx, shape, tall, by, block } = space;
+  const width = paddedWidth(count);
   const V = ctx.buffer('V');
   ctx.kernels.basis_floats(shape.d, width, by, block.rowBytes, block.at, V);
   // Scale the block again, in f64, to compute its product with the column means.
-  const scaled = right(own.images, m);
-  scale(own, count, block, scaled);
-  const shift = tall.cross(own.means, 1, scaled, count);
+  const scaled = skipColumns(space.images, m);
+  scaleRows(space, count, block, scaled);
+  const shift = tall.cross(space.means, 1, scaled, count);
   const c = ctx.buffer('c') / 4;
   for (let t = 0; t < width; t++) ctx.arena.f32[c + t] = t < count ? shift(0, t) : 0;
   const packed = packFactor(ctx, shape.data, { V, panels: ctx.buffer('panels'), width });
@@ -158,24 +173,24 @@ function publishBlock(own: Basis, { m, count }: State): number {
 }
 
 /** Appends the block to the basis, and C × block to the images. The pass over the rows left that product at `sums`. */
-function joinBlock(own: Basis, state: State, sums: number): void {
-  const { ctx, shape, tall, basis, images, block } = own;
+function appendBlock(space: Basis, state: State, sums: number): void {
+  const { ctx, shape, tall, basis, images, block } = space;
   const { d } = shape;
   const { m: before, count, projected: old } = state;
-  const width = widthFor(count);
+  const width = paddedWidth(count);
   const product = { at: sums, rowBytes: width * 8 };
   const totals = ctx.arena.f64.slice(sums / 8 + d * width, sums / 8 + (d + 1) * width);
-  tall.turn(own.means, 1, (_, t) => -totals[t]!, product, width, true);
-  const { at } = right(basis, before);
+  tall.multiply(space.means, 1, (_, t) => -totals[t]!, product, width, true);
+  const { at } = skipColumns(basis, before);
   ctx.kernels.rows_repack(d, count * 8, block.rowBytes, basis.rowBytes, block.at, at);
-  const scaled = right(images, before);
-  scale(own, count, product, scaled);
+  const scaled = skipColumns(images, before);
+  scaleRows(space, count, product, scaled);
   const m = before + count;
-  const fresh = tall.cross(basis, m, scaled, count);
+  const newCells = tall.cross(basis, m, scaled, count);
   const projected = new Float64Array(m * m);
   for (let i = 0; i < m; i++) {
     for (let j = 0; j <= i; j++) {
-      const value = i < before ? old[i * before + j]! : fresh(j, i - before);
+      const value = i < before ? old[i * before + j]! : newCells(j, i - before);
       projected[i * m + j] = projected[j * m + i] = value;
     }
   }
@@ -183,26 +198,26 @@ function joinBlock(own: Basis, state: State, sums: number): void {
 }
 
 /** Sets the block to the residuals C v − θ v of the first `count` vectors; returns their lengths. */
-function residuals(
+function computeResiduals(
   { tall, basis, images, block }: Basis,
   m: number,
   { values, vectors }: Eigen,
   count: number,
 ): number[] {
-  tall.turn(images, m, vectors, block, count);
-  tall.turn(basis, m, (i, t) => -values[t]! * vectors(i, t), block, count, true);
+  tall.multiply(images, m, vectors, block, count);
+  tall.multiply(basis, m, (i, t) => -values[t]! * vectors(i, t), block, count, true);
   const gram = tall.cross(block, count, block, count);
   return Array.from({ length: count }, (_, t) => Math.sqrt(gram(t, t)));
 }
 
 /** Reduces the basis to its best `count` vectors. */
-function shrink(
+function shrinkBasis(
   { tall, basis, images }: Basis,
   state: State,
   { values, vectors }: Eigen,
   count: number,
 ): Eigen {
-  for (const side of [basis, images]) tall.turn(side, state.m, vectors, side, count);
+  for (const side of [basis, images]) tall.multiply(side, state.m, vectors, side, count);
   const projected = new Float64Array(count * count);
   for (let t = 0; t < count; t++) projected[t * count + t] = values[t]!;
   Object.assign(state, { m: count, projected });
@@ -210,16 +225,16 @@ function shrink(
 }
 
 /** Rounding error of f32 in an eigenvector, as a share of the largest eigenvalue. */
-const rounding = 2e-6;
-/** A smaller error, as a share of the vector's own eigenvalue, is put down to rounding whatever the tolerance. */
-const errorMin = 1e-4;
-/** The least error of a product, as a share of the largest eigenvalue: a smaller residual is luck. */
+const roundingError = 2e-6;
+/** An error below this share of the vector's eigenvalue is attributed to rounding, whatever the tolerance. */
+const minError = 1e-4;
+/** The minimum error of a product, as a share of the largest eigenvalue: a smaller residual is coincidence. */
 const productError = 2 ** -24;
 /** A direction has no variance if it varies by less than this share of its columns' values, or of the first direction. */
 const constantShare = { values: 1e-6, first: 1e-13 } as const;
 
 /** The best vectors after a pass. The block has their residuals. */
-type Step = {
+type RitzResult = {
   readonly eigen: Eigen;
   readonly lengths: readonly number[];
   /** Error of each vector as a share of its eigenvalue; 0 where the basis cannot improve it. */
@@ -228,14 +243,14 @@ type Step = {
   readonly needsRestart: boolean;
 };
 
-function measure(own: Basis, { m, projected }: State): Step {
-  const { k, W } = own.shape;
-  const { tolerance, magnitudes } = own.ctx.options;
-  const eigen = own.tall.eigen(m, (i, j) => projected[i * m + j]!);
+function computeRitzVectors(space: Basis, { m, projected }: State): RitzResult {
+  const { k, W } = space.shape;
+  const { tolerance, magnitudes } = space.ctx.options;
+  const eigen = space.tall.eigen(m, (i, j) => projected[i * m + j]!);
   const { values } = eigen;
-  const lengths = residuals(own, m, eigen, Math.min(W, m));
+  const lengths = computeResiduals(space, m, eigen, Math.min(W, m));
   const largest = Math.abs(values[0]!);
-  const noise = rounding * largest;
+  const noise = roundingError * largest;
   const errors = lengths.map((length, t) =>
     length > noise ? length / Math.max(noise, values[t]!) : 0,
   );
@@ -247,15 +262,20 @@ function measure(own: Basis, { m, projected }: State): Step {
     const error = Math.max(length, productError * largest);
     return error > 0 ? error / Math.max(error, values[t]!) : 0;
   });
-  const isUnresolved = bounds.some((bound, t) => t < k && bound > Math.max(tolerance, errorMin));
+  const isUnresolved = bounds.some((bound, t) => t < k && bound > Math.max(tolerance, minError));
   return isUnresolved ? { ...step, errors: bounds, needsRestart: true } : step;
 }
 
 /** The eigenvalues, with 0 for those of the first `count` that are no more than the rounding of the rows. */
-function dropRounding(own: Basis, m: number, { values, vectors }: Eigen, count: number): number[] {
-  const { ctx, shape, tall, basis, block } = own;
+function zeroNoiseEigenvalues(
+  space: Basis,
+  m: number,
+  { values, vectors }: Eigen,
+  count: number,
+): number[] {
+  const { ctx, shape, tall, basis, block } = space;
   const { at, rowBytes } = block;
-  tall.turn(basis, m, vectors, block, count);
+  tall.multiply(basis, m, vectors, block, count);
   ctx.kernels.basis_scale(
     shape.d,
     align(count, 2),
@@ -266,36 +286,36 @@ function dropRounding(own: Basis, m: number, { values, vectors }: Eigen, count: 
     at,
   );
   const squares = tall.cross(block, count, block, count);
-  const floorOf = (t: number) =>
+  const noiseFloor = (t: number) =>
     constantShare.values ** 2 * squares(t, t) + constantShare.first ** 2 * values[0]!;
-  return values.map((value, t) => (t < count && value <= floorOf(t) ? 0 : value));
+  return values.map((value, t) => (t < count && value <= noiseFloor(t) ? 0 : value));
 }
 
 /**
- * Like `measure`, after a restart. The product of a direction is then exact up to a share of its own variance, so the
+ * Like `computeRitzVectors`, after a restart. The product of a direction is then exact up to a share of its own variance, so the
  * error of a vector depends on the directions that it is made of.
  */
-function measureRefined(own: Basis, { m, projected }: State): Step {
-  const { ctx, shape, tall, basis, block } = own;
+function computeRefinedRitzVectors(space: Basis, { m, projected }: State): RitzResult {
+  const { ctx, shape, tall, basis, block } = space;
   const count = Math.min(shape.W, m);
-  const graded = solveGraded(tall, m, projected);
-  const values = dropRounding(own, m, graded, count);
-  residuals(own, m, graded, count);
+  const graded = solveGradedEigen(tall, m, projected);
+  const values = zeroNoiseEigenvalues(space, m, graded, count);
+  computeResiduals(space, m, graded, count);
   // An exact residual is orthogonal to the basis. The rest is rounding in the directions of large variance.
-  const shared = tall.cross(basis, m, block, count);
-  tall.turn(basis, m, (i, t) => -shared(i, t), block, count, true);
+  const overlap = tall.cross(basis, m, block, count);
+  tall.multiply(basis, m, (i, t) => -overlap(i, t), block, count, true);
   const gram = tall.cross(block, count, block, count);
   const lengths = Array.from({ length: count }, (_, t) => Math.sqrt(gram(t, t)));
-  const noiseOf = (t: number) => {
+  const estimateNoise = (t: number) => {
     let deviation = 0;
     for (let i = 0; i < m; i++) {
       deviation += Math.abs(graded.vectors(i, t)) * Math.sqrt(Math.abs(projected[i * m + i]!));
     }
-    return rounding * deviation ** 2;
+    return roundingError * deviation ** 2;
   };
   const relative = (error: number, t: number) =>
-    values[t]! > 0 && error > errorMin * values[t]! ? Math.min(1, error / values[t]!) : 0;
-  const noises = lengths.map((_, t) => relative(noiseOf(t), t));
+    values[t]! > 0 && error > minError * values[t]! ? Math.min(1, error / values[t]!) : 0;
+  const noises = lengths.map((_, t) => relative(estimateNoise(t), t));
   return {
     eigen: { values, vectors: graded.vectors },
     lengths,
@@ -306,39 +326,45 @@ function measureRefined(own: Basis, { m, projected }: State): Step {
   };
 }
 
-/** Makes the next block of the residuals. Returns the best vectors, in the basis as it is then. */
-function expand(own: Basis, state: State, { eigen, lengths, errors }: Step): Eigen {
-  const { ctx, shape, tall, block } = own;
+/** Builds the next block from the residuals. Returns the best vectors, in the updated basis. */
+function expandBlock(space: Basis, state: State, { eigen, lengths, errors }: RitzResult): Eigen {
+  const { ctx, shape, tall, block } = space;
   // The block starts with the residuals of the top k vectors that have not converged. Others fill its width.
-  const open = errors.flatMap((error, t) => (error > 0 ? [t] : []));
-  const wanted = open.filter((t) => t < shape.k && errors[t]! > ctx.options.tolerance);
-  const next = [...wanted, ...open.filter((t) => !wanted.includes(t))];
-  next.length = Math.min(next.length, widthFor(wanted.length));
+  const improvable = errors.flatMap((error, t) => (error > 0 ? [t] : []));
+  const unconverged = improvable.filter((t) => t < shape.k && errors[t]! > ctx.options.tolerance);
+  const next = [...unconverged, ...improvable.filter((t) => !unconverged.includes(t))];
+  next.length = Math.min(next.length, paddedWidth(unconverged.length));
   const U = (i: number, t: number) => (i === next[t] && lengths[i]! > 0 ? 1 / lengths[i]! : 0);
-  tall.turn(block, lengths.length, U, block, widthFor(next.length));
-  const isFull = state.m + widthFor(next.length) > shape.M;
-  const best = isFull ? shrink(own, state, eigen, lengths.length) : eigen;
-  state.count = straighten(own, state.m, next.length);
+  tall.multiply(block, lengths.length, U, block, paddedWidth(next.length));
+  const isFull = state.m + paddedWidth(next.length) > shape.M;
+  const best = isFull ? shrinkBasis(space, state, eigen, lengths.length) : eigen;
+  state.count = orthonormalize(space, state.m, next.length);
   return best;
 }
 
 /** Empties the basis, and makes the best vectors the next block: their products are computed anew. */
 function restart({ shape, tall, basis, block }: Basis, state: State, { vectors }: Eigen): void {
   const count = Math.min(shape.W, state.m);
-  tall.turn(basis, state.m, (i, t) => (t < count ? vectors(i, t) : 0), block, widthFor(count));
+  tall.multiply(
+    basis,
+    state.m,
+    (i, t) => (t < count ? vectors(i, t) : 0),
+    block,
+    paddedWidth(count),
+  );
   Object.assign(state, { m: 0, projected: new Float64Array(0), count, isRefining: true });
 }
 
 export const subspaceProgram = mapRows({
   name: 'subspace',
-  shape: shapeOf,
+  shape: computeShape,
   perRow: () => ({}),
   buffers: ({ d, k, W, M, data }) => ({
     ...factorBytes(data, W),
     c: W * 4,
     by: d * 8,
     means: d * 8,
-    small: tallBytes(M + W),
+    small: tallWorkBytes(M + W),
     basis: (d * M + W) * 8,
     images: (d * M + W) * 8,
     block: d * W * 8,
@@ -350,15 +376,15 @@ export const subspaceProgram = mapRows({
   maps: {
     apply(ctx, { each, sums, work }, { width }: { width: number }) {
       const { d } = ctx.shape;
-      const factor: Factor = { V: ctx.buffer('V'), panels: ctx.buffer('panels') };
-      const place = { width, work, origin: ctx.options.origin, sums };
+      const factor: FactorMatrix = { V: ctx.buffer('V'), panels: ctx.buffer('panels') };
+      const blockOptions = { width, work, origin: ctx.options.origin, sums };
       const totals = sums + d * width * 8;
       each({}, (rows, _, weights) =>
-        eachBlock(ctx, rows, place, ({ first, count, x, z, times, collect }) => {
+        forEachRowBlock(ctx, rows, blockOptions, ({ first, count, x, z, times, collect }) => {
           if (ctx.options.gaps === true) ctx.kernels.rows_complete(count, d, x, 0, 0, 0);
           times(factor);
-          const own = weights === 0 ? 0 : weights + first * 8;
-          ctx.kernels.rows_shift(count, width, ctx.buffer('c'), own, z, totals);
+          const rowWeights = weights === 0 ? 0 : weights + first * 8;
+          ctx.kernels.rows_shift(count, width, ctx.buffer('c'), rowWeights, z, totals);
           collect();
         }),
       );
@@ -367,37 +393,46 @@ export const subspaceProgram = mapRows({
   *steps(ctx, rows, shape) {
     const { options } = ctx;
     const { d, k, W, M } = shape;
-    const own = openBasis(ctx, shape);
-    const { tall, basis, block } = own;
-    let found: Eigen = { values: [], vectors: () => 0 };
-    const { m, pass, gap } = yield* walkPasses<SubspaceOptions, Call, void, State>(ctx, {
+    const space = createBasis(ctx, shape);
+    const { tall, basis, block } = space;
+    let eigen: Eigen = { values: [], vectors: () => 0 };
+    const { m, pass, gap } = yield* walkPasses<SubspaceOptions, MapCall, void, State>(ctx, {
       // oxlint-disable-next-line require-yield
       *begin() {
-        return { pass: 0, gap: 0, m: 0, projected: new Float64Array(0), count: beginBlock(own) };
+        return {
+          pass: 0,
+          gap: 0,
+          m: 0,
+          projected: new Float64Array(0),
+          count: initializeBlock(space),
+        };
       },
       *pass(state) {
-        const width = publishBlock(own, state);
-        joinBlock(own, state, yield* rows.map('apply', (d + 1) * width, { width }));
+        const width = publishBlock(space, state);
+        appendBlock(space, state, yield* rows.map('apply', (d + 1) * width, { width }));
         state.pass += 1;
-        const step = state.isRefining === true ? measureRefined(own, state) : measure(own, state);
-        found = step.eigen;
+        const step =
+          state.isRefining === true
+            ? computeRefinedRitzVectors(space, state)
+            : computeRitzVectors(space, state);
+        eigen = step.eigen;
         state.gap = Math.max(0, ...step.errors.slice(0, k));
-        const explained = found.values.slice(0, k).reduce((a, b) => a + b, 0);
+        const explained = eigen.values.slice(0, k).reduce((a, b) => a + b, 0);
         ctx.report({ pass: state.pass, gap: state.gap, explained });
         const isDone = !(state.gap > options.tolerance);
         if (isDone || state.pass >= options.passes || ctx.ending) return true;
-        if (!step.needsRestart) found = expand(own, state, step);
+        if (!step.needsRestart) eigen = expandBlock(space, state, step);
         if (!step.needsRestart && state.count > 0) return false;
         if (options.magnitudes === undefined) return true;
-        restart(own, state, found);
+        restart(space, state, eigen);
         return false;
       },
       keeps: () => ({ basis: d * M * 8, images: d * M * 8, block: d * W * 8 }),
     });
 
-    tall.turn(basis, m, found.vectors, block, k);
+    tall.multiply(basis, m, eigen.vectors, block, k);
     ctx.kernels.basis_columns(d, k, block.rowBytes, block.at, ctx.buffer('vectors'));
-    ctx.arena.f64.set([gap, pass, ...found.values.slice(0, k)], ctx.buffer('values') / 8);
+    ctx.arena.f64.set([gap, pass, ...eigen.values.slice(0, k)], ctx.buffer('values') / 8);
     ctx.share('vectors', 0, k * d * 4);
     ctx.share('values', 0, (k + 2) * 8);
   },
@@ -405,21 +440,22 @@ export const subspaceProgram = mapRows({
 
 /** Bytes that a run allocates beside its data. */
 export const subspaceBytes = (
-  sketched: Sketched,
+  sizeEstimate: SizeEstimate,
   { components, partitions }: { readonly components: number; readonly partitions: number },
-): number => bufferBytes(subspaceProgram, sketched, { options: { components }, partitions });
+): number =>
+  estimateBufferBytes(subspaceProgram, sizeEstimate, { options: { components }, partitions });
 
 /** The requested number of directions, or the default. @throws ERR_CONFIG if it exceeds the number of columns */
-export function atMostColumns(
+export function resolveDirectionCount(
   { rows, columns }: Samples,
   {
     option,
-    wanted,
+    requested,
     usual,
-  }: { readonly option: string; readonly wanted: number | undefined; readonly usual: number },
+  }: { readonly option: string; readonly requested: number | undefined; readonly usual: number },
 ): number {
-  if (wanted === undefined) return Math.min(usual, columns);
-  if (wanted <= columns) return wanted;
+  if (requested === undefined) return Math.min(usual, columns);
+  if (requested <= columns) return requested;
   const rule = `--${option} must be at most the number of columns, ${columns}`;
-  throw new SystemError('ERR_CONFIG', `${rule}, got ${wanted} (${rows} rows)`);
+  throw new SystemError('ERR_CONFIG', `${rule}, got ${requested} (${rows} rows)`);
 }

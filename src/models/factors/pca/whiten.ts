@@ -7,19 +7,23 @@ export type WhitenFacts = {
   readonly whitensAll?: boolean;
 };
 
-/** Without `whitensAll`, a variance up to this share of the first is taken for rounding. */
-const varianceMin = 1e-10;
+/** Without `whitensAll`, a variance up to this share of the first counts as rounding error. */
+const minVarianceShare = 1e-10;
 
 /** The facts of a whitening model, whose directions without variance have exactly 0. */
-export function whitenFacts(variances: readonly number[]): Omit<WhitenFacts, 'variances'> {
-  const hasSmall = variances.some((x) => x > 0 && x <= varianceMin * variances[0]!);
+export function createWhitenFacts(variances: readonly number[]): Omit<WhitenFacts, 'variances'> {
+  const hasSmall = variances.some((x) => x > 0 && x <= minVarianceShare * variances[0]!);
   return { whiten: true, ...(hasSmall && { whitensAll: true }) };
 }
 
 /** Factors for the codes of each component; undefined without --whiten. */
-export function whitening({ variances, whiten, whitensAll }: WhitenFacts): number[] | undefined {
+export function computeWhiteningFactors({
+  variances,
+  whiten,
+  whitensAll,
+}: WhitenFacts): number[] | undefined {
   if (whiten !== true) return undefined;
   // The codes of a direction without variance are only rounding errors, so they become 0.
-  const least = whitensAll === true ? 0 : varianceMin * (variances[0] ?? 0);
-  return variances.map((variance) => (variance > least ? 1 / Math.sqrt(variance) : 0));
+  const threshold = whitensAll === true ? 0 : minVarianceShare * (variances[0] ?? 0);
+  return variances.map((variance) => (variance > threshold ? 1 / Math.sqrt(variance) : 0));
 }

@@ -1,8 +1,8 @@
 // Reads the JSON that LightGBM's dump_model writes.
 import type { ForeignTree } from '../foreign-trees.ts';
 import type { ColumnInfo } from './categories.ts';
-import { linearLeaves, missingWay, type missingTypes } from './text.ts';
-import type { Described } from './described.ts';
+import { linearLeavesMessage, resolveMissingRule, type missingTypes } from './text.ts';
+import type { ParsedLightgbm } from './parsed-model.ts';
 
 /** Early LightGBM versions write row counts instead of weights. */
 type Leaf = {
@@ -37,15 +37,15 @@ export type LightgbmJson = {
   readonly max_feature_idx: number;
   readonly average_output?: boolean;
   readonly feature_names: readonly string[];
-  /** Facts about the columns that the model uses, by their names. */
+  /** Statistics of the columns that the model uses, by their names. */
   readonly feature_infos?: Readonly<Record<string, FeatureInfo>>;
   readonly tree_info: readonly { readonly tree_structure: Inner | Leaf }[];
   readonly pandas_categorical?: readonly (readonly unknown[])[] | null;
 };
 
-function openNode(node: Inner | Leaf): ReturnType<ForeignTree<Inner | Leaf>['open']> {
+function readNode(node: Inner | Leaf): ReturnType<ForeignTree<Inner | Leaf>['readNode']> {
   if (!('split_feature' in node)) {
-    if ('leaf_features' in node) throw new Error(linearLeaves);
+    if ('leaf_features' in node) throw new Error(linearLeavesMessage);
     if (!Number.isFinite(node?.leaf_value)) throw new Error('a node has neither split nor value');
     const weight = node.leaf_weight ?? node.leaf_count ?? 0;
     return { gain: 0, weight, value: node.leaf_value };
@@ -62,17 +62,17 @@ function openNode(node: Inner | Leaf): ReturnType<ForeignTree<Inner | Leaf>['ope
     return { ...notes, split: { ...common, left, missingLeft: false } };
   }
   const left = Number(threshold);
-  const missingAs = missingWay(missing, { defaultLeft, threshold: left });
+  const missingAs = resolveMissingRule(missing, { defaultLeft, threshold: left });
   return { ...notes, split: { ...common, left, ...missingAs } };
 }
 
-function infoOf(info: FeatureInfo | undefined): ColumnInfo {
+function toColumnInfo(info: FeatureInfo | undefined): ColumnInfo {
   if (info === undefined) return { kind: 'unused' };
-  const { min_value: least, max_value: largest, values = [] } = info;
-  return values.length > 0 ? { kind: 'category', largest } : { kind: 'number', least, largest };
+  const { min_value: min, max_value: max, values = [] } = info;
+  return values.length > 0 ? { kind: 'category', max } : { kind: 'number', min, max };
 }
 
-export function readJson(model: LightgbmJson): Described<Inner | Leaf> {
+export function readJson(model: LightgbmJson): ParsedLightgbm<Inner | Leaf> {
   const { feature_names: names, feature_infos: infos = {} } = model;
   return {
     objective: model.objective ?? 'custom',
@@ -80,10 +80,12 @@ export function readJson(model: LightgbmJson): Described<Inner | Leaf> {
     names,
     features: model.max_feature_idx + 1,
     isMean: model.average_output === true,
-    columns: names.map((name) => infoOf(Object.hasOwn(infos, name) ? infos[name] : undefined)),
+    columns: names.map((name) =>
+      toColumnInfo(Object.hasOwn(infos, name) ? infos[name] : undefined),
+    ),
     texts: model.pandas_categorical ?? null,
     trees: model.tree_info.map(({ tree_structure: root }) => {
-      return { root, size: Infinity, open: openNode };
+      return { root, size: Infinity, readNode: readNode };
     }),
   };
 }

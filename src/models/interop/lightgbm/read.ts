@@ -1,22 +1,22 @@
 // Converts models of LightGBM: the text of its save_model (text.ts), or the JSON of its dump_model (json.ts), which
 // have the same contents.
-import { refuse, SystemError } from '../../../base/errors.ts';
+import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import {
   collectTrees,
-  columnFactsOf,
-  floatBelow,
+  buildColumnMetadata,
+  floorToFloat,
   parseNumbers,
-  rankingFacts,
+  rankingMetadata,
   type ForeignTree,
-  type ReadModel,
+  type ImportedTrees,
 } from '../foreign-trees.ts';
-import type { TreesFacts } from '../../trees/stored.ts';
-import { textsOf } from './categories.ts';
+import type { TreesMetadata } from '../../trees/stored.ts';
+import { matchCategories } from './categories.ts';
 import { readJson, type LightgbmJson } from './json.ts';
 import { readText } from './text.ts';
-import type { Described } from './described.ts';
+import type { ParsedLightgbm } from './parsed-model.ts';
 
-type Link = TreesFacts['link'];
+type Link = TreesMetadata['link'];
 const links: Readonly<Record<string, Link>> = {
   regression: 'sum',
   regression_l1: 'sum',
@@ -38,8 +38,8 @@ const links: Readonly<Record<string, Link>> = {
 };
 
 /** @throws ERR_CONFIG for an unknown objective, Error for text that is not a model */
-function takeOver<Node>(path: string, described: Described<Node>): ReadModel {
-  const { objective, outputs, features, names, isMean, trees, columns } = described;
+function convertModel<Node>(path: string, parsed: ParsedLightgbm<Node>): ImportedTrees {
+  const { objective, outputs, features, names, isMean, trees, columns } = parsed;
   const [name = '', ...settings] = objective.split(' ');
   let link = links[name];
   if (link === undefined) {
@@ -51,37 +51,40 @@ function takeOver<Node>(path: string, described: Described<Node>): ReadModel {
   const isClass = link === 'logistic' || link === 'softmax' || link === 'apart';
   if (!isClass && outputs > 1) {
     const rule = `${path}: it predicts ${outputs} numbers of a row`;
-    refuse(`${rule}: train a model for each, or by objective=multiclass`);
+    throwConfigError(`${rule}: train a model for each, or by objective=multiclass`);
   }
   const sigmoid = settings.find((setting) => setting.startsWith('sigmoid:'))?.slice(8);
-  const share = Number(sigmoid ?? 1) / (isMean ? trees.length / outputs : 1);
+  const factor = Number(sigmoid ?? 1) / (isMean ? trees.length / outputs : 1);
   const values = collectTrees(
     trees.map((tree): ForeignTree<Node> => ({
       ...tree,
-      open(node) {
-        const found = tree.open(node);
-        if ('value' in found) return { ...found, value: share * found.value };
-        if ('shares' in found || typeof found.split.left !== 'number') return found;
-        return { ...found, split: { ...found.split, left: floatBelow(found.split.left) } };
+      readNode(node) {
+        const original = tree.readNode(node);
+        if ('value' in original) return { ...original, value: factor * original.value };
+        if ('shares' in original || typeof original.split.left !== 'number') return original;
+        return {
+          ...original,
+          split: { ...original.split, left: floorToFloat(original.split.left) },
+        };
       },
     })),
   );
   const classes = isClass ? Math.max(2, outputs) : 0;
   // LightGBM names columns without names Column_0, Column_1, …
-  const own = names.every((text, i) => text === `Column_${i}`) ? [] : names;
-  const nameOf = (column: number) => names[column] ?? String(column);
-  const texts = textsOf(columns, described.texts ?? [], nameOf);
+  const givenNames = names.every((text, i) => text === `Column_${i}`) ? [] : names;
+  const columnName = (column: number) => names[column] ?? String(column);
+  const texts = matchCategories(columns, parsed.texts ?? [], columnName);
   const unused = new Set([...columns.keys()].filter((i) => columns[i]!.kind === 'unused'));
   return {
     facts: {
-      ...columnFactsOf(features, { names: own, texts, unused }),
+      ...buildColumnMetadata(features, { names: givenNames, texts, unused }),
       task: isClass ? 'classification' : 'regression',
       link,
       outputs,
       offset: 0,
       trees: trees.length,
       classes: Array.from({ length: classes }, (_, k) => String(k)),
-      ...(/^(lambda)?rank/.test(name) && rankingFacts),
+      ...(/^(lambda)?rank/.test(name) && rankingMetadata),
     },
     values,
   };
@@ -94,10 +97,10 @@ export const isLightgbm = (text: string): boolean =>
   isText(text) || /"tree_structure"\s*:/.test(text);
 
 /** @throws ERR_DATA for a damaged model, ERR_CONFIG for a model that trees of this library cannot represent */
-export function readLightgbm(path: string, text: string): ReadModel {
+export function readLightgbm(path: string, text: string): ImportedTrees {
   try {
-    if (isText(text)) return takeOver(path, readText(text));
-    return takeOver(path, readJson(parseNumbers(text) as LightgbmJson));
+    if (isText(text)) return convertModel(path, readText(text));
+    return convertModel(path, readJson(parseNumbers(text) as LightgbmJson));
   } catch (cause) {
     if (cause instanceof SystemError) throw cause;
     const rule = `${path} must be a model that LightGBM has written`;

@@ -6,13 +6,13 @@
 //   …                            …
 import type { ForeignTree } from '../foreign-trees.ts';
 import type { ColumnInfo } from './categories.ts';
-import type { Described } from './described.ts';
+import type { ParsedLightgbm } from './parsed-model.ts';
 
-export const linearLeaves = 'its leaves are linear models: train it without linear_tree';
+export const linearLeavesMessage = 'its leaves are linear models: train it without linear_tree';
 
 type Lines = ReadonlyMap<string, string>;
 
-const linesOf = (text: string): Lines =>
+const parseLines = (text: string): Lines =>
   new Map(
     text.split(/\r?\n/).map((line) => {
       const at = line.indexOf('=');
@@ -20,27 +20,26 @@ const linesOf = (text: string): Lines =>
     }),
   );
 
-function wordsOf(lines: Lines, name: string): readonly string[] {
-  const found = lines.get(name);
-  if (found === undefined) throw new Error(`it has no ${name}`);
-  return found === '' ? [] : found.split(' ');
+function readWords(lines: Lines, name: string): readonly string[] {
+  const value = lines.get(name);
+  if (value === undefined) throw new Error(`it has no ${name}`);
+  return value === '' ? [] : value.split(' ');
 }
 
 /** Parses a number as C++ prints it, including `inf`. */
 const parse = (word: string): number => Number(word.replace(/^(-?)inf$/, '$1Infinity'));
 
-function numbersOf(lines: Lines, name: string, count: number): readonly number[] {
-  const numbers = wordsOf(lines, name).map(parse);
+function readNumbers(lines: Lines, name: string, count: number): readonly number[] {
+  const numbers = readWords(lines, name).map(parse);
   if (numbers.length !== count || numbers.some(Number.isNaN)) {
     throw new Error(`${name} must have ${count} numbers, it has ${numbers.length}`);
   }
   return numbers;
 }
 
-const numberOf = (lines: Lines, name: string): number => numbersOf(lines, name, 1)[0]!;
+const readNumber = (lines: Lines, name: string): number => readNumbers(lines, name, 1)[0]!;
 
-/** Indices of the bits that are set. */
-export const bitsOf = (words: readonly number[]): number[] =>
+export const listSetBits = (words: readonly number[]): number[] =>
   words.flatMap((word, i) =>
     Array.from({ length: 32 }, (_, bit) => bit)
       .filter((bit) => ((word >>> bit) & 1) === 1)
@@ -51,7 +50,7 @@ export const bitsOf = (words: readonly number[]): number[] =>
 export const missingTypes = ['None', 'Zero', 'NaN'] as const;
 
 /** Which child missing values go to, and whether zeros count as missing. */
-export function missingWay(
+export function resolveMissingRule(
   missing: (typeof missingTypes)[number],
   { defaultLeft, threshold }: { readonly defaultLeft: boolean; readonly threshold: number },
 ) {
@@ -60,68 +59,71 @@ export function missingWay(
   return { missingLeft: defaultLeft, zeroMissing: missing === 'Zero' };
 }
 
-function treeOf(lines: Lines): ForeignTree<number> {
-  const leaves = numberOf(lines, 'num_leaves');
-  if (Number(lines.get('is_linear') ?? 0) !== 0) throw new Error(linearLeaves);
-  const inner = (name: string) => (leaves < 2 ? [] : numbersOf(lines, name, leaves - 1));
+function parseTree(lines: Lines): ForeignTree<number> {
+  const leaves = readNumber(lines, 'num_leaves');
+  if (Number(lines.get('is_linear') ?? 0) !== 0) throw new Error(linearLeavesMessage);
+  const inner = (name: string) => (leaves < 2 ? [] : readNumbers(lines, name, leaves - 1));
   const [columns, gains, thresholds] = ['split_feature', 'split_gain', 'threshold'].map(inner);
-  const [ways, left, right] = ['decision_type', 'left_child', 'right_child'].map(inner);
+  const [decisionTypes, left, right] = ['decision_type', 'left_child', 'right_child'].map(inner);
   // Early LightGBM versions write row counts instead of weights.
   const kind = lines.has('leaf_weight') ? 'weight' : 'count';
   const weights = lines.has(`internal_${kind}`) ? inner(`internal_${kind}`) : [];
-  const values = numbersOf(lines, 'leaf_value', leaves);
-  const leafWeights = lines.has(`leaf_${kind}`) ? wordsOf(lines, `leaf_${kind}`).map(parse) : [];
+  const values = readNumbers(lines, 'leaf_value', leaves);
+  const leafWeights = lines.has(`leaf_${kind}`) ? readWords(lines, `leaf_${kind}`).map(parse) : [];
   const sets = Number(lines.get('num_cat') ?? 0);
-  const bounds = sets === 0 ? [] : numbersOf(lines, 'cat_boundaries', sets + 1);
-  const words = sets === 0 ? [] : numbersOf(lines, 'cat_threshold', bounds.at(-1)!);
+  const bounds = sets === 0 ? [] : readNumbers(lines, 'cat_boundaries', sets + 1);
+  const words = sets === 0 ? [] : readNumbers(lines, 'cat_threshold', bounds.at(-1)!);
   return {
     root: leaves < 2 ? -1 : 0,
     size: 2 * leaves - 1,
-    open(node) {
+    readNode(node) {
       if (node < 0) {
         const leaf = -1 - node;
         return { gain: 0, weight: leafWeights[leaf] ?? 0, value: values[leaf] ?? NaN };
       }
-      const [way = 0, threshold = 0] = [ways![node], thresholds![node]];
+      const [decisionType = 0, threshold = 0] = [decisionTypes![node], thresholds![node]];
       const common = { column: columns![node]!, children: [left![node]!, right![node]!] as const };
       const notes = { gain: gains![node]!, weight: weights[node] ?? 0 };
-      if ((way & 1) !== 0) {
-        const set = bitsOf(words.slice(bounds[threshold], bounds[threshold + 1]));
+      if ((decisionType & 1) !== 0) {
+        const set = listSetBits(words.slice(bounds[threshold], bounds[threshold + 1]));
         return { ...notes, split: { ...common, left: set, missingLeft: false } };
       }
-      const missing = missingTypes[(way >> 2) & 3] ?? 'None';
-      const missingAs = missingWay(missing, { defaultLeft: (way & 2) !== 0, threshold });
+      const missing = missingTypes[(decisionType >> 2) & 3] ?? 'None';
+      const missingAs = resolveMissingRule(missing, {
+        defaultLeft: (decisionType & 2) !== 0,
+        threshold,
+      });
       return { ...notes, split: { ...common, left: threshold, ...missingAs } };
     },
   };
 }
 
 /** `-1:3:1` lists categories, `[0:1]` is a range; `none`: the column is not used. */
-function infoOf(text: string): ColumnInfo {
+function parseColumnInfo(text: string): ColumnInfo {
   if (text === 'none') return { kind: 'unused' };
   const numbers = text.replace(/[[\]]/g, '').split(':').map(parse);
-  const largest = numbers.reduce((a, b) => Math.max(a, b));
-  if (!text.startsWith('[')) return { kind: 'category', largest };
-  return { kind: 'number', least: numbers[0]!, largest };
+  const max = numbers.reduce((a, b) => Math.max(a, b));
+  if (!text.startsWith('[')) return { kind: 'category', max };
+  return { kind: 'number', min: numbers[0]!, max };
 }
 
-export function readText(text: string): Described<number> {
+export function readText(text: string): ParsedLightgbm<number> {
   const [head = '', ...parts] = text.split(/^Tree=\d+\s*$/m);
-  const lines = linesOf(head);
+  const lines = parseLines(head);
   const end = parts.at(-1) ?? head;
   if (!/^end of trees/m.test(end)) throw new Error('it ends before "end of trees"');
   const texts = /^pandas_categorical:(.*)$/m.exec(end)?.[1] ?? 'null';
   return {
     objective: lines.get('objective') ?? 'custom',
-    outputs: numberOf(lines, 'num_tree_per_iteration'),
-    features: numberOf(lines, 'max_feature_idx') + 1,
-    names: wordsOf(lines, 'feature_names'),
+    outputs: readNumber(lines, 'num_tree_per_iteration'),
+    features: readNumber(lines, 'max_feature_idx') + 1,
+    names: readWords(lines, 'feature_names'),
     isMean: lines.has('average_output'),
-    columns: wordsOf(lines, 'feature_infos').map(infoOf),
-    texts: JSON.parse(texts) as Described<number>['texts'],
+    columns: readWords(lines, 'feature_infos').map(parseColumnInfo),
+    texts: JSON.parse(texts) as ParsedLightgbm<number>['texts'],
     trees: parts.map((part, i) => {
       try {
-        return treeOf(linesOf(part));
+        return parseTree(parseLines(part));
       } catch (cause) {
         throw new Error(`tree ${i}: ${cause instanceof Error ? cause.message : String(cause)}`);
       }

@@ -9,24 +9,24 @@
 // Weekday, month and hour of a date, and the days between two dates, are computed from the dates.
 //
 // Files may write numbers and dates in many forms, which src/data parses; ONNX cannot.
-import { refuse } from '../../../base/errors.ts';
+import { throwConfigError } from '../../../base/errors.ts';
 import {
-  cellName,
-  ownColumns,
+  sourceColumnName,
+  uniqueBySourceColumn,
   type CategoryColumn,
   type CodeColumn,
   type FeatureColumn,
   type NumberColumn,
-  type Part,
+  type DerivedPart,
   type Schema,
 } from '../../../engine/dataset/schema.ts';
-import { partOfDate } from './dates.ts';
-import { tensor } from './file.ts';
+import { writeDatePart } from './dates.ts';
+import { describeTensor } from './file.ts';
 import { types, type Graph } from './graph.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
 import { type ColumnOffset } from '../../../engine/dataset/dataset.ts';
 
-export type ColumnFacts = {
+export type InputMetadata = {
   readonly features: number;
   readonly scale: number;
   readonly schema?: Schema;
@@ -43,13 +43,13 @@ export type Columns = {
 };
 
 /** A graph value that holds consecutive feature columns, starting at column `at`. */
-type Piece = { readonly at: number; readonly name: string };
+type FeatureSlice = { readonly at: number; readonly name: string };
 
 /** What the graph knows of its inputs: the numbers that mean missing, and the names of the float64 inputs. */
 type Inputs = { readonly codes: readonly number[]; readonly doubles: ReadonlySet<string> };
 
 /** Converts truth values to 1 and 0. */
-const asNumbers = ({ cast }: Graph, from: string) => cast(from, types.single);
+const castToFloat = ({ cast }: Graph, from: string) => cast(from, types.single);
 
 /** True if a column's input is float64, because float32 would lose what the model reads from it. */
 function needsDouble(feature: FeatureColumn, { features }: Schema): boolean {
@@ -64,22 +64,22 @@ function needsDouble(feature: FeatureColumn, { features }: Schema): boolean {
 }
 
 /** A category's index, counted from 1; 0 if it is missing or unknown. */
-const categoryOf = (
+const encodeCategoryIndex = (
   { node }: Graph,
   { name, categories }: CategoryColumn | CodeColumn,
   more: readonly string[] = [],
 ): string => {
   const keys = [...categories, ...more];
   return node('LabelEncoder', [name], {
-    how: { keys_strings: keys, values_floats: Float32Array.from(keys, (_, i) => i + 1) },
+    attributes: { keys_strings: keys, values_floats: Float32Array.from(keys, (_, i) => i + 1) },
   });
 };
 
-function numberPieces(
+function encodeNumber(
   graph: Graph,
   { name, to, offset, mean, missing }: NumberColumn,
   { codes, doubles }: Inputs,
-): readonly Piece[] {
+): readonly FeatureSlice[] {
   const { node, constant } = graph;
   const isDouble = doubles.has(name);
   const shifted = offset === undefined ? name : node('Sub', [name, graph.doubles([offset])]);
@@ -89,76 +89,87 @@ function numberPieces(
     value = node('Where', [isCode, constant([NaN]), value]);
   }
   if (mean === undefined) return [{ at: to, name: value }];
-  const gap = node('IsNaN', [value]);
-  const filled = { at: to, name: node('Where', [gap, constant([mean]), value]) };
-  return missing === undefined ? [filled] : [filled, { at: missing, name: asNumbers(graph, gap) }];
+  const isMissing = node('IsNaN', [value]);
+  const filled = { at: to, name: node('Where', [isMissing, constant([mean]), value]) };
+  return missing === undefined
+    ? [filled]
+    : [filled, { at: missing, name: castToFloat(graph, isMissing) }];
 }
 
-function categoryPieces(graph: Graph, feature: CategoryColumn): readonly Piece[] {
+function encodeOneHot(graph: Graph, feature: CategoryColumn): readonly FeatureSlice[] {
   const { to, missing, categories } = feature;
   const { node, constant } = graph;
-  const own = categoryOf(graph, feature, missing === undefined ? [] : ['']);
-  const signs = (first: number, count: number) => {
+  const index = encodeCategoryIndex(graph, feature, missing === undefined ? [] : ['']);
+  const indicators = (first: number, count: number) => {
     const numbers = Array.from({ length: count }, (_, i) => first + i);
-    return asNumbers(graph, node('Equal', [own, constant(numbers, [1, count])]));
+    return castToFloat(graph, node('Equal', [index, constant(numbers, [1, count])]));
   };
-  const pieces = [{ at: to, name: signs(1, categories.length) }];
-  if (missing !== undefined) pieces.push({ at: missing, name: signs(categories.length + 1, 1) });
-  return pieces;
+  const slices = [{ at: to, name: indicators(1, categories.length) }];
+  if (missing !== undefined)
+    slices.push({ at: missing, name: indicators(categories.length + 1, 1) });
+  return slices;
 }
 
-function codePiece(graph: Graph, feature: CodeColumn): Piece {
+function encodeCode(graph: Graph, feature: CodeColumn): FeatureSlice {
   const { node, constant } = graph;
-  const own = categoryOf(graph, feature);
-  const isMissing = node('Equal', [own, constant([0])]);
-  const code = node('Sub', [own, constant([1])]);
+  const index = encodeCategoryIndex(graph, feature);
+  const isMissing = node('Equal', [index, constant([0])]);
+  const code = node('Sub', [index, constant([1])]);
   return { at: feature.to, name: node('Where', [isMissing, constant([NaN]), code]) };
 }
 
 /** @throws ERR_CONFIG for a column whose cells contain several numbers or choices */
-function partPieces(
+function encodeDerived(
   graph: Graph,
   feature: FeatureColumn,
-  { part: { column, ...part }, doubles }: Pick<Inputs, 'doubles'> & { readonly part: Part },
-): readonly Piece[] {
+  { part: { column, ...part }, doubles }: Pick<Inputs, 'doubles'> & { readonly part: DerivedPart },
+): readonly FeatureSlice[] {
   const { node, constant } = graph;
   const { to: at } = feature;
   const days = (input: string) => (doubles.has(input) ? input : graph.cast(input, types.double));
   if (part.of === 'days') {
     const name = graph.cast(node('Sub', [days(column), days(part.since)]), types.single);
-    return numberPieces(graph, { ...(feature as NumberColumn), name }, { codes: [], doubles });
+    return encodeNumber(graph, { ...(feature as NumberColumn), name }, { codes: [], doubles });
   }
   if (part.of === 'number' || part.of === 'choice') {
     const rule = `cells of the column "${column}" hold several values, which ONNX cannot split`;
-    refuse(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
+    throwConfigError(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
   }
-  const name = partOfDate(graph, days(column), part.of);
+  const name = writeDatePart(graph, days(column), part.of);
   if (feature.kind !== 'category') return [{ at, name }];
   const values = constant(
     feature.categories.map((_, value) => value),
     [1, feature.categories.length],
   );
-  return [{ at, name: asNumbers(graph, node('Equal', [name, values])) }];
+  return [{ at, name: castToFloat(graph, node('Equal', [name, values])) }];
 }
 
-function piecesOf(graph: Graph, feature: FeatureColumn, inputs: Inputs): readonly Piece[] {
+function encodeFeature(
+  graph: Graph,
+  feature: FeatureColumn,
+  inputs: Inputs,
+): readonly FeatureSlice[] {
   if (feature.part !== undefined)
-    return partPieces(graph, feature, { ...inputs, part: feature.part });
-  if (feature.kind === 'category') return categoryPieces(graph, feature);
-  if (feature.kind === 'code') return [codePiece(graph, feature)];
-  if (feature.kind !== 'words') return numberPieces(graph, feature, inputs);
+    return encodeDerived(graph, feature, { ...inputs, part: feature.part });
+  if (feature.kind === 'category') return encodeOneHot(graph, feature);
+  if (feature.kind === 'code') return [encodeCode(graph, feature)];
+  if (feature.kind !== 'words') return encodeNumber(graph, feature, inputs);
   const rule = `the column "${feature.name}" has texts, whose words ONNX cannot count`;
-  refuse(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
+  throwConfigError(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
 }
 
 /** A column that is optional at prediction time gets no input: the graph treats it as missing in every row. */
-function gapPieces({ node, constant }: Graph, feature: FeatureColumn, rows: string): Piece {
+function encodeAbsent(
+  { node, constant }: Graph,
+  feature: FeatureColumn,
+  rows: string,
+): FeatureSlice {
   const mean = 'mean' in feature ? feature.mean : undefined;
   const none = node('ConstantOfShape', [node('Shape', [rows])]);
   return { at: feature.to, name: node('Add', [none, constant([mean ?? NaN])]) };
 }
 
-const takes = (feature: FeatureColumn, isDouble: boolean) => ({
+const describeInput = (feature: FeatureColumn, isDouble: boolean) => ({
   name: feature.name,
   type: feature.kind === 'code' ? 'category' : feature.kind,
   ...(isDouble && { dtype: 'float64' }),
@@ -167,9 +178,9 @@ const takes = (feature: FeatureColumn, isDouble: boolean) => ({
 });
 
 /** A single input with all encoded columns. It is float64 if a column has an offset. */
-export function openMatrix(graph: Graph, facts: Omit<ColumnFacts, 'scale'>): Columns {
+export function createMatrixInput(graph: Graph, facts: Omit<InputMetadata, 'scale'>): Columns {
   const [name, offsets] = ['columns', listOffsets(facts)];
-  const input = tensor(name, facts.features, offsets.length > 0 ? 'double' : 'single');
+  const input = describeTensor(name, facts.features, offsets.length > 0 ? 'double' : 'single');
   const columns = { names: [name], inputs: [input], about: [], rows: name };
   if (offsets.length === 0) return columns;
   const row = new Array<number>(facts.features).fill(0);
@@ -180,30 +191,34 @@ export function openMatrix(graph: Graph, facts: Omit<ColumnFacts, 'scale'>): Col
   };
 }
 
-export function openColumns(graph: Graph, facts: ColumnFacts): Columns {
+export function createColumnInputs(graph: Graph, facts: InputMetadata): Columns {
   const { scale, schema } = facts;
   const { node, constant } = graph;
   const scaled = (rows: string) => (scale === 1 ? rows : node('Mul', [rows, constant([scale])]));
   if (schema?.named !== true) {
-    const matrix = openMatrix(graph, facts);
+    const matrix = createMatrixInput(graph, facts);
     return { ...matrix, rows: scaled(matrix.rows) };
   }
-  const given = ownColumns(schema.features).filter((feature) => feature.aside !== true);
-  const codes = (schema.missingValues ?? []).map(Number).filter((code) => !Number.isNaN(code));
-  const doubles = new Set(given.filter((feature) => needsDouble(feature, schema)).map(cellName));
-  const numberType = (name: string) => (doubles.has(name) ? 'double' : 'single');
-  const pieces = schema.features.flatMap((feature) =>
-    feature.aside === true
-      ? [gapPieces(graph, feature, given[0]!.name)]
-      : piecesOf(graph, feature, { codes, doubles }),
+  const required = uniqueBySourceColumn(schema.features).filter(
+    (feature) => feature.aside !== true,
   );
-  const parts = [...pieces].sort((a, b) => a.at - b.at).map(({ name }) => name);
+  const codes = (schema.missingValues ?? []).map(Number).filter((code) => !Number.isNaN(code));
+  const doubles = new Set(
+    required.filter((feature) => needsDouble(feature, schema)).map(sourceColumnName),
+  );
+  const numberType = (name: string) => (doubles.has(name) ? 'double' : 'single');
+  const slices = schema.features.flatMap((feature) =>
+    feature.aside === true
+      ? [encodeAbsent(graph, feature, required[0]!.name)]
+      : encodeFeature(graph, feature, { codes, doubles }),
+  );
+  const parts = [...slices].sort((a, b) => a.at - b.at).map(({ name }) => name);
   return {
-    names: given.map(cellName),
-    inputs: given.map(({ name, kind }) =>
-      tensor(name, 1, kind === 'category' || kind === 'code' ? 'text' : numberType(name)),
+    names: required.map(sourceColumnName),
+    inputs: required.map(({ name, kind }) =>
+      describeTensor(name, 1, kind === 'category' || kind === 'code' ? 'text' : numberType(name)),
     ),
-    about: given.map((feature) => takes(feature, doubles.has(feature.name))),
-    rows: scaled(node('Concat', parts, { how: { axis: 1 } })),
+    about: required.map((feature) => describeInput(feature, doubles.has(feature.name))),
+    rows: scaled(node('Concat', parts, { attributes: { axis: 1 } })),
   };
 }

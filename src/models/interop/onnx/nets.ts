@@ -7,25 +7,29 @@
 // dense layers.
 import { lastItem } from '../../../base/assert.ts';
 import type { Layer } from '../../nets/network.ts';
-import { codeLayer, netIn, numbersOf, type NetFacts } from '../../nets/stored.ts';
-import { tensor, writeFile } from './file.ts';
-import { openGraph, type Graph } from './graph.ts';
+import { codeLayer, netFromFacts, listTensorNumbers, type NetFacts } from '../../nets/stored.ts';
+import { describeTensor, encodeOnnxFile } from './file.ts';
+import { createGraph, type Graph } from './graph.ts';
 import { describePrediction, writePrediction } from './prediction.ts';
-import { openMatrix } from './columns.ts';
+import { createMatrixInput } from './columns.ts';
 import { getLabelOffset } from '../../core/label-offset.ts';
 
 export type NetTensor = { readonly shape: readonly number[]; readonly values: Float32Array };
 
-const operatorOf = { relu: 'Relu', tanh: 'Tanh', sigmoid: 'Sigmoid' } as const;
+const activationOperators = { relu: 'Relu', tanh: 'Tanh', sigmoid: 'Sigmoid' } as const;
 
-function bend({ node, constant }: Graph, kind: Layer['activation'], from: string): string {
+function writeActivation(
+  { node, constant }: Graph,
+  kind: Layer['activation'],
+  from: string,
+): string {
   if (kind === 'none') return from;
-  if (kind !== 'gelu') return node(operatorOf[kind], [from]);
+  if (kind !== 'gelu') return node(activationOperators[kind], [from]);
   // x σ(1.59577 (x + 0.044715 x³)), as in assembly/nets/layers.ts.
   const cube = node('Mul', [node('Mul', [from, from]), from]);
   const inner = node('Add', [from, node('Mul', [cube, constant([0.044715])])]);
-  const share = node('Sigmoid', [node('Mul', [inner, constant([1.5957691216057308])])]);
-  return node('Mul', [from, share]);
+  const gate = node('Sigmoid', [node('Mul', [inner, constant([1.5957691216057308])])]);
+  return node('Mul', [from, gate]);
 }
 
 /** Output of a layer: as rows, or as images. */
@@ -33,49 +37,59 @@ type Value = { readonly name: string; readonly isImage: boolean };
 
 function asRows({ node, sizes }: Graph, { name, isImage }: Value): string {
   if (!isImage) return name;
-  const turned = node('Transpose', [name], { how: { perm: [0, 2, 3, 1] } });
-  return node('Reshape', [turned, sizes([0, -1])]);
+  const transposed = node('Transpose', [name], { attributes: { perm: [0, 2, 3, 1] } });
+  return node('Reshape', [transposed, sizes([0, -1])]);
 }
 
 function asImage({ node, sizes }: Graph, { name, isImage }: Value, { window }: Layer): string {
   if (isImage) return name;
   const { width, height, channels } = window!.image;
   const images = node('Reshape', [name, sizes([0, height, width, channels])]);
-  return node('Transpose', [images], { how: { perm: [0, 3, 1, 2] } });
+  return node('Transpose', [images], { attributes: { perm: [0, 3, 1, 2] } });
 }
 
 /** Converts weights from [height, width, channels, units] to [units, channels, height, width]. */
-export function turnWeights(
+export function transposeWeights(
   { units, window }: Layer,
   values: Float32Array | Float64Array,
 ): Float32Array {
   const { across, down, image } = window!;
-  const [places, { channels }] = [across * down, image];
-  const turned = new Float32Array(values.length);
+  const [kernelCells, { channels }] = [across * down, image];
+  const transposed = new Float32Array(values.length);
   for (let k = 0; k < units; k++) {
     for (let c = 0; c < channels; c++) {
-      for (let t = 0; t < places; t++) {
-        turned[(k * channels + c) * places + t] = values[(t * channels + c) * units + k]!;
+      for (let t = 0; t < kernelCells; t++) {
+        transposed[(k * channels + c) * kernelCells + t] = values[(t * channels + c) * units + k]!;
       }
     }
   }
-  return turned;
+  return transposed;
 }
 
-/** Writes a convolution or pooling node. */
-function lookAt(graph: Graph, layer: Layer, image: string, tensors: readonly NetTensor[]): string {
+function writeWindowLayer(
+  graph: Graph,
+  layer: Layer,
+  image: string,
+  tensors: readonly NetTensor[],
+): string {
   const { node, constant } = graph;
   const { kind, units, window } = layer;
   const { across, down, stride, left, top, width, height, image: from } = window!;
-  const how = { kernel_shape: [down, across], strides: [stride, stride] };
-  if (kind !== 'conv') return node(kind === 'max' ? 'MaxPool' : 'AveragePool', [image], { how });
+  const attributes = { kernel_shape: [down, across], strides: [stride, stride] };
+  if (kind !== 'conv')
+    return node(kind === 'max' ? 'MaxPool' : 'AveragePool', [image], { attributes });
   // Bottom and right padding: just enough for the last window to fit.
-  const below = Math.max(0, (height - 1) * stride + down - from.height - top);
-  const beside = Math.max(0, (width - 1) * stride + across - from.width - left);
+  const padBottom = Math.max(0, (height - 1) * stride + down - from.height - top);
+  const padRight = Math.max(0, (width - 1) * stride + across - from.width - left);
   const [weights, bias] = tensors;
   const shape = [units, from.channels, down, across];
-  const own = [constant(turnWeights(layer, weights!.values), shape), constant(bias!.values)];
-  return node('Conv', [image, ...own], { how: { ...how, pads: [top, left, below, beside] } });
+  const parameters = [
+    constant(transposeWeights(layer, weights!.values), shape),
+    constant(bias!.values),
+  ];
+  return node('Conv', [image, ...parameters], {
+    attributes: { ...attributes, pads: [top, left, padBottom, padRight] },
+  });
 }
 
 /** Converts the output of the last layer to a prediction. */
@@ -88,15 +102,15 @@ function finish(graph: Graph, facts: NetFacts, from: string): void {
     const hasOffset = getLabelOffset(facts) !== 0;
     const number = node('Add', [sized, constant([mean])], hasOffset ? {} : { to });
     if (hasOffset) writePrediction(graph, facts, { from: number, to });
-  } else if (outputs > 1) node('Softmax', [from], { to: 'probabilities', how: { axis: 1 } });
+  } else if (outputs > 1) node('Softmax', [from], { to: 'probabilities', attributes: { axis: 1 } });
   else {
     const second = node('Sigmoid', [from]);
     const both = [node('Sub', [constant([1]), second]), second];
-    node('Concat', both, { to: 'probabilities', how: { axis: 1 } });
+    node('Concat', both, { to: 'probabilities', attributes: { axis: 1 } });
   }
 }
 
-type Named = NetFacts & { readonly columnNames: readonly string[] };
+type NamedNetMetadata = NetFacts & { readonly columnNames: readonly string[] };
 
 /** Writes the nodes of all layers; for an autoencoder only up to its code. */
 function writeLayers(
@@ -106,44 +120,44 @@ function writeLayers(
 ): void {
   const { node, constant } = graph;
   const code = facts.task === 'autoencoder' ? codeLayer(facts) : -1;
-  const net = netIn(facts);
+  const net = netFromFacts(facts);
   const centred = node('Sub', [rows, constant(find('means').values)]);
   const columns = { name: node('Mul', [centred, constant(find('scales').values)]), isImage: false };
-  const made: Value[] = [];
-  for (const [l, number] of numbersOf(net).entries()) {
+  const outputs: Value[] = [];
+  for (const [l, number] of listTensorNumbers(net).entries()) {
     const layer = net.layers[l]!;
     const { from, plus, activation, window } = layer;
-    const input = made[from] ?? columns;
+    const input = outputs[from] ?? columns;
     const tensors = number === undefined ? [] : [`weights${number}`, `bias${number}`].map(find);
     const isImage = window !== undefined;
     let name = '';
-    if (isImage) name = lookAt(graph, layer, asImage(graph, input, layer), tensors);
+    if (isImage) name = writeWindowLayer(graph, layer, asImage(graph, input, layer), tensors);
     else {
-      const own = tensors.map(({ values, shape }) => constant(values, shape));
-      name = node('Gemm', [asRows(graph, input), ...own], l === code ? { to: 'code' } : {});
+      const parameters = tensors.map(({ values, shape }) => constant(values, shape));
+      name = node('Gemm', [asRows(graph, input), ...parameters], l === code ? { to: 'code' } : {});
       if (l === code) return;
     }
-    if (plus !== undefined) name = node('Add', [name, made[plus]!.name]);
-    made.push({ name: bend(graph, activation, name), isImage });
+    if (plus !== undefined) name = node('Add', [name, outputs[plus]!.name]);
+    outputs.push({ name: writeActivation(graph, activation, name), isImage });
   }
-  finish(graph, facts, asRows(graph, lastItem(made)));
+  finish(graph, facts, asRows(graph, lastItem(outputs)));
 }
 
 export function writeOnnx(
-  facts: Named,
+  facts: NamedNetMetadata,
   find: (name: string) => NetTensor,
   version: string,
 ): Uint8Array {
-  const graph = openGraph();
-  const { inputs, rows } = openMatrix(graph, facts);
+  const graph = createGraph();
+  const { inputs, rows } = createMatrixInput(graph, facts);
   writeLayers(graph, facts, { find, rows });
   const { classes, columnNames, task, hidden } = facts;
   const output = {
-    classification: tensor('probabilities', classes.length),
+    classification: describeTensor('probabilities', classes.length),
     regression: describePrediction(facts, 'prediction'),
-    autoencoder: tensor('code', hidden[codeLayer(facts)] ?? 0),
+    autoencoder: describeTensor('code', hidden[codeLayer(facts)] ?? 0),
   }[task];
-  return writeFile(graph, {
+  return encodeOnnxFile(graph, {
     name: 'network',
     version,
     inputs,

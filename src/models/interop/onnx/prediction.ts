@@ -1,11 +1,11 @@
 // Writes the output of a regression model as ONNX.
 import { getLabelOffset } from '../../core/label-offset.ts';
-import { tensor } from './file.ts';
+import { describeTensor } from './file.ts';
 import { types, type Graph } from './graph.ts';
 
 /** The description of the output `name`. With a label offset it is a double, because a float would lose its digits. */
 export const describePrediction = (facts: object, name: string): Uint8Array =>
-  tensor(name, 1, getLabelOffset(facts) === 0 ? 'single' : 'double');
+  describeTensor(name, 1, getLabelOffset(facts) === 0 ? 'single' : 'double');
 
 /** Adds the label offset to the model's output `from`, and names the result `to`. */
 export function writePrediction(
@@ -15,5 +15,8 @@ export function writePrediction(
 ): void {
   const offset = getLabelOffset(facts);
   if (offset === 0) node('Identity', [from], { to });
-  else node('Add', [node('Cast', [from], { how: { to: types.double } }), double(offset)], { to });
+  else
+    node('Add', [node('Cast', [from], { attributes: { to: types.double } }), double(offset)], {
+      to,
+    });
 }

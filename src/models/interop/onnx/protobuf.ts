@@ -16,7 +16,7 @@ function varint(value: number): Uint8Array {
   return Uint8Array.of(...bytes, rest);
 }
 
-function encoded(number: number, value: Value): Uint8Array[] {
+function encodeField(number: number, value: Value): Uint8Array[] {
   const head = (kind: keyof typeof kinds) => varint(number * 8 + kinds[kind]);
   if (typeof value === 'number') return [head('varint'), varint(value)];
   if (value instanceof Float32Array) return [head('float'), new Uint8Array(value.buffer)];
@@ -25,19 +25,20 @@ function encoded(number: number, value: Value): Uint8Array[] {
   return [head('bytes'), varint(bytes.length), bytes];
 }
 
-export function message(fields: Fields): Uint8Array {
+export function encodeMessage(fields: Fields): Uint8Array {
   return Buffer.concat(
     Object.entries(fields).flatMap(([number, value]) =>
-      [value].flat().flatMap((own) => encoded(Number(number), own)),
+      [value].flat().flatMap((item) => encodeField(Number(number), item)),
     ),
   );
 }
 
 /** Encodes integers as a packed field. */
-export const packed = (values: readonly number[]): Uint8Array => Buffer.concat(values.map(varint));
+export const encodePacked = (values: readonly number[]): Uint8Array =>
+  Buffer.concat(values.map(varint));
 
 /** Value of a field: a number, or bytes that may be a text, numbers or a message. */
-type Found = number | Uint8Array;
+type FieldValue = number | Uint8Array;
 
 /** A message, with its fields by number. */
 export type Message = {
@@ -53,10 +54,10 @@ const varintKind = 0;
 const wordBytes: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
 
 /** Reads consecutive varints: signed 64-bit numbers, which are exact below 2^53. */
-function varints(bytes: Uint8Array) {
+function createVarintReader(bytes: Uint8Array) {
   let at = 0;
   return {
-    get place() {
+    get position() {
       return at;
     },
     skip(count: number): Uint8Array {
@@ -77,24 +78,27 @@ function varints(bytes: Uint8Array) {
 }
 
 /** Floating-point numbers of `size` bytes each. */
-export function floatsIn(bytes: Uint8Array, size: 4 | 8 = 4): readonly number[] {
+export function decodeFloats(bytes: Uint8Array, size: 4 | 8 = 4): readonly number[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   return Array.from({ length: Math.floor(bytes.length / size) }, (_, i) =>
     size === 4 ? view.getFloat32(4 * i, true) : view.getFloat64(8 * i, true),
   );
 }
 
-function integersIn(bytes: Uint8Array): readonly number[] {
-  const [reader, found]: [ReturnType<typeof varints>, number[]] = [varints(bytes), []];
-  while (reader.place < bytes.length) found.push(reader.next());
-  return found;
+function decodeIntegers(bytes: Uint8Array): readonly number[] {
+  const [reader, values]: [ReturnType<typeof createVarintReader>, number[]] = [
+    createVarintReader(bytes),
+    [],
+  ];
+  while (reader.position < bytes.length) values.push(reader.next());
+  return values;
 }
 
 /** @throws RangeError if the bytes are not a valid message */
 export function readMessage(bytes: Uint8Array): Message {
-  const fields = new Map<number, Found[]>();
-  const reader = varints(bytes);
-  while (reader.place < bytes.length) {
+  const fields = new Map<number, FieldValue[]>();
+  const reader = createVarintReader(bytes);
+  while (reader.position < bytes.length) {
     const head = reader.next();
     const [field, kind] = [Math.floor(head / 8), head & 7];
     if (field < 1 || (kind !== varintKind && kind !== kinds.bytes && !(kind in wordBytes))) {
@@ -102,19 +106,19 @@ export function readMessage(bytes: Uint8Array): Message {
     }
     const value =
       kind === varintKind ? reader.next() : reader.skip(wordBytes[kind] ?? reader.next());
-    const own = fields.get(field);
-    if (own === undefined) fields.set(field, [value]);
-    else own.push(value);
+    const values = fields.get(field);
+    if (values === undefined) fields.set(field, [value]);
+    else values.push(value);
   }
   const all = (field: number) => fields.get(field) ?? [];
-  const bytesOf = (field: number) =>
+  const getBytes = (field: number) =>
     all(field).map((value) => (typeof value === 'number' ? new Uint8Array(0) : value));
   return {
-    bytes: bytesOf,
-    texts: (field) => bytesOf(field).map((value) => new TextDecoder().decode(value)),
-    messages: (field) => bytesOf(field).map(readMessage),
+    bytes: getBytes,
+    texts: (field) => getBytes(field).map((value) => new TextDecoder().decode(value)),
+    messages: (field) => getBytes(field).map(readMessage),
     integers: (field) =>
-      all(field).flatMap((value) => (typeof value === 'number' ? [value] : integersIn(value))),
-    floats: (field) => bytesOf(field).flatMap((value) => floatsIn(value)),
+      all(field).flatMap((value) => (typeof value === 'number' ? [value] : decodeIntegers(value))),
+    floats: (field) => getBytes(field).flatMap((value) => decodeFloats(value)),
   };
 }

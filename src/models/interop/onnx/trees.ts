@@ -8,9 +8,9 @@
 // From version 1.21 on, ONNX Runtime merges neighbouring nodes of such chains if they test for integers up to 64,
 // and then confuses leaves of different classes. So categories are written as numbers from `firstCode` on.
 import { SystemError } from '../../../base/errors.ts';
-import { categoriesIn, treesIn, type Nodes } from '../../trees/nodes.ts';
+import { listCategories, listTrees, type TreeView } from '../../trees/nodes.ts';
 import type { TreeValues } from '../../trees/one-row.ts';
-import type { TreesFacts } from '../../trees/stored.ts';
+import type { TreesMetadata } from '../../trees/stored.ts';
 import type { Graph } from './graph.ts';
 
 const firstCode = 100;
@@ -29,7 +29,7 @@ type Node = {
 };
 
 /** Contribution of a leaf to a score. */
-type Share = {
+type LeafWeight = {
   readonly tree: number;
   readonly id: number;
   readonly to: number;
@@ -37,55 +37,64 @@ type Share = {
 };
 
 /** The chain of nodes for a split by categories. `next`: the first unused node id. */
-function chainOf(
-  split: Nodes,
+function buildCategoryChain(
+  split: TreeView,
   { tree, id, next, categories }: Readonly<Record<'tree' | 'id' | 'next' | 'categories', number>>,
 ): readonly Node[] {
   const child = split.child(id);
-  const left = categoriesIn(split.set(id));
+  const left = listCategories(split.set(id));
   const isLeft = new Set(left);
   const others = Array.from({ length: categories }, (_, code) => code).filter(
     (code) => !isLeft.has(code),
   );
-  const asksLeft = categories === 0 || left.length <= others.length;
+  const testsLeft = categories === 0 || left.length <= others.length;
   // For an empty set the node tests for −1, which no category has.
-  const asked = [...(asksLeft ? left : others)];
-  if (asked.length === 0) asked.push(-1);
-  const [yes, no] = asksLeft ? [child, child + 1] : [child + 1, child];
-  return asked.map((value, i) => ({
+  const tested = [...(testsLeft ? left : others)];
+  if (tested.length === 0) tested.push(-1);
+  const [yes, no] = testsLeft ? [child, child + 1] : [child + 1, child];
+  return tested.map((value, i) => ({
     tree,
     id: i === 0 ? id : next + i - 1,
     mode: 'BRANCH_EQ',
     column: split.column(id),
     value,
     yes,
-    no: i + 1 === asked.length ? no : next + i,
-    missingYes: split.has(id, 'missingLeft') === asksLeft,
+    no: i + 1 === tested.length ? no : next + i,
+    missingYes: split.has(id, 'missingLeft') === testsLeft,
   }));
 }
 
-function nodesOf(
-  own: Nodes,
+function convertNodes(
+  source: TreeView,
   tree: number,
-  categoriesOf: (column: number) => number,
+  countCategories: (column: number) => number,
 ): readonly Node[] {
   const nodes: Node[] = [];
-  let next = own.nodes;
-  for (let id = 0; id < own.nodes; id++) {
-    const column = own.column(id);
-    if (own.has(id, 'zeroMissing')) {
+  let next = source.nodes;
+  for (let id = 0; id < source.nodes; id++) {
+    const column = source.column(id);
+    if (source.has(id, 'zeroMissing')) {
       const rule = 'the trees come from LightGBM and treat 0 as missing, which ONNX cannot say';
       throw new SystemError('ERR_CONFIG', rule);
     }
     if (column < 0) {
       const leaf = { mode: 'LEAF', column: 0, value: 0, yes: 0, no: 0, missingYes: false } as const;
       nodes.push({ tree, id, ...leaf });
-    } else if (own.has(id, 'category')) {
-      const chain = chainOf(own, { tree, id, next, categories: categoriesOf(column) });
+    } else if (source.has(id, 'category')) {
+      const chain = buildCategoryChain(source, {
+        tree,
+        id,
+        next,
+        categories: countCategories(column),
+      });
       next += chain.length - 1;
       nodes.push(...chain);
     } else {
-      const [value, yes, missingYes] = [own.value(id), own.child(id), own.has(id, 'missingLeft')];
+      const [value, yes, missingYes] = [
+        source.value(id),
+        source.child(id),
+        source.has(id, 'missingLeft'),
+      ];
       nodes.push({ tree, id, mode: 'BRANCH_LEQ', column, value, yes, no: yes + 1, missingYes });
     }
   }
@@ -93,40 +102,40 @@ function nodesOf(
 }
 
 /** Contributions of a tree's leaves to the scores. */
-const sharesOf = (own: Nodes, tree: number, outputs: number): readonly Share[] =>
-  Array.from({ length: own.nodes }, (_, id) => id)
-    .filter((id) => own.column(id) < 0)
+const listLeafWeights = (source: TreeView, tree: number, outputs: number): readonly LeafWeight[] =>
+  Array.from({ length: source.nodes }, (_, id) => id)
+    .filter((id) => source.column(id) < 0)
     .flatMap((id) => {
-      const adds = own.votes(id) ?? [[tree % outputs, own.value(id)] as const];
-      return adds.map(([to, weight]) => ({ tree, id, to, weight }));
+      const contributions = source.votes(id) ?? [[tree % outputs, source.value(id)] as const];
+      return contributions.map(([to, weight]) => ({ tree, id, to, weight }));
     });
 
-/** Adds trees to a graph; returns the name of their per-row sums. `categoriesOf`: a column's category count. */
+/** Adds trees to a graph; returns the name of their per-row sums. `countCategories`: a column's category count. */
 export function sumTrees(
   { node, constant }: Graph,
   rows: string,
   {
     facts,
     values,
-    categoriesOf,
+    countCategories,
   }: {
-    readonly facts: TreesFacts;
+    readonly facts: TreesMetadata;
     readonly values: TreeValues;
-    categoriesOf(column: number): number;
+    countCategories(column: number): number;
   },
 ): string {
   const outputs = facts.classes.length > 0 ? Math.max(1, facts.outputs) : 1;
-  const trees = treesIn(values, facts.trees);
-  const plain = trees.flatMap((own, tree) => nodesOf(own, tree, categoriesOf));
+  const trees = listTrees(values, facts.trees);
+  const plain = trees.flatMap((source, tree) => convertNodes(source, tree, countCategories));
   const shifts = new Float32Array(facts.features);
   for (const { mode, column } of plain) if (mode === 'BRANCH_EQ') shifts[column] = firstCode;
   const shifted = shifts.some(Boolean) ? node('Add', [rows, constant(shifts)]) : rows;
-  const nodes = plain.map((own) =>
-    own.mode === 'LEAF' ? own : { ...own, value: own.value + shifts[own.column]! },
+  const nodes = plain.map((entry) =>
+    entry.mode === 'LEAF' ? entry : { ...entry, value: entry.value + shifts[entry.column]! },
   );
-  const shares = trees.flatMap((own, tree) => sharesOf(own, tree, outputs));
+  const leafWeights = trees.flatMap((source, tree) => listLeafWeights(source, tree, outputs));
   return node('TreeEnsembleRegressor', [shifted], {
-    how: {
+    attributes: {
       n_targets: outputs,
       post_transform: 'NONE',
       nodes_treeids: nodes.map(({ tree }) => tree),
@@ -137,10 +146,10 @@ export function sumTrees(
       nodes_truenodeids: nodes.map(({ yes }) => yes),
       nodes_falsenodeids: nodes.map(({ no }) => no),
       nodes_missing_value_tracks_true: nodes.map(({ missingYes }) => Number(missingYes)),
-      target_treeids: shares.map(({ tree }) => tree),
-      target_nodeids: shares.map(({ id }) => id),
-      target_ids: shares.map(({ to }) => to),
-      target_weights: Float32Array.from(shares, ({ weight }) => weight),
+      target_treeids: leafWeights.map(({ tree }) => tree),
+      target_nodeids: leafWeights.map(({ id }) => id),
+      target_ids: leafWeights.map(({ to }) => to),
+      target_weights: Float32Array.from(leafWeights, ({ weight }) => weight),
     },
   });
 }

@@ -49,7 +49,7 @@ type JsonBooster = { readonly name: string; readonly weight_drop?: readonly numb
 );
 
 /** The trees of a booster of any version, with their factors. */
-export function treesIn(booster: JsonBooster): JsonTrees {
+export function getBoosterTrees(booster: JsonBooster): JsonTrees {
   const { model } = 'gbtree' in booster ? booster.gbtree : booster;
   const { weight_drop: weights = model.weight_drop } = booster;
   return weights === undefined ? model : { ...model, weight_drop: weights };

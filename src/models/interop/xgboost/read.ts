@@ -2,23 +2,23 @@
 import { SystemError } from '../../../base/errors.ts';
 import {
   collectTrees,
-  columnFactsOf,
-  neighbour,
+  buildColumnMetadata,
+  nextFloat,
   parseNumbers,
-  rankingFacts,
+  rankingMetadata,
   type ForeignTree,
-  type ReadModel,
+  type ImportedTrees,
 } from '../foreign-trees.ts';
-import type { TreesFacts } from '../../trees/stored.ts';
+import type { TreesMetadata } from '../../trees/stored.ts';
 import {
-  treesIn,
+  getBoosterTrees,
   type JsonCategories,
   type JsonModel,
   type JsonTree,
   type JsonTrees,
 } from './json.ts';
 
-const links: Readonly<Record<string, TreesFacts['link']>> = {
+const links: Readonly<Record<string, TreesMetadata['link']>> = {
   'binary:logistic': 'logistic',
   'multi:softprob': 'softmax',
   'multi:softmax': 'softmax',
@@ -39,17 +39,17 @@ const links: Readonly<Record<string, TreesFacts['link']>> = {
 };
 
 /** Link functions (logit, log), which convert `base_score` to a raw score. */
-const scoreOf: Readonly<Partial<Record<TreesFacts['link'], (base: number) => number>>> = {
+const linkFunctions: Readonly<Partial<Record<TreesMetadata['link'], (base: number) => number>>> = {
   logistic: (base) => Math.log(base / (1 - base)),
   chance: (base) => Math.log(base / (1 - base)),
   exp: Math.log,
 };
 
 /** A tree, and the factor of its leaves' values. */
-type CountedTree = { readonly tree: JsonTree; readonly weight: number };
+type WeightedTree = { readonly tree: JsonTree; readonly weight: number };
 
 /** `all`: number of boosting rounds in the file. `kept`: number of rounds up to the best one. */
-type Turns = ReturnType<typeof turnsOf>;
+type Rounds = ReturnType<typeof selectRounds>;
 
 /**
  * The trees of a model up to its best round, interleaved by output. The file lists them by round, and a round may have
@@ -57,7 +57,7 @@ type Turns = ReturnType<typeof turnsOf>;
  *
  *     in the file   a a a b b b │ a a a b b b │ …        here   a b a b a b …
  */
-function turnsOf(
+function selectRounds(
   {
     gbtree_model_param: shape,
     tree_info: info,
@@ -67,40 +67,47 @@ function turnsOf(
   }: JsonTrees,
   { outputs, best }: { readonly outputs: number; readonly best: number | undefined },
 ) {
-  const each = Math.max(1, Number(shape['num_parallel_tree'] ?? 1)) * outputs;
-  const all = ends === undefined ? Math.ceil(trees.length / each) : ends.length - 1;
+  const treesPerRound = Math.max(1, Number(shape['num_parallel_tree'] ?? 1)) * outputs;
+  const all = ends === undefined ? Math.ceil(trees.length / treesPerRound) : ends.length - 1;
   const kept = best === undefined ? all : Math.min(all, best + 1);
-  const byOutput = Array.from({ length: outputs }, (): CountedTree[] => []);
-  for (const [i, tree] of trees.slice(0, ends?.[kept] ?? kept * each).entries()) {
-    const own = byOutput[info[i] ?? 0];
-    if (own === undefined)
+  const byOutput = Array.from({ length: outputs }, (): WeightedTree[] => []);
+  for (const [i, tree] of trees.slice(0, ends?.[kept] ?? kept * treesPerRound).entries()) {
+    const outputTrees = byOutput[info[i] ?? 0];
+    if (outputTrees === undefined)
       throw new Error(
         `tree ${i} belongs to output ${info[i]}, but the number of outputs is ${outputs}`,
       );
-    own.push({ tree, weight: weights?.[i] ?? 1 });
+    outputTrees.push({ tree, weight: weights?.[i] ?? 1 });
   }
   const [first = []] = byOutput;
   if (byOutput.some(({ length }) => length !== first.length)) {
     throw new Error('its outputs do not have as many trees as each other');
   }
-  return { trees: first.flatMap((_, turn) => byOutput.map((own) => own[turn]!)), kept, all };
+  return {
+    trees: first.flatMap((_, round) => byOutput.map((outputTrees) => outputTrees[round]!)),
+    kept,
+    all,
+  };
 }
 
-/** Converts a tree, and adds `more` to its leaves. */
-function treeOf({ tree, weight }: CountedTree, more: number): ForeignTree<number> {
+/** Converts a tree, and adds `bias` to its leaves. */
+function convertTree({ tree, weight }: WeightedTree, bias: number): ForeignTree<number> {
   return {
     root: 0,
     size: tree.left_children.length,
-    open(node) {
+    readNode(node) {
       const notes = { gain: tree.loss_changes[node] ?? 0, weight: tree.sum_hessian[node] ?? 0 };
       const [left = -1, right = -1] = [tree.left_children[node], tree.right_children[node]];
       const condition = tree.split_conditions[node]!;
-      if (left < 0) return { ...notes, value: weight * condition + more };
+      if (left < 0) return { ...notes, value: weight * condition + bias };
       const column = tree.split_indices[node]!;
       const missingLeft = Number(tree.default_left[node]) === 1;
       if (tree.split_type?.[node] !== 1) {
-        const most = neighbour(condition, -1);
-        return { ...notes, split: { column, left: most, missingLeft, children: [left, right] } };
+        const threshold = nextFloat(condition, -1);
+        return {
+          ...notes,
+          split: { column, left: threshold, missingLeft, children: [left, right] },
+        };
       }
       // The categories that XGBoost lists go to the right.
       const at = tree.categories_nodes.indexOf(node);
@@ -113,7 +120,7 @@ function treeOf({ tree, weight }: CountedTree, more: number): ForeignTree<number
 }
 
 /** Texts of the categories, by column. Files before version 3.1 have only category codes. */
-function textsOf(enc: readonly JsonCategories[]): ReadonlyMap<number, readonly string[]> {
+function decodeCategories(enc: readonly JsonCategories[]): ReadonlyMap<number, readonly string[]> {
   const columns = enc.map(({ offsets, values }) => {
     if (offsets === undefined) return values.map(String);
     const bytes = Buffer.from(values);
@@ -122,27 +129,30 @@ function textsOf(enc: readonly JsonCategories[]): ReadonlyMap<number, readonly s
   return new Map([...columns.entries()].filter(([, texts]) => texts.length > 0));
 }
 
-const messageOf = (cause: unknown) => (cause instanceof Error ? cause.message : String(cause));
+const errorMessage = (cause: unknown) => (cause instanceof Error ? cause.message : String(cause));
 
-const earlyEnd = (path: string, { kept, all }: Turns) =>
+const earlyStopNote = (path: string, { kept, all }: Rounds) =>
   `${path}: only the first ${kept} of its ${all} rounds are used: it got no better after them`;
 
 /** The reason why trees of this library cannot represent a model; undefined if they can. */
-function unfitness({ gradient_booster: booster, learner_model_param: own }: JsonModel['learner']) {
+function findUnsupportedReason({
+  gradient_booster: booster,
+  learner_model_param: parameters,
+}: JsonModel['learner']) {
   if (!['gbtree', 'dart'].includes(booster.name)) {
     return `its booster is ${booster.name}, not gbtree or dart: train a linear model here`;
   }
-  if (Number(own['num_target'] ?? 1) > 1) {
+  if (Number(parameters['num_target'] ?? 1) > 1) {
     return 'it predicts several numbers of a row: train a model for each';
   }
-  const [tree] = treesIn(booster).trees;
+  const [tree] = getBoosterTrees(booster).trees;
   return Number(tree?.tree_param['size_leaf_vector'] ?? 0) > 1
     ? "its leaves have several numbers: train it with multi_strategy='one_output_per_tree'"
     : undefined;
 }
 
 /** @throws ERR_DATA for text that is no such model, ERR_CONFIG for an unknown objective */
-export function readXgboost(path: string, text: string): ReadModel {
+export function readXgboost(path: string, text: string): ImportedTrees {
   const refuse = (why: string): never => {
     const rule = `${path} must be a model that XGBoost has written as JSON`;
     throw new SystemError('ERR_DATA', `${rule}: ${why}`);
@@ -156,13 +166,13 @@ export function readXgboost(path: string, text: string): ReadModel {
   try {
     model = parseNumbers(text) as JsonModel;
   } catch (cause) {
-    return refuse(messageOf(cause));
+    return refuse(errorMessage(cause));
   }
   const learner = model?.learner;
   if (learner?.gradient_booster === undefined) return refuse('it has no "learner"');
   const { gradient_booster: booster, learner_model_param: parameters } = learner;
-  const unfit = unfitness(learner);
-  if (unfit !== undefined) return refuse(unfit);
+  const unsupported = findUnsupportedReason(learner);
+  if (unsupported !== undefined) return refuse(unsupported);
   const link = links[learner.objective.name];
   if (link === undefined) {
     const known = Object.keys(links).join(', ');
@@ -173,35 +183,35 @@ export function readXgboost(path: string, text: string): ReadModel {
   const features = Number(parameters['num_feature']);
   // Newer XGBoost versions write one base score per class.
   const bases = String(parameters['base_score']).replace(/[[\]]/g, '').split(',').map(Number);
-  const [score = 0, ...others] = bases.map((base) => scoreOf[link]?.(base) ?? base);
+  const [score = 0, ...others] = bases.map((base) => linkFunctions[link]?.(base) ?? base);
   const classes = link === 'softmax' || link === 'logistic' ? Math.max(2, outputs) : 0;
   const best = /^\d+$/.exec(learner.attributes?.['best_iteration'] ?? '')?.[0];
-  let turns: Turns;
-  let values: ReadModel['values'];
+  let rounds: Rounds;
+  let values: ImportedTrees['values'];
   try {
-    turns = turnsOf(treesIn(booster), {
+    rounds = selectRounds(getBoosterTrees(booster), {
       outputs,
       best: best === undefined ? undefined : Number(best),
     });
     // Classifiers have no `offset`, so the base score is added to the leaves of the first trees.
     const first = classes === 0 || (outputs > 1 && others.length === 0) ? [] : [score, ...others];
-    values = collectTrees(turns.trees.map((tree, i) => treeOf(tree, first[i] ?? 0)));
+    values = collectTrees(rounds.trees.map((tree, i) => convertTree(tree, first[i] ?? 0)));
   } catch (cause) {
-    return refuse(messageOf(cause));
+    return refuse(errorMessage(cause));
   }
-  const texts = textsOf(treesIn(booster).cats?.enc ?? []);
+  const texts = decodeCategories(getBoosterTrees(booster).cats?.enc ?? []);
   return {
     facts: {
-      ...columnFactsOf(features, { names: learner.feature_names ?? [], texts }),
+      ...buildColumnMetadata(features, { names: learner.feature_names ?? [], texts }),
       task: classes === 0 ? 'regression' : 'classification',
       link,
       outputs,
       classes: Array.from({ length: classes }, (_, k) => String(k)),
-      trees: turns.trees.length,
+      trees: rounds.trees.length,
       offset: classes === 0 ? score : 0,
-      ...(learner.objective.name.startsWith('rank:') && rankingFacts),
+      ...(learner.objective.name.startsWith('rank:') && rankingMetadata),
     },
     values,
-    notes: turns.kept === turns.all ? [] : [earlyEnd(path, turns)],
+    notes: rounds.kept === rounds.all ? [] : [earlyStopNote(path, rounds)],
   };
 }

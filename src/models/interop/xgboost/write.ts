@@ -2,15 +2,15 @@
 // numbers in another order.
 import { SystemError } from '../../../base/errors.ts';
 import { listOffsets, type WithOffsets } from '../../../data/offsets/saved.ts';
-import { floatsIn, type TreeValues } from '../../trees/one-row.ts';
-import { categoriesIn, treesIn, type Nodes } from '../../trees/nodes.ts';
-import type { TreesFacts } from '../../trees/stored.ts';
-import { neighbour } from '../foreign-trees.ts';
+import { asFloats, type TreeValues } from '../../trees/one-row.ts';
+import { listCategories, listTrees, type TreeView } from '../../trees/nodes.ts';
+import type { TreesMetadata } from '../../trees/stored.ts';
+import { nextFloat } from '../foreign-trees.ts';
 import type { JsonModel, JsonTree } from './json.ts';
 import { f32Max } from '../../../base/floats.ts';
 import { getLabelOffset } from '../../core/label-offset.ts';
 
-type Facts = TreesFacts &
+type Metadata = TreesMetadata &
   WithOffsets & {
     readonly task?: string;
     readonly columnNames: readonly string[];
@@ -20,25 +20,25 @@ type Values = TreeValues & { readonly notes: Float32Array };
 const noParent = 2_147_483_647;
 
 /** Rounds to the fewest digits that identify any f32. */
-const short = (x: number) => Number(Math.fround(x).toPrecision(9));
+const roundToF32Digits = (x: number) => Number(Math.fround(x).toPrecision(9));
 
 /** The largest f32 up to x. Rounding a threshold up would move the rows that have that value. */
 function roundDown(x: number): number {
   const nearest = Math.fround(x);
-  return nearest > x ? neighbour(nearest, -1) : nearest;
+  return nearest > x ? nextFloat(nearest, -1) : nearest;
 }
 
 /**
  * The categories that go left. XGBoost needs at least one category: an empty set gets a category that does not occur.
  */
-function categoriesOf(tree: Nodes, node: number): readonly number[] {
+function listLeftCategories(tree: TreeView, node: number): readonly number[] {
   const set = tree.set(node);
-  const listed = categoriesIn(set);
+  const listed = listCategories(set);
   return listed.length > 0 ? listed : [32 * set.length];
 }
 
 function writeTree(
-  tree: Nodes,
+  tree: TreeView,
   notes: Float32Array,
   {
     id,
@@ -53,7 +53,7 @@ function writeTree(
   const isSet = (node: number) => Number(!isLeaf(node) && tree.has(node, 'category'));
   const parents = new Array<number>(tree.nodes).fill(noParent);
   // The nodes in the file's order. XGBoost sends listed categories right, this library sends them left, and XGBoost
-  // takes the node after the left child for the right one. So the children of such a split change places.
+  // takes the node after the left child for the right one. So the children of such a split are swapped.
   const all = Array.from({ length: tree.nodes }, (_, node) => node);
   for (let node = 0; node < tree.nodes; node++) {
     const child = tree.child(node);
@@ -67,21 +67,23 @@ function writeTree(
     throw new SystemError('ERR_CONFIG', `${rule}: predict with perpetuum instead`);
   }
   const sets = all.flatMap((node, position) => (isSet(node) === 1 ? [position] : []));
-  const right = sets.map((position) => categoriesOf(tree, all[position]!));
-  const childOf = (node: number, side: number) => (isLeaf(node) ? -1 : tree.child(node) + side);
+  const right = sets.map((position) => listLeftCategories(tree, all[position]!));
+  const childIndex = (node: number, side: number) => (isLeaf(node) ? -1 : tree.child(node) + side);
   const condition = (node: number) => {
     if (isSet(node)) return 0;
     const value = tree.value(node);
-    if (isLeaf(node)) return short(share * value);
+    if (isLeaf(node)) return roundToF32Digits(share * value);
     // An infinite threshold sends only missing values right. It is written as the largest f32.
     const threshold = roundDown(value + (offsets.get(tree.column(node)) ?? 0));
-    return threshold < f32Max ? Math.min(short(neighbour(threshold, 1)), f32Max) : f32Max;
+    return threshold < f32Max
+      ? Math.min(roundToF32Digits(nextFloat(threshold, 1)), f32Max)
+      : f32Max;
   };
   let from = 0;
   const segments = right.map(({ length }) => (from += length) - length);
   return {
-    left_children: all.map((node) => childOf(node, 0)),
-    right_children: all.map((node) => childOf(node, 1)),
+    left_children: all.map((node) => childIndex(node, 0)),
+    right_children: all.map((node) => childIndex(node, 1)),
     parents,
     split_indices: all.map((node) => Math.max(0, tree.column(node))),
     split_conditions: all.map(condition),
@@ -89,8 +91,8 @@ function writeTree(
     default_left: all.map((node) =>
       isLeaf(node) ? 0 : Number(tree.has(node, 'missingLeft')) ^ isSet(node),
     ),
-    loss_changes: all.map((node) => short(notes[2 * node]!)),
-    sum_hessian: all.map((node) => short(notes[2 * node + 1]!)),
+    loss_changes: all.map((node) => roundToF32Digits(notes[2 * node]!)),
+    sum_hessian: all.map((node) => roundToF32Digits(notes[2 * node + 1]!)),
     base_weights: all.map((node) => (isLeaf(node) ? condition(node) : 0)),
     categories: right.flat(),
     categories_nodes: sets,
@@ -110,58 +112,65 @@ function writeTree(
  * A tree of one leaf, for the label offset. XGBoost adds the trees to `base_score` in f32, so an offset there would
  * round away every leaf. As the last tree it costs a single rounding.
  */
-function writeConstantTree(value: number, place: Readonly<Record<'id' | 'features', number>>) {
+function writeConstantTree(value: number, position: Readonly<Record<'id' | 'features', number>>) {
   const nodes = Int32Array.of(-1, 0, 0, 0);
-  floatsIn(nodes)[1] = value;
-  const [leaf] = treesIn({ nodes, starts: Int32Array.of(0, 0, 1, 0), words: new Int32Array(0) }, 1);
-  return writeTree(leaf!, Float32Array.of(0, 1), { ...place, share: 1, offsets: new Map() });
+  asFloats(nodes)[1] = value;
+  const [leaf] = listTrees(
+    { nodes, starts: Int32Array.of(0, 0, 1, 0), words: new Int32Array(0) },
+    1,
+  );
+  return writeTree(leaf!, Float32Array.of(0, 1), { ...position, share: 1, offsets: new Map() });
 }
 
 type Objective = { readonly name: string } & Readonly<Record<string, unknown>>;
 
-const plain = { reg_loss_param: { scale_pos_weight: '1' } };
-const steps = { poisson_regression_param: { max_delta_step: '7E-1' } };
-const pairs = { lambda_rank_param: { fix_list_weight: '0', num_pairsample: '1' } };
-const numbers: Objective = { name: 'reg:squarederror', ...plain };
+const regLossParams = { reg_loss_param: { scale_pos_weight: '1' } };
+const poissonParams = { poisson_regression_param: { max_delta_step: '7E-1' } };
+const rankParams = { lambda_rank_param: { fix_list_weight: '0', num_pairsample: '1' } };
+const squaredError: Objective = { name: 'reg:squarederror', ...regLossParams };
 
 /** XGBoost's objectives, each with the function that converts a raw score to `base_score`. */
 const objectives: Readonly<
-  Partial<Record<TreesFacts['link'], readonly [Objective, (score: number) => number]>>
+  Partial<Record<TreesMetadata['link'], readonly [Objective, (score: number) => number]>>
 > = {
-  logistic: [{ name: 'binary:logistic', ...plain }, () => 0.5],
+  logistic: [{ name: 'binary:logistic', ...regLossParams }, () => 0.5],
   softmax: [{ name: 'multi:softprob' }, () => 0.5],
-  sum: [numbers, Number],
-  quantile: [numbers, Number],
-  votes: [numbers, Number],
-  exp: [{ name: 'count:poisson', ...steps }, Math.exp],
-  chance: [{ name: 'reg:logistic', ...plain }, (score) => 1 / (1 + Math.exp(-score))],
+  sum: [squaredError, Number],
+  quantile: [squaredError, Number],
+  votes: [squaredError, Number],
+  exp: [{ name: 'count:poisson', ...poissonParams }, Math.exp],
+  chance: [{ name: 'reg:logistic', ...regLossParams }, (score) => 1 / (1 + Math.exp(-score))],
 };
 
-function objectiveOf({ link, task, outputs }: Facts): readonly [Objective, (x: number) => number] {
-  if (task === 'ranking') return [{ name: 'rank:pairwise', ...pairs }, Number];
-  const found = objectives[link];
-  if (found === undefined) {
+function chooseObjective({
+  link,
+  task,
+  outputs,
+}: Metadata): readonly [Objective, (x: number) => number] {
+  if (task === 'ranking') return [{ name: 'rank:pairwise', ...rankParams }, Number];
+  const entry = objectives[link];
+  if (entry === undefined) {
     const rule = 'XGBoost has no objective with the link function of this model';
     throw new SystemError('ERR_CONFIG', `${rule}: predict with perpetuum instead`);
   }
   const classes = { softmax_multiclass_param: { num_class: String(outputs) } };
-  return link === 'softmax' ? [{ ...found[0], ...classes }, found[1]] : found;
+  return link === 'softmax' ? [{ ...entry[0], ...classes }, entry[1]] : entry;
 }
 
 /** XGBoost reads the numbers in these lists as floats only if they have an exponent, as in 1e+0. */
-const lists = ['base_weights', 'loss_changes', 'split_conditions', 'sum_hessian'];
+const floatListKeys = ['base_weights', 'loss_changes', 'split_conditions', 'sum_hessian'];
 
-function textOf(model: JsonModel): string {
+function serializeModel(model: JsonModel): string {
   const text = JSON.stringify(model, (key, value: unknown) => {
-    if (!lists.includes(key)) return value;
+    if (!floatListKeys.includes(key)) return value;
     return (value as readonly number[]).map((x) => x.toExponential()).join();
   });
   // The pattern can match only a JSON key, because quotation marks inside strings are escaped.
-  return text.replace(new RegExp(`"(${lists.join('|')})":"([^"]*)"`, 'g'), '"$1":[$2]');
+  return text.replace(new RegExp(`"(${floatListKeys.join('|')})":"([^"]*)"`, 'g'), '"$1":[$2]');
 }
 
 /** @throws ERR_CONFIG for a random forest that predicts classes: its trees vote */
-export function writeXgboost(facts: Facts, values: Values): string {
+export function writeXgboost(facts: Metadata, values: Values): string {
   const { trees, outputs, link, offset, classes, features, columnNames, schema } = facts;
   const isNumber = classes.length === 0;
   if (link === 'votes' && !isNumber) {
@@ -171,15 +180,15 @@ export function writeXgboost(facts: Facts, values: Values): string {
   const share = link === 'votes' ? 1 / trees : 1;
   const isCode = new Set(schema?.features.flatMap(({ kind, to }) => (kind === 'code' ? [to] : [])));
   const types = columnNames.map((_, column) => (isCode.has(column) ? 'c' : 'float'));
-  const offsets = new Map(listOffsets(facts).map((own) => [own.column, own.offset]));
-  const [objective, first] = objectiveOf(facts);
-  const written = treesIn(values, trees).map((tree, id) => {
+  const offsets = new Map(listOffsets(facts).map((entry) => [entry.column, entry.offset]));
+  const [objective, toBaseScore] = chooseObjective(facts);
+  const written = listTrees(values, trees).map((tree, id) => {
     const notes = values.notes.subarray(2 * values.starts[2 * id]!);
     return writeTree(tree, notes, { id, features, share, offsets });
   });
   const labelOffset = getLabelOffset(facts);
   if (labelOffset !== 0) written.push(writeConstantTree(labelOffset, { id: trees, features }));
-  return textOf({
+  return serializeModel({
     learner: {
       attributes: {},
       feature_names: columnNames,
@@ -197,7 +206,7 @@ export function writeXgboost(facts: Facts, values: Values): string {
         name: 'gbtree',
       },
       learner_model_param: {
-        base_score: String(short(first(offset))),
+        base_score: String(roundToF32Digits(toBaseScore(offset))),
         num_feature: String(features),
         num_class: String(outputs > 1 ? outputs : 0),
         num_target: '1',

@@ -1,12 +1,12 @@
 // All losses of elastic-net but the squared loss: as options, and as codes for the solver. The formulas are in
 // assembly/logistic/losses.ts, and for evaluations in src/models/metrics/losses.ts.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { NumberLoss } from '../../metrics/losses.ts';
-import { lossOptions } from '../../core/number-loss.ts';
-import { choice, type ValuesOf } from '../../core/options.ts';
+import type { RegressionLoss } from '../../metrics/losses.ts';
+import { lossOptions } from '../../core/regression-loss.ts';
+import { choice, type OptionValues } from '../../core/options.ts';
 import { losses, type Loss } from '../solvers/newton/losses.ts';
 
-export const generalOptions = {
+export const generalLossOptions = {
   ...lossOptions,
   loss: choice(
     'what is minimized; poisson: for counts; gamma: for amounts; tweedie: for amounts with many zeros; huber: for numbers with outliers',
@@ -14,20 +14,20 @@ export const generalOptions = {
   ),
 };
 
-type Values = ValuesOf<typeof generalOptions>;
+type Values = OptionValues<typeof generalLossOptions>;
 
-export const unusedOfLoss = ({ loss }: Pick<Values, 'loss'>) => ({
+export const listUnusedLossOptions = ({ loss }: Pick<Values, 'loss'>) => ({
   power: loss !== 'tweedie' && 'without --loss tweedie',
   delta: loss !== 'huber' && 'without --loss huber',
 });
 
-export function lossOf({
+export function resolveLoss({
   data,
   options,
 }: {
   readonly data: Samples;
   readonly options: Values;
-}): NumberLoss {
+}): RegressionLoss {
   const { loss: kind, power, delta } = options;
   if (kind === 'tweedie') return { kind, power };
   if (kind === 'huber') return { kind, delta: delta ?? data.labelScale! };
@@ -35,7 +35,7 @@ export function lossOf({
 }
 
 /** The loss as a code and a parameter, for the solver and its kernel. */
-export function codeOf(loss: NumberLoss): Loss {
+export function encodeLoss(loss: RegressionLoss): Loss {
   if (loss.kind === 'huber') return { code: losses.huber, shape: loss.delta };
   const power = loss.kind === 'tweedie' ? loss.power : loss.kind === 'gamma' ? 2 : 1;
   return { code: losses.deviance, shape: power };

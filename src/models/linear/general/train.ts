@@ -8,61 +8,62 @@
 //
 // The solver of logistic regression minimizes these losses (assembly/logistic/losses.ts). The duality gap is relative
 // to the objective.
-import { refuse } from '../../../base/errors.ts';
+import { throwConfigError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { NumberLoss } from '../../metrics/losses.ts';
-import type { Learnt } from '../../core/learnt.ts';
+import type { RegressionLoss } from '../../metrics/losses.ts';
+import type { FitResult } from '../../core/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { checkTargets } from '../../core/number-loss.ts';
-import type { ValuesOf } from '../../core/options.ts';
+import { checkTargets } from '../../core/regression-loss.ts';
+import type { OptionValues } from '../../core/options.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';
-import { solveLosses } from '../solvers/newton/solve.ts';
-import { usualRatio } from '../lasso/options.ts';
-import { codeOf, lossOf } from './losses.ts';
-import { balancePenalties, pathBeginsAnew } from '../shared/lambdas.ts';
-import { firstLine, withNumber } from '../shared/numbers.ts';
-import { standardizing } from '../shared/standardize.ts';
+import { solveNewton } from '../solvers/newton/solve.ts';
+import { defaultLambdaRatio } from '../lasso/options.ts';
+import { encodeLoss, resolveLoss } from './losses.ts';
+import { balancePenalties, pathIgnoresWarmStart } from '../shared/lambdas.ts';
+import { loadWarmStartWeights, storeInterceptAsMetadata } from '../shared/regression.ts';
+import { addStandardization } from '../shared/standardize.ts';
 import { estimateDeviation } from '../../../data/label-scaling.ts';
-import { computeOrdinaryShare } from '../shared/outlier-tolerance.ts';
+import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
 
-type Values = ValuesOf<typeof elasticNetOptions>;
+type Values = OptionValues<typeof elasticNetOptions>;
 type Request = TrainRequest<Samples, Values>;
 
 const defaultTolerance = 1e-6;
-const passesMax = 10_000;
+const defaultPasses = 10_000;
 
 /** @throws ERR_CONFIG for options that only the squared loss has */
 function checkOptions({ loss, folds, updates, lambda, l1Ratio, path }: Values): void {
-  if (updates === 'independent') refuse(`--updates independent is for --loss squared, got ${loss}`);
+  if (updates === 'independent')
+    throwConfigError(`--updates independent is for --loss squared, got ${loss}`);
   if ((path > 0 || folds > 0) && lambda !== undefined) {
-    refuse('--lambda is one value, --path and --folds choose their own');
+    throwConfigError('--lambda is one value, --path and --folds choose their own');
   }
   if (l1Ratio === 0 && lambda === undefined) {
-    refuse('--l1-ratio 0 has no λmax, for coefficients are never all 0: give --lambda');
+    throwConfigError('--l1-ratio 0 has no λmax, for coefficients are never all 0: give --lambda');
   }
 }
 
-async function solve(session: Session, request: Request, loss: NumberLoss): Promise<Learnt> {
-  const { data, options, from, tolerance = defaultTolerance, passes = passesMax } = request;
-  const { l1Ratio, lambdaRatio = usualRatio, intercept } = options;
+async function solve(session: Session, request: Request, loss: RegressionLoss): Promise<FitResult> {
+  const { data, options, from, tolerance = defaultTolerance, passes = defaultPasses } = request;
+  const { l1Ratio, lambdaRatio = defaultLambdaRatio, intercept } = options;
   // With a log link, the coefficients do not grow with the labels.
   const isBalanced =
     loss.kind === 'huber' && options.lambda === undefined && session.keeping?.hasRawLabels !== true;
   const alpha = isBalanced ? balancePenalties(l1Ratio, estimateDeviation(data)) : l1Ratio;
-  const gapScale = loss.kind === 'huber' ? await computeOrdinaryShare(session, data) : 1;
-  const solved = await solveLosses(session, request, {
+  const gapScale = loss.kind === 'huber' ? await computeInlierFraction(session, data) : 1;
+  const solved = await solveNewton(session, request, {
     ...options,
-    loss: codeOf(loss),
+    loss: encodeLoss(loss),
     alpha,
     lambdaRatio,
     tolerance: tolerance * gapScale,
     passes,
-    ...(from && { from: firstLine(session, from) }),
+    ...(from && { from: loadWarmStartWeights(session, from) }),
   });
-  const { at, values, nonzeros, wrong: _, ...found } = solved;
+  const { at, values, nonzeros, wrong: _, ...solution } = solved;
   const chosen = values.at(-1)!;
   return {
-    ...found,
+    ...solution,
     tolerance,
     ...(gapScale < 1 && { gapScale }),
     facts: { intercept, lambda: chosen.lambda, alpha, nonzeros, path: values, loss },
@@ -73,18 +74,21 @@ async function solve(session: Session, request: Request, loss: NumberLoss): Prom
 }
 
 /** Trains with a loss other than the squared one. */
-export async function trainGeneral(session: Session, request: Request): Promise<Learnt> {
+export async function trainGeneralLoss(session: Session, request: Request): Promise<FitResult> {
   const { data, options, from } = request;
   checkOptions(options);
   checkTargets(session.host.arena, data, options.loss);
-  if (from !== undefined && options.path > 0) session.warn(pathBeginsAnew);
-  const loss = lossOf(request);
-  const train = standardizing(
-    (own, asked: Request) => solve(own, asked, loss),
+  if (from !== undefined && options.path > 0) session.warn(pathIgnoresWarmStart);
+  const loss = resolveLoss(request);
+  const train = addStandardization(
+    (innerSession, innerRequest: Request) => solve(innerSession, innerRequest, loss),
     () => 1,
     ({ l1Ratio }) => l1Ratio > 0,
   );
-  const own = withNumber(train);
-  if (options.folds === 0) return own(session, request);
-  return (await import('./folds.ts')).trainByFolds(session, request, { loss, train: own });
+  const trainOnce = storeInterceptAsMetadata(train);
+  if (options.folds === 0) return trainOnce(session, request);
+  return (await import('./cross-validate.ts')).trainWithCrossValidation(session, request, {
+    loss,
+    train: trainOnce,
+  });
 }

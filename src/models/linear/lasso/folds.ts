@@ -1,64 +1,68 @@
 // Cross-validation. While the path of a fold is solved, the fold's rows have weight 0; their squared errors are the
 // fold's score. All folds share the data's columns, but each fold has its own solver vectors.
 import {
-  columnsAt,
-  fact,
-  factsOf,
-  foldLine,
-  lambdasMax,
-  laneSizes,
+  readPartitionColumns,
+  lambdaCell,
+  viewLambdaRecord,
+  foldRecordBytes,
+  maxLambdaCount,
+  workspaceSizes,
   result,
-  type Lane,
-  type LaneName,
+  type Workspace,
+  type VectorName,
 } from '../solvers/working-set/layout.ts';
-import { placesBytes, writePlaces } from '../shared/gram.ts';
-import { solveAt, startSolver } from '../solvers/working-set/solver.ts';
+import { addressEntryBytes, writeColumnAddresses } from '../shared/gram.ts';
+import { solveLambda, startSolver } from '../solvers/working-set/solver.ts';
 import type { Phases } from '../solvers/working-set/solver-state.ts';
-import { perform, wholeOwn } from '../solvers/working-set/work.ts';
+import { runPhase, assignAll } from '../solvers/working-set/work.ts';
 
-export type FoldPlaces = {
-  /** Address of one record per fold and λ (`foldLine` bytes, f64): Σ squared errors, row count, gap / target gap. */
+export type FoldAddresses = {
+  /** Address of one record per fold and λ (`foldRecordBytes` bytes, f64): Σ squared errors, row count, gap / target gap. */
   readonly errors: number;
   /** Address of the `results` buffer, which holds the λ values and their count. */
   readonly results: number;
 };
 
 /** Index into `arena.f64` of a fold's errors at one λ. */
-const errorsAt = (lane: Lane, { errors }: FoldPlaces, fold: number, index: number) =>
-  (errors + (fold * lambdasMax(lane.options) + index) * foldLine) / 8;
-
-/** Solves a fold's path from λ index `from` on, and writes the errors. The lane must be masked. */
-export function* foldPath(
-  lane: Lane,
+const foldErrorsIndex = (
+  workspace: Workspace,
+  { errors }: FoldAddresses,
   fold: number,
-  { from, ...places }: FoldPlaces & { readonly from: number },
+  index: number,
+) => (errors + (fold * maxLambdaCount(workspace.options) + index) * foldRecordBytes) / 8;
+
+/** Solves a fold's path from λ index `from` on, and writes the errors. The workspace must be masked. */
+export function* solveFoldPath(
+  workspace: Workspace,
+  fold: number,
+  { from, ...addresses }: FoldAddresses & { readonly from: number },
 ): Phases<void> {
-  const { f64 } = lane.arena;
-  const { options, shape } = lane;
-  const solver = yield* startSolver(lane, { fold, open: false });
-  const count = f64[places.results / 8 + result.count] ?? 0;
+  const { f64 } = workspace.arena;
+  const { options, shape } = workspace;
+  const solver = yield* startSolver(workspace, { fold, open: false });
+  const count = f64[addresses.results / 8 + result.count] ?? 0;
   for (let index = from; index < count; index++) {
-    const lambda = factsOf(lane, places.results, index)[fact.lambda]!;
+    const lambda = viewLambdaRecord(workspace, addresses.results, index)[lambdaCell.lambda]!;
     const target = options.tolerance * solver.scale;
-    const { held, gap } = yield* solveAt(solver, lambda, target);
-    const line = [held, shape.rows - solver.n, gap / Math.max(target, Number.MIN_VALUE)];
-    f64.set(line, errorsAt(lane, places, fold, index));
+    const { held, gap } = yield* solveLambda(solver, lambda, target);
+    const record = [held, shape.rows - solver.n, gap / Math.max(target, Number.MIN_VALUE)];
+    f64.set(record, foldErrorsIndex(workspace, addresses, fold, index));
   }
 }
 
-/** Addresses of a worker's own vectors, by name. */
-export type OwnVectors = Map<LaneName, number>;
+/** Addresses of a worker's private vectors, by name. */
+export type LocalVectors = Map<VectorName, number>;
 
-/** A lane whose vectors are private to this worker. It shares the labels and the columns. */
-function privateLane(lane: Lane, vectors: OwnVectors): Lane {
-  const { arena, shape } = lane;
-  const alone = { ...shape, hosts: 1 };
-  const sizes = laneSizes(alone);
-  const own = {
-    ...lane,
-    shape: alone,
-    at(name: LaneName | 'labels') {
-      if (name === 'labels') return lane.at('labels');
+/** A workspace whose vectors are private to this worker. It shares the labels and the columns. */
+function createLocalWorkspace(workspace: Workspace, vectors: LocalVectors): Workspace {
+  const { arena, shape } = workspace;
+  const localShape = { ...shape, hosts: 1 };
+  const sizes = workspaceSizes(localShape);
+  const local = {
+    ...workspace,
+    shape: localShape,
+    at(name: VectorName | 'labels') {
+      if (name === 'labels') return workspace.at('labels');
       const at = vectors.get(name) ?? arena.allocate(Math.max(16, sizes[name]));
       vectors.set(name, at);
       return at;
@@ -66,54 +70,66 @@ function privateLane(lane: Lane, vectors: OwnVectors): Lane {
     share: () => undefined,
   };
   for (let p = 0; p < shape.partitions; p++) {
-    writePlaces(arena, columnsAt(lane, p), own.at('places') + p * placesBytes);
+    writeColumnAddresses(
+      arena,
+      readPartitionColumns(workspace, p),
+      local.at('places') + p * addressEntryBytes,
+    );
   }
-  return own;
+  return local;
 }
 
 /** Solves some folds on this worker alone, one after the other in the same memory. */
 export function solveFolds(
-  lane: Lane,
+  workspace: Workspace,
   folds: readonly number[],
-  { vectors, ...places }: FoldPlaces & { readonly from: number; readonly vectors: OwnVectors },
+  {
+    vectors,
+    ...addresses
+  }: FoldAddresses & { readonly from: number; readonly vectors: LocalVectors },
 ): void {
-  const own = privateLane(lane, vectors);
-  const whole = wholeOwn(own.shape.partitions);
+  const local = createLocalWorkspace(workspace, vectors);
+  const assignment = assignAll(local.shape.partitions);
   for (const fold of folds) {
-    for (const phase of foldPath(own, fold, places)) {
-      lane.poll();
-      perform(own, phase, whole);
+    for (const phase of solveFoldPath(local, fold, addresses)) {
+      workspace.poll();
+      runPhase(local, phase, assignment);
     }
   }
 }
 
-/** Writes the mean squared error over the folds, and its standard error, to the facts of every λ. */
-export function scoreFolds(lane: Lane, places: FoldPlaces): void {
-  const { f64 } = lane.arena;
-  const { folds } = lane.options;
-  const count = f64[places.results / 8 + result.count] ?? 0;
-  let apart = 0;
+/** Writes the mean squared error over the folds, and its standard error, to the record of every λ. */
+export function scoreFolds(workspace: Workspace, addresses: FoldAddresses): void {
+  const { f64 } = workspace.arena;
+  const { folds } = workspace.options;
+  const count = f64[addresses.results / 8 + result.count] ?? 0;
+  let maxGapRatio = 0;
   for (let index = 0; index < count; index++) {
     const errors = Array.from({ length: folds }, (_, fold) => {
-      const at = errorsAt(lane, places, fold, index);
-      apart = Math.max(apart, f64[at + 2] ?? 0);
+      const at = foldErrorsIndex(workspace, addresses, fold, index);
+      maxGapRatio = Math.max(maxGapRatio, f64[at + 2] ?? 0);
       return (f64[at] ?? 0) / Math.max(1, f64[at + 1] ?? 0);
     });
     const mean = errors.reduce((sum, error) => sum + error, 0) / folds;
     const variance = errors.reduce((sum, error) => sum + (error - mean) ** 2, 0) / (folds - 1);
-    const facts = factsOf(lane, places.results, index);
-    facts[fact.error] = mean;
-    facts[fact.spread] = Math.sqrt(variance / folds);
+    const record = viewLambdaRecord(workspace, addresses.results, index);
+    record[lambdaCell.error] = mean;
+    record[lambdaCell.standardError] = Math.sqrt(variance / folds);
   }
-  f64[places.results / 8 + result.foldGap] = apart;
+  f64[addresses.results / 8 + result.foldGap] = maxGapRatio;
 }
 
 /** Indexes of the λ with the least error, and of the largest λ within one standard error of it. */
-export function bestLambdas(lane: Lane, results: number): { best: number; within: number } {
-  const count = lane.arena.f64[results / 8 + result.count]!;
-  const known = Array.from({ length: count }, (_, index) => factsOf(lane, results, index));
-  const errors = known.map((facts) => facts[fact.error]!);
+export function findBestLambdas(
+  workspace: Workspace,
+  results: number,
+): { best: number; within: number } {
+  const count = workspace.arena.f64[results / 8 + result.count]!;
+  const records = Array.from({ length: count }, (_, index) =>
+    viewLambdaRecord(workspace, results, index),
+  );
+  const errors = records.map((record) => record[lambdaCell.error]!);
   const best = errors.indexOf(Math.min(...errors));
-  const most = errors[best]! + known[best]![fact.spread]!;
-  return { best, within: errors.findIndex((error) => error <= most) };
+  const maxError = errors[best]! + records[best]![lambdaCell.standardError]!;
+  return { best, within: errors.findIndex((error) => error <= maxError) };
 }

@@ -2,7 +2,7 @@
 import { assert } from '../../../base/assert.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { Metrics, PathPoint, Stall } from '../../core/options.ts';
+import type { Metrics, PathPoint, StallReason } from '../../core/options.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { solveIndependent } from '../shared/independent.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
@@ -10,7 +10,7 @@ import type { LassoOptions } from '../solvers/working-set/layout.ts';
 import type { LassoValues } from './options.ts';
 
 /** Results that the model needs from a solver. */
-export type Solved = {
+export type LassoSolution = {
   readonly run: RunResult;
   readonly values: readonly PathPoint[];
   readonly chosen: PathPoint;
@@ -20,26 +20,26 @@ export type Solved = {
   readonly converged: boolean;
   /** The tolerance on the gap is relative to this value. */
   readonly gapScale: number;
-  readonly stalled?: Stall;
+  readonly stalled?: StallReason;
   /** Byte offset of the coefficients, f32. */
   readonly at: number;
   readonly metrics: Metrics;
 };
 
-export async function solveByPhases(
+export async function solveScheduled(
   session: Session,
   request: TrainRequest<Samples, LassoValues>,
   options: LassoOptions,
-): Promise<Solved> {
+): Promise<LassoSolution> {
   const { alpha, lambda, lambdaRatio, path: values, pathRatio, folds, tolerance } = options;
   if (folds > 0) {
     const rule = '--updates independent has no cross-validation, for all folds share one schedule';
     throw new SystemError('ERR_CONFIG', `${rule}: leave --folds out, or use --updates joint`);
   }
-  const given = { loss: 'square', alpha, lambda, lambdaRatio, tolerance } as const;
+  const problem = { loss: 'square', alpha, lambda, lambdaRatio, tolerance } as const;
   const solved = await solveIndependent(session, request, {
     ...(options.from !== undefined && { from: { weights: options.from, intercept: 0 } }),
-    ...given,
+    ...problem,
     path: values,
     pathRatio,
     classWeights: [1, 1],

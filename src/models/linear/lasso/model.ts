@@ -7,59 +7,69 @@
 //               ratio for the unscaled labels
 //   solver      ../solvers/working-set/program.ts; lasso is α = 1. Other losses of elastic-net: ../general/train.ts
 //   warm start  the coefficients, for one λ; a path begins at its first λ, where all are 0
-import { refuse, SystemError } from '../../../base/errors.ts';
-import { partitionsFor, type World } from '../../../base/world.ts';
+import { throwConfigError, SystemError } from '../../../base/errors.ts';
+import { defaultPartitionCount, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { number, type PathPoint, type ValuesOf } from '../../core/options.ts';
+import { number, type PathPoint, type OptionValues } from '../../core/options.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferOf, cellsOf, run } from '../../core/run.ts';
-import { columnPartitions } from '../shared/columns.ts';
-import { estimating } from '../shared/estimates.ts';
-import { evaluateLine, linearNumbers, spreadOfLabels, withInterval } from '../shared/numbers.ts';
-import { nothingToAudit, type Session, type TrainRequest } from '../../core/model.ts';
-import type { Solved } from './independent.ts';
+import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
+import { chooseColumnPartitions } from '../shared/columns.ts';
+import { addEstimates } from '../shared/estimates.ts';
 import {
-  fact,
-  factCells,
+  evaluateRegression,
+  linearRegressionBase,
+  computeLabelStdDev,
+  addIntervalSupport,
+} from '../shared/regression.ts';
+import { nothingToAudit, type Session, type TrainRequest } from '../../core/model.ts';
+import type { LassoSolution } from './independent.ts';
+import {
+  lambdaCell,
+  lambdaCells,
   result,
   resultCells,
   type LassoOptions,
 } from '../solvers/working-set/layout.ts';
-import { tensorAt } from '../../core/begin.ts';
-import { checkExposure } from '../../core/number-loss.ts';
+import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { checkExposure } from '../../core/regression-loss.ts';
 import { defineModel } from '../../core/define.ts';
-import type { Learnt } from '../../core/learnt.ts';
+import type { FitResult } from '../../core/fit-result.ts';
 import {
   elasticNetOptions,
-  lambdaBy,
+  chooseLambdaMethod,
   lassoOptions,
-  solverOptions,
-  unusedOf,
-  unusedOfNet,
-  withFolds,
+  toLassoSolverOptions,
+  listUnusedLassoOptions,
+  listUnusedElasticNetOptions,
+  applyDefaultFolds,
   type LassoValues,
 } from './options.ts';
-import { balancePenalties, pathBeginsAnew } from '../shared/lambdas.ts';
-import { weightsInMemory } from '../../core/weighing.ts';
-import { bufferBytes, type Sketched } from '../../core/needs.ts';
-import { filedBytes, writtenBytes } from '../solvers/working-set/filed.ts';
-import { refuseWeights } from '../shared/independent.ts';
-import { lassoSolve } from '../solvers/working-set/program.ts';
+import { balancePenalties, pathIgnoresWarmStart } from '../shared/lambdas.ts';
+import { weightsInMemory } from '../../core/sample-weights.ts';
+import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate.ts';
+import {
+  estimateDiskColumnBytes,
+  estimateColumnFileBytes,
+} from '../solvers/working-set/disk-columns.ts';
+import { rejectSampleWeights } from '../shared/independent.ts';
+import { workingSetProgram } from '../solvers/working-set/program.ts';
 import { canShardLasso, chooseLassoSolver } from '../solvers/choose.ts';
-import { solveShared } from './shared.ts';
-import { lossesNeed } from '../solvers/newton/solve.ts';
+import { solveSharded } from './sharded.ts';
+import { estimateNewtonBytes } from '../solvers/newton/solve.ts';
 
 const defaultTolerance = 1e-6;
 /** Maximum number of block solves per λ. */
-const passesMax = 1000;
+const defaultPasses = 1000;
 
 /** Number of partitions for the solver. On several hosts, partitions are distributed to the workers. */
-function partitionsOf(world: World, { data, partitions }: Request): number {
-  return partitions ?? (world.size > 1 ? partitionsFor(world) : columnPartitions(data));
+function choosePartitionCount(world: World, { data, partitions }: Request): number {
+  return (
+    partitions ?? (world.size > 1 ? defaultPartitionCount(world) : chooseColumnPartitions(data))
+  );
 }
 
-/** Facts in model.json besides the tensors. */
-export type LassoFacts = {
+/** Metadata in model.json besides the tensors. */
+export type LassoMetadata = {
   readonly features: number;
   readonly base: number;
   readonly scale: number;
@@ -81,40 +91,45 @@ function checkOptions(kind: Kind, options: LassoOptions, data: Samples): void {
   if (data.rows === 0) throw new SystemError('ERR_DATA', `${kind} needs at least 1 row, got 0`);
   const { folds, path, alpha, lambda, slots } = options;
   if (folds === 1 || folds > data.rows) {
-    refuse(`--folds must be 0, or 2 to the number of rows, ${data.rows}; got ${folds}`);
+    throwConfigError(`--folds must be 0, or 2 to the number of rows, ${data.rows}; got ${folds}`);
   }
   if (path > 0 && lambda !== undefined) {
-    refuse('--lambda is one value, --path and --folds choose their own: leave one out');
+    throwConfigError('--lambda is one value, --path and --folds choose their own: leave one out');
   }
   if (alpha === 0 && lambda === undefined) {
-    refuse('--l1-ratio 0 has no λmax, for coefficients are never all 0: give --lambda');
+    throwConfigError('--l1-ratio 0 has no λmax, for coefficients are never all 0: give --lambda');
   }
   if (alpha === 0 && data.columns > slots) {
     const rule = `--l1-ratio 0 solves all columns together, up to --working-set ${slots}`;
-    refuse(`${rule}, the data has ${data.columns}: use --l1-ratio 0.01, or a larger --working-set`);
+    throwConfigError(
+      `${rule}, the data has ${data.columns}: use --l1-ratio 0.01, or a larger --working-set`,
+    );
   }
 }
 
 /** Reads the solver's results for every λ. */
-function readPath(session: Session, done: RunResult, options: LassoOptions) {
-  const results = cellsOf(session, done, 'results');
-  const cellOf = (index: number) => results[index]!;
-  const values = Array.from({ length: cellOf(result.count) }, (_, index) => {
-    const of = (cell: number) => results[resultCells + index * factCells + cell]!;
-    const scored = options.folds > 0 && { error: of(fact.error), standardError: of(fact.spread) };
+function readPath(session: Session, runResult: RunResult, options: LassoOptions) {
+  const results = viewBufferF64(session, runResult, 'results');
+  const readCell = (index: number) => results[index]!;
+  const values = Array.from({ length: readCell(result.count) }, (_, index) => {
+    const readField = (cell: number) => results[resultCells + index * lambdaCells + cell]!;
+    const scored = options.folds > 0 && {
+      error: readField(lambdaCell.error),
+      standardError: readField(lambdaCell.standardError),
+    };
     return {
-      lambda: of(fact.lambda),
-      objective: of(fact.objective),
-      gap: of(fact.gap),
-      nonzeros: of(fact.nonzeros),
+      lambda: readField(lambdaCell.lambda),
+      objective: readField(lambdaCell.objective),
+      gap: readField(lambdaCell.gap),
+      nonzeros: readField(lambdaCell.nonzeros),
       ...scored,
     };
   });
-  return { values, cellOf };
+  return { values, readCell };
 }
 
 /** Warns if the best λ is the last one even after the path was continued. */
-function tellOfEnd(
+function warnIfBestIsLast(
   session: Session,
   values: readonly PathPoint[],
   { path, pathRatio }: LassoOptions,
@@ -130,134 +145,143 @@ function tellOfEnd(
 }
 
 /** Columns probably have different units if their standard deviations differ by more than this factor. */
-const unitsApart = 100;
+const maxScaleRatio = 100;
 
 /** Warns that columns may have been left out only because of their units. */
-function tellOfUnits(
+function warnAboutUnits(
   session: Session,
-  done: RunResult,
+  runResult: RunResult,
   { data, options, nonzeros }: Request & { readonly nonzeros: number },
 ): void {
   const isTable = data.storage === 'f32' || data.columnNames.length > 0;
   if (options.standardize || !isTable || session.world.rank > 0) return;
-  const inverse = cellsOf(session, done, 'scales').subarray(0, data.columns);
+  const inverse = viewBufferF64(session, runResult, 'scales').subarray(0, data.columns);
   const varying = inverse.filter((x) => x > 0).sort();
-  const [least = 0] = varying;
-  if ((varying.at(-1) ?? 0) <= unitsApart * least) return;
-  const out = `${varying.length - nonzeros} of ${varying.length} columns are left out`;
-  const why = 'columns with small values are dropped first';
-  session.warn(`${out}, and ${why}: --standardize puts all on the same scale`);
+  const [minInverse = 0] = varying;
+  if ((varying.at(-1) ?? 0) <= maxScaleRatio * minInverse) return;
+  const dropped = `${varying.length - nonzeros} of ${varying.length} columns are left out`;
+  const reason = 'columns with small values are dropped first';
+  session.warn(`${dropped}, and ${reason}: --standardize puts all on the same scale`);
 }
 
 async function solveJointly(
   session: Session,
   request: Request,
   options: LassoOptions,
-): Promise<Solved> {
+): Promise<LassoSolution> {
   const { data, seed, audit } = request;
   if (chooseLassoSolver(session, data, options) === 'newton') {
-    return solveShared(session, request, options);
+    return solveSharded(session, request, options);
   }
   if (audit) session.warn(nothingToAudit);
-  const partitions = partitionsOf(session.world, request);
-  const done = await run(session, lassoSolve, { data, seed, audit, options, partitions });
-  const { values, cellOf } = readPath(session, done, options);
-  const chosen = values[cellOf(result.chosen)] ?? values[0]!;
-  if (cellOf(result.columns) === 0) {
+  const partitions = choosePartitionCount(session.world, request);
+  const runResult = await run(session, workingSetProgram, {
+    data,
+    seed,
+    audit,
+    options,
+    partitions,
+  });
+  const { values, readCell } = readPath(session, runResult, options);
+  const chosen = values[readCell(result.chosen)] ?? values[0]!;
+  if (readCell(result.columns) === 0) {
     session.warn('no column varies: all coefficients are 0');
   }
   const { nonzeros } = chosen;
-  if (nonzeros < cellOf(result.columns)) tellOfUnits(session, done, { ...request, nonzeros });
-  const most = options.tolerance * cellOf(result.scale);
+  if (nonzeros < readCell(result.columns))
+    warnAboutUnits(session, runResult, { ...request, nonzeros });
+  const maxGap = options.tolerance * readCell(result.scale);
   // Without --folds the user has not asked for a path, so the warning would not help.
-  if (request.options.folds > 0) tellOfEnd(session, values, options);
-  const apart = options.folds > 0 && cellOf(result.foldGap) > 1;
-  if (apart) session.warn('not all folds converged: give it more --passes or a larger --tolerance');
+  if (request.options.folds > 0) warnIfBestIsLast(session, values, options);
+  const hasUnconvergedFold = options.folds > 0 && readCell(result.foldGap) > 1;
+  if (hasUnconvergedFold)
+    session.warn('not all folds converged: give it more --passes or a larger --tolerance');
   return {
-    run: done,
+    run: runResult,
     values,
     chosen,
-    intercept: cellOf(result.intercept),
+    intercept: readCell(result.intercept),
     metrics: {},
-    passes: cellOf(result.passes),
-    at: bufferOf(done, 'out'),
-    gapScale: cellOf(result.scale),
+    passes: readCell(result.passes),
+    at: bufferAddress(runResult, 'out'),
+    gapScale: readCell(result.scale),
     converged:
-      !apart &&
+      !hasUnconvergedFold &&
       values.length >= Math.max(1, options.path) &&
-      values.every((value) => value.gap <= most),
+      values.every((value) => value.gap <= maxGap),
   };
 }
 
-/** α for the unit of the labels. The squared loss takes their plain standard deviation. */
-async function balanced(session: Session, data: Samples, { alpha, lambda }: LassoOptions) {
+/** Adjusts α to the scale of the labels. The squared loss uses their plain standard deviation. */
+async function balanceAlpha(session: Session, data: Samples, { alpha, lambda }: LassoOptions) {
   if (alpha === 1 || lambda !== undefined) return alpha;
   // Six digits, because the last digits depend on the number of hosts: each host rounds its own sums.
-  const spread =
-    Number((await spreadOfLabels(session, data, { intercept: true })).toPrecision(6)) || 1;
-  return balancePenalties(alpha, spread);
+  const stdDev =
+    Number((await computeLabelStdDev(session, data, { intercept: true })).toPrecision(6)) || 1;
+  return balancePenalties(alpha, stdDev);
 }
 
 /** λ is reduced if RMSE / (standard deviation of the labels) is at most this. The default λ suits a ratio near 1. */
-const smallError = 0.5;
-/** Another training is worthwhile if the error has fallen to this share of the previous one, or lower. */
-const worthwhile = 0.8;
+const maxRelativeError = 0.5;
+/** Another training is worthwhile if the error has fallen to this fraction of the previous one, or lower. */
+const retrainErrorRatio = 0.8;
 /** Largest number of trainings with a reduced λ. The trainings end earlier when the error hardly falls. */
-const trainingsMax = 8;
+const maxRefits = 8;
 
 /**
  * Scaled lasso (Sun and Zhang 2012): λ is proportional to the RMSE, so that a nearly exact relation is not shrunk more
  * than a noisy one. The first training uses the default λ. While the RMSE is small and still falling, the model is
  * retrained with λ scaled by the latest RMSE.
  */
-async function solveByErrors(
+async function solveScaledLasso(
   session: Session,
   request: Request,
   options: LassoOptions,
-): Promise<Solved> {
+): Promise<LassoSolution> {
   const { arena } = session.host;
   const { data } = request;
   const mark = arena.mark();
   let solved = await solveJointly(session, request, options);
-  let before = 1;
-  for (let i = 1; i < trainingsMax; i++) {
+  let previousError = 1;
+  for (let i = 1; i < maxRefits; i++) {
     const { at, intercept, chosen } = solved;
-    const { r2 = 0 } = await evaluateLine(session, { weights: at, intercept }, data);
+    const { r2 = 0 } = await evaluateRegression(session, { weights: at, intercept }, data);
     // Three digits, because further digits depend on the number of hosts: each host rounds its own sums.
     const error = Number(Math.sqrt(Math.max(0, 1 - r2)).toPrecision(3));
-    if (error > smallError || error > worthwhile * before || error === 0) break;
+    if (error > maxRelativeError || error > retrainErrorRatio * previousError || error === 0) break;
     arena.release(mark);
     // Each training starts from 0. With a warm start, on-disk and in-memory rows would give different last bits.
-    const lambda = (chosen.lambda * error) / before;
+    const lambda = (chosen.lambda * error) / previousError;
     solved = await solveJointly(session, request, { ...options, lambda });
-    before = error;
+    previousError = error;
   }
   return solved;
 }
 
-async function train(kind: Kind, session: Session, request: Request): Promise<Learnt> {
+async function train(kind: Kind, session: Session, request: Request): Promise<FitResult> {
   const { data } = request;
-  const { tolerance = defaultTolerance, passes: most = passesMax } = request;
+  const { tolerance = defaultTolerance, passes: maxPasses = defaultPasses } = request;
   const { from } = request;
   // Also in a warm start: with few rows the usual single λ is far worse than the one that folds choose.
-  const given = withFolds(request.options, data);
-  const asked = solverOptions(given, { tolerance, passes: most });
-  checkOptions(kind, asked, data);
+  const resolved = applyDefaultFolds(request.options, data);
+  const baseOptions = toLassoSolverOptions(resolved, { tolerance, passes: maxPasses });
+  checkOptions(kind, baseOptions, data);
   const options = {
-    ...asked,
-    alpha: await balanced(session, data, asked),
-    ...(from !== undefined && { from: tensorAt(from, 'weights') }),
+    ...baseOptions,
+    alpha: await balanceAlpha(session, data, baseOptions),
+    ...(from !== undefined && { from: tensorAddress(from, 'weights') }),
   };
   const hasPath = request.options.path > 0 || request.options.folds > 0;
-  if (from !== undefined && hasPath) session.warn(pathBeginsAnew);
-  const isIndependent = given.updates === 'independent';
-  if (isIndependent) refuseWeights(data);
-  const solveHere = lambdaBy(given, data) === 'errors' ? solveByErrors : solveJointly;
-  const solve = isIndependent ? (await import('./independent.ts')).solveByPhases : solveHere;
+  if (from !== undefined && hasPath) session.warn(pathIgnoresWarmStart);
+  const isIndependent = resolved.updates === 'independent';
+  if (isIndependent) rejectSampleWeights(data);
+  const solveJoint =
+    chooseLambdaMethod(resolved, data) === 'errors' ? solveScaledLasso : solveJointly;
+  const solve = isIndependent ? (await import('./independent.ts')).solveScheduled : solveJoint;
   const { values, chosen, at, ...solved } = await solve(session, request, options);
   const { lambda, objective, gap, nonzeros } = chosen;
   const { intercept, converged, gapScale, stalled, passes } = solved;
-  const { rmse = 0 } = await evaluateLine(session, { weights: at, intercept }, data);
+  const { rmse = 0 } = await evaluateRegression(session, { weights: at, intercept }, data);
   return {
     run: solved.run,
     passes,
@@ -272,58 +296,74 @@ async function train(kind: Kind, session: Session, request: Request): Promise<Le
     ...(stalled !== undefined && { stalled }),
     // The outcome reports the path only if the user asked for one.
     ...(values.length > 1 &&
-      given === request.options && { path: { values, chosen: values.indexOf(chosen) } }),
+      resolved === request.options && { path: { values, chosen: values.indexOf(chosen) } }),
   };
 }
 
-const oneHost = (threads: number) => [{ first: 0, last: threads }];
+const singleHostRanges = (threads: number) => [{ first: 0, last: threads }];
 
 /** Bytes needed besides the rows. Returns 0 (no estimate) for other losses and for --updates independent. */
-function needs(sketched: Sketched, given: LassoValues & { loss?: string }): number {
-  const { data, threads, hosts = 1 } = sketched;
-  const { loss = 'squared', updates } = given;
+function estimateBytes(estimate: SizeEstimate, values: LassoValues & { loss?: string }): number {
+  const { data, threads, hosts = 1 } = estimate;
+  const { loss = 'squared', updates } = values;
   if (loss !== 'squared' || updates === 'independent') return 0;
-  const limits = { tolerance: defaultTolerance, passes: passesMax };
-  const options = solverOptions(withFolds(given, data), limits);
-  if (canShardLasso(hosts, data, options)) return lossesNeed(sketched, options);
-  const partitions = columnPartitions(data);
-  const buffers = bufferBytes(lassoSolve, { data, threads }, { options, partitions });
+  const limits = { tolerance: defaultTolerance, passes: defaultPasses };
+  const options = toLassoSolverOptions(applyDefaultFolds(values, data), limits);
+  if (canShardLasso(hosts, data, options)) return estimateNewtonBytes(estimate, options);
+  const partitions = chooseColumnPartitions(data);
+  const buffers = estimateBufferBytes(
+    workingSetProgram,
+    { data, threads },
+    { options, partitions },
+  );
   if (data.spill !== undefined) {
-    return buffers + filedBytes(data, { partitions, workers: threads, hosts: oneHost(threads) });
+    return (
+      buffers +
+      estimateDiskColumnBytes(data, {
+        partitions,
+        workers: threads,
+        hosts: singleHostRanges(threads),
+      })
+    );
   }
   // Sparse columns also have a row-major copy, and the row directory is stored twice.
   const { rows, columns, storage } = data;
   const isSparse = storage === 'csr';
-  const known = isSparse ? 8 * rows + 12 * columns * partitions : 0;
-  // Each worker that solves a fold alone needs its own lane (set of vectors).
+  const sparseIndexBytes = isSparse ? 8 * rows + 12 * columns * partitions : 0;
+  // Each worker that solves a fold on its own needs its own workspace.
   // Packed columns are not counted: they use only leftover memory (../solvers/working-set/layout.ts).
-  const lanes = 1 + Math.min(threads, options.folds);
-  return lanes * buffers + (isSparse ? 2 : 1) * writtenBytes(data) + 32 * rows + known;
+  const workspaces = 1 + Math.min(threads, options.folds);
+  return (
+    workspaces * buffers +
+    (isSparse ? 2 : 1) * estimateColumnFileBytes(data) +
+    32 * rows +
+    sparseIndexBytes
+  );
 }
 
-function mustNotSpill(given: LassoValues & { readonly loss?: string }): string | undefined {
-  const { weights, interval, updates, loss = 'squared' } = given;
+function mustNotSpill(values: LassoValues & { readonly loss?: string }): string | undefined {
+  const { weights, interval, updates, loss = 'squared' } = values;
   if (weights !== undefined) return weightsInMemory;
   if (interval !== undefined) return '--interval keeps rows';
   if (updates === 'independent') return '--updates independent keeps rows';
   return loss === 'squared' ? undefined : `--loss ${loss} keeps rows`;
 }
 
-const shared = {
-  ...linearNumbers,
-  needs,
+const commonDefinition = {
+  ...linearRegressionBase,
+  needs: estimateBytes,
   mustNotSpill,
-  writes: writtenBytes,
+  writes: estimateColumnFileBytes,
   formula: [
     '1/(2n) ‖y − Xβ − b‖² + λ (α ‖β‖₁ + (1 − α)/2 ‖β‖²)',
     'b is not penalized; lasso: α = 1',
   ].join('\n'),
-  defaultPasses: passesMax,
+  defaultPasses: defaultPasses,
   tolerance: number('stop when, for every λ, the gap is at most this times ‖y − ȳ‖² / 2n', {
     default: defaultTolerance,
     min: 0,
   }),
-  unused: unusedOf,
+  unused: listUnusedLassoOptions,
 };
 
 export const lasso = defineModel({
@@ -331,23 +371,23 @@ export const lasso = defineModel({
   summary: 'a number, from few of many columns (linear regression with L1)',
   purpose: 'column',
   everyday: ['standardize', 'weights', 'interval', 'lambda', 'folds'],
-  ...shared,
+  ...commonDefinition,
   options: lassoOptions,
   perColumn: {},
-  train: estimating(
-    withInterval((session, request: Request) => train('lasso', session, request)),
+  train: addEstimates(
+    addIntervalSupport((session, request: Request) => train('lasso', session, request)),
     () => 0,
   ),
 });
 
-type NetRequest = TrainRequest<Samples, ValuesOf<typeof elasticNetOptions>>;
+type ElasticNetRequest = TrainRequest<Samples, OptionValues<typeof elasticNetOptions>>;
 
 /** Trains with the loss that the options name. */
-async function trainNet(session: Session, request: NetRequest): Promise<Learnt> {
+async function trainElasticNet(session: Session, request: ElasticNetRequest): Promise<FitResult> {
   checkExposure(request.options);
   if (request.options.loss === 'squared') return train('elastic-net', session, request);
-  const { trainGeneral } = await import('../general/train.ts');
-  return trainGeneral(session, request);
+  const { trainGeneralLoss } = await import('../general/train.ts');
+  return trainGeneralLoss(session, request);
 }
 
 export const elasticNet = defineModel({
@@ -364,9 +404,9 @@ export const elasticNet = defineModel({
     'l1Ratio',
     'folds',
   ],
-  ...shared,
+  ...commonDefinition,
   options: elasticNetOptions,
-  unused: unusedOfNet,
+  unused: listUnusedElasticNetOptions,
   perColumn: {},
-  train: estimating(withInterval(trainNet), () => 0),
+  train: addEstimates(addIntervalSupport(trainElasticNet), () => 0),
 });

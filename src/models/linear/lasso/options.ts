@@ -1,32 +1,32 @@
 // Options of lasso and elastic-net, and their translation for the solver.
-import { flag, integer, number, type ValuesOf } from '../../core/options.ts';
+import { flag, integer, number, type OptionValues } from '../../core/options.ts';
 import { lockStepOnly, type Unused } from '../../core/unused.ts';
-import { intervalOption } from '../../core/number-loss.ts';
-import { weightsOption } from '../../core/weighing.ts';
-import { generalOptions, unusedOfLoss } from '../general/losses.ts';
-import { lambdaMax, pathOptions } from '../shared/lambdas.ts';
+import { intervalOption } from '../../core/regression-loss.ts';
+import { weightsOption } from '../../core/sample-weights.ts';
+import { generalLossOptions, listUnusedLossOptions } from '../general/losses.ts';
+import { maxAllowedLambda, pathOptions } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 import { independentOptions, unusedIfJoint, scheduleOption } from '../shared/independent.ts';
 import type { LassoOptions } from '../solvers/working-set/layout.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 
-/** λ as a share of λmax, if no option sets λ. */
-export const usualRatio = 0.01;
+/** λ as a fraction of λmax, if no option sets λ. */
+export const defaultLambdaRatio = 0.01;
 
 /** With fewer rows per column than this, the training error is too optimistic for choosing λ. */
-const fewRows = 10;
-const usualFolds = 5;
+const minRowsPerColumn = 10;
+const defaultFolds = 5;
 /** Largest number of cells in a table that is cross-validated by default, which takes some seconds. */
-const quickCells = 1e7;
+const maxAutoCvCells = 1e7;
 
 export const lassoOptions = {
   lambda: number('penalty on the coefficients: larger values keep fewer columns', {
     above: 0,
-    max: lambdaMax,
+    max: maxAllowedLambda,
     defaultText: 'by --lambda-ratio',
   }),
   lambdaRatio: number('λ as a share of λmax, the smallest λ at which all coefficients are 0', {
-    defaultText: `${usualRatio}; less where the errors are small`,
+    defaultText: `${defaultLambdaRatio}; less where the errors are small`,
     above: 0,
     max: 1e6,
   }),
@@ -65,18 +65,18 @@ export const elasticNetOptions = {
       max: 1,
     },
   ),
-  ...generalOptions,
+  ...generalLossOptions,
   ...lassoOptions,
 };
 
-type ElasticNetValues = ValuesOf<typeof elasticNetOptions>;
-export type LassoValues = ValuesOf<typeof lassoOptions> & { readonly l1Ratio?: number };
+type ElasticNetValues = OptionValues<typeof elasticNetOptions>;
+export type LassoValues = OptionValues<typeof lassoOptions> & { readonly l1Ratio?: number };
 
 /**
  * Returns how λ is chosen. With many rows per column, the training error decides. Otherwise cross-validation
- * decides, unless it would take too long: then λ is the default share of λmax.
+ * decides, unless it would take too long: then λ is the default fraction of λmax.
  */
-export function lambdaBy(
+export function chooseLambdaMethod(
   { lambda, lambdaRatio, path, folds, l1Ratio, updates }: LassoValues,
   {
     rows,
@@ -85,45 +85,55 @@ export function lambdaBy(
   }: Pick<Samples, 'rows' | 'columns' | 'allColumns'>,
 ): 'options' | 'errors' | 'folds' {
   if (lambda !== undefined || lambdaRatio !== undefined || path > 0 || folds > 0) return 'options';
-  if (rows >= fewRows * columns) return 'errors';
-  const isQuick = rows >= 2 * usualFolds && rows * columns <= quickCells;
+  if (rows >= minRowsPerColumn * columns) return 'errors';
+  const isQuick = rows >= 2 * defaultFolds && rows * columns <= maxAutoCvCells;
   return isQuick && l1Ratio !== 0 && updates === 'joint' ? 'folds' : 'options';
 }
 
 /** Returns the options, with folds if cross-validation chooses λ. */
-export const withFolds = <Values extends LassoValues>(given: Values, data: Samples): Values =>
-  lambdaBy(given, data) === 'folds' ? { ...given, folds: usualFolds } : given;
+export const applyDefaultFolds = <Values extends LassoValues>(
+  options: Values,
+  data: Samples,
+): Values =>
+  chooseLambdaMethod(options, data) === 'folds' ? { ...options, folds: defaultFolds } : options;
 
 /** Default number of λ values that cross-validation compares. */
-const foldsPath = 100;
+const defaultCvPathLength = 100;
 
 /** Translates the options of the model into the solver's. */
-export function solverOptions(
-  given: LassoValues,
+export function toLassoSolverOptions(
+  options: LassoValues,
   { tolerance, passes }: { tolerance: number; passes: number },
 ): LassoOptions {
-  const { l1Ratio: alpha = 1, lambdaRatio = usualRatio, path, workingSet: slots } = given;
-  const values = given.folds > 0 && path === 0 ? foldsPath : path;
-  return { ...given, alpha, lambdaRatio, path: values, slots, tolerance, passes };
+  const { l1Ratio: alpha = 1, lambdaRatio = defaultLambdaRatio, path, workingSet: slots } = options;
+  const values = options.folds > 0 && path === 0 ? defaultCvPathLength : path;
+  return { ...options, alpha, lambdaRatio, path: values, slots, tolerance, passes };
 }
 
-export function unusedOf({ lambda, path, folds, updates }: LassoValues): Unused<keyof LassoValues> {
+export function listUnusedLassoOptions({
+  lambda,
+  path,
+  folds,
+  updates,
+}: LassoValues): Unused<keyof LassoValues> {
   const hasPath = path > 0 || folds > 0;
-  const instead = lambda === undefined ? 'with --path or --folds' : 'with --lambda';
+  const reason = lambda === undefined ? 'with --path or --folds' : 'with --lambda';
   return {
     ...lockStepOnly,
     ...(updates === 'joint' ? unusedIfJoint : { workingSet: 'with --updates independent' }),
-    lambdaRatio: (hasPath || lambda !== undefined) && instead,
+    lambdaRatio: (hasPath || lambda !== undefined) && reason,
     pathRatio: !hasPath && 'without --path or --folds',
     oneStandardError: folds === 0 && 'without --folds',
   };
 }
 
-export function unusedOfNet(given: ElasticNetValues): Unused<keyof ElasticNetValues> {
-  const { loss } = given;
+export function listUnusedElasticNetOptions(
+  options: ElasticNetValues,
+): Unused<keyof ElasticNetValues> {
+  const { loss } = options;
   return {
-    ...unusedOf(given),
+    ...listUnusedLassoOptions(options),
     ...(loss !== 'squared' && { workingSet: `with --loss ${loss}` }),
-    ...unusedOfLoss(given),
+    ...listUnusedLossOptions(options),
   };
 }

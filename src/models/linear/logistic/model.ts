@@ -7,38 +7,38 @@
 import { linearAxes } from '../axes.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { largestGap, type ValuesOf } from '../../core/options.ts';
-import { weightsFrom } from '../shared/class-weights.ts';
-import { pathBeginsAnew, type Lambdas } from '../shared/lambdas.ts';
-import { explainClass } from '../shared/explain.ts';
-import { estimating } from '../shared/estimates.ts';
-import { standardizing } from '../shared/standardize.ts';
-import { unusedIfJoint, refuseWeights, solveIndependent } from '../shared/independent.ts';
-import { placeSoftmax, placeWeights, predictWith, evaluateAt } from '../mlr/predict.ts';
+import { dualityGapTolerance, type OptionValues } from '../../core/options.ts';
+import { resolveClassWeights } from '../shared/class-weights.ts';
+import { pathIgnoresWarmStart, type LambdaOptions } from '../shared/lambdas.ts';
+import { explainLinearClassifier } from '../shared/explain.ts';
+import { addEstimates } from '../shared/estimates.ts';
+import { addStandardization } from '../shared/standardize.ts';
+import { unusedIfJoint, rejectSampleWeights, solveIndependent } from '../shared/independent.ts';
+import { loadSoftmax, layOutWeights, predictSoftmax, evaluateSoftmax } from '../mlr/predict.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { lossesNeed, solveLosses, type Solved } from '../solvers/newton/solve.ts';
-import { canSpread, fewLanes } from '../solvers/newton/layout.ts';
-import { tensorAt } from '../../core/begin.ts';
+import { estimateNewtonBytes, solveNewton, type NewtonSolution } from '../solvers/newton/solve.ts';
+import { canShardVectors, chooseWidePartitions } from '../solvers/newton/layout.ts';
+import { tensorAddress } from '../../core/warm-start-checks.ts';
 import { requireTwoClasses } from '../../core/labels.ts';
-import { columnFacts, defineModel } from '../../core/define.ts';
-import type { Learnt } from '../../core/learnt.ts';
+import { columnMetadata, defineModel } from '../../core/define.ts';
+import type { FitResult } from '../../core/fit-result.ts';
 import { logisticOptions } from './options.ts';
-import { logisticState } from '../stored.ts';
+import { checkLogisticState } from '../stored.ts';
 import { lockStepOnly } from '../../core/unused.ts';
-import { weightOf, weightsInMemory } from '../../core/weighing.ts';
+import { weightOf, weightsInMemory } from '../../core/sample-weights.ts';
 
-type Values = ValuesOf<typeof logisticOptions>;
+type Values = OptionValues<typeof logisticOptions>;
 type Request = TrainRequest<Samples, Values>;
 
 const defaultTolerance = 1e-5;
 /** Maximum passes for one λ. Coordinate descent over the columns counts as passes too. */
 const defaultPasses = 10_000;
-/** The requested λ: a path, a share of λmax, or one value. The default 1/n is C = 1 in scikit-learn and liblinear. */
-function lambdasFrom(options: Values, data: Samples): Lambdas {
+/** The requested λ: a path, a fraction of λmax, or one value. The default 1/n is C = 1 in scikit-learn and liblinear. */
+function resolveLambdas(options: Values, data: Samples): LambdaOptions {
   const { lambda = 1 / weightOf(data), lambdaRatio, path, pathRatio } = options;
-  const one = path === 0 && lambdaRatio === undefined;
+  const isSingle = path === 0 && lambdaRatio === undefined;
   return {
-    lambda: one ? lambda : undefined,
+    lambda: isSingle ? lambda : undefined,
     lambdaRatio: lambdaRatio ?? 0,
     path,
     pathRatio,
@@ -46,65 +46,71 @@ function lambdasFrom(options: Values, data: Samples): Lambdas {
 }
 
 function checkLambdas(options: Values, data: Samples): void {
-  const wrong = (rule: string): never => {
+  const fail = (rule: string): never => {
     throw new SystemError('ERR_CONFIG', `logistic: ${rule}`);
   };
-  const { lambda } = lambdasFrom(options, data);
+  const { lambda } = resolveLambdas(options, data);
   if (options.lambda !== undefined && lambda === undefined) {
-    wrong('--lambda is one value, --path and --lambda-ratio choose their own: leave one out');
+    fail('--lambda is one value, --path and --lambda-ratio choose their own: leave one out');
   }
   if (lambda === undefined && options.l1Ratio === 0) {
-    wrong('--l1-ratio 0 has no λmax, for weights are never all 0: give --lambda');
+    fail('--l1-ratio 0 has no λmax, for weights are never all 0: give --lambda');
   }
 }
 
-function solve(session: Session, request: Request): Promise<Solved> {
-  const { data, options: given } = request;
-  return solveLosses(session, request, {
-    alpha: given.l1Ratio,
-    ...lambdasFrom(given, data),
-    schedule: given.schedule,
-    intercept: given.intercept,
-    classWeights: weightsFrom(given, 2),
+function solve(session: Session, request: Request): Promise<NewtonSolution> {
+  const { data, options: options } = request;
+  return solveNewton(session, request, {
+    alpha: options.l1Ratio,
+    ...resolveLambdas(options, data),
+    schedule: options.schedule,
+    intercept: options.intercept,
+    classWeights: resolveClassWeights(options, 2),
     tolerance: request.tolerance ?? defaultTolerance,
     passes: request.passes ?? defaultPasses,
-    ...firstWeights(request),
+    ...warmStartOptions(request),
   });
 }
 
 /** Weights of the model that training continues from. */
-function firstWeights({ from }: Request) {
+function warmStartOptions({ from }: Request) {
   if (from === undefined) return {};
-  return { from: { weights: tensorAt(from, 'weights'), intercept: tensorAt(from, 'intercept') } };
+  return {
+    from: { weights: tensorAddress(from, 'weights'), intercept: tensorAddress(from, 'intercept') },
+  };
 }
 
 /** The weights start at `at`, and the intercept follows them. */
-function tensorsAt(at: number, { columns }: Samples) {
+function locateTensors(at: number, { columns }: Samples) {
   return { weights: at, intercept: at + columns * 4 };
 }
 
 /** Trains with --updates independent, which runs the program linear-phases. */
-async function trainByPhases(session: Session, request: Request): Promise<Learnt> {
+async function trainScheduled(session: Session, request: Request): Promise<FitResult> {
   const { data, options, tolerance = defaultTolerance } = request;
-  const penalty = { alpha: options.l1Ratio, ...lambdasFrom(options, data) };
-  const own = { loss: 'logistic', classWeights: weightsFrom(options, 2), tolerance } as const;
-  const given = {
+  const penalty = { alpha: options.l1Ratio, ...resolveLambdas(options, data) };
+  const lossOptions = {
+    loss: 'logistic',
+    classWeights: resolveClassWeights(options, 2),
+    tolerance,
+  } as const;
+  const problem = {
     ...penalty,
-    ...own,
-    ...firstWeights(request),
+    ...lossOptions,
+    ...warmStartOptions(request),
     ...({ relativeTo: 'objective' } as const),
   };
-  const solved = await solveIndependent(session, request, given);
+  const solved = await solveIndependent(session, request, problem);
   const { found, coefficients, metrics, passes, converged, path: values } = solved;
   const { objective, gap, diverged, nonzeros } = found;
   const facts = { intercept: options.intercept };
-  const tensors = tensorsAt(coefficients, data);
-  const softmax = placeWeights(
+  const tensors = locateTensors(coefficients, data);
+  const softmax = layOutWeights(
     session,
     { ...tensors, width: 1 },
-    { ...columnFacts(data), ...facts },
+    { ...columnMetadata(data), ...facts },
   );
-  const { wrong } = await evaluateAt(session, data, softmax);
+  const { wrong } = await evaluateSoftmax(session, data, softmax);
   return {
     run: solved.run,
     facts,
@@ -125,21 +131,21 @@ async function trainByPhases(session: Session, request: Request): Promise<Learnt
   };
 }
 
-async function train(session: Session, request: Request): Promise<Learnt> {
+async function train(session: Session, request: Request): Promise<FitResult> {
   const { data, options } = request;
   requireTwoClasses('logistic', session, data);
   checkLambdas(options, data);
-  if (request.from !== undefined && options.path > 0) session.warn(pathBeginsAnew);
+  if (request.from !== undefined && options.path > 0) session.warn(pathIgnoresWarmStart);
   if (options.updates === 'independent') {
-    refuseWeights(data);
-    return trainByPhases(session, request);
+    rejectSampleWeights(data);
+    return trainScheduled(session, request);
   }
-  const { at, wrong, nonzeros, values, ...found } = await solve(session, request);
-  const { path, lambda } = lambdasFrom(options, data);
+  const { at, wrong, nonzeros, values, ...solution } = await solve(session, request);
+  const { path, lambda } = resolveLambdas(options, data);
   const chosen = values.length - 1;
   return {
-    ...found,
-    tensors: tensorsAt(at, data),
+    ...solution,
+    tensors: locateTensors(at, data),
     facts: { intercept: options.intercept, ...(path > 1 && { path: values }) },
     ...(path > 1 && { path: { values, chosen } }),
     metrics: {
@@ -163,7 +169,7 @@ export const logistic = defineModel({
   input: 'samples',
   weighsWords: true,
   defaultPasses,
-  tolerance: largestGap(defaultTolerance),
+  tolerance: dualityGapTolerance(defaultTolerance),
   options: logisticOptions,
   unused: ({ updates, path }) => ({
     ...lockStepOnly,
@@ -174,16 +180,16 @@ export const logistic = defineModel({
     if (weights !== undefined) return weightsInMemory;
     return updates === 'independent' ? '--updates independent keeps rows' : undefined;
   },
-  needs: (sketched, { l1Ratio: alpha, path, intercept, standardize }) =>
-    lossesNeed(sketched, { alpha, path, intercept, standardize }),
-  spreads: canSpread,
+  needs: (estimate, { l1Ratio: alpha, path, intercept, standardize }) =>
+    estimateNewtonBytes(estimate, { alpha, path, intercept, standardize }),
+  spreads: canShardVectors,
   cutBy: (data, { l1Ratio, updates }) =>
-    l1Ratio === 0 && updates === 'joint' ? fewLanes(data) : undefined,
-  state: logisticState,
+    l1Ratio === 0 && updates === 'joint' ? chooseWidePartitions(data) : undefined,
+  state: checkLogisticState,
   axes: linearAxes,
   perColumn: {},
-  train: estimating(
-    standardizing(
+  train: addEstimates(
+    addStandardization(
       train,
       () => 1,
       ({ l1Ratio, updates }) => l1Ratio > 0 && updates === 'joint',
@@ -191,7 +197,7 @@ export const logistic = defineModel({
     ({ classes }, { classWeight, positiveWeight }) =>
       classes.length === 2 && classWeight === 'none' && positiveWeight === 1 ? 1 : undefined,
   ),
-  explain: explainClass,
+  explain: explainLinearClassifier,
   predict: (session, trained, data, options) =>
-    predictWith(session, data, { ...placeSoftmax(session, trained), ...options }),
+    predictSoftmax(session, data, { ...loadSoftmax(session, trained), ...options }),
 });

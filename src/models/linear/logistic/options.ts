@@ -1,15 +1,15 @@
 // The options of logistic.
 import { flag, number } from '../../core/options.ts';
-import { weightsOption } from '../../core/weighing.ts';
+import { weightsOption } from '../../core/sample-weights.ts';
 import { classWeightOptions } from '../shared/class-weights.ts';
-import { lambdaMax, pathOptions } from '../shared/lambdas.ts';
+import { maxAllowedLambda, pathOptions } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 import { independentOptions, scheduleOption } from '../shared/independent.ts';
 
 export const logisticOptions = {
   lambda: number('penalty on the weights: larger values give a simpler model', {
     above: 0,
-    max: lambdaMax,
+    max: maxAllowedLambda,
     defaultText: '1 / rows',
   }),
   lambdaRatio: number(

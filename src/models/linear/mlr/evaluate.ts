@@ -1,4 +1,4 @@
-// Evaluates samples with given weights: the objective in float64, the errors, and every sample's class and, if wanted,
+// Evaluates samples with given weights: the objective in float64, the errors, and every sample's class and, on request,
 // probabilities.
 //
 //   sums: Σ loss, rows with a loss, rows wrong
@@ -17,7 +17,7 @@ export type MlrEvaluateOptions = {
   readonly probabilities: boolean;
 };
 
-const shapeOf = ({ data, options }: Setup<MlrEvaluateOptions>) =>
+const getShape = ({ data, options }: Setup<MlrEvaluateOptions>) =>
   mlrShape({ ...(data as Samples), classes: options.classes }, options.intercept);
 
 export const mlrEvaluate = mapOnce<MlrEvaluateOptions>({
@@ -27,10 +27,10 @@ export const mlrEvaluate = mapOnce<MlrEvaluateOptions>({
     probabilities: probabilities ? classes.length * 4 : 0,
   }),
   sums: 3,
-  work: (setup) => 2 * shapeOf(setup).rowBytes,
+  work: (setup) => 2 * getShape(setup).rowBytes,
   map(ctx, { each, sums, work }) {
     const { weights, intercept, probabilities } = ctx.options;
-    const { classes: K, rowBytes } = shapeOf(ctx);
+    const { classes: K, rowBytes } = getShape(ctx);
     each({}, ([storage, count, directory, d, scale], at, costs) => {
       call(ctx, 'mlr_evaluate', {
         storage,

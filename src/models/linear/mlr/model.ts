@@ -4,58 +4,62 @@
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
 //   warm start  weights and intercepts; the batch solver then uses descent, because ascent starts from duals
 //   solvers     batch: src/models/linear/solvers/softmax-batch/program.ts      sgd: src/models/linear/solvers/sgd/program.ts
-//               two classes: ../solvers/newton/program.ts, by odds.ts
-//               wide sparse rows on several hosts: ../solvers/newton/program.ts, which spreads the vectors over them.
+//               two classes: ../solvers/newton/program.ts, by binary.ts
+//               wide sparse rows on several hosts: ../solvers/newton/program.ts, which shards the vectors.
 //               A single host keeps the vectors whole, in f32: that takes half the time and half the memory.
 import { linearAxes } from '../axes.ts';
 import { SystemError } from '../../../base/errors.ts';
-import { partitionsFor, soloWorld, type World } from '../../../base/world.ts';
+import { defaultPartitionCount, singleHostWorld, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { batchBytes } from '../../../engine/dataset/rows/windows.ts';
-import { largestGap, type ValuesOf } from '../../core/options.ts';
+import { dualityGapTolerance, type OptionValues } from '../../core/options.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferOf, run } from '../../core/run.ts';
+import { bufferAddress, run } from '../../core/run.ts';
 import {
   nothingToAudit,
   type Session,
   type TrainedModel,
   type TrainRequest,
 } from '../../core/model.ts';
-import { correlatedMax, results, type MlrBatchOptions } from '../solvers/softmax-batch/layout.ts';
+import {
+  maxCorrelatedFeatures,
+  results,
+  type MlrBatchOptions,
+} from '../solvers/softmax-batch/layout.ts';
 import { mlrBatch } from '../solvers/softmax-batch/program.ts';
-import { lossesNeed, solveLosses } from '../solvers/newton/solve.ts';
-import { canSpread, fewLanes } from '../solvers/newton/layout.ts';
+import { estimateNewtonBytes, solveNewton } from '../solvers/newton/solve.ts';
+import { canShardVectors, chooseWidePartitions } from '../solvers/newton/layout.ts';
 import { chooseSoftmaxSolver } from '../solvers/choose.ts';
-import { oneHostFor } from '../shared/several-hosts.ts';
-import { bufferBytes } from '../../core/needs.ts';
+import { preferSingleHost } from '../shared/sharding-policy.ts';
+import { estimateBufferBytes } from '../../core/size-estimate.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
-import { rowsHere } from '../../core/parallel/rows.ts';
-import { explainClass } from '../shared/explain.ts';
-import { estimating } from '../shared/estimates.ts';
-import { scaledBytes } from '../shared/scaled-rows.ts';
-import { standardizing } from '../shared/standardize.ts';
-import { tensorAt } from '../../core/begin.ts';
-import { beginningWith, type FirstRows } from '../../store/first-rows.ts';
-import { requireClasses, warnOfNumbers } from '../../core/labels.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
+import { explainLinearClassifier } from '../shared/explain.ts';
+import { addEstimates } from '../shared/estimates.ts';
+import { estimateStandardizeBytes } from '../shared/scaled-rows.ts';
+import { addStandardization } from '../shared/standardize.ts';
+import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { withInitialRows, type InitialRows } from '../../store/initial-rows.ts';
+import { requireClasses, warnIfNumericLabels } from '../../core/labels.ts';
 import { defineModel } from '../../core/define.ts';
-import type { Learnt } from '../../core/learnt.ts';
+import type { FitResult } from '../../core/fit-result.ts';
 import { mlrOptions } from './options.ts';
-import { predictWith, evaluateAt, placeSoftmax, type Softmax } from './predict.ts';
-import { mlrState } from '../stored.ts';
-import { weightOf, weightsInMemory } from '../../core/weighing.ts';
-import { haveOdds, halvesOf, oddsOf } from './odds.ts';
-import { planSteps } from '../solvers/sgd/steps.ts';
+import { predictSoftmax, evaluateSoftmax, loadSoftmax, type Softmax } from './predict.ts';
+import { checkMlrState } from '../stored.ts';
+import { weightOf, weightsInMemory } from '../../core/sample-weights.ts';
+import { useBinarySolver, toSoftmaxWeights, toBinaryWeights } from './binary.ts';
+import { planSteps } from '../solvers/sgd/step-sizes.ts';
 import { canDrift, clocksPerPass, mlrSgd, type MlrSgdOptions } from '../solvers/sgd/program.ts';
 import { mlrShape } from './shape.ts';
 
-type Asked = TrainRequest<Samples, ValuesOf<typeof mlrOptions>>;
-type Values = ValuesOf<typeof mlrOptions> & { readonly lambda: number };
+type RawRequest = TrainRequest<Samples, OptionValues<typeof mlrOptions>>;
+type Values = OptionValues<typeof mlrOptions> & { readonly lambda: number };
 type Request = TrainRequest<Samples, Values>;
 
 /** Number of partitions for wide data on one host. It is small, since each partition needs a copy of the weights. */
 const widePartitions = 2;
-/** Largest number of lanes of a dual ascent: more can use more threads, but need more passes. Measured in bench/. */
-const batchLanes = 2;
+/** Largest number of replicas in dual ascent: more can use more threads, but need more passes. Measured in bench/. */
+const batchReplicas = 2;
 
 /** Extracts unpadded tensors from padded weight rows, which are packed in place. */
 function packWeights({ host }: Session, data: Samples, at: number, intercept: boolean) {
@@ -66,7 +70,7 @@ function packWeights({ host }: Session, data: Samples, at: number, intercept: bo
   return { weights: at, intercept: at + features * rowBytes };
 }
 
-type Solved = {
+type MlrSolution = {
   readonly run: RunResult;
   readonly weights: number;
   readonly passes: number;
@@ -79,45 +83,55 @@ type Solved = {
 };
 
 /** Number of partitions for the batch solver. On several hosts it must match how the rows were distributed. */
-function batchCut(
+function chooseBatchPartitions(
   world: World,
   { data, partitions }: Pick<Request, 'data' | 'partitions'>,
 ): number {
   if (partitions !== undefined) return partitions;
-  return world.size > 1 || data.columns < correlatedMax ? partitionsFor(world) : widePartitions;
+  return world.size > 1 || data.columns < maxCorrelatedFeatures
+    ? defaultPartitionCount(world)
+    : widePartitions;
 }
 
 /**
  * Chooses the batch method. A round of the ascent visits rows of all partitions, so runs on several hosts use descent.
  * So does a run that resumes a checkpoint written by several hosts.
  */
-function batchMethod({ world, keeping }: Session, { method }: Values): MlrBatchOptions['method'] {
+function chooseBatchMethod(
+  { world, keeping }: Session,
+  { method }: Values,
+): MlrBatchOptions['method'] {
   if (world.size === 1) return (keeping?.hosts ?? 1) > 1 ? 'descent' : method;
   if (method !== 'ascent') return 'descent';
   const rule = '--method ascent needs all rows on one host';
   throw new SystemError('ERR_CONFIG', `${rule}, got ${world.size} hosts: use --method descent`);
 }
 
-const firstWeights = (from: TrainedModel | undefined) =>
+const warmStartOptions = (from: TrainedModel | undefined) =>
   from && {
-    from: { weights: tensorAt(from, 'weights'), intercept: tensorAt(from, 'intercept') },
+    from: { weights: tensorAddress(from, 'weights'), intercept: tensorAddress(from, 'intercept') },
   };
 
 /**
- * Trains with the solver of `logistic`. Used for two classes, and for wide sparse rows whose vectors are spread over
+ * Trains with the solver of `logistic`. Used for two classes, and for wide sparse rows whose vectors are sharded over
  * several hosts.
  */
-async function solveLogistic(session: Session, request: Request): Promise<Solved> {
+async function solveLogistic(session: Session, request: Request): Promise<MlrSolution> {
   const { data, options, from, tolerance = defaultTolerance, passes = batchPasses } = request;
   const { lambda, intercept } = options;
-  const own = haveOdds(data)
-    ? { lambda: lambda / 2, ...(from && { from: oddsOf(session, from, data) }) }
-    : { lambda, classes: data.classes.length, ...firstWeights(from) };
-  const solved = await solveLosses(session, request, { ...own, intercept, tolerance, passes });
-  const { run: done, at, gap, objective, wrong, stalled } = solved;
+  const lossOptions = useBinarySolver(data)
+    ? { lambda: lambda / 2, ...(from && { from: toBinaryWeights(session, from, data) }) }
+    : { lambda, classes: data.classes.length, ...warmStartOptions(from) };
+  const solved = await solveNewton(session, request, {
+    ...lossOptions,
+    intercept,
+    tolerance,
+    passes,
+  });
+  const { run: runResult, at, gap, objective, wrong, stalled } = solved;
   return {
-    run: done,
-    weights: haveOdds(data) ? halvesOf(session, data, at) : at,
+    run: runResult,
+    weights: useBinarySolver(data) ? toSoftmaxWeights(session, data, at) : at,
     passes: solved.passes,
     gap,
     measured: { objective, wrong },
@@ -125,21 +139,21 @@ async function solveLogistic(session: Session, request: Request): Promise<Solved
   };
 }
 
-async function solveBatch(session: Session, request: Request): Promise<Solved> {
+async function solveBatch(session: Session, request: Request): Promise<MlrSolution> {
   const { data, seed, audit, from } = request;
   const { lambda, intercept } = request.options;
   if (!(lambda > 0)) {
     const rule = '--solver batch needs --lambda > 0';
     throw new SystemError('ERR_CONFIG', `${rule}, got ${lambda}: use --solver sgd for no penalty`);
   }
-  const isBinary = haveOdds(data);
+  const isBinary = useBinarySolver(data);
   const solver = await chooseSoftmaxSolver(session, data, { ...request.options, isBinary });
   if (solver === 'newton') return solveLogistic(session, request);
   if (audit) session.warn(nothingToAudit);
   const { tolerance = defaultTolerance, passes = batchPasses } = request;
-  const lanes = request.partitions ?? batchLanes;
-  const partitions = batchCut(session.world, request);
-  const method = from === undefined ? batchMethod(session, request.options) : 'descent';
+  const lanes = request.partitions ?? batchReplicas;
+  const partitions = chooseBatchPartitions(session.world, request);
+  const method = from === undefined ? chooseBatchMethod(session, request.options) : 'descent';
   const options: MlrBatchOptions = {
     lambda,
     intercept,
@@ -147,13 +161,13 @@ async function solveBatch(session: Session, request: Request): Promise<Solved> {
     passes,
     lanes,
     method,
-    ...firstWeights(from),
+    ...warmStartOptions(from),
   };
-  const done = await run(session, mlrBatch, { data, seed, audit, options, partitions });
-  const { objective, wrong, gap, passes: used, stalled } = results.read(session, done);
+  const runResult = await run(session, mlrBatch, { data, seed, audit, options, partitions });
+  const { objective, wrong, gap, passes: used, stalled } = results.read(session, runResult);
   return {
-    run: done,
-    weights: bufferOf(done, 'out'),
+    run: runResult,
+    weights: bufferAddress(runResult, 'out'),
     passes: used,
     gap: gap / objective,
     measured: { objective, wrong },
@@ -162,15 +176,19 @@ async function solveBatch(session: Session, request: Request): Promise<Solved> {
 }
 
 /** Adds up the reports of the partitions on this host; reports the mean loss once all their rows are counted. */
-function passProgress(session: Session, rows: number, passes: number): Session['onEvent'] {
+function createProgressAggregator(
+  session: Session,
+  rows: number,
+  passes: number,
+): Session['onEvent'] {
   const sums = new Map<number, { loss: number; rows: number }>();
   return (event, thread) => {
     if (event.kind !== 'progress') return session.onEvent(event, thread);
-    const { pass = 0, loss = 0, rows: seen = 0 } = event.values;
+    const { pass = 0, loss = 0, rows: rowCount = 0 } = event.values;
     const sum = sums.get(pass) ?? { loss: 0, rows: 0 };
     sums.set(pass, sum);
     sum.loss += loss;
-    sum.rows += seen;
+    sum.rows += rowCount;
     if (sum.rows < rows || rows === 0) return;
     sums.delete(pass);
     session.onProgress(event.clock, { pass, passes, loss: sum.loss / rows });
@@ -178,9 +196,9 @@ function passProgress(session: Session, rows: number, passes: number): Session['
 }
 
 /** Initial table rows from a trained model: one row of weights per feature, then the intercepts. */
-function firstRows({ host }: Session, from: TrainedModel, data: Samples): FirstRows {
+function createInitialRows({ host }: Session, from: TrainedModel, data: Samples): InitialRows {
   const { columns, classes } = data;
-  const [weights, intercept] = [tensorAt(from, 'weights'), tensorAt(from, 'intercept')];
+  const [weights, intercept] = [tensorAddress(from, 'weights'), tensorAddress(from, 'intercept')];
   const K = classes.length;
   return {
     weights(row) {
@@ -191,25 +209,25 @@ function firstRows({ host }: Session, from: TrainedModel, data: Samples): FirstR
   };
 }
 
-async function solveSgd(session: Session, request: Request): Promise<Solved> {
+async function solveSgd(session: Session, request: Request): Promise<MlrSolution> {
   const { data, seed, audit, policy, passes = sgdPasses, from } = request;
   const { lambda, intercept } = request.options;
   const batchSize = Math.min(request.options.batchSize, data.rows);
   const { learningRate } = request.options;
   const steps = await planSteps(session, data, { lambda, intercept, batchSize, learningRate });
   const options: MlrSgdOptions = { lambda, intercept, batchSize, passes, ...steps };
-  const partitions = request.partitions ?? partitionsFor(session.world);
-  const onEvent = passProgress(session, rowsHere(data), passes);
+  const partitions = request.partitions ?? defaultPartitionCount(session.world);
+  const onEvent = createProgressAggregator(session, countLocalRows(data), passes);
   const objective = async (tables: RunResult['plan']['tables']) => {
     const softmax = { weights: tables[0]?.at ?? 0, intercept, classes: data.classes };
-    return (await objectiveAt(session, data, softmax, lambda)).objective;
+    return (await computeObjective(session, data, softmax, lambda)).objective;
   };
-  const ask = { data, seed, audit, policy, options, partitions, onEvent, objective };
+  const runRequest = { data, seed, audit, policy, options, partitions, onEvent, objective };
   const program =
-    from === undefined ? mlrSgd : beginningWith(mlrSgd, firstRows(session, from, data));
-  const done = await run(session, program, ask);
-  const weights = done.plan.tables[0]?.at ?? 0;
-  return { run: done, weights, passes, gap: null, measured: undefined, stalled: false };
+    from === undefined ? mlrSgd : withInitialRows(mlrSgd, createInitialRows(session, from, data));
+  const runResult = await run(session, program, runRequest);
+  const weights = runResult.plan.tables[0]?.at ?? 0;
+  return { run: runResult, weights, passes, gap: null, measured: undefined, stalled: false };
 }
 
 const defaultTolerance = 1e-4;
@@ -217,13 +235,13 @@ const batchPasses = 500;
 const sgdPasses = 10;
 
 /** The objective at given weights, in float64, and the rows that they get wrong. */
-async function objectiveAt(
+async function computeObjective(
   session: Session,
   data: Samples,
   softmax: Softmax,
   lambda: number,
 ): Promise<{ objective: number; wrong: number }> {
-  const { loss, wrong } = await evaluateAt(session, data, softmax);
+  const { loss, wrong } = await evaluateSoftmax(session, data, softmax);
   const { features, rowBytes } = mlrShape(data, softmax.intercept);
   const { kernels } = session.host;
   const squares = kernels.f32_sum_squares((features * rowBytes) / 4, softmax.weights);
@@ -236,17 +254,20 @@ async function objectiveAt(
  */
 const defaultLambda = (data: Samples) => Math.max(1e-4, 0.3 / weightOf(data));
 
-async function train(session: Session, asked: Asked): Promise<Learnt> {
-  const { data } = asked;
-  const options = { ...asked.options, lambda: asked.options.lambda ?? defaultLambda(data) };
-  const request: Request = { ...asked, options };
+async function train(session: Session, rawRequest: RawRequest): Promise<FitResult> {
+  const { data } = rawRequest;
+  const options = {
+    ...rawRequest.options,
+    lambda: rawRequest.options.lambda ?? defaultLambda(data),
+  };
+  const request: Request = { ...rawRequest, options };
   requireClasses('mlr', data);
-  await warnOfNumbers(session, 'mlr', data);
+  await warnIfNumericLabels(session, 'mlr', data);
   const { intercept, lambda } = options;
   const sgd = options.solver === 'sgd';
   const solved = sgd ? await solveSgd(session, request) : await solveBatch(session, request);
   const softmax = { weights: solved.weights, intercept, classes: data.classes };
-  const own = solved.measured ?? (await objectiveAt(session, data, softmax, lambda));
+  const measured = solved.measured ?? (await computeObjective(session, data, softmax, lambda));
   const tolerance = sgd ? null : (request.tolerance ?? defaultTolerance);
   // SGD has no certificate: it ends after its passes.
   const converged = sgd ? null : (solved.gap ?? Infinity) <= (tolerance ?? 0);
@@ -255,11 +276,11 @@ async function train(session: Session, asked: Asked): Promise<Learnt> {
     passes: solved.passes,
     facts: { intercept },
     tensors: packWeights(session, data, solved.weights, intercept),
-    objective: own.objective,
+    objective: measured.objective,
     gap: solved.gap,
     tolerance,
     converged,
-    metrics: { trainAccuracy: 1 - own.wrong / data.rows },
+    metrics: { trainAccuracy: 1 - measured.wrong / data.rows },
     ...(converged === false && solved.stalled && { stalled: 'rounding' }),
   };
 }
@@ -276,12 +297,12 @@ export const mlr = defineModel({
   input: 'samples',
   weighsWords: true,
   defaultPasses: `batch ${batchPasses}, sgd ${sgdPasses}`,
-  tolerance: largestGap(defaultTolerance),
+  tolerance: dualityGapTolerance(defaultTolerance),
   options: mlrOptions,
   unused: ({ solver }) => {
     if (solver === 'sgd') return { method: 'with --solver sgd', tolerance: 'with --solver sgd' };
-    const alone = 'without --solver sgd';
-    return { learningRate: alone, batchSize: alone, consistency: alone, staleness: alone };
+    const reason = 'without --solver sgd';
+    return { learningRate: reason, batchSize: reason, consistency: reason, staleness: reason };
   },
   startsAnew: ({ solver, method }) =>
     solver === 'batch' && method === 'ascent'
@@ -289,44 +310,47 @@ export const mlr = defineModel({
       : undefined,
   cutBy(data, { solver, method }, hosts) {
     if (solver !== 'batch' || method !== 'auto') return undefined;
-    return haveOdds(data) ? fewLanes(data) : oneHostFor(data, hosts);
+    return useBinarySolver(data) ? chooseWidePartitions(data) : preferSingleHost(data, hosts);
   },
   mustNotSpill({ solver, method, weights }) {
     if (weights !== undefined) return weightsInMemory;
     return solver === 'batch' && method === 'ascent' ? '--method ascent keeps rows' : undefined;
   },
-  needs(sketched, { intercept, method, solver, batchSize, standardize }) {
-    const { data, threads, hosts = 1 } = sketched;
-    const scaling = momentBytes(sketched) + scaledBytes(data, { standardize });
+  needs(estimate, { intercept, method, solver, batchSize, standardize }) {
+    const { data, threads, hosts = 1 } = estimate;
+    const scaling = momentBytes(estimate) + estimateStandardizeBytes(data, { standardize });
     if (solver === 'sgd') {
       return scaling + batchBytes(data, clocksPerPass(data.rows, batchSize));
     }
-    const isLogistic = haveOdds(data);
+    const isLogistic = useBinarySolver(data);
     const classes = isLogistic ? {} : { classes: data.classes.length };
-    const own = { alpha: 0, path: 0, intercept, ...classes };
-    const isShared = hosts > 1 && canSpread(data);
-    if (method === 'auto' && (isLogistic || isShared)) {
-      return lossesNeed(sketched, { ...own, standardize });
+    const lossOptions = { alpha: 0, path: 0, intercept, ...classes };
+    const isSharded = hosts > 1 && canShardVectors(data);
+    if (method === 'auto' && (isLogistic || isSharded)) {
+      return estimateNewtonBytes(estimate, { ...lossOptions, standardize });
     }
-    const partitions = batchCut(soloWorld(threads), { data, partitions: undefined });
-    const cut = { options: { intercept, method }, partitions };
-    return scaling + bufferBytes(mlrBatch, sketched, cut);
+    const partitions = chooseBatchPartitions(singleHostWorld(threads), {
+      data,
+      partitions: undefined,
+    });
+    const setup = { options: { intercept, method }, partitions };
+    return scaling + estimateBufferBytes(mlrBatch, estimate, setup);
   },
   shuffles: ({ solver }, execution) => solver === 'sgd' && canDrift(execution),
-  spreads: canSpread,
-  state: mlrState,
+  spreads: canShardVectors,
+  state: checkMlrState,
   axes: linearAxes,
   perColumn: {},
   sampleWeights: { byClass: true },
-  train: estimating(
-    standardizing(
+  train: addEstimates(
+    addStandardization(
       train,
       ({ classes }) => classes.length,
       ({ method }) => method === 'ascent',
     ),
     ({ classes }) => (classes.length > 1 ? classes.length : undefined),
   ),
-  explain: explainClass,
+  explain: explainLinearClassifier,
   predict: (session, trained, data, options) =>
-    predictWith(session, data, { ...placeSoftmax(session, trained), ...options }),
+    predictSoftmax(session, data, { ...loadSoftmax(session, trained), ...options }),
 });

@@ -1,13 +1,13 @@
 // The options of mlr.
 import { choice, flag, integer, number } from '../../core/options.ts';
-import { classWeightOption, weightsOption } from '../../core/weighing.ts';
-import { lambdaMax } from '../shared/lambdas.ts';
+import { classWeightOption, weightsOption } from '../../core/sample-weights.ts';
+import { maxAllowedLambda } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 
 export const mlrOptions = {
   lambda: number('penalty on the weights: larger values give a simpler model', {
     min: 0,
-    max: lambdaMax,
+    max: maxAllowedLambda,
     defaultText: '0.3 / rows, at least 0.0001',
   }),
   solver: choice(

@@ -2,7 +2,7 @@
 //
 //   min_u  g'(u − u₀) + ½ (u − u₀)' (G + diag λ₂) (u − u₀) + Σ_j λ₁_j |u_j|
 //
-//   active variables (u ≠ 0, or violating) ─▶ their part of G, put together
+//   active variables (u ≠ 0, or violating) ─▶ their part of G, gathered
 //     sweeps of coordinate descent ⇄ conjugate gradients on the free ones, until they are optimal
 //   ─▶ gradients of the whole block ─▶ new violations: again
 //
@@ -14,7 +14,7 @@ import type { Context } from '../../../engine/program/program.ts';
 import { align } from '../../../engine/memory/address.ts';
 import { call } from '../../core/parallel/call.ts';
 
-type Tools = Pick<Context<unknown>, 'kernels' | 'poll'>;
+type KernelContext = Pick<Context<unknown>, 'kernels' | 'poll'>;
 
 /** Byte offsets of a block: G f32 with rows of `stride` (a multiple of 4), the others f64. */
 export type Block = {
@@ -30,7 +30,7 @@ export type Block = {
   readonly work: number;
 };
 
-export type BlockEnd = {
+export type BlockResult = {
   /** The largest remaining violation of optimality, scaled by `units`, according to the quadratic model. */
   readonly violation: number;
   /** Work done: (sweeps + conjugate-gradient steps) × active variables. */
@@ -38,10 +38,10 @@ export type BlockEnd = {
 };
 
 /** Limits on the active-set rounds, and on the sweeps and conjugate-gradient steps within a round. */
-const roundsMax = 20;
-const cyclesMax = 150;
+const maxRounds = 20;
+const maxCycles = 150;
 const sweepsPerCycle = 4;
-const steps = { first: 8, most: 256 } as const;
+const cgSteps = { first: 8, max: 256 } as const;
 
 const padded = (count: number) => align(count, 4);
 
@@ -52,7 +52,7 @@ export function blockBytes(count: number): number {
 }
 
 /** Addresses in `work`: the active part of G, its vectors, the list of active variables. */
-function openWork({ work, count }: Block) {
+function layOutWorkspace({ work, count }: Block) {
   const size = padded(count);
   const vector = (index: number) => work + size * size * 4 + index * size * 8;
   return {
@@ -70,49 +70,52 @@ function openWork({ work, count }: Block) {
 }
 
 /** Solves until no violation is above `tolerance`, or a limit is reached. */
-export function solveBlock(ctx: Tools, block: Block, tolerance: number): BlockEnd {
+export function solveBlock(ctx: KernelContext, block: Block, tolerance: number): BlockResult {
   const { kernels } = ctx;
   const { count, stride, G, l1, l2, g, u, units = 0 } = block;
-  const own = openWork(block);
+  const workspace = layOutWorkspace(block);
   let updates = 0;
-  for (let round = 0; round < roundsMax; round++) {
+  for (let round = 0; round < maxRounds; round++) {
     const violation = kernels.block_violation(count, g, u, l1, units);
     if (violation <= tolerance) return { violation, updates };
     ctx.poll();
-    const active = kernels.block_active(count, g, u, l1, own.list);
+    const active = kernels.block_active(count, g, u, l1, workspace.list);
     const width = padded(active);
-    kernels.block_gather(active, own.list, stride, G, width, own.G);
+    kernels.block_gather(active, workspace.list, stride, G, width, workspace.G);
     for (const [from, to] of [
-      [l1, own.l1],
-      [l2, own.l2],
-      [g, own.g],
-      [u, own.u],
-      [u, own.before],
-      [units, own.units],
+      [l1, workspace.l1],
+      [l2, workspace.l2],
+      [g, workspace.g],
+      [u, workspace.u],
+      [u, workspace.before],
+      [units, workspace.units],
     ] as const) {
-      if (from !== 0) kernels.f64_gather(active, own.list, from, to);
+      if (from !== 0) kernels.f64_gather(active, workspace.list, from, to);
     }
     updates += solveActive(
       ctx,
-      { ...own, count: active, stride: width, ...(units === 0 && { units }) },
+      { ...workspace, count: active, stride: width, ...(units === 0 && { units }) },
       tolerance / 2,
     );
-    kernels.f64_scatter(active, own.list, own.u, u);
-    kernels.f64_subtract(active, own.before, own.u);
-    kernels.block_apply(count, active, own.list, stride, G, l2, own.u, g);
+    kernels.f64_scatter(active, workspace.list, workspace.u, u);
+    kernels.f64_subtract(active, workspace.before, workspace.u);
+    kernels.block_apply(count, active, workspace.list, stride, G, l2, workspace.u, g);
   }
   return { violation: kernels.block_violation(count, g, u, l1, units), updates };
 }
 
-type Active = ReturnType<typeof openWork> & { readonly count: number; readonly stride: number };
+type ActiveBlock = ReturnType<typeof layOutWorkspace> & {
+  readonly count: number;
+  readonly stride: number;
+};
 
 /** Solves the block for its active variables alone. */
-function solveActive(ctx: Tools, active: Active, tolerance: number): number {
+function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number): number {
   const { kernels } = ctx;
   const { count, stride, G, l1, l2, g, u, units, direction, vectors } = active;
   let updates = 0;
-  let limit: number = steps.first;
-  for (let cycle = 0; cycle < cyclesMax; cycle++) {
+  let limit: number = cgSteps.first;
+  for (let cycle = 0; cycle < maxCycles; cycle++) {
     ctx.poll();
     for (let sweep = 0; sweep < sweepsPerCycle; sweep++) {
       updates += count;
@@ -124,7 +127,7 @@ function solveActive(ctx: Tools, active: Active, tolerance: number): number {
       count * call(ctx, 'block_newton', { ...matrix, count, stride, steps: limit, share: 1e-3 });
     // If many signs change, the set of nonzero variables has not settled yet, so a few steps are enough.
     const moved = call(ctx, 'block_line', { ...matrix, count, stride });
-    limit = moved === 1 ? Math.min(2 * limit, steps.most) : steps.first;
+    limit = moved === 1 ? Math.min(2 * limit, cgSteps.max) : cgSteps.first;
     if (kernels.block_violation(count, g, u, l1, units) <= tolerance) break;
   }
   return updates;

@@ -1,7 +1,7 @@
 // Weights of rows by their class.
 import { SystemError } from '../../../base/errors.ts';
-import { number, type ValuesOf } from '../../core/options.ts';
-import { classWeightOption } from '../../core/weighing.ts';
+import { number, type OptionValues } from '../../core/options.ts';
+import { classWeightOption } from '../../core/sample-weights.ts';
 
 export const classWeightOptions = {
   ...classWeightOption,
@@ -15,18 +15,18 @@ export const classWeightOptions = {
 /** Weight of a row of each class, or 'balanced' to give all classes the same total weight. */
 export type ClassWeights = readonly [number, number, ...number[]] | 'balanced';
 
-/** The class weights that the options ask for. @throws ERR_CONFIG */
-export function weightsFrom(
-  { classWeight, positiveWeight: positive }: ValuesOf<typeof classWeightOptions>,
+/** @throws ERR_CONFIG */
+export function resolveClassWeights(
+  { classWeight, positiveWeight: positive }: OptionValues<typeof classWeightOptions>,
   classes: number,
 ): ClassWeights {
-  const wrong = (rule: string) => {
+  const fail = (rule: string) => {
     throw new SystemError('ERR_CONFIG', `${rule}: leave --positive-weight ${positive} out`);
   };
   if (positive !== 1 && classWeight === 'balanced') {
-    wrong('--class-weight balanced sets the weights of all classes');
+    fail('--class-weight balanced sets the weights of all classes');
   }
-  if (positive !== 1 && classes !== 2) wrong(`--positive-weight needs 2 classes, got ${classes}`);
+  if (positive !== 1 && classes !== 2) fail(`--positive-weight needs 2 classes, got ${classes}`);
   if (classWeight === 'balanced') return 'balanced';
   return [1, positive, ...Array.from({ length: Math.max(0, classes - 2) }, () => 1)];
 }

@@ -2,18 +2,18 @@
 // file. A column is read only when a kernel needs it, so a pass reads little if screening leaves few columns.
 //
 //   file     │ rows │ columns of partition 0 │ columns of partition 1 │ …          each begins at a multiple of 64 bytes
-//   room     a thread's buffer for the columns it has read, back to back: kernels see them as columns 0, 1, …
+//   buffer   a thread's buffer for the columns it has read, back to back: kernels see them as columns 0, 1, …
 import { assert } from '../../../base/assert.ts';
-import { rangeOf } from '../../../base/ranges.ts';
+import { splitRange } from '../../../base/ranges.ts';
 import type { SampleFile, Samples } from '../../../engine/dataset/dataset.ts';
-import { cutSamples } from '../../../engine/dataset/rows/cut.ts';
+import { sliceSamples } from '../../../engine/dataset/rows/slice.ts';
 import { withSpill } from '../../../engine/dataset/spill/file.ts';
 import { align, readInteger } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Context } from '../../../engine/program/program.ts';
 
-/** Memory of one thread for columns that it reads from a file. */
-export type Room = {
+/** One thread's buffer for the columns that it reads from a file. */
+export type ColumnBuffer = {
   /** Address of the i32 sequence 0, 1, …, which serves as the list of all columns in this buffer. */
   readonly numbers: number;
   /** First entry of each sparse column, and the end of the last one; i32. */
@@ -45,16 +45,16 @@ export type Columns = {
     readonly x: number;
   };
   /** For columns in a file: what is needed to read them. */
-  readonly file?: { readonly spill: SampleFile; readonly room: Room };
+  readonly file?: { readonly spill: SampleFile; readonly room: ColumnBuffer };
 };
 
 /** A list of column indices: `count` i32 values at address `at`. */
 export type ColumnList = { readonly at: number; readonly count: number };
 
-export type FiledColumns = Columns & Required<Pick<Columns, 'file'>>;
+export type DiskColumns = Columns & Required<Pick<Columns, 'file'>>;
 
 /** Count and address of the entries of column j of sparse data. */
-export function columnEntries(
+export function locateColumn(
   { arena }: { readonly arena: Pick<Arena, 'i32'> },
   { places }: Columns,
   j: number,
@@ -64,13 +64,13 @@ export function columnEntries(
   return { count: readInteger(arena, start + 4) - from, at: places.entries + from * 8 };
 }
 
-type Tools = Pick<Context<unknown>, 'arena'>;
+type ArenaContext = Pick<Context<unknown>, 'arena'>;
 
 /** File offsets are counted in these units, so that 4 bytes can address 256 GiB. */
-export const unitBytes = 64;
+export const fileUnitBytes = 64;
 
 /** Bytes of the entries of a partition's columns, for average rows. */
-export function partitionBytes(
+export function estimatePartitionBytes(
   data: Pick<Samples, 'rows' | 'columns' | 'nonzeros' | 'storage'>,
   partitions: number,
 ): number {
@@ -81,55 +81,56 @@ export function partitionBytes(
 
 /** Bytes of the columns of rows [first, last), which lie on this host. */
 function columnBytes(
-  { arena }: Tools,
+  { arena }: ArenaContext,
   data: Samples,
   range: { readonly first: number; readonly last: number },
 ) {
   const { storage, columns } = data;
   if (storage !== 'csr') return 4 * columns * align(range.last - range.first, 4);
-  return 8 * cutSamples(arena, data, range).reduce((sum, { nonzeros }) => sum + nonzeros, 0);
+  return 8 * sliceSamples(arena, data, range).reduce((sum, { nonzeros }) => sum + nonzeros, 0);
 }
 
 /** File offsets, in units, of the columns of each partition on this host. `bytes`: size of the largest partition. */
-export function planColumns(
-  tools: Tools,
+export function planColumnFile(
+  ctx: ArenaContext,
   data: Samples,
   partitions: number,
 ): { readonly units: ReadonlyMap<number, number>; readonly bytes: number } {
   const last = data.first + data.blocks.reduce((sum, { rows }) => sum + rows, 0);
   const units = new Map<number, number>();
-  let next = Math.ceil((data.spill?.bytes ?? 0) / unitBytes);
-  let most = 0;
+  let next = Math.ceil((data.spill?.bytes ?? 0) / fileUnitBytes);
+  let maxBytes = 0;
   for (let p = 0; p < partitions; p++) {
-    const range = rangeOf(data.rows, partitions, p);
+    const range = splitRange(data.rows, partitions, p);
     if (range.first < data.first || range.last > last) continue;
-    const bytes = columnBytes(tools, data, range);
+    const bytes = columnBytes(ctx, data, range);
     units.set(p, next);
-    next += Math.ceil(bytes / unitBytes);
-    most = Math.max(most, bytes);
+    next += Math.ceil(bytes / fileUnitBytes);
+    maxBytes = Math.max(maxBytes, bytes);
   }
-  return { units, bytes: most };
+  return { units, bytes: maxBytes };
 }
 
-/** Bytes that `openRoom` allocates. */
-export const roomBytes = ({ columns, bytes }: Pick<Room, 'columns' | 'bytes'>, all: number) =>
-  8 * columns + 16 + bytes + 8 * all;
+/** Bytes that `allocateColumnBuffer` allocates. */
+export const columnBufferBytes = (
+  { columns, bytes }: Pick<ColumnBuffer, 'columns' | 'bytes'>,
+  totalColumns: number,
+) => 8 * columns + 16 + bytes + 8 * totalColumns;
 
-export function openRoom(
-  { arena }: Tools,
-  { columns, bytes }: Pick<Room, 'columns' | 'bytes'>,
-  all: number,
-): Room {
-  const numbers = arena.allocate(4 * columns);
-  for (let k = 0; k < columns; k++) arena.i32[numbers / 4 + k] = k;
+export function allocateColumnBuffer(
+  { arena }: ArenaContext,
+  { columns, bytes }: Pick<ColumnBuffer, 'columns' | 'bytes'>,
+  totalColumns: number,
+): ColumnBuffer {
+  const identityList = arena.allocate(4 * columns);
+  for (let k = 0; k < columns; k++) arena.i32[identityList / 4 + k] = k;
   const starts = arena.allocate(4 * columns + 4);
-  const [entries, sums] = [arena.allocate(Math.max(16, bytes)), arena.allocate(8 * all)];
-  return { numbers, starts, columns, bytes, entries, sums };
+  const [entries, sums] = [arena.allocate(Math.max(16, bytes)), arena.allocate(8 * totalColumns)];
+  return { numbers: identityList, starts, columns, bytes, entries, sums };
 }
 
-/** Writes memory into the file. */
-export function writeTo(
-  { arena }: Tools,
+export function writeToSpill(
+  { arena }: ArenaContext,
   spill: SampleFile,
   extent: { readonly at: number; readonly address: number; readonly bytes: number },
 ): void {
@@ -137,30 +138,30 @@ export function writeTo(
 }
 
 /**
- * Reads listed columns into the room, from position `first` on. Stops when the room is full or `most` bytes would be
+ * Reads listed columns into the buffer, from position `first` on. Stops when it is full or `maxBytes` bytes would be
  * exceeded, but always reads one column. Returns the number of columns read.
  */
-export function readListed(
-  tools: Tools,
-  columns: FiledColumns,
+export function readListedColumns(
+  ctx: ArenaContext,
+  columns: DiskColumns,
   {
     list,
     first,
-    most,
-  }: { readonly list: ColumnList; readonly first: number; readonly most: number },
+    maxBytes,
+  }: { readonly list: ColumnList; readonly first: number; readonly maxBytes: number },
 ): number {
-  const { arena } = tools;
+  const { arena } = ctx;
   const { dense, length, places } = columns;
   const { room, spill } = columns.file;
   let [count, used] = [0, 0];
   withSpill(arena, { ...spill, mode: 'read' }, ({ read }) => {
     for (; count < room.columns && first + count < list.count; count++) {
       const j = readInteger(arena, list.at + 4 * (first + count));
-      const { at, ...found } = dense
+      const { at, ...column } = dense
         ? { at: places.x + 4 * j * length, count: length }
-        : columnEntries(tools, columns, j);
-      const bytes = found.count * (dense ? 4 : 8);
-      if (count > 0 && used + bytes > most) break;
+        : locateColumn(ctx, columns, j);
+      const bytes = column.count * (dense ? 4 : 8);
+      if (count > 0 && used + bytes > maxBytes) break;
       assert(used + bytes <= room.bytes, 'the columns have room');
       if (bytes > 0) read({ at, address: room.entries + used, bytes });
       arena.i32[room.starts / 4 + count] = used / 8;
@@ -172,9 +173,9 @@ export function readListed(
 }
 
 /** Reads `bytes` bytes of a partition's columns, from byte `from` on. */
-export function readNext(
-  { arena }: Tools,
-  { dense, places, file: { spill, room } }: FiledColumns,
+export function readColumnRange(
+  { arena }: ArenaContext,
+  { dense, places, file: { spill, room } }: DiskColumns,
   { from, bytes }: { readonly from: number; readonly bytes: number },
 ): void {
   assert(bytes <= room.bytes, 'the columns have room');
@@ -188,27 +189,27 @@ export function readNext(
  * Packs sparse columns at address `to`, as sweep_pack does (assembly/linear/sweep.ts). `firsts`: the index in v of each
  * partition's first row.
  */
-export function packListed(
-  tools: Tools & Pick<Context<unknown>, 'kernels' | 'poll'>,
+export function packListedColumns(
+  ctx: ArenaContext & Pick<Context<unknown>, 'kernels' | 'poll'>,
   partitions: readonly (Columns & { readonly spill: SampleFile })[],
-  asked: { readonly list: ColumnList; readonly starts: number; readonly to: number } & {
+  args: { readonly list: ColumnList; readonly starts: number; readonly to: number } & {
     readonly firsts: readonly number[];
   },
 ): void {
-  const { arena, kernels, poll } = tools;
-  const { list, starts, to, firsts } = asked;
-  const numbers = arena.i32.subarray(list.at / 4, list.at / 4 + list.count);
+  const { arena, kernels, poll } = ctx;
+  const { list, starts, to, firsts } = args;
+  const indices = arena.i32.subarray(list.at / 4, list.at / 4 + list.count);
   const next = new Float64Array(list.count + 1);
   for (const columns of partitions) {
-    numbers.forEach((j, k) => (next[k + 1]! += columnEntries(tools, columns, j).count));
+    indices.forEach((j, k) => (next[k + 1]! += locateColumn(ctx, columns, j).count));
   }
   for (let k = 0; k < list.count; k++) next[k + 1]! += next[k]!;
   arena.i32.set(next, starts / 4);
   partitions.forEach((columns, p) => {
     poll();
     withSpill(arena, { ...columns.spill, mode: 'read' }, ({ read }) =>
-      numbers.forEach((j, k) => {
-        const { at, count } = columnEntries(tools, columns, j);
+      indices.forEach((j, k) => {
+        const { at, count } = locateColumn(ctx, columns, j);
         if (count === 0) return;
         const address = to + 8 * next[k]!;
         read({ at, address, bytes: 8 * count });

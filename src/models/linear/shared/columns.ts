@@ -7,18 +7,18 @@ import { limits } from '../../../base/limits.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { openRows, storageCode } from '../../core/parallel/rows.ts';
+import { buildRowIndex, storageCode } from '../../core/parallel/rows.ts';
 import { align, readInteger } from '../../../engine/memory/address.ts';
 import {
-  readListed,
-  readNext,
+  readListedColumns,
+  readColumnRange,
   type ColumnList,
   type Columns,
-  type FiledColumns,
+  type DiskColumns,
 } from './column-file.ts';
 import { call } from '../../core/parallel/call.ts';
 
-type Tools = Pick<Context<unknown>, 'arena' | 'kernels' | 'scratch' | 'poll'>;
+type ColumnContext = Pick<Context<unknown>, 'arena' | 'kernels' | 'scratch' | 'poll'>;
 
 /** Number of buckets that the kernel `columns_order` needs as scratch. */
 const buckets = 1024;
@@ -29,32 +29,35 @@ const chunkRows = 4096;
 /** Entries per kernel call: about a millisecond of work. */
 const chunkEntries = 1 << 19;
 /** Maximum bytes read from the file at once, unless a single column is larger. */
-export const pieceBytes = 1 << 20;
+export const maxReadBytes = 1 << 20;
 
 /** Maximum rows per partition: a vector with one f64 per row then fills half of a core's 1 MB cache. */
-const partitionRowsMax = 1 << 16;
+const maxPartitionRows = 1 << 16;
 
 /**
  * Number of partitions for one host's rows, from the data alone. Each partition keeps a sum for every column, so short
  * columns get few partitions. There are more if the columns are long enough for many workers, or if a partition's rows
  * would not fit the cache: visiting an entry then costs six times as much.
  */
-export function columnPartitions(
+export function chooseColumnPartitions(
   data: Pick<Samples, 'rows' | 'columns' | 'nonzeros' | 'storage'>,
 ): number {
   const { rows, columns, nonzeros, storage } = data;
   const entries = (storage === 'csr' ? nonzeros : rows * columns) / Math.max(1, columns);
-  const worth = Math.min(entries / 4, rows / 256, limits.partitionsMax);
-  const many = Math.min(entries / 32, rows / 4096, 64);
-  return Math.max(1, Math.floor(Math.min(worth, Math.max(4, many, rows / partitionRowsMax))));
+  const maxUseful = Math.min(entries / 4, rows / 256, limits.partitionsMax);
+  const forParallelism = Math.min(entries / 32, rows / 4096, 64);
+  return Math.max(
+    1,
+    Math.floor(Math.min(maxUseful, Math.max(4, forParallelism, rows / maxPartitionRows))),
+  );
 }
 
-/** Consecutive chunks of rows: the row count, the index of the first row, and the address of its directory entry. */
+/** Consecutive chunks of rows: the row count, the index of the first row, and the address of its row index entry. */
 export type RowChunks = Iterable<readonly [count: number, first: number, directory: number]>;
 
 /** Builds the columns of rows [first, last), which lie on this host, in the arena. */
-export function openColumns(ctx: Tools, data: Samples, range: Range): Columns {
-  const directory = openRows(ctx, data, range);
+export function loadColumns(ctx: ColumnContext, data: Samples, range: Range): Columns {
+  const directory = buildRowIndex(ctx, data, range);
   const rows = directory.count;
   const step =
     data.storage === 'csr'
@@ -68,24 +71,28 @@ export function openColumns(ctx: Tools, data: Samples, range: Range): Columns {
       }
     },
   };
-  return buildColumns(ctx, data, { rows, chunks, entriesAt: (bytes) => ctx.arena.allocate(bytes) });
+  return buildColumns(ctx, data, {
+    rows,
+    chunks,
+    allocateEntries: (bytes) => ctx.arena.allocate(bytes),
+  });
 }
 
-type Source = {
+type RowSource = {
   readonly rows: number;
   /** For dense rows, every chunk but the last has a multiple of 16 rows. */
   readonly chunks: RowChunks;
   /** Returns the address of memory for the sparse entries, or for the dense matrix x. */
-  entriesAt(bytes: number): number;
+  allocateEntries(bytes: number): number;
 };
 
 /** Builds the columns from any source of rows. */
-export function buildColumns(ctx: Tools, data: Samples, source: Source): Columns {
+export function buildColumns(ctx: ColumnContext, data: Samples, source: RowSource): Columns {
   if (data.storage === 'csr') return sortEntries(ctx, data.columns, source);
   const { rows, chunks } = source;
   const { columns, scale } = data;
   const length = align(rows, 4);
-  const x = source.entriesAt(Math.max(16, columns * length * 4));
+  const x = source.allocateEntries(Math.max(16, columns * length * 4));
   const { f32 } = ctx.arena;
   for (let i = rows; i < length; i++) {
     for (let j = 0; j < columns; j++) f32[x / 4 + j * length + i] = 0;
@@ -102,11 +109,15 @@ export function buildColumns(ctx: Tools, data: Samples, source: Source): Columns
       x,
     });
   }
-  const places = { place: 0, starts: 0, entries: 0, x };
-  return { rows, columns, nonzeros: rows * columns, dense: true, length, places };
+  const addresses = { place: 0, starts: 0, entries: 0, x };
+  return { rows, columns, nonzeros: rows * columns, dense: true, length, places: addresses };
 }
 
-function sortEntries(ctx: Tools, columns: number, { rows, chunks, entriesAt }: Source): Columns {
+function sortEntries(
+  ctx: ColumnContext,
+  columns: number,
+  { rows, chunks, allocateEntries }: RowSource,
+): Columns {
   const { arena, kernels, scratch } = ctx;
   const place = arena.allocate(Math.max(16, columns * 8));
   const order = place + columns * 4;
@@ -116,17 +127,17 @@ function sortEntries(ctx: Tools, columns: number, { rows, chunks, entriesAt }: S
   for (const [count, , at] of chunks) kernels.csr_count_columns(count, at, place);
   assert(scratch.bytes >= columnsScratchBytes, 'scratch has room for the buckets');
   const nonzeros = kernels.columns_order(columns, place, starts, order, scratch.at);
-  const entries = entriesAt(Math.max(16, nonzeros * 8));
+  const entries = allocateEntries(Math.max(16, nonzeros * 8));
   for (const [count, first, at] of chunks) {
     kernels.columns_scatter(count, first, at, place, entries);
   }
   kernels.columns_place(columns, order, place);
-  const places = { place, starts, entries, x: 0 };
-  return { rows, columns, nonzeros, dense: false, length: rows, places };
+  const addresses = { place, starts, entries, x: 0 };
+  return { rows, columns, nonzeros, dense: false, length: rows, places: addresses };
 }
 
 /** Arguments of one kernel call: `count` columns, from position `first` of a list on. */
-type Piece = Columns['places'] & {
+type ColumnChunk = Columns['places'] & {
   readonly first: number;
   readonly count: number;
   /**
@@ -136,62 +147,65 @@ type Piece = Columns['places'] & {
   readonly list: number;
 };
 
-/** Pieces of a list, or of all columns: about a millisecond of work each. */
-function* pieces(ctx: Tools, columns: Columns, list: ColumnList | 'all'): Generator<Piece> {
-  const { dense, nonzeros, places, file } = columns;
+/** Splits a list, or all columns, into chunks of about a millisecond of work. */
+function* iterateChunks(
+  ctx: ColumnContext,
+  columns: Columns,
+  list: ColumnList | 'all',
+): Generator<ColumnChunk> {
+  const { dense, nonzeros, places: addresses, file } = columns;
   const count = list === 'all' ? columns.columns : list.count;
   const mean = Math.max(1, nonzeros / Math.max(1, columns.columns));
   const sorted = !dense && list === 'all';
   for (let first = 0; first < count;) {
     ctx.poll();
     if (file !== undefined) {
-      const piece = readPiece(ctx, { ...columns, file }, list, first);
-      yield piece;
-      first += piece.count;
+      const chunk = readChunk(ctx, { ...columns, file }, list, first);
+      yield chunk;
+      first += chunk.count;
       continue;
     }
-    // Columns are sorted by length, so the first of a piece is its longest.
-    const length = sorted ? lengthAt(ctx, places.starts + 4 * first) : mean;
+    // Columns are sorted by length, so the first of a chunk is its longest.
+    const length = sorted ? readColumnLength(ctx, addresses.starts + 4 * first) : mean;
     const step = Math.max(1, Math.floor(chunkEntries / Math.max(1, length)));
-    const some = { first, count: Math.min(step, count - first) };
-    if (list === 'all') yield { ...some, ...nextPlaces(columns, first), list: 0 };
-    else yield { ...some, ...places, list: list.at + first * 4 };
+    const range = { first, count: Math.min(step, count - first) };
+    if (list === 'all') yield { ...range, ...offsetAddresses(columns, first), list: 0 };
+    else yield { ...range, ...addresses, list: list.at + first * 4 };
     first += step;
   }
 }
 
 /** Addresses of the columns from position `first` on. */
-function nextPlaces({ dense, length, columns, places }: Columns, first: number) {
-  if (dense) return { ...places, x: places.x + first * length * 4 };
-  const { place, starts } = places;
-  return { ...places, place: place + (columns + first) * 4, starts: starts + first * 4 };
+function offsetAddresses({ dense, length, columns, places: addresses }: Columns, first: number) {
+  if (dense) return { ...addresses, x: addresses.x + first * length * 4 };
+  const { place, starts } = addresses;
+  return { ...addresses, place: place + (columns + first) * 4, starts: starts + first * 4 };
 }
 
-/** Reads the next piece from the file. */
-function readPiece(
-  ctx: Tools,
-  columns: FiledColumns,
+function readChunk(
+  ctx: ColumnContext,
+  columns: DiskColumns,
   list: ColumnList | 'all',
   first: number,
-): Piece {
-  const { dense, length, places, file } = columns;
+): ColumnChunk {
+  const { dense, length, places: addresses, file } = columns;
   const { numbers, starts, entries } = file.room;
   if (list !== 'all') {
-    const count = readListed(ctx, columns, { list, first, most: pieceBytes });
+    const count = readListedColumns(ctx, columns, { list, first, maxBytes: maxReadBytes });
     return { first, count, list: dense ? 0 : numbers, place: numbers, starts, entries, x: entries };
   }
-  const startOf = (position: number) =>
-    dense ? position * length * 4 : 8 * readInteger(ctx.arena, places.starts + 4 * position);
-  const from = startOf(first);
+  const byteOffset = (position: number) =>
+    dense ? position * length * 4 : 8 * readInteger(ctx.arena, addresses.starts + 4 * position);
+  const from = byteOffset(first);
   let end = first + 1;
-  while (end < columns.columns && startOf(end + 1) - from <= pieceBytes) end += 1;
-  readNext(ctx, columns, { from, bytes: startOf(end) - from });
-  const next = { ...nextPlaces(columns, first), entries: entries - from, x: entries };
+  while (end < columns.columns && byteOffset(end + 1) - from <= maxReadBytes) end += 1;
+  readColumnRange(ctx, columns, { from, bytes: byteOffset(end) - from });
+  const next = { ...offsetAddresses(columns, first), entries: entries - from, x: entries };
   return { first, count: end - first, ...next, list: 0 };
 }
 
 /** Number of entries of the column whose start is stored at `start`. */
-function lengthAt({ arena }: Tools, start: number): number {
+function readColumnLength({ arena }: ColumnContext, start: number): number {
   return readInteger(arena, start + 4) - readInteger(arena, start);
 }
 
@@ -205,20 +219,20 @@ function isLongList({ columns, nonzeros, dense }: Columns, { count }: ColumnList
 }
 
 /** out[k] = Σ_i x_i,list[k] v_i: v f64 per row of the partition (`length` of them), out f64. */
-export function dots(
-  ctx: Tools,
+export function computeColumnDots(
+  ctx: ColumnContext,
   columns: Columns,
   { list, v, out }: { list: ColumnList | 'all'; v: number; out: number },
 ): void {
   const { dense, length, file } = columns;
   if (file !== undefined && list !== 'all' && isLongList(columns, list)) {
     const { sums } = file.room;
-    dots(ctx, columns, { list: 'all', v, out: sums });
+    computeColumnDots(ctx, columns, { list: 'all', v, out: sums });
     ctx.kernels.f64_gather(list.count, list.at, sums, out);
     return;
   }
-  for (const { first, count, ...piece } of pieces(ctx, columns, list)) {
-    const { list: at, place, starts, entries, x } = piece;
+  for (const { first, count, ...chunk } of iterateChunks(ctx, columns, list)) {
+    const { list: at, place, starts, entries, x } = chunk;
     const to = !dense && list === 'all' ? out : out + first * 8;
     if (dense) ctx.kernels.columns_dots_dense(count, at, length, x, v, to);
     else ctx.kernels.columns_dots_sparse(count, at, place, starts, entries, v, to);
@@ -227,13 +241,13 @@ export function dots(
 
 /** v_i += Σ_k a_k x_i,list[k]: a f64 per entry of the list, v f64 per row. */
 export function addColumns(
-  ctx: Tools,
+  ctx: ColumnContext,
   columns: Columns,
   { list, a, v }: { list: ColumnList | 'all'; a: number; v: number },
 ): void {
   const { dense, length } = columns;
-  for (const { first, count, ...piece } of pieces(ctx, columns, list)) {
-    const { list: at, place, starts, entries, x } = piece;
+  for (const { first, count, ...chunk } of iterateChunks(ctx, columns, list)) {
+    const { list: at, place, starts, entries, x } = chunk;
     const from = !dense && list === 'all' ? a : a + first * 8;
     if (dense) ctx.kernels.columns_add_dense(count, at, length, x, from, v);
     else ctx.kernels.columns_add_sparse(count, at, place, starts, entries, from, v);
@@ -241,7 +255,7 @@ export function addColumns(
 }
 
 /** Addresses of the moments, one f64 per column. An address of 0 skips that moment. */
-export type Moments = {
+export type MomentAddresses = {
   /** Address of the row weights, f64; 0 if all are 1. */
   readonly weights?: number;
   /** Total weight of the partition's rows. Default: the number of rows. */
@@ -253,10 +267,14 @@ export type Moments = {
 };
 
 /** sums = Σ w x, squares = Σ w (x − centre)² of every column. */
-export function moments(ctx: Tools, columns: Columns, wanted: Moments): void {
-  const { weights = 0, total = columns.rows, centres = 0, sums, squares } = wanted;
+export function computeColumnMoments(
+  ctx: ColumnContext,
+  columns: Columns,
+  addresses: MomentAddresses,
+): void {
+  const { weights = 0, total = columns.rows, centres = 0, sums, squares } = addresses;
   const { dense, rows, length } = columns;
-  for (const { first, count, place, starts, entries, x } of pieces(ctx, columns, 'all')) {
+  for (const { first, count, place, starts, entries, x } of iterateChunks(ctx, columns, 'all')) {
     if (dense) {
       const skip = (at: number) => (at === 0 ? 0 : at + first * 8);
       call(ctx, 'columns_moments_dense', {

@@ -2,13 +2,13 @@
 // on this host. The partitions share memory, so the host's workers divide the rows of G among them.
 //
 //   compactColumns  by partition   the new slots' entries by row (sparse data only)
-//   gramRows        by row of G    this host's part of the new columns of G
+//   computeGramRows        by row of G    this host's part of the new columns of G
 //   placeGram       the scheduler  adds the hosts' parts up and mirrors them
 //
 // Columns on disk are read a few partitions at a time, and each batch is added to running sums:
 //
 //   readSlots      by partition   the slots' columns, the new ones also by row
-//   gramRows       by row of G    adds these partitions
+//   computeGramRows       by row of G    adds these partitions
 //
 // Only the new part of G is computed: a column keeps its slot until all slots are cleared.
 import { align, readAddress } from '../../../engine/memory/address.ts';
@@ -17,9 +17,9 @@ import { gramDenseBytes, gramSumsBytes } from '../../core/work-sizes.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { call } from '../../core/parallel/call.ts';
-import { readListed, type Columns, type FiledColumns } from './column-file.ts';
+import { readListedColumns, type Columns, type DiskColumns } from './column-file.ts';
 
-type Tools = Pick<Context<unknown>, 'arena' | 'kernels' | 'poll' | 'scratch'>;
+type GramContext = Pick<Context<unknown>, 'arena' | 'kernels' | 'poll' | 'scratch'>;
 
 /** Addresses of three arrays, indexed by slot: the column (i32), its weighted mean and its scale (f64). */
 export type Slots = { readonly list: number; readonly centres: number; readonly scales: number };
@@ -27,20 +27,20 @@ export type Slots = { readonly list: number; readonly centres: number; readonly 
 /** New slots: `count` of them from slot `base` on. */
 export type NewSlots = { readonly base: number; readonly count: number };
 
-/** Bytes of a partition's entry ("line") in the table of column addresses. */
-export const placesBytes = 32;
+/** Bytes of a partition's entry in the table of column addresses. */
+export const addressEntryBytes = 32;
 /** Minimum and maximum rows of G per kernel call. More rows reuse more of the data that the call packs or caches. */
-const [fewRows, manyRows] = [16, 64];
+const [minCallRows, maxCallRows] = [16, 64];
 /** Budget of multiply-adds per kernel call, a few tenths of a second: a thread can only be stopped between calls. */
-const callMost = 2 ** 29;
+const maxCallProducts = 2 ** 29;
 /** Maximum number of new slots per call: dense products keep the sums of each in scratch. */
-export const gramNewMax = 1024;
+export const maxNewGramSlots = 1024;
 /** Scratch of a program that computes G. */
-const scratchSums = gramSumsBytes(manyRows, gramNewMax);
-export const gramScratchBytes = scratchSums + gramDenseBytes(manyRows, gramNewMax);
+const scratchSums = gramSumsBytes(maxCallRows, maxNewGramSlots);
+export const gramScratchBytes = scratchSums + gramDenseBytes(maxCallRows, maxNewGramSlots);
 
-/** Writes a partition's line: the addresses of its columns, and of the memory allocated here for `compactColumns`. */
-export function writePlaces(arena: Arena, columns: Columns, at: number): void {
+/** Writes a partition's table entry: the addresses of its columns, and of the memory allocated here for `compactColumns`. */
+export function writeColumnAddresses(arena: Arena, columns: Columns, at: number): void {
   const { rows, length, dense, nonzeros, places } = columns;
   const rowStart = dense ? 0 : arena.allocate((rows + 1) * 8);
   const byRow = dense ? 0 : arena.allocate(Math.max(16, nonzeros * 8));
@@ -48,11 +48,16 @@ export function writePlaces(arena: Arena, columns: Columns, at: number): void {
   arena.i32.set([rows, length, place, starts, entries, x, rowStart, byRow], at / 4);
 }
 
-/** Like `writePlaces`, for columns on disk: the file offset, in units, replaces the address. */
-export function writeFiled(arena: Arena, columns: Columns, unit: number, at: number): void {
+/** Like `writeColumnAddresses`, for columns on disk: the file offset, in units, replaces the address. */
+export function writeDiskColumnAddresses(
+  arena: Arena,
+  columns: Columns,
+  unit: number,
+  at: number,
+): void {
   const { rows, length, dense, places } = columns;
-  const where = dense ? [0, unit] : [unit, 0];
-  arena.i32.set([rows, length, places.place, places.starts, ...where, 0, 0], at / 4);
+  const offsets = dense ? [0, unit] : [unit, 0];
+  arena.i32.set([rows, length, places.place, places.starts, ...offsets, 0, 0], at / 4);
 }
 
 /** Bytes needed to rearrange columns from disk by row. */
@@ -60,12 +65,12 @@ export const byRowBytes = ({ rows, entries }: Readonly<Record<'rows' | 'entries'
   (rows + 2) * 8 + entries;
 
 /**
- * Reads a partition's columns for all slots from disk, and writes its line. The columns read are indexed by slot.
+ * Reads a partition's columns for all slots from disk, and writes its table entry. The columns read are indexed by slot.
  * `byRow`: memory for the new columns, rearranged by row.
  */
 export function readSlots(
-  ctx: Tools,
-  columns: FiledColumns,
+  ctx: GramContext,
+  columns: DiskColumns,
   {
     base,
     count,
@@ -77,10 +82,10 @@ export function readSlots(
   const { rows, length, dense, file } = columns;
   const { numbers, starts, entries, bytes } = file.room;
   ctx.poll();
-  readListed(ctx, columns, {
+  readListedColumns(ctx, columns, {
     list: { at: slots.list, count: base + count },
     first: 0,
-    most: bytes,
+    maxBytes: bytes,
   });
   const x = dense ? entries : 0;
   const lists = align((rows + 1) * 8, 16);
@@ -92,7 +97,7 @@ export function readSlots(
 
 /** Rearranges one partition's entries of the new slots by row. */
 export function compactColumns(
-  ctx: Tools,
+  ctx: GramContext,
   { places, columns }: { readonly places: number; readonly columns: Columns },
   { base, count, slots }: NewSlots & { readonly slots: Slots },
 ): void {
@@ -102,7 +107,7 @@ export function compactColumns(
   ctx.kernels.gram_compact(count, slots.list + base * 4, places, cursor);
 }
 
-export type GramRows = NewSlots & {
+export type GramRowsArgs = NewSlots & {
   /** Address and count of this host's entries in the table of column addresses, one per partition. */
   readonly places: number;
   readonly partitions: number;
@@ -120,36 +125,36 @@ export type GramRows = NewSlots & {
    * Set if the partitions come in several batches. `sums` is the address of the running sums: for each row of G, one
    * f64 per new slot, padded to a multiple of 4.
    */
-  readonly turn?: { readonly sums: number; readonly isFirst: boolean; readonly isLast: boolean };
+  readonly batch?: { readonly sums: number; readonly isFirst: boolean; readonly isLast: boolean };
 };
 
 /** Stages of a sum, as assembly/linear/gram.ts numbers them. */
 const stage = { begins: 1, ends: 2 } as const;
 
 /** Multiply-adds for a row of G. For sparse columns it is an estimate that assumes evenly spread entries. */
-function productsOf(
-  { arena }: Tools,
-  { places, partitions, dense, total, count }: GramRows,
+function estimateRowProducts(
+  { arena }: GramContext,
+  { places, partitions, dense, total, count }: GramRowsArgs,
 ): number {
   if (dense) return total * count;
   let entries = 0;
-  for (let at = places; at < places + partitions * placesBytes; at += placesBytes) {
+  for (let at = places; at < places + partitions * addressEntryBytes; at += addressEntryBytes) {
     entries += arena.i32[(readAddress(arena, at + 24) + 4 * arena.i32[at / 4]!) / 4]!;
   }
   return entries ** 2 / (total * count);
 }
 
 /** Rows of the new columns of G, summed over this host's partitions. */
-export function gramRows(ctx: Tools, asked: GramRows): void {
-  const { base, count, places, partitions, weights, slots, rows, dense } = asked;
+export function computeGramRows(ctx: GramContext, args: GramRowsArgs): void {
+  const { base, count, places, partitions, weights, slots, rows, dense } = args;
   const { at: scratch } = ctx.scratch;
-  const { sums, isFirst, isLast } = asked.turn ?? { sums: 0, isFirst: true, isLast: true };
-  const now = (isFirst ? stage.begins : 0) + (isLast ? stage.ends : 0);
-  const most = Math.max(fewRows, callMost / (productsOf(ctx, asked) + 1));
-  const step = Math.min(manyRows, 4 * Math.floor(most / 4));
+  const { sums, isFirst, isLast } = args.batch ?? { sums: 0, isFirst: true, isLast: true };
+  const stageFlags = (isFirst ? stage.begins : 0) + (isLast ? stage.ends : 0);
+  const maxRows = Math.max(minCallRows, maxCallProducts / (estimateRowProducts(ctx, args) + 1));
+  const step = Math.min(maxCallRows, 4 * Math.floor(maxRows / 4));
   for (let k = rows.first; k < rows.last; k += step) {
     ctx.poll();
-    const some = {
+    const callArgs = {
       ...slots,
       partitions,
       places,
@@ -158,18 +163,18 @@ export function gramRows(ctx: Tools, asked: GramRows): void {
       last: Math.min(k + step, rows.last),
       base,
       count,
-      out: asked.part + k * count * 4,
+      out: args.part + k * count * 4,
       sums: sums === 0 ? scratch : sums + k * gramSumsBytes(1, count),
-      stage: now,
+      stage: stageFlags,
     };
-    if (dense) call(ctx, 'gram_dense', { ...some, work: scratch + scratchSums });
-    else call(ctx, 'gram_sparse', { ...some, total: asked.total });
+    if (dense) call(ctx, 'gram_dense', { ...callArgs, work: scratch + scratchSums });
+    else call(ctx, 'gram_sparse', { ...callArgs, total: args.total });
   }
 }
 
 /** The groups of rows of G that a worker computes. Groups are dealt round-robin because their costs differ. */
-export function* gramShare(size: number, worker: number, workers: number): Generator<Range> {
-  const group = Math.min(manyRows, 4 * Math.ceil(size / (16 * workers)));
+export function* assignGramRows(size: number, worker: number, workers: number): Generator<Range> {
+  const group = Math.min(maxCallRows, 4 * Math.ceil(size / (16 * workers)));
   for (let first = worker * group; first < size; first += workers * group) {
     yield { first, last: Math.min(first + group, size) };
   }

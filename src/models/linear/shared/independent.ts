@@ -1,7 +1,7 @@
 // --updates independent of lasso, elastic-net and logistic: its options, and a run of the program linear-phases in
 // place of the model's own solver. No other model uses that program.
 import { SystemError } from '../../../base/errors.ts';
-import { partitionsFor } from '../../../base/world.ts';
+import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
   choice,
@@ -10,10 +10,10 @@ import {
   number,
   type Metrics,
   type PathPoint,
-  type ValuesOf,
+  type OptionValues,
 } from '../../core/options.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferOf, cellsOf, run } from '../../core/run.ts';
+import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
 import { auditMetrics, type Session, type TrainRequest } from '../../core/model.ts';
 import {
   path,
@@ -21,7 +21,7 @@ import {
   type PhaseSchedule,
   type PhasesOptions,
 } from '../solvers/scheduled-cd/layout.ts';
-import { linearPhases } from '../solvers/scheduled-cd/program.ts';
+import { scheduledCdProgram } from '../solvers/scheduled-cd/program.ts';
 
 export const scheduleOption = {
   schedule: choice(
@@ -60,41 +60,44 @@ export const independentOptions = {
   damping: flag('independent: take shorter steps where the objective grows', true),
 };
 
-const alone = 'without --updates independent';
+const reason = 'without --updates independent';
 /** Options that have no effect with `--updates joint`, each with the reason that the user is given. */
 export const unusedIfJoint = {
-  phaseSize: alone,
-  dependencyThreshold: alone,
-  priority: alone,
-  pipeline: alone,
-  schedulers: alone,
-  damping: alone,
+  phaseSize: reason,
+  dependencyThreshold: reason,
+  priority: reason,
+  pipeline: reason,
+  schedulers: reason,
+  damping: reason,
 };
 
-const passesDefault = 1000;
+const defaultPasses = 1000;
 /** Few partitions: each has a sum for every variable, and for every pair of candidates. */
-const partitionsDefault = 4;
+const defaultPartitions = 4;
 
-type Penalty = 'alpha' | 'lambda' | 'lambdaRatio' | 'path' | 'pathRatio';
-type Given = Pick<PhasesOptions, 'loss' | 'classWeights' | 'relativeTo' | 'from' | Penalty> & {
+type PenaltyKey = 'alpha' | 'lambda' | 'lambdaRatio' | 'path' | 'pathRatio';
+type IndependentProblem = Pick<
+  PhasesOptions,
+  'loss' | 'classWeights' | 'relativeTo' | 'from' | PenaltyKey
+> & {
   readonly tolerance: number;
 };
 
 /** The model's options that this solver reads. */
-type Values = ValuesOf<typeof independentOptions> & {
+type Values = OptionValues<typeof independentOptions> & {
   readonly intercept: boolean;
   readonly standardize: boolean;
   readonly schedule: PhaseSchedule['kind'];
 };
 type Request = TrainRequest<Samples, Values>;
 
-function phasesOptions(
+function toSolverOptions(
   { options, audit }: Pick<Request, 'options' | 'audit'>,
-  given: Given,
+  problem: IndependentProblem,
   passes: number,
 ): PhasesOptions {
   return {
-    ...given,
+    ...problem,
     intercept: options.intercept,
     standardize: options.standardize,
     passes,
@@ -114,7 +117,7 @@ function phasesOptions(
   };
 }
 
-export type Independent = {
+export type IndependentSolution = {
   readonly run: RunResult;
   readonly metrics: Metrics;
   readonly found: ReturnType<typeof results.read>;
@@ -128,7 +131,7 @@ export type Independent = {
 };
 
 /** @throws ERR_CONFIG for rows with weights */
-export function refuseWeights({ weights }: Samples): void {
+export function rejectSampleWeights({ weights }: Samples): void {
   if (weights === undefined) return;
   const rule = '--updates independent does not support row weights';
   throw new SystemError('ERR_CONFIG', `${rule}: leave --weights out, or use --updates joint`);
@@ -138,46 +141,48 @@ export function refuseWeights({ weights }: Samples): void {
 export async function solveIndependent(
   session: Session,
   request: Request,
-  given: Given,
-): Promise<Independent> {
-  const { data, seed, audit, options, passes = passesDefault } = request;
+  problem: IndependentProblem,
+): Promise<IndependentSolution> {
+  const { data, seed, audit, options, passes = defaultPasses } = request;
   if (options.schedulers > data.columns) {
     const rule = `--schedulers must be at most the number of columns, ${data.columns}`;
     throw new SystemError('ERR_CONFIG', `${rule}; got ${options.schedulers}`);
   }
   const { world } = session;
-  const own = world.size > 1 ? partitionsFor(world) : partitionsDefault;
-  const done = await run(session, linearPhases, {
+  const preferred = world.size > 1 ? defaultPartitionCount(world) : defaultPartitions;
+  const runResult = await run(session, scheduledCdProgram, {
     data,
     seed,
     audit,
-    partitions: request.partitions ?? Math.min(own, data.rows),
-    options: phasesOptions(request, given, passes),
+    partitions: request.partitions ?? Math.min(preferred, data.rows),
+    options: toSolverOptions(request, problem, passes),
   });
-  const found = results.read(session, done);
-  const { updates, phases, certificates, diverged } = found;
+  const summary = results.read(session, runResult);
+  const { updates, phases, certificates, diverged } = summary;
   if (diverged === 1) {
     const remedy = 'use --damping, a smaller --dependency-threshold or a smaller --phase-size';
     session.warn(`updates diverged, the best model on the way is kept: ${remedy}`);
   }
-  const values = Array.from({ length: found.values }, (_, row) => path.read(session, done, row));
+  const values = Array.from({ length: summary.values }, (_, row) =>
+    path.read(session, runResult, row),
+  );
   const isSolved = ({ gap, objective }: PathPoint) =>
-    gap <= given.tolerance * (given.relativeTo === 'start' ? found.start : objective);
+    gap <= problem.tolerance * (problem.relativeTo === 'start' ? summary.start : objective);
   return {
-    run: done,
-    found,
-    coefficients: bufferOf(done, 'coefficients'),
-    intercept: cellsOf(session, done, 'out')[data.columns]!,
+    run: runResult,
+    found: summary,
+    coefficients: bufferAddress(runResult, 'coefficients'),
+    intercept: viewBufferF64(session, runResult, 'out')[data.columns]!,
     metrics: {
       updates,
       phases,
-      rejected: found.turnedDown,
+      rejected: summary.turnedDown,
       certificates,
-      ...auditMetrics(done),
+      ...auditMetrics(runResult),
     },
     passes: updates / data.columns,
     converged:
-      diverged === 0 && values.length === Math.max(1, given.path) && values.every(isSolved),
+      diverged === 0 && values.length === Math.max(1, problem.path) && values.every(isSolved),
     path: values,
   };
 }

@@ -2,13 +2,13 @@
 import { integer, number } from '../../core/options.ts';
 
 /** Maximum λ: with a larger one, λ times a square can overflow float32. */
-export const lambdaMax = 1e15;
+export const maxAllowedLambda = 1e15;
 /** Maximum number of λ values in a path: the results hold a row for each. */
-const pathMax = 1000;
+const maxPathLength = 1000;
 
-export type Lambdas = {
+export type LambdaOptions = {
   readonly lambda: number | undefined;
-  /** λ as a share of λmax, where `lambda` is not given. */
+  /** λ as a fraction of λmax, where `lambda` is not given. */
   readonly lambdaRatio: number;
   /** Number of λ values, from λmax down; 0 for a single λ. */
   readonly path: number;
@@ -19,24 +19,28 @@ export const pathOptions = {
   path: integer('number of λ values to solve for, from λmax down; 0: a single λ', {
     default: 0,
     min: 0,
-    max: pathMax,
+    max: maxPathLength,
   }),
   pathRatio: number('last λ of a path as a share of λmax', { default: 0.01, above: 0, max: 1 }),
 };
 
 /** Message that explains why a λ path ignores a warm-start model. */
-export const pathBeginsAnew =
+export const pathIgnoresWarmStart =
   'a λ path begins at its largest λ, where all weights are 0: those of the given model do not count';
 
 /**
- * The λ values, largest first. `most` is λmax, the smallest λ at which all coefficients are 0. `length` is the number
- * of values; it may exceed `path`, to extend the path past its end.
+ * The λ values, largest first. λmax is the smallest λ at which all coefficients are 0. `length` is the number of
+ * values; it may exceed `path`, to extend the path past its end.
  */
-export function lambdasOf(asked: Lambdas, most: number, length = asked.path): Float64Array {
-  const { lambda, lambdaRatio, path, pathRatio } = asked;
-  if (path === 0) return Float64Array.of(lambda ?? most * lambdaRatio);
+export function listLambdas(
+  options: LambdaOptions,
+  lambdaMax: number,
+  length = options.path,
+): Float64Array {
+  const { lambda, lambdaRatio, path, pathRatio } = options;
+  if (path === 0) return Float64Array.of(lambda ?? lambdaMax * lambdaRatio);
   const last = Math.max(1, path - 1);
-  return Float64Array.from({ length }, (_, i) => most * pathRatio ** (i / last));
+  return Float64Array.from({ length }, (_, i) => lambdaMax * pathRatio ** (i / last));
 }
 
 /**

@@ -1,20 +1,20 @@
 // Stopping rule of the robust losses, hinge and Huber. Their solvers stop at a gap relative to the objective. One wild
 // label can make up nearly all of the objective, and any weights would then be within the tolerance.
-import { together } from '../../../base/together.ts';
+import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { viewLabels } from '../../../data/exact-labels.ts';
 import type { Session } from '../../core/model.ts';
 
 /** The distance of a label from the median counts as ordinary up to this many scales. */
 const ORDINARY_SCALES = 30;
-/** A smaller share would ask for a gap that float64 sums cannot resolve. */
-const SHARE_MIN = 2 ** -30;
+/** A smaller fraction would ask for a gap that float64 sums cannot resolve. */
+const MIN_FRACTION = 2 ** -30;
 
 /**
- * The ordinary labels' share of all distances from the median, by which the tolerance is multiplied. It is rounded up
+ * The ordinary labels' fraction of all distances from the median, by which the tolerance is multiplied. It is rounded up
  * to a power of 2, so it is 1 without wild labels, and does not depend on the order in which hosts add.
  */
-export async function computeOrdinaryShare(session: Session, data: Samples): Promise<number> {
+export async function computeInlierFraction(session: Session, data: Samples): Promise<number> {
   const { arena } = session.host;
   const { labelMedian = 0, labelScale = 1, weights } = data;
   let [ordinary, all, row] = [0, 0, 0];
@@ -26,9 +26,9 @@ export async function computeOrdinaryShare(session: Session, data: Samples): Pro
       all += weight * distance;
     }
   }
-  const hosts = await together(session.world, 'outliers', (talk) =>
-    talk.exchange({ ordinary, all }),
+  const hosts = await collective(session.world, 'outliers', (comm) =>
+    comm.allGather({ ordinary, all }),
   );
   const sum = (name: 'ordinary' | 'all') => hosts.reduce((total, host) => total + host[name], 0);
-  return Math.max(SHARE_MIN, 2 ** Math.ceil(Math.log2(sum('ordinary') / sum('all'))) || 1);
+  return Math.max(MIN_FRACTION, 2 ** Math.ceil(Math.log2(sum('ordinary') / sum('all'))) || 1);
 }

@@ -6,7 +6,7 @@ type Host = { readonly arena: Pick<Arena, 'f64'> };
 type Run = { readonly plan: { readonly buffers: Readonly<Record<string, number>> } };
 type Schedule = Pick<ScheduleContext<unknown, unknown>, 'arena' | 'buffer' | 'share'>;
 
-export function resultsIn<Name extends string>(buffer: string, names: readonly Name[]) {
+export function defineResultTable<Name extends string>(buffer: string, names: readonly Name[]) {
   const rowBytes = names.length * 8;
   return {
     rowBytes,

@@ -1,4 +1,4 @@
-// Gives a training rows whose values are (x − shift) · factor, and leaves the loaded rows as they were, bit for bit.
+// Provides training with rows whose values are (x − shift) · factor, and leaves the loaded rows as they were, bit for bit.
 //
 //   rows on disk       converted each time they are read
 //   small data, bytes  copied
@@ -13,24 +13,25 @@ import {
 } from '../../../engine/program/program.ts';
 import { call } from '../../core/parallel/call.ts';
 import type { Session } from '../../core/model.ts';
-import { entriesOf, runHere } from '../../core/run.ts';
+import { countEntries, runLocal } from '../../core/run.ts';
 import { storageCode } from '../../core/parallel/rows.ts';
 
 /** Values per kernel call: about a millisecond of work. */
 const chunkValues = 1 << 19;
 const partitions = 16;
 /** Data with at most this many values is copied: 8 MiB. */
-const copiedMax = 1 << 21;
+const maxCopiedValues = 1 << 21;
 
-export const isSmall = (data: Samples): boolean => entriesOf(data) <= copiedMax;
+export const isSmallEnoughToCopy = (data: Samples): boolean =>
+  countEntries(data) <= maxCopiedValues;
 
 /** Bytes that --standardize takes beside the f32 rows in memory. */
-export function scaledBytes(
+export function estimateStandardizeBytes(
   data: Samples,
   { standardize }: { readonly standardize: boolean },
 ): number {
   if (!standardize || data.spill !== undefined) return 0;
-  return isSmall(data) ? 4 * entriesOf(data) : entriesOf(data) / 4;
+  return isSmallEnoughToCopy(data) ? 4 * countEntries(data) : countEntries(data) / 4;
 }
 
 /** Addresses of f64 for each column, padded with 0 to a multiple of 4. `inverses`: 1 / factor, or 0. */
@@ -43,8 +44,8 @@ type Task = ColumnTransform & {
   /** Address of an i32 for each block: the number of its values that are converted in place. */
   readonly converted: number;
 };
-type Tools = Pick<Context<unknown>, 'arena' | 'kernels' | 'poll'>;
-type Step = (tools: Tools, data: Samples, task: Task, b: number) => void;
+type KernelContext = Pick<Context<unknown>, 'arena' | 'kernels' | 'poll'>;
+type BlockOperation = (ctx: KernelContext, data: Samples, task: Task, b: number) => void;
 
 const floatStride = ({ storage, columns, stride }: Samples): number =>
   storage === 'u8' ? align(columns, 4) : stride;
@@ -53,7 +54,7 @@ const countValues = (data: Samples, { rows, nonzeros }: SampleBlock): number =>
   data.storage === 'csr' ? nonzeros : rows * floatStride(data);
 
 /** Bytes before a sparse block's entries: if it is split between hosts, those of lower ranks come first. */
-const bytesBefore = ({ arena }: Pick<Tools, 'arena'>, { rowStart }: SampleBlock): number =>
+const bytesBefore = ({ arena }: Pick<KernelContext, 'arena'>, { rowStart }: SampleBlock): number =>
   arena.i32[rowStart / 4]! * 4;
 
 /** Values per kernel call; whole rows if they are dense. */
@@ -64,38 +65,38 @@ function chunkSize(data: Samples): number {
 }
 
 /** Addresses of the column indices (0 for dense rows) and the f32 values of a block, from value `first` on. */
-function locateValues(tools: Tools, data: Samples, block: SampleBlock, first: number) {
+function locateValues(ctx: KernelContext, data: Samples, block: SampleBlock, first: number) {
   if (data.storage !== 'csr') return [0, block.x + 4 * first] as const;
-  const skipped = bytesBefore(tools, block) + 4 * first;
+  const skipped = bytesBefore(ctx, block) + 4 * first;
   return [block.index + skipped, block.value + skipped] as const;
 }
 
-const copyBlock: Step = (tools, data, { shifts, factors, addresses }, b) => {
+const copyBlock: BlockOperation = (ctx, data, { shifts, factors, addresses }, b) => {
   const { storage, columns: d, stride, scale } = data;
   const block = data.blocks[b]!;
   const [total, size, outStride] = [countValues(data, block), chunkSize(data), floatStride(data)];
   for (let first = 0; first < total; first += size) {
-    tools.poll();
+    ctx.poll();
     const [count, out] = [Math.min(size, total - first), addresses[b]! + 4 * first];
     if (storage === 'csr') {
-      const [index, value] = locateValues(tools, data, block, first);
-      tools.kernels.entries_standardize(count, index, value, shifts, factors, out);
+      const [index, value] = locateValues(ctx, data, block, first);
+      ctx.kernels.entries_standardize(count, index, value, shifts, factors, out);
       continue;
     }
     const x = block.x + (first / outStride) * stride * (storage === 'u8' ? 1 : 4);
-    const given = { storage: storageCode[storage], rows: count / outStride, d, stride, scale, x };
-    call(tools, 'rows_standardize', { ...given, shifts, factors, outStride, out });
+    const source = { storage: storageCode[storage], rows: count / outStride, d, stride, scale, x };
+    call(ctx, 'rows_standardize', { ...source, shifts, factors, outStride, out });
   }
 };
 
-const restoreBlock: Step = (tools, data, { shifts, inverses, addresses, converted }, b) => {
-  const { arena, kernels } = tools;
+const restoreBlock: BlockOperation = (ctx, data, { shifts, inverses, addresses, converted }, b) => {
+  const { arena, kernels } = ctx;
   const [cell, size] = [converted / 4 + b, chunkSize(data)];
   while (arena.i32[cell]! > 0) {
-    tools.poll();
+    ctx.poll();
     const end = arena.i32[cell]!;
     const first = size * Math.floor((end - 1) / size);
-    const [index, value] = locateValues(tools, data, data.blocks[b]!, first);
+    const [index, value] = locateValues(ctx, data, data.blocks[b]!, first);
     const rest = [value, shifts, inverses, addresses[b]! + first / 4] as const;
     if (data.storage === 'csr') kernels.entries_unstandardize(end - first, index, ...rest);
     else kernels.rows_unstandardize(end - first, data.stride, ...rest);
@@ -104,27 +105,27 @@ const restoreBlock: Step = (tools, data, { shifts, inverses, addresses, converte
 };
 
 /** Converts a block in place, or leaves it as it is if it could not be restored. */
-const borrowBlock: Step = (tools, data, task, b) => {
-  const { arena, kernels } = tools;
+const borrowBlock: BlockOperation = (ctx, data, task, b) => {
+  const { arena, kernels } = ctx;
   const { shifts, factors, inverses, addresses, converted } = task;
   const block = data.blocks[b]!;
   const [total, size] = [countValues(data, block), chunkSize(data)];
   arena.clear(addresses[b]!, Math.ceil(total / 4));
   for (let first = 0; first < total; first += size) {
-    tools.poll();
+    ctx.poll();
     const count = Math.min(size, total - first);
-    const [index, value] = locateValues(tools, data, block, first);
+    const [index, value] = locateValues(ctx, data, block, first);
     const rest = [value, shifts, factors, inverses, addresses[b]! + first / 4] as const;
-    const done =
+    const convertedCount =
       data.storage === 'csr'
         ? kernels.entries_standardize_reversibly(count, index, ...rest)
         : kernels.rows_standardize_reversibly(count, data.stride, ...rest);
-    arena.i32[converted / 4 + b] = first + done;
-    if (done < count) return restoreBlock(tools, data, task, b);
+    arena.i32[converted / 4 + b] = first + convertedCount;
+    if (convertedCount < count) return restoreBlock(ctx, data, task, b);
   }
 };
 
-const steps = { copy: copyBlock, borrow: borrowBlock, restore: restoreBlock };
+const operations = { copy: copyBlock, borrow: borrowBlock, restore: restoreBlock };
 
 export const standardizeColumns = defineProgram<Task, PartitionWork, null>({
   name: 'standardize-columns',
@@ -134,12 +135,12 @@ export const standardizeColumns = defineProgram<Task, PartitionWork, null>({
   push(ctx, { partition }) {
     const [data, task] = [ctx.data as Samples, ctx.options];
     for (let b = partition; b < data.blocks.length; b += ctx.partitions) {
-      if (task.addresses[b] !== 0) steps[task.kind](ctx, data, task, b);
+      if (task.addresses[b] !== 0) operations[task.kind](ctx, data, task, b);
     }
   },
 });
 
-const withFloats = (data: Samples): Samples =>
+const asFloatSamples = (data: Samples): Samples =>
   data.storage === 'csr' ? data : { ...data, storage: 'f32', stride: floatStride(data), scale: 1 };
 
 /** The data with converted copies of the blocks for which `isCopied` holds. */
@@ -155,7 +156,7 @@ async function copyBlocks(
   );
   const options: Task = { ...transform, kind: 'copy', addresses, converted: 0 };
   if (addresses.some(Boolean))
-    await runHere(session, standardizeColumns, { data, options, partitions });
+    await runLocal(session, standardizeColumns, { data, options, partitions });
   const blocks = data.blocks.map((block, b) => {
     const at = addresses[b]!;
     if (at === 0) return block;
@@ -163,7 +164,7 @@ async function copyBlocks(
       ? { ...block, value: at - bytesBefore(host, block) }
       : { ...block, x: at };
   });
-  return { ...withFloats(data), blocks };
+  return { ...asFloatSamples(data), blocks };
 }
 
 /** Calls `use` with the converted rows, which are valid until it returns. */
@@ -177,9 +178,9 @@ export async function withScaledRows<T>(
   const { storage, stride, scale, blocks, spill } = data;
   if (spill !== undefined) {
     const scaled = { storage, stride, scale, shifts: transform.shifts, factors: transform.factors };
-    return use({ ...withFloats(data), spill: { ...spill, scaled } });
+    return use({ ...asFloatSamples(data), spill: { ...spill, scaled } });
   }
-  if (storage === 'u8' || isSmall(data)) {
+  if (storage === 'u8' || isSmallEnoughToCopy(data)) {
     return use(await copyBlocks(session, data, transform, () => true));
   }
   const addresses = blocks.map((block) => arena.allocate(Math.ceil(countValues(data, block) / 4)));
@@ -187,11 +188,11 @@ export async function withScaledRows<T>(
   arena.clear(converted, blocks.length * 4);
   const restore: Task = { ...transform, kind: 'restore', addresses, converted };
   const runTask = (options: Task) =>
-    runHere(session, standardizeColumns, { data, options, partitions });
+    runLocal(session, standardizeColumns, { data, options, partitions });
   try {
     await runTask({ ...restore, kind: 'borrow' });
-    const isLeft = (b: number) => arena.i32[converted / 4 + b] === 0;
-    const result = await use(await copyBlocks(session, data, transform, isLeft));
+    const isUnconverted = (b: number) => arena.i32[converted / 4 + b] === 0;
+    const result = await use(await copyBlocks(session, data, transform, isUnconverted));
     await runTask(restore);
     return result;
   } finally {

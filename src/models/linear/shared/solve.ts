@@ -37,23 +37,23 @@ function solveSymmetric(a: Float64Array, b: Float64Array): Float64Array {
  * Solves A x = b for the x with mean 0, where A is a softmax Hessian over the classes. A and b are summed over `parts`;
  * each part holds b, then A. The constant vector is A's null space, and b has mean 0 up to rounding.
  */
-export function solveClasses(classes: number, parts: readonly Float64Array[]): Float64Array {
+export function solveSoftmaxSystem(classes: number, parts: readonly Float64Array[]): Float64Array {
   const b = new Float64Array(classes);
   const matrix = new Float64Array(classes * classes);
   for (const part of parts) {
     part.subarray(0, classes).forEach((value, k) => (b[k]! += value));
     part.subarray(classes).forEach((value, i) => (matrix[i]! += value));
   }
-  const meanOf = (values: Float64Array) => values.reduce((sum, v) => sum + v, 0) / classes;
-  const level = meanOf(b);
+  const computeMean = (values: Float64Array) => values.reduce((sum, v) => sum + v, 0) / classes;
+  const rhsMean = computeMean(b);
   // Makes A invertible: the null direction gets an eigenvalue of the same scale as the others.
   let trace = 0;
   for (let k = 0; k < classes; k++) trace += matrix[k * classes + k]!;
   const shift = Math.max(trace, 1e-300) / (classes * classes);
   const solved = solveSymmetric(
     matrix.map((value) => value + shift),
-    b.map((value) => value - level),
+    b.map((value) => value - rhsMean),
   );
-  const middle = meanOf(solved);
-  return solved.map((value) => value - middle);
+  const solutionMean = computeMean(solved);
+  return solved.map((value) => value - solutionMean);
 }

@@ -8,15 +8,19 @@
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import type { Learnt, Train } from '../../core/learnt.ts';
+import type { FitResult, Train } from '../../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import { alikeFlag } from '../../core/options.ts';
-import { columnScales, measuredColumns, spreadOf } from '../../core/parallel/moments.ts';
+import { standardizeFlag } from '../../core/options.ts';
+import {
+  columnScales,
+  listMeasuredColumns,
+  computeMeanAndStdDev,
+} from '../../core/parallel/moments.ts';
 import { findFarColumns } from './far-columns.ts';
-import { isSmall, withScaledRows } from './scaled-rows.ts';
+import { isSmallEnoughToCopy, withScaledRows } from './scaled-rows.ts';
 
 export const standardizeOption = {
-  standardize: alikeFlag('scale columns to the same spread, so that units do not matter'),
+  standardize: standardizeFlag('scale columns to the same spread, so that units do not matter'),
 };
 
 type Options = { readonly standardize: boolean; readonly intercept: boolean };
@@ -25,9 +29,9 @@ type Options = { readonly standardize: boolean; readonly intercept: boolean };
  * Distance from 0, in standard deviations, from which a column is centred. Coordinate descent with L1 takes twice the
  * passes at 10, and stalls at 30. The other solvers account for the means themselves, until rounding interferes.
  */
-const farFrom = { sensitive: 6, others: 250 } as const;
+const centringThresholds = { sensitive: 6, others: 250 } as const;
 /** Factors of more columns are not saved: they would be the largest part of model.json. */
-const savedMax = 5_000;
+const maxSavedFactors = 5_000;
 
 type Scaling = {
   readonly factors: Float64Array;
@@ -42,7 +46,7 @@ async function fitFactors(
   { data, from }: TrainRequest<Samples, Options>,
   centres: Scaling['centres'],
 ) {
-  const { means, deviations } = await spreadOf(session, data);
+  const { means, deviations } = await computeMeanAndStdDev(session, data);
   const scales = columnScales(data, { deviations, standardize: true });
   // A column that is constant in the rows of a warm start may have a weight, which a factor of 0 would lose.
   const constant = from === undefined ? 0 : 1;
@@ -50,7 +54,7 @@ async function fitFactors(
   // The variance of a far column is a difference of large sums, whose last bits depend on the number of hosts.
   for (const j of centres.keys()) factors[j] = Number(factors[j]!.toPrecision(5));
   const saved = from?.facts['columnScales'];
-  const measured = measuredColumns(data);
+  const measured = listMeasuredColumns(data);
   if (Array.isArray(saved) && saved.length === measured.length && data.allColumns === undefined) {
     saved.forEach((scale: number, i) => {
       if (scale > 0) factors[measured[i]!] = scale;
@@ -59,10 +63,10 @@ async function fitFactors(
   return { factors, means };
 }
 
-/** The fact `columnScales`: the factors of the measured columns, whose order new categories and words do not change. */
+/** The metadata field `columnScales`: the factors of the measured columns, whose order new categories and words do not change. */
 function saveFactors(data: Samples, factors: Float64Array) {
-  const measured = measuredColumns(data);
-  const isSaved = measured.length <= savedMax && data.allColumns === undefined;
+  const measured = listMeasuredColumns(data);
+  const isSaved = measured.length <= maxSavedFactors && data.allColumns === undefined;
   return isSaved && { columnScales: measured.map((j) => factors[j]!) };
 }
 
@@ -74,7 +78,7 @@ async function fitScaling(
 ): Promise<Scaling | undefined> {
   const { data, options, from } = request;
   // Bytes become floats, which take four times the memory.
-  const isAffordable = options.standardize || data.storage !== 'u8' || isSmall(data);
+  const isAffordable = options.standardize || data.storage !== 'u8' || isSmallEnoughToCopy(data);
   const centres =
     options.intercept && isAffordable && session.keeping?.hasRawColumns !== true
       ? await findFarColumns(session, data, { distance, constants: from !== undefined })
@@ -86,25 +90,25 @@ async function fitScaling(
 }
 
 /** Writes the vectors of the columns to memory. `means` are those of the shifted columns. */
-function placeScaling(arena: Arena, data: Samples, { factors, means, centres }: Scaling) {
+function writeScaling(arena: Arena, data: Samples, { factors, means, centres }: Scaling) {
   const length = align(Math.max(data.columns, data.stride), 4);
-  const place = (value: (j: number) => number) => {
+  const writeVector = (value: (j: number) => number) => {
     const at = arena.allocate(length * 8);
     for (let j = 0; j < length; j++) arena.f64[at / 8 + j] = j < data.columns ? value(j) : 0;
     return at;
   };
   // The shift of a constant column does not change what the solver sees, but lets its values be restored.
-  const shifts = place((j) => (factors[j] === 0 ? Math.fround(means[j]!) : 0));
+  const shifts = writeVector((j) => (factors[j] === 0 ? Math.fround(means[j]!) : 0));
   for (const [j, centre] of centres) if (factors[j] !== 0) arena.f64[shifts / 8 + j] = centre;
   return {
     shifts,
-    factors: place((j) => factors[j]!),
-    inverses: place((j) => (factors[j]! > 0 ? 1 / factors[j]! : 0)),
-    means: place((j) => means[j]! - arena.f64[shifts / 8 + j]!),
+    factors: writeVector((j) => factors[j]!),
+    inverses: writeVector((j) => (factors[j]! > 0 ? 1 / factors[j]! : 0)),
+    means: writeVector((j) => means[j]! - arena.f64[shifts / 8 + j]!),
   };
 }
 
-/** The part of the score of output k that the centres have. `weights`: `width` f32 for each original column. */
+/** The centres' contribution to the score of output k. `weights`: `width` f32 for each original column. */
 function scoreCentres(
   { f32 }: Arena,
   centres: Scaling['centres'],
@@ -115,13 +119,13 @@ function scoreCentres(
   return score;
 }
 
-type Placed = ReturnType<typeof placeScaling> &
+type ScalingLayout = ReturnType<typeof writeScaling> &
   Pick<Scaling, 'centres'> & { readonly width: number };
 
 /** Converts a warm-start model from the original columns to those that the solver sees. */
-function convertModel({ host }: Session, from: TrainedModel, placed: Placed): TrainedModel {
+function convertModel({ host }: Session, from: TrainedModel, layout: ScalingLayout): TrainedModel {
   const { arena, kernels } = host;
-  const { inverses, means, centres, width } = placed;
+  const { inverses, means, centres, width } = layout;
   const weights = from.tensors.find(({ name }) => name === 'weights')?.at ?? 0;
   const shift = (k: number) => scoreCentres(arena, centres, { weights, width, k });
   const tensors = from.tensors.map((tensor) => {
@@ -138,7 +142,7 @@ function convertModel({ host }: Session, from: TrainedModel, placed: Placed): Tr
     kernels.weights_restore(length, width, inverses, means, at, 0, arena.allocate(width * 8));
     return { ...tensor, at };
   });
-  // Models of numbers have their intercept as a fact.
+  // Regression models store their intercept as metadata.
   const { intercept } = from.facts;
   const facts =
     typeof intercept === 'number' ? { ...from.facts, intercept: intercept + shift(0) } : from.facts;
@@ -146,9 +150,14 @@ function convertModel({ host }: Session, from: TrainedModel, placed: Placed): Tr
 }
 
 /** Converts the solver's weights and intercepts to the original columns, in place. */
-function restoreWeights({ host }: Session, data: Samples, result: Learnt, placed: Placed): void {
+function restoreWeights(
+  { host }: Session,
+  data: Samples,
+  result: FitResult,
+  layout: ScalingLayout,
+): void {
   const { arena, kernels } = host;
-  const { factors, means, centres, width } = placed;
+  const { factors, means, centres, width } = layout;
   const { weights = 0, intercept = 0 } = result.tensors as Readonly<Record<string, number>>;
   const intercepts = result.facts['intercept'] === true ? intercept : 0;
   const work = arena.allocate(width * 8);
@@ -162,27 +171,27 @@ function restoreWeights({ host }: Session, data: Samples, result: Learnt, placed
  * Wraps `train` to support `--standardize`, and columns far from 0. `width` returns the number of weights per column;
  * `isSensitive` is true if the solver slows down as soon as a column is not centred.
  */
-export function standardizing<Values extends Options>(
+export function addStandardization<Values extends Options>(
   train: Train<Values>,
   width: (data: Samples, options: Values) => number,
   isSensitive: (options: Values) => boolean = () => false,
 ): Train<Values> {
   return async (session, request) => {
     const { data, options, from } = request;
-    const distance = farFrom[isSensitive(options) ? 'sensitive' : 'others'];
+    const distance = centringThresholds[isSensitive(options) ? 'sensitive' : 'others'];
     const scaling = await fitScaling(session, request, distance);
     if (scaling === undefined) return train(session, request);
-    const transform = placeScaling(session.host.arena, data, scaling);
-    const placed = { ...transform, centres: scaling.centres, width: width(data, options) };
+    const transform = writeScaling(session.host.arena, data, scaling);
+    const layout = { ...transform, centres: scaling.centres, width: width(data, options) };
     const result = await withScaledRows(session, data, transform, (scaled) =>
       train(session, {
         ...request,
         data: scaled,
         options: { ...options, standardize: false },
-        ...(from && { from: convertModel(session, from, placed) }),
+        ...(from && { from: convertModel(session, from, layout) }),
       }),
     );
-    restoreWeights(session, data, result, placed);
+    restoreWeights(session, data, result, layout);
     const saved = options.standardize && saveFactors(data, scaling.factors);
     return { ...result, facts: { ...result.facts, ...saved } };
   };

@@ -1,9 +1,8 @@
-// Buffers with a part for each partition, which workers of logistic and mlr write and the scheduler reads. In `sums`
-// a part is a line of f64 cells.
+// Buffers with a part for each partition, which workers of logistic and mlr write and the scheduler reads. In `sums` a
+// part is a record of f64 cells.
 import type { Context } from '../../../engine/program/program.ts';
 
-/** Bytes of a partition's line. */
-export const sumsLine = 128;
+export const sumsRecordBytes = 128;
 
 /** Clears a partition's part of a buffer, `bytes` long; returns its address. */
 export function clearPart(
@@ -18,18 +17,18 @@ export function clearPart(
 }
 
 /** Cell `index` of all partitions. */
-const cellsOf = (
+const readCells = (
   { arena, buffer, partitions }: Pick<Context<unknown>, 'arena' | 'buffer' | 'partitions'>,
   index: number,
 ): readonly number[] =>
   Array.from(
     { length: partitions },
-    (_, p) => arena.f64[(buffer('sums') + p * sumsLine) / 8 + index] ?? 0,
+    (_, p) => arena.f64[(buffer('sums') + p * sumsRecordBytes) / 8 + index] ?? 0,
   );
 
-export const largestCell = (ctx: Parameters<typeof cellsOf>[0], index: number): number =>
-  Math.max(...cellsOf(ctx, index));
+export const maxCell = (ctx: Parameters<typeof readCells>[0], index: number): number =>
+  Math.max(...readCells(ctx, index));
 
-/** Adds up cell `index` over the partitions, in order; their lines stay unchanged. */
-export const sumCell = (ctx: Parameters<typeof cellsOf>[0], index: number): number =>
-  cellsOf(ctx, index).reduce((sum, value) => sum + value, 0);
+/** Adds up cell `index` over the partitions, in order; their records stay unchanged. */
+export const sumCell = (ctx: Parameters<typeof readCells>[0], index: number): number =>
+  readCells(ctx, index).reduce((sum, value) => sum + value, 0);

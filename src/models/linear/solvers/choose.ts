@@ -11,8 +11,13 @@
 // The last two run only when an option names them. A resumed job keeps the solver that wrote its checkpoint.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
-import { areShared, haveSharedVectors, hostsOf, wasSpread } from '../shared/several-hosts.ts';
-import { canSpread } from './newton/layout.ts';
+import {
+  shouldShardL1,
+  hasShardedVectors,
+  countTrainingHosts,
+  isCheckpointSharded,
+} from '../shared/sharding-policy.ts';
+import { canShardVectors } from './newton/layout.ts';
 import type { LassoOptions } from './working-set/layout.ts';
 
 /** Folds, scaled columns and other schedules need the whole vectors on every host. */
@@ -22,7 +27,7 @@ export function canShardLasso(
   { folds, standardize, schedule }: LassoOptions,
 ): boolean {
   const isPlain = folds === 0 && !standardize && schedule === 'dynamic';
-  return isPlain && areShared(hosts, data) && canSpread(data);
+  return isPlain && shouldShardL1(hosts, data) && canShardVectors(data);
 }
 
 export function chooseLassoSolver(
@@ -30,7 +35,8 @@ export function chooseLassoSolver(
   data: Samples,
   options: LassoOptions,
 ): 'newton' | 'working-set' {
-  const isSharded = wasSpread(session) ?? canShardLasso(hostsOf(session), data, options);
+  const isSharded =
+    isCheckpointSharded(session) ?? canShardLasso(countTrainingHosts(session), data, options);
   return isSharded ? 'newton' : 'working-set';
 }
 
@@ -43,7 +49,7 @@ export async function chooseSvmSolver(
   data: Samples,
   { squared, lambda }: { readonly squared: boolean; readonly lambda: number },
 ): Promise<'newton' | 'dual-svm'> {
-  return squared && (await haveSharedVectors(session, data, lambda)) ? 'newton' : 'dual-svm';
+  return squared && (await hasShardedVectors(session, data, lambda)) ? 'newton' : 'dual-svm';
 }
 
 /** `isBinary`: two classes that one vector of log odds fits faster. `method` other than auto names softmax-batch. */
@@ -55,5 +61,5 @@ export async function chooseSoftmaxSolver(
   if (options.method !== 'auto') return 'softmax-batch';
   // Earlier releases trained two classes with softmax-batch, too.
   if (options.isBinary && session.keeping?.next?.program !== 'mlr-batch') return 'newton';
-  return (await haveSharedVectors(session, data, options.lambda)) ? 'newton' : 'softmax-batch';
+  return (await hasShardedVectors(session, data, options.lambda)) ? 'newton' : 'softmax-batch';
 }

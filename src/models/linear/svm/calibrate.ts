@@ -2,11 +2,11 @@
 // trained on the other folds. Logistic regression on these scores gives the map to probabilities: p = σ(a z + b) for
 // two classes (Platt 1999), softmax(Mᵀz + m) for more.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { tensorAt } from '../../core/begin.ts';
+import { tensorAddress } from '../../core/warm-start-checks.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { weightOf } from '../../core/weighing.ts';
+import { weightOf } from '../../core/sample-weights.ts';
 import { solveMargin } from './solve.ts';
-import { heldStride, type MarginOptions } from '../solvers/dual-svm/layout.ts';
+import { holdoutStride, type MarginOptions } from '../solvers/dual-svm/layout.ts';
 
 type Request = Omit<TrainRequest<Samples>, 'options'> & {
   readonly options: { readonly calibrationFolds: number };
@@ -14,7 +14,7 @@ type Request = Omit<TrainRequest<Samples>, 'options'> & {
 /** Scores of this host's rows, `width` f32 each. `at`: where row 0 would be, even if another host has that row. */
 type Scores = { readonly at: number; readonly width: number };
 type Machine = {
-  readonly own: Omit<MarginOptions, 'tolerance' | 'passes' | 'fold'>;
+  readonly problem: Omit<MarginOptions, 'tolerance' | 'passes' | 'fold'>;
   /** Number of scores per row. */
   readonly width: number;
 };
@@ -25,7 +25,7 @@ function scoresAsSamples(
   { at, width }: Scores,
   weights: Samples['weights'],
 ): Samples {
-  const stride = heldStride(width);
+  const stride = holdoutStride(width);
   let row = data.first;
   const blocks = data.blocks.map((block) => {
     const x = at + row * stride * 4;
@@ -50,13 +50,13 @@ function scoresAsSamples(
 }
 
 /** The model that learns the map: its code is only loaded for a calibration. */
-const loadMap = async (width: number) =>
+const loadMapModel = async (width: number) =>
   width === 1
     ? (await import('../logistic/model.ts')).logistic
     : (await import('../mlr/model.ts')).mlr;
 
 /** Fits the map from scores to classes. Returns its address: M, then m, (width + 1) × width f32 in all. */
-export async function learnMap(
+export async function fitScoreMap(
   session: Session,
   request: Omit<TrainRequest<Samples>, 'options'>,
   scores: Scores,
@@ -65,16 +65,16 @@ export async function learnMap(
   const { arena } = session.host;
   const { data, test: _, from: __, ...common } = request;
   const { width } = scores;
-  const model = await loadMap(width);
+  const model = await loadMapModel(width);
   // Fit the map silently: only the machines' objective and passes are reported.
-  const alone: Session = {
+  const silent: Session = {
     ...session,
     arrived: undefined,
     warn: () => undefined,
     onProgress: () => undefined,
     onEvent: (event, thread) => event.kind !== 'progress' && session.onEvent(event, thread),
   };
-  const learnt = await model.train(alone, {
+  const fitResult = await model.train(silent, {
     ...common,
     test: undefined,
     passes: undefined,
@@ -84,7 +84,7 @@ export async function learnMap(
   });
   const map = arena.allocate((width + 1) * width * 4);
   const copy = (name: string, rows: number, to: number) => {
-    const from = tensorAt(learnt.trained, name);
+    const from = tensorAddress(fitResult.trained, name);
     arena.copy(to, from, rows * width * 4);
   };
   copy('weights', width, map);
@@ -96,21 +96,24 @@ export async function learnMap(
 export async function calibrate(
   session: Session,
   request: Request,
-  { own, width }: Machine,
+  { problem, width }: Machine,
 ): Promise<number> {
   const { arena, kernels } = session.host;
   const { data, options } = request;
-  const cells = data.rows * heldStride(width);
+  const cells = data.rows * holdoutStride(width);
   const scores = arena.allocate(cells * 4);
   arena.wipe(scores, cells * 4);
-  const of = options.calibrationFolds;
-  for (let fold = 0; fold < of; fold++) {
-    const { held } = await solveMargin(session, request, { ...own, fold: { own: fold, of } });
+  const folds = options.calibrationFolds;
+  for (let fold = 0; fold < folds; fold++) {
+    const { held } = await solveMargin(session, request, {
+      ...problem,
+      fold: { own: fold, of: folds },
+    });
     // Each row has a score in one fold, and 0 in the others.
     kernels.f32_add(cells, held, scores);
   }
   const { weights } = data;
-  return learnMap(
+  return fitScoreMap(
     session,
     request,
     { at: scores, width },

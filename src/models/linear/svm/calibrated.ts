@@ -2,14 +2,14 @@
 // to probabilities.
 import type { TrainedModel } from '../../core/model.ts';
 
-/** Says why a machine has no probabilities, given its facts or its training options. Undefined if it has them. */
-export function uncalibrated(facts: TrainedModel['facts']): string | undefined {
+/** Says why a machine has no probabilities, given its metadata or its training options. Undefined if it has them. */
+export function explainUncalibrated(facts: TrainedModel['facts']): string | undefined {
   if (facts['calibrated'] === true || Number(facts['calibration-folds']) > 0) return undefined;
   return 'its scores are not calibrated; train it with --calibration-folds 5';
 }
 
 /** Maps a row's scores to logits, whose softmax gives the probabilities. */
-export function calibratedScores(scores: readonly number[], map: Float32Array): readonly number[] {
+export function calibrateScores(scores: readonly number[], map: Float32Array): readonly number[] {
   // With two classes the map has one score, for the second class.
   if (map.length === 2) return [0, scores[1]! * map[0]! + map[1]!];
   const width = scores.length;

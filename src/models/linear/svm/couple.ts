@@ -3,34 +3,33 @@
 // The map is folded into the weights, W ← WM, so the model stays a plain linear one.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { weightOf } from '../../core/weighing.ts';
-import { learnMap } from './calibrate.ts';
-import type { Places } from '../mlr/predict.ts';
-import { scoresOf } from './scores.ts';
-import { heldStride } from '../solvers/dual-svm/layout.ts';
+import { weightOf } from '../../core/sample-weights.ts';
+import { fitScoreMap } from './calibrate.ts';
+import type { WeightAddresses } from '../mlr/predict.ts';
+import { computeMachineScores } from './scores.ts';
+import { holdoutStride } from '../solvers/dual-svm/layout.ts';
 
 /** Addresses of the weights, and of the map from scores to probabilities (`calibration`, 0 if there is no map). */
-type Calibrated = Omit<Places, 'width'> & { readonly calibration: number };
+type CalibratedAddresses = Omit<WeightAddresses, 'width'> & { readonly calibration: number };
 type Request = Omit<TrainRequest<Samples>, 'options'>;
 
 /** Minimum training error rate for fitting a map: below it, a map changes almost nothing. */
-const wrongLeast = 0.01;
+const minErrorRate = 0.01;
 /** With more classes, fitting the map would take longer than training the machines. */
-const classesMax = 32;
+const maxClasses = 32;
 
 const canHaveMap = ({ classes }: Pick<Samples, 'classes'>) =>
-  classes.length > 2 && classes.length <= classesMax;
+  classes.length > 2 && classes.length <= maxClasses;
 
-/** True if a map is worth fitting. `wrong`: the machines' training error rate. */
-export const isWorthMap = (data: Samples, wrong: number): boolean =>
-  canHaveMap(data) && wrong > wrongLeast;
+/** True if a map is worth fitting, given the machines' training error rate. */
+export const shouldCouple = (data: Samples, errorRate: number): boolean =>
+  canHaveMap(data) && errorRate > minErrorRate;
 
 /** Extra memory for fitting the map: the scores, and the per-row state of softmax regression. */
-export const coupleBytes = (data: Pick<Samples, 'rows' | 'classes'>): number =>
-  canHaveMap(data) ? data.rows * (heldStride(data.classes.length) * 12 + 40) : 0;
+export const estimateCouplingBytes = (data: Pick<Samples, 'rows' | 'classes'>): number =>
+  canHaveMap(data) ? data.rows * (holdoutStride(data.classes.length) * 12 + 40) : 0;
 
-/** The identity map. */
-function sameMap({ host: { arena } }: Session, K: number): number {
+function createIdentityMap({ host: { arena } }: Session, K: number): number {
   const map = arena.allocate((K + 1) * K * 4);
   const cells = arena.f32.subarray(map / 4, map / 4 + (K + 1) * K).fill(0);
   for (let k = 0; k < K; k++) cells[k * (K + 1)] = 1;
@@ -41,28 +40,31 @@ function sameMap({ host: { arena } }: Session, K: number): number {
  * Returns weights whose scores are comparable. If the machines were calibrated, the scores are log probabilities.
  * `costs`: address of the row weights, one f64 per row of the data set; 0 if the rows are unweighted.
  */
-export async function couple(
+export async function coupleMachines(
   session: Session,
   request: Request,
-  own: Calibrated,
+  addresses: CalibratedAddresses,
   costs: number,
-): Promise<Calibrated> {
+): Promise<CalibratedAddresses> {
   const { data } = request;
   const { arena, kernels } = session.host;
   const { columns, first } = data;
   const K = data.classes.length;
-  let map = own.calibration;
+  let map = addresses.calibration;
   if (map === 0) {
-    const scores = { at: await scoresOf(session, data, { ...own, width: K }), width: K };
+    const scores = {
+      at: await computeMachineScores(session, data, { ...addresses, width: K }),
+      width: K,
+    };
     const sum = weightOf(data);
     const weights = { at: costs + first * 8, total: data.rows, sum };
-    map = await learnMap(session, request, scores, {
+    map = await fitScoreMap(session, request, scores, {
       lambda: 1 / sum,
       ...(costs > 0 && { weights }),
     });
   }
   const weights = arena.allocate((columns + 1) * K * 4);
-  kernels.weights_map(columns, K, own.weights, own.intercept, map, weights);
-  const calibration = own.calibration === 0 ? 0 : sameMap(session, K);
+  kernels.weights_map(columns, K, addresses.weights, addresses.intercept, map, weights);
+  const calibration = addresses.calibration === 0 ? 0 : createIdentityMap(session, K);
   return { weights, intercept: weights + columns * K * 4, calibration };
 }

@@ -5,39 +5,39 @@
 //               couple.ts makes their scores comparable
 //               crammer-singer: (1/n) Σ_i c_i max_k (z_ik + [k ≠ y_i] − z_iy) + λ/2 ‖W‖²
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
-//   solver      ../solvers/dual-svm/program.ts; squares.ts for the squared loss on wide sparse rows on several hosts
-//   warm start  weights and intercepts: kept until better ones are found; squares.ts starts from them
+//   solver      ../solvers/dual-svm/program.ts; squared-loss.ts for the squared loss on wide sparse rows on several hosts
+//   warm start  weights and intercepts: kept until better ones are found; squared-loss.ts starts from them
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { linearAxes } from '../axes.ts';
-import { checkShape, tensorAt } from '../../core/begin.ts';
-import { oneHostFor } from '../shared/several-hosts.ts';
+import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
+import { preferSingleHost } from '../shared/sharding-policy.ts';
 import { defineModel } from '../../core/define.ts';
-import type { Learnt } from '../../core/learnt.ts';
-import { requireClasses, warnOfNumbers } from '../../core/labels.ts';
+import type { FitResult } from '../../core/fit-result.ts';
+import { requireClasses, warnIfNumericLabels } from '../../core/labels.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { largestGap, type ValuesOf } from '../../core/options.ts';
-import { weightsFrom } from '../shared/class-weights.ts';
-import { scaledBytes } from '../shared/scaled-rows.ts';
-import { standardizing } from '../shared/standardize.ts';
-import { svmState } from '../stored.ts';
+import { dualityGapTolerance, type OptionValues } from '../../core/options.ts';
+import { resolveClassWeights } from '../shared/class-weights.ts';
+import { estimateStandardizeBytes } from '../shared/scaled-rows.ts';
+import { addStandardization } from '../shared/standardize.ts';
+import { checkSvmState } from '../stored.ts';
 import { calibrate } from './calibrate.ts';
-import { couple, coupleBytes, isWorthMap } from './couple.ts';
-import { uncalibrated } from './calibrated.ts';
+import { coupleMachines, estimateCouplingBytes, shouldCouple } from './couple.ts';
+import { explainUncalibrated } from './calibrated.ts';
 import { svmOptions } from './options.ts';
 import { kernelTolerance, trainKernel } from './kernel/machine.ts';
-import type { Places } from '../mlr/predict.ts';
-import { accuracyAt, explainSvm, predictSvm } from './predict.ts';
-import { defaultPasses, defaultTolerance, marginNeeds, solveMargin } from './solve.ts';
+import type { WeightAddresses } from '../mlr/predict.ts';
+import { computeLinearAccuracy, explainSvm, predictSvm } from './predict.ts';
+import { defaultPasses, defaultTolerance, estimateMarginBytes, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../core/unused.ts';
-import { weightOf, weightsInMemory } from '../../core/weighing.ts';
+import { weightOf, weightsInMemory } from '../../core/sample-weights.ts';
 
-type Request = TrainRequest<Samples, ValuesOf<typeof svmOptions>>;
+type Request = TrainRequest<Samples, OptionValues<typeof svmOptions>>;
 
 async function checkData(session: Session, { data, options }: Request): Promise<void> {
   const { rows } = data;
   requireClasses('svm', data);
-  await warnOfNumbers(session, 'svm', data);
+  await warnIfNumericLabels(session, 'svm', data);
   const { calibrationFolds: folds } = options;
   if (folds === 1 || folds > rows) {
     const rule = `--calibration-folds must be 0, or 2 to the number of rows, ${rows}`;
@@ -46,71 +46,87 @@ async function checkData(session: Session, { data, options }: Request): Promise<
 }
 
 /** Number of weight columns: one per class. Two classes need only one, except with Crammer–Singer. */
-const widthOf = ({ classes }: Samples, { multiClass }: Request['options']): number =>
+const countWeightColumns = ({ classes }: Samples, { multiClass }: Request['options']): number =>
   classes.length === 2 && multiClass !== 'crammer-singer' ? 1 : classes.length;
 
 /** The default is the squared hinge where possible: it trains in a fraction of the time, and is more accurate. */
-const lossOf = ({
+const resolveLoss = ({
   loss,
   kernel,
   multiClass,
 }: Pick<Request['options'], 'loss' | 'kernel' | 'multiClass'>) =>
   loss ?? (kernel === 'linear' && multiClass !== 'crammer-singer' ? 'squared' : 'hinge');
 
-async function train(session: Session, request: Request): Promise<Learnt> {
+async function train(session: Session, request: Request): Promise<FitResult> {
   await checkData(session, request);
   const { data, options, from } = request;
   const { lambda = 1 / weightOf(data), multiClass, intercept, calibrationFolds: folds } = options;
-  const loss = lossOf(options);
-  const together = multiClass === 'crammer-singer';
-  if (together && loss === 'squared') {
+  const loss = resolveLoss(options);
+  const isCrammerSinger = multiClass === 'crammer-singer';
+  if (isCrammerSinger && loss === 'squared') {
     const rule = '--multi-class crammer-singer has no squared loss';
     throw new SystemError('ERR_CONFIG', `${rule}: leave --loss squared out`);
   }
-  const own = {
-    ...({ task: together ? 'together' : 'rest', squared: loss === 'squared', epsilon: 0 } as const),
+  const problem = {
+    ...({
+      task: isCrammerSinger ? 'together' : 'rest',
+      squared: loss === 'squared',
+      epsilon: 0,
+    } as const),
     lambda,
     intercept,
-    classWeights: weightsFrom(options, data.classes.length),
+    classWeights: resolveClassWeights(options, data.classes.length),
   };
-  const { found, out, wrong, costs } = await solveMargin(session, request, {
-    ...own,
+  const {
+    fit: found,
+    out,
+    wrong,
+    costs,
+  } = await solveMargin(session, request, {
+    ...problem,
     ...(from && {
-      from: { weights: tensorAt(from, 'weights'), intercept: tensorAt(from, 'intercept') },
+      from: {
+        weights: tensorAddress(from, 'weights'),
+        intercept: tensorAddress(from, 'intercept'),
+      },
     }),
   });
-  const facts = { intercept, together, calibrated: folds > 0 };
-  const width = widthOf(data, options);
-  const calibration = folds > 0 ? await calibrate(session, request, { own, width }) : 0;
-  const places = { weights: out, intercept: out + data.columns * width * 4 };
-  const accuracyOf = (own: typeof places) =>
-    accuracyAt(session, data, { ...own, width, hasIntercept: intercept });
+  const facts = { intercept, together: isCrammerSinger, calibrated: folds > 0 };
+  const width = countWeightColumns(data, options);
+  const calibration = folds > 0 ? await calibrate(session, request, { problem, width }) : 0;
+  const solved = { weights: out, intercept: out + data.columns * width * 4 };
+  const measureAccuracy = (addresses: typeof solved) =>
+    computeLinearAccuracy(session, data, { ...addresses, width, hasIntercept: intercept });
   // The solver's error count gives the accuracy only for a single problem on unweighted rows.
-  const isKnown = (width === 1 || together) && data.weights === undefined;
-  const right = isKnown ? 1 - wrong / data.rows : await accuracyOf(places);
-  const tensors = { ...places, calibration };
+  const isKnown = (width === 1 || isCrammerSinger) && data.weights === undefined;
+  const accuracy = isKnown ? 1 - wrong / data.rows : await measureAccuracy(solved);
+  const tensors = { ...solved, calibration };
   const mayCouple = multiClass === 'coupled' && options.kernel === 'linear' && intercept;
-  if (!mayCouple || !isWorthMap(data, 1 - right)) {
-    return { ...found, facts, tensors, metrics: { trainAccuracy: right } };
+  if (!mayCouple || !shouldCouple(data, 1 - accuracy)) {
+    return { ...found, facts, tensors, metrics: { trainAccuracy: accuracy } };
   }
-  const isWeighed = data.weights !== undefined || options.classWeight === 'balanced';
-  const coupled = await couple(session, request, tensors, isWeighed ? costs : 0);
-  const metrics = { trainAccuracy: await accuracyOf(coupled) };
+  const isWeighted = data.weights !== undefined || options.classWeight === 'balanced';
+  const coupled = await coupleMachines(session, request, tensors, isWeighted ? costs : 0);
+  const metrics = { trainAccuracy: await measureAccuracy(coupled) };
   return { ...found, facts, tensors: coupled, metrics };
 }
 
-const trainLinear = standardizing(train, widthOf);
+const trainLinear = addStandardization(train, countWeightColumns);
 
 /** Trains a linear or an RBF machine, as `--kernel` says. */
-function trainAny(session: Session, request: Request): Promise<Learnt> {
+function trainSvm(session: Session, request: Request): Promise<FitResult> {
   const { data, options } = request;
   if (options.kernel === 'linear') return trainLinear(session, request);
-  const width = widthOf(data, options);
+  const width = countWeightColumns(data, options);
   return trainKernel(session, request, {
     width,
     train,
-    score: (own, { tensors }, rows) =>
-      accuracyAt(own, rows, { ...(tensors as Places), width, hasIntercept: options.intercept }),
+    score: (innerSession, { tensors }, rows) =>
+      computeLinearAccuracy(innerSession, rows, {
+        ...(tensors as WeightAddresses),
+        width,
+        hasIntercept: options.intercept,
+      }),
   });
 }
 
@@ -126,31 +142,31 @@ export const svm = defineModel({
   input: 'samples',
   defaultPasses,
   tolerance: {
-    ...largestGap(defaultTolerance),
+    ...dualityGapTolerance(defaultTolerance),
     defaultText: `${defaultTolerance}; with --kernel rbf ${kernelTolerance}`,
   },
   options: svmOptions,
   unused: ({ kernel }) => {
-    const alone = kernel === 'linear' && 'without --kernel rbf';
-    return { ...lockStepOnly, landmarks: alone, gamma: alone };
+    const reason = kernel === 'linear' && 'without --kernel rbf';
+    return { ...lockStepOnly, landmarks: reason, gamma: reason };
   },
   cutBy: (data, options, hosts) =>
     options.kernel === 'linear'
-      ? oneHostFor(data, hosts, lossOf(options) === 'squared')
+      ? preferSingleHost(data, hosts, resolveLoss(options) === 'squared')
       : undefined,
   mustNotSpill({ kernel, weights }) {
     if (weights !== undefined) return weightsInMemory;
     return kernel === 'linear' ? undefined : '--kernel rbf keeps rows';
   },
-  needs: (sketched, options) =>
-    scaledBytes(sketched.data, options) +
-    marginNeeds(sketched, {
+  needs: (estimate, options) =>
+    estimateStandardizeBytes(estimate.data, options) +
+    estimateMarginBytes(estimate, {
       task: options.multiClass === 'crammer-singer' ? 'together' : 'rest',
-      squared: lossOf(options) === 'squared',
+      squared: resolveLoss(options) === 'squared',
       folds: options.calibrationFolds,
     }) +
-    (options.multiClass === 'coupled' ? coupleBytes(sketched.data) : 0),
-  state: svmState,
+    (options.multiClass === 'coupled' ? estimateCouplingBytes(estimate.data) : 0),
+  state: checkSvmState,
   startsAnew: ({ kernel }) => (kernel === 'linear' ? undefined : '--kernel rbf begins anew'),
   axes(from, { multiClass }) {
     const { kernel = 'linear', together, classes } = from.facts;
@@ -163,8 +179,8 @@ export const svm = defineModel({
     return linearAxes(from);
   },
   perColumn: { keepsAll: ({ kernel }) => kernel !== 'linear' },
-  train: trainAny,
+  train: trainSvm,
   explain: explainSvm,
-  noProbabilities: uncalibrated,
+  noProbabilities: explainUncalibrated,
   predict: predictSvm,
 });

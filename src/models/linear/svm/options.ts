@@ -1,14 +1,14 @@
 // The options of svm and svr.
-import { byData, choice, flag, integer, number } from '../../core/options.ts';
-import { intervalOption } from '../../core/number-loss.ts';
-import { weightsOption } from '../../core/weighing.ts';
+import { dataDependent, choice, flag, integer, number } from '../../core/options.ts';
+import { intervalOption } from '../../core/regression-loss.ts';
+import { weightsOption } from '../../core/sample-weights.ts';
 import { classWeightOptions } from '../shared/class-weights.ts';
-import { lambdaMax } from '../shared/lambdas.ts';
+import { maxAllowedLambda } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 
 const intercept = flag('add an intercept, which is not penalized', true);
 /** More folds would have too few rows each. */
-const foldsMax = 100;
+const maxFolds = 100;
 
 export const svmOptions = {
   kernel: choice('linear: a weight for each column; rbf: boundaries of any shape', [
@@ -17,10 +17,10 @@ export const svmOptions = {
   ]),
   lambda: number('penalty on the weights: larger values give a simpler model', {
     above: 0,
-    max: lambdaMax,
+    max: maxAllowedLambda,
     defaultText: '1 / rows; with --kernel rbf less where that suits the rows',
   }),
-  loss: byData(
+  loss: dataDependent(
     choice('hinge: max(0, 1 − y z); squared: its square', ['hinge', 'squared']),
     'squared; with --kernel rbf or --multi-class crammer-singer hinge',
   ),
@@ -50,17 +50,17 @@ export const svmOptions = {
   ...weightsOption,
   calibrationFolds: integer(
     'folds of the cross-validation that calibrates probabilities (Platt scaling); 0: no probabilities',
-    { default: 0, min: 0, max: foldsMax },
+    { default: 0, min: 0, max: maxFolds },
   ),
 };
 
 export const svrOptions = {
   lambda: number('penalty on the weights: larger values give a simpler model', {
     above: 0,
-    max: lambdaMax,
+    max: maxAllowedLambda,
     defaultText: '1 / rows; with the hinge loss also divided by the robust deviation of the labels',
   }),
-  loss: byData(
+  loss: dataDependent(
     choice('hinge: max(0, |y − z| − ε); squared: its square', ['hinge', 'squared']),
     'squared, or hinge with --epsilon',
   ),

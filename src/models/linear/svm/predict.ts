@@ -1,43 +1,43 @@
 // Predicts samples with a support vector machine: the class with the largest score wins. A calibrated
 // machine also gives probabilities (calibrate.ts).
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { tensorAt } from '../../core/begin.ts';
+import { tensorAddress } from '../../core/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import { assert } from '../../../base/assert.ts';
 import { joinPredictions, type ClassPredictions } from '../../core/predictions.ts';
-import { isKernel, onLikeness } from './kernel/machine.ts';
+import { isKernelModel, mapRbfBatches } from './kernel/machine.ts';
 import type { Explainer } from '../../explain/explanation.ts';
-import { explainLines } from '../shared/explain.ts';
-import { linesOfClasses } from '../shared/lines.ts';
+import { explainLinearModel } from '../shared/explain.ts';
+import { createClassifierModel } from '../shared/linear-model.ts';
 import {
-  predictWith,
-  evaluateAt,
-  placeSoftmax,
-  placesOf,
-  placeWeights,
-  type ClassFacts,
-  type Places,
+  predictSoftmax,
+  evaluateSoftmax,
+  loadSoftmax,
+  locateWeights,
+  layOutWeights,
+  type ClassifierMetadata,
+  type WeightAddresses,
   type Softmax,
 } from '../mlr/predict.ts';
 
-type SvmFacts = ClassFacts & { readonly calibrated: boolean };
+type SvmMetadata = ClassifierMetadata & { readonly calibrated: boolean };
 
-const factsOf = ({ facts }: TrainedModel) => facts as SvmFacts;
+const getMetadata = ({ facts }: TrainedModel) => facts as SvmMetadata;
 
 /** Folds the calibration map into a copy of the weights; returns its addresses. */
-function calibratedPlaces(session: Session, trained: TrainedModel): Places {
+function foldCalibration(session: Session, trained: TrainedModel): WeightAddresses {
   const { arena, kernels } = session.host;
-  const { features } = factsOf(trained);
-  const { weights, intercept, width } = placesOf(trained);
+  const { features } = getMetadata(trained);
+  const { weights, intercept, width } = locateWeights(trained);
   const at = arena.allocate((features + 1) * width * 4);
-  const map = tensorAt(trained, 'calibration');
+  const map = tensorAddress(trained, 'calibration');
   kernels.weights_map(features, width, weights, intercept, map, at);
   return { weights: at, intercept: at + features * width * 4, width };
 }
 
-function calibratedOf(session: Session, trained: TrainedModel): Softmax {
-  const facts = { ...factsOf(trained), intercept: true };
-  return placeWeights(session, calibratedPlaces(session, trained), facts);
+function loadCalibratedSoftmax(session: Session, trained: TrainedModel): Softmax {
+  const facts = { ...getMetadata(trained), intercept: true };
+  return layOutWeights(session, foldCalibration(session, trained), facts);
 }
 
 /** Explains the log odds if the model was calibrated, else the distance from the boundary. */
@@ -46,25 +46,25 @@ export function explainSvm(
   trained: TrainedModel,
   { one, data }: { readonly one: number; readonly data: Samples | undefined },
 ): Explainer | undefined {
-  if (isKernel(trained)) return undefined;
-  const facts = factsOf(trained);
-  const places = facts.calibrated ? calibratedPlaces(session, trained) : placesOf(trained);
-  const words = facts.calibrated
+  if (isKernelModel(trained)) return undefined;
+  const facts = getMetadata(trained);
+  const addresses = facts.calibrated ? foldCalibration(session, trained) : locateWeights(trained);
+  const labels = facts.calibrated
     ? ({ what: 'log odds of', unit: 'log odds' } as const)
     : ({ what: 'score of', unit: 'distance' } as const);
-  const lines = linesOfClasses(session, places, words);
-  return explainLines(session, trained, { lines, one, data });
+  const linear = createClassifierModel(session, addresses, labels);
+  return explainLinearModel(session, trained, { lines: linear, one, data });
 }
 
-/** The share of rows whose own class has the largest score. */
-export async function accuracyAt(
+/** The fraction of rows whose true class has the largest score. */
+export async function computeLinearAccuracy(
   session: Session,
   data: Samples,
-  { hasIntercept, ...places }: Places & { readonly hasIntercept: boolean },
+  { hasIntercept, ...addresses }: WeightAddresses & { readonly hasIntercept: boolean },
 ): Promise<number> {
   const { columns: features, classes } = data;
-  const softmax = placeWeights(session, places, { features, classes, intercept: hasIntercept });
-  const { wrong } = await evaluateAt(session, data, softmax);
+  const softmax = layOutWeights(session, addresses, { features, classes, intercept: hasIntercept });
+  const { wrong } = await evaluateSoftmax(session, data, softmax);
   return 1 - wrong / data.rows;
 }
 
@@ -73,15 +73,15 @@ async function predictKernel(
   session: Session,
   trained: TrainedModel,
   data: Samples,
-  asked: { readonly probabilities: boolean },
+  options: { readonly probabilities: boolean },
 ): Promise<ClassPredictions> {
-  const parts = await onLikeness(session, trained, data, async (linear, near) =>
+  const parts = await mapRbfBatches(session, trained, data, async (linear, rbfFeatures) =>
     // Copy the predictions: the next batch reuses their memory.
-    joinPredictions([await predictSvm(session, linear, near, asked)]),
+    joinPredictions([await predictSvm(session, linear, rbfFeatures, options)]),
   );
-  const all = joinPredictions(parts.flatMap((part) => part ?? []));
-  assert(all?.kind === 'classes', 'a machine predicts classes');
-  return all;
+  const joined = joinPredictions(parts.flatMap((part) => part ?? []));
+  assert(joined?.kind === 'classes', 'a machine predicts classes');
+  return joined;
 }
 
 export async function predictSvm(
@@ -90,14 +90,18 @@ export async function predictSvm(
   data: Samples,
   { probabilities }: { readonly probabilities: boolean },
 ): Promise<ClassPredictions> {
-  if (isKernel(trained)) return predictKernel(session, trained, data, { probabilities });
-  const facts = factsOf(trained);
-  const softmax = placeSoftmax(session, trained);
-  const found = await predictWith(session, data, { ...softmax, probabilities });
-  const { probabilities: scores, ...labels } = found;
+  if (isKernelModel(trained)) return predictKernel(session, trained, data, { probabilities });
+  const facts = getMetadata(trained);
+  const softmax = loadSoftmax(session, trained);
+  const predictions = await predictSoftmax(session, data, { ...softmax, probabilities });
+  const { probabilities: scores, ...labels } = predictions;
   if (scores === undefined) return labels;
   if (!facts.calibrated) return { ...labels, scores };
-  const calibrated = { ...calibratedOf(session, trained), probabilities };
-  const { probabilities: shares } = await predictWith(session, data, calibrated);
-  return { ...labels, ...(shares && { probabilities: shares }) };
+  const calibrated = { ...loadCalibratedSoftmax(session, trained), probabilities };
+  const { probabilities: calibratedProbabilities } = await predictSoftmax(
+    session,
+    data,
+    calibrated,
+  );
+  return { ...labels, ...(calibratedProbabilities && { probabilities: calibratedProbabilities }) };
 }

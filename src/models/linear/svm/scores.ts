@@ -1,20 +1,20 @@
 // Computes the machines' scores for each row. calibrate.ts and couple.ts use them as the features for fitting a map.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
-import { bufferOf, runHere } from '../../core/run.ts';
-import { rowsHere } from '../../core/parallel/rows.ts';
-import type { Places } from '../mlr/predict.ts';
+import { bufferAddress, runLocal } from '../../core/run.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
+import type { WeightAddresses } from '../mlr/predict.ts';
 import { linearScore } from '../shared/score.ts';
-import { heldStride } from '../solvers/dual-svm/layout.ts';
+import { holdoutStride } from '../solvers/dual-svm/layout.ts';
 
 /** Scores (f32) of this host's rows by `width` machines. Returns the address of the scores of the data set's row 0. */
-export async function scoresOf(
+export async function computeMachineScores(
   session: Session,
   data: Samples,
-  { weights: from, intercept, width }: Places,
+  { weights: from, intercept, width }: WeightAddresses,
 ): Promise<number> {
   const { arena, kernels } = session.host;
-  const rowBytes = heldStride(width) * 4;
+  const rowBytes = holdoutStride(width) * 4;
   const scores = arena.allocate(data.rows * rowBytes);
   arena.wipe(scores, data.rows * rowBytes);
   const weights = arena.allocate(data.columns * 4 + 16);
@@ -22,9 +22,9 @@ export async function scoresOf(
     const mark = arena.mark();
     kernels.rows_repack(data.columns, 4, width * 4, 4, from + k * 4, weights);
     const options = { weights, intercept: arena.f32[intercept / 4 + k]! };
-    const run = await runHere(session, linearScore, { data, options });
+    const run = await runLocal(session, linearScore, { data, options });
     const to = scores + data.first * rowBytes + k * 4;
-    kernels.weights_narrow(rowsHere(data), 1, 8, bufferOf(run, 'scores'), rowBytes, to);
+    kernels.weights_narrow(countLocalRows(data), 1, 8, bufferAddress(run, 'scores'), rowBytes, to);
     arena.release(mark);
   }
   return scores;

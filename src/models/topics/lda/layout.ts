@@ -8,16 +8,16 @@
 //
 // A part is sampled in windows of its documents: windows.ts.
 //
-//   buffer `lines`     G × 32 bytes: a line for the current window of each part on this host. It has the addresses
+//   buffer `lines`     G × 32 bytes: a descriptor for the current window of each part on this host. It has the addresses
 //                      of four arrays: each token's document (or its cell there), each token's topic (exact
 //                      sampling), the starts by word, and the documents. Then come the document count, the token
 //                      count, the bytes of topics and documents, and the bytes of all four arrays
-//   buffer `windows`   G × W × 32 bytes: the lines of all windows
+//   buffer `windows`   G × W × 32 bytes: the descriptors of all windows
 //   buffer `blocks`    the boundaries of the word blocks: assembly/lda/build.ts
-//   the word-topic table is spread over the hosts: words.ts
+//   the word-topic table is sharded over the hosts: words.ts
 //   buffers `lentRows`, `lentLengths`, `lentEntries`    the table plus a warm-start model's counts: sampler.ts
 //   buffer `totals`    n_k, as of the end of the last stratum; `copies`: G copies of it, one for each part
-import type { FirstTopics } from '../shared/trained-topics.ts';
+import type { WarmStartTopics } from '../shared/trained-topics.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { BufferSpec, Context, PushContext, Setup } from '../../../engine/program/program.ts';
@@ -38,7 +38,7 @@ export type LdaOptions = {
   readonly windows: number;
   readonly sampler: SamplerName;
   /** Counts of a warm-start model, which guide the topics that the first pass draws. */
-  readonly from?: FirstTopics;
+  readonly from?: WarmStartTopics;
 };
 
 /** Samplers of a token's topic: sampler.ts. */
@@ -57,15 +57,16 @@ export type LdaShape = {
 };
 
 /** Minimum number of parts and of blocks. With more parts, each is smaller and fits a core's cache better. */
-export const gridMin = 8;
+export const minGridSize = 8;
 
 /** The data as a corpus: programs of lda get no other data. */
-export const corpusOf = (data: unknown): Corpus => data as Corpus;
+export const asCorpus = (data: unknown): Corpus => data as Corpus;
 
 /** Number of documents on this host, and of their tokens. */
-export function sizesHere({ blocks }: Corpus) {
-  const sumOf = (name: 'documents' | 'tokens') => blocks.reduce((sum, own) => sum + own[name], 0);
-  return { documents: sumOf('documents'), tokens: sumOf('tokens') };
+export function countLocalSizes({ blocks }: Corpus) {
+  const total = (name: 'documents' | 'tokens') =>
+    blocks.reduce((sumFields, block) => sumFields + block[name], 0);
+  return { documents: total('documents'), tokens: total('tokens') };
 }
 
 export function ldaShape({
@@ -77,32 +78,32 @@ export function ldaShape({
   const shape: LdaShape = {
     topics,
     padded: align(topics, 32),
-    words: corpusOf(data).words,
+    words: asCorpus(data).words,
     bits,
     tokensMax: 2 ** (32 - bits),
   };
   return shape;
 }
 
-/** Indices of the i32 fields in a part's line, the record that describes its current window. */
-export const line = {
+/** Indices of the i32 fields in a window descriptor. */
+export const windowFields = {
   places: 0,
   topics: 1,
   starts: 2,
   documents: 3,
   count: 4,
   tokens: 5,
-  changing: 6,
+  mutableBytes: 6,
   bytes: 7,
 } as const;
-export const lineBytes = 32;
+export const descriptorBytes = 32;
 
 /** Indices of a part's f64 sums: over its documents, and over the word block with the same index. */
-export const sum = { documents: 0, documentEntries: 1, words: 2, wordEntries: 3 } as const;
+export const sumFields = { documents: 0, documentEntries: 1, words: 2, wordEntries: 3 } as const;
 export const sumCells = 4;
 
 /** f64 results that outlive the run. */
-export const result = { likelihood: 0, beta: 1, alphaSum: 2, drift: 3, sampled: 4 } as const;
+export const resultFields = { likelihood: 0, beta: 1, alphaSum: 2, drift: 3, sampled: 4 } as const;
 export const resultsBytes = 64;
 
 export type LdaState = {
@@ -117,42 +118,49 @@ export type LdaState = {
   readonly images: number[];
 };
 export type LdaContext = PushContext<LdaOptions, LdaState>;
-type Buffers = Pick<Context<unknown>, 'arena' | 'buffer'>;
+type BufferAccess = Pick<Context<unknown>, 'arena' | 'buffer'>;
 
-/** A view of a part's line. It is unsigned, since addresses may be above 2 GiB. */
-export const lineOf = ({ arena, buffer }: Buffers, part: number): Uint32Array =>
-  new Uint32Array(arena.memory.buffer, buffer('lines') + part * lineBytes, lineBytes / 4);
+/** A view of the descriptor of a part's current window. It is unsigned, since addresses may be above 2 GiB. */
+export const currentWindow = ({ arena, buffer }: BufferAccess, part: number): Uint32Array =>
+  new Uint32Array(
+    arena.memory.buffer,
+    buffer('lines') + part * descriptorBytes,
+    descriptorBytes / 4,
+  );
 
-export function windowLine(ctx: Buffers & Pick<Setup<LdaOptions>, 'options'>, part: number) {
+export function windowDescriptors(
+  ctx: BufferAccess & Pick<Setup<LdaOptions>, 'options'>,
+  part: number,
+) {
   const { arena, buffer, options } = ctx;
-  const at = buffer('windows') + part * options.windows * lineBytes;
+  const at = buffer('windows') + part * options.windows * descriptorBytes;
   return (window: number) =>
-    new Uint32Array(arena.memory.buffer, at + window * lineBytes, lineBytes / 4);
+    new Uint32Array(arena.memory.buffer, at + window * descriptorBytes, descriptorBytes / 4);
 }
 
-export const sumsAt = ({ buffer }: Pick<Buffers, 'buffer'>, part: number) =>
+export const partSumsAddress = ({ buffer }: Pick<BufferAccess, 'buffer'>, part: number) =>
   buffer('sums') + part * sumCells * 8;
 
 /** Adds up entry `cell` of `sums` over parts 0 … `part` − 1, in that order. */
-export function sumBefore(ctx: Buffers, part: number, cell: number): number {
-  let all = 0;
-  for (let p = 0; p < part; p++) all += ctx.arena.f64[sumsAt(ctx, p) / 8 + cell] ?? 0;
-  return all;
+export function sumOverParts(ctx: BufferAccess, part: number, cell: number): number {
+  let total = 0;
+  for (let p = 0; p < part; p++) total += ctx.arena.f64[partSumsAddress(ctx, p) / 8 + cell] ?? 0;
+  return total;
 }
 
-export function resultsOf({ arena, buffer }: Buffers): Float64Array {
+export function viewResults({ arena, buffer }: BufferAccess): Float64Array {
   const at = buffer('results') / 8;
   return arena.f64.subarray(at, at + resultsBytes / 8);
 }
 
 /** First word of block `block`; for block G, the number of words. */
-export function blockStart({ arena, buffer }: Buffers, block: number): number {
+export function blockStart({ arena, buffer }: BufferAccess, block: number): number {
   return arena.i32[buffer('blocks') / 4 + block] ?? 0;
 }
 
 /** Number of entries reserved for the words of all blocks before `block`. */
 export function entriesBefore(
-  ctx: Buffers & Pick<Setup<LdaOptions>, 'partitions'>,
+  ctx: BufferAccess & Pick<Setup<LdaOptions>, 'partitions'>,
   block: number,
 ): number {
   return blockStart(ctx, ctx.partitions + 1 + block);
@@ -160,13 +168,13 @@ export function entriesBefore(
 
 export function ldaBuffers(setup: Setup<LdaOptions>): readonly BufferSpec[] {
   const { partitions: grid } = setup;
-  const { words, tokens } = corpusOf(setup.data);
+  const { words, tokens } = asCorpus(setup.data);
   const { topics, padded } = ldaShape(setup);
   const { windows, from } = setup.options;
-  const here = sizesHere(corpusOf(setup.data));
+  const local = countLocalSizes(asCorpus(setup.data));
   const bytes: Readonly<Record<string, number>> = {
-    lines: grid * lineBytes,
-    windows: grid * windows * lineBytes,
+    lines: grid * descriptorBytes,
+    windows: grid * windows * descriptorBytes,
     blockTokens: grid * grid * 4,
     blocks: 2 * (grid + 1) * 4,
     ...(from && {
@@ -184,16 +192,16 @@ export function ldaBuffers(setup: Setup<LdaOptions>): readonly BufferSpec[] {
     wordTotals: grid * topics * 4,
     slopes: grid * (topics + 2) * 8,
     results: resultsBytes,
-    docStarts: (here.documents + 1) * 4,
-    docTopics: here.tokens * 4,
-    docCounts: here.tokens * 4,
+    docStarts: (local.documents + 1) * 4,
+    docTopics: local.tokens * 4,
+    docCounts: local.tokens * 4,
   };
   const others = Object.entries(bytes).map(([name, size]) => ({ name, bytes: size }));
   return [countBuffer(setup, words * 4), ...others];
 }
 
 /** The ERR_LIMIT error for a document so long that a topic's count could overflow its bit field. */
-export function tooLong({ topics, tokensMax }: LdaShape): SystemError {
+export function documentTooLongError({ topics, tokensMax }: LdaShape): SystemError {
   const rule = `with ${topics} topics a document has fewer than ${tokensMax} tokens`;
   return new SystemError('ERR_LIMIT', `${rule}: cut longer ones, or use fewer topics`);
 }

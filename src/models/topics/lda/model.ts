@@ -4,156 +4,172 @@
 //
 //   objective   log p(w, z) / M, the joint log-likelihood per token: `formula` below
 //   trained     φ_kw = (n_kw + β) / (n_k + Vβ)      θ_dk = (n_dk + α_k) / (N_d + Σα)
-//   warm start  the model's word counts guide the topics, and are kept: ../shared/first-topics.ts
+//   warm start  the model's word counts guide the topics, and are kept: ../shared/warm-start.ts
 //
 // The program is in program.ts, its two samplers in sampler.ts.
 import { SystemError } from '../../../base/errors.ts';
-import { together } from '../../../base/together.ts';
-import { partitionsFor } from '../../../base/world.ts';
+import { collective } from '../../../base/collective.ts';
+import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
-import { bytesOf } from '../../store/tensors.ts';
+import { tensorBytes } from '../../store/tensors.ts';
 import { arenaEnd } from '../../../engine/memory/layout.ts';
 import { defineModel } from '../../core/define.ts';
-import type { Learnt } from '../../core/learnt.ts';
+import type { FitResult } from '../../core/fit-result.ts';
 import type { PageRequest } from '../../core/listings.ts';
 import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
-import type { Metrics, Tried } from '../../core/options.ts';
+import type { Metrics, OptionSearch } from '../../core/options.ts';
 import type { Predictions } from '../../core/predictions.ts';
-import { bufferOf, hasEndedEarly, run } from '../../core/run.ts';
+import { bufferAddress, hasEndedEarly, run } from '../../core/run.ts';
 import { lockStepOnly } from '../../core/unused.ts';
-import { isShared, isSpread } from '../../store/windows.ts';
-import { coherence } from '../shared/coherence.ts';
-import { countNames } from '../shared/filed-counts.ts';
-import { addSavedCounts, firstTopicsOf } from '../shared/first-topics.ts';
-import { borrowed } from '../shared/placed.ts';
-import { pageOf, reportTopics } from '../shared/report/report.ts';
-import { heldOut, predictTopics, type HeldOut, type Reading } from '../shared/run.ts';
+import { isShardedTensor, isShardedModel } from '../../store/windows.ts';
+import { computeCoherence } from '../shared/coherence.ts';
+import { countTensorNames } from '../shared/disk-counts.ts';
+import { addSavedCounts, loadWarmStartTopics } from '../shared/warm-start.ts';
+import { withArenaScope } from '../shared/arena-topics.ts';
+import { toPageRequest, reportTopics } from '../shared/report/report.ts';
+import {
+  scoreHoldout,
+  predictTopics,
+  type HoldoutScore,
+  type InferenceInput,
+} from '../shared/run-inference.ts';
 import { ldaState } from '../shared/stored.ts';
-import { gridMin, result, resultsOf } from './layout.ts';
+import { minGridSize, resultFields, viewResults } from './layout.ts';
 import {
   defaultBeta,
   defaultPasses,
   options,
-  programOptions,
-  type GivenRequest,
+  resolveLdaOptions,
+  type UnresolvedLdaRequest,
   type LdaRequest,
 } from './options.ts';
 import { ldaRotation } from './program.ts';
 import {
-  dataFacts,
-  documentsOf,
-  placedTopics,
-  readingOf,
-  savedTopics,
+  corpusFacts,
+  getDocumentTopics,
+  loadModelTopics,
+  prepareInference,
+  listSavedTopics,
   type TopicFacts,
 } from './saved.ts';
-import { countTensors } from './trained.ts';
+import { createCountTensors } from './count-tensors.ts';
 
-const numbers = [5, 10, 15, 20, 30, 40, 60, 80, 120, 200];
-/** Minimum number of documents per topic. */
-const documentsMin = 5;
-const fewest = 2;
+const candidateTopicCounts = [5, 10, 15, 20, 30, 40, 60, 80, 120, 200];
+const minDocumentsPerTopic = 5;
+const minTopics = 2;
 /** Smaller differences in coherence are noise. The smallest topic count within this distance of the best wins. */
-const chance = 0.01;
+const coherenceTolerance = 0.01;
 
 /**
  * For --topics auto: tries several numbers of topics, and takes the number whose topics are the most coherent: words of
- * a topic occur together in documents (NPMI, see ../shared/coherence.ts). `coherenceOf` trains `topics` topics and
+ * a topic occur together in documents (NPMI, see ../shared/coherence.ts). `trainAndScore` trains `topics` topics and
  * measures them; undefined if the training was asked to end.
  */
-async function chooseTopics(
+async function chooseTopicCount(
   documents: number,
-  coherenceOf: (topics: number) => Promise<number | undefined>,
-): Promise<Tried> {
-  const limit = Math.max(fewest, Math.floor(documents / documentsMin));
-  const tried = [...new Set(numbers.map((topics) => Math.min(topics, limit)))];
+  trainAndScore: (topics: number) => Promise<number | undefined>,
+): Promise<OptionSearch> {
+  const limit = Math.max(minTopics, Math.floor(documents / minDocumentsPerTopic));
+  const candidates = [...new Set(candidateTopicCounts.map((topics) => Math.min(topics, limit)))];
   const values: { value: number; score: number }[] = [];
-  for (const value of tried) {
-    const score = await coherenceOf(value);
+  for (const value of candidates) {
+    const score = await trainAndScore(value);
     if (score === undefined) break;
     // Coherence is NaN if the topics have no word pairs to score: treat that as the worst value.
     values.push({ value, score: Number.isNaN(score) ? -1 : score });
   }
-  const most = Math.max(...values.map(({ score }) => score));
-  const chosen = values.find(({ score }) => score >= most - chance)?.value ?? fewest;
+  const bestScore = Math.max(...values.map(({ score }) => score));
+  const chosen =
+    values.find(({ score }) => score >= bestScore - coherenceTolerance)?.value ?? minTopics;
   return { option: 'topics', measure: 'coherence (NPMI)', values, chosen };
 }
 
 /** Facts of a trained model besides its counts. */
-type Facts = TopicFacts & {
+type LdaFacts = TopicFacts & {
   /** Number of particles for left-to-right scores of held-out documents; 0: document completion. */
   readonly particles: number;
 };
 
-function check({ data }: Pick<LdaRequest, 'data'>): void {
+function checkHasTokens({ data }: Pick<LdaRequest, 'data'>): void {
   if (data.tokens > 0) return;
   throw new SystemError('ERR_DATA', 'the documents have no words: topics need some');
 }
 
 /** Each trial of --topics auto runs this fraction of the passes. */
-const triedShare = 0.5;
+const trialPassShare = 0.5;
 
 /** Trains a model; with --topics auto it first finds the number of topics. */
-async function train(session: Session, request: GivenRequest): Promise<Learnt> {
+async function train(session: Session, request: UnresolvedLdaRequest): Promise<FitResult> {
   const { data, options, passes = defaultPasses } = request;
-  const asked = (topics: number): LdaRequest => ({ ...request, options: { ...options, topics } });
-  if (options.topics !== 'auto') return trainTopics(session, asked(options.topics));
+  const withTopics = (topics: number): LdaRequest => ({
+    ...request,
+    options: { ...options, topics },
+  });
+  if (options.topics !== 'auto') return trainTopics(session, withTopics(options.topics));
   const { arena } = session.host;
-  const tried = await chooseTopics(data.documents, async (topics) => {
+  const tried = await chooseTopicCount(data.documents, async (topics) => {
     if (await hasEndedEarly(session)) return undefined;
     const mark = arena.mark();
-    const own = { ...asked(topics), passes: Math.ceil(triedShare * passes) };
-    const { facts, tensors } = await trainTopics(session, own);
+    const trialRequest = { ...withTopics(topics), passes: Math.ceil(trialPassShare * passes) };
+    const { facts, tensors } = await trainTopics(session, trialRequest);
     const trained = { model: 'lda', facts, tensors };
-    const { meanNpmi } = await coherence(await readingBy(session, trained, data));
+    const { meanNpmi } = await computeCoherence(
+      await prepareInferenceOnAllHosts(session, trained, data),
+    );
     arena.release(mark);
     return meanNpmi;
   });
-  return { ...(await trainTopics(session, asked(tried.chosen))), tried };
+  return { ...(await trainTopics(session, withTopics(tried.chosen))), tried };
 }
 
-type Topics = Learnt & { readonly tensors: readonly Tensor[] };
+type TopicsFit = FitResult & { readonly tensors: readonly Tensor[] };
 
-async function trainTopics(session: Session, request: LdaRequest): Promise<Topics> {
-  check(request);
+async function trainTopics(session: Session, request: LdaRequest): Promise<TopicsFit> {
+  checkHasTokens(request);
   const { data, seed, audit } = request;
-  const { from, partitions = partitionsFor(session.world, gridMin) } = request;
-  const asked = programOptions(request, partitions);
-  const first = from && (await firstTopicsOf(session, from, { data, topics: asked.topics }));
-  const ldaOptions = { ...asked, ...(first && { from: first }) };
+  const { from, partitions = defaultPartitionCount(session.world, minGridSize) } = request;
+  const baseOptions = resolveLdaOptions(request, partitions);
+  const warmStart =
+    from && (await loadWarmStartTopics(session, from, { data, topics: baseOptions.topics }));
+  const ldaOptions = { ...baseOptions, ...(warmStart && { from: warmStart }) };
   // Estimated single-thread time of a stratum, at 65 ns per token.
   const stepNs = (65 * data.tokens) / partitions;
-  const ask = { data, seed, audit, partitions, options: ldaOptions, stepNs };
-  const done = await run(session, ldaRotation, ask);
+  const runRequest = { data, seed, audit, partitions, options: ldaOptions, stepNs };
+  const runResult = await run(session, ldaRotation, runRequest);
   const { arena } = session.host;
-  const buffer = (name: string) => bufferOf(done, name);
-  const results = resultsOf({ arena, buffer });
-  const [likelihood, drift] = [results[result.likelihood]!, results[result.drift]!];
+  const buffer = (name: string) => bufferAddress(runResult, name);
+  const results = viewResults({ arena, buffer });
+  const [likelihood, drift] = [results[resultFields.likelihood]!, results[resultFields.drift]!];
   const alpha = arena.f64.subarray(buffer('alpha') / 8, buffer('alpha') / 8 + ldaOptions.topics);
-  const facts: Facts = {
+  const facts: LdaFacts = {
     topics: ldaOptions.topics,
     alpha: [...alpha],
-    beta: results[result.beta]!,
+    beta: results[resultFields.beta]!,
     particles: request.options.particles,
-    ...dataFacts(data),
+    ...corpusFacts(data),
   };
-  const batch = { model: 'lda', facts, tensors: await countTensors(session, done, data) };
-  const trained = first?.isPrior === true ? await addSaved(session, batch, request) : batch;
+  const batch = {
+    model: 'lda',
+    facts,
+    tensors: await createCountTensors(session, runResult, data),
+  };
+  const trained =
+    warmStart?.isPrior === true ? await mergeWithSaved(session, batch, request) : batch;
   return {
-    run: done,
+    run: runResult,
     facts: trained.facts,
     tensors: trained.tensors,
     passes: ldaOptions.passes,
-    judge: () =>
-      borrowed(session.host, async () => {
-        const asked = { data, page: pageOf(request.options) };
-        const { shown, page, ...own } = await shownBy(session, trained, asked);
-        const counts = { placed: placedTopics(session, shown), ...own };
-        const documents = documentsOf(session, shown);
+    evaluate: () =>
+      withArenaScope(session.host, async () => {
+        const reportInput = { data, page: toPageRequest(request.options) };
+        const { shown, page, ...reportData } = await prepareReport(session, trained, reportInput);
+        const counts = { placed: loadModelTopics(session, shown), ...reportData };
+        const documents = getDocumentTopics(session, shown);
         const topics = await reportTopics(session, { ...counts, documents }, page);
         return {
           objective: likelihood,
-          metrics: { drift, ...auditMetrics(done) },
+          metrics: { drift, ...auditMetrics(runResult) },
           ...(topics && { topics }),
         };
       }),
@@ -161,86 +177,92 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
 }
 
 /** Adds the counts of a warm start's model. Its α and β stay too, unless the options set or fit them. */
-async function addSaved(session: Session, batch: TrainedModel, { from, options }: LdaRequest) {
-  const { tensors } = await wholeOf(session, batch, isOfWords);
-  const { alpha, beta, tokens } = from!.facts as Facts;
-  const isKept = options.optimizeInterval === 0;
+async function mergeWithSaved(
+  session: Session,
+  batch: TrainedModel,
+  { from, options }: LdaRequest,
+) {
+  const { tensors } = await gatherModel(session, batch, isWordTensor);
+  const { alpha, beta, tokens } = from!.facts as LdaFacts;
+  const keepsPriors = options.optimizeInterval === 0;
   const facts = {
     ...batch.facts,
-    tokens: tokens + (batch.facts as Facts).tokens,
-    ...(isKept && options.alpha === undefined && { alpha }),
-    ...(isKept && options.beta === defaultBeta && { beta }),
+    tokens: tokens + (batch.facts as LdaFacts).tokens,
+    ...(keepsPriors && options.alpha === undefined && { alpha }),
+    ...(keepsPriors && options.beta === defaultBeta && { beta }),
   };
   const merged = addSavedCounts(session.host.arena, { from: from!, tensors }, 'word');
   return { ...batch, facts, tensors: merged };
 }
 
-/** Copies a model that is spread over the hosts to every host. `isRead` selects the tensors to copy. */
-async function wholeOf(
+/** Copies a model that is sharded over the hosts to every host. `isRead` selects the tensors to copy. */
+async function gatherModel(
   session: Session,
   trained: TrainedModel,
   isRead: (name: string) => boolean = () => true,
 ): Promise<TrainedModel> {
-  if (session.world.size === 1 || !isSpread(trained)) return trained;
-  const { onAllHosts } = await import('../../core/exchange.ts');
-  return onAllHosts(session, trained, isRead);
+  if (session.world.size === 1 || !isShardedModel(trained)) return trained;
+  const { replicateTensors } = await import('../../core/exchange.ts');
+  return replicateTensors(session, trained, isRead);
 }
 
 /** Share of a host's free memory that a copy of the topics may take. */
-const copiedShare = 0.8;
+const maxCopyShare = 0.8;
 
 /** True if every host has room for all rows of the tensors that `isRead` names. */
-async function haveRoom(
+async function fitsOnAllHosts(
   { host: { arena, loaders }, world }: Session,
   { tensors }: TrainedModel,
   isRead: (name: string) => boolean = () => true,
 ): Promise<boolean> {
-  const copied = tensors.filter((tensor) => isShared(tensor) && isRead(tensor.name));
-  const bytes = copied.reduce((sum, tensor) => sum + bytesOf(tensor), 0);
-  const left = arenaEnd(arena.layout, loaders) - arena.mark();
-  const fits = bytes === 0 || bytes <= copiedShare * left;
-  return !(await together(world, 'room', (talk) => talk.exchange(fits))).includes(false);
+  const copied = tensors.filter((tensor) => isShardedTensor(tensor) && isRead(tensor.name));
+  const bytes = copied.reduce((sum, tensor) => sum + tensorBytes(tensor), 0);
+  const freeBytes = arenaEnd(arena.layout, loaders) - arena.mark();
+  const fits = bytes === 0 || bytes <= maxCopyShare * freeBytes;
+  return !(await collective(world, 'room', (comm) => comm.allGather(fits))).includes(false);
 }
 
-const isOfWords = (name: string) => name.startsWith('word_');
+const isWordTensor = (name: string) => name.startsWith('word_');
 
-type Shown = { readonly data: Corpus; readonly page: PageRequest | undefined };
+type ReportInput = { readonly data: Corpus; readonly page: PageRequest | undefined };
 
 /**
- * The model to show in the report. The table of topics works with a model that is spread over the hosts. The page and
+ * The model to show in the report. The table of topics works with a model that is sharded over the hosts. The page and
  * the topics over time need all counts, so the model is then copied to each host.
  */
-async function shownBy(
+async function prepareReport(
   session: Session,
   trained: TrainedModel,
-  { data, page }: Shown,
-): Promise<Shown & { readonly shown: TrainedModel }> {
-  const dated = await together(session.world, 'dated', (talk) =>
-    talk.exchange(data.dates !== undefined),
+  { data, page }: ReportInput,
+): Promise<ReportInput & { readonly shown: TrainedModel }> {
+  const dated = await collective(session.world, 'dated', (comm) =>
+    comm.allGather(data.dates !== undefined),
   );
   if (page === undefined && !dated.includes(true)) return { shown: trained, data, page };
-  if (await haveRoom(session, trained)) {
-    return { shown: await wholeOf(session, trained), data, page };
+  if (await fitsOnAllHosts(session, trained)) {
+    return { shown: await gatherModel(session, trained), data, page };
   }
-  const lack = 'the whole model does not fit on each host';
-  const left = page === undefined ? 'the table has no dates' : 'there is no page';
-  session.warn(`${left}: ${lack}; use perpetuum topics`);
+  const reason = 'the whole model does not fit on each host';
+  const omitted = page === undefined ? 'the table has no dates' : 'there is no page';
+  session.warn(`${omitted}: ${reason}; use perpetuum topics`);
   const { dates: _, ...undated } = data;
   return { shown: trained, data: undated, page: undefined };
 }
 
 /** To infer the topics of documents, each host needs the counts of all words. */
-const readingBy = async (session: Session, trained: TrainedModel, data: Corpus) =>
-  readingOf(session, await wholeOf(session, trained, isOfWords), data);
+const prepareInferenceOnAllHosts = async (session: Session, trained: TrainedModel, data: Corpus) =>
+  prepareInference(session, await gatherModel(session, trained, isWordTensor), data);
 
 /** Perplexity by document completion, or by left-to-right scores if the model was trained with --particles. */
-const perplexityOf = (reading: Reading, { facts }: TrainedModel): Promise<HeldOut> =>
-  heldOut(reading, { particles: (facts as Facts).particles });
+const scorePerplexity = (
+  inference: InferenceInput,
+  { facts }: TrainedModel,
+): Promise<HoldoutScore> => scoreHoldout(inference, { particles: (facts as LdaFacts).particles });
 
 async function evaluate(session: Session, trained: TrainedModel, data: Corpus): Promise<Metrics> {
-  const reading = await readingBy(session, trained, data);
-  const { perplexity, tokens } = await perplexityOf(reading, trained);
-  const { meanNpmi } = await coherence(reading);
+  const inference = await prepareInferenceOnAllHosts(session, trained, data);
+  const { perplexity, tokens } = await scorePerplexity(inference, trained);
+  const { meanNpmi } = await computeCoherence(inference);
   return { perplexity, coherence: meanNpmi, tokens };
 }
 
@@ -250,7 +272,7 @@ async function predict(
   data: Corpus,
   { probabilities }: { readonly probabilities: boolean },
 ): Promise<Predictions> {
-  return predictTopics(await readingBy(session, trained, data), probabilities);
+  return predictTopics(await prepareInferenceOnAllHosts(session, trained, data), probabilities);
 }
 
 export const lda = defineModel({
@@ -264,7 +286,7 @@ export const lda = defineModel({
   purpose: 'media',
   everyday: ['topics', 'passes', 'page'],
   input: 'corpus',
-  partitions: gridMin,
+  partitions: minGridSize,
   spreads: () => true,
   mustNotSpill: ({ topics }) => (topics === 'auto' ? '--topics auto keeps documents' : undefined),
   defaultPasses,
@@ -280,16 +302,19 @@ export const lda = defineModel({
   train,
   evaluate,
   predict,
-  predictsByRows: countNames('word', 'doc'),
-  topics: savedTopics,
+  predictsByRows: countTensorNames('word', 'doc'),
+  topics: listSavedTopics,
   state: ldaState,
   async test(session, trained, data): Promise<Metrics> {
-    if (!(await haveRoom(session, trained, isOfWords))) {
-      const lack = 'the topics of all words do not fit on each host';
-      session.warn(`--test is not scored: ${lack}; use perpetuum evaluate`);
+    if (!(await fitsOnAllHosts(session, trained, isWordTensor))) {
+      const reason = 'the topics of all words do not fit on each host';
+      session.warn(`--test is not scored: ${reason}; use perpetuum evaluate`);
       return {};
     }
-    const { perplexity } = await perplexityOf(await readingBy(session, trained, data), trained);
+    const { perplexity } = await scorePerplexity(
+      await prepareInferenceOnAllHosts(session, trained, data),
+      trained,
+    );
     return { perplexity };
   },
 });

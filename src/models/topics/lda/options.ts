@@ -1,6 +1,6 @@
 // The options of lda, and the program's options that follow from them.
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
-import { choice, integer, number, orAuto, type ValuesOf } from '../../core/options.ts';
+import { choice, integer, number, orAuto, type OptionValues } from '../../core/options.ts';
 import type { TrainRequest } from '../../core/model.ts';
 import { pageOptions } from '../shared/report/report.ts';
 import type { LdaOptions, SamplerName } from './layout.ts';
@@ -9,18 +9,18 @@ export const defaultPasses = 100;
 export const defaultBeta = 0.01;
 /** Σ α without --alpha. */
 const defaultAlphaSum = 10;
-const topicsMax = 1_000_000;
+const maxTopics = 1_000_000;
 /** Approximate bytes per token in a window: its position, its topic, and its share of a document. */
 const windowTokenBytes = 16;
-const usualWindow = 64;
+const defaultWindowMib = 64;
 /**
  * Minimum tokens per vocabulary word in a window, unless --window is below its default. Each window visits the counts
  * of all words, and several hosts pass them around. With fewer tokens, that takes longer than the sampling.
  */
-const wordTokens = 64;
-const windowsMax = 65_536;
+const minTokensPerWord = 64;
+const maxWindows = 65_536;
 /** With at least this many topics per document, Metropolis–Hastings is twice as fast as exact sampling. */
-const proposedTopicsMin = 800;
+const minTopicsForMh = 800;
 
 /** Options for α and β. `alphaSum`: Σ α without --alpha. */
 export const priorOptions = (alphaSum: number) => ({
@@ -37,7 +37,7 @@ export const priorOptions = (alphaSum: number) => ({
 });
 
 export const options = {
-  topics: orAuto(integer('number of topics', { default: 100, min: 2, max: topicsMax })),
+  topics: orAuto(integer('number of topics', { default: 100, min: 2, max: maxTopics })),
   ...priorOptions(defaultAlphaSum),
   parallel: choice('has no effect: words always go round from host to host', [
     'rotation',
@@ -57,7 +57,7 @@ export const options = {
     max: 1e9,
   }),
   window: number('rotation: size of the batches in which documents are sampled, over all hosts', {
-    default: usualWindow,
+    default: defaultWindowMib,
     above: 0,
     max: 1e6,
     placeholder: 'MIB',
@@ -69,28 +69,28 @@ export const options = {
   ...pageOptions,
 };
 
-type Given = ValuesOf<typeof options>;
+type LdaOptionValues = OptionValues<typeof options>;
 /** Options with a known number of topics. */
-type Values = Omit<Given, 'topics'> & { readonly topics: number };
-export type LdaRequest = TrainRequest<Corpus, Values>;
-export type GivenRequest = TrainRequest<Corpus, Given>;
+type ResolvedValues = Omit<LdaOptionValues, 'topics'> & { readonly topics: number };
+export type LdaRequest = TrainRequest<Corpus, ResolvedValues>;
+export type UnresolvedLdaRequest = TrainRequest<Corpus, LdaOptionValues>;
 
 /**
  * Expected number of topics in a document with n tokens, by the prior. Each of the K topics is missing with
  * probability Γ(Σα) Γ(Σα − α + n) / (Γ(Σα − α) Γ(Σα + n)), approximately (Σα / (Σα + n))^α.
  */
-function topicsExpected(topics: number, alpha: number, n: number): number {
+function expectedTopicCount(topics: number, alpha: number, n: number): number {
   return topics * (1 - (1 + n / (topics * alpha)) ** -alpha);
 }
 
 /** Resolves `auto`: Metropolis–Hastings if documents are expected to have many topics. */
-function samplerFor(
+function chooseSampler(
   name: SamplerName | 'auto',
   { topics, alpha }: { readonly topics: number; readonly alpha: number },
   { tokens, documents }: Pick<Corpus, 'tokens' | 'documents'>,
 ): SamplerName {
   if (name !== 'auto') return name;
-  return topicsExpected(topics, alpha, tokens / documents) >= proposedTopicsMin ? 'mh' : 'exact';
+  return expectedTopicCount(topics, alpha, tokens / documents) >= minTopicsForMh ? 'mh' : 'exact';
 }
 
 /**
@@ -98,25 +98,26 @@ function samplerFor(
  * In each window, every part needs an index with an entry per word. A window is at least twice the size of these
  * indexes: a smaller one would save no memory.
  */
-function windowsOf({ data, options: given }: LdaRequest, partitions: number): number {
-  const least = 2 * partitions * (data.words + 1) * 4;
-  const worth = given.window < usualWindow ? 0 : wordTokens * windowTokenBytes * data.words;
-  const bytes = Math.max(given.window * 2 ** 20, least, worth);
-  const most = Math.min(windowsMax, Math.ceil(data.documents / partitions));
-  return Math.max(1, Math.min(most, Math.ceil((data.tokens * windowTokenBytes) / bytes)));
+function chooseWindowCount({ data, options: values }: LdaRequest, partitions: number): number {
+  const minBytes = 2 * partitions * (data.words + 1) * 4;
+  const efficientBytes =
+    values.window < defaultWindowMib ? 0 : minTokensPerWord * windowTokenBytes * data.words;
+  const bytes = Math.max(values.window * 2 ** 20, minBytes, efficientBytes);
+  const limit = Math.min(maxWindows, Math.ceil(data.documents / partitions));
+  return Math.max(1, Math.min(limit, Math.ceil((data.tokens * windowTokenBytes) / bytes)));
 }
 
-export function programOptions(request: LdaRequest, partitions: number): LdaOptions {
+export function resolveLdaOptions(request: LdaRequest, partitions: number): LdaOptions {
   const { data, passes = defaultPasses } = request;
-  const { topics, alpha = defaultAlphaSum / topics, beta, ...given } = request.options;
+  const { topics, alpha = defaultAlphaSum / topics, beta, ...values } = request.options;
   return {
     topics,
     alpha,
     beta,
     passes,
-    evaluateInterval: given.evaluateInterval,
-    optimizeInterval: given.optimizeInterval,
-    windows: windowsOf(request, partitions),
-    sampler: samplerFor(given.sampler, { topics, alpha }, data),
+    evaluateInterval: values.evaluateInterval,
+    optimizeInterval: values.optimizeInterval,
+    windows: chooseWindowCount(request, partitions),
+    sampler: chooseSampler(values.sampler, { topics, alpha }, data),
   };
 }

@@ -7,7 +7,7 @@
 //              far the copies differed from n_k
 //
 // The first pass assigns a topic to every token, from the counts of earlier tokens and a larger β; a warm start adds
-// the counts of its model, and for new documents in all later passes too (../shared/first-topics.ts).
+// the counts of its model, and for new documents in all later passes too (../shared/warm-start.ts).
 //
 // The seed determines the result: random numbers depend on (seed, pass, stratum, part), a part's copy does not see
 // changes of other parts, and copies are added in the order of parts. So the result is the same for any number of
@@ -19,147 +19,151 @@
 import { assert } from '../../../base/assert.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
-import type { Parts, Spread } from '../../../engine/program/pass-state.ts';
+import type { Parts, ShardedState } from '../../../engine/program/pass-state.ts';
 import { defineProgram, type Context } from '../../../engine/program/program.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
-import { addCounts, openCounts, sumCounts } from '../../core/parallel/host-counts.ts';
+import { addCounts, resetCounts, sumCounts } from '../../core/parallel/host-counts.ts';
 import {
   blockConflict,
   inFlight,
   onParts,
   onStratum,
-  phased,
+  definePhases,
   runPhase,
-  workerNear,
-  type Run,
+  firstWorkerOfPart,
+  type PhaseRunner,
   type Scheduler as Scheduling,
-  type Walk as Walking,
+  type PhaseSteps as Walking,
 } from '../../core/parallel/parts.ts';
 import {
   blockStart,
-  corpusOf,
+  asCorpus,
   ldaBuffers,
   ldaShape,
-  lineBytes,
-  result,
+  descriptorBytes,
+  resultFields,
   resultsBytes,
-  resultsOf,
+  viewResults,
   sumCells,
   type LdaContext,
   type LdaOptions,
   type LdaState,
 } from './layout.ts';
 import {
-  documentSlopes,
+  addDocumentGradients,
   exportDocuments,
-  likelihood,
+  computeLikelihood,
   measureBlock,
   measureDocuments,
-  stepPriors,
-  wordSlopes,
+  updatePriors,
+  computeWordGradient,
 } from './measure.ts';
-import { aimPlan, openPlan, samplerBytes, samplerOf, withCounts } from './sampler.ts';
+import { bindPlan, writePlan, samplerBytes, getSampler, withPriorCounts } from './sampler.ts';
 import {
   buildPart,
   enterWindow,
   leaveWindow,
-  listedOf,
+  findWordListRange,
   partBytes,
-  sizePart,
+  computeWindowSizes,
   stagingBytes,
 } from './windows.ts';
 import {
   buildBlock,
-  countBytes,
-  cutWords,
-  passBlock,
-  placeTokens,
+  wordCountBytes,
+  partitionWords,
+  sendBlock,
+  allocateWordCounts,
   receiveBlock,
-  sendTokens,
-  tableOf,
+  sendWordCounts,
+  getWordTable,
   tableSizes,
   wordPieces,
 } from './words.ts';
 
 /** Result of a phase: false if its check finds that token counts were lost. */
-type Sound = boolean | void;
-type Scheduler = Scheduling<LdaOptions, Sound>;
-type Walk<T> = Walking<T, Sound>;
+type CountCheck = boolean | void;
+type Scheduler = Scheduling<LdaOptions, CountCheck>;
+type Walk<T> = Walking<T, CountCheck>;
 
 /** Approximate number of tokens in one call of the sampler: a few milliseconds. */
-const callTokens = 65_536;
+const tokensPerCall = 65_536;
 
 /**
  * Samples one block, and sends its words to the host that samples them next. `round`: number of strata sampled so far in
  * all windows, which selects the random numbers.
  */
-function sampleBlock(ctx: LdaContext, block: number, { round }: { readonly round: number }): Sound {
+function sampleBlock(
+  ctx: LdaContext,
+  block: number,
+  { round }: { readonly round: number },
+): CountCheck {
   const { arena, seed, partitions: grid } = ctx;
   const { topics } = ctx.state.shape;
   const [row, column] = [Math.floor(block / grid), block % grid];
   receiveBlock(ctx, column);
   const copy = ctx.buffer('copies') + row * topics * 4;
   arena.copy(copy, ctx.buffer('totals'), topics * 4);
-  const opens = round < ctx.options.windows * grid;
+  const isFirstPass = round < ctx.options.windows * grid;
   const { from } = ctx.options;
-  const given = opens || from?.isPrior === true ? from : undefined;
-  if (given !== undefined) ctx.kernels.i32_add(topics, given.totals, copy);
-  const plan = aimPlan(ctx, row, {
+  const prior = isFirstPass || from?.isPrior === true ? from : undefined;
+  if (prior !== undefined) ctx.kernels.i32_add(topics, prior.totals, copy);
+  const plan = bindPlan(ctx, row, {
     totals: copy,
-    table: tableOf(ctx, column),
-    opens: opens && given === undefined,
+    table: getWordTable(ctx, column),
+    isFirstPass: isFirstPass && prior === undefined,
   });
-  const sampler = samplerOf(ctx);
+  const sampler = getSampler(ctx);
   sampler.begin(plan);
   const prng = createPrng(seed, round * grid + row);
   const [first, last] = [blockStart(ctx, column), blockStart(ctx, column + 1)];
   const tokens = arena.i32[ctx.buffer('blockTokens') / 4 + block]!;
-  const calls = ranges(last - first, Math.max(1, Math.ceil(tokens / callTokens)));
-  let sound = true;
+  const calls = ranges(last - first, Math.max(1, Math.ceil(tokens / tokensPerCall)));
+  let isConsistent = true;
   for (const call of calls) {
     ctx.poll();
     const [low, high] = [prng.uint32(), prng.uint32()];
     const words = { first: first + call.first, last: first + call.last };
-    const listed = listedOf(ctx, row, words);
+    const listed = findWordListRange(ctx, row, words);
     const sample = () => sampler.sample(listed.first, listed.last, low, high, plan);
     const changed =
-      given === undefined
+      prior === undefined
         ? sample()
-        : withCounts(ctx, { ...given, ...words, block: column }, sample);
-    sound &&= changed >= 0;
+        : withPriorCounts(ctx, { ...prior, ...words, block: column }, sample);
+    isConsistent &&= changed >= 0;
   }
-  if (given !== undefined) ctx.kernels.lda_gain(topics, given.totals, copy, copy);
+  if (prior !== undefined) ctx.kernels.lda_gain(topics, prior.totals, copy, copy);
   ctx.share('copies', row * topics * 4, topics * 4);
-  passBlock(ctx, column, workerNear(ctx, grid, (row + grid - 1) % grid));
-  return sound;
+  sendBlock(ctx, column, firstWorkerOfPart(ctx, grid, (row + grid - 1) % grid));
+  return isConsistent;
 }
 
 /** True if the topics of documents are in memory, and not in files. */
-const isKept = ({ data }: Pick<Context<unknown>, 'data'>) => corpusOf(data).spill === undefined;
+const isInMemory = ({ data }: Pick<Context<unknown>, 'data'>) => asCorpus(data).spill === undefined;
 
 /** Phases that run on one part of the documents, or on the block of words with the same index. */
 const partPhases = {
   /** Computes the sizes of the windows, and adds to this worker's word counts. */
   count(ctx: LdaContext, part: number) {
-    sizePart(ctx, part);
-    const bytes = ctx.options.windows * lineBytes;
+    computeWindowSizes(ctx, part);
+    const bytes = ctx.options.windows * descriptorBytes;
     ctx.share('windows', part * bytes, bytes);
   },
-  place: placeTokens,
+  place: allocateWordCounts,
   build(ctx: LdaContext, part: number) {
     buildPart(ctx, part);
     buildBlock(ctx, part);
   },
   enter: enterWindow,
   documents: measureDocuments,
-  documentSlopes,
+  documentSlopes: addDocumentGradients,
   leave: leaveWindow,
   receive: receiveBlock,
   words: measureBlock,
-  wordSlopes,
+  wordSlopes: computeWordGradient,
   export(ctx: LdaContext, part: number) {
     // Topics of documents in files are not saved.
-    if (isKept(ctx)) exportDocuments(ctx, part);
+    if (isInMemory(ctx)) exportDocuments(ctx, part);
     else ctx.arena.i32[ctx.buffer('docStarts') / 4] = 0;
   },
 };
@@ -167,22 +171,22 @@ type PartPhase = keyof typeof partPhases;
 
 const phases = {
   ...partPhases,
-  addCounts: (ctx: LdaContext, host: number) => addCounts(ctx, host, countBytes(ctx)),
+  addCounts: (ctx: LdaContext, host: number) => addCounts(ctx, host, wordCountBytes(ctx)),
   sample: sampleBlock,
 };
-const run: Run<typeof phases, Sound> = runPhase;
+const run: PhaseRunner<typeof phases, CountCheck> = runPhase;
 
-/** Carries out a phase for a window of all parts. */
-function* forParts(ctx: Scheduler, phase: PartPhase, window = 0): Walk<void> {
-  const sound = yield* runPhase<Sound>(phase, onParts(ctx, ctx.partitions), window);
-  assert(!sound.includes(false), `lda: Σ_k n_dk = N_d and Σ_k n_wk = N_w (${phase})`);
+/** Runs a phase for a window of all parts. */
+function* runOnParts(ctx: Scheduler, phase: PartPhase, window = 0): Walk<void> {
+  const checks = yield* runPhase<CountCheck>(phase, onParts(ctx, ctx.partitions), window);
+  assert(!checks.includes(false), `lda: Σ_k n_dk = N_d and Σ_k n_wk = N_w (${phase})`);
 }
 
 /** True if each pass must enter the windows again. A single window in memory stays current. */
-const takesTurns = (ctx: Scheduler) => ctx.options.windows > 1 || !isKept(ctx);
+const swapsWindows = (ctx: Scheduler) => ctx.options.windows > 1 || !isInMemory(ctx);
 
 /** Clears the topic totals, and sets the initial α and β. */
-function openPriors(ctx: Scheduler): void {
+function initializePriors(ctx: Scheduler): void {
   const { arena, options } = ctx;
   const { topics, padded } = ldaShape(ctx);
   const [totals, alpha32] = [ctx.buffer('totals') / 4, ctx.buffer('alpha32') / 4];
@@ -191,9 +195,9 @@ function openPriors(ctx: Scheduler): void {
   arena.f32.fill(0, alpha32, alpha32 + padded);
   arena.f32.fill(options.alpha, alpha32, alpha32 + topics);
   arena.f64.fill(options.alpha, alpha, alpha + topics);
-  const results = resultsOf(ctx).fill(0);
-  results[result.beta] = options.beta;
-  results[result.alphaSum] = options.alpha * topics;
+  const results = viewResults(ctx).fill(0);
+  results[resultFields.beta] = options.beta;
+  results[resultFields.alphaSum] = options.alpha * topics;
   ctx.share('totals', 0, topics * 4);
   sharePriors(ctx);
 }
@@ -207,57 +211,58 @@ function sharePriors(ctx: Scheduler): void {
 
 /** Counts words and cuts them into blocks, and builds the documents. */
 function* prepare(ctx: Scheduler): Walk<void> {
-  yield* forParts(ctx, 'count');
+  yield* runOnParts(ctx, 'count');
   yield* sumCounts(ctx);
-  cutWords(ctx);
-  openPriors(ctx);
-  yield* forParts(ctx, 'place');
-  sendTokens(ctx);
-  yield* forParts(ctx, 'build');
-  if (!takesTurns(ctx)) yield* forParts(ctx, 'enter');
+  partitionWords(ctx);
+  initializePriors(ctx);
+  yield* runOnParts(ctx, 'place');
+  sendWordCounts(ctx);
+  yield* runOnParts(ctx, 'build');
+  if (!swapsWindows(ctx)) yield* runOnParts(ctx, 'enter');
 }
 
 /** Samples stratum `t` of a window and returns Δ_t. `round`: number of strata sampled so far. */
-function* rotate(ctx: Scheduler, t: number, round: number): Walk<number> {
+function* sampleStratum(ctx: Scheduler, t: number, round: number): Walk<number> {
   const { kernels, arena, partitions: grid } = ctx;
   const { topics } = ldaShape(ctx);
-  const { tokens } = corpusOf(ctx.data);
+  const { tokens } = asCorpus(ctx.data);
   const cost = (block: number) => arena.i32[ctx.buffer('blockTokens') / 4 + block]!;
   const blocks = onStratum(ctx, { grid, t }, cost);
-  const sound = yield* inFlight(ctx, blocks, run('sample', blocks, { round }));
-  assert(!sound.includes(false), 'lda: Σ_k n_wk = N_w after a stratum');
-  const results = resultsOf(ctx);
-  const sampled = blocks.flat().reduce((all, block) => all + cost(block), 0);
-  results[result.sampled] = Math.min(tokens, results[result.sampled]! + sampled);
+  const checks = yield* inFlight(ctx, blocks, run('sample', blocks, { round }));
+  assert(!checks.includes(false), 'lda: Σ_k n_wk = N_w after a stratum');
+  const results = viewResults(ctx);
+  const sampled = blocks.flat().reduce((total, block) => total + cost(block), 0);
+  results[resultFields.sampled] = Math.min(tokens, results[resultFields.sampled]! + sampled);
   const [totals, copies] = [ctx.buffer('totals'), ctx.buffer('copies')];
-  const distance = kernels.lda_fold(topics, grid, results[result.sampled]!, totals, copies);
+  const distance = kernels.lda_fold(topics, grid, results[resultFields.sampled]!, totals, copies);
   assert(distance >= 0, 'lda: Σ_k n_k is the tokens that have a topic');
   ctx.share('totals', 0, topics * 4);
   return distance / (grid * tokens);
 }
 
-/** Samples all windows once, then carries out the phases in `asked` on their documents. Returns the largest Δ_t. */
-function* sweep(ctx: Scheduler, pass: number, asked: readonly PartPhase[]): Walk<number> {
+/** Samples all windows once, then runs `extraPhases` on their documents. Returns the largest Δ_t. */
+function* sweep(ctx: Scheduler, pass: number, extraPhases: readonly PartPhase[]): Walk<number> {
   const { options, partitions: grid } = ctx;
   const { windows } = options;
   let drift = 0;
   for (let window = 0; window < windows; window++) {
-    if (takesTurns(ctx)) yield* forParts(ctx, 'enter', window);
+    if (swapsWindows(ctx)) yield* runOnParts(ctx, 'enter', window);
     const rounds = ((pass - 1) * windows + window) * grid;
-    for (let t = 0; t < grid; t++) drift = Math.max(drift, yield* rotate(ctx, t, rounds + t));
-    for (const phase of asked) yield* forParts(ctx, phase, window);
-    if (!isKept(ctx)) yield* forParts(ctx, 'leave', window);
+    for (let t = 0; t < grid; t++)
+      drift = Math.max(drift, yield* sampleStratum(ctx, t, rounds + t));
+    for (const phase of extraPhases) yield* runOnParts(ctx, phase, window);
+    if (!isInMemory(ctx)) yield* runOnParts(ctx, 'leave', window);
   }
   // All blocks are back on their home hosts.
-  if (ctx.hosts.length > 1) yield* forParts(ctx, 'receive');
+  if (ctx.hosts.length > 1) yield* runOnParts(ctx, 'receive');
   return drift;
 }
 
 /** Measures the documents of all windows, if the last pass has not done so. */
 function* measureAll(ctx: Scheduler): Walk<void> {
   for (let window = 0; window < ctx.options.windows; window++) {
-    if (takesTurns(ctx)) yield* forParts(ctx, 'enter', window);
-    yield* forParts(ctx, 'documents', window);
+    if (swapsWindows(ctx)) yield* runOnParts(ctx, 'enter', window);
+    yield* runOnParts(ctx, 'documents', window);
   }
 }
 
@@ -265,40 +270,40 @@ function* measureAll(ctx: Scheduler): Walk<void> {
 type State = { pass: number };
 
 /** Samples all tokens once, with the measurements and updates due in this pass; returns true after the last pass. */
-function* trainOnce(ctx: Scheduler, state: State): Walk<boolean> {
+function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
   const { passes, evaluateInterval, optimizeInterval } = ctx.options;
-  const results = resultsOf(ctx);
+  const results = viewResults(ctx);
   const pass = state.pass++;
-  const measured = pass % evaluateInterval === 0 || pass === passes;
-  const fitted = optimizeInterval > 0 && pass % optimizeInterval === 0 && pass < passes;
+  const isMeasured = pass % evaluateInterval === 0 || pass === passes;
+  const fitsPriors = optimizeInterval > 0 && pass % optimizeInterval === 0 && pass < passes;
   const drift = yield* sweep(ctx, pass, [
-    ...(measured ? (['documents'] as const) : []),
-    ...(fitted ? (['documentSlopes'] as const) : []),
+    ...(isMeasured ? (['documents'] as const) : []),
+    ...(fitsPriors ? (['documentSlopes'] as const) : []),
   ]);
-  results[result.drift] = drift;
-  const ends = pass < passes && ctx.ending;
-  if (ends && !measured) yield* measureAll(ctx);
-  if (measured || ends) yield* forParts(ctx, 'words');
-  const logLikelihood = measured || ends ? likelihood(ctx) : undefined;
-  if (fitted && !ends) {
-    yield* forParts(ctx, 'wordSlopes');
-    stepPriors(ctx);
+  results[resultFields.drift] = drift;
+  const endsEarly = pass < passes && ctx.ending;
+  if (endsEarly && !isMeasured) yield* measureAll(ctx);
+  if (isMeasured || endsEarly) yield* runOnParts(ctx, 'words');
+  const logLikelihood = isMeasured || endsEarly ? computeLikelihood(ctx) : undefined;
+  if (fitsPriors && !endsEarly) {
+    yield* runOnParts(ctx, 'wordSlopes');
+    updatePriors(ctx);
     sharePriors(ctx);
   }
   const progress = { pass, passes, drift };
   ctx.report({ ...progress, ...(logLikelihood !== undefined && { logLikelihood }) });
-  return ends || pass === passes;
+  return endsEarly || pass === passes;
 }
 
 /** Buffers that the next pass needs. */
-function keptParts(ctx: Scheduler): Parts | undefined {
-  if (!isKept(ctx)) return undefined;
+function checkpointBuffers(ctx: Scheduler): Parts | undefined {
+  if (!isInMemory(ctx)) return undefined;
   const { topics, padded } = ldaShape(ctx);
   return { totals: topics * 4, alpha: topics * 8, alpha32: padded * 4, results: resultsBytes };
 }
 
 /** Pieces, distributed over the hosts, that the next pass needs. */
-function keptPieces(ctx: Scheduler): Spread {
+function checkpointPieces(ctx: Scheduler): ShardedState {
   const parts = Array.from({ length: ctx.partitions }, (_, part) => partBytes(ctx, part));
   return {
     sizes: {
@@ -306,7 +311,7 @@ function keptPieces(ctx: Scheduler): Spread {
       docTopics: parts.map(({ topics }) => topics),
       ...tableSizes(ctx),
     },
-    home: (piece) => workerNear(ctx, ctx.partitions, piece),
+    home: (piece) => firstWorkerOfPart(ctx, ctx.partitions, piece),
   };
 }
 
@@ -317,13 +322,13 @@ function* steps(ctx: Scheduler): Walk<void> {
     *begin(): Walk<State> {
       return { pass: 1 };
     },
-    pass: (state: State) => trainOnce(ctx, state),
-    keeps: () => keptParts(ctx),
-    ...(isKept(ctx) && { spread: keptPieces(ctx) }),
+    pass: (state: State) => runPass(ctx, state),
+    keeps: () => checkpointBuffers(ctx),
+    ...(isInMemory(ctx) && { spread: checkpointPieces(ctx) }),
   });
   ctx.share('sums', 0, ctx.partitions * sumCells * 8);
   ctx.share('results', 0, resultsBytes);
-  yield* forParts(ctx, 'export');
+  yield* runOnParts(ctx, 'export');
 }
 
 export const ldaRotation = defineProgram({
@@ -338,13 +343,13 @@ export const ldaRotation = defineProgram({
     const shape = ldaShape(ctx);
     return {
       shape,
-      plan: openPlan(ctx, shape),
-      perWord: openCounts(ctx, countBytes(ctx)),
-      staging: ctx.arena.allocate(stagingBytes(corpusOf(ctx.data))),
+      plan: writePlan(ctx, shape),
+      perWord: resetCounts(ctx, wordCountBytes(ctx)),
+      staging: ctx.arena.allocate(stagingBytes(asCorpus(ctx.data))),
       images: [],
     };
   },
   conflict: ({ partitions: grid }, a, b) =>
     blockConflict([a, b], { grid, rows: 'document', columns: 'word' }),
-  ...phased<LdaOptions, LdaState, Sound>(phases, steps),
+  ...definePhases<LdaOptions, LdaState, CountCheck>(phases, steps),
 });

@@ -8,20 +8,20 @@ import { align, readAddress, writeAddress } from '../../../engine/memory/address
 import type { Kernels } from '../../../engine/memory/signatures.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
-import type { FirstTopics } from '../shared/trained-topics.ts';
+import type { WarmStartTopics } from '../shared/trained-topics.ts';
 import {
   entriesBefore,
-  line,
-  lineOf,
-  result,
-  resultsOf,
+  windowFields,
+  currentWindow,
+  resultFields,
+  viewResults,
   type LdaContext,
   type LdaOptions,
   type LdaShape,
   type SamplerName,
 } from './layout.ts';
 import { call } from '../../core/parallel/call.ts';
-import { tableOf, type Table } from './words.ts';
+import { getWordTable, type WordTable } from './words.ts';
 
 /** Bytes reserved for the plan in scratch. The arrays that it points to follow it. */
 const planBytes = 128;
@@ -29,7 +29,7 @@ const planBytes = 128;
 const visitTokens = 16_384;
 const mhSteps = 2;
 
-type Scope = Context<LdaOptions>;
+type SamplerContext = Context<LdaOptions>;
 /** A plan in a thread's scratch, and a function that allocates cleared memory there. */
 type Scratch = {
   readonly shape: LdaShape;
@@ -46,28 +46,32 @@ export type Sampler = {
   /** Bytes of a token's topic in a part's `topics`. */
   readonly topicBytes: number;
   /** Writes the fields of the plan that only this sampler uses. */
-  readonly plan: (ctx: Scope, to: Scratch) => void;
+  readonly plan: (ctx: SamplerContext, to: Scratch) => void;
 };
 
-/** Allocates the exact sampler's per-topic arrays (assembly/lda/sample.ts). `found`: maximum topics per word. */
-function planSums({ arena }: Scope, { shape, at, room }: Scratch, found = shape.topics) {
+/** Allocates the exact sampler's per-topic arrays (assembly/lda/sample.ts). `maxWordTopics`: maximum topics per word. */
+function planSums(
+  { arena }: SamplerContext,
+  { shape, at, room }: Scratch,
+  maxWordTopics = shape.topics,
+) {
   const { topics, padded } = shape;
-  const [q, counts, marks, list] = [padded * 4, topics * 4, topics, found * 4].map(room);
+  const [q, counts, marks, list] = [padded * 4, topics * 4, topics, maxWordTopics * 4].map(room);
   const [sums, tops] = [(padded / 32) * 8, Math.ceil(padded / 1024) * 8].map(room);
   const running = room(Math.min(topics, shape.tokensMax) * 4);
   arena.i32.set([q, counts, marks, list, sums, tops, running] as number[], at / 4 + 10);
 }
 
 /** Allocates the tables of assembly/lda/proposals.ts, and the exact sampler's sums, which the first pass needs. */
-function planMh(ctx: Scope, to: Scratch): void {
+function planMh(ctx: SamplerContext, to: Scratch): void {
   const { room, at } = to;
   const { topics } = to.shape;
   planSums(ctx, to, Math.max(topics, visitTokens));
-  const [own, ends, kinds, guide] = [visitTokens, topics, topics, 2 * topics + 2].map((count) =>
-    room(count * 4),
+  const [tokenTable, ends, kinds, guide] = [visitTokens, topics, topics, 2 * topics + 2].map(
+    (count) => room(count * 4),
   );
   const alpha = [topics * 8, topics * 4].map(room);
-  ctx.arena.i32.set([mhSteps, own, ends, kinds, guide, ...alpha] as number[], at / 4 + 25);
+  ctx.arena.i32.set([mhSteps, tokenTable, ends, kinds, guide, ...alpha] as number[], at / 4 + 25);
 }
 
 const samplers: Readonly<Record<SamplerName, (kernels: Kernels) => Sampler>> = {
@@ -89,8 +93,10 @@ const samplers: Readonly<Record<SamplerName, (kernels: Kernels) => Sampler>> = {
   }),
 };
 
-export const samplerOf = ({ kernels, options }: Pick<Scope, 'kernels' | 'options'>): Sampler =>
-  samplers[options.sampler](kernels);
+export const getSampler = ({
+  kernels,
+  options,
+}: Pick<SamplerContext, 'kernels' | 'options'>): Sampler => samplers[options.sampler](kernels);
 
 /** Scratch of a sampler: 46 bytes for each topic, 8 for each token of a visit, and padding. */
 export function samplerBytes({ padded }: Pick<LdaShape, 'padded'>): number {
@@ -98,10 +104,10 @@ export function samplerBytes({ padded }: Pick<LdaShape, 'padded'>): number {
 }
 
 /** Writes the sampler's plan to this thread's scratch. Its arrays are zeroed once; kernels clear them for reuse. */
-export function openPlan(ctx: Scope, shape: LdaShape): number {
+export function writePlan(ctx: SamplerContext, shape: LdaShape): number {
   const { arena, scratch } = ctx;
   let top = scratch.at + planBytes;
-  const room = (bytes: number) => {
+  const allocate = (bytes: number) => {
     const at = top;
     top += align(bytes + 64, 16);
     assert(top - scratch.at <= scratch.bytes, 'what a sampler keeps by topic fits scratch');
@@ -111,7 +117,7 @@ export function openPlan(ctx: Scope, shape: LdaShape): number {
   arena.u8.fill(0, scratch.at, top);
   arena.i32.set([shape.topics, shape.bits], scratch.at / 4);
   writeAddress(arena, scratch.at + 32, ctx.buffer('alpha32'));
-  samplerOf(ctx).plan(ctx, { shape, at: scratch.at, room });
+  getSampler(ctx).plan(ctx, { shape, at: scratch.at, room: allocate });
   return scratch.at;
 }
 
@@ -119,52 +125,71 @@ export function openPlan(ctx: Scope, shape: LdaShape): number {
  * Minimum β in the first pass. That pass visits tokens word by word, and draws topics from the earlier tokens' counts.
  * With a small β, all tokens of a word would get the topic of its first token, and keep it for many passes.
  */
-const openingBeta = 1;
+const firstPassBeta = 1;
 
-type Aim = {
+type PlanTarget = {
   /** The part's copy of n_k. */
   readonly totals: number;
   /** The block of words. */
-  readonly table: Table;
-  readonly opens: boolean;
+  readonly table: WordTable;
+  readonly isFirstPass: boolean;
 };
 
 /** Points the sampler's plan at a part's tokens and a block of words. */
-export function aimPlan(ctx: LdaContext, part: number, { totals, table, opens }: Aim): number {
+export function bindPlan(
+  ctx: LdaContext,
+  part: number,
+  { totals, table, isFirstPass }: PlanTarget,
+): number {
   const { state, arena } = ctx;
   const { plan, shape } = state;
-  const own = lineOf(ctx, part);
+  const descriptor = currentWindow(ctx, part);
   const words = plan / 4;
-  arena.i32.set([own[line.places]!, own[line.topics]!, own[line.starts]!, ...table], words + 2);
+  arena.i32.set(
+    [
+      descriptor[windowFields.places]!,
+      descriptor[windowFields.topics]!,
+      descriptor[windowFields.starts]!,
+      ...table,
+    ],
+    words + 2,
+  );
   writeAddress(arena, plan + 36, totals);
-  writeAddress(arena, plan + 68, own[line.documents]!);
-  const fitted = resultsOf(ctx)[result.beta]!;
-  const beta = opens ? Math.max(openingBeta, fitted) : fitted;
+  writeAddress(arena, plan + 68, descriptor[windowFields.documents]!);
+  const fitted = viewResults(ctx)[resultFields.beta]!;
+  const beta = isFirstPass ? Math.max(firstPassBeta, fitted) : fitted;
   arena.f64.set([beta, beta * shape.words], plan / 8 + 9);
   return plan;
 }
 
 /** i32 indices of fields in a sampler's plan (assembly/lda/sample.ts). `lengths` and `entries` follow `rows`. */
-const planned = { rows: 5, marks: 11 } as const;
+const planFields = { rows: 5, marks: 11 } as const;
 
 /**
  * Runs `sample` on a range of a block's words, with the warm-start model's counts temporarily added to their counts.
- * Used in a warm start (assembly/lda/begin.ts).
+ * Used in a warm start (assembly/lda/warm-start.ts).
  */
-export function withCounts(
+export function withPriorCounts(
   ctx: LdaContext,
-  { starts, topics, counts, first, last, block }: FirstTopics & Range & { readonly block: number },
+  {
+    starts,
+    topics,
+    counts,
+    first,
+    last,
+    block,
+  }: WarmStartTopics & Range & { readonly block: number },
   sample: () => number,
 ): number {
   const { arena, state } = ctx;
   const at = state.plan / 4;
-  const own = tableOf(ctx, block);
+  const blockTable = getWordTable(ctx, block);
   // Rows are numbered from the first of their block; each call of `sample` gets several rows.
   const lentRows = ctx.buffer('lentRows');
   const lentLengths = ctx.buffer('lentLengths');
   const lentEntries = ctx.buffer('lentEntries') + entriesBefore(ctx, block) * 8;
-  const [rows, lengths, entries] = own;
-  const marks = readAddress(arena, state.plan + 4 * planned.marks);
+  const [rows, lengths, entries] = blockTable;
+  const marks = readAddress(arena, state.plan + 4 * planFields.marks);
   const table = { first, last, starts, topics, counts, rows, lengths, entries, marks };
   call(ctx, 'lda_lend', {
     ...table,
@@ -172,9 +197,9 @@ export function withCounts(
     outLengths: lentLengths,
     outEntries: lentEntries,
   });
-  arena.i32.set([lentRows, lentLengths, lentEntries], at + planned.rows);
+  arena.i32.set([lentRows, lentLengths, lentEntries], at + planFields.rows);
   const changed = sample();
   call(ctx, 'lda_take_back', { ...table, lentRows, lentLengths, lentEntries });
-  arena.i32.set(own, at + planned.rows);
+  arena.i32.set(blockTable, at + planFields.rows);
   return changed;
 }

@@ -3,13 +3,13 @@
 import type { Range } from '../../../base/ranges.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import type { Scheduler as Scheduling } from '../../core/parallel/parts.ts';
-import { corpusOf, sizesHere } from '../lda/layout.ts';
-import { resultsOf, rowBytesOf, type MedldaContext, type MedldaOptions } from './layout.ts';
+import { asCorpus, countLocalSizes } from '../lda/layout.ts';
+import { viewResults, tableRowBytes, type MedldaContext, type MedldaOptions } from './layout.ts';
 import { call } from '../../core/parallel/call.ts';
 
 type Scheduler = Scheduling<MedldaOptions, number | void>;
 
-function zero(
+function clearBuffer(
   { arena, buffer }: Pick<Context<unknown>, 'arena' | 'buffer'>,
   name: string,
   bytes: number,
@@ -18,55 +18,55 @@ function zero(
 }
 
 /** Range of the documents on this host; empty if it has no part. */
-export function documentsHere({ data }: Pick<Context<unknown>, 'data'>): Range {
-  const { first } = corpusOf(data);
-  return { first, last: first + sizesHere(corpusOf(data)).documents };
+export function localDocumentRange({ data }: Pick<Context<unknown>, 'data'>): Range {
+  const { first } = asCorpus(data);
+  return { first, last: first + countLocalSizes(asCorpus(data)).documents };
 }
 
 /** Counts the words of this host's documents; returns the number of tokens. */
-export function countHere(ctx: MedldaContext): number {
-  let all = 0;
-  for (const { documents, rowStart, index, count, tokens } of corpusOf(ctx.data).blocks) {
+export function countLocalWords(ctx: MedldaContext): number {
+  let total = 0;
+  for (const { documents, rowStart, index, count, tokens } of asCorpus(ctx.data).blocks) {
     ctx.poll();
     ctx.kernels.lda_count(0, documents, rowStart, index, count, ctx.state.counts);
-    all += tokens;
+    total += tokens;
   }
-  return all;
+  return total;
 }
 
 /** Splits the vocabulary into blocks, using the word counts summed over all hosts. */
-export function cutWords(ctx: Scheduler): void {
+export function partitionWords(ctx: Scheduler): void {
   const { kernels, partitions: grid } = ctx;
-  const { words } = corpusOf(ctx.data);
+  const { words } = asCorpus(ctx.data);
   const { topics } = ctx.options;
   const at = ctx.buffer.bind(ctx);
   const counts = ctx.pieces('counts').at(0);
   kernels.lda_blocks(words, topics, grid, counts, at('blocks'));
   kernels.lda_starts(words, counts, at('wordTokens'));
-  zero(ctx, 'totals', topics * 4);
-  zero(ctx, 'meanTotals', topics * 4);
-  resultsOf(ctx).fill(0);
+  clearBuffer(ctx, 'totals', topics * 4);
+  clearBuffer(ctx, 'meanTotals', topics * 4);
+  viewResults(ctx).fill(0);
   ctx.share('blocks', 0, (grid + 1) * 4);
   ctx.share('wordTokens', 0, (words + 1) * 4);
   ctx.share('totals', 0, topics * 4);
 }
 
 /**
- * Writes this host's tokens in document order, starting at token index `places[host]`. Tokens have no topics yet.
+ * Writes this host's tokens in document order, starting at token index `tokenOffsets[host]`. Tokens have no topics yet.
  * Class weights start at 0, or at the trained model's weights in a warm start.
  */
-export function placeHere(
+export function writeLocalTokens(
   ctx: MedldaContext,
   host: number,
-  { places }: { readonly places: readonly number[] },
+  { tokenOffsets }: { readonly tokenOffsets: readonly number[] },
 ): void {
-  const place = places[host]!;
+  const firstToken = tokenOffsets[host]!;
   const { kernels, arena, options } = ctx;
-  const { words, classes, blocks } = corpusOf(ctx.data);
-  const row = rowBytesOf(options);
+  const { words, classes, blocks } = asCorpus(ctx.data);
+  const row = tableRowBytes(options);
   const at = ctx.buffer.bind(ctx);
-  const here = documentsHere(ctx);
-  let [document, end] = [here.first, place];
+  const local = localDocumentRange(ctx);
+  let [document, end] = [local.first, firstToken];
   for (const { documents, rowStart, index, count, target } of blocks) {
     ctx.poll();
     const starts = at('tokenStarts') + document * 4;
@@ -76,25 +76,25 @@ export function placeHere(
     document += documents;
   }
   const tokens = at('tokenTopics') / 4;
-  arena.i32.fill(-1, tokens + place, tokens + end);
+  arena.i32.fill(-1, tokens + firstToken, tokens + end);
   const rows = at('documentRows');
-  arena.u8.fill(0, rows + here.first * row, rows + here.last * row);
-  zero(ctx, 'wordRows', words * row);
-  zero(ctx, 'meanRows', words * row);
-  zero(ctx, 'eta', classes.length * row);
+  arena.u8.fill(0, rows + local.first * row, rows + local.last * row);
+  clearBuffer(ctx, 'wordRows', words * row);
+  clearBuffer(ctx, 'meanRows', words * row);
+  clearBuffer(ctx, 'eta', classes.length * row);
   for (let t = 0; options.from !== undefined && t < classes.length; t++) {
     const weights = options.from.weights + t * options.topics * 4;
     arena.copy(at('eta') + t * row, weights, options.topics * 4);
   }
-  zero(ctx, 'etaSums', classes.length * options.topics * 8);
-  ctx.share('tokenStarts', here.first * 4, (here.last + 1 - here.first) * 4);
+  clearBuffer(ctx, 'etaSums', classes.length * options.topics * 8);
+  ctx.share('tokenStarts', local.first * 4, (local.last + 1 - local.first) * 4);
 }
 
 /** Converts the dense count tables to the sparse form that is saved. */
 export function exportCounts(ctx: Scheduler): void {
   const { options } = ctx;
-  const { documents, words } = corpusOf(ctx.data);
-  const row = rowBytesOf(options);
+  const { documents, words } = asCorpus(ctx.data);
+  const row = tableRowBytes(options);
   const at = ctx.buffer.bind(ctx);
   const tables = [
     [words, 'wordRows', 'word'],
@@ -116,17 +116,17 @@ export function exportCounts(ctx: Scheduler): void {
 }
 
 /** log p(w, z) of the counts that `exportCounts` wrote: the first two lines of the objective. */
-export function measureTopics(ctx: Scheduler): number {
+export function computeTopicLikelihood(ctx: Scheduler): number {
   const { kernels, arena, options } = ctx;
   const { topics, alpha, beta } = options;
-  const { documents, words } = corpusOf(ctx.data);
+  const { documents, words } = asCorpus(ctx.data);
   const at = ctx.buffer.bind(ctx);
-  const ofWords = arena.i32[at('wordStarts') / 4 + words] ?? 0;
-  const ofDocuments = arena.i32[at('docStarts') / 4 + documents] ?? 0;
+  const wordEntries = arena.i32[at('wordStarts') / 4 + words] ?? 0;
+  const documentEntries = arena.i32[at('docStarts') / 4 + documents] ?? 0;
   return (
-    kernels.lda_rises(ofWords, beta, at('wordCounts')) +
+    kernels.lda_rises(wordEntries, beta, at('wordCounts')) +
     kernels.lda_totals(topics, words * beta, at('totals')) +
-    kernels.lda_rises(ofDocuments, alpha, at('docCounts')) -
+    kernels.lda_rises(documentEntries, alpha, at('docCounts')) -
     kernels.lda_length_rises(documents, topics * alpha, at('tokenStarts'))
   );
 }

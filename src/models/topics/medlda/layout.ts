@@ -19,11 +19,11 @@
 import { createPrng } from '../../../base/prng.ts';
 import type { Parts } from '../../../engine/program/pass-state.ts';
 import type { BufferSpec, Context, PushContext, Setup } from '../../../engine/program/program.ts';
-import { countBuffer, openCounts } from '../../core/parallel/host-counts.ts';
+import { countBuffer, resetCounts } from '../../core/parallel/host-counts.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
-import type { FirstTopics } from '../shared/trained-topics.ts';
-import { corpusOf, sumCells } from '../lda/layout.ts';
+import type { WarmStartTopics } from '../shared/trained-topics.ts';
+import { asCorpus, sumCells } from '../lda/layout.ts';
 import { align, writeAddress } from '../../../engine/memory/address.ts';
 
 export type MedldaOptions = {
@@ -41,15 +41,15 @@ export type MedldaOptions = {
   /** Address of the label sets (assembly/medlda/plan.ts), or 0 if each document has a single label. */
   readonly sets: number;
   /** Warm start: a trained model's word counts, which set the initial topics, and its class weights, T × K f32. */
-  readonly from?: FirstTopics & { readonly weights: number };
+  readonly from?: WarmStartTopics & { readonly weights: number };
 };
 
 /** Indices of the f64 results that outlive the run; saved states rely on them. `summed`: number of averaged passes. */
-export const result = { objective: 0, drift: 2, summed: 3 } as const;
+export const resultFields = { objective: 0, drift: 2, summed: 3 } as const;
 const resultsBytes = 32;
 
 /** Indices of a part's f64 sums (lda/layout.ts): hinge loss, labelled documents, correctly classified documents. */
-export const sum = { hinge: 0, known: 1, right: 2 } as const;
+export const sumFields = { hinge: 0, labelled: 1, correct: 2 } as const;
 
 export type MedldaState = {
   /** Address of this worker's word counts. */
@@ -63,17 +63,16 @@ export type MedldaState = {
   readonly work: number;
 };
 export type MedldaContext = PushContext<MedldaOptions, MedldaState>;
-export type Buffers = Pick<Context<MedldaOptions>, 'arena' | 'buffer'>;
+export type BufferAccess = Pick<Context<MedldaOptions>, 'arena' | 'buffer'>;
 
-/** Bytes per table row. */
-export const rowBytesOf = ({ topics }: MedldaOptions): number => align(topics, 8) * 4;
+export const tableRowBytes = ({ topics }: MedldaOptions): number => align(topics, 8) * 4;
 
-export function resultsOf({ arena, buffer }: Buffers): Float64Array {
+export function viewResults({ arena, buffer }: BufferAccess): Float64Array {
   const at = buffer('results') / 8;
   return arena.f64.subarray(at, at + resultsBytes / 8);
 }
 
-export function tokenStart({ arena, buffer }: Buffers, document: number): number {
+export function tokenStart({ arena, buffer }: BufferAccess, document: number): number {
   return arena.i32[buffer('tokenStarts') / 4 + document] ?? 0;
 }
 
@@ -81,25 +80,24 @@ export function tokenStart({ arena, buffer }: Buffers, document: number): number
 export const systemBytes = ({ topics }: MedldaOptions): number => topics * (topics + 1) * 8;
 
 /** With several hosts: the number of classes whose K × K systems a host accumulates in one step. */
-export const lanesOf = ({ hosts }: Pick<Setup<unknown>, 'hosts'>, classes: number): number =>
+export const classesPerStep = ({ hosts }: Pick<Setup<unknown>, 'hosts'>, classes: number): number =>
   Math.min(classes, Math.max(...hosts.map(({ first, last }) => last - first)));
 
 /** Number of systems that are sent from host to host at a time. */
-const systemLines = (setup: Pick<Setup<unknown>, 'hosts'>, classes: number): number =>
-  setup.hosts.length === 1 ? 0 : setup.hosts.length * lanesOf(setup, classes);
+const systemsInFlight = (setup: Pick<Setup<unknown>, 'hosts'>, classes: number): number =>
+  setup.hosts.length === 1 ? 0 : setup.hosts.length * classesPerStep(setup, classes);
 
-/** Size in bytes of the per-word token counts. */
-export const countBytes = ({ data }: Pick<Setup<unknown>, 'data'>) => corpusOf(data).words * 4;
+export const wordCountBytes = ({ data }: Pick<Setup<unknown>, 'data'>) => asCorpus(data).words * 4;
 
 /** Size in bytes of each buffer, by name. */
-function sizesOf(setup: Setup<MedldaOptions>) {
+function computeBufferSizes(setup: Setup<MedldaOptions>) {
   const { partitions: grid, options } = setup;
-  const { words, tokens, documents, classes } = corpusOf(setup.data);
+  const { words, tokens, documents, classes } = asCorpus(setup.data);
   const { topics } = options;
-  const row = rowBytesOf(options);
-  const ofWords = Math.min(tokens, words * topics);
-  const ofDocuments = Math.min(tokens, documents * topics);
-  const ofMeans = Math.min(tokens * options.samples, words * topics);
+  const row = tableRowBytes(options);
+  const wordEntries = Math.min(tokens, words * topics);
+  const documentEntries = Math.min(tokens, documents * topics);
+  const meanEntries = Math.min(tokens * options.samples, words * topics);
   return {
     tokenStarts: (documents + 1) * 4,
     tokenWords: tokens * 4,
@@ -118,32 +116,36 @@ function sizesOf(setup: Setup<MedldaOptions>) {
     eta: classes.length * row,
     etaSums: classes.length * topics * 8,
     weights: classes.length * topics * 4,
-    systems: systemLines(setup, classes.length) * systemBytes(options),
+    systems: systemsInFlight(setup, classes.length) * systemBytes(options),
     sums: grid * sumCells * 8,
     results: resultsBytes,
     wordStarts: (words + 1) * 4,
-    wordTopics: ofWords * 4,
-    wordCounts: ofWords * 4,
+    wordTopics: wordEntries * 4,
+    wordCounts: wordEntries * 4,
     meanStarts: (words + 1) * 4,
-    meanTopics: ofMeans * 4,
-    meanCounts: ofMeans * 4,
+    meanTopics: meanEntries * 4,
+    meanCounts: meanEntries * 4,
     meanTotals: topics * 4,
     docStarts: (documents + 1) * 4,
-    docTopics: ofDocuments * 4,
-    docCounts: ofDocuments * 4,
+    docTopics: documentEntries * 4,
+    docCounts: documentEntries * 4,
   };
 }
 
 export function medldaBuffers(setup: Setup<MedldaOptions>): readonly BufferSpec[] {
-  const others = Object.entries(sizesOf(setup)).map(([name, bytes]) => ({ name, bytes }));
-  return [countBuffer(setup, countBytes(setup)), ...others];
+  const others = Object.entries(computeBufferSizes(setup)).map(([name, bytes]) => ({
+    name,
+    bytes,
+  }));
+  return [countBuffer(setup, wordCountBytes(setup)), ...others];
 }
 
 /** Buffers that the next pass needs. */
-export function keptParts(ctx: Buffers & Setup<MedldaOptions>): Parts {
-  const { tokenTopics, documentRows, wordRows, totals, lambda, eta, ...others } = sizesOf(ctx);
+export function checkpointBuffers(ctx: BufferAccess & Setup<MedldaOptions>): Parts {
+  const { tokenTopics, documentRows, wordRows, totals, lambda, eta, ...others } =
+    computeBufferSizes(ctx);
   const { meanRows, meanTotals, etaSums, results } = others;
-  const summed = resultsOf(ctx)[result.summed]! > 0;
+  const summed = viewResults(ctx)[resultFields.summed]! > 0;
   return {
     tokenTopics,
     documentRows,
@@ -157,11 +159,11 @@ export function keptParts(ctx: Buffers & Setup<MedldaOptions>): Parts {
 
 const planBytes = 128;
 
-/** Sizes of a thread's private arrays, which are adjacent: see openState. */
-function ownSizes({ options, data }: Pick<Setup<MedldaOptions>, 'options' | 'data'>) {
+/** Sizes of a thread's private arrays, which are adjacent: see createState. */
+function threadArraySizes({ options, data }: Pick<Setup<MedldaOptions>, 'options' | 'data'>) {
   const { topics } = options;
-  const row = rowBytesOf(options);
-  const classes = corpusOf(data).classes.length;
+  const row = tableRowBytes(options);
+  const classes = asCorpus(data).classes.length;
   return [
     row,
     row,
@@ -174,19 +176,19 @@ function ownSizes({ options, data }: Pick<Setup<MedldaOptions>, 'options' | 'dat
 }
 
 export function stateBytes(setup: Setup<MedldaOptions>): number {
-  return ownSizes(setup).reduce((sum, bytes) => sum + bytes, planBytes);
+  return threadArraySizes(setup).reduce((total, bytes) => total + bytes, planBytes);
 }
 
 /** Writes a thread's plan to its scratch, and allocates its private arrays. */
-export function openPlan(ctx: Context<MedldaOptions>): Omit<MedldaState, 'counts'> {
+export function writePlan(ctx: Context<MedldaOptions>): Omit<MedldaState, 'counts'> {
   const { arena, scratch, options } = ctx;
   const { topics, alpha, beta, cost, margin } = options;
-  const { words, classes } = corpusOf(ctx.data);
-  const row = rowBytesOf(options);
+  const { words, classes } = asCorpus(ctx.data);
+  const row = tableRowBytes(options);
   let top = scratch.at + planBytes;
-  const places = ownSizes(ctx).map((bytes) => (top += bytes) - bytes);
-  const [inverse, running, factors, stamps, residuals, gains, without, kept] = places;
-  const [random, system, work] = places.slice(8);
+  const addresses = threadArraySizes(ctx).map((bytes) => (top += bytes) - bytes);
+  const [inverse, running, factors, stamps, residuals, gains, without, stayWeights] = addresses;
+  const [random, system, work] = addresses.slice(8);
   const shared = [
     'tokenStarts',
     'tokenWords',
@@ -198,39 +200,48 @@ export function openPlan(ctx: Context<MedldaOptions>): Omit<MedldaState, 'counts
     'lambda',
     'eta',
   ].map((name) => ctx.buffer(name));
-  const own = [inverse, running, factors, stamps, residuals, gains, without, kept] as number[];
-  arena.i32.set([topics, row, classes.length, ...shared, ...own], scratch.at / 4);
+  const threadArrays = [
+    inverse,
+    running,
+    factors,
+    stamps,
+    residuals,
+    gains,
+    without,
+    stayWeights,
+  ] as number[];
+  arena.i32.set([topics, row, classes.length, ...shared, ...threadArrays], scratch.at / 4);
   arena.f64.set([alpha, beta, beta * words, cost, margin], scratch.at / 8 + 10);
   writeAddress(arena, scratch.at + 120, options.sets);
   return { plan: scratch.at, random: random!, system: system!, work: work! };
 }
 
-export const openState = (
+export const createState = (
   ctx: Context<MedldaOptions> & Pick<MedldaContext, 'worker'>,
-): MedldaState => ({ ...openPlan(ctx), counts: openCounts(ctx, countBytes(ctx)) });
+): MedldaState => ({ ...writePlan(ctx), counts: resetCounts(ctx, wordCountBytes(ctx)) });
 
 /** The i32 index in a plan that holds the address of n_k. */
 export const planTotals = 8;
 
 /** Approximate work per kernel call, in topics × classes × tokens. It takes a few milliseconds. */
-const callCells = 1 << 24;
+const cellsPerCall = 1 << 24;
 
 /** Splits documents [first, last) into kernel calls of a few milliseconds. */
-export function* callsOf(ctx: MedldaContext, { first, last }: Range): Generator<Range> {
+export function* splitIntoCalls(ctx: MedldaContext, { first, last }: Range): Generator<Range> {
   const tokens = tokenStart(ctx, last) - tokenStart(ctx, first);
-  const cells = (tokens + last - first) * ctx.options.topics * corpusOf(ctx.data).classes.length;
-  for (const call of ranges(last - first, Math.max(1, Math.ceil(cells / callCells)))) {
+  const cells = (tokens + last - first) * ctx.options.topics * asCorpus(ctx.data).classes.length;
+  for (const call of ranges(last - first, Math.max(1, Math.ceil(cells / cellsPerCall)))) {
     ctx.poll();
     yield { first: first + call.first, last: first + call.last };
   }
 }
 
 /** A separate random stream for each round and each part or class (`piece`). */
-export function streamOf(
+export function createRandomStream(
   { seed, partitions, data }: Pick<MedldaContext, 'seed' | 'partitions' | 'data'>,
   round: number,
   piece: number,
 ) {
-  const pieces = Math.max(partitions, corpusOf(data).classes.length);
+  const pieces = Math.max(partitions, asCorpus(data).classes.length);
   return createPrng(seed, round * pieces + piece);
 }

@@ -15,43 +15,43 @@
 //
 // The variables λ_dt turn the hinge loss into a mixture of Gaussians (Polson and Scott 2011), so that every draw is
 // from a known distribution: program.ts, assembly/medlda.
-import { gridMin, sizesHere } from '../lda/layout.ts';
+import { minGridSize, countLocalSizes } from '../lda/layout.ts';
 import { SystemError } from '../../../base/errors.ts';
-import { together } from '../../../base/together.ts';
-import { partitionsFor } from '../../../base/world.ts';
+import { collective } from '../../../base/collective.ts';
+import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import type { Metrics } from '../../core/options.ts';
 import type { ClassPredictions } from '../../core/predictions.ts';
 import {
-  dataFacts,
-  documentsOf,
-  savedTopics,
-  placedTopics,
-  readingOf,
+  corpusFacts,
+  getDocumentTopics,
+  listSavedTopics,
+  loadModelTopics,
+  prepareInference,
   type TopicFacts,
 } from '../lda/saved.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferOf, run } from '../../core/run.ts';
+import { bufferAddress, run } from '../../core/run.ts';
 import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
-import { borrowed } from '../shared/placed.ts';
-import { pageOf, reportTopics } from '../shared/report/report.ts';
-import { countNames } from '../shared/filed-counts.ts';
+import { withArenaScope } from '../shared/arena-topics.ts';
+import { toPageRequest, reportTopics } from '../shared/report/report.ts';
+import { countTensorNames } from '../shared/disk-counts.ts';
 import { medldaState } from '../shared/stored.ts';
-import { heldOut, placeMixtures } from '../shared/run.ts';
-import { chains } from '../shared/unseen.ts';
-import { result, resultsOf } from './layout.ts';
-import { tensorAt } from '../../core/begin.ts';
-import { classFacts, defineModel } from '../../core/define.ts';
-import type { Learnt } from '../../core/learnt.ts';
-import { defaultPasses, options, programOptions, type MedldaRequest } from './options.ts';
+import { scoreHoldout, inferMixtures } from '../shared/run-inference.ts';
+import { medldaChains } from '../shared/inference-settings.ts';
+import { resultFields, viewResults } from './layout.ts';
+import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { classMetadata, defineModel } from '../../core/define.ts';
+import type { FitResult } from '../../core/fit-result.ts';
+import { defaultPasses, options, resolveMedldaOptions, type MedldaRequest } from './options.ts';
 import { medldaRotation } from './program.ts';
-import { openUpdate } from './update.ts';
-import { saidOf, setText } from './said.ts';
-import { labelsIn, labelsOf, placeSets, scoreSets } from './sets.ts';
-import { truthOf } from '../../core/evaluate.ts';
+import { prepareWarmStart } from './warm-start.ts';
+import { predictLabels, formatLabelSet } from './predict-labels.ts';
+import { listLabels, getClassLabels, writeLabelSets, scoreLabelSets } from './sets.ts';
+import { readLabels } from '../../core/evaluate.ts';
 import { lockStepOnly } from '../../core/unused.ts';
 import { call } from '../../core/parallel/call.ts';
-import { takePart } from '../../core/subset.ts';
+import { takeSubset } from '../../core/subset.ts';
 
 /** `samples`: number of averaged passes. */
 type MedldaFacts = TopicFacts & {
@@ -60,37 +60,38 @@ type MedldaFacts = TopicFacts & {
   readonly sets?: true;
 };
 
-function check({ data }: MedldaRequest): void {
+function checkCorpus({ data }: MedldaRequest): void {
   const refuse = (text: string): never => {
     throw new SystemError('ERR_DATA', `medlda ${text}`);
   };
   if (data.tokens === 0) refuse('needs documents with words; found none');
   if (data.classes.length > 1) return;
-  const found = `found ${data.classes.length === 0 ? 'no labels' : 'one class'}`;
-  refuse(`needs documents of at least two classes; ${found}: lda needs none`);
+  const actual = `found ${data.classes.length === 0 ? 'no labels' : 'one class'}`;
+  refuse(`needs documents of at least two classes; ${actual}: lda needs none`);
 }
 
 /** Adapts a request to multi-label documents: each label becomes a class, and the label sets go into the arena. */
-function labelledRequest({ host }: Session, request: MedldaRequest) {
+function expandLabelSets({ host }: Session, request: MedldaRequest) {
   const { data } = request;
   if (data.sets === undefined) return { request, sets: 0 };
-  const known = (request.from?.facts['classes'] ?? []) as readonly string[];
-  const classes = [...new Set([...known, ...labelsIn(data)])];
-  const sets = placeSets(host.arena, data, classes);
+  const savedClasses = (request.from?.facts['classes'] ?? []) as readonly string[];
+  const classes = [...new Set([...savedClasses, ...listLabels(data)])];
+  const sets = writeLabelSets(host.arena, data, classes);
   return { request: { ...request, data: { ...data, classes } }, sets };
 }
 
-async function train(session: Session, given: MedldaRequest): Promise<Learnt> {
+async function train(session: Session, original: MedldaRequest): Promise<FitResult> {
   const { host, world } = session;
-  const { request, sets } = labelledRequest(session, given);
-  check(request);
+  const { request, sets } = expandLabelSets(session, original);
+  checkCorpus(request);
   const { data, seed, audit } = request;
   const { from } = request;
-  const asked = programOptions(request);
-  const warm = from && (await openUpdate(session, from, { data, given: given.data, ...asked }));
-  const program = { ...asked, sets, ...(warm && { from: warm.first }) };
-  const { partitions = partitionsFor(world, gridMin) } = request;
-  const done = await run(session, medldaRotation, {
+  const baseOptions = resolveMedldaOptions(request);
+  const warmStart =
+    from && (await prepareWarmStart(session, from, { data, given: original.data, ...baseOptions }));
+  const program = { ...baseOptions, sets, ...(warmStart && { from: warmStart.first }) };
+  const { partitions = defaultPartitionCount(world, minGridSize) } = request;
+  const runResult = await run(session, medldaRotation, {
     data,
     seed,
     audit,
@@ -98,35 +99,39 @@ async function train(session: Session, given: MedldaRequest): Promise<Learnt> {
     stepNs: (150 * data.tokens) / partitions,
     options: program,
   });
-  const buffer = (name: string) => bufferOf(done, name);
-  const results = resultsOf({ arena: host.arena, buffer });
+  const buffer = (name: string) => bufferAddress(runResult, name);
+  const results = viewResults({ arena: host.arena, buffer });
   const { topics, beta } = program;
   const facts: MedldaFacts = {
-    samples: results[result.summed]!,
+    samples: results[resultFields.summed]!,
     topics,
     alpha: new Array<number>(topics).fill(program.alpha),
     beta,
-    ...dataFacts(data),
-    ...classFacts(data),
+    ...corpusFacts(data),
+    ...classMetadata(data),
     ...(data.sets && { sets: data.sets }),
   };
   const shape = [data.classes.length, topics];
   const weights: Tensor = { name: 'class_weights', shape, at: buffer('weights') };
-  const batch = { model: 'medlda', facts, tensors: [...countTensors(done, host, data), weights] };
-  const trained: TrainedModel = warm?.merge(batch) ?? batch;
-  const objective = results[result.objective]!;
-  const others = { drift: results[result.drift]!, ...auditMetrics(done) };
+  const batch = {
+    model: 'medlda',
+    facts,
+    tensors: [...countTensors(runResult, host, data), weights],
+  };
+  const trained: TrainedModel = warmStart?.merge(batch) ?? batch;
+  const objective = results[resultFields.objective]!;
+  const others = { drift: results[resultFields.drift]!, ...auditMetrics(runResult) };
   return {
-    run: done,
+    run: runResult,
     facts: trained.facts,
     tensors: trained.tensors,
     passes: program.passes,
-    async judge() {
-      const counts = { placed: placedTopics(session, trained), data };
-      const documents = documentsOf(session, trained);
-      const page = pageOf(request.options);
+    async evaluate() {
+      const counts = { placed: loadModelTopics(session, trained), data };
+      const documents = getDocumentTopics(session, trained);
+      const page = toPageRequest(request.options);
       const reported = await reportTopics(session, { ...counts, documents }, page);
-      const trainAccuracy = await trainAccuracyOf(session, trained, given.data);
+      const trainAccuracy = await computeTrainAccuracy(session, trained, original.data);
       const metrics = { trainAccuracy, ...others };
       return { objective, metrics, ...(reported && { topics: reported }) };
     },
@@ -157,8 +162,8 @@ function countTensors({ plan }: RunResult, { arena }: Session['host'], data: Cor
 }
 
 /** The model with φ averaged over the last S passes. Its counts are sums over S passes, so β is multiplied by S. */
-function meanOf({ model, facts: own, tensors }: TrainedModel): TrainedModel {
-  const { samples, ...facts } = own as MedldaFacts;
+function toMeanModel({ model, facts: modelFacts, tensors }: TrainedModel): TrainedModel {
+  const { samples, ...facts } = modelFacts as MedldaFacts;
   const means: Readonly<Record<string, string>> = {
     mean_starts: 'word_starts',
     mean_topics: 'word_topics',
@@ -179,21 +184,21 @@ function meanOf({ model, facts: own, tensors }: TrainedModel): TrainedModel {
 async function classify(session: Session, trained: TrainedModel, data: Corpus) {
   const { arena } = session.host;
   const { topics, words, alpha, classes } = trained.facts as TopicFacts;
-  const weights = tensorAt(trained, 'class_weights');
+  const weights = tensorAddress(trained, 'class_weights');
   const scoresBytes = classes.length * 4;
-  const found = arena.allocate(data.documents * 4);
+  const predictedClasses = arena.allocate(data.documents * 4);
   const scores = arena.allocate(data.documents * scoresBytes);
   arena.wipe(scores, data.documents * scoresBytes);
-  const reading = await readingOf(session, meanOf(trained), data);
-  let right = 0;
-  const { count: most, sweeps } = chains;
-  for (let chain = 0; chain < most; chain++) {
-    const seed = reading.seed + chain;
-    const { mixtures } = await placeMixtures({ ...reading, seed }, { dense: true, sweeps });
+  const inference = await prepareInference(session, toMeanModel(trained), data);
+  let correct = 0;
+  const { count: chainCount, sweeps } = medldaChains;
+  for (let chain = 0; chain < chainCount; chain++) {
+    const seed = inference.seed + chain;
+    const { mixtures } = await inferMixtures({ ...inference, seed }, { dense: true, sweeps });
     let document = 0;
-    right = 0;
+    correct = 0;
     for (const { documents, rowStart, index, count, target } of data.blocks) {
-      right += call(session.host, 'medlda_classes', {
+      correct += call(session.host, 'medlda_classes', {
         documents,
         T: classes.length,
         k: topics,
@@ -205,60 +210,67 @@ async function classify(session: Session, trained: TrainedModel, data: Corpus) {
         targets: target,
         mixtures: mixtures + document * topics * 8,
         eta: weights,
-        classes: found + document * 4,
+        classes: predictedClasses + document * 4,
         scores: scores + document * scoresBytes,
       });
       document += documents;
     }
   }
-  const labelled = truthOf(arena, data).filter((target) => target >= 0).length;
-  const own = { right, labelled, documents: sizesHere(data).documents };
-  const hosts = await together(session.world, 'classes', (talk) => talk.exchange(own));
-  const total = (of: keyof typeof own) => hosts.reduce((sum, host) => sum + host[of], 0);
-  const best = arena.i32.subarray(found / 4, found / 4 + data.documents);
-  const scoresOf = (document: number) => {
+  const labelled = readLabels(arena, data).filter((target) => target >= 0).length;
+  const localCounts = { right: correct, labelled, documents: countLocalSizes(data).documents };
+  const hosts = await collective(session.world, 'classes', (comm) => comm.allGather(localCounts));
+  const total = (field: keyof typeof localCounts) =>
+    hosts.reduce((sum, host) => sum + host[field], 0);
+  const best = arena.i32.subarray(predictedClasses / 4, predictedClasses / 4 + data.documents);
+  const getScores = (document: number) => {
     const at = scores / 4 + document * classes.length;
     return arena.f32.subarray(at, at + classes.length);
   };
   const accuracy = total('right') / total('documents');
-  return { best, scoresOf, accuracy, accuracyOfLabelled: total('right') / total('labelled') };
+  return { best, getScores, accuracy, accuracyOfLabelled: total('right') / total('labelled') };
 }
 
 /** Maximum sample size for `trainAccuracy`, in documents: inference on them takes as long as several passes. */
-const judgedMax = 1000;
+const maxAccuracySample = 1000;
 
 /**
  * Accuracy on a sample of labelled training documents, with their topics inferred as for unseen documents. The topics
  * from training were drawn given the labels, and would leak them. The sample depends only on the documents' indices
  * in the corpus, not on the hosts.
  */
-async function trainAccuracyOf(session: Session, trained: TrainedModel, data: Corpus) {
-  const step = Math.ceil(data.documents / judgedMax);
+async function computeTrainAccuracy(session: Session, trained: TrainedModel, data: Corpus) {
+  const step = Math.ceil(data.documents / maxAccuracySample);
   const first = Math.ceil(data.first / step);
-  const length = Math.ceil((data.first + sizesHere(data).documents) / step) - first;
-  const places = Array.from({ length }, (_, i) => (first + i) * step - data.first);
-  const some = { ...takePart(session.host.arena, data, places), first };
-  if (data.sets === undefined) return (await classify(session, trained, some)).accuracyOfLabelled;
-  return (await judge(session, trained, some))['accuracy'] ?? 0;
+  const length = Math.ceil((data.first + countLocalSizes(data).documents) / step) - first;
+  const indices = Array.from({ length }, (_, i) => (first + i) * step - data.first);
+  const sample = { ...takeSubset(session.host.arena, data, indices), first };
+  if (data.sets === undefined) return (await classify(session, trained, sample)).accuracyOfLabelled;
+  return (await scoreLabels(session, trained, sample))['accuracy'] ?? 0;
 }
 
-/** Quality of predicted labels: accuracy if documents have one label, `scoreSets` if they have several. */
-async function judge(session: Session, trained: TrainedModel, data: Corpus): Promise<Metrics> {
-  const { accuracy, scoresOf } = await classify(session, trained, data);
+/** Quality of predicted labels: accuracy if documents have one label, `scoreLabelSets` if they have several. */
+async function scoreLabels(
+  session: Session,
+  trained: TrainedModel,
+  data: Corpus,
+): Promise<Metrics> {
+  const { accuracy, getScores } = await classify(session, trained, data);
   const { classes, sets } = trained.facts as MedldaFacts;
   if (sets === undefined) return { accuracy };
-  const targets = Array.from(truthOf(session.host.arena, data));
-  const judged = targets.flatMap((target, document) => {
-    const truth = labelsOf(data, target);
-    return truth.length === 0 ? [] : [{ truth, said: saidOf(scoresOf(document)) }];
+  const targets = Array.from(readLabels(session.host.arena, data));
+  const predictions = targets.flatMap((target, document) => {
+    const truth = getClassLabels(data, target);
+    return truth.length === 0 ? [] : [{ truth, predicted: predictLabels(getScores(document)) }];
   });
-  return scoreSets(session, classes, judged);
+  return scoreLabelSets(session, classes, predictions);
 }
 
 async function evaluate(session: Session, trained: TrainedModel, data: Corpus): Promise<Metrics> {
-  const found = await borrowed(session.host, () => judge(session, trained, data));
-  const { perplexity, tokens } = await heldOut(await readingOf(session, meanOf(trained), data));
-  return { ...found, perplexity, tokens };
+  const metrics = await withArenaScope(session.host, () => scoreLabels(session, trained, data));
+  const { perplexity, tokens } = await scoreHoldout(
+    await prepareInference(session, toMeanModel(trained), data),
+  );
+  return { ...metrics, perplexity, tokens };
 }
 
 async function predict(
@@ -267,15 +279,15 @@ async function predict(
   data: Corpus,
 ): Promise<ClassPredictions> {
   const { classes, sets } = trained.facts as MedldaFacts;
-  const { best, scoresOf } = await classify(session, trained, data);
+  const { best, getScores } = await classify(session, trained, data);
   if (sets === undefined) return { kind: 'classes', classes, best };
-  const said = Array.from(best, (_, document) => setText(classes, scoresOf(document)));
-  const texts = [...new Set(said)];
-  const places = new Map(texts.map((text, i) => [text, i]));
+  const predicted = Array.from(best, (_, document) => formatLabelSet(classes, getScores(document)));
+  const texts = [...new Set(predicted)];
+  const indexByText = new Map(texts.map((text, i) => [text, i]));
   return {
     kind: 'classes',
     classes: texts,
-    best: Int32Array.from(said, (text) => places.get(text)!),
+    best: Int32Array.from(predicted, (text) => indexByText.get(text)!),
   };
 }
 
@@ -301,10 +313,10 @@ export const medlda = defineModel({
   train,
   evaluate,
   predict,
-  predictsByRows: countNames('word', 'doc', 'mean'),
-  topics: savedTopics,
+  predictsByRows: countTensorNames('word', 'doc', 'mean'),
+  topics: listSavedTopics,
   state: medldaState,
   several: true,
-  partitions: gridMin,
-  test: judge,
+  partitions: minGridSize,
+  test: scoreLabels,
 });

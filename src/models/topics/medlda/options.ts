@@ -1,6 +1,6 @@
 // The options of medlda, and the program's options that follow from them.
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
-import { integer, number, type ValuesOf } from '../../core/options.ts';
+import { integer, number, type OptionValues } from '../../core/options.ts';
 import type { TrainRequest } from '../../core/model.ts';
 import { priorOptions } from '../lda/options.ts';
 import { pageOptions } from '../shared/report/report.ts';
@@ -10,10 +10,10 @@ export const defaultPasses = 40;
 /** Σ α if --alpha is not given. */
 const defaultAlphaSum = 6.4;
 /** Limited because the time per token grows with the number of topics. */
-const topicsMax = 512;
+const maxTopics = 512;
 
 export const options = {
-  topics: integer('number of topics', { default: 40, min: 2, max: topicsMax }),
+  topics: integer('number of topics', { default: 40, min: 2, max: maxTopics }),
   ...priorOptions(defaultAlphaSum),
   cost: number('cost of each unit by which a document misses the margin', {
     default: 1.6,
@@ -36,9 +36,9 @@ export const options = {
   ...pageOptions,
 };
 
-export type MedldaRequest = TrainRequest<Corpus, ValuesOf<typeof options>>;
+export type MedldaRequest = TrainRequest<Corpus, OptionValues<typeof options>>;
 
-export function programOptions(request: MedldaRequest): Omit<MedldaOptions, 'sets'> {
+export function resolveMedldaOptions(request: MedldaRequest): Omit<MedldaOptions, 'sets'> {
   const { passes = defaultPasses } = request;
   const { topics, alpha = defaultAlphaSum / topics, beta, cost, margin, samples } = request.options;
   return { topics, alpha, beta, cost, margin, passes, samples: Math.min(passes, samples) };

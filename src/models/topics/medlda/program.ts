@@ -11,48 +11,48 @@
 // Random numbers depend on (seed, round, part or class), copies are added in the order of parts, and systems are
 // summed in the order of documents: the result does not depend on threads or hosts.
 //
-// A run can resume after any pass: see keptParts.
+// A run can resume after any pass: see checkpointBuffers.
 import { assert } from '../../../base/assert.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { defineProgram } from '../../../engine/program/program.ts';
 import { sumCounts } from '../../core/parallel/host-counts.ts';
 import {
-  balanced,
+  balanceByCost,
   blockConflict,
   inFlight,
-  itemsOf,
+  rangeItems,
   onHosts,
   onParts,
   onStratum,
-  phased,
+  definePhases,
   runPhase,
-  type Run,
+  type PhaseRunner,
   type Scheduler as Scheduling,
-  type Walk as Walking,
+  type PhaseSteps as Walking,
 } from '../../core/parallel/parts.ts';
-import { corpusOf, sumBefore } from '../lda/layout.ts';
-import { documentsOf } from '../lda/windows.ts';
-import { cutWords, exportCounts, measureTopics } from './counts.ts';
+import { asCorpus, sumOverParts } from '../lda/layout.ts';
+import { partDocumentRange } from '../lda/windows.ts';
+import { partitionWords, exportCounts, computeTopicLikelihood } from './counts.ts';
 import {
-  keptParts,
-  lanesOf,
+  checkpointBuffers,
+  classesPerStep,
   medldaBuffers,
-  openPlan,
-  openState,
-  result,
-  resultsOf,
-  rowBytesOf,
+  writePlan,
+  createState,
+  resultFields,
+  viewResults,
+  tableRowBytes,
   stateBytes,
-  sum,
+  sumFields,
   tokenStart,
   type MedldaOptions,
   type MedldaState,
 } from './layout.ts';
-import { type Found, type Draw, phases } from './worker.ts';
+import { type PhaseResult, type WeightArgs, phases } from './worker.ts';
 
-type Scheduler = Scheduling<MedldaOptions, Found>;
+type Scheduler = Scheduling<MedldaOptions, PhaseResult>;
 
-type Walk<T> = Walking<T, Found>;
+type Walk<T> = Walking<T, PhaseResult>;
 
 /**
  * Draws the weights of all classes. Each class needs a K × K system, summed over all documents in order. With several
@@ -63,61 +63,63 @@ type Walk<T> = Walking<T, Found>;
  *   host 0: A  host 0: B  host 0: C            A, B, C: groups of L classes. Documents are added in the
  *              host 1: A  host 1: B  host 1: C same order as on a single host.
  */
-function* drawAllWeights(ctx: Scheduler, draw: Draw): Walk<void> {
+function* drawAllWeights(ctx: Scheduler, draw: WeightArgs): Walk<void> {
   const { hosts } = ctx;
-  const { length } = corpusOf(ctx.data).classes;
-  const group = hosts.length === 1 ? length : lanesOf(ctx, length);
+  const { length } = asCorpus(ctx.data).classes;
+  const group = hosts.length === 1 ? length : classesPerStep(ctx, length);
   const groups = Math.ceil(length / group);
   for (let step = 0; step < groups + hosts.length - 1; step++) {
-    const classes = balanced(ctx, (host) => {
+    const classes = balanceByCost(ctx, (host) => {
       const at = step - host;
       if (at < 0 || at >= groups) return [];
-      return itemsOf({ first: at * group, last: Math.min(length, (at + 1) * group) });
+      return rangeItems({ first: at * group, last: Math.min(length, (at + 1) * group) });
     });
     yield* runPhase('weights', classes, draw);
   }
-  ctx.share('eta', 0, length * rowBytesOf(ctx.options));
+  ctx.share('eta', 0, length * tableRowBytes(ctx.options));
 }
 
-const run: Run<typeof phases, Found> = runPhase;
+const run: PhaseRunner<typeof phases, PhaseResult> = runPhase;
 
-const total = (counts: readonly Found[]) => counts.reduce<number>((all, own) => all + own!, 0);
+const total = (counts: readonly PhaseResult[]) =>
+  counts.reduce<number>((sum, count) => sum + count!, 0);
 
 /** Counts words, cuts them into blocks, and builds tokens; one worker of each host does it. */
 function* prepare(ctx: Scheduler): Walk<void> {
   const tokens = yield* run('count', onHosts(ctx));
-  assert(total(tokens) === corpusOf(ctx.data).tokens, 'a corpus has as many tokens as it says');
+  assert(total(tokens) === asCorpus(ctx.data).tokens, 'a corpus has as many tokens as it says');
   yield* sumCounts(ctx);
-  cutWords(ctx);
-  const places = tokens.map((_, host) => total(tokens.slice(0, host)));
-  yield* run('place', onHosts(ctx), { places });
+  partitionWords(ctx);
+  const tokenOffsets = tokens.map((_, host) => total(tokens.slice(0, host)));
+  yield* run('place', onHosts(ctx), { tokenOffsets });
 }
 
 /** Samples one stratum; returns the number of tokens with a new topic. */
-function* rotate(ctx: Scheduler, t: number, pass: number): Walk<number> {
+function* sampleStratum(ctx: Scheduler, t: number, pass: number): Walk<number> {
   const { partitions: grid } = ctx;
   const cost = (block: number) => {
-    const { first, last } = documentsOf(ctx, Math.floor(block / grid));
+    const { first, last } = partDocumentRange(ctx, Math.floor(block / grid));
     return tokenStart(ctx, last) - tokenStart(ctx, first);
   };
   const blocks = onStratum(ctx, { grid, t }, cost);
-  const given = { opening: pass === 1, round: roundOf(ctx, pass) + t };
-  return total(yield* inFlight(ctx, blocks, run('sample', blocks, given)));
+  const args = { isFirstPass: pass === 1, round: firstRound(ctx, pass) + t };
+  return total(yield* inFlight(ctx, blocks, run('sample', blocks, args)));
 }
 
 /** Number of a pass's first round. A pass has G + 2 rounds: G strata, then λ and η. */
-const roundOf = ({ partitions: grid }: Scheduler, pass: number): number => (pass - 1) * (grid + 2);
+const firstRound = ({ partitions: grid }: Scheduler, pass: number): number =>
+  (pass - 1) * (grid + 2);
 
 /** Samples all tokens once; returns the greatest Δ_t of the strata. */
 function* sweep(ctx: Scheduler, pass: number): Walk<number> {
   const { kernels, partitions: grid, options } = ctx;
-  const { tokens } = corpusOf(ctx.data);
-  let [drift, topical] = [0, pass > 1 ? tokens : 0];
+  const { tokens } = asCorpus(ctx.data);
+  let [drift, assignedTokens] = [0, pass > 1 ? tokens : 0];
   for (let t = 0; t < grid; t++) {
-    const changed = yield* rotate(ctx, t, pass);
-    if (pass === 1) topical += changed;
+    const changed = yield* sampleStratum(ctx, t, pass);
+    if (pass === 1) assignedTokens += changed;
     const tables = [ctx.buffer('totals'), ctx.buffer('copies')] as const;
-    const distance = kernels.lda_fold(options.topics, grid, topical, ...tables);
+    const distance = kernels.lda_fold(options.topics, grid, assignedTokens, ...tables);
     assert(distance >= 0, 'medlda: Σ_k n_k is the tokens that have a topic');
     ctx.share('totals', 0, options.topics * 4);
     drift = Math.max(drift, distance / (grid * tokens));
@@ -126,7 +128,7 @@ function* sweep(ctx: Scheduler, pass: number): Walk<number> {
 }
 
 /** Draws λ of all documents, and checks that no count was lost. */
-function* augment(ctx: Scheduler, round: number, summed: boolean): Walk<void> {
+function* drawAllLambdas(ctx: Scheduler, round: number, summed: boolean): Walk<void> {
   const { kernels, partitions: grid, options } = ctx;
   const lost = yield* run('lambda', onParts(ctx, grid), { round, summed });
   assert(total(lost) === 0, 'medlda: Σ_k n_dk = N_d and Σ_k n_kw = N_w');
@@ -137,28 +139,31 @@ function* augment(ctx: Scheduler, round: number, summed: boolean): Walk<void> {
 }
 
 /** Adds up one entry of `sums` over all parts. */
-const sumOf = (ctx: Scheduler, cell: number) => sumBefore(ctx, ctx.partitions, cell);
+const sumField = (ctx: Scheduler, cell: number) => sumOverParts(ctx, ctx.partitions, cell);
 
 /** Number of the next pass. Buffers hold the rest of the state. */
 type State = { pass: number };
 
 /** Draws topics, λ and η once; returns true after the last pass. */
-function* trainOnce(ctx: Scheduler, state: State): Walk<boolean> {
+function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
   const { kernels } = ctx;
   const { passes, samples, topics } = ctx.options;
-  const results = resultsOf(ctx);
+  const results = viewResults(ctx);
   const pass = state.pass++;
   const drift = yield* sweep(ctx, pass);
-  results[result.drift] = drift;
-  const round = roundOf(ctx, pass) + ctx.partitions;
+  results[resultFields.drift] = drift;
+  const round = firstRound(ctx, pass) + ctx.partitions;
   const isLast = pass === passes || ctx.ending;
   const summed = isLast || pass > passes - samples;
-  if (summed) results[result.summed]! += 1;
-  yield* augment(ctx, round, summed);
+  if (summed) results[resultFields.summed]! += 1;
+  yield* drawAllLambdas(ctx, round, summed);
   if (summed) kernels.i32_add(topics, ctx.buffer('totals'), ctx.buffer('meanTotals'));
-  const known = sumOf(ctx, sum.known);
+  const labelled = sumField(ctx, sumFields.labelled);
   // This accuracy is far above the accuracy on new documents: topics are drawn with the labels, and reveal them.
-  const fit = { loss: sumOf(ctx, sum.hinge) / known, accuracy: sumOf(ctx, sum.right) / known };
+  const fit = {
+    loss: sumField(ctx, sumFields.hinge) / labelled,
+    accuracy: sumField(ctx, sumFields.correct) / labelled,
+  };
   ctx.report({ pass, passes, drift, ...(pass > 1 && fit) });
   yield* drawAllWeights(ctx, { round: round + 1, summed });
   return isLast;
@@ -168,24 +173,24 @@ function* trainOnce(ctx: Scheduler, state: State): Walk<boolean> {
 function* finish(ctx: Scheduler): Walk<void> {
   const { options, kernels } = ctx;
   const { passes, cost, topics } = options;
-  const { classes, tokens, words } = corpusOf(ctx.data);
-  const [weights, results] = [ctx.buffer('weights'), resultsOf(ctx)];
-  const { plan } = openPlan(ctx);
-  const summed = results[result.summed]!;
+  const { classes, tokens, words } = asCorpus(ctx.data);
+  const [weights, results] = [ctx.buffer('weights'), viewResults(ctx)];
+  const { plan } = writePlan(ctx);
+  const summed = results[resultFields.summed]!;
   const squares = kernels.medlda_mean(summed, ctx.buffer('etaSums'), weights, plan);
-  ctx.share('eta', 0, classes.length * rowBytesOf(options));
+  ctx.share('eta', 0, classes.length * tableRowBytes(options));
   ctx.share('weights', 0, classes.length * topics * 4);
-  yield* augment(ctx, roundOf(ctx, passes + 1), false);
+  yield* drawAllLambdas(ctx, firstRound(ctx, passes + 1), false);
   yield* run('collect', onParts(ctx, ctx.partitions));
   exportCounts(ctx);
-  const loss = 2 * cost * sumOf(ctx, sum.hinge) + squares / 2;
-  results[result.objective] = (measureTopics(ctx) - loss) / tokens;
+  const loss = 2 * cost * sumField(ctx, sumFields.hinge) + squares / 2;
+  results[resultFields.objective] = (computeTopicLikelihood(ctx) - loss) / tokens;
   ctx.share('results', 0, results.byteLength);
   ctx.share('meanTotals', 0, topics * 4);
-  for (const of of ['word', 'mean']) {
-    const entries = ctx.arena.i32[ctx.buffer(`${of}Starts`) / 4 + words] ?? 0;
-    ctx.share(`${of}Starts`, 0, (words + 1) * 4);
-    for (const name of [`${of}Topics`, `${of}Counts`]) ctx.share(name, 0, entries * 4);
+  for (const prefix of ['word', 'mean']) {
+    const entries = ctx.arena.i32[ctx.buffer(`${prefix}Starts`) / 4 + words] ?? 0;
+    ctx.share(`${prefix}Starts`, 0, (words + 1) * 4);
+    for (const name of [`${prefix}Topics`, `${prefix}Counts`]) ctx.share(name, 0, entries * 4);
   }
 }
 
@@ -196,8 +201,8 @@ function* steps(ctx: Scheduler): Walk<void> {
     *begin(): Walk<State> {
       return { pass: 1 };
     },
-    pass: (state: State) => trainOnce(ctx, state),
-    keeps: () => keptParts(ctx),
+    pass: (state: State) => runPass(ctx, state),
+    keeps: () => checkpointBuffers(ctx),
     gather: () => run('gather', onParts(ctx, ctx.partitions)),
   });
   yield* finish(ctx);
@@ -208,8 +213,8 @@ export const medldaRotation = defineProgram({
   buffers: medldaBuffers,
   pieces: () => ({ counts: 1 }),
   scratchBytes: stateBytes,
-  start: openState,
+  start: createState,
   conflict: ({ partitions: grid }, a, b) =>
     blockConflict([a, b], { grid, rows: 'document', columns: 'word' }),
-  ...phased<MedldaOptions, MedldaState, Found>(phases, steps),
+  ...definePhases<MedldaOptions, MedldaState, PhaseResult>(phases, steps),
 });

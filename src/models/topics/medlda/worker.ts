@@ -3,18 +3,18 @@ import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { writeAddress } from '../../../engine/memory/address.ts';
 import { addCounts } from '../../core/parallel/host-counts.ts';
-import { hostOfWorker, workerNear } from '../../core/parallel/parts.ts';
-import { blockStart, corpusOf, sumCells, sumsAt } from '../lda/layout.ts';
-import { documentsOf } from '../lda/windows.ts';
-import { countHere, documentsHere, placeHere } from './counts.ts';
+import { hostOfWorker, firstWorkerOfPart } from '../../core/parallel/parts.ts';
+import { blockStart, asCorpus, sumCells, partSumsAddress } from '../lda/layout.ts';
+import { partDocumentRange } from '../lda/windows.ts';
+import { countLocalWords, localDocumentRange, writeLocalTokens } from './counts.ts';
 import {
-  callsOf,
-  countBytes,
-  lanesOf,
+  splitIntoCalls,
+  wordCountBytes,
+  classesPerStep,
   planTotals,
-  rowBytesOf,
-  streamOf,
-  sum,
+  tableRowBytes,
+  createRandomStream,
+  sumFields,
   systemBytes,
   tokenStart,
   type MedldaContext,
@@ -22,9 +22,9 @@ import {
 import { call } from '../../core/parallel/call.ts';
 
 /** A phase's result. `count` returns the number of tokens, `sample` the changed tokens, `lambda` the lost counts. */
-export type Found = number | void;
+export type PhaseResult = number | void;
 
-export type Draw = {
+export type WeightArgs = {
   /** True if η is added to the saved mean. */
   readonly summed: boolean;
   /** Number of the round, which selects the random numbers. */
@@ -32,40 +32,40 @@ export type Draw = {
 };
 
 /** Address of class t's K × K system. With several hosts, `skip` is its byte offset in the buffer they exchange. */
-function systemOf(ctx: MedldaContext, t: number) {
+function locateSystem(ctx: MedldaContext, t: number) {
   const { hosts, options, state } = ctx;
   if (hosts.length === 1) return { system: state.system, skip: 0 };
-  const lanes = lanesOf(ctx, corpusOf(ctx.data).classes.length);
-  const lineOf = (Math.floor(t / lanes) % hosts.length) * lanes + (t % lanes);
-  const skip = lineOf * systemBytes(options);
+  const groupSize = classesPerStep(ctx, asCorpus(ctx.data).classes.length);
+  const slot = (Math.floor(t / groupSize) % hosts.length) * groupSize + (t % groupSize);
+  const skip = slot * systemBytes(options);
   return { system: ctx.buffer('systems') + skip, skip };
 }
 
 /** Adds this host's documents to the system of class t; the last host draws η. */
-function drawWeights(ctx: MedldaContext, t: number, { round, summed }: Draw): void {
+function drawWeights(ctx: MedldaContext, t: number, { round, summed }: WeightArgs): void {
   const { kernels, arena, state, options, hosts } = ctx;
   const { plan, work, random } = state;
   const { topics } = options;
   const host = hostOfWorker(ctx, ctx.worker);
-  const { system, skip } = systemOf(ctx, t);
-  const side = system + topics * topics * 8;
-  for (const { first, last } of callsOf(ctx, documentsHere(ctx))) {
-    kernels.medlda_system(t, first, last, plan, system, side, work);
+  const { system, skip } = locateSystem(ctx, t);
+  const rightHandSide = system + topics * topics * 8;
+  for (const { first, last } of splitIntoCalls(ctx, localDocumentRange(ctx))) {
+    kernels.medlda_system(t, first, last, plan, system, rightHandSide, work);
   }
   const next = hosts[host + 1];
   if (next !== undefined) return ctx.share('systems', skip, systemBytes(options), next.first);
   assert(kernels.cholesky(topics, system) === 0, 'medlda: I + Σ z̄ z̄ᵀ c² / λ is positive');
-  const prng = streamOf(ctx, round, t);
+  const prng = createRandomStream(ctx, round, t);
   arena.i32.set([prng.uint32(), prng.uint32()], random / 4);
-  const skipped = t * topics * 8;
-  const sums = summed ? ctx.buffer('etaSums') + skipped : 0;
-  kernels.medlda_weights(t, plan, system, side, sums, work, random);
-  ctx.share('eta', t * rowBytesOf(options), rowBytesOf(options));
-  if (summed) ctx.share('etaSums', skipped, topics * 8);
+  const sumsOffset = t * topics * 8;
+  const sums = summed ? ctx.buffer('etaSums') + sumsOffset : 0;
+  kernels.medlda_weights(t, plan, system, rightHandSide, sums, work, random);
+  ctx.share('eta', t * tableRowBytes(options), tableRowBytes(options));
+  if (summed) ctx.share('etaSums', sumsOffset, topics * 8);
 }
 
-type Sampling = {
-  readonly opening: boolean;
+type SampleArgs = {
+  readonly isFirstPass: boolean;
   /** Number of the round, which selects the random numbers. */
   readonly round: number;
 };
@@ -79,7 +79,7 @@ function addPrior(
   const { from, topics } = ctx.options;
   if (from?.isPrior !== true) return;
   const { i32 } = ctx.arena;
-  const [table, width] = [ctx.buffer('wordRows') / 4, rowBytesOf(ctx.options) / 4];
+  const [table, width] = [ctx.buffer('wordRows') / 4, tableRowBytes(ctx.options) / 4];
   for (let word = low; word < high; word++) {
     for (let at = i32[from.starts / 4 + word]!; at < i32[from.starts / 4 + word + 1]!; at++) {
       i32[table + word * width + i32[from.topics / 4 + at]!]! += sign * i32[from.counts / 4 + at]!;
@@ -88,7 +88,11 @@ function addPrior(
   for (let k = 0; k < topics; k++) i32[copy / 4 + k]! += sign * i32[from.totals / 4 + k]!;
 }
 
-function sampleBlock(ctx: MedldaContext, block: number, { opening, round }: Sampling): Found {
+function sampleBlock(
+  ctx: MedldaContext,
+  block: number,
+  { isFirstPass, round }: SampleArgs,
+): PhaseResult {
   const { partitions: grid, kernels, arena, options, state } = ctx;
   const [row, column] = [Math.floor(block / grid), block % grid];
   const { from } = options;
@@ -96,18 +100,18 @@ function sampleBlock(ctx: MedldaContext, block: number, { opening, round }: Samp
   const totals = ctx.buffer('totals');
   arena.copy(copy, totals, options.topics * 4);
   writeAddress(arena, state.plan + 4 * planTotals, copy);
-  const prng = streamOf(ctx, round, row);
+  const prng = createRandomStream(ctx, round, row);
   const [low, high] = [blockStart(ctx, column), blockStart(ctx, column + 1)];
   let changed = 0;
-  if (!opening) addPrior(ctx, { low, high, copy }, 1);
-  for (const { first, last } of callsOf(ctx, documentsOf(ctx, row))) {
+  if (!isFirstPass) addPrior(ctx, { low, high, copy }, 1);
+  for (const { first, last } of splitIntoCalls(ctx, partDocumentRange(ctx, row))) {
     const [stateLow, stateHigh] = [prng.uint32(), prng.uint32()];
-    const own = [first, last, low, high, stateLow, stateHigh, state.plan] as const;
-    if (!opening) {
-      const moved = kernels.medlda_sample(...own);
+    const args = [first, last, low, high, stateLow, stateHigh, state.plan] as const;
+    if (!isFirstPass) {
+      const moved = kernels.medlda_sample(...args);
       assert(moved >= 0, 'medlda: no count is below 0');
       changed += moved;
-    } else if (from === undefined) changed += kernels.medlda_open(...own);
+    } else if (from === undefined) changed += kernels.medlda_open(...args);
     else {
       const { starts, topics, counts, totals: known } = from;
       changed += call(ctx, 'medlda_begin', {
@@ -125,9 +129,9 @@ function sampleBlock(ctx: MedldaContext, block: number, { opening, round }: Samp
       });
     }
   }
-  if (!opening) addPrior(ctx, { low, high, copy }, -1);
+  if (!isFirstPass) addPrior(ctx, { low, high, copy }, -1);
   ctx.share('copies', row * options.topics * 4, options.topics * 4);
-  const to = workerNear(ctx, grid, (row + grid - 1) % grid);
+  const to = firstWorkerOfPart(ctx, grid, (row + grid - 1) % grid);
   shareWords(ctx, column, { name: 'wordRows', to });
   return changed;
 }
@@ -138,53 +142,56 @@ function shareWords(
   block: number,
   { name, to }: { readonly name: 'wordRows' | 'meanRows'; readonly to?: number },
 ): void {
-  const row = rowBytesOf(ctx.options);
+  const row = tableRowBytes(ctx.options);
   const [first, last] = [blockStart(ctx, block), blockStart(ctx, block + 1)];
   ctx.share(name, first * row, (last - first) * row, to);
 }
 
 /** Sums table rows into the part's per-topic totals; returns the number of rows whose token count is wrong. */
-function lostRows(ctx: MedldaContext, rows: Range & { of: 'document' | 'word'; part: number }) {
+function countInconsistentRows(
+  ctx: MedldaContext,
+  rows: Range & { of: 'document' | 'word'; part: number },
+) {
   const { kernels, arena, options } = ctx;
   const { first, last, of, part } = rows;
   const skip = part * options.topics * 4;
   const totals = ctx.buffer(`${of}Totals`) + skip;
   arena.i32.fill(0, totals / 4, totals / 4 + options.topics);
   ctx.share(`${of}Totals`, skip, options.topics * 4);
-  const row = rowBytesOf(options);
+  const row = tableRowBytes(options);
   const starts = ctx.buffer(of === 'document' ? 'tokenStarts' : 'wordTokens') + first * 4;
   const table = ctx.buffer(`${of}Rows`) + first * row;
   return kernels.medlda_lost(last - first, options.topics, row, starts, table, totals);
 }
 
 /** `summed`: the counts of words are added to the mean. */
-type Lambda = { readonly round: number; readonly summed: boolean };
+type LambdaArgs = { readonly round: number; readonly summed: boolean };
 
 /**
  * Draws λ for a part's documents. Returns the number of document rows and word rows whose counts do not add up,
  * which is 0 unless there is a bug.
  */
-function drawLambda(ctx: MedldaContext, part: number, { round, summed }: Lambda): Found {
+function drawLambda(ctx: MedldaContext, part: number, { round, summed }: LambdaArgs): PhaseResult {
   const { kernels, arena, state } = ctx;
-  const sums = sumsAt(ctx, part);
+  const sums = partSumsAddress(ctx, part);
   arena.f64.fill(0, sums / 8, sums / 8 + sumCells);
   ctx.share('sums', sums - ctx.buffer('sums'), sumCells * 8);
-  const prng = streamOf(ctx, round, part);
+  const prng = createRandomStream(ctx, round, part);
   arena.i32.set([prng.uint32(), prng.uint32()], state.random / 4);
-  const range = documentsOf(ctx, part);
-  for (const { first, last } of callsOf(ctx, range)) {
-    const right = kernels.medlda_lambda(first, last, state.plan, sums, state.random);
-    arena.f64[sums / 8 + sum.right]! += right;
+  const range = partDocumentRange(ctx, part);
+  for (const { first, last } of splitIntoCalls(ctx, range)) {
+    const correct = kernels.medlda_lambda(first, last, state.plan, sums, state.random);
+    arena.f64[sums / 8 + sumFields.correct]! += correct;
   }
-  if (summed) addWords(ctx, part);
+  if (summed) addToWordMeans(ctx, part);
   const words = { first: blockStart(ctx, part), last: blockStart(ctx, part + 1) };
-  const documents = lostRows(ctx, { ...range, of: 'document', part });
-  return documents + lostRows(ctx, { ...words, of: 'word', part });
+  const documents = countInconsistentRows(ctx, { ...range, of: 'document', part });
+  return documents + countInconsistentRows(ctx, { ...words, of: 'word', part });
 }
 
 /** Adds a word block's rows to `meanRows`. After a full pass, the rotation has brought the block back to this host. */
-function addWords(ctx: MedldaContext, block: number): void {
-  const row = rowBytesOf(ctx.options);
+function addToWordMeans(ctx: MedldaContext, block: number): void {
+  const row = tableRowBytes(ctx.options);
   const [first, last] = [blockStart(ctx, block), blockStart(ctx, block + 1)];
   const [rows, means] = [ctx.buffer('wordRows'), ctx.buffer('meanRows')];
   ctx.kernels.i32_add(((last - first) * row) / 4, rows + first * row, means + first * row);
@@ -192,8 +199,8 @@ function addWords(ctx: MedldaContext, block: number): void {
 
 /** Sends the rows of a part's documents, and of the word block with the same index, to rank 0 for saving. */
 function collect(ctx: MedldaContext, part: number): void {
-  const row = rowBytesOf(ctx.options);
-  const { first, last } = documentsOf(ctx, part);
+  const row = tableRowBytes(ctx.options);
+  const { first, last } = partDocumentRange(ctx, part);
   ctx.share('documentRows', first * row, (last - first) * row);
   for (const name of ['wordRows', 'meanRows'] as const) shareWords(ctx, part, { name });
 }
@@ -201,17 +208,17 @@ function collect(ctx: MedldaContext, part: number): void {
 /** Shares the state that the next pass needs: the part's documents, and the block of words with the same number. */
 export function gather(ctx: MedldaContext, part: number): void {
   collect(ctx, part);
-  const { first, last } = documentsOf(ctx, part);
+  const { first, last } = partDocumentRange(ctx, part);
   const tokens = [tokenStart(ctx, first), tokenStart(ctx, last)] as const;
   ctx.share('tokenTopics', tokens[0] * 4, (tokens[1] - tokens[0]) * 4);
-  const lambdas = corpusOf(ctx.data).classes.length * 4;
+  const lambdas = asCorpus(ctx.data).classes.length * 4;
   ctx.share('lambda', first * lambdas, (last - first) * lambdas);
 }
 
 export const phases = {
-  count: countHere,
-  addCounts: (ctx: MedldaContext, host: number) => addCounts(ctx, host, countBytes(ctx)),
-  place: placeHere,
+  count: countLocalWords,
+  addCounts: (ctx: MedldaContext, host: number) => addCounts(ctx, host, wordCountBytes(ctx)),
+  place: writeLocalTokens,
   sample: sampleBlock,
   lambda: drawLambda,
   weights: drawWeights,

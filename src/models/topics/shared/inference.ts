@@ -4,7 +4,7 @@
 // partition, so results do not depend on the number of threads.
 import { assert } from '../../../base/assert.ts';
 import { createPrng } from '../../../base/prng.ts';
-import { rangeOf } from '../../../base/ranges.ts';
+import { splitRange } from '../../../base/ranges.ts';
 import type { Corpus, CorpusBlock } from '../../../engine/dataset/dataset.ts';
 import {
   defineProgram,
@@ -12,12 +12,12 @@ import {
   type PushContext,
 } from '../../../engine/program/program.ts';
 import { sumsBytes } from '../../core/run.ts';
-import { openSampler, type Sampler } from './sampler.ts';
-import type { Sweeps } from './unseen.ts';
+import { createDocumentSampler, type DocumentSampler } from './sampler.ts';
+import type { Sweeps } from './inference-settings.ts';
 import { call } from '../../core/parallel/call.ts';
 
-type Documents = {
-  /** Byte offset of the model's plan: see PlacedTopics. */
+type DocumentTask = {
+  /** Byte offset of the model's plan: see ArenaTopics. */
   readonly plan: number;
   readonly topics: number;
   readonly words: number;
@@ -27,7 +27,7 @@ type Documents = {
 };
 
 /** Byte offsets of the arrays that topics_cooccur describes. */
-type Pairs = {
+type PairIndex = {
   readonly topics: number;
   readonly words: number;
   readonly top: number;
@@ -36,29 +36,33 @@ type Pairs = {
   readonly counts: number;
 };
 
-export type TopicsWork =
+export type InferenceTask =
   /** Writes the sums {Σ ln p, tokens} of each partition to `sums`. */
-  | ({ readonly kind: 'completion' } & Documents)
-  | ({ readonly kind: 'left-to-right'; readonly particles: number } & Documents)
-  /** Writes up to `room` (topic, share) pairs per document to `mixtures`, and their number to `found`. */
-  | ({ readonly kind: 'mixtures'; readonly threshold: number; readonly room: number } & Documents)
-  | ({ readonly kind: 'cooccurrence' } & Pairs);
+  | ({ readonly kind: 'completion' } & DocumentTask)
+  | ({ readonly kind: 'left-to-right'; readonly particles: number } & DocumentTask)
+  /** Writes up to `room` (topic, share) pairs per document to `mixtures`, and their number to `topicCount`. */
+  | ({
+      readonly kind: 'mixtures';
+      readonly threshold: number;
+      readonly room: number;
+    } & DocumentTask)
+  | ({ readonly kind: 'cooccurrence' } & PairIndex);
 
-export const corpusOf = (data: { readonly kind: string }): Corpus => {
+export const getCorpus = (data: { readonly kind: string }): Corpus => {
   assert(data.kind === 'corpus', 'topics read documents');
   return data as Corpus;
 };
 
 type State = {
-  readonly sampler: Sampler | undefined;
+  readonly sampler: DocumentSampler | undefined;
   /** Byte offsets of masks and of the list of touched topics. */
   readonly masks: number;
   readonly touched: number;
 };
-type Push = PushContext<TopicsWork, State>;
+type InferenceContext = PushContext<InferenceTask, State>;
 
 /** Yields each document's index in the block, and its bag of words. */
-function* documentsOf(ctx: Push, block: CorpusBlock) {
+function* iterateDocuments(ctx: InferenceContext, block: CorpusBlock) {
   const { i32 } = ctx.arena;
   for (let d = 0; d < block.documents; d++) {
     ctx.poll();
@@ -68,9 +72,13 @@ function* documentsOf(ctx: Push, block: CorpusBlock) {
   }
 }
 
-function pairs(ctx: Push, block: CorpusBlock, work: TopicsWork & { kind: 'cooccurrence' }): void {
+function countPairs(
+  ctx: InferenceContext,
+  block: CorpusBlock,
+  task: InferenceTask & { kind: 'cooccurrence' },
+): void {
   const { masks, touched } = ctx.state;
-  const { words, top, starts, places, counts } = work;
+  const { words, top, starts, places, counts } = task;
   const { documents, rowStart, index } = block;
   call(ctx, 'topics_cooccur', {
     documents,
@@ -87,62 +95,69 @@ function pairs(ctx: Push, block: CorpusBlock, work: TopicsWork & { kind: 'cooccu
 }
 
 /** Scores the documents of a block, or computes their mixtures. `before`: host-local index of its first document. */
-function read(ctx: Push, block: CorpusBlock, at: { before: number; partition: number }): void {
-  const { arena, options: work, state } = ctx;
+function processBlock(
+  ctx: InferenceContext,
+  block: CorpusBlock,
+  at: { before: number; partition: number },
+): void {
+  const { arena, options: task, state } = ctx;
   const { sampler } = state;
-  if (work.kind === 'cooccurrence') return pairs(ctx, block, work);
+  if (task.kind === 'cooccurrence') return countPairs(ctx, block, task);
   assert(sampler !== undefined, 'documents are read by a sampler');
-  const first = corpusOf(ctx.data).first + at.before;
+  const first = getCorpus(ctx.data).first + at.before;
   const sums = ctx.buffer('sums') / 8 + (at.partition * sumsBytes) / 8;
-  for (const { d, bag } of documentsOf(ctx, block)) {
-    const n = sampler.open(bag, work.words, createPrng(ctx.seed, first + d));
-    if (work.kind === 'mixtures') {
-      const out = ctx.buffer('mixtures') + (at.before + d) * work.room * 8;
-      const found = sampler.mixture(work.sweeps, work.threshold, out);
-      arena.i32[ctx.buffer('found') / 4 + at.before + d] = found;
+  for (const { d, bag } of iterateDocuments(ctx, block)) {
+    const n = sampler.open(bag, task.words, createPrng(ctx.seed, first + d));
+    if (task.kind === 'mixtures') {
+      const out = ctx.buffer('mixtures') + (at.before + d) * task.room * 8;
+      const topicCount = sampler.mixture(task.sweeps, task.threshold, out);
+      arena.i32[ctx.buffer('found') / 4 + at.before + d] = topicCount;
     } else if (n > 0) {
-      const completed = work.kind === 'completion';
-      const score = completed ? sampler.completion(work.sweeps) : sampler.leftToRight();
+      const completed = task.kind === 'completion';
+      const score = completed ? sampler.completion(task.sweeps) : sampler.leftToRight();
       arena.f64[sums]! += score.logLikelihood;
       arena.f64[sums + 1]! += score.tokens;
     }
   }
 }
 
-export const topicsRead = defineProgram<TopicsWork, PartitionWork, State>({
+export const inferenceProgram = defineProgram<InferenceTask, PartitionWork, State>({
   name: 'topics-read',
   tables: () => [],
   clocks: () => 1,
   buffers: ({ data, options, partitions }) => {
     const sums = { name: 'sums', bytes: partitions * sumsBytes };
     if (options.kind !== 'mixtures') return [sums];
-    const here = corpusOf(data).blocks.reduce((sum, { documents }) => sum + documents, 0);
-    const mixtures = { name: 'mixtures', bytes: here * options.room * 8 + 16 };
-    return [sums, mixtures, { name: 'found', bytes: here * 4 + 16 }];
+    const localDocuments = getCorpus(data).blocks.reduce(
+      (sum, { documents }) => sum + documents,
+      0,
+    );
+    const mixtures = { name: 'mixtures', bytes: localDocuments * options.room * 8 + 16 };
+    return [sums, mixtures, { name: 'found', bytes: localDocuments * 4 + 16 }];
   },
   start({ arena, kernels, options }) {
-    const place = () => {
+    const allocateZeros = () => {
       const at = arena.allocate(options.topics * 4 + 16);
       arena.wipe(at, options.topics * 4);
       return at;
     };
     if (options.kind === 'cooccurrence') {
-      return { sampler: undefined, masks: place(), touched: place() };
+      return { sampler: undefined, masks: allocateZeros(), touched: allocateZeros() };
     }
     const { plan, topics, longest: tokens } = options;
     const particles = options.kind === 'left-to-right' ? options.particles : 0;
-    const sampler = openSampler({ arena, kernels }, plan, { topics, tokens, particles });
+    const sampler = createDocumentSampler({ arena, kernels }, plan, { topics, tokens, particles });
     return { sampler, masks: 0, touched: 0 };
   },
   push(ctx, { partition }) {
-    const { blocks } = corpusOf(ctx.data);
-    const own = rangeOf(blocks.length, ctx.partitions, partition);
+    const { blocks } = getCorpus(ctx.data);
+    const range = splitRange(blocks.length, ctx.partitions, partition);
     const sums = ctx.buffer('sums') + partition * sumsBytes;
     ctx.arena.wipe(sums, sumsBytes);
-    let before = blocks.slice(0, own.first).reduce((sum, { documents }) => sum + documents, 0);
-    for (const block of blocks.slice(own.first, own.last)) {
+    let before = blocks.slice(0, range.first).reduce((sum, { documents }) => sum + documents, 0);
+    for (const block of blocks.slice(range.first, range.last)) {
       ctx.poll();
-      read(ctx, block, { before, partition });
+      processBlock(ctx, block, { before, partition });
       before += block.documents;
     }
   },

@@ -10,8 +10,8 @@
 //   perplexity = exp(−Σ_d ln p / Σ_d tokens scored)
 import { assert } from '../../../base/assert.ts';
 import type { Prng } from '../../../base/prng.ts';
-import { zeros, type Memory } from './placed.ts';
-import type { Sweeps } from './unseen.ts';
+import { allocateZeros, type KernelMemory } from './arena-topics.ts';
+import type { Sweeps } from './inference-settings.ts';
 
 export type SamplerSizes = {
   readonly topics: number;
@@ -22,14 +22,18 @@ export type SamplerSizes = {
 };
 
 /** Byte offsets of a document's words and of their counts: `nonzeros` × i32 each. */
-export type Bag = { readonly nonzeros: number; readonly index: number; readonly count: number };
+export type BagOfWords = {
+  readonly nonzeros: number;
+  readonly index: number;
+  readonly count: number;
+};
 
 /** ln p of the scored tokens, and their number. */
 export type Score = { readonly logLikelihood: number; readonly tokens: number };
 
-export type Sampler = {
+export type DocumentSampler = {
   /** Opens a document; returns the number of tokens whose word the model has. */
-  open(bag: Bag, words: number, prng: Prng): number;
+  open(bag: BagOfWords, words: number, prng: Prng): number;
   completion(sweeps: Sweeps): Score;
   leftToRight(): Score;
   /**
@@ -39,22 +43,32 @@ export type Sampler = {
   mixture(sweeps: Sweeps, threshold: number, out: number): number;
 };
 
-/** Opens a sampler over `plan` (see PlacedTopics), with its own memory. */
-export function openSampler(memory: Memory, plan: number, sizes: SamplerSizes): Sampler {
+/** Creates a sampler over `plan` (see ArenaTopics), with its own memory. */
+export function createDocumentSampler(
+  memory: KernelMemory,
+  plan: number,
+  sizes: SamplerSizes,
+): DocumentSampler {
   const { kernels, arena } = memory;
-  const { topics, tokens: room, particles } = sizes;
-  const place = (bytes: number) => zeros(memory, bytes);
+  const { topics, tokens: maxTokens, particles } = sizes;
+  const allocate = (bytes: number) => allocateZeros(memory, bytes);
   const [words, z, random, masses] = [
-    place(room * 4),
-    place(room * 4),
-    place(16),
-    place(topics * 8),
+    allocate(maxTokens * 4),
+    allocate(maxTokens * 4),
+    allocate(16),
+    allocate(topics * 8),
   ];
-  const [counts, sums, touched] = [place(topics * 4), place(topics * 4), place(topics * 4)];
+  const [counts, sums, touched] = [
+    allocate(topics * 4),
+    allocate(topics * 4),
+    allocate(topics * 4),
+  ];
   const work =
-    particles === 0 ? 0 : place(topics * 8 + particles * 12 + particles * (topics + room) * 4);
+    particles === 0
+      ? 0
+      : allocate(topics * 8 + particles * 12 + particles * (topics + maxTokens) * 4);
   let n = 0;
-  const fold = (tokens: number, { burn, samples }: Sweeps) =>
+  const foldIn = (tokens: number, { burn, samples }: Sweeps) =>
     kernels.topics_fold(
       plan,
       tokens,
@@ -70,20 +84,29 @@ export function openSampler(memory: Memory, plan: number, sizes: SamplerSizes): 
     );
   return {
     open({ nonzeros, index, count }, vocabulary, prng) {
-      n = kernels.topics_tokens(nonzeros, vocabulary, room, index, count, words);
+      n = kernels.topics_tokens(nonzeros, vocabulary, maxTokens, index, count, words);
       assert(n >= 0, 'the sampler has room for its longest document');
       arena.i32.set([prng.uint32(), prng.uint32()], random / 4);
       kernels.topics_shuffle(n, words, random);
       return n;
     },
     completion(sweeps) {
-      const seen = n >> 1;
-      const found = fold(seen, sweeps);
-      const rest = words + seen * 4;
-      const scored = [plan, n - seen, seen, sweeps.samples, found, rest, touched, sums] as const;
+      const observed = n >> 1;
+      const touchedCount = foldIn(observed, sweeps);
+      const rest = words + observed * 4;
+      const scored = [
+        plan,
+        n - observed,
+        observed,
+        sweeps.samples,
+        touchedCount,
+        rest,
+        touched,
+        sums,
+      ] as const;
       const logLikelihood = kernels.topics_score(...scored);
-      kernels.topics_clear(found, touched, sums);
-      return { logLikelihood, tokens: n - seen };
+      kernels.topics_clear(touchedCount, touched, sums);
+      return { logLikelihood, tokens: n - observed };
     },
     leftToRight() {
       assert(particles > 0, 'left to right has particles');
@@ -91,19 +114,19 @@ export function openSampler(memory: Memory, plan: number, sizes: SamplerSizes): 
       return { logLikelihood, tokens: n };
     },
     mixture(sweeps, threshold, out) {
-      const found = fold(n, sweeps);
+      const touchedCount = foldIn(n, sweeps);
       const { samples } = sweeps;
       const entries = kernels.topics_mixture(
         plan,
         n,
         samples,
-        found,
+        touchedCount,
         threshold,
         touched,
         sums,
         out,
       );
-      kernels.topics_clear(found, touched, sums);
+      kernels.topics_clear(touchedCount, touched, sums);
       return entries;
     },
   };

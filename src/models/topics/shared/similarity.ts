@@ -11,32 +11,32 @@
 // 11ᵀ/n, by power iteration from a fixed start; signs are such that the coordinate of largest magnitude is positive.
 import { createPrng } from '../../../base/prng.ts';
 import {
-  borrowed,
-  eachPart,
-  placeNumbers,
-  zeros,
-  type Memory,
-  type PlacedTopics,
-} from './placed.ts';
+  withArenaScope,
+  forEachWordPart,
+  writeTopicSlots,
+  allocateZeros,
+  type KernelMemory,
+  type ArenaTopics,
+} from './arena-topics.ts';
 
 /** n × n, symmetric, 0 on the diagonal, in the order of `chosen`. */
 export type Distances = { readonly n: number; readonly values: Float64Array };
 
 /** Hellinger distances between the n chosen topics. Takes time O(n² + Σ_w t_w²), where word w has t_w topics. */
-export function hellinger(
-  memory: Memory,
-  placed: PlacedTopics,
+export function computeHellingerDistances(
+  memory: KernelMemory,
+  placed: ArenaTopics,
   chosen: readonly number[],
 ): Promise<Distances> {
   const { model, inverse } = placed;
   const { words, beta } = model;
   const n = chosen.length;
-  return borrowed(memory, async () => {
+  return withArenaScope(memory, async () => {
     const { arena } = memory;
-    const slot = placeNumbers(memory, model.topics, chosen);
-    const [work, sums] = [zeros(memory, n * 16), zeros(memory, n * 8)];
-    const products = zeros(memory, n * n * 8);
-    await eachPart(memory, placed, ({ plan }) => {
+    const slot = writeTopicSlots(memory, model.topics, chosen);
+    const [work, sums] = [allocateZeros(memory, n * 16), allocateZeros(memory, n * 8)];
+    const products = allocateZeros(memory, n * n * 8);
+    await forEachWordPart(memory, placed, ({ plan }) => {
       memory.kernels.topics_overlap(plan, n, slot, work, sums, products);
     });
     const base = chosen.map((k) => Math.sqrt(beta * inverse(k)));
@@ -59,15 +59,15 @@ export type Point = { readonly x: number; readonly y: number };
 const iterations = 200;
 
 /** −½ J D² J. */
-function centred({ n, values }: Distances): Float64Array {
+function doubleCenter({ n, values }: Distances): Float64Array {
   const squares = values.map((d) => d * d);
   const rows = Array.from({ length: n }, (_, i) => {
     return squares.subarray(i * n, (i + 1) * n).reduce((sum, square) => sum + square, 0) / n;
   });
-  const all = rows.reduce((sum, row) => sum + row, 0) / n;
+  const grandMean = rows.reduce((sum, row) => sum + row, 0) / n;
   return squares.map((square, cell) => {
     const [row, column] = [rows[Math.floor(cell / n)]!, rows[cell % n]!];
-    return -0.5 * (square - row - column + all);
+    return -0.5 * (square - row - column + grandMean);
   });
 }
 
@@ -75,32 +75,32 @@ const dot = (a: Float64Array, b: Float64Array) =>
   a.reduce((sum, value, i) => sum + value * b[i]!, 0);
 
 /** The eigenvector of the largest eigenvalue, times the root of this eigenvalue; zeros if no eigenvalue is positive. */
-function leading(matrix: Float64Array, n: number, seed: number): Float64Array {
+function leadingEigenvector(matrix: Float64Array, n: number, seed: number): Float64Array {
   const prng = createPrng(seed);
   let v = Float64Array.from({ length: n }, () => prng.uniform() - 0.5);
   // Shift all eigenvalues up by the matrix norm, or power iteration might converge to a large negative one.
   const shift = Math.sqrt(dot(matrix, matrix));
   let eigenvalue = 0;
   for (let step = 0; step < iterations; step++) {
-    const size = Math.sqrt(dot(v, v));
-    if (size === 0) return v;
-    v = v.map((value) => value / size);
+    const norm = Math.sqrt(dot(v, v));
+    if (norm === 0) return v;
+    v = v.map((value) => value / norm);
     const next = v.map((_, i) => dot(matrix.subarray(i * n, (i + 1) * n), v));
     eigenvalue = dot(v, next);
     v = next.map((value, i) => value + shift * v[i]!);
   }
-  const size = Math.sqrt(dot(v, v)) || 1;
+  const norm = Math.sqrt(dot(v, v)) || 1;
   const scale = Math.sqrt(Math.max(0, eigenvalue));
-  const largest = v.reduce((most, value) => (Math.abs(value) > Math.abs(most) ? value : most), 0);
-  return v.map((value) => (value / size) * scale * (largest < 0 ? -1 : 1));
+  const largest = v.reduce((max, value) => (Math.abs(value) > Math.abs(max) ? value : max), 0);
+  return v.map((value) => (value / norm) * scale * (largest < 0 ? -1 : 1));
 }
 
 /** Places topics in the plane so that their distances approximate the given ones. */
-export function planeOf(distances: Distances): readonly Point[] {
+export function embedInPlane(distances: Distances): readonly Point[] {
   const { n } = distances;
-  const matrix = centred(distances);
-  const x = leading(matrix, n, 1);
+  const matrix = doubleCenter(distances);
+  const x = leadingEigenvector(matrix, n, 1);
   const rest = matrix.map((value, cell) => value - x[Math.floor(cell / n)]! * x[cell % n]!);
-  const y = leading(rest, n, 2);
+  const y = leadingEigenvector(rest, n, 2);
   return Array.from(x, (value, i) => ({ x: value, y: y[i]! }));
 }

@@ -1,16 +1,16 @@
 // Checks the saved topics of lda and medlda: see src/models/store/stored.ts.
-import type { Stored } from '../../store/stored-rules.ts';
+import type { StateRules } from '../../store/stored-rules.ts';
 
-const countMax = 2 ** 31;
+const maxCount = 2 ** 31;
 
 /** Checks sparse topic counts of `lists` words or documents. */
-function checkCounts(stored: Stored, name: string, lists: number, topics: number): void {
+function checkCounts(stored: StateRules, name: string, lists: number, topics: number): void {
   const entries = stored.starts(`${name}_starts`, lists);
   stored.integers(`${name}_topics`, entries, [0, topics]);
-  stored.integers(`${name}_counts`, entries, [1, countMax]);
+  stored.integers(`${name}_counts`, entries, [1, maxCount]);
 }
 
-export function ldaState(stored: Stored): void {
+export function ldaState(stored: StateRules): void {
   const [topics, words] = [stored.count('topics', 1), stored.count('words', 1)];
   const alpha = stored.numbers('alpha');
   const positive = alpha.length === topics && alpha.every((value) => value > 0);
@@ -21,17 +21,17 @@ export function ldaState(stored: Stored): void {
   const { length } = stored.texts('vocabulary');
   stored.check(length === 0 || length === words, `"vocabulary" must be ${words} words or none`);
   checkCounts(stored, 'word', words, topics);
-  stored.integers('topic_totals', topics, [0, countMax]);
+  stored.integers('topic_totals', topics, [0, maxCount]);
   // A model trained with --spill stores no per-document topics.
   const documents = stored.length('doc_starts') === 1 ? 0 : stored.count('documents', 0);
   checkCounts(stored, 'doc', documents, topics);
 }
 
-export function medldaState(stored: Stored): void {
+export function medldaState(stored: StateRules): void {
   ldaState(stored);
   const [topics, words] = [stored.count('topics', 1), stored.count('words', 1)];
   stored.count('samples', 1);
   checkCounts(stored, 'mean', words, topics);
-  stored.integers('mean_totals', topics, [0, countMax]);
+  stored.integers('mean_totals', topics, [0, maxCount]);
   stored.floats('class_weights', [stored.texts('classes').length, topics]);
 }

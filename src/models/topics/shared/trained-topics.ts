@@ -13,7 +13,7 @@
 // the smoothing term is the same for all words, and is summed once.
 import type { Range } from '../../../base/ranges.ts';
 
-export type FiledCounts = {
+export type DiskCounts = {
   /** Number of words or documents. */
   readonly lists: number;
   /** Offset of the first entry of each word or document in the range, followed by the end offset. */
@@ -31,7 +31,7 @@ export type TopicCounts = {
   readonly topic: Int32Array;
   readonly count: Int32Array;
   /** Set if the counts stay in a saved model's files. The arrays above then hold only the needed counts, if any. */
-  readonly filed?: FiledCounts;
+  readonly filed?: DiskCounts;
 };
 
 /** Word–topic counts of V = `words` words and K = `topics` topics, sparse by word. */
@@ -49,7 +49,7 @@ export type WordTopics = TopicCounts & {
 export type DocTopics = TopicCounts & { readonly documents: number };
 
 /** The counts of a warm start's model, as addresses of i32 arrays. */
-export type FirstTopics = {
+export type WarmStartTopics = {
   readonly starts: number;
   readonly topics: number;
   readonly counts: number;

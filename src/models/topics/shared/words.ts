@@ -8,34 +8,37 @@
 // and its documents, by θ_dk.
 import type { DocTopics } from './trained-topics.ts';
 import {
-  borrowed,
-  eachDocuments,
-  eachPart,
-  placeNumbers,
-  zeros,
-  type Memory,
-  type PlacedTopics,
-} from './placed.ts';
+  withArenaScope,
+  forEachDocumentPart,
+  forEachWordPart,
+  writeTopicSlots,
+  allocateZeros,
+  type KernelMemory,
+  type ArenaTopics,
+} from './arena-topics.ts';
 import { call } from '../../core/parallel/call.ts';
 
 /** Minimum count that a word needs for its lift to be meaningful. */
-const leastOf = (tokens: number): number => Math.max(1, Math.min(10, Math.round(tokens / 20_000)));
+const minWordCount = (tokens: number): number =>
+  Math.max(1, Math.min(10, Math.round(tokens / 20_000)));
 
 /** Returns a ranked list, the best items first. */
-export type Ranked = (list: number) => readonly { readonly item: number; readonly score: number }[];
+export type RankedLists = (
+  list: number,
+) => readonly { readonly item: number; readonly score: number }[];
 
 /**
  * Builds `count` ranked lists of at most `top` items with a kernel: assembly/topics/documents.ts. For each part of the
- * items, `rank` must call the kernel, and then `number` with the index of the part's first item.
+ * items, `rank` must call the kernel, and then `toGlobalIndices` with the index of the part's first item.
  */
-function ranked(
-  memory: Memory,
+function buildRankedLists(
+  memory: KernelMemory,
   { count, top }: Readonly<Record<'count' | 'top', number>>,
-  rank: (lists: number, number: (first?: number) => void) => Promise<void>,
-): Promise<Ranked> {
-  return borrowed(memory, async () => {
+  rank: (lists: number, toGlobalIndices: (first?: number) => void) => Promise<void>,
+): Promise<RankedLists> {
+  return withArenaScope(memory, async () => {
     const bytes = 16 * count * (top + 1);
-    const lists = zeros(memory, bytes);
+    const lists = allocateZeros(memory, bytes);
     const cells = memory.arena.i32.subarray(lists / 4, (lists + bytes) / 4);
     // Convert the kernel's part-local indices to global ones. Index n is stored as ~n, so it is not converted twice.
     await rank(lists, (first = 0) => {
@@ -66,21 +69,31 @@ export type WordRanking = {
 };
 
 /** The top words of topics. With distributed words, each host ranks its own. */
-export function topWords(
-  memory: Memory,
-  placed: PlacedTopics,
+export function rankTopWords(
+  memory: KernelMemory,
+  placed: ArenaTopics,
   ranking: WordRanking,
-): Promise<Ranked> {
+): Promise<RankedLists> {
   const { model, tokens } = placed;
   const { top, lambda = 1 } = ranking;
-  const least = lambda === 1 ? 1 : leastOf(tokens);
+  const minCount = lambda === 1 ? 1 : minWordCount(tokens);
   const { chosen = Array.from({ length: model.topics }, (_, topic) => topic) } = ranking;
-  return ranked(memory, { count: chosen.length, top }, (lists, number) => {
-    const slot = placeNumbers(memory, model.topics, chosen);
-    return eachPart(memory, placed, ({ plan, totals, model: { first, starts } }) => {
+  return buildRankedLists(memory, { count: chosen.length, top }, (lists, toGlobalIndices) => {
+    const slot = writeTopicSlots(memory, model.topics, chosen);
+    return forEachWordPart(memory, placed, ({ plan, totals, model: { first, starts } }) => {
       const words = starts.length - 1;
-      call(memory, 'topics_top', { plan, words, top, least, lambda, tokens, slot, totals, lists });
-      number(first);
+      call(memory, 'topics_top', {
+        plan,
+        words,
+        top,
+        least: minCount,
+        lambda,
+        tokens,
+        slot,
+        totals,
+        lists,
+      });
+      toGlobalIndices(first);
     });
   });
 }
@@ -89,17 +102,17 @@ export function topWords(
  * The documents with the largest θ for every topic, among documents with at least `least` tokens. Default: half of the
  * mean length, since a few tokens say little about topics.
  */
-export function typicalDocuments(
-  memory: Memory,
-  { model, plan, tokens }: PlacedTopics,
+export function findTypicalDocuments(
+  memory: KernelMemory,
+  { model, plan, tokens }: ArenaTopics,
   {
     documents,
     top,
     least = tokens / Math.max(1, documents.documents) / 2,
   }: { readonly documents: DocTopics; readonly top: number; readonly least?: number },
-): Promise<Ranked> {
-  return ranked(memory, { count: model.topics, top }, (lists, number) =>
-    eachDocuments(memory, documents, ({ first, documents: n, starts, topic, count }) => {
+): Promise<RankedLists> {
+  return buildRankedLists(memory, { count: model.topics, top }, (lists, toGlobalIndices) =>
+    forEachDocumentPart(memory, documents, ({ first, documents: n, starts, topic, count }) => {
       call(memory, 'topics_typical', {
         plan,
         documents: n,
@@ -110,7 +123,7 @@ export function typicalDocuments(
         count,
         lists,
       });
-      number(first);
+      toGlobalIndices(first);
     }),
   );
 }

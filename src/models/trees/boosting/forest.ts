@@ -3,13 +3,17 @@
 // their order.
 import type { ScheduleContext } from '../../../engine/program/program.ts';
 import { nodeFlags } from '../stored.ts';
-import { choose, type Node } from './tree.ts';
-import { type BoostOptions, leafLimit, type Team } from './team.ts';
+import { selectSplits, type Node } from './tree.ts';
+import { type BoostOptions, leafLimit, type GroupContext } from './worker-group.ts';
 
-export type Sizes = { readonly trees: number; readonly nodes: number; readonly words: number };
+export type ForestSizes = {
+  readonly trees: number;
+  readonly nodes: number;
+  readonly words: number;
+};
 
 /** Largest possible numbers of trees, nodes and words. */
-function sizesOf({ turns, outputs, leaves, first }: BoostOptions): Sizes {
+function maxForestSizes({ turns, outputs, leaves, first }: BoostOptions): ForestSizes {
   const trees = turns * outputs;
   return {
     trees: trees + (first?.trees ?? 0),
@@ -19,7 +23,7 @@ function sizesOf({ turns, outputs, leaves, first }: BoostOptions): Sizes {
 }
 
 /** Bytes that the trees occupy in each buffer. */
-export const forestParts = ({ trees, nodes, words }: Sizes) => ({
+export const forestBytes = ({ trees, nodes, words }: ForestSizes) => ({
   nodes: nodes * 16,
   notes: nodes * 8,
   words: words * 4,
@@ -27,8 +31,8 @@ export const forestParts = ({ trees, nodes, words }: Sizes) => ({
 });
 
 /** The i32 indices of class k's tree in `grown`: its node count and word count, then its nodes, notes and words. */
-export function roomAt(
-  { options: { leaves }, buffer }: Pick<Team, 'options' | 'buffer'>,
+export function locateGrownTree(
+  { options: { leaves }, buffer }: Pick<GroupContext, 'options' | 'buffer'>,
   k: number,
 ) {
   const at = buffer('grown') / 4 + k * (2 + 20 * leaves);
@@ -37,7 +41,10 @@ export function roomAt(
 
 export function forestBuffers(options: BoostOptions) {
   return [
-    ...Object.entries(forestParts(sizesOf(options))).map(([name, bytes]) => ({ name, bytes })),
+    ...Object.entries(forestBytes(maxForestSizes(options))).map(([name, bytes]) => ({
+      name,
+      bytes,
+    })),
     { name: 'grown', bytes: options.outputs * (2 + 20 * options.leaves) * 4 },
     { name: 'results', bytes: 48 },
   ];
@@ -45,18 +52,18 @@ export function forestBuffers(options: BoostOptions) {
 
 /** Writes the best tree with the allowed number of leaves. Returns (node id, value) for each leaf. */
 export function writeTree(
-  ctx: Team,
+  ctx: GroupContext,
   root: Node,
   {
     k,
     prior,
-    valueAt,
-  }: { readonly k: number; readonly prior: number; valueAt(leaf: Node): number },
+    leafValue,
+  }: { readonly k: number; readonly prior: number; leafValue(leaf: Node): number },
 ): readonly (readonly [node: number, value: number])[] {
   const { options, arena } = ctx;
   const { i32, f32 } = arena;
-  const { at, nodes, notes, words } = roomAt(ctx, k);
-  const splits = new Set(choose(root, leafLimit(ctx)).done);
+  const { at, nodes, notes, words } = locateGrownTree(ctx, k);
+  const splits = new Set(selectSplits(root, leafLimit(ctx)).done);
   const values: (readonly [number, number])[] = [];
   const list = [root];
   let used = 0;
@@ -65,7 +72,7 @@ export function writeTree(
     const cell = nodes + 4 * i;
     f32[notes + 2 * i + 1] = node.sums.H;
     if (!splits.has(node)) {
-      const value = Math.fround(options.rate * valueAt(node));
+      const value = Math.fround(options.rate * leafValue(node));
       values.push([node.id, value]);
       i32[cell] = -1;
       f32[cell + 1] = value + prior;
@@ -95,15 +102,15 @@ export function writeTree(
 type Ctx = Pick<ScheduleContext<BoostOptions, unknown>, 'arena' | 'options' | 'buffer' | 'share'>;
 
 /** Records the next tree's node and word offsets in `starts`. */
-function mark({ arena, buffer }: Ctx, { trees, nodes, words }: Sizes): void {
+function writeTreeStart({ arena, buffer }: Ctx, { trees, nodes, words }: ForestSizes): void {
   arena.i32.set([nodes, words], buffer('starts') / 4 + 2 * trees);
 }
 
 /** Copies the trees of the model from which training continues. */
-export function beginForest(ctx: Ctx): Sizes {
+export function beginForest(ctx: Ctx): ForestSizes {
   const { first } = ctx.options;
   if (first === undefined) return { trees: 0, nodes: 0, words: 0 };
-  for (const [name, bytes] of Object.entries(forestParts(first))) {
+  for (const [name, bytes] of Object.entries(forestBytes(first))) {
     const from = first.at[name]!;
     ctx.arena.copy(ctx.buffer(name), from, bytes);
   }
@@ -114,28 +121,28 @@ export function beginForest(ctx: Ctx): Sizes {
 /** Appends the trees of a round. Returns the new sizes, and whether the next round may improve the predictions. */
 export function addTrees(
   ctx: Ctx,
-  before: Sizes,
-): { readonly sizes: Sizes; readonly grew: boolean } {
+  before: ForestSizes,
+): { readonly sizes: ForestSizes; readonly grew: boolean } {
   const { i32, f32 } = ctx.arena;
   const { loss, outputs } = ctx.options;
   const to = (name: string) => ctx.buffer(name) / 4;
   let { trees, nodes, words } = before;
   let grew = false;
   for (let k = 0; k < outputs; k++) {
-    const own = roomAt(ctx, k);
-    const [count, used] = [i32[own.at]!, i32[own.at + 1]!];
+    const tree = locateGrownTree(ctx, k);
+    const [count, used] = [i32[tree.at]!, i32[tree.at + 1]!];
     // The initial score is not exactly the quantile, so even a tree with a single leaf can improve it.
-    const moves = loss.kind === 'quantile' && f32[own.nodes + 1] !== 0;
-    mark(ctx, { trees, nodes, words });
-    i32.copyWithin(to('nodes') + 4 * nodes, own.nodes, own.nodes + 4 * count);
-    i32.copyWithin(to('notes') + 2 * nodes, own.notes, own.notes + 2 * count);
-    i32.copyWithin(to('words') + words, own.words, own.words + used);
+    const moves = loss.kind === 'quantile' && f32[tree.nodes + 1] !== 0;
+    writeTreeStart(ctx, { trees, nodes, words });
+    i32.copyWithin(to('nodes') + 4 * nodes, tree.nodes, tree.nodes + 4 * count);
+    i32.copyWithin(to('notes') + 2 * nodes, tree.notes, tree.notes + 2 * count);
+    i32.copyWithin(to('words') + words, tree.words, tree.words + used);
     trees += 1;
     nodes += count;
     words += used;
     grew ||= count > 1 || moves;
   }
-  mark(ctx, { trees, nodes, words });
+  writeTreeStart(ctx, { trees, nodes, words });
   return { sizes: { trees, nodes, words }, grew };
 }
 
@@ -145,7 +152,7 @@ export function endForest(ctx: Ctx, trees: number): void {
   const all = (options.first?.trees ?? 0) + trees;
   const [nodes = 0, words = 0] = arena.i32.subarray(ctx.buffer('starts') / 4 + 2 * all);
   arena.f64.set([all, nodes, words], ctx.buffer('results') / 8);
-  for (const [name, bytes] of Object.entries(forestParts({ trees: all, nodes, words }))) {
+  for (const [name, bytes] of Object.entries(forestBytes({ trees: all, nodes, words }))) {
     ctx.share(name, 0, bytes);
   }
 }

@@ -1,35 +1,46 @@
 // Grows some trees of a round: splits their roots and leaves, and adds the values of the leaves to the scores. Leaves
 // are split best first; all splits that are certain to be needed are made at once (tree.ts).
-import { onEveryPartition, type Shared, type Stepping } from '../../core/parallel/phases.ts';
+import {
+  onEveryPartition,
+  type PartitionTask,
+  type ScheduleSteps,
+} from '../../core/parallel/phases.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { childrenOf, choicesOf, choose, newNode, type Node, valueOf } from './tree.ts';
+import {
+  createChildren,
+  sampleColumns,
+  selectSplits,
+  newNode,
+  type Node,
+  leafValue,
+} from './tree.ts';
 import { writeTree } from './forest.ts';
-import type { Histograms } from './histograms.ts';
-import { quantilesOf } from './quantiles.ts';
-import { boundsOf, leafCells, leafLimit, taskCells, type Team } from './team.ts';
-import type { Phase, Turn } from './worker.ts';
+import type { HistogramPool } from './histograms.ts';
+import { computeLeafQuantiles } from './quantiles.ts';
+import { leafBounds, leafCells, leafLimit, taskCells, type GroupContext } from './worker-group.ts';
+import type { Phase, RoundParams } from './worker.ts';
 
-type Steps<T> = Stepping<Shared<Phase>, void, T>;
+type Steps<T> = ScheduleSteps<PartitionTask<Phase>, void, T>;
 /** A growing tree: its index in the round, its root, and its number of nodes. */
 type Tree = { readonly k: number; readonly root: Node; nodes: number };
-type Task = { readonly tree: Tree; readonly node: Node };
+type SplitTask = { readonly tree: Tree; readonly node: Node };
 
 /** Writes a split for the workers; returns a bit for each child whose histogram the workers fill. */
 function writeTask(
-  { arena, options }: Team,
-  histograms: Histograms,
-  { tree, node }: Task,
+  { arena, options }: GroupContext,
+  histograms: HistogramPool,
+  { tree, node }: SplitTask,
   at: number,
 ): number {
   const { lambda, minLeaf, depth } = options;
   const { i32 } = arena;
   const split = node.split!;
-  const sign = histograms.signOf(split.column);
-  const children = childrenOf(node, { split, id: tree.nodes, lambda, sign });
+  const sign = histograms.monotoneSign(split.column);
+  const children = createChildren(node, { split, id: tree.nodes, lambda, sign });
   const [a, b] = [children[0].sums.H, children[1].sums.H];
-  const goesOn = node.depth + 1 < depth && Math.max(a, b) >= 2 * minLeaf;
+  const canSplitFurther = node.depth + 1 < depth && Math.max(a, b) >= 2 * minLeaf;
   // Fill only the smaller child's histogram, or both if the parent's histogram was released.
-  const side = !goesOn ? 0 : node.histogram < 0 ? 3 : a <= b ? 1 : 2;
+  const side = !canSplitFurther ? 0 : node.histogram < 0 ? 3 : a <= b ? 1 : 2;
   i32[at] = tree.k;
   i32[at + 1] = node.id;
   i32[at + 2] = tree.nodes;
@@ -46,19 +57,19 @@ function writeTask(
 
 /** Finds the splits of a node's children. `part`: index of the first child's histogram in each worker's buffer. */
 function findSplits(
-  histograms: Histograms,
+  histograms: HistogramPool,
   { node, side, part }: { readonly node: Node; readonly side: number; readonly part: number },
-  { turn, minLeaf }: { readonly turn: Turn; readonly minLeaf: number },
+  { turn: round, minLeaf }: { readonly turn: RoundParams; readonly minLeaf: number },
 ): void {
   const children = node.children!;
-  const own = children[side === 2 ? 1 : 0];
-  const other = children[side === 2 ? 0 : 1];
-  own.histogram = histograms.take(part, node.histogram);
-  other.histogram = side === 3 ? histograms.take(part + 1) : node.histogram;
+  const filled = children[side === 2 ? 1 : 0];
+  const sibling = children[side === 2 ? 0 : 1];
+  filled.histogram = histograms.take(part, node.histogram);
+  sibling.histogram = side === 3 ? histograms.take(part + 1) : node.histogram;
   node.histogram = -1;
   for (const child of children) {
     if (child.sums.H >= 2 * minLeaf) {
-      child.split = histograms.find(child.histogram, child, turn).split;
+      child.split = histograms.find(child.histogram, child, round).split;
     }
     if (child.split === undefined) histograms.release(child);
   }
@@ -66,57 +77,61 @@ function findSplits(
 
 /** Splits nodes on all workers, and finds the next splits below them. */
 function* splitNodes(
-  ctx: Team,
-  histograms: Histograms,
-  { tasks, turn }: { readonly tasks: readonly Task[]; readonly turn: Turn },
+  ctx: GroupContext,
+  histograms: HistogramPool,
+  { tasks, turn: round }: { readonly tasks: readonly SplitTask[]; readonly turn: RoundParams },
 ): Steps<void> {
   const at = ctx.buffer('tasks') / 4;
   const sides = tasks.map((task, i) => writeTask(ctx, histograms, task, at + i * taskCells));
   ctx.share('tasks', 0, tasks.length * taskCells * 4);
   yield* onEveryPartition<Phase>(ctx, { kind: 'grow', tasks: tasks.length });
-  const how = { turn, minLeaf: ctx.options.minLeaf };
+  const params = { turn: round, minLeaf: ctx.options.minLeaf };
   let part = 0;
   tasks.forEach(({ node }, i) => {
     const side = sides[i]!;
     if (side === 0) return histograms.release(node);
-    findSplits(histograms, { node, side, part }, how);
+    findSplits(histograms, { node, side, part }, params);
     part += side === 3 ? 2 : 1;
   });
 }
 
 /** The next splits that fit into memory: each needs one more histogram, or two if the node's histogram was released. */
-function fitting(
-  { options }: Team,
-  { free, room }: Histograms,
-  next: readonly Task[],
-): readonly Task[] {
-  let most = Math.min(free.length, room.parts);
+function selectFittingTasks(
+  { options }: GroupContext,
+  { free, budget }: HistogramPool,
+  next: readonly SplitTask[],
+): readonly SplitTask[] {
+  let available = Math.min(free.length, budget.parts);
   const tasks = next.filter(({ node: { depth, histogram } }) => {
     // Children at the maximum depth are not split, and need no histogram.
     const need = depth + 1 >= options.depth ? 0 : histogram < 0 ? 2 : 1;
-    if (need > most) return false;
-    most -= need;
+    if (need > available) return false;
+    available -= need;
     return true;
   });
-  return tasks.slice(0, room.kept);
+  return tasks.slice(0, budget.poolSize);
 }
 
-function releaseAll(histograms: Histograms, node: Node): void {
+function releaseAll(histograms: HistogramPool, node: Node): void {
   histograms.release(node);
   node.children?.forEach((child) => releaseAll(histograms, child));
 }
 
 /** Splits trees, starting at their roots, until none can be split further. */
 function* splitTrees(
-  ctx: Team,
-  histograms: Histograms,
-  { trees: { first, last }, ...turn }: Turn & { readonly trees: Range },
+  ctx: GroupContext,
+  histograms: HistogramPool,
+  { trees: { first, last }, ...round }: RoundParams & { readonly trees: Range },
 ): Steps<readonly Tree[]> {
-  const bounds = boundsOf(ctx.options);
+  const bounds = leafBounds(ctx.options);
   const trees = Array.from({ length: last - first }, (_, i): Tree => {
     const histogram = histograms.take(i);
-    const choices = choicesOf(ctx.options, ctx.seed, turn.turn * ctx.options.outputs + first + i);
-    const { sums, split } = histograms.find(histogram, { bounds, choices }, turn);
+    const choices = sampleColumns(
+      ctx.options,
+      ctx.seed,
+      round.turn * ctx.options.outputs + first + i,
+    );
+    const { sums, split } = histograms.find(histogram, { bounds, choices }, round);
     const root = newNode({ id: 0, depth: 0, sums, bounds, choices });
     root.split = split;
     root.histogram = histogram;
@@ -125,11 +140,11 @@ function* splitTrees(
   const leaves = leafLimit(ctx);
   while (true) {
     const next = trees.flatMap((tree) =>
-      choose(tree.root, leaves).next.map((node) => ({ tree, node })),
+      selectSplits(tree.root, leaves).next.map((node) => ({ tree, node })),
     );
     if (next.length === 0) break;
-    const tasks = fitting(ctx, histograms, next);
-    if (tasks.length > 0) yield* splitNodes(ctx, histograms, { tasks, turn });
+    const tasks = selectFittingTasks(ctx, histograms, next);
+    if (tasks.length > 0) yield* splitNodes(ctx, histograms, { tasks, turn: round });
     // No split fits into memory, so free all histograms. Workers can refill them from the rows.
     else for (const { root } of trees) releaseAll(histograms, root);
   }
@@ -139,21 +154,21 @@ function* splitTrees(
 
 /** Grows trees from roots whose histograms are filled; writes the trees, and adds them to the scores. */
 export function* growTrees(
-  ctx: Team,
-  histograms: Histograms,
-  work: Turn & { readonly trees: Range },
+  ctx: GroupContext,
+  histograms: HistogramPool,
+  work: RoundParams & { readonly trees: Range },
 ): Steps<void> {
   const { arena, options } = ctx;
   let leaves = 0;
   for (const { k, root } of yield* splitTrees(ctx, histograms, work)) {
     const quantiles =
       options.loss.kind === 'quantile'
-        ? yield* quantilesOf(ctx, choose(root, leafLimit(ctx)).leaves, work.offset)
+        ? yield* computeLeafQuantiles(ctx, selectSplits(root, leafLimit(ctx)).leaves, work.offset)
         : undefined;
     const values = writeTree(ctx, root, {
       k,
       prior: work.turn === 0 ? arena.f32[ctx.buffer('prior') / 4 + k]! : 0,
-      valueAt: (leaf) => quantiles?.get(leaf) ?? valueOf(leaf, options.lambda),
+      leafValue: (leaf) => quantiles?.get(leaf) ?? leafValue(leaf, options.lambda),
     });
     for (const [node, value] of values) {
       const at = ctx.buffer('leaves') / 4 + leaves * leafCells;

@@ -1,28 +1,28 @@
 // Histograms of the nodes of growing trees: adds up the workers' histograms, and searches them for splits.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { histogramBytes, roomOf, type Team } from './team.ts';
+import { histogramBytes, planHistograms, type GroupContext } from './worker-group.ts';
 import type { Node, Split, Sums } from './tree.ts';
-import type { Turn } from './worker.ts';
+import type { RoundParams } from './worker.ts';
 import { getCategorySmoothing, getMinGain } from './loss.ts';
 
-type Found = { readonly sums: Sums; readonly split: Split | undefined };
+type SplitResult = { readonly sums: Sums; readonly split: Split | undefined };
 
 /** The split that `boost_find` has written after its arguments at `job`. */
-function foundAt({ f64, i32 }: Arena, job: number): Found {
+function readSplitResult({ f64, i32 }: Arena, job: number): SplitResult {
   const job64 = job / 8;
   const job32 = job / 4;
   const sums = { G: f64[job64 + 7]!, H: f64[job64 + 8]! };
   const column = i32[job32 + 22]!;
   if (column < 0) return { sums, split: undefined };
   const left = { G: f64[job64 + 9]!, H: f64[job64 + 10]! };
-  const way = i32[job32 + 24]!;
+  const missingSide = i32[job32 + 24]!;
   const split = {
     gain: f64[job64 + 6]!,
     column,
     bin: i32[job32 + 23]!,
     // If no training row has a missing value here, missing values go to the heavier child.
-    missingLeft: way === 2 ? 2 * left.H > sums.H : way === 1,
+    missingLeft: missingSide === 2 ? 2 * left.H > sums.H : missingSide === 1,
     set: i32[job32 + 25] === 0 ? undefined : i32.slice(job32 + 26, job32 + 34),
     left,
   };
@@ -30,7 +30,7 @@ function foundAt({ f64, i32 }: Arena, job: number): Found {
 }
 
 /** Writes each column's monotone constraint for boost_find. Returns the address, or 0 if there are no constraints. */
-export function placeSigns({ arena, data, options: { signs } }: Team): number {
+export function writeMonotoneSigns({ arena, data, options: { signs } }: GroupContext): number {
   if (signs.length === 0) return 0;
   const { columns } = data as Samples;
   const at = arena.allocate(columns * 4);
@@ -40,33 +40,33 @@ export function placeSigns({ arena, data, options: { signs } }: Team): number {
 }
 
 /** Merges the workers' histograms and finds splits in them. */
-export function openHistograms(ctx: Team) {
+export function createHistogramPool(ctx: GroupContext) {
   const { arena, kernels, options, workers, partitions, hosts } = ctx;
   const data = ctx.data as Samples;
   const { columns, kinds, signs, lambda, minLeaf, cells: size } = options;
-  const room = roomOf(ctx);
+  const budget = planHistograms(ctx);
   const bytes = histogramBytes(ctx);
   const parts = hosts.length > 1 ? workers : Math.min(workers, partitions);
-  const free = Array.from({ length: room.kept }, (_, i) => i);
+  const free = Array.from({ length: budget.poolSize }, (_, i) => i);
   const list = arena.allocate(columns.length * 4);
   let listed: readonly number[] = [];
-  const ways = new Map(signs);
-  const signsAt = placeSigns(ctx);
+  const signsByColumn = new Map(signs);
+  const signsAt = writeMonotoneSigns(ctx);
   const [job, work] = [arena.allocate(256), arena.allocate(4096)];
   const job64 = job / 8;
   const { f64, i32 } = arena;
   const at = (histogram: number) => ctx.buffer('histograms') + histogram * bytes;
   return {
-    room,
+    budget,
     free,
-    signOf: (column: number) => ways.get(column) ?? 0,
+    monotoneSign: (column: number) => signsByColumn.get(column) ?? 0,
     /** Sums histogram `part` over all workers. Subtracts the sum from `parent` to get the sibling's histogram. */
     take(part: number, parent = -1): number {
-      const own = free.pop()!;
+      const histogram = free.pop()!;
       const from = ctx.buffer('parts') + part * bytes;
-      const rest = [at(own), parent < 0 ? 0 : at(parent)] as const;
-      kernels.boost_merge(data.columns, kinds, size, parts, from, room.parts * bytes, ...rest);
-      return own;
+      const rest = [at(histogram), parent < 0 ? 0 : at(parent)] as const;
+      kernels.boost_merge(data.columns, kinds, size, parts, from, budget.parts * bytes, ...rest);
+      return histogram;
     },
     release(node: Node): void {
       if (node.histogram >= 0) free.push(node.histogram);
@@ -76,8 +76,8 @@ export function openHistograms(ctx: Team) {
     find(
       histogram: number,
       { bounds, choices }: Pick<Node, 'bounds' | 'choices'>,
-      { scales, noise }: Pick<Turn, 'scales' | 'noise'>,
-    ): Found {
+      { scales, noise }: Pick<RoundParams, 'scales' | 'noise'>,
+    ): SplitResult {
       if (choices.columns !== listed) {
         listed = choices.columns;
         i32.set(listed, list / 4);
@@ -89,12 +89,12 @@ export function openHistograms(ctx: Team) {
       f64[job64 + 4] = bounds[0];
       f64[job64 + 5] = bounds[1];
       f64[job64 + 17] = noise;
-      const own = [listed.length, list, kinds, signsAt, size, at(histogram)] as const;
+      const args = [listed.length, list, kinds, signsAt, size, at(histogram)] as const;
       const { loss } = ctx.options;
-      kernels.boost_find(...own, getMinGain(loss), getCategorySmoothing(loss), job, work);
-      return foundAt(arena, job);
+      kernels.boost_find(...args, getMinGain(loss), getCategorySmoothing(loss), job, work);
+      return readSplitResult(arena, job);
     },
   };
 }
 
-export type Histograms = ReturnType<typeof openHistograms>;
+export type HistogramPool = ReturnType<typeof createHistogramPool>;

@@ -1,18 +1,18 @@
 // Losses of boosting, chosen by options and labels, and the conversion of scores to predictions.
-import { refuse } from '../../../base/errors.ts';
+import { throwConfigError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { NumberLoss } from '../../metrics/losses.ts';
+import type { RegressionLoss } from '../../metrics/losses.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { getResamplingWeights, limitResample, resampleRows } from '../../resample.ts';
-import { truthOf } from '../../core/evaluate.ts';
+import { readLabels } from '../../core/evaluate.ts';
 import {
   checkExposure,
   checkTargets,
-  quantilesOf,
+  estimateQuantiles,
   type lossOptions,
-} from '../../core/number-loss.ts';
-import type { ValuesOf } from '../../core/options.ts';
-import type { TreesFacts } from '../stored.ts';
+} from '../../core/regression-loss.ts';
+import type { OptionValues } from '../../core/options.ts';
+import type { TreesMetadata } from '../stored.ts';
 
 /** The kernels' codes for the losses. Formulas: assembly/trees/gradients.ts, and assembly/trees/rank.ts for ranking. */
 export const lossCode = {
@@ -26,7 +26,7 @@ export const lossCode = {
 } as const;
 
 /** Maximum change that one tree may make to a log-scale score: far from the optimum, Newton steps overshoot. */
-export const stepMost = 3;
+export const maxLogStep = 3;
 
 export type Loss = {
   readonly kind: keyof typeof lossCode;
@@ -36,7 +36,7 @@ export type Loss = {
   readonly start?: number;
   /** For quantiles: the range outside of which labels count as outliers. */
   readonly usual?: readonly [least: number, most: number];
-  /** Mean curvature per row (squared error has 1). Set only if this loss automatically replaces squared error. */
+  /** Mean hessian per row (squared error has 1). Set only if this loss automatically replaces squared error. */
   readonly curvature?: number;
   /** Size of a typical row's gain, if it depends on the unit of the labels. */
   readonly unit?: number;
@@ -45,58 +45,60 @@ export type Loss = {
 /** Minimum gain of a split. Smaller gains are rounding errors. */
 export const getMinGain = ({ unit = 1 }: Loss): number => 1e-10 * unit;
 
-/** Smoothing of categorical splits: the curvature of 10 rows. With a log link it depends on the unit of the labels. */
+/** Smoothing of categorical splits: the hessian of 10 rows. With a log link it depends on the unit of the labels. */
 export const getCategorySmoothing = ({ kind, unit = 1 }: Loss): number =>
   10 * (kind === 'tweedie' ? unit : 1);
 
 /** The quantile loss. Labels more than 3 interquartile ranges beyond the quartiles count as outliers (Tukey 1977). */
 export function quantileLoss(labels: Int32Array | Float32Array, quantile: number): Loss {
-  const [low = 0, start = 0, high = 0] = quantilesOf(labels, [0.25, quantile, 0.75]);
+  const [low = 0, start = 0, high = 0] = estimateQuantiles(labels, [0.25, quantile, 0.75]);
   const far = 3 * (high - low);
   return { kind: 'quantile', shape: quantile, start, usual: [low - far, high + far] };
 }
 
-type Given = {
+type LossOptions = {
   readonly task: string;
   /** If undefined, the loss is chosen from the labels. */
-  readonly loss: ValuesOf<typeof lossOptions>['loss'] | undefined;
+  readonly loss: OptionValues<typeof lossOptions>['loss'] | undefined;
   readonly power: number;
   readonly delta: number | undefined;
   readonly quantile: number | undefined;
   readonly exposure: string | undefined;
   readonly monotone: string | undefined;
   /** In a warm start, the link function of the earlier model. */
-  readonly link?: TreesFacts['link'] | undefined;
+  readonly link?: TreesMetadata['link'] | undefined;
 };
 
 /** The regression loss that the options ask for: --quantile implies the quantile loss. */
-export const lossNamed = ({
+export const resolveLossName = ({
   loss = 'squared',
   quantile,
-}: Partial<Pick<Given, 'loss' | 'quantile'>>) =>
+}: Partial<Pick<LossOptions, 'loss' | 'quantile'>>) =>
   loss === 'squared' && quantile !== undefined ? 'quantile' : loss;
 
 /** @throws ERR_CONFIG for options that exclude each other */
-export function checkLoss(given: Given): void {
-  const { task, quantile, monotone } = given;
-  const loss = lossNamed(given);
-  checkExposure({ ...given, loss });
+export function checkLoss(options: LossOptions): void {
+  const { task, quantile, monotone } = options;
+  const loss = resolveLossName(options);
+  checkExposure({ ...options, loss });
   if (loss === 'squared') return;
   const option = quantile === undefined ? `--loss ${loss}` : '--quantile';
-  if (task !== 'regression') refuse(`${option} is for numbers: use it with --task regression`);
+  if (task !== 'regression')
+    throwConfigError(`${option} is for numbers: use it with --task regression`);
   if (loss !== 'quantile') {
-    if (quantile !== undefined) refuse(`--quantile and --loss ${loss} exclude each other`);
+    if (quantile !== undefined)
+      throwConfigError(`--quantile and --loss ${loss} exclude each other`);
     return;
   }
   if (monotone === undefined) return;
-  refuse(`${option} and --monotone exclude each other: leave one out`);
+  throwConfigError(`${option} and --monotone exclude each other: leave one out`);
 }
 
 /** Kurtosis threshold for heavy tails (an exponential distribution has 9). Above it, a few labels dominate the loss. */
-const heavyTails = 9;
+const heavyTailKurtosis = 9;
 
 /** The mean of the numbers, and their kurtosis. */
-function spreadOf(numbers: Int32Array | Float32Array) {
+function computeMoments(numbers: Int32Array | Float32Array) {
   let [sum, squares, fourths] = [0, 0, 0];
   for (const y of numbers) sum += y;
   const mean = sum / numbers.length;
@@ -112,39 +114,47 @@ function spreadOf(numbers: Int32Array | Float32Array) {
  * labels the error usually grows with the mean. The Tweedie loss allows for that, and still predicts the mean.
  * In a warm start the earlier model's `link` decides instead of the tails.
  */
-function lossOfMean(labels: Int32Array | Float32Array, link: TreesFacts['link'] | undefined): Loss {
+function chooseDefaultLoss(
+  labels: Int32Array | Float32Array,
+  link: TreesMetadata['link'] | undefined,
+): Loss {
   const power = 1.5;
-  const { mean, kurtosis } = spreadOf(labels);
-  const isHeavy = link === undefined ? kurtosis > heavyTails : link === 'exp';
+  const { mean, kurtosis } = computeMoments(labels);
+  const isHeavy = link === undefined ? kurtosis > heavyTailKurtosis : link === 'exp';
   if (!isHeavy || labels.some((y: number) => y < 0)) return { kind: 'squared', shape: 0 };
   return { kind: 'tweedie', shape: power, curvature: mean ** (2 - power) };
 }
 
 /** Labels of the rows, repeated by their weights. `weights`: address of the row weights, f32. */
-export function weighingLabels(arena: Arena, data: Samples, weights: number) {
-  const labels = truthOf(arena, data);
+export function resampleLabels(arena: Arena, data: Samples, weights: number) {
+  const labels = readLabels(arena, data);
   const counts = getResamplingWeights(arena, data);
   if (counts === undefined)
     return labels.filter((_: number, row: number) => arena.f32[weights / 4 + row]! > 0);
   return Float32Array.from(resampleRows(counts, limitResample(data)), (row) => labels[row]!);
 }
 
-/** `weights`: see `weighingLabels`. @throws ERR_DATA for labels that the loss cannot learn from */
-export function lossOf(arena: Arena, data: Samples, given: Given, weights: number): Loss {
-  const { task, power, delta, quantile = 0.5 } = given;
+/** `weights`: see `resampleLabels`. @throws ERR_DATA for labels that the loss cannot learn from */
+export function chooseLoss(
+  arena: Arena,
+  data: Samples,
+  options: LossOptions,
+  weights: number,
+): Loss {
+  const { task, power, delta, quantile = 0.5 } = options;
   const { length } = data.classes;
   if (task === 'ranking') return { kind: 'rank', shape: 0 };
   if (length > 0) return { kind: length > 2 ? 'softmax' : 'logistic', shape: 0 };
-  const loss = lossNamed(given);
+  const loss = resolveLossName(options);
   checkTargets(arena, data, loss);
   switch (loss) {
     case 'squared':
       // A log link would apply to the labels minus their offset.
-      return given.loss === undefined && data.labelOffset === undefined
-        ? lossOfMean(weighingLabels(arena, data, weights), given.link)
+      return options.loss === undefined && data.labelOffset === undefined
+        ? chooseDefaultLoss(resampleLabels(arena, data, weights), options.link)
         : { kind: 'squared', shape: 0 };
     case 'quantile':
-      return quantileLoss(weighingLabels(arena, data, weights), quantile);
+      return quantileLoss(resampleLabels(arena, data, weights), quantile);
     case 'huber':
       return { kind: 'huber', shape: delta ?? data.labelScale!, start: data.labelMedian! };
     case 'poisson':
@@ -157,7 +167,7 @@ export function lossOf(arena: Arena, data: Samples, given: Given, weights: numbe
 }
 
 /** Adds the loss's `unit`, for labels of the given scale. */
-export function withUnit(loss: Loss, { labelScale = 1 }: Samples): Loss {
+export function addLossUnit(loss: Loss, { labelScale = 1 }: Samples): Loss {
   const { kind, shape, curvature } = loss;
   if (kind === 'squared') return { ...loss, unit: labelScale ** 2 };
   if (kind === 'huber') return { ...loss, unit: Math.min(shape, labelScale) ** 2 };
@@ -166,20 +176,20 @@ export function withUnit(loss: Loss, { labelScale = 1 }: Samples): Loss {
 }
 
 /**
- * The curvature of a typical row, which the defaults of `minLeaf` and λ are multiples of. It is 1 if the options
+ * The hessian of a typical row, which the defaults of `minLeaf` and λ are multiples of. It is 1 if the options
  * themselves count rows: see `curvature`.
  */
 export const getRowCurvature = ({ kind, curvature, unit = 1 }: Loss): number =>
   kind === 'tweedie' && curvature === undefined ? unit : 1;
 
 /** The conversion of scores to predictions. */
-export function linkOf({ kind }: Loss): TreesFacts['link'] {
+export function inferLink({ kind }: Loss): TreesMetadata['link'] {
   if (kind === 'softmax' || kind === 'logistic' || kind === 'quantile') return kind;
   return kind === 'tweedie' ? 'exp' : 'sum';
 }
 
-/** The loss as a fact of the model, for evaluations. */
-export function lossFact({ kind, shape, curvature }: Loss): { readonly loss?: NumberLoss } {
+/** The loss as model metadata, for evaluations. */
+export function lossMetadata({ kind, shape, curvature }: Loss): { readonly loss?: RegressionLoss } {
   if (curvature !== undefined) return {};
   if (kind === 'quantile') return { loss: { kind, quantile: shape } };
   if (kind === 'huber') return { loss: { kind, delta: shape } };

@@ -9,47 +9,55 @@
 // assembly/trees/rank.ts. Trees are grown by second derivatives as in XGBoost (Chen and Guestrin 2016): λ shrinks the
 // values of leaves. A warm start adds trees to a model.
 import { SystemError } from '../../../base/errors.ts';
-import { partitionsFor } from '../../../base/world.ts';
+import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { labelsFor, requireClasses, taskOf } from '../../core/labels.ts';
+import { labellingForTask, requireClasses, resolveTask } from '../../core/labels.ts';
 import { defineModel } from '../../core/define.ts';
-import { seeing } from '../../core/seen.ts';
+import { withFeatureStats } from '../../core/feature-stats.ts';
 import {
   classWeightOption,
   countEffectiveRows,
   countWeights,
   weightsInMemory,
   weightsOption,
-} from '../../core/weighing.ts';
+} from '../../core/sample-weights.ts';
 import { isMostlyZeros } from '../../core/parallel/rows.ts';
 import { binnedBytes } from '../bins.ts';
 import { findColumn } from '../../../engine/dataset/rows/columns.ts';
-import { exposuresOf } from '../../core/row-columns.ts';
-import { joinValidation, stopMetric, stopByOption, validationOption } from '../../core/held-out.ts';
-import { checkShape } from '../../core/begin.ts';
+import { readExposures } from '../../core/row-columns.ts';
+import { joinValidation, stopMetric, stopByOption, validationOption } from '../../core/holdout.ts';
+import { checkShape } from '../../core/warm-start-checks.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import { checkInterval, intervalOption, lossOptions } from '../../core/number-loss.ts';
-import { byData, choice, flag, integer, number, text, type ValuesOf } from '../../core/options.ts';
-import { bufferOf, cellsOf, run } from '../../core/run.ts';
+import { checkInterval, intervalOption, lossOptions } from '../../core/regression-loss.ts';
+import {
+  dataDependent,
+  choice,
+  flag,
+  integer,
+  number,
+  text,
+  type OptionValues,
+} from '../../core/options.ts';
+import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
-import { scoresAt } from '../score.ts';
-import { openGroups } from '../groups.ts';
+import { computeRawScores } from '../score.ts';
+import { groupRows } from '../groups.ts';
 import { remapTrees } from '../remap.ts';
-import { treesState, treeTensors, type TreesFacts } from '../stored.ts';
-import { firstTrees, openTable, treeWeights } from '../table.ts';
+import { validateStoredTrees, treeTensors, type TreesMetadata } from '../stored.ts';
+import { locateWarmStartTrees, buildBinnedTable, treeWeights } from '../table.ts';
 import { boostGrow } from './program.ts';
-import { growEnds } from './ends.ts';
+import { trainIntervalBounds } from './interval-bounds.ts';
 import {
   checkLoss,
   getRowCurvature,
-  linkOf,
-  lossFact,
-  lossNamed,
-  lossOf,
-  withUnit,
+  inferLink,
+  lossMetadata,
+  resolveLossName,
+  chooseLoss,
+  addLossUnit,
   type Loss,
 } from './loss.ts';
-import { type BoostOptions, boostStepNs } from './team.ts';
+import { type BoostOptions, boostStepNs } from './worker-group.ts';
 import { unauditedLockStep } from '../../core/unused.ts';
 
 /**
@@ -57,21 +65,21 @@ import { unauditedLockStep } from '../../core/unused.ts';
  * first choose the number and shape of the trees.
  */
 const smallRows = 10_000;
-/** `usual`: default number of rounds. `found`: maximum number of rounds when a trial training chooses it. */
+/** `standard`: default number of rounds. `found`: maximum number of rounds when a trial training chooses it. */
 const rounds = { usual: 200, found: 500 };
 /** Default shape of trees. Regression trees use all columns: a sample would often lack the decisive column. */
-const plainTrees = { depth: 6, columnSample: 1 };
+const defaultShape = { depth: 6, columnSample: 1 };
 /** Depth for small tables, tuned on half of the public data sets in bench/peers/defaults. */
 const smallDepth = 5;
 /** Columns sampled per tree for classification on small tables. `least` and `most` bound their share of all columns. */
-const sampled = { columns: 6, least: 0.2, most: 0.6 };
-/** A second depth to try. Shapes are tried only if rows × columns × classes ≤ `triedCells`, so trials take seconds. */
-const [triedDepth, triedCells] = [8, 500_000];
+const columnSampling = { columns: 6, least: 0.2, most: 0.6 };
+/** A second depth to try. Shapes are tried only if rows × columns × classes ≤ `maxTrialCells`, so trials take seconds. */
+const [trialDepth, maxTrialCells] = [8, 500_000];
 /**
  * Default minimum weight of a leaf. It is lower with many classes: a row weighs 2p (1 − p), and the class probability
  * p is then small, so leaves of a few rows would never reach the usual minimum.
  */
-const leastWeight = { usual: 1, ofMany: 0.1, classes: 10 };
+const defaultMinLeaf = { usual: 1, ofMany: 0.1, classes: 10 };
 
 const options = {
   trees: integer('maximum number of rounds; each adds a tree, or one for each of several classes', {
@@ -93,7 +101,7 @@ const options = {
     max: 0.9999,
   }),
   ...lossOptions,
-  loss: byData(
+  loss: dataDependent(
     lossOptions.loss,
     'squared; tweedie where a few numbers are much larger than the others',
   ),
@@ -109,7 +117,7 @@ const options = {
   depth: integer('maximum depth of a tree', {
     min: 1,
     max: 30,
-    defaultText: `${plainTrees.depth}; with up to 10,000 rows ${smallDepth} or ${triedDepth}, by trial`,
+    defaultText: `${defaultShape.depth}; with up to 10,000 rows ${smallDepth} or ${trialDepth}, by trial`,
   }),
   leaves: integer(
     'maximum number of leaves of a tree, grown best first; 0: as many as --depth allows',
@@ -124,7 +132,7 @@ const options = {
     {
       above: 0,
       max: 1e9,
-      defaultText: `${leastWeight.usual}; for ${leastWeight.classes} or more classes ${leastWeight.ofMany}; with --loss poisson or tweedie that of a typical row`,
+      defaultText: `${defaultMinLeaf.usual}; for ${defaultMinLeaf.classes} or more classes ${defaultMinLeaf.ofMany}; with --loss poisson or tweedie that of a typical row`,
     },
   ),
   lambda: number('L2 penalty on leaf values', {
@@ -136,7 +144,7 @@ const options = {
   columnSample: number('share of the columns that each tree samples', {
     above: 0,
     max: 1,
-    defaultText: `${plainTrees.columnSample}; for classification with up to 10,000 rows and no --depth, about ${sampled.columns} columns (a share of ${sampled.least} to ${sampled.most}), or all if a trial finds that better`,
+    defaultText: `${defaultShape.columnSample}; for classification with up to 10,000 rows and no --depth, about ${columnSampling.columns} columns (a share of ${columnSampling.least} to ${columnSampling.most}), or all if a trial finds that better`,
   }),
   interactions: text('groups of columns that may interact; others act alone', {
     placeholder: 'A,B;C,D',
@@ -165,10 +173,10 @@ const options = {
   ...weightsOption,
 };
 
-type Options = Omit<ValuesOf<typeof options>, 'task'> & { readonly task: string };
+type Options = Omit<OptionValues<typeof options>, 'task'> & { readonly task: string };
 
 /** Parses `age:+,price:-`. @throws ERR_CONFIG */
-function signsOf(data: Samples, { monotone, task }: Options): BoostOptions['signs'] {
+function parseMonotone(data: Samples, { monotone, task }: Options): BoostOptions['signs'] {
   if (monotone === undefined || monotone === '') return [];
   if (task === 'classification' && data.classes.length > 2) {
     const rule = '--monotone is for numbers and two classes';
@@ -187,7 +195,7 @@ function signsOf(data: Samples, { monotone, task }: Options): BoostOptions['sign
 /**
  * Parses groups of columns that may interact: `age,income;city,rooms`. Unlisted columns act alone. @throws ERR_CONFIG
  */
-function togetherOf(data: Samples, { interactions }: Options): BoostOptions['together'] {
+function parseInteractions(data: Samples, { interactions }: Options): BoostOptions['together'] {
   if (interactions === undefined || interactions === '') return undefined;
   const groups = interactions
     .split(';')
@@ -198,14 +206,14 @@ function togetherOf(data: Samples, { interactions }: Options): BoostOptions['tog
 }
 
 /** Histogram cells per column: one per bin and one for missing values, rounded up to a power of two. */
-function cellsFor({ host }: Session, kinds: number, columns: number): number {
+function countHistogramCells({ host }: Session, kinds: number, columns: number): number {
   const all = host.arena.i32.subarray(kinds / 4, kinds / 4 + columns);
-  const most = all.reduce((high, kind) => Math.max(high, Math.abs(kind)), 1);
-  return 2 ** Math.ceil(Math.log2(most + 1));
+  const maxBins = all.reduce((high, kind) => Math.max(high, Math.abs(kind)), 1);
+  return 2 ** Math.ceil(Math.log2(maxBins + 1));
 }
 
 /** Address of the rows' initial scores, from exposures and from a warm start's model; 0 if there is neither. */
-async function firstScores(
+async function computeInitialScores(
   session: Session,
   data: Samples,
   {
@@ -214,8 +222,11 @@ async function firstScores(
   }: { readonly from: TrainedModel | undefined; readonly exposures: Float32Array | undefined },
 ): Promise<number> {
   const { arena } = session.host;
-  if (exposures === undefined) return from === undefined ? 0 : scoresAt(session, from, data);
-  const at = from ? await scoresAt(session, from, data) : arena.allocate(data.rows * 8 + 16);
+  if (exposures === undefined)
+    return from === undefined ? 0 : computeRawScores(session, from, data);
+  const at = from
+    ? await computeRawScores(session, from, data)
+    : arena.allocate(data.rows * 8 + 16);
   // Stride 2: each row has its score, then its tree count.
   const scores = arena.f32.subarray(at / 4, at / 4 + 2 * data.rows);
   if (from === undefined) scores.fill(0);
@@ -223,31 +234,35 @@ async function firstScores(
   return at;
 }
 
-const meanOf = (values: Float32Array, weights: Float64Array | undefined) =>
+const weightedMean = (values: Float32Array, weights: Float64Array | undefined) =>
   values.reduce((sum, value, row) => sum + value * (weights?.[row] ?? 1), 0) /
   (weights?.reduce((sum, weight) => sum + weight, 0) ?? values.length);
 
 /** The loss to minimize. @throws ERR_CONFIG if `from`, the model of a warm start, has a different loss */
-function lossFor(
+function resolveLoss(
   { host: { arena }, keeping }: Session,
   data: Samples,
-  asked: { readonly given: Options; readonly weights: number; readonly from?: TreesFacts },
+  args: { readonly given: Options; readonly weights: number; readonly from?: TreesMetadata },
 ): Loss {
-  const { given, weights, from } = asked;
+  const { given, weights, from } = args;
   // A loss that the user named for the earlier model is not inherited: it must be named again.
   const before = from?.loss ? 'sum' : from?.link;
-  const plain = lossOf(arena, data, { ...given, link: before }, weights);
-  const loss = keeping?.hasRawLabels === true ? plain : withUnit(plain, data);
-  const link = linkOf(loss);
+  const baseLoss = chooseLoss(arena, data, { ...given, link: before }, weights);
+  const loss = keeping?.hasRawLabels === true ? baseLoss : addLossUnit(baseLoss, data);
+  const link = inferLink(loss);
   if (from === undefined || (link === 'quantile' && from.link === 'quantile')) return loss;
-  const nameOf = (facts: Pick<TreesFacts, 'loss' | 'link'>) =>
+  const lossName = (facts: Pick<TreesMetadata, 'loss' | 'link'>) =>
     facts.loss?.kind ?? (facts.link === 'exp' ? 'tweedie' : 'squared');
-  checkShape({ facts: { loss: nameOf(from) } }, 'loss', nameOf({ ...lossFact(loss), link }));
+  checkShape(
+    { facts: { loss: lossName(from) } },
+    'loss',
+    lossName({ ...lossMetadata(loss), link }),
+  );
   return loss;
 }
 
 /** Event handler for an auxiliary run: renames `objective` to `name` in its progress events. */
-const reportedAs =
+const renameObjective =
   (session: Session, name: string): Session['onEvent'] =>
   (event, thread) => {
     if (event.kind !== 'progress') return session.onEvent(event, thread);
@@ -256,32 +271,33 @@ const reportedAs =
   };
 
 /** Returns a function that runs boosting with given options. `loss` renames the objective in progress reports. */
-const growing =
+const createTrainer =
   (
     session: Session,
     {
       data,
       seed,
-      partitions = partitionsFor(session.world),
+      partitions = defaultPartitionCount(session.world),
     }: Pick<TrainRequest<Samples>, 'data' | 'seed' | 'partitions'>,
   ) =>
-  async (asked: BoostOptions, loss?: string) => {
-    // `minLeaf` and `lambda` are given in rows; the kernels expect them in units of curvature.
-    const { curvature = 1 } = asked.loss;
-    const { minLeaf, lambda } = asked;
-    const options = { ...asked, minLeaf: curvature * minLeaf, lambda: curvature * lambda };
+  async (unscaled: BoostOptions, loss?: string) => {
+    // `minLeaf` and `lambda` are given in rows; the kernels expect them in units of the hessian.
+    const { curvature = 1 } = unscaled.loss;
+    const { minLeaf, lambda } = unscaled;
+    const options = { ...unscaled, minLeaf: curvature * minLeaf, lambda: curvature * lambda };
     const stepNs = boostStepNs({ data, options });
-    const onEvent = loss === undefined ? session.onEvent.bind(session) : reportedAs(session, loss);
-    const ask = { data, seed, partitions, options, stepNs, onEvent };
-    const done = await run(session, boostGrow, ask);
-    const found = cellsOf(session, done, 'results');
-    const [trees = 0, nodes = 0, words = 0, passes = 0, offset = 0, objective = 0] = found;
-    const tensors = treeTensors({ trees, nodes, words }, (name) => bufferOf(done, name));
-    return { run: done, facts: { trees, offset }, objective, passes, tensors };
+    const onEvent =
+      loss === undefined ? session.onEvent.bind(session) : renameObjective(session, loss);
+    const runOptions = { data, seed, partitions, options, stepNs, onEvent };
+    const result = await run(session, boostGrow, runOptions);
+    const results = viewBufferF64(session, result, 'results');
+    const [trees = 0, nodes = 0, words = 0, passes = 0, offset = 0, objective = 0] = results;
+    const tensors = treeTensors({ trees, nodes, words }, (name) => bufferAddress(result, name));
+    return { run: result, facts: { trees, offset }, objective, passes, tensors };
   };
 
 /** Depth of the trees, and the share of the columns that each tree samples. */
-function shapeFor(
+function chooseShape(
   data: Samples,
   { task, leaves, depth, columnSample }: Options,
 ): Pick<BoostOptions, 'depth' | 'columnSample'> {
@@ -289,15 +305,18 @@ function shapeFor(
   // With --leaves, keep the usual depth: a shallower tree might not have room for that many leaves.
   const isSmall = rows <= smallRows && task !== 'ranking' && leaves === 0;
   const samples = isSmall && depth === undefined && task === 'classification';
-  const share = Math.min(sampled.most, Math.max(sampled.least, sampled.columns / columns));
+  const share = Math.min(
+    columnSampling.most,
+    Math.max(columnSampling.least, columnSampling.columns / columns),
+  );
   return {
-    depth: depth ?? (isSmall ? smallDepth : plainTrees.depth),
-    columnSample: columnSample ?? (samples ? share : plainTrees.columnSample),
+    depth: depth ?? (isSmall ? smallDepth : defaultShape.depth),
+    columnSample: columnSample ?? (samples ? share : defaultShape.columnSample),
   };
 }
 
 /** True if a trial training chooses the number of trees: for small tables, or if a metric decides when to stop. */
-const findsTurns = (
+const tunesRounds = (
   { earlyStopping, stopBy, task }: Pick<Options, 'earlyStopping' | 'stopBy' | 'task'>,
   data: Pick<Samples, 'rows' | 'weights'>,
 ): boolean =>
@@ -306,38 +325,44 @@ const findsTurns = (
   (countEffectiveRows(data) <= smallRows || stopBy !== 'loss');
 
 /** Alternative shape options for the trials. They are tried in turn, each applied to the best options so far. */
-function otherShapes(
+function listTrialShapes(
   { rows, columns, classes }: Samples,
   { depth, leaves, columnSample }: Options,
-  usual: BoostOptions,
+  baseOptions: BoostOptions,
 ): readonly Partial<BoostOptions>[] {
-  if (rows * columns * Math.max(1, classes.length) > triedCells) return [];
-  const deeper = { depth: triedDepth, leaves: Math.min(2 ** triedDepth, rows + 1) };
+  if (rows * columns * Math.max(1, classes.length) > maxTrialCells) return [];
+  const deeper = { depth: trialDepth, leaves: Math.min(2 ** trialDepth, rows + 1) };
   return [
     ...(depth === undefined && leaves === 0 ? [deeper] : []),
-    ...(columnSample === undefined && usual.columnSample < 1 ? [{ columnSample: 1 }] : []),
+    ...(columnSample === undefined && baseOptions.columnSample < 1 ? [{ columnSample: 1 }] : []),
   ];
 }
 
 /** Finds the number and shape of trees with the lowest loss on 20 % held-out rows. Also returns that loss. */
-async function findTrees(
+async function tuneTrees(
   session: Session,
-  growOn: (own: Session) => ReturnType<typeof growing>,
-  { usual, others }: Readonly<{ usual: BoostOptions; others: readonly Partial<BoostOptions>[] }>,
+  trainerFor: (session: Session) => ReturnType<typeof createTrainer>,
+  {
+    usual: baseOptions,
+    others,
+  }: Readonly<{ usual: BoostOptions; others: readonly Partial<BoostOptions>[] }>,
 ): Promise<{ readonly options: BoostOptions; readonly objective: number }> {
   const { arena } = session.host;
-  const judge = async (own: BoostOptions, on: Session) => {
+  const runTrial = async (candidate: BoostOptions, trialSession: Session) => {
     const mark = arena.mark();
-    const tried = { ...own, turns: usual.turns, held: 0.2 };
-    const { passes: turns, objective } = await growOn(on)(tried, 'heldOutLoss');
+    const tried = { ...candidate, turns: baseOptions.turns, held: 0.2 };
+    const { passes: rounds, objective } = await trainerFor(trialSession)(tried, 'heldOutLoss');
     arena.release(mark);
-    return { options: { ...own, turns }, objective };
+    return { options: { ...candidate, turns: rounds }, objective };
   };
-  const first = await judge(usual, session);
+  const first = await runTrial(baseOptions, session);
   let best = first;
   for (const change of others) {
-    const found = await judge({ ...best.options, ...change }, { ...session, keeping: undefined });
-    if (found.objective < best.objective) best = found;
+    const trial = await runTrial(
+      { ...best.options, ...change },
+      { ...session, keeping: undefined },
+    );
+    if (trial.objective < best.objective) best = trial;
   }
   // Checkpoints are looked up by run number. Skip one number, so that a checkpoint with trees of the usual shape is
   // never resumed with a different shape.
@@ -347,60 +372,65 @@ async function findTrees(
 
 /** Maximum number of interleaved columns, chosen so that their histograms fit into the L1 cache. */
 const widthMax = 24;
-const widthOf = (columns: number) => Math.ceil(columns / Math.ceil(columns / widthMax));
+const chooseGroupWidth = (columns: number) => Math.ceil(columns / Math.ceil(columns / widthMax));
 
 /** The penalty on leaf values, and the minimum weight of a leaf. */
-function chooseLeafLimits({ classes, weights }: Samples, given: Options, loss: Loss) {
+function chooseLeafLimits({ classes, weights }: Samples, userOptions: Options, loss: Loss) {
   const row = getRowCurvature(loss);
-  const rows = classes.length < leastWeight.classes ? leastWeight.usual : leastWeight.ofMany;
-  const minLeaf = given.minLeaf === undefined ? rows * row : given.minLeaf / (weights?.unit ?? 1);
-  return { lambda: given.lambda ?? row, minLeaf };
+  const rows =
+    classes.length < defaultMinLeaf.classes ? defaultMinLeaf.usual : defaultMinLeaf.ofMany;
+  const minLeaf =
+    userOptions.minLeaf === undefined ? rows * row : userOptions.minLeaf / (weights?.unit ?? 1);
+  return { lambda: userOptions.lambda ?? row, minLeaf };
 }
 
-/** Checks the request and bins its rows. Returns the facts of the model, and the options for growing its trees. */
-async function prepare(session: Session, request: TrainRequest<Samples, ValuesOf<typeof options>>) {
+/** Checks the request and bins its rows. Returns the model's metadata, and the options for growing its trees. */
+async function prepare(
+  session: Session,
+  request: TrainRequest<Samples, OptionValues<typeof options>>,
+) {
   const { from, passes = Infinity } = request;
-  const given = { ...request.options, task: taskOf(request.data, request.options.task) };
+  const given = { ...request.options, task: resolveTask(request.data, request.options.task) };
   checkLoss(given);
   checkInterval(given);
   if (given.task === 'classification') requireClasses('boosting', request.data);
   const { task, leaves, sample, patience } = given;
   const { group = 'qid', top } = given;
   const isRanking = task === 'ranking';
-  const { data: all, ...held } = joinValidation(session.host.arena, request.data, {
+  const { data: all, ...holdout } = joinValidation(session.host.arena, request.data, {
     ...request,
     heldOut: given.heldOut,
   });
   const { data, groups } = isRanking
-    ? openGroups(session.host.arena, all, top)
+    ? groupRows(session.host.arena, all, top)
     : { data: all, groups: undefined };
-  const width = widthOf(data.columns);
-  const shape = shapeFor(request.data, given);
+  const width = chooseGroupWidth(data.columns);
+  const shape = chooseShape(request.data, given);
   const stopBy = stopMetric(given.stopBy, task);
-  const finds = held.held === 0 && from === undefined && findsTurns(given, request.data);
-  const table = await openTable(session, data, {
+  const tunes = holdout.held === 0 && from === undefined && tunesRounds(given, request.data);
+  const table = await buildBinnedTable(session, data, {
     ...given,
-    ...held,
+    ...holdout,
     width,
     sparse: isMostlyZeros(data),
   });
   const { binned, columns } = table;
   const { arena } = session.host;
   const exposures =
-    data.offsets === undefined ? undefined : exposuresOf(arena, data, data.exposureColumn!);
-  const before = from && { from: from.facts as TreesFacts };
-  const loss = lossFor(session, data, { given, weights: binned.weights, ...before });
+    data.offsets === undefined ? undefined : readExposures(arena, data, data.exposureColumn!);
+  const before = from && { from: from.facts as TreesMetadata };
+  const loss = resolveLoss(session, data, { given, weights: binned.weights, ...before });
   const K = data.classes.length;
   const facts = {
     task,
     classes: data.classes,
     features: data.columns,
     outputs: K > 2 ? K : 1,
-    link: linkOf(loss),
-    ...lossFact(loss),
+    link: inferLink(loss),
+    ...lossMetadata(loss),
     ...(isRanking && { group, top }),
   } as const;
-  const own: BoostOptions = {
+  const boostOptions: BoostOptions = {
     ...binned,
     outputs: facts.outputs,
     loss,
@@ -410,21 +440,27 @@ async function prepare(session: Session, request: TrainRequest<Samples, ValuesOf
     ...chooseLeafLimits(data, given, loss),
     sample,
     patience,
-    turns: Math.min(given.trees ?? rounds[finds ? 'found' : 'usual'], passes),
+    turns: Math.min(given.trees ?? rounds[tunes ? 'found' : 'usual'], passes),
     rate: given.learningRate,
-    ...held,
+    ...holdout,
     stopBy,
     leaves: Math.min(leaves || Infinity, 2 ** shape.depth, data.rows + 1),
     columns: columns.length > 0 ? columns : [0],
-    cells: cellsFor(session, binned.kinds, data.columns),
-    signs: signsOf(data, given),
-    together: togetherOf(data, given),
-    from: await firstScores(session, data, { from, exposures }),
-    offset: (from?.facts as TreesFacts | undefined)?.offset ?? 0,
-    exposure: exposures === undefined ? 1 : meanOf(exposures, countWeights(arena, data)),
-    first: firstTrees(from),
+    cells: countHistogramCells(session, binned.kinds, data.columns),
+    signs: parseMonotone(data, given),
+    together: parseInteractions(data, given),
+    from: await computeInitialScores(session, data, { from, exposures }),
+    offset: (from?.facts as TreesMetadata | undefined)?.offset ?? 0,
+    exposure: exposures === undefined ? 1 : weightedMean(exposures, countWeights(arena, data)),
+    first: locateWarmStartTrees(from),
   };
-  return { given, data, facts, own, finds: finds && own.turns > own.patience };
+  return {
+    given,
+    data,
+    facts,
+    own: boostOptions,
+    tunes: tunes && boostOptions.turns > boostOptions.patience,
+  };
 }
 
 export const boosting = defineModel({
@@ -447,29 +483,32 @@ export const boosting = defineModel({
     'classWeight',
   ],
   ...({ input: 'samples', whole: true, coded: true } as const),
-  labelsBy: ({ task = 'auto', ...given }) => {
-    const isNumber = task === 'auto' && lossNamed(given) !== 'squared';
-    return isNumber ? 'number' : labelsFor(String(task));
+  labelsBy: ({ task = 'auto', ...userOptions }) => {
+    const isNumber = task === 'auto' && resolveLossName(userOptions) !== 'squared';
+    return isNumber ? 'number' : labellingForTask(String(task));
   },
   groupBy: ({ task, group = 'qid' }) => (task === 'ranking' ? String(group) : undefined),
   options,
   defaultPasses: 'as many as trees',
-  unused: (given, data) => {
-    const { task, heldOut, validation, earlyStopping, loss, interval } = given;
-    const isHeld = heldOut > 0 || validation !== undefined;
-    const alone = task !== 'ranking' && 'without --task ranking';
+  unused: (userOptions, data) => {
+    const { task, heldOut, validation, earlyStopping, loss, interval } = userOptions;
+    const hasHoldout = heldOut > 0 || validation !== undefined;
+    const notRanking = task !== 'ranking' && 'without --task ranking';
     const hasClasses = task === 'auto' || task === 'classification';
-    const ofNumbers = !hasClasses && `with --task ${task}`;
+    const notClasses = !hasClasses && `with --task ${task}`;
     return {
       ...unauditedLockStep,
       tolerance: 'because it ends after its trees, or by --held-out',
-      top: alone,
-      balanced: ofNumbers,
-      classWeight: ofNumbers,
+      top: notRanking,
+      balanced: notClasses,
+      classWeight: notClasses,
       patience:
-        !isHeld && interval === undefined && !findsTurns(given, data) && 'without --held-out',
+        !hasHoldout &&
+        interval === undefined &&
+        !tunesRounds(userOptions, data) &&
+        'without --held-out',
       earlyStopping: validation !== undefined && 'with --validation',
-      stopBy: earlyStopping === 'no' && !isHeld && 'without rows that decide when to stop',
+      stopBy: earlyStopping === 'no' && !hasHoldout && 'without rows that decide when to stop',
       power: loss !== 'tweedie' && 'without --loss tweedie',
       delta: loss !== 'huber' && 'without --loss huber',
     };
@@ -482,51 +521,55 @@ export const boosting = defineModel({
     if (validation !== undefined) return '--validation keeps rows';
     return task === 'ranking' ? '--task ranking keeps rows' : undefined;
   },
-  needs(sketched) {
-    const { rows, classes } = sketched.data;
+  needs(estimate) {
+    const { rows, classes } = estimate.data;
     const outputs = classes.length > 2 ? classes.length : 1;
-    const binned = binnedBytes(sketched, isMostlyZeros(sketched.data));
+    const binned = binnedBytes(estimate, isMostlyZeros(estimate.data));
     // Besides the bins: scores, gradients and a row order for each output, and a row list for each thread.
-    return binned + rows * (16 * outputs + 4 * sketched.threads);
+    return binned + rows * (16 * outputs + 4 * estimate.threads);
   },
-  state: treesState,
+  state: validateStoredTrees,
   // The trees of the classes alternate, so their number is fixed.
   axes: () => ({ remap: remapTrees, fixedClasses: true }),
   sampleWeights: treeWeights,
-  train: seeing(async (session, request) => {
+  train: withFeatureStats(async (session, request) => {
     const { seed } = request;
-    const { given, data, facts, own, finds } = await prepare(session, request);
-    const growOn = (on: Session) => growing(on, { ...request, data });
-    const grow = growOn(session);
-    const trees = { usual: own, others: otherShapes(data, given, own) };
-    const best = finds ? await findTrees(session, growOn, trees) : undefined;
-    const { run, passes: turns, ...done } = await grow(best?.options ?? own, best && 'trainLoss');
-    const { objective } = best ?? done;
-    const trained = { ...facts, ...done.facts };
-    const found = { run, objective, passes: turns };
+    const { given, data, facts, own, tunes } = await prepare(session, request);
+    const trainerFor = (trialSession: Session) => createTrainer(trialSession, { ...request, data });
+    const grow = trainerFor(session);
+    const trees = { usual: own, others: listTrialShapes(data, given, own) };
+    const best = tunes ? await tuneTrees(session, trainerFor, trees) : undefined;
+    const {
+      run,
+      passes: rounds,
+      ...fitted
+    } = await grow(best?.options ?? own, best && 'trainLoss');
+    const { objective } = best ?? fitted;
+    const trained = { ...facts, ...fitted.facts };
+    const summary = { run, objective, passes: rounds };
     const { interval: percent } = given;
-    if (percent === undefined) return { ...found, facts: trained, tensors: done.tensors };
-    const { interval, tensors } = await growEnds(session, {
+    if (percent === undefined) return { ...summary, facts: trained, tensors: fitted.tensors };
+    const { interval, tensors } = await trainIntervalBounds(session, {
       data,
       options: own,
       percent,
       seed,
       grow,
-      modelOf: (end) => ({
+      toModel: (end) => ({
         model: 'boosting',
         facts: { ...trained, ...end.facts, link: 'sum' },
         tensors: end.tensors,
       }),
     });
     return {
-      ...found,
+      ...summary,
       facts: { ...trained, interval },
-      tensors: [...done.tensors, ...tensors],
+      tensors: [...fitted.tensors, ...tensors],
     };
   }),
   predict: predictTrees,
-  async explain(...asked) {
-    return (await import('../explain/explain.ts')).explainTrees(...asked);
+  async explain(...args) {
+    return (await import('../explain/explain.ts')).explainTrees(...args);
   },
   evaluate: (session, trained, data) => evaluateTrees(session, trained, { data }),
 });

@@ -10,36 +10,40 @@ import { walkPasses } from '../../../engine/program/passes.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
-import { onEveryPartition, type Shared, type Stepping } from '../../core/parallel/phases.ts';
-import { openAlone, type Alone, type Trees } from './alone.ts';
+import {
+  onEveryPartition,
+  type PartitionTask,
+  type ScheduleSteps,
+} from '../../core/parallel/phases.ts';
+import { createLocalGrower, type LocalGrower, type TreesWork } from './local-grower.ts';
 import {
   addTrees,
   beginForest,
   endForest,
   forestBuffers,
-  forestParts,
-  type Sizes,
+  forestBytes,
+  type ForestSizes,
 } from './forest.ts';
 import { growTrees } from './grow.ts';
-import { openHistograms, type Histograms } from './histograms.ts';
-import { stepMost } from './loss.ts';
+import { createHistogramPool, type HistogramPool } from './histograms.ts';
+import { maxLogStep } from './loss.ts';
 import {
   type BoostOptions,
-  castOf,
-  growersOf,
-  growsAlone,
-  roomForAll,
-  turnsAtOnce,
-} from './team.ts';
-import { openMetric } from './stop-by.ts';
-import { boostRows, startWorker, sumCells, type Phase, type Turn } from './worker.ts';
+  selectActiveWorkers,
+  countGrowers,
+  growsLocally,
+  growerBuffers,
+  roundsPerBatch,
+} from './worker-group.ts';
+import { createHoldoutMetric } from './stop-by.ts';
+import { runWorkerPhase, startWorker, sumCells, type Phase, type RoundParams } from './worker.ts';
 
-type Work = Shared<Phase> | Trees;
+type Work = PartitionTask<Phase> | TreesWork;
 type Ctx = ScheduleContext<BoostOptions, StepState<Work, void>> & {
   /** Set if the scheduler thread does the work itself. On small tables the work is cheaper than a message. */
-  readonly here?: Alone;
+  readonly inline?: LocalGrower;
 };
-type Steps<T> = Stepping<Work, void, T>;
+type Steps<T> = ScheduleSteps<Work, void, T>;
 
 /** State carried from round to round, apart from the scores and the trees. */
 type State = {
@@ -47,25 +51,25 @@ type State = {
   /** Loss of the previous round. For regression it sets the scale at which gradients are quantised. */
   loss: number;
   objective: number;
-  /** For log-link losses: upper bounds on the sums of gradients and curvatures. They set the quantisation scales. */
+  /** For log-link losses: upper bounds on the sums of gradients and hessians. They set the quantisation scales. */
   sizes: readonly [slopes: number, curves: number];
   /** True if the previous round found a split. */
   grows: boolean;
   /** The best round so far. `score` is the loss or the negated metric; `objective` is always the loss. */
   best: { readonly turn: number; readonly score: number; readonly objective: number };
-  forest: Sizes;
+  forest: ForestSizes;
   /** Constant added to regression scores, and the total weight of all rows. */
   readonly offset: number;
   readonly weight: number;
 };
 
-function* carryOut(ctx: Ctx, phase: Phase): Steps<void> {
-  if (ctx.here) ctx.here.run(phase);
+function* runPhase(ctx: Ctx, phase: Phase): Steps<void> {
+  if (ctx.inline) ctx.inline.run(phase);
   else yield* onEveryPartition<Phase>(ctx, phase);
 }
 
 /** Adds up each cell of `sums` over the partitions, in partition order. */
-function totals(ctx: Ctx): Float64Array {
+function sumPartitions(ctx: Ctx): Float64Array {
   const cells = sumCells(ctx.data as Samples);
   const at = ctx.buffer('sums');
   ctx.kernels.f64_sum_parts(cells, ctx.partitions, at, ctx.buffer('total'));
@@ -73,30 +77,30 @@ function totals(ctx: Ctx): Float64Array {
 }
 
 /** Initial score for regression. */
-function startOf({ loss, exposure }: BoostOptions, mean: number, weight: number): number {
+function initialOffset({ loss, exposure }: BoostOptions, mean: number, weight: number): number {
   // A ranking depends only on differences of scores.
   if (loss.kind === 'rank') return 0;
   // If all labels are 0, assume half an event to avoid log(0).
   if (loss.kind === 'tweedie') return Math.log((mean || 0.5 / weight) / exposure);
-  const [least = Infinity, most = Infinity] = loss.usual ?? [];
+  const [min = Infinity, max = Infinity] = loss.usual ?? [];
   // The quantile loss starts at the mean, unless outliers have pulled the mean out of the labels' usual range.
-  const isUsual = least === most || (mean >= least && mean <= most);
-  return loss.kind === 'quantile' && isUsual ? mean : (loss.start ?? mean);
+  const isInRange = min === max || (mean >= min && mean <= max);
+  return loss.kind === 'quantile' && isInRange ? mean : (loss.start ?? mean);
 }
 
 /** Sets the initial scores (the classes' log odds, or the mean), and computes the total weight. */
-function* begin(ctx: Ctx): Steps<State> {
+function* initState(ctx: Ctx): Steps<State> {
   const { options, arena } = ctx;
   const K = (ctx.data as Samples).classes.length;
-  yield* carryOut(ctx, { kind: 'prior' });
-  const sums = totals(ctx);
+  yield* runPhase(ctx, { kind: 'prior' });
+  const sums = sumPartitions(ctx);
   const weight = K > 0 ? sums.subarray(0, K).reduce((a, b) => a + b, 0) : sums[0]!;
   let prior = [0];
   let { offset } = options;
   let loss = 0;
   if (K === 0) {
     const mean = weight > 0 ? sums[1]! / weight : 0;
-    if (options.first === undefined) offset = startOf(options, mean, weight);
+    if (options.first === undefined) offset = initialOffset(options, mean, weight);
     loss = Math.max(0, sums[2]! - 2 * offset * sums[1]! + offset * offset * weight) / 2;
   } else if (options.first === undefined) {
     // Smooth by half a row per class, since a class may have no rows.
@@ -110,47 +114,47 @@ function* begin(ctx: Ctx): Steps<State> {
   return { turn: 0, loss, sizes: [0, 0], objective: 0, grows: true, best, forest, offset, weight };
 }
 
-/** Largest quantisation scales for gradients and curvatures whose sums cannot overflow: assembly/trees/gradients.ts. */
-function scalesOf(weight: number, gradients: number): Turn['scales'] {
+/** Largest quantisation scales for gradients and hessians whose sums cannot overflow: assembly/trees/gradients.ts. */
+function quantizationScales(weight: number, gradients: number): RoundParams['scales'] {
   // A power of two, so that integer weights stay exact.
   const h = 2 ** Math.floor(Math.log2(2 ** 31 / Math.max(weight, 1e-30)));
   return [2 ** 30 / Math.max(gradients, 1e-30), h];
 }
 
 /** The quantisation scales for a round's gradients. For ranking, this also computes the gradients, over row pairs. */
-function* scalesFor(ctx: Ctx, state: State): Steps<Turn['scales']> {
+function* computeScales(ctx: Ctx, state: State): Steps<RoundParams['scales']> {
   const { turn, loss, weight, offset } = state;
   const { kind, shape } = ctx.options.loss;
   switch (kind) {
     case 'squared':
-      return scalesOf(weight, 4 * Math.sqrt(2 * loss * weight));
+      return quantizationScales(weight, 4 * Math.sqrt(2 * loss * weight));
     case 'huber':
-      return scalesOf(weight, shape * weight);
+      return quantizationScales(weight, shape * weight);
     case 'rank': {
-      yield* carryOut(ctx, { kind: 'pairs', turn });
-      const [slopes = 0, curves = 0] = totals(ctx).subarray(4);
-      return scalesOf(curves, slopes);
+      yield* runPhase(ctx, { kind: 'pairs', turn });
+      const [gradientSum = 0, hessianSum = 0] = sumPartitions(ctx).subarray(4);
+      return quantizationScales(hessianSum, gradientSum);
     }
     case 'tweedie': {
       // A dry round, without trees, measures the initial sums. After that, a tree changes a log-scale score by at most
-      // `stepMost`, which bounds how fast the sums grow.
+      // `maxLogStep`, which bounds how fast the sums grow.
       if (turn === 0) {
         const roots = { first: 0, last: 0 };
-        yield* carryOut(ctx, { kind: 'turn', turn, offset, scales: [0, 0], noise: 0, roots });
-        judge(ctx, state, undefined);
+        yield* runPhase(ctx, { kind: 'turn', turn, offset, scales: [0, 0], noise: 0, roots });
+        evaluateRound(ctx, state, undefined);
       }
-      const growth = turn === 0 ? 1 : Math.exp(stepMost);
-      return scalesOf(growth * state.sizes[1], growth * state.sizes[0]);
+      const growth = turn === 0 ? 1 : Math.exp(maxLogStep);
+      return quantizationScales(growth * state.sizes[1], growth * state.sizes[0]);
     }
     case 'logistic':
     case 'quantile':
     case 'softmax':
-      return scalesOf(weight, weight);
+      return quantizationScales(weight, weight);
   }
 }
 
-/** The ratio Var(gradient) / curvature of a row, assuming that the model's predictions are correct. */
-function noiseOf({ options }: Ctx, { loss, weight }: State): number {
+/** The ratio Var(gradient) / hessian of a row, assuming that the model's predictions are correct. */
+function estimateNoise({ options }: Ctx, { loss, weight }: State): number {
   const { kind, shape, unit } = options.loss;
   const deviance = (2 * loss) / Math.max(weight, 1e-30);
   switch (kind) {
@@ -175,56 +179,63 @@ function noiseOf({ options }: Ctx, { loss, weight }: State): number {
 type Metric = (offset: number) => number;
 
 /** Evaluates the trees so far. */
-function judge(ctx: Ctx, state: State, metric: Metric | undefined): void {
-  const [sum = 0, own = 0, heldSum = 0, held = 0, slopes = 0, curves = 0] = totals(ctx);
+function evaluateRound(ctx: Ctx, state: State, metric: Metric | undefined): void {
+  const [sum = 0, weight = 0, holdoutLoss = 0, holdoutWeight = 0, gradientSum = 0, hessianSum = 0] =
+    sumPartitions(ctx);
   state.loss = sum;
-  state.sizes = [slopes, curves];
-  state.objective = held > 0 ? heldSum / held : sum / Math.max(own, 1e-10);
+  state.sizes = [gradientSum, hessianSum];
+  state.objective = holdoutWeight > 0 ? holdoutLoss / holdoutWeight : sum / Math.max(weight, 1e-10);
   if (state.turn === 0) return;
   const { turn, objective } = state;
-  const score = metric === undefined || held === 0 ? objective : -metric(state.offset);
+  const score = metric === undefined || holdoutWeight === 0 ? objective : -metric(state.offset);
   if (score < state.best.score) state.best = { turn, score, objective };
 }
 
 /**
  * Grows a tree for each output: either each tree on one worker, or on all workers together. In the second case the
- * `turn` phase has already filled the root histograms of the trees in `roots`.
+ * `round` phase has already filled the root histograms of the trees in `roots`.
  */
 function* growAll(
   ctx: Ctx,
-  histograms: Histograms | undefined,
-  { roots, ...turn }: Turn & { readonly roots: Range },
+  histograms: HistogramPool | undefined,
+  { roots, ...round }: RoundParams & { readonly roots: Range },
 ): Steps<void> {
   const { outputs } = ctx.options;
-  if (ctx.here) return ctx.here.grow({ ...turn, first: 0, last: outputs });
+  if (ctx.inline) return ctx.inline.grow({ ...round, first: 0, last: outputs });
   if (histograms === undefined) {
-    const own = ranges(outputs, growersOf(ctx));
-    yield own.map((trees) => ({ kind: 'trees' as const, ...turn, ...trees }));
+    const treeRanges = ranges(outputs, countGrowers(ctx));
+    yield treeRanges.map((trees) => ({ kind: 'trees' as const, ...round, ...trees }));
     return;
   }
-  yield* growTrees(ctx, histograms, { ...turn, trees: roots });
-  for (let first = roots.last; first < outputs; first += histograms.room.trees) {
-    const trees = { first, last: Math.min(outputs, first + histograms.room.trees) };
-    yield* carryOut(ctx, { kind: 'roots', trees });
-    yield* growTrees(ctx, histograms, { ...turn, trees });
+  yield* growTrees(ctx, histograms, { ...round, trees: roots });
+  for (let first = roots.last; first < outputs; first += histograms.budget.trees) {
+    const trees = { first, last: Math.min(outputs, first + histograms.budget.trees) };
+    yield* runPhase(ctx, { kind: 'roots', trees });
+    yield* growTrees(ctx, histograms, { ...round, trees });
   }
 }
 
 /** Computes a round; returns true after the last one. */
-function* pass(
+function* runRound(
   ctx: Ctx,
-  { histograms, metric }: { histograms: Histograms | undefined; metric: Metric | undefined },
+  { histograms, metric }: { histograms: HistogramPool | undefined; metric: Metric | undefined },
   state: State,
 ): Steps<boolean> {
   const { turns, patience, sample, held, outputs } = ctx.options;
   const { turn, offset } = state;
-  const scales = yield* scalesFor(ctx, state);
+  const scales = yield* computeScales(ctx, state);
   const isLast = turn === turns || !state.grows || (turn > 0 && ctx.ending);
-  const begun = isLast || histograms === undefined ? 0 : histograms.room.trees;
-  const noise = noiseOf(ctx, state);
-  const work = { turn, offset, scales, noise, roots: { first: 0, last: Math.min(outputs, begun) } };
-  yield* carryOut(ctx, { kind: 'turn', ...work });
-  judge(ctx, state, metric);
+  const rootCount = isLast || histograms === undefined ? 0 : histograms.budget.trees;
+  const noise = estimateNoise(ctx, state);
+  const work = {
+    turn,
+    offset,
+    scales,
+    noise,
+    roots: { first: 0, last: Math.min(outputs, rootCount) },
+  };
+  yield* runPhase(ctx, { kind: 'turn', ...work });
+  evaluateRound(ctx, state, metric);
   ctx.report({ pass: turn, objective: state.objective });
   if (isLast || (held > 0 && turn - state.best.turn >= patience)) return true;
   yield* growAll(ctx, histograms, work);
@@ -235,25 +246,25 @@ function* pass(
   return false;
 }
 
-function end(ctx: Ctx, { best, turn, offset, objective }: State): void {
-  const isHeld = ctx.options.held > 0 && best.turn > 0;
-  endForest(ctx, (isHeld ? best.turn : turn) * ctx.options.outputs);
-  const found = [isHeld ? best.turn : turn, offset, isHeld ? best.objective : objective];
-  ctx.arena.f64.set(found, ctx.buffer('results') / 8 + 3);
+function finish(ctx: Ctx, { best, turn, offset, objective }: State): void {
+  const usesBest = ctx.options.held > 0 && best.turn > 0;
+  endForest(ctx, (usesBest ? best.turn : turn) * ctx.options.outputs);
+  const results = [usesBest ? best.turn : turn, offset, usesBest ? best.objective : objective];
+  ctx.arena.f64.set(results, ctx.buffer('results') / 8 + 3);
   ctx.share('results', 0, 48);
 }
 
 /** Picks the context for each round. With one worker, the scheduler thread computes most rounds itself. */
-function besides(ctx: Ctx): (turn: number) => Ctx {
-  const atOnce = turnsAtOnce(ctx);
-  let near: Ctx | undefined;
-  return (turn) => {
-    if (turn % atOnce === 0) return ctx;
+function createContextPicker(ctx: Ctx): (round: number) => Ctx {
+  const batchRounds = roundsPerBatch(ctx);
+  let inlineCtx: Ctx | undefined;
+  return (round) => {
+    if (round % batchRounds === 0) return ctx;
     // Inherits from the context instead of copying it: a copy would freeze `clock` at its current value.
-    near ??= Object.create(ctx, {
-      here: { value: openAlone(ctx, { worker: 0, state: startWorker(ctx) }) },
+    inlineCtx ??= Object.create(ctx, {
+      inline: { value: createLocalGrower(ctx, { worker: 0, state: startWorker(ctx) }) },
     }) as Ctx;
-    return near;
+    return inlineCtx;
   };
 }
 
@@ -270,7 +281,7 @@ function buffers(setup: Setup<BoostOptions>) {
     { name: 'gradients', bytes: 2 * scores },
     { name: 'order', bytes: scores },
     { name: 'prior', bytes: options.outputs * 4 },
-    ...roomForAll(castOf(setup)),
+    ...growerBuffers(selectActiveWorkers(setup)),
     { name: 'sums', bytes: partitions * cells },
     { name: 'total', bytes: cells },
     ...forestBuffers(options),
@@ -284,26 +295,29 @@ export const boostGrow = defineProgram({
   buffers,
   start(ctx) {
     const state = startWorker(ctx);
-    const cast = castOf(ctx);
-    const isGrower = growsAlone(cast) && ctx.worker < growersOf(cast);
-    const alone = isGrower ? openAlone(cast, { worker: ctx.worker, state }) : undefined;
-    return { ...state, alone };
+    const active = selectActiveWorkers(ctx);
+    const isGrower = growsLocally(active) && ctx.worker < countGrowers(active);
+    const localGrower = isGrower
+      ? createLocalGrower(active, { worker: ctx.worker, state })
+      : undefined;
+    return { ...state, localGrower };
   },
   push(ctx, work: Work) {
-    if (work.kind === 'trees') ctx.state.alone!.grow(work);
-    else boostRows(ctx, work);
+    if (work.kind === 'trees') ctx.state.localGrower!.grow(work);
+    else runWorkerPhase(ctx, work);
   },
-  ...stepwise<BoostOptions, Work, void>(function* (all) {
-    const ctx = castOf(all);
-    const histograms = growsAlone(ctx) ? undefined : openHistograms(ctx);
+  ...stepwise<BoostOptions, Work, void>(function* (fullCtx) {
+    const ctx = selectActiveWorkers(fullCtx);
+    const histograms = growsLocally(ctx) ? undefined : createHistogramPool(ctx);
     const { stopBy, held } = ctx.options;
-    const metric = stopBy === undefined || held === 0 ? undefined : openMetric(ctx, stopBy);
-    const near = besides(ctx);
+    const metric =
+      stopBy === undefined || held === 0 ? undefined : createHoldoutMetric(ctx, stopBy);
+    const pickContext = createContextPicker(ctx);
     const last = yield* walkPasses<BoostOptions, Work, void, State>(ctx, {
-      begin: () => begin(ctx),
-      pass: (state) => pass(near(state.turn), { histograms, metric }, state),
-      keeps: ({ forest }) => ({ scores: scoreBytes(ctx), ...forestParts(forest) }),
+      begin: () => initState(ctx),
+      pass: (state) => runRound(pickContext(state.turn), { histograms, metric }, state),
+      keeps: ({ forest }) => ({ scores: scoreBytes(ctx), ...forestBytes(forest) }),
     });
-    end(ctx, last);
+    finish(ctx, last);
   }),
 });

@@ -2,24 +2,24 @@
 // A child's gain is known only after its parent is split. So all leaves that qualify by the gains known so far are
 // split at once, speculatively. The finished tree keeps only the splits that strict best-first order would make.
 import { createPrng } from '../../../base/prng.ts';
-import type { BoostOptions } from './team.ts';
+import type { BoostOptions } from './worker-group.ts';
 
 /**
  * Columns that a node may split on. They are drawn for its tree, and must be allowed to interact with the columns of
  * all splits above the node.
  */
-export type Choices = {
+export type ColumnChoices = {
   readonly columns: readonly number[];
   /** The interaction groups that contain every column split on above this node; undefined: all columns may interact. */
   readonly groups: readonly (readonly number[])[] | undefined;
 };
 
 /** Samples a tree's columns, seeded by the tree's index, and returns them in ascending order. */
-export function choicesOf(
+export function sampleColumns(
   { columns, columnSample: share, together: groups }: BoostOptions,
   seed: number,
   tree: number,
-): Choices {
+): ColumnChoices {
   if (share === 1) return { columns, groups };
   const prng = createPrng(seed, tree);
   const drawn = columns.map((column) => [prng.uniform(), column] as const);
@@ -28,14 +28,14 @@ export function choicesOf(
   return { columns: first.map(([, column]) => column).sort((a, b) => a - b), groups };
 }
 
-function choicesBelow(choices: Choices, column: number): Choices {
+function restrictChoices(choices: ColumnChoices, column: number): ColumnChoices {
   if (choices.groups === undefined) return choices;
   const groups = choices.groups.filter((group) => group.includes(column));
   const all = new Set(groups.flat());
-  return { columns: choices.columns.filter((own) => all.has(own)), groups };
+  return { columns: choices.columns.filter((candidate) => all.has(candidate)), groups };
 }
 
-/** Sums of gradients and curvatures. */
+/** Sums of gradients and hessians. */
 export type Sums = { readonly G: number; readonly H: number };
 
 export type Split = {
@@ -55,7 +55,7 @@ export type Node = {
   /** Bounds on the node's value; monotone constraints narrow them. */
   readonly bounds: readonly [least: number, most: number];
   /** Columns by which the node may be split. */
-  readonly choices: Choices;
+  readonly choices: ColumnChoices;
   /** The node's best split; undefined if none lowers the loss enough. */
   split: Split | undefined;
   /** Index of the node's histogram, or −1 if it has none. */
@@ -63,22 +63,22 @@ export type Node = {
   children: readonly [Node, Node] | undefined;
 };
 
-type Open = { readonly node: Node; readonly turn: number };
+type HeapEntry = { readonly node: Node; readonly order: number };
 
 /** Heap order: the larger gain first. Ties go to the earlier node. */
-const isBefore = (a: Open, b: Open) => {
-  const [own = -1, other = -1] = [a.node.split?.gain, b.node.split?.gain];
-  return own === other ? a.turn < b.turn : own > other;
+const isBefore = (a: HeapEntry, b: HeapEntry) => {
+  const [gain = -1, other = -1] = [a.node.split?.gain, b.node.split?.gain];
+  return gain === other ? a.order < b.order : gain > other;
 };
 
 /** Nodes that may be split next, as a heap with the best one at its top. */
-function openNodes() {
-  const heap: Open[] = [];
-  let turn = 0;
+function createNodeHeap() {
+  const heap: HeapEntry[] = [];
+  let order = 0;
   const swap = (a: number, b: number) => ([heap[a], heap[b]] = [heap[b]!, heap[a]!]);
   return {
     add(node: Node): void {
-      let at = heap.push({ node, turn: turn++ }) - 1;
+      let at = heap.push({ node, order: order++ }) - 1;
       for (let up = (at - 1) >> 1; at > 0 && isBefore(heap[at]!, heap[up]!); up = (at - 1) >> 1) {
         swap(at, up);
         at = up;
@@ -97,19 +97,19 @@ function openNodes() {
       }
       return node;
     },
-    rest: () => heap.sort((a, b) => a.turn - b.turn).map(({ node }) => node),
+    rest: () => heap.sort((a, b) => a.order - b.order).map(({ node }) => node),
   };
 }
 
 /** `done`: nodes already split. `next`: nodes to split next. `leaves`: the current leaves, including `next`. */
-type Chosen = { readonly done: Node[]; readonly next: Node[]; readonly leaves: Node[] };
+type SplitSelection = { readonly done: Node[]; readonly next: Node[]; readonly leaves: Node[] };
 
 /** Chooses all splits of a tree without a limit of leaves. */
-function chooseAll(node: Node, to: Chosen): Chosen {
+function selectAllSplits(node: Node, to: SplitSelection): SplitSelection {
   if (node.children !== undefined) {
     to.done.push(node);
-    chooseAll(node.children[0], to);
-    chooseAll(node.children[1], to);
+    selectAllSplits(node.children[0], to);
+    selectAllSplits(node.children[1], to);
     return to;
   }
   if (node.split !== undefined) to.next.push(node);
@@ -118,9 +118,9 @@ function chooseAll(node: Node, to: Chosen): Chosen {
 }
 
 /** The best tree with at most `leaves` leaves, as far as its splits are known; Infinity: no limit. */
-export function choose(root: Node, leaves: number): Chosen {
-  if (leaves === Infinity) return chooseAll(root, { done: [], next: [], leaves: [] });
-  const open = openNodes();
+export function selectSplits(root: Node, leaves: number): SplitSelection {
+  if (leaves === Infinity) return selectAllSplits(root, { done: [], next: [], leaves: [] });
+  const open = createNodeHeap();
   open.add(root);
   const [done, next]: [Node[], Node[]] = [[], []];
   for (let count = 1; count < leaves; count++) {
@@ -136,7 +136,7 @@ export function choose(root: Node, leaves: number): Chosen {
 }
 
 /** The value of a leaf, before the learning rate. */
-export function valueOf(
+export function leafValue(
   { sums: { G, H }, bounds }: Pick<Node, 'sums' | 'bounds'>,
   lambda: number,
 ): number {
@@ -144,10 +144,10 @@ export function valueOf(
   return Math.min(Math.max(value, bounds[0]), bounds[1]);
 }
 
-type Born = Pick<Node, 'id' | 'depth' | 'sums' | 'bounds' | 'choices'>;
+type NodeInit = Pick<Node, 'id' | 'depth' | 'sums' | 'bounds' | 'choices'>;
 
 /** A leaf whose split is not known yet. All nodes are made here: one object shape keeps property access fast. */
-export const newNode = ({ id, depth, sums, bounds, choices }: Born): Node => ({
+export const newNode = ({ id, depth, sums, bounds, choices }: NodeInit): Node => ({
   id,
   depth,
   sums,
@@ -159,29 +159,29 @@ export const newNode = ({ id, depth, sums, bounds, choices }: Born): Node => ({
 });
 
 /** Bounds on the children's values after a split on a monotone column. `sign`: rising (1) or falling (−1). */
-function boundsBelow(
+function childBounds(
   { bounds }: Node,
   { sums, lambda, sign }: { readonly sums: readonly Sums[]; lambda: number; sign: number },
 ): readonly [Node['bounds'], Node['bounds']] {
-  const values = sums.map((own) => valueOf({ sums: own, bounds }, lambda));
+  const values = sums.map((childSums) => leafValue({ sums: childSums, bounds }, lambda));
   const middle = (values[0]! + values[1]!) / 2;
   const [low, high] = [[bounds[0], middle] as const, [middle, bounds[1]] as const];
   return sign > 0 ? [low, high] : [high, low];
 }
 
 /** The children of a split node. `sign`: the prediction may only rise (1) or fall (−1) with the column; 0: either. */
-export function childrenOf(
+export function createChildren(
   node: Node,
   { split, id, lambda, sign }: { split: Split; id: number; lambda: number; sign: number },
 ): readonly [Node, Node] {
   const { left } = split;
   const right = { G: node.sums.G - left.G, H: node.sums.H - left.H };
   const depth = node.depth + 1;
-  const choices = choicesBelow(node.choices, split.column);
+  const choices = restrictChoices(node.choices, split.column);
   const bounds =
     sign === 0
       ? [node.bounds, node.bounds]
-      : boundsBelow(node, { sums: [left, right], lambda, sign });
+      : childBounds(node, { sums: [left, right], lambda, sign });
   return [
     newNode({ id, depth, sums: left, bounds: bounds[0], choices }),
     newNode({ id: id + 1, depth, sums: right, bounds: bounds[1], choices }),

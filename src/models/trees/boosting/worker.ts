@@ -11,9 +11,9 @@
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Context, PushContext } from '../../../engine/program/program.ts';
-import type { Shared } from '../../core/parallel/phases.ts';
-import { partitionGroups, rankBytes, rowsOfPartition } from '../groups.ts';
-import { heldLimit } from '../../core/held-out.ts';
+import type { PartitionTask } from '../../core/parallel/phases.ts';
+import { partitionGroups, rankBytes, alignPartitionRows } from '../groups.ts';
+import { encodeHoldout } from '../../core/holdout.ts';
 import { lossCode } from './loss.ts';
 import { align } from '../../../engine/memory/address.ts';
 import { call } from '../../core/parallel/call.ts';
@@ -21,17 +21,17 @@ import {
   type BoostOptions,
   histogramBytes,
   leafCells,
-  roomOf,
-  spreadCells,
+  planHistograms,
+  residualCells,
   taskCells,
-  type Team,
-} from './team.ts';
+  type GroupContext,
+} from './worker-group.ts';
 
-/** Parameters of a boosting round. `scales`: factors by which gradients and curvatures are quantised to integers. */
-export type Turn = {
+/** Parameters of a boosting round. `scales`: factors by which gradients and hessians are quantised to integers. */
+export type RoundParams = {
   readonly turn: number;
   readonly scales: readonly [g: number, h: number];
-  /** The ratio Var(gradient) / curvature of a row. */
+  /** The ratio Var(gradient) / hessian of a row. */
   readonly noise: number;
   readonly offset: number;
 };
@@ -39,7 +39,7 @@ export type Turn = {
 export type Phase =
   | { readonly kind: 'prior' }
   | { readonly kind: 'pairs'; readonly turn: number }
-  | (Turn & { readonly kind: 'turn'; readonly roots: Range })
+  | (RoundParams & { readonly kind: 'turn'; readonly roots: Range })
   | { readonly kind: 'roots'; readonly trees: Range }
   | { readonly kind: 'grow'; readonly tasks: number }
   | { readonly kind: 'spread'; readonly leaves: number; readonly offset: number }
@@ -47,11 +47,11 @@ export type Phase =
 
 export type WorkerState = ReturnType<typeof startWorker>;
 
-export type Member = Team &
+export type WorkerContext = GroupContext &
   Pick<PushContext<BoostOptions, WorkerState>, 'state' | 'worker' | 'poll'>;
-type Ctx = Member;
+type Ctx = WorkerContext;
 
-/** Number of f64 sums per partition: class weights in the `prior` phase, losses and weights in other phases. */
+/** Number of f64 sums per partition: class weights in the `sumPriors` phase, losses and weights in other phases. */
 export const sumCells = ({ classes }: Samples): number => align(Math.max(classes.length, 4), 8);
 
 /** Bytes of work memory for boost_gradients and boost_fill. */
@@ -69,28 +69,32 @@ export function startWorker({ arena, data, options }: Context<BoostOptions>) {
   };
 }
 
-const partitionAt = (ctx: Ctx, partition: number): Range =>
-  rowsOfPartition(ctx, { rows: (ctx.data as Samples).rows, groups: ctx.options.groups }, partition);
+const partitionRange = (ctx: Ctx, partition: number): Range =>
+  alignPartitionRows(
+    ctx,
+    { rows: (ctx.data as Samples).rows, groups: ctx.options.groups },
+    partition,
+  );
 
-function rowsOf(ctx: Ctx, { first, last }: Range): Range {
+function rowRange(ctx: Ctx, { first, last }: Range): Range {
   if (first === last) return { first: 0, last: 0 };
-  return { first: partitionAt(ctx, first).first, last: partitionAt(ctx, last - 1).last };
+  return { first: partitionRange(ctx, first).first, last: partitionRange(ctx, last - 1).last };
 }
 
 /** Address of position `at` in tree k's row order. */
-const ordered = (ctx: Ctx, k: number, at: number) =>
+const orderAddress = (ctx: Ctx, k: number, at: number) =>
   ctx.buffer('order') + (k * (ctx.data as Samples).rows + at) * 4;
 
 /** Rows per kernel call, which then takes a few milliseconds. */
 const chunkRows = 32_768;
 
 /** Fills this worker's histogram number `part` with rows of tree k. */
-function fill(ctx: Ctx, k: number, { first, last }: Range, part: number): void {
+function fillHistogram(ctx: Ctx, k: number, { first, last }: Range, part: number): void {
   const { kernels, options } = ctx;
   const data = ctx.data as Samples;
   const { columns: d, rows: n } = data;
   const { kinds, sparse, cells: size } = options;
-  const cells = ctx.buffer('parts') + partPlace(ctx, part);
+  const cells = ctx.buffer('parts') + partOffset(ctx, part);
   // Work memory of the kernel; for sparse rows it also holds the sum over all rows.
   const total = ctx.state.spare;
   kernels.boost_clear(d, kinds, size, cells);
@@ -98,31 +102,31 @@ function fill(ctx: Ctx, k: number, { first, last }: Range, part: number): void {
   const gradients = ctx.buffer('gradients') + k * n * 8;
   for (let at = first; at < last; at += chunkRows) {
     ctx.poll();
-    const own = [Math.min(chunkRows, last - at), ordered(ctx, k, at), gradients] as const;
-    if (sparse) kernels.sparse_fill(...own, sparse.starts, sparse.entries, size, cells, total);
-    else kernels.boost_fill(...own, d, n, options.width, options.bins, size, cells, total);
+    const args = [Math.min(chunkRows, last - at), orderAddress(ctx, k, at), gradients] as const;
+    if (sparse) kernels.sparse_fill(...args, sparse.starts, sparse.entries, size, cells, total);
+    else kernels.boost_fill(...args, d, n, options.width, options.bins, size, cells, total);
   }
   if (sparse) kernels.sparse_rest(d, kinds, sparse.usual, size, cells, total);
 }
 
 /** Address and row stride of a column's bins. For sparse rows, first unpacks the bins of the given rows. */
-function binsOf(ctx: Ctx, column: number, [count, rows]: readonly [number, number]) {
+function locateBins(ctx: Ctx, column: number, [count, rows]: readonly [number, number]) {
   const { width, bins, sparse } = ctx.options;
   const { rows: n } = ctx.data as Samples;
   if (sparse === undefined) {
     return [bins + (Math.floor(column / width) * n * width + (column % width)), width] as const;
   }
-  const { starts, entries, usual } = sparse;
-  ctx.kernels.sparse_column(count, rows, starts, entries, column, usual, ctx.state.codes);
+  const { starts, entries, usual: zeroBins } = sparse;
+  ctx.kernels.sparse_column(count, rows, starts, entries, column, zeroBins, ctx.state.codes);
   return [ctx.state.codes, 1] as const;
 }
 
-const partPlace = (ctx: Ctx, part: number): number =>
-  (ctx.worker * roomOf(ctx).parts + part) * histogramBytes(ctx);
+const partOffset = (ctx: Ctx, part: number): number =>
+  (ctx.worker * planHistograms(ctx).parts + part) * histogramBytes(ctx);
 
 /** Shares the worker's first `count` histograms with the scheduler. */
 function shareParts(ctx: Ctx, count: number): void {
-  if (count > 0) ctx.share('parts', partPlace(ctx, 0), count * histogramBytes(ctx));
+  if (count > 0) ctx.share('parts', partOffset(ctx, 0), count * histogramBytes(ctx));
 }
 
 function fillRoots(ctx: Ctx, rows: Range, { first, last }: Range): void {
@@ -130,20 +134,20 @@ function fillRoots(ctx: Ctx, rows: Range, { first, last }: Range): void {
     const segments = ctx.state.segments[k]!;
     segments.clear();
     segments.set(0, rows);
-    ctx.kernels.boost_rows(rows.first, rows.last, ordered(ctx, k, rows.first));
-    fill(ctx, k, rows, k - first);
+    ctx.kernels.boost_rows(rows.first, rows.last, orderAddress(ctx, k, rows.first));
+    fillHistogram(ctx, k, rows, k - first);
   }
   shareParts(ctx, last - first);
 }
 
 /** Adds the values in the buffer `leaves` to the scores of their rows. */
-function settle(ctx: Ctx, { first, last }: Range, count: number): void {
+function addLeafValues(ctx: Ctx, { first, last }: Range, count: number): void {
   const { arena, kernels, options, state } = ctx;
   const at = ctx.buffer('leaves') / 4;
   for (let leaf = at; leaf < at + count * leafCells; leaf += leafCells) {
     const [k, node] = [arena.i32[leaf]!, arena.i32[leaf + 1]!];
-    const own = state.segments[k]!.get(node)!;
-    const rows = [own.last - own.first, ordered(ctx, k, own.first)] as const;
+    const segment = state.segments[k]!.get(node)!;
+    const rows = [segment.last - segment.first, orderAddress(ctx, k, segment.first)] as const;
     kernels.boost_add(...rows, arena.f32[leaf + 2]!, options.outputs, k, ctx.buffer('scores'));
   }
   const bytes = options.outputs * 4;
@@ -151,7 +155,11 @@ function settle(ctx: Ctx, { first, last }: Range, count: number): void {
 }
 
 /** Calls `add` for the rows of each partition, with the address of the partition's zeroed sums. */
-function sumUp(ctx: Ctx, { first, last }: Range, add: (rows: Range, sums: number) => void): void {
+function sumByPartition(
+  ctx: Ctx,
+  { first, last }: Range,
+  add: (rows: Range, sums: number) => void,
+): void {
   const { arena } = ctx;
   const data = ctx.data as Samples;
   const bytes = sumCells(data) * 8;
@@ -159,16 +167,16 @@ function sumUp(ctx: Ctx, { first, last }: Range, add: (rows: Range, sums: number
     ctx.poll();
     const sums = ctx.buffer('sums') + p * bytes;
     arena.wipe(sums, bytes);
-    add(partitionAt(ctx, p), sums);
+    add(partitionRange(ctx, p), sums);
   }
   if (last > first) ctx.share('sums', first * bytes, (last - first) * bytes);
 }
 
-function prior(ctx: Ctx, partitions: Range): void {
+function sumPriors(ctx: Ctx, partitions: Range): void {
   const { options, seed } = ctx;
   const { directory, weights } = options;
   const K = (ctx.data as Samples).classes.length;
-  sumUp(ctx, partitions, ({ first, last }, sums) => {
+  sumByPartition(ctx, partitions, ({ first, last }, sums) => {
     call(ctx, 'boost_prior', {
       first,
       last,
@@ -176,46 +184,55 @@ function prior(ctx: Ctx, partitions: Range): void {
       directory,
       weights,
       seed,
-      held: heldLimit(options),
+      held: encodeHoldout(options),
       sums,
     });
   });
 }
 
 /** Sets the scores before the first round. */
-function score(ctx: Ctx, { first, last }: Range): void {
+function initScores(ctx: Ctx, { first, last }: Range): void {
   const { outputs, from } = ctx.options;
-  const places = [ctx.buffer('prior'), from, ctx.buffer('scores')] as const;
-  ctx.kernels.boost_start(first, last, outputs, ...places);
+  const addresses = [ctx.buffer('prior'), from, ctx.buffer('scores')] as const;
+  ctx.kernels.boost_start(first, last, outputs, ...addresses);
 }
 
 /** For ranking: sums each row's pairwise gradients, group by group, into the buffer `gradients`. */
-function pairs(ctx: Ctx, partitions: Range, turn: number): void {
+function computePairGradients(ctx: Ctx, partitions: Range, round: number): void {
   const { kernels, options, state, seed } = ctx;
   const { directory, weights } = options;
   const groups = options.groups!;
-  if (turn === 0) score(ctx, rowsOf(ctx, partitions));
-  const places = [ctx.buffer('scores'), seed, heldLimit(options), ctx.buffer('gradients')] as const;
-  sumUp(ctx, partitions, (rows, sums) => {
+  if (round === 0) initScores(ctx, rowRange(ctx, partitions));
+  const addresses = [
+    ctx.buffer('scores'),
+    seed,
+    encodeHoldout(options),
+    ctx.buffer('gradients'),
+  ] as const;
+  sumByPartition(ctx, partitions, (rows, sums) => {
     const { first, last } = partitionGroups(ctx.arena, groups, rows);
     for (let group = first; group < last; group++) {
       ctx.poll();
-      const own = [group, group + 1, groups.starts, groups.top, directory, weights] as const;
-      kernels.rank_pairs(...own, ...places, sums, state.spare);
+      const args = [group, group + 1, groups.starts, groups.top, directory, weights] as const;
+      kernels.rank_pairs(...args, ...addresses, sums, state.spare);
     }
   });
 }
 
-function turn(ctx: Ctx, partitions: Range, { turn: number, scales, offset }: Turn): void {
+function computeGradients(
+  ctx: Ctx,
+  partitions: Range,
+  { turn: round, scales, offset }: RoundParams,
+): void {
   const { options, seed, state } = ctx;
   const { outputs: K, loss, directory, weights, sample } = options;
-  const rows = rowsOf(ctx, partitions);
+  const rows = rowRange(ctx, partitions);
   if (loss.kind === 'rank') {
     call(ctx, 'boost_cells', {
       first: rows.first,
       last: rows.last,
       seed,
-      turn: number,
+      turn: round,
       sample: sample * 2 ** 32,
       gScale: scales[0],
       hScale: scales[1],
@@ -223,9 +240,9 @@ function turn(ctx: Ctx, partitions: Range, { turn: number, scales, offset }: Tur
     });
     return;
   }
-  if (number === 0) score(ctx, rows);
+  if (round === 0) initScores(ctx, rows);
   const scores = ctx.buffer('scores');
-  sumUp(ctx, partitions, ({ first, last }, sums) => {
+  sumByPartition(ctx, partitions, ({ first, last }, sums) => {
     call(ctx, 'boost_gradients', {
       first,
       last,
@@ -236,8 +253,8 @@ function turn(ctx: Ctx, partitions: Range, { turn: number, scales, offset }: Tur
       weights,
       scores,
       seed,
-      turn: number,
-      held: heldLimit(options),
+      turn: round,
+      held: encodeHoldout(options),
       sample: sample * 2 ** 32,
       gScale: scales[0],
       hScale: scales[1],
@@ -251,7 +268,7 @@ function turn(ctx: Ctx, partitions: Range, { turn: number, scales, offset }: Tur
 }
 
 /** Carries out the splits in the buffer `tasks`. */
-function grow(ctx: Ctx, count: number): void {
+function applySplits(ctx: Ctx, count: number): void {
   const { arena, kernels, state } = ctx;
   const { i32 } = arena;
   let parts = 0;
@@ -264,54 +281,54 @@ function grow(ctx: Ctx, count: number): void {
     const built = i32[at + 7]!;
     const segments = state.segments[k]!;
     const { first, last } = segments.get(i32[at + 1]!)!;
-    const rows = [last - first, ordered(ctx, k, first)] as const;
-    const split = [...binsOf(ctx, column, rows), i32[at + 4]!, i32[at + 5]!, set] as const;
+    const rows = [last - first, orderAddress(ctx, k, first)] as const;
+    const split = [...locateBins(ctx, column, rows), i32[at + 4]!, i32[at + 5]!, set] as const;
     const middle = first + kernels.boost_part(...rows, ...split, state.spare);
     const left = { first, last: middle };
     const right = { first: middle, last };
     segments.set(child, left);
     segments.set(child + 1, right);
-    if (built & 1) fill(ctx, k, left, parts++);
-    if (built & 2) fill(ctx, k, right, parts++);
+    if (built & 1) fillHistogram(ctx, k, left, parts++);
+    if (built & 2) fillHistogram(ctx, k, right, parts++);
   }
   shareParts(ctx, parts);
 }
 
 /** Counts the residuals of each leaf's rows, in the buckets that the buffer `ranges` defines. */
-function spread(ctx: Ctx, { leaves, offset }: Phase & { readonly kind: 'spread' }): void {
+function countResiduals(ctx: Ctx, { leaves, offset }: Phase & { readonly kind: 'spread' }): void {
   const { arena, kernels, options, state } = ctx;
-  const bytes = leaves * spreadCells * 8;
-  const from = ctx.worker * options.leaves * spreadCells * 8;
-  const places = [ctx.buffer('gradients'), options.directory, ctx.buffer('scores')] as const;
+  const bytes = leaves * residualCells * 8;
+  const partStart = ctx.worker * options.leaves * residualCells * 8;
+  const addresses = [ctx.buffer('gradients'), options.directory, ctx.buffer('scores')] as const;
   for (let leaf = 0; leaf < leaves; leaf++) {
     ctx.poll();
     const node = arena.i32[ctx.buffer('leaves') / 4 + leaf * leafCells + 1]!;
-    const [least = 0, step = 1] = arena.f64.subarray(ctx.buffer('ranges') / 8 + 2 * leaf);
+    const [from = 0, step = 1] = arena.f64.subarray(ctx.buffer('ranges') / 8 + 2 * leaf);
     const { first, last } = state.segments[0]!.get(node)!;
-    const to = ctx.buffer('spread') + from + leaf * spreadCells * 8;
-    const rows = [last - first, ordered(ctx, 0, first)] as const;
-    kernels.boost_spread(...rows, ...places, offset, least, step, to);
+    const to = ctx.buffer('spread') + partStart + leaf * residualCells * 8;
+    const rows = [last - first, orderAddress(ctx, 0, first)] as const;
+    kernels.boost_spread(...rows, ...addresses, offset, from, step, to);
   }
-  ctx.share('spread', from, bytes);
+  ctx.share('spread', partStart, bytes);
 }
 
-export function boostRows(ctx: Ctx, work: Shared<Phase>): void {
+export function runWorkerPhase(ctx: Ctx, work: PartitionTask<Phase>): void {
   const partitions = { first: work.first, last: work.last };
   switch (work.kind) {
     case 'prior':
-      return prior(ctx, partitions);
+      return sumPriors(ctx, partitions);
     case 'pairs':
-      return pairs(ctx, partitions, work.turn);
+      return computePairGradients(ctx, partitions, work.turn);
     case 'turn':
-      turn(ctx, partitions, work);
-      return fillRoots(ctx, rowsOf(ctx, partitions), work.roots);
+      computeGradients(ctx, partitions, work);
+      return fillRoots(ctx, rowRange(ctx, partitions), work.roots);
     case 'roots':
-      return fillRoots(ctx, rowsOf(ctx, partitions), work.trees);
+      return fillRoots(ctx, rowRange(ctx, partitions), work.trees);
     case 'grow':
-      return grow(ctx, work.tasks);
+      return applySplits(ctx, work.tasks);
     case 'spread':
-      return spread(ctx, work);
+      return countResiduals(ctx, work);
     case 'settle':
-      return settle(ctx, rowsOf(ctx, partitions), work.leaves);
+      return addLeafValues(ctx, rowRange(ctx, partitions), work.leaves);
   }
 }

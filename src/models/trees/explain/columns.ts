@@ -1,61 +1,70 @@
 // Column effects in a tree model: share of the total gain, and partial dependence. The latter is the mean score for
 // each value of a column, averaged over the other columns of the training data (Friedman 2001, section 8.2).
-import { shareOf, type Explained, type Tree } from './trees.ts';
+import { childShare, type ScoreTrees, type WeightedTree } from './trees.ts';
 
 /** Share of each column in the gains of all splits. */
-export function gainsOf(trees: readonly Tree[], columns: number): Float64Array {
+export function computeGainShares(trees: readonly WeightedTree[], columns: number): Float64Array {
   const gains = new Float64Array(columns);
   for (const tree of trees) {
     for (let node = 0; node < tree.nodes; node++) {
       if (tree.column(node) >= 0) gains[tree.column(node)]! += tree.gain(node);
     }
   }
-  const all = gains.reduce((sum, gain) => sum + gain, 0);
-  return gains.map((gain) => (all > 0 ? gain / all : 0));
+  const total = gains.reduce((sum, gain) => sum + gain, 0);
+  return gains.map((gain) => (total > 0 ? gain / total : 0));
 }
 
-/** Thresholds of a column's splits, at most `most` of them, evenly chosen. */
-export function thresholdsOf(trees: readonly Tree[], column: number, most: number): number[] {
-  const found = new Set<number>();
+/** Thresholds of a column's splits, at most `maxCount` of them, evenly chosen. */
+export function listThresholds(
+  trees: readonly WeightedTree[],
+  column: number,
+  maxCount: number,
+): number[] {
+  const thresholds = new Set<number>();
   for (const tree of trees) {
     for (let node = 0; node < tree.nodes; node++) {
-      const own = tree.column(node) === column ? tree.threshold(node) : undefined;
-      if (own !== undefined && Number.isFinite(own)) found.add(own);
+      const threshold = tree.column(node) === column ? tree.threshold(node) : undefined;
+      if (threshold !== undefined && Number.isFinite(threshold)) thresholds.add(threshold);
     }
   }
-  const all = [...found].sort((a, b) => a - b);
-  if (all.length <= most) return all;
+  const sorted = [...thresholds].sort((a, b) => a - b);
+  if (sorted.length <= maxCount) return sorted;
   return Array.from(
-    { length: most },
-    (_, i) => all[Math.round((i * (all.length - 1)) / (most - 1))]!,
+    { length: maxCount },
+    (_, i) => sorted[Math.round((i * (sorted.length - 1)) / (maxCount - 1))]!,
   );
 }
 
 /** The mean score for each of the given values of a column. */
-export function dependenceOf(
-  { trees, offset }: Explained,
+export function partialDependence(
+  { trees, offset }: ScoreTrees,
   column: number,
   values: readonly number[],
 ): Float64Array {
   const scores = new Float64Array(values.length).fill(offset);
-  const visit = (tree: Tree, node: number, weight: number, some: readonly number[]): void => {
-    if (some.length === 0 || weight === 0) return;
-    const own = tree.column(node);
-    if (own < 0) {
+  const visit = (
+    tree: WeightedTree,
+    node: number,
+    weight: number,
+    indices: readonly number[],
+  ): void => {
+    if (indices.length === 0 || weight === 0) return;
+    const splitColumn = tree.column(node);
+    if (splitColumn < 0) {
       const value = weight * tree.value(node);
-      for (const i of some) scores[i]! += value;
+      for (const i of indices) scores[i]! += value;
       return;
     }
     const child = tree.child(node);
-    if (own === column) {
-      const left = some.filter((i) => tree.goesLeft(node, values[i]!));
+    if (splitColumn === column) {
+      const left = indices.filter((i) => tree.goesLeft(node, values[i]!));
       visit(tree, child, weight, left);
-      const right = some.filter((i) => !tree.goesLeft(node, values[i]!));
+      const right = indices.filter((i) => !tree.goesLeft(node, values[i]!));
       return visit(tree, child + 1, weight, right);
     }
-    const share = shareOf(tree, child, node);
-    visit(tree, child, weight * share, some);
-    visit(tree, child + 1, weight * (1 - share), some);
+    const share = childShare(tree, child, node);
+    visit(tree, child, weight * share, indices);
+    visit(tree, child + 1, weight * (1 - share), indices);
   };
   for (const tree of trees) visit(tree, 0, 1, [...values.keys()]);
   return scores;

@@ -1,21 +1,21 @@
 // Explains a model of trees by the gains of its splits, and by the number of rows in each of its nodes.
 import type { Session, TrainedModel } from '../../core/model.ts';
-import type { Explainer, Point, Unit, Weighed } from '../../explain/explanation.ts';
+import type { Explainer, CurvePoint, ScoreUnit, RankedField } from '../../explain/explanation.ts';
 import {
-  fieldsOf,
-  valueText,
-  type ColumnFacts,
+  listFields,
+  formatValue,
+  type ColumnMetadata,
   type Field,
-  type Seen,
+  type FeatureStats,
 } from '../../explain/fields.ts';
-import type { TreesFacts } from '../stored.ts';
-import { factorsBetween, oddsOf } from '../../explain/odds.ts';
-import { throughLink } from '../one-row.ts';
-import { dependenceOf, gainsOf, thresholdsOf } from './columns.ts';
-import { contributionsOf, meanOf } from './shap.ts';
-import { openScores, type Explained, type Tree } from './trees.ts';
+import type { TreesMetadata } from '../stored.ts';
+import { logOddsSecant, computeLogOdds } from '../../explain/odds.ts';
+import { getInverseLink } from '../one-row.ts';
+import { partialDependence, computeGainShares, listThresholds } from './columns.ts';
+import { computeShapValues, treeMean } from './shap.ts';
+import { readScoreTrees, type ScoreTrees, type WeightedTree } from './trees.ts';
 
-type Facts = TreesFacts & ColumnFacts;
+type Metadata = TreesMetadata & ColumnMetadata;
 
 /** Largest number of values in the curve of a column. */
 const curveMax = 16;
@@ -24,77 +24,80 @@ const curveMax = 16;
  * The x values of a column's curve, one per range between its thresholds: the training minimum, the midpoints, and the
  * training maximum. Models from earlier versions lack `seen`; for them each range is represented by its upper end.
  */
-function valuesBetween(limits: readonly number[], column: number, seen?: Seen): number[] {
+function valuesBetween(limits: readonly number[], column: number, seen?: FeatureStats): number[] {
   const [first = 0, last = 0] = [limits[0], limits.at(-1)];
   const above = last + Math.max(Math.abs(last) * 1e-3, 1e-6);
   if (!seen) return [...limits, above];
   const middles = limits.slice(1).map((limit, i) => (limits[i]! + limit) / 2);
-  const most = seen.most[column]!;
-  return [Math.min(seen.least[column]!, first), ...middles, most > last ? most : above];
+  const max = seen.most[column]!;
+  return [Math.min(seen.least[column]!, first), ...middles, max > last ? max : above];
 }
 
 /** Conversion of the trees' sums to the explained score. */
-type Settled = {
-  of(scores: readonly number[]): number;
+type ScoreTransform = {
+  apply(scores: readonly number[]): number;
   /** One slope per sum, such that Σ_k slope_k · (to_k − from_k) equals the change of the score. */
   factors(from: readonly number[], to: readonly number[]): readonly number[];
 };
 
 const step = 1e-4;
 
-function settling({ link, classes }: Facts, one: number): Settled {
+function createScoreTransform({ link, classes }: Metadata, classIndex: number): ScoreTransform {
   // Predictions with a logarithmic scale are explained as logarithms.
-  const through = link === 'exp' ? (s: number) => s : throughLink(link);
+  const inverseLink = link === 'exp' ? (s: number) => s : getInverseLink(link);
   const isOdds = classes.length > 0 && link !== 'votes';
   /** Per-class scores. With two classes, the first class has the score 0. */
-  const each = (scores: readonly number[]) =>
-    isOdds && scores.length === 1 ? [0, ...scores] : scores.map(through);
+  const classScores = (scores: readonly number[]) =>
+    isOdds && scores.length === 1 ? [0, ...scores] : scores.map(inverseLink);
   const slope = (a: number, b: number) => {
     const [from, to] = Math.abs(b - a) < step ? [a - step, a + step] : [a, b];
-    return (through(to) - through(from)) / (to - from);
+    return (inverseLink(to) - inverseLink(from)) / (to - from);
   };
   return {
-    of: (scores) => (isOdds ? oddsOf(each(scores), one) : through(scores[0]!)),
+    apply: (scores) =>
+      isOdds ? computeLogOdds(classScores(scores), classIndex) : inverseLink(scores[0]!),
     factors(from, to) {
-      const own = isOdds ? factorsBetween(each(from), each(to), one).slice(-from.length) : [1];
-      return own.map((factor, k) => factor * slope(from[k]!, to[k]!));
+      const linkFactors = isOdds
+        ? logOddsSecant(classScores(from), classScores(to), classIndex).slice(-from.length)
+        : [1];
+      return linkFactors.map((factor, k) => factor * slope(from[k]!, to[k]!));
     },
   };
 }
 
-type Opened = {
-  readonly scores: readonly Explained[];
-  readonly trees: readonly Tree[];
-  readonly settled: Settled;
+type ExplainContext = {
+  readonly scores: readonly ScoreTrees[];
+  readonly trees: readonly WeightedTree[];
+  readonly transform: ScoreTransform;
 };
 
-function curveOf(
-  { scores, trees, settled }: Opened,
+function computeCurve(
+  { scores, trees, transform }: ExplainContext,
   // For trees, a field always maps to a single column: there is no one-hot encoding.
   { feature, columns: [column = 0] }: Field,
-  seen: Seen | undefined,
-): readonly Point[] {
-  const scoresAt = (values: readonly number[]) => {
-    const each = scores.map((score) => dependenceOf(score, column, values));
-    return values.map((_, i) => settled.of(each.map((found) => found[i]!)));
+  seen: FeatureStats | undefined,
+): readonly CurvePoint[] {
+  const computeScores = (values: readonly number[]) => {
+    const perScore = scores.map((score) => partialDependence(score, column, values));
+    return values.map((_, i) => transform.apply(perScore.map((dependence) => dependence[i]!)));
   };
   if (feature?.kind === 'code') {
     const values = Array.from(feature.categories.keys());
-    const found = scoresAt(values);
-    const points = values.map((x, i) => ({ at: valueText(feature, x), score: found[i]! }));
+    const curve = computeScores(values);
+    const points = values.map((x, i) => ({ at: formatValue(feature, x), score: curve[i]! }));
     return points.sort((a, b) => a.score - b.score);
   }
   if (feature?.kind === 'truth') {
-    const found = scoresAt([0, 1]);
-    return ['no', 'yes'].map((at, i) => ({ at, score: found[i]! }));
+    const curve = computeScores([0, 1]);
+    return ['no', 'yes'].map((at, i) => ({ at, score: curve[i]! }));
   }
-  const limits = thresholdsOf(trees, column, curveMax - 1);
+  const limits = listThresholds(trees, column, curveMax - 1);
   const values = valuesBetween(limits, column, seen);
-  const found = scoresAt(values);
-  return values.map((x, i) => ({ at: valueText(feature, x), score: found[i]!, x }));
+  const curve = computeScores(values);
+  return values.map((x, i) => ({ at: formatValue(feature, x), score: curve[i]!, x }));
 }
 
-function splitColumns(trees: readonly Tree[]): ReadonlySet<number> {
+function splitColumns(trees: readonly WeightedTree[]): ReadonlySet<number> {
   const used = new Set<number>();
   for (const tree of trees) {
     for (let node = 0; node < tree.nodes; node++) used.add(tree.column(node));
@@ -102,7 +105,7 @@ function splitColumns(trees: readonly Tree[]): ReadonlySet<number> {
   return used;
 }
 
-function unitOf({ link, classes }: Facts): Unit {
+function scoreUnit({ link, classes }: Metadata): ScoreUnit {
   if (classes.length > 0) return link === 'votes' ? 'share' : 'log odds';
   return link === 'exp' ? 'logarithm' : 'number';
 }
@@ -112,39 +115,41 @@ export function explainTrees(
   trained: TrainedModel,
   { one }: { readonly one: number },
 ): Explainer {
-  const facts = trained.facts as unknown as Facts;
-  const scores = openScores(host.arena, trained, one);
+  const facts = trained.facts as unknown as Metadata;
+  const scores = readScoreTrees(host.arena, trained, one);
   const trees = scores.flatMap((score) => score.trees);
-  const settled = settling(facts, one);
-  const opened = { scores, trees, settled };
-  const gains = gainsOf(trees, facts.features);
+  const transform = createScoreTransform(facts, one);
+  const context = { scores, trees, transform };
+  const gains = computeGainShares(trees, facts.features);
   const used = splitColumns(trees);
-  const fields = fieldsOf(facts, true)
+  const fields = listFields(facts, true)
     .filter(({ columns }) => columns.some((column) => used.has(column)))
-    .map((field): Weighed => {
+    .map((field): RankedField => {
       return { ...field, gain: field.columns.reduce((sum, column) => sum + gains[column]!, 0) };
     });
   fields.sort((a, b) => b.gain - a.gain);
   const isClass = facts.classes.length > 0;
   const means = scores.map((score) =>
-    score.trees.reduce((sum, tree) => sum + meanOf(tree), score.offset),
+    score.trees.reduce((sum, tree) => sum + treeMean(tree), score.offset),
   );
   return {
     what: isClass ? (facts.link === 'votes' ? 'share of the trees for' : 'log odds of') : '',
-    unit: unitOf(facts),
-    mean: settled.of(means),
+    unit: scoreUnit(facts),
+    mean: transform.apply(means),
     fields,
-    curveOf: (field) => curveOf(opened, field, facts.seen),
+    curveOf: (field) => computeCurve(context, field, facts.seen),
     sharesOf(row) {
-      const each = scores.map((score) => contributionsOf(score, row).columns);
-      const to = means.map((mean, k) => [...each[k]!.values()].reduce((sum, x) => sum + x, mean));
-      const factors = settled.factors(means, to);
-      const addsOf = (column: number) =>
-        factors.reduce((sum, factor, k) => sum + factor * (each[k]!.get(column) ?? 0), 0);
-      const adds = fields.map((field) =>
-        field.columns.reduce((sum, column) => sum + addsOf(column), 0),
+      const perScore = scores.map((score) => computeShapValues(score, row).columns);
+      const to = means.map((mean, k) =>
+        [...perScore[k]!.values()].reduce((sum, x) => sum + x, mean),
       );
-      return { mean: settled.of(means), adds };
+      const factors = transform.factors(means, to);
+      const columnContribution = (column: number) =>
+        factors.reduce((sum, factor, k) => sum + factor * (perScore[k]!.get(column) ?? 0), 0);
+      const adds = fields.map((field) =>
+        field.columns.reduce((sum, column) => sum + columnContribution(column), 0),
+      );
+      return { mean: transform.apply(means), adds };
     },
   };
 }

@@ -10,30 +10,30 @@
 //
 // The integrand is a polynomial in q, so a few points give it exactly, and all leaves below a split are added up
 // together: the time grows with the number of nodes, not with the squares of their depths (as in Yu et al. 2022).
-import { shareOf, type Explained, type Tree } from './trees.ts';
+import { childShare, type ScoreTrees, type WeightedTree } from './trees.ts';
 
 /** Points and weights of Gauss-Legendre quadrature: n points integrate degree 2n − 1 from 0 to 1 exactly. */
-type Rule = { readonly points: Float64Array; readonly weights: Float64Array };
+type QuadratureRule = { readonly points: Float64Array; readonly weights: Float64Array };
 
 /** The root of the n-th Legendre polynomial near x, and its slope there. */
-function rootOf(n: number, near: number): readonly [x: number, slope: number] {
+function findLegendreRoot(n: number, near: number): readonly [x: number, slope: number] {
   let [x, slope] = [near, 1];
   for (let i = 0; i < 20; i++) {
-    let [before, own] = [1, x];
+    let [before, current] = [1, x];
     for (let k = 2; k <= n; k++) {
-      [before, own] = [own, ((2 * k - 1) * x * own - (k - 1) * before) / k];
+      [before, current] = [current, ((2 * k - 1) * x * current - (k - 1) * before) / k];
     }
-    slope = (n * (x * own - before)) / (x * x - 1);
-    const step = own / slope;
+    slope = (n * (x * current - before)) / (x * x - 1);
+    const step = current / slope;
     x -= step;
     if (Math.abs(step) < 1e-15) break;
   }
   return [x, slope];
 }
 
-function ruleOf(n: number): Rule {
+function gaussLegendre(n: number): QuadratureRule {
   const roots = Array.from({ length: n }, (_, i) =>
-    rootOf(n, Math.cos((Math.PI * (i + 0.75)) / (n + 0.5))),
+    findLegendreRoot(n, Math.cos((Math.PI * (i + 0.75)) / (n + 0.5))),
   );
   return {
     points: Float64Array.from(roots, ([x]) => (1 + x) / 2),
@@ -43,10 +43,10 @@ function ruleOf(n: number): Rule {
 
 /** A path's splits on column k. `one` (o_k): 1 if this row passes. `zero` (z_k): share of training rows that pass. */
 type Gate = { readonly one: number; readonly zero: number };
-const open: Gate = { one: 1, zero: 1 };
+const openGate: Gate = { one: 1, zero: 1 };
 
-type Walk = Rule & {
-  readonly tree: Tree;
+type Walk = QuadratureRule & {
+  readonly tree: WeightedTree;
   readonly row: ArrayLike<number>;
   readonly gates: Map<number, Gate>;
   /** Indexed by depth, then by quadrature point. `products`: product of all f_k. `sums`: sum over the leaves below. */
@@ -57,58 +57,58 @@ type Walk = Rule & {
 
 function visit(walk: Walk, node: number, depth: number): Float64Array {
   const { tree, row, points, weights, gates, products, sums } = walk;
-  const own = products[depth]!;
+  const product = products[depth]!;
   const below = (sums[depth] ??= new Float64Array(points.length));
   const column = tree.column(node);
   if (column < 0) {
     const value = tree.value(node);
-    for (let i = 0; i < points.length; i++) below[i] = value * own[i]!;
+    for (let i = 0; i < points.length; i++) below[i] = value * product[i]!;
     return below;
   }
   below.fill(0);
-  const before = gates.get(column) ?? open;
+  const before = gates.get(column) ?? openGate;
   const left = tree.child(node);
   const chosen = tree.goesLeft(node, row[column]!) ? left : left + 1;
   const next = (products[depth + 1] ??= new Float64Array(points.length));
   for (const child of [left, left + 1]) {
     const one = child === chosen ? before.one : 0;
-    const zero = before.zero * shareOf(tree, child, node);
+    const zero = before.zero * childShare(tree, child, node);
     // Skip this subtree: its leaves have weight 0, whether the column is known or not.
     if (one === 0 && zero === 0) continue;
-    const through = (gate: Gate, q: number) => q * gate.one + (1 - q) * gate.zero;
+    const passShare = (gate: Gate, q: number) => q * gate.one + (1 - q) * gate.zero;
     const now = { one, zero };
     for (let i = 0; i < points.length; i++) {
-      next[i] = (own[i]! * through(now, points[i]!)) / through(before, points[i]!);
+      next[i] = (product[i]! * passShare(now, points[i]!)) / passShare(before, points[i]!);
     }
     gates.set(column, now);
-    const found = visit(walk, child, depth + 1);
-    let adds = 0;
+    const childSums = visit(walk, child, depth + 1);
+    let contribution = 0;
     for (let i = 0; i < points.length; i++) {
       const q = points[i]!;
       // An earlier split on the same column has already counted these leaves, so subtract its term.
-      const counted = (before.one - before.zero) / through(before, q);
-      adds += weights[i]! * found[i]! * ((one - zero) / through(now, q) - counted);
-      below[i]! += found[i]!;
+      const counted = (before.one - before.zero) / passShare(before, q);
+      contribution += weights[i]! * childSums[i]! * ((one - zero) / passShare(now, q) - counted);
+      below[i]! += childSums[i]!;
     }
-    walk.add(column, adds);
+    walk.add(column, contribution);
   }
   gates.set(column, before);
   return below;
 }
 
 /** The mean of a tree over the rows that it was grown on. */
-export function meanOf(tree: Tree, node = 0): number {
+export function treeMean(tree: WeightedTree, node = 0): number {
   if (tree.column(node) < 0) return tree.value(node);
   const child = tree.child(node);
-  const share = shareOf(tree, child, node);
-  return share * meanOf(tree, child) + (1 - share) * meanOf(tree, child + 1);
+  const share = childShare(tree, child, node);
+  return share * treeMean(tree, child) + (1 - share) * treeMean(tree, child + 1);
 }
 
 /** Largest number of columns on a path to a leaf. */
-function columnsOnWay(tree: Tree): number {
+function maxPathColumns(tree: WeightedTree): number {
   const depths = new Int32Array(tree.nodes);
   const columns = new Set<number>();
-  let most = 0;
+  let maxDepth = 0;
   // Children have larger numbers than their parent.
   for (let node = 0; node < tree.nodes; node++) {
     const column = tree.column(node);
@@ -118,32 +118,32 @@ function columnsOnWay(tree: Tree): number {
     const depth = depths[node]! + 1;
     depths[child] = depth;
     depths[child + 1] = depth;
-    most = Math.max(most, depth);
+    maxDepth = Math.max(maxDepth, depth);
   }
-  return Math.min(most, columns.size);
+  return Math.min(maxDepth, columns.size);
 }
 
-type Prepared = { readonly mean: number; readonly rule: Rule };
-const prepared = new WeakMap<Tree, Prepared>();
+type Prepared = { readonly mean: number; readonly rule: QuadratureRule };
+const prepared = new WeakMap<WeightedTree, Prepared>();
 
 /** Prepares the parts that do not depend on the row. */
-function prepare(tree: Tree): Prepared {
-  const known = prepared.get(tree);
-  if (known !== undefined) return known;
-  const points = Math.max(1, Math.ceil(columnsOnWay(tree) / 2));
-  const own = { mean: meanOf(tree), rule: ruleOf(points) };
-  prepared.set(tree, own);
-  return own;
+function prepare(tree: WeightedTree): Prepared {
+  const cached = prepared.get(tree);
+  if (cached !== undefined) return cached;
+  const points = Math.max(1, Math.ceil(maxPathColumns(tree) / 2));
+  const entry = { mean: treeMean(tree), rule: gaussLegendre(points) };
+  prepared.set(tree, entry);
+  return entry;
 }
 
 /** Each column's contribution to the difference from the mean. */
-export function contributionsOf({ trees, offset }: Explained, row: ArrayLike<number>) {
+export function computeShapValues({ trees, offset }: ScoreTrees, row: ArrayLike<number>) {
   const columns = new Map<number, number>();
   const add = (column: number, x: number) => columns.set(column, (columns.get(column) ?? 0) + x);
   let mean = offset;
   for (const tree of trees) {
-    const { mean: own, rule } = prepare(tree);
-    mean += own;
+    const { mean: treeMean, rule } = prepare(tree);
+    mean += treeMean;
     const products = [new Float64Array(rule.points.length).fill(1)];
     visit({ ...rule, tree, row, gates: new Map(), products, sums: [], add }, 0, 0);
   }

@@ -1,26 +1,26 @@
 // The trees of a saved model for explanations: each leaf's contribution to one score, and the weight of the training
 // rows in each node.
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { tensorAt } from '../../core/begin.ts';
+import { tensorAddress } from '../../core/warm-start-checks.ts';
 import type { TrainedModel } from '../../core/model.ts';
-import { treesIn, type Nodes } from '../nodes.ts';
-import type { TreesFacts } from '../stored.ts';
+import { listTrees, type TreeView } from '../nodes.ts';
+import type { TreesMetadata } from '../stored.ts';
 
-export type Tree = ReturnType<typeof weighed>;
+export type WeightedTree = ReturnType<typeof createWeightedTree>;
 
 /** Share of a node's training rows that go to a child; 0.5 if the node's weight is unknown or 0. */
-export const shareOf = (tree: Tree, child: number, node: number): number =>
+export const childShare = (tree: WeightedTree, child: number, node: number): number =>
   tree.weight(node) > 0 ? tree.weight(child) / tree.weight(node) : 0.5;
 
 /** The trees behind one score. Regression and two-class models have a single score; others have one per class. */
-export type Explained = {
-  readonly trees: readonly Tree[];
+export type ScoreTrees = {
+  readonly trees: readonly WeightedTree[];
   /** Offset that is added to all trees. */
   readonly offset: number;
 };
 
 /** Weights of the nodes. LightGBM may omit a split's weight; it is then computed as the sum over its children. */
-function weightsOf({ nodes, column, child }: Nodes, notes: Float32Array): Float64Array {
+function nodeWeights({ nodes, column, child }: TreeView, notes: Float32Array): Float64Array {
   const weights = Float64Array.from({ length: nodes }, (_, node) => notes[2 * node + 1]!);
   // Children have larger numbers than their parent.
   for (let node = nodes - 1; node >= 0; node--) {
@@ -30,9 +30,9 @@ function weightsOf({ nodes, column, child }: Nodes, notes: Float32Array): Float6
   return weights;
 }
 
-/** `adds`: what each leaf adds to the score. */
-function weighed(tree: Nodes, notes: Float32Array, adds: Float64Array) {
-  const weights = weightsOf(tree, notes);
+/** `leafValues`: what each leaf adds to the score. */
+function createWeightedTree(tree: TreeView, notes: Float32Array, leafValues: Float64Array) {
+  const weights = nodeWeights(tree, notes);
   const { nodes, column, child, goesLeft } = tree;
   return {
     nodes,
@@ -44,25 +44,32 @@ function weighed(tree: Nodes, notes: Float32Array, adds: Float64Array) {
     gain: (node: number) => notes[2 * node]!,
     /** Weight of the training rows in the node. */
     weight: (node: number) => weights[node]!,
-    value: (node: number) => adds[node]!,
+    value: (node: number) => leafValues[node]!,
   };
 }
 
-/** Groups a model's trees by the score that they add to. If the trees vote, `one` is the class to explain. */
-export function openScores(arena: Arena, trained: TrainedModel, one: number): readonly Explained[] {
-  const { trees, outputs, link, offset, classes } = trained.facts as TreesFacts;
-  const from = (name: string) => arena.i32.subarray(tensorAt(trained, name) / 4);
+/** Groups a model's trees by the score that they add to. If the trees vote, `classIndex` is the class to explain. */
+export function readScoreTrees(
+  arena: Arena,
+  trained: TrainedModel,
+  classIndex: number,
+): readonly ScoreTrees[] {
+  const { trees, outputs, link, offset, classes } = trained.facts as TreesMetadata;
+  const from = (name: string) => arena.i32.subarray(tensorAddress(trained, name) / 4);
   const share = link === 'votes' ? 1 / trees : 1;
-  let notes = tensorAt(trained, 'notes') / 4;
+  let notes = tensorAddress(trained, 'notes') / 4;
   const values = { nodes: from('nodes'), starts: from('starts'), words: from('words') };
-  const all = treesIn(values, trees).map((tree) => {
-    const addOf = (node: number) => {
+  const all = listTrees(values, trees).map((tree) => {
+    const leafValue = (node: number) => {
       const votes = tree.votes(node);
-      return votes ? (votes.find(([to]) => to === one)?.[1] ?? 0) : tree.value(node);
+      return votes ? (votes.find(([to]) => to === classIndex)?.[1] ?? 0) : tree.value(node);
     };
-    const adds = Float64Array.from({ length: tree.nodes }, (_, node) => share * addOf(node));
-    const own = arena.f32.subarray(notes, (notes += 2 * tree.nodes));
-    return weighed(tree, own, adds);
+    const leafValues = Float64Array.from(
+      { length: tree.nodes },
+      (_, node) => share * leafValue(node),
+    );
+    const treeStats = arena.f32.subarray(notes, (notes += 2 * tree.nodes));
+    return createWeightedTree(tree, treeStats, leafValues);
   });
   if (classes.length === 0) return [{ trees: all, offset }];
   const scores = link === 'votes' ? 1 : outputs;

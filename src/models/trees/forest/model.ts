@@ -6,32 +6,32 @@
 // The objective is the out-of-bag error: every row is predicted by the trees that were grown without it. For classes
 // it is the share of wrong rows, for numbers the mean squared error. A warm start keeps the model's trees and adds
 // others until there are --trees; its objective is the error of the added trees. With several targets, each tree
-// grows for all of them (several.ts), and the objective is the sum of their errors.
+// grows for all of them (multi-target.ts), and the objective is the sum of their errors.
 import { SystemError } from '../../../base/errors.ts';
-import { partitionsFor } from '../../../base/world.ts';
+import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
-import { meansOf } from '../../metrics/worth.ts';
-import { labelsFor, requireClasses, taskOf } from '../../core/labels.ts';
-import { classFacts, defineModel } from '../../core/define.ts';
-import { seeing } from '../../core/seen.ts';
+import { averageMetrics } from '../../metrics/compare.ts';
+import { labellingForTask, requireClasses, resolveTask } from '../../core/labels.ts';
+import { classMetadata, defineModel } from '../../core/define.ts';
+import { withFeatureStats } from '../../core/feature-stats.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import { choice, flag, integer, number, type Metrics } from '../../core/options.ts';
-import { bufferOf, cellsOf, run } from '../../core/run.ts';
+import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
-import { checkInterval, intervalOption } from '../../core/number-loss.ts';
-import { classWeightOption, weightsInMemory, weightsOption } from '../../core/weighing.ts';
+import { checkInterval, intervalOption } from '../../core/regression-loss.ts';
+import { classWeightOption, weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
 import { binnedBytes } from '../bins.ts';
 import { remapTrees } from '../remap.ts';
-import { treesState, treeTensors } from '../stored.ts';
-import { firstTrees, openTable, treeWeights } from '../table.ts';
+import { validateStoredTrees, treeTensors } from '../stored.ts';
+import { locateWarmStartTrees, buildBinnedTable, treeWeights } from '../table.ts';
 import { forestGrow, type GrowOptions } from './program.ts';
-import { drawsOf, type Draws } from './draws.ts';
+import { planBootstrap, type BootstrapPlan } from './draws.ts';
 import { resampleBags } from './out-of-bag.ts';
-import { agreeOnRoom, hasLists } from './room.ts';
+import { agreeOnBudget, usesSparseRows } from './memory.ts';
 import { drawSamples } from './samples.ts';
-import { placeTargets, separateTrees, taskOfAll } from './several.ts';
-import { holding } from '../../core/targets.ts';
+import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
+import { mergeTargets } from '../../core/targets.ts';
 import { unauditedLockStep } from '../../core/unused.ts';
 
 const options = {
@@ -64,57 +64,59 @@ const options = {
 };
 
 /** The trees for a target, and the data with this target as its label. */
-type Grown = { readonly data: Samples; readonly trained: TrainedModel };
+type TargetForest = { readonly data: Samples; readonly trained: TrainedModel };
 
-/** Facts of the trees that predict the label of `data`. */
-const factsFor = (data: Samples) => ({
-  ...classFacts(data),
+/** Metadata of the trees that predict the label of `data`. */
+const targetMetadata = (data: Samples) => ({
+  ...classMetadata(data),
   outputs: Math.max(data.classes.length, 1),
 });
 
 /** Returns a function that grows a forest with the given options. */
-const growing =
+const createTrainer =
   <Facts extends object>(
     session: Session,
     {
       data,
       seed,
-      partitions = partitionsFor(session.world),
+      partitions = defaultPartitionCount(session.world),
     }: Pick<TrainRequest<Samples>, 'data' | 'seed' | 'partitions'>,
     facts: Facts,
   ) =>
   async (options: GrowOptions) => {
     const treeNs = 10 * options.tries * data.rows * Math.log2(data.rows + 1);
     const stepNs = (treeNs * options.trees) / partitions;
-    const done = await run(session, forestGrow, { data, seed, partitions, options, stepNs });
-    const [trees = 0, nodes = 0, words = 0] = cellsOf(session, done, 'results');
-    const tensors = treeTensors({ trees, nodes, words }, (name) => bufferOf(done, name));
+    const result = await run(session, forestGrow, { data, seed, partitions, options, stepNs });
+    const [trees = 0, nodes = 0, words = 0] = viewBufferF64(session, result, 'results');
+    const tensors = treeTensors({ trees, nodes, words }, (name) => bufferAddress(result, name));
     const { several } = options;
-    const own = several ? separateTrees(session.host.arena, tensors, several) : [tensors];
-    const grown = own.map((trained, t): Grown => {
+    const tensorsByTarget = several
+      ? separateTrees(session.host.arena, tensors, several)
+      : [tensors];
+    const grown = tensorsByTarget.map((trained, t): TargetForest => {
       const target = data.targets?.[t];
       const rows = target === undefined ? data : withTarget(data, target);
-      const known = { ...facts, ...factsFor(rows), trees };
-      return { data: rows, trained: { model: 'random-forest', facts: known, tensors: trained } };
+      const metadata = { ...facts, ...targetMetadata(rows), trees };
+      return { data: rows, trained: { model: 'random-forest', facts: metadata, tensors: trained } };
     });
-    return { run: done, grown, trees, nodes, bags: bufferOf(done, 'bags') };
+    return { run: result, grown, trees, nodes, bags: bufferAddress(result, 'bags') };
   };
 
-/** Above `manyTrees` trees, small trial forests are grown first: `triedTrees` trees on at most `triedRows` rows. */
-const [manyTrees, triedTrees, triedRows] = [30, 12, 10_000];
+/** Above `tuningMinTrees` trees, small trial forests are grown first: `trialTrees` trees on at most `maxTrialRows` rows. */
+const [tuningMinTrees, trialTrees, maxTrialRows] = [30, 12, 10_000];
 
 type Shape = Pick<GrowOptions, 'tries' | 'minLeaf'>;
 
 /** Minimum relative drop in error that justifies trying all columns, which is far slower. Smaller drops are noise. */
-const clearly = 0.06;
+const minImprovement = 0.06;
 
 /**
  * Tunes regression trees by out-of-bag error: first `minLeaf` (5 or 2), then `tries` (a third of the columns, or all).
  * On a large table, each trial tree is grown on a subsample.
  */
-async function findShape(
+async function tuneShape(
   session: Session,
-  growOn: (own: Session) => ReturnType<typeof growing>,
+  trainerFor: (trialSession: Session) => ReturnType<typeof createTrainer>,
   {
     given,
     options,
@@ -128,19 +130,19 @@ async function findShape(
   const { arena } = session.host;
   // Checkpoints are looked up by run number. Trials on a large table save no checkpoints, so the final
   // training is run 0.
-  const grow = growOn(rows > triedRows ? { ...session, keeping: undefined } : session);
-  const sampled = (): Draws => {
-    const all = options.draws ?? drawsOf(arena, new Float32Array(rows).fill(1));
-    return { ...all, count: Math.min(all.count, triedRows) };
+  const grow = trainerFor(rows > maxTrialRows ? { ...session, keeping: undefined } : session);
+  const sampled = (): BootstrapPlan => {
+    const all = options.draws ?? planBootstrap(arena, new Float32Array(rows).fill(1));
+    return { ...all, count: Math.min(all.count, maxTrialRows) };
   };
-  const errorOf = async (shape: Shape) => {
+  const trialError = async (shape: Shape) => {
     const mark = arena.mark();
-    const draws = rows > triedRows ? sampled() : options.draws;
-    const { grown, bags } = await grow({ ...options, ...shape, draws, trees: triedTrees });
+    const draws = rows > maxTrialRows ? sampled() : options.draws;
+    const { grown, bags } = await grow({ ...options, ...shape, draws, trees: trialTrees });
     let error = 0;
     for (const [t, target] of grown.entries()) {
       const scale = options.several?.scales[t] ?? 1;
-      error += (await judgeAll(session, [target], bags)).error / scale ** 2;
+      error += (await evaluateAllOutOfBag(session, [target], bags)).error / scale ** 2;
     }
     arena.release(mark);
     return error;
@@ -148,14 +150,14 @@ async function findShape(
   const shape = { tries: options.tries, minLeaf: options.minLeaf };
   const all = Math.max(1, options.columns.length);
   const others = [
-    ...(given.minLeaf === undefined ? [{ change: { minLeaf: 2 }, least: 0 }] : []),
-    ...(given.tries === undefined ? [{ change: { tries: all }, least: clearly }] : []),
+    ...(given.minLeaf === undefined ? [{ change: { minLeaf: 2 }, minGain: 0 }] : []),
+    ...(given.tries === undefined ? [{ change: { tries: all }, minGain: minImprovement }] : []),
   ];
-  let best = { shape, error: others.length > 0 ? await errorOf(shape) : 0 };
-  for (const { change, least } of others) {
-    const own = { ...best.shape, ...change };
-    const error = await errorOf(own);
-    if (error < (1 - least) * best.error) best = { shape: own, error };
+  let best = { shape, error: others.length > 0 ? await trialError(shape) : 0 };
+  for (const { change, minGain } of others) {
+    const candidate = { ...best.shape, ...change };
+    const error = await trialError(candidate);
+    if (error < (1 - minGain) * best.error) best = { shape: candidate, error };
   }
   return best.shape;
 }
@@ -172,9 +174,13 @@ function countTrees(
 }
 
 /** The minimum size of a leaf, in rows. With large weights, the option is a sum of weights as they were given. */
-function chooseMinLeaf({ weights }: Samples, given: number | undefined, isNumber: boolean): number {
-  if (given === undefined) return isNumber ? 5 : 1;
-  return given / Math.max(1, weights?.unit ?? 1);
+function chooseMinLeaf(
+  { weights }: Samples,
+  minLeaf: number | undefined,
+  isNumber: boolean,
+): number {
+  if (minLeaf === undefined) return isNumber ? 5 : 1;
+  return minLeaf / Math.max(1, weights?.unit ?? 1);
 }
 
 export const randomForest = defineModel({
@@ -182,17 +188,17 @@ export const randomForest = defineModel({
   summary: 'a class or a number, by many trees that vote',
   purpose: 'column',
   everyday: ['trees', 'task', 'interval', 'classWeight', 'weights'],
-  ...({ input: 'samples', whole: true, coded: true, together: true } as const),
-  labelsBy: ({ task = 'auto' }) => labelsFor(String(task)),
+  ...({ input: 'samples', whole: true, coded: true, multiTarget: true } as const),
+  labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options,
   defaultPasses: 'as many as trees',
   unused({ task }) {
-    const ofNumbers = task === 'regression' && 'with --task regression';
+    const notClasses = task === 'regression' && 'with --task regression';
     return {
       ...unauditedLockStep,
       tolerance: 'because it ends after its trees',
-      balanced: ofNumbers,
-      classWeight: ofNumbers,
+      balanced: notClasses,
+      classWeight: notClasses,
     };
   },
   startsAnew: ({ interval }) =>
@@ -202,95 +208,110 @@ export const randomForest = defineModel({
     return interval === undefined ? undefined : '--interval keeps rows';
   },
   // The estimate includes only one thread's row lists: more threads grow trees only if memory is left.
-  needs: (sketched) => binnedBytes(sketched, hasLists(sketched.data)) + sketched.data.rows * 33,
-  state: treesState,
+  needs: (estimate) =>
+    binnedBytes(estimate, usesSparseRows(estimate.data)) + estimate.data.rows * 33,
+  state: validateStoredTrees,
   axes: () => ({ remap: remapTrees }),
   sampleWeights: treeWeights,
-  train: seeing(async (session, request) => {
-    const { data, options: given, seed, from, passes = Infinity } = request;
+  train: withFeatureStats(async (session, request) => {
+    const { data, options: userOptions, seed, from, passes = Infinity } = request;
     const { targets } = data;
-    const several = targets && placeTargets(session, data, targets);
-    const task = targets ? taskOfAll(targets) : taskOf(data, given.task);
+    const several = targets && writeTargets(session, data, targets);
+    const task = targets ? inferCommonTask(targets) : resolveTask(data, userOptions.task);
     for (const target of targets ?? [undefined]) {
-      const own = target === undefined ? data : withTarget(data, target);
-      if (task === 'classification') requireClasses('random-forest', own);
+      const targetData = target === undefined ? data : withTarget(data, target);
+      if (task === 'classification') requireClasses('random-forest', targetData);
     }
-    if (targets) checkAlone(given);
-    checkInterval({ ...given, task });
+    if (targets) checkSingleTarget(userOptions);
+    checkInterval({ ...userOptions, task });
     const isNumber = task === 'regression';
-    let draws: Draws | undefined;
-    const weigh = (weights: Float32Array) => {
-      draws = drawsOf(session.host.arena, weights);
+    let draws: BootstrapPlan | undefined;
+    const toDrawWeights = (weights: Float32Array) => {
+      draws = planBootstrap(session.host.arena, weights);
       return weights.map((weight) => (weight > 0 ? draws!.worth : 0));
     };
-    const sparse = hasLists(data);
-    const table = await openTable(session, data, { ...given, width: 1, sparse, weigh });
+    const sparse = usesSparseRows(data);
+    const table = await buildBinnedTable(session, data, {
+      ...userOptions,
+      width: 1,
+      sparse,
+      weigh: toDrawWeights,
+    });
     const { binned, columns } = table;
     const share = isNumber ? columns.length / 3 : Math.floor(Math.sqrt(columns.length));
-    const first = firstTrees(from);
+    const first = locateWarmStartTrees(from);
     const before = first?.trees ?? 0;
-    const most = countTrees(session, { before, trees: given.trees, passes });
+    const treeCount = countTrees(session, { before, trees: userOptions.trees, passes });
     const facts = { task, features: data.columns, link: 'votes', offset: 0 } as const;
     const options: GrowOptions = {
       ...binned,
       columns,
-      depth: given.depth,
+      depth: userOptions.depth,
       draws,
       first,
       hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
-      minLeaf: chooseMinLeaf(data, given.minLeaf, isNumber),
+      minLeaf: chooseMinLeaf(data, userOptions.minLeaf, isNumber),
       several,
-      trees: most,
-      room: await agreeOnRoom(session, data, most),
-      tries: given.tries ?? Math.max(1, Math.round(share)),
+      trees: treeCount,
+      room: await agreeOnBudget(session, data, treeCount),
+      tries: userOptions.tries ?? Math.max(1, Math.round(share)),
     };
-    const growOn = (own: Session) => growing(own, request, facts);
-    const isWorth = isNumber && most > manyTrees && from === undefined;
+    const trainerFor = (trialSession: Session) => createTrainer(trialSession, request, facts);
+    const shouldTune = isNumber && treeCount > tuningMinTrees && from === undefined;
     const { rows } = data;
-    const shape = isWorth ? await findShape(session, growOn, { given, options, rows }) : {};
-    const { run, grown, trees, nodes, bags } = await growOn(session)({ ...options, ...shape });
-    const { interval: percent } = given;
+    const shape = shouldTune
+      ? await tuneShape(session, trainerFor, { given: userOptions, options, rows })
+      : {};
+    const { run, grown, trees, nodes, bags } = await trainerFor(session)({ ...options, ...shape });
+    const { interval: percent } = userOptions;
     const models: TrainedModel[] = [];
     for (const { data: rows, trained } of grown) {
       const grownOn = { data: rows, bags, seed };
       models.push(
         percent === undefined
           ? trained
-          : withSamples(trained, {
+          : addIntervalSamples(trained, {
               percent,
               nodes,
               at: await drawSamples(session, trained, grownOn),
             }),
       );
     }
-    const known = from?.facts['outOfBag'] as OutOfBag | undefined;
-    const isKnown = trees === before && known !== undefined;
-    const held = targets && holding(models.map((trained, t) => ({ ...targets[t]!, trained })));
+    const saved = from?.facts['outOfBag'] as OutOfBag | undefined;
+    const isUnchanged = trees === before && saved !== undefined;
+    const combined =
+      targets && mergeTargets(models.map((trained, t) => ({ ...targets[t]!, trained })));
     return {
       run,
-      ...(held ?? models[0]!),
+      ...(combined ?? models[0]!),
       passes: trees - before,
-      async judge() {
-        const outOfBag = isKnown ? known : await judgeAll(session, grown, bags);
+      async evaluate() {
+        const outOfBag = isUnchanged ? saved : await evaluateAllOutOfBag(session, grown, bags);
         return { facts: { outOfBag }, objective: outOfBag.error, metrics: outOfBag.metrics };
       },
     };
   }),
   predict: predictTrees,
-  async explain(...asked) {
-    return (await import('../explain/explain.ts')).explainTrees(...asked);
+  async explain(...args) {
+    return (await import('../explain/explain.ts')).explainTrees(...args);
   },
 });
 
 /** @throws ERR_CONFIG for options that need a single target */
-function checkAlone({ balanced, classWeight }: { balanced: boolean; classWeight: string }): void {
+function checkSingleTarget({
+  balanced,
+  classWeight,
+}: {
+  balanced: boolean;
+  classWeight: string;
+}): void {
   if (!balanced && classWeight === 'none') return;
   const rule = '--class-weight balanced is for one column to predict';
   throw new SystemError('ERR_CONFIG', `${rule}: leave it out, or name one with --label`);
 }
 
 /** Adds prediction intervals to a forest: the tensor `samples`, with a slot for a sampled label per node. */
-const withSamples = (
+const addIntervalSamples = (
   { facts, tensors, ...trained }: TrainedModel,
   { percent, nodes, at }: { readonly percent: number; readonly nodes: number; readonly at: number },
 ): TrainedModel => ({
@@ -305,36 +326,38 @@ const scoredRowsMax = 100_000;
 type OutOfBag = { readonly error: number; readonly metrics: Metrics };
 
 /** Out-of-bag evaluation of all targets: their errors are summed, and their metrics averaged. */
-async function judgeAll(
+async function evaluateAllOutOfBag(
   session: Session,
-  grown: readonly Grown[],
+  grown: readonly TargetForest[],
   bags: number,
 ): Promise<OutOfBag> {
   const all: OutOfBag[] = [];
   for (const { data, trained } of grown) {
     const { arena } = session.host;
     const [mark, trees] = [arena.mark(), trained.facts['trees'] as number];
-    const rows = resampleBags(arena, { data, bags }, { trees, most: scoredRowsMax });
-    all.push(await judgeOutOfBag(session, trained, rows));
+    const rows = resampleBags(arena, { data, bags }, { trees, maxRows: scoredRowsMax });
+    all.push(await evaluateOutOfBag(session, trained, rows));
     arena.release(mark);
   }
   return {
     error: all.reduce((sum, { error }) => sum + error, 0),
-    metrics: meansOf(all.map(({ metrics }) => metrics)),
+    metrics: averageMetrics(all.map(({ metrics }) => metrics)),
   };
 }
 
 /** Predicts each row by the trees that were grown without it. If no row is out of bag, uses all trees. */
-async function judgeOutOfBag(
+async function evaluateOutOfBag(
   session: Session,
   trained: TrainedModel,
   rows: { readonly data: Samples; readonly bags: number },
 ): Promise<OutOfBag> {
-  const left = await evaluateTrees(session, trained, rows);
-  const isLeft = Object.keys(left).length > 0;
-  const found = isLeft ? left : await evaluateTrees(session, trained, { data: rows.data });
-  const { accuracy, rmse = 0 } = found;
-  const named = Object.entries(left).map(([name, value]) => {
+  const outOfBag = await evaluateTrees(session, trained, rows);
+  const hasOutOfBag = Object.keys(outOfBag).length > 0;
+  const scores = hasOutOfBag
+    ? outOfBag
+    : await evaluateTrees(session, trained, { data: rows.data });
+  const { accuracy, rmse = 0 } = scores;
+  const named = Object.entries(outOfBag).map(([name, value]) => {
     return [`outOfBag${name.charAt(0).toUpperCase()}${name.slice(1)}`, value] as const;
   });
   return {

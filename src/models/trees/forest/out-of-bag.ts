@@ -21,16 +21,22 @@ const computeLeftOutShare = (weight: number): number =>
 /** A light row is out of bag more often than a row of weight 1. Only this share of those cases counts. */
 const computeCountedShare = (weight: number): number => Math.min(1, Math.exp(weight - 1));
 
-/** Repeats the rows by their weights, and gives each copy its own place in the bags. At most `most` rows result. */
+/**
+ * Repeats the rows by their weights, and gives each copy its own bit in the bags. The result has at most `maxRows`
+ * rows.
+ */
 export function resampleBags(
   arena: Arena,
   { data, bags }: Bagged,
-  { trees, most = Infinity }: { readonly trees: number; readonly most?: number },
+  { trees, maxRows = Infinity }: { readonly trees: number; readonly maxRows?: number },
 ): Bagged {
   const weights = getResamplingWeights(arena, data);
   if (weights === undefined) return { data, bags };
-  const rows = resampleRows(weights, Math.min(most, limitResample(data)));
-  const [ofDrawn, ofOthers] = [weights.map(computeLeftOutShare), weights.map(computeCountedShare)];
+  const rows = resampleRows(weights, Math.min(maxRows, limitResample(data)));
+  const [leftOutShares, countedShares] = [
+    weights.map(computeLeftOutShare),
+    weights.map(computeCountedShare),
+  ];
   const [fromBytes, toBytes] = [bagBytes(data.rows), bagBytes(rows.length)];
   const resampled = allocateCleared(arena, trees * toBytes + 16);
   const prng = createPrng(trees, rows.length);
@@ -40,7 +46,7 @@ export function resampleBags(
     for (let i = 0; i < rows.length; i++) {
       const row = rows[i]!;
       const isDrawn = ((u8[from + (row >> 3)]! >> (row & 7)) & 1) === 1;
-      if (prng.uniform() >= (isDrawn ? ofDrawn : ofOthers)[row]!)
+      if (prng.uniform() >= (isDrawn ? leftOutShares : countedShares)[row]!)
         u8[to + (i >> 3)]! |= 1 << (i & 7);
     }
   }

@@ -6,7 +6,7 @@
 //   worker    copies them there; in the end the schedule shares all trees with the hosts
 import { SystemError } from '../../../base/errors.ts';
 import { createPrng } from '../../../base/prng.ts';
-import { rangeOf, type Range } from '../../../base/ranges.ts';
+import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { readAddress, writeAddress } from '../../../engine/memory/address.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
@@ -17,24 +17,24 @@ import {
   type Setup,
 } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
-import type { Stepping } from '../../core/parallel/phases.ts';
-import type { Binned } from '../bins.ts';
+import type { ScheduleSteps } from '../../core/parallel/phases.ts';
+import type { BinnedRows } from '../bins.ts';
 import { bagBytes } from '../score.ts';
-import type { FirstTrees } from '../table.ts';
-import type { Draws } from './draws.ts';
-import type { SeveralTargets } from './several.ts';
+import type { WarmStartTrees } from '../table.ts';
+import type { BootstrapPlan } from './draws.ts';
+import type { MultiTarget } from './multi-target.ts';
 import {
-  countOf,
-  fitting,
-  openRoom,
-  parts,
-  sizes,
-  type Budget,
-  type Count,
-  type Room,
-} from './room.ts';
+  countItems,
+  fitForestSize,
+  createTreeBuffer,
+  treeParts,
+  itemBytes,
+  type ForestBudget,
+  type TreeSize,
+  type TreeBuffer,
+} from './memory.ts';
 
-export type GrowOptions = Binned & {
+export type GrowOptions = BinnedRows & {
   /** Number of trees of the finished forest. */
   readonly trees: number;
   readonly depth: number;
@@ -44,16 +44,16 @@ export type GrowOptions = Binned & {
   readonly hasSets: boolean;
   /** Columns that splits choose from. */
   readonly columns: readonly number[];
-  readonly first: FirstTrees | undefined;
-  readonly room: Budget;
+  readonly first: WarmStartTrees | undefined;
+  readonly room: ForestBudget;
   /** How rows are drawn, if they have weights. */
-  readonly draws: Draws | undefined;
+  readonly draws: BootstrapPlan | undefined;
   /** Set if the forest predicts several targets instead of one label. */
-  readonly several: SeveralTargets | undefined;
+  readonly several: MultiTarget | undefined;
 };
 
 /** `classes`: number of classes over all targets. `outputs`: length of a leaf's list of numbers or class shares. */
-function outputsOf({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'options'>) {
+function countOutputs({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'options'>) {
   const { several } = options;
   if (several === undefined) {
     const { length } = (data as Samples).classes;
@@ -65,30 +65,30 @@ function outputsOf({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'options
 type Work =
   | ({ readonly kind: 'grow' } & Range)
   /** Copies the worker's trees into the forest, at the node and word offsets in `behind`. */
-  | { readonly kind: 'place'; readonly behind: Count };
+  | { readonly kind: 'place'; readonly behind: TreeSize };
 /** Nodes and words of each tree. */
-type Grown = readonly Count[];
+type TreeSizes = readonly TreeSize[];
 /** State of a worker that grows trees; it is allocated with the first tree. */
-type Growing = { readonly job: number; readonly counts: number; readonly room: Room };
-type State = { growing: Growing | undefined };
+type Grower = { readonly job: number; readonly counts: number; readonly room: TreeBuffer };
+type State = { grower: Grower | undefined };
 
 /** Cells that a kernel processes between two calls of `poll`. They take a few milliseconds. */
 const budget = 2_000_000;
 /** Memory budget for the trees that a worker grows in one phase, assuming worst-case tree sizes. */
-const roomBytes = 64 * 2 ** 20;
+const phaseBudgetBytes = 64 * 2 ** 20;
 /** Maximum size of a forest. */
-const forestMost: Count = { nodes: 40_000_000, words: 80_000_000 };
+const maxForestSize: TreeSize = { nodes: 40_000_000, words: 80_000_000 };
 /** A forest is grown in at least this many phases, because training can stop early only between phases. */
 const phasesMin = 8;
 
 /** Largest possible numbers of nodes and words of a tree. */
-function largestTree({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'options'>): Count {
+function largestTree({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'options'>): TreeSize {
   const { rows } = data as Samples;
   const { depth, hasSets, several } = options;
-  const { outputs } = outputsOf({ data, options });
+  const { outputs } = countOutputs({ data, options });
   const leaves = depth === 0 ? rows : Math.min(rows, 2 ** Math.min(depth, 30));
-  const most = several === undefined ? 3 * rows : leaves + 2 * several.count * rows;
-  const mixtures = outputs === 0 ? 0 : Math.min(most, leaves * (1 + 2 * outputs));
+  const maxWords = several === undefined ? 3 * rows : leaves + 2 * several.count * rows;
+  const mixtures = outputs === 0 ? 0 : Math.min(maxWords, leaves * (1 + 2 * outputs));
   return {
     nodes: 2 * leaves,
     words: mixtures + (hasSets ? 8 * leaves : 0) + 16,
@@ -96,35 +96,35 @@ function largestTree({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'optio
 }
 
 /** Number of trees that a worker grows in a phase. */
-function treesAtOnce(setup: Setup<GrowOptions>, growers: number): number {
+function treesPerPhase(setup: Setup<GrowOptions>, growers: number): number {
   const { nodes, words } = largestTree(setup);
-  const bytes = nodes * (sizes.nodes + sizes.notes) + words * sizes.words;
+  const bytes = nodes * (itemBytes.nodes + itemBytes.notes) + words * itemBytes.words;
   const fair = Math.ceil(setup.options.trees / (growers * phasesMin));
-  return Math.max(1, Math.min(Math.floor(roomBytes / bytes), fair));
+  return Math.max(1, Math.min(Math.floor(phaseBudgetBytes / bytes), fair));
 }
 
 /** Capacity of the whole forest, in nodes and words. */
-function forestSize(setup: Setup<GrowOptions>): Count {
+function forestSize(setup: Setup<GrowOptions>): TreeSize {
   const { trees, first, room } = setup.options;
   const tree = largestTree(setup);
-  return fitting(room.forest, tree, {
-    nodes: Math.min(trees * tree.nodes + (first?.nodes ?? 0), forestMost.nodes),
-    words: Math.min(trees * tree.words + (first?.words ?? 0), forestMost.words),
+  return fitForestSize(room.forest, tree, {
+    nodes: Math.min(trees * tree.nodes + (first?.nodes ?? 0), maxForestSize.nodes),
+    words: Math.min(trees * tree.words + (first?.words ?? 0), maxForestSize.words),
   });
 }
 
 /** Writes the fields of assembly/trees/job.ts, in their order, and allocates the worker's memory. */
-function openJob(ctx: PushContext<GrowOptions, State>): Growing {
+function createGrower(ctx: PushContext<GrowOptions, State>): Grower {
   const { arena, data, options } = ctx;
   const { rows } = data as Samples;
   const { bins, kinds, cuts, directory, weights, columns, tries, depth, minLeaf, several } =
     options;
-  const { classes: K, outputs } = outputsOf(ctx);
-  const room = (bytes: number) => arena.allocate(bytes + 16);
-  const list = () => room(rows * 4);
-  const order = room(columns.length * 4);
+  const { classes: K, outputs } = countOutputs(ctx);
+  const allocate = (bytes: number) => arena.allocate(bytes + 16);
+  const list = () => allocate(rows * 4);
+  const order = allocate(columns.length * 4);
   arena.i32.set(columns, order / 4);
-  const job = room(256);
+  const job = allocate(256);
   arena.wipe(job, 256);
   arena.i32.set(
     [
@@ -141,15 +141,15 @@ function openJob(ctx: PushContext<GrowOptions, State>): Growing {
       list(),
       list(),
       list(),
-      room(rows * 12),
-      room(64 * 16),
+      allocate(rows * 12),
+      allocate(64 * 16),
       0,
       order,
-      room(Math.max(12_288, 1024 * K)),
-      room(rows),
+      allocate(Math.max(12_288, 1024 * K)),
+      allocate(rows),
       list(),
-      room(outputs * 8),
-      room(outputs * 8),
+      allocate(outputs * 8),
+      allocate(outputs * 8),
     ],
     job / 4,
   );
@@ -157,64 +157,64 @@ function openJob(ctx: PushContext<GrowOptions, State>): Growing {
   writeAddress(arena, job + 168, several?.place ?? 0);
   arena.i32[job / 4 + 43] = several?.count ?? 0;
   if (options.hasSets) {
-    writeAddress(arena, job + 164, room((data as Samples).columns * 256));
+    writeAddress(arena, job + 164, allocate((data as Samples).columns * 256));
   }
-  openListed(ctx, job);
-  return { job, counts: list(), room: openRoom(arena, largestTree(ctx), outputs) };
+  initSparseFields(ctx, job);
+  return { job, counts: list(), room: createTreeBuffer(arena, largestTree(ctx), outputs) };
 }
 
 /** For sparse rows: builds a column-major copy of the entries, and writes the job's fields from STARTS on. */
-function openListed(
+function initSparseFields(
   { arena, kernels, options, data }: PushContext<GrowOptions, State>,
   job: number,
 ) {
   const { sparse } = options;
   if (sparse === undefined) return;
   const { rows, columns, nonzeros } = data as Samples;
-  const { starts, entries, usual } = sparse;
-  const room = (bytes: number) => arena.allocate(bytes + 16);
+  const { starts, entries, usual: zeroBins } = sparse;
+  const allocate = (bytes: number) => arena.allocate(bytes + 16);
   const [columnStarts, columnRows, columnBins] = [
-    room(4 * (columns + 2)),
-    room(4 * nonzeros),
-    room(nonzeros),
+    allocate(4 * (columns + 2)),
+    allocate(4 * nonzeros),
+    allocate(nonzeros),
   ];
   kernels.sparse_turn(rows, starts, entries, columns, columnStarts, columnRows, columnBins);
-  const tallies = room(8 * columns);
+  const tallies = allocate(8 * columns);
   arena.wipe(tallies, 8 * columns);
   for (const column of options.columns) arena.u8[tallies + 8 * column + 6] = 1;
   arena.i32.set(
     [
       starts,
       entries,
-      usual,
+      zeroBins,
       columnStarts,
       columnRows,
       columnBins,
-      room(4 * rows),
+      allocate(4 * rows),
       0,
       tallies,
-      room(4 * columns),
-      room(4 * nonzeros),
+      allocate(4 * columns),
+      allocate(4 * nonzeros),
     ],
     job / 4 + 44,
   );
 }
 
 /** Grows tree `tree` after the worker's earlier trees in memory; returns its numbers of nodes and words. */
-function growTree(ctx: PushContext<GrowOptions, State>, growing: Growing, tree: number): Count {
+function growTree(ctx: PushContext<GrowOptions, State>, grower: Grower, tree: number): TreeSize {
   const { arena, kernels, seed, options } = ctx;
-  const { job, counts, room } = growing;
+  const { job, counts, room } = grower;
   const { i32 } = arena;
   const bytes = bagBytes((ctx.data as Samples).rows);
   const bag = ctx.buffer('bags') + tree * bytes;
   arena.wipe(bag, bytes);
-  let grown: Count = { nodes: 0, words: 0 };
+  let grown: TreeSize = { nodes: 0, words: 0 };
   const cells = () => {
     const next = room.cells(grown);
-    i32.set(room.places(), job / 4 + 22);
+    i32.set(room.addresses(), job / 4 + 22);
     return Math.min(budget, next);
   };
-  let most = cells();
+  let cellBudget = cells();
   const prng = createPrng(seed, tree);
   i32.set([prng.uint32(), prng.uint32()], job / 4 + 28);
   // Restores the order of the columns, which the previous tree has shuffled: a tree must depend on its number alone.
@@ -222,44 +222,46 @@ function growTree(ctx: PushContext<GrowOptions, State>, growing: Growing, tree: 
   const { ends, count } = options.draws ?? { ends: 0, count: 0 };
   kernels.forest_begin(job, counts, bag, ends, count);
   for (;;) {
-    const open = kernels.forest_grow(job, most);
+    const open = kernels.forest_grow(job, cellBudget);
     grown = { nodes: i32[job / 4 + 25]!, words: i32[job / 4 + 26]! };
     ctx.poll();
     if (open === 0) break;
-    most = cells();
+    cellBudget = cells();
   }
-  room.keep(grown);
+  room.commit(grown);
   ctx.share('bags', tree * bytes, bytes);
   return grown;
 }
 
 /** Copies the worker's trees to their place in the forest. */
-function placeTrees(ctx: PushContext<GrowOptions, State>, { room }: Growing, behind: Count): void {
+function copyTrees(ctx: PushContext<GrowOptions, State>, { room }: Grower, behind: TreeSize): void {
   for (const { part, at, bytes } of room.take()) {
-    const from = countOf(behind, part) * sizes[part];
+    const from = countItems(behind, part) * itemBytes[part];
     ctx.arena.copy(ctx.buffer(part) + from, at, bytes);
     ctx.share(part, from, bytes);
   }
 }
 
 /** Distributes trees to the workers that grow them: the first workers of each host. */
-function* worksFor(ctx: Setup<GrowOptions>, done: number): Generator<Work> {
+function* assignTrees(ctx: Setup<GrowOptions>, done: number): Generator<Work> {
   const { trees, room } = ctx.options;
-  const growersOf = ({ first, last }: Range, host: number) =>
+  const countGrowers = ({ first, last }: Range, host: number) =>
     Math.min(last - first, room.growers[host] ?? 1);
-  const growers = ctx.hosts.reduce((sum, own, host) => sum + growersOf(own, host), 0);
-  const count = Math.min(trees - done, growers * treesAtOnce(ctx, growers));
+  const growers = ctx.hosts.reduce((sum, workers, host) => sum + countGrowers(workers, host), 0);
+  const count = Math.min(trees - done, growers * treesPerPhase(ctx, growers));
   let grower = 0;
-  for (const [host, own] of ctx.hosts.entries()) {
-    for (let worker = own.first; worker < own.last; worker++) {
-      const isGrower = worker - own.first < growersOf(own, host);
-      const { first, last } = isGrower ? rangeOf(count, growers, grower++) : { first: 0, last: 0 };
+  for (const [host, workers] of ctx.hosts.entries()) {
+    for (let worker = workers.first; worker < workers.last; worker++) {
+      const isGrower = worker - workers.first < countGrowers(workers, host);
+      const { first, last } = isGrower
+        ? splitRange(count, growers, grower++)
+        : { first: 0, last: 0 };
       yield { kind: 'grow', first: done + first, last: done + last };
     }
   }
 }
 
-function tooLarge({ nodes }: Count): never {
+function throwTooLarge({ nodes }: TreeSize): never {
   const rule = `the trees are too large: there is room for ${nodes} nodes`;
   throw new SystemError(
     'ERR_LIMIT',
@@ -267,31 +269,35 @@ function tooLarge({ nodes }: Count): never {
   );
 }
 
-type Ctx = ScheduleContext<GrowOptions, StepState<Work, Grown>>;
+type Ctx = ScheduleContext<GrowOptions, StepState<Work, TreeSizes>>;
 /** Size of the forest so far. */
-type Done = { trees: number; nodes: number; words: number };
+type ForestProgress = { trees: number; nodes: number; words: number };
 
 /** Bytes of the forest so far in each buffer. */
-const bytesOf = ({ data }: Pick<Ctx, 'data'>, done: Done) => ({
-  ...Object.fromEntries(parts.map((part) => [part, countOf(done, part) * sizes[part]])),
+const forestBytes = ({ data }: Pick<Ctx, 'data'>, done: ForestProgress) => ({
+  ...Object.fromEntries(treeParts.map((part) => [part, countItems(done, part) * itemBytes[part]])),
   starts: (done.trees + 1) * 8,
   bags: done.trees * bagBytes((data as Samples).rows),
 });
 
 /** Records the next tree's node and word offsets in `starts`. */
-function mark({ arena, buffer }: Ctx, most: Count, { trees, nodes, words }: Done): void {
-  if (nodes > most.nodes || words > most.words) tooLarge(most);
+function writeTreeStart(
+  { arena, buffer }: Ctx,
+  capacity: TreeSize,
+  { trees, nodes, words }: ForestProgress,
+): void {
+  if (nodes > capacity.nodes || words > capacity.words) throwTooLarge(capacity);
   arena.i32.set([nodes, words], buffer('starts') / 4 + 2 * trees);
 }
 
 /** In a warm start, copies the trees of the earlier model. */
-function beginForest(ctx: Ctx, most: Count): Done {
+function beginForest(ctx: Ctx, capacity: TreeSize): ForestProgress {
   const { first } = ctx.options;
   const done = { trees: first?.trees ?? 0, nodes: first?.nodes ?? 0, words: first?.words ?? 0 };
-  mark(ctx, most, done);
+  writeTreeStart(ctx, capacity, done);
   if (first === undefined) return done;
-  const { bags, ...known } = bytesOf(ctx, done);
-  for (const [name, bytes] of Object.entries(known)) {
+  const { bags, ...treeBytes } = forestBytes(ctx, done);
+  for (const [name, bytes] of Object.entries(treeBytes)) {
     ctx.arena.copy(ctx.buffer(name), first.at[name]!, bytes);
   }
   // The training rows of these trees are unknown. Mark every row as in the bag, so out-of-bag scores skip them.
@@ -300,16 +306,20 @@ function beginForest(ctx: Ctx, most: Count): Done {
 }
 
 /** Lets each worker grow some trees. Returns true if the forest is complete. */
-function* growSome(ctx: Ctx, most: Count, done: Done): Stepping<Work, Grown, boolean> {
+function* growPhase(
+  ctx: Ctx,
+  capacity: TreeSize,
+  done: ForestProgress,
+): ScheduleSteps<Work, TreeSizes, boolean> {
   if (done.trees >= ctx.options.trees || (done.trees > 0 && ctx.ending)) return true;
-  const grown = yield [...worksFor(ctx, done.trees)];
+  const grown = yield [...assignTrees(ctx, done.trees)];
   yield grown.map((list): Work => {
     const behind = { nodes: done.nodes, words: done.words };
     for (const { nodes, words } of list) {
       done.trees += 1;
       done.nodes += nodes;
       done.words += words;
-      mark(ctx, most, done);
+      writeTreeStart(ctx, capacity, done);
     }
     return { kind: 'place', behind };
   });
@@ -323,38 +333,41 @@ export const forestGrow = defineProgram({
   tables: () => [],
   buffers(setup: Setup<GrowOptions>) {
     const { trees } = setup.options;
-    const most = forestSize(setup);
+    const capacity = forestSize(setup);
     return [
       { name: 'bags', bytes: trees * bagBytes((setup.data as Samples).rows) },
-      ...parts.map((part) => ({ name: part, bytes: countOf(most, part) * sizes[part] })),
+      ...treeParts.map((part) => ({
+        name: part,
+        bytes: countItems(capacity, part) * itemBytes[part],
+      })),
       { name: 'starts', bytes: (trees + 1) * 8 },
       { name: 'results', bytes: 24 },
     ];
   },
-  start: (): State => ({ growing: undefined }),
-  push(ctx: PushContext<GrowOptions, State>, work: Work): Grown {
+  start: (): State => ({ grower: undefined }),
+  push(ctx: PushContext<GrowOptions, State>, work: Work): TreeSizes {
     if (work.kind === 'place') {
-      if (ctx.state.growing) placeTrees(ctx, ctx.state.growing, work.behind);
+      if (ctx.state.grower) copyTrees(ctx, ctx.state.grower, work.behind);
       return [];
     }
-    const grown: Count[] = [];
+    const grown: TreeSize[] = [];
     for (let tree = work.first; tree < work.last; tree++) {
-      grown.push(growTree(ctx, (ctx.state.growing ??= openJob(ctx)), tree));
+      grown.push(growTree(ctx, (ctx.state.grower ??= createGrower(ctx)), tree));
     }
     return grown;
   },
-  ...stepwise<GrowOptions, Work, Grown>(function* (ctx) {
-    const most = forestSize(ctx);
-    const done = yield* walkPasses<GrowOptions, Work, Grown, Done>(ctx, {
+  ...stepwise<GrowOptions, Work, TreeSizes>(function* (ctx) {
+    const capacity = forestSize(ctx);
+    const done = yield* walkPasses<GrowOptions, Work, TreeSizes, ForestProgress>(ctx, {
       // oxlint-disable-next-line require-yield -- no worker has to do with it
       *begin() {
-        return beginForest(ctx, most);
+        return beginForest(ctx, capacity);
       },
-      pass: (state) => growSome(ctx, most, state),
-      keeps: (state) => bytesOf(ctx, state),
+      pass: (state) => growPhase(ctx, capacity, state),
+      keeps: (state) => forestBytes(ctx, state),
     });
     ctx.arena.f64.set([done.trees, done.nodes, done.words], ctx.buffer('results') / 8);
-    for (const [name, bytes] of Object.entries(bytesOf(ctx, done))) ctx.share(name, 0, bytes);
+    for (const [name, bytes] of Object.entries(forestBytes(ctx, done))) ctx.share(name, 0, bytes);
     ctx.share('results', 0, 24);
   }),
 });

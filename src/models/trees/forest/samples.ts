@@ -1,17 +1,17 @@
 // Samples for the intervals of a forest (../interval.ts): for each leaf the label of one out-of-bag row, drawn at
 // random from the rows that reach it. The labels of the leaf's training rows would understate the spread on new rows.
 import { createPrng } from '../../../base/prng.ts';
-import { truthOf } from '../../core/evaluate.ts';
+import { readLabels } from '../../core/evaluate.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
-import { placed } from '../../core/row-columns.ts';
-import { noSample, sampleFacts, sampleNodes } from '../interval.ts';
-import { eachSum, withNodes } from '../predict.ts';
+import { storeFloats } from '../../core/row-columns.ts';
+import { noSample, sampleMetadata, sampleNodes } from '../interval.ts';
+import { forEachTreeSum, replaceNodes } from '../predict.ts';
 import { bagBytes } from '../score.ts';
-import type { TreesFacts } from '../stored.ts';
+import type { TreesMetadata } from '../stored.ts';
 import { resampleBags, type Bagged } from './out-of-bag.ts';
 
 /** Each node's index within its tree. */
-function numbersOf(starts: Int32Array, count: number): Float32Array {
+function indexNodes(starts: Int32Array, count: number): Float32Array {
   const numbers = new Float32Array(count);
   for (let tree = 0; 2 * tree + 2 < starts.length; tree++) {
     const [first = 0, , last = 0] = starts.subarray(2 * tree);
@@ -27,33 +27,33 @@ export async function drawSamples(
   { seed, ...bagged }: Bagged & { readonly seed: number },
 ): Promise<number> {
   const { arena } = session.host;
-  const { trees } = trained.facts as TreesFacts;
+  const { trees } = trained.facts as TreesMetadata;
   const view = (name: string) => {
     const { at, shape } = trained.tensors.find((tensor) => tensor.name === name)!;
     return arena.i32.subarray(at / 4, at / 4 + shape.reduce((a, b) => a * b, 1));
   };
   const [nodes, starts] = [view('nodes'), view('starts')];
   const samples = new Float32Array(nodes.length / 4).fill(noSample);
-  const seen = new Uint32Array(samples.length);
-  const place = placed(arena, samples);
+  const visits = new Uint32Array(samples.length);
+  const address = storeFloats(arena, samples);
   const mark = arena.mark();
   const { data, bags } = resampleBags(arena, bagged, { trees });
-  const [numbers, prng] = [truthOf(arena, data), createPrng(seed, trees)];
+  const [labels, prng] = [readLabels(arena, data), createPrng(seed, trees)];
   const bytes = bagBytes(data.rows);
-  const leaves = withNodes(
+  const leaves = replaceNodes(
     arena,
-    { ...trained, facts: sampleFacts(trained.facts as TreesFacts) },
-    sampleNodes(nodes, numbersOf(starts, samples.length)),
+    { ...trained, facts: sampleMetadata(trained.facts as TreesMetadata) },
+    sampleNodes(nodes, indexNodes(starts, samples.length)),
   );
-  await eachSum(session, leaves, data, (row, found) => {
-    found.forEach((leaf, tree) => {
+  await forEachTreeSum(session, leaves, data, (row, leafIndices) => {
+    leafIndices.forEach((leaf, tree) => {
       if (((arena.u8[bags + tree * bytes + (row >> 3)]! >> (row & 7)) & 1) === 1) return;
       const node = starts[2 * tree]! + leaf;
-      seen[node]! += 1;
-      if (prng.below(seen[node]!) === 0) samples[node] = numbers[row]!;
+      visits[node]! += 1;
+      if (prng.below(visits[node]!) === 0) samples[node] = labels[row]!;
     });
   });
   arena.release(mark);
-  arena.f32.set(samples, place / 4);
-  return place;
+  arena.f32.set(samples, address / 4);
+  return address;
 }

@@ -4,12 +4,12 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:f
 import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { limits } from '../../../base/limits.ts';
-import { privateFolder } from '../../../base/private-folder.ts';
-import { isHeld, type Holder } from '../../../base/files/lock.ts';
+import { ensurePrivateFolder } from '../../../base/private-folder.ts';
+import { isLockHeld, type LockHolder } from '../../../base/files/lock.ts';
 
 const formatVersion = 1;
 
-export type RunRecord = Holder & {
+export type RunRecord = LockHolder & {
   readonly format: number;
   /** ISO 8601, UTC. */
   readonly startedAt: string;
@@ -34,28 +34,28 @@ export type RunRecord = Holder & {
 };
 
 const recordName = /^run-\d+-[0-9a-f]{8}\.json$/;
-const nameOf = ({ pid, run }: Holder) => `run-${pid}-${run.slice(0, 8)}.json`;
+const recordFileName = ({ pid, run }: LockHolder) => `run-${pid}-${run.slice(0, 8)}.json`;
 
-function folderOfRuns(): string {
-  const path = join(privateFolder(), 'runs');
+function ensureRunsFolder(): string {
+  const path = join(ensurePrivateFolder(), 'runs');
   mkdirSync(path, { recursive: true, mode: 0o700 });
   return path;
 }
 
 /** Replaces the run's file atomically. @throws errors of the file system */
 export function writeRecord(record: Omit<RunRecord, 'format'>): void {
-  const path = join(folderOfRuns(), nameOf(record));
-  const fresh = `${path}.new`;
-  writeFileSync(fresh, JSON.stringify({ format: formatVersion, ...record }), { mode: 0o600 });
-  renameSync(fresh, path);
+  const path = join(ensureRunsFolder(), recordFileName(record));
+  const tempPath = `${path}.new`;
+  writeFileSync(tempPath, JSON.stringify({ format: formatVersion, ...record }), { mode: 0o600 });
+  renameSync(tempPath, path);
 }
 
-function read(path: string): RunRecord | undefined {
+function readRecord(path: string): RunRecord | undefined {
   try {
     if (statSync(path).size > limits.runRecordBytes) return undefined;
-    const found = JSON.parse(readFileSync(path, 'utf8')) as Partial<RunRecord> | null;
-    const isWhole = found?.format === formatVersion && typeof found.startedAt === 'string';
-    return isWhole ? (found as RunRecord) : undefined;
+    const parsed = JSON.parse(readFileSync(path, 'utf8')) as Partial<RunRecord> | null;
+    const isValid = parsed?.format === formatVersion && typeof parsed.startedAt === 'string';
+    return isValid ? (parsed as RunRecord) : undefined;
   } catch {
     return undefined;
   }
@@ -63,18 +63,18 @@ function read(path: string): RunRecord | undefined {
 
 /** This user's runs on this machine: live runs first, each group latest first. Deletes the files of old ended runs. */
 export async function readRecords(): Promise<readonly RunRecord[]> {
-  const folder = folderOfRuns();
-  const found = readdirSync(folder).flatMap((name) => {
+  const folder = ensureRunsFolder();
+  const entries = readdirSync(folder).flatMap((name) => {
     const path = join(folder, name);
-    const record = recordName.test(name) ? read(path) : undefined;
+    const record = recordName.test(name) ? readRecord(path) : undefined;
     return record === undefined ? [] : [{ path, record }];
   });
-  found.sort((a, b) => b.record.startedAt.localeCompare(a.record.startedAt));
+  entries.sort((a, b) => b.record.startedAt.localeCompare(a.record.startedAt));
   const listed = await Promise.all(
-    found.map(async ({ path, record }) => {
+    entries.map(async ({ path, record }) => {
       const isOver = record.exitCode !== null;
-      const isKilled = !isOver && !(await isHeld(path));
-      return { path, isOver: isOver || isKilled, record: isKilled ? killed(record) : record };
+      const isKilled = !isOver && !(await isLockHeld(path));
+      return { path, isOver: isOver || isKilled, record: isKilled ? markKilled(record) : record };
     }),
   );
   const [over, live] = [true, false].map((end) => listed.filter(({ isOver }) => isOver === end));
@@ -82,7 +82,7 @@ export async function readRecords(): Promise<readonly RunRecord[]> {
   return [...live!, ...over!.slice(0, limits.endedRunsListed)].map(({ record }) => record);
 }
 
-const killed = (record: RunRecord): RunRecord => ({
+const markKilled = (record: RunRecord): RunRecord => ({
   ...record,
   state: 'killed',
   says: ['It was killed before it could record a reason.', ...record.says],

@@ -1,15 +1,21 @@
 // Line charts of a run. Curves are labelled at their ends instead of in a legend; the pointer and the arrow keys show
 // the values at any position.
-import { axesOf, element, plotOf, textAt, type Point } from '../../../base/chart/frame.ts';
-import { linear, logarithmic, type Scale } from '../../../base/chart/scale.ts';
-import { h, styled } from '../../../base/page/dom.ts';
-import { duration, short } from '../reading/words.ts';
+import {
+  renderAxes,
+  element,
+  createPlot,
+  textElement,
+  type Point,
+} from '../../../base/chart/frame.ts';
+import { linearScale, logScale, type Scale } from '../../../base/chart/scale.ts';
+import { h, setStyles } from '../../../base/page/dom.ts';
+import { formatTimeSpan, formatNumber } from '../reading/format.ts';
 
 /** A colour of the style sheet. */
 export type Ink = 'accent' | 'warm' | 'soft' | 'pale' | `look${number}`;
 
-/** The line style of the run at index `place`. Colours and dashes repeat after six runs. */
-export const lookOf = (place: number) => `look${place % 6}` as const;
+/** The line style of the run at `index`. Colours and dashes repeat after six runs. */
+export const runLineStyle = (index: number) => `look${index % 6}` as const;
 
 export type Curve = {
   readonly name: string;
@@ -35,7 +41,7 @@ type Chart = {
 };
 
 /** Character width and line height, in chart units. */
-const [letter, line] = [6.6, 15];
+const [charWidth, line] = [6.6, 15];
 /** Longest name at the end of a curve, in letters. */
 const longestName = 16;
 
@@ -48,50 +54,53 @@ const secondSteps = [
 ];
 
 /** Formats ticks with as few digits as possible. */
-function secondsText(seconds: number): string {
+function formatSeconds(seconds: number): string {
   if (seconds === 0) return '0';
   if (seconds < 60) return `${Number(seconds.toFixed(2))} s`;
-  return duration(seconds).replace(/ 0 (s|min)$/, '');
+  return formatTimeSpan(seconds).replace(/ 0 (s|min)$/, '');
 }
 
-/** Like `short`, without trailing zeros. */
-const tickText = (value: number) => {
-  const text = short(value);
+/** Like `formatNumber`, without trailing zeros. */
+const formatTick = (value: number) => {
+  const text = formatNumber(value);
   return /^−?\d+\.\d+$/.test(text) ? text.replace(/\.?0+$/, '') : text;
 };
 
-const nameOf = ({ name }: Curve) =>
+const curveLabel = ({ name }: Curve) =>
   name.length > longestName ? `${name.slice(0, longestName - 1)}…` : name;
 
 /** Minimum and maximum of coordinate x (0) or y (1) over all curves. */
-function rangeOf(curves: readonly Curve[], place: 0 | 1): readonly [least: number, most: number] {
-  const all = curves.flatMap(({ points }) => points.map((point) => point[place]));
+function computeExtent(
+  curves: readonly Curve[],
+  axis: 0 | 1,
+): readonly [least: number, most: number] {
+  const all = curves.flatMap(({ points }) => points.map((point) => point[axis]));
   // A loop, not `Math.min(...all)`: a call takes at most some 100,000 arguments.
-  let [least, most] = [Infinity, -Infinity];
-  for (const one of all) [least, most] = [Math.min(least, one), Math.max(most, one)];
-  return [least, most];
+  let [min, max] = [Infinity, -Infinity];
+  for (const value of all) [min, max] = [Math.min(min, value), Math.max(max, value)];
+  return [min, max];
 }
 
 /** Builds both scales. `ticks`: the maximum number of tick labels on each axis. */
-function scalesOf(
+function buildScales(
   curves: readonly Curve[],
-  { x, y: text = tickText, log, fromZero, xFromZero }: Scales,
+  { x, y: text = formatTick, log, fromZero, xFromZero }: Scales,
   ticks: { readonly x: number; readonly y: number },
 ): { readonly x: Scale; readonly y: Scale } {
-  const [from, to] = rangeOf(curves, 0);
-  const [low, high] = rangeOf(curves, 1);
+  const [from, to] = computeExtent(curves, 0);
+  const [low, high] = computeExtent(curves, 1);
   const isTime = x === 'seconds';
   return {
-    x: linear({
+    x: linearScale({
       from: xFromZero ? 0 : from,
       to,
       ticks: ticks.x,
       steps: isTime ? secondSteps : wholeSteps,
-      text: isTime ? secondsText : String,
+      text: isTime ? formatSeconds : String,
     }),
     y: log
-      ? logarithmic({ from: low / 1.15, to: high * 1.15, text })
-      : linear({
+      ? logScale({ from: low / 1.15, to: high * 1.15, text })
+      : linearScale({
           from: fromZero ? 0 : low,
           to: fromZero ? Math.max(1, high) : high,
           ticks: ticks.y,
@@ -101,104 +110,111 @@ function scalesOf(
 }
 
 /** Labels at the ends of curves. If labels overlap, only the first is drawn; `warm` curves take precedence. */
-function namesOf(curves: readonly Curve[], placeOf: (point: Point) => Point): readonly string[] {
+function drawLabels(
+  curves: readonly Curve[],
+  toPosition: (point: Point) => Point,
+): readonly string[] {
   const taken: { readonly x: number; readonly y: number; readonly width: number }[] = [];
   const warmFirst = [...curves].sort((a, b) => Number(b.ink === 'warm') - Number(a.ink === 'warm'));
   return warmFirst.flatMap((curve) => {
-    const [x, y] = placeOf(curve.points.at(-1) ?? [0, 0]);
-    const width = letter * nameOf(curve).length;
+    const [x, y] = toPosition(curve.points.at(-1) ?? [0, 0]);
+    const width = charWidth * curveLabel(curve).length;
     const covers = taken.some((other) => {
       return Math.abs(other.y - y) < line && x < other.x + other.width && other.x < x + width;
     });
     if (covers || curve.points.length === 0) return [];
     taken.push({ x, y, width });
-    return [textAt({ class: `name ${curve.ink}`, x: x + 6, y: y + 4 }, nameOf(curve))];
+    return [textElement({ class: `name ${curve.ink}`, x: x + 6, y: y + 4 }, curveLabel(curve))];
   });
 }
 
 /** The chart's markup, and a function from an x value to its horizontal position in chart units. */
-function drawingOf(
+function drawChart(
   curves: readonly Curve[],
   scales: Scales,
   { width, height }: { readonly width: number; readonly height: number },
 ) {
   const isNamed = curves.length > 1;
-  const longest = Math.max(...curves.map((curve) => nameOf(curve).length));
+  const longest = Math.max(...curves.map((curve) => curveLabel(curve).length));
   // The names of the curves and of the vertical axis take some 90 pixels.
   const ticks = { x: Math.max(1, (width - 90) / 75), y: height / 40 };
-  const { x, y } = scalesOf(curves, scales, ticks);
-  const left = 10 + letter * Math.max(0, ...y.ticks.map(({ text }) => text.length));
-  const right = width - (isNamed ? 10 + letter * longest : 12);
+  const { x, y } = buildScales(curves, scales, ticks);
+  const left = 10 + charWidth * Math.max(0, ...y.ticks.map(({ text }) => text.length));
+  const right = width - (isNamed ? 10 + charWidth * longest : 12);
   const box = { width, height, left, right, top: 10, bottom: height - 24 };
   const axes = { x: { scale: x }, y: { scale: y } };
-  const plot = plotOf(axes, box);
+  const plot = createPlot(axes, box);
   const lines = curves.map(({ ink, points }) =>
     points.length < 3 ? plot.dots(`dot ${ink}`, points, 3) : plot.path(`line ${ink}`, points),
   );
-  const names = isNamed ? namesOf(curves, plot.placeOf) : [];
+  const names = isNamed ? drawLabels(curves, plot.toPixel) : [];
   const frame = { viewBox: `0 0 ${width} ${height}`, class: 'chart', 'aria-hidden': 'true' };
-  const markup = element('svg', frame, axesOf(axes, box), ...lines, ...names);
-  return { markup, across: (value: number) => plot.across(x.place(value)) };
+  const markup = element('svg', frame, renderAxes(axes, box), ...lines, ...names);
+  return { markup, toX: (value: number) => plot.toX(x.toFraction(value)) };
 }
 
-/** The values of all curves at a place on the horizontal axis. */
-function valuesText(curves: readonly Curve[], { x: unit, y = short }: Scales, x: number): string {
+/** The values of all curves at a position on the horizontal axis. */
+function formatReadout(
+  curves: readonly Curve[],
+  { x: unit, y = formatNumber }: Scales,
+  x: number,
+): string {
   const texts = curves.slice(0, 6).flatMap(({ name, points }) => {
-    const found = points.findLast((point) => point[0] <= x);
-    return found ? [`${name} ${y(found[1])}`] : [];
+    const point = points.findLast((point) => point[0] <= x);
+    return point ? [`${name} ${y(point[1])}`] : [];
   });
-  return `${unit === 'seconds' ? duration(x) : `${unit} ${Math.round(x)}`}: ${texts.join(', ')}`;
+  return `${unit === 'seconds' ? formatTimeSpan(x) : `${unit} ${Math.round(x)}`}: ${texts.join(', ')}`;
 }
 
-export function lineChart(label: string): Chart {
+export function createLineChart(label: string): Chart {
   const readout = h('p', { class: 'readout', 'aria-live': 'polite' });
   const [drawing, cursor] = [h('div'), h('i', { class: 'cursor', hidden: true })];
   const about = { class: 'plot', tabindex: 0, role: 'group', 'aria-label': label };
   const box = h('div', about, drawing, cursor);
-  let given: readonly [readonly Curve[], Scales] | undefined;
+  let current: readonly [readonly Curve[], Scales] | undefined;
   /** The x values that the cursor can stop at, and their positions in pixels. */
   let stops: readonly { readonly x: number; readonly left: number }[] = [];
   let read: number | undefined;
 
-  const readAt = (stop: number | undefined) => {
+  const showReadout = (stop: number | undefined) => {
     read = stop;
-    const found = stop === undefined ? undefined : stops[stop];
-    cursor.hidden = found === undefined;
-    readout.textContent = found && given ? valuesText(...given, found.x) : '';
-    if (found) styled(cursor, { left: `${found.left}px` });
+    const cursorStop = stop === undefined ? undefined : stops[stop];
+    cursor.hidden = cursorStop === undefined;
+    readout.textContent = cursorStop && current ? formatReadout(...current, cursorStop.x) : '';
+    if (cursorStop) setStyles(cursor, { left: `${cursorStop.left}px` });
   };
 
   const drawNow = () => {
     const { clientWidth: width, clientHeight: height } = box;
     // A hidden chart has no size yet: the observer calls again.
-    if (given === undefined || width === 0) return;
+    if (current === undefined || width === 0) return;
     // The chart's text scales with the page's font size.
     const unit = parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;
-    const room = { width: width / unit, height: height / unit };
-    const { markup, across } = drawingOf(...given, room);
+    const size = { width: width / unit, height: height / unit };
+    const { markup, toX } = drawChart(...current, size);
     drawing.innerHTML = markup;
-    const xs = new Set(given[0].flatMap(({ points }) => points.map(([x]) => x)));
-    stops = [...xs].sort((a, b) => a - b).map((x) => ({ x, left: unit * across(x) }));
-    if (read !== undefined) readAt(Math.min(read, stops.length - 1));
+    const xs = new Set(current[0].flatMap(({ points }) => points.map(([x]) => x)));
+    stops = [...xs].sort((a, b) => a - b).map((x) => ({ x, left: unit * toX(x) }));
+    if (read !== undefined) showReadout(Math.min(read, stops.length - 1));
   };
 
   new ResizeObserver(drawNow).observe(box);
   box.addEventListener('pointermove', ({ clientX }) => {
     const at = clientX - box.getBoundingClientRect().left;
-    const far = stops.map(({ left }) => Math.abs(left - at));
-    readAt(far.indexOf(Math.min(...far)));
+    const distances = stops.map(({ left }) => Math.abs(left - at));
+    showReadout(distances.indexOf(Math.min(...distances)));
   });
-  box.addEventListener('pointerleave', () => readAt(undefined));
+  box.addEventListener('pointerleave', () => showReadout(undefined));
   box.addEventListener('keydown', (event) => {
     const by = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
     if (by === undefined) return;
     event.preventDefault();
-    readAt(Math.min(stops.length - 1, Math.max(0, (read ?? stops.length) + by)));
+    showReadout(Math.min(stops.length - 1, Math.max(0, (read ?? stops.length) + by)));
   });
   return {
     element: h('div', { class: 'live' }, box, readout),
     draw(curves, scales) {
-      given = [curves, scales];
+      current = [curves, scales];
       drawNow();
     },
   };

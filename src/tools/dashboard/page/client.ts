@@ -2,11 +2,11 @@
 import type { LogLine, PageData } from '../log-line.ts';
 import { Run } from '../reading/run.ts';
 import type { Silence } from '../reading/verdict.ts';
-import { lookOf } from './chart.ts';
-import { comparison } from './comparison.ts';
+import { runLineStyle } from './chart.ts';
+import { renderComparison } from './comparison.ts';
 import { byId, h } from '../../../base/page/dom.ts';
-import { openHead } from './head.ts';
-import type { Panel, Shown } from './panel.ts';
+import { createHeader } from './header.ts';
+import type { Panel, NamedRun } from './panel.ts';
 import { lagPanel, memoryPanel, schedulePanel } from './panels/curves.ts';
 import { hostsPanel } from './panels/hosts.ts';
 import { kernelsPanel, rowsPanel, stalenessPanel, trafficPanel } from './panels/lists.ts';
@@ -16,13 +16,13 @@ import { objectivePanel } from './panels/objective.ts';
 const drawEveryMs = 250;
 
 const data = JSON.parse(byId('data').textContent ?? '') as PageData;
-let shown: readonly Shown[] = data.runs.map(({ name, lines }) => ({ name, run: Run.of(lines) }));
-let over: Silence | undefined = data.live ? undefined : 'unfinished';
+let runs: readonly NamedRun[] = data.runs.map(({ name, lines }) => ({ name, run: Run.of(lines) }));
+let silence: Silence | undefined = data.live ? undefined : 'unfinished';
 /** Index of the run whose panels are shown. */
 let chosen = 0;
-const several = shown.length > 1;
+const several = runs.length > 1;
 
-const head = openHead();
+const head = createHeader();
 const objective = objectivePanel(draw);
 const hosts = hostsPanel(draw);
 const messages = messagesPanel();
@@ -36,28 +36,28 @@ const others = [
   memoryPanel(),
 ];
 
-const elementOf = ({ element }: Panel) => element;
-const choose = (place: number) => {
-  chosen = place;
+const toElement = ({ element }: Panel) => element;
+const choose = (index: number) => {
+  chosen = index;
   draw();
 };
 const lead = h('div', { class: 'lead' }, objective.element, ...(several ? [] : [hosts.element]));
 byId('page').replaceChildren(
-  ...(several ? [comparison(shown, choose), lead, head.element] : [head.element, lead]),
+  ...(several ? [renderComparison(runs, choose), lead, head.element] : [head.element, lead]),
   h(
     'div',
     { class: 'panels' },
-    ...(several ? [hosts] : []).map(elementOf),
-    ...others.map(elementOf),
+    ...(several ? [hosts] : []).map(toElement),
+    ...others.map(toElement),
   ),
   messages.element,
 );
 
 function draw(): void {
-  const { name, run } = shown[chosen]!;
-  head.update(run, over, several ? name : undefined);
-  const inkOf = (place: number) => (several ? lookOf(place) : 'accent');
-  objective.element.hidden = !objective.update(shown, inkOf);
+  const { name, run } = runs[chosen]!;
+  head.update(run, silence, several ? name : undefined);
+  const runInk = (index: number) => (several ? runLineStyle(index) : 'accent');
+  objective.element.hidden = !objective.update(runs, runInk);
   for (const panel of [hosts, ...others, messages]) panel.element.hidden = !panel.update(run);
 }
 
@@ -75,17 +75,17 @@ function drawSoon(): void {
 function listen(): void {
   const source = new EventSource(location.pathname.replace(/\/?$/, '/events'));
   source.addEventListener('open', () => {
-    shown = [{ name: shown[0]!.name, run: new Run() }];
-    over = undefined;
+    runs = [{ name: runs[0]!.name, run: new Run() }];
+    silence = undefined;
   });
   source.addEventListener('message', ({ data: text }: MessageEvent<string>) => {
-    const { run } = shown[0]!;
+    const { run } = runs[0]!;
     for (const line of JSON.parse(text) as LogLine[]) run.add(line);
     if (run.end) source.close();
     drawSoon();
   });
   source.addEventListener('error', () => {
-    over = 'lost';
+    silence = 'lost';
     drawSoon();
   });
 }

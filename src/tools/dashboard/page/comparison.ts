@@ -1,22 +1,22 @@
 // The top of the page for several runs: the best one, the differences between their settings, and their results.
 // Selecting a run shows it below.
-import { commonScore, comparisonOf, differencesOf } from '../reading/compare.ts';
+import { commonScore, describeComparison, findDifferences } from '../reading/compare.ts';
 import { metricName } from '../reading/progress.ts';
-import { scoresOf, scoreText } from '../reading/result.ts';
+import { listScores, formatScore } from '../reading/result.ts';
 import type { Run } from '../reading/run.ts';
-import { bytes, duration, short, whole } from '../reading/words.ts';
+import { formatByteSize, formatTimeSpan, formatNumber, formatInteger } from '../reading/format.ts';
 import { lineKey } from '../../../base/chart/frame.ts';
-import { h, rowOf, tableOf } from '../../../base/page/dom.ts';
-import { lookOf } from './chart.ts';
-import { written } from './head.ts';
-import type { Shown } from './panel.ts';
+import { h, createTableRow, createTable } from '../../../base/page/dom.ts';
+import { runLineStyle } from './chart.ts';
+import { renderSentence } from './header.ts';
+import type { NamedRun } from './panel.ts';
 
-type Column = { readonly name: string; readonly of: (run: Run) => string };
+type Column = { readonly name: string; readonly format: (run: Run) => string };
 
 /** The result columns of the table. A run without a result shows its last reported values. */
-function columnsOf(shown: readonly Shown[]): readonly Column[] {
-  const score = commonScore(shown);
-  const sent = shown.some(({ run }) => (run.end?.done?.bytesSent ?? 0) > 0);
+function listColumns(runs: readonly NamedRun[]): readonly Column[] {
+  const score = commonScore(runs);
+  const sent = runs.some(({ run }) => (run.end?.done?.bytesSent ?? 0) > 0);
   const passes = ({ end, steps }: Run) =>
     end?.done?.passes ?? steps.at(-1)?.values['pass'] ?? steps.at(-1)?.clock;
   const text = (value: number | undefined, form: (value: number) => string) =>
@@ -27,33 +27,42 @@ function columnsOf(shown: readonly Shown[]): readonly Column[] {
       : [
           {
             name: metricName(score),
-            of: (run: Run) => text(scoresOf(run)[score], (value) => scoreText(score, value)),
+            format: (run: Run) =>
+              text(listScores(run)[score], (value) => formatScore(score, value)),
           },
         ]),
-    { name: 'objective', of: ({ end }) => (end?.done ? short(end.done.objective) : 'no end') },
-    { name: 'time', of: ({ at }) => duration(at) },
-    { name: 'passes made', of: (run) => text(passes(run), whole) },
-    ...(sent ? [{ name: 'sent', of: ({ end }: Run) => text(end?.done?.bytesSent, bytes) }] : []),
+    {
+      name: 'objective',
+      format: ({ end }) => (end?.done ? formatNumber(end.done.objective) : 'no end'),
+    },
+    { name: 'time', format: ({ at }) => formatTimeSpan(at) },
+    { name: 'passes made', format: (run) => text(passes(run), formatInteger) },
+    ...(sent
+      ? [{ name: 'sent', format: ({ end }: Run) => text(end?.done?.bytesSent, formatByteSize) }]
+      : []),
   ];
 }
 
-export function comparison(shown: readonly Shown[], choose: (place: number) => void): HTMLElement {
-  const differences = differencesOf(shown);
-  const columns = columnsOf(shown);
-  const rows = shown.map(({ name, run }, place) => {
-    const input = h('input', { type: 'radio', name: 'run', checked: place === 0 });
-    input.addEventListener('change', () => choose(place));
+export function renderComparison(
+  runs: readonly NamedRun[],
+  choose: (index: number) => void,
+): HTMLElement {
+  const differences = findDifferences(runs);
+  const columns = listColumns(runs);
+  const rows = runs.map(({ name, run }, index) => {
+    const input = h('input', { type: 'radio', name: 'run', checked: index === 0 });
+    input.addEventListener('change', () => choose(index));
     const swatch = h('span');
-    swatch.innerHTML = lineKey(lookOf(place));
+    swatch.innerHTML = lineKey(runLineStyle(index));
     const label = h('label', {}, input, swatch, h('span', {}, name));
-    const own = [
-      ...differences.map(({ values }) => values[place]!),
-      ...columns.map(({ of }) => of(run)),
+    const cells = [
+      ...differences.map(({ values }) => values[index]!),
+      ...columns.map(({ format }) => format(run)),
     ];
-    return rowOf(label, ...own);
+    return createTableRow(label, ...cells);
   });
   const heads = ['run', ...[...differences, ...columns].map(({ name }) => name)];
-  const title = h('h1', {}, ...written(comparisonOf(shown)));
+  const title = h('h1', {}, ...renderSentence(describeComparison(runs)));
   const scroll = { class: 'scrolls runs', tabindex: 0, role: 'group', 'aria-label': 'Runs' };
-  return h('header', { class: 'top' }, title, h('div', scroll, tableOf(heads, rows)));
+  return h('header', { class: 'top' }, title, h('div', scroll, createTable(heads, rows)));
 }

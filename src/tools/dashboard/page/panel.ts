@@ -1,8 +1,8 @@
 // A panel: a title, a chart or table, and a line that explains it. Panels without data are hidden.
 import type { Run } from '../reading/run.ts';
-import { h, rowOf, styled, tableOf, type Child } from '../../../base/page/dom.ts';
+import { h, createTableRow, setStyles, createTable, type Child } from '../../../base/page/dom.ts';
 
-export type Shown = {
+export type NamedRun = {
   readonly name: string;
   readonly run: Run;
 };
@@ -22,7 +22,7 @@ type Frame = {
 };
 
 /** The panel's element; `note` is rewritten with every update. */
-export function framed({ title, wide, controls }: Frame, body: HTMLElement) {
+export function createFrame({ title, wide, controls }: Frame, body: HTMLElement) {
   const note = h('p', { class: 'note' });
   const head = h('header', {}, h('h2', {}, title), ...(controls ? [controls] : []));
   const element = h('section', { class: `panel${wide ? ' wide' : ''}` }, head, body, note);
@@ -31,12 +31,12 @@ export function framed({ title, wide, controls }: Frame, body: HTMLElement) {
 }
 
 /** `draw` fills `body` from a run, and returns the note below it; undefined if there is nothing to draw. */
-export function panelOf(
+export function createPanel(
   frame: Frame,
   body: HTMLElement,
   draw: (run: Run) => string | undefined,
 ): Panel {
-  const { element, note } = framed(frame, body);
+  const { element, note } = createFrame(frame, body);
   return {
     element,
     update(run) {
@@ -47,20 +47,20 @@ export function panelOf(
   };
 }
 
-/** A dropdown. `changed` is called when the selection changes. */
-export function selection<T extends string>(label: string, changed: () => void) {
+/** A dropdown. `onChange` is called when the selection changes. */
+export function createDropdown<T extends string>(label: string, onChange: () => void) {
   const element = h('select', { 'aria-label': label });
   let picked = '';
   element.addEventListener('change', () => {
     picked = element.value;
-    changed();
+    onChange();
   });
   return {
     element,
     /** Sets the options. Returns the value that the user has picked, or else the first. */
-    among(values: readonly T[], textOf: (value: T) => string): T | undefined {
+    setOptions(values: readonly T[], format: (value: T) => string): T | undefined {
       const chosen = values.find((value) => value === picked) ?? values[0];
-      fill(element, ...values.map((value) => h('option', { value }, textOf(value))));
+      updateChildren(element, ...values.map((value) => h('option', { value }, format(value))));
       element.value = chosen ?? '';
       return chosen;
     },
@@ -68,7 +68,7 @@ export function selection<T extends string>(label: string, changed: () => void) 
 }
 
 /** Replaces the children of an element only if they differ, so that selection and focus are kept. */
-export function fill(element: HTMLElement, ...children: readonly Child[]): void {
+export function updateChildren(element: HTMLElement, ...children: readonly Child[]): void {
   const next = h('div', {}, ...children);
   if (next.innerHTML !== element.innerHTML) element.replaceChildren(...next.childNodes);
 }
@@ -82,12 +82,12 @@ export type Bar = {
 
 /** Values as bars: shares of `whole`, or relative to the largest. */
 export function barList(bars: readonly Bar[], whole?: number): HTMLElement {
-  const most = whole ?? Math.max(...bars.map(({ value }) => value), Number.MIN_VALUE);
+  const max = whole ?? Math.max(...bars.map(({ value }) => value), Number.MIN_VALUE);
   const rows = bars.map(({ name, value, text, warm }) => {
-    const width = `${((100 * value) / most).toFixed(1)}%`;
-    const bar = styled(h('span'), { width, background: `var(--${warm ? 'warm' : 'accent'})` });
-    const room = h('span', { class: whole === undefined ? 'stack' : 'stack track' }, bar);
-    return rowOf(name, h('td', { class: 'long' }, room), text);
+    const width = `${((100 * value) / max).toFixed(1)}%`;
+    const bar = setStyles(h('span'), { width, background: `var(--${warm ? 'warm' : 'accent'})` });
+    const track = h('span', { class: whole === undefined ? 'stack' : 'stack track' }, bar);
+    return createTableRow(name, h('td', { class: 'long' }, track), text);
   });
-  return tableOf([], rows);
+  return createTable([], rows);
 }

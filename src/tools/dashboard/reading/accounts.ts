@@ -1,4 +1,4 @@
-// Accounts for the workers' time and the causes of their waits, summed over the status reports of every host. A party
+// Accounts for the workers' time and the causes of their waits, summed over the status reports of every host. A participant
 // is a host or, in a run of one host, a worker.
 //
 // A worker's waiting time is measured, but its cause is only sampled, once per status. So the time is split among the
@@ -8,11 +8,11 @@
 //                           account: 240 ms, all for 1
 import type { HostStatus, WorkerStatus } from '../../../engine/program/events.ts';
 
-/** A party by its number, or the scheduler. */
-export type Target = number | 'scheduler';
+/** A participant by its number, or the scheduler. */
+export type WaitTarget = number | 'scheduler';
 
-export type Account = {
-  /** Total time of the party's workers. All times here are in ms. */
+export type TimeAccount = {
+  /** Total time of the participant's workers. All times here are in ms. */
   time: number;
   waited: number;
   folded: number;
@@ -20,28 +20,33 @@ export type Account = {
   idle: number;
   clocks: number;
   /** Number of status reports in which a worker waited for each target. */
-  readonly seen: Map<Target, number>;
+  readonly waitSamples: Map<WaitTarget, number>;
 };
 
 const sums = ['time', 'waited', 'folded', 'idle', 'clocks'] as const;
 
-const empty = (): Account => ({
+const emptyAccount = (): TimeAccount => ({
   time: 0,
   waited: 0,
   folded: 0,
   idle: 0,
   clocks: 0,
-  seen: new Map(),
+  waitSamples: new Map(),
 });
 
-function scale(account: Account, factor: number): void {
+function scale(account: TimeAccount, factor: number): void {
   for (const name of sums) account[name] *= factor;
-  for (const [target, times] of account.seen) account.seen.set(target, times * factor);
+  for (const [target, times] of account.waitSamples)
+    account.waitSamples.set(target, times * factor);
 }
 
-type Kind = { readonly byWorker: boolean; readonly isScheduled: boolean };
+type RunKind = { readonly byWorker: boolean; readonly isScheduled: boolean };
 
-function targetOf({ waitsFor }: WorkerStatus, rank: number, run: Kind): Target | undefined {
+function findWaitTarget(
+  { waitsFor }: WorkerStatus,
+  rank: number,
+  run: RunKind,
+): WaitTarget | undefined {
   if (waitsFor === undefined) return undefined;
   if ('scheduler' in waitsFor) return 'scheduler';
   if ('worker' in waitsFor) return run.byWorker ? waitsFor.worker : rank;
@@ -53,21 +58,21 @@ function targetOf({ waitsFor }: WorkerStatus, rank: number, run: Kind): Target |
 type WorkerAccount = {
   readonly rank: number;
   readonly worker: number;
-  readonly account: Account;
+  readonly account: TimeAccount;
 };
 
 /** Sum of several accounts. */
-function totalOf(accounts: readonly Account[]): Account {
-  const total = empty();
+function sumAccounts(accounts: readonly TimeAccount[]): TimeAccount {
+  const total = emptyAccount();
   for (const account of accounts) {
     for (const name of sums) total[name] += account[name];
-    for (const [target, times] of account.seen)
-      total.seen.set(target, (total.seen.get(target) ?? 0) + times);
+    for (const [target, times] of account.waitSamples)
+      total.waitSamples.set(target, (total.waitSamples.get(target) ?? 0) + times);
   }
   return total;
 }
 
-export class Accounts {
+export class TimeAccounts {
   readonly byWorker: boolean;
   isScheduled = false;
   readonly #halfLifeMs: number;
@@ -84,17 +89,20 @@ export class Accounts {
     return [...this.#workers.values()].sort((a, b) => a.rank - b.rank || a.worker - b.worker);
   }
 
-  get parties(): readonly (readonly [number, Account])[] {
-    const parties = new Map<number, Account[]>();
+  get participants(): readonly (readonly [number, TimeAccount])[] {
+    const byParticipant = new Map<number, TimeAccount[]>();
     for (const { rank, worker, account } of this.workers) {
-      const party = this.byWorker ? worker : rank;
-      parties.set(party, [...(parties.get(party) ?? []), account]);
+      const participant = this.byWorker ? worker : rank;
+      byParticipant.set(participant, [...(byParticipant.get(participant) ?? []), account]);
     }
-    return [...parties].map(([party, accounts]) => [party, totalOf(accounts)]);
+    return [...byParticipant].map(([participant, accounts]) => [
+      participant,
+      sumAccounts(accounts),
+    ]);
   }
 
-  get total(): Account {
-    return totalOf([...this.#workers.values()].map(({ account }) => account));
+  get total(): TimeAccount {
+    return sumAccounts([...this.#workers.values()].map(({ account }) => account));
   }
 
   /** Adds the time between two status reports of a host. */
@@ -104,7 +112,7 @@ export class Accounts {
     if (now.rank === 0) this.isScheduled = now.scheduler !== undefined;
     now.workers.forEach((worker, w) => {
       const last = before.workers[w];
-      const account = this.#of(now.rank, w);
+      const account = this.#getAccount(now.rank, w);
       scale(account, 0.5 ** (ms / this.#halfLifeMs));
       const waited = Math.min(ms, worker.waitedMs - (last?.waitedMs ?? 0));
       account.time += ms;
@@ -113,26 +121,27 @@ export class Accounts {
       account.clocks += worker.clock - (last && last.clock <= worker.clock ? last.clock : 0);
       if (worker.doing === 'fold') account.folded += ms - waited;
       if (worker.doing === 'idle') account.idle += ms - waited;
-      const target = targetOf(worker, now.rank, this);
-      if (target !== undefined) account.seen.set(target, (account.seen.get(target) ?? 0) + 1);
+      const target = findWaitTarget(worker, now.rank, this);
+      if (target !== undefined)
+        account.waitSamples.set(target, (account.waitSamples.get(target) ?? 0) + 1);
     });
   }
 
-  #of(rank: number, worker: number): Account {
+  #getAccount(rank: number, worker: number): TimeAccount {
     const key = `${rank} ${worker}`;
-    const known = this.#workers.get(key) ?? { rank, worker, account: empty() };
-    this.#workers.set(key, known);
-    return known.account;
+    const entry = this.#workers.get(key) ?? { rank, worker, account: emptyAccount() };
+    this.#workers.set(key, entry);
+    return entry.account;
   }
 }
 
-/** Share of its time that a party waits for a target. */
-export function waitOf({ time, waited, seen }: Account, target: Target): number {
-  const times = [...seen.values()].reduce((all, one) => all + one, 0);
-  return times === 0 ? 0 : ((waited / time) * (seen.get(target) ?? 0)) / times;
+/** Share of its time that a participant waits for a target. */
+export function waitShare({ time, waited, waitSamples }: TimeAccount, target: WaitTarget): number {
+  const times = [...waitSamples.values()].reduce((all, one) => all + one, 0);
+  return times === 0 ? 0 : ((waited / time) * (waitSamples.get(target) ?? 0)) / times;
 }
 
-/** Mean working time per clock of a party's workers, in ms; undefined before the first clock ends. */
-export function pace({ time, waited, idle, clocks }: Account): number | undefined {
+/** Mean working time per clock of a participant's workers, in ms; undefined before the first clock ends. */
+export function msPerClock({ time, waited, idle, clocks }: TimeAccount): number | undefined {
   return clocks > 0 ? (time - waited - idle) / clocks : undefined;
 }

@@ -1,15 +1,15 @@
 // Compares several runs: which settings differ, and which run is first to reach an objective that all of them reach.
 import type { BeginLine } from '../log-line.ts';
-import { isBetterHigh, metricName, metricsOf } from './progress.ts';
-import { scoresOf, scoreText } from './result.ts';
+import { isHigherBetter, metricName, listMetrics } from './progress.ts';
+import { listScores, formatScore } from './result.ts';
 import type { Run } from './run.ts';
-import { duration, fileName, share, short } from './words.ts';
+import { formatTimeSpan, fileName, formatPercent, formatNumber } from './format.ts';
 import type { Sentence } from './sentence.ts';
 
-type Named = { readonly name: string; readonly run: Run };
+type NamedRun = { readonly name: string; readonly run: Run };
 
 /** Settings by their names on the command line. */
-export function settingsOf(begin: BeginLine | undefined): ReadonlyMap<string, string> {
+export function listSettings(begin: BeginLine | undefined): ReadonlyMap<string, string> {
   if (begin === undefined) return new Map();
   const { model, data, consistency, staleness, threads, hosts, seed, passes, tolerance } = begin;
   const all = {
@@ -28,34 +28,41 @@ export function settingsOf(begin: BeginLine | undefined): ReadonlyMap<string, st
 }
 
 /** A row of a comparison: one value for each run, undefined where a run has none. */
-export type Row = { readonly name: string; readonly values: readonly (string | undefined)[] };
+export type ComparisonRow = {
+  readonly name: string;
+  readonly values: readonly (string | undefined)[];
+};
 
-export const rowsOf = (runs: readonly ReadonlyMap<string, string>[]): readonly Row[] =>
-  Array.from(new Set(runs.flatMap((own) => [...own.keys()])), (name) => {
-    return { name, values: runs.map((own) => own.get(name)) };
+export const toComparisonRows = (
+  runs: readonly ReadonlyMap<string, string>[],
+): readonly ComparisonRow[] =>
+  Array.from(new Set(runs.flatMap((values) => [...values.keys()])), (name) => {
+    return { name, values: runs.map((values) => values.get(name)) };
   });
 
 /** The rows whose values are not all the same. */
-export const differing = (runs: readonly ReadonlyMap<string, string>[]): readonly Row[] =>
-  rowsOf(runs).filter(({ values }) => new Set(values).size > 1);
+export const listDifferingRows = (
+  runs: readonly ReadonlyMap<string, string>[],
+): readonly ComparisonRow[] =>
+  toComparisonRows(runs).filter(({ values }) => new Set(values).size > 1);
 
 /**
  * Settings that differ between the runs. An option that a run did not set shows as `default`. If the runs use
  * different models, only the settings that all runs have are compared.
  */
-export function differencesOf(runs: readonly Named[]) {
-  const all = runs.map(({ run }) => settingsOf(run.begin));
-  const isOneModel = new Set(all.map((own) => own.get('model'))).size === 1;
-  return differing(all)
+export function findDifferences(runs: readonly NamedRun[]) {
+  const all = runs.map(({ run }) => listSettings(run.begin));
+  const isOneModel = new Set(all.map((values) => values.get('model'))).size === 1;
+  return listDifferingRows(all)
     .filter(({ values }) => isOneModel || !values.includes(undefined))
     .map(({ name, values }) => ({ name, values: values.map((value) => value ?? 'default') }));
 }
 
 /** The first metric that all runs report. */
-export function commonMetric(runs: readonly Named[]): string | undefined {
+export function commonMetric(runs: readonly NamedRun[]): string | undefined {
   const [first = [], ...others] = runs.map(({ run: { steps } }) =>
     // NaN and infinite numbers are null in a log.
-    metricsOf(steps).filter((name) => steps.some(({ values }) => Number.isFinite(values[name]))),
+    listMetrics(steps).filter((name) => steps.some(({ values }) => Number.isFinite(values[name]))),
   );
   return first.find((name) => others.every((names) => names.includes(name)));
 }
@@ -64,25 +71,25 @@ export function commonMetric(runs: readonly Named[]): string | undefined {
 const penalties = /^(lambda|alpha|l1|l2|ridge|mixing|weight-?decay)/i;
 
 /** Time at which the first clock ended. Comparisons start here, to leave out start-up and loading. */
-export const beganAt = ({ steps }: Run): number => steps[0]?.at ?? 0;
+export const firstClockTime = ({ steps }: Run): number => steps[0]?.at ?? 0;
 
 /** A quality metric that all runs' models have. */
-export function commonScore(runs: readonly Named[]): string | undefined {
-  const [first = {}, ...others] = runs.map(({ run }) => scoresOf(run));
+export function commonScore(runs: readonly NamedRun[]): string | undefined {
+  const [first = {}, ...others] = runs.map(({ run }) => listScores(run));
   return Object.keys(first).find((name) => others.every((scores) => name in scores));
 }
 
 /** Compares the final quality of models, if all have it. */
-function scoreComparison(runs: readonly Named[], differs: string): Sentence {
+function scoreComparison(runs: readonly NamedRun[], differs: string): Sentence {
   const metric = commonScore(runs);
   const why = `Runs with different ${differs} have different objectives`;
   if (metric === undefined) return [`${why}, and share no other metric to compare.`];
-  const sign = isBetterHigh(metric) ? -1 : 1;
+  const sign = isHigherBetter(metric) ? -1 : 1;
   const ranked = runs
-    .map(({ name, run }) => ({ name, value: scoresOf(run)[metric]! }))
+    .map(({ name, run }) => ({ name, value: listScores(run)[metric]! }))
     .sort((a, b) => sign * (a.value - b.value));
   const [first, second] = ranked as [(typeof ranked)[0], (typeof ranked)[0]];
-  const text = (value: number) => scoreText(metric, value);
+  const text = (value: number) => formatScore(metric, value);
   const what = metricName(metric);
   if (text(first.value) === text(second.value)) {
     return [`${first.name} and ${second.name} are as good: ${what} ${text(first.value)}.`];
@@ -94,8 +101,8 @@ function scoreComparison(runs: readonly Named[], differs: string): Sentence {
 }
 
 /** The best value of `metric` that all runs reached, and when each run reached it, in seconds. */
-export function arrivalsOf(runs: readonly Named[], metric: string) {
-  const sign = isBetterHigh(metric) ? -1 : 1;
+export function findTimesToTarget(runs: readonly NamedRun[], metric: string) {
+  const sign = isHigherBetter(metric) ? -1 : 1;
   const costs = runs.map(({ run }) =>
     run.steps.flatMap(({ at, values }) => {
       const value = values[metric];
@@ -109,32 +116,33 @@ export function arrivalsOf(runs: readonly Named[], metric: string) {
   return { value: sign * target, arrivals };
 }
 
-export function comparisonOf(runs: readonly Named[]): Sentence {
-  const differences = differencesOf(runs);
+export function describeComparison(runs: readonly NamedRun[]): Sentence {
+  const differences = findDifferences(runs);
   const other = differences.find(({ name }) => name === 'model' || name === 'data');
   if (other) return [`These runs have different ${other.name === 'model' ? 'models' : 'data'}.`];
   const metric = commonMetric(runs);
   const penalty = differences.find(({ name }) => penalties.test(name));
-  if (penalty !== undefined && (metric === undefined || !isBetterHigh(metric))) {
+  if (penalty !== undefined && (metric === undefined || !isHigherBetter(metric))) {
     return scoreComparison(runs, penalty.name);
   }
   if (metric === undefined) return ['These runs report no number that all of them have.'];
-  const found = arrivalsOf(runs, metric);
-  const arrivals = found.arrivals
-    .map(({ name, run, at }) => ({ name, seconds: at - beganAt(run) }))
+  const race = findTimesToTarget(runs, metric);
+  const arrivals = race.arrivals
+    .map(({ name, run, at }) => ({ name, seconds: at - firstClockTime(run) }))
     .sort((a, b) => a.seconds - b.seconds);
   const [first, second] = arrivals as [(typeof arrivals)[0], (typeof arrivals)[0]];
   // Differences below 0.1 s are noise. Both times are padded by 0.1 s, so that such noise cannot inflate the ratio.
   const times = (second.seconds + 0.1) / (first.seconds + 0.1);
-  const goal = `${metricName(metric)} ${short(found.value)}`;
+  const goal = `${metricName(metric)} ${formatNumber(race.value)}`;
   const name = { text: first.name, tone: 'good' } as const;
   if (times < 1.05)
     return [
       name,
-      ` and ${second.name} reach ${goal} at about the same time, ${duration(first.seconds)} after their first clock.`,
+      ` and ${second.name} reach ${goal} at about the same time, ${formatTimeSpan(first.seconds)} after their first clock.`,
     ];
   const others = arrivals.length > 2 ? `${second.name}, the next one,` : second.name;
-  const long = times < 1.5 ? `${share(times - 1)} longer` : `${times.toFixed(1)} times as long`;
-  const when = `${duration(first.seconds)} after its first clock`;
+  const long =
+    times < 1.5 ? `${formatPercent(times - 1)} longer` : `${times.toFixed(1)} times as long`;
+  const when = `${formatTimeSpan(first.seconds)} after its first clock`;
   return [name, ` reaches ${goal} first, ${when}; ${others} takes ${long}.`];
 }

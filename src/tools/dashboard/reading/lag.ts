@@ -1,4 +1,5 @@
-// How many clocks each host is behind the fastest one. A host without work is behind nobody, though its clock stands.
+// How many clocks each host is behind the fastest one. A host without work has no lag, although its clock does not
+// advance.
 import type { HostStatus, WorkerStatus } from '../../../engine/program/events.ts';
 
 /** A host's clock at a time. */
@@ -18,8 +19,8 @@ export function sampleClock(
   isScheduled: boolean,
 ): Omit<ClockSample, 'at'> {
   const hasWork = ({ clock, doing }: WorkerStatus, worker: number) => {
-    const isResting = doing === 'idle' || (isScheduled && doing === 'wait');
-    return !isResting || (clock > 0 && clock !== previous?.workers[worker]?.clock);
+    const isIdle = doing === 'idle' || (isScheduled && doing === 'wait');
+    return !isIdle || (clock > 0 && clock !== previous?.workers[worker]?.clock);
   };
   const working = workers.filter(hasWork);
   const clocks = (working.length > 0 ? working : workers).map(({ clock }) => clock);
@@ -28,21 +29,21 @@ export function sampleClock(
 
 type Track = {
   readonly rank: number;
-  readonly moments: { readonly items: readonly ClockSample[] };
+  readonly samples: { readonly items: readonly ClockSample[] };
 };
 
 /** The lag of each host that has had work, at the times of its own status reports. */
 export function computeLags(hosts: readonly Track[]) {
-  const all = hosts.map(({ moments }) => moments.items);
+  const all = hosts.map(({ samples }) => samples.items);
   const working = hosts.filter((_, i) => all[i]!.some(({ hasWork }) => hasWork));
-  return working.map(({ rank, moments }) => {
-    const places = hosts.map(() => 0);
-    const points = moments.items.map(({ at, clock, hasWork }): readonly [number, number] => {
+  return working.map(({ rank, samples }) => {
+    const cursors = hosts.map(() => 0);
+    const points = samples.items.map(({ at, clock, hasWork }): readonly [number, number] => {
       if (!hasWork) return [at, 0];
-      const fastest = all.reduce((most, others, i) => {
-        while ((others[places[i]! + 1]?.at ?? Infinity) <= at) places[i]! += 1;
-        const other = others[places[i]!];
-        return other !== undefined && other.at <= at ? Math.max(most, other.clock) : most;
+      const fastest = all.reduce((max, others, i) => {
+        while ((others[cursors[i]! + 1]?.at ?? Infinity) <= at) cursors[i]! += 1;
+        const other = others[cursors[i]!];
+        return other !== undefined && other.at <= at ? Math.max(max, other.clock) : max;
       }, clock);
       return [at, fastest - clock];
     });

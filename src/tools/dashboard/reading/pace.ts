@@ -3,7 +3,7 @@ import type { Step } from './progress.ts';
 import type { Run } from './run.ts';
 
 /** Progress so far and the total, counted in passes or in values of λ. */
-export function shareOf(
+export function readProgress(
   step: Step | undefined,
 ): { done: number; all: number; noun: string } | undefined {
   const { pass, passes, value, values } = step?.values ?? {};
@@ -12,16 +12,16 @@ export function shareOf(
 }
 
 /** Passes or clocks per second over the last steps. Steps before a restart are ignored, since it rewinds the count. */
-export function rateOf({
+export function computeRate({
   steps: all,
   restarts,
 }: Run): { perSecond: number; noun: string } | undefined {
   const steps = all.filter(({ at }) => at >= restarts.at).slice(-10);
   const [from, to] = [steps[0], steps.at(-1)];
   if (from === undefined || to === undefined || to.at <= from.at) return undefined;
-  const counted = shareOf(to)?.noun ?? 'pass';
-  const of = ({ values }: Step) => values[counted];
-  const [before, now] = [of(from), of(to)];
+  const counted = readProgress(to)?.noun ?? 'pass';
+  const readCount = ({ values }: Step) => values[counted];
+  const [before, now] = [readCount(from), readCount(to)];
   if (before === undefined || now === undefined) {
     return { perSecond: (to.clock - from.clock) / (to.at - from.at), noun: 'clocks' };
   }
@@ -30,9 +30,9 @@ export function rateOf({
 }
 
 /** Estimated seconds for the remaining passes, or values of λ. */
-export function leftOf(run: Run): number | undefined {
-  const share = shareOf(run.steps.at(-1));
-  const { perSecond } = rateOf(run) ?? { perSecond: 0 };
+export function estimateSecondsLeft(run: Run): number | undefined {
+  const share = readProgress(run.steps.at(-1));
+  const { perSecond } = computeRate(run) ?? { perSecond: 0 };
   if (share === undefined || share.done >= share.all || perSecond <= 0) return undefined;
   return (share.all - share.done) / perSecond;
 }

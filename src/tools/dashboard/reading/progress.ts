@@ -5,7 +5,7 @@ import type { Progress } from '../../../engine/program/events.ts';
 export type Step = { readonly at: number; readonly clock: number; readonly values: Progress };
 
 /** The numeric values of a report. JSON writes NaN and infinity as null, which becomes NaN here. */
-export function numbersOf(values: Readonly<Record<string, unknown>>): Progress {
+export function pickNumbers(values: Readonly<Record<string, unknown>>): Progress {
   const numbers = Object.entries(values).flatMap(([name, value]) => {
     const number = value === null ? NaN : value;
     return typeof number === 'number' ? [[name, number] as const] : [];
@@ -13,22 +13,27 @@ export function numbersOf(values: Readonly<Record<string, unknown>>): Progress {
   return Object.fromEntries(numbers);
 }
 
-const isWhole = (value: number | undefined) => Number.isSafeInteger(value) && value! >= 0;
+const isNonNegativeInteger = (value: number | undefined) =>
+  Number.isSafeInteger(value) && value! >= 0;
 
 /**
  * True if `name` is a progress counter, not a metric: passes and their rows, or values of λ. A user's program may
  * use the same names for results, so they are counters only if `pass` or `value` is a whole number.
  */
 export function isCount(name: string, values: Progress): boolean {
-  if (['pass', 'passes', 'rows'].includes(name)) return isWhole(values['pass']);
-  return ['value', 'values'].includes(name) && isWhole(values['value']) && 'values' in values;
+  if (['pass', 'passes', 'rows'].includes(name)) return isNonNegativeInteger(values['pass']);
+  return (
+    ['value', 'values'].includes(name) &&
+    isNonNegativeInteger(values['value']) &&
+    'values' in values
+  );
 }
 
 /** Reported values that describe the current step, not quality: neither higher nor lower is better. */
-export const settings = new Set(['updates', 'lambda', 'nonzeros', 'nodes']);
+export const stepInfoNames = new Set(['updates', 'lambda', 'nonzeros', 'nodes']);
 
 /** Known metrics, the most meaningful first; others belong to users' programs. */
-const known = [
+const knownMetrics = [
   'objective',
   'loss',
   'logLikelihood',
@@ -43,45 +48,45 @@ const known = [
 ];
 
 /** Names of the metrics that can be plotted, the most meaningful first. */
-export function metricsOf(steps: readonly Step[]): readonly string[] {
+export function listMetrics(steps: readonly Step[]): readonly string[] {
   const counts = new Map<string, number>();
   for (const { values } of steps)
     for (const name of Object.keys(values))
-      if (!isCount(name, values) && !settings.has(name))
+      if (!isCount(name, values) && !stepInfoNames.has(name))
         counts.set(name, (counts.get(name) ?? 0) + 1);
-  const most = Math.max(0, ...counts.values());
+  const maxCount = Math.max(0, ...counts.values());
   const rank = (name: string) => {
-    const place = known.indexOf(name);
+    const index = knownMetrics.indexOf(name);
     const count = counts.get(name)!;
     // A metric with too few points for a curve goes last.
-    const rare = count < 4 && count * 3 < most ? known.length + 1 : 0;
-    return rare + (place < 0 ? known.length : place);
+    const rare = count < 4 && count * 3 < maxCount ? knownMetrics.length + 1 : 0;
+    return rare + (index < 0 ? knownMetrics.length : index);
   };
   return [...counts.keys()].sort((a, b) => rank(a) - rank(b));
 }
 
-export const isBetterHigh = (name: string) =>
+export const isHigherBetter = (name: string) =>
   /likelihood|accuracy|precision|recall|auc|ndcg|score|reward|^r2$/i.test(name);
 
-export const isBetterLow = (name: string) =>
-  !isBetterHigh(name) &&
+export const isLowerBetter = (name: string) =>
+  !isHigherBetter(name) &&
   /objective|loss|error|rmse|mse$|mae$|inertia|perplexity|distance|brier|deviance/i.test(name);
 
 /** True if a metric measures convergence, not the model's quality. */
-export const isSign = (name: string) => ['gap', 'gapMet', 'drift'].includes(name);
+export const isConvergenceMetric = (name: string) => ['gap', 'gapMet', 'drift'].includes(name);
 
 /** Converts `trainRmse` to train RMSE. */
 export function metricName(name: string): string {
   const words = metricLabel(name)
     .replace(/([a-z\d])([A-Z])/g, '$1 $2')
     .toLowerCase();
-  return words.replace(/\b(rmse|mse|mae|auc)\b/g, (found) => found.toUpperCase());
+  return words.replace(/\b(rmse|mse|mae|auc)\b/g, (acronym) => acronym.toUpperCase());
 }
 
 export type Trend = {
   readonly name: string;
   readonly value: number;
-  readonly going: 'better' | 'worse' | 'level' | 'unknown' | 'diverged';
+  readonly direction: 'better' | 'worse' | 'level' | 'unknown' | 'diverged';
   /** Change per pass or clock, as a share of the value. */
   readonly rate: number;
   readonly per: 'pass' | 'clock';
@@ -90,16 +95,16 @@ export type Trend = {
 };
 
 /** Number of steps that determine a trend. */
-const looksAt = 5;
+const trendWindow = 5;
 /** Smallest relative change per pass that counts as a trend. */
-const least = 2e-4;
+const minTrendRate = 2e-4;
 
 type Point = readonly [number, number];
 
 /** Slope of the least-squares line through the points, and its standard error. */
-function slopeOf(points: readonly Point[]): readonly [slope: number, error: number] {
+function fitSlope(points: readonly Point[]): readonly [slope: number, error: number] {
   const n = points.length;
-  const mean = (place: 0 | 1) => points.reduce((sum, point) => sum + point[place], 0) / n;
+  const mean = (axis: 0 | 1) => points.reduce((sum, point) => sum + point[axis], 0) / n;
   const [mx, my] = [mean(0), mean(1)];
   const xx = points.reduce((sum, [x]) => sum + (x - mx) ** 2, 0);
   const slope = points.reduce((sum, [x, y]) => sum + (x - mx) * (y - my), 0) / xx;
@@ -109,32 +114,36 @@ function slopeOf(points: readonly Point[]): readonly [slope: number, error: numb
 }
 
 /** Relative change per step between two points. */
-function rateOf([x0, y0]: Point, [x1, y1]: Point): number {
+function relativeRate([x0, y0]: Point, [x1, y1]: Point): number {
   if (y0 * y1 > 0) return Math.abs((y1 / y0) ** (1 / (x1 - x0)) - 1);
   return Math.abs(y1 - y0) / (x1 - x0) / (Math.abs(y1) || 1);
 }
 
-export function trendOf(steps: readonly Step[], name: string): Trend | undefined {
-  const told = steps.filter(({ values }) => values[name] !== undefined);
-  const value = told.at(-1)?.values[name];
+export function computeTrend(steps: readonly Step[], name: string): Trend | undefined {
+  const reported = steps.filter(({ values }) => values[name] !== undefined);
+  const value = reported.at(-1)?.values[name];
   if (value === undefined) return undefined;
-  const per = told.every(({ values }) => values['pass'] !== undefined) ? 'pass' : 'clock';
-  const points = told.map(({ clock, values }): Point => {
+  const per = reported.every(({ values }) => values['pass'] !== undefined) ? 'pass' : 'clock';
+  const points = reported.map(({ clock, values }): Point => {
     return [per === 'pass' ? values['pass']! : clock, values[name]!];
   });
-  const sign = isBetterHigh(name) ? -1 : 1;
+  const sign = isHigherBetter(name) ? -1 : 1;
   const finite = points.map(([, y]) => y).filter(Number.isFinite);
   const best = finite.reduce(
-    (found, y) => (sign * y < sign * found ? y : found),
+    (bestSoFar, y) => (sign * y < sign * bestSoFar ? y : bestSoFar),
     finite[0] ?? value,
   );
-  const recent = points.slice(-looksAt);
-  const own = { name, value, per, ...(!Object.is(best, value) && { best }) } as const;
-  if (!Number.isFinite(value)) return { ...own, going: 'diverged', rate: 0 };
+  const recent = points.slice(-trendWindow);
+  const base = { name, value, per, ...(!Object.is(best, value) && { best }) } as const;
+  if (!Number.isFinite(value)) return { ...base, direction: 'diverged', rate: 0 };
   const [from, to] = [recent[0], recent.at(-1)];
-  if (!from || !to || from[0] === to[0]) return { ...own, going: 'unknown', rate: 0 };
-  const [slope, error] = slopeOf(recent);
-  const rate = rateOf(from, to);
-  const sure = rate > least && Math.abs(slope) > error;
-  return { ...own, rate, going: !sure ? 'level' : sign * slope < 0 ? 'better' : 'worse' };
+  if (!from || !to || from[0] === to[0]) return { ...base, direction: 'unknown', rate: 0 };
+  const [slope, error] = fitSlope(recent);
+  const rate = relativeRate(from, to);
+  const isSignificant = rate > minTrendRate && Math.abs(slope) > error;
+  return {
+    ...base,
+    rate,
+    direction: !isSignificant ? 'level' : sign * slope < 0 ? 'better' : 'worse',
+  };
 }

@@ -1,13 +1,19 @@
 // The result of a run: the quality of its model, preferably on rows that it was not trained on.
 import type { Report } from '../../../models/metrics/report.ts';
-import { headline, unbroken } from '../../../models/metrics/words.ts';
-import { isBetterHigh, isBetterLow, isSign, metricName, settings } from './progress.ts';
+import { formatHeadline, withNoBreakSpaces } from '../../../models/metrics/format.ts';
+import {
+  isHigherBetter,
+  isLowerBetter,
+  isConvergenceMetric,
+  metricName,
+  stepInfoNames,
+} from './progress.ts';
 import type { Run } from './run.ts';
-import { short } from './words.ts';
+import { formatNumber } from './format.ts';
 import type { Sentence } from './sentence.ts';
 
 /** Describes the rows that a metric was computed on. */
-function rowsOf(name: string): string {
+function describeRows(name: string): string {
   if (name.startsWith('train')) return 'the rows that it learnt from';
   if (name.startsWith('outOfBag')) return 'its rows, each by trees that have not seen it';
   return 'rows that it has not seen';
@@ -15,8 +21,8 @@ function rowsOf(name: string): string {
 
 const isAccuracy = (name: string) => /accuracy$/i.test(name) && !/balanced/i.test(name);
 
-export const scoreText = (name: string, value: number): string =>
-  /accuracy$/i.test(name) ? `${(100 * value).toFixed(1)}\u00a0%` : short(value);
+export const formatScore = (name: string, value: number): string =>
+  /accuracy$/i.test(name) ? `${(100 * value).toFixed(1)}\u00a0%` : formatNumber(value);
 
 /** 0 for a score on test data, 1 for one on rows that the training held out, 2 for one on the training rows. */
 function rankRows(name: string): number {
@@ -28,14 +34,16 @@ function rankRows(name: string): number {
 const targetsMax = 3;
 
 /** The run's quality metrics: those on test data first, those on the training rows last. */
-export function scoresOf({ end }: Run): Readonly<Record<string, number>> {
+export function listScores({ end }: Run): Readonly<Record<string, number>> {
   const { metrics = {}, unseen } = end?.done ?? {};
   const all = Object.entries({ ...unseen?.metrics, ...metrics, ...unseen?.metrics });
   all.sort(([a], [b]) => rankRows(a) - rankRows(b));
   return Object.fromEntries(
     all.filter(([name, value]) => {
-      const isScore = isBetterHigh(name) || isBetterLow(name);
-      return isScore && !settings.has(name) && !isSign(name) && Number.isFinite(value);
+      const isScore = isHigherBetter(name) || isLowerBetter(name);
+      return (
+        isScore && !stepInfoNames.has(name) && !isConvergenceMetric(name) && Number.isFinite(value)
+      );
     }),
   );
 }
@@ -46,22 +54,28 @@ export function resultSentence(run: Run): Sentence | undefined {
   const { from, folds = 1, report, targets = [] } = unseen ?? {};
   const which = from === 'files' ? 'of other files' : folds === 1 ? 'held back' : 'not seen';
   const describe = (one: Report): Sentence => {
-    const [found = '', guess = ''] = headline(one, which).map(unbroken);
-    return [{ text: found, tone: 'good' }, `; ${guess}.`];
+    const [summary = '', baseline = ''] = formatHeadline(one, which).map(withNoBreakSpaces);
+    return [{ text: summary, tone: 'good' }, `; ${baseline}.`];
   };
   if (report !== undefined) return describe(report);
-  const each = targets.slice(0, targetsMax).flatMap((target, i) => {
+  const targetSentences = targets.slice(0, targetsMax).flatMap((target, i) => {
     return target.report ? [`${i > 0 ? ' ' : ''}${target.name}: `, ...describe(target.report)] : [];
   });
-  if (each.length > 0) return each;
+  if (targetSentences.length > 0) return targetSentences;
   // Leave out the objective: the sentence after this one reports it.
-  const scores = Object.entries(scoresOf(run)).filter(([, own]) => own !== objective);
+  const scores = Object.entries(listScores(run)).filter(([, value]) => value !== objective);
   const best = scores.filter(([one]) => rankRows(one) === rankRows(scores[0]![0]));
   const [name, value] = best.find(([one]) => isAccuracy(one)) ?? best[0] ?? [];
   if (name === undefined || value === undefined) return undefined;
   if (isAccuracy(name)) {
-    return [{ text: `Right for ${scoreText(name, value)}`, tone: 'good' }, ` of ${rowsOf(name)}.`];
+    return [
+      { text: `Right for ${formatScore(name, value)}`, tone: 'good' },
+      ` of ${describeRows(name)}.`,
+    ];
   }
   const text = metricName(name);
-  return [{ text: `${text[0]!.toUpperCase()}${text.slice(1)} ${short(value)}`, tone: 'good' }, '.'];
+  return [
+    { text: `${text[0]!.toUpperCase()}${text.slice(1)} ${formatNumber(value)}`, tone: 'good' },
+    '.',
+  ];
 }

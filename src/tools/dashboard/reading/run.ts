@@ -1,23 +1,23 @@
 // The state of a run, computed from its lines so far: the whole page is drawn from it.
 import type { HostStatus, ScheduleEvent } from '../../../engine/program/events.ts';
 import type { BeginLine, EndLine, EventLine, LogLine } from '../log-line.ts';
-import { Accounts } from './accounts.ts';
+import { TimeAccounts } from './accounts.ts';
 import { sampleClock, type ClockSample } from './lag.ts';
-import { numbersOf, type Step } from './progress.ts';
-import { Thinned } from './thinned.ts';
+import { pickNumbers, type Step } from './progress.ts';
+import { DownsampledSeries } from './downsampled-series.ts';
 
 /** Maximum points per curve: more than a screen can show. */
 const pointsMax = 1500;
 /** Maximum number of messages kept of each kind; the oldest are dropped. */
 const notesMax = 200;
 /** Half-life of the `now` accounts, which describe the recent past of a live run. */
-const nowMs = 10_000;
+const recentHalfLifeMs = 10_000;
 
 /** The note about a data set that was read: `rows.csv: 2,000 rows × 4 columns`. */
 const dataSize = /^.*?: ([\d,]+ (?:rows?|ratings|pairs|documents)\b.*)/;
 
 /** The values of a host's status that are drawn against time. */
-type Moment = ClockSample & {
+type StatusSample = ClockSample & {
   readonly memoryBytes: number;
   readonly bytesSent: number;
 };
@@ -27,10 +27,9 @@ export type HostTrack = {
   /** Name of its machine. */
   readonly host: string;
   status?: HostStatus;
-  /** Time of its last line. */
-  heardAt: number;
+  lastLineAt: number;
   loading?: { readonly bytesDone: number; readonly bytesTotal: number };
-  readonly moments: Thinned<Moment>;
+  readonly samples: DownsampledSeries<StatusSample>;
 };
 
 export type Note = {
@@ -42,18 +41,18 @@ export type Note = {
 
 type Phase = Omit<ScheduleEvent, 'kind'> & { readonly at: number };
 
-const momentOf = (sample: ClockSample, { memoryBytes, links }: HostStatus): Moment => ({
+const toStatusSample = (sample: ClockSample, { memoryBytes, links }: HostStatus): StatusSample => ({
   ...sample,
   memoryBytes,
   bytesSent: links.reduce((sum, link) => sum + link.bytesSent, 0),
 });
 
 /** Restores NaN in a result's objective and metrics, which JSON wrote as null. */
-function withNumbers(line: EndLine): EndLine {
+function restoreNaN(line: EndLine): EndLine {
   const { done } = line;
   if (done === undefined) return line;
   const objective = done.objective ?? NaN;
-  return { ...line, done: { ...done, objective, metrics: numbersOf(done.metrics) } };
+  return { ...line, done: { ...done, objective, metrics: pickNumbers(done.metrics) } };
 }
 
 export class Run {
@@ -62,15 +61,15 @@ export class Run {
   begin: BeginLine | undefined;
   end: EndLine | undefined;
   /** `all`: accounts since the start. `now`: accounts of the recent past. */
-  accounts = { all: new Accounts(false), now: new Accounts(false, nowMs) };
+  accounts = { all: new TimeAccounts(false), now: new TimeAccounts(false, recentHalfLifeMs) };
   /** Size of the training set in words. It is read first, before any test or validation data. */
   trainingSize: string | undefined;
   /** Number of restarts after a host was lost; time and reason of the last one. */
   restarts = { count: 0, at: 0, text: '' };
   #isScheduled = false;
   readonly #hosts = new Map<number, HostTrack>();
-  readonly #steps = new Thinned<Step>(pointsMax);
-  readonly #phases = new Thinned<Phase>(pointsMax);
+  readonly #steps = new DownsampledSeries<Step>(pointsMax);
+  readonly #phases = new DownsampledSeries<Phase>(pointsMax);
   readonly #notes: Record<Note['kind'], Note[]> = { fault: [], warning: [], log: [], facts: [] };
 
   static of(lines: Iterable<LogLine>): Run {
@@ -99,32 +98,35 @@ export class Run {
   add(line: LogLine): void {
     this.at = Math.max(this.at, line.at);
     if (line.kind === 'begin') this.#onBegin(line);
-    else if (line.kind === 'end') this.end = withNumbers(line);
+    else if (line.kind === 'end') this.end = restoreNaN(line);
     else this.#onEvent(line);
   }
 
   #onBegin(line: BeginLine): void {
     this.begin = line;
-    for (const { rank, host } of line.hosts) this.#hostOf(rank, host);
+    for (const { rank, host } of line.hosts) this.#getHost(rank, host);
     const byWorker = line.hosts.length === 1;
-    this.accounts = { all: new Accounts(byWorker), now: new Accounts(byWorker, nowMs) };
+    this.accounts = {
+      all: new TimeAccounts(byWorker),
+      now: new TimeAccounts(byWorker, recentHalfLifeMs),
+    };
   }
 
   #onEvent(line: EventLine): void {
     const { at, rank } = line;
-    const host = this.#hostOf(rank);
-    host.heardAt = at;
+    const host = this.#getHost(rank);
+    host.lastLineAt = at;
     // All hosts report the same phases, so one is enough.
-    const speaks = rank === (this.begin?.hosts[0]?.rank ?? 0);
+    const isFirstHost = rank === (this.begin?.hosts[0]?.rank ?? 0);
     switch (line.kind) {
       case 'load':
         host.loading = line;
         return;
       case 'progress':
-        if (speaks) this.#steps.add({ ...line, values: numbersOf(line.values) });
+        if (isFirstHost) this.#steps.add({ ...line, values: pickNumbers(line.values) });
         return;
       case 'schedule':
-        if (speaks) this.#phases.add(line);
+        if (isFirstHost) this.#phases.add(line);
         return;
       case 'status':
         // A host's time before its first status is not counted: it went into starting and reading.
@@ -132,7 +134,7 @@ export class Run {
         if (rank === 0) this.#isScheduled = line.scheduler !== undefined;
         if (line.workers.length > 0) {
           const sample = sampleClock(line, host.status, this.#isScheduled);
-          host.moments.add(momentOf({ at, ...sample }, line));
+          host.samples.add(toStatusSample({ at, ...sample }, line));
         }
         host.status = line;
         return;
@@ -148,8 +150,8 @@ export class Run {
       case 'warning':
         return this.#note({ at, rank, kind: 'warning', text: line.text });
       case 'facts':
-        if (speaks) this.trainingSize ??= dataSize.exec(line.text)?.[1];
-        return speaks ? this.#note({ at, rank, kind: 'facts', text: line.text }) : undefined;
+        if (isFirstHost) this.trainingSize ??= dataSize.exec(line.text)?.[1];
+        return isFirstHost ? this.#note({ at, rank, kind: 'facts', text: line.text }) : undefined;
     }
   }
 
@@ -159,9 +161,9 @@ export class Run {
     if (notes.length > notesMax) notes.shift();
   }
 
-  #hostOf(rank: number, host = ''): HostTrack {
-    const moments = new Thinned<Moment>(pointsMax);
-    const track = this.#hosts.get(rank) ?? { rank, host, heardAt: 0, moments };
+  #getHost(rank: number, host = ''): HostTrack {
+    const samples = new DownsampledSeries<StatusSample>(pointsMax);
+    const track = this.#hosts.get(rank) ?? { rank, host, lastLineAt: 0, samples };
     this.#hosts.set(rank, track);
     return track;
   }

@@ -1,20 +1,20 @@
 // The dashboard of a live run: the page, and the lines of the run as server-sent events.
 //
 //   run ── line ──▶ backlog ── all so far ──▶ a new client
-//              └──▶ pending, per client ── every pageBeatMs, if the client keeps up ──▶ client
+//              └──▶ pending, per client ── every pageUpdateMs, if the client keeps up ──▶ client
 import type { ServerResponse } from 'node:http';
 import { once } from 'node:events';
 import { limits } from '../../../base/limits.ts';
 import type { LogLine } from '../log-line.ts';
-import { metricsText, metricsType } from '../metrics.ts';
+import { formatPrometheusMetrics, metricsContentType } from '../metrics.ts';
 import { Run } from '../reading/run.ts';
 import type { LineListener } from '../run-lines.ts';
-import { Backlog, Pending } from './backlog.ts';
+import { Backlog, PendingLines } from './backlog.ts';
 import { runsPage } from './html.ts';
-import { openSite, type Answers } from './loopback.ts';
-import { tokenIn } from './token.ts';
+import { startLoopbackServer, type Routes } from './loopback.ts';
+import { loadToken } from './token.ts';
 
-type Client = { readonly response: ServerResponse; readonly pending: Pending };
+type Client = { readonly response: ServerResponse; readonly pending: PendingLines };
 
 const message = (texts: readonly string[]) => `data: [${texts.join(',')}]\n\n`;
 
@@ -36,9 +36,9 @@ type DashboardOptions = {
 };
 
 /** @throws ERR_CONFIG when the port cannot be opened, or the token file cannot be used */
-export async function openDashboard(options: DashboardOptions): Promise<Dashboard> {
+export async function startDashboard(options: DashboardOptions): Promise<Dashboard> {
   const { port, name, tokenFile } = options;
-  const token = tokenFile === undefined ? undefined : tokenIn(tokenFile);
+  const token = tokenFile === undefined ? undefined : loadToken(tokenFile);
   const clients = new Set<Client>();
   const backlog = new Backlog();
   const page = runsPage({ live: true, runs: [{ name, lines: [] }] });
@@ -47,24 +47,24 @@ export async function openDashboard(options: DashboardOptions): Promise<Dashboar
     response.setHeader('content-type', 'text/html; charset=utf-8').end(page);
   };
   const sendMetrics = (response: ServerResponse) => {
-    response.setHeader('content-type', metricsType).end(metricsText(run));
+    response.setHeader('content-type', metricsContentType).end(formatPrometheusMetrics(run));
   };
   const sendEvents = (response: ServerResponse) => {
-    const client = { response, pending: new Pending() };
+    const client = { response, pending: new PendingLines() };
     clients.add(client);
     response.on('close', () => clients.delete(client));
     response.writeHead(200, { 'content-type': 'text/event-stream' });
     response.write(`retry: ${limits.pageRetryMs}\n${message(backlog.texts())}`);
   };
-  const answers: Answers = new Map([
+  const routes: Routes = new Map([
     ['', sendPage],
     ['metrics', sendMetrics],
     ['events', sendEvents],
   ]);
-  const site = await openSite(port, answers, token);
-  const beat = setInterval(() => clients.forEach(flush), limits.pageBeatMs);
+  const server = await startLoopbackServer(port, routes, token);
+  const flushTimer = setInterval(() => clients.forEach(flush), limits.pageUpdateMs);
   return {
-    address: site.address,
+    address: server.address,
     line(line: LogLine) {
       const text = JSON.stringify(line);
       backlog.add(line, text);
@@ -76,16 +76,16 @@ export async function openDashboard(options: DashboardOptions): Promise<Dashboar
       }
     },
     async end() {
-      clearInterval(beat);
+      clearInterval(flushTimer);
       const closed = [...clients].map(({ response, pending }) => {
         response.end(message(pending.take()));
         return once(response, 'close');
       });
       // Clients that have not read everything after `pageCloseMs` are disconnected.
-      const late = setTimeout(site.close, limits.pageCloseMs);
+      const late = setTimeout(server.close, limits.pageCloseMs);
       await Promise.all(closed);
       clearTimeout(late);
-      site.close();
+      server.close();
     },
   };
 }

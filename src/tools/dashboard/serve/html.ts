@@ -1,5 +1,5 @@
 // Writes the page as one file, with the lines of its runs, or with the address of a live run.
-import { pageFile } from '../../../base/page/document.ts';
+import { renderHtmlPage } from '../../../base/page/document.ts';
 import { text as script } from '../page/client.ts?page';
 import type { PageData } from '../log-line.ts';
 import { text as style } from '../page/style.css?page';
@@ -10,5 +10,5 @@ const body = `<div id="page"></div>
 /** @returns text of an HTML file */
 export function runsPage(data: PageData): string {
   const title = data.runs.map(({ name }) => name).join(', ');
-  return pageFile({ title, style, script, data, body, connects: data.live });
+  return renderHtmlPage({ title, style, script, data, body, connects: data.live });
 }

@@ -6,9 +6,9 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { freshToken } from './token.ts';
+import { generateToken } from './token.ts';
 
-type Asked = {
+type RequestHead = {
   readonly method?: string | undefined;
   /** Such as `/TOKEN/events`. */
   readonly url?: string | undefined;
@@ -19,19 +19,20 @@ type Asked = {
 type Refusal = { readonly status: number; readonly text: string };
 
 /** Allowed Host headers. Any port is accepted, since a tunnel may use another one. */
-const ownNames = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/;
+const loopbackHosts = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/;
 
-const hashOf = (text: string) => createHash('sha256').update(text).digest();
+const sha256 = (text: string) => createHash('sha256').update(text).digest();
 
 /** Returns the requested path (`events`, say, or '' for the page itself), or the reason for refusing the request. */
 export function readRequest(
-  { method, url = '', host = '' }: Asked,
+  { method, url = '', host = '' }: RequestHead,
   token: string,
 ): string | Refusal {
-  if (!ownNames.test(host)) return { status: 403, text: 'Only requests to localhost are served.' };
-  const [, given = '', ...path] = url.replace(/\?.*$/, '').split('/');
+  if (!loopbackHosts.test(host))
+    return { status: 403, text: 'Only requests to localhost are served.' };
+  const [, requestToken = '', ...path] = url.replace(/\?.*$/, '').split('/');
   // Compares hashes in constant time, so that timing reveals nothing about the token.
-  if (!timingSafeEqual(hashOf(given), hashOf(token))) {
+  if (!timingSafeEqual(sha256(requestToken), sha256(token))) {
     return { status: 404, text: 'Use the full address that perpetuum printed.' };
   }
   if (method !== 'GET') return { status: 405, text: 'Only GET is allowed.' };
@@ -39,9 +40,9 @@ export function readRequest(
 }
 
 /** Handlers by path: `events`, say, or '' for the page itself. */
-export type Answers = ReadonlyMap<string, (response: ServerResponse) => void | Promise<void>>;
+export type Routes = ReadonlyMap<string, (response: ServerResponse) => void | Promise<void>>;
 
-type Site = {
+type LoopbackServer = {
   /** Address for a browser. */
   readonly address: string;
   /** Ends all connections. */
@@ -68,15 +69,15 @@ function refuse(response: ServerResponse, { status, text }: Refusal): void {
 
 /** Answers a request. A failure ends this response, but never the run. */
 async function respond(
-  asked: string | Refusal,
-  answers: Answers,
+  route: string | Refusal,
+  routes: Routes,
   response: ServerResponse,
 ): Promise<void> {
   try {
-    if (typeof asked !== 'string') return refuse(response, asked);
-    const answer = answers.get(asked);
-    if (answer === undefined) return refuse(response, { status: 404, text: 'Not here.' });
-    await answer(response);
+    if (typeof route !== 'string') return refuse(response, route);
+    const handler = routes.get(route);
+    if (handler === undefined) return refuse(response, { status: 404, text: 'Not here.' });
+    await handler(response);
     // Limits the time that a client has to read a response. Event streams have no limit.
     if (response.writableEnded) response.setTimeout(limits.pageRequestMs);
   } catch (error) {
@@ -86,11 +87,11 @@ async function respond(
 }
 
 /** `port` 0 picks a free port. @throws ERR_CONFIG when the port cannot be opened */
-export async function openSite(
+export async function startLoopbackServer(
   port: number,
-  answers: Answers,
-  token = freshToken(),
-): Promise<Site> {
+  routes: Routes,
+  token = generateToken(),
+): Promise<LoopbackServer> {
   const timeouts = {
     headersTimeout: limits.pageRequestMs,
     requestTimeout: limits.pageRequestMs,
@@ -100,7 +101,7 @@ export async function openSite(
     for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
     // A client that disconnects is no error.
     response.on('error', () => undefined);
-    void respond(readRequest({ method, url, host }, token), answers, response);
+    void respond(readRequest({ method, url, host }, token), routes, response);
   });
   server.maxConnections = limits.pageConnectionsMax;
   try {
@@ -111,9 +112,9 @@ export async function openSite(
   }
   // If the system cannot accept a connection, for lack of descriptors, the run goes on.
   server.on('error', () => undefined);
-  const { port: own } = server.address() as AddressInfo;
+  const { port: boundPort } = server.address() as AddressInfo;
   return {
-    address: `http://127.0.0.1:${own}/${token}`,
+    address: `http://127.0.0.1:${boundPort}/${token}`,
     close() {
       server.close();
       server.closeAllConnections();

@@ -3,23 +3,23 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { SystemError } from '../../../base/errors.ts';
 
-export const freshToken = () => randomBytes(16).toString('base64url');
+export const generateToken = () => randomBytes(16).toString('base64url');
 
 /** A valid token: URL-safe, and too long to guess. */
-const tokenForm = /^[\w-]{16,128}$/;
+const tokenPattern = /^[\w-]{16,128}$/;
 
-function refused(path: string, rule: string, next: string): SystemError {
+function tokenFileError(path: string, rule: string, next: string): SystemError {
   return new SystemError('ERR_CONFIG', `--token-file ${path} ${rule}\n${next}`);
 }
 
 /** Writes a fresh token, if there is no such file. */
-function make(path: string): void {
+function createTokenFile(path: string): void {
   try {
-    writeFileSync(path, `${freshToken()}\n`, { flag: 'wx', mode: 0o600 });
+    writeFileSync(path, `${generateToken()}\n`, { flag: 'wx', mode: 0o600 });
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     if (code !== 'EEXIST')
-      throw refused(path, `cannot be written: ${message}`, 'name another file');
+      throw tokenFileError(path, `cannot be written: ${message}`, 'name another file');
   }
 }
 
@@ -27,22 +27,22 @@ function make(path: string): void {
  * Reads the token from a file, which is created if it is missing.
  * @throws ERR_CONFIG if others may read the file, or it holds no valid token
  */
-export function tokenIn(path: string): string {
-  make(path);
+export function loadToken(path: string): string {
+  createTokenFile(path);
   let file: number | undefined;
   try {
     file = openSync(path, 'r');
     const { mode, size } = fstatSync(file);
     if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
-      throw refused(path, 'can be read by others', `chmod 600 ${path}`);
+      throw tokenFileError(path, 'can be read by others', `chmod 600 ${path}`);
     }
     const token = size > 1024 ? '' : readFileSync(file, 'utf8').trim();
-    if (tokenForm.test(token)) return token;
+    if (tokenPattern.test(token)) return token;
     const rule = 'must have 16 to 128 letters, digits, - and _ on one line';
-    throw refused(path, rule, 'remove it, and the next run makes a new one');
+    throw tokenFileError(path, rule, 'remove it, and the next run makes a new one');
   } catch (cause) {
     if (cause instanceof SystemError) throw cause;
-    throw refused(path, `cannot be read: ${(cause as Error).message}`, 'name another file');
+    throw tokenFileError(path, `cannot be read: ${(cause as Error).message}`, 'name another file');
   } finally {
     if (file !== undefined) closeSync(file);
   }

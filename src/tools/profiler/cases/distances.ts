@@ -4,16 +4,16 @@ import {
   descentWorkBytes,
   nearWorkBytes,
 } from '../../../models/core/work-sizes.ts';
-import type { Cases } from '../case.ts';
+import type { TimingCases } from '../case.ts';
 
 /** Number of clusters, and of atoms in a dictionary. */
 const [K, atoms] = [16, 64];
 /** Passed as the distance that the centres have moved. Infinity voids all bounds, so no row is skipped. */
-const everything = Infinity;
+const unboundedShift = Infinity;
 /** Number of query rows, neighbours per query, and columns. */
-const [searched, neighbours, width] = [64, 5, 64];
+const [queries, neighbours, width] = [64, 5, 64];
 
-export const distances: Cases = {
+export const distances: TimingCases = {
   kmeans_assign: {
     per: 'element',
     bytes: 4,
@@ -27,12 +27,12 @@ export const distances: Cases = {
         w: lab.floats(K * (d + 1)),
         norms: lab.doubles(rows, () => d / 12),
         first: -1,
-        moved: everything,
-        near: lab.room(4 * rows),
-        lower: lab.room(4 * rows),
-        nearest: lab.room(4 * rows),
-        sums: lab.room(8 * (1 + K * (d + 1))),
-        work: lab.room(assignWorkBytes(d)),
+        moved: unboundedShift,
+        near: lab.allocate(4 * rows),
+        lower: lab.allocate(4 * rows),
+        nearest: lab.allocate(4 * rows),
+        sums: lab.allocate(8 * (1 + K * (d + 1))),
+        work: lab.allocate(assignWorkBytes(d)),
       };
     },
   },
@@ -46,7 +46,7 @@ export const distances: Cases = {
         1,
         4,
       );
-      const W = lab.room(4 * atoms * count);
+      const W = lab.allocate(4 * atoms * count);
       return {
         count,
         k: atoms,
@@ -60,8 +60,8 @@ export const distances: Cases = {
         weights: 0,
         A: lab.floats(atoms * count),
         W,
-        work: lab.room(descentWorkBytes(atoms)),
-        again: lab.keep([W, 4 * atoms * count]),
+        work: lab.allocate(descentWorkBytes(atoms)),
+        again: lab.snapshot([W, 4 * atoms * count]),
       };
     },
   },
@@ -72,19 +72,19 @@ export const distances: Cases = {
     args(lab, elements) {
       const last = Math.max(1, Math.floor(elements / width));
       // An empty entry, a pair of f32 and i32: infinite distance, and no point.
-      const lists = lab.integers(2 * neighbours * searched, (i) => (i % 2 === 0 ? 0x7f800000 : -1));
+      const lists = lab.integers(2 * neighbours * queries, (i) => (i % 2 === 0 ? 0x7f800000 : -1));
       return {
-        count: searched,
+        count: queries,
         d: width,
-        rows: lab.floats(searched * width),
+        rows: lab.floats(queries * width),
         first: 0,
         last,
         points: lab.floats(last * width),
         own: 0,
         k: neighbours,
         lists,
-        work: lab.room(nearWorkBytes(searched, width)),
-        again: lab.keep([lists, 8 * neighbours * searched]),
+        work: lab.allocate(nearWorkBytes(queries, width)),
+        again: lab.snapshot([lists, 8 * neighbours * queries]),
         steps: last * width,
       };
     },

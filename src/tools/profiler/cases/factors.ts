@@ -1,18 +1,18 @@
 // Timing cases for the kernels of matrix factorization: see ../cases.ts.
-import type { Cases } from '../case.ts';
-import type { Lab } from '../kernel-lab.ts';
+import type { TimingCases } from '../case.ts';
+import type { KernelLab } from '../kernel-lab.ts';
 
 const rank = 32;
 const rowBytes = 4 * rank;
 /** Number of ratings per user in a block, and mean number of ratings per item. */
-const [each, perItem] = [16, 8];
+const [perUser, perItem] = [16, 8];
 /** Item indices within a block have 16 bits. */
 const itemsMax = 65_536;
 
 /** A block of ratings in the format of assembly/models/mf-grid.ts. */
-function block(lab: Lab, ratings: number) {
-  const users = Math.max(1, Math.floor(ratings / each));
-  const items = Math.min(itemsMax, Math.max(each, Math.floor(ratings / perItem)));
+function block(lab: KernelLab, ratings: number) {
+  const users = Math.max(1, Math.floor(ratings / perUser));
+  const items = Math.min(itemsMax, Math.max(perUser, Math.floor(ratings / perItem)));
   const number = (n: number, value: number) => lab.floats(n, () => value);
   return {
     runCount: users,
@@ -23,9 +23,9 @@ function block(lab: Lab, ratings: number) {
     bias: 0,
     itemCount: items,
     code: 0,
-    runs: lab.integers(2 * users, (i) => (i % 2 === 0 ? i / 2 : each)),
-    ix: lab.halves(users * each, () => lab.below(items)),
-    values: lab.floats(users * each + 4),
+    runs: lab.integers(2 * users, (i) => (i % 2 === 0 ? i / 2 : perUser)),
+    ix: lab.halves(users * perUser, () => lab.below(items)),
+    values: lab.floats(users * perUser + 4),
     users: lab.floats(users * rank),
     items: lab.floats(items * rank),
     userDecay: number(users, 0.01),
@@ -37,18 +37,25 @@ function block(lab: Lab, ratings: number) {
 }
 
 /** The bits of an f32 as an i32. */
-const wordOf = (value: number) => new Int32Array(Float32Array.of(value).buffer)[0]!;
+const floatBits = (value: number) => new Int32Array(Float32Array.of(value).buffer)[0]!;
 
 /** Arguments for solving rows of 32 factors from their ratings, as als does (assembly/models/mf-rows.ts). */
-function rows(lab: Lab, ratings: number) {
-  const [n, items] = [ratings / each, ratings / perItem].map((size) =>
-    Math.max(each, Math.floor(size)),
+function rows(lab: KernelLab, ratings: number) {
+  const [n, items] = [ratings / perUser, ratings / perItem].map((size) =>
+    Math.max(perUser, Math.floor(size)),
   ) as [number, number];
-  const room = 2 ** 14;
-  const starts = lab.integers(n + 1, (i) => i * each);
-  const ids = lab.integers(n * each, () => lab.below(items));
-  const words = [16, 2, rowBytes, items, -1, -1, 2, room, wordOf(0.05), wordOf(1)];
-  const tables = [lab.floats(n * rank), lab.floats(items * rank), 0, 0, 0, lab.room(2 * room)];
+  const scratchBytes = 2 ** 14;
+  const starts = lab.integers(n + 1, (i) => i * perUser);
+  const ids = lab.integers(n * perUser, () => lab.below(items));
+  const words = [16, 2, rowBytes, items, -1, -1, 2, scratchBytes, floatBits(0.05), floatBits(1)];
+  const tables = [
+    lab.floats(n * rank),
+    lab.floats(items * rank),
+    0,
+    0,
+    0,
+    lab.allocate(2 * scratchBytes),
+  ];
   return {
     first: 0,
     last: n,
@@ -56,19 +63,23 @@ function rows(lab: Lab, ratings: number) {
     to: 2,
     applied: -1,
     plan: lab.plan([...words, ...tables]),
-    part: lab.plan([0, starts, starts + 4, ids, lab.floats(n * each), 0, 0]),
-    sums: lab.room(16),
-    steps: n * each,
+    part: lab.plan([0, starts, starts + 4, ids, lab.floats(n * perUser), 0, 0]),
+    sums: lab.allocate(16),
+    steps: n * perUser,
   };
 }
 
-export const factors: Cases = {
-  mf_block: { per: 'rating', bytes: rowBytes / each + rowBytes / perItem + 6, args: block },
-  mf_block_error: { per: 'rating', bytes: rowBytes / each + rowBytes / perItem + 6, args: block },
+export const factors: TimingCases = {
+  mf_block: { per: 'rating', bytes: rowBytes / perUser + rowBytes / perItem + 6, args: block },
+  mf_block_error: {
+    per: 'rating',
+    bytes: rowBytes / perUser + rowBytes / perItem + 6,
+    args: block,
+  },
   mf_rows: {
     per: 'rating',
-    bytes: rowBytes / each + rowBytes / perItem + 8,
-    copiesLittle: true,
+    bytes: rowBytes / perUser + rowBytes / perItem + 8,
+    hasSmallCopies: true,
     args: rows,
   },
   mf_confidence: {
@@ -78,7 +89,7 @@ export const factors: Cases = {
       count: n,
       a: 1,
       values: lab.floats(n, () => lab.uniform()),
-      weights: lab.room(4 * n),
+      weights: lab.allocate(4 * n),
     }),
   },
 };

@@ -1,13 +1,13 @@
 // Timing cases for the kernels on columns, second moments and blocks: see ../cases.ts.
 import { gramDenseBytes, gramSumsBytes } from '../../../models/core/work-sizes.ts';
-import type { Cases } from '../case.ts';
-import type { Lab } from '../kernel-lab.ts';
+import type { TimingCases } from '../case.ts';
+import type { KernelLab } from '../kernel-lab.ts';
 
 /** Number of entries in a dense column, and in a sparse column. */
-const [denseRows, sparseEach] = [1024, 32];
+const [denseRows, entriesPerColumn] = [1024, 32];
 
 /** Dense columns of `denseRows` f32 each. */
-function dense(lab: Lab, elements: number) {
+function dense(lab: KernelLab, elements: number) {
   const count = Math.max(1, Math.floor(elements / denseRows));
   return {
     count,
@@ -17,33 +17,33 @@ function dense(lab: Lab, elements: number) {
     x: lab.floats(count * denseRows),
     v: lab.doubles(denseRows),
     a: lab.doubles(count),
-    out: lab.room(8 * count),
-    sums: lab.room(8 * count),
-    squares: lab.room(8 * count),
+    out: lab.allocate(8 * count),
+    sums: lab.allocate(8 * count),
+    squares: lab.allocate(8 * count),
     list: 0,
     weights: 0,
     centres: 0,
   };
 }
 
-/** Sparse columns of `sparseEach` entries each. The matrix has four times as many rows as columns. */
-function sparse(lab: Lab, elements: number) {
-  const count = Math.max(1, Math.floor(elements / sparseEach));
-  const rows = 4 * Math.max(count, sparseEach);
+/** Sparse columns of `entriesPerColumn` entries each. The matrix has four times as many rows as columns. */
+function sparse(lab: KernelLab, elements: number) {
+  const count = Math.max(1, Math.floor(elements / entriesPerColumn));
+  const rows = 4 * Math.max(count, entriesPerColumn);
   return {
     count,
     list: 0,
     map: lab.integers(count, (k) => k),
-    starts: lab.integers(count + 1, (k) => k * sparseEach),
-    entries: lab.entries(count, sparseEach, rows),
+    starts: lab.integers(count + 1, (k) => k * entriesPerColumn),
+    entries: lab.entries(count, entriesPerColumn, rows),
     v: lab.doubles(rows),
     a: lab.doubles(count),
-    out: lab.room(8 * count),
+    out: lab.allocate(8 * count),
   };
 }
 
 /** Dense columns whose pairwise products are to be added up. */
-function moments(lab: Lab, elements: number) {
+function moments(lab: KernelLab, elements: number) {
   const { count, stride, x } = dense(lab, elements);
   const vector = (value: number) => lab.doubles(count, () => value);
   return {
@@ -57,22 +57,22 @@ function moments(lab: Lab, elements: number) {
     list: lab.integers(count, (k) => k),
     centres: vector(0),
     scales: vector(1),
-    out: lab.room(4 * count * count),
-    sums: lab.room(gramSumsBytes(count, count)),
+    out: lab.allocate(4 * count * count),
+    sums: lab.allocate(gramSumsBytes(count, count)),
     stage: 3,
-    work: lab.room(gramDenseBytes(count, count)),
+    work: lab.allocate(gramDenseBytes(count, count)),
     steps: (denseRows * count * (count + 1)) / 2,
   };
 }
 
 /** Packed columns at the start of coordinate descent; the residuals are restored after each call. */
-function sweep(lab: Lab, elements: number) {
+function sweep(lab: KernelLab, elements: number) {
   const { count, starts, entries, v } = sparse(lab, elements);
-  const n = 4 * Math.max(count, sparseEach);
+  const n = 4 * Math.max(count, entriesPerColumn);
   const zeros = () => lab.doubles(count, () => 0);
   const ones = () => lab.doubles(count, () => 1);
-  const [u, shift] = [zeros(), lab.room(8)];
-  const again = lab.keep([v, 8 * n], [u, 8 * count]);
+  const [u, shift] = [zeros(), lab.allocate(8)];
+  const again = lab.snapshot([v, 8 * n], [u, 8 * count]);
   return {
     count,
     list: lab.integers(count, (k) => k),
@@ -94,7 +94,7 @@ function sweep(lab: Lab, elements: number) {
 }
 
 /** A block of variables that are nearly independent, and far from their minimum. */
-function block(lab: Lab, entries: number) {
+function block(lab: KernelLab, entries: number) {
   const count = 4 * Math.max(1, Math.floor(Math.sqrt(entries) / 4));
   const G = lab.floats(count * count, () => 0.01 * lab.uniform());
   const vector = (value?: () => number) => lab.doubles(count, value);
@@ -109,11 +109,11 @@ function block(lab: Lab, entries: number) {
     g,
     u,
     units: 0,
-    again: lab.keep([g, 8 * count], [u, 8 * count]),
+    again: lab.snapshot([g, 8 * count], [u, 8 * count]),
   };
 }
 
-export const linear: Cases = {
+export const linear: TimingCases = {
   columns_dots_dense: { per: 'element', bytes: 4, args: dense },
   columns_add_dense: { per: 'element', bytes: 4, args: dense },
   columns_dots_sparse: { per: 'entry', bytes: 8, args: sparse },
@@ -123,7 +123,7 @@ export const linear: Cases = {
     per: 'product',
     bytes: 4,
     most: 4 * 2 ** 20,
-    copiesLittle: true,
+    hasSmallCopies: true,
     args: moments,
   },
   lasso_sweep: { per: 'entry', bytes: 8, args: sweep },
@@ -133,8 +133,8 @@ export const linear: Cases = {
     bytes: 8,
     args(lab, entries) {
       const rows = lab.sparse(entries, 2);
-      const [w, scores] = [lab.floats(rows.d), lab.room(8 * rows.count)];
-      return { ...rows, w, intercept: 0, scores, sums: lab.room(24) };
+      const [w, scores] = [lab.floats(rows.d), lab.allocate(8 * rows.count)];
+      return { ...rows, w, intercept: 0, scores, sums: lab.allocate(24) };
     },
   },
 };

@@ -1,13 +1,13 @@
 // Timing cases for the kernels of support vector machines: see ../cases.ts.
-import type { Cases } from '../case.ts';
-import { jumpOf, type Lab } from '../kernel-lab.ts';
+import type { TimingCases } from '../case.ts';
+import { coprimeStride, type KernelLab } from '../kernel-lab.ts';
 import { call } from '../../../models/core/parallel/call.ts';
 
 /** Number of columns. */
 const d = 16;
 
 /** Dense rows of two classes, with the interior-point solver on the central path before its first step. */
-function inside(lab: Lab, elements: number) {
+function interiorPoint(lab: KernelLab, elements: number) {
   const rows = Math.max(1, Math.floor(elements / d));
   const directory = lab.denseRows({ rows, columns: d }, 2);
   const data = {
@@ -20,7 +20,11 @@ function inside(lab: Lab, elements: number) {
     epsilon: 0,
   };
   const [costs, w] = [lab.doubles(rows, () => 1), lab.doubles(d + 1)];
-  const [sides, z, work] = [lab.room(24 * rows), lab.room(24 * rows), lab.workFor(d, 64)];
+  const [sides, z, work] = [
+    lab.allocate(24 * rows),
+    lab.allocate(24 * rows),
+    lab.allocateWork(d, 64),
+  ];
   call(lab, 'interior_begin', {
     storage: 1,
     count: rows,
@@ -45,20 +49,20 @@ function inside(lab: Lab, elements: number) {
     mask: 0,
     mu: 0.1,
     step: 0,
-    G: lab.room(8 * (d + 1) ** 2),
-    r: lab.room(16 * (d + 1)),
-    sums: lab.room(48),
+    G: lab.allocate(8 * (d + 1) ** 2),
+    r: lab.allocate(16 * (d + 1)),
+    sums: lab.allocate(48),
     work,
   };
 }
 
 /** Sparse rows of two classes before the first pass of dual ascent, in groups of 32: assembly/margin/order.ts. */
-function ascent(lab: Lab, entries: number) {
+function ascent(lab: KernelLab, entries: number) {
   const data = lab.sparse(entries, 2);
   const { count: rows, directory, d: columns } = data;
   const groups = Math.ceil(rows / 32);
-  const [norms, sums] = [lab.room(8 * rows), lab.room(16)];
-  const work = lab.workFor(columns, 0);
+  const [norms, sums] = [lab.allocate(8 * rows), lab.allocate(16)];
+  const work = lab.allocateWork(columns, 0);
   call(lab, 'margin_open', {
     storage: 2,
     count: rows,
@@ -70,21 +74,21 @@ function ascent(lab: Lab, entries: number) {
     sums,
     work,
   });
-  const own = {
-    beta: lab.room(8 * rows),
-    w: lab.room(8 * (columns + 1)),
+  const state = {
+    beta: lab.allocate(8 * rows),
+    w: lab.allocate(8 * (columns + 1)),
     list: lab.integers(rows, (i) => i),
     // Cell 0: length of the active list; cell 3: threshold for dropping a row from it; cell 6: random state.
     line: lab.record([rows, 0, 0, Infinity, 0, 0, 77]),
   };
   return {
     ...data,
-    ...own,
+    ...state,
     first: 0,
     last: groups,
     groups,
     group: 32,
-    hop: jumpOf(groups),
+    hop: coprimeStride(groups),
     start: 0,
     mixed: 1,
     wanted: 1,
@@ -96,18 +100,18 @@ function ascent(lab: Lab, entries: number) {
     lanes: 1,
     norms,
     work,
-    again: lab.keep(
-      [own.beta, 8 * rows],
-      [own.w, 8 * (columns + 1)],
-      [own.list, 4 * rows],
-      [own.line, 128],
+    again: lab.snapshot(
+      [state.beta, 8 * rows],
+      [state.w, 8 * (columns + 1)],
+      [state.list, 4 * rows],
+      [state.line, 128],
     ),
   };
 }
 
-export const margins: Cases = {
+export const margins: TimingCases = {
   margin_ascent: { per: 'entry', bytes: 8, args: ascent },
-  interior_system: { per: 'element', bytes: 4, args: inside },
-  interior_foretell: { per: 'element', bytes: 4, args: inside },
-  interior_step: { per: 'element', bytes: 4, args: inside },
+  interior_system: { per: 'element', bytes: 4, args: interiorPoint },
+  interior_foretell: { per: 'element', bytes: 4, args: interiorPoint },
+  interior_step: { per: 'element', bytes: 4, args: interiorPoint },
 };

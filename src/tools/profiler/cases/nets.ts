@@ -1,8 +1,8 @@
 // Timing cases for the kernels of neural networks: see ../cases.ts.
 import { panelBytes } from '../../../models/core/work-sizes.ts';
-import { around, windowRecord, windowWorkBytes } from '../../../models/nets/windows.ts';
-import type { Cases } from '../case.ts';
-import type { Lab } from '../kernel-lab.ts';
+import { samePaddedWindow, windowRecord, windowWorkBytes } from '../../../models/nets/windows.ts';
+import type { TimingCases } from '../case.ts';
+import type { KernelLab } from '../kernel-lab.ts';
 
 /** Images of 16 × 16 pixels with 8 channels, convolved with 32 filters of 3 × 3. */
 const [side, channels, across, units] = [16, 8, 3, 32];
@@ -10,11 +10,11 @@ const [pixels, weights] = [side ** 2, across ** 2 * channels];
 const [pixelBytes, rowBytes] = [4 * channels, 4 * units];
 
 const image = { width: side, height: side, channels };
-const window = around({ image, pixelBytes }, { across, down: across, stride: 1 });
+const window = samePaddedWindow({ image, pixelBytes }, { across, down: across, stride: 1 });
 
 /** Arguments of a convolution. `D` and `z` point to the output. `transposed` is 1 for the backward pass. */
-function convolution(lab: Lab, wanted: number, transposed: 0 | 1 = 0) {
-  const count = Math.max(1, Math.floor(wanted / pixels));
+function convolution(lab: KernelLab, totalPixels: number, transposed: 0 | 1 = 0) {
+  const count = Math.max(1, Math.floor(totalPixels / pixels));
   const output = lab.floats(count * pixels * units);
   const record = windowRecord(window, units);
   return {
@@ -25,36 +25,36 @@ function convolution(lab: Lab, wanted: number, transposed: 0 | 1 = 0) {
     rowBytes,
     D: output,
     z: output,
-    panels: panelsOf(lab, transposed),
-    work: lab.room(windowWorkBytes(window, units)),
+    panels: packPanels(lab, transposed),
+    work: lab.allocate(windowWorkBytes(window, units)),
     steps: count * pixels,
   };
 }
 
 /** Packs weights as gemm panels. They are transposed for the input gradient, but not for the forward pass. */
-function panelsOf(lab: Lab, transposed: 0 | 1): number {
+function packPanels(lab: KernelLab, transposed: 0 | 1): number {
   const [k, n] = transposed ? [units, weights] : [weights, units];
-  const panels = lab.room(panelBytes(k, n));
+  const panels = lab.allocate(panelBytes(k, n));
   lab.kernels.gemm_pack(transposed, k, n, rowBytes, lab.floats(weights * units), panels);
   return panels;
 }
 
-const conv = { per: 'pixel', bytes: pixelBytes + rowBytes, copiesLittle: true } as const;
+const conv = { per: 'pixel', bytes: pixelBytes + rowBytes, hasSmallCopies: true } as const;
 
-export const nets: Cases = {
-  net_conv: { ...conv, args: (lab, wanted) => convolution(lab, wanted) },
+export const nets: TimingCases = {
+  net_conv: { ...conv, args: (lab, totalPixels) => convolution(lab, totalPixels) },
   net_conv_back: {
     ...conv,
-    args(lab, wanted) {
-      const own = convolution(lab, wanted, 1);
-      return { ...own, G: own.x };
+    args(lab, totalPixels) {
+      const args = convolution(lab, totalPixels, 1);
+      return { ...args, G: args.x };
     },
   },
   net_conv_gradient: {
     ...conv,
-    args(lab, wanted) {
-      const G = lab.room(weights * rowBytes);
-      return { ...convolution(lab, wanted), add: 0, first: 0, last: weights, G };
+    args(lab, totalPixels) {
+      const G = lab.allocate(weights * rowBytes);
+      return { ...convolution(lab, totalPixels), add: 0, first: 0, last: weights, G };
     },
   },
   net_adam: {
@@ -73,7 +73,7 @@ export const nets: Cases = {
         decay: 0,
         apply: 1,
         w: lab.floats(count * units),
-        v: lab.room(2 * count * rowBytes),
+        v: lab.allocate(2 * count * rowBytes),
         G: lab.floats(count * units),
         steps: count * units,
       };

@@ -1,6 +1,6 @@
 // Timing cases for the kernels that read files: see ../cases.ts. A step is a byte of text.
-import type { Cases } from '../case.ts';
-import type { Lab } from '../kernel-lab.ts';
+import type { TimingCases } from '../case.ts';
+import type { KernelLab } from '../kernel-lab.ts';
 
 const labelsMax = 4096;
 /** Count, slots and entries of a table of labels: assembly/parse/labels.ts. */
@@ -9,17 +9,18 @@ const stateBytes = 256;
 const comma = 44;
 
 /** About `bytes` bytes of text: up to 200 distinct lines, repeated. */
-function lines(lab: Lab, bytes: number, line: () => string) {
-  const some: string[] = [];
+function lines(lab: KernelLab, bytes: number, line: () => string) {
+  const distinct: string[] = [];
   let length = 0;
-  while (some.length < 200 && length < bytes) length += some[some.push(line()) - 1]!.length;
-  const { at, bytes: size } = lab.text(some.join('').repeat(Math.ceil(bytes / length)));
-  const labels = lab.room(labelTableBytes);
-  const common = { text: at, end: at + size, state: lab.room(stateBytes), labels };
-  const again = lab.keep([labels, labelTableBytes]);
+  while (distinct.length < 200 && length < bytes)
+    length += distinct[distinct.push(line()) - 1]!.length;
+  const { at, bytes: size } = lab.text(distinct.join('').repeat(Math.ceil(bytes / length)));
+  const labels = lab.allocate(labelTableBytes);
+  const common = { text: at, end: at + size, state: lab.allocate(stateBytes), labels };
+  const again = lab.snapshot([labels, labelTableBytes]);
   return {
     ...common,
-    target: lab.room(4 * size),
+    target: lab.allocate(4 * size),
     steps: size,
     labelsMax,
     labelBytesMax: 256,
@@ -27,7 +28,7 @@ function lines(lab: Lab, bytes: number, line: () => string) {
   };
 }
 
-export const parse: Cases = {
+export const parse: TimingCases = {
   parse_libsvm: {
     per: 'byte',
     bytes: 1,
@@ -45,9 +46,9 @@ export const parse: Cases = {
         entriesMax,
         labelling: 0,
         bare: 0,
-        rowStart: lab.room(4 * (rowsMax + 1)),
-        index: lab.room(4 * entriesMax),
-        value: lab.room(4 * entriesMax),
+        rowStart: lab.allocate(4 * (rowsMax + 1)),
+        index: lab.allocate(4 * entriesMax),
+        value: lab.allocate(4 * entriesMax),
         queries: 0,
         exact: 0,
         shifted: 0,
@@ -73,7 +74,7 @@ export const parse: Cases = {
         rowsMax,
         numeric: 0,
         exact: 0,
-        x: lab.room(4 * stride * rowsMax),
+        x: lab.allocate(4 * stride * rowsMax),
       };
     },
   },
@@ -95,16 +96,16 @@ export const parse: Cases = {
         after: -1,
         entriesMax,
         labels: 0,
-        user: lab.room(4 * entriesMax),
-        item: lab.room(4 * entriesMax),
-        value: lab.room(4 * entriesMax),
+        user: lab.allocate(4 * entriesMax),
+        item: lab.allocate(4 * entriesMax),
+        value: lab.allocate(4 * entriesMax),
       };
     },
   },
   bytes_copy: {
     per: 'byte',
     bytes: 2,
-    args: (lab, n) => ({ n, from: lab.floats(n / 4), to: lab.room(n) }),
+    args: (lab, n) => ({ n, from: lab.floats(n / 4), to: lab.allocate(n) }),
   },
   u8_to_f32_rows: {
     per: 'element',
@@ -115,7 +116,7 @@ export const parse: Cases = {
       fromStride: 64,
       toStride: 64,
       from: lab.floats(n / 4),
-      to: lab.room(4 * n),
+      to: lab.allocate(4 * n),
     }),
   },
 };

@@ -1,6 +1,6 @@
 // Timing cases for the kernels that grow trees: see ../cases.ts.
-import type { Cases } from '../case.ts';
-import type { Lab } from '../kernel-lab.ts';
+import type { TimingCases } from '../case.ts';
+import type { KernelLab } from '../kernel-lab.ts';
 import { call } from '../../../models/core/parallel/call.ts';
 
 /** Columns, and bins of each. */
@@ -10,12 +10,12 @@ const [depth, classes, tries] = [8, 2, 4];
 /** Bytes of a histogram's column: 256 cells. */
 const columnBytes = 8 * 256;
 /** The bit pattern of the f32 value 1.0. */
-const one = 0x3f800000;
+const oneBits = 0x3f800000;
 
 /** A job whose root node holds a bootstrap sample of the rows: assembly/trees/job.ts has the fields. */
-function planted(lab: Lab, rows: number) {
-  const [list, leaves] = [() => lab.room(4 * rows), 2 ** (depth + 1)];
-  const stack = lab.room(1024);
+function forestJob(lab: KernelLab, rows: number) {
+  const [list, leaves] = [() => lab.allocate(4 * rows), 2 ** (depth + 1)];
+  const stack = lab.allocate(1024);
   const fields = [
     rows,
     d,
@@ -24,38 +24,38 @@ function planted(lab: Lab, rows: number) {
     depth,
     lab.bytes(rows * d, () => lab.below(bins)),
     lab.integers(d, () => bins),
-    lab.room(1024 * d),
+    lab.allocate(1024 * d),
     lab.denseRows({ rows, columns: 1 }, classes),
     lab.floats(rows, () => 1),
     list(),
     list(),
     list(),
-    lab.room(12 * rows),
+    lab.allocate(12 * rows),
     stack,
     0,
     lab.integers(d, (i) => i),
-    lab.room(12_288),
-    lab.room(rows),
+    lab.allocate(12_288),
+    lab.allocate(rows),
     list(),
-    lab.room(8 * classes),
-    lab.room(8 * classes),
-    lab.room(16 * leaves),
-    lab.room(8 * leaves),
-    lab.room(32 * leaves),
+    lab.allocate(8 * classes),
+    lab.allocate(8 * classes),
+    lab.allocate(16 * leaves),
+    lab.allocate(8 * leaves),
+    lab.allocate(32 * leaves),
     0,
     0,
-    one,
+    oneBits,
     1,
     2,
   ];
   const job = lab.integers(64, (i) => fields[i] ?? 0);
-  lab.kernels.forest_begin(job, list(), lab.room(rows), 0, 0);
-  const again = lab.keep([job, 256], [stack, 16]);
+  lab.kernels.forest_begin(job, list(), lab.allocate(rows), 0, 0);
+  const again = lab.snapshot([job, 256], [stack, 16]);
   return { job, budget: 2 ** 31 - 1, again, steps: rows };
 }
 
 /** Binned rows with gradients, and a histogram of `width` columns. */
-function histogram(lab: Lab, rows: number, width: number) {
+function histogram(lab: KernelLab, rows: number, width: number) {
   return {
     count: rows,
     rows: lab.integers(rows, (i) => i),
@@ -65,30 +65,30 @@ function histogram(lab: Lab, rows: number, width: number) {
     width,
     bins: lab.bytes(rows * width, () => lab.below(bins)),
     size: 256,
-    cells: lab.room(columnBytes * width),
-    work: lab.room(10_240),
+    cells: lab.allocate(columnBytes * width),
+    work: lab.allocate(10_240),
   };
 }
 
-export const trees: Cases = {
+export const trees: TimingCases = {
   forest_grow: {
     per: 'row',
     bytes: d + 56,
     most: 4 * 2 ** 20,
-    copiesLittle: true,
-    args: planted,
+    hasSmallCopies: true,
+    args: forestJob,
   },
   boost_fill: {
     per: 'row',
     bytes: d + 12,
-    copiesLittle: true,
+    hasSmallCopies: true,
     args: (lab, rows) => histogram(lab, rows, d),
   },
   boost_find: {
     per: 'column',
     bytes: columnBytes,
     most: 4 * 2 ** 20,
-    copiesLittle: true,
+    hasSmallCopies: true,
     args(lab, count) {
       const { size, cells, ...rows } = histogram(lab, 512, count);
       call(lab, 'boost_fill', {
@@ -115,14 +115,14 @@ export const trees: Cases = {
         least: 0,
         smoothing: 10,
         job: lab.record(fields),
-        work: lab.room(4096),
+        work: lab.allocate(4096),
       };
     },
   },
   boost_part: {
     per: 'row',
     bytes: d + 8,
-    copiesLittle: true,
+    hasSmallCopies: true,
     args(lab, count) {
       const rows = lab.integers(count, (i) => i);
       return {
@@ -133,8 +133,8 @@ export const trees: Cases = {
         bin: bins / 2,
         missingLeft: 0,
         set: 0,
-        spare: lab.room(4 * count),
-        again: lab.keep([rows, 4 * count]),
+        spare: lab.allocate(4 * count),
+        again: lab.snapshot([rows, 4 * count]),
       };
     },
   },
@@ -159,9 +159,9 @@ export const trees: Cases = {
       hScale: 2 ** 20,
       base: 0,
       shape: 0,
-      gradients: lab.room(8 * n),
-      sums: lab.room(48),
-      work: lab.room(3072),
+      gradients: lab.allocate(8 * n),
+      sums: lab.allocate(48),
+      work: lab.allocate(3072),
     }),
   },
 };

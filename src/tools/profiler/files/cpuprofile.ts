@@ -1,7 +1,7 @@
-// Writes lanes as a .cpuprofile, which Chrome's developer tools, VS Code and speedscope open. The format has only
-// one thread: lanes follow each other on its time axis, each below a frame with the lane's name. Pure.
+// Writes tracks as a .cpuprofile, which Chrome's developer tools, VS Code and speedscope open. The format has only
+// one thread: tracks follow each other on its time axis, each below a frame with the track's name. Pure.
 import type { Frame } from '../../../engine/runtime/meter/thread-profile.ts';
-import type { Lane, Lanes } from '../lanes.ts';
+import type { Track, Tracks } from '../tracks.ts';
 
 type Node = {
   readonly id: number;
@@ -18,45 +18,45 @@ type Node = {
 };
 
 /** Names with a special meaning for viewers. */
-const known: Readonly<Record<string, string>> = {
+const specialNames: Readonly<Record<string, string>> = {
   all: '(root)',
   idle: '(idle)',
   'native code': '(program)',
   'garbage collection': '(garbage collector)',
 };
 
-const callFrameOf = ([name, url, line, column]: Frame): Node['callFrame'] => ({
-  functionName: known[name] ?? name,
+const toCallFrame = ([name, url, line, column]: Frame): Node['callFrame'] => ({
+  functionName: specialNames[name] ?? name,
   scriptId: '0',
   url,
   lineNumber: line - 1,
   columnNumber: column - 1,
 });
 
-/** The nodes of one lane, numbered for the file. */
-function openNodes({ frames, parents, frameOf }: Lanes, nodes: Node[], { name }: Lane) {
+/** The nodes of one track, numbered for the file. */
+function createNodeMapper({ frames, parents, frameOf }: Tracks, nodes: Node[], { name }: Track) {
   const add = (frame: Frame, parent: Node | undefined): Node => {
-    const node = { id: nodes.length + 1, callFrame: callFrameOf(frame), hitCount: 0, children: [] };
+    const node = { id: nodes.length + 1, callFrame: toCallFrame(frame), hitCount: 0, children: [] };
     nodes.push(node);
     parent?.children.push(node.id);
     return node;
   };
-  const own = new Map([[0, add([name, '', 0, 0], nodes[0])]]);
+  const mapped = new Map([[0, add([name, '', 0, 0], nodes[0])]]);
   const find = (at: number): Node => {
-    const found = own.get(at);
-    if (found !== undefined) return found;
-    const made = add(frames[frameOf[at]!]!, find(parents[at]!));
-    own.set(at, made);
-    return made;
+    const cached = mapped.get(at);
+    if (cached !== undefined) return cached;
+    const created = add(frames[frameOf[at]!]!, find(parents[at]!));
+    mapped.set(at, created);
+    return created;
   };
   return (at: number) => find(at).id;
 }
 
 /** @returns the content of the file, for JSON.stringify */
-export function cpuProfileOf(all: Lanes): object {
+export function toCpuProfile(all: Tracks): object {
   const root: Node = {
     id: 1,
-    callFrame: callFrameOf(['all', '', 0, 0]),
+    callFrame: toCallFrame(['all', '', 0, 0]),
     hitCount: 0,
     children: [],
   };
@@ -65,12 +65,12 @@ export function cpuProfileOf(all: Lanes): object {
   const timeDeltas: number[] = [];
   let us = 0;
   let before = 0;
-  for (const lane of all.lanes) {
-    const idOf = openNodes(all, nodes, lane);
-    for (let i = 0; i < lane.runs.length; i += 2) {
-      samples.push(idOf(lane.runs[i]!));
+  for (const track of all.lanes) {
+    const getNodeId = createNodeMapper(all, nodes, track);
+    for (let i = 0; i < track.runs.length; i += 2) {
+      samples.push(getNodeId(track.runs[i]!));
       timeDeltas.push(before);
-      before = lane.runs[i + 1]!;
+      before = track.runs[i + 1]!;
       us += before;
     }
   }

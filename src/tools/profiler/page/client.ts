@@ -1,100 +1,100 @@
-// The page's script: one flame graph of all or some threads, and a lane over time for each thread.
-import { byId, h, styled } from '../../../base/page/dom.ts';
+// The page's script: one flame graph of all or some threads, and a track over time for each thread.
+import { byId, h, setStyles } from '../../../base/page/dom.ts';
 import type { Frame } from '../../../engine/runtime/meter/thread-profile.ts';
-import { duration } from '../../dashboard/reading/words.ts';
-import type { Lane, Lanes } from '../lanes.ts';
+import { formatTimeSpan } from '../../dashboard/reading/format.ts';
+import type { Track, Tracks } from '../tracks.ts';
 import { Axis, Flame, type FlameOptions } from './flame.ts';
-import { kindOf, kinds, type Kind } from './kinds.ts';
-import { merged, overTime, topOverTime, totalsOf } from './levels.ts';
+import { classifyFrame, kinds, type Kind } from './kinds.ts';
+import { mergeStacks, overTime, topOverTime, sumNodeTimes } from './levels.ts';
 
-const all = JSON.parse(byId('data').textContent ?? '') as Lanes;
-const frames = all.frameOf.map((frame) => all.frames[frame]!);
-const frameOf = (node: number): Frame => frames[node]!;
+const profile = JSON.parse(byId('data').textContent ?? '') as Tracks;
+const frames = profile.frameOf.map((frame) => profile.frames[frame]!);
+const getFrame = (node: number): Frame => frames[node]!;
 
-const said = byId('said');
+const status = byId('said');
 const search = byId('search') as HTMLInputElement;
 const thread = byId('thread') as HTMLSelectElement;
 const busyOnly = byId('busy') as HTMLInputElement;
 
-const timeText = (us: number) => duration(us / 1e6);
-const placeOf = ([, file, line]: Frame) =>
+const timeText = (us: number) => formatTimeSpan(us / 1e6);
+const formatLocation = ([, file, line]: Frame) =>
   file === '' ? '' : `, ${file}${line > 0 ? `:${line}` : ''}`;
 
-const isFound = ([name, file]: Frame) => {
-  const wanted = search.value.trim().toLowerCase();
-  if (wanted === '') return undefined;
-  return `${name} ${file}`.toLowerCase().includes(wanted);
+const matchesSearch = ([name, file]: Frame) => {
+  const query = search.value.trim().toLowerCase();
+  if (query === '') return undefined;
+  return `${name} ${file}`.toLowerCase().includes(query);
 };
 
 const axes = { stacks: new Axis(), time: new Axis() };
 let totals: readonly number[] = [];
 
 const graph = (options: Pick<FlameOptions, 'label' | 'axis' | 'describe'>) =>
-  new Flame({ ...options, frameOf, isFound, said });
+  new Flame({ ...options, frameOf: getFrame, matchesSearch, said: status });
 
 const stacks = graph({
   label: 'All stacks',
   axis: axes.stacks,
   describe(node, us) {
-    const frame = frameOf(node);
+    const frame = getFrame(node);
     const share = ((100 * us) / totals[0]!).toFixed(1);
-    return `${frame[0]}: ${timeText(us)}, ${share} %${placeOf(frame)}`;
+    return `${frame[0]}: ${timeText(us)}, ${share} %${formatLocation(frame)}`;
   },
 });
 
 /** Draws the selected threads together, with or without waiting and idle times. */
 function drawStacks(): void {
-  const chosen = thread.value === '' ? all.lanes : [all.lanes[Number(thread.value)]!];
-  const resting: ReadonlySet<Kind> = new Set(busyOnly.checked ? ['wait', 'idle'] : []);
-  totals = totalsOf(all, chosen, (node) => !resting.has(kindOf(frameOf(node))));
-  stacks.show(merged(all, totals));
+  const chosen = thread.value === '' ? profile.lanes : [profile.lanes[Number(thread.value)]!];
+  const hiddenKinds: ReadonlySet<Kind> = new Set(busyOnly.checked ? ['wait', 'idle'] : []);
+  totals = sumNodeTimes(profile, chosen, (node) => !hiddenKinds.has(classifyFrame(getFrame(node))));
+  stacks.show(mergeStacks(profile, totals));
   axes.stacks.measure(Math.max(1, totals[0]!));
-  sayFound();
+  showMatchShare();
 }
 
 /** Shows the share of time spent in frames that match the search. Nested matches count once. */
-function sayFound(): void {
+function showMatchShare(): void {
   if (search.value.trim() === '') {
-    said.textContent = `${timeText(totals[0]!)} together`;
+    status.textContent = `${timeText(totals[0]!)} together`;
     return;
   }
-  const inside = [isFound(frames[0]!) === true];
+  const inside = [matchesSearch(frames[0]!) === true];
   let us = 0;
   for (let node = 1; node < frames.length; node++) {
-    const parent = inside[all.parents[node]!]!;
-    const found = isFound(frames[node]!) === true;
-    if (found && !parent) us += totals[node]!;
-    inside.push(parent || found);
+    const parent = inside[profile.parents[node]!]!;
+    const isMatch = matchesSearch(frames[node]!) === true;
+    if (isMatch && !parent) us += totals[node]!;
+    inside.push(parent || isMatch);
   }
-  said.textContent = `${timeText(us)} in matching frames, ${((100 * us) / totals[0]!).toFixed(1)} %`;
+  status.textContent = `${timeText(us)} in matching frames, ${((100 * us) / totals[0]!).toFixed(1)} %`;
 }
 
 /** A strip with the activity of a thread, which opens to show all of its stacks. */
-function laneOf(lane: Lane): HTMLElement {
+function renderTrack(track: Track): HTMLElement {
   const flame = graph({
-    label: lane.name,
+    label: track.name,
     axis: axes.time,
     describe: (node, us) =>
-      `${lane.name}: ${frameOf(node)[0]} for ${timeText(us)}${placeOf(frameOf(node))}`,
+      `${track.name}: ${getFrame(node)[0]} for ${timeText(us)}${formatLocation(getFrame(node))}`,
   });
-  const button = h('button', { 'aria-expanded': 'false' }, lane.name);
+  const button = h('button', { 'aria-expanded': 'false' }, track.name);
   button.addEventListener('click', () => {
     const opens = button.getAttribute('aria-expanded') !== 'true';
     button.setAttribute('aria-expanded', String(opens));
-    flame.show(opens ? overTime(all, lane) : topOverTime(lane));
+    flame.show(opens ? overTime(profile, track) : topOverTime(track));
   });
-  flame.show(topOverTime(lane));
+  flame.show(topOverTime(track));
   return h('div', { class: 'lane' }, button, flame.element);
 }
 
 const key = Object.entries(kinds).map(([kind, name]) =>
-  h('span', {}, styled(h('i'), { background: `var(--${kind})` }), name),
+  h('span', {}, setStyles(h('i'), { background: `var(--${kind})` }), name),
 );
 
 byId('stacks').append(stacks.element);
-byId('lanes').append(...all.lanes.map(laneOf));
+byId('lanes').append(...profile.lanes.map(renderTrack));
 byId('key').append(...key);
-const lasts = all.lanes.map(({ beganUs, runs }) =>
+const lasts = profile.lanes.map(({ beganUs, runs }) =>
   runs.reduce((sum, value, i) => (i % 2 === 0 ? sum : sum + value), beganUs),
 );
 axes.time.measure(Math.max(1, ...lasts));
@@ -105,7 +105,7 @@ busyOnly.addEventListener('change', drawStacks);
 search.addEventListener('input', () => {
   axes.stacks.redraw();
   axes.time.redraw();
-  sayFound();
+  showMatchShare();
 });
 byId('whole').addEventListener('click', () => {
   axes.stacks.showAll();

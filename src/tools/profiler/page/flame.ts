@@ -2,7 +2,7 @@
 // keys move from box to box, Escape shows all again.
 import type { Frame } from '../../../engine/runtime/meter/thread-profile.ts';
 import { h } from '../../../base/page/dom.ts';
-import { kindOf, kinds, type Kind } from './kinds.ts';
+import { classifyFrame, kinds, type Kind } from './kinds.ts';
 import type { Level } from './levels.ts';
 
 /** The visible part of the axis; several graphs may share one. */
@@ -45,7 +45,7 @@ export type FlameOptions = {
   /** Describes a box, for the line below the graph. */
   readonly describe: (node: number, us: number) => string;
   /** True if a frame matches the search; undefined without a search. */
-  readonly isFound: (frame: Frame) => boolean | undefined;
+  readonly matchesSearch: (frame: Frame) => boolean | undefined;
   /** Element with the description. */
   readonly said: HTMLElement;
 };
@@ -59,7 +59,7 @@ type Ink = Kind | 'found' | 'ink';
 const inks: readonly Ink[] = [...(Object.keys(kinds) as Kind[]), 'found', 'ink'];
 
 /** Resolves a CSS colour variable for the current light or dark scheme, so that a canvas can use it. */
-function colorOf(element: HTMLElement, name: Ink): string {
+function resolveColor(element: HTMLElement, name: Ink): string {
   element.style.color = `var(--${name})`;
   return getComputedStyle(element).color;
 }
@@ -87,8 +87,8 @@ export class Flame {
     this.element = h('canvas', { tabindex: 0, role: 'application', 'aria-label': label });
     options.axis.follow(() => this.draw());
     const { element } = this;
-    element.addEventListener('pointermove', (event) => this.#say(this.#boxAt(event)));
-    element.addEventListener('pointerleave', () => this.#say(this.#selected));
+    element.addEventListener('pointermove', (event) => this.#describe(this.#boxAt(event)));
+    element.addEventListener('pointerleave', () => this.#describe(this.#selected));
     element.addEventListener('click', (event) => {
       this.#selected = this.#boxAt(event);
       this.#zoom();
@@ -115,7 +115,7 @@ export class Flame {
     context.scale(ratio, ratio);
     context.font = font;
     context.textBaseline = 'middle';
-    const colors = new Map(inks.map((name) => [name, colorOf(element, name)]));
+    const colors = new Map(inks.map((name) => [name, resolveColor(element, name)]));
     const color = (name: Ink) => colors.get(name)!;
     this.#levels.forEach((level, depth) =>
       this.#drawLevel(context, { level, depth, width, color }),
@@ -127,7 +127,7 @@ export class Flame {
     row: { level: Level; depth: number; width: number; color: (name: Ink) => string },
   ): void {
     const { level, depth, width, color } = row;
-    const { frameOf, isFound, axis } = this.#options;
+    const { frameOf, matchesSearch, axis } = this.#options;
     const scale = width / (axis.to - axis.from);
     const y = depth * rowPixels;
     for (let i = firstAbove(level.to, axis.from); i < level.nodes.length;) {
@@ -135,9 +135,9 @@ export class Flame {
       const right = Math.min(width, (level.to[i]! - axis.from) * scale);
       if (left >= width) break;
       const frame = frameOf(level.nodes[i]!);
-      const found = isFound(frame);
-      context.globalAlpha = found === false ? 0.3 : 1;
-      context.fillStyle = color(found === true ? 'found' : kindOf(frame));
+      const isMatch = matchesSearch(frame);
+      context.globalAlpha = isMatch === false ? 0.3 : 1;
+      context.fillStyle = color(isMatch === true ? 'found' : classifyFrame(frame));
       context.fillRect(
         left,
         y,
@@ -163,9 +163,9 @@ export class Flame {
     text: string,
     at: { left: number; right: number; y: number; ink: string },
   ): void {
-    const room = at.right - at.left - 9;
+    const available = at.right - at.left - 9;
     // An estimate for this font; longer text is clipped.
-    const letters = Math.floor(room / (0.52 * letterPixels));
+    const letters = Math.floor(available / (0.52 * letterPixels));
     context.save();
     context.beginPath();
     context.rect(at.left, at.y, at.right - at.left - 2, rowPixels);
@@ -186,7 +186,7 @@ export class Flame {
     return (level.from[i] ?? Infinity) <= at ? { depth, i } : undefined;
   }
 
-  #say(box: Box | undefined): void {
+  #describe(box: Box | undefined): void {
     const level = box && this.#levels[box.depth];
     const { said, describe } = this.#options;
     if (box === undefined || level === undefined) return;
@@ -199,7 +199,7 @@ export class Flame {
     const { axis } = this.#options;
     if (this.#selected === undefined || level === undefined) return axis.showAll();
     axis.show(level.from[this.#selected.i]!, level.to[this.#selected.i]!);
-    this.#say(this.#selected);
+    this.#describe(this.#selected);
   }
 
   #onKey(event: KeyboardEvent): void {
@@ -219,7 +219,7 @@ export class Flame {
       if (next !== undefined && this.#levels[next.depth]?.nodes[next.i] !== undefined) {
         this.#selected = next;
         this.#reveal(next);
-        this.#say(next);
+        this.#describe(next);
       }
     } else if (event.key === 'Enter') this.#zoom();
     else if (event.key === 'Escape') this.#options.axis.showAll();
@@ -251,9 +251,9 @@ export class Flame {
   #reveal({ depth, i }: Box): void {
     const { axis } = this.#options;
     const [from, to] = [this.#levels[depth]!.from[i]!, this.#levels[depth]!.to[i]!];
-    const seen = to > axis.from && from < axis.to;
+    const isVisible = to > axis.from && from < axis.to;
     const length = axis.to - axis.from;
-    if (seen) axis.redraw();
+    if (isVisible) axis.redraw();
     else axis.show(from - length / 10, from - length / 10 + length);
   }
 }

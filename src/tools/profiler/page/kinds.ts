@@ -14,7 +14,7 @@ export type Kind = keyof typeof kinds;
 /** Names of activities that are not sampled. */
 const causes: ReadonlySet<string> = new Set(Object.values(causeNames));
 
-export function kindOf([name, file, line]: Frame): Kind {
+export function classifyFrame([name, file, line]: Frame): Kind {
   if (name.startsWith('waiting for ')) return 'wait';
   if (name === 'idle') return 'idle';
   if (name === 'kernels') return 'kernel';

@@ -3,7 +3,7 @@
 //   depth 0   │ all                       │     boxes of one depth are sorted and never overlap
 //   depth 1   │ push          │ idle  │
 //   depth 2   │ mlr_gradient │
-import type { Lane, Lanes } from '../lanes.ts';
+import type { Track, Tracks } from '../tracks.ts';
 
 /** Boxes of one depth: beginning, end and node of each. */
 export type Level = {
@@ -12,9 +12,13 @@ export type Level = {
   readonly nodes: readonly number[];
 };
 
-type Growing = { from: number[]; to: number[]; nodes: number[] };
+type MutableLevel = { from: number[]; to: number[]; nodes: number[] };
 
-function boxAt(levels: Growing[], depth: number, box: readonly [number, number, number]): void {
+function addBox(
+  levels: MutableLevel[],
+  depth: number,
+  box: readonly [number, number, number],
+): void {
   levels[depth] ??= { from: [], to: [], nodes: [] };
   const { from, to, nodes } = levels[depth];
   const [begin, end, node] = box;
@@ -27,38 +31,38 @@ function boxAt(levels: Growing[], depth: number, box: readonly [number, number, 
   }
 }
 
-/** A lane's boxes over time, in microseconds since the first lane began. `pathTo` gives a stack's nodes to draw. */
-function boxesOf({ beganUs, runs }: Lane, pathTo: (node: number) => readonly number[]) {
-  const levels: Growing[] = [];
+/** A track's boxes over time, in microseconds since the first track began. `pathTo` gives a stack's nodes to draw. */
+function buildBoxes({ beganUs, runs }: Track, pathTo: (node: number) => readonly number[]) {
+  const levels: MutableLevel[] = [];
   let at = beganUs;
   for (let i = 0; i < runs.length; i += 2) {
     const end = at + runs[i + 1]!;
-    pathTo(runs[i]!).forEach((node, depth) => boxAt(levels, depth, [at, end, node]));
+    pathTo(runs[i]!).forEach((node, depth) => addBox(levels, depth, [at, end, node]));
     at = end;
   }
   return levels;
 }
 
-export const overTime = ({ parents }: Lanes, lane: Lane): readonly Level[] =>
-  boxesOf(lane, (top) => {
+export const overTime = ({ parents }: Tracks, track: Track): readonly Level[] =>
+  buildBoxes(track, (top) => {
     const path: number[] = [];
     for (let node = top; node > 0; node = parents[node]!) path.push(node);
     return path.reverse();
   });
 
 /** Only the top frame of each stack. */
-export const topOverTime = (lane: Lane): readonly Level[] => boxesOf(lane, (top) => [top]);
+export const topOverTime = (track: Track): readonly Level[] => buildBoxes(track, (top) => [top]);
 
-/** Total time of every node, including its descendants, summed over `lanes`. */
-export function totalsOf(
-  { parents }: Lanes,
-  lanes: readonly Lane[],
-  counts: (node: number) => boolean,
+/** Total time of every node, including its descendants, summed over `tracks`. */
+export function sumNodeTimes(
+  { parents }: Tracks,
+  tracks: readonly Track[],
+  isCounted: (node: number) => boolean,
 ): readonly number[] {
   const totals = parents.map(() => 0);
-  for (const { runs } of lanes) {
+  for (const { runs } of tracks) {
     for (let i = 0; i < runs.length; i += 2) {
-      if (counts(runs[i]!)) totals[runs[i]!]! += runs[i + 1]!;
+      if (isCounted(runs[i]!)) totals[runs[i]!]! += runs[i + 1]!;
     }
   }
   // Parents come before their children.
@@ -66,18 +70,18 @@ export function totalsOf(
   return totals;
 }
 
-/** One flame graph of all lanes. Equal stacks merge into one box; siblings are sorted by time, largest first. */
-export function merged({ parents }: Lanes, totals: readonly number[]): readonly Level[] {
+/** One flame graph of all tracks. Equal stacks merge into one box; siblings are sorted by time, largest first. */
+export function mergeStacks({ parents }: Tracks, totals: readonly number[]): readonly Level[] {
   const children = parents.map((): number[] => []);
   for (let node = 1; node < parents.length; node++) {
     if (totals[node]! > 0) children[parents[node]!]!.push(node);
   }
-  const levels: Growing[] = [];
+  const levels: MutableLevel[] = [];
   let row = [{ node: 0, from: 0 }];
   for (let depth = 0; row.length > 0; depth++) {
     const next: typeof row = [];
     for (const { node, from } of row) {
-      boxAt(levels, depth, [from, from + totals[node]!, node]);
+      addBox(levels, depth, [from, from + totals[node]!, node]);
       let at = from;
       for (const child of children[node]!.sort((a, b) => totals[b]! - totals[a]!)) {
         next.push({ node: child, from: at });

@@ -2,63 +2,68 @@
 // stragglers (Ho et al. 2013, Dai et al. 2015).
 import type { SimulatedPolicy } from '../../../jobs/job.ts';
 import { lineChart, type Series } from '../chart/lines.ts';
-import { linear, logarithmic } from '../../../base/chart/scale.ts';
-import { seedsText, type Drawn, type Extent, type Figure } from '../figure.ts';
-import { policyIn, type Line, type Results } from '../run.ts';
-import { spreadOf, spreadText, type Spread } from '../spread.ts';
-import { reachedAt } from './reached.ts';
+import { linearScale, logScale } from '../../../base/chart/scale.ts';
+import { seedsText, type Drawing, type ReportSettings, type Figure } from '../figure.ts';
+import { findPolicy, type Line, type Results } from '../run.ts';
+import { medianRange, formatMedianRange, type MedianRange } from '../median-range.ts';
+import { findConvergencePoint } from './reached.ts';
 import { policies, scenes, simulation, simulations } from './simulated.ts';
-import { income, optimumOf, optimumRun } from './trainings.ts';
+import { income, readOptimum, optimumRun } from './trainings.ts';
 
-type Against = {
+type XAxis = {
   readonly id: 'time' | 'clocks';
   readonly label: string;
-  readonly of: (moment: SimulatedPolicy['objectives'][number]) => number;
+  readonly read: (moment: SimulatedPolicy['objectives'][number]) => number;
 };
-const time: Against = { id: 'time', label: 'virtual time, s', of: ({ seconds }) => seconds };
+const time: XAxis = { id: 'time', label: 'virtual time, s', read: ({ seconds }) => seconds };
 /** The mean clock of all workers, not the clock of the slowest: updates of the workers that are ahead count, too. */
-const clocks: Against = {
+const clocks: XAxis = {
   id: 'clocks',
   label: 'clocks, on average over the workers',
-  of: ({ clocksMean }) => clocksMean,
+  read: ({ clocksMean }) => clocksMean,
 };
 
 /** The simulation of a seed. */
-type Seen = { readonly seed: number; readonly lines: readonly Line[] };
-type Compared = { readonly ssp: Spread; readonly essp: Spread };
+type SeedRun = { readonly seed: number; readonly lines: readonly Line[] };
+type Compared = { readonly ssp: MedianRange; readonly essp: MedianRange };
 
 /** Time or clocks until a policy comes near the optimum, relative to bsp, over all seeds. */
-function shares(seen: readonly Seen[], near: number, { of: placeOf }: Against): Compared {
-  const of = (consistency: 'ssp' | 'essp') =>
-    spreadOf(
-      seen.map(({ lines }) => {
-        const reached = (name: string) => reachedAt(policyIn(lines, name), near, placeOf);
+function shares(seedRuns: readonly SeedRun[], near: number, { read: readX }: XAxis): Compared {
+  const ratio = (consistency: 'ssp' | 'essp') =>
+    medianRange(
+      seedRuns.map(({ lines }) => {
+        const reached = (name: string) =>
+          findConvergencePoint(findPolicy(lines, name), near, readX);
         return reached(consistency) / reached('bsp');
       }),
     );
-  return { ssp: of('ssp'), essp: of('essp') };
+  return { ssp: ratio('ssp'), essp: ratio('essp') };
 }
 
-/** Each policy's curves of the objective minus its optimum, `least`. */
-function seriesOf(seen: readonly Seen[], least: number, against: Against): readonly Series[] {
-  return policies.map(({ name, consistency, look }) => {
-    const runs = seen.map(({ seed, lines }) => {
-      const points = policyIn(lines, consistency).objectives.map((moment) => {
-        return { x: against.of(moment), y: Math.max(1e-5, moment.objective - least) };
+/** Each policy's curves of the objective minus its optimum, `optimum`. */
+function buildSeries(
+  seedRuns: readonly SeedRun[],
+  optimum: number,
+  xAxis: XAxis,
+): readonly Series[] {
+  return policies.map(({ name, consistency, look: style }) => {
+    const runs = seedRuns.map(({ seed, lines }) => {
+      const points = findPolicy(lines, consistency).objectives.map((moment) => {
+        return { x: xAxis.read(moment), y: Math.max(1e-5, moment.objective - optimum) };
       });
       return { seed, points };
     });
-    return { name, look, runs };
+    return { name, style, runs };
   });
 }
 
-const factor = (spread: Spread) =>
-  spreadText(spread, (value) => (Number.isFinite(value) ? value.toFixed(2) : 'never'));
+const factor = (range: MedianRange) =>
+  formatMedianRange(range, (value) => (Number.isFinite(value) ? value.toFixed(2) : 'never'));
 
 /** The claim holds if essp's time and clocks, relative to bsp, are within these limits. */
-const most = { time: { stalls: 0.8, calm: 1.05 }, clocks: { stalls: 1.1, calm: 1.1 } } as const;
+const maxRatio = { time: { stalls: 0.8, calm: 1.05 }, clocks: { stalls: 1.1, calm: 1.1 } } as const;
 
-function findingOf({ id }: Against, calm: Compared, stalls: Compared): Omit<Drawn, 'charts'> {
+function describeFinding({ id }: XAxis, calm: Compared, stalls: Compared): Omit<Drawing, 'charts'> {
   const both = (name: 'ssp' | 'essp') =>
     `${factor(stalls[name])} while hosts stall, and ${factor(calm[name])} when none does`;
   const detail =
@@ -69,57 +74,60 @@ function findingOf({ id }: Against, calm: Compared, stalls: Compared): Omit<Draw
     Math.max(calm.essp.middle, stalls.essp.middle),
   ];
   if (!Number.isFinite(greatest)) {
-    return { detail, finding: 'The model of essp does not come near the optimum', isShown: false };
+    return { detail, finding: 'The model of essp does not come near the optimum', holds: false };
   }
   const finding =
     id === 'time'
       ? `When hosts stall, essp is near the optimum after ${whileStalling.toFixed(2)} of the time of bsp`
       : `To come near the optimum, essp needs at most ${greatest.toFixed(2)} times the clocks of bsp`;
-  const isShown = whileStalling <= most[id].stalls && calm.essp.middle <= most[id].calm;
-  return { detail, finding, isShown };
+  const holds = whileStalling <= maxRatio[id].stalls && calm.essp.middle <= maxRatio[id].calm;
+  return { detail, finding, holds };
 }
 
-function draw(extent: Extent, against: Against, results: Results): Drawn {
-  const { least, near } = optimumOf(extent, results, income);
-  const seen = scenes.map((scene) =>
-    extent.seeds.map((seed): Seen => {
-      return { seed, lines: results.of(simulation(extent, scene, seed)) };
+function draw(settings: ReportSettings, xAxis: XAxis, results: Results): Drawing {
+  const { least: optimum, near } = readOptimum(settings, results, income);
+  const seedRuns = scenes.map((scene) =>
+    settings.seeds.map((seed): SeedRun => {
+      return { seed, lines: results.of(simulation(settings, scene, seed)) };
     }),
   );
-  const series = seen.map((own) => seriesOf(own, least, against));
+  const series = seedRuns.map((sceneRuns) => buildSeries(sceneRuns, optimum, xAxis));
   const all = series.flat().flatMap(({ runs }) => runs.flatMap(({ points }) => points));
   const axes = {
     x: {
-      label: against.label,
-      scale: linear({ from: 0, to: Math.max(...all.map(({ x }) => x)), ticks: 6 }),
+      label: xAxis.label,
+      scale: linearScale({ from: 0, to: Math.max(...all.map(({ x }) => x)), ticks: 6 }),
     },
     y: {
       label: 'objective above the optimum',
-      scale: logarithmic({ from: 0.6 * Math.min(...all.map(({ y }) => y)), to: 0.5 }),
+      scale: logScale({ from: 0.6 * Math.min(...all.map(({ y }) => y)), to: 0.5 }),
     },
   };
-  const level = { at: near - least, name: 'near the optimum', side: 'below' } as const;
-  const [calm, stalls] = seen.map((own) => shares(own, near, against)) as [Compared, Compared];
+  const level = { at: near - optimum, name: 'near the optimum', side: 'below' } as const;
+  const [calm, stalls] = seedRuns.map((sceneRuns) => shares(sceneRuns, near, xAxis)) as [
+    Compared,
+    Compared,
+  ];
   return {
-    ...findingOf(against, calm, stalls),
+    ...describeFinding(xAxis, calm, stalls),
     charts: scenes.map(({ name }, i) =>
       lineChart({ id: name, title: name, ...axes, series: series[i]!, level }),
     ),
   };
 }
 
-const common = (extent: Extent, against: Against) => ({
-  id: against.id,
+const common = (settings: ReportSettings, xAxis: XAxis) => ({
+  id: xAxis.id,
   rule:
-    `essp needs at most ${most[against.id].stalls} of the ${against.id} of bsp while hosts stall, and ` +
-    `${most[against.id].calm} when none does, in the median of the seeds`,
-  varied: `seeds ${seedsText(extent.seeds)} in --seed and --sim-seed; without --straggler`,
-  runs: [...simulations(extent), optimumRun(extent, income)],
-  draw: (results: Results) => draw(extent, against, results),
+    `essp needs at most ${maxRatio[xAxis.id].stalls} of the ${xAxis.id} of bsp while hosts stall, and ` +
+    `${maxRatio[xAxis.id].calm} when none does, in the median of the seeds`,
+  varied: `seeds ${seedsText(settings.seeds)} in --seed and --sim-seed; without --straggler`,
+  runs: [...simulations(settings), optimumRun(settings, income)],
+  draw: (results: Results) => draw(settings, xAxis, results),
 });
 
-export const convergenceInTime = (extent: Extent): Figure => ({
-  ...common(extent, time),
+export const convergenceInTime = (settings: ReportSettings): Figure => ({
+  ...common(settings, time),
   claim: 'Bounded staleness hides stragglers: the same model in less time.',
   measure: 'virtual time',
   method:
@@ -127,8 +135,8 @@ export const convergenceInTime = (extent: Extent): Figure => ({
     'long as a message. The model is what the owners of its rows have, judged outside of that time.',
 });
 
-export const convergenceInClocks = (extent: Extent): Figure => ({
-  ...common(extent, clocks),
+export const convergenceInClocks = (settings: ReportSettings): Figure => ({
+  ...common(settings, clocks),
   claim: 'What it costs is small: a clock with stale reads is worth nearly as much.',
   measure: 'counts',
   method: 'The same runs, by the clocks that their workers have finished on average.',

@@ -1,17 +1,23 @@
 // The objective against time, with and without killed hosts. Both runs should end with the same model.
 import { lastItem } from '../../../base/assert.ts';
 import { lineChart } from '../chart/lines.ts';
-import { linear } from '../../../base/chart/scale.ts';
-import { words, type Drawn, type Extent, type Figure, type Look } from '../figure.ts';
-import { doneOf, progressOf, type Results, type Run } from '../run.ts';
+import { linearScale } from '../../../base/chart/scale.ts';
+import {
+  splitArgs,
+  type Drawing,
+  type ReportSettings,
+  type Figure,
+  type SeriesStyle,
+} from '../figure.ts';
+import { findDone, listProgress, type Results, type Run } from '../run.ts';
 
 const names = ['no host is killed', 'three are killed'] as const;
 
 /** The runs with and without kills. */
-function runsOf({ quick, data }: Extent): readonly Run[] {
+function listRuns({ quick, data }: ReportSettings): readonly Run[] {
   const trees = quick ? 50 : 400;
   const options = `--trees ${trees} --threads 1 --checkpoint state --every 0.5s`;
-  const job = [...words('--local 3 -- train boosting'), data('a9a.gz'), ...words(options)];
+  const job = [...splitArgs('--local 3 -- train boosting'), data('a9a.gz'), ...splitArgs(options)];
   const after = [0.25, 0.5, 0.75].map((share) => Math.round(share * trees));
   return [[], after].map((kills, i): Run => {
     const label = `three real hosts, ${names[i]}`;
@@ -19,35 +25,44 @@ function runsOf({ quick, data }: Extent): readonly Run[] {
   });
 }
 
-function draw(extent: Extent, results: Results): Drawn {
-  const runs = runsOf(extent).map((run, i) => {
+function draw(settings: ReportSettings, results: Results): Drawing {
+  const runs = listRuns(settings).map((run, i) => {
     const lines = results.of(run);
-    const points = progressOf(lines).flatMap(({ sinceStart: x, objective: y }) =>
+    const points = listProgress(lines).flatMap(({ sinceStart: x, objective: y }) =>
       x === undefined || y === undefined ? [] : [{ x, y }],
     );
-    return { name: names[i]!, look: i as Look, runs: [{ points }], points, done: doneOf(lines) };
+    return {
+      name: names[i]!,
+      style: i as SeriesStyle,
+      runs: [{ points }],
+      points,
+      done: findDone(lines),
+    };
   });
   const [calm, hit] = runs.map(({ done }) => done);
   const [calmEnd, hitEnd] = runs.map(({ points }) => lastItem(points).x);
-  const isShown = calm!.modelHash === hit!.modelHash;
+  const holds = calm!.modelHash === hit!.modelHash;
   const all = runs.flatMap(({ points }) => points);
   const [xs, ys] = [all.map(({ x }) => x), all.map(({ y }) => y)];
   return {
-    finding: isShown
+    finding: holds
       ? 'After three killed hosts the model has the same bits'
       : 'After three killed hosts the model differs',
     detail:
       `The training began again ${hit!.restarts ?? 0} times from its last state, saved twice a second, and took ` +
       `${hitEnd!.toFixed(1)} s in place of ${calmEnd!.toFixed(1)} s. What was not saved yet is done again: there the curve steps back.`,
-    isShown,
+    holds,
     charts: [
       lineChart({
         id: 'kills',
         title: 'three processes of one thread',
-        x: { label: 'seconds since the start', scale: linear({ from: 0, to: Math.max(...xs) }) },
+        x: {
+          label: 'seconds since the start',
+          scale: linearScale({ from: 0, to: Math.max(...xs) }),
+        },
         y: {
           label: 'objective',
-          scale: linear({ from: Math.min(...ys), to: Math.max(...ys) }),
+          scale: linearScale({ from: Math.min(...ys), to: Math.max(...ys) }),
         },
         series: runs,
       }),
@@ -55,7 +70,7 @@ function draw(extent: Extent, results: Results): Drawn {
   };
 }
 
-export const killedHosts = (extent: Extent): Figure => ({
+export const killedHosts = (settings: ReportSettings): Figure => ({
   id: 'kills',
   claim: 'A lost host costs the time since the last state, not the training.',
   rule: 'both models have the same bits',
@@ -63,6 +78,6 @@ export const killedHosts = (extent: Extent): Figure => ({
   method:
     'Three host processes on this machine. One after the other is killed, after a quarter, half and three quarters of the trees.',
   varied: 'one run without kills',
-  runs: runsOf(extent),
-  draw: (results) => draw(extent, results),
+  runs: listRuns(settings),
+  draw: (results) => draw(settings, results),
 });

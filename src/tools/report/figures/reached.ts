@@ -7,15 +7,15 @@ type Moment = SimulatedPolicy['objectives'][number];
  * The x value at which the objective falls to `near` for the last time, by linear interpolation; Infinity if it ends
  * above `near`. The first crossing would be unreliable, since the objective is noisy while steps are large.
  */
-export function reachedAt(
+export function findConvergencePoint(
   { objectives }: SimulatedPolicy,
   near: number,
-  of: (moment: Moment) => number,
+  readX: (moment: Moment) => number,
 ): number {
   const at = objectives.findLastIndex(({ objective }) => objective > near);
   const [before, after] = [objectives[at], objectives[at + 1]];
   if (after === undefined) return Infinity;
-  if (before === undefined) return of(after);
+  if (before === undefined) return readX(after);
   const share = (before.objective - near) / (before.objective - after.objective);
-  return of(before) + share * (of(after) - of(before));
+  return readX(before) + share * (readX(after) - readX(before));
 }

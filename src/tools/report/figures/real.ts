@@ -1,68 +1,80 @@
 // Real time on this machine, in addition to the virtual time of the other figures: two host processes, alone and
 // beside a program that keeps a core busy.
 import { barChart } from '../chart/bars.ts';
-import { seedsText, words, type Drawn, type Extent, type Figure, type Look } from '../figure.ts';
-import { doneOf, type Results, type Run } from '../run.ts';
-import { spreadOf, spreadText } from '../spread.ts';
+import {
+  seedsText,
+  splitArgs,
+  type Drawing,
+  type ReportSettings,
+  type Figure,
+  type SeriesStyle,
+} from '../figure.ts';
+import { findDone, type Results, type Run } from '../run.ts';
+import { medianRange, formatMedianRange } from '../median-range.ts';
 
 const policies = [
   { name: 'bsp', options: 'bsp', look: 0 },
   { name: 'ssp, s = 8', options: 'ssp --staleness 8', look: 1 },
   { name: 'essp, s = 8', options: 'essp --staleness 8', look: 2 },
-] as const satisfies readonly { name: string; options: string; look: Look }[];
+] as const satisfies readonly { name: string; options: string; look: SeriesStyle }[];
 /** Limits for the claim: essp's time relative to bsp, and the relative difference between final objectives. */
-const most = { time: 0.95, apart: 0.01 } as const;
-type Company = NonNullable<Run['timed']>;
+const maxRatio = { time: 0.95, apart: 0.01 } as const;
+type LoadCondition = NonNullable<Run['timed']>;
 
-const companyOf = ({ quick }: Extent): readonly Company[] =>
+const listConditions = ({ quick }: ReportSettings): readonly LoadCondition[] =>
   quick ? ['alone'] : ['alone', 'beside a busy program'];
 
-function runOf(
-  { quick, data }: Extent,
+function createRun(
+  { quick, data }: ReportSettings,
   { name, options }: (typeof policies)[number],
-  timed: Company,
+  timed: LoadCondition,
   seed: number,
 ): Run {
   const steps = `--solver sgd --batch-size 512 --passes ${quick ? 3 : 20} --learning-rate 1 --threads 1`;
-  const how = words(`${steps} --seed ${seed} --consistency ${options}`);
-  const args = [...words('launch --local 2 -- train mlr'), data('a9a.gz'), ...how];
+  const how = splitArgs(`${steps} --seed ${seed} --consistency ${options}`);
+  const args = [...splitArgs('launch --local 2 -- train mlr'), data('a9a.gz'), ...how];
   return { args, label: `two real hosts, ${name}`, cost: quick ? 1.5 : 5, timed };
 }
 
-function draw(extent: Extent, results: Results): Drawn {
-  const { seeds, quick } = extent;
-  const company = companyOf(extent);
-  const seen = policies.map((policy) => ({
+function draw(settings: ReportSettings, results: Results): Drawing {
+  const { seeds, quick } = settings;
+  const conditions = listConditions(settings);
+  const byPolicy = policies.map((policy) => ({
     ...policy,
-    runs: company.map((timed) =>
-      seeds.map((seed) => doneOf(results.of(runOf(extent, policy, timed, seed)))),
+    runs: conditions.map((timed) =>
+      seeds.map((seed) => findDone(results.of(createRun(settings, policy, timed, seed)))),
     ),
   }));
-  const series = seen.map(({ name, look, runs }) => {
-    return { name, look, values: runs.map((own) => own.map((run) => run.seconds.train)) };
+  const series = byPolicy.map(({ name, look: style, runs }) => {
+    return {
+      name,
+      style,
+      values: runs.map((seedRuns) => seedRuns.map((run) => run.seconds.train)),
+    };
   });
   /** A policy's time relative to bsp, which is `series[0]`. */
   const share = (policy: number, at: number) =>
-    spreadOf(seeds.map((_, i) => series[policy]!.values[at]![i]! / series[0]!.values[at]![i]!));
-  const [alone, asking] = [share(2, 0), share(1, 0)];
+    medianRange(seeds.map((_, i) => series[policy]!.values[at]![i]! / series[0]!.values[at]![i]!));
+  const [alone, ssp] = [share(2, 0), share(1, 0)];
   const beside = quick ? undefined : share(2, 1);
-  const objectives = seen.flatMap(({ runs }) => runs.flat().map(({ objective }) => objective));
+  const objectives = byPolicy.flatMap(({ runs }) => runs.flat().map(({ objective }) => objective));
   const apart = Math.max(...objectives) / Math.min(...objectives) - 1;
   const text = (value: number) => value.toFixed(2);
-  const busy = beside && `; beside a program that keeps a core busy ${spreadText(beside, text)}`;
+  const busy =
+    beside && `; beside a program that keeps a core busy ${formatMedianRange(beside, text)}`;
   return {
-    finding: `Two real hosts with essp take ${spreadText(alone, text)} of the time of bsp`,
+    finding: `Two real hosts with essp take ${formatMedianRange(alone, text)} of the time of bsp`,
     detail:
       `In brackets is the range over the seeds${busy ?? ''}. With ssp, whose readers ask for values and ` +
-      `wait, it is ${spreadText(asking, text)}. All end with objectives within ${(100 * apart).toFixed(2)} % ` +
+      `wait, it is ${formatMedianRange(ssp, text)}. All end with objectives within ${(100 * apart).toFixed(2)} % ` +
       'of each other.',
-    isShown: Math.max(alone.middle, beside?.middle ?? 0) <= most.time && apart <= most.apart,
+    holds: Math.max(alone.middle, beside?.middle ?? 0) <= maxRatio.time && apart <= maxRatio.apart,
     charts: [
       barChart({
         id: 'real',
         title: 'real time, two processes of one thread',
         labels: ['the machine', 'seconds of training'],
-        groups: company,
+        groups: conditions,
         series,
         seeds,
       }),
@@ -70,21 +82,21 @@ function draw(extent: Extent, results: Results): Drawn {
   };
 }
 
-export function realHosts(extent: Extent): Figure {
-  const { seeds } = extent;
+export function realHosts(settings: ReportSettings): Figure {
+  const { seeds } = settings;
   return {
     id: 'real',
-    draw: (results) => draw(extent, results),
+    draw: (results) => draw(settings, results),
     rule:
-      `essp takes at most ${most.time} of the time of bsp, and all objectives are within ${100 * most.apart} % of ` +
+      `essp takes at most ${maxRatio.time} of the time of bsp, and all objectives are within ${100 * maxRatio.apart} % of ` +
       'each other',
     measure: 'real time',
     claim: 'What holds on virtual time holds on real machines.',
     method: 'Two host processes on this machine, over its loopback; loading is not counted.',
     varied: `--consistency and --staleness; seeds ${seedsText(seeds)}`,
     runs: seeds.flatMap((seed) =>
-      companyOf(extent).flatMap((timed) =>
-        policies.map((policy) => runOf(extent, policy, timed, seed)),
+      listConditions(settings).flatMap((timed) =>
+        policies.map((policy) => createRun(settings, policy, timed, seed)),
       ),
     ),
   };

@@ -1,6 +1,6 @@
 // Simulations that several figures share: the same training on four hosts, once without disturbances, and once
 // while one host after the other stalls.
-import { words, type Extent, type Look } from '../figure.ts';
+import { splitArgs, type ReportSettings, type SeriesStyle } from '../figure.ts';
 import type { Run } from '../run.ts';
 import { income } from './trainings.ts';
 
@@ -21,18 +21,18 @@ export const policies = [
   { name: 'bsp', consistency: 'bsp', look: 0 },
   { name: `ssp, s = ${staleness}`, consistency: 'ssp', look: 1 },
   { name: `essp, s = ${staleness}`, consistency: 'essp', look: 2 },
-] as const satisfies readonly { name: string; consistency: string; look: Look }[];
+] as const satisfies readonly { name: string; consistency: string; look: SeriesStyle }[];
 
 /** The run that simulates one training under bsp, ssp and essp. */
-export function simulation(extent: Extent, scene: Scene, seed: number): Run {
+export function simulation(settings: ReportSettings, scene: Scene, seed: number): Run {
   return {
     args: [
-      ...words('simulate --hosts 4 --push 5ms --latency 1ms'),
+      ...splitArgs('simulate --hosts 4 --push 5ms --latency 1ms'),
       ...scene.options,
-      ...words(`--sim-seed ${seed} --only bsp,ssp:${staleness},essp:${staleness} -- train`),
-      ...income.job(extent),
+      ...splitArgs(`--sim-seed ${seed} --only bsp,ssp:${staleness},essp:${staleness} -- train`),
+      ...income.job(settings),
       ...income.steps,
-      ...words(`--seed ${seed} --audit`),
+      ...splitArgs(`--seed ${seed} --audit`),
     ],
     label: `simulated hosts, ${scene.name}, seed ${seed}`,
     cost: 2 * income.cost,
@@ -40,7 +40,7 @@ export function simulation(extent: Extent, scene: Scene, seed: number): Run {
 }
 
 /** The simulations for all scenes and seeds, starting with the scene with stalls. */
-export const simulations = (extent: Extent): readonly Run[] =>
+export const simulations = (settings: ReportSettings): readonly Run[] =>
   [...scenes].reverse().flatMap((scene) => {
-    return extent.seeds.map((seed) => simulation(extent, scene, seed));
+    return settings.seeds.map((seed) => simulation(settings, scene, seed));
   });

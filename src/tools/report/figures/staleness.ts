@@ -1,39 +1,41 @@
 // Measured staleness of reads, with ssp and essp under the same bound (Dai et al. 2015).
 import { barChart } from '../chart/bars.ts';
-import { seedsText, type Drawn, type Extent, type Figure } from '../figure.ts';
-import { policyIn, type Results } from '../run.ts';
-import { spreadOf, spreadText } from '../spread.ts';
+import { seedsText, type Drawing, type ReportSettings, type Figure } from '../figure.ts';
+import { findPolicy, type Results } from '../run.ts';
+import { medianRange, formatMedianRange } from '../median-range.ts';
 import { policies, scenes, simulation, simulations, staleness as bound } from './simulated.ts';
 
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 
-function draw(extent: Extent, results: Results): Drawn {
-  const { seeds } = extent;
-  const seen = scenes.map((scene) =>
+function draw(settings: ReportSettings, results: Results): Drawing {
+  const { seeds } = settings;
+  const byScene = scenes.map((scene) =>
     // With bsp no read lags.
     policies.slice(1).map(({ consistency, ...policy }) => {
       const rows = seeds.map((seed) =>
-        policyIn(results.of(simulation(extent, scene, seed)), consistency),
+        findPolicy(results.of(simulation(settings, scene, seed)), consistency),
       );
-      return { ...policy, rows, mean: spreadOf(rows.map(({ meanStaleness }) => meanStaleness)) };
+      return { ...policy, rows, mean: medianRange(rows.map(({ meanStaleness }) => meanStaleness)) };
     }),
   );
-  const histograms = seen.flat().flatMap(({ rows }) => rows.map((row) => row.stalenessHistogram));
+  const histograms = byScene
+    .flat()
+    .flatMap(({ rows }) => rows.map((row) => row.stalenessHistogram));
   const longest = Math.max(...histograms.map(({ length }) => length - 1));
   const lags = Array.from({ length: Math.max(bound, longest) + 2 }, (_, lag) => lag);
-  const [calm, stalls] = seen.map(([ssp, essp]) => ({ ssp: ssp!.mean, essp: essp!.mean }));
+  const [calm, stalls] = byScene.map(([ssp, essp]) => ({ ssp: ssp!.mean, essp: essp!.mean }));
   const text = (value: number) => value.toFixed(1);
   return {
     finding:
       `Reads are ${text(calm!.essp.middle)} clocks behind with essp, ${text(calm!.ssp.middle)} with ssp; ` +
       `${bound} are allowed`,
     detail:
-      `On average, when no host stalls: over the seeds ${spreadText(calm!.essp, text)} and ` +
-      `${spreadText(calm!.ssp, text)}. While hosts stall it is ${spreadText(stalls!.essp, text)} and ` +
-      `${spreadText(stalls!.ssp, text)}. Each of ` +
+      `On average, when no host stalls: over the seeds ${formatMedianRange(calm!.essp, text)} and ` +
+      `${formatMedianRange(calm!.ssp, text)}. While hosts stall it is ${formatMedianRange(stalls!.essp, text)} and ` +
+      `${formatMedianRange(stalls!.ssp, text)}. Each of ` +
       `${sum(histograms.flat()).toLocaleString('en-US')} reads was checked against a hidden table that counts the clocks ` +
       `really in it; the longest lag was ${longest}.`,
-    isShown:
+    holds:
       calm!.essp.high < calm!.ssp.low && stalls!.essp.high < stalls!.ssp.low && longest <= bound,
     charts: scenes.map(({ name: chart }, i) => ({
       ...barChart({
@@ -41,17 +43,19 @@ function draw(extent: Extent, results: Results): Drawn {
         title: chart,
         labels: ['clocks that a read lagged', 'share of reads, %'],
         groups: lags.map(String),
-        series: seen[i]!.map(({ name, look, rows }) => {
+        series: byScene[i]!.map(({ name, look: style, rows }) => {
           const values = lags.map((lag) =>
-            rows.map(({ stalenessHistogram: own }) => (100 * (own[lag] ?? 0)) / sum(own)),
+            rows.map(
+              ({ stalenessHistogram: histogram }) => (100 * (histogram[lag] ?? 0)) / sum(histogram),
+            ),
           );
-          return { name, look, values };
+          return { name, style, values };
         }),
         seeds,
         bound: { after: bound, name: 's' },
       }),
       // The exported data has the counts of reads; the bars show shares.
-      data: seen[i]!.flatMap(({ name: series, rows }) =>
+      data: byScene[i]!.flatMap(({ name: series, rows }) =>
         rows.flatMap(({ stalenessHistogram }, at) =>
           stalenessHistogram.map((y, x) => ({ chart, series, seed: seeds[at]!, x, y })),
         ),
@@ -60,13 +64,13 @@ function draw(extent: Extent, results: Results): Drawn {
   };
 }
 
-export const stalenessOfReads = (extent: Extent): Figure => ({
+export const stalenessOfReads = (settings: ReportSettings): Figure => ({
   id: 'staleness',
-  runs: simulations(extent),
-  draw: (results) => draw(extent, results),
+  runs: simulations(settings),
+  draw: (results) => draw(settings, results),
   rule: 'essp lags less than ssp with every seed, and no read more than it may',
   measure: 'counts',
   claim: 'Values that are pushed eagerly make reads fresher than their bound demands.',
   method: 'The same training; each read is counted by the clocks that it lagged behind its reader.',
-  varied: `seeds ${seedsText(extent.seeds)} in --seed and --sim-seed; without --straggler`,
+  varied: `seeds ${seedsText(settings.seeds)} in --seed and --sim-seed; without --straggler`,
 });

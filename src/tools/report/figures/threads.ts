@@ -2,15 +2,22 @@
 // because threads share hardware and cannot reach a linear speed-up.
 import { lastItem } from '../../../base/assert.ts';
 import { barChart } from '../chart/bars.ts';
-import { seedsText, words, type Datum, type Drawn, type Extent, type Figure } from '../figure.ts';
-import { doneOf, type Results, type Run } from '../run.ts';
-import { spreadOf, spreadText } from '../spread.ts';
+import {
+  seedsText,
+  splitArgs,
+  type Datum,
+  type Drawing,
+  type ReportSettings,
+  type Figure,
+} from '../figure.ts';
+import { findDone, type Results, type Run } from '../run.ts';
+import { medianRange, formatMedianRange } from '../median-range.ts';
 import type { Rates } from '../../profiler/rates.ts';
 
 /** Each job runs for a second or more, so that the 0.1 s for starting threads hardly affects the speed-up. */
-const jobsOf = ({ quick, data }: Extent) =>
+const listJobs = ({ quick, data }: ReportSettings) =>
   [
-    ['lda', data('sotu.tsv.gz'), ...words('--topics 100 --passes 60')],
+    ['lda', data('sotu.tsv.gz'), ...splitArgs('--topics 100 --passes 60')],
     ['random-forest', data('a9a.gz'), '--trees', quick ? '30' : '100'],
     ['kmeans', data('a9a.gz'), '--clusters', '500'],
   ]
@@ -23,50 +30,52 @@ const ceilings = [
 ] as const satisfies readonly { name: string; rate: keyof Rates }[];
 
 /** Speed-up that training must reach, relative to the speed-up of the compute probe. */
-const least = 0.75;
+const minEfficiency = 0.75;
 
-const roundsOf = ({ quick }: Extent) => (quick ? [1] : [1, 2, 3, 4]);
+const listRounds = ({ quick }: ReportSettings) => (quick ? [1] : [1, 2, 3, 4]);
 
-const runOf = (
-  { threads }: Extent,
-  { name, args }: ReturnType<typeof jobsOf>[number],
+const createRun = (
+  { threads }: ReportSettings,
+  { name, args }: ReturnType<typeof listJobs>[number],
   count: number,
   round: number,
 ): Run => ({
-  args: ['train', ...args, ...words(`--threads ${count} --seed ${round}`)],
+  args: ['train', ...args, ...splitArgs(`--threads ${count} --seed ${round}`)],
   label: `${name} on ${count} of ${threads} threads`,
   cost: 2,
   timed: 'alone',
 });
 
-function draw(extent: Extent, results: Results): Drawn {
-  const { threads } = extent;
-  const timeOf = (run: Run) => doneOf(results.of(run)).seconds.train;
+function draw(settings: ReportSettings, results: Results): Drawing {
+  const { threads } = settings;
+  const readSeconds = (run: Run) => findDone(results.of(run)).seconds.train;
   const machine = ceilings.map(({ name, rate }) => {
     return { name, values: results.machine.map(({ one, all }) => all[rate] / one[rate]) };
   });
-  const trained = jobsOf(extent).map((job) => ({
+  const trained = listJobs(settings).map((job) => ({
     name: job.name,
-    values: roundsOf(extent).map(
-      (round) => timeOf(runOf(extent, job, 1, round)) / timeOf(runOf(extent, job, threads, round)),
+    values: listRounds(settings).map(
+      (round) =>
+        readSeconds(createRun(settings, job, 1, round)) /
+        readSeconds(createRun(settings, job, threads, round)),
     ),
   }));
   const all = [...machine, ...trained];
-  const spreads = all.map(({ name, values }) => ({ name, ...spreadOf(values) }));
+  const spreads = all.map(({ name, values }) => ({ name, ...medianRange(values) }));
   const computing = spreads[0]!;
   const [worst, ...others] = spreads.slice(ceilings.length).sort((a, b) => a.middle - b.middle);
   const text = (value: number) => value.toFixed(2);
-  const each = spreads.map((own) => `${own.name} ${spreadText(own, text)}`);
+  const summaries = spreads.map((summary) => `${summary.name} ${formatMedianRange(summary, text)}`);
   const busy = ' Other programs took some of the cores meanwhile: repeat it when they are idle.';
-  const missing = (own: readonly unknown[]) => own.map(() => undefined);
+  const missing = (items: readonly unknown[]) => items.map(() => undefined);
   return {
     finding:
       `${threads} threads train ${text(worst!.middle)} to ${text(lastItem(others).middle)} times as fast as one; ` +
       `computing alone they are ${text(computing.middle)} times as fast`,
     detail:
-      `Times as fast as on one thread: ${each.join(', ')}.` +
+      `Times as fast as on one thread: ${summaries.join(', ')}.` +
       (computing.low < 0.75 * computing.high ? busy : ''),
-    isShown: worst!.middle >= least * computing.middle,
+    holds: worst!.middle >= minEfficiency * computing.middle,
     charts: [
       {
         ...barChart({
@@ -77,12 +86,12 @@ function draw(extent: Extent, results: Results): Drawn {
           series: [
             {
               name: 'what this machine gives',
-              look: 0,
+              style: 0,
               values: [...machine.map(({ values }) => values), ...missing(trained)],
             },
             {
               name: 'training',
-              look: 2,
+              style: 2,
               values: [...missing(machine), ...trained.map(({ values }) => values)],
             },
           ],
@@ -102,13 +111,13 @@ function draw(extent: Extent, results: Results): Drawn {
   };
 }
 
-export function speedByThreads(extent: Extent): Figure {
-  const { threads } = extent;
-  const rounds = roundsOf(extent);
+export function speedByThreads(settings: ReportSettings): Figure {
+  const { threads } = settings;
+  const rounds = listRounds(settings);
   return {
     id: 'threads',
-    draw: (results) => draw(extent, results),
-    rule: `each training gains at least ${least} of what pure computation does`,
+    draw: (results) => draw(settings, results),
+    rule: `each training gains at least ${minEfficiency} of what pure computation does`,
     measure: 'real time',
     claim: 'Training uses the cores that a machine has.',
     method:
@@ -116,8 +125,8 @@ export function speedByThreads(extent: Extent): Figure {
       'and reads from random places in memory.',
     varied: `--threads 1 and ${threads}; seeds ${seedsText(rounds)}`,
     runs: rounds.flatMap((round) =>
-      jobsOf(extent).flatMap((job) =>
-        [threads, 1].map((count) => runOf(extent, job, count, round)),
+      listJobs(settings).flatMap((job) =>
+        [threads, 1].map((count) => createRun(settings, job, count, round)),
       ),
     ),
   };

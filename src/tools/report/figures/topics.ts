@@ -2,33 +2,34 @@
 // of the topic totals. With one part the sampler is exact.
 import { lastItem } from '../../../base/assert.ts';
 import { lineChart, type Series } from '../chart/lines.ts';
-import { linear, logarithmic } from '../../../base/chart/scale.ts';
-import { seedsText, words, type Drawn, type Extent, type Figure } from '../figure.ts';
-import { progressOf, type Results, type Run } from '../run.ts';
-import { spreadOf, spreadText, type Point } from '../spread.ts';
+import { linearScale, logScale } from '../../../base/chart/scale.ts';
+import { seedsText, splitArgs, type Drawing, type ReportSettings, type Figure } from '../figure.ts';
+import { listProgress, type Results, type Run } from '../run.ts';
+import { medianRange, formatMedianRange, type Point } from '../median-range.ts';
 
-const cuts = [
-  { parts: 1, name: '1 part', look: 0 },
-  { parts: 16, name: '16 parts', look: 1 },
-  { parts: 64, name: '64 parts', look: 2 },
+const partitionings = [
+  { parts: 1, name: '1 part', style: 0 },
+  { parts: 16, name: '16 parts', style: 1 },
+  { parts: 64, name: '64 parts', style: 2 },
 ] as const;
-type Cut = (typeof cuts)[number];
+type Partitioning = (typeof partitionings)[number];
 
 const interval = 2;
 /** Limit for the claim, both on the relative difference between likelihoods and on the drift Δ. */
-const most = 0.01;
+const maxError = 0.01;
 
-const passesOf = ({ quick }: Extent) => (quick ? 12 : 40);
-const cutsOf = ({ quick }: Extent) => cuts.filter(({ parts }) => !quick || parts !== 16);
+const choosePasses = ({ quick }: ReportSettings) => (quick ? 12 : 40);
+const listPartitionings = ({ quick }: ReportSettings) =>
+  partitionings.filter(({ parts }) => !quick || parts !== 16);
 
-function runOf(extent: Extent, { parts, name }: Cut, seed: number): Run {
-  const passes = passesOf(extent);
+function createRun(settings: ReportSettings, { parts, name }: Partitioning, seed: number): Run {
+  const passes = choosePasses(settings);
   const options = `--topics 20 --passes ${passes} --evaluate-interval ${interval} --partitions ${parts}`;
   return {
     args: [
-      ...words('train lda'),
-      extent.data('sotu.tsv.gz'),
-      ...words(`${options} --threads 1 --seed ${seed}`),
+      ...splitArgs('train lda'),
+      settings.data('sotu.tsv.gz'),
+      ...splitArgs(`${options} --threads 1 --seed ${seed}`),
     ],
     label: `lda, ${name}, seed ${seed}`,
     cost: 1.5 + passes * (0.05 + 0.001 * parts),
@@ -36,22 +37,22 @@ function runOf(extent: Extent, { parts, name }: Cut, seed: number): Run {
 }
 
 /** The curve of a reported metric over the passes. */
-const courseOf = (results: Results, run: Run, name: 'logLikelihood' | 'drift') =>
-  progressOf(results.of(run)).flatMap(({ pass: x = 0, [name]: y }): Point[] =>
+const readCurve = (results: Results, run: Run, name: 'logLikelihood' | 'drift') =>
+  listProgress(results.of(run)).flatMap(({ pass: x = 0, [name]: y }): Point[] =>
     y === undefined ? [] : [{ x, y }],
   );
 
-function draw(extent: Extent, results: Results): Drawn {
-  const passes = passesOf(extent);
-  const seriesOf = (name: 'logLikelihood' | 'drift') =>
-    cutsOf(extent).map((cut): Series => {
-      const runs = extent.seeds.map((seed) => {
-        return { seed, points: courseOf(results, runOf(extent, cut, seed), name) };
+function draw(settings: ReportSettings, results: Results): Drawing {
+  const passes = choosePasses(settings);
+  const buildSeries = (name: 'logLikelihood' | 'drift') =>
+    listPartitionings(settings).map((partitioning): Series => {
+      const runs = settings.seeds.map((seed) => {
+        return { seed, points: readCurve(results, createRun(settings, partitioning, seed), name) };
       });
-      return { name: cut.name, look: cut.look, runs };
+      return { name: partitioning.name, style: partitioning.style, runs };
     });
-  const [models, drifts] = [seriesOf('logLikelihood'), seriesOf('drift')];
-  const ends = models.map(({ runs }) => spreadOf(runs.map(({ points }) => points.at(-1)!.y)));
+  const [models, drifts] = [buildSeries('logLikelihood'), buildSeries('drift')];
+  const ends = models.map(({ runs }) => medianRange(runs.map(({ points }) => points.at(-1)!.y)));
   // Skip the run with one part: it has no drift.
   const late = drifts
     .slice(1)
@@ -65,49 +66,53 @@ function draw(extent: Extent, results: Results): Drawn {
     .filter(({ x }) => x >= passes / 5)
     .map(({ y }) => y);
   const heights = { from: Math.min(...likelihoods), to: Math.max(...likelihoods) };
-  const x = { label: 'passes over all words', scale: linear({ from: 0, to: passes }) };
+  const x = { label: 'passes over all words', scale: linearScale({ from: 0, to: passes }) };
   return {
     finding: `Topics sampled in 64 parts at once end at ${text(many.middle)} per token, one by one at ${text(one!.middle)}`,
     detail:
-      `Over the seeds ${spreadText(many, text)} and ${spreadText(one!, text)}. In the last passes the totals ` +
+      `Over the seeds ${formatMedianRange(many, text)} and ${formatMedianRange(one!, text)}. In the last passes the totals ` +
       `that a part sees are off by ${offText(late)}, where 2 is the most; one part alone sees no error.`,
-    isShown: apart <= most && Math.max(...late) <= most,
+    holds: apart <= maxError && Math.max(...late) <= maxError,
     charts: [
       lineChart({
         id: 'likelihood',
         title: 'the model',
         x,
-        y: { label: 'log-likelihood per token', scale: linear(heights) },
+        y: { label: 'log-likelihood per token', scale: linearScale(heights) },
         series: models,
       }),
       lineChart({
         id: 'drift',
         title: 'the error Δ of the totals, 0 to 2',
         x,
-        y: { label: 'largest Δ of a pass', scale: logarithmic({ from: 1e-4, to: 0.1 }) },
+        y: { label: 'largest Δ of a pass', scale: logScale({ from: 1e-4, to: 0.1 }) },
         series: drifts.slice(1),
       }),
     ],
   };
 }
 
-export function topicsByRotation(all: Extent): Figure {
-  const extent = { ...all, seeds: all.seeds.slice(0, 3) };
-  const own = cutsOf(extent);
+export function topicsByRotation(all: ReportSettings): Figure {
+  const settings = { ...all, seeds: all.seeds.slice(0, 3) };
+  const selected = listPartitionings(settings);
   return {
     id: 'topics',
-    draw: (results) => draw(extent, results),
-    rule: `likelihoods end within ${100 * most} % of each other, and Δ below ${most}`,
+    draw: (results) => draw(settings, results),
+    rule: `likelihoods end within ${100 * maxError} % of each other, and Δ below ${maxError}`,
     measure: 'counts',
     claim: 'Workers that rotate over disjoint words find topics as good as one that samples alone.',
     method:
       'Latent Dirichlet allocation with 20 topics on 6,720 pieces of speeches; the seeds show the random variation.',
-    varied: `--partitions ${own.map(({ parts }) => parts).join(', ')}; seeds ${seedsText(extent.seeds)}`,
-    runs: own.flatMap((cut) => extent.seeds.map((seed) => runOf(extent, cut, seed))).reverse(),
+    varied: `--partitions ${selected.map(({ parts }) => parts).join(', ')}; seeds ${seedsText(settings.seeds)}`,
+    runs: selected
+      .flatMap((partitioning) =>
+        settings.seeds.map((seed) => createRun(settings, partitioning, seed)),
+      )
+      .reverse(),
   };
 }
 
 const offText = (late: readonly number[]) => {
-  const most = Math.max(...late);
-  return most < 1e-3 ? 'less than 0.001' : `at most ${Number(most.toPrecision(1))}`;
+  const maxDrift = Math.max(...late);
+  return maxDrift < 1e-3 ? 'less than 0.001' : `at most ${Number(maxDrift.toPrecision(1))}`;
 };

@@ -1,11 +1,11 @@
 // Trainings whose optimum is known. All policies use the same step sizes and passes, chosen to suit bsp.
-import { words, type Extent } from '../figure.ts';
-import { doneOf, type Results, type Run } from '../run.ts';
+import { splitArgs, type ReportSettings } from '../figure.ts';
+import { findDone, type Results, type Run } from '../run.ts';
 
 export type Training = {
   readonly name: string;
   /** The model, its data, and the options of every run. */
-  job(extent: Extent): readonly string[];
+  job(settings: ReportSettings): readonly string[];
   /** Options of the runs that are compared. */
   readonly steps: readonly string[];
   /** Options of a run that finds the least objective. */
@@ -15,26 +15,26 @@ export type Training = {
 };
 
 /** For convex objectives, a tight duality gap certifies the optimum. */
-const certified = words('--tolerance 1e-7');
+const certified = splitArgs('--tolerance 1e-7');
 
 export const income: Training = {
   name: 'logistic regression, incomes',
   job: ({ data }) => ['mlr', data('a9a.gz'), '--lambda', '0.01'],
-  steps: words('--solver sgd --batch-size 1024 --passes 12 --learning-rate 2 --partitions 4'),
+  steps: splitArgs('--solver sgd --batch-size 1024 --passes 12 --learning-rate 2 --partitions 4'),
   toOptimum: certified,
   cost: 1.2,
 };
 const diamonds: Training = {
   name: 'softmax regression, diamonds',
   job: ({ data }) => ['mlr', data('diamonds.csv'), '--label', 'cut', '--lambda', '0.01'],
-  steps: words('--solver sgd --batch-size 512 --passes 24 --partitions 4'),
+  steps: splitArgs('--solver sgd --batch-size 512 --passes 24 --partitions 4'),
   toOptimum: certified,
   cost: 0.5,
 };
 const digits: Training = {
   name: 'softmax regression, digits',
   job: ({ data }) => ['mlr', data('digits.csv.gz'), '--lambda', '1'],
-  steps: words('--solver sgd --batch-size 256 --passes 30 --learning-rate 0.02 --partitions 4'),
+  steps: splitArgs('--solver sgd --batch-size 256 --passes 30 --learning-rate 0.02 --partitions 4'),
   toOptimum: certified,
   cost: 0.7,
 };
@@ -44,20 +44,20 @@ const factors: Training = {
   job: ({ data, program }) => [
     program('10-factorization.js'),
     data('digits.csv.gz'),
-    ...words('--drop 64 --rank 4'),
+    ...splitArgs('--drop 64 --rank 4'),
   ],
-  steps: words('--passes 20 --partitions 4'),
-  toOptimum: words('--passes 200 --partitions 4 --consistency bsp'),
+  steps: splitArgs('--passes 20 --partitions 4'),
+  toOptimum: splitArgs('--passes 200 --partitions 4 --consistency bsp'),
   cost: 5,
 };
 
 /** Trainings that are compared; a quick report has time for two. */
-export const trainingsOf = ({ quick }: Extent): readonly Training[] =>
+export const listTrainings = ({ quick }: ReportSettings): readonly Training[] =>
   quick ? [income, digits] : [income, diamonds, digits, factors];
 
 /** A run that finds the least objective. */
-export const optimumRun = (extent: Extent, { name, job, toOptimum }: Training): Run => ({
-  args: ['train', ...job(extent), ...toOptimum],
+export const optimumRun = (settings: ReportSettings, { name, job, toOptimum }: Training): Run => ({
+  args: ['train', ...job(settings), ...toOptimum],
   label: `the optimum of ${name}`,
   cost: 1,
 });
@@ -65,7 +65,7 @@ export const optimumRun = (extent: Extent, { name, job, toOptimum }: Training): 
 /** Distance from the optimum that counts as reached, as a share of the objective. */
 const nearShare = 1e-3;
 
-export function optimumOf(extent: Extent, results: Results, training: Training) {
-  const least = doneOf(results.of(optimumRun(extent, training))).objective;
-  return { least, near: (1 + nearShare) * least };
+export function readOptimum(settings: ReportSettings, results: Results, training: Training) {
+  const optimum = findDone(results.of(optimumRun(settings, training))).objective;
+  return { least: optimum, near: (1 + nearShare) * optimum };
 }

@@ -1,22 +1,23 @@
 // The meter of kernels with a simulated clock: a kernel takes as long as its argument says.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { KernelMeter, type Watched } from '../../../../src/engine/memory/kernel-meter.ts';
+import { KernelMeter, type WatchOptions } from '../../../../src/engine/memory/kernel-meter.ts';
 
 /** Reading the clock takes so long, too. */
 const readMs = 0.0001;
 
-function openLab() {
+function createLab() {
   let now = 0;
   const meter = new KernelMeter(new Float64Array(8), () => (now += readMs));
   const work = (ms: number) => {
     now += ms;
     return ms;
   };
-  const how: Watched = {
+  const how: WatchOptions = {
     own: false,
-    slotOf: (_, i) => i,
-    costOf: (name) => (name === 'known' ? () => ({ bytes: 1000, operations: 7 }) : undefined),
+    findSlot: (_, i) => i,
+    findCostFunction: (name) =>
+      name === 'known' ? () => ({ bytes: 1000, operations: 7 }) : undefined,
   };
   const kernels = meter.watch({ known: work, short: work, mixed: work }, how);
   const row = (name: string) => meter.rows().find((each) => each.name === name)!;
@@ -28,22 +29,22 @@ function near(found: number, wanted: number, share: number, what: string): void 
 }
 
 test('kernel meter: each long call is timed, and gives back what the kernel does', () => {
-  const { kernels, row } = openLab();
+  const { kernels, row } = createLab();
   for (const ms of [1, 2, 40]) assert.is(kernels.known(ms), ms);
   assert.is(row('known').calls, 3);
   near(row('known').ms, 43, 1e-6, 'without the time that reading the clock takes');
 });
 
 test('kernel meter: short calls are all counted, and timed often enough', () => {
-  const { kernels, row, meter } = openLab();
+  const { kernels, row, meter } = createLab();
   for (let i = 0; i < 200_000; i++) kernels.short(0.0005);
   assert.is(row('short').calls, 200_000);
   near(row('short').ms, 100, 0.01, 'milliseconds');
   near(meter.totalMs(), 100, 0.01, 'milliseconds of all');
 });
 
-test('kernel meter: calls that take turns are seen alike', () => {
-  const { kernels, row } = openLab();
+test('kernel meter: alternating calls are sampled equally', () => {
+  const { kernels, row } = createLab();
   // A fixed stride would meet the long ones each time, or never.
   for (let i = 0; i < 400_000; i++) kernels.mixed(i % 4 === 0 ? 0.008 : 0.0004);
   near(row('mixed').ms, (400_000 * (0.008 + 3 * 0.0004)) / 4, 0.05, 'milliseconds');
@@ -62,21 +63,21 @@ test('kernel meter: a call that the system interrupts does not stand for others'
     now += isTimed && timed === 100 ? 20 : ms;
     return 0;
   };
-  const kernels = meter.watch({ short }, { own: false, slotOf: () => 0 });
+  const kernels = meter.watch({ short }, { own: false, findSlot: () => 0 });
   for (let i = 0; i < 100_000; i++) kernels.short(0.001);
   assert.ok(timed > 100, `${timed} calls were timed`);
   near(meter.totalMs(), 100 + 20, 0.02, 'milliseconds');
 });
 
 test('kernel meter: the first call of a kernel, which is compiled then, stands for itself alone', () => {
-  const { kernels, row } = openLab();
+  const { kernels, row } = createLab();
   kernels.short(50);
   for (let i = 0; i < 100_000; i++) kernels.short(0.001);
   near(row('short').ms, 150, 0.02, 'milliseconds');
 });
 
 test('kernel meter: what all calls cost follows from some, and from none where nobody knows', () => {
-  const { kernels, row } = openLab();
+  const { kernels, row } = createLab();
   // The first call takes long, as it is compiled then, and costs no more.
   kernels.known(500);
   for (let i = 0; i < 1000; i++) kernels.known(0.5);
@@ -94,7 +95,7 @@ test('kernel meter: a kernel of a program counts what some calls do, and gives b
     now += ms;
     return ms;
   };
-  const countingOf = (name: string) => {
+  const findCounting = (name: string) => {
     if (name === 'unknown') return undefined;
     const call = (ms: number) => {
       counted += 1;
@@ -102,7 +103,7 @@ test('kernel meter: a kernel of a program counts what some calls do, and gives b
     };
     return { call, work: () => ({ bytes: 64, operations: 3, loads: 0 }) };
   };
-  const how = { own: true, slotOf: (_: string, i: number) => i, countingOf };
+  const how = { own: true, findSlot: (_: string, i: number) => i, instrument: findCounting };
   const kernels = meter.watch({ known: work, unknown: work }, how);
   for (let i = 0; i < 1000; i++) {
     assert.is(kernels.known(1), 1);
@@ -124,14 +125,17 @@ test('kernel meter: in the next run a kernel counts in the memory of that run', 
     return 0;
   };
   for (const run of [1, 2]) {
-    const countingOf = () => ({
+    const findCounting = () => ({
       call(ms: number) {
         runs.push(run);
         return call(ms);
       },
       work: () => ({ bytes: run, operations: 0, loads: 0 }),
     });
-    const { own } = meter.watch({ own: call }, { own: true, slotOf: () => 0, countingOf });
+    const { own } = meter.watch(
+      { own: call },
+      { own: true, findSlot: () => 0, instrument: findCounting },
+    );
     for (let i = 0; i < 500; i++) own(1);
   }
   assert.is(runs.at(-1), 2);

@@ -9,7 +9,7 @@ import type { Samples } from '../../../../src/engine/runtime/meter/thread-profil
 type Tree = readonly [name: string, url: string, ...children: Tree[]];
 
 /** A profile of a tree whose nodes have their names as ids; a sample a millisecond from `startMs`. */
-function profileOf(startMs: number, tree: Tree, names: readonly string[]): Profiler.Profile {
+function createProfile(startMs: number, tree: Tree, names: readonly string[]): Profiler.Profile {
   const nodes: Profiler.ProfileNode[] = [];
   const ids = new Map<string, number>();
   const add = ([functionName, url, ...children]: Tree): number => {
@@ -34,7 +34,7 @@ function profileOf(startMs: number, tree: Tree, names: readonly string[]): Profi
 const numbers = (bytes: Uint8Array) => [...new Int32Array(bytes.slice().buffer)];
 
 /** [path of names, milliseconds] of every run. */
-function runsOf({ frames, nodes, runs }: Samples): readonly (readonly [string, number])[] {
+function listRuns({ frames, nodes, runs }: Samples): readonly (readonly [string, number])[] {
   const [tree, row] = [numbers(nodes), numbers(runs)];
   const path = (node: number): string => {
     const name = frames[tree[2 * node + 1]!]![0];
@@ -76,9 +76,9 @@ test('stacks: kernels stand under who calls them, garbage on what it interrupts,
     '(idle)',
   ];
   const waits = [{ fromMs: 103.9, toMs: 104.5, whom: 'worker 1' }];
-  const pauses = stacks.add(profileOf(100, tree, names), waits, 'the thread starts');
+  const pauses = stacks.add(createProfile(100, tree, names), waits, 'the thread starts');
   const samples = stacks.end();
-  assert.equal(runsOf(samples), [
+  assert.equal(listRuns(samples), [
     ['/the thread starts', 10],
     ['/push', 1],
     ['/push/f32_dot', 2],
@@ -101,9 +101,9 @@ test('stacks: kernels stand under who calls them, garbage on what it interrupts,
 
 test('stacks: profiles follow each other in one tree, and their gaps have a name', () => {
   const stacks = new Stacks(100, () => false);
-  stacks.add(profileOf(100, tree, ['push', 'push']), [], 'start');
-  stacks.add(profileOf(105, tree, ['push', '(program)']), [], 'the profiler');
-  assert.equal(runsOf(stacks.end()), [
+  stacks.add(createProfile(100, tree, ['push', 'push']), [], 'start');
+  stacks.add(createProfile(105, tree, ['push', '(program)']), [], 'the profiler');
+  assert.equal(listRuns(stacks.end()), [
     ['/push', 2],
     ['/the profiler', 3],
     ['/push', 1],
@@ -116,26 +116,26 @@ test('stacks: of too many runs every two become one, and no time is lost', () =>
   const names = Array.from({ length: limits.profileRunsMax + 2 }, (_, i) =>
     i % 2 ? 'push' : 'wait',
   );
-  stacks.add(profileOf(0, tree, names), [], 'start');
+  stacks.add(createProfile(0, tree, names), [], 'start');
   assert.ok(stacks.thin());
   assert.not.ok(stacks.thin(), 'once is enough');
-  const runs = runsOf(stacks.end());
+  const runs = listRuns(stacks.end());
   assert.is(
     runs.reduce((sum, [, ms]) => sum + ms, 0),
     names.length,
   );
 });
 
-test('stacks: deeper frames than there is room for count for those below them', () => {
+test('stacks: frames beyond the maximum depth count for those below them', () => {
   const stacks = new Stacks(0, () => false);
   const count = limits.profileNodesMax + 10;
   const children = Array.from({ length: count }, (_, i): Tree => [`f${i}`, '']);
   stacks.add(
-    profileOf(0, ['(root)', '', ['push', '', ...children]], [`f${count - 1}`]),
+    createProfile(0, ['(root)', '', ['push', '', ...children]], [`f${count - 1}`]),
     [],
     'start',
   );
-  assert.equal(runsOf(stacks.end()), [['/push', 1]]);
+  assert.equal(listRuns(stacks.end()), [['/push', 1]]);
 });
 
 test.run();

@@ -5,7 +5,7 @@ import { tableLock, TimeSheet } from '../../../../src/engine/runtime/meter/time-
 
 const at = (nowMs: number, kernelMs = 0) => ({ nowMs, kernelMs });
 
-function sumOf({ causes }: ReturnType<TimeSheet['end']>): number {
+function sumCauses({ causes }: ReturnType<TimeSheet['end']>): number {
   return Object.values(causes).reduce((sum, ms) => sum + ms, 0);
 }
 
@@ -30,7 +30,7 @@ test('time sheet: the causes are the time that passed, less that in kernels', ()
       idle: 0,
     },
   );
-  assert.is(sumOf(end), 100 - 60);
+  assert.is(sumCauses(end), 100 - 60);
 });
 
 test('time sheet: waits are told apart by whom they were for, the longest first', () => {
@@ -110,7 +110,7 @@ test('time sheet: a pause is taken out of what it was in the middle of', () => {
   const { loading, idle, collecting, folding } = end.causes;
   assert.equal([loading, idle, collecting], [70, 50, 35]);
   assert.ok(folding < 100 && folding > 95, 'a share of it');
-  assert.is(Math.round(sumOf(end)), 400);
+  assert.is(Math.round(sumCauses(end)), 400);
 });
 
 test.run();

@@ -2,8 +2,8 @@
 import type { BufferSpec, Setup } from '../../../../engine/program/program.ts';
 import { sides } from '../layout.ts';
 import { commonBuffers } from '../buffers.ts';
-import { nearBuffers } from './near.ts';
-import { momentGroups, rowsShape, lineBytes, type RowsOptions } from './layout.ts';
+import { rowCacheBuffers } from './row-cache.ts';
+import { momentGroups, rowsShape, descriptorBytes, type RowsOptions } from './layout.ts';
 
 export function rowsBuffers(setup: Setup<RowsOptions>): readonly BufferSpec[] {
   const { options } = setup;
@@ -11,8 +11,8 @@ export function rowsBuffers(setup: Setup<RowsOptions>): readonly BufferSpec[] {
   const { grid, lanes, rowBytes } = shape;
   const moments = options.confidence > 0 ? rowBytes * lanes : 0;
   const perSide = sides.flatMap((side) => [
-    { name: `${side}Lines`, bytes: grid * lineBytes },
-    { name: `${side}PilotLines`, bytes: grid * lineBytes },
+    { name: `${side}Lines`, bytes: grid * descriptorBytes },
+    { name: `${side}PilotLines`, bytes: grid * descriptorBytes },
     { name: `${side}Sums`, bytes: grid * 16 },
     { name: `${side}Moments`, bytes: moments },
   ]);
@@ -20,6 +20,6 @@ export function rowsBuffers(setup: Setup<RowsOptions>): readonly BufferSpec[] {
     ...commonBuffers(setup, shape),
     ...perSide,
     { name: 'moments', bytes: momentGroups * moments },
-    ...nearBuffers(setup),
+    ...rowCacheBuffers(setup),
   ];
 }

@@ -1,6 +1,6 @@
 // The state of a worker of the row-by-row solvers, and the context that their phases get. `startRowsWorker`
 // (prepare.ts) creates the state.
-import type { Room } from '../../../../engine/dataset/rows/rooms.ts';
+import type { PooledBuffer } from '../../../../engine/dataset/rows/buffer-pool.ts';
 import type { PushContext } from '../../../../engine/program/program.ts';
 import type { MfState } from '../context.ts';
 import type { RowsOptions, RowsShape } from './layout.ts';
@@ -9,12 +9,12 @@ export type RowsState = MfState & {
   readonly shape: RowsShape;
   /** Address of the kernel's plan. */
   readonly plan: number;
-  /** Address of the descriptor ("line") of the part that is open. */
+  /** Address of the descriptor of the part that is open. */
   readonly line: number;
   /** Address of the scratch memory for solving rows; 0 until it is needed. */
-  solveAt: number;
+  solveScratch: number;
   /** Memory of copies that may still have to be sent to other hosts. */
-  readonly sent: Room[];
+  readonly sendBuffers: PooledBuffer[];
 };
 
 export type RowsContext = PushContext<RowsOptions, RowsState>;

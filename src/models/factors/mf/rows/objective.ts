@@ -1,12 +1,16 @@
 // The objective of als and ccd, from the sums of the parts and the moments of both sides.
-import { balanced, hostParts, type Scheduler, type Walk } from '../../../core/parallel/parts.ts';
-import { resultOf, type Side } from '../layout.ts';
+import {
+  balanceByCost,
+  hostParts,
+  type Scheduler,
+  type PhaseSteps,
+} from '../../../core/parallel/parts.ts';
+import { readResult, type Side } from '../layout.ts';
 import { momentGroups, rowsShape, type RowsOptions } from './layout.ts';
-import { partsOfGroup } from './solve.ts';
+import { groupPartRange } from './solve.ts';
 import { run } from './phases.ts';
 
-/** Sums of a side over its parts. */
-function totals(ctx: Scheduler<RowsOptions>, side: Side) {
+function sumParts(ctx: Scheduler<RowsOptions>, side: Side) {
   const at = ctx.buffer(`${side}Sums`) / 8;
   let [errors, penalty] = [0, 0];
   for (let part = 0; part < rowsShape(ctx).grid; part++) {
@@ -17,17 +21,17 @@ function totals(ctx: Scheduler<RowsOptions>, side: Side) {
 }
 
 /** Computes a side's Σ x xᵀ, needed to solve the other side. Each group of parts is accumulated from host to host. */
-export function* moments(ctx: Scheduler<RowsOptions>, side: Side): Walk<void> {
+export function* computeMoments(ctx: Scheduler<RowsOptions>, side: Side): PhaseSteps<void> {
   if (ctx.options.confidence === 0) return;
   const { grid, lanes } = rowsShape(ctx);
-  const hosts = ctx.hosts.map((_, host) => ({ host, own: hostParts(ctx, grid, host) }));
-  const ways = Array.from({ length: momentGroups }, (_, group) => {
-    const { first, last } = partsOfGroup(grid, group);
-    return hosts.filter(({ own }) => Math.max(first, own.first) < Math.min(last, own.last));
+  const hosts = ctx.hosts.map((_, host) => ({ host, parts: hostParts(ctx, grid, host) }));
+  const chains = Array.from({ length: momentGroups }, (_, group) => {
+    const { first, last } = groupPartRange(grid, group);
+    return hosts.filter(({ parts }) => Math.max(first, parts.first) < Math.min(last, parts.last));
   });
-  for (let turn = 0; turn < Math.max(...ways.map(({ length }) => length)); turn++) {
-    const groups = balanced(ctx, (host) =>
-      ways.flatMap((way, group) => (way[turn]?.host === host ? [group] : [])),
+  for (let step = 0; step < Math.max(...chains.map(({ length }) => length)); step++) {
+    const groups = balanceByCost(ctx, (host) =>
+      chains.flatMap((chain, group) => (chain[step]?.host === host ? [group] : [])),
     );
     yield* run('moments', groups, { side });
   }
@@ -44,11 +48,11 @@ export function* moments(ctx: Scheduler<RowsOptions>, side: Side): Walk<void> {
  * The objective from the sums of the parts. `side`: the side whose error sums are up to date. For implicit feedback
  * these sums lack Σ (p·q)² over all pairs, which is computed from the moments.
  */
-export function objectiveOf(ctx: Scheduler<RowsOptions>, side: Side) {
+export function computeObjective(ctx: Scheduler<RowsOptions>, side: Side) {
   const { kernels, options } = ctx;
-  const sums = { user: totals(ctx, 'user'), item: totals(ctx, 'item') };
+  const sums = { user: sumParts(ctx, 'user'), item: sumParts(ctx, 'item') };
   const { errors } = sums[side];
-  const penalty = resultOf(ctx, 'lambda') * (sums.user.penalty + sums.item.penalty);
+  const penalty = readResult(ctx, 'lambda') * (sums.user.penalty + sums.item.penalty);
   if (options.confidence === 0) return { errors, objective: errors + penalty };
   const [users, items] = [ctx.buffer('userMoments'), ctx.buffer('itemMoments')];
   const scores = kernels.f32_dot_wide(rowsShape(ctx).lanes ** 2, users, items);

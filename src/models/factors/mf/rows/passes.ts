@@ -4,56 +4,66 @@ import { createPrng } from '../../../../base/prng.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import { createCosts, type Costs } from '../../../../engine/scheduler/costs.ts';
 import { createSchedule, type Schedule } from '../../../../engine/scheduler/schedule.ts';
-import { inFlight, onParts, type Scheduler, type Walk } from '../../../core/parallel/parts.ts';
-import { ratingsOf, resultOf, setResults, sides, sizeOf } from '../layout.ts';
-import { testError } from '../measure.ts';
-import { rowsOf, savedRows } from '../spread.ts';
-import { pilotEvery, rowsShape, type RowsOptions } from './layout.ts';
-import { bringNear, partsOfRound, roundsOf } from './near.ts';
-import { noisePenalty, penaltyOf } from './penalty.ts';
-import { nearFor, type Solving } from './solve.ts';
-import { run, showAll } from './phases.ts';
-import { moments, objectiveOf } from './objective.ts';
+import {
+  inFlight,
+  onParts,
+  type Scheduler,
+  type PhaseSteps,
+} from '../../../core/parallel/parts.ts';
+import { getRatings, readResult, writeResults, sides, sideSize } from '../layout.ts';
+import { computeTestError } from '../test-error.ts';
+import { getPartRows, describeCheckpointRows } from '../shards.ts';
+import { pilotStride, rowsShape, type RowsOptions } from './layout.ts';
+import { fetchNeededRows, assignRoundParts, countRounds } from './row-cache.ts';
+import { noisePenalty, penaltyForPass } from './penalty.ts';
+import { selectRows, type SolveTask } from './solve.ts';
+import { run, broadcastItemRows } from './phases.ts';
+import { computeMoments, computeObjective } from './objective.ts';
 
 /** Over-relaxation factor ω: step length relative to the exact step. The first pass of each stage uses ω = 1. */
 const overRelaxation = 1.3;
 
-const firstPasses = 4;
+const warmUpPasses = 4;
 
 /** Number of passes after which residuals are recomputed, because rounding errors add up. */
 const refreshPasses = 8;
 
 /** The scheduler's context, and measured costs of the parts: first the users', then the items'. */
-type Course = { readonly ctx: Scheduler<RowsOptions>; readonly costs: Costs };
+type PassContext = { readonly ctx: Scheduler<RowsOptions>; readonly costs: Costs };
 
 /**
  * Solves the rows of one side, all parts at the same time, and updates the values that depend on them. Parts have
  * about the same number of ratings; within each host they are distributed by their measured time, which does not
  * affect the result.
  */
-function* solveSide({ ctx, costs }: Course, work: Solving): Walk<void> {
+function* solveSide({ ctx, costs }: PassContext, task: SolveTask): PhaseSteps<void> {
   const { grid } = rowsShape(ctx);
-  const numberOf = (part: number) => (work.side === 'user' ? part : grid + part);
-  const idle = (part: number) =>
-    work.pilot && work.side === 'user' && part % pilotEvery !== 0 ? 0 : 1;
-  const cost = (part: number) => idle(part) * costs.of(numberOf(part));
-  for (let round = 0; round < roundsOf(ctx); round++) {
-    yield* bringNear(ctx, nearFor(work), round);
-    const parts = partsOfRound(ctx, round, cost);
-    const numbers = parts.map((own) => own.map(numberOf));
-    yield* inFlight(ctx, numbers, run('solve', parts, work));
-    if (work.pilot) continue;
-    numbers.forEach((own, worker) => costs.measured(own, ctx.pushMs(worker)));
+  const costIndex = (part: number) => (task.side === 'user' ? part : grid + part);
+  const activeFactor = (part: number) =>
+    task.pilot && task.side === 'user' && part % pilotStride !== 0 ? 0 : 1;
+  const cost = (part: number) => activeFactor(part) * costs.of(costIndex(part));
+  for (let round = 0; round < countRounds(ctx); round++) {
+    yield* fetchNeededRows(ctx, selectRows(task), round);
+    const parts = assignRoundParts(ctx, round, cost);
+    const costIndices = parts.map((workerParts) => workerParts.map(costIndex));
+    yield* inFlight(ctx, costIndices, run('solve', parts, task));
+    if (task.pilot) continue;
+    costIndices.forEach((workerParts, worker) => costs.measured(workerParts, ctx.pushMs(worker)));
   }
-  yield* moments(ctx, work.side);
+  yield* computeMoments(ctx, task.side);
 }
 
 /** Over-relaxation factor ω and penalty λ of a pass. */
-type Pace = Pick<Solving, 'omega' | 'lambda'>;
+type PassParams = Pick<SolveTask, 'omega' | 'lambda'>;
 
-function* alternate(course: Course, pilot: boolean, pace: Pace): Walk<void> {
-  const blocks = { first: 0, last: rowsShape(course.ctx).blocks };
-  for (const side of sides) yield* solveSide(course, { side, blocks, applied: -1, pilot, ...pace });
+function* runAlsPass(
+  passContext: PassContext,
+  pilot: boolean,
+  params: PassParams,
+): PhaseSteps<void> {
+  const blocks = { first: 0, last: rowsShape(passContext.ctx).blocks };
+  for (const side of sides)
+    yield* solveSide(passContext, { side, blocks, applied: -1, pilot, ...params });
 }
 
 /**
@@ -71,13 +81,13 @@ type State = {
 };
 
 /** Progress of coordinate descent since residuals were last recomputed. */
-type Descent = {
+type CcdProgress = {
   readonly schedule: Schedule;
   /** The last block that was solved; undefined: residuals must be recomputed. */
   before: number | undefined;
 };
 
-function openDescent(ctx: Scheduler<RowsOptions>, { lowered }: State): Descent {
+function startCcd(ctx: Scheduler<RowsOptions>, { lowered }: State): CcdProgress {
   const { blocks: variables } = rowsShape(ctx);
   const schedule = createSchedule({ kind: ctx.options.schedule, variables, want: 1 });
   if (lowered.length > 0) schedule.setPriorities(Float64Array.from(lowered));
@@ -88,49 +98,54 @@ function openDescent(ctx: Scheduler<RowsOptions>, { lowered }: State): Descent {
  * A pass of coordinate descent: as many phases as there are blocks, each for the block that the schedule selects. The
  * priority of a block is its last gain.
  */
-function* descend(course: Course, descent: Descent, state: State, pace: Pace): Walk<void> {
-  const { ctx } = course;
+function* runCcdPass(
+  passContext: PassContext,
+  progress: CcdProgress,
+  state: State,
+  params: PassParams,
+): PhaseSteps<void> {
+  const { ctx } = passContext;
   const { blocks } = rowsShape(ctx);
-  const { schedule } = descent;
-  for (let turn = 0; turn < blocks; turn++) {
-    // The seed is derived from the pass and the turn, not from the clock, whose value depends on the number of hosts.
-    const phase = schedule.next(createPrng(ctx.seed, state.pass * blocks + turn));
+  const { schedule } = progress;
+  for (let step = 0; step < blocks; step++) {
+    // The seed is derived from the pass and the step, not from the clock, whose value depends on the number of hosts.
+    const phase = schedule.next(createPrng(ctx.seed, state.pass * blocks + step));
     assert(phase !== undefined, 'nothing is in flight, so a block may start');
     const [block = 0] = phase.picked;
     const range = { first: block, last: block + 1 };
     for (const side of sides) {
-      const { before } = descent;
+      const { before } = progress;
       const applied = before === undefined ? -1 : side === 'user' ? before : block;
-      yield* solveSide(course, { side, blocks: range, applied, pilot: false, ...pace });
+      yield* solveSide(passContext, { side, blocks: range, applied, pilot: false, ...params });
     }
-    const { objective } = objectiveOf(ctx, 'item');
+    const { objective } = computeObjective(ctx, 'item');
     // For the first block there is no earlier objective: then the whole objective counts as its gain.
     const from = Number.isFinite(state.objective) ? state.objective : 2 * objective;
-    const lowered = Math.max(0, from - objective);
-    schedule.done(phase.number, Float64Array.of(lowered));
-    state.lowered[block] = lowered;
+    const gain = Math.max(0, from - objective);
+    schedule.done(phase.number, Float64Array.of(gain));
+    state.lowered[block] = gain;
     state.objective = objective;
-    descent.before = block;
+    progress.before = block;
   }
 }
 
 /** Converts an old checkpoint's block-by-block rows to whole rows. All rows must be on this host. */
-function putTogether(ctx: Scheduler<RowsOptions>, state: State): void {
+function upgradeBlockedRows(ctx: Scheduler<RowsOptions>, state: State): void {
   const { arena, kernels, options } = ctx;
   const { grid, b, blocks, rowBytes } = rowsShape(ctx);
   if (options.solver === 'als' || state.whole === true) return;
   state.whole = true;
   const bytes = b * 4;
   for (const side of sides) {
-    const size = sizeOf(ctx, side);
-    const all = arena.allocate(size * rowBytes);
-    const parts = Array.from({ length: grid }, (_, part) => rowsOf(ctx, side, part));
+    const size = sideSize(ctx, side);
+    const copy = arena.allocate(size * rowBytes);
+    const parts = Array.from({ length: grid }, (_, part) => getPartRows(ctx, side, part));
     for (const { first, count, rows } of parts) {
-      arena.copy(all + first * rowBytes, rows, count * rowBytes);
+      arena.copy(copy + first * rowBytes, rows, count * rowBytes);
     }
     for (const { first, count, rows } of parts) {
       for (let block = 0; block < blocks; block++) {
-        const from = all + (block * size + first) * bytes;
+        const from = copy + (block * size + first) * bytes;
         kernels.rows_repack(count, bytes, bytes, rowBytes, from, rows + block * bytes);
       }
     }
@@ -141,84 +156,88 @@ function putTogether(ctx: Scheduler<RowsOptions>, state: State): void {
 function planPasses(ctx: Scheduler<RowsOptions>) {
   const { options } = ctx;
   // A warm start skips the pilot and the larger initial λ (penalty.ts): the model's factors are already good.
-  const isFirst = options.from === undefined;
-  const pilot = rowsShape(ctx).pilot && isFirst;
-  const deviation = options.continuation && isFirst ? resultOf(ctx, 'scale') : 0;
-  const asked = resultOf(ctx, 'lambda');
-  const noise = (every: number) => noisePenalty(ratingsOf(ctx), deviation, every);
-  const first = Math.max(asked, noise(pilot ? pilotEvery : 1));
+  const isColdStart = options.from === undefined;
+  const pilot = rowsShape(ctx).pilot && isColdStart;
+  const deviation = options.continuation && isColdStart ? readResult(ctx, 'scale') : 0;
+  const targetLambda = readResult(ctx, 'lambda');
+  const noise = (every: number) => noisePenalty(getRatings(ctx), deviation, every);
+  const warmUpLambda = Math.max(targetLambda, noise(pilot ? pilotStride : 1));
   return {
     pilot,
-    asked,
-    begin: pilot || first > asked ? -firstPasses : 0,
-    paceOf: (pass: number): Pace => ({
-      omega: pass === 0 || pass === -firstPasses ? 1 : overRelaxation,
-      lambda: pass < 0 ? first : penaltyOf(pass, noise(1), asked),
+    asked: targetLambda,
+    begin: pilot || warmUpLambda > targetLambda ? -warmUpPasses : 0,
+    paramsForPass: (pass: number): PassParams => ({
+      omega: pass === 0 || pass === -warmUpPasses ? 1 : overRelaxation,
+      lambda: pass < 0 ? warmUpLambda : penaltyForPass(pass, noise(1), targetLambda),
     }),
   };
 }
 
 /** Reports the results of a pass; returns true after the last one. */
-function* conclude(ctx: Scheduler<RowsOptions>, state: State, isAsked: boolean): Walk<boolean> {
+function* finishPass(
+  ctx: Scheduler<RowsOptions>,
+  state: State,
+  isTargetLambda: boolean,
+): PhaseSteps<boolean> {
   const { options } = ctx;
   const { before } = state;
-  const { objective, errors } = objectiveOf(ctx, 'item');
+  const { objective, errors } = computeObjective(ctx, 'item');
   state.pass += 1;
   state.objective = objective;
   // Objectives of passes with different λ cannot be compared.
-  state.before = isAsked ? objective : Infinity;
-  setResults(ctx, { passes: state.pass });
-  const progress = { pass: state.pass, passes: options.passes, objective };
-  if (options.confidence > 0) ctx.report(progress);
+  state.before = isTargetLambda ? objective : Infinity;
+  writeResults(ctx, { passes: state.pass });
+  const report = { pass: state.pass, passes: options.passes, objective };
+  if (options.confidence > 0) ctx.report(report);
   else {
-    const trainRmse = Math.sqrt(errors / ratingsOf(ctx).count);
-    const tested = options.test && { rmse: yield* testErrorOf(ctx) };
-    ctx.report({ ...progress, trainRmse, ...tested });
+    const trainRmse = Math.sqrt(errors / getRatings(ctx).count);
+    const testMetrics = options.test && { rmse: yield* measureTestError(ctx) };
+    ctx.report({ ...report, trainRmse, ...testMetrics });
   }
   if (objective === 0 || before - objective < options.tolerance * before) {
-    setResults(ctx, { converged: 1 });
+    writeResults(ctx, { converged: 1 });
     return true;
   }
   return ctx.ending || state.pass === options.passes;
 }
 
-function* testErrorOf(ctx: Scheduler<RowsOptions>): Walk<number> {
-  yield* showAll(ctx, 'items');
-  return yield* testError(ctx, rowsShape(ctx).grid);
+function* measureTestError(ctx: Scheduler<RowsOptions>): PhaseSteps<number> {
+  yield* broadcastItemRows(ctx, 'items');
+  return yield* computeTestError(ctx, rowsShape(ctx).grid);
 }
 
-export function* passes(ctx: Scheduler<RowsOptions>): Walk<void> {
+export function* runPasses(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
   const { options } = ctx;
   const shape = rowsShape(ctx);
-  const { pilot, asked, begin, paceOf } = planPasses(ctx);
-  const course: Course = { ctx, costs: createCosts(() => 1) };
-  let descent: Descent | undefined;
+  const { pilot, asked: targetLambda, begin, paramsForPass } = planPasses(ctx);
+  const passContext: PassContext = { ctx, costs: createCosts(() => 1) };
+  let progress: CcdProgress | undefined;
   yield* walkPasses(ctx, {
-    *begin(): Walk<State> {
+    *begin(): PhaseSteps<State> {
       yield* run('first', onParts(ctx, shape.grid));
-      for (const side of sides) yield* moments(ctx, side);
+      for (const side of sides) yield* computeMoments(ctx, side);
       return { pass: begin, objective: Infinity, before: Infinity, lowered: [], whole: true };
     },
-    restored: (state) => putTogether(ctx, state),
+    restored: (state) => upgradeBlockedRows(ctx, state),
     *pass(state: State) {
-      const pace = paceOf(state.pass);
+      const params = paramsForPass(state.pass);
       if (state.pass < 0) {
-        yield* alternate(course, pilot, pace);
+        yield* runAlsPass(passContext, pilot, params);
         state.pass += 1;
         return false;
       }
-      if (options.solver === 'als') yield* alternate(course, false, pace);
+      if (options.solver === 'als') yield* runAlsPass(passContext, false, params);
       else {
-        if (!descent || state.pass % refreshPasses === 0) descent = openDescent(ctx, state);
-        yield* descend(course, descent, state, pace);
+        if (!progress || state.pass % refreshPasses === 0) progress = startCcd(ctx, state);
+        yield* runCcdPass(passContext, progress, state, params);
       }
-      return yield* conclude(ctx, state, pace.lambda === asked);
+      return yield* finishPass(ctx, state, params.lambda === targetLambda);
     },
     keeps({ pass }) {
       if (options.solver === 'ccd' && pass > 0 && pass % refreshPasses > 0) return undefined;
-      const own = options.confidence > 0 ? shape.rowBytes * shape.lanes : 0;
-      return { userMoments: own, itemMoments: own };
+      const momentBytes = options.confidence > 0 ? shape.rowBytes * shape.lanes : 0;
+      return { userMoments: momentBytes, itemMoments: momentBytes };
     },
-    spread: savedRows(ctx, shape),
+    spread: describeCheckpointRows(ctx, shape),
   });
 }

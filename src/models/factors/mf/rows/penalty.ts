@@ -12,11 +12,11 @@
 import type { Ratings } from '../../../../engine/dataset/dataset.ts';
 
 const noiseShare = 0.6;
-const fall = 0.6;
+const decay = 0.6;
 /** λ reaches the requested value after at most this many passes, so that some passes are left to run with it. */
-const fallPasses = 4;
+const decayPasses = 4;
 /** λ snaps to the requested value once it is within this factor of it. */
-const near = 1.25;
+const snapRatio = 1.25;
 
 /** λ_noise for a training that uses only 1 / `every` of the users, with all their ratings. */
 export function noisePenalty(data: Ratings, deviation: number, every: number): number {
@@ -25,7 +25,7 @@ export function noisePenalty(data: Ratings, deviation: number, every: number): n
 }
 
 /** λ_t of pass t. */
-export function penaltyOf(pass: number, noise: number, lambda: number): number {
-  const heavier = noise * fall ** pass;
-  return pass < fallPasses && heavier > near * lambda ? heavier : lambda;
+export function penaltyForPass(pass: number, noise: number, lambda: number): number {
+  const decayed = noise * decay ** pass;
+  return pass < decayPasses && decayed > snapRatio * lambda ? decayed : lambda;
 }

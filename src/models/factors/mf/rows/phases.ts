@@ -2,44 +2,47 @@
 import {
   onParts,
   runPhase,
-  type Run,
+  type PhaseRunner,
   type Scheduler,
-  type Walk,
+  type PhaseSteps,
 } from '../../../core/parallel/parts.ts';
 import { choicePhases } from '../choices.ts';
-import { choiceBytes } from '../choice-sizes.ts';
-import { sizeOf } from '../layout.ts';
-import { testPhases } from '../measure.ts';
+import { choiceRowBytes } from '../choice-sizes.ts';
+import { sideSize } from '../layout.ts';
+import { testPhases } from '../test-error.ts';
 import { commonPhases } from '../prepare.ts';
-import { rankRowsPart } from '../rank.ts';
-import { showItems, type Named } from '../spread.ts';
+import { rankRowsPart } from '../rank-phases.ts';
+import { broadcastItemBlock, type RowSet } from '../shards.ts';
 import { rowsShape, type RowsOptions } from './layout.ts';
-import { nearPhases } from './near.ts';
-import { buildRows, firstRows } from './prepare.ts';
-import { chooseRows, measureRows, solvePart, sumMoments } from './solve.ts';
+import { rowCachePhases } from './row-cache.ts';
+import { buildRows, initializePartRows } from './prepare.ts';
+import { computeChoiceRows, measureRows, solvePart, sumMoments } from './solve.ts';
 
 export const phases = {
   ...commonPhases,
   ...testPhases,
-  ...nearPhases,
+  ...rowCachePhases,
   ...choicePhases,
   build: buildRows,
-  first: firstRows,
+  first: initializePartRows,
   solve: solvePart,
   moments: sumMoments,
-  choose: chooseRows,
-  show: showItems,
+  choose: computeChoiceRows,
+  show: broadcastItemBlock,
   measure: measureRows,
   rank: rankRowsPart,
 };
 
-export const run: Run<typeof phases> = runPhase;
+export const run: PhaseRunner<typeof phases> = runPhase;
 
 /** With several hosts, copies the rows of items to all of them. */
-export function* showAll(ctx: Scheduler<RowsOptions>, name: Named['name']): Walk<void> {
+export function* broadcastItemRows(
+  ctx: Scheduler<RowsOptions>,
+  name: RowSet['name'],
+): PhaseSteps<void> {
   if (ctx.hosts.length === 1) return;
-  const { grid, rowBytes: own } = rowsShape(ctx);
-  const rowBytes = name === 'items' ? own : choiceBytes(ctx);
+  const { grid, rowBytes: factorRowBytes } = rowsShape(ctx);
+  const rowBytes = name === 'items' ? factorRowBytes : choiceRowBytes(ctx);
   yield* run('show', onParts(ctx, grid), { name, rowBytes });
-  ctx.share('shownItems', 0, sizeOf(ctx, 'item') * rowBytes);
+  ctx.share('shownItems', 0, sideSize(ctx, 'item') * rowBytes);
 }

@@ -2,46 +2,53 @@
 // item. Parsed chunks are first sorted by user part, and then by item part.
 import { assert } from '../../../../base/assert.ts';
 import type { Context } from '../../../../engine/program/program.ts';
-import { beginPart } from '../first-rows.ts';
-import { otherSide, ratingsOf, resultOf, sides, type Side } from '../layout.ts';
-import { segments, startWorker } from '../prepare.ts';
-import { idsOf, makePiece, partRange } from '../spread.ts';
+import { copyWarmStartRows } from '../initial-rows.ts';
+import { otherSide, getRatings, readResult, sides, type Side } from '../layout.ts';
+import { forEachTrainSegment, startWorker } from '../prepare.ts';
+import { getPartIds, ensurePiece, partRange } from '../shards.ts';
 import {
-  lineAt,
-  lineBytes,
-  lineNames,
-  lineOf,
-  pilotEvery,
-  readLine,
+  descriptorAddress,
+  descriptorBytes,
+  partArrayNames,
+  createPartArrays,
+  pilotStride,
+  readDescriptor,
   rowsShape,
-  setLine,
-  type Line,
+  writeDescriptor,
+  type PartArrays,
   type RowsOptions,
 } from './layout.ts';
 import { call } from '../../../core/parallel/call.ts';
-import { needsOf } from './near.ts';
+import { partBitmapAddress } from './row-cache.ts';
 import type { RowsState, RowsContext } from './context.ts';
 
 export function startRowsWorker(
   ctx: Context<RowsOptions> & { readonly worker: number },
 ): RowsState {
   const shape = rowsShape(ctx);
-  const [plan, line] = [ctx.arena.allocate(64), ctx.arena.allocate(lineBytes)];
-  return { ...startWorker(ctx, shape), shape, plan, line, solveAt: 0, sent: [] };
+  const [plan, descriptor] = [ctx.arena.allocate(64), ctx.arena.allocate(descriptorBytes)];
+  return {
+    ...startWorker(ctx, shape),
+    shape,
+    plan,
+    line: descriptor,
+    solveScratch: 0,
+    sendBuffers: [],
+  };
 }
 
-/** Opens a part, and returns the address of its line. Its arrays are in memory until this thread opens another part. */
+/** Opens a part, and returns the address of its descriptor. Its arrays are in memory until this thread opens another part. */
 export function openPart(ctx: RowsContext, side: Side, part: number, pilot = false): number {
-  const { store, line } = ctx.state;
-  const at = lineAt(ctx, side, part, pilot);
-  const found = readLine(ctx, at);
-  const base = store.open(found);
+  const { store, line: descriptor } = ctx.state;
+  const at = descriptorAddress(ctx, side, part, pilot);
+  const stored = readDescriptor(ctx, at);
+  const base = store.open(stored);
   if (base === 0) return at;
   // Offset 0 marks an absent array, except for `starts`, which comes first in the group.
-  const isThere = (name: keyof Line) => name === 'starts' || found[name] !== 0;
-  const own = lineOf((name) => (isThere(name) ? base + found[name] : 0));
-  setLine(ctx, line, own, found);
-  return line;
+  const isPresent = (name: keyof PartArrays) => name === 'starts' || stored[name] !== 0;
+  const arrays = createPartArrays((name) => (isPresent(name) ? base + stored[name] : 0));
+  writeDescriptor(ctx, descriptor, arrays, stored);
+  return descriptor;
 }
 
 /** Builds part `part` of a side: the counts give each row's offset, and the chunks' segments fill the rows. */
@@ -50,27 +57,27 @@ export function buildRows(ctx: RowsContext, part: number, { side }: { readonly s
   const { store } = state;
   const { first, last } = partRange(ctx, side, part);
   const rows = last - first;
-  const starts = store.take((rows + 1) * 4);
-  const room = state.rooms.take(rows * 4 + 16);
-  const cursors = room.at;
-  kernels.mf_row_starts(rows, idsOf(ctx, side, part).counts, starts, cursors);
+  const starts = store.allocate((rows + 1) * 4);
+  const scratch = state.scratchPool.acquire(rows * 4 + 16);
+  const cursors = scratch.at;
+  kernels.mf_row_starts(rows, getPartIds(ctx, side, part).counts, starts, cursors);
   const count = arena.i32[starts / 4 + rows] ?? 0;
-  const array = (wanted: boolean) => (wanted ? store.take(count * 4 + 16) : 0);
-  const [ids, values] = [array(true), array(true)];
-  const weights = array(options.confidence > 0);
-  const residuals = array(options.solver === 'ccd');
-  const mean = resultOf(ctx, 'mean');
+  const allocateArray = (isNeeded: boolean) => (isNeeded ? store.allocate(count * 4 + 16) : 0);
+  const [ids, values] = [allocateArray(true), allocateArray(true)];
+  const weights = allocateArray(options.confidence > 0);
+  const residuals = allocateArray(options.solver === 'ccd');
+  const mean = readResult(ctx, 'mean');
   const otherPart = ctx.buffer(`${otherSide(side)}Part`);
   const pilot = state.shape.pilot && side === 'item';
-  const ends = pilot ? store.take(rows * 4 + 16) : 0;
+  const ends = pilot ? store.allocate(rows * 4 + 16) : 0;
   for (const which of pilot ? [0, 1] : [0]) {
-    segments(ctx, part, ({ count: size, user, item, value }) => {
+    forEachTrainSegment(ctx, part, ({ count: size, user, item, value }) => {
       const [row, other] = side === 'user' ? [user, item] : [item, user];
       call(ctx, 'mf_place_rows', {
         count: size,
         firstRow: first,
         mean,
-        every: pilot ? pilotEvery : 1,
+        every: pilot ? pilotStride : 1,
         which,
         row,
         other,
@@ -84,51 +91,63 @@ export function buildRows(ctx: RowsContext, part: number, { side }: { readonly s
     // The pilot's ratings come first in each row. This records where they end.
     if (ends !== 0 && which === 0) arena.copy(ends, cursors, rows * 4);
   }
-  state.rooms.give(room);
-  const needs = needsOf(ctx, side, part);
-  if (needs !== 0) kernels.mf_near(count, ids, needs);
+  state.scratchPool.release(scratch);
+  const bitmap = partBitmapAddress(ctx, side, part);
+  if (bitmap !== 0) kernels.mf_near(count, ids, bitmap);
   if (weights !== 0) kernels.mf_confidence(count, options.confidence, values, weights);
-  keepPart(ctx, side, part, { rows, count, starts, ids, values, weights, ends, residuals });
+  storePart(ctx, side, part, { rows, count, starts, ids, values, weights, ends, residuals });
 }
 
 /** Addresses of a part's arrays, 0 if absent. `ends`: the end of the pilot's ratings in each row. */
-type Made = Line & { readonly rows: number; readonly count: number };
+type BuiltPart = PartArrays & { readonly rows: number; readonly count: number };
 
-/** Stores the arrays of a part, and writes its lines. */
-function keepPart(ctx: RowsContext, side: Side, part: number, made: Made): void {
-  const { rows, count } = made;
-  const sizes = lineOf(() => count * 4);
+/** Stores the arrays of a part, and writes its descriptors. */
+function storePart(ctx: RowsContext, side: Side, part: number, built: BuiltPart): void {
+  const { rows, count } = built;
+  const sizes = createPartArrays(() => count * 4);
   const bytes = { ...sizes, starts: rows * 4 + 4, ends: rows * 4 };
-  const there = lineNames.filter((name) => made[name] !== 0);
-  const [place] = ctx.state.store.keep([
-    there.map((name) => ({ at: made[name], bytes: bytes[name] })),
+  const present = partArrayNames.filter((name) => built[name] !== 0);
+  const [location] = ctx.state.store.commit([
+    present.map((name) => ({ at: built[name], bytes: bytes[name] })),
   ]);
-  assert(place !== undefined, 'each group has a place');
-  const pilot = lineOf((name) => place.offsets[there.indexOf(name)] ?? 0);
+  assert(location !== undefined, 'each group has a place');
+  const pilot = createPartArrays((name) => location.offsets[present.indexOf(name)] ?? 0);
   // A row ends where the next one starts.
-  const line = { ...pilot, ends: pilot.starts + 4 };
-  setLine(ctx, lineAt(ctx, side, part), line, place);
-  setLine(ctx, lineAt(ctx, side, part, true), made.ends === 0 ? line : pilot, place);
+  const arrays = { ...pilot, ends: pilot.starts + 4 };
+  writeDescriptor(ctx, descriptorAddress(ctx, side, part), arrays, location);
+  writeDescriptor(
+    ctx,
+    descriptorAddress(ctx, side, part, true),
+    built.ends === 0 ? arrays : pilot,
+    location,
+  );
 }
 
-const spread = 0.1;
+const itemInitScale = 0.1;
 
 /** Initialises the user and item rows of a part: small and random, with products near the mean. */
-export function firstRows(ctx: RowsContext, part: number): void {
+export function initializePartRows(ctx: RowsContext, part: number): void {
   const { state, options, seed } = ctx;
   const { rank, bias } = options;
   const { lanes, rowBytes, skip } = state.shape;
-  const isCount = options.confidence > 0;
-  const mean = bias || isCount ? 0 : ratingsOf(ctx).mean;
+  const isImplicit = options.confidence > 0;
+  const mean = bias || isImplicit ? 0 : getRatings(ctx).mean;
   const level = Math.sqrt(Math.abs(mean) / rank);
-  const unit = isCount ? 1 : Math.sqrt(resultOf(ctx, 'scale') || 1);
-  const first = { lanes, skip, rank, seed, level, nonNegative: options.nonNegative ? 1 : 0 };
+  const unit = isImplicit ? 1 : Math.sqrt(readResult(ctx, 'scale') || 1);
+  const args = { lanes, skip, rank, seed, level, nonNegative: options.nonNegative ? 1 : 0 };
   for (const side of sides) {
-    const { count, ids } = idsOf(ctx, side, part);
-    const rows = makePiece(ctx, `${side}s`, { side, part, each: rowBytes });
-    const one = bias ? (side === 'user' ? 1 : 0) : -1;
-    const own = side === 'item' ? spread * unit : 0;
-    call(ctx, 'mf_first_rows', { ...first, n: count, one, spread: own, ids, rows });
-    beginPart(ctx, side, part, { rows, scale: 1 });
+    const { count, ids } = getPartIds(ctx, side, part);
+    const rows = ensurePiece(ctx, `${side}s`, { side, part, bytesPerRow: rowBytes });
+    const constantIndex = bias ? (side === 'user' ? 1 : 0) : -1;
+    const initScale = side === 'item' ? itemInitScale * unit : 0;
+    call(ctx, 'mf_first_rows', {
+      ...args,
+      n: count,
+      one: constantIndex,
+      spread: initScale,
+      ids,
+      rows,
+    });
+    copyWarmStartRows(ctx, side, part, { rows, scale: 1 });
   }
 }

@@ -11,103 +11,109 @@
 //
 // A phase solves rows of one side, each from its own ratings and the fixed other side, so the result does not depend
 // on workers and hosts. Parts of about equal cost are distributed over the workers of all hosts; a host has the
-// ratings and the rows of its user parts and of its item parts, and temporary copies of other rows: near.ts.
+// ratings and the rows of its user parts and of its item parts, and temporary copies of other rows: row-cache.ts.
 //
 // There are two differences from plain alternation. Steps are ω times as long as the exact ones (successive
 // over-relaxation, which still never raises the objective). With many ratings, the first passes (the pilot) use an
 // eighth of the users, and find good initial values at an eighth of the cost.
 import { defineProgram } from '../../../../engine/program/program.ts';
 import {
-  everywhere,
+  onEveryHost,
   onParts,
-  phased,
+  definePhases,
   type Scheduler,
-  type Walk,
+  type PhaseSteps,
 } from '../../../core/parallel/parts.ts';
 import { learnChoices } from '../choices.ts';
 import {
-  lambdaFor,
-  ratingsOf,
+  resolveLambda,
+  getRatings,
   resultsBytes,
-  setResults,
+  writeResults,
   sides,
-  spreadOfRatings,
+  computeRatingStats,
 } from '../layout.ts';
-import { sortTests } from '../measure.ts';
+import { sortTestRatings } from '../test-error.ts';
 import { countRatings, orderSides } from '../prepare.ts';
-import { orderPopular, sumRanks } from '../rank.ts';
-import { offerBytes, offered } from '../ranking.ts';
+import { writePopularItems, sumRankingMetrics } from '../rank-phases.ts';
+import { rankerBytes, rankingTopK } from '../ranking.ts';
 import { rowsPieces, rowsShape, type RowsOptions } from './layout.ts';
 import { rowsBuffers } from './buffers.ts';
-import { bringNear, findAllNeeds, makeAllNear, partsOfRound, roundsOf } from './near.ts';
+import {
+  fetchNeededRows,
+  findNeededRows,
+  allocateRowCaches,
+  assignRoundParts,
+  countRounds,
+} from './row-cache.ts';
 import { startRowsWorker } from './prepare.ts';
 import type { RowsState } from './context.ts';
-import { longestRow, nearChoices } from './solve.ts';
-import { phases, run, showAll } from './phases.ts';
-import { objectiveOf } from './objective.ts';
-import { passes } from './passes.ts';
+import { findLongestRow, selectChoiceRows } from './solve.ts';
+import { phases, run, broadcastItemRows } from './phases.ts';
+import { computeObjective } from './objective.ts';
+import { runPasses } from './passes.ts';
 
 /** Computes the objective in f64 at the final parameters, and the ranking metrics of the test set. */
-function* finish(ctx: Scheduler<RowsOptions>): Walk<void> {
+function* finish(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
   const { grid } = rowsShape(ctx);
   for (const side of sides) {
-    for (let round = 0; round < roundsOf(ctx); round++) {
-      if (side === 'user') yield* bringNear(ctx, { side, name: 's', block: -1 }, round);
-      yield* run('measure', partsOfRound(ctx, round), { side });
+    for (let round = 0; round < countRounds(ctx); round++) {
+      if (side === 'user') yield* fetchNeededRows(ctx, { side, name: 's', block: -1 }, round);
+      yield* run('measure', assignRoundParts(ctx, round), { side });
     }
   }
-  const { errors, objective } = objectiveOf(ctx, 'user');
-  setResults(ctx, { objective, rmse: Math.sqrt(errors / ratingsOf(ctx).count) });
+  const { errors, objective } = computeObjective(ctx, 'user');
+  writeResults(ctx, { objective, rmse: Math.sqrt(errors / getRatings(ctx).count) });
   if (ctx.options.test !== undefined) {
-    yield* showAll(ctx, ctx.options.implicit ? 'items' : 'itemChoices');
-    orderPopular(ctx);
+    yield* broadcastItemRows(ctx, ctx.options.implicit ? 'items' : 'itemChoices');
+    writePopularItems(ctx);
     yield* run('rank', onParts(ctx, grid));
-    sumRanks(ctx, grid);
+    sumRankingMetrics(ctx, grid);
   }
   ctx.share('results', 0, resultsBytes);
 }
 
 /** For load balancing, a row's fixed cost equals 8 ratings. Seeds of 0 leave the ids unshuffled. */
-const order = { each: 8, seeds: { user: 0, item: 0 } };
+const orderOptions = { rowCost: 8, seeds: { user: 0, item: 0 } };
 
 /** Computes the mean and standard deviation of the ratings. The deviation sets the initial λ (penalty.ts). */
-function planUnits(ctx: Scheduler<RowsOptions>): void {
-  const { mean, deviation } = spreadOfRatings(ctx);
+function computeRatingScale(ctx: Scheduler<RowsOptions>): void {
+  const { mean, deviation } = computeRatingStats(ctx);
   const { implicit, bias, from } = ctx.options;
   const results = ctx.buffer('results') / 8;
   ctx.arena.f64.fill(0, results, results + resultsBytes / 8);
-  setResults(ctx, {
+  writeResults(ctx, {
     mean: implicit ? 0 : (from?.mean ?? (bias ? mean : 0)),
     scale: deviation,
-    lambda: lambdaFor(ctx.options, deviation > 0 ? deviation : 1),
-    longest: longestRow(ctx),
+    lambda: resolveLambda(ctx.options, deviation > 0 ? deviation : 1),
+    longest: findLongestRow(ctx),
   });
   ctx.share('results', 0, resultsBytes);
 }
 
-/** Learns the choice factors from all users, not a sample: a turn is cheap compared with a pass of als or ccd. */
+/** Learns the choice factors from all users, not a sample: a round is cheap compared with a pass of als or ccd. */
 const learnRowChoices = (ctx: Scheduler<RowsOptions>) =>
   learnChoices(ctx, rowsShape(ctx).grid, function* (side) {
-    for (let round = 0; round < roundsOf(ctx); round++) {
-      yield* bringNear(ctx, nearChoices(side), round);
-      yield* run('choose', partsOfRound(ctx, round), { side });
+    for (let round = 0; round < countRounds(ctx); round++) {
+      yield* fetchNeededRows(ctx, selectChoiceRows(side), round);
+      yield* run('choose', assignRoundParts(ctx, round), { side });
     }
   });
 
-function* steps(ctx: Scheduler<RowsOptions>): Walk<void> {
+function* steps(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
   const { grid } = rowsShape(ctx);
   yield* countRatings(ctx);
-  planUnits(ctx);
-  yield* orderSides(ctx, { grid, ...order });
+  computeRatingScale(ctx);
+  yield* orderSides(ctx, { grid, ...orderOptions });
   for (const side of sides) {
-    const chunks = everywhere(ctx, ratingsOf(ctx).blocks.length);
+    const chunks = onEveryHost(ctx, getRatings(ctx).blocks.length);
     yield* run('partition', chunks, { side, isLast: side === 'item' });
-    yield* findAllNeeds(ctx, side);
+    yield* findNeededRows(ctx, side);
     yield* run('build', onParts(ctx, grid), { side });
   }
-  yield* sortTests(ctx);
-  yield* makeAllNear(ctx);
-  yield* passes(ctx);
+  yield* sortTestRatings(ctx);
+  yield* allocateRowCaches(ctx);
+  yield* runPasses(ctx);
   yield* learnRowChoices(ctx);
   yield* finish(ctx);
 }
@@ -117,12 +123,12 @@ export const mfRows = defineProgram({
   anyPartitions: () => true,
   buffers: rowsBuffers,
   pieces: rowsPieces,
-  scratchBytes: (setup) => offerBytes(ratingsOf(setup).items, offered),
+  scratchBytes: (setup) => rankerBytes(getRatings(setup).items, rankingTopK),
   start: startRowsWorker,
   conflict(ctx, a, b) {
     const { grid } = rowsShape(ctx);
     if (a === b) return `the same part of ${a < grid ? 'users' : 'items'}, twice`;
     return a < grid === b < grid ? undefined : 'users and items, which are solved from each other';
   },
-  ...phased<RowsOptions, RowsState>(phases, steps),
+  ...definePhases<RowsOptions, RowsState>(phases, steps),
 });

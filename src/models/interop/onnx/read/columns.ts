@@ -33,7 +33,7 @@ export type Source =
       readonly kind: 'number';
       readonly input: number;
       /** True if the input has an integer type. */
-      readonly isWhole: boolean;
+      readonly isInteger: boolean;
       readonly fill?: number;
       /** Subtracted before the value is rounded to float32. `fill` refers to the difference. */
       readonly offset?: number;
@@ -52,12 +52,15 @@ export type Source =
 
 export type Column = { readonly start: number; readonly terms: ReadonlyMap<Source, number> };
 
-export const columnOf = (source: Source): Column => ({ start: 0, terms: new Map([[source, 1]]) });
+export const sourceColumn = (source: Source): Column => ({
+  start: 0,
+  terms: new Map([[source, 1]]),
+});
 
 export const zero: Column = { start: 0, terms: new Map() };
 
 /** start + Σ weights[i] · columns[i] */
-export function weighted(
+export function weightedSum(
   columns: readonly Column[],
   weights: ArrayLike<number>,
   start = 0,
@@ -67,9 +70,9 @@ export function weighted(
   columns.forEach((column, i) => {
     const weight = weights[i] ?? 0;
     sum += weight * column.start;
-    for (const [source, own] of column.terms) {
-      const more = weight * own;
-      if (more !== 0) terms.set(source, (terms.get(source) ?? 0) + more);
+    for (const [source, termWeight] of column.terms) {
+      const added = weight * termWeight;
+      if (added !== 0) terms.set(source, (terms.get(source) ?? 0) + added);
     }
   });
   return { start: sum, terms };
@@ -83,7 +86,7 @@ export function soleSource({ terms }: Column): readonly [Source, number] | undef
 /** True if one column is the negative of the other, up to rounding. */
 export function areOpposite([a, b]: readonly Column[]): boolean {
   if (a === undefined || b === undefined) return false;
-  const sum = weighted([a, b], [1, 1]);
+  const sum = weightedSum([a, b], [1, 1]);
   const near = (x: number, size: number) => Math.abs(x) <= 1e-5 * (1e-3 + Math.abs(size));
   return (
     near(sum.start, a.start) &&

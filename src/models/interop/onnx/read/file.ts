@@ -1,5 +1,5 @@
 // Reads an ONNX file: its inputs, constants and operators. Field numbers follow onnx.proto.
-import { floatsIn, readMessage, type Message } from '../protobuf.ts';
+import { decodeFloats, readMessage, type Message } from '../protobuf.ts';
 
 export type Constant = {
   readonly kind: 'constant';
@@ -8,8 +8,7 @@ export type Constant = {
   readonly texts: readonly string[];
 };
 
-/** Attributes of an operator, by name. */
-export type Settings = {
+export type Attributes = {
   readonly number: (name: string) => number | undefined;
   readonly text: (name: string) => string | undefined;
   readonly numbers: (name: string) => readonly number[];
@@ -21,13 +20,13 @@ export type Operation = {
   readonly operator: string;
   readonly inputs: readonly string[];
   readonly outputs: readonly string[];
-  readonly how: Settings;
+  readonly attributes: Attributes;
 };
 
 export type Input = {
   readonly name: string;
   readonly isText: boolean;
-  readonly isWhole: boolean;
+  readonly isInteger: boolean;
   /** Undefined if the file does not state the number. */
   readonly columns: number | undefined;
 };
@@ -44,8 +43,8 @@ const typeCodes = { single: 1, text: 8, double: 11 } as const;
 const integerBytes: Readonly<Record<number, 1 | 4 | 8>> = { 6: 4, 7: 8, 9: 1 };
 
 function rawNumbers(bytes: Uint8Array, type: number): readonly number[] {
-  if (type === typeCodes.single) return floatsIn(bytes);
-  if (type === typeCodes.double) return floatsIn(bytes, 8);
+  if (type === typeCodes.single) return decodeFloats(bytes);
+  if (type === typeCodes.double) return decodeFloats(bytes, 8);
   const size = integerBytes[type];
   if (size === undefined) throw new RangeError(`it has a tensor of type ${type}`);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -55,10 +54,10 @@ function rawNumbers(bytes: Uint8Array, type: number): readonly number[] {
   });
 }
 
-function constantOf(tensor: Message): Constant {
+function readConstant(tensor: Message): Constant {
   const [type = 0] = tensor.integers(2);
   const [raw] = tensor.bytes(9);
-  const doubles = tensor.bytes(10).flatMap((bytes) => floatsIn(bytes, 8));
+  const doubles = tensor.bytes(10).flatMap((bytes) => decodeFloats(bytes, 8));
   const plain = [...tensor.floats(4), ...tensor.integers(5), ...tensor.integers(7), ...doubles];
   return {
     kind: 'constant',
@@ -68,26 +67,28 @@ function constantOf(tensor: Message): Constant {
   };
 }
 
-function settingsOf(node: Message): Settings {
-  const all = new Map(node.messages(5).map((one) => [one.texts(1)[0] ?? '', one]));
-  const own = (name: string) => all.get(name);
+function readAttributes(node: Message): Attributes {
+  const all = new Map(
+    node.messages(5).map((attribute) => [attribute.texts(1)[0] ?? '', attribute]),
+  );
+  const get = (name: string) => all.get(name);
   return {
-    number: (name) => own(name)?.integers(3)[0] ?? own(name)?.floats(2)[0],
-    text: (name) => own(name)?.texts(4)[0],
+    number: (name) => get(name)?.integers(3)[0] ?? get(name)?.floats(2)[0],
+    text: (name) => get(name)?.texts(4)[0],
     numbers: (name) => {
-      const found = own(name);
-      if (found === undefined) return [];
-      const [tensor] = found.messages(5);
-      if (tensor !== undefined) return constantOf(tensor).numbers;
-      const floats = found.floats(7);
-      return floats.length > 0 ? floats : found.integers(8);
+      const attribute = get(name);
+      if (attribute === undefined) return [];
+      const [tensor] = attribute.messages(5);
+      if (tensor !== undefined) return readConstant(tensor).numbers;
+      const floats = attribute.floats(7);
+      return floats.length > 0 ? floats : attribute.integers(8);
     },
-    texts: (name) => own(name)?.texts(9) ?? [],
-    constant: (name) => own(name)?.messages(5).map(constantOf)[0],
+    texts: (name) => get(name)?.texts(9) ?? [],
+    constant: (name) => get(name)?.messages(5).map(readConstant)[0],
   };
 }
 
-function inputOf(input: Message): Input {
+function readInput(input: Message): Input {
   const [tensor] = input.messages(2).flatMap((type) => type.messages(1));
   const sizes = (tensor?.messages(2) ?? []).flatMap((shape) => shape.messages(1));
   const [type = 0] = tensor?.integers(1) ?? [];
@@ -95,22 +96,22 @@ function inputOf(input: Message): Input {
   return {
     name: input.texts(1)[0] ?? '',
     isText: type === typeCodes.text,
-    isWhole: type in integerBytes,
+    isInteger: type in integerBytes,
     columns: columns !== undefined && columns > 0 ? columns : undefined,
   };
 }
 
 /** @throws RangeError if the bytes are not an ONNX file */
-export function readFile(bytes: Uint8Array): OnnxFile {
+export function parseOnnxFile(bytes: Uint8Array): OnnxFile {
   const [graph] = readMessage(bytes).messages(7);
   if (graph === undefined) throw new RangeError('it has no graph');
   const constants = new Map(
-    graph.messages(5).map((one) => [one.texts(8)[0] ?? '', constantOf(one)]),
+    graph.messages(5).map((tensor) => [tensor.texts(8)[0] ?? '', readConstant(tensor)]),
   );
   return {
     inputs: graph
       .messages(11)
-      .map(inputOf)
+      .map(readInput)
       .filter(({ name }) => !constants.has(name)),
     outputs: graph.messages(12).map((output) => output.texts(1)[0] ?? ''),
     constants,
@@ -118,7 +119,7 @@ export function readFile(bytes: Uint8Array): OnnxFile {
       operator: node.texts(4)[0] ?? '',
       inputs: node.texts(1),
       outputs: node.texts(2),
-      how: settingsOf(node),
+      attributes: readAttributes(node),
     })),
   };
 }

@@ -4,82 +4,101 @@
 //
 // If an operator or an output has no equivalent in this library, the model is refused with the operator's name:
 // nothing is guessed.
-import { refuse, SystemError } from '../../../../base/errors.ts';
+import { throwConfigError, SystemError } from '../../../../base/errors.ts';
 import type { Schema } from '../../../../engine/dataset/schema.ts';
 import type { TrainedModel } from '../../../core/model.ts';
-import type { TreesFacts } from '../../../trees/stored.ts';
+import type { TreesMetadata } from '../../../trees/stored.ts';
 import {
   areOpposite,
-  columnOf,
+  sourceColumn,
   soleSource,
-  weighted,
+  weightedSum,
   type Column,
   type Source,
 } from './columns.ts';
-import { readFile, type Input, type OnnxFile, type Operation } from './file.ts';
+import { parseOnnxFile, type Input, type OnnxFile, type Operation } from './file.ts';
 import { operators } from './operators.ts';
-import { columnFacts, planColumns, type TableColumn } from './schema.ts';
-import { comparedSources, convertTrees, ensembleOf } from './trees.ts';
-import { refuseOperator, type Value } from './values.ts';
+import { schemaMetadata, planColumns, type TableColumn } from './schema.ts';
+import { comparedSources, convertTrees, findEnsemble } from './trees.ts';
+import { throwUnsupported, type Value } from './values.ts';
 
-export type ReadModel = Pick<TrainedModel, 'model' | 'facts'> & {
+export type ImportedModel = Pick<TrainedModel, 'model' | 'facts'> & {
   /** Tensors of the model, whose shapes follow from the facts. */
   readonly values: Readonly<Record<string, Float32Array | Int32Array>>;
   readonly notes?: readonly string[];
 };
 
 /** Number of columns of an input, from the first operator that takes it. */
-function widthOf({ name }: Pick<Input, 'name'>, { operations, constants }: OnnxFile): number {
+function inferInputWidth(
+  { name }: Pick<Input, 'name'>,
+  { operations, constants }: OnnxFile,
+): number {
   const operation = operations.find(({ inputs }) => inputs[0] === name);
   if (operation === undefined) return 1;
-  const { operator, how, inputs, outputs } = operation;
+  const { operator, attributes, inputs, outputs } = operation;
   if (['Cast', 'Identity'].includes(operator)) {
-    return widthOf({ name: outputs[0] ?? '' }, { operations, constants, inputs: [], outputs: [] });
+    return inferInputWidth(
+      { name: outputs[0] ?? '' },
+      { operations, constants, inputs: [], outputs: [] },
+    );
   }
-  const lists = ['offset', 'scale', 'imputed_value_floats'].map((one) => how.numbers(one).length);
-  const columns = how.numbers('nodes_featureids').reduce((most, at) => Math.max(most, at + 1), 0);
+  const lists = ['offset', 'scale', 'imputed_value_floats'].map(
+    (one) => attributes.numbers(one).length,
+  );
+  const columns = attributes
+    .numbers('nodes_featureids')
+    .reduce((max, at) => Math.max(max, at + 1), 0);
   const [height = 0, width = 0] = constants.get(inputs[1] ?? '')?.shape ?? [];
-  const rows = how.number('transB') === 1 ? width : height;
-  const classes = Math.max(1, how.numbers('intercepts').length);
-  const found = Math.max(...lists, columns, rows, how.numbers('coefficients').length / classes);
-  return found > 0 ? found : refuse(`its input "${name}" does not say how many columns it has`);
+  const rows = attributes.number('transB') === 1 ? width : height;
+  const classes = Math.max(1, attributes.numbers('intercepts').length);
+  const count = Math.max(
+    ...lists,
+    columns,
+    rows,
+    attributes.numbers('coefficients').length / classes,
+  );
+  return count > 0
+    ? count
+    : throwConfigError(`its input "${name}" does not say how many columns it has`);
 }
 
 /** Columns of the table, and the values of the inputs. */
-function openInputs(file: OnnxFile) {
+function bindInputs(file: OnnxFile) {
   const table: TableColumn[] = [];
   const values = new Map<string, Value>(file.constants);
   for (const input of file.inputs) {
-    const { name, isText, isWhole } = input;
-    const width = input.columns ?? widthOf(input, file);
-    const places = Array.from({ length: width }, (_, i) => table.length + i);
-    for (const _ of places) table.push({ name: width === 1 ? name : '', isText, isWhole });
-    const columns = places.map((at) => columnOf({ kind: 'number', input: at, isWhole }));
-    values.set(name, isText ? { kind: 'texts', inputs: places } : { kind: 'columns', columns });
+    const { name, isText, isInteger } = input;
+    const width = input.columns ?? inferInputWidth(input, file);
+    const indices = Array.from({ length: width }, (_, i) => table.length + i);
+    for (const _ of indices) table.push({ name: width === 1 ? name : '', isText, isInteger });
+    const columns = indices.map((at) => sourceColumn({ kind: 'number', input: at, isInteger }));
+    values.set(name, isText ? { kind: 'texts', inputs: indices } : { kind: 'columns', columns });
   }
   return { table, values };
 }
 
 /** Evaluates the operators that the outputs need, whatever their order in the file. */
 function evaluate({ operations, outputs }: OnnxFile, values: Map<string, Value>): readonly Value[] {
-  const makers = new Map<string, Operation>();
+  const producers = new Map<string, Operation>();
   for (const operation of operations) {
-    for (const output of operation.outputs) makers.set(output, operation);
+    for (const output of operation.outputs) producers.set(output, operation);
   }
-  const valueOf = (name: string, depth = 0): Value | undefined => {
+  const resolve = (name: string, depth = 0): Value | undefined => {
     const known = values.get(name);
-    const operation = makers.get(name);
+    const operation = producers.get(name);
     if (known !== undefined || operation === undefined) return known;
-    if (depth > operations.length) return refuseOperator(operation, 'needs its own output');
-    const read = operators[operation.operator] ?? refuseOperator(operation);
-    const inputs = operation.inputs.map((input) => valueOf(input, depth + 1));
-    const found = read(inputs, operation);
+    if (depth > operations.length) return throwUnsupported(operation, 'needs its own output');
+    const read = operators[operation.operator] ?? throwUnsupported(operation);
+    const inputs = operation.inputs.map((input) => resolve(input, depth + 1));
+    const results = read(inputs, operation);
     operation.outputs.forEach((output, i) => {
-      if (found[i] !== undefined) values.set(output, found[i]);
+      if (results[i] !== undefined) values.set(output, results[i]);
     });
     return values.get(name);
   };
-  return outputs.map((name) => valueOf(name) ?? refuse(`its output "${name}" comes from nowhere`));
+  return outputs.map(
+    (name) => resolve(name) ?? throwConfigError(`its output "${name}" comes from nowhere`),
+  );
 }
 
 type Kind<K extends Value['kind']> = Extract<Value, { readonly kind: K }>;
@@ -87,14 +106,14 @@ const find = <K extends Value['kind']>(values: readonly Value[], kind: K) =>
   values.find((value): value is Kind<K> => value.kind === kind);
 
 /** Meaning of the outputs: classes and their scores, or a number. */
-type Meaning = {
+type OutputSpec = {
   readonly classes: readonly string[];
   readonly scores: readonly Column[];
   /** Conversion of the scores to predictions. */
   readonly how: Kind<'shares'>['how'] | Kind<'number'>['how'] | 'plain';
 };
 
-function meaningOf(values: readonly Value[]): Meaning {
+function interpretOutputs(values: readonly Value[]): OutputSpec {
   const [label, shares, number] = [
     find(values, 'label') ?? find(values, 'best'),
     find(values, 'shares'),
@@ -104,72 +123,77 @@ function meaningOf(values: readonly Value[]): Meaning {
   if (label === undefined && shares === undefined) {
     const scores = find(values, 'columns')?.columns ?? [];
     if (scores.length === 1) return { classes: [], scores, how: 'plain' };
-    return refuse(
+    return throwConfigError(
       `its result is ${scores.length} numbers for a row: models here predict one, or classes`,
     );
   }
   const scores = shares?.scores ?? label!.scores;
   if (label?.scores.some((score, k) => score !== scores[k]) === true) {
-    return refuse('its labels do not follow from its probabilities, as in a calibrated SVM');
+    return throwConfigError(
+      'its labels do not follow from its probabilities, as in a calibrated SVM',
+    );
   }
   const classes = label?.kind === 'label' ? label.classes : scores.map((_, k) => String(k));
-  if (classes.length < 2) return refuse('it knows one class only');
+  if (classes.length < 2) return throwConfigError('it knows one class only');
   if (classes.length !== scores.length) {
-    return refuse(`it has ${classes.length} classes and ${scores.length} scores`);
+    return throwConfigError(`it has ${classes.length} classes and ${scores.length} scores`);
   }
   return { classes, scores, how: shares?.how ?? 'plain' };
 }
 
 /** Warns if a numeric column has no imputed value: a linear model cannot predict rows where it is missing. */
-function notesOn({ features }: Schema): Pick<ReadModel, 'notes'> {
-  const open = features.some((feature) => feature.kind === 'number' && feature.mean === undefined);
+function listImputationNotes({ features }: Schema): Pick<ImportedModel, 'notes'> {
+  const hasUnimputed = features.some(
+    (feature) => feature.kind === 'number' && feature.mean === undefined,
+  );
   const note =
     'rows with missing numbers will have no prediction: a SimpleImputer in the pipeline fills them';
-  return open ? { notes: [note] } : {};
+  return hasUnimputed ? { notes: [note] } : {};
 }
 
 /** For two classes, the score of the second; undefined if the probabilities need both scores. */
-function secondOf({ scores, how }: Meaning): Column | undefined {
+function findBinaryScore({ scores, how }: OutputSpec): Column | undefined {
   if (scores.length !== 2) return undefined;
-  if (how === 'softmax') return weighted(scores, [-1, 1]);
+  if (how === 'softmax') return weightedSum(scores, [-1, 1]);
   return areOpposite(scores) ? scores[1] : undefined;
 }
 
-function readLines(table: readonly TableColumn[], meaning: Meaning): ReadModel {
-  const { classes, how } = meaning;
-  const second = secondOf(meaning);
-  const scores = second === undefined ? meaning.scores : [second];
+function readLinearModel(table: readonly TableColumn[], spec: OutputSpec): ImportedModel {
+  const { classes, how } = spec;
+  const second = findBinaryScore(spec);
+  const scores = second === undefined ? spec.scores : [second];
   const sources = new Set(scores.flatMap(({ terms }) => [...terms.keys()]));
   const columns = planColumns(table, sources, false);
-  const facts = { ...columnFacts(columns.schema), classes };
+  const facts = { ...schemaMetadata(columns.schema), classes };
   const { features } = facts;
   const [width, weights] = [scores.length, new Float32Array(features * scores.length)];
   scores.forEach(({ terms }, k) => {
-    for (const [source, weight] of terms) weights[columns.placeOf(source) * width + k]! += weight;
+    for (const [source, weight] of terms)
+      weights[columns.findFeature(source) * width + k]! += weight;
   });
   if (classes.length === 0) {
     if (how !== 'plain' && how !== 'exp')
-      return refuse(`it ends with ${how}, which no linear model has`);
+      return throwConfigError(`it ends with ${how}, which no linear model has`);
     const loss = how === 'exp' && { loss: { kind: 'poisson' } };
     return {
       model: 'lasso',
       facts: { ...facts, intercept: scores[0]!.start, ...loss },
       values: { weights },
-      ...notesOn(columns.schema),
+      ...listImputationNotes(columns.schema),
     };
   }
   if (how === 'apart' || (how === 'chance' && second === undefined)) {
-    return refuse(
+    return throwConfigError(
       "it has a model of its own for each class, whose probabilities no linear model here has: fit with multi_class='multinomial'",
     );
   }
-  const isSure = how !== 'plain';
-  const machine = { together: false, calibrated: false };
+  const hasProbabilities = how !== 'plain';
+  const svmMetadata = { together: false, calibrated: false };
   return {
-    model: isSure ? (width === 1 ? 'logistic' : 'mlr') : 'svm',
-    facts: { ...facts, intercept: true, ...(!isSure && machine) },
+    model: hasProbabilities ? (width === 1 ? 'logistic' : 'mlr') : 'svm',
+    facts: { ...facts, intercept: true, ...(!hasProbabilities && svmMetadata) },
     values: { weights, intercept: Float32Array.from(scores, ({ start }) => start) },
-    ...notesOn(columns.schema),
+    ...listImputationNotes(columns.schema),
   };
 }
 
@@ -180,24 +204,31 @@ const links = {
 };
 
 /** A leaf's class probabilities, which a forest averages. @throws ERR_CONFIG if the values are not probabilities */
-function sharesOf(adds: readonly number[], scores: readonly Column[], trees: number) {
-  const shares = adds.map((add, k) => trees * add + scores[k]!.start);
+function toLeafProbabilities(
+  contributions: readonly number[],
+  scores: readonly Column[],
+  trees: number,
+) {
+  const shares = contributions.map((add, k) => trees * add + scores[k]!.start);
   const sum = shares.reduce((all, share) => all + share, 0);
   if (Math.abs(sum - 1) > 1e-3 || shares.some((share) => share < -1e-4)) {
-    return refuse('its trees have scores without probabilities: write it without raw_scores');
+    return throwConfigError(
+      'its trees have scores without probabilities: write it without raw_scores',
+    );
   }
-  const found = shares.flatMap((share, k) => (share > 1e-7 ? [[k, share] as const] : []));
-  return { shares: new Map(found) };
+  const nonzero = shares.flatMap((share, k) => (share > 1e-7 ? [[k, share] as const] : []));
+  return { shares: new Map(nonzero) };
 }
 
-function readTrees(table: readonly TableColumn[], meaning: Meaning): ReadModel {
-  const { classes, how } = meaning;
-  if (how === 'size') return refuse('it ends with Abs, which no model here has');
+function readTrees(table: readonly TableColumn[], spec: OutputSpec): ImportedModel {
+  const { classes, how } = spec;
+  if (how === 'size') return throwConfigError('it ends with Abs, which no model here has');
   const isVoted = classes.length > 0 && how === 'plain';
-  const second = isVoted || classes.length === 0 ? undefined : secondOf(meaning);
-  const scores = second === undefined ? meaning.scores : [second];
-  if (how === 'chance' && second === undefined) return refuse('its probabilities do not sum to 1');
-  const ensemble = ensembleOf(scores)!;
+  const second = isVoted || classes.length === 0 ? undefined : findBinaryScore(spec);
+  const scores = second === undefined ? spec.scores : [second];
+  if (how === 'chance' && second === undefined)
+    return throwConfigError('its probabilities do not sum to 1');
+  const ensemble = findEnsemble(scores)!;
   const columns = planColumns(table, comparedSources(ensemble), true);
   const trees = ensemble.trees.length;
   const outputs = scores.length;
@@ -206,14 +237,14 @@ function readTrees(table: readonly TableColumn[], meaning: Meaning): ReadModel {
   const values = convertTrees(ensemble, {
     scores,
     columns,
-    leafOf(adds, tree) {
-      if (isVoted) return sharesOf(adds, scores, trees);
-      const all = adds.map((add, k) => add + (tree === 0 ? start(k) : 0));
+    convertLeaf(contributions, tree) {
+      if (isVoted) return toLeafProbabilities(contributions, scores, trees);
+      const all = contributions.map((add, k) => add + (tree === 0 ? start(k) : 0));
       return outputs === 1 ? { value: all[0]! } : { shares: new Map(all.entries()) };
     },
   });
-  const facts: TreesFacts & Readonly<Record<string, unknown>> = {
-    ...columnFacts(columns.schema),
+  const facts: TreesMetadata & Readonly<Record<string, unknown>> = {
+    ...schemaMetadata(columns.schema),
     task: classes.length === 0 ? 'regression' : 'classification',
     link: isVoted ? 'votes' : second === undefined ? links[how] : 'logistic',
     classes,
@@ -229,8 +260,8 @@ function readTrees(table: readonly TableColumn[], meaning: Meaning): ReadModel {
 }
 
 /** Reads clusters from squared distances, Σ x² − 2 Σ c x + Σ c², whose columns may be scaled. */
-function readClusters(table: readonly TableColumn[], distances: readonly Column[]): ReadModel {
-  const refuseOrder = () => refuse('its operator ArgMin is not applied to distances');
+function readClusters(table: readonly TableColumn[], distances: readonly Column[]): ImportedModel {
+  const refuseOrder = () => throwConfigError('its operator ArgMin is not applied to distances');
   const squares = [...(distances[0]?.terms.keys() ?? [])].find((one) => one.kind === 'squares');
   if (squares === undefined || distances.some(({ terms }) => terms.get(squares) !== 1)) {
     return refuseOrder();
@@ -240,7 +271,7 @@ function readClusters(table: readonly TableColumn[], distances: readonly Column[
     return 'input' in source ? { source, scale, start: column.start } : refuseOrder();
   });
   const columns = planColumns(table, new Set<Source>(axes.map(({ source }) => source)), false);
-  const facts = columnFacts(columns.schema);
+  const facts = schemaMetadata(columns.schema);
   const { features } = facts;
   const [centres, scales] = [
     new Float32Array(features * distances.length),
@@ -249,10 +280,10 @@ function readClusters(table: readonly TableColumn[], distances: readonly Column[
   distances.forEach(({ terms, start }, k) => {
     let length = 0;
     for (const { source, scale, start: shift } of axes) {
-      const at = columns.placeOf(source);
-      const own = -(terms.get(source) ?? 0) / (2 * scale);
-      length += own * own - 2 * own * shift;
-      centres[k * features + at] = (own - shift) / scale;
+      const at = columns.findFeature(source);
+      const centre = -(terms.get(source) ?? 0) / (2 * scale);
+      length += centre * centre - 2 * centre * shift;
+      centres[k * features + at] = (centre - shift) / scale;
       scales[at] = Math.abs(scale);
     }
     if (Math.abs(length - start) > 1e-3 * (1 + Math.abs(length))) refuseOrder();
@@ -262,32 +293,33 @@ function readClusters(table: readonly TableColumn[], distances: readonly Column[
     model: 'kmeans',
     facts: { ...facts, classes: [], clusters },
     values: { centres, scales },
-    ...notesOn(columns.schema),
+    ...listImputationNotes(columns.schema),
   };
 }
 
-function readOutputs(table: readonly TableColumn[], outputs: readonly Value[]): ReadModel {
+function readOutputs(table: readonly TableColumn[], outputs: readonly Value[]): ImportedModel {
   const nearest = find(outputs, 'nearest');
   if (nearest !== undefined) return readClusters(table, nearest.scores);
-  const meaning = meaningOf(outputs);
-  const isOfTrees = ensembleOf(meaning.scores) !== undefined;
-  return (isOfTrees ? readTrees : readLines)(table, meaning);
+  const spec = interpretOutputs(outputs);
+  const hasTrees = findEnsemble(spec.scores) !== undefined;
+  return (hasTrees ? readTrees : readLinearModel)(table, spec);
 }
 
-const unknown =
+const unknownCategoryNote =
   'unknown categories match none of the known ones; scikit-learn would raise an error';
 
 /** @throws ERR_DATA if the bytes are not an ONNX file, ERR_CONFIG if the model has no equivalent in this library */
-export function readOnnx(path: string, bytes: Uint8Array): ReadModel {
+export function readOnnx(path: string, bytes: Uint8Array): ImportedModel {
   try {
-    const file = readFile(bytes);
-    const { table, values } = openInputs(file);
+    const file = parseOnnxFile(bytes);
+    const { table, values } = bindInputs(file);
     const outputs = evaluate(file, values);
-    const found = readOutputs(table, outputs);
+    const model = readOutputs(table, outputs);
     const isStrict = file.operations.some(
-      ({ operator, how }) => operator === 'OneHotEncoder' && how.number('zeros') === 0,
+      ({ operator, attributes }) =>
+        operator === 'OneHotEncoder' && attributes.number('zeros') === 0,
     );
-    return isStrict ? { ...found, notes: [...(found.notes ?? []), unknown] } : found;
+    return isStrict ? { ...model, notes: [...(model.notes ?? []), unknownCategoryNote] } : model;
   } catch (cause) {
     if (cause instanceof SystemError)
       throw new SystemError(cause.code, `${path}: ${cause.message}`);

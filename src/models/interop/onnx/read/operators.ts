@@ -1,10 +1,10 @@
 // The supported operators. Each is evaluated symbolically: it maps the `Value`s of its inputs to its outputs'.
 import {
   areOpposite,
-  columnOf,
+  sourceColumn,
   zero,
   soleSource,
-  weighted,
+  weightedSum,
   type Column,
   type Source,
 } from './columns.ts';
@@ -12,18 +12,18 @@ import type { Constant, Operation } from './file.ts';
 import { equal, imputer, isMissing, labelEncoder, oneHot, where } from './cells.ts';
 import { linearClassifier, linearRegressor, treeClassifier, treeRegressor } from './learners.ts';
 import {
-  cell,
+  broadcastItem,
   columns,
-  columnsOf,
-  isNumbers,
-  refuseOperator,
-  type Read,
-  type Shares,
+  expectColumns,
+  isNumericConstant,
+  throwUnsupported,
+  type OperatorReader,
+  type Probabilities,
   type Value,
 } from './values.ts';
 import { types } from '../graph.ts';
 
-const same: Read = ([value], operation) => [value ?? refuseOperator(operation)];
+const identity: OperatorReader = ([value], operation) => [value ?? throwUnsupported(operation)];
 
 /** Codes of the floating-point types. */
 const fractional = [1, 10, 11];
@@ -33,40 +33,40 @@ function takeOffset(column: Column): Column {
   const [source, weight] = soleSource(column) ?? [];
   if (source?.kind !== 'number' || weight !== 1 || column.start === 0) return column;
   const isInput = source.fill === undefined && source.offset === undefined;
-  return isInput ? columnOf({ ...source, offset: -column.start }) : column;
+  return isInput ? sourceColumn({ ...source, offset: -column.start }) : column;
 }
 
 /** A cast to an integer type would truncate, so it is only allowed for integer inputs. */
-const cast: Read = ([value], operation) => {
-  const isCut = !fractional.includes(operation.how.number('to') ?? 1);
-  const isWhole = (column: Column) => {
+const cast: OperatorReader = ([value], operation) => {
+  const truncates = !fractional.includes(operation.attributes.number('to') ?? 1);
+  const isInteger = (column: Column) => {
     const [source] = soleSource(column) ?? [];
-    return source?.kind === 'number' && source.isWhole;
+    return source?.kind === 'number' && source.isInteger;
   };
-  if (value?.kind === 'texts') return refuseOperator(operation, 'parses numbers from strings');
-  if (value?.kind === 'columns' && isCut && !value.columns.every(isWhole)) {
-    return refuseOperator(operation, 'cuts fractions off');
+  if (value?.kind === 'texts') return throwUnsupported(operation, 'parses numbers from strings');
+  if (value?.kind === 'columns' && truncates && !value.columns.every(isInteger)) {
+    return throwUnsupported(operation, 'cuts fractions off');
   }
-  if (value?.kind === 'columns' && operation.how.number('to') === types.single) {
+  if (value?.kind === 'columns' && operation.attributes.number('to') === types.single) {
     return columns(value.columns.map(takeOffset));
   }
-  return same([value], operation);
+  return identity([value], operation);
 };
 
 /** Wraps an operator whose default axis is the columns. Refuses an explicit axis 0, which would mix rows. */
-const byColumns =
-  (read: Read): Read =>
+const rejectRowAxis =
+  (read: OperatorReader): OperatorReader =>
   (inputs, operation) =>
-    operation.how.number('axis') === 0
-      ? refuseOperator(operation, 'works across rows (axis 0)')
+    operation.attributes.number('axis') === 0
+      ? throwUnsupported(operation, 'works across rows (axis 0)')
       : read(inputs, operation);
 
 /** Wraps an operator whose default axis is 0 (across rows). Refuses it unless it names another axis. */
-const toldColumns =
-  (read: Read): Read =>
+const requireColumnAxis =
+  (read: OperatorReader): OperatorReader =>
   (inputs, operation) =>
-    (operation.how.number('axis') ?? 0) === 0
-      ? refuseOperator(operation, 'works across rows (axis 0)')
+    (operation.attributes.number('axis') ?? 0) === 0
+      ? throwUnsupported(operation, 'works across rows (axis 0)')
       : read(inputs, operation);
 
 /** Columns times `scale`, plus `start`. */
@@ -74,81 +74,85 @@ const scaled = (
   all: readonly Column[],
   scale: (i: number) => number,
   start: (i: number) => number = () => 0,
-) => columns(all.map((column, i) => weighted([column], [scale(i)], start(i))));
+) => columns(all.map((column, i) => weightedSum([column], [scale(i)], start(i))));
 
 /** a + by · b, column by column; a single column is broadcast. */
-function added(by: 1 | -1): Read {
+function add(by: 1 | -1): OperatorReader {
   return ([a, b], operation) => {
-    if (by === -1 && isNumbers(a) && b?.kind === 'shares') return [without(a, b, operation)];
-    if (a?.kind === 'codes' && isNumbers(b)) {
+    if (by === -1 && isNumericConstant(a) && b?.kind === 'shares')
+      return [complement(a, b, operation)];
+    if (a?.kind === 'codes' && isNumericConstant(b)) {
       const codes = new Map([...a.codes].map(([text, code]) => [text, code + by * b.numbers[0]!]));
       return [{ ...a, codes }];
     }
-    if (by === -1 && isNumbers(b) && b.shape.length === 3) return [apartFrom(a, b, operation)];
-    const [left, right] = [columnsOf(a, operation), columnsOf(b, operation)];
+    if (by === -1 && isNumericConstant(b) && b.shape.length === 3)
+      return [subtractCentres(a, b, operation)];
+    const [left, right] = [expectColumns(a, operation), expectColumns(b, operation)];
     const at = (all: readonly Column[], i: number) => all[all.length === 1 ? 0 : i] ?? zero;
     const length = Math.max(left.length, right.length);
     return columns(
-      Array.from({ length }, (_, i) => weighted([at(left, i), at(right, i)], [1, by])),
+      Array.from({ length }, (_, i) => weightedSum([at(left, i), at(right, i)], [1, by])),
     );
   };
 }
 
 /** Subtracts sigmoid probabilities from 1 by negating their scores: 1 − σ(z) = σ(−z). */
-function without(one: Constant, { how, scores }: Shares, operation: Operation): Value {
-  if (one.numbers[0] !== 1 || how !== 'chance') return refuseOperator(operation);
-  return { kind: 'shares', how, scores: scores.map((score) => weighted([score], [-1])) };
+function complement(one: Constant, { how, scores }: Probabilities, operation: Operation): Value {
+  if (one.numbers[0] !== 1 || how !== 'chance') return throwUnsupported(operation);
+  return { kind: 'shares', how, scores: scores.map((score) => weightedSum([score], [-1])) };
 }
 
-function apartFrom(value: Value | undefined, points: Constant, operation: Operation): Value {
+function subtractCentres(value: Value | undefined, points: Constant, operation: Operation): Value {
   const { numbers, shape } = points;
   const width = shape[2]!;
   const centres = Array.from({ length: shape[1]! }, (_, k) =>
     numbers.slice(k * width, (k + 1) * width),
   );
-  return { kind: 'apart', columns: columnsOf(value, operation), centres };
+  return { kind: 'apart', columns: expectColumns(value, operation), centres };
 }
 
-const multiplied: Read = ([a, b], operation) => {
-  const [value, constant] = isNumbers(b) ? [a, b] : [b, a];
-  if (isNumbers(constant)) {
-    return scaled(columnsOf(value, operation), (i) => cell(constant.numbers, i, 1));
+const multiply: OperatorReader = ([a, b], operation) => {
+  const [value, constant] = isNumericConstant(b) ? [a, b] : [b, a];
+  if (isNumericConstant(constant)) {
+    return scaled(expectColumns(value, operation), (i) => broadcastItem(constant.numbers, i, 1));
   }
   // The only supported product of two columns is the signed square of a score, s · |s|.
   if (b?.kind === 'number' && b.how === 'size') return [{ ...b, how: 'square' }];
-  return refuseOperator(operation, 'multiplies columns');
+  return throwUnsupported(operation, 'multiplies columns');
 };
 
-const divided: Read = ([value, by], operation) => {
-  if (isNumbers(by)) return scaled(columnsOf(value, operation), (i) => 1 / cell(by.numbers, i, 1));
-  // This divides probabilities by their sum: `sumOf` represents the sum by the probabilities themselves.
+const divide: OperatorReader = ([value, by], operation) => {
+  if (isNumericConstant(by))
+    return scaled(expectColumns(value, operation), (i) => 1 / broadcastItem(by.numbers, i, 1));
+  // This divides probabilities by their sum: `reduceSum` represents the sum by the probabilities themselves.
   if (value?.kind === 'shares' && by === value) return [{ ...value, how: 'apart' }];
-  return refuseOperator(operation, 'divides columns');
+  return throwUnsupported(operation, 'divides columns');
 };
 
 /** MatMul and Gemm: a product with a constant matrix, plus an optional bias. */
-const product: Read = ([rows, matrix, start], operation) => {
-  const { how } = operation;
-  if (!isNumbers(matrix) || (how.number('transA') ?? 0) !== 0) return refuseOperator(operation);
-  const all = columnsOf(rows, operation);
-  const isTurned = how.number('transB') === 1;
-  const [height = all.length, width = 1] = isTurned ? matrix.shape.toReversed() : matrix.shape;
-  if (height !== all.length) return refuseOperator(operation, 'has a matrix for other columns');
-  const starts = start === undefined ? [zero] : columnsOf(start, operation);
-  const [alpha, beta] = [how.number('alpha') ?? 1, how.number('beta') ?? 1];
+const product: OperatorReader = ([rows, matrix, start], operation) => {
+  const { attributes } = operation;
+  if (!isNumericConstant(matrix) || (attributes.number('transA') ?? 0) !== 0)
+    return throwUnsupported(operation);
+  const all = expectColumns(rows, operation);
+  const isTransposed = attributes.number('transB') === 1;
+  const [height = all.length, width = 1] = isTransposed ? matrix.shape.toReversed() : matrix.shape;
+  if (height !== all.length) return throwUnsupported(operation, 'has a matrix for other columns');
+  const starts = start === undefined ? [zero] : expectColumns(start, operation);
+  const [alpha, beta] = [attributes.number('alpha') ?? 1, attributes.number('beta') ?? 1];
   return columns(
     Array.from({ length: width }, (_, k) => {
       const weights = all.map((_column, i) => {
-        return alpha * matrix.numbers[isTurned ? k * height + i : i * width + k]!;
+        return alpha * matrix.numbers[isTransposed ? k * height + i : i * width + k]!;
       });
-      const own = starts[starts.length === 1 ? 0 : k] ?? zero;
-      return weighted([weighted(all, weights), own], [1, beta]);
+      const bias = starts[starts.length === 1 ? 0 : k] ?? zero;
+      return weightedSum([weightedSum(all, weights), bias], [1, beta]);
     }),
   );
 };
 
-const joined: Read = (values, operation) => {
-  const shares = values.filter((value): value is Shares => value?.kind === 'shares');
+const concat: OperatorReader = (values, operation) => {
+  const shares = values.filter((value): value is Probabilities => value?.kind === 'shares');
   if (shares.length > 0 && shares.length === values.length) {
     return [{ ...shares[0]!, scores: shares.flatMap(({ scores }) => scores) }];
   }
@@ -156,43 +160,43 @@ const joined: Read = (values, operation) => {
   if (texts.length > 0 && texts.length === values.length) {
     return [{ kind: 'texts', inputs: texts.flat() }];
   }
-  return columns(values.flatMap((value) => columnsOf(value, operation)));
+  return columns(values.flatMap((value) => expectColumns(value, operation)));
 };
 
-/** Sigmoid: probabilities, each from its own score. */
-const chance: Read = ([value], operation) => [
-  { kind: 'shares', how: 'chance', scores: columnsOf(value, operation) },
+/** Probabilities, each from its own score. */
+const sigmoid: OperatorReader = ([value], operation) => [
+  { kind: 'shares', how: 'chance', scores: expectColumns(value, operation) },
 ];
 
-const numberBy =
-  (how: Extract<Value, { readonly kind: 'number' }>['how']): Read =>
+const unaryOperator =
+  (how: Extract<Value, { readonly kind: 'number' }>['how']): OperatorReader =>
   ([value], operation) => {
-    const [score, ...more] = columnsOf(value, operation);
+    const [score, ...more] = expectColumns(value, operation);
     return score === undefined || more.length > 0
-      ? refuseOperator(operation)
+      ? throwUnsupported(operation)
       : [{ kind: 'number', how, score }];
   };
 
-const normalizer: Read = ([value], operation) => {
-  const isSum = operation.how.text('norm') === 'L1';
-  if (!isSum || value?.kind !== 'shares') return refuseOperator(operation, 'normalizes rows');
+const normalizer: OperatorReader = ([value], operation) => {
+  const isSum = operation.attributes.text('norm') === 'L1';
+  if (!isSum || value?.kind !== 'shares') return throwUnsupported(operation, 'normalizes rows');
   return [
     value.how === 'chance' && !areOpposite(value.scores) ? { ...value, how: 'apart' } : value,
   ];
 };
 
-const squares: Read = ([value], operation) => {
+const squares: OperatorReader = ([value], operation) => {
   if (value?.kind !== 'apart') {
-    const of = columnsOf(value, operation);
-    return columns([columnOf({ kind: 'squares', of })]);
+    const of = expectColumns(value, operation);
+    return columns([sourceColumn({ kind: 'squares', of })]);
   }
   // Expand each squared distance into a weighted sum of sources: Σ (x − c)² = Σ x² − 2 Σ c x + Σ c²
   const { columns: of, centres } = value;
-  const own: Source = { kind: 'squares', of };
+  const normSquared: Source = { kind: 'squares', of };
   return columns(
     centres.map((centre) =>
-      weighted(
-        [columnOf(own), ...of],
+      weightedSum(
+        [sourceColumn(normSquared), ...of],
         [1, ...centre.map((c) => -2 * c)],
         centre.reduce((sum, c) => sum + c * c, 0),
       ),
@@ -201,41 +205,42 @@ const squares: Read = ([value], operation) => {
 };
 
 /** The scores that decide the class. Probabilities have the same order as their scores. */
-function scoresIn(value: Value | undefined, operation: Operation): readonly Column[] {
-  return value?.kind === 'shares' ? value.scores : columnsOf(value, operation);
+function getScores(value: Value | undefined, operation: Operation): readonly Column[] {
+  return value?.kind === 'shares' ? value.scores : expectColumns(value, operation);
 }
 
-const extract: Read = ([from, at], operation) => {
+const extract: OperatorReader = ([from, at], operation) => {
   if (from?.kind === 'constant' && at?.kind === 'best') {
     const classes = from.texts.length > 0 ? from.texts : from.numbers.map(String);
     return [{ kind: 'label', classes, scores: at.scores }];
   }
-  if (!isNumbers(at)) return refuseOperator(operation);
-  const pick = <T>(all: readonly T[]) => at.numbers.map((i) => all[i] ?? refuseOperator(operation));
+  if (!isNumericConstant(at)) return throwUnsupported(operation);
+  const pick = <T>(all: readonly T[]) =>
+    at.numbers.map((i) => all[i] ?? throwUnsupported(operation));
   if (from?.kind === 'shares') return [{ ...from, scores: pick(from.scores) }];
   if (from?.kind === 'texts') return [{ ...from, inputs: pick(from.inputs) }];
-  return columns(pick(columnsOf(from, operation)));
+  return columns(pick(expectColumns(from, operation)));
 };
 
-/** A sum over columns is only supported for normalizing probabilities. It returns them unchanged, for `divided`. */
-const sumOf: Read = ([value], operation) =>
-  value?.kind === 'shares' && value.how === 'chance' ? [value] : refuseOperator(operation);
+/** A sum over columns is only supported for normalizing probabilities. It returns them unchanged, for `divide`. */
+const reduceSum: OperatorReader = ([value], operation) =>
+  value?.kind === 'shares' && value.how === 'chance' ? [value] : throwUnsupported(operation);
 
-export const operators: Readonly<Record<string, Read>> = {
-  Identity: same,
+export const operators: Readonly<Record<string, OperatorReader>> = {
+  Identity: identity,
   Cast: cast,
-  Reshape: same,
-  Flatten: same,
-  Unsqueeze: same,
-  Squeeze: same,
-  Add: added(1),
-  Sub: added(-1),
-  Mul: multiplied,
-  Div: divided,
+  Reshape: identity,
+  Flatten: identity,
+  Unsqueeze: identity,
+  Squeeze: identity,
+  Add: add(1),
+  Sub: add(-1),
+  Mul: multiply,
+  Div: divide,
   MatMul: product,
   Gemm: product,
-  Concat: byColumns(joined),
-  FeatureVectorizer: joined,
+  Concat: rejectRowAxis(concat),
+  FeatureVectorizer: concat,
   Imputer: imputer,
   OneHotEncoder: oneHot,
   LabelEncoder: labelEncoder,
@@ -246,49 +251,56 @@ export const operators: Readonly<Record<string, Read>> = {
   LinearRegressor: linearRegressor,
   TreeEnsembleClassifier: treeClassifier,
   TreeEnsembleRegressor: treeRegressor,
-  Sigmoid: chance,
-  Exp: numberBy('exp'),
-  Softplus: numberBy('softplus'),
+  Sigmoid: sigmoid,
+  Exp: unaryOperator('exp'),
+  Softplus: unaryOperator('softplus'),
   // Probabilities are never negative, so Abs changes nothing.
   Abs: (inputs, operation) =>
-    (inputs[0]?.kind === 'shares' ? same : numberBy('size'))(inputs, operation),
+    (inputs[0]?.kind === 'shares' ? identity : unaryOperator('size'))(inputs, operation),
   Normalizer: normalizer,
   ReduceSumSquare: squares,
-  ReduceSum: sumOf,
+  ReduceSum: reduceSum,
   ArrayFeatureExtractor: extract,
-  Gather: toldColumns(extract),
+  Gather: requireColumnAxis(extract),
   // ZipMap converts probabilities to a map with names, which changes no number.
-  ZipMap: same,
+  ZipMap: identity,
   // Sqrt is ignored on distances: it does not change which centre is nearest.
   Sqrt: ([value], operation) => {
     const isDistance = ({ terms }: Column) =>
       [...terms.keys()].some(({ kind }) => kind === 'squares');
-    const isOfDistances = columnsOf(value, operation).every(isDistance);
-    return isOfDistances ? same([value], operation) : refuseOperator(operation);
+    const areDistances = expectColumns(value, operation).every(isDistance);
+    return areDistances ? identity([value], operation) : throwUnsupported(operation);
   },
   Scaler: ([value], operation) => {
-    const [offsets, scales] = [operation.how.numbers('offset'), operation.how.numbers('scale')];
-    const scale = (i: number) => cell(scales, i, 1);
-    return scaled(columnsOf(value, operation), scale, (i) => -cell(offsets, i, 0) * scale(i));
+    const [offsets, scales] = [
+      operation.attributes.numbers('offset'),
+      operation.attributes.numbers('scale'),
+    ];
+    const scale = (i: number) => broadcastItem(scales, i, 1);
+    return scaled(
+      expectColumns(value, operation),
+      scale,
+      (i) => -broadcastItem(offsets, i, 0) * scale(i),
+    );
   },
-  Softmax: byColumns(([value], operation) => [
-    { kind: 'shares', how: 'softmax', scores: columnsOf(value, operation) },
+  Softmax: rejectRowAxis(([value], operation) => [
+    { kind: 'shares', how: 'softmax', scores: expectColumns(value, operation) },
   ]),
-  ArgMax: toldColumns(([value], operation) => [
-    { kind: 'best', scores: scoresIn(value, operation) },
+  ArgMax: requireColumnAxis(([value], operation) => [
+    { kind: 'best', scores: getScores(value, operation) },
   ]),
-  ArgMin: toldColumns(([value], operation) => [
-    { kind: 'nearest', scores: columnsOf(value, operation) },
+  ArgMin: requireColumnAxis(([value], operation) => [
+    { kind: 'nearest', scores: expectColumns(value, operation) },
   ]),
   Shape: () => [{ kind: 'shape' }],
   ConstantOfShape: () => columns([zero]),
   Constant: (_, operation) => {
-    const { how } = operation;
-    const numbers = [...how.numbers('value_floats'), ...how.numbers('value_ints')];
-    const one = how.number('value_float') ?? how.number('value_int');
+    const { attributes } = operation;
+    const numbers = [...attributes.numbers('value_floats'), ...attributes.numbers('value_ints')];
+    const one = attributes.number('value_float') ?? attributes.number('value_int');
     const plain = one === undefined ? numbers : [one];
     return [
-      how.constant('value') ?? {
+      attributes.constant('value') ?? {
         kind: 'constant',
         shape: [plain.length],
         numbers: plain,

@@ -7,14 +7,14 @@ import type { Source } from './columns.ts';
 export type TableColumn = {
   readonly name: string;
   readonly isText: boolean;
-  readonly isWhole: boolean;
+  readonly isInteger: boolean;
 };
 
-type Used = {
+type ColumnUsage = {
   /** The value that replaces missing cells. */
   fill?: number | undefined;
   offset?: number | undefined;
-  hasGaps: boolean;
+  hasIndicator: boolean;
   codes: ReadonlySet<number>;
   readonly categories: Set<string>;
   isNumber: boolean;
@@ -24,32 +24,32 @@ type Used = {
 export type Columns = {
   readonly schema: Schema;
   /** The feature index of a source. With coded categories, all of an input's categories share one feature. */
-  readonly placeOf: (source: Source) => number;
+  readonly findFeature: (source: Source) => number;
   /** The index of a category in its column. */
-  readonly codeOf: (input: number, text: string) => number;
+  readonly findCode: (input: number, text: string) => number;
 };
 
 const conflict = (name: string) =>
   new SystemError('ERR_CONFIG', `it reads its column "${name}" in two ways`);
 
 /** Collects what the graph does with each column. */
-function usesOf(
+function collectUsage(
   table: readonly TableColumn[],
   sources: Iterable<Source>,
-): readonly (Used | undefined)[] {
-  const uses: (Used | undefined)[] = table.map(() => undefined);
+): readonly (ColumnUsage | undefined)[] {
+  const uses: (ColumnUsage | undefined)[] = table.map(() => undefined);
   for (const source of sources) {
     if (!('input' in source)) continue;
     const { input } = source;
     const name = table[input]?.name || String(input + 1);
     const used = (uses[input] ??= {
-      hasGaps: false,
+      hasIndicator: false,
       codes: new Set(),
       categories: new Set(),
       isNumber: false,
       isCoded: false,
     });
-    if (source.kind === 'gap') used.hasGaps = true;
+    if (source.kind === 'gap') used.hasIndicator = true;
     else if (source.kind === 'number') {
       const codes = new Set(source.codes);
       const isNew = !used.isNumber;
@@ -73,7 +73,7 @@ function usesOf(
 }
 
 /** Numbers that mean missing. They must be the same for all columns, since a schema has only one list. */
-function codesOf(uses: readonly (Used | undefined)[]): readonly string[] {
+function findMissingCodes(uses: readonly (ColumnUsage | undefined)[]): readonly string[] {
   const all = uses.flatMap((used) => (used?.isNumber === true ? [[...used.codes].join()] : []));
   if (new Set(all).size < 2) return all[0]?.split(',').filter(Boolean) ?? [];
   throw new SystemError('ERR_CONFIG', 'its columns have different numbers for missing cells');
@@ -85,7 +85,7 @@ export function planColumns(
   sources: Iterable<Source>,
   coded: boolean,
 ): Columns {
-  const uses = usesOf(table, sources);
+  const uses = collectUsage(table, sources);
   const named = table.every(({ name }) => name !== '');
   const features: FeatureColumn[] = [];
   let next = 0;
@@ -95,38 +95,40 @@ export function planColumns(
       if (!named) features.push({ kind: 'number', name: '', at, to: next++, mean: 0 });
       return;
     }
-    const place = { name: table[at]!.name, at, to: next };
+    const base = { name: table[at]!.name, at, to: next };
     const categories = [...used.categories];
     const isCategory = categories.length > 0;
     next += isCategory && !coded ? categories.length : 1;
-    const gap = used.hasGaps ? { missing: next++ } : {};
+    const indicator = used.hasIndicator ? { missing: next++ } : {};
     if (isCategory) {
       features.push(
         coded
-          ? { kind: 'code', ...place, categories }
-          : { kind: 'category', ...place, categories, ...gap },
+          ? { kind: 'code', ...base, categories }
+          : { kind: 'category', ...base, categories, ...indicator },
       );
       return;
     }
     features.push({
       kind: 'number',
-      ...place,
-      ...gap,
+      ...base,
+      ...indicator,
       ...(used.offset !== undefined && { offset: used.offset }),
       ...(used.fill !== undefined && { mean: used.fill }),
     });
   });
-  const codes = codesOf(uses);
-  const own = new Map(features.map((feature) => [feature.at, feature]));
-  const codeOf = (input: number, text: string) => {
-    const feature = own.get(input);
+  const codes = findMissingCodes(uses);
+  const byPosition = new Map(features.map((feature) => [feature.at, feature]));
+  const findCode = (input: number, text: string) => {
+    const feature = byPosition.get(input);
     return feature !== undefined && 'categories' in feature ? feature.categories.indexOf(text) : -1;
   };
   const schema: Schema = {
     named,
     fields: table.length,
     features,
-    leftOut: table.flatMap(({ name }, at) => (own.has(at) ? [] : [{ name, at, why: 'asked' }])),
+    leftOut: table.flatMap(({ name }, at) =>
+      byPosition.has(at) ? [] : [{ name, at, why: 'asked' }],
+    ),
     label: null,
     ...(codes.length > 0 && { missingValues: codes }),
     decimal: '.',
@@ -134,19 +136,19 @@ export function planColumns(
   };
   return {
     schema,
-    codeOf,
-    placeOf(source) {
-      const feature = 'input' in source ? own.get(source.input) : undefined;
+    findCode,
+    findFeature(source) {
+      const feature = 'input' in source ? byPosition.get(source.input) : undefined;
       if (feature === undefined || !('input' in source)) return -1;
       if (source.kind === 'gap') return feature.missing ?? -1;
-      const isOneOf = source.kind === 'category' && !coded;
-      return feature.to + (isOneOf ? codeOf(source.input, source.text ?? '') : 0);
+      const isOneHot = source.kind === 'category' && !coded;
+      return feature.to + (isOneHot ? findCode(source.input, source.text ?? '') : 0);
     },
   };
 }
 
-/** The column facts that every model trained on samples stores. */
-export const columnFacts = (schema: Schema) => {
+/** The column metadata that every model trained on samples stores. */
+export const schemaMetadata = (schema: Schema) => {
   const names = columnNames(schema);
   const columns = schema.named ? names : [];
   return {

@@ -1,7 +1,7 @@
 // Converts an ONNX tree ensemble to this library's nodes. Operations after the trees are folded into the leaves, and
 // operations before them into the thresholds.
-import { refuse } from '../../../../base/errors.ts';
-import { collectTrees, floatBelow, neighbour, type ForeignTree } from '../../foreign-trees.ts';
+import { throwConfigError } from '../../../../base/errors.ts';
+import { collectTrees, floorToFloat, nextFloat, type ForeignTree } from '../../foreign-trees.ts';
 import {
   soleSource,
   type Column,
@@ -15,14 +15,16 @@ import { isLeaf } from './ensemble.ts';
 import type { Columns } from './schema.ts';
 
 /** The ensemble of trees from which all scores come; undefined if there is none. */
-export function ensembleOf(scores: readonly Column[]): Ensemble | undefined {
+export function findEnsemble(scores: readonly Column[]): Ensemble | undefined {
   const sources = scores.flatMap(({ terms }) => [...terms.keys()]);
-  const found = new Set(sources.map((one) => (one.kind === 'trees' ? one.ensemble : undefined)));
-  if (found.size > 1) return refuse('it adds up several models');
-  return [...found][0];
+  const ensembles = new Set(
+    sources.map((one) => (one.kind === 'trees' ? one.ensemble : undefined)),
+  );
+  if (ensembles.size > 1) return throwConfigError('it adds up several models');
+  return [...ensembles][0];
 }
 
-function addsOf(leaf: Leaf, scores: readonly Column[]): readonly number[] {
+function leafContributions(leaf: Leaf, scores: readonly Column[]): readonly number[] {
   return scores.map(({ terms }) => {
     let sum = 0;
     for (const [source, weight] of terms) {
@@ -43,7 +45,7 @@ type Split = {
  * Merges a chain of nodes into one split by a set of categories. Each node of the chain tests for one category, and
  * all have the same "yes" child.
  */
-function chainFrom(branch: Branch & { readonly only: number }, { open }: Tree) {
+function mergeChain(branch: Branch & { readonly only: number }, { open }: Tree) {
   const codes = [branch.only];
   let { no } = branch;
   for (let next = open(no); !isLeaf(next) && next.only !== undefined; next = open(no)) {
@@ -57,7 +59,7 @@ function chainFrom(branch: Branch & { readonly only: number }, { open }: Tree) {
 }
 
 /** Converts a comparison to a split by a column of the table; returns a node id if all rows go to that child. */
-function splitOf(
+function convertSplit(
   branch: Branch,
   {
     tree,
@@ -68,20 +70,20 @@ function splitOf(
   const { yes, no, most = NaN, only } = branch;
   const [source, weight] = soleSource(column) ?? [];
   if (source === undefined || weight === undefined) {
-    if (column.terms.size > 0) return refuse('its trees compare sums of columns');
+    if (column.terms.size > 0) return throwConfigError('its trees compare sums of columns');
     return column.start <= most ? yes : no;
   }
-  const at = columns.placeOf(source);
+  const at = columns.findFeature(source);
   if (source.kind === 'category' || source.kind === 'gap') {
     const [isIn, isOut] = [weight + column.start <= most, column.start <= most];
     if (source.kind === 'gap' || source.text === undefined || only !== undefined) {
-      return refuse('its trees split on whether a cell is missing');
+      return throwConfigError('its trees split on whether a cell is missing');
     }
     if (isIn === isOut) return isIn ? yes : no;
     const children = isIn ? ([yes, no] as const) : ([no, yes] as const);
     return {
       column: at,
-      left: [columns.codeOf(source.input, source.text)],
+      left: [columns.findCode(source.input, source.text)],
       missingLeft: false,
       children,
     };
@@ -89,17 +91,17 @@ function splitOf(
   const missingLeft = branch.missingYes;
   if (only !== undefined) {
     if (source.kind !== 'code' || weight !== 1)
-      return refuse('its trees test numbers for equality');
-    const { codes, no: last } = chainFrom({ ...branch, only }, tree);
+      return throwConfigError('its trees test numbers for equality');
+    const { codes, no: last } = mergeChain({ ...branch, only }, tree);
     // −1 stands for an empty set, as no category has this number.
     const left = codes.map((code) => code - column.start).filter((code) => code >= 0);
     return { column: at, left, missingLeft, children: [yes, last] };
   }
   const isPlain = weight === 1 && column.start === 0;
   const end = isPlain ? most : (most - column.start) / weight;
-  if (weight > 0) return { column: at, left: floatBelow(end), missingLeft, children: [yes, no] };
-  const below = floatBelow(end);
-  const left = below < end ? below : neighbour(below, -1);
+  if (weight > 0) return { column: at, left: floorToFloat(end), missingLeft, children: [yes, no] };
+  const below = floorToFloat(end);
+  const left = below < end ? below : nextFloat(below, -1);
   return { column: at, left, missingLeft: !missingLeft, children: [no, yes] };
 }
 
@@ -110,47 +112,48 @@ function leafCounts({ open }: Tree): (node: number) => number {
     const known = counts.get(id);
     if (known !== undefined) return known;
     const node = open(id);
-    const found = isLeaf(node) ? 1 : count(node.yes) + count(node.no);
-    counts.set(id, found);
-    return found;
+    const total = isLeaf(node) ? 1 : count(node.yes) + count(node.no);
+    counts.set(id, total);
+    return total;
   };
   return count;
 }
 
 /**
- * Converts an ensemble. `leafOf`: returns the value of a leaf in tree number `tree`, from what the leaf adds to each
+ * Converts an ensemble. `convertLeaf`: returns the value of a leaf in tree number `tree`, from what the leaf adds to each
  * score. @throws RangeError if the nodes do not form trees
  */
 export function convertTrees(
-  { columns: own, trees }: Ensemble,
+  { columns: inputs, trees }: Ensemble,
   {
     scores,
     columns,
-    leafOf,
+    convertLeaf,
   }: {
     readonly scores: readonly Column[];
     readonly columns: Columns;
-    leafOf(
-      adds: readonly number[],
+    convertLeaf(
+      contributions: readonly number[],
       tree: number,
     ): { readonly value: number } | { readonly shares: ReadonlyMap<number, number> };
   },
 ) {
   const converted = trees.map((tree, number): ForeignTree<number> => {
-    const weightOf = leafCounts(tree);
+    const countLeaves = leafCounts(tree);
     return {
       root: tree.root,
       size: tree.size,
-      open(id) {
-        const notes = { gain: 0, weight: weightOf(id) };
+      readNode(id) {
+        const notes = { gain: 0, weight: countLeaves(id) };
         let node = tree.open(id);
         while (!isLeaf(node)) {
-          const column = own[node.column] ?? refuse(`its trees ask for column ${node.column}`);
-          const split = splitOf(node, { tree, column, columns });
+          const column =
+            inputs[node.column] ?? throwConfigError(`its trees ask for column ${node.column}`);
+          const split = convertSplit(node, { tree, column, columns });
           if (typeof split !== 'number') return { ...notes, split };
           node = tree.open(split);
         }
-        return { ...notes, ...leafOf(addsOf(node, scores), number) };
+        return { ...notes, ...convertLeaf(leafContributions(node, scores), number) };
       },
     };
   });
@@ -159,17 +162,17 @@ export function convertTrees(
 
 /** Sources of the columns that an ensemble compares. */
 export function comparedSources({ columns, trees }: Ensemble): ReadonlySet<Source> {
-  const found = new Set<Source>();
+  const sources = new Set<Source>();
   for (const { root, open } of trees) {
-    const left = [root];
+    const stack = [root];
     const seen = new Set<number>();
-    for (let id = left.pop(); id !== undefined; id = left.pop()) {
+    for (let id = stack.pop(); id !== undefined; id = stack.pop()) {
       const node = open(id);
       if (isLeaf(node) || seen.has(id)) continue;
       seen.add(id);
-      for (const source of columns[node.column]?.terms.keys() ?? []) found.add(source);
-      left.push(node.yes, node.no);
+      for (const source of columns[node.column]?.terms.keys() ?? []) sources.add(source);
+      stack.push(node.yes, node.no);
     }
   }
-  return found;
+  return sources;
 }

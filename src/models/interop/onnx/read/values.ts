@@ -7,7 +7,7 @@ import type { Constant, Operation } from './file.ts';
  * Probabilities with the scores from which they are computed. `chance`: the sigmoid of each score; `apart`: the same,
  * divided by their sum.
  */
-export type Shares = {
+export type Probabilities = {
   readonly kind: 'shares';
   readonly how: 'softmax' | 'chance' | 'apart';
   readonly scores: readonly Column[];
@@ -25,7 +25,7 @@ export type Value =
       readonly columns: readonly Column[];
       readonly centres: readonly (readonly number[])[];
     }
-  | Shares
+  | Probabilities
   /** A function of one score. */
   | {
       readonly kind: 'number';
@@ -53,24 +53,27 @@ const remedies: Readonly<Record<string, string>> = {
 };
 
 /** @throws ERR_CONFIG with the name of the unsupported operator */
-export function refuseOperator({ operator, outputs }: Operation, why = 'is not supported'): never {
-  const place = outputs[0] === undefined ? '' : ` (of "${outputs[0]}")`;
-  const usual =
+export function throwUnsupported(
+  { operator, outputs }: Operation,
+  why = 'is not supported',
+): never {
+  const location = outputs[0] === undefined ? '' : ` (of "${outputs[0]}")`;
+  const defaultRemedy =
     'supported: linear models, trees and k-means of scikit-learn, after scalers and encoders';
-  const remedy = remedies[operator] ?? usual;
-  throw new SystemError('ERR_CONFIG', `its operator ${operator}${place} ${why}\n${remedy}`);
+  const remedy = remedies[operator] ?? defaultRemedy;
+  throw new SystemError('ERR_CONFIG', `its operator ${operator}${location} ${why}\n${remedy}`);
 }
 
-export function columnsOf(value: Value | undefined, operation: Operation): readonly Column[] {
+export function expectColumns(value: Value | undefined, operation: Operation): readonly Column[] {
   if (value?.kind === 'columns') return value.columns;
   if (value?.kind === 'constant' && value.texts.length === 0) {
     return value.numbers.map((start) => ({ start, terms: new Map() }));
   }
-  return refuseOperator(operation, 'has an input that is no column of numbers');
+  return throwUnsupported(operation, 'has an input that is no column of numbers');
 }
 
 /** Returns the outputs of an operator, given its inputs. */
-export type Read = (
+export type OperatorReader = (
   inputs: readonly (Value | undefined)[],
   operation: Operation,
 ) => readonly Value[];
@@ -78,9 +81,9 @@ export type Read = (
 export const columns = (all: readonly Column[]): readonly Value[] => [
   { kind: 'columns', columns: all },
 ];
-export const isNumbers = (value: Value | undefined): value is Constant =>
+export const isNumericConstant = (value: Value | undefined): value is Constant =>
   value?.kind === 'constant' && value.texts.length === 0;
 
 /** Element i of a list. A list of one element is broadcast; `other` is the fallback. */
-export const cell = (list: readonly number[], i: number, other: number) =>
+export const broadcastItem = (list: readonly number[], i: number, other: number) =>
   list.length === 1 ? list[0]! : (list[i] ?? other);

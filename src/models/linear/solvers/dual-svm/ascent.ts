@@ -4,49 +4,57 @@
 //   in a file   a few blocks at a time, drawn anew each pass, and their groups interleaved: always visiting the same
 //               rows together would need many more passes. The list keeps each block's rows contiguous
 import { createPrng } from '../../../../base/prng.ts';
-import { rangeOf, type Range } from '../../../../base/ranges.ts';
+import { splitRange, type Range } from '../../../../base/ranges.ts';
 import { drawOrder } from '../../../core/parallel/orders.ts';
 import { storageCode } from '../../../core/parallel/rows.ts';
-import { moveOn } from './intercepts.ts';
-import { blockRows, cell, insideMax, lineBytes, partOf, startsOf, weightsOf } from './layout.ts';
+import { updateMultipliers } from './intercepts.ts';
+import {
+  blockRows,
+  cell,
+  secondOrderLimits,
+  unitRecordBytes,
+  unitPartAddress,
+  blockStartsAddress,
+  weightsAddress,
+} from './layout.ts';
 import { call } from '../../../core/parallel/call.ts';
-import type { Of, Push, Unit } from './unit.ts';
+import type { PhaseOfKind, Push, Unit } from './unit.ts';
 
-/** Address of the lane's weights: a copy, or the problem's weights themselves if there is only one lane. */
-function laneWeights(ctx: Push, { shape, unit, problem }: Unit): number {
-  const shared = weightsOf(ctx, shape, problem);
+/** Address of the replica's weights: a copy, or the problem's weights themselves if there is only one replica. */
+function prepareReplicaWeights(ctx: Push, { shape, unit, problem }: Unit): number {
+  const shared = weightsAddress(ctx, shape, problem);
   if (ctx.partitions === 1) return shared;
-  const own = partOf(ctx, shape, unit);
-  ctx.arena.copy(own, shared, shape.bytes);
-  return own;
+  const copy = unitPartAddress(ctx, shape, unit);
+  ctx.arena.copy(copy, shared, shape.bytes);
+  return copy;
 }
 
-/** Begins a pass: its list consists of the rows that the previous one has kept. */
-function turnPage(ctx: Push, own: Unit): void {
-  const { line } = own;
-  const cells = ctx.arena.f64.subarray(line / 8, line / 8 + lineBytes / 8);
-  cells[cell.size] = cells[cell.kept]!;
-  cells[cell.limit] = cells[cell.worst]! > 0 ? cells[cell.worst]! : Infinity;
-  cells[cell.turn] = cells[cell.random]!;
+/** Begins a pass over the rows that the previous pass left active. */
+function beginPass(ctx: Push, unit: Unit): void {
+  const { line } = unit;
+  const cells = ctx.arena.f64.subarray(line / 8, line / 8 + unitRecordBytes / 8);
+  cells[cell.size] = cells[cell.active]!;
+  cells[cell.limit] = cells[cell.maxViolation]! > 0 ? cells[cell.maxViolation]! : Infinity;
+  cells[cell.orderSeed] = cells[cell.random]!;
   cells[cell.passes]! += 1;
   cells[cell.visits]! += cells[cell.size]!;
-  for (const index of [cell.kept, cell.worst, cell.met]) cells[index] = 0;
-  if (own.shape.data.spill !== undefined) findBlocks(ctx, own);
+  for (const index of [cell.active, cell.maxViolation, cell.gapEstimate]) cells[index] = 0;
+  if (unit.shape.data.spill !== undefined) findBlocks(ctx, unit);
 }
 
 /** Sorts the list, so that each block's rows are contiguous. A pass over a file needs that. */
 export function sortList(ctx: Push, { at, line }: Unit): void {
   const list = at('list', 4) / 4;
-  ctx.arena.i32.subarray(list, list + ctx.arena.f64[line / 8 + cell.kept]!).sort();
+  ctx.arena.i32.subarray(list, list + ctx.arena.f64[line / 8 + cell.active]!).sort();
 }
 
 /** Finds where the rows of each block begin on the list. */
-function findBlocks(ctx: Push, own: Unit): void {
+function findBlocks(ctx: Push, unit: Unit): void {
   const { i32, f64 } = ctx.arena;
-  const rows = blockRows(own.shape);
-  const count = Math.ceil((own.last - own.first) / rows);
-  const [list, starts] = [own.at('list', 4) / 4, startsOf(ctx, own.shape, own) / 4];
-  const size = f64[own.line / 8 + cell.size]!;
+  const rows = blockRows(unit.shape);
+  const count = Math.ceil((unit.last - unit.first) / rows);
+  const [list, starts] = [unit.at('list', 4) / 4, blockStartsAddress(ctx, unit.shape, unit) / 4];
+  const size = f64[unit.line / 8 + cell.size]!;
   let start = 0;
   for (let block = 0; block < count; block++) {
     let end = size;
@@ -62,72 +70,71 @@ function findBlocks(ctx: Push, own: Unit): void {
 }
 
 /** Number of adjacent rows that are fetched as a group, fewer for a short list: see assembly/margin/order.ts. */
-const groupOf = (size: number): number => Math.max(1, Math.min(32, size >> 6));
+const chooseGroupSize = (size: number): number => Math.max(1, Math.min(32, size >> 6));
 
-export function ascend(ctx: Push, own: Unit, phase: Of<'ascend'>): void {
-  const { line, shape, problem } = own;
-  const w = laneWeights(ctx, own);
+export function ascend(ctx: Push, unit: Unit, phase: PhaseOfKind<'ascend'>): void {
+  const { line, shape, problem } = unit;
+  const w = prepareReplicaWeights(ctx, unit);
   if (ctx.partitions > 1) {
-    if (phase.round === 0) turnPage(ctx, own);
-    goOn(ctx, own, phase, w);
+    if (phase.round === 0) beginPass(ctx, unit);
+    runRound(ctx, unit, phase, w);
     return;
   }
-  // A single lane needs no merging, so it runs passes until the gap is worth measuring or the phase's budget is spent.
-  const of = (index: number) => ctx.arena.f64[line / 8 + index]!;
+  // A single replica needs no merging, so it runs passes until the gap is worth measuring or the phase's budget is spent.
+  const readCell = (index: number) => ctx.arena.f64[line / 8 + index]!;
   let entries = 0;
   do {
-    turnPage(ctx, own);
-    goOn(ctx, own, phase, w);
-    moveOn(ctx, shape, problem);
-    entries += of(cell.size) * shape.entries;
+    beginPass(ctx, unit);
+    runRound(ctx, unit, phase, w);
+    updateMultipliers(ctx, shape, problem);
+    entries += readCell(cell.size) * shape.entries;
   } while (
-    of(cell.met) > of(cell.enough) &&
-    of(cell.passes) < Math.min(phase.passes, of(cell.due)) &&
+    readCell(cell.gapEstimate) > readCell(cell.gapThreshold) &&
+    readCell(cell.passes) < Math.min(phase.passes, readCell(cell.nextCheck)) &&
     entries < phase.entries
   );
 }
 
-/** A round of a pass. */
-function goOn(ctx: Push, own: Unit, phase: Of<'ascend'>, w: number): void {
+function runRound(ctx: Push, unit: Unit, phase: PhaseOfKind<'ascend'>, w: number): void {
   const { f64 } = ctx.arena;
-  const { line } = own;
+  const { line } = unit;
   const size = f64[line / 8 + cell.size]!;
   if (size === 0) return;
   const { round, rounds } = phase;
-  if (own.shape.data.spill === undefined) {
-    const [list, directory] = [own.at('list', 4), own.at('directory', 16)];
-    const { groups, visit } = openGroups(ctx, own, phase, { w, list, directory, size });
-    visit(rangeOf(groups, rounds, round));
-  } else visitBlocks(ctx, own, phase, w);
+  if (unit.shape.data.spill === undefined) {
+    const [list, directory] = [unit.at('list', 4), unit.at('directory', 16)];
+    const { groups, visit } = createGroups(ctx, unit, phase, { w, list, directory, size });
+    visit(splitRange(groups, rounds, round));
+  } else visitBlocks(ctx, unit, phase, w);
   f64[line / 8 + cell.size] = size;
   if (round === rounds - 1) {
-    f64[line / 8 + cell.kept] = ctx.kernels.list_close(size, own.at('list', 4));
+    f64[line / 8 + cell.active] = ctx.kernels.list_close(size, unit.at('list', 4));
   }
 }
 
-function visitBlocks(ctx: Push, own: Unit, phase: Of<'ascend'>, w: number): void {
+function visitBlocks(ctx: Push, unit: Unit, phase: PhaseOfKind<'ascend'>, w: number): void {
   const { f64, i32 } = ctx.arena;
-  const { line, first, last, shape } = own;
+  const { line, first, last, shape } = unit;
   const source = ctx.state.rows.blocks({ first, last });
   const { count } = source;
-  const { a, c } = drawOrder(createPrng(f64[line / 8 + cell.turn]!), count);
-  const starts = startsOf(ctx, shape, own) / 4;
-  const bring = (i: number) => {
+  const { a, c } = drawOrder(createPrng(f64[line / 8 + cell.orderSeed]!), count);
+  const starts = blockStartsAddress(ctx, shape, unit) / 4;
+  const leaseBlock = (i: number) => {
     const block = (a * i + c) % count;
     const [from, to] = [i32[starts + block]!, i32[starts + block + 1]!];
     if (from === to) return [];
     const leased = source.lease(block);
-    // The list's row indices are relative to the unit's first row, so shift the block's directory to match.
+    // The list's row indices are relative to the unit's first row, so shift the block's row index to match.
     const directory = leased.directory - (leased.first - first) * 16;
-    const part = { w, list: own.at('list', 4) + from * 4, directory, size: to - from };
-    return [{ block, ...openGroups(ctx, own, phase, part) }];
+    const part = { w, list: unit.at('list', 4) + from * 4, directory, size: to - from };
+    return [{ block, ...createGroups(ctx, unit, phase, part) }];
   };
-  const range = rangeOf(count, phase.rounds, phase.round);
-  for (let i = range.first; i < range.last; i += blocksTogether) {
-    const some = Math.min(blocksTogether, range.last - i);
-    const parts = Array.from({ length: some }, (_, k) => bring(i + k)).flat();
-    const most = parts.reduce((all, { groups }) => Math.max(all, groups), 0);
-    for (let group = 0; group < most; group++) {
+  const range = splitRange(count, phase.rounds, phase.round);
+  for (let i = range.first; i < range.last; i += residentBlocks) {
+    const batchSize = Math.min(residentBlocks, range.last - i);
+    const parts = Array.from({ length: batchSize }, (_, k) => leaseBlock(i + k)).flat();
+    const maxGroups = parts.reduce((max, { groups }) => Math.max(max, groups), 0);
+    for (let group = 0; group < maxGroups; group++) {
       for (const { groups, visit } of parts) {
         if (group < groups) visit({ first: group, last: group + 1 });
       }
@@ -140,38 +147,44 @@ function visitBlocks(ctx: Push, own: Unit, phase: Of<'ascend'>, w: number): void
  * After this many passes, rows are also shuffled within their groups (measured). With few columns, rows are correlated,
  * so they are shuffled from the first pass on.
  */
-const orderly = 24;
+const shuffleAfterPasses = 24;
 
 /** Number of a file's blocks that are in memory at once. */
-export const blocksTogether = 16;
+export const residentBlocks = 16;
 
-type Listed = Readonly<Record<'w' | 'list' | 'directory' | 'size', number>>;
+type RowList = Readonly<Record<'w' | 'list' | 'directory' | 'size', number>>;
 
 /** Splits a list of in-memory rows into groups. `visit` ascends over a range of groups, in this pass's random order. */
-function openGroups(ctx: Push, own: Unit, of: Of<'ascend'>, { w, list, directory, size }: Listed) {
+function createGroups(
+  ctx: Push,
+  unit: Unit,
+  phase: PhaseOfKind<'ascend'>,
+  { w, list, directory, size }: RowList,
+) {
   const { arena, options, state } = ctx;
-  const { line, shape, problem } = own;
+  const { line, shape, problem } = unit;
   const { data, d, K, cells, together } = shape;
-  const group = groupOf(size);
+  const group = chooseGroupSize(size);
   const groups = Math.ceil(size / group);
-  const { a, c } = drawOrder(createPrng(arena.f64[line / 8 + cell.turn]!), groups);
-  const isMixed = d <= insideMax.columns || arena.f64[line / 8 + cell.passes]! > orderly;
-  const duals = own.at('duals', cells * 8);
+  const { a, c } = drawOrder(createPrng(arena.f64[line / 8 + cell.orderSeed]!), groups);
+  const isMixed =
+    d <= secondOrderLimits.columns || arena.f64[line / 8 + cell.passes]! > shuffleAfterPasses;
+  const duals = unit.at('duals', cells * 8);
   const order = { groups, group, hop: a, start: c, mixed: isMixed ? 1 : 0 };
   const rows = { storage: storageCode[data.storage], directory, d, scale: data.scale, list };
-  const places = { costs: own.at('costs', 8), norms: own.at('norms', 8), w, line };
-  const loss = { wanted: shape.wantedIn(problem), squared: options.squared ? 1 : 0 };
-  const { inverse, boost, lanes } = of;
+  const addresses = { costs: unit.at('costs', 8), norms: unit.at('norms', 8), w, line };
+  const loss = { wanted: shape.positiveClass(problem), squared: options.squared ? 1 : 0 };
+  const { inverse, boost, lanes } = phase;
   const terms = { inverse, boost, lanes, epsilon: options.epsilon, K, rowBytes: cells * 8 };
-  const given = { first: 0, last: 0, ...order, ...rows, ...places, ...loss, ...terms };
-  const all = { ...given, alpha: duals, beta: duals, work: state.work };
+  const baseArgs = { first: 0, last: 0, ...order, ...rows, ...addresses, ...loss, ...terms };
+  const args = { ...baseArgs, alpha: duals, beta: duals, work: state.work };
   const chunk = Math.ceil(state.rows.grain / group);
   const visit = ({ first, last }: Range): void => {
     arena.f64[line / 8 + cell.size] = size;
     for (let step = first; step < last; step += chunk) {
       ctx.poll();
-      [all.first, all.last] = [step, Math.min(step + chunk, last)];
-      call(ctx, together ? 'classes_ascent' : 'margin_ascent', all);
+      [args.first, args.last] = [step, Math.min(step + chunk, last)];
+      call(ctx, together ? 'classes_ascent' : 'margin_ascent', args);
     }
   };
   return { groups, visit };

@@ -3,37 +3,37 @@
 //   in a pass    b moves with the duals: by B² Σ Δβ
 //   after it     b ← b + B² Σ β: the centre of b's penalty moves until Σ β = 0 (method of multipliers)
 import type { ScheduleContext } from '../../../../engine/program/program.ts';
-import { motionBytes, weightsOf, type Shape } from './layout.ts';
+import { interceptStateBytes, weightsAddress, type Shape } from './layout.ts';
 
 type Buffers = Pick<ScheduleContext<unknown, unknown>, 'arena' | 'buffer' | 'share'>;
 
 /** f64 indices of a problem's intercepts, of their values at the start of the pass, and of their pull B² Σ β. */
-function placesOf(ctx: Buffers, shape: Shape, problem: number) {
+function locateIntercepts(ctx: Buffers, shape: Shape, problem: number) {
   const { cells, length } = shape;
-  const begun = (ctx.buffer('motion') + problem * motionBytes(cells)) / 8;
+  const previous = (ctx.buffer('motion') + problem * interceptStateBytes(cells)) / 8;
   return {
-    intercepts: weightsOf(ctx, shape, problem) / 8 + length - cells,
-    begun,
-    pulls: begun + cells,
+    intercepts: weightsAddress(ctx, shape, problem) / 8 + length - cells,
+    begun: previous,
+    pulls: previous + cells,
   };
 }
 
-export const shareMotion = (ctx: Buffers, { cells }: Shape, problem: number) =>
-  ctx.share('motion', problem * motionBytes(cells), motionBytes(cells));
+export const shareInterceptState = (ctx: Buffers, { cells }: Shape, problem: number) =>
+  ctx.share('motion', problem * interceptStateBytes(cells), interceptStateBytes(cells));
 
 /** Resets the intercepts' pull to 0. Called when the duals sum to 0, or at the start. */
-export function rest(ctx: Buffers, shape: Shape, problem: number): void {
+export function resetMultipliers(ctx: Buffers, shape: Shape, problem: number): void {
   const { f64 } = ctx.arena;
-  const { intercepts, begun, pulls } = placesOf(ctx, shape, problem);
+  const { intercepts, begun, pulls } = locateIntercepts(ctx, shape, problem);
   f64.copyWithin(begun, intercepts, intercepts + shape.cells);
   f64.fill(0, pulls, pulls + shape.cells);
-  shareMotion(ctx, shape, problem);
+  shareInterceptState(ctx, shape, problem);
 }
 
 /** Applies the multiplier update to the intercepts after a pass. */
-export function moveOn(ctx: Buffers, shape: Shape, problem: number): void {
+export function updateMultipliers(ctx: Buffers, shape: Shape, problem: number): void {
   const { f64 } = ctx.arena;
-  const { intercepts, begun, pulls } = placesOf(ctx, shape, problem);
+  const { intercepts, begun, pulls } = locateIntercepts(ctx, shape, problem);
   for (let k = 0; k < shape.cells; k++) {
     f64[pulls + k]! += f64[intercepts + k]! - f64[begun + k]!;
     f64[intercepts + k]! += f64[pulls + k]!;

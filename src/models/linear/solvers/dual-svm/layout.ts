@@ -2,9 +2,9 @@
 //
 //   problem   one optimization with its own weights. Two classes, regression and Crammer–Singer have a single
 //             problem; one-vs-rest has one per class
-//   unit      a problem's share of a partition: its lane, numbered problem · partitions + partition
+//   unit      a problem's share of a partition: its replica, numbered problem · partitions + partition
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import { directoryBytes } from '../../../../engine/dataset/rows/blocks.ts';
+import { rowIndexBytes } from '../../../../engine/dataset/rows/blocks.ts';
 import { leasedRows } from '../../../../engine/dataset/rows/file-blocks.ts';
 import type { Parts } from '../../../../engine/program/pass-state.ts';
 import type {
@@ -15,9 +15,9 @@ import type {
 } from '../../../../engine/program/program.ts';
 import type { StepState } from '../../../../engine/program/steps.ts';
 import type { ClassWeights } from '../../shared/class-weights.ts';
-import { resultsIn } from '../../shared/results.ts';
-import type { FirstWeights } from '../../../core/begin.ts';
-import type { Stepping } from '../../../core/parallel/phases.ts';
+import { defineResultTable } from '../../shared/results.ts';
+import type { InitialWeights } from '../../../core/warm-start-checks.ts';
+import type { ScheduleSteps } from '../../../core/parallel/phases.ts';
 import { align } from '../../../../engine/memory/address.ts';
 
 export type MarginOptions = {
@@ -33,13 +33,13 @@ export type MarginOptions = {
   readonly tolerance: number;
   readonly passes: number;
   /** Addresses of the weights of a trained model. */
-  readonly from?: FirstWeights;
+  readonly from?: InitialWeights;
   /** Rows of this fold are held out and scored: see `held`. */
   readonly fold?: { readonly own: number; readonly of: number };
 };
 
 /** A call of assembly/margin/interior.ts or newton.ts for a problem. */
-export type Inside =
+export type SecondOrderCall =
   /** `first` is 1 for the initial point, which is scored as a step from scores of 0. */
   | { readonly part: 'score'; readonly first: number }
   | { readonly part: 'descend' | 'line'; readonly step: number }
@@ -55,7 +55,7 @@ export type Phase =
       readonly kind: 'ascend';
       readonly round: number;
       readonly rounds: number;
-      /** Limits for a problem with one lane: its total number of passes, and the entries visited in one phase. */
+      /** Limits for a problem with one replica: its total number of passes, and the entries visited in one phase. */
       readonly passes: number;
       readonly entries: number;
       /** 1/l2, B² and σ′ of assembly/margin/ascent.ts. */
@@ -63,54 +63,55 @@ export type Phase =
       readonly boost: number;
       readonly lanes: number;
     }
-  | { readonly kind: 'inside'; readonly calls: readonly Inside[] }
+  | { readonly kind: 'inside'; readonly calls: readonly SecondOrderCall[] }
   /** `sides`: for each problem, the sign of the duals to sum. */
   | { readonly kind: 'measure'; readonly sides: readonly number[] }
   /** Sends the state of the rows to the scheduler. */
   | { readonly kind: 'gather'; readonly inside: boolean };
 export type Work = Phase & { readonly units: readonly number[] };
 export type Scheduler = ScheduleContext<MarginOptions, StepState<Work, void>>;
-export type Phases<T> = Stepping<Work, void, T>;
+export type Phases<T> = ScheduleSteps<Work, void, T>;
 
-/** f64 cells of a unit's line: see assembly/margin/ascent.ts. */
+/** f64 cells of a unit's record: see assembly/margin/ascent.ts. */
 export const cell = {
   size: 0,
-  kept: 1,
-  worst: 2,
+  active: 1,
+  maxViolation: 2,
   limit: 3,
-  met: 4,
+  gapEstimate: 4,
   sum: 5,
   random: 6,
-  turn: 7,
+  orderSeed: 7,
   loss: 8,
   wrong: 9,
   up: 10,
   down: 13,
-  // Passes and row visits so far. The gap is measured next when `met` falls to `enough`, or at pass `due`.
+  // Passes and row visits so far. The gap is measured next when `gapEstimate` falls to `gapThreshold`, or at pass
+  // `nextCheck`.
   passes: 16,
   visits: 17,
-  enough: 18,
-  due: 19,
+  gapThreshold: 18,
+  nextCheck: 19,
 } as const;
-export const lineBytes = 160;
+export const unitRecordBytes = 160;
 
 /** Cells of `up` and `down`: Σ (βy − ε|β|), Σ Dβ²/2 and Σ β over duals of that sign. */
-export const part = { value: 0, squares: 1, mass: 2 } as const;
+export const dualSum = { value: 0, squares: 1, mass: 2 } as const;
 
 /** Sums over the problems. */
-export const results = resultsIn('results', ['objective', 'gap', 'passes', 'wrong']);
+export const results = defineResultTable('results', ['objective', 'gap', 'passes', 'wrong']);
 
 /** Minimum rows per column for Hessian-vector products. With fewer, dual ascent is faster. */
-const rowsEach = 8;
+const minRowsPerColumn = 8;
 
 /** True for a squared loss on tall dense data with many columns: Newton's method then uses Hessian-vector products. */
-function takesProducts({ data, options }: Setup<MarginOptions>): boolean {
+function usesHessianProducts({ data, options }: Setup<MarginOptions>): boolean {
   const { rows, columns, storage } = data as Samples;
-  const isTall = columns > insideMax.columns && rows >= rowsEach * columns;
+  const isTall = columns > secondOrderLimits.columns && rows >= minRowsPerColumn * columns;
   return options.squared && isTall && storage !== 'csr';
 }
 
-export function shapeOf(setup: Setup<MarginOptions>) {
+export function getShape(setup: Setup<MarginOptions>) {
   const { data, options, partitions } = setup;
   const samples = data as Samples;
   const { rows: n, columns: d } = samples;
@@ -133,27 +134,27 @@ export function shapeOf(setup: Setup<MarginOptions>) {
     /** Length of a problem's weight vector; the intercept comes last. */
     length: (d + 1) * cells,
     bytes: (d + 1) * cells * 8,
-    products: takesProducts(setup),
+    products: usesHessianProducts(setup),
     /** Columns of the saved weights. */
     width: together ? K : problems,
     /** The class that is +1 in a problem. */
-    wantedIn: (problem: number) => (options.task === 'numbers' ? -1 : K === 2 ? 1 : problem),
+    positiveClass: (problem: number) => (options.task === 'numbers' ? -1 : K === 2 ? 1 : problem),
   };
 }
-export type Shape = ReturnType<typeof shapeOf>;
+export type Shape = ReturnType<typeof getShape>;
 
 /**
  * Limits for the methods that use a Gram matrix: the number of columns, the number of weights for Crammer–Singer, and
  * the memory in bytes.
  */
-export const insideMax = { columns: 512, weights: 1024, bytes: 1 << 29 } as const;
+export const secondOrderLimits = { columns: 512, weights: 1024, bytes: 1 << 29 } as const;
 
 /** Bytes that the interior point method keeps per row and problem. */
-const sideBytes = { rest: 24, numbers: 48, together: 8 } as const;
-export function sideBytesOf(setup: Setup<MarginOptions>): number {
+const interiorRowBytes = { rest: 24, numbers: 48, together: 8 } as const;
+export function getSideBytes(setup: Setup<MarginOptions>): number {
   const { squared, task } = setup.options;
   // Hessian-vector products need each row's curvature.
-  return squared ? (shapeOf(setup).products ? 8 : 0) : sideBytes[task];
+  return squared ? (getShape(setup).products ? 8 : 0) : interiorRowBytes[task];
 }
 /** Bytes per row and problem for the scores, and for their changes in the predictor and corrector steps. */
 export const scoreBytes = ({ cells }: Pick<Shape, 'cells'>): number => 3 * cells * 8;
@@ -165,32 +166,43 @@ export function gramBytes({ d, K, together, products }: Shape): number {
 const systemBytes = ({ length, together }: Pick<Shape, 'length' | 'together'>): number =>
   together ? length ** 2 * 8 : 0;
 
-/** True if a second-order method (newton.ts, interior.ts) fits the problem. The code calls these methods "inside". */
-export function canGoInside(setup: Setup<MarginOptions>): boolean {
-  const shape = shapeOf(setup);
+/**
+ * True if a second-order method (newton.ts, interior.ts) fits the problem. Phases and saved states call these methods
+ * "inside".
+ */
+export function canUseSecondOrder(setup: Setup<MarginOptions>): boolean {
+  const shape = getShape(setup);
   const { n, d, problems, partitions, together, length, products } = shape;
-  if (!products && d > insideMax.columns) return false;
-  if (together && length > insideMax.weights) return false;
-  const rows = n * (sideBytesOf(setup) + scoreBytes(shape));
+  if (!products && d > secondOrderLimits.columns) return false;
+  if (together && length > secondOrderLimits.weights) return false;
+  const rows = n * (getSideBytes(setup) + scoreBytes(shape));
   const grams = partitions * gramBytes(shape) + systemBytes(shape);
-  return problems * (rows + grams) <= insideMax.bytes;
+  return problems * (rows + grams) <= secondOrderLimits.bytes;
 }
 
 /** Vectors of a problem that the scheduler alone uses, for conjugate gradients. */
-const vectors = ['right', 'residual', 'solved', 'search', 'diagonal', 'means', 'found'] as const;
-export type Vectors = Readonly<Record<(typeof vectors)[number], number>>;
-export function vectorsOf(ctx: Buffers, { bytes }: Shape, problem: number): Vectors {
-  const first = ctx.buffer('gradients') + problem * vectors.length * bytes;
-  return Object.fromEntries(vectors.map((name, i) => [name, first + i * bytes])) as Vectors;
+const vectorNames = [
+  'right',
+  'residual',
+  'solved',
+  'search',
+  'diagonal',
+  'means',
+  'found',
+] as const;
+export type Vectors = Readonly<Record<(typeof vectorNames)[number], number>>;
+export function locateVectors(ctx: Buffers, { bytes }: Shape, problem: number): Vectors {
+  const first = ctx.buffer('gradients') + problem * vectorNames.length * bytes;
+  return Object.fromEntries(vectorNames.map((name, i) => [name, first + i * bytes])) as Vectors;
 }
 
 export function marginBuffers(setup: Setup<MarginOptions>): readonly BufferSpec[] {
-  const shape = shapeOf(setup);
+  const shape = getShape(setup);
   const { data, n, d, K, cells, problems, bytes, width, partitions } = shape;
   const units = problems * partitions;
-  const inside = canGoInside(setup) ? 1 : 0;
+  const secondOrder = canUseSecondOrder(setup) ? 1 : 0;
   return [
-    { name: 'directory', bytes: directoryBytes(data) },
+    { name: 'directory', bytes: rowIndexBytes(data) },
     { name: 'starts', bytes: problems * startsBytes(shape) },
     { name: 'norms', bytes: n * 8 },
     { name: 'mask', bytes: setup.options.fold ? n * 8 : 0 },
@@ -201,24 +213,24 @@ export function marginBuffers(setup: Setup<MarginOptions>): readonly BufferSpec[
     { name: 'counts', bytes: partitions * (K + 2) * 8 },
     { name: 'list', bytes: problems * n * 4 },
     { name: 'duals', bytes: problems * n * cells * 8 },
-    { name: 'lines', bytes: units * lineBytes },
+    { name: 'lines', bytes: units * unitRecordBytes },
     { name: 'off', bytes: partitions * cells * 8 },
-    { name: 'motion', bytes: problems * motionBytes(cells) },
+    { name: 'motion', bytes: problems * interceptStateBytes(cells) },
     // `vector`: the problems' weights. `point`: the weights rounded to f32, for measuring. `parts`: the units' copies.
     { name: 'vector', bytes: problems * bytes },
     { name: 'point', bytes: problems * bytes },
     { name: 'parts', bytes: units * bytes },
-    { name: 'sides', bytes: inside * problems * n * sideBytesOf(setup) },
-    { name: 'scores', bytes: inside * problems * n * scoreBytes(shape) },
-    { name: 'grams', bytes: inside * units * gramBytes(shape) },
-    { name: 'system', bytes: inside * systemBytes(shape) },
-    { name: 'gradients', bytes: shape.products ? problems * vectors.length * bytes : 0 },
+    { name: 'sides', bytes: secondOrder * problems * n * getSideBytes(setup) },
+    { name: 'scores', bytes: secondOrder * problems * n * scoreBytes(shape) },
+    { name: 'grams', bytes: secondOrder * units * gramBytes(shape) },
+    { name: 'system', bytes: secondOrder * systemBytes(shape) },
+    { name: 'gradients', bytes: shape.products ? problems * vectorNames.length * bytes : 0 },
     // Two vectors that the corrector adds to the predictor's right-hand side: one as it is, one times μ.
-    { name: 'besides', bytes: inside * units * 2 * bytes },
+    { name: 'besides', bytes: secondOrder * units * 2 * bytes },
     { name: 'out', bytes: (d + 1) * width * 4 },
     { name: 'results', bytes: results.rowBytes },
     // Scores of the rows that are held out, as rows of f32.
-    { name: 'held', bytes: setup.options.fold ? n * heldStride(width) * 4 : 0 },
+    { name: 'held', bytes: setup.options.fold ? n * holdoutStride(width) * 4 : 0 },
   ];
 }
 
@@ -240,7 +252,7 @@ function startsBytes(shape: Shape): number {
 }
 
 /** Address of the i32 positions at which a unit's blocks start in its list, followed by the end of the last. */
-export function startsOf(
+export function blockStartsAddress(
   { buffer }: Buffers,
   shape: Shape,
   { problem, partition, first }: Readonly<Record<'problem' | 'partition' | 'first', number>>,
@@ -250,7 +262,7 @@ export function startsOf(
 }
 
 /** The per-row buffers that are kept between passes. */
-export const keptOfRows = (inside: boolean): readonly string[] => [
+export const listRowStateBuffers = (inside: boolean): readonly string[] => [
   'list',
   'duals',
   'held',
@@ -258,26 +270,27 @@ export const keptOfRows = (inside: boolean): readonly string[] => [
 ];
 
 /** Buffers that one pass leaves to the next. `inside`: a second-order method is in progress. */
-export function keptParts(setup: Setup<MarginOptions>, inside: boolean): Parts {
-  const kept = ['lines', 'motion', 'vector', 'out', ...keptOfRows(inside)];
-  const buffers = marginBuffers(setup).filter(({ name }) => kept.includes(name));
+export function listCheckpointParts(setup: Setup<MarginOptions>, inside: boolean): Parts {
+  const saved = ['lines', 'motion', 'vector', 'out', ...listRowStateBuffers(inside)];
+  const buffers = marginBuffers(setup).filter(({ name }) => saved.includes(name));
   return Object.fromEntries(buffers.map(({ name, bytes }) => [name, bytes]));
 }
 
 /** Bytes that intercepts.ts keeps for a problem. */
-export const motionBytes = (cells: number): number => 2 * cells * 8;
+export const interceptStateBytes = (cells: number): number => 2 * cells * 8;
 
 /** Row stride of `held`, in f32 values: the same as for dense samples. */
-export const heldStride = (width: number): number => align(width, 4);
+export const holdoutStride = (width: number): number => align(width, 4);
 
 type Buffers = Pick<Context<unknown>, 'buffer'>;
-export const lineOf = (ctx: Buffers, unit: number) => ctx.buffer('lines') + unit * lineBytes;
-export const weightsOf = (ctx: Buffers, { bytes }: Shape, problem: number) =>
+export const unitRecordAddress = (ctx: Buffers, unit: number) =>
+  ctx.buffer('lines') + unit * unitRecordBytes;
+export const weightsAddress = (ctx: Buffers, { bytes }: Shape, problem: number) =>
   ctx.buffer('vector') + problem * bytes;
-export const partOf = (ctx: Buffers, { bytes }: Shape, unit: number) =>
+export const unitPartAddress = (ctx: Buffers, { bytes }: Shape, unit: number) =>
   ctx.buffer('parts') + unit * bytes;
 
-/** Σ of a cell over the lanes of a problem, in their order. */
+/** Σ of a cell over the replicas of a problem, in their order. */
 export function sumCell(
   ctx: Pick<Context<unknown>, 'arena' | 'buffer' | 'partitions'>,
   problem: number,
@@ -285,7 +298,7 @@ export function sumCell(
 ): number {
   let sum = 0;
   for (let p = 0; p < ctx.partitions; p++) {
-    sum += ctx.arena.f64[lineOf(ctx, problem * ctx.partitions + p) / 8 + index]!;
+    sum += ctx.arena.f64[unitRecordAddress(ctx, problem * ctx.partitions + p) / 8 + index]!;
   }
   return sum;
 }

@@ -6,13 +6,13 @@
 import { balance, ranges } from '../../../../engine/scheduler/rotation.ts';
 import {
   cell,
-  lineOf,
-  part,
-  partOf,
+  unitRecordAddress,
+  dualSum,
+  unitPartAddress,
   results,
-  shapeOf,
+  getShape,
   sumCell,
-  weightsOf,
+  weightsAddress,
   type Phase,
   type Phases,
   type Scheduler,
@@ -29,7 +29,7 @@ export type Problem = {
   enough: number;
 };
 
-export const openProblem = (number: number): Problem => ({
+export const createProblem = (number: number): Problem => ({
   number,
   primal: Infinity,
   dual: -Infinity,
@@ -39,86 +39,88 @@ export const openProblem = (number: number): Problem => ({
 });
 
 /** A phase for all units of some problems, each on a worker of the host that has its rows. */
-export function* everyUnit(
+export function* runOnUnits(
   ctx: Scheduler,
   problems: readonly number[],
   phase: Phase,
 ): Phases<void> {
   const { partitions, workers, hosts, arena } = ctx;
-  const unitsIn = (first: number, last: number) =>
+  const listUnits = (first: number, last: number) =>
     problems.flatMap((problem) =>
       Array.from({ length: last - first }, (_, i) => problem * partitions + first + i),
     );
   if (hosts.length > 1) {
-    const shares = ranges(partitions, workers).map(({ first, last }) => unitsIn(first, last));
-    yield shares.map((units) => ({ ...phase, units }));
+    const assignments = ranges(partitions, workers).map(({ first, last }) =>
+      listUnits(first, last),
+    );
+    yield assignments.map((units) => ({ ...phase, units }));
     return;
   }
-  const units = unitsIn(0, partitions);
+  const units = listUnits(0, partitions);
   // The assignment of work to threads does not change the result.
-  const cost = (unit: number) => arena.f64[lineOf(ctx, unit) / 8 + cell.kept]! || 1;
-  const shares = balance(units, Math.min(workers, units.length), cost);
-  yield shares.map((own) => ({ ...phase, units: own }));
+  const cost = (unit: number) => arena.f64[unitRecordAddress(ctx, unit) / 8 + cell.active]! || 1;
+  const assignments = balance(units, Math.min(workers, units.length), cost);
+  yield assignments.map((workerUnits) => ({ ...phase, units: workerUnits }));
 }
 
-export const penaltyFactor = (ctx: Scheduler): number => ctx.options.lambda * shapeOf(ctx).n;
+export const penaltyFactor = (ctx: Scheduler): number => ctx.options.lambda * getShape(ctx).n;
 
 /** Duality gap that the last pass of a problem measured. */
-export const metBy = (ctx: Scheduler, { number }: Problem): number =>
-  sumCell(ctx, number, cell.met);
+export const getGapEstimate = (ctx: Scheduler, { number }: Problem): number =>
+  sumCell(ctx, number, cell.gapEstimate);
 
-export const passesOf = (ctx: Scheduler, { number }: Problem): number =>
-  ctx.arena.f64[lineOf(ctx, number * ctx.partitions) / 8 + cell.passes]!;
+export const countPasses = (ctx: Scheduler, { number }: Problem): number =>
+  ctx.arena.f64[unitRecordAddress(ctx, number * ctx.partitions) / 8 + cell.passes]!;
 
 /** The dual value without rescaling. Crammer–Singer subtracts the duals' imbalance times the largest intercept. */
-function freeDual(ctx: Scheduler, { number }: Problem, squares: number): number {
+function computeUnscaledDual(ctx: Scheduler, { number }: Problem, squares: number): number {
   const { arena, options, partitions } = ctx;
-  const { together, cells, K, length } = shapeOf(ctx);
+  const { together, cells, K, length } = getShape(ctx);
   const value =
-    sumCell(ctx, number, cell.up + part.value) -
-    sumCell(ctx, number, cell.up + part.squares) +
-    sumCell(ctx, number, cell.down + part.value) -
-    sumCell(ctx, number, cell.down + part.squares);
+    sumCell(ctx, number, cell.up + dualSum.value) -
+    sumCell(ctx, number, cell.up + dualSum.squares) +
+    sumCell(ctx, number, cell.down + dualSum.value) -
+    sumCell(ctx, number, cell.down + dualSum.squares);
   if (!together || !options.intercept) return value - squares;
-  let [off, largest] = [0, 1];
+  let [imbalance, largest] = [0, 1];
   const intercepts = ctx.buffer('point') / 8 + length - cells;
   for (let k = 0; k < K; k++) {
     let sum = 0;
     for (let p = 0; p < partitions; p++) sum += arena.f64[ctx.buffer('off') / 8 + p * cells + k]!;
-    off += Math.abs(sum);
+    imbalance += Math.abs(sum);
     largest = Math.max(largest, Math.abs(arena.f64[intercepts + k]!));
   }
-  return value - squares - off * largest;
+  return value - squares - imbalance * largest;
 }
 
 /** The dual value with the duals of one sign scaled down until all sum to 0. */
-function balancedDual(ctx: Scheduler, problem: Problem, side: number): number {
+function computeBalancedDual(ctx: Scheduler, problem: Problem, side: number): number {
   const { kernels, partitions } = ctx;
-  const { d, length } = shapeOf(ctx);
+  const { d, length } = getShape(ctx);
   const { number } = problem;
   const l2 = penaltyFactor(ctx);
-  const w = weightsOf(ctx, shapeOf(ctx), number);
-  const e = partOf(ctx, shapeOf(ctx), number * partitions);
+  const w = weightsAddress(ctx, getShape(ctx), number);
+  const e = unitPartAddress(ctx, getShape(ctx), number * partitions);
   kernels.f64_sum_parts(length, partitions, e, e);
-  const of = (sign: 'up' | 'down', index: number) => sumCell(ctx, number, cell[sign] + index);
-  const [own, other] = side > 0 ? (['up', 'down'] as const) : (['down', 'up'] as const);
-  const share = Math.abs(of(other, part.mass) / of(own, part.mass));
-  const less = 1 - share;
+  const readSum = (sign: 'up' | 'down', index: number) => sumCell(ctx, number, cell[sign] + index);
+  const [heavier, lighter] = side > 0 ? (['up', 'down'] as const) : (['down', 'up'] as const);
+  const ratio = Math.abs(readSum(lighter, dualSum.mass) / readSum(heavier, dualSum.mass));
+  const shrinkage = 1 - ratio;
   const squares =
     l2 * kernels.f64_dot(d, w, w) -
-    2 * less * kernels.f64_dot(d, w, e) +
-    (less ** 2 / l2) * kernels.f64_dot(d, e, e);
+    2 * shrinkage * kernels.f64_dot(d, w, e) +
+    (shrinkage ** 2 / l2) * kernels.f64_dot(d, e, e);
   const value = (sign: 'up' | 'down', s: number) =>
-    s * of(sign, part.value) - s ** 2 * of(sign, part.squares);
-  return value(other, 1) + value(own, share) - squares / 2;
+    s * readSum(sign, dualSum.value) - s ** 2 * readSum(sign, dualSum.squares);
+  return value(lighter, 1) + value(heavier, ratio) - squares / 2;
 }
 
 /** Shares a problem's weights with the workers, rounded to f32 as they will be saved. */
-export function showRounded(ctx: Scheduler, number: number): void {
-  const shape = shapeOf(ctx);
+export function shareRoundedWeights(ctx: Scheduler, number: number): void {
+  const shape = getShape(ctx);
   const { length, bytes } = shape;
   const point = ctx.buffer('point') + number * bytes;
-  ctx.kernels.weights_round(length, weightsOf(ctx, shape, number), point);
+  ctx.kernels.weights_round(length, weightsAddress(ctx, shape, number), point);
   ctx.share('point', number * bytes, bytes);
 }
 
@@ -129,29 +131,30 @@ export function showRounded(ctx: Scheduler, number: number): void {
  *   others     the problems' weights do not match the duals, so they give only the primal value
  *   shown      the weights already in `point` give the primal value, the problems' weights the dual value
  */
-export function* measure(
+export function* measureGaps(
   ctx: Scheduler,
   problems: readonly Problem[],
   weights: 'of duals' | 'others' | 'shown' = 'of duals',
 ): Phases<void> {
   const { kernels, options } = ctx;
-  const shape = shapeOf(ctx);
+  const shape = getShape(ctx);
   const { d, K, cells, bytes, width, together } = shape;
   const sides = new Array<number>(shape.problems).fill(0);
   for (const { number } of problems) {
-    if (weights !== 'shown') showRounded(ctx, number);
+    if (weights !== 'shown') shareRoundedWeights(ctx, number);
     if (options.intercept && !together) sides[number] = Math.sign(sumCell(ctx, number, cell.sum));
   }
   const numbers = problems.map(({ number }) => number);
-  yield* everyUnit(ctx, numbers, { kind: 'measure', sides });
+  yield* runOnUnits(ctx, numbers, { kind: 'measure', sides });
   const l2 = penaltyFactor(ctx);
   for (const problem of problems) {
     const { number } = problem;
     const point = ctx.buffer('point') + number * bytes;
-    const w = weightsOf(ctx, shape, number);
+    const w = weightsAddress(ctx, shape, number);
     const side = sides[number]!;
-    const free = () => freeDual(ctx, problem, (l2 / 2) * kernels.f64_dot(d * cells, w, w));
-    const dual = side === 0 ? free() : balancedDual(ctx, problem, side);
+    const unscaledDual = () =>
+      computeUnscaledDual(ctx, problem, (l2 / 2) * kernels.f64_dot(d * cells, w, w));
+    const dual = side === 0 ? unscaledDual() : computeBalancedDual(ctx, problem, side);
     if (weights !== 'others') problem.dual = Math.max(problem.dual, dual);
     const primal =
       sumCell(ctx, number, cell.loss) + (l2 / 2) * kernels.f64_dot(d * cells, point, point);
@@ -168,16 +171,16 @@ export function* measure(
  * The total gap then still meets the tolerance. A rare class has a small objective; the mean keeps its problem from
  * being solved more exactly than needed.
  */
-export function allowedGap(problems: readonly Problem[], tolerance: number) {
+export function createGapLimit(problems: readonly Problem[], tolerance: number) {
   const mean = problems.reduce((sum, { primal }) => sum + primal, 0) / problems.length;
   return ({ primal }: Problem): number => (tolerance * (primal + mean)) / 2;
 }
 
 /** Stores and shares the results: the weights and their objective. */
-export function conclude(ctx: Scheduler, problems: readonly Problem[], passes: number): void {
-  const { n, d, width } = shapeOf(ctx);
+export function writeResults(ctx: Scheduler, problems: readonly Problem[], passes: number): void {
+  const { n, d, width } = getShape(ctx);
   const sum = (name: 'primal' | 'dual' | 'wrong') =>
-    problems.reduce((all, problem) => all + problem[name], 0);
+    problems.reduce((total, problem) => total + problem[name], 0);
   const primal = sum('primal');
   results.write(ctx, {
     objective: primal / n,

@@ -1,4 +1,4 @@
-// A worker's unit of work, a lane of a problem, and the walk over its rows.
+// A worker's unit of work (one replica of a problem), and iteration over its rows.
 import type { PushContext } from '../../../../engine/program/program.ts';
 import { visitRows, type RowReader } from '../../../../engine/dataset/rows/blocks.ts';
 import type { MarginOptions, Phase, Shape } from './layout.ts';
@@ -7,7 +7,7 @@ export type MarginState = { readonly work: number; readonly rows: RowReader };
 
 export type Push = PushContext<MarginOptions, MarginState>;
 
-export type Of<Kind extends Phase['kind']> = Extract<Phase, { kind: Kind }>;
+export type PhaseOfKind<Kind extends Phase['kind']> = Extract<Phase, { kind: Kind }>;
 
 export type Unit = {
   readonly unit: number;
@@ -22,14 +22,14 @@ export type Unit = {
   at(name: string, rowBytes: number): number;
 };
 
-/** Calls `each` for chunks of rows, about a millisecond of work each. `row` is relative to the unit's first. */
-export function chunks(
+/** Calls `visit` for chunks of rows, about a millisecond of work each. `row` is relative to the unit's first. */
+export function forEachChunk(
   ctx: Push,
   { first, last }: Pick<Unit, 'first' | 'last'>,
-  each: (row: number, count: number, directory: number) => void,
+  visit: (row: number, count: number, directory: number) => void,
 ): void {
   visitRows(ctx.state.rows, { first, last }, (rows) => {
     ctx.poll();
-    each(rows.first - first, rows.last - rows.first, rows.directory);
+    visit(rows.first - first, rows.last - rows.first, rows.directory);
   });
 }

@@ -10,16 +10,16 @@
 // A softmax has D(α) = Σ c_i H(α_i) − ‖G‖²/2 l2 at its probabilities α, with the gradient G, so that n F − D is
 // ‖G + l2 W‖²/2 l2 + ε·b. Here b are the intercepts, and ε = Σ c_i (α_i − e_y) are per-class sums, which are 0 at the
 // optimal b. Any remaining ε is bounded using the largest intercepts that the optimum can have.
-import type { Step } from '../../shared/steps.ts';
-import { cell, isMargin, shapeOf, type Phases } from './layout.ts';
-import { evaluate, goOn, valueAt } from './point.ts';
-import { largestCell, sumCell } from '../../shared/sums.ts';
-import { penalties, type Found, type Solver } from './state.ts';
-import { interceptsOf, largest, over } from './vectors.ts';
+import type { VectorOp } from '../../shared/vector-ops.ts';
+import { cell, isMarginLoss, getShape, type Phases } from './layout.ts';
+import { evaluatePoint, takeFullStep, computeObjective } from './point.ts';
+import { maxCell, sumCell } from '../../shared/sums.ts';
+import { getPenalties, type Solution, type Solver } from './state.ts';
+import { viewIntercepts, computeMaxAbs, applyOps } from './vectors.ts';
 
-type Balanced = {
+type BalancedDuals = {
   /** `steps` compute −v of the balanced duals. `vector` names where the result is. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly VectorOp[];
   readonly vector: 'g' | 'curved';
   /** The factor by which the heavier class is scaled down. */
   readonly factor: number;
@@ -27,17 +27,17 @@ type Balanced = {
   readonly isSecond: boolean;
 };
 
-function balanced({ ctx, v }: Solver): Balanced {
+function balanceDuals({ ctx, v }: Solver): BalancedDuals {
   const { arena, options } = ctx;
-  const { last } = shapeOf(ctx);
-  const off = options.intercept ? arena.f64[v.g / 8 + last]! : 0;
-  if (off === 0) return { steps: [], vector: 'g', factor: 1, isSecond: false };
+  const { last } = getShape(ctx);
+  const imbalance = options.intercept ? arena.f64[v.g / 8 + last]! : 0;
+  if (imbalance === 0) return { steps: [], vector: 'g', factor: 1, isSecond: false };
   const mass1 = -arena.f64[v.positive / 8 + last]!;
-  const mass0 = mass1 + off;
+  const mass0 = mass1 + imbalance;
   const isSecond = mass1 > mass0;
   const factor = Math.min(mass1, mass0) / Math.max(mass1, mass0);
   // s (g₀ + g₁) + (1 − s) g₀, or the same with g₁: scales down the heavier class.
-  const shrink: readonly Step[] = isSecond
+  const shrink: readonly VectorOp[] = isSecond
     ? [['f64_axpy', 'all', factor - 1, 'positive', 'curved']]
     : [
         ['f64_axpy', 'all', factor - 1, 'g', 'curved'],
@@ -50,17 +50,19 @@ function balanced({ ctx, v }: Solver): Balanced {
  * A lower bound on Σ c H(a) of the balanced duals. Entropies are never negative, so the factor can safely be applied to
  * the whole sum. With other losses the terms can be negative, so it is applied only to the scaled class.
  */
-function entropyOf({ ctx }: Solver, { factor, isSecond }: Balanced): number {
-  const all = sumCell(ctx, cell.entropy);
-  if (ctx.options.loss === undefined) return factor * all;
-  const scaled = (whole: number, below: number) =>
-    isSecond ? sumCell(ctx, below) : sumCell(ctx, whole) - sumCell(ctx, below);
+function boundEntropy({ ctx }: Solver, { factor, isSecond }: BalancedDuals): number {
+  const total = sumCell(ctx, cell.entropy);
+  if (ctx.options.loss === undefined) return factor * total;
+  const scaled = (totalCell: number, belowCell: number) =>
+    isSecond ? sumCell(ctx, belowCell) : sumCell(ctx, totalCell) - sumCell(ctx, belowCell);
   // H of a squared margin loss is a parabola: H(s a) = s H(a) + s (1 − s) loss.
-  const bulge = isMargin(ctx.options.loss) ? factor * scaled(cell.loss, cell.lossBelow) : 0;
-  return all - (1 - factor) * (scaled(cell.entropy, cell.entropyBelow) - bulge);
+  const quadraticTerm = isMarginLoss(ctx.options.loss)
+    ? factor * scaled(cell.loss, cell.lossBelow)
+    : 0;
+  return total - (1 - factor) * (scaled(cell.entropy, cell.entropyBelow) - quadraticTerm);
 }
 
-const spanOf = (values: ArrayLike<number>): number =>
+const computeRange = (values: ArrayLike<number>): number =>
   Math.max(...Array.from(values)) - Math.min(...Array.from(values));
 
 /**
@@ -71,60 +73,67 @@ const spanOf = (values: ArrayLike<number>): number =>
  *
  *   u = ‖G + l2 W‖²/2 l2 + ε·b + ‖ε‖₁/2 (odds + r) + ‖ε‖₁ ‖x‖ √(u / l2)
  */
-function* distanceOf(solver: Solver): Phases<number> {
+function* boundSoftmaxGap(solver: Solver): Phases<number> {
   const { ctx, v, logs } = solver;
-  const { l2 } = penalties(solver);
-  const [squares = 0] = yield* over(
+  const { l2 } = getPenalties(solver);
+  const [squares = 0] = yield* applyOps(
     ctx,
     ['copy', 'g', 'curved'],
     ['f64_axpy', 'columns', l2, 'w', 'curved'],
     ['f64_dot', 'columns', 'curved', 'curved'],
   );
   if (!ctx.options.intercept) return squares / (2 * l2);
-  const off = interceptsOf(ctx, v.g);
-  const intercepts = interceptsOf(ctx, v.w).subarray(0, ctx.options.classes);
-  const size = off.reduce((sum, value) => sum + Math.abs(value), 0);
-  const pull = off.reduce((sum, value, k) => sum + value * (intercepts[k] ?? 0), 0);
-  const range = largestCell(ctx, cell.range) + spanOf(intercepts) + spanOf(logs);
+  const imbalance = viewIntercepts(ctx, v.g);
+  const intercepts = viewIntercepts(ctx, v.w).subarray(0, ctx.options.classes);
+  const size = imbalance.reduce((sum, value) => sum + Math.abs(value), 0);
+  const pull = imbalance.reduce((sum, value, k) => sum + value * (intercepts[k] ?? 0), 0);
+  const range = maxCell(ctx, cell.range) + computeRange(intercepts) + computeRange(logs);
   const fixed = squares / (2 * l2) + pull + (size / 2) * range;
-  const rising = (size * largestCell(ctx, cell.longest)) / Math.sqrt(l2);
+  const rising = (size * maxCell(ctx, cell.maxNorm)) / Math.sqrt(l2);
   return ((rising + Math.sqrt(rising ** 2 + 4 * fixed)) / 2) ** 2;
 }
 
 /** n D of the duals at w. */
-function* dualAt(solver: Solver): Phases<number> {
+function* computeDual(solver: Solver): Phases<number> {
   const { ctx } = solver;
-  const { l1, l2 } = penalties(solver);
+  const { l1, l2 } = getPenalties(solver);
   if (ctx.options.classes !== undefined) {
-    return valueAt(solver) - (yield* distanceOf(solver));
+    return computeObjective(solver) - (yield* boundSoftmaxGap(solver));
   }
-  const own = balanced(solver);
-  const { steps, vector } = own;
-  const entropy = entropyOf(solver, own);
+  const duals = balanceDuals(solver);
+  const { steps, vector } = duals;
+  const entropy = boundEntropy(solver, duals);
   if (l2 > 0) {
-    const [excess = 0] = yield* over(ctx, ...steps, ['f64_excess_squares', 'columns', l1, vector]);
+    const [excess = 0] = yield* applyOps(ctx, ...steps, [
+      'f64_excess_squares',
+      'columns',
+      l1,
+      vector,
+    ]);
     return entropy - excess / (2 * l2);
   }
-  const most = yield* largest(ctx, vector, ...steps);
-  return most > l1 ? (entropy * l1) / most : entropy;
+  const maxGradient = yield* computeMaxAbs(ctx, vector, ...steps);
+  return maxGradient > l1 ? (entropy * l1) / maxGradient : entropy;
 }
 
 /** The objective at w and its duality gap, both times n. */
-export function* gapAt(solver: Solver): Phases<{ readonly value: number; readonly gap: number }> {
-  const value = valueAt(solver);
-  return { value, gap: Math.max(0, value - (yield* dualAt(solver))) };
+export function* computeGap(
+  solver: Solver,
+): Phases<{ readonly value: number; readonly gap: number }> {
+  const value = computeObjective(solver);
+  return { value, gap: Math.max(0, value - (yield* computeDual(solver))) };
 }
 
 /** Rounds w to f32, as it will be saved, and returns the objective and gap of the rounded weights. */
-export function* round(solver: Solver): Phases<Found> {
+export function* roundWeights(solver: Solver): Phases<Solution> {
   const { ctx, state } = solver;
-  const { n } = shapeOf(ctx);
+  const { n } = getShape(ctx);
   // Compute the dual before rounding w. With L2, a column of large values would amplify the rounding errors in the
   // dual by the square of its scale.
-  const dual = yield* dualAt(solver);
+  const dual = yield* computeDual(solver);
   if (ctx.options.classes !== undefined) {
-    yield* evaluate(solver, ['weights_round', 'all', 'w', 'w']);
-    const value = valueAt(solver);
+    yield* evaluatePoint(solver, ['weights_round', 'all', 'w', 'w']);
+    const value = computeObjective(solver);
     return {
       lambda: state.lambdas[0]!,
       objective: value / n,
@@ -132,15 +141,15 @@ export function* round(solver: Solver): Phases<Found> {
       nonzeros: 0,
     };
   }
-  const [moved = 0] = yield* over(
+  const [moved = 0] = yield* applyOps(
     ctx,
     ['clear', 'direction'],
     ['f64_round_step', 'all', 'w', 'direction'],
     ['f64_sum_abs', 'all', 'direction'],
   );
-  if (moved > 0) yield* goOn(solver);
-  const value = valueAt(solver);
-  const [nonzeros = 0] = yield* over(ctx, ['lasso_support', 'columns', 'w', 'search']);
+  if (moved > 0) yield* takeFullStep(solver);
+  const value = computeObjective(solver);
+  const [nonzeros = 0] = yield* applyOps(ctx, ['lasso_support', 'columns', 'w', 'search']);
   return {
     lambda: state.lambdas[state.found.length]!,
     objective: value / n,

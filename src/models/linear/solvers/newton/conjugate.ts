@@ -7,58 +7,59 @@
 //
 // With l1 the direction moves only features that are free to move, and keeps their signs (Byrd, Chin, Nocedal and
 // Oztoprak 2016). This is the fallback if these features are too many for a block (block.ts).
-import { curvatureOf } from './gram.ts';
+import { computeHessianBlock } from './gram.ts';
 import {
   balanceBytes,
   cell,
-  everyPartition,
-  narrowMax,
-  shapeOf,
+  runOnPartitions,
+  maxNarrowColumns,
+  getShape,
   type Phases,
   type Scheduler,
-  strideOf,
+  gramStride,
 } from './layout.ts';
-import { solveClasses } from '../../shared/solve.ts';
-import type { Step } from '../../shared/steps.ts';
+import { solveSoftmaxSystem } from '../../shared/solve.ts';
+import type { VectorOp } from '../../shared/vector-ops.ts';
 import { sumCell } from '../../shared/sums.ts';
-import { penalties, type Solver } from './state.ts';
-import { interceptsOf, over, summed } from './vectors.ts';
+import { getPenalties, type Solver } from './state.ts';
+import { viewIntercepts, applyOps, runAndReduce } from './vectors.ts';
 
 /** The preconditioner is rebuilt if the last direction took more than this many Hessian-vector products. */
-const patience = 5;
-const productsMax = 200;
+const rebuildAfterProducts = 5;
+const maxProducts = 200;
 /** Maximum number of rounds in which `keepSigns` truncates a direction and solves again. */
-const cutsMax = 10;
+const maxTruncations = 10;
 
 const isNarrow = ({ ctx }: Solver): boolean =>
-  shapeOf(ctx).d < narrowMax && ctx.options.alpha === 0;
+  getShape(ctx).d < maxNarrowColumns && ctx.options.alpha === 0;
 
 /** v.diagonal ← the diagonal of the matrix. */
-function* takeDiagonal(solver: Solver): Phases<void> {
+function* buildDiagonalPreconditioner(solver: Solver): Phases<void> {
   const { ctx, v, state } = solver;
-  const { l1, l2 } = penalties(solver);
-  yield* summed(ctx, { kind: 'diagonal' }, { vector: 'diagonal' }, [
+  const { l1, l2 } = getPenalties(solver);
+  yield* runAndReduce(ctx, { kind: 'diagonal' }, { vector: 'diagonal' }, [
     'f64_shift',
     'columns',
     // Without L2, a column whose rows all have weight 0 has no curvature.
     l2 || 1e-300,
     'diagonal',
   ]);
-  const own = interceptsOf(ctx, v.diagonal);
-  own.set(own.map((value) => (value > 0 ? value : 1)));
+  const interceptDiagonal = viewIntercepts(ctx, v.diagonal);
+  interceptDiagonal.set(interceptDiagonal.map((value) => (value > 0 ? value : 1)));
   state.moments = 'diagonal';
-  if (ctx.options.intercept && l1 === 0) yield* centre(solver);
+  if (ctx.options.intercept && l1 === 0) yield* centrePreconditioner(solver);
 }
 
 /** v.means ← the means of the columns; v.diagonal ← the diagonal of the matrix of the centred columns. */
-function* centre({ ctx, v, state }: Solver): Phases<void> {
-  const { width } = shapeOf(ctx);
+function* centrePreconditioner({ ctx, v, state }: Solver): Phases<void> {
+  const { width } = getShape(ctx);
   const isSoftmax = ctx.options.classes !== undefined;
-  if (!isSoftmax) yield* over(ctx, ['clear', 'search'], ['put', 'search', 1], ['show', 'search']);
-  yield* summed(ctx, { kind: isSoftmax ? 'means' : 'product' }, { vector: 'means' });
-  const totals = interceptsOf(ctx, v.means);
+  if (!isSoftmax)
+    yield* applyOps(ctx, ['clear', 'search'], ['put', 'search', 1], ['show', 'search']);
+  yield* runAndReduce(ctx, { kind: isSoftmax ? 'means' : 'product' }, { vector: 'means' });
+  const totals = viewIntercepts(ctx, v.means);
   if (!totals.some((total) => total > 0)) return;
-  yield* over(
+  yield* applyOps(
     ctx,
     ['put', 'means', Array.from(totals, (total) => total || 1)],
     isSoftmax
@@ -69,26 +70,27 @@ function* centre({ ctx, v, state }: Solver): Phases<void> {
 }
 
 /** Sample size for the curvature: as many rows as cost one Hessian-vector product, but at least 8 per variable. */
-function rowsFor(ctx: Scheduler): number {
-  const { data, n, length } = shapeOf(ctx);
+function chooseSampleSize(ctx: Scheduler): number {
+  const { data, n, length } = getShape(ctx);
   const entries = data.storage === 'csr' ? data.nonzeros / Math.max(1, n) : data.columns;
   return Math.max(8 * length, (4 * n) / Math.max(1, entries));
 }
 
 /** Number of variables in a direction, including the intercept, which comes last. */
-const variables = ({ ctx }: Solver): number => shapeOf(ctx).d + (ctx.options.intercept ? 1 : 0);
+const countVariables = ({ ctx }: Solver): number =>
+  getShape(ctx).d + (ctx.options.intercept ? 1 : 0);
 
 /** The buffer `factor` ← the Cholesky factor of the matrix; false if rounding errors prevent one. */
 function* factorize(solver: Solver): Phases<boolean> {
   const { ctx, state } = solver;
   const { arena, kernels } = ctx;
-  const { d } = shapeOf(ctx);
-  const { l2 } = penalties(solver);
-  const k = variables(solver);
+  const { d } = getShape(ctx);
+  const { l2 } = getPenalties(solver);
+  const k = countVariables(solver);
   const features = Array.from({ length: k }, (_, j) => j);
-  yield* curvatureOf(ctx, features, rowsFor(ctx));
+  yield* computeHessianBlock(ctx, features, chooseSampleSize(ctx));
   const G = ctx.buffer('factor');
-  const stride = strideOf(k);
+  const stride = gramStride(k);
   for (let j = 0; j < k; j++) {
     kernels.f32_widen(k, ctx.buffer('square') + j * stride * 4, G + j * k * 8);
     const cell = G / 8 + j * k + j;
@@ -100,10 +102,10 @@ function* factorize(solver: Solver): Phases<boolean> {
 }
 
 /** Makes a preconditioner if there is none, or if the last direction took many products. */
-function* prepare(solver: Solver): Phases<void> {
+function* updatePreconditioner(solver: Solver): Phases<void> {
   const { state } = solver;
-  if (state.moments !== 'none' && state.products <= patience) return;
-  if (!isNarrow(solver) || !(yield* factorize(solver))) yield* takeDiagonal(solver);
+  if (state.moments !== 'none' && state.products <= rebuildAfterProducts) return;
+  if (!isNarrow(solver) || !(yield* factorize(solver))) yield* buildDiagonalPreconditioner(solver);
 }
 
 /**
@@ -113,8 +115,8 @@ function* prepare(solver: Solver): Phases<void> {
 function* precondition(solver: Solver, alpha = 0): Phases<number> {
   const { ctx, v, state } = solver;
   const { kernels } = ctx;
-  const { width, length } = shapeOf(ctx);
-  const moves: readonly Step[] =
+  const { width, length } = getShape(ctx);
+  const moves: readonly VectorOp[] =
     alpha === 0
       ? []
       : [
@@ -122,31 +124,33 @@ function* precondition(solver: Solver, alpha = 0): Phases<number> {
           ['f64_axpy', 'all', -alpha, 'curved', 'residual'],
         ];
   if (state.moments === 'all') {
-    yield* over(ctx, ...moves, ['copy', 'residual', 'solved']);
-    kernels.cholesky_solve_vector(variables(solver), ctx.buffer('factor'), v.solved);
+    yield* applyOps(ctx, ...moves, ['copy', 'residual', 'solved']);
+    kernels.cholesky_solve_vector(countVariables(solver), ctx.buffer('factor'), v.solved);
     return kernels.f64_dot(length, v.residual, v.solved);
   }
-  const curved = interceptsOf(ctx, v.curved);
-  const rest = Array.from(interceptsOf(ctx, v.residual), (value, k) =>
+  const curved = viewIntercepts(ctx, v.curved);
+  const interceptResidual = Array.from(viewIntercepts(ctx, v.residual), (value, k) =>
     alpha === 0 ? value : value - alpha * curved[k]!,
   );
-  let own = rest.map((value, k) => value / interceptsOf(ctx, v.diagonal)[k]!);
+  let interceptStep = interceptResidual.map(
+    (value, k) => value / viewIntercepts(ctx, v.diagonal)[k]!,
+  );
   let product = 0;
   if (state.moments === 'diagonal') {
-    [product = 0] = yield* over(
+    [product = 0] = yield* applyOps(
       ctx,
       ...moves,
       ['f64_divide', 'columns', 'residual', 'diagonal', 'solved'],
       ['f64_dot', 'columns', 'residual', 'solved'],
     );
   } else {
-    const totals = interceptsOf(ctx, v.means).slice();
+    const totals = viewIntercepts(ctx, v.means).slice();
     const vectors = ['means', 'diagonal', 'residual', 'solved'] as const;
     // Infinity zeroes the intercept's own term, so `solved` gets only the correction due to the column means.
-    const found = yield* over(
+    const results = yield* applyOps(
       ctx,
       ...moves,
-      ['put', 'residual', rest],
+      ['put', 'residual', interceptResidual],
       ['put', 'means', Infinity],
       width === 1
         ? ['logistic_precondition', 'columns', ...vectors]
@@ -154,24 +158,24 @@ function* precondition(solver: Solver, alpha = 0): Phases<number> {
       ['get', 'solved'],
       ['f64_dot', 'columns', 'residual', 'solved'],
     );
-    interceptsOf(ctx, v.means).set(totals);
-    own = rest.map((value, k) => value / totals[k]! + found[k]!);
-    product = found[width]!;
+    viewIntercepts(ctx, v.means).set(totals);
+    interceptStep = interceptResidual.map((value, k) => value / totals[k]! + results[k]!);
+    product = results[width]!;
   }
-  interceptsOf(ctx, v.solved).set(own);
-  return rest.reduce((sum, value, k) => sum + value * own[k]!, product);
+  viewIntercepts(ctx, v.solved).set(interceptStep);
+  return interceptResidual.reduce((sum, value, k) => sum + value * interceptStep[k]!, product);
 }
 
 /** v.curved ← (H + l2 I) v.search, for the features that are free; returns the product with v.search. */
 function* multiply(solver: Solver): Phases<number> {
   const { ctx, state } = solver;
-  const { l1, l2 } = penalties(solver);
+  const { l1, l2 } = getPenalties(solver);
   const vector = 'curved';
-  const limits: Step[] = [];
+  const limits: VectorOp[] = [];
   if (l1 > 0) limits.push(['f64_mask', 'columns', 'free', vector]);
   if (!ctx.options.intercept) limits.push(['put', vector, 0]);
   state.passes += 1;
-  const [curvature = 0] = yield* summed(
+  const [curvature = 0] = yield* runAndReduce(
     ctx,
     { kind: 'product' },
     { vector },
@@ -184,12 +188,12 @@ function* multiply(solver: Solver): Phases<number> {
 
 /** v.residual ← minus the gradient of the free features. With l1, v.free gets a copy. */
 function startResidual(solver: Solver): Phases<unknown> {
-  const { l1, l2 } = penalties(solver);
-  const free: readonly Step[] = [
+  const { l1, l2 } = getPenalties(solver);
+  const free: readonly VectorOp[] = [
     ['logistic_free', 'columns', l1, l2, 'w', 'g', 'residual'],
     ['copy', 'residual', 'free'],
   ];
-  return over(
+  return applyOps(
     solver.ctx,
     ['clear', 'direction'],
     ['clear', 'residual'],
@@ -199,15 +203,15 @@ function startResidual(solver: Solver): Phases<unknown> {
 }
 
 /** Predicted change of the objective for a full step along v.direction: the slope plus the change of the l1 term. */
-export function* promiseOf(solver: Solver): Phases<number> {
-  const { l1, l2 } = penalties(solver);
-  const [slope = 0, ridge = 0] = yield* over(
+export function* computePredictedChange(solver: Solver): Phases<number> {
+  const { l1, l2 } = getPenalties(solver);
+  const [slope = 0, ridge = 0] = yield* applyOps(
     solver.ctx,
     ['f64_dot', 'all', 'g', 'direction'],
     ['f64_dot', 'columns', 'w', 'direction'],
   );
   if (l1 === 0) return slope + l2 * ridge;
-  const [before = 0, after = 0] = yield* over(
+  const [before = 0, after = 0] = yield* applyOps(
     solver.ctx,
     ['f64_sum_abs', 'columns', 'w'],
     ['copy', 'w', 'curved'],
@@ -217,95 +221,104 @@ export function* promiseOf(solver: Solver): Phases<number> {
   return slope + l2 * ridge + l1 * (after - before);
 }
 
-/**
- * Refines v.direction by conjugate gradients until the squared residual is at most a threshold, which it returns.
- * The threshold is the larger of `least` and `share`² × the initial squared residual.
- */
-function* descend(solver: Solver, least: number, share: number): Phases<number> {
+/** The threshold is the larger of `minRho` and `fraction`² × the initial squared residual. */
+function* runConjugateGradients(solver: Solver, minRho: number, fraction: number): Phases<number> {
   const { ctx, state } = solver;
   let rho = yield* precondition(solver);
-  const end = Math.max(least, share ** 2 * rho);
-  yield* over(ctx, ['copy', 'solved', 'search'], ['show', 'search']);
-  while (state.products < productsMax && rho > end) {
+  const threshold = Math.max(minRho, fraction ** 2 * rho);
+  yield* applyOps(ctx, ['copy', 'solved', 'search'], ['show', 'search']);
+  while (state.products < maxProducts && rho > threshold) {
     const alpha = rho / (yield* multiply(solver));
     state.products += 1;
     if (!Number.isFinite(alpha)) break;
     const next = yield* precondition(solver, alpha);
-    if (next <= end) break;
-    yield* over(ctx, ['f64_xpay', 'all', next / rho, 'solved', 'search'], ['show', 'search']);
+    if (next <= threshold) break;
+    yield* applyOps(ctx, ['f64_xpay', 'all', next / rho, 'solved', 'search'], ['show', 'search']);
     rho = next;
   }
-  return end;
+  return threshold;
 }
 
 /** Truncates v.direction where a weight would change its sign, then solves again for the other features. */
-function* keepSigns(solver: Solver, least: number, share: number): Phases<void> {
+function* keepSigns(solver: Solver, minRho: number, fraction: number): Phases<void> {
   const { ctx, state } = solver;
   for (let round = 0; ; round++) {
-    const [cut = 0] = yield* over(ctx, ['logistic_project', 'columns', 'free', 'w', 'direction']);
-    if (cut === 0 || round === cutsMax || state.products >= productsMax) return;
-    yield* over(ctx, ['copy', 'direction', 'search'], ['show', 'search']);
+    const [truncated = 0] = yield* applyOps(ctx, [
+      'logistic_project',
+      'columns',
+      'free',
+      'w',
+      'direction',
+    ]);
+    if (truncated === 0 || round === maxTruncations || state.products >= maxProducts) return;
+    yield* applyOps(ctx, ['copy', 'direction', 'search'], ['show', 'search']);
     yield* multiply(solver);
     state.products += 1;
-    yield* over(ctx, ['copy', 'free', 'residual'], ['f64_axpy', 'all', -1, 'curved', 'residual']);
-    yield* descend(solver, least, share);
+    yield* applyOps(
+      ctx,
+      ['copy', 'free', 'residual'],
+      ['f64_axpy', 'all', -1, 'curved', 'residual'],
+    );
+    yield* runConjugateGradients(solver, minRho, fraction);
   }
 }
 
 /**
- * v.direction ← the direction, to a residual of `share` of the gradient's length. Returns the predicted change of the
+ * v.direction ← the direction, to a residual of `fraction` of the gradient's length. Returns the predicted change of the
  * objective: negative, or 0 if there is no descent.
  */
-export function* newtonDirection(solver: Solver, share: number): Phases<number> {
+export function* computeNewtonDirection(solver: Solver, fraction: number): Phases<number> {
   const { ctx, v, state } = solver;
-  const { l1 } = penalties(solver);
-  yield* prepare(solver);
+  const { l1 } = getPenalties(solver);
+  yield* updatePreconditioner(solver);
   yield* startResidual(solver);
   state.products = 0;
-  const least = yield* descend(solver, 0, share);
-  if (l1 > 0) yield* keepSigns(solver, least, share);
+  const minRho = yield* runConjugateGradients(solver, 0, fraction);
+  if (l1 > 0) yield* keepSigns(solver, minRho, fraction);
   if (ctx.options.classes !== undefined) {
-    yield* balanceClasses(ctx, interceptsOf(ctx, v.residual), interceptsOf(ctx, v.direction));
-  } else if (ctx.options.intercept) balance(solver);
-  const promise = yield* promiseOf(solver);
-  return promise < 0 || l1 === 0 ? promise : yield* shrinkingDirection(solver);
+    yield* balanceClasses(ctx, viewIntercepts(ctx, v.residual), viewIntercepts(ctx, v.direction));
+  } else if (ctx.options.intercept) balanceIntercept(solver);
+  const predictedChange = yield* computePredictedChange(solver);
+  return predictedChange < 0 || l1 === 0
+    ? predictedChange
+    : yield* computeFallbackDirection(solver);
 }
 
 /** Adds a Newton step for the intercept's residual gradient: balanced duals give the best bound (certificate.ts). */
-function balance({ ctx, v }: Solver): void {
+function balanceIntercept({ ctx, v }: Solver): void {
   const { f64 } = ctx.arena;
-  const { last } = shapeOf(ctx);
+  const { last } = getShape(ctx);
   const curvature = sumCell(ctx, cell.curvature);
   if (curvature > 0) f64[v.direction / 8 + last]! += f64[v.residual / 8 + last]! / curvature;
 }
 
-/** intercepts ← intercepts + M⁻¹ rest, for all classes together. M is the Hessian restricted to the intercepts. */
+/** intercepts ← intercepts + M⁻¹ residual, for all classes together. M is the Hessian restricted to the intercepts. */
 export function* balanceClasses(
   ctx: Scheduler,
-  rest: Float64Array,
+  interceptResidual: Float64Array,
   intercepts: Float64Array,
 ): Phases<void> {
   const { arena, partitions, options } = ctx;
   const { classes = 0 } = options;
   const cells = balanceBytes(ctx) / 8;
   if (cells === 0) return;
-  yield* everyPartition(ctx, { kind: 'balance' });
+  yield* runOnPartitions(ctx, { kind: 'balance' });
   const parts = Array.from({ length: partitions }, (_, p) => {
     const at = ctx.buffer('balance') / 8 + p * cells;
     return arena.f64.subarray(at, at + cells);
   });
   parts.forEach((part) => part.fill(0, 0, classes));
-  parts[0]!.set(rest.subarray(0, classes));
-  solveClasses(classes, parts).forEach((value, k) => (intercepts[k]! += value));
+  parts[0]!.set(interceptResidual.subarray(0, classes));
+  solveSoftmaxSystem(classes, parts).forEach((value, k) => (intercepts[k]! += value));
 }
 
 /** A fallback direction from the diagonal of the Hessian alone, used if truncation has made the step uphill. */
-function* shrinkingDirection(solver: Solver): Phases<number> {
-  const { l1, l2 } = penalties(solver);
-  yield* over(
+function* computeFallbackDirection(solver: Solver): Phases<number> {
+  const { l1, l2 } = getPenalties(solver);
+  yield* applyOps(
     solver.ctx,
     ['clear', 'direction'],
     ['logistic_shrink', 'columns', l1, l2, 'w', 'g', 'diagonal', 'direction'],
   );
-  return yield* promiseOf(solver);
+  return yield* computePredictedChange(solver);
 }

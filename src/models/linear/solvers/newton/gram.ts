@@ -1,11 +1,11 @@
 // The Hessian restricted to a list of features, summed over all partitions: G = Σ h x xᵀ, f32.
 import {
   cell,
-  everyPartition,
-  shapeOf,
+  runOnPartitions,
+  getShape,
   type Phases,
   type Scheduler,
-  strideOf,
+  gramStride,
   triangleBytes,
 } from './layout.ts';
 import { sumCell } from '../../shared/sums.ts';
@@ -14,26 +14,26 @@ import { sumCell } from '../../shared/sums.ts';
  * `square` ← G of features in ascending order; the last one may be the intercept, d. G is the sum over about `rows`
  * rows, the rows with the largest curvature first, scaled up to all rows.
  */
-export function* curvatureOf(
+export function* computeHessianBlock(
   ctx: Scheduler,
   features: ArrayLike<number>,
   rows: number,
 ): Phases<void> {
   const { arena } = ctx;
-  const { length } = shapeOf(ctx);
+  const { length } = getShape(ctx);
   const k = features.length;
   const map = arena.i32.subarray(ctx.buffer('map') / 4, ctx.buffer('map') / 4 + length).fill(-1);
   for (let slot = 0; slot < k; slot++) map[features[slot] ?? 0] = slot;
   ctx.share('map', 0, length * 4);
-  yield* momentsOf(ctx, k, rows);
+  yield* sumHessianBlock(ctx, k, rows);
 }
 
-/** `square` ← G of `k` features, as in `curvatureOf`. The partitions already know the slots of the features. */
-export function* momentsOf(ctx: Scheduler, k: number, rows: number): Phases<void> {
+/** `square` ← G of `k` features, as in `computeHessianBlock`. The partitions already know the slots of the features. */
+export function* sumHessianBlock(ctx: Scheduler, k: number, rows: number): Phases<void> {
   const { kernels, partitions } = ctx;
-  const { n } = shapeOf(ctx);
+  const { n } = getShape(ctx);
   const spacing = rows < n ? sumCell(ctx, cell.curvature) / rows : 0;
-  yield* everyPartition(ctx, { kind: 'gram', k, spacing });
+  yield* runOnPartitions(ctx, { kind: 'gram', k, spacing });
   const [G, square] = [ctx.buffer('gram'), ctx.buffer('square')];
-  kernels.gram_square(k, partitions, triangleBytes(k), G, strideOf(k), square);
+  kernels.gram_square(k, partitions, triangleBytes(k), G, gramStride(k), square);
 }

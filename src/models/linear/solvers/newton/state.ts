@@ -1,11 +1,11 @@
 // State of the solver between two passes, as plain data. The persistent vectors (layout.ts) are saved with it. The
 // rows' scores, curvatures and gradients are recomputed from `w` and `before`.
 import type { PathPoint } from '../../../core/options.ts';
-import type { Scheduler, Costs, Vectors } from './layout.ts';
-import { shapeOf } from './layout.ts';
+import type { Scheduler, ClassCosts, Vectors } from './layout.ts';
+import { getShape } from './layout.ts';
 
 /** Solution for one λ, or of one machine. */
-export type Found = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'nonzeros'>;
+export type Solution = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'nonzeros'>;
 
 /** Progress of a dual ascent (ascent.ts). */
 export type Ascent = {
@@ -22,7 +22,7 @@ export type State = {
   ascent: Ascent | undefined;
   lambdas: Float64Array;
   /** Solutions so far: one per finished λ, or one per finished machine (all machines have the same λ). */
-  found: readonly Found[];
+  found: readonly Solution[];
   /** Number of λ that used up their passes. */
   exhausted: number;
   /** `passes`: total passes over the data. `begun`: that count when the current λ began. */
@@ -42,7 +42,7 @@ export type State = {
 };
 
 /** The solver at its current point w. All step functions share this object. */
-export type Solver = Costs & {
+export type Solver = ClassCosts & {
   readonly ctx: Scheduler;
   readonly v: Vectors;
   /** Logarithms of the weights of a softmax's classes. */
@@ -53,12 +53,12 @@ export type Solver = Costs & {
 };
 
 /** Index of the one-vs-rest classifier that is being trained. */
-export const machineOf = ({ ctx, state }: Solver): number =>
+export const currentMachine = ({ ctx, state }: Solver): number =>
   ctx.options.machines === undefined ? 0 : state.found.length;
 
 /** n λα and n λ(1 − α) for the current λ. */
-export function penalties({ ctx, state }: Solver): { readonly l1: number; readonly l2: number } {
+export function getPenalties({ ctx, state }: Solver): { readonly l1: number; readonly l2: number } {
   const { alpha } = ctx.options;
-  const scaled = shapeOf(ctx).n * state.lambdas[state.found.length]!;
+  const scaled = getShape(ctx).n * state.lambdas[state.found.length]!;
   return { l1: scaled * alpha, l2: scaled * (1 - alpha) };
 }

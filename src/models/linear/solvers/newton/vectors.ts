@@ -1,20 +1,25 @@
-// Arithmetic on vectors over the features (../../shared/steps.ts). The scheduler holds the vectors. For wide sparse
-// rows they may be spread over the partitions (../../shared/spread.ts); the scheduler then holds only the intercepts.
-import { doSteps, isInTurn, type Place, type Step } from '../../shared/steps.ts';
+// Arithmetic on vectors over the features (shared/vector-ops.ts). The scheduler holds the vectors. For wide sparse
+// rows they may be sharded over the partitions (shared/sharded-vectors.ts); the scheduler then holds only the intercepts.
 import {
-  everyPartition,
-  isSpread,
-  namesOf,
-  shapeOf,
+  runVectorOps,
+  isInGroup,
+  type VectorStore,
+  type VectorOp,
+} from '../../shared/vector-ops.ts';
+import {
+  runOnPartitions,
+  isSharded,
+  listVectorNames,
+  getShape,
   type Phase,
   type Phases,
   type Scheduler,
 } from './layout.ts';
 
-function placeOf(ctx: Scheduler): Place {
+function createSchedulerStore(ctx: Scheduler): VectorStore {
   const { arena, kernels, partitions } = ctx;
-  const { width, last, length, bytes } = shapeOf(ctx);
-  const names: readonly string[] = namesOf(ctx.options).names;
+  const { width, last, length, bytes } = getShape(ctx);
+  const names: readonly string[] = listVectorNames(ctx.options).names;
   const first = ctx.buffer('vectors');
   const [vector, parts] = [ctx.buffer('vector'), ctx.buffer('parts')];
   return {
@@ -23,9 +28,9 @@ function placeOf(ctx: Scheduler): Place {
     width,
     at: (name) => first + names.indexOf(name) * bytes,
     sum: (count, x) => void kernels.f64_sum_parts(count * length, partitions, parts, x),
-    add(factor, x, turn) {
+    add(factor, x, group) {
       for (let p = 0; p < partitions; p++) {
-        if (isInTurn(turn, p)) kernels.f64_axpy(length, factor, parts + p * bytes, x);
+        if (isInGroup(group, p)) kernels.f64_axpy(length, factor, parts + p * bytes, x);
       }
     },
     show(x) {
@@ -36,51 +41,54 @@ function placeOf(ctx: Scheduler): Place {
 }
 
 /** View of the intercepts in one of the scheduler's vectors. */
-export function interceptsOf(ctx: Scheduler, vector: number): Float64Array {
-  const { last, length } = shapeOf(ctx);
+export function viewIntercepts(ctx: Scheduler, vector: number): Float64Array {
+  const { last, length } = getShape(ctx);
   return ctx.arena.f64.subarray(vector / 8 + last, vector / 8 + length);
 }
 
 /**
- * Carries out steps with the scheduler's vectors, and with the partitions' if vectors are spread. Returns the values
- * from each place.
+ * Runs operations on the scheduler's vectors, and on the partitions' if vectors are sharded. Returns the values from
+ * each store.
  */
-function* everywhere(
+function* runOnAllStores(
   ctx: Scheduler,
-  steps: readonly Step[],
+  steps: readonly VectorOp[],
 ): Phases<readonly [number[], ...(readonly number[])[]]> {
-  const here = doSteps(ctx, placeOf(ctx), steps);
-  if (!isSpread(ctx)) return [here];
-  return [here, ...(yield* everyPartition(ctx, { kind: 'steps', steps })).flat()];
+  const local = runVectorOps(ctx, createSchedulerStore(ctx), steps);
+  if (!isSharded(ctx)) return [local];
+  return [local, ...(yield* runOnPartitions(ctx, { kind: 'steps', steps })).flat()];
 }
 
-/** Carries out steps wherever the features are; returns the sum of each step's values. */
-export function* over(ctx: Scheduler, ...steps: readonly Step[]): Phases<readonly number[]> {
-  const [sums, ...others] = yield* everywhere(ctx, steps);
-  for (const own of others) own.forEach((value, i) => (sums[i]! += value));
+/** Runs operations wherever the features are; returns the sum of each operation's values. */
+export function* applyOps(
+  ctx: Scheduler,
+  ...steps: readonly VectorOp[]
+): Phases<readonly number[]> {
+  const [sums, ...others] = yield* runOnAllStores(ctx, steps);
+  for (const values of others) values.forEach((value, i) => (sums[i]! += value));
   return sums;
 }
 
 /** Returns the largest |x_j| over the features. First runs the steps `before`, which must not return values. */
-export function* largest(
+export function* computeMaxAbs(
   ctx: Scheduler,
   vector: string,
-  ...before: readonly Step[]
+  ...before: readonly VectorOp[]
 ): Phases<number> {
-  const found = yield* everywhere(ctx, [...before, ['f64_max_abs', 'columns', vector]]);
-  return Math.max(...found.flat());
+  const results = yield* runOnAllStores(ctx, [...before, ['f64_max_abs', 'columns', vector]]);
+  return Math.max(...results.flat());
 }
 
 /**
  * Runs a phase in which each partition computes `count` partial sums of vectors. Stores the totals in `vector` and the
  * vectors after it, then runs `steps`.
  */
-export function* summed(
+export function* runAndReduce(
   ctx: Scheduler,
   phase: Phase,
   { count = 1, vector }: { readonly count?: number; readonly vector: string },
-  ...steps: readonly Step[]
+  ...steps: readonly VectorOp[]
 ): Phases<readonly number[]> {
-  yield* everyPartition(ctx, phase);
-  return yield* over(ctx, ['sum', count, vector], ...steps);
+  yield* runOnPartitions(ctx, phase);
+  return yield* applyOps(ctx, ['sum', count, vector], ...steps);
 }

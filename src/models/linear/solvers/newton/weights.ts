@@ -1,128 +1,136 @@
-// Converts between a model's f32 weights and the solver's w. Spread vectors are never gathered: each partition reads
+// Converts between a model's f32 weights and the solver's w. Sharded vectors are never gathered: each partition reads
 // its own columns from the first (warm-start) model, and some partitions at a time write theirs to the result.
 //
 //   first model, on every host ── take ──▶ own w ── bring ──▶ `out`, on the scheduler's host
-import { partOf } from '../../../../base/ranges.ts';
+import { findPartIndex } from '../../../../base/ranges.ts';
 import type { PushContext } from '../../../../engine/program/program.ts';
-import { countOf } from '../../shared/share-columns.ts';
-import { placeOf, type Columns } from '../../shared/spread.ts';
+import { countOwnedColumns } from '../../shared/column-owners.ts';
+import { createShardStore, type ColumnShard } from '../../shared/sharded-vectors.ts';
 import {
-  everyPartition,
-  isSpread,
-  namesOf,
-  shapeOf,
-  widthOf,
-  type LogisticOptions,
-  type OfMachine,
+  runOnPartitions,
+  isSharded,
+  listVectorNames,
+  getShape,
+  getVectorWidth,
+  type NewtonOptions,
+  type MachineRef,
   type Phases,
   type Scheduler,
 } from './layout.ts';
-import { machineOf, type Solver } from './state.ts';
+import { currentMachine, type Solver } from './state.ts';
 
-type Push = PushContext<LogisticOptions, unknown>;
-type Either = Push | Scheduler;
+type Push = PushContext<NewtonOptions, unknown>;
+type AnyContext = Push | Scheduler;
 
 /** Addresses of a vector of `count` columns and of a scratch buffer of the same size. */
 type Vector = { readonly count: number; readonly w: number; readonly scratch: number };
 
-function ownVector(ctx: Push, columns: Columns): Vector {
-  const { at } = placeOf(ctx, columns, namesOf(ctx.options).names);
+function locateOwnedVector(ctx: Push, columns: ColumnShard): Vector {
+  const { at } = createShardStore(ctx, columns, listVectorNames(ctx.options).names);
   return { count: columns.own, w: at('w'), scratch: at('curved') };
 }
 
 /** w ← rows of f32 at `from`, `stride` bytes apart; the padding after the classes becomes 0. */
 function widen(
-  { arena, kernels, options }: Either,
+  { arena, kernels, options }: AnyContext,
   { count, w, scratch }: Vector,
   from: number,
   stride: number,
 ): void {
   const { classes = 1 } = options;
-  const width = widthOf(options);
+  const width = getVectorWidth(options);
   arena.wipe(scratch, count * width * 4);
   kernels.rows_repack(count, classes * 4, stride, width * 4, from, scratch);
   kernels.f32_widen(count * width, scratch, w);
 }
 
 /** Bytes per column in the warm-start model. */
-const strideOf = ({ classes = 1, machines = 1 }: LogisticOptions) => classes * machines * 4;
+const modelStride = ({ classes = 1, machines = 1 }: NewtonOptions) => classes * machines * 4;
 
 /** w ← the weights of the warm-start model. */
-export function* takeWeights(solver: Solver): Phases<void> {
+export function* loadWarmStart(solver: Solver): Phases<void> {
   const { ctx, v } = solver;
   const { options } = ctx;
   const { weights, intercept } = options.from!;
-  const { last } = shapeOf(ctx);
-  const machine = machineOf(solver);
+  const { last } = getShape(ctx);
+  const machine = currentMachine(solver);
   const whole = { count: last, w: v.w, scratch: v.curved };
-  widen(ctx, whole, weights + machine * 4, strideOf(options));
+  widen(ctx, whole, weights + machine * 4, modelStride(options));
   if (options.intercept && intercept > 0) {
     ctx.kernels.f32_widen(options.classes ?? 1, intercept + machine * 4, v.w + last * 8);
   }
-  if (isSpread(ctx)) yield* everyPartition(ctx, { kind: 'take', machine });
+  if (isSharded(ctx)) yield* runOnPartitions(ctx, { kind: 'take', machine });
 }
 
-/** A partition's part of `takeWeights`. */
-export function takeOwn(ctx: Push, columns: Columns, { machine }: OfMachine): void {
+/** A partition's part of `loadWarmStart`. */
+export function loadOwnedWeights(ctx: Push, columns: ColumnShard, { machine }: MachineRef): void {
   const { options } = ctx;
   const { classes = 1, from } = options;
-  const own = ownVector(ctx, columns);
+  const owned = locateOwnedVector(ctx, columns);
   const weights = from!.weights + machine * 4;
-  ctx.kernels.rows_pack(0, own.count, classes, strideOf(options), columns.ids, weights, own.w);
-  widen(ctx, own, own.w, classes * 4);
+  ctx.kernels.rows_pack(
+    0,
+    owned.count,
+    classes,
+    modelStride(options),
+    columns.ids,
+    weights,
+    owned.w,
+  );
+  widen(ctx, owned, owned.w, classes * 4);
 }
 
-type Listed = OfMachine & Readonly<Record<'count' | 'ids' | 'values', number>>;
+type ListedWeights = MachineRef & Readonly<Record<'count' | 'ids' | 'values', number>>;
 
 /** Writes the f32 weights of the listed columns into `out`. */
-function setOut(
-  { kernels, options, buffer }: Either,
-  { count, ids, values, machine }: Listed,
+function writeOutput(
+  { kernels, options, buffer }: AnyContext,
+  { count, ids, values, machine }: ListedWeights,
 ): void {
-  const width = widthOf(options);
+  const width = getVectorWidth(options);
   const stride = width * (options.machines ?? 1) * 4;
   kernels.rows_set(count, width, stride, ids, values, buffer('out') + machine * 4);
 }
 
-const isFar = ({ partitions, workers, hosts }: Either, partition: number): boolean =>
-  hosts.length > 1 && partOf(partitions, workers, partition) >= hosts[0]!.last;
+const isRemote = ({ partitions, workers, hosts }: AnyContext, partition: number): boolean =>
+  hosts.length > 1 && findPartIndex(partitions, workers, partition) >= hosts[0]!.last;
 
 /** About this many bytes of weights are on their way to the scheduler's host in one clock. */
-const broughtBytes = 16 << 20;
+const transferBytes = 16 << 20;
 
 /** Writes the current machine's weights to the buffer `out`, where the model reads them. */
 export function* writeWeights(solver: Solver): Phases<void> {
   const { ctx, v } = solver;
-  const { d, width, last, length } = shapeOf(ctx);
+  const { d, width, last, length } = getShape(ctx);
   const { machines = 1 } = ctx.options;
-  const machine = machineOf(solver);
+  const machine = currentMachine(solver);
   const first = ctx.buffer('out') + ((d - last) * width * machines + machine) * 4;
   ctx.kernels.weights_narrow(length, 1, 8, v.w, machines * 4, first);
-  if (!isSpread(ctx)) return;
-  const counts = Array.from({ length: ctx.partitions }, (_, p) => countOf(ctx, p, p));
-  const bytesOf = (count: number) => count * (1 + width) * 4;
-  const room = bytesOf(Math.max(1, ...counts));
-  const atOnce = Math.ceil(broughtBytes / room);
-  const brought = ctx.pieces('brought');
-  for (const left = [...counts.keys()]; left.length > 0;) {
-    const partitions = left.splice(0, atOnce);
-    const far = partitions.filter((p) => isFar(ctx, p));
-    for (const p of far) brought.make(p, bytesOf(counts[p]!), room);
-    yield* everyPartition(ctx, { kind: 'bring', partitions, machine });
-    for (const p of far) {
-      const [count, ids] = [counts[p]!, brought.at(p)];
-      setOut(ctx, { count, ids, values: ids + count * 4, machine });
-      brought.drop(p);
+  if (!isSharded(ctx)) return;
+  const counts = Array.from({ length: ctx.partitions }, (_, p) => countOwnedColumns(ctx, p, p));
+  const countBytes = (count: number) => count * (1 + width) * 4;
+  const capacity = countBytes(Math.max(1, ...counts));
+  const batchSize = Math.ceil(transferBytes / capacity);
+  const received = ctx.pieces('brought');
+  for (const remaining = [...counts.keys()]; remaining.length > 0;) {
+    const partitions = remaining.splice(0, batchSize);
+    const remote = partitions.filter((p) => isRemote(ctx, p));
+    for (const p of remote) received.make(p, countBytes(counts[p]!), capacity);
+    yield* runOnPartitions(ctx, { kind: 'bring', partitions, machine });
+    for (const p of remote) {
+      const [count, ids] = [counts[p]!, received.at(p)];
+      writeOutput(ctx, { count, ids, values: ids + count * 4, machine });
+      received.drop(p);
     }
   }
 }
 
 /** A partition's part of `writeWeights`. */
-export function bringOwn(ctx: Push, columns: Columns, { machine }: OfMachine): void {
+export function sendOwnedWeights(ctx: Push, columns: ColumnShard, { machine }: MachineRef): void {
   const { partition, width, ids } = columns;
-  const { count, w, scratch: values } = ownVector(ctx, columns);
+  const { count, w, scratch: values } = locateOwnedVector(ctx, columns);
   ctx.kernels.weights_narrow(1, count * width, 0, w, 0, values);
-  if (!isFar(ctx, partition)) return setOut(ctx, { count, ids, values, machine });
+  if (!isRemote(ctx, partition)) return writeOutput(ctx, { count, ids, values, machine });
   const into = { name: 'brought', piece: partition };
   ctx.send(0, { at: ids, bytes: count * 4 }, into);
   ctx.send(0, { at: values, bytes: count * width * 4 }, { ...into, first: count * 4 });

@@ -1,63 +1,68 @@
-// The workers' side of binary logistic regression: each phase over one partition of the rows. The
-// formulas stand above the kernels in assembly/logistic/.
+// The workers' side of the Newton solver: each phase over one partition of the rows. The formulas are above the kernels
+// in assembly/logistic/.
 import { createPrng } from '../../../../base/prng.ts';
 import type { Range } from '../../../../base/ranges.ts';
 import { gramWorkBytes } from '../../../core/work-sizes.ts';
 import type { Context, PushContext } from '../../../../engine/program/program.ts';
 import type { RowArguments } from '../../../core/parallel/map-rows.ts';
 import { drawOrder } from '../../../core/parallel/orders.ts';
-import { carryOut } from '../../../core/parallel/phases.ts';
+import { runPartitionTask } from '../../../core/parallel/phases.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import {
-  openRowReader,
+  createRowReader,
   visitRows,
   type RowReader,
 } from '../../../../engine/dataset/rows/blocks.ts';
-import { partitionRows, storageCode, unpackBytes, weightsAt } from '../../../core/parallel/rows.ts';
-import { openCycles, turnCycles } from './cycles.ts';
-import { pick, takeNumbers, takeSteps } from './picks.ts';
-import { bringOwn, takeOwn } from './weights.ts';
-import { call } from '../../../core/parallel/call.ts';
-import { markColumns, shareColumns, startOf } from '../../shared/share-columns.ts';
 import {
-  giveSums,
-  linkColumns,
-  openColumns,
-  openSeen,
-  placeOf,
-  type Columns,
-} from '../../shared/spread.ts';
-import { doSteps, isInTurn } from '../../shared/steps.ts';
-import { clearPart, sumsLine } from '../../shared/sums.ts';
-import { beginDuals, chancesBytes, climbClasses } from './class-ascent.ts';
+  partitionRows,
+  storageCode,
+  unpackBytes,
+  weightsAddress,
+} from '../../../core/parallel/rows.ts';
+import { loadSweepColumns, runSweeps } from './sweeps.ts';
+import { pickFeatures, receiveSlots, receiveSteps } from './picks.ts';
+import { sendOwnedWeights, loadOwnedWeights } from './weights.ts';
+import { call } from '../../../core/parallel/call.ts';
+import { markColumns, assignColumnOwners, ownerOffset } from '../../shared/column-owners.ts';
+import {
+  sendSums,
+  linkShard,
+  allocateShard,
+  widenReceived,
+  createShardStore,
+  type ColumnShard,
+} from '../../shared/sharded-vectors.ts';
+import { runVectorOps, isInGroup } from '../../shared/vector-ops.ts';
+import { clearPart, sumsRecordBytes } from '../../shared/sums.ts';
+import { initDuals, probabilityBytes, ascendSoftmax } from './softmax-ascent.ts';
 import { losses } from './losses.ts';
 import {
-  ascends,
+  usesDualAscent,
   balanceBytes,
   cell,
-  gradients,
-  isMargin,
-  isSpread,
-  momentsMax,
-  shapeOf,
-  namesOf,
-  type Answer,
-  type LogisticOptions,
-  type OfMachine,
+  countGradients,
+  isMarginLoss,
+  isSharded,
+  maxHessianSize,
+  getShape,
+  listVectorNames,
+  type WorkerReply,
+  type NewtonOptions,
+  type MachineRef,
   type Phase,
   type Work,
   triangleBytes,
 } from './layout.ts';
 
-export type LogisticState = {
-  /** Scratch for kernels. With spread vectors it is reallocated once the partitions' columns are counted. */
+export type NewtonWorkerState = {
+  /** Scratch for kernels. With sharded vectors it is reallocated once the partitions' columns are counted. */
   work: number;
   readonly rows: RowReader;
-  /** The columns of each partition, where vectors are spread. */
-  readonly columns: Map<number, Columns>;
+  /** The columns of each partition, if vectors are sharded. */
+  readonly columns: Map<number, ColumnShard>;
 };
-type Push = PushContext<LogisticOptions, LogisticState>;
-type Of<Kind extends Phase['kind']> = Extract<Phase, { kind: Kind }>;
+type Push = PushContext<NewtonOptions, NewtonWorkerState>;
+type PhaseOfKind<Kind extends Phase['kind']> = Extract<Phase, { kind: Kind }>;
 
 /** Rows per kernel call: about a millisecond of work. */
 const chunkRows = 2048;
@@ -66,18 +71,18 @@ const groupRows = 32;
 const chunkGroups = chunkRows / groupRows;
 
 /** Bytes of scratch for rows with `columns` columns. */
-function workBytes(ctx: Context<LogisticOptions>, columns: number): number {
-  const { data, width } = shapeOf(ctx);
-  const products = data.storage === 'csr' ? 0 : gramWorkBytes(momentsMax(ctx));
-  const own = Math.max(256 + 12 * (columns + 2), 28 * width);
-  return Math.max(unpackBytes({ ...data, columns }, own), products);
+function workBytes(ctx: Context<NewtonOptions>, columns: number): number {
+  const { data, width } = getShape(ctx);
+  const products = data.storage === 'csr' ? 0 : gramWorkBytes(maxHessianSize(ctx));
+  const scratch = Math.max(256 + 12 * (columns + 2), 28 * width);
+  return Math.max(unpackBytes({ ...data, columns }, scratch), products);
 }
 
-export function startLogistic(ctx: Context<LogisticOptions>): LogisticState {
-  const { data, last } = shapeOf(ctx);
+export function startNewtonWorker(ctx: Context<NewtonOptions>): NewtonWorkerState {
+  const { data, last } = getShape(ctx);
   return {
     work: ctx.arena.allocate(workBytes(ctx, last)),
-    rows: openRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: chunkRows }),
+    rows: createRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: chunkRows }),
     columns: new Map(),
   };
 }
@@ -93,54 +98,54 @@ type Slice = {
 };
 
 /** Address of a row's curvature, or of its probabilities for a softmax. The row is in partition p. */
-function curvatureAt(ctx: Push, p: number, row: number): number {
+function curvatureAddress(ctx: Push, p: number, row: number): number {
   const { classes } = ctx.options;
   if (classes === undefined) return ctx.buffer('h') + row * 8;
-  const { n, width } = shapeOf(ctx);
+  const { n, width } = getShape(ctx);
   const { first } = partitionRows(n, ctx.partitions, p);
-  const chances = ctx.pieces('chances');
-  return chances.has(p) ? chances.at(p) + (row - first) * width * 4 : 0;
+  const probabilities = ctx.pieces('chances');
+  return probabilities.has(p) ? probabilities.at(p) + (row - first) * width * 4 : 0;
 }
 
-/** Calls `each` with pieces of partition p's rows, in order. */
-function slices(ctx: Push, p: number, each: (slice: Slice) => void): void {
-  const { data } = shapeOf(ctx);
+/** Calls `visit` with slices of partition p's rows, in order. */
+function forEachSlice(ctx: Push, p: number, visit: (slice: Slice) => void): void {
+  const { data } = getShape(ctx);
   const { storage, columns, scale } = data;
   const range = partitionRows(data.rows, ctx.partitions, p);
-  const seen = ctx.state.columns.get(p)?.all ?? columns;
+  const usedColumns = ctx.state.columns.get(p)?.all ?? columns;
   visitRows(ctx.state.rows, range, ({ first: row, last, directory }) => {
     ctx.poll();
     const count = last - row;
-    const head = [storageCode[storage], count, directory, seen, scale] as const;
+    const head = [storageCode[storage], count, directory, usedColumns, scale] as const;
     const z = ctx.buffer('z') + row * 8;
-    each({ row, count, directory, head, z, h: curvatureAt(ctx, p, row) });
+    visit({ row, count, directory, head, z, h: curvatureAddress(ctx, p, row) });
   });
 }
 
-const lineOf = (ctx: Push, p: number) => ctx.buffer('sums') + p * sumsLine;
+const sumsAddress = (ctx: Push, p: number) => ctx.buffer('sums') + p * sumsRecordBytes;
 
 /** Addresses of partition p's input vector and of its partial sums. Each vector has `bytes` bytes. */
-function vectorsOfRows(ctx: Push, p: number, count = 1) {
-  const { bytes, width } = shapeOf(ctx);
+function locateRowVectors(ctx: Push, p: number, count = 1) {
+  const { bytes, width } = getShape(ctx);
   const vector = ctx.buffer('vector');
   const columns = ctx.state.columns.get(p);
   if (columns === undefined) {
     return { vector, parts: ctx.buffer('parts') + p * count * bytes, bytes };
   }
-  openSeen(ctx, columns);
+  widenReceived(ctx, columns);
   const { seen, summed, all } = columns;
   ctx.arena.copy(seen + all * width * 8, vector, bytes);
   return { vector: seen, parts: summed, bytes: (all + 1) * width * 8 };
 }
 
-function openSums(ctx: Push, p: number, count = 1) {
-  const own = vectorsOfRows(ctx, p, count);
-  ctx.arena.wipe(own.parts, count * own.bytes);
-  return own;
+function beginSums(ctx: Push, p: number, count = 1) {
+  const vectors = locateRowVectors(ctx, p, count);
+  ctx.arena.wipe(vectors.parts, count * vectors.bytes);
+  return vectors;
 }
 
 /** Sends each column's sum to its owner, and the intercept's sum to the scheduler. */
-function closeSums(ctx: Push, p: number, count = 1, isTurn = false): void {
+function endSums(ctx: Push, p: number, count = 1, isTurn = false): void {
   const columns = ctx.state.columns.get(p);
   if (columns === undefined) return;
   const { summed, all, width } = columns;
@@ -150,68 +155,72 @@ function closeSums(ctx: Push, p: number, count = 1, isTurn = false): void {
     const from = summed + (i * (all + 1) + all) * bytes;
     ctx.arena.copy(intercepts + i * bytes, from, bytes);
   }
-  giveSums(ctx, columns, { sums: count, isTurn });
+  sendSums(ctx, columns, { sums: count, isTurn });
 }
 
-/** Address of partition p's row directory, and its number of rows. */
-function rowsOf(ctx: Push, p: number) {
-  const { first, last } = partitionRows(shapeOf(ctx).n, ctx.partitions, p);
+/** Address of partition p's row index, and its number of rows. */
+function locateRows(ctx: Push, p: number) {
+  const { first, last } = partitionRows(getShape(ctx).n, ctx.partitions, p);
   return { directory: ctx.buffer('directory') + first * 16, count: last - first };
 }
 
 /** Allocates the vectors over the columns of partition p's rows. */
-function make(ctx: Push, p: number): void {
+function allocateVectors(ctx: Push, p: number): void {
   const { options } = ctx;
-  const { width } = shapeOf(ctx);
-  const sizes = { vectors: namesOf(options).names.length, sums: gradients(options), width };
-  ctx.state.columns.set(p, openColumns(ctx, p, sizes));
-  if (options.classes !== undefined) ctx.pieces('chances').make(p, chancesBytes(ctx, p));
+  const { width } = getShape(ctx);
+  const sizes = {
+    vectors: listVectorNames(options).names.length,
+    sums: countGradients(options),
+    width,
+  };
+  ctx.state.columns.set(p, allocateShard(ctx, p, sizes));
+  if (options.classes !== undefined) ctx.pieces('chances').make(p, probabilityBytes(ctx, p));
 }
 
-/** Links partition p to the other partitions' pieces of the spread vectors. */
-function link(ctx: Push, p: number): void {
+/** Links partition p to the other partitions' pieces of the sharded vectors. */
+function linkVectors(ctx: Push, p: number): void {
   const { columns } = ctx.state;
-  columns.set(p, linkColumns(ctx, columns.get(p)!));
+  columns.set(p, linkShard(ctx, columns.get(p)!));
 }
 
-function take(ctx: Push, p: number, of: OfMachine): void {
-  takeOwn(ctx, ctx.state.columns.get(p)!, of);
+function loadWeights(ctx: Push, p: number, phase: MachineRef): void {
+  loadOwnedWeights(ctx, ctx.state.columns.get(p)!, phase);
 }
 
-function bring(ctx: Push, p: number, of: Of<'bring'>): void {
-  if (of.partitions.includes(p)) bringOwn(ctx, ctx.state.columns.get(p)!, of);
+function sendWeights(ctx: Push, p: number, phase: PhaseOfKind<'bring'>): void {
+  if (phase.partitions.includes(p)) sendOwnedWeights(ctx, ctx.state.columns.get(p)!, phase);
 }
 
-/** Brings the duals to the scheduler. */
+/** Sends the duals to the scheduler. */
 function shareDuals(ctx: Push, p: number): void {
-  const { first, last } = partitionRows(shapeOf(ctx).n, ctx.partitions, p);
+  const { first, last } = partitionRows(getShape(ctx).n, ctx.partitions, p);
   ctx.share('alpha', first * 8, (last - first) * 8);
 }
 
 /** Starts a one-vs-rest classifier: resets the duals to 0 and sums its labels. */
-function begin(ctx: Push, p: number, { machine }: OfMachine): void {
+function begin(ctx: Push, p: number, { machine }: MachineRef): void {
   const { kernels, arena } = ctx;
-  if (ascends(ctx)) {
-    const { first, last } = partitionRows(shapeOf(ctx).n, ctx.partitions, p);
+  if (usesDualAscent(ctx)) {
+    const { first, last } = partitionRows(getShape(ctx).n, ctx.partitions, p);
     arena.f64.fill(0, ctx.buffer('alpha') / 8 + first, ctx.buffer('alpha') / 8 + last);
   }
-  const line = lineOf(ctx, p) / 8;
-  arena.f64.fill(0, line + cell.positives, line + cell.exposed + 1);
-  slices(ctx, p, ({ row, count, directory }) => {
-    const own = lossOf(ctx, row, machine);
-    if (own === undefined) {
-      arena.f64[line + cell.positives]! += kernels.directory_count(count, 1, directory);
+  const record = sumsAddress(ctx, p) / 8;
+  arena.f64.fill(0, record + cell.positives, record + cell.exposure + 1);
+  forEachSlice(ctx, p, ({ row, count, directory }) => {
+    const lossArgs = getLossArgs(ctx, row, machine);
+    if (lossArgs === undefined) {
+      arena.f64[record + cell.positives]! += kernels.directory_count(count, 1, directory);
       return;
     }
-    const { loss, shape, weights, offsets } = own;
-    const sums = (line + cell.positives) * 8;
+    const { loss, shape, weights, offsets } = lossArgs;
+    const sums = (record + cell.positives) * 8;
     kernels.losses_begin(loss, shape, count, directory, weights, offsets, sums);
   });
 }
 
-/** Opens the row directory, resets the scores to 0, and sums the labels and the norms of the rows. */
+/** Opens the row index, resets the scores to 0, and sums the labels and the norms of the rows. */
 function open(ctx: Push, p: number): void {
-  const { data } = shapeOf(ctx);
+  const { data } = getShape(ctx);
   const { kernels, arena } = ctx;
   const range = partitionRows(data.rows, ctx.partitions, p);
   ctx.state.rows.open(range);
@@ -220,36 +229,35 @@ function open(ctx: Push, p: number): void {
   for (const name of isSoftmax ? [] : ['z', 'h']) {
     arena.f64.fill(0, ctx.buffer(name) / 8 + first, ctx.buffer(name) / 8 + last);
   }
-  const line = lineOf(ctx, p) / 8;
-  arena.f64.fill(0, line, line + sumsLine / 8);
+  const record = sumsAddress(ctx, p) / 8;
+  arena.f64.fill(0, record, record + sumsRecordBytes / 8);
   if (!isSoftmax) begin(ctx, p, { machine: 0 });
-  if (isSpread(ctx)) markColumns(ctx, p, rowsOf(ctx, p));
-  if (!ascends(ctx) && !isSoftmax) return;
-  slices(ctx, p, ({ count, directory, row }) => {
+  if (isSharded(ctx)) markColumns(ctx, p, locateRows(ctx, p));
+  if (!usesDualAscent(ctx) && !isSoftmax) return;
+  forEachSlice(ctx, p, ({ count, directory, row }) => {
     const norms = ctx.buffer('norms') + row * 8;
-    arena.f64[line + cell.norms]! += kernels.logistic_norms(count, directory, norms);
+    arena.f64[record + cell.norms]! += kernels.logistic_norms(count, directory, norms);
     if (!isSoftmax) return;
     const longest = Math.sqrt(kernels.f64_max_abs(count, norms));
-    arena.f64[line + cell.longest] = Math.max(arena.f64[line + cell.longest]!, longest);
+    arena.f64[record + cell.maxNorm] = Math.max(arena.f64[record + cell.maxNorm]!, longest);
   });
 }
 
-/** Adds up the weights of the classes. */
-function weigh(ctx: Push, p: number): void {
-  const { data, bytes } = shapeOf(ctx);
+function sumClassWeights(ctx: Push, p: number): void {
+  const { data, bytes } = getShape(ctx);
   const sums = clearPart(ctx, 'parts', p, bytes);
-  slices(ctx, p, ({ row, count, directory }) => {
-    ctx.kernels.directory_weigh(count, directory, weightsAt(data, row), sums);
+  forEachSlice(ctx, p, ({ row, count, directory }) => {
+    ctx.kernels.directory_weigh(count, directory, weightsAddress(data, row), sums);
   });
 }
 
 /** Σ (diag p − ppᵀ), the curvature of a softmax's intercepts alone. */
-function balance(ctx: Push, p: number): void {
+function sumInterceptHessian(ctx: Push, p: number): void {
   const { classes = 0 } = ctx.options;
-  const { width } = shapeOf(ctx);
+  const { width } = getShape(ctx);
   const sums = clearPart(ctx, 'balance', p, balanceBytes(ctx));
   const matrix = sums + classes * 8;
-  slices(ctx, p, ({ count, directory, h }) => {
+  forEachSlice(ctx, p, ({ count, directory, h }) => {
     ctx.kernels.mlr_dual_balance(count, directory, classes, width * 4, h, sums, matrix);
   });
 }
@@ -258,24 +266,29 @@ function balance(ctx: Push, p: number): void {
  * Kernel arguments for a machine's loss, with the addresses of the row weights and offsets from `row` on. Undefined
  * for the logistic loss on unweighted rows.
  */
-function lossOf({ data, options }: Push, row: number, machine: number) {
+function getLossArgs({ data, options }: Push, row: number, machine: number) {
   const samples = data as Samples;
   const { weights, offsets, first } = samples;
   const { loss } = options;
   if (loss === undefined && weights === undefined) return undefined;
   const { code, shape } = loss ?? { code: losses.logistic, shape: 0 };
   const added = offsets === undefined ? 0 : offsets + (row - first) * 8;
-  return { loss: code, shape: shape + machine, weights: weightsAt(samples, row), offsets: added };
+  return {
+    loss: code,
+    shape: shape + machine,
+    weights: weightsAddress(samples, row),
+    offsets: added,
+  };
 }
 
 /** Loss, gradient and probabilities of a softmax at the weights. */
 function evaluateSoftmax(ctx: Push, p: number): void {
   const { arena, state, options } = ctx;
-  const { data, width } = shapeOf(ctx);
-  const { vector, parts } = openSums(ctx, p);
-  const line = lineOf(ctx, p);
-  arena.f64.fill(0, line / 8, line / 8 + cell.wrong + 1);
-  slices(ctx, p, ({ row, head: [storage, count, directory, d, factor], h }) => {
+  const { data, width } = getShape(ctx);
+  const { vector, parts } = beginSums(ctx, p);
+  const record = sumsAddress(ctx, p);
+  arena.f64.fill(0, record / 8, record / 8 + cell.wrong + 1);
+  forEachSlice(ctx, p, ({ row, head: [storage, count, directory, d, factor], h }) => {
     call(ctx, 'softmax_gradient', {
       storage,
       count,
@@ -285,40 +298,40 @@ function evaluateSoftmax(ctx: Push, p: number): void {
       K: options.classes!,
       rowBytes: width * 8,
       intercept: 1,
-      weights: weightsAt(data, row),
+      weights: weightsAddress(data, row),
       w: vector,
       chances: h,
       g: parts,
-      sums: line,
+      sums: record,
       work: state.work,
     });
   });
-  closeSums(ctx, p);
+  endSums(ctx, p);
 }
 
-function evaluate(ctx: Push, p: number, { c0, c1, machine }: Of<'evaluate'>): void {
+function evaluate(ctx: Push, p: number, { c0, c1, machine }: PhaseOfKind<'evaluate'>): void {
   const { arena, state, options } = ctx;
   if (options.classes !== undefined) return evaluateSoftmax(ctx, p);
-  const all = gradients(options);
-  const { vector: w, parts: g, bytes } = openSums(ctx, p, all);
-  const line = lineOf(ctx, p);
-  arena.f64.fill(0, line / 8, line / 8 + cell.curvature + 1);
-  for (const index of [cell.entropyBelow, cell.lossBelow]) arena.f64[line / 8 + index] = 0;
-  const places = { w, g, apart: (all - 1) * bytes, sums: line, work: state.work };
-  slices(ctx, p, ({ row, head: [storage, count, directory, d, scale], z, h }) => {
-    const rows = { ...places, storage, count, directory, d, scale, c0, c1, z, h };
-    const own = lossOf(ctx, row, machine);
-    if (own === undefined) call(ctx, 'logistic_evaluate', rows);
-    else call(ctx, 'losses_evaluate', { ...rows, ...own });
+  const gradientCount = countGradients(options);
+  const { vector: w, parts: g, bytes } = beginSums(ctx, p, gradientCount);
+  const record = sumsAddress(ctx, p);
+  arena.f64.fill(0, record / 8, record / 8 + cell.curvature + 1);
+  for (const index of [cell.entropyBelow, cell.lossBelow]) arena.f64[record / 8 + index] = 0;
+  const addresses = { w, g, apart: (gradientCount - 1) * bytes, sums: record, work: state.work };
+  forEachSlice(ctx, p, ({ row, head: [storage, count, directory, d, scale], z, h }) => {
+    const rows = { ...addresses, storage, count, directory, d, scale, c0, c1, z, h };
+    const lossArgs = getLossArgs(ctx, row, machine);
+    if (lossArgs === undefined) call(ctx, 'logistic_evaluate', rows);
+    else call(ctx, 'losses_evaluate', { ...rows, ...lossArgs });
   });
-  closeSums(ctx, p, all);
+  endSums(ctx, p, gradientCount);
 }
 
-function product(ctx: Push, p: number): void {
+function multiplyHessian(ctx: Push, p: number): void {
   const { options, state } = ctx;
-  const { data, width } = shapeOf(ctx);
-  const { vector, parts } = openSums(ctx, p);
-  slices(ctx, p, ({ row, head: [storage, count, directory, d, scale], h }) => {
+  const { data, width } = getShape(ctx);
+  const { vector, parts } = beginSums(ctx, p);
+  forEachSlice(ctx, p, ({ row, head: [storage, count, directory, d, scale], h }) => {
     if (options.classes === undefined)
       call(ctx, 'logistic_product', {
         storage,
@@ -339,22 +352,22 @@ function product(ctx: Push, p: number): void {
         d,
         factor: scale,
         rowBytes: width * 8,
-        weights: weightsAt(data, row),
+        weights: weightsAddress(data, row),
         chances: h,
         v: vector,
         out: parts,
         work: state.work,
       });
   });
-  closeSums(ctx, p);
+  endSums(ctx, p);
 }
 
 /** Sums h x² per column, or h x in a softmax's phase `means`. Models with one output get the means from `product`. */
-function moments(ctx: Push, p: number, { kind }: Pick<Work, 'kind'>): void {
+function sumMoments(ctx: Push, p: number, { kind }: Pick<Work, 'kind'>): void {
   const { options, state } = ctx;
-  const { data, width } = shapeOf(ctx);
-  const { parts } = openSums(ctx, p);
-  slices(ctx, p, ({ row, head: [storage, count, directory, d, scale], h }) => {
+  const { data, width } = getShape(ctx);
+  const { parts } = beginSums(ctx, p);
+  forEachSlice(ctx, p, ({ row, head: [storage, count, directory, d, scale], h }) => {
     if (options.classes === undefined)
       call(ctx, 'logistic_diagonal', {
         storage,
@@ -376,28 +389,28 @@ function moments(ctx: Push, p: number, { kind }: Pick<Work, 'kind'>): void {
         factor: scale,
         rowBytes: width * 8,
         power,
-        weights: weightsAt(data, row),
+        weights: weightsAddress(data, row),
         chances: h,
         out: parts,
         work: state.work,
       });
     }
   });
-  closeSums(ctx, p);
+  endSums(ctx, p);
 }
 
 /** Address of the map from partition p's columns to their slots in the Gram matrix. */
-function mapOf(ctx: Push, p: number): number {
-  if (!isSpread(ctx)) return ctx.buffer('map');
-  const { vector, parts, bytes } = vectorsOfRows(ctx, p);
+function slotMapAddress(ctx: Push, p: number): number {
+  if (!isSharded(ctx)) return ctx.buffer('map');
+  const { vector, parts, bytes } = locateRowVectors(ctx, p);
   ctx.kernels.f64_slots(bytes / 8, vector, parts);
   return parts;
 }
 
-function gram(ctx: Push, p: number, { k, spacing }: Of<'gram'>): void {
+function sumGram(ctx: Push, p: number, { k, spacing }: PhaseOfKind<'gram'>): void {
   const out = clearPart(ctx, 'gram', p, triangleBytes(k));
-  const map = mapOf(ctx, p);
-  slices(ctx, p, ({ head: [storage, count, directory, d, scale], h }) =>
+  const map = slotMapAddress(ctx, p);
+  forEachSlice(ctx, p, ({ head: [storage, count, directory, d, scale], h }) =>
     call(ctx, 'logistic_gram', {
       storage,
       count,
@@ -414,53 +427,70 @@ function gram(ctx: Push, p: number, { k, spacing }: Of<'gram'>): void {
   );
 }
 
-type Lane = {
+type Replica = {
   /** Rows [first, last). Their groups are visited in the shuffled order (a·j + c) mod `groups`. */
   readonly first: number;
   readonly last: number;
   readonly groups: number;
   readonly a: number;
   readonly c: number;
-  /** `w`: address of the lane's copy of the weights. `d`: their count, without the intercept. */
+  /** `w`: address of the replica's copy of the weights. `d`: their count, without the intercept. */
   readonly w: number;
   readonly d: number;
   readonly sums: number;
 };
-type Climb = Omit<Of<'round'>, 'pass' | 'round' | 'rounds'>;
+type AscentArgs = Omit<PhaseOfKind<'round'>, 'pass' | 'round' | 'rounds'>;
 
-/** Addresses of a lane's row directory, norms and duals. */
-const rowsOfLane = ({ buffer }: Push, { first }: Lane) => ({
+/** Addresses of a replica's row index, norms and duals. */
+const locateReplicaRows = ({ buffer }: Push, { first }: Replica) => ({
   directory: buffer('directory') + first * 16,
   norms: buffer('norms') + first * 8,
   alpha: buffer('alpha') + first * 8,
 });
 
-/** Ascends over groups [from, to) of a lane, with the logistic loss. */
-function climbLogistic(ctx: Push, lane: Lane, of: Climb, from: number, to: number): void {
-  const steps = { first: from, last: to, count: lane.last - lane.first };
-  call(ctx, 'logistic_ascent', { ...of, ...lane, ...rowsOfLane(ctx, lane), ...steps });
+/** Ascends over groups [from, to) of a replica, with the logistic loss. */
+function ascendLogistic(
+  ctx: Push,
+  replica: Replica,
+  args: AscentArgs,
+  from: number,
+  to: number,
+): void {
+  const steps = { first: from, last: to, count: replica.last - replica.first };
+  call(ctx, 'logistic_ascent', {
+    ...args,
+    ...replica,
+    ...locateReplicaRows(ctx, replica),
+    ...steps,
+  });
 }
 
-/** f64 cells of a lane in assembly/margin/ascent.ts. */
-const marginLine = { size: 0, limit: 3, met: 4, loss: 8, length: 9 } as const;
+/** f64 cells of a replica in assembly/margin/ascent.ts. */
+const marginCell = { size: 0, limit: 3, gapEstimate: 4, loss: 8, length: 9 } as const;
 
 /**
- * Ascends over groups [from, to) of a lane, with a margin loss. The list of rows stays in file order; only rows with
+ * Ascends over groups [from, to) of a replica, with a margin loss. The list of rows stays in file order; only rows with
  * weight 0 are removed from it.
  */
-function climbMargin(ctx: Push, lane: Lane, of: Climb, from: number, to: number): void {
+function ascendMargin(
+  ctx: Push,
+  replica: Replica,
+  args: AscentArgs,
+  from: number,
+  to: number,
+): void {
   const { arena, state } = ctx;
-  const { first, last, sums, a, c } = lane;
-  const { loss, shape, weights } = lossOf(ctx, first, of.machine)!;
+  const { first, last, sums, a, c } = replica;
+  const { loss, shape, weights } = getLossArgs(ctx, first, args.machine)!;
   const isHinge = loss === losses.hinge;
-  const line = state.work / 8;
-  arena.f64.fill(0, line, line + marginLine.length);
-  arena.f64[line + marginLine.size] = last - first;
-  arena.f64[line + marginLine.limit] = Infinity;
-  const rows = rowsOfLane(ctx, lane);
+  const record = state.work / 8;
+  arena.f64.fill(0, record, record + marginCell.length);
+  arena.f64[record + marginCell.size] = last - first;
+  arena.f64[record + marginCell.limit] = Infinity;
+  const rows = locateReplicaRows(ctx, replica);
   call(ctx, 'margin_ascent', {
-    ...of,
-    ...lane,
+    ...args,
+    ...replica,
     ...rows,
     first: from,
     last: to,
@@ -479,8 +509,8 @@ function climbMargin(ctx: Push, lane: Lane, of: Climb, from: number, to: number)
     line: state.work,
     work: state.work,
   });
-  arena.f64[sums / 8]! += arena.f64[line + marginLine.met]!;
-  arena.f64[sums / 8 + 1]! += arena.f64[line + marginLine.loss]!;
+  arena.f64[sums / 8]! += arena.f64[record + marginCell.gapEstimate]!;
+  arena.f64[sums / 8 + 1]! += arena.f64[record + marginCell.loss]!;
 }
 
 function listRows(ctx: Push, { first, last }: Range): void {
@@ -489,90 +519,96 @@ function listRows(ctx: Push, { first, last }: Range): void {
 }
 
 /** Runs one round of dual ascent on a copy of the weights. Stores the copy's change as the partition's partial sum. */
-function round(ctx: Push, p: number, { pass, round: turn, rounds, ...of }: Of<'round'>): void {
-  if (!isInTurn(of.turn, p)) return;
+function runRound(
+  ctx: Push,
+  p: number,
+  { pass, round: roundIndex, rounds, ...args }: PhaseOfKind<'round'>,
+): void {
+  if (!isInGroup(args.turn, p)) return;
   const { arena, seed, partitions, options } = ctx;
-  const { data } = shapeOf(ctx);
+  const { data } = getShape(ctx);
   const { first, last } = partitionRows(data.rows, partitions, p);
-  const { vector, parts: w, bytes } = vectorsOfRows(ctx, p);
-  const sums = lineOf(ctx, p) + cell.met * 8;
-  if (turn === 0) arena.f64.fill(0, sums / 8, sums / 8 + 2);
+  const { vector, parts: w, bytes } = locateRowVectors(ctx, p);
+  const sums = sumsAddress(ctx, p) + cell.gapEstimate * 8;
+  if (roundIndex === 0) arena.f64.fill(0, sums / 8, sums / 8 + 2);
   if (ctx.options.classes !== undefined) {
     const { work } = ctx.state;
     const columns = ctx.state.columns.get(p)!;
-    const rows = { ...rowsOf(ctx, p), duals: ctx.pieces('chances').at(p) };
-    if (pass === 1 && turn === 0) beginDuals(ctx, rows, columns, work);
+    const rows = { ...locateRows(ctx, p), duals: ctx.pieces('chances').at(p) };
+    if (pass === 1 && roundIndex === 0) initDuals(ctx, rows, columns, work);
     const order = drawOrder(createPrng(seed, pass * partitions + p), rows.count);
-    const at = (round: number) => Math.floor((rows.count * round) / rounds);
-    climbClasses(ctx, rows, columns, {
-      from: at(turn),
-      to: at(turn + 1),
+    const roundStart = (round: number) => Math.floor((rows.count * round) / rounds);
+    ascendSoftmax(ctx, rows, columns, {
+      from: roundStart(roundIndex),
+      to: roundStart(roundIndex + 1),
       ...order,
-      of,
+      of: args,
       sums,
       work,
     });
-    return closeSums(ctx, p, 1, true);
+    return endSums(ctx, p, 1, true);
   }
   arena.copy(w, vector, bytes);
   const groups = Math.ceil((last - first) / groupRows);
   const { a, c } = drawOrder(createPrng(seed, pass * partitions + p), groups);
-  const end = Math.floor((groups * (turn + 1)) / rounds);
-  const lane = { first, last, groups, a, c, w, d: bytes / 8 - 1, sums };
-  const climb = isMargin(options.loss) ? climbMargin : climbLogistic;
+  const end = Math.floor((groups * (roundIndex + 1)) / rounds);
+  const replica = { first, last, groups, a, c, w, d: bytes / 8 - 1, sums };
+  const ascendGroups = isMarginLoss(options.loss) ? ascendMargin : ascendLogistic;
   // Rebuild the list: the previous pass removed the rows with weight 0.
-  if (turn === 0 && isMargin(options.loss)) listRows(ctx, lane);
-  for (let from = Math.floor((groups * turn) / rounds); from < end; from += chunkGroups) {
+  if (roundIndex === 0 && isMarginLoss(options.loss)) listRows(ctx, replica);
+  for (let from = Math.floor((groups * roundIndex) / rounds); from < end; from += chunkGroups) {
     ctx.poll();
-    climb(ctx, lane, of, from, Math.min(from + chunkGroups, end));
+    ascendGroups(ctx, replica, args, from, Math.min(from + chunkGroups, end));
   }
   ctx.kernels.f64_axpy(bytes / 8, -1, vector, w);
-  closeSums(ctx, p, 1, true);
+  endSums(ctx, p, 1, true);
 }
 
 const phases = {
   open: { run: open, writes: ['sums'] },
-  make: { run: make, writes: [] },
-  link: { run: link, writes: [] },
+  make: { run: allocateVectors, writes: [] },
+  link: { run: linkVectors, writes: [] },
   begin: { run: begin, writes: ['sums'] },
-  take: { run: take, writes: [] },
-  bring: { run: bring, writes: [] },
+  take: { run: loadWeights, writes: [] },
+  bring: { run: sendWeights, writes: [] },
   evaluate: { run: evaluate, writes: ['sums', 'parts'] },
-  product: { run: product, writes: ['parts'] },
-  diagonal: { run: moments, writes: ['parts'] },
-  means: { run: moments, writes: ['parts'] },
-  weigh: { run: weigh, writes: ['parts'] },
-  balance: { run: balance, writes: ['balance'] },
-  gram: { run: gram, writes: ['gram'] },
-  columns: { run: openCycles, writes: [] },
-  round: { run: round, writes: ['sums', 'parts'] },
+  product: { run: multiplyHessian, writes: ['parts'] },
+  diagonal: { run: sumMoments, writes: ['parts'] },
+  means: { run: sumMoments, writes: ['parts'] },
+  weigh: { run: sumClassWeights, writes: ['parts'] },
+  balance: { run: sumInterceptHessian, writes: ['balance'] },
+  gram: { run: sumGram, writes: ['gram'] },
+  columns: { run: loadSweepColumns, writes: [] },
+  round: { run: runRound, writes: ['sums', 'parts'] },
   duals: { run: shareDuals, writes: [] },
-  pick: { run: pick, writes: [] },
-  number: { run: takeNumbers, writes: [] },
-  move: { run: takeSteps, writes: [] },
+  pick: { run: pickFeatures, writes: [] },
+  number: { run: receiveSlots, writes: [] },
+  move: { run: receiveSteps, writes: [] },
 } as const;
 
 /** Runs a phase over a worker's partitions, and returns the parts that other hosts need. */
-export function pushLogistic(ctx: Push, work: Work): Answer {
+export function pushNewton(ctx: Push, work: Work): WorkerReply {
   // Covers all rows at once. It runs only on a single host, so nothing has to be shared.
-  if (work.kind === 'cycles') return [[turnCycles(ctx, work)]];
-  const own = Array.from({ length: work.last - work.first }, (_, i) => work.first + i);
+  if (work.kind === 'cycles') return [[runSweeps(ctx, work)]];
+  const partitions = Array.from({ length: work.last - work.first }, (_, i) => work.first + i);
   if (work.kind === 'share') {
-    shareColumns(ctx, own);
+    assignColumnOwners(ctx, partitions);
     return [];
   }
   if (work.kind === 'make') {
-    const columns = Math.max(0, ...own.map((p) => startOf(ctx, p, ctx.partitions)));
+    const columns = Math.max(0, ...partitions.map((p) => ownerOffset(ctx, p, ctx.partitions)));
     ctx.state.work = ctx.arena.allocate(workBytes(ctx, columns));
   }
   if (work.kind === 'steps') {
-    const { names } = namesOf(ctx.options);
-    return own.map((p) => doSteps(ctx, placeOf(ctx, ctx.state.columns.get(p)!, names), work.steps));
+    const { names } = listVectorNames(ctx.options);
+    return partitions.map((p) =>
+      runVectorOps(ctx, createShardStore(ctx, ctx.state.columns.get(p)!, names), work.steps),
+    );
   }
-  const count = work.kind === 'evaluate' ? gradients(ctx.options) : 1;
-  carryOut(ctx, phases, work, {
-    sums: sumsLine,
-    parts: count * shapeOf(ctx).bytes,
+  const count = work.kind === 'evaluate' ? countGradients(ctx.options) : 1;
+  runPartitionTask(ctx, phases, work, {
+    sums: sumsRecordBytes,
+    parts: count * getShape(ctx).bytes,
     gram: triangleBytes(work.kind === 'gram' ? work.k : 0),
     balance: balanceBytes(ctx),
   });

@@ -11,92 +11,97 @@
 // the class with the larger sum, until both classes balance.
 import type { Flow } from './flow.ts';
 import { cell } from './layout.ts';
-import { ask, rowsOf, sumCell, type Problem } from './scheduler.ts';
+import { sendAndWait, countRows, sumCell, type Problem } from './scheduler.ts';
 import type { PhaseWork } from './phase.ts';
 
 export type Certificate = { readonly objective: number; readonly dual: number };
-type At = { readonly t: number; readonly s0: number; readonly s1: number };
+type DualPoint = { readonly t: number; readonly s0: number; readonly s1: number };
 
-const newtonStepsMax = 30;
-/** Tolerance on the mean slope in `balance`. Rescaling the duals of each class removes the remaining imbalance. */
-const balanced = 1e-12;
+const maxNewtonSteps = 30;
+/** Tolerance on the mean slope in `balanceDuals`. Rescaling the duals of each class removes the remaining imbalance. */
+const balanceTolerance = 1e-12;
 
 /** Measures the loss at the current offset. The workers first apply the changes that they have not received yet. */
 function* measure(problem: Problem): Flow<PhaseWork> {
-  const { told: from, ended: to, offset: t } = problem;
-  yield* ask(problem, { kind: 'measure', t, s0: 1, s1: 1, from, to });
-  problem.told = to;
+  const { delivered: from, ended: to, offset: t } = problem;
+  yield* sendAndWait(problem, { kind: 'measure', t, s0: 1, s1: 1, from, to });
+  problem.delivered = to;
 }
 
 /** Moves the intercept to its optimum. Returns a factor for the duals of each class, so that all duals add up to 0. */
-function* balance(problem: Problem): Flow<PhaseWork, At> {
-  const n = rowsOf(problem);
-  for (let step = 0; step < newtonStepsMax; step++) {
+function* balanceDuals(problem: Problem): Flow<PhaseWork, DualPoint> {
+  const n = countRows(problem);
+  for (let step = 0; step < maxNewtonSteps; step++) {
     const slope = sumCell(problem, cell.slopes);
     const curvature = sumCell(problem, cell.curvature);
-    if (Math.abs(slope) <= balanced * n || !(curvature > 0)) break;
+    if (Math.abs(slope) <= balanceTolerance * n || !(curvature > 0)) break;
     // Clamp the Newton step to ±1: it overshoots where the loss is nearly linear.
     problem.offset -= Math.max(-1, Math.min(1, slope / curvature));
     yield* measure(problem);
   }
   const [mass1, mass0] = [sumCell(problem, cell.mass1), sumCell(problem, cell.mass0)];
-  const share = (least: number, own: number) => (own > least ? least / own : 1);
-  return { t: problem.offset, s0: share(mass1, mass0), s1: share(mass0, mass1) };
+  const scaleFactor = (otherMass: number, mass: number) =>
+    mass > otherMass ? otherMass / mass : 1;
+  return { t: problem.offset, s0: scaleFactor(mass1, mass0), s1: scaleFactor(mass0, mass1) };
 }
 
 /** Writes the gradient of all variables, not divided by n, to its buffer. Returns the largest absolute value. */
-function* wholeGradient(problem: Problem, at: At, slopes: number): Flow<PhaseWork, number> {
+function* computeFullGradient(
+  problem: Problem,
+  at: DualPoint,
+  slopes: number,
+): Flow<PhaseWork, number> {
   const { ctx, shape } = problem;
-  yield* ask(problem, { kind: 'gradient', ...at });
+  yield* sendAndWait(problem, { kind: 'gradient', ...at });
   const { variables } = shape;
   const buffers = ['gradients', 'means', 'inverses', 'gradient'].map((name) => ctx.buffer(name));
   const [x = 0, m = 0, r = 0, out = 0] = buffers;
   return ctx.kernels.phase_gradient(variables, ctx.partitions, slopes, x, m, r, out);
 }
 
-function penalty({ ctx, shape, l1, l2 }: Problem): number {
+function computePenalty({ ctx, shape, l1, l2 }: Problem): number {
   return ctx.kernels.phase_penalty(shape.variables, l1, l2, ctx.buffer('weights'));
 }
 
 /** The conjugate of the penalty at θ = −s g. It is 0 if θ is feasible. */
-function excess({ ctx, shape, l1, l2 }: Problem, s: number, n: number): number {
+function computeConjugate({ ctx, shape, l1, l2 }: Problem, s: number, n: number): number {
   if (l2 === 0) return 0;
   return ctx.kernels.phase_excess(shape.variables, s / n, l1, ctx.buffer('gradient')) / (2 * l2);
 }
 
 /** The values of s to try: the largest feasible one, and also 1 if l2 > 0. */
-function scales({ l1, l2 }: Problem, largest: number): readonly number[] {
+function listDualScales({ l1, l2 }: Problem, largest: number): readonly number[] {
   const feasible = largest > l1 ? l1 / largest : 1;
   if (l2 === 0) return [feasible];
   return feasible < 1 && l1 > 0 ? [1, feasible] : [1];
 }
 
 function* squareCertificate(problem: Problem): Flow<PhaseWork, Certificate> {
-  const n = rowsOf(problem);
+  const n = countRows(problem);
   yield* measure(problem);
   const loss = sumCell(problem, cell.loss);
   const products = sumCell(problem, cell.products);
   const at = { t: problem.offset, s0: 1, s1: 1 };
-  const largest = yield* wholeGradient(problem, at, -n * problem.offset);
-  const duals = scales(problem, largest / n).map(
-    (s) => (-s * products - s * s * loss) / n - excess(problem, s, n),
+  const largest = yield* computeFullGradient(problem, at, -n * problem.offset);
+  const duals = listDualScales(problem, largest / n).map(
+    (s) => (-s * products - s * s * loss) / n - computeConjugate(problem, s, n),
   );
-  return { objective: loss / n + penalty(problem), dual: Math.max(...duals) };
+  return { objective: loss / n + computePenalty(problem), dual: Math.max(...duals) };
 }
 
 function* logisticCertificate(problem: Problem): Flow<PhaseWork, Certificate> {
-  const n = rowsOf(problem);
+  const n = countRows(problem);
   yield* measure(problem);
   const { intercept } = problem.ctx.options;
-  const at = intercept ? yield* balance(problem) : { t: problem.offset, s0: 1, s1: 1 };
+  const at = intercept ? yield* balanceDuals(problem) : { t: problem.offset, s0: 1, s1: 1 };
   const loss = sumCell(problem, cell.loss);
-  const largest = yield* wholeGradient(problem, at, 0);
+  const largest = yield* computeFullGradient(problem, at, 0);
   let dual = -Infinity;
-  for (const s of scales(problem, largest / n)) {
-    yield* ask(problem, { kind: 'entropy', s });
-    dual = Math.max(dual, sumCell(problem, cell.loss) / n - excess(problem, s, n));
+  for (const s of listDualScales(problem, largest / n)) {
+    yield* sendAndWait(problem, { kind: 'entropy', s });
+    dual = Math.max(dual, sumCell(problem, cell.loss) / n - computeConjugate(problem, s, n));
   }
-  return { objective: loss / n + penalty(problem), dual };
+  return { objective: loss / n + computePenalty(problem), dual };
 }
 
 export function* certify(problem: Problem): Flow<PhaseWork, Certificate> {

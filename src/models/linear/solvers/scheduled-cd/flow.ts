@@ -10,24 +10,24 @@ export type FlowState<Work> = {
   flow: Flow<Work> | undefined;
   pulled: number;
   /** The value of `pulled` that the generator is waiting for. */
-  wanted: number;
+  awaited: number;
 };
 
 /** The `startSchedule`, `schedule` and `pull` of a program whose schedule is `flow`. */
-export function flowing<Options, Work, State extends FlowState<Work>>(
+export function createFlowSchedule<Options, Work, State extends FlowState<Work>>(
   flow: (ctx: ScheduleContext<Options, State>) => Flow<Work>,
 ) {
   type Ctx = ScheduleContext<Options, State>;
   return {
-    startSchedule: () => ({ flow: undefined, pulled: 0, wanted: 0 }) as State,
+    startSchedule: () => ({ flow: undefined, pulled: 0, awaited: 0 }) as State,
     schedule(ctx: Ctx): readonly Work[] | undefined {
       const { state } = ctx;
       state.flow ??= flow(ctx);
-      while (state.pulled >= state.wanted) {
+      while (state.pulled >= state.awaited) {
         const { done, value } = state.flow.next();
         if (done === true) return undefined;
         if (!('pulled' in value)) return value;
-        state.wanted = value.pulled;
+        state.awaited = value.pulled;
       }
       return undefined;
     },

@@ -1,13 +1,20 @@
 // A whole run of coordinate descent by phases: it measures columns and rows, sets the values of λ, and solves for one
 // after the other, each from the solution of the previous one.
 import { assert } from '../../../../base/assert.ts';
-import type { FirstWeights } from '../../../core/begin.ts';
-import { lambdasOf as valuesOf } from '../../shared/lambdas.ts';
+import type { InitialWeights } from '../../../core/warm-start-checks.ts';
+import { listLambdas } from '../../shared/lambdas.ts';
 import { certify } from './certificate.ts';
 import type { Flow } from './flow.ts';
-import { cell, isWeighted, path, results, traceRowsMax } from './layout.ts';
-import { ask, openProblem, rowsOf, sumCell, type Problem, type Scheduler } from './scheduler.ts';
-import { openSolve, solveAt, type Solve } from './solve.ts';
+import { cell, isWeighted, path, results, maxTraceRows } from './layout.ts';
+import {
+  sendAndWait,
+  createProblem,
+  countRows,
+  sumCell,
+  type Problem,
+  type Scheduler,
+} from './scheduler.ts';
+import { createSolverState, solveLambda, type SolverState } from './solve.ts';
 import type { PhaseWork } from './phase.ts';
 
 /** Adds up the partitions' sums of each variable into `out`. */
@@ -17,10 +24,10 @@ function foldSums({ ctx, shape }: Problem, out: string): void {
 }
 
 /** Sets the weight of a row of each class. `sum`: the sum of the targets, which are ±1. */
-function weighClasses(problem: Problem, sum: number): void {
+function writeClassWeights(problem: Problem, sum: number): void {
   const { ctx } = problem;
   const { classWeights, loss } = ctx.options;
-  const n = rowsOf(problem);
+  const n = countRows(problem);
   const counts = [(n - sum) / 2, (n + sum) / 2] as const;
   const balanced = classWeights === 'balanced' && loss === 'logistic';
   const weights = balanced ? counts.map((count) => n / (2 * count)) : classWeights;
@@ -28,7 +35,7 @@ function weighClasses(problem: Problem, sum: number): void {
   ctx.arena.f64.set(weights, ctx.buffer('classWeights') / 8);
   ctx.share('classWeights', 0, 16);
   if (!isWeighted(ctx.options)) return;
-  problem.rowWeight = counts.reduce((all, count, k) => all + count * (weights[k] ?? 1), 0) / n;
+  problem.rowWeight = counts.reduce((total, count, k) => total + count * (weights[k] ?? 1), 0) / n;
 }
 
 /** Measures the mean and the scale of each column, and the curvature along each variable. */
@@ -37,16 +44,16 @@ function* measureColumns(problem: Problem): Flow<PhaseWork> {
   const { loss, intercept, standardize } = ctx.options;
   const weighted = isWeighted(ctx.options);
   assert(!(standardize && weighted), 'no model scales columns and weighs classes');
-  const n = rowsOf(problem);
-  yield* ask(problem, { kind: 'start' });
+  const n = countRows(problem);
+  yield* sendAndWait(problem, { kind: 'start' });
   if (intercept) {
     foldSums(problem, 'means');
     means.forEach((sum, j) => (means[j] = sum / n));
     if (loss === 'square') problem.mean = sumCell(problem, cell.slopes) / n;
   }
-  weighClasses(problem, sumCell(problem, cell.slopes));
+  writeClassWeights(problem, sumCell(problem, cell.slopes));
   ctx.share('means', 0, shape.variables * 8);
-  yield* ask(problem, { kind: 'squares', mean: problem.mean });
+  yield* sendAndWait(problem, { kind: 'squares', mean: problem.mean });
   foldSums(problem, 'curvatures');
   const bound = loss === 'square' ? 1 : 0.25;
   curvatures.forEach((squares, j) => {
@@ -57,40 +64,44 @@ function* measureColumns(problem: Problem): Flow<PhaseWork> {
 }
 
 /** Returns the values of λ, the largest first. If no λ is given, they follow from the gradient at w = 0. */
-function* lambdasOf(problem: Problem): Flow<PhaseWork, Float64Array> {
+function* planLambdas(problem: Problem): Flow<PhaseWork, Float64Array> {
   const { ctx, shape } = problem;
   const { alpha, lambda } = ctx.options;
   if (lambda !== undefined) return Float64Array.of(lambda);
   yield* certify(problem);
   const at = ctx.buffer('gradient') / 8;
   const gradient = ctx.arena.f64.subarray(at, at + shape.variables);
-  const most = gradient.reduce((max, g) => Math.max(max, Math.abs(g)), 0) / rowsOf(problem);
+  const maxGradient =
+    gradient.reduce((max, g) => Math.max(max, Math.abs(g)), 0) / countRows(problem);
   // If no column varies, every λ has the same solution.
-  return valuesOf(ctx.options, most / alpha || 1);
+  return listLambdas(ctx.options, maxGradient / alpha || 1);
 }
 
 /** Starts from the weights of a trained model instead of 0. */
-function* beginAt(solve: Solve, { weights, intercept }: FirstWeights): Flow<PhaseWork> {
+function* loadWarmStart(
+  solve: SolverState,
+  { weights, intercept }: InitialWeights,
+): Flow<PhaseWork> {
   const { problem } = solve;
   const { ctx, shape, means, inverses, curvatures } = problem;
   const { f32, f64 } = ctx.arena;
-  // Tolerances are a share of the objective at w = 0.
+  // Tolerances are a fraction of the objective at w = 0.
   solve.start = (yield* certify(problem)).objective;
   const out = ctx.buffer('out');
   let centring = 0;
   for (let j = 0; j < shape.variables; j++) {
-    const own = curvatures[j]! > 0 ? f32[weights / 4 + j]! : 0;
-    f64[out / 8 + j] = own;
-    problem.weights[j] = own / inverses[j]!;
-    centring += own * means[j]!;
+    const weight = curvatures[j]! > 0 ? f32[weights / 4 + j]! : 0;
+    f64[out / 8 + j] = weight;
+    problem.weights[j] = weight / inverses[j]!;
+    centring += weight * means[j]!;
   }
   problem.offset = intercept > 0 && ctx.options.intercept ? f32[intercept / 4]! : -centring;
   ctx.share('out', 0, shape.variables * 8);
-  yield* ask(problem, { kind: 'begin' });
+  yield* sendAndWait(problem, { kind: 'begin' });
 }
 
 /** Writes the run's results. The solution of the last λ becomes the model. */
-function finish({ problem, counts, correlations, ...solve }: Solve, lambdas: number): void {
+function finish({ problem, counts, correlations, ...solve }: SolverState, lambdas: number): void {
   const { ctx, shape } = problem;
   results.write(ctx, {
     ...counts,
@@ -101,22 +112,22 @@ function finish({ problem, counts, correlations, ...solve }: Solve, lambdas: num
     start: solve.start,
     nonzeros: solve.nonzeros,
     values: lambdas,
-    rows: Math.min(counts.certificates, traceRowsMax),
+    rows: Math.min(counts.certificates, maxTraceRows),
   });
   ctx.share('out', 0, (shape.variables + 1) * 8);
   ctx.share('coefficients', 0, (shape.variables + 1) * 4);
 }
 
 export function* solvePhases(ctx: Scheduler): Flow<PhaseWork> {
-  const problem = openProblem(ctx);
+  const problem = createProblem(ctx);
   yield* measureColumns(problem);
-  const lambdas = yield* lambdasOf(problem);
-  const solve = openSolve(problem);
+  const lambdas = yield* planLambdas(problem);
+  const solve = createSolverState(problem);
   const { from, path: values } = ctx.options;
-  if (from !== undefined && values === 0) yield* beginAt(solve, from);
+  if (from !== undefined && values === 0) yield* loadWarmStart(solve, from);
   let solved = 0;
   for (const lambda of lambdas) {
-    yield* solveAt(solve, lambda);
+    yield* solveLambda(solve, lambda);
     const { best: objective, nonzeros } = solve;
     const gap = objective - solve.dual;
     path.write(ctx, { lambda, objective, gap, nonzeros }, solved);

@@ -12,15 +12,15 @@
 import { assert } from '../../../../base/assert.ts';
 import { defineProgram } from '../../../../engine/program/program.ts';
 import { columnsScratchBytes } from '../../shared/columns.ts';
-import { pairOf } from './audit.ts';
-import { flowing } from './flow.ts';
-import { phasesBuffers, type PhasesOptions } from './layout.ts';
+import { pairKey } from './audit.ts';
+import { createFlowSchedule } from './flow.ts';
+import { listPhasesBuffers, type PhasesOptions } from './layout.ts';
 import type { PhasesSchedule } from './scheduler.ts';
 import { solvePhases } from './path.ts';
 import { pushPhase, type PhasesState } from './worker.ts';
 import type { PhaseWork } from './phase.ts';
 
-export const linearPhases = defineProgram<
+export const scheduledCdProgram = defineProgram<
   PhasesOptions,
   PhaseWork,
   PhasesState,
@@ -34,7 +34,7 @@ export const linearPhases = defineProgram<
     assert(isPenalized, 'without a penalty there is nothing to certify');
     return [];
   },
-  buffers: phasesBuffers,
+  buffers: listPhasesBuffers,
   scratchBytes: () => columnsScratchBytes,
   deltaBytes: () => 0,
   start: () => ({ parts: new Map() }),
@@ -43,11 +43,11 @@ export const linearPhases = defineProgram<
   conflict(ctx, j, k) {
     const { threshold } = ctx.options.schedule;
     if (threshold >= 1) return undefined;
-    const correlation = ctx.state.audited?.get(pairOf(j, k));
+    const correlation = ctx.state.audited?.get(pairKey(j, k));
     if (correlation === undefined) return 'nobody has measured how their columns correlate';
     // The filter adds up in another order, so its correlations differ in the last digits.
     if (Math.abs(correlation) < threshold + 1e-9) return undefined;
     return `their columns correlate by ${correlation.toFixed(3)}, the limit is ${threshold}`;
   },
-  ...flowing<PhasesOptions, PhaseWork, PhasesSchedule>(solvePhases),
+  ...createFlowSchedule<PhasesOptions, PhaseWork, PhasesSchedule>(solvePhases),
 });

@@ -1,13 +1,13 @@
 // State of the scheduler of coordinate descent by phases, and its requests to all partitions.
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { ScheduleContext } from '../../../../engine/program/program.ts';
-import { sharesOf } from '../../../core/parallel/phases.ts';
+import { assignPartitions } from '../../../core/parallel/phases.ts';
 import type { Flow, FlowState } from './flow.ts';
-import { cellCount, phasesShape, type PhasesOptions, type PhasesShape } from './layout.ts';
-import type { PhaseStep, PhaseWork, Audited } from './phase.ts';
+import { cellCount, getPhasesShape, type PhasesOptions, type PhasesShape } from './layout.ts';
+import type { PhaseStep, PhaseWork, PairCorrelations } from './phase.ts';
 
 /** `audited`: with --audit, the correlations of the phase that is about to begin. */
-export type PhasesSchedule = FlowState<PhaseWork> & { audited?: Audited };
+export type PhasesSchedule = FlowState<PhaseWork> & { audited?: PairCorrelations };
 export type Scheduler = ScheduleContext<PhasesOptions, PhasesSchedule>;
 
 /** The current model, with the changes of all phases that have ended. Its vectors lie in buffers. */
@@ -22,21 +22,21 @@ export type Problem = {
   rowWeight: number;
   /** Offset t, added to all scores: the intercept minus the contribution of the column means. */
   offset: number;
-  /** Damping: multiplies the curvatures, which shortens the steps. It starts at 1, and grows after overshooting. */
-  caution: number;
+  /** Multiplies the curvatures, which shortens the steps. It starts at 1, and grows after overshooting. */
+  damping: number;
   /** Number of work items sent. */
   sent: number;
-  /** `ended`: number of finished phases. `told`: number of phases whose changes the workers have received. */
+  /** `ended`: number of finished phases. `delivered`: number of phases whose changes the workers have received. */
   ended: number;
-  told: number;
+  delivered: number;
   readonly means: Float64Array;
   readonly inverses: Float64Array;
   readonly curvatures: Float64Array;
   readonly weights: Float64Array;
 };
 
-export function openProblem(ctx: Scheduler): Problem {
-  const shape = phasesShape(ctx);
+export function createProblem(ctx: Scheduler): Problem {
+  const shape = getPhasesShape(ctx);
   const vector = (name: string) => {
     const at = ctx.buffer(name) / 8;
     return ctx.arena.f64.subarray(at, at + shape.variables).fill(0);
@@ -49,10 +49,10 @@ export function openProblem(ctx: Scheduler): Problem {
     mean: 0,
     rowWeight: 1,
     offset: 0,
-    caution: 1,
+    damping: 1,
     sent: 0,
     ended: 0,
-    told: 0,
+    delivered: 0,
     means: vector('means'),
     inverses: vector('inverses').fill(1),
     curvatures: vector('curvatures'),
@@ -63,11 +63,11 @@ export function openProblem(ctx: Scheduler): Problem {
 /** Sends a step to all partitions. */
 export function* send(problem: Problem, step: PhaseStep): Flow<PhaseWork> {
   problem.sent += 1;
-  yield sharesOf(problem.ctx, step);
+  yield assignPartitions(problem.ctx, step);
 }
 
-/** Sends a step to all partitions and waits for the answers. */
-export function* ask(problem: Problem, step: PhaseStep): Flow<PhaseWork> {
+/** Sends a step to all partitions and waits for the replies. */
+export function* sendAndWait(problem: Problem, step: PhaseStep): Flow<PhaseWork> {
   yield* send(problem, step);
   yield { pulled: problem.sent };
 }
@@ -80,4 +80,4 @@ export function sumCell({ ctx }: Problem, index: number): number {
   return sum;
 }
 
-export const rowsOf = ({ ctx }: Problem) => (ctx.data as Samples).rows;
+export const countRows = ({ ctx }: Problem) => (ctx.data as Samples).rows;

@@ -9,7 +9,7 @@
 // Partitions share the batch, so the step does not grow with their number. Sparse rows read and
 // write only the features of their batch; feature j is then decayed by λ_j = λ / P(j in a batch),
 // which is λ in expectation (Recht et al. 2011, eq. 2). η_c falls linearly from η to 0. Columns of
-// different scales and means have steps of their own (steps.ts).
+// different scales and means have steps of their own (step-sizes.ts).
 import { assert } from '../../../../base/assert.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { softmaxWorkBytes } from '../../../core/work-sizes.ts';
@@ -18,11 +18,11 @@ import {
   type PartitionWork,
   type PushContext,
 } from '../../../../engine/program/program.ts';
-import { openBatches, type Batch } from '../../../../engine/dataset/rows/batches.ts';
+import { createBatchReader, type Batch } from '../../../../engine/dataset/rows/batches.ts';
 import type { Execution } from '../../../core/model.ts';
 import { partitionRows, storageCode, unpackBytes } from '../../../core/parallel/rows.ts';
 import { mlrShape, type MlrShape } from '../../mlr/shape.ts';
-import { evenSteps } from './steps.ts';
+import { createUniformSteps } from './step-sizes.ts';
 
 export type MlrSgdOptions = {
   readonly lambda: number;
@@ -30,11 +30,11 @@ export type MlrSgdOptions = {
   readonly learningRate: number;
   readonly batchSize: number;
   readonly passes: number;
-  /** Byte offset, on this host, of the step sizes of each weight row (steps.ts). If absent, all rows step alike. */
+  /** Byte offset, on this host, of the step sizes of each weight row (step-sizes.ts). If absent, all rows step alike. */
   readonly steps?: number;
 };
 
-type Partition = { readonly batchOf: ReturnType<typeof openBatches>; loss: number };
+type Partition = { readonly getBatch: ReturnType<typeof createBatchReader>; loss: number };
 
 type State = {
   readonly data: Samples;
@@ -52,7 +52,7 @@ type State = {
 
 const tableName = 'weights';
 
-function samplesOf(data: unknown): Samples {
+function asSamples(data: unknown): Samples {
   const samples = data as Samples;
   assert(samples.kind === 'samples', 'mlr trains on samples');
   return samples;
@@ -75,34 +75,34 @@ export function canDrift({ hosts, policy }: Execution): boolean {
 function nextBatch(ctx: PushContext<MlrSgdOptions, State>, partition: number): Batch {
   const { state, clock } = ctx;
   const { clocksPerPass: steps, data } = state;
-  let own = state.partitions.get(partition);
-  if (own === undefined) {
+  let local = state.partitions.get(partition);
+  if (local === undefined) {
     const rows = partitionRows(data.rows, ctx.partitions, partition);
-    own = { batchOf: openBatches(ctx, data, { rows, steps }), loss: 0 };
-    state.partitions.set(partition, own);
+    local = { getBatch: createBatchReader(ctx, data, { rows, steps }), loss: 0 };
+    state.partitions.set(partition, local);
   }
-  const seedOf = (pass: number) => ctx.prngAt(pass * steps).uint32() | 1;
-  return own.batchOf(Math.floor(clock / steps), clock % steps, seedOf);
+  const seedForPass = (pass: number) => ctx.prngAt(pass * steps).uint32() | 1;
+  return local.getBatch(Math.floor(clock / steps), clock % steps, seedForPass);
 }
 
 export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
   name: 'mlr-sgd',
 
   tables({ data, options }) {
-    const samples = samplesOf(data);
+    const samples = asSamples(data);
     const shape = mlrShape(samples, options.intercept);
     const access = samples.storage === 'csr' ? 'rows' : 'snapshot';
     return [{ name: tableName, rows: shape.rows, columns: shape.classes, access }];
   },
 
   clocks: ({ data, options }) =>
-    options.passes * clocksPerPass(samplesOf(data).rows, options.batchSize),
+    options.passes * clocksPerPass(asSamples(data).rows, options.batchSize),
 
-  passClocks: ({ data, options }) => clocksPerPass(samplesOf(data).rows, options.batchSize),
+  passClocks: ({ data, options }) => clocksPerPass(asSamples(data).rows, options.batchSize),
   keeps: () => ({}),
 
   start(ctx) {
-    const data = samplesOf(ctx.data);
+    const data = asSamples(ctx.data);
     const shape = mlrShape(data, ctx.options.intercept);
     const { arena } = ctx;
     const dense = data.storage === 'csr' ? 0 : softmaxWorkBytes(data.columns, shape.classes);
@@ -123,7 +123,7 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
       work,
       partitions: new Map<number, Partition>(),
       clocksPerPass: clocksPerPass(data.rows, ctx.options.batchSize),
-      steps: ctx.options.steps ?? evenSteps(arena, shape, ctx.options.lambda),
+      steps: ctx.options.steps ?? createUniformSteps(arena, shape, ctx.options.lambda),
       sparse: { marks, list, positions, directory },
       batch: { at: 0, count: 0, weights: 0 },
       features: shape.features,
@@ -171,27 +171,27 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
     const rate = options.learningRate * (1 - clock / clocks);
     // Δ ← −η (G / B + λ W), the decay shared out over the partitions of the batch
     const perBatch = rate / options.batchSize;
-    const share = rate / ctx.partitions;
+    const decayRate = rate / ctx.partitions;
     const list = sparse ? state.sparse.list : 0;
     kernels.mlr_sgd_step(
       rows,
       shape.rowBytes,
       intercept,
       perBatch,
-      share,
+      decayRate,
       list,
       state.steps,
       weights.at,
       delta,
       work,
     );
-    const own = state.partitions.get(partition);
-    if (own === undefined) return;
-    own.loss += loss;
+    const local = state.partitions.get(partition);
+    if (local === undefined) return;
+    local.loss += loss;
     if ((clock + 1) % state.clocksPerPass === 0) {
       const { first, last } = partitionRows(data.rows, ctx.partitions, partition);
-      ctx.report({ pass: pass + 1, loss: own.loss, rows: last - first });
-      own.loss = 0;
+      ctx.report({ pass: pass + 1, loss: local.loss, rows: last - first });
+      local.loss = 0;
     }
   },
 });

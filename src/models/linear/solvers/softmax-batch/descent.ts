@@ -2,7 +2,7 @@
 // have any scale and offset (assembly/models/softmax64.ts).
 //
 //   d_t = −H_t g_t,  H_t from the last m pairs (s, y) by the two-loop recursion (Nocedal 1980)
-//   H_0              the preconditioner of coordinates.ts, recomputed now and then as W moves
+//   H_0              the preconditioner of preconditioner.ts, recomputed now and then as W moves
 //   W ← W + t d,     t by bisection to the weak Wolfe conditions (c₁ = 1e-4, c₂ = 0.9)
 //
 // The scheduler does the vector arithmetic (d·K values); the workers evaluate loss and gradient. So it also runs on
@@ -12,15 +12,15 @@ import { walkPasses } from '../../../../engine/program/passes.ts';
 import { call } from '../../../core/parallel/call.ts';
 import {
   coordinateArguments,
-  coordinatesKept,
+  listCoordinateParts,
   divideByCurvature,
   measureCoordinates,
-} from './coordinates.ts';
+} from './preconditioner.ts';
 import {
   batchShape,
   cell,
-  conclude,
-  everyPartition,
+  writeResults,
+  runOnPartitions,
   historyPairs,
   wideBytes,
   type MlrBatchOptions,
@@ -31,7 +31,7 @@ import {
 import { sumCell } from '../../shared/sums.ts';
 
 /** Byte offsets of vectors of d [+ 1] rows. The vectors kept between steps come first in the buffer `descent`. */
-function openVectors(ctx: Scheduler) {
+function layOutVectors(ctx: Scheduler) {
   const shape = batchShape(ctx);
   const bytes = shape.rows * wideBytes(shape);
   const pairs = historyPairs(shape);
@@ -50,7 +50,7 @@ function openVectors(ctx: Scheduler) {
     start: at(3 + 2 * pairs),
   };
 }
-type Vectors = ReturnType<typeof openVectors>;
+type Vectors = ReturnType<typeof layOutVectors>;
 
 /** Returns Σ loss + nλ/2 ‖W‖² at `point`, and writes its gradient to `gradient`. */
 function* evaluate(ctx: Scheduler, vectors: Vectors): Phases<number> {
@@ -58,7 +58,7 @@ function* evaluate(ctx: Scheduler, vectors: Vectors): Phases<number> {
   const { gradient, point, length, penalized, bytes } = vectors;
   const ridge = (ctx.data as Samples).rows * options.lambda;
   ctx.share('point', 0, bytes);
-  yield* everyPartition(ctx, { kind: 'gradient' });
+  yield* runOnPartitions(ctx, { kind: 'gradient' });
   kernels.f64_sum_parts(length, partitions, ctx.buffer('parts'), gradient);
   kernels.f64_axpy(penalized, ridge, point, gradient);
   return sumCell(ctx, cell.pointLoss) + (ridge / 2) * kernels.f64_dot(penalized, point, point);
@@ -68,7 +68,7 @@ function* evaluate(ctx: Scheduler, vectors: Vectors): Phases<number> {
  * Duality gap at `point`: ‖g‖²/2nλ, where g is the gradient on centred columns. A feasible dual point needs
  * Σ (p − e_y) = 0. The remaining error is added, multiplied by the largest intercept of the centred model.
  */
-function gapAt(ctx: Scheduler, vectors: Vectors): number {
+function computeGap(ctx: Scheduler, vectors: Vectors): number {
   const { kernels, arena, options } = ctx;
   const shape = batchShape(ctx);
   const wide = wideBytes(shape);
@@ -77,10 +77,10 @@ function gapAt(ctx: Scheduler, vectors: Vectors): number {
   const squares = call(ctx, 'softmax_distance', { ...coordinateArguments(ctx), w, g, centre });
   const ridge = (ctx.data as Samples).rows * options.lambda;
   if (!options.intercept) return squares / (2 * ridge);
-  const off = kernels.f64_sum_abs(wide / 8, vectors.gradient + shape.features * wide);
+  const imbalance = kernels.f64_sum_abs(wide / 8, vectors.gradient + shape.features * wide);
   const largest = Math.max(1, kernels.f64_max_abs(wide / 8, centre));
   arena.f64.fill(0, centre / 8, (centre + wide) / 8);
-  return squares / (2 * ridge) + off * largest;
+  return squares / (2 * ridge) + imbalance * largest;
 }
 
 /** State of a descent between two steps, besides its vectors. */
@@ -100,19 +100,19 @@ type State = {
 };
 
 /** Records the L-BFGS pair of the last step, which went from `start` (with gradient `before`) to `point`. */
-function remember(ctx: Scheduler, vectors: Vectors, state: State): void {
+function recordPair(ctx: Scheduler, vectors: Vectors, state: State): void {
   const { kernels, arena } = ctx;
   const { length, bytes, point, start, gradient, before, direction } = vectors;
   const slot = state.taken % vectors.pairs;
-  const [change, turn] = [vectors.change(slot), vectors.turn(slot)];
-  arena.copy(change, point, bytes);
-  kernels.f64_axpy(length, -1, start, change);
-  arena.copy(turn, gradient, bytes);
-  kernels.f64_axpy(length, -1, before, turn);
-  const curvature = kernels.f64_dot(length, change, turn);
-  arena.copy(direction, turn, bytes);
+  const [pointChange, gradientChange] = [vectors.change(slot), vectors.turn(slot)];
+  arena.copy(pointChange, point, bytes);
+  kernels.f64_axpy(length, -1, start, pointChange);
+  arena.copy(gradientChange, gradient, bytes);
+  kernels.f64_axpy(length, -1, before, gradientChange);
+  const curvature = kernels.f64_dot(length, pointChange, gradientChange);
+  arena.copy(direction, gradientChange, bytes);
   divideByCurvature(ctx, state, 1, direction);
-  const scale = kernels.f64_dot(length, turn, direction);
+  const scale = kernels.f64_dot(length, gradientChange, direction);
   if (!(curvature > 0 && scale > 0) || !Number.isFinite(curvature / scale)) return;
   state.gamma = curvature / scale;
   // If the history is full, drop the oldest pair: the new one has taken its slot.
@@ -122,7 +122,7 @@ function remember(ctx: Scheduler, vectors: Vectors, state: State): void {
 }
 
 /** direction ← −H g. */
-function direct(ctx: Scheduler, vectors: Vectors, state: State): void {
+function computeDirection(ctx: Scheduler, vectors: Vectors, state: State): void {
   const { kernels, arena } = ctx;
   const { length, bytes, gradient, change, turn, direction } = vectors;
   arena.wipe(direction, bytes);
@@ -140,7 +140,7 @@ function direct(ctx: Scheduler, vectors: Vectors, state: State): void {
   }
 }
 
-const line = { decrease: 1e-4, curvature: 0.9, evaluationsMax: 40 } as const;
+const lineSearch = { decrease: 1e-4, curvature: 0.9, maxEvaluations: 40 } as const;
 /** Relative error of the objective as a sum over rows, approximately. */
 const rounding = 1e-13;
 
@@ -148,7 +148,7 @@ const rounding = 1e-13;
  * Moves `point` along `direction` until the weak Wolfe conditions hold; undefined when no step lowers the
  * objective. If the objective changes by no more than rounding, slopes decide (Hager and Zhang 2005).
  */
-function* search(ctx: Scheduler, vectors: Vectors, from: number): Phases<number | undefined> {
+function* searchLine(ctx: Scheduler, vectors: Vectors, from: number): Phases<number | undefined> {
   const { arena, kernels } = ctx;
   const { bytes, length, gradient, before, direction, start, point } = vectors;
   const slope = kernels.f64_dot(length, gradient, direction);
@@ -156,15 +156,15 @@ function* search(ctx: Scheduler, vectors: Vectors, from: number): Phases<number 
   arena.copy(start, point, bytes);
   arena.copy(before, gradient, bytes);
   let [low, high, t] = [0, Infinity, 1];
-  for (let tries = 0; tries < line.evaluationsMax; tries++) {
+  for (let tries = 0; tries < lineSearch.maxEvaluations; tries++) {
     arena.copy(point, start, bytes);
     kernels.f64_axpy(length, t, direction, point);
     const value = yield* evaluate(ctx, vectors);
-    const now = kernels.f64_dot(length, gradient, direction);
-    const level = value <= from + rounding * Math.abs(from) && now <= -0.5 * slope;
-    const enough = level || value <= from + line.decrease * t * slope;
-    if (!enough) high = t;
-    else if (now < line.curvature * slope) low = t;
+    const newSlope = kernels.f64_dot(length, gradient, direction);
+    const isFlat = value <= from + rounding * Math.abs(from) && newSlope <= -0.5 * slope;
+    const hasDecreased = isFlat || value <= from + lineSearch.decrease * t * slope;
+    if (!hasDecreased) high = t;
+    else if (newSlope < lineSearch.curvature * slope) low = t;
     else return value;
     t = high === Infinity ? 2 * t : (low + high) / 2;
   }
@@ -175,10 +175,10 @@ function* search(ctx: Scheduler, vectors: Vectors, from: number): Phases<number 
 }
 
 /** Step counts at which the curvature is measured again. */
-const refreshAt: ReadonlySet<number> = new Set([5, 10, 25, 50, 90, 150, 230, 330]);
+const refreshSteps: ReadonlySet<number> = new Set([5, 10, 25, 50, 90, 150, 230, 330]);
 
 /** `point` ← W = 0, or the weights of a trained model. */
-function setFirst(ctx: Scheduler, { point, bytes }: Vectors): void {
+function initPoint(ctx: Scheduler, { point, bytes }: Vectors): void {
   const { arena, kernels, options } = ctx;
   const shape = batchShape(ctx);
   const { features, classes } = shape;
@@ -195,10 +195,10 @@ function setFirst(ctx: Scheduler, { point, bytes }: Vectors): void {
 }
 
 function* begin(ctx: Scheduler, vectors: Vectors): Phases<State> {
-  setFirst(ctx, vectors);
+  initPoint(ctx, vectors);
   const value = yield* evaluate(ctx, vectors);
   const correlated = yield* measureCoordinates(ctx, 0);
-  const gap = gapAt(ctx, vectors);
+  const gap = computeGap(ctx, vectors);
   return { value, gap, passes: 2, steps: 0, correlated, pairs: [], taken: 0, gamma: 1 };
 }
 
@@ -207,18 +207,18 @@ function* step(ctx: Scheduler, vectors: Vectors, state: State): Phases<boolean> 
   const { options } = ctx;
   if (state.gap <= options.tolerance * state.value) return true;
   if (state.passes >= options.passes || ctx.ending) return true;
-  direct(ctx, vectors, state);
-  const found = yield* search(ctx, vectors, state.value);
-  if (found === undefined) return true;
-  state.value = found;
+  computeDirection(ctx, vectors, state);
+  const newValue = yield* searchLine(ctx, vectors, state.value);
+  if (newValue === undefined) return true;
+  state.value = newValue;
   state.passes += 1;
   state.steps += 1;
-  if (refreshAt.has(state.steps)) {
+  if (refreshSteps.has(state.steps)) {
     state.correlated = yield* measureCoordinates(ctx, state.steps);
     state.passes += 1;
   }
-  remember(ctx, vectors, state);
-  state.gap = gapAt(ctx, vectors);
+  recordPair(ctx, vectors, state);
+  state.gap = computeGap(ctx, vectors);
   const { passes, value, gap } = state;
   ctx.report({ pass: passes, objective: value / (ctx.data as Samples).rows, gap: gap / value });
   return false;
@@ -226,7 +226,7 @@ function* step(ctx: Scheduler, vectors: Vectors, state: State): Phases<boolean> 
 
 /** Descends, and leaves its weights in `out`. */
 export function* descend(ctx: Scheduler): Phases<void> {
-  const vectors = openVectors(ctx);
+  const vectors = layOutVectors(ctx);
   const { bytes } = vectors;
   const end = yield* walkPasses<MlrBatchOptions, MlrBatchWork, void, State>(ctx, {
     begin: () => begin(ctx, vectors),
@@ -234,19 +234,19 @@ export function* descend(ctx: Scheduler): Phases<void> {
     keeps: ({ correlated, taken }) => ({
       point: bytes,
       descent: (1 + 2 * Math.min(taken, vectors.pairs)) * bytes,
-      ...coordinatesKept(ctx, correlated),
+      ...listCoordinateParts(ctx, correlated),
     }),
   });
   const { value, gap, passes } = end;
   const stalled = passes < ctx.options.passes && !ctx.ending;
-  yield* finish(ctx, vectors, { least: value - gap, passes, stalled });
+  yield* finish(ctx, vectors, { lowerBound: value - gap, passes, stalled });
 }
 
 /** Rounds `point` to the returned f32 values, and measures them. */
 function* finish(
   ctx: Scheduler,
   vectors: Vectors,
-  end: { readonly least: number; readonly passes: number; readonly stalled: boolean },
+  end: { readonly lowerBound: number; readonly passes: number; readonly stalled: boolean },
 ): Phases<void> {
   const { options } = ctx;
   const { rows, rowBytes } = batchShape(ctx);
@@ -259,10 +259,10 @@ function* finish(
   ctx.share('out', 0, rows * rowBytes);
   const value = yield* evaluate(ctx, vectors);
   const n = (ctx.data as Samples).rows;
-  const gap = Math.max(0, value - end.least);
+  const gap = Math.max(0, value - end.lowerBound);
   const wrong = sumCell(ctx, cell.pointWrong);
   const { stalled } = end;
   // Passes that only measure, at the beginning and at the end, do not count.
   const passes = Math.min(end.passes, options.passes);
-  conclude(ctx, { objective: value / n, gap: gap / n, passes, wrong, stalled });
+  writeResults(ctx, { objective: value / n, gap: gap / n, passes, wrong, stalled });
 }

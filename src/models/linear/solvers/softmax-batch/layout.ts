@@ -1,14 +1,18 @@
 // Shapes, shared buffers and phases of the batch solver of mlr.
 import { SystemError } from '../../../../base/errors.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import { directoryBytes } from '../../../../engine/dataset/rows/blocks.ts';
+import { rowIndexBytes } from '../../../../engine/dataset/rows/blocks.ts';
 import type { BufferSpec, ScheduleContext, Setup } from '../../../../engine/program/program.ts';
 import type { StepState } from '../../../../engine/program/steps.ts';
-import type { FirstWeights } from '../../../core/begin.ts';
-import { onEveryPartition, type Shared, type Stepping } from '../../../core/parallel/phases.ts';
+import type { InitialWeights } from '../../../core/warm-start-checks.ts';
+import {
+  onEveryPartition,
+  type PartitionTask,
+  type ScheduleSteps,
+} from '../../../core/parallel/phases.ts';
 import { mlrShape, type MlrShape } from '../../mlr/shape.ts';
-import { resultsIn } from '../../shared/results.ts';
-import { sumsLine } from '../../shared/sums.ts';
+import { defineResultTable } from '../../shared/results.ts';
+import { sumsRecordBytes } from '../../shared/sums.ts';
 import { align } from '../../../../engine/memory/address.ts';
 
 export type MlrBatchOptions = {
@@ -21,10 +25,10 @@ export type MlrBatchOptions = {
   /** Number of copies of the weights that a dual ascent uses at the same time. */
   readonly lanes: number;
   /** Addresses of the warm-start weights (K per feature) and intercepts, for a descent. */
-  readonly from?: FirstWeights;
+  readonly from?: InitialWeights;
 };
 
-/** f64 cells of one partition's line of `sums`. */
+/** f64 cells of one partition's record in `sums`. */
 export const cell = {
   /** Results of a descent at its point. */
   pointLoss: 0,
@@ -40,16 +44,22 @@ export const cell = {
   scoreGap: 6,
 } as const;
 /** `stalled` 1: the solver ended before the passes were used up. */
-export const results = resultsIn('results', ['objective', 'gap', 'passes', 'wrong', 'stalled']);
+export const results = defineResultTable('results', [
+  'objective',
+  'gap',
+  'passes',
+  'wrong',
+  'stalled',
+]);
 
 /** One round of an ascent pass: a range of steps in the shuffled order a·j + c, and the scales of the subproblem. */
 export type RoundPlan = {
   readonly a: number;
   readonly c: number;
-  /** Steps [from, to), divided among the lanes. */
+  /** Steps [from, to), divided among the replicas. */
   readonly from: number;
   readonly to: number;
-  /** σ of CoCoA+: the factor by which each lane scales the curvature of its subproblem. */
+  /** σ of CoCoA+: the factor by which each replica scales the curvature of its subproblem. */
   readonly sigma: number;
   readonly M: number;
   readonly boost: number;
@@ -61,12 +71,12 @@ export type Phase =
   | { readonly kind: 'gradient' | 'curvature' | 'correlations' }
   | { readonly kind: 'start'; readonly M: number }
   | ({ readonly kind: 'round' } & RoundPlan);
-export type MlrBatchWork = Shared<Phase>;
+export type MlrBatchWork = PartitionTask<Phase>;
 /** A generator that yields phases and returns a T. */
-export type Phases<T> = Stepping<MlrBatchWork, void, T>;
+export type Phases<T> = ScheduleSteps<MlrBatchWork, void, T>;
 export type Scheduler = ScheduleContext<MlrBatchOptions, StepState<MlrBatchWork, void>>;
 
-type Conclusion = {
+type BatchResult = {
   readonly objective: number;
   /** Upper bound on objective − optimum. */
   readonly gap: number;
@@ -78,20 +88,21 @@ type Conclusion = {
 };
 
 /** Stores and reports the results; returns whether the gap is small enough. */
-export function conclude(ctx: Scheduler, { stalled = false, ...found }: Conclusion): boolean {
-  const { objective, gap, passes } = found;
-  results.write(ctx, { ...found, stalled: Number(stalled) });
+export function writeResults(ctx: Scheduler, { stalled = false, ...result }: BatchResult): boolean {
+  const { objective, gap, passes } = result;
+  results.write(ctx, { ...result, stalled: Number(stalled) });
   ctx.report({ pass: passes, objective, gap: gap / objective });
   return gap <= ctx.options.tolerance * objective;
 }
 
 /** One phase over all partitions, each on a worker of the host that has its rows. */
-export const everyPartition = (ctx: Scheduler, phase: Phase) => onEveryPartition<Phase>(ctx, phase);
+export const runOnPartitions = (ctx: Scheduler, phase: Phase) =>
+  onEveryPartition<Phase>(ctx, phase);
 
 /** Largest d for which a descent removes correlations. */
-export const correlatedMax = 1024;
+export const maxCorrelatedFeatures = 1024;
 /** Up to this many features, each class gets its own correlation matrix. */
-const ownCorrelationsMax = 32;
+const maxPerClassFeatures = 32;
 
 /** Bytes of a row of f64, for all classes. */
 export const wideBytes = ({ classes }: Pick<MlrShape, 'classes'>) => align(classes * 8, 16);
@@ -103,61 +114,61 @@ export const momentBytes = (shape: MlrShape) => (2 * shape.features + 1) * wideB
 export const balanceBytes = ({ classes: K }: MlrShape) => (K + K * K) * 8;
 
 /** Number of correlation matrices: 0 for wide data, one per class with few features and 3 or more classes, else 1. */
-export function correlationsOf({ features, classes }: MlrShape): number {
-  if (features > correlatedMax) return 0;
-  return classes > 2 && features <= ownCorrelationsMax ? classes : 1;
+export function countCorrelationMatrices({ features, classes }: MlrShape): number {
+  if (features > maxCorrelatedFeatures) return 0;
+  return classes > 2 && features <= maxPerClassFeatures ? classes : 1;
 }
 
 /** Enough rows to measure the correlations of d features well: more would only cost time. */
-const correlatedRows = ({ rows }: MlrShape) => Math.max(4000, 8 * rows);
+const correlationSampleRows = ({ rows }: MlrShape) => Math.max(4000, 8 * rows);
 
 /** Every `step`-th row of the data is enough to measure the correlations between columns. */
-export const correlatedStep = ({ rows }: Pick<Samples, 'rows'>, shape: MlrShape) =>
-  Math.max(1, Math.floor(rows / correlatedRows(shape)));
+export const correlationSampleStep = ({ rows }: Pick<Samples, 'rows'>, shape: MlrShape) =>
+  Math.max(1, Math.floor(rows / correlationSampleRows(shape)));
 
 /**
  * Time of a multiply-add for correlations, relative to a multiply-add for a gradient, which moves more numbers.
  * Measured.
  */
-const correlatedCost = 0.5;
+const correlationCost = 0.5;
 
 /** Approximate cost of the correlations, as a number of gradients. */
-export function correlatedPasses(
+export function estimateCorrelationPasses(
   data: Pick<Samples, 'storage' | 'rows' | 'nonzeros'>,
   shape: MlrShape,
 ): number {
   const { features: d } = shape;
   const entries = data.storage === 'csr' ? data.nonzeros / Math.max(1, data.rows) : d;
   const gradient = 2 * data.rows * entries * (wideBytes(shape) / 8);
-  const outer = ((data.rows / correlatedStep(data, shape)) * entries ** 2) / 2;
-  const cost = correlatedCost * correlationsOf(shape) * (outer + d ** 3 / 6);
+  const outer = ((data.rows / correlationSampleStep(data, shape)) * entries ** 2) / 2;
+  const cost = correlationCost * countCorrelationMatrices(shape) * (outer + d ** 3 / 6);
   return cost / Math.max(1, gradient);
 }
 
 /** Bytes of a partition's correlations, and of the sums of its features. */
 export const correlationsBytes = (shape: MlrShape) =>
-  correlationsOf(shape) * (shape.features + 1) ** 2 * 8;
+  countCorrelationMatrices(shape) * (shape.features + 1) ** 2 * 8;
 
 /** Number of vectors of a descent besides its L-BFGS history, and the memory budget of the history. */
 const descentVectors = 4;
-const historyBytesMax = 1 << 30;
+const maxHistoryBytes = 1 << 30;
 
 /** Number of pairs in the L-BFGS history. */
 export function historyPairs(shape: MlrShape): number {
   const pairBytes = 2 * shape.rows * wideBytes(shape);
-  return Math.max(4, Math.min(10, Math.floor(historyBytesMax / pairBytes)));
+  return Math.max(4, Math.min(10, Math.floor(maxHistoryBytes / pairBytes)));
 }
 
 /** Largest number of classes for a dual ascent: its certificate solves a K × K system. */
-const ascentClassesMax = 512;
+const maxAscentClasses = 512;
 /** Minimum features for dual ascent (measured in bench/). With fewer, second moments are cheap, so descent is used. */
-const ascentFeaturesMin = 512;
+const minAscentFeatures = 512;
 
 export function batchShape({ data, options }: Setup<MlrBatchOptions>): MlrShape {
   return mlrShape(data as Samples, options.intercept);
 }
 
-const alike = 'no weights of rows or classes';
+const noWeights = 'no weights of rows or classes';
 
 /** True if dual ascent may be chosen: then its buffers are allocated. */
 export function mayAscend(setup: Setup<MlrBatchOptions>): boolean {
@@ -168,11 +179,11 @@ export function mayAscend(setup: Setup<MlrBatchOptions>): boolean {
   if (spill !== undefined) return false;
   if (weights !== undefined) {
     if (method !== 'ascent') return false;
-    throw new SystemError('ERR_CONFIG', `--method ascent takes ${alike}: use --method descent`);
+    throw new SystemError('ERR_CONFIG', `--method ascent takes ${noWeights}: use --method descent`);
   }
-  if (method === 'auto') return features >= ascentFeaturesMin && classes <= ascentClassesMax;
-  if (method === 'ascent' && classes > ascentClassesMax) {
-    const rule = `--method ascent takes at most ${ascentClassesMax} classes`;
+  if (method === 'auto') return features >= minAscentFeatures && classes <= maxAscentClasses;
+  if (method === 'ascent' && classes > maxAscentClasses) {
+    const rule = `--method ascent takes at most ${maxAscentClasses} classes`;
     throw new SystemError('ERR_CONFIG', `${rule}, the data has ${classes}: use --method descent`);
   }
   return method === 'ascent';
@@ -185,8 +196,8 @@ export function batchBuffers(setup: Setup<MlrBatchOptions>): readonly BufferSpec
   const { features, rowBytes } = shape;
   const { partitions } = setup;
   return [
-    { name: 'directory', bytes: directoryBytes(data) },
-    { name: 'sums', bytes: partitions * sumsLine },
+    { name: 'directory', bytes: rowIndexBytes(data) },
+    { name: 'sums', bytes: partitions * sumsRecordBytes },
     { name: 'out', bytes: (features + 1) * rowBytes },
     { name: 'results', bytes: results.rowBytes },
     ...(mayAscend(setup) ? ascentBuffers(shape, n, partitions) : []),

@@ -18,8 +18,8 @@ import {
   batchBuffers,
   batchShape,
   cell,
-  correlatedMax,
-  everyPartition,
+  maxCorrelatedFeatures,
+  runOnPartitions,
   mayAscend,
   type MlrBatchOptions,
   type MlrBatchWork,
@@ -34,7 +34,7 @@ import { descend } from './descent.ts';
  * Dual ascent is the faster method within these limits, measured in bench/. The rows' mean q must be small. The column
  * means must also be small compared with the variation, because the ascent computes in f32.
  */
-const ascent = { meanQMax: 20, wideMeanQMax: 100, offsetMax: 1e4 } as const;
+const ascentLimits = { meanQMax: 20, wideMeanQMax: 100, offsetMax: 1e4 } as const;
 
 /** x̄ from the partitions' column sums; returns ‖x̄‖². Without an intercept nothing is centred. */
 function planMean(ctx: Scheduler): number {
@@ -56,25 +56,26 @@ function planMean(ctx: Scheduler): number {
 }
 
 /** True if dual ascent is the faster method. M = ‖x̄‖², meanNorm = the rows' mean ‖x − x̄‖². */
-function ascends(ctx: Scheduler, M: number, meanNorm: number): boolean {
+function prefersAscent(ctx: Scheduler, M: number, meanNorm: number): boolean {
   const { options } = ctx;
   if (options.method === 'ascent') return true;
   const { features } = batchShape(ctx);
   const meanQ = meanNorm / (options.lambda * (ctx.data as Samples).rows);
   // On wide data the descent cannot decorrelate the columns, so dual ascent wins up to a larger q.
-  const most = features > correlatedMax ? ascent.wideMeanQMax : ascent.meanQMax;
-  return meanQ <= most && M <= ascent.offsetMax * meanNorm;
+  const maxMeanQ =
+    features > maxCorrelatedFeatures ? ascentLimits.wideMeanQMax : ascentLimits.meanQMax;
+  return meanQ <= maxMeanQ && M <= ascentLimits.offsetMax * meanNorm;
 }
 
 function* steps(ctx: Scheduler): Phases<void> {
   const { rows: n } = ctx.data as Samples;
-  yield* everyPartition(ctx, { kind: 'open' });
+  yield* runOnPartitions(ctx, { kind: 'open' });
   if (mayAscend(ctx)) {
-    yield* everyPartition(ctx, { kind: 'sumColumns' });
+    yield* runOnPartitions(ctx, { kind: 'sumColumns' });
     const M = planMean(ctx);
-    yield* everyPartition(ctx, { kind: 'start', M });
+    yield* runOnPartitions(ctx, { kind: 'start', M });
     const meanNorm = sumCell(ctx, cell.norms) / n;
-    if (ascends(ctx, M, meanNorm)) return yield* ascend(ctx, M, meanNorm);
+    if (prefersAscent(ctx, M, meanNorm)) return yield* ascend(ctx, M, meanNorm);
   }
   yield* descend(ctx);
 }
@@ -101,8 +102,8 @@ export const mlrBatch = defineProgram<
   buffers: batchBuffers,
   deltaBytes(setup) {
     const { features, rowBytes } = batchShape(setup);
-    const own = Math.ceil(setup.partitions / Math.min(setup.workers, setup.partitions));
-    return own * ((features + 3) * rowBytes + 256);
+    const localPartitions = Math.ceil(setup.partitions / Math.min(setup.workers, setup.partitions));
+    return localPartitions * ((features + 3) * rowBytes + 256);
   },
   start: startBatch,
   push: pushBatch,

@@ -1,21 +1,26 @@
-// The workers' side of mlr's batch solver: each phase over one partition of the rows. The formulas stand above the
+// The workers' side of mlr's batch solver: each phase over one partition of the rows. The formulas are above the
 // kernels in assembly/models/: softmax-dual.ts and softmax-certificate.ts for the ascent, softmax64.ts for the descent.
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Context, PushContext } from '../../../../engine/program/program.ts';
 import {
-  openRowReader,
+  createRowReader,
   visitRows,
   type RowReader,
 } from '../../../../engine/dataset/rows/blocks.ts';
-import { carryOut } from '../../../core/parallel/phases.ts';
-import { partitionRows, storageCode, unpackBytes, weightsAt } from '../../../core/parallel/rows.ts';
+import { runPartitionTask } from '../../../core/parallel/phases.ts';
+import {
+  partitionRows,
+  storageCode,
+  unpackBytes,
+  weightsAddress,
+} from '../../../core/parallel/rows.ts';
 import {
   balanceBytes,
   batchShape,
   cell,
   correlationsBytes,
-  correlatedStep,
-  correlationsOf,
+  correlationSampleStep,
+  countCorrelationMatrices,
   momentBytes,
   wideBytes,
   type MlrBatchOptions,
@@ -23,7 +28,7 @@ import {
   type RoundPlan,
 } from './layout.ts';
 import { call } from '../../../core/parallel/call.ts';
-import { clearPart, sumsLine } from '../../shared/sums.ts';
+import { clearPart, sumsRecordBytes } from '../../shared/sums.ts';
 import type { MlrShape } from '../../mlr/shape.ts';
 
 export type BatchState = {
@@ -44,11 +49,11 @@ export function startBatch(ctx: Context<MlrBatchOptions>): BatchState {
   const shape = batchShape(ctx);
   const data = ctx.data as Samples;
   const work = ctx.arena.allocate(unpackBytes(data, 4 * shape.rowBytes + 64));
-  const rows = openRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: chunkRows });
+  const rows = createRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: chunkRows });
   return { data, shape, rows, work, local: ctx.arena.allocate(3 * shape.rowBytes) };
 }
 
-/** Consecutive rows, from `row` on. `directory`: address of their entries in the directory of rows. */
+/** Consecutive rows, from `row` on. `directory`: address of their entries in the row index. */
 type Slice = { readonly row: number; readonly count: number; readonly directory: number };
 
 /** Visits the rows of partition p in order, one slice for each kernel call. */
@@ -83,17 +88,17 @@ function wideArguments(ctx: Push, slice: Slice) {
     ...sliceArguments(ctx, slice),
     factor: data.scale,
     rowBytes: wideBytes(shape),
-    weights: weightsAt(data, slice.row),
+    weights: weightsAddress(data, slice.row),
   };
 }
 
 /** 1/λn: scales a change of the duals to a change of the weights. */
 const inverseRidge = ({ options, state }: Push) => 1 / (options.lambda * state.data.rows);
 
-const sumsOf = (ctx: Push, p: number): number => ctx.buffer('sums') + p * sumsLine;
+const sumsAddress = (ctx: Push, p: number): number => ctx.buffer('sums') + p * sumsRecordBytes;
 
 /** Addresses of the duals and the other per-row values, from `row` on. */
-function dualsOf({ buffer, state }: Push, row: number) {
+function locateDuals({ buffer, state }: Push, row: number) {
   return {
     alpha: buffer('alpha') + row * state.shape.rowBytes,
     negEntropy: buffer('negEntropy') + row * 4,
@@ -108,7 +113,7 @@ function open({ state, partitions }: Push, p: number): void {
 
 function sumColumns(ctx: Push, p: number): void {
   const { features } = ctx.state.shape;
-  clearPart(ctx, 'sums', p, sumsLine);
+  clearPart(ctx, 'sums', p, sumsRecordBytes);
   const sums = clearPart(ctx, 'columnSums', p, features * 8);
   forEachSlice(ctx, p, (slice) => {
     call(ctx, 'rows_sum_columns', { ...sliceArguments(ctx, slice), sums });
@@ -123,12 +128,12 @@ function startDuals(ctx: Push, p: number, { M }: { readonly M: number }): void {
   forEachSlice(ctx, p, (slice) => {
     sum += call(ctx, 'mlr_dual_start', {
       ...sliceArguments(ctx, slice),
-      ...dualsOf(ctx, slice.row),
+      ...locateDuals(ctx, slice.row),
       mean,
       M,
     });
   });
-  arena.f64[sumsOf(ctx, p) / 8 + cell.norms] = sum;
+  arena.f64[sumsAddress(ctx, p) / 8 + cell.norms] = sum;
 }
 
 /** Runs a round of dual coordinate ascent on a local copy of the shared weights, then adds the change with `inc`. */
@@ -141,17 +146,17 @@ function dualRound(ctx: Push, p: number, plan: RoundPlan): void {
   const copy = weights.incRange(0, features);
   arena.copy(copy, weights.at, features * rowBytes);
   arena.copy(local, shared.at, 3 * rowBytes);
-  const sums = sumsOf(ctx, p);
+  const sums = sumsAddress(ctx, p);
   // The sums accumulate over the rounds of a pass.
   if (plan.from === 0) arena.f64.fill(0, sums / 8, sums / 8 + 2);
-  const own = partitionRows(plan.to - plan.from, options.lanes, p);
-  const last = plan.from + own.last;
-  for (let from = plan.from + own.first; from < last; from += chunkRows) {
+  const range = partitionRows(plan.to - plan.from, options.lanes, p);
+  const last = plan.from + range.last;
+  for (let from = plan.from + range.first; from < last; from += chunkRows) {
     ctx.poll();
     call(ctx, 'mlr_dual_pass', {
       ...plan,
       ...commonArguments(ctx),
-      ...dualsOf(ctx, 0),
+      ...locateDuals(ctx, 0),
       first: from,
       last: Math.min(from + chunkRows, last),
       n: data.rows,
@@ -174,7 +179,7 @@ function measureBalance(ctx: Push, p: number): void {
   const { classes: K, rowBytes } = shape;
   const r = clearPart(ctx, 'balance', p, balanceBytes(shape));
   forEachSlice(ctx, p, ({ row, count, directory }) => {
-    const { alpha } = dualsOf(ctx, row);
+    const { alpha } = locateDuals(ctx, row);
     ctx.kernels.mlr_dual_balance(count, directory, K, rowBytes, alpha, r, r + K * 8);
   });
 }
@@ -188,7 +193,7 @@ function rebuild(ctx: Push, p: number): void {
   forEachSlice(ctx, p, (slice) => {
     call(ctx, 'mlr_dual_rebuild', {
       ...sliceArguments(ctx, slice),
-      ...dualsOf(ctx, slice.row),
+      ...locateDuals(ctx, slice.row),
       correction,
       il,
       w,
@@ -200,12 +205,12 @@ function rebuild(ctx: Push, p: number): void {
 /** Loss, errors and gap in f64, of the weights in `out` and the duals. */
 function score(ctx: Push, p: number): void {
   const { arena, state } = ctx;
-  const sums = sumsOf(ctx, p) + cell.scoreLoss * 8;
+  const sums = sumsAddress(ctx, p) + cell.scoreLoss * 8;
   arena.f64.fill(0, sums / 8, sums / 8 + 4);
   const r = clearPart(ctx, 'balance', p, balanceBytes(state.shape));
   const w = ctx.buffer('out');
   forEachSlice(ctx, p, (slice) => {
-    const { alpha } = dualsOf(ctx, slice.row);
+    const { alpha } = locateDuals(ctx, slice.row);
     call(ctx, 'mlr_dual_score', { ...sliceArguments(ctx, slice), w, alpha, sums, r });
   });
 }
@@ -214,11 +219,11 @@ function score(ctx: Push, p: number): void {
 function measureGradient(ctx: Push, p: number): void {
   const { arena, state } = ctx;
   const g = clearPart(ctx, 'parts', p, state.shape.rows * wideBytes(state.shape));
-  const sums = sumsOf(ctx, p) + cell.pointLoss * 8;
+  const sums = sumsAddress(ctx, p) + cell.pointLoss * 8;
   arena.f64.fill(0, sums / 8, sums / 8 + cell.pointWrong + 1);
-  const places = { w: ctx.buffer('point'), chances: 0, g, sums };
+  const addresses = { w: ctx.buffer('point'), chances: 0, g, sums };
   forEachSlice(ctx, p, (slice) => {
-    call(ctx, 'softmax_gradient', { ...wideArguments(ctx, slice), ...places });
+    call(ctx, 'softmax_gradient', { ...wideArguments(ctx, slice), ...addresses });
   });
 }
 
@@ -228,16 +233,16 @@ function addCurvature(ctx: Push, p: number, { kind }: Pick<MlrBatchWork, 'kind'>
   const isCorrelated = kind === 'correlations';
   const first = clearPart(ctx, 'parts', p, momentBytes(shape));
   const second = first + (shape.features + 1) * wideBytes(shape);
-  const places = {
+  const addresses = {
     w: ctx.buffer('point'),
     first,
     second,
-    grams: isCorrelated ? correlationsOf(shape) : 0,
-    step: correlatedStep(data, shape),
+    grams: isCorrelated ? countCorrelationMatrices(shape) : 0,
+    step: correlationSampleStep(data, shape),
     G: isCorrelated ? clearPart(ctx, 'correlations', p, correlationsBytes(shape)) : 0,
   };
   forEachSlice(ctx, p, (slice) => {
-    call(ctx, 'softmax_curvature', { ...wideArguments(ctx, slice), ...places });
+    call(ctx, 'softmax_curvature', { ...wideArguments(ctx, slice), ...addresses });
   });
 }
 
@@ -258,8 +263,8 @@ const phases = {
 export function pushBatch(ctx: Push, work: MlrBatchWork): void {
   const { shape } = ctx.state;
   const wide = wideBytes(shape);
-  carryOut(ctx, phases, work, {
-    sums: sumsLine,
+  runPartitionTask(ctx, phases, work, {
+    sums: sumsRecordBytes,
     columnSums: shape.features * 8,
     balance: balanceBytes(shape),
     parts: work.kind === 'gradient' ? shape.rows * wide : momentBytes(shape),

@@ -1,20 +1,20 @@
-// Shapes, options and memory of the lasso's solver. A *lane* is the memory of one solve. The lane for the whole data
-// is shared by all hosts; the lane of a fold is private to the worker that solves it.
+// Shapes, options and memory of the lasso's solver. A workspace is the memory of one solve. The workspace for the whole
+// data is shared by all hosts; that of a fold is private to the worker that solves it.
 import { assert } from '../../../../base/assert.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { BufferSpec, Context, Setup } from '../../../../engine/program/program.ts';
 import { blockBytes } from '../../shared/block.ts';
-import { unitBytes, type Columns } from '../../shared/column-file.ts';
-import type { Lambdas } from '../../shared/lambdas.ts';
+import { fileUnitBytes, type Columns } from '../../shared/column-file.ts';
+import type { LambdaOptions } from '../../shared/lambdas.ts';
 import { gramSumsBytes } from '../../../core/work-sizes.ts';
-import { gramNewMax, placesBytes, type Slots } from '../../shared/gram.ts';
-import { openersOf, type Filed } from './filed.ts';
+import { maxNewGramSlots, addressEntryBytes, type Slots } from '../../shared/gram.ts';
+import { countLoaders, type DiskColumnState } from './disk-columns.ts';
 import { partitionRows } from '../../../core/parallel/rows.ts';
 import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
 import { align, readAddress, readInteger } from '../../../../engine/memory/address.ts';
 
-export type LassoOptions = Lambdas & {
-  /** Share of the L1 penalty: 1 is the lasso, 0 ridge regression. */
+export type LassoOptions = LambdaOptions & {
+  /** Fraction of the L1 penalty: 1 is the lasso, 0 ridge regression. */
   readonly alpha: number;
   /** Folds of cross-validation; 0: none. */
   readonly folds: number;
@@ -32,27 +32,35 @@ export type LassoOptions = Lambdas & {
   readonly from?: number;
 };
 
-/** Bytes of one partition's sums. */
-export const sumsLine = 64;
-/** f64 cells of a line of sums. v: residuals, z: masked residuals, y: labels. */
+export const sumsRecordBytes = 64;
+/** f64 cells of a partition's sums. v: residuals, z: masked residuals, y: labels. */
 export const cell = {
   /** Σ z, Σ z v and Σ z y. */
   residual: 0,
   squares: 1,
   withLabels: 2,
   /** Weighted Σ v² of the held-out rows. */
-  held: 3,
+  holdoutErrors: 3,
   /** Σ mask y, Σ mask y² and Σ mask. */
   labels: 4,
   labelSquares: 5,
-  kept: 6,
+  totalWeight: 6,
 } as const;
 
-/** f64 cells of one λ's facts. `error`, `spread`: the mean squared error of the folds, and its standard error. */
-export const fact = { lambda: 0, objective: 1, gap: 2, nonzeros: 3, error: 4, spread: 5 } as const;
-export const factCells = 8;
+/**
+ * f64 cells of one λ's record. `error`, `standardError`: the mean squared error of the folds, and its standard error.
+ */
+export const lambdaCell = {
+  lambda: 0,
+  objective: 1,
+  gap: 2,
+  nonzeros: 3,
+  error: 4,
+  standardError: 5,
+} as const;
+export const lambdaCells = 8;
 
-/** f64 cells of `results` before the facts of each λ. */
+/** f64 cells of `results` before the record of each λ. */
 export const result = {
   intercept: 0,
   chosen: 1,
@@ -61,27 +69,31 @@ export const result = {
   scale: 4,
   updates: 5,
   columns: 6,
-  /** The largest gap of a fold's solution, relative to the wanted gap. */
+  /** The largest gap of a fold's solution, relative to the target gap. */
   foldGap: 7,
 } as const;
 export const resultCells = 8;
 
 /** Maximum number of λ values. If cross-validation picks the last λ, the path is extended to twice its length. */
-export const lambdasMax = ({ folds, path }: Pick<LassoOptions, 'folds' | 'path'>) =>
+export const maxLambdaCount = ({ folds, path }: Pick<LassoOptions, 'folds' | 'path'>) =>
   Math.max(1, folds > 0 ? 2 * path : path);
 export const resultsBytes = (options: Pick<LassoOptions, 'folds' | 'path'>): number =>
-  (resultCells + lambdasMax(options) * factCells) * 8;
+  (resultCells + maxLambdaCount(options) * lambdaCells) * 8;
 
-/** A view of one λ's results, indexed by `fact`. `results`: address of the buffer. */
-export function factsOf({ arena }: Pick<Lane, 'arena'>, results: number, index: number) {
-  const first = results / 8 + resultCells + index * factCells;
-  return arena.f64.subarray(first, first + factCells);
+/** A view of one λ's results, indexed by `lambdaCell`. `results`: address of the buffer. */
+export function viewLambdaRecord(
+  { arena }: Pick<Workspace, 'arena'>,
+  results: number,
+  index: number,
+) {
+  const first = results / 8 + resultCells + index * lambdaCells;
+  return arena.f64.subarray(first, first + lambdaCells);
 }
 
 /** Bytes of the results of one fold at one λ. */
-export const foldLine = 24;
+export const foldRecordBytes = 24;
 
-/** The sizes that determine a lane's memory layout. */
+/** The sizes that determine a workspace's memory layout. */
 export type Shape = {
   readonly rows: number;
   readonly columns: number;
@@ -90,78 +102,78 @@ export type Shape = {
   /** Capacity of the working set: each of its variables has a slot. */
   readonly slots: number;
   /** For columns in a file: number of partitions that a host has in memory at once. 0: all columns are in memory. */
-  readonly openers: number;
-  /** Maximum bytes of a lane's packed columns (sweeps.ts). */
+  readonly loaders: number;
+  /** Maximum bytes of a workspace's packed columns (sweeps.ts). */
   readonly packed: number;
 };
 
 /** Caps a pure lasso's working set at this multiple of the row count: a solution has no more nonzeros than rows. */
 const slotsPerRow = 4;
-const slotsLeast = 512;
+const minSlots = 512;
 
 /** Maximum bytes of packed columns for spilled data. */
-const packedFromFile = 2 ** 28;
-/** Memory budget of a host for its rows, their column-major copy, and the packed columns of all lanes. */
-const columnsMost = 3 * 2 ** 30;
+const maxPackedFileBytes = 2 ** 28;
+/** Memory budget of a host for its rows, their column-major copy, and the packed columns of all workspaces. */
+const columnBudgetBytes = 3 * 2 ** 30;
 
 /**
- * Maximum bytes of a lane's packed columns. It assumes one lane per fold and depends on sizes alone, so that the result
+ * Maximum bytes of a workspace's packed columns. It assumes one workspace per fold and depends on sizes alone, so that the result
  * does not depend on the number of workers.
  */
-function packedMost(
+function maxPackedBytes(
   { rows, columns, nonzeros, storage, spill }: Samples,
   { folds, slots }: Pick<LassoOptions, 'folds' | 'slots'>,
 ): number {
   // A working set with all columns needs no sweeps.
-  if (spill !== undefined) return columns > slots ? packedFromFile : 0;
+  if (spill !== undefined) return columns > slots ? maxPackedFileBytes : 0;
   const isSparse = storage === 'csr';
   const cells = isSparse ? nonzeros : rows * columns;
   // Sparse columns are kept by row as well.
-  const left = columnsMost - (isSparse ? 24 : 8) * cells;
-  return Math.min(8 * cells, Math.max(0, Math.floor(left / (folds + 1))));
+  const available = columnBudgetBytes - (isSparse ? 24 : 8) * cells;
+  return Math.min(8 * cells, Math.max(0, Math.floor(available / (folds + 1))));
 }
 
-export function shapeOf(setup: Setup<LassoOptions>): Shape {
+export function getShape(setup: Setup<LassoOptions>): Shape {
   const data = setup.data as Samples;
   const { rows, columns } = data;
-  const { alpha, folds, slots: most } = setup.options;
-  const useful = alpha === 1 ? Math.max(slotsLeast, slotsPerRow * rows) : most;
-  const slots = align(Math.min(columns, most, useful), 4);
-  const openers = data.spill === undefined ? 0 : openersOf(data, setup);
+  const { alpha, folds, slots: maxSlots } = setup.options;
+  const useful = alpha === 1 ? Math.max(minSlots, slotsPerRow * rows) : maxSlots;
+  const slots = align(Math.min(columns, maxSlots, useful), 4);
+  const loaders = data.spill === undefined ? 0 : countLoaders(data, setup);
   const { partitions, hosts } = setup;
-  const packed = packedMost(data, { folds, slots });
-  return { rows, columns, partitions, hosts: hosts.length, slots, openers, packed };
+  const packed = maxPackedBytes(data, { folds, slots });
+  return { rows, columns, partitions, hosts: hosts.length, slots, loaders, packed };
 }
 
-/** Extrapolation (assembly/linear/sweep.ts) combines `pointPairs` sweeps, for at most `pointsMost` variables. */
+/** Extrapolation (assembly/linear/sweep.ts) combines `pointPairs` sweeps, for at most `maxExtrapolated` variables. */
 export const pointPairs = 5;
-export const pointsMost = 1 << 18;
+export const maxExtrapolated = 1 << 18;
 
 export function gramPartBytes({ slots }: Shape): number {
-  return slots * Math.min(slots, gramNewMax) * 4;
+  return slots * Math.min(slots, maxNewGramSlots) * 4;
 }
 
 /** Bytes of a vector of f64 over the rows. Each partition is padded by four rows. */
 const rowVectorBytes = ({ rows, partitions }: Shape) => (rows + 4 * partitions) * 8;
 
 /** Offset of partition p in a vector over the rows, in bytes. */
-export function rowOffset({ shape }: Pick<Lane, 'shape'>, partition: number): number {
+export function rowOffset({ shape }: Pick<Workspace, 'shape'>, partition: number): number {
   const { first } = partitionRows(shape.rows, shape.partitions, partition);
   return (first + 4 * partition) * 8;
 }
 
 /**
- * Bytes of each vector of a lane, in the order of their allocation. The letters are the symbols of the formulas in
+ * Bytes of each vector of a workspace, in the order of their allocation. The letters are the symbols of the formulas in
  * assembly/linear/lasso.ts.
  */
-export function laneSizes(shape: Shape) {
-  const { columns, partitions, hosts, slots, openers } = shape;
+export function workspaceSizes(shape: Shape) {
+  const { columns, partitions, hosts, slots, loaders } = shape;
   const perRow = rowVectorBytes(shape);
   const perColumn = columns * 8;
   const perSlot = slots * 8;
   return {
     // By partition: the addresses of its columns, and of its part of `mask`.
-    places: partitions * placesBytes,
+    places: partitions * addressEntryBytes,
     masks: partitions * 4,
 
     // By row: weight (0 if held out), residual v, and masked residual z = mask · v.
@@ -170,7 +182,7 @@ export function laneSizes(shape: Shape) {
     maskedResiduals: perRow,
 
     // By partition: its sums (`cell`), and its partial sum for each column.
-    sums: partitions * sumsLine,
+    sums: partitions * sumsRecordBytes,
     parts: partitions * perColumn,
 
     // By column: mean m, scale t, penalty factor ω, correlation c = x̃'r/n, coefficient u = β/t, and slot (or −1).
@@ -205,23 +217,23 @@ export function laneSizes(shape: Shape) {
     sweepFirstRows: partitions * 4,
     pointWork: pointPairs * (pointPairs + 1) * 8,
     sweepStarts: columns * 4 + 4,
-    points: (pointPairs + 1) * Math.min(columns, pointsMost) * 8,
+    points: (pointPairs + 1) * Math.min(columns, maxExtrapolated) * 8,
 
     // The Gram matrix of the slots, and each host's part of its new columns.
     gramParts: hosts * gramPartBytes(shape),
     gram: slots * slots * 4,
 
     // Like `places`, for the partitions of a file that are in memory.
-    opened: openers * placesBytes,
+    opened: loaders * addressEntryBytes,
     // The columns that sweeps go over.
     packed: shape.packed,
     // Running sums of the Gram matrix, while partitions are read from the file in batches.
-    gramSums: openers === 0 ? 0 : gramSumsBytes(slots, Math.min(slots, gramNewMax)),
+    gramSums: loaders === 0 ? 0 : gramSumsBytes(slots, Math.min(slots, maxNewGramSlots)),
     // Work space of `solveBlock`.
     block: blockBytes(slots),
   };
 }
-export type LaneName = keyof ReturnType<typeof laneSizes>;
+export type VectorName = keyof ReturnType<typeof workspaceSizes>;
 
 /** Checkpoints store these vectors under their symbols, so their buffers must keep these names. */
 const storedNames: Readonly<Record<string, string>> = {
@@ -230,43 +242,43 @@ const storedNames: Readonly<Record<string, string>> = {
   residuals: 'v',
 };
 
-/** Name of the program's buffer that holds a vector of the lane. */
+/** Name of the program's buffer that holds a vector of the workspace. */
 export const bufferName = (vector: string): string => storedNames[vector] ?? vector;
 
-/** The program's buffers: the lane of the whole data, the labels, which all lanes share, and the results. */
+/** The program's buffers: the workspace of the whole data, the labels, which all workspaces share, and the results. */
 export function lassoBuffers(setup: Setup<LassoOptions>): readonly BufferSpec[] {
-  const shape = shapeOf(setup);
+  const shape = getShape(setup);
   // For in-memory data, the packed columns are allocated lazily by the first sweep: most solves need no sweeps.
-  const sizes = Object.entries(laneSizes({ ...shape, packed: shape.openers && shape.packed }));
+  const sizes = Object.entries(workspaceSizes({ ...shape, packed: shape.loaders && shape.packed }));
   const { folds } = setup.options;
-  const lambdas = lambdasMax(setup.options);
+  const lambdas = maxLambdaCount(setup.options);
   return [
     ...sizes.map(([name, bytes]) => ({ name: bufferName(name), bytes: Math.max(16, bytes) })),
     { name: 'labels', bytes: rowVectorBytes(shape) },
-    { name: 'foldErrors', bytes: Math.max(16, folds * lambdas * foldLine) },
+    { name: 'foldErrors', bytes: Math.max(16, folds * lambdas * foldRecordBytes) },
     { name: 'results', bytes: resultsBytes(setup.options) },
     { name: 'out', bytes: (shape.columns + 4) * 4 },
   ];
 }
 
-/** Tools and memory of a solve: the arena, the kernels, and the addresses of its vectors. */
-export type Lane = Pick<Context<LassoOptions>, 'arena' | 'kernels' | 'scratch' | 'options'> & {
+/** Context of a solve: the arena, the kernels, and the addresses of its vectors. */
+export type Workspace = Pick<Context<LassoOptions>, 'arena' | 'kernels' | 'scratch' | 'options'> & {
   readonly shape: Shape;
   readonly data: Samples;
   /** This worker's memory for columns in a file. */
-  readonly filed: Filed | undefined;
+  readonly filed: DiskColumnState | undefined;
   /** True if rows are weighted: by the user's weights, or by 0 for held-out rows in cross-validation. */
   readonly masked: boolean;
   readonly seed: number;
-  at(name: LaneName | 'labels'): number;
+  at(name: VectorName | 'labels'): number;
   poll(): void;
   /** True if the run was asked to end early. A worker that solves a fold alone cannot know that. */
   ending(): boolean;
-  share(name: LaneName, from: number, bytes: number): void;
+  share(name: VectorName, from: number, bytes: number): void;
 };
 
 /** The per-column vectors, under their argument names in the kernels. */
-export const columnVectors = ({ at }: Lane) => ({
+export const columnVectors = ({ at }: Workspace) => ({
   c: at('correlations'),
   u: at('coefficients'),
   omega: at('penaltyFactors'),
@@ -277,46 +289,46 @@ export const columnVectors = ({ at }: Lane) => ({
 
 /** Variables that a kernel goes over: all, or the first ones in `survivors`. */
 export type Survivors = number | 'all';
-export const listOf = ({ at, shape }: Lane, survivors: Survivors) =>
+export const survivorList = ({ at, shape }: Workspace, survivors: Survivors) =>
   survivors === 'all'
     ? { count: shape.columns, list: 0 }
     : { count: survivors, list: at('survivors') };
 
-/** The columns of a partition, read from its line in the `places` table. */
-export function columnsAt(lane: Lane, partition: number): Columns {
-  const { arena } = lane;
-  const line = lane.at('places') + partition * placesBytes;
-  const [rows, length] = [readInteger(arena, line), readInteger(arena, line + 4)];
-  const { data, filed } = lane;
-  const unit = data.spill === undefined ? 1 : unitBytes;
+/** The columns of a partition, read from its entry in the `places` table. */
+export function readPartitionColumns(workspace: Workspace, partition: number): Columns {
+  const { arena } = workspace;
+  const entry = workspace.at('places') + partition * addressEntryBytes;
+  const [rows, length] = [readInteger(arena, entry), readInteger(arena, entry + 4)];
+  const { data, filed } = workspace;
+  const unit = data.spill === undefined ? 1 : fileUnitBytes;
   const places = {
-    place: readAddress(arena, line + 8),
-    starts: readAddress(arena, line + 12),
-    entries: readAddress(arena, line + 16) * unit,
-    x: readAddress(arena, line + 20) * unit,
+    place: readAddress(arena, entry + 8),
+    starts: readAddress(arena, entry + 12),
+    entries: readAddress(arena, entry + 16) * unit,
+    x: readAddress(arena, entry + 20) * unit,
   };
-  const { columns } = lane.shape;
+  const { columns } = workspace.shape;
   const dense = data.storage !== 'csr';
   const nonzeros = dense ? rows * columns : readInteger(arena, places.starts + 4 * columns);
   assert(rows <= length, 'the partition was opened');
-  const known = { rows, columns, nonzeros, dense, length, places };
-  if (data.spill === undefined || filed === undefined) return known;
-  return { ...known, file: { spill: data.spill, room: filed.room } };
+  const inMemory = { rows, columns, nonzeros, dense, length, places };
+  if (data.spill === undefined || filed === undefined) return inMemory;
+  return { ...inMemory, file: { spill: data.spill, room: filed.room } };
 }
 
-export function slotsOf(lane: Lane): Slots {
+export function locateSlots(workspace: Workspace): Slots {
   return {
-    list: lane.at('slotList'),
-    centres: lane.at('slotMeans'),
-    scales: lane.at('slotScales'),
+    list: workspace.at('slotList'),
+    centres: workspace.at('slotMeans'),
+    scales: workspace.at('slotScales'),
   };
 }
 
 /** Adds up a cell of the partitions' sums, in order. */
-export function sumCell(lane: Lane, index: number): number {
+export function sumCell(workspace: Workspace, index: number): number {
   let sum = 0;
-  for (let p = 0; p < lane.shape.partitions; p++) {
-    sum += lane.arena.f64[(lane.at('sums') + p * sumsLine) / 8 + index] ?? 0;
+  for (let p = 0; p < workspace.shape.partitions; p++) {
+    sum += workspace.arena.f64[(workspace.at('sums') + p * sumsRecordBytes) / 8 + index] ?? 0;
   }
   return sum;
 }

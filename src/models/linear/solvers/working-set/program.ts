@@ -17,23 +17,23 @@ import {
   type ScheduleContext,
 } from '../../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../../engine/program/steps.ts';
-import type { Stepping } from '../../../core/parallel/phases.ts';
+import type { ScheduleSteps } from '../../../core/parallel/phases.ts';
 import { gramScratchBytes } from '../../shared/gram.ts';
-import { openFiled, type Filed } from './filed.ts';
-import { solveFolds, type OwnVectors } from '../../lasso/folds.ts';
-import { bufferName, lassoBuffers, shapeOf, type Lane, type LassoOptions } from './layout.ts';
+import { createDiskColumnState, type DiskColumnState } from './disk-columns.ts';
+import { solveFolds, type LocalVectors } from '../../lasso/folds.ts';
+import { bufferName, lassoBuffers, getShape, type Workspace, type LassoOptions } from './layout.ts';
 import { solveAll, type Job } from './path.ts';
 import type { Phases } from './solver-state.ts';
-import { perform, shareOut, wholeOwn, type LassoWork } from './work.ts';
+import { runPhase, assignWork, assignAll, type LassoWork } from './work.ts';
 
 /** State of a worker: its memory for columns in a file, and for the folds that it solves alone. */
-type Held = { readonly filed: Filed | undefined; readonly vectors: OwnVectors };
-type Push = PushContext<LassoOptions, Held>;
+type WorkerState = { readonly disk: DiskColumnState | undefined; readonly vectors: LocalVectors };
+type Push = PushContext<LassoOptions, WorkerState>;
 type Schedule = ScheduleContext<LassoOptions, StepState<LassoWork, void>>;
-type Works<T> = Stepping<LassoWork, void, T>;
+type WorkSteps<T> = ScheduleSteps<LassoWork, void, T>;
 
-/** The lane of the whole data: the program's buffers. */
-function openLane(ctx: Push | Schedule, masked: boolean, filed?: Filed): Lane {
+/** The workspace of the whole data: the program's buffers. */
+function createWorkspace(ctx: Push | Schedule, masked: boolean, disk?: DiskColumnState): Workspace {
   const { arena, kernels, scratch, options, seed } = ctx;
   const data = ctx.data as Samples;
   return {
@@ -43,9 +43,9 @@ function openLane(ctx: Push | Schedule, masked: boolean, filed?: Filed): Lane {
     options,
     seed,
     masked: masked || data.weights !== undefined,
-    shape: shapeOf(ctx),
+    shape: getShape(ctx),
     data,
-    filed,
+    filed: disk,
     at: (name) => ctx.buffer(bufferName(name)),
     poll: () => ctx.poll(),
     ending: () => 'ending' in ctx && ctx.ending,
@@ -53,19 +53,19 @@ function openLane(ctx: Push | Schedule, masked: boolean, filed?: Filed): Lane {
   };
 }
 
-function* onWorkers<T>(ctx: Schedule, masked: boolean, phases: Phases<T>): Works<T> {
-  const shares = shareOut(ctx);
+function* runOnWorkers<T>(ctx: Schedule, masked: boolean, phases: Phases<T>): WorkSteps<T> {
+  const assignments = assignWork(ctx);
   for (;;) {
     const step = phases.next();
     if (step.done === true) return step.value;
     const phase = step.value;
-    yield shares.map((own) => ({ ...phase, ...own, masked }));
+    yield assignments.map((assignment) => ({ ...phase, ...assignment, masked }));
   }
 }
 
 /** Runs phases on this thread. With a single partition, waiting for a worker would take longer than the work. */
-function* here<T>(lane: Lane, phases: Phases<T>): Works<T> {
-  const whole = wholeOwn(1);
+function* runInline<T>(workspace: Workspace, phases: Phases<T>): WorkSteps<T> {
+  const assignment = assignAll(1);
   for (;;) {
     const step = phases.next();
     if (step.done === true) {
@@ -73,26 +73,27 @@ function* here<T>(lane: Lane, phases: Phases<T>): Works<T> {
       yield [];
       return step.value;
     }
-    lane.poll();
-    perform(lane, step.value, whole);
+    workspace.poll();
+    runPhase(workspace, step.value, assignment);
   }
 }
 
-function* steps(ctx: Schedule): Works<void> {
-  const isFiled = (ctx.data as Samples).spill !== undefined;
+function* steps(ctx: Schedule): WorkSteps<void> {
+  const isOnDisk = (ctx.data as Samples).spill !== undefined;
   let packed: number | undefined;
-  const open = (isMasked: boolean): Lane => {
-    const own = openLane(ctx, isMasked);
-    if (isFiled) return own;
-    const packedAt = () => (packed ??= ctx.arena.allocate(own.shape.packed));
-    return { ...own, at: (name) => (name === 'packed' ? packedAt() : own.at(name)) };
+  const create = (isMasked: boolean): Workspace => {
+    const base = createWorkspace(ctx, isMasked);
+    if (isOnDisk) return base;
+    const packedAddress = () => (packed ??= ctx.arena.allocate(base.shape.packed));
+    return { ...base, at: (name) => (name === 'packed' ? packedAddress() : base.at(name)) };
   };
-  const [lane, masked] = [open(false), open(true)];
-  const isSingle = ctx.hosts.length === 1 && ctx.partitions === 1 && !isFiled;
+  const [workspace, masked] = [create(false), create(true)];
+  const isSingle = ctx.hosts.length === 1 && ctx.partitions === 1 && !isOnDisk;
   const job: Job = {
-    lane,
+    workspace,
     masked,
-    run: (phases, isMasked) => (isSingle ? here(lane, phases) : onWorkers(ctx, isMasked, phases)),
+    run: (phases, isMasked) =>
+      isSingle ? runInline(workspace, phases) : runOnWorkers(ctx, isMasked, phases),
     walk: (passes) => walkPasses(ctx, passes),
     foldErrors: ctx.buffer('foldErrors'),
     results: ctx.buffer('results'),
@@ -100,16 +101,16 @@ function* steps(ctx: Schedule): Works<void> {
     share: (name, from, bytes) => ctx.share(name, from, bytes),
     report: (values) => ctx.report(values),
     // With one host, every worker has all rows in memory.
-    spreadFolds:
-      ctx.hosts.length > 1 || isFiled
+    distributeFolds:
+      ctx.hosts.length > 1 || isOnDisk
         ? undefined
         : (folds, from) => {
             const workers = Math.min(ctx.workers, folds);
             return Array.from({ length: workers }, (_, worker) => {
-              const own = Array.from({ length: folds }, (_, fold) => fold);
+              const allFolds = Array.from({ length: folds }, (_, fold) => fold);
               return {
                 kind: 'folds',
-                folds: own.filter((fold) => fold % workers === worker),
+                folds: allFolds.filter((fold) => fold % workers === worker),
                 from,
               };
             });
@@ -118,10 +119,10 @@ function* steps(ctx: Schedule): Works<void> {
   yield* solveAll(job);
 }
 
-export const lassoSolve = defineProgram<
+export const workingSetProgram = defineProgram<
   LassoOptions,
   LassoWork,
-  Held,
+  WorkerState,
   StepState<LassoWork, void>,
   void
 >({
@@ -132,17 +133,20 @@ export const lassoSolve = defineProgram<
   deltaBytes: () => 0,
   scratchBytes: () => gramScratchBytes,
   start: (ctx) => {
-    return { filed: openFiled(ctx, ctx.data as Samples, ctx.worker), vectors: new Map() };
+    return {
+      disk: createDiskColumnState(ctx, ctx.data as Samples, ctx.worker),
+      vectors: new Map(),
+    };
   },
   push(ctx, work) {
     if (work.kind === 'folds') {
-      const lane = openLane(ctx, true);
+      const workspace = createWorkspace(ctx, true);
       const { from } = work;
-      const places = { errors: ctx.buffer('foldErrors'), results: ctx.buffer('results'), from };
-      solveFolds(lane, work.folds, { ...places, vectors: ctx.state.vectors });
+      const addresses = { errors: ctx.buffer('foldErrors'), results: ctx.buffer('results'), from };
+      solveFolds(workspace, work.folds, { ...addresses, vectors: ctx.state.vectors });
       return;
     }
-    perform(openLane(ctx, work.masked, ctx.state.filed), work, work);
+    runPhase(createWorkspace(ctx, work.masked, ctx.state.disk), work, work);
   },
   ...stepwise<LassoOptions, LassoWork, void>(steps),
 });

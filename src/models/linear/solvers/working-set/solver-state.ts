@@ -1,13 +1,13 @@
 // The state of the lasso's solver (solver.ts), which its working set (working-set.ts) reads and updates.
-import type { Lane } from './layout.ts';
-import type { Chooser } from '../../lasso/choose.ts';
+import type { Workspace } from './layout.ts';
+import type { VariableSelector } from '../../lasso/variable-selector.ts';
 import type { LassoPhase } from './work.ts';
 
-/** Phases for the workers. The generator goes on when all workers are done with a phase. */
+/** Phases for the workers. The generator resumes when all workers are done with a phase. */
 export type Phases<T> = Generator<LassoPhase, T, void>;
 
-/** State that the next λ needs, besides the vectors of the lane. */
-export type Standing = {
+/** State that the next λ needs, besides the vectors of the workspace. */
+export type SolverSnapshot = {
   /** Number of slots in use. */
   used: number;
   /** True if more variables were nonzero than the working set has slots. */
@@ -17,10 +17,10 @@ export type Standing = {
   updates: number;
 };
 
-export type Solver = Standing & {
-  readonly lane: Lane;
+export type Solver = SolverSnapshot & {
+  readonly workspace: Workspace;
   /** Chooses the variables that join the working set for the current λ. */
-  chooser: Chooser;
+  selector: VariableSelector;
   /** Number of rows that are not held out. `scale`: ‖y‖²/2n, where y is centred if there is an intercept. */
   readonly n: number;
   readonly scale: number;

@@ -9,21 +9,21 @@
 // objective has not fallen.
 import { assert } from '../../../../base/assert.ts';
 import { call } from '../../../core/parallel/call.ts';
-import { packListed } from '../../shared/column-file.ts';
+import { packListedColumns } from '../../shared/column-file.ts';
 import {
   cell,
   columnVectors,
-  columnsAt,
-  listOf,
+  readPartitionColumns,
+  survivorList,
   pointPairs,
-  pointsMost,
+  maxExtrapolated,
   rowOffset,
   sumCell,
-  type Lane,
+  type Workspace,
   type Survivors,
 } from './layout.ts';
 
-export type Swept = {
+export type SweepResult = {
   /** Number of variables to extrapolate; `next`: their next values, in the order of `list`. */
   readonly count: number;
   readonly list: number;
@@ -31,7 +31,7 @@ export type Swept = {
   /** Shift that must still be added to the residuals. */
   readonly shift: number;
   /** Decrease of the objective. */
-  readonly fallen: number;
+  readonly improvement: number;
   readonly updates: number;
 };
 
@@ -44,85 +44,96 @@ export type SweepTask = {
 };
 
 /** Number of sweeps between two gradients. */
-const sweepsMost = 40;
+const sweepsPerStep = 40;
 
 /** Writes variables that are nonzero or violate optimality to `list`. */
 function listActive(
-  lane: Lane,
+  workspace: Workspace,
   { l1, survivors }: Pick<SweepTask, 'l1' | 'survivors'>,
   list: number,
 ): number {
-  const known = { ...columnVectors(lane), ...listOf(lane, survivors) };
-  return call(lane, 'lasso_active', { ...known, l1, out: list });
+  const args = { ...columnVectors(workspace), ...survivorList(workspace, survivors) };
+  return call(workspace, 'lasso_active', { ...args, l1, out: list });
 }
 
-/** True if sweeps are possible: one host has all rows, and the lane has room for all active columns. */
-export function canSweep(lane: Lane, task: Pick<SweepTask, 'l1' | 'survivors'>): boolean {
-  const { hosts, openers, partitions, packed } = lane.shape;
-  if (hosts > 1 || (openers > 0 && lane.data.storage !== 'csr')) return false;
-  const list = lane.at('violators');
-  const count = listActive(lane, task, list);
-  const entries = lane.kernels.sweep_entries(count, list, partitions, lane.at('places'));
+/** True if sweeps are possible: one host has all rows, and the workspace has room for all active columns. */
+export function canSweep(workspace: Workspace, task: Pick<SweepTask, 'l1' | 'survivors'>): boolean {
+  const { hosts, loaders, partitions, packed } = workspace.shape;
+  if (hosts > 1 || (loaders > 0 && workspace.data.storage !== 'csr')) return false;
+  const list = workspace.at('violators');
+  const count = listActive(workspace, task, list);
+  const entries = workspace.kernels.sweep_entries(count, list, partitions, workspace.at('places'));
   return entries * 8 <= packed;
 }
 
 /** Reads the listed columns from the spill file into the buffer `packed`. */
-function packFiled(lane: Lane, count: number, list: number): void {
-  const { data, shape } = lane;
+function packFromDisk(workspace: Workspace, count: number, list: number): void {
+  const { data, shape } = workspace;
   const { spill } = data;
   assert(spill !== undefined, 'the columns lie in a file');
-  const all = Array.from({ length: shape.partitions }, (_, p) => p);
-  const partitions = all.map((p) => ({ ...columnsAt(lane, p), spill }));
-  const firsts = all.map((p) => rowOffset(lane, p) / 8);
-  const to = lane.at('packed');
+  const indices = Array.from({ length: shape.partitions }, (_, p) => p);
+  const partitions = indices.map((p) => ({ ...readPartitionColumns(workspace, p), spill }));
+  const firsts = indices.map((p) => rowOffset(workspace, p) / 8);
+  const to = workspace.at('packed');
   const columns = { at: list, count };
-  packListed(lane, partitions, { list: columns, starts: lane.at('sweepStarts'), to, firsts });
+  packListedColumns(workspace, partitions, {
+    list: columns,
+    starts: workspace.at('sweepStarts'),
+    to,
+    firsts,
+  });
 }
 
-function pack(lane: Lane, count: number, list: number): void {
-  const { arena, kernels, shape } = lane;
-  if (shape.openers > 0) return packFiled(lane, count, list);
-  const [firsts, starts] = [lane.at('sweepFirstRows'), lane.at('sweepStarts')];
-  for (let p = 0; p < shape.partitions; p++) arena.i32[firsts / 4 + p] = rowOffset(lane, p) / 8;
-  const places = lane.at('places');
-  kernels.sweep_pack(count, list, shape.partitions, places, firsts, starts, lane.at('packed'));
+function pack(workspace: Workspace, count: number, list: number): void {
+  const { arena, kernels, shape } = workspace;
+  if (shape.loaders > 0) return packFromDisk(workspace, count, list);
+  const [firsts, starts] = [workspace.at('sweepFirstRows'), workspace.at('sweepStarts')];
+  for (let p = 0; p < shape.partitions; p++)
+    arena.i32[firsts / 4 + p] = rowOffset(workspace, p) / 8;
+  const places = workspace.at('places');
+  kernels.sweep_pack(count, list, shape.partitions, places, firsts, starts, workspace.at('packed'));
 }
 
-export function sweepColumns(lane: Lane, task: SweepTask): Swept {
-  const { arena, kernels } = lane;
+export function sweepColumns(workspace: Workspace, task: SweepTask): SweepResult {
+  const { arena, kernels } = workspace;
   const { l1, l2, n } = task;
-  const [list, u, shift] = [lane.at('violators'), lane.at('coefficients'), lane.at('scalars')];
-  const count = listActive(lane, task, list);
-  pack(lane, count, list);
+  const [list, u, shift] = [
+    workspace.at('violators'),
+    workspace.at('coefficients'),
+    workspace.at('scalars'),
+  ];
+  const count = listActive(workspace, task, list);
+  pack(workspace, count, list);
   arena.f64[shift / 8] = 0;
   const sweepArguments = {
-    ...columnVectors(lane),
+    ...columnVectors(workspace),
     count,
     list,
-    starts: lane.at('sweepStarts'),
-    entries: lane.at('packed'),
+    starts: workspace.at('sweepStarts'),
+    entries: workspace.at('packed'),
     l1,
     l2,
     n,
-    residualSum: sumCell(lane, cell.residual),
-    v: lane.at('residuals'),
-    w: lane.masked ? lane.at('mask') : 0,
+    residualSum: sumCell(workspace, cell.residual),
+    v: workspace.at('residuals'),
+    w: workspace.masked ? workspace.at('mask') : 0,
     shift,
   };
-  const kept = count <= pointsMost;
-  const point = (k: number) => lane.at('points') + k * count * 8;
-  let fallen = 0;
-  for (let sweep = 0; sweep < sweepsMost; sweep++) {
-    lane.poll();
-    const k = sweep - (sweepsMost - pointPairs);
-    if (k === 0 && kept) kernels.f64_gather(count, list, u, point(0));
-    fallen += call(lane, 'lasso_sweep', sweepArguments);
-    if (k >= 0 && kept) kernels.f64_gather(count, list, u, point(k + 1));
+  const canExtrapolate = count <= maxExtrapolated;
+  const point = (k: number) => workspace.at('points') + k * count * 8;
+  let improvement = 0;
+  for (let sweep = 0; sweep < sweepsPerStep; sweep++) {
+    workspace.poll();
+    const k = sweep - (sweepsPerStep - pointPairs);
+    if (k === 0 && canExtrapolate) kernels.f64_gather(count, list, u, point(0));
+    improvement += call(workspace, 'lasso_sweep', sweepArguments);
+    if (k >= 0 && canExtrapolate) kernels.f64_gather(count, list, u, point(k + 1));
   }
-  const next = lane.at('priorities');
-  const known =
-    kept && kernels.points_extrapolate(count, point(0), next, lane.at('pointWork')) === 1;
+  const next = workspace.at('priorities');
+  const isExtrapolated =
+    canExtrapolate &&
+    kernels.points_extrapolate(count, point(0), next, workspace.at('pointWork')) === 1;
   const moved = arena.f64[shift / 8] ?? 0;
-  const updates = sweepsMost * count;
-  return { count: known ? count : 0, list, next, shift: moved, fallen, updates };
+  const updates = sweepsPerStep * count;
+  return { count: isExtrapolated ? count : 0, list, next, shift: moved, improvement, updates };
 }

@@ -4,29 +4,34 @@ import type { Range } from '../../../../base/ranges.ts';
 import { writeAddress } from '../../../../engine/memory/address.ts';
 import { ranges } from '../../../../engine/scheduler/rotation.ts';
 import type { Setup } from '../../../../engine/program/program.ts';
-import { addColumns, dots, moments, openColumns } from '../../shared/columns.ts';
+import {
+  addColumns,
+  computeColumnDots,
+  computeColumnMoments,
+  loadColumns,
+} from '../../shared/columns.ts';
 import {
   compactColumns,
-  gramRows,
-  gramShare,
-  placesBytes,
+  computeGramRows,
+  assignGramRows,
+  addressEntryBytes,
   readSlots,
-  writeFiled,
-  writePlaces,
+  writeDiskColumnAddresses,
+  writeColumnAddresses,
 } from '../../shared/gram.ts';
 import { call } from '../../../core/parallel/call.ts';
 import { assert } from '../../../../base/assert.ts';
-import { leasedChunks, writePartition } from './filed.ts';
-import { openRows, partitionRows, weightsAt } from '../../../core/parallel/rows.ts';
+import { leasedChunks, writePartition } from './disk-columns.ts';
+import { buildRowIndex, partitionRows, weightsAddress } from '../../../core/parallel/rows.ts';
 import {
   cell,
-  columnsAt,
+  readPartitionColumns,
   gramPartBytes,
   rowOffset,
-  slotsOf,
-  sumsLine,
-  type Lane,
-  type LaneName,
+  locateSlots,
+  sumsRecordBytes,
+  type Workspace,
+  type VectorName,
   type Survivors,
 } from './layout.ts';
 
@@ -56,7 +61,7 @@ export type LassoPhase =
   | { readonly kind: 'gather' };
 
 /** A worker's partitions, and its index among the workers of its host. */
-export type Own = {
+export type Assignment = {
   readonly own: Range;
   readonly rank: number;
   /** All partitions of the worker's host. */
@@ -67,74 +72,81 @@ export type Own = {
 
 /** Work of a push: a phase of the solve, or folds that a worker solves alone. */
 export type LassoWork =
-  | (LassoPhase & Own & { readonly masked: boolean })
+  | (LassoPhase & Assignment & { readonly masked: boolean })
   | { readonly kind: 'folds'; readonly folds: readonly number[]; readonly from: number };
 
 /** All of the work, for one worker alone. */
-export function wholeOwn(partitions: number): Own {
+export function assignAll(partitions: number): Assignment {
   const all = { first: 0, last: partitions };
   return { own: all, rank: 0, host: all, index: 0, workers: 1 };
 }
 
 /** Divides the work among the workers of all hosts. */
-export function shareOut({ partitions, workers, hosts }: Setup<unknown>): readonly Own[] {
-  const most = hosts.length > 1 ? workers : Math.min(workers, partitions);
-  const shares = ranges(partitions, most);
-  return shares.map((own, worker) => {
+export function assignWork({ partitions, workers, hosts }: Setup<unknown>): readonly Assignment[] {
+  const activeWorkers = hosts.length > 1 ? workers : Math.min(workers, partitions);
+  const shares = ranges(partitions, activeWorkers);
+  return shares.map((range, worker) => {
     const rank = hosts.findIndex(({ first, last }) => first <= worker && worker < last);
-    const { first = 0, last = most } = hosts[rank] ?? {};
-    const end = Math.min(last, most) - 1;
+    const { first = 0, last = activeWorkers } = hosts[rank] ?? {};
+    const end = Math.min(last, activeWorkers) - 1;
     const host = { first: shares[first]?.first ?? 0, last: shares[end]?.last ?? partitions };
-    return { own, rank, host, index: worker - first, workers: end + 1 - first };
+    return { own: range, rank, host, index: worker - first, workers: end + 1 - first };
   });
 }
 
 /** Carries out one worker's share of a phase. */
-export function perform(lane: Lane, phase: LassoPhase, own: Own): void {
+export function runPhase(workspace: Workspace, phase: LassoPhase, assignment: Assignment): void {
   if (phase.kind === 'gram') {
-    computeGram(lane, phase, own);
+    computeGram(workspace, phase, assignment);
     return;
   }
-  if (phase.kind === 'write') return writeColumns(lane, own);
-  if (phase.kind === 'read') return readPartition(lane, phase, own);
-  for (let p = own.own.first; p < own.own.last; p++) {
+  if (phase.kind === 'write') return writeColumns(workspace, assignment);
+  if (phase.kind === 'read') return readPartition(workspace, phase, assignment);
+  for (let p = assignment.own.first; p < assignment.own.last; p++) {
     switch (phase.kind) {
       case 'start':
-        if (phase.open) openPartition(lane, p);
-        startPartition(lane, p, phase.fold);
+        if (phase.open) loadPartition(workspace, p);
+        startPartition(workspace, p, phase.fold);
         break;
       case 'squares':
-        measureSquares(lane, p);
+        measureSquares(workspace, p);
         break;
       case 'gradient':
-        measureGradient(lane, p, phase);
+        measureGradient(workspace, p, phase);
         break;
       case 'compact':
-        compactColumns(lane, compactPlace(lane, p), { ...phase, slots: slotsOf(lane) });
+        compactColumns(workspace, locatePartition(workspace, p), {
+          ...phase,
+          slots: locateSlots(workspace),
+        });
         break;
       case 'gather':
-        lane.share('residuals', rowOffset(lane, p), columnsAt(lane, p).length * 8);
+        workspace.share(
+          'residuals',
+          rowOffset(workspace, p),
+          readPartitionColumns(workspace, p).length * 8,
+        );
         break;
     }
   }
 }
 
 /** Number of batches ("turns") needed to load each of a host's partitions once. */
-export const turnsOf = ({ partitions, openers }: Lane['shape']): number =>
-  Math.ceil(partitions / openers);
+export const countLoadBatches = ({ partitions, loaders }: Workspace['shape']): number =>
+  Math.ceil(partitions / loaders);
 
 /** Writes this worker's share of the host's partitions. */
-function writeColumns(lane: Lane, { host, index }: Own): void {
-  const { arena, kernels, data, shape, filed } = lane;
+function writeColumns(workspace: Workspace, { host, index }: Assignment): void {
+  const { arena, kernels, data, shape, filed } = workspace;
   assert(filed !== undefined, 'the rows lie in a file');
-  if (index >= shape.openers) return;
-  for (let p = host.first + index; p < host.last; p += shape.openers) {
-    const { columns, unit } = writePartition({ ...lane, ...shape }, data, filed, p);
-    writeFiled(arena, columns, unit, lane.at('places') + p * placesBytes);
-    const y = lane.at('labels') + rowOffset(lane, p);
+  if (index >= shape.loaders) return;
+  for (let p = host.first + index; p < host.last; p += shape.loaders) {
+    const { columns, unit } = writePartition({ ...workspace, ...shape }, data, filed, p);
+    writeDiskColumnAddresses(arena, columns, unit, workspace.at('places') + p * addressEntryBytes);
+    const y = workspace.at('labels') + rowOffset(workspace, p);
     arena.f64.fill(0, y / 8, y / 8 + columns.length);
     for (const [count, first, at] of leasedChunks(
-      lane,
+      workspace,
       filed.reader,
       partitionRows(shape.rows, shape.partitions, p),
     )) {
@@ -145,165 +157,175 @@ function writeColumns(lane: Lane, { host, index }: Own): void {
 
 /** Reads the working set's columns from disk, for this worker's partition in the given turn. */
 function readPartition(
-  lane: Lane,
+  workspace: Workspace,
   { base, count, turn }: LassoPhase & { readonly kind: 'read' },
-  { host, index }: Own,
+  { host, index }: Assignment,
 ): void {
-  const { filed, shape } = lane;
-  const p = host.first + turn * shape.openers + index;
-  if (index >= shape.openers || p >= host.last) return;
-  const { file, ...columns } = columnsAt(lane, p);
+  const { filed, shape } = workspace;
+  const p = host.first + turn * shape.loaders + index;
+  if (index >= shape.loaders || p >= host.last) return;
+  const { file, ...columns } = readPartitionColumns(workspace, p);
   assert(file !== undefined && filed !== undefined, 'the columns lie in a file');
-  const line = lane.at('opened') + index * placesBytes;
-  const places = { base, count, slots: slotsOf(lane), line, byRow: filed.byRow };
-  readSlots(lane, { ...columns, file }, places);
+  const line = workspace.at('opened') + index * addressEntryBytes;
+  const args = { base, count, slots: locateSlots(workspace), line, byRow: filed.byRow };
+  readSlots(workspace, { ...columns, file }, args);
 }
 
-function openPartition(lane: Lane, p: number): void {
-  const { arena, kernels, data, shape } = lane;
+function loadPartition(workspace: Workspace, p: number): void {
+  const { arena, kernels, data, shape } = workspace;
   const range = partitionRows(shape.rows, shape.partitions, p);
-  const columns = openColumns(lane, data, range);
-  writePlaces(arena, columns, lane.at('places') + p * placesBytes);
-  const rows = openRows(lane, data, range);
-  const y = lane.at('labels') + rowOffset(lane, p);
+  const columns = loadColumns(workspace, data, range);
+  writeColumnAddresses(arena, columns, workspace.at('places') + p * addressEntryBytes);
+  const rows = buildRowIndex(workspace, data, range);
+  const y = workspace.at('labels') + rowOffset(workspace, p);
   arena.f64.fill(0, y / 8, y / 8 + columns.length);
   kernels.targets_widen(rows.count, rows.at, y);
 }
 
-function maskAt(lane: Lane, p: number): number {
-  return lane.masked ? lane.at('mask') + rowOffset(lane, p) : 0;
+function maskAddress(workspace: Workspace, p: number): number {
+  return workspace.masked ? workspace.at('mask') + rowOffset(workspace, p) : 0;
 }
 
 /** Address of the vector that columns are multiplied with: the residuals themselves if no row is masked. */
-function usedAt(lane: Lane, p: number): number {
-  return lane.at(lane.masked ? 'maskedResiduals' : 'residuals') + rowOffset(lane, p);
+function effectiveResiduals(workspace: Workspace, p: number): number {
+  return workspace.at(workspace.masked ? 'maskedResiduals' : 'residuals') + rowOffset(workspace, p);
 }
 
-function startPartition(lane: Lane, p: number, fold: number): void {
-  const { arena, kernels, shape, options } = lane;
+function startPartition(workspace: Workspace, p: number, fold: number): void {
+  const { arena, kernels, shape, options } = workspace;
   const { first, last } = partitionRows(shape.rows, shape.partitions, p);
-  const columns = columnsAt(lane, p);
-  const offset = rowOffset(lane, p);
-  const vector = (name: LaneName | 'labels') => lane.at(name) + offset;
+  const columns = readPartitionColumns(workspace, p);
+  const offset = rowOffset(workspace, p);
+  const vector = (name: VectorName | 'labels') => workspace.at(name) + offset;
   arena.copy(vector('residuals'), vector('labels'), columns.length * 8);
-  const sums = lane.at('sums') + p * sumsLine;
-  let kept = columns.rows;
-  if (lane.masked) {
+  const sums = workspace.at('sums') + p * sumsRecordBytes;
+  let totalWeight = columns.rows;
+  if (workspace.masked) {
     const masked = vector('maskedResiduals');
     arena.f64.fill(0, masked / 8, masked / 8 + columns.length);
     const { folds } = options;
     const mask = vector('mask');
     if (fold < 0) arena.f64.fill(1, mask / 8, mask / 8 + last - first);
-    else kept = kernels.folds_mask(last - first, first, fold, folds, lane.seed, mask);
-    const weights = weightsAt(lane.data, first);
-    if (weights > 0) kept = kernels.mask_weigh(last - first, weights, mask);
-    writeAddress(arena, lane.at('masks') + 4 * p, vector('mask'));
+    else totalWeight = kernels.folds_mask(last - first, first, fold, folds, workspace.seed, mask);
+    const weights = weightsAddress(workspace.data, first);
+    if (weights > 0) totalWeight = kernels.mask_weigh(last - first, weights, mask);
+    writeAddress(arena, workspace.at('masks') + 4 * p, vector('mask'));
   }
-  finish(lane, p, 0);
-  arena.f64[sums / 8 + cell.kept] = kept;
+  finishResiduals(workspace, p, 0);
+  arena.f64[sums / 8 + cell.totalWeight] = totalWeight;
   const { columns: width } = shape;
-  const parts = lane.at('parts') + p * width * 8;
-  moments(lane, columns, { weights: maskAt(lane, p), total: kept, sums: parts, squares: 0 });
-  lane.share('parts', p * width * 8, width * 8);
-  lane.share('sums', p * sumsLine, sumsLine);
+  const parts = workspace.at('parts') + p * width * 8;
+  computeColumnMoments(workspace, columns, {
+    weights: maskAddress(workspace, p),
+    total: totalWeight,
+    sums: parts,
+    squares: 0,
+  });
+  workspace.share('parts', p * width * 8, width * 8);
+  workspace.share('sums', p * sumsRecordBytes, sumsRecordBytes);
 }
 
-function finish(lane: Lane, p: number, shift: number): void {
-  const { first, last } = partitionRows(lane.shape.rows, lane.shape.partitions, p);
-  const offset = rowOffset(lane, p);
-  call(lane, 'residual_finish', {
+function finishResiduals(workspace: Workspace, p: number, shift: number): void {
+  const { first, last } = partitionRows(workspace.shape.rows, workspace.shape.partitions, p);
+  const offset = rowOffset(workspace, p);
+  call(workspace, 'residual_finish', {
     rows: last - first,
     shift,
-    mask: maskAt(lane, p),
-    weights: weightsAt(lane.data, first),
-    y: lane.at('labels') + offset,
-    v: lane.at('residuals') + offset,
-    z: usedAt(lane, p),
-    sums: lane.at('sums') + p * sumsLine,
+    mask: maskAddress(workspace, p),
+    weights: weightsAddress(workspace.data, first),
+    y: workspace.at('labels') + offset,
+    v: workspace.at('residuals') + offset,
+    z: effectiveResiduals(workspace, p),
+    sums: workspace.at('sums') + p * sumsRecordBytes,
   });
 }
 
-function measureSquares(lane: Lane, p: number): void {
-  const { columns: width } = lane.shape;
-  const total = lane.arena.f64[(lane.at('sums') + p * sumsLine) / 8 + cell.kept] ?? 0;
-  moments(lane, columnsAt(lane, p), {
-    weights: maskAt(lane, p),
+function measureSquares(workspace: Workspace, p: number): void {
+  const { columns: width } = workspace.shape;
+  const total =
+    workspace.arena.f64[(workspace.at('sums') + p * sumsRecordBytes) / 8 + cell.totalWeight] ?? 0;
+  computeColumnMoments(workspace, readPartitionColumns(workspace, p), {
+    weights: maskAddress(workspace, p),
     total,
-    centres: lane.at('means'),
+    centres: workspace.at('means'),
     sums: 0,
-    squares: lane.at('parts') + p * width * 8,
+    squares: workspace.at('parts') + p * width * 8,
   });
-  lane.share('parts', p * width * 8, width * 8);
+  workspace.share('parts', p * width * 8, width * 8);
 }
 
 function measureGradient(
-  lane: Lane,
+  workspace: Workspace,
   p: number,
   { changes, shift, survivors }: LassoPhase & { readonly kind: 'gradient' },
 ): void {
-  const { columns: width } = lane.shape;
-  const columns = columnsAt(lane, p);
+  const { columns: width } = workspace.shape;
+  const columns = readPartitionColumns(workspace, p);
   if (changes > 0) {
-    const list = { at: lane.at('changed'), count: changes };
-    const v = lane.at('residuals') + rowOffset(lane, p);
-    addColumns(lane, columns, { list, a: lane.at('changes'), v });
+    const list = { at: workspace.at('changed'), count: changes };
+    const v = workspace.at('residuals') + rowOffset(workspace, p);
+    addColumns(workspace, columns, { list, a: workspace.at('changes'), v });
   }
-  finish(lane, p, shift);
-  const list = survivors === 'all' ? 'all' : { at: lane.at('survivors'), count: survivors };
+  finishResiduals(workspace, p, shift);
+  const list = survivors === 'all' ? 'all' : { at: workspace.at('survivors'), count: survivors };
   const from = p * width * 8;
-  dots(lane, columns, { list, v: usedAt(lane, p), out: lane.at('parts') + from });
-  lane.share('parts', from, (survivors === 'all' ? width : survivors) * 8);
-  lane.share('sums', p * sumsLine, sumsLine);
+  computeColumnDots(workspace, columns, {
+    list,
+    v: effectiveResiduals(workspace, p),
+    out: workspace.at('parts') + from,
+  });
+  workspace.share('parts', from, (survivors === 'all' ? width : survivors) * 8);
+  workspace.share('sums', p * sumsRecordBytes, sumsRecordBytes);
 }
 
-function compactPlace(lane: Lane, p: number) {
-  const places = lane.at('places') + p * placesBytes;
-  return { places, columns: columnsAt(lane, p) };
+function locatePartition(workspace: Workspace, p: number) {
+  const places = workspace.at('places') + p * addressEntryBytes;
+  return { places, columns: readPartitionColumns(workspace, p) };
 }
 
 /** The partitions of a host that are in memory in a turn, with the addresses of their columns and of their sums. */
-function openedIn(lane: Lane, turn: number, host: Range) {
-  const { shape, filed } = lane;
+function describeLoadedBatch(workspace: Workspace, turn: number, host: Range) {
+  const { shape, filed } = workspace;
   assert(filed !== undefined, 'the columns lie in a file');
-  const first = Math.min(host.last, host.first + turn * shape.openers);
-  const isLast = turn + 1 === turnsOf(shape);
+  const first = Math.min(host.last, host.first + turn * shape.loaders);
+  const isLast = turn + 1 === countLoadBatches(shape);
   const gram = {
-    places: lane.at('opened'),
-    slots: { ...slotsOf(lane), list: filed.room.numbers },
-    turn: { sums: lane.at('gramSums'), isFirst: turn === 0, isLast },
+    places: workspace.at('opened'),
+    slots: { ...locateSlots(workspace), list: filed.room.numbers },
+    batch: { sums: workspace.at('gramSums'), isFirst: turn === 0, isLast },
   };
-  return { first, last: Math.min(host.last, first + shape.openers), gram };
+  return { first, last: Math.min(host.last, first + shape.loaders), gram };
 }
 
 function computeGram(
-  lane: Lane,
+  workspace: Workspace,
   { base, count, turn }: LassoPhase & { readonly kind: 'gram' },
-  { rank, host, index, workers }: Own,
+  { rank, host, index, workers }: Assignment,
 ): void {
   if (host.first >= host.last) return;
-  const { f64 } = lane.arena;
+  const { f64 } = workspace.arena;
   let total = 0;
   for (let p = host.first; p < host.last; p++) {
-    total += f64[(lane.at('sums') + p * sumsLine) / 8 + cell.kept] ?? 0;
+    total += f64[(workspace.at('sums') + p * sumsRecordBytes) / 8 + cell.totalWeight] ?? 0;
   }
-  const from = rank * gramPartBytes(lane.shape);
-  const there = turn === undefined ? undefined : openedIn(lane, turn, host);
-  const { first, last } = there ?? host;
-  for (const rows of gramShare(base + count, index, workers)) {
-    gramRows(lane, {
+  const from = rank * gramPartBytes(workspace.shape);
+  const loaded = turn === undefined ? undefined : describeLoadedBatch(workspace, turn, host);
+  const { first, last } = loaded ?? host;
+  for (const rows of assignGramRows(base + count, index, workers)) {
+    computeGramRows(workspace, {
       base,
       count,
-      slots: slotsOf(lane),
+      slots: locateSlots(workspace),
       rows,
-      dense: lane.data.storage !== 'csr',
+      dense: workspace.data.storage !== 'csr',
       total,
-      places: lane.at('places') + first * placesBytes,
+      places: workspace.at('places') + first * addressEntryBytes,
       partitions: last - first,
-      weights: lane.masked ? lane.at('masks') + first * 4 : 0,
-      ...there?.gram,
-      part: lane.at('gramParts') + from,
+      weights: workspace.masked ? workspace.at('masks') + first * 4 : 0,
+      ...loaded?.gram,
+      part: workspace.at('gramParts') + from,
     });
     const bytes = (rows.last - rows.first) * count * 4;
-    lane.share('gramParts', from + rows.first * count * 4, bytes);
+    workspace.share('gramParts', from + rows.first * count * 4, bytes);
   }
 }

@@ -1,27 +1,27 @@
 // Scores of one row by a machine with a Gaussian kernel, in the caller's thread.
 import type { Tensors } from '../../../store/tensors.ts';
-import { openLine } from '../../one-row.ts';
+import { createLinearScorer } from '../../one-row.ts';
 
-type Facts = Parameters<typeof openLine>[0] & {
+type KernelMetadata = Parameters<typeof createLinearScorer>[0] & {
   readonly gamma: number;
   readonly landmarks: number;
 };
 
-export function openKernel(facts: Facts, tensors: Tensors) {
+export function createKernelScorer(facts: KernelMetadata, tensors: Tensors) {
   const { features, landmarks, gamma, scale } = facts;
   const { floats } = tensors;
   const points = floats('landmarks', features);
   const [centres, scales] = [floats('centres', features), floats('scales', features)];
-  const line = openLine({ ...facts, features: landmarks, scale: 1 }, tensors);
+  const scoreLinear = createLinearScorer({ ...facts, features: landmarks, scale: 1 }, tensors);
   return (row: ArrayLike<number>): number[] => {
-    const own = Float64Array.from(
+    const scaled = Float64Array.from(
       { length: features },
       (_, j) => (row[j]! * scale - centres[j]!) * scales[j]!,
     );
-    const near = Float64Array.from({ length: landmarks }, (_, i) => {
-      const squares = own.reduce((sum, x, j) => sum + (x - points[i * features + j]!) ** 2, 0);
+    const kernelValues = Float64Array.from({ length: landmarks }, (_, i) => {
+      const squares = scaled.reduce((sum, x, j) => sum + (x - points[i * features + j]!) ** 2, 0);
       return Math.exp(-gamma * squares);
     });
-    return line(near);
+    return scoreLinear(kernelValues);
   };
 }

@@ -1,12 +1,12 @@
-// Turns rows into RBF similarities ("likenesses") to the landmark points. Formulas: assembly/margin/likeness.ts.
+// Turns rows into RBF similarities to the landmark points. Formulas: assembly/margin/rbf.ts.
 //
-//   turnPoints     K of the points, and L⁻¹                        once, one thread
-//   likenessRows   rows ─▶ k(x, l), or with L⁻¹ φ(x)               every row
+//   whitenPoints     K of the points, and L⁻¹                        once, one thread
+//   rbfRows   rows ─▶ k(x, l), or with L⁻¹ φ(x)               every row
 import { SystemError } from '../../../../base/errors.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import { gemmWorkBytes, panelBytes } from '../../../core/work-sizes.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import { openVisits, type Visits } from '../../../../engine/dataset/rows/blocks.ts';
+import { createRowVisitor, type RowVisitor } from '../../../../engine/dataset/rows/blocks.ts';
 import { defineProgram, type PartitionWork } from '../../../../engine/program/program.ts';
 import { unpackBytes } from '../../../core/parallel/rows.ts';
 import { chunkRows, scaleRows, visitChunks, type Scaling } from '../../../core/parallel/points.ts';
@@ -20,18 +20,18 @@ export type Points = Scaling & {
 };
 
 /** Row stride of the RBF similarities, in f32 values. */
-export const strideFor = (count: number): number => align(count, 4);
+export const rbfStride = (count: number): number => align(count, 4);
 
 /** Added to the diagonal of K: nearly equal points would make L⁻¹ huge. */
-const slack = 1e-4;
+const jitter = 1e-4;
 
-export const turnPoints = defineProgram<Points, PartitionWork, null>({
+export const whitenPoints = defineProgram<Points, PartitionWork, null>({
   name: 'turn-points',
   tables: () => [],
   clocks: () => 1,
   buffers({ data, options: { count } }) {
     const d = (data as Samples).columns;
-    const rowBytes = strideFor(count) * 4;
+    const rowBytes = rbfStride(count) * 4;
     return [
       { name: 'norms', bytes: rowBytes },
       { name: 'panels', bytes: panelBytes(d, count) },
@@ -48,7 +48,7 @@ export const turnPoints = defineProgram<Points, PartitionWork, null>({
     const { kernels, arena, options } = ctx;
     const { points, count, gamma } = options;
     const d = (ctx.data as Samples).columns;
-    const rowBytes = strideFor(count) * 4;
+    const rowBytes = rbfStride(count) * 4;
     const at = (name: string) => ctx.buffer(name);
     kernels.rows_squares(count, d, points, at('norms'));
     kernels.gemm_pack(1, d, count, d * 4, points, at('panels'));
@@ -78,7 +78,7 @@ export const turnPoints = defineProgram<Points, PartitionWork, null>({
     for (let i = 0; i < count; i++) {
       const row = at('square') + i * count * 8;
       kernels.f32_widen(count, at('likeness') + i * rowBytes, row);
-      arena.f64[row / 8 + i]! += slack;
+      arena.f64[row / 8 + i]! += jitter;
     }
     ctx.poll();
     if (kernels.cholesky(count, at('square')) !== 0) {
@@ -94,31 +94,31 @@ export const turnPoints = defineProgram<Points, PartitionWork, null>({
 });
 
 type RowsOptions = Points & {
-  /** Addresses of the outputs of `turnPoints`. */
+  /** Addresses of the outputs of `whitenPoints`. */
   readonly norms: number;
   readonly panels: number;
   /** Address of the packed panels of L⁻¹; 0 to return the RBF similarities without whitening. */
   readonly turned: number;
 };
-type Rooms = Readonly<Record<'work' | 'rows' | 'near' | 'product', number>> & {
-  readonly visit: Visits;
+type WorkBuffers = Readonly<Record<'work' | 'rows' | 'near' | 'product', number>> & {
+  readonly visit: RowVisitor;
 };
 
-export const likenessRows = defineProgram<RowsOptions, PartitionWork, Rooms>({
+export const rbfRows = defineProgram<RowsOptions, PartitionWork, WorkBuffers>({
   name: 'likeness-rows',
   tables: () => [],
   clocks: () => 1,
   buffers: ({ data, options: { count } }) => [
-    { name: 'features', bytes: (data as Samples).rows * strideFor(count) * 4 + 16 },
+    { name: 'features', bytes: (data as Samples).rows * rbfStride(count) * 4 + 16 },
   ],
   start(ctx) {
     const { arena, options } = ctx;
     const data = ctx.data as Samples;
     return {
-      visit: openVisits(ctx, data, chunkRows),
+      visit: createRowVisitor(ctx, data, chunkRows),
       work: arena.allocate(unpackBytes(data, 0)),
       rows: arena.allocate((chunkRows + 1) * data.columns * 4 + 64),
-      near: arena.allocate(chunkRows * strideFor(options.count) * 4 + 64),
+      near: arena.allocate(chunkRows * rbfStride(options.count) * 4 + 64),
       product: arena.allocate(gemmWorkBytes),
     };
   },
@@ -126,7 +126,7 @@ export const likenessRows = defineProgram<RowsOptions, PartitionWork, Rooms>({
     const { arena, options, state } = ctx;
     const { count: m, gamma, norms, panels, turned } = options;
     const d = (ctx.data as Samples).columns;
-    const rowBytes = strideFor(m) * 4;
+    const rowBytes = rbfStride(m) * 4;
     const { rows, near, product } = state;
     visitChunks(ctx, partition, ({ first, count, directory }) => {
       scaleRows(ctx, { count, directory, to: rows });

@@ -1,31 +1,31 @@
 // One topic: its words, its chart over time, its documents, and similar topics.
-import { button, byId, h, styled } from '../../../../base/page/dom.ts';
-import { peakOf, timeChart } from './chart.ts';
+import { button, byId, h, setStyles } from '../../../../base/page/dom.ts';
+import { findPeakPeriod, timeChart } from './chart.ts';
 import {
-  changedMost,
-  nameOf,
-  numberText,
-  percent,
-  periodName,
-  shareOf,
-  wordsBy,
+  findMostChangedTopic,
+  formatTopicName,
+  formatCount,
+  formatPercent,
+  formatPeriod,
+  topicShare,
+  rankTopicWords,
   type WordBar,
-} from './reading.ts';
+} from './queries.ts';
 import type { PageData, PageTopic } from './types.ts';
 import { relevanceLambda } from '../relevance.ts';
 
 /** Click handlers for the topics and words in the detail view. */
-export type Links = { topic(place: number): void; word(word: string): void };
+export type Links = { topic(index: number): void; word(word: string): void };
 
 const wordsShown = 15;
 
 /** A row with a word and two overlaid bars: its count in this topic, and behind it its count in all topics. */
-function wordRow({ word, here, all }: WordBar, most: number, links: Links): HTMLElement {
-  const part = (name: string, count: number) =>
-    styled(h('span', { class: name }), { width: `${((100 * count) / most).toFixed(1)}%` });
-  const times = (count: number) => `${numberText(count)} ${count === 1 ? 'time' : 'times'}`;
-  const title = `${word}: ${times(here)} in this topic, ${times(all)} in all`;
-  const go = button(
+function wordRow({ word, inTopic, all }: WordBar, max: number, links: Links): HTMLElement {
+  const bar = (name: string, count: number) =>
+    setStyles(h('span', { class: name }), { width: `${((100 * count) / max).toFixed(1)}%` });
+  const times = (count: number) => `${formatCount(count)} ${count === 1 ? 'time' : 'times'}`;
+  const title = `${word}: ${times(inTopic)} in this topic, ${times(all)} in all`;
+  const wordButton = button(
     { class: 'word', title: `Where else is “${word}”?` },
     () => links.word(word),
     word,
@@ -33,85 +33,90 @@ function wordRow({ word, here, all }: WordBar, most: number, links: Links): HTML
   return h(
     'li',
     {},
-    go,
+    wordButton,
     h(
       'span',
       { class: 'bars', title, role: 'img', 'aria-label': title },
-      part('all', all),
-      part('here', here),
+      bar('all', all),
+      bar('here', inTopic),
     ),
   );
 }
 
 /** Lists the words for the current λ. The slider's value is 100 · λ. */
-function fillWords(data: PageData, topic: PageTopic, links: Links): void {
-  const bars = wordsBy(data, topic, Number((byId('lambda') as HTMLInputElement).value) / 100).slice(
-    0,
-    wordsShown,
-  );
-  const most = bars.reduce((high, { all }) => Math.max(high, all), 1);
-  byId('words').replaceChildren(...bars.map((bar) => wordRow(bar, most, links)));
+function renderWords(data: PageData, topic: PageTopic, links: Links): void {
+  const bars = rankTopicWords(
+    data,
+    topic,
+    Number((byId('lambda') as HTMLInputElement).value) / 100,
+  ).slice(0, wordsShown);
+  const max = bars.reduce((largest, { all }) => Math.max(largest, all), 1);
+  byId('words').replaceChildren(...bars.map((bar) => wordRow(bar, max, links)));
 }
 
-function fillTime(data: PageData, topic: PageTopic): void {
-  const timed = topic.time.length > 1;
-  byId('time-part').hidden = !timed;
-  byId('time').replaceChildren(...(timed ? [timeChart(data, topic)] : []));
+function renderTime(data: PageData, topic: PageTopic): void {
+  const hasTime = topic.time.length > 1;
+  byId('time-part').hidden = !hasTime;
+  byId('time').replaceChildren(...(hasTime ? [timeChart(data, topic)] : []));
 }
 
-function fillDocuments(data: PageData, topic: PageTopic): void {
+function renderDocuments(data: PageData, topic: PageTopic): void {
   const rows: HTMLElement[] = [];
   for (let i = 0; i < topic.documents.length; i += 2) {
     const [name, year, excerpt] = data.documents[topic.documents[i]!]!;
     const share = topic.documents[i + 1]! / 1000;
-    const bar = styled(h('span'), { width: `${(100 * share).toFixed(0)}%` });
+    const bar = setStyles(h('span'), { width: `${(100 * share).toFixed(0)}%` });
     const when = year === 0 ? [] : [h('span', { class: 'year' }, String(year))];
     const title = h('span', { class: 'title' }, name, ...when);
-    const part = h('span', { class: 'share' }, `${(100 * share).toFixed(0)} %`);
+    const shareLabel = h('span', { class: 'share' }, `${(100 * share).toFixed(0)} %`);
     // The browser detects the direction of the text.
     const text = excerpt === undefined ? [] : [h('p', { dir: 'auto' }, excerpt)];
-    rows.push(h('li', {}, title, part, h('span', { class: 'size' }, bar), ...text));
+    rows.push(h('li', {}, title, shareLabel, h('span', { class: 'size' }, bar), ...text));
   }
   byId('documents').replaceChildren(...rows);
   byId('documents-part').hidden = rows.length === 0;
 }
 
-function fillNear(data: PageData, topic: PageTopic, links: Links): void {
-  const chips = topic.near.map((place) => {
-    return button({ class: 'chip' }, () => links.topic(place), nameOf(data, data.topics[place]!));
+function renderSimilarTopics(data: PageData, topic: PageTopic, links: Links): void {
+  const chips = topic.near.map((index) => {
+    return button(
+      { class: 'chip' },
+      () => links.topic(index),
+      formatTopicName(data, data.topics[index]!),
+    );
   });
   byId('near').replaceChildren(...chips.map((chip) => h('li', {}, chip)));
   byId('near-part').hidden = chips.length === 0;
 }
 
-function factsOf(data: PageData, place: number): string {
-  const topic = data.topics[place]!;
+function formatTopicSummary(data: PageData, index: number): string {
+  const topic = data.topics[index]!;
   const facts = [
-    `${percent(shareOf(data, topic))} of all words`,
-    ...(place === 0 ? ['the largest topic'] : []),
+    `${formatPercent(topicShare(data, topic))} of all words`,
+    ...(index === 0 ? ['the largest topic'] : []),
   ];
-  if (topic.time.length > 1) facts.push(`most in ${periodName(data, peakOf(topic))}`);
-  if (place === changedMost(data)) facts.push('changed more than any other');
+  if (topic.time.length > 1) facts.push(`most in ${formatPeriod(data, findPeakPeriod(topic))}`);
+  if (index === findMostChangedTopic(data)) facts.push('changed more than any other');
   return facts.join(' · ');
 }
 
-export type Detail = { show(place: number): void };
+export type DetailView = { show(index: number): void };
 
-export function openDetail(data: PageData, links: Links): Detail {
+export function createDetailView(data: PageData, links: Links): DetailView {
   let shown = data.topics[0]!;
   const slider = byId('lambda') as HTMLInputElement;
   slider.value = String(100 * relevanceLambda);
-  slider.addEventListener('input', () => fillWords(data, shown, links));
-  addEventListener('resize', () => fillTime(data, shown));
+  slider.addEventListener('input', () => renderWords(data, shown, links));
+  addEventListener('resize', () => renderTime(data, shown));
   return {
-    show(place) {
-      shown = data.topics[place]!;
-      byId('name').textContent = nameOf(data, shown);
-      byId('facts').textContent = factsOf(data, place);
-      fillTime(data, shown);
-      fillWords(data, shown, links);
-      fillDocuments(data, shown);
-      fillNear(data, shown, links);
+    show(index) {
+      shown = data.topics[index]!;
+      byId('name').textContent = formatTopicName(data, shown);
+      byId('facts').textContent = formatTopicSummary(data, index);
+      renderTime(data, shown);
+      renderWords(data, shown, links);
+      renderDocuments(data, shown);
+      renderSimilarTopics(data, shown, links);
       byId('number').textContent = `--topic ${shown.id}`;
     },
   };

@@ -1,21 +1,21 @@
 // Writes the page as one file.
-import { pageFile } from '../../../../base/page/document.ts';
-import { escaped } from '../../../../base/page/escaped.ts';
+import { renderHtmlPage } from '../../../../base/page/document.ts';
+import { escapeHtml } from '../../../../base/page/escape-html.ts';
 import { text as script } from './client.ts?page';
-import { numberText } from './reading.ts';
+import { formatCount } from './queries.ts';
 import { text as style } from './style.css?page';
 import type { PageData } from './types.ts';
 
 /** Text that explains topics to readers who do not know them. */
 function introduction({ documentCount, tokens, topicCount }: PageData): string {
-  const corpus = `${numberText(documentCount)} documents, ${numberText(tokens)} words`;
-  return `<p>${corpus}, sorted by a computer into ${numberText(topicCount)} topics. A topic is a set
+  const corpus = `${formatCount(documentCount)} documents, ${formatCount(tokens)} words`;
+  return `<p>${corpus}, sorted by a computer into ${formatCount(topicCount)} topics. A topic is a set
 of words that tend to turn up in the same documents. The computer has not been told what to look for,
 and gives no names: a topic is called by its first words here.</p>`;
 }
 
 const body = (data: PageData) => `<header>
-<h1>${escaped(data.title)}</h1>
+<h1>${escapeHtml(data.title)}</h1>
 ${introduction(data)}
 <div id="find" role="search">
 <input id="search" type="search" autocomplete="off" spellcheck="false"
@@ -60,5 +60,5 @@ topics. Choose a word to see where else it is.</p>
 
 /** @returns text of an HTML file, ASCII except for words and names */
 export function topicsPage(data: PageData): string {
-  return pageFile({ title: data.title, style, script, data, body: body(data) });
+  return renderHtmlPage({ title: data.title, style, script, data, body: body(data) });
 }

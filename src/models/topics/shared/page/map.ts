@@ -8,22 +8,22 @@ export type Circle = { readonly x: number; readonly y: number; readonly radius: 
 
 const mapWidth = 1000;
 /** Share of the map that circles cover. */
-const covered = 0.5;
-const radiusMin = 7;
+const coverage = 0.5;
+const minRadius = 7;
 const margin = 4;
 const rounds = 300;
 
-type Moving = { x: number; y: number; readonly radius: number };
+type MovableCircle = { x: number; y: number; readonly radius: number };
 
 const clamp = (value: number, low: number, high: number) => Math.max(low, Math.min(high, value));
 
-function inside(circle: Moving): void {
+function clampToMap(circle: MovableCircle): void {
   circle.x = clamp(circle.x, circle.radius + margin, mapWidth - circle.radius - margin);
   circle.y = clamp(circle.y, circle.radius + margin, mapHeight - circle.radius - margin);
 }
 
 /** Moves two overlapping circles apart, by half of their overlap. */
-function part(a: Moving, b: Moving): void {
+function separate(a: MovableCircle, b: MovableCircle): void {
   const [dx, dy] = [b.x - a.x, b.y - a.y];
   const distance = Math.hypot(dx, dy);
   const overlap = a.radius + b.radius + margin - distance;
@@ -39,24 +39,30 @@ function part(a: Moving, b: Moving): void {
 }
 
 /** Circles for topics at `points`, with areas in proportion to `shares`. */
-export function circlesOf(points: readonly Point[], shares: readonly number[]): readonly Circle[] {
-  const extent = (of: (point: Point) => number) => {
-    const values = points.map(of);
+export function layOutCircles(
+  points: readonly Point[],
+  shares: readonly number[],
+): readonly Circle[] {
+  const extent = (coordinate: (point: Point) => number) => {
+    const values = points.map(coordinate);
     const low = Math.min(...values);
     return { low, size: Math.max(...values) - low || 1 };
   };
   const [xs, ys] = [extent(({ x }) => x), extent(({ y }) => y)];
-  const circles: Moving[] = points.map(({ x, y }, k) => ({
+  const circles: MovableCircle[] = points.map(({ x, y }, k) => ({
     x: points.length === 1 ? mapWidth / 2 : (mapWidth * (x - xs.low)) / xs.size,
     y: points.length === 1 ? mapHeight / 2 : (mapHeight * (y - ys.low)) / ys.size,
-    radius: Math.max(radiusMin, Math.sqrt((shares[k]! * covered * mapWidth * mapHeight) / Math.PI)),
+    radius: Math.max(
+      minRadius,
+      Math.sqrt((shares[k]! * coverage * mapWidth * mapHeight) / Math.PI),
+    ),
   }));
-  circles.forEach(inside);
+  circles.forEach(clampToMap);
   for (let round = 0; round < rounds; round++) {
     circles.forEach((a, i) => {
-      for (const b of circles.slice(i + 1)) part(a, b);
+      for (const b of circles.slice(i + 1)) separate(a, b);
     });
-    circles.forEach(inside);
+    circles.forEach(clampToMap);
   }
   return circles;
 }

@@ -1,36 +1,44 @@
 // Overview of all topics: a map of circles, and a list with the largest topic first. The map is hidden from
 // keyboard and screen reader users, who use the list.
-import { button, byId, h, styled } from '../../../../base/page/dom.ts';
+import { button, byId, h, setStyles } from '../../../../base/page/dom.ts';
 import { sparkline } from './chart.ts';
-import { circleName, nameOf, numberText, percent, shareOf, wordsBy } from './reading.ts';
+import {
+  chooseCircleLabel,
+  formatTopicName,
+  formatCount,
+  formatPercent,
+  topicShare,
+  rankTopicWords,
+} from './queries.ts';
 import { svg } from './svg.ts';
 import { mapHeight, type PageData, type PageTopic } from './types.ts';
 import { relevanceLambda } from '../relevance.ts';
 
 /** With more topics than this, labels outside the circles are left out: they would overlap. */
-const namedMax = 40;
+const maxLabelledTopics = 40;
 
 /** Screen width below which the list is above the topic, as in style.css. */
-export const oneColumn = '(max-width: 60rem)';
+export const oneColumnQuery = '(max-width: 60rem)';
 
 export type Overview = { select(topic: number): void };
 
 /** Draws one circle per topic, labelled with a word. */
-function drawMap(data: PageData, choose: (topic: number) => void): readonly SVGElement[] {
-  const circles = data.topics.map((topic, place) => {
+function drawMap(data: PageData, onSelect: (topic: number) => void): readonly SVGElement[] {
+  const circles = data.topics.map((topic, index) => {
     const [x, y, radius] = topic.at;
-    const name = nameOf(data, topic);
-    const label = `${name}: ${percent(shareOf(data, topic))} of all words`;
-    const { word, size, isBeside = false } = circleName(data, topic);
+    const name = formatTopicName(data, topic);
+    const label = `${name}: ${formatPercent(topicShare(data, topic))} of all words`;
+    const { word, size, isBeside = false } = chooseCircleLabel(data, topic);
     const below = y + radius + size < mapHeight ? y + radius + 0.8 * size : y - radius - 4;
-    const at = {
+    const textAttributes = {
       x,
       y: isBeside ? below : y + size / 3,
       'text-anchor': 'middle',
       'font-size': size.toFixed(1),
       class: isBeside ? 'beside' : 'in',
     };
-    const text = isBeside && data.topics.length > namedMax ? [] : [svg('text', at, word)];
+    const text =
+      isBeside && data.topics.length > maxLabelledTopics ? [] : [svg('text', textAttributes, word)];
     const group = svg(
       'g',
       { class: 'dot' },
@@ -38,7 +46,7 @@ function drawMap(data: PageData, choose: (topic: number) => void): readonly SVGE
       ...text,
       svg('title', {}, label),
     );
-    group.addEventListener('click', () => choose(place));
+    group.addEventListener('click', () => onSelect(index));
     return group;
   });
   const box = { viewBox: `0 0 1000 ${mapHeight}`, 'aria-hidden': 'true' };
@@ -46,16 +54,16 @@ function drawMap(data: PageData, choose: (topic: number) => void): readonly SVGE
   return circles;
 }
 
-function rowOf(data: PageData, topic: PageTopic, choose: () => void): HTMLElement {
-  const share = shareOf(data, topic);
-  const largest = shareOf(data, data.topics[0]!);
-  const more = wordsBy(data, topic, relevanceLambda).slice(3, 9);
-  const bar = styled(h('span'), { width: `${((100 * share) / largest).toFixed(1)}%` });
+function createTopicRow(data: PageData, topic: PageTopic, onSelect: () => void): HTMLElement {
+  const share = topicShare(data, topic);
+  const largest = topicShare(data, data.topics[0]!);
+  const more = rankTopicWords(data, topic, relevanceLambda).slice(3, 9);
+  const bar = setStyles(h('span'), { width: `${((100 * share) / largest).toFixed(1)}%` });
   return button(
     { class: 'topic' },
-    choose,
-    h('span', { class: 'name' }, nameOf(data, topic)),
-    h('span', { class: 'share' }, percent(share)),
+    onSelect,
+    h('span', { class: 'name' }, formatTopicName(data, topic)),
+    h('span', { class: 'share' }, formatPercent(share)),
     h('span', { class: 'more' }, more.map(({ word }) => word).join(', ')),
     ...(topic.time.length > 1 ? [sparkline(topic)] : []),
     h('span', { class: 'size' }, bar),
@@ -63,12 +71,12 @@ function rowOf(data: PageData, topic: PageTopic, choose: () => void): HTMLElemen
 }
 
 /** Makes one row reachable by the Tab key; arrow keys reach the others. */
-function stopAt(rows: readonly HTMLElement[], stop: number): void {
-  rows.forEach((row, place) => row.setAttribute('tabindex', place === stop ? '0' : '-1'));
+function setTabStop(rows: readonly HTMLElement[], stop: number): void {
+  rows.forEach((row, index) => row.setAttribute('tabindex', index === stop ? '0' : '-1'));
 }
 
 /** Arrow keys, Home and End move in the list. */
-function onArrows(rows: readonly HTMLElement[]): void {
+function bindArrowKeys(rows: readonly HTMLElement[]): void {
   byId('topics').addEventListener('keydown', (event) => {
     const at = rows.findIndex((element) => element === document.activeElement);
     const last = rows.length - 1;
@@ -81,38 +89,41 @@ function onArrows(rows: readonly HTMLElement[]): void {
     const to = moves[event.key];
     if (to === undefined) return;
     event.preventDefault();
-    stopAt(rows, to);
+    setTabStop(rows, to);
     rows[to]?.focus();
   });
 }
 
 /** Scrolls the list to a row. `scrollIntoView` would scroll the page, too, away from its title. */
-function showRow(list: HTMLElement, row: HTMLElement | undefined): void {
+function scrollToRow(list: HTMLElement, row: HTMLElement | undefined): void {
   if (row === undefined) return;
-  const [own, around] = [row.getBoundingClientRect(), list.getBoundingClientRect()];
-  list.scrollTop += Math.min(0, own.top - around.top) + Math.max(0, own.bottom - around.bottom);
+  const [rowBox, listBox] = [row.getBoundingClientRect(), list.getBoundingClientRect()];
+  list.scrollTop +=
+    Math.min(0, rowBox.top - listBox.top) + Math.max(0, rowBox.bottom - listBox.bottom);
 }
 
-export function openOverview(data: PageData, choose: (topic: number) => void): Overview {
-  const circles = drawMap(data, choose);
-  const rows = data.topics.map((topic, place) => rowOf(data, topic, () => choose(place)));
+export function createOverview(data: PageData, onSelect: (topic: number) => void): Overview {
+  const circles = drawMap(data, onSelect);
+  const rows = data.topics.map((topic, index) =>
+    createTopicRow(data, topic, () => onSelect(index)),
+  );
   byId('topics').replaceChildren(...rows.map((element) => h('li', {}, element)));
   const shown = data.topics.length;
-  const all = `${numberText(shown)} topics`;
-  const some = `The ${numberText(shown)} largest of ${numberText(data.topicCount)} topics`;
-  byId('count').textContent = shown < data.topicCount ? some : all;
-  onArrows(rows);
+  const allText = `${formatCount(shown)} topics`;
+  const subsetText = `The ${formatCount(shown)} largest of ${formatCount(data.topicCount)} topics`;
+  byId('count').textContent = shown < data.topicCount ? subsetText : allText;
+  bindArrowKeys(rows);
   return {
     select(chosen) {
-      circles.forEach((circle, place) => {
-        circle.setAttribute('class', place === chosen ? 'dot chosen' : 'dot');
+      circles.forEach((circle, index) => {
+        circle.setAttribute('class', index === chosen ? 'dot chosen' : 'dot');
       });
-      stopAt(rows, chosen);
-      rows.forEach((element, place) => {
-        if (place === chosen) element.setAttribute('aria-current', 'true');
+      setTabStop(rows, chosen);
+      rows.forEach((element, index) => {
+        if (index === chosen) element.setAttribute('aria-current', 'true');
         else element.removeAttribute('aria-current');
       });
-      showRow(byId('topics'), rows[chosen]);
+      scrollToRow(byId('topics'), rows[chosen]);
     },
   };
 }

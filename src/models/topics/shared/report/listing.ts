@@ -4,73 +4,84 @@ import type { Corpus } from '../../../../engine/dataset/dataset.ts';
 import type {
   ListingRequest,
   TopicDetail,
-  TopicsAsk,
+  TopicsQuery,
   TopicsListing,
 } from '../../../core/listings.ts';
 import type { Session } from '../../../core/model.ts';
-import { entriesOf, type Memory } from '../placed.ts';
-import { hellinger } from '../similarity.ts';
+import { listWordTopics, type KernelMemory } from '../arena-topics.ts';
+import { computeHellingerDistances } from '../similarity.ts';
 import { relevanceLambda } from '../relevance.ts';
-import { topWords, typicalDocuments } from '../words.ts';
-import { topicRows, writePage } from './report.ts';
-import { bySize, documentText, wordText, type Trained } from './trained.ts';
+import { rankTopWords, findTypicalDocuments } from '../words.ts';
+import { buildTopicRows, writePage } from './report.ts';
+import {
+  sortTopicsBySize,
+  formatDocumentName,
+  formatWord,
+  type NamedTopics,
+} from './named-topics.ts';
 
-const nearTop = 5;
-const documentsTop = 5;
+const similarTopicCount = 5;
+const typicalDocumentCount = 5;
 /** Maximum number of topics compared for similarity: the cost is quadratic. */
-const comparedMax = 2000;
+const maxComparedTopics = 2000;
 
-const lambdaOf = ({ by = 'relevance' }: TopicsAsk): number =>
+const resolveLambda = ({ by = 'relevance' }: TopicsQuery): number =>
   ({ relevance: relevanceLambda, weight: 1, lift: 0 })[by];
 
 /** Details of every topic in `shown`, in that order. */
 async function topicDetails(
-  memory: Memory,
-  trained: Trained,
-  { ask, shown }: { readonly ask: TopicsAsk; readonly shown: readonly number[] },
+  memory: KernelMemory,
+  trained: NamedTopics,
+  { ask, shown }: { readonly ask: TopicsQuery; readonly shown: readonly number[] },
 ): Promise<readonly TopicDetail[]> {
   const { placed, documents } = trained;
   const { model, tokens } = placed;
   const { totals, beta } = model;
-  const lambda = lambdaOf(ask);
-  const best = await topWords(memory, placed, { top: ask.words, lambda, chosen: shown });
-  const typical = await typicalDocuments(memory, placed, { documents, top: documentsTop });
-  const compared = [...new Set([...shown, ...bySize(trained)])].slice(0, comparedMax);
-  const { n, values } = await hellinger(memory, placed, compared);
+  const lambda = resolveLambda(ask);
+  const best = await rankTopWords(memory, placed, { top: ask.words, lambda, chosen: shown });
+  const typical = await findTypicalDocuments(memory, placed, {
+    documents,
+    top: typicalDocumentCount,
+  });
+  const compared = [...new Set([...shown, ...sortTopicsBySize(trained)])].slice(
+    0,
+    maxComparedTopics,
+  );
+  const { n, values } = await computeHellingerDistances(memory, placed, compared);
 
-  const wordsOf = (topic: number, place: number) =>
-    best(place).map(({ item: word }) => {
-      const own = entriesOf(placed, word);
-      const found = own.find((entry) => entry.topic === topic)?.count ?? 0;
-      const all = own.reduce((sum, { count }) => sum + count, 0);
-      const weight = (found + beta) / (totals[topic]! + model.words * beta);
-      const lift = weight / (all / tokens);
+  const describeWords = (topic: number, index: number) =>
+    best(index).map(({ item: word }) => {
+      const entries = listWordTopics(placed, word);
+      const inTopic = entries.find((entry) => entry.topic === topic)?.count ?? 0;
+      const total = entries.reduce((sum, { count }) => sum + count, 0);
+      const weight = (inTopic + beta) / (totals[topic]! + model.words * beta);
+      const lift = weight / (total / tokens);
       const relevance = relevanceLambda * Math.log(weight) + (1 - relevanceLambda) * Math.log(lift);
-      return { word: wordText(trained, word), weight, lift, relevance };
+      return { word: formatWord(trained, word), weight, lift, relevance };
     });
-  const nearestTo = (place: number) =>
+  const findNearest = (index: number) =>
     compared
-      .map((topic, other) => ({ topic, distance: values[place * n + other]! }))
-      .filter((_, other) => other !== place)
+      .map((topic, other) => ({ topic, distance: values[index * n + other]! }))
+      .filter((_, other) => other !== index)
       .sort((a, b) => a.distance - b.distance || a.topic - b.topic)
-      .slice(0, nearTop);
-  const documentsOf = (topic: number) =>
+      .slice(0, similarTopicCount);
+  const describeDocuments = (topic: number) =>
     typical(topic).map(({ item, score }) => {
-      return { document: documentText(trained, item), share: score };
+      return { document: formatDocumentName(trained, item), share: score };
     });
-  return shown.map((topic, place) => ({
+  return shown.map((topic, index) => ({
     topic,
     share: totals[topic]! / Math.max(1, tokens),
-    words: wordsOf(topic, place),
-    documents: documentsOf(topic),
-    near: place < n ? nearestTo(place) : [],
+    words: describeWords(topic, index),
+    documents: describeDocuments(topic),
+    near: index < n ? findNearest(index) : [],
   }));
 }
 
 /** @throws ERR_CONFIG for an unknown topic, or for documents that were not in the training data */
 export async function listTopics(
   session: Session,
-  trained: Trained,
+  trained: NamedTopics,
   { ask, page, data }: ListingRequest,
 ): Promise<TopicsListing> {
   const { placed, documents } = trained;
@@ -85,17 +96,21 @@ export async function listTopics(
   }
   if (data !== undefined && data.documents !== documents.documents) {
     const rule = `DATA must be the ${documents.documents} documents that the model was trained on`;
-    const next = 'or leave it out: documents are then shown by number';
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${data.documents}; ${next}`);
+    const remedy = 'or leave it out: documents are then shown by number';
+    throw new SystemError('ERR_CONFIG', `${rule}, got ${data.documents}; ${remedy}`);
   }
-  const named = { ...trained, data: { ...trained.data, ...(data && namesOf(data)) } };
+  const named = { ...trained, data: { ...trained.data, ...(data && pickNamesAndDates(data)) } };
   const { show, words } = ask;
-  const table = await topicRows(session.host, named, { show, words, lambda: lambdaOf(ask) });
-  const shown = ask.topic === undefined ? bySize(named).slice(0, show) : [ask.topic];
+  const table = await buildTopicRows(session.host, named, {
+    show,
+    words,
+    lambda: resolveLambda(ask),
+  });
+  const shown = ask.topic === undefined ? sortTopicsBySize(named).slice(0, show) : [ask.topic];
   const details = await topicDetails(session.host, named, { ask, shown });
   const rows = ask.topic === undefined ? table.rows : [];
-  const done = { ...table, rows, details };
-  return page === undefined ? done : { ...done, ...(await writePage(session, named, page)) };
+  const listing = { ...table, rows, details };
+  return page === undefined ? listing : { ...listing, ...(await writePage(session, named, page)) };
 }
 
-const namesOf = ({ names, dates }: Corpus) => ({ names, ...(dates && { dates }) });
+const pickNamesAndDates = ({ names, dates }: Corpus) => ({ names, ...(dates && { dates }) });

@@ -1,23 +1,29 @@
 // Reports topics at the end of training: the largest topics as a table, and with --page a page with all topics.
 // Words, names and dates come from the training corpus.
-import type { PageRequest, TopicRow, TopicsDone } from '../../../core/listings.ts';
+import type { PageRequest, TopicRow, TopicsSummary } from '../../../core/listings.ts';
 import { dirname, resolve } from 'node:path';
 import { toFault } from '../../../../base/errors.ts';
-import { together } from '../../../../base/together.ts';
-import { writeFailure } from '../../../../base/files/failure.ts';
-import { makeFolder, writeWhole } from '../../../../base/files/file.ts';
-import { text, type ValuesOf } from '../../../core/options.ts';
+import { collective } from '../../../../base/collective.ts';
+import { toWriteError } from '../../../../base/files/failure.ts';
+import { makeFolder, writeFileAtomic } from '../../../../base/files/atomic-file.ts';
+import { text, type OptionValues } from '../../../core/options.ts';
 import type { Session } from '../../../core/model.ts';
 import type { PageData } from '../page/types.ts';
-import { pageData, type PageContent } from './page-data.ts';
-import { periodsOf, timelineOf } from './periods.ts';
-import type { Memory } from '../placed.ts';
+import { buildPageData, type PageContent } from './page-data.ts';
+import { choosePeriods, computeTimeline } from './periods.ts';
+import type { KernelMemory } from '../arena-topics.ts';
 import { relevanceLambda } from '../relevance.ts';
-import { topWords, type Ranked } from '../words.ts';
-import { bySize, datesOf, documentText, wordText, type Trained } from './trained.ts';
+import { rankTopWords, type RankedLists } from '../words.ts';
+import {
+  sortTopicsBySize,
+  listDocumentDates,
+  formatDocumentName,
+  formatWord,
+  type NamedTopics,
+} from './named-topics.ts';
 
 /** Maximum width of a sparkline: a wider one would leave no room for words. */
-const sparklineMax = 30;
+const maxSparklineWidth = 30;
 
 /** Options for the page, which all topic models share. */
 export const pageOptions = {
@@ -28,66 +34,75 @@ export const pageOptions = {
 };
 
 /** File and title of the page, if the options ask for one. */
-export function pageOf({
+export function toPageRequest({
   page: file,
   title = 'Topics',
-}: ValuesOf<typeof pageOptions>): PageRequest | undefined {
+}: OptionValues<typeof pageOptions>): PageRequest | undefined {
   return file === undefined ? undefined : { file, title };
 }
 
 /** The table lists `show` topics with `words` words each, ranked by relevance with λ = `lambda`. */
-export type Rows = { readonly show: number; readonly words: number; readonly lambda: number };
+export type TableSpec = { readonly show: number; readonly words: number; readonly lambda: number };
 
-const usualRows: Rows = { show: 20, words: 12, lambda: relevanceLambda };
+const defaultTableSpec: TableSpec = { show: 20, words: 12, lambda: relevanceLambda };
 
 /** Returns the best words of a topic, given its row in the table. */
-type WordsOf = (place: number) => readonly number[];
+type TopWordsLookup = (index: number) => readonly number[];
 
-const shownOf = (trained: Trained, { show }: Rows) => bySize(trained).slice(0, show);
+const listShownTopics = (trained: NamedTopics, { show }: TableSpec) =>
+  sortTopicsBySize(trained).slice(0, show);
 
-function rankWords(memory: Memory, trained: Trained, ask: Rows): Promise<Ranked> {
+function rankWords(
+  memory: KernelMemory,
+  trained: NamedTopics,
+  spec: TableSpec,
+): Promise<RankedLists> {
   const { placed } = trained;
-  const { words: top, lambda } = ask;
-  return topWords(memory, placed, { top, lambda, chosen: shownOf(trained, ask) });
+  const { words: top, lambda } = spec;
+  return rankTopWords(memory, placed, { top, lambda, chosen: listShownTopics(trained, spec) });
 }
 
 /** Ranks words on several hosts: each host ranks its own words, and the lists are merged. */
-async function rankTogether({ host, world }: Session, trained: Trained): Promise<WordsOf> {
-  const ranked = await rankWords(host, trained, usualRows);
-  const own = shownOf(trained, usualRows).map((_, place) =>
-    ranked(place).map(({ item: word, score }) => ({ word, score })),
+async function rankWordsAcrossHosts(
+  { host, world }: Session,
+  trained: NamedTopics,
+): Promise<TopWordsLookup> {
+  const ranked = await rankWords(host, trained, defaultTableSpec);
+  const localLists = listShownTopics(trained, defaultTableSpec).map((_, index) =>
+    ranked(index).map(({ item: word, score }) => ({ word, score })),
   );
-  const all = await together(world, 'top words', (talk) => talk.exchange(own));
-  return (place) => {
-    const best = all
-      .flatMap((lists) => lists[place]!)
+  const perHost = await collective(world, 'top words', (comm) => comm.allGather(localLists));
+  return (index) => {
+    const best = perHost
+      .flatMap((lists) => lists[index]!)
       .sort((a, b) => b.score - a.score || a.word - b.word);
-    return best.slice(0, usualRows.words).map(({ word }) => word);
+    return best.slice(0, defaultTableSpec.words).map(({ word }) => word);
   };
 }
 
 /** The rows of the table: the largest topics, with words by relevance, and shares over time if documents have dates. */
-export async function topicRows(
-  memory: Memory,
-  trained: Trained,
-  ask = usualRows,
-  wordsOf?: WordsOf,
-): Promise<TopicsDone> {
+export async function buildTopicRows(
+  memory: KernelMemory,
+  trained: NamedTopics,
+  spec = defaultTableSpec,
+  getTopWords?: TopWordsLookup,
+): Promise<TopicsSummary> {
   const { placed, documents } = trained;
   const { totals } = placed.model;
-  const ranked = wordsOf ? undefined : await rankWords(memory, trained, ask);
-  const best = wordsOf ?? ((place) => ranked!(place).map(({ item }) => item));
-  const dates = datesOf(trained);
-  const periods = periodsOf(dates, sparklineMax);
-  const shareOf = periods && (await timelineOf(memory, placed, { documents, dates, periods }));
-  const rows = shownOf(trained, ask).map((topic, place): TopicRow => {
+  const ranked = getTopWords ? undefined : await rankWords(memory, trained, spec);
+  const best = getTopWords ?? ((index) => ranked!(index).map(({ item }) => item));
+  const dates = listDocumentDates(trained);
+  const periods = choosePeriods(dates, maxSparklineWidth);
+  const meanShare =
+    periods && (await computeTimeline(memory, placed, { documents, dates, periods }));
+  const rows = listShownTopics(trained, spec).map((topic, index): TopicRow => {
     const overTime = periods?.documents.map((count, p) =>
-      count === 0 ? NaN : (shareOf?.(topic, p) ?? NaN),
+      count === 0 ? NaN : (meanShare?.(topic, p) ?? NaN),
     );
     return {
       topic,
       share: totals[topic]! / Math.max(1, placed.tokens),
-      words: best(place).map((word) => wordText(trained, word)),
+      words: best(index).map((word) => formatWord(trained, word)),
       ...(overTime !== undefined && { overTime }),
     };
   });
@@ -97,7 +112,7 @@ export async function topicRows(
 }
 
 /** Adds an excerpt to each of the page's documents whose text is available. */
-async function quote(session: Session, { page, shown }: PageContent): Promise<PageData> {
+async function addExcerpts(session: Session, { page, shown }: PageContent): Promise<PageData> {
   const excerpts = await session.excerpts?.(shown).catch((error: unknown) => {
     session.warn(`the page has no texts of documents: ${toFault(error).message}`);
   });
@@ -112,9 +127,9 @@ async function quote(session: Session, { page, shown }: PageContent): Promise<Pa
 /** Writes the page. A file that cannot be written is only a warning, so that the trained model is not lost. */
 export async function writePage(
   session: Session,
-  trained: Trained,
+  trained: NamedTopics,
   { file, title }: PageRequest,
-): Promise<Pick<TopicsDone, 'page' | 'quoted'>> {
+): Promise<Pick<TopicsSummary, 'page' | 'quoted'>> {
   const { placed, documents } = trained;
   // The page with its script is loaded only when it is needed.
   const { topicsPage } = await import('../page/html.ts');
@@ -122,34 +137,37 @@ export async function writePage(
     title,
     placed,
     documents,
-    dates: datesOf(trained),
-    vocabulary: Array.from({ length: placed.model.words }, (_, word) => wordText(trained, word)),
-    names: Array.from({ length: documents.documents }, (_, d) => documentText(trained, d)),
+    dates: listDocumentDates(trained),
+    vocabulary: Array.from({ length: placed.model.words }, (_, word) => formatWord(trained, word)),
+    names: Array.from({ length: documents.documents }, (_, d) => formatDocumentName(trained, d)),
   };
   const what = `--page ${file}`;
   try {
     await makeFolder(dirname(resolve(file)));
-    const data = await quote(session, await pageData(session.host, source));
-    await writeWhole(file, what, [topicsPage(data)]);
+    const data = await addExcerpts(session, await buildPageData(session.host, source));
+    await writeFileAtomic(file, what, [topicsPage(data)]);
     const quoted = data.documents.filter(([, , excerpt]) => excerpt !== undefined).length;
     return { page: file, ...(quoted > 0 && { quoted }) };
   } catch (cause) {
-    session.warn(writeFailure(what, cause).message.replace('\n', ': '));
+    session.warn(toWriteError(what, cause).message.replace('\n', ': '));
     return {};
   }
 }
 
 /** Adds the names and dates of documents on other hosts. */
-function withAllNamed({ world }: Session, data: Trained['data']): Promise<Trained['data']> {
-  return together(world, 'named', async (talk) => {
+function gatherNamesAndDates(
+  { world }: Session,
+  data: NamedTopics['data'],
+): Promise<NamedTopics['data']> {
+  return collective(world, 'named', async (comm) => {
     // JSON has no NaN: null stands for a missing date.
     const dates: readonly (number | null)[] = [...(data.dates ?? [])];
-    const all = await talk.exchange({ names: data.names, dates });
-    const dated = all.flatMap((host) => host.dates.map((date) => date ?? NaN));
+    const perHost = await comm.allGather({ names: data.names, dates });
+    const dated = perHost.flatMap((host) => host.dates.map((date) => date ?? NaN));
     return {
       ...data,
       first: 0,
-      names: all.flatMap(({ names }) => names),
+      names: perHost.flatMap(({ names }) => names),
       ...(data.dates !== undefined && { dates: Float64Array.from(dated) }),
     };
   });
@@ -158,14 +176,14 @@ function withAllNamed({ world }: Session, data: Trained['data']): Promise<Traine
 /** Makes the table, and a page if asked, on rank 0. With words distributed over hosts, only the table is possible. */
 export async function reportTopics(
   session: Session,
-  trained: Trained,
+  trained: NamedTopics,
   page: PageRequest | undefined,
-): Promise<TopicsDone | undefined> {
-  const data = await withAllNamed(session, trained.data);
-  const isSpread = trained.placed.model.first !== undefined;
-  const wordsOf = isSpread ? await rankTogether(session, trained) : undefined;
+): Promise<TopicsSummary | undefined> {
+  const data = await gatherNamesAndDates(session, trained.data);
+  const isSharded = trained.placed.model.first !== undefined;
+  const getTopWords = isSharded ? await rankWordsAcrossHosts(session, trained) : undefined;
   if (session.world.rank > 0) return undefined;
   const whole = { ...trained, data };
-  const done = await topicRows(session.host, whole, usualRows, wordsOf);
-  return page === undefined ? done : { ...done, ...(await writePage(session, whole, page)) };
+  const table = await buildTopicRows(session.host, whole, defaultTableSpec, getTopWords);
+  return page === undefined ? table : { ...table, ...(await writePage(session, whole, page)) };
 }

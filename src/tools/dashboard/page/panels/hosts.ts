@@ -1,12 +1,12 @@
 // The panel that shows how each host spends its time (each worker, on a single host), and who waits for whom.
-import { pace, waitOf } from '../../reading/accounts.ts';
-import type { Account, Accounts, Target } from '../../reading/accounts.ts';
-import { partiesOf, type Party } from '../../reading/parties.ts';
-import { duration, share, whole } from '../../reading/words.ts';
-import { h, rowOf, styled, tableOf } from '../../../../base/page/dom.ts';
-import { fill, panelOf, selection, type Panel } from '../panel.ts';
+import { msPerClock, waitShare } from '../../reading/accounts.ts';
+import type { TimeAccount, TimeAccounts, WaitTarget } from '../../reading/accounts.ts';
+import { listSlowest, type Participant } from '../../reading/participants.ts';
+import { formatTimeSpan, formatPercent, formatInteger } from '../../reading/format.ts';
+import { h, createTableRow, setStyles, createTable } from '../../../../base/page/dom.ts';
+import { updateChildren, createPanel, createDropdown, type Panel } from '../panel.ts';
 
-const shownMost = 12;
+const maxRows = 12;
 
 const kinds = [
   ['computes', 'var(--accent)'],
@@ -15,89 +15,107 @@ const kinds = [
   ['waits', 'var(--wait)'],
 ] as const;
 
-function parts({ time, waited, folded, idle }: Account): readonly number[] {
+function timeShares({ time, waited, folded, idle }: TimeAccount): readonly number[] {
   return [time - waited - folded - idle, folded, idle, waited].map((ms) => ms / time);
 }
 
-function row({ name, host, account, clock, isSlow }: Party): HTMLElement {
-  const shares = parts(account);
-  const pieces = shares.map((part, i) =>
-    styled(h('span'), { width: `${(100 * part).toFixed(1)}%`, background: kinds[i]![1] }),
+function renderRow({ name, host, account, clock, isSlow }: Participant): HTMLElement {
+  const shares = timeShares(account);
+  const segments = shares.map((part, i) =>
+    setStyles(h('span'), { width: `${(100 * part).toFixed(1)}%`, background: kinds[i]![1] }),
   );
   const words = kinds.flatMap(([verb], i) => {
-    return shares[i]! >= 0.005 ? [`${verb} ${share(shares[i]!)}`] : [];
+    return shares[i]! >= 0.005 ? [`${verb} ${formatPercent(shares[i]!)}`] : [];
   });
-  const bar = h('span', { class: 'stack', role: 'img', 'aria-label': words.join(', ') }, ...pieces);
-  const ms = pace(account);
-  const own = h('span', {}, name, ...(isSlow ? [h('small', {}, 'slowest')] : []));
-  const perClock = ms === undefined ? '–' : duration(ms / 1000);
-  const made = rowOf(own, h('td', { class: 'long' }, bar), perClock, whole(clock));
-  made.title = host;
-  if (isSlow) made.className = 'slow';
-  return made;
+  const bar = h(
+    'span',
+    { class: 'stack', role: 'img', 'aria-label': words.join(', ') },
+    ...segments,
+  );
+  const ms = msPerClock(account);
+  const label = h('span', {}, name, ...(isSlow ? [h('small', {}, 'slowest')] : []));
+  const perClock = ms === undefined ? '–' : formatTimeSpan(ms / 1000);
+  const element = createTableRow(
+    label,
+    h('td', { class: 'long' }, bar),
+    perClock,
+    formatInteger(clock),
+  );
+  element.title = host;
+  if (isSlow) element.className = 'slow';
+  return element;
 }
 
 /** Maximum rows and columns of the wait matrix. Only the hosts or workers most involved in waits are shown. */
-const waitingMost = 8;
+const maxMatrixSize = 8;
 /** Smallest share of the time that is shown. */
-const least = 0.005;
+const minShare = 0.005;
 
 /** Hosts or workers, ordered by the time that they waited plus the time that others waited for them, largest first. */
-function involvedIn({ parties }: Accounts): readonly Target[] {
-  const targets = new Set<Target>(parties.flatMap(([party, { seen }]) => [party, ...seen.keys()]));
+function rankByWaiting({ participants }: TimeAccounts): readonly WaitTarget[] {
+  const targets = new Set<WaitTarget>(
+    participants.flatMap(([participant, { waitSamples }]) => [participant, ...waitSamples.keys()]),
+  );
   const all = [...targets].map((target) => {
-    const own = parties.find(([party]) => party === target)?.[1];
-    const waits = own === undefined ? 0 : own.waited / own.time;
-    const awaited = parties.reduce((sum, [, account]) => sum + waitOf(account, target), 0);
-    return { target, much: waits + awaited };
+    const targetAccount = participants.find(([participant]) => participant === target)?.[1];
+    const waits = targetAccount === undefined ? 0 : targetAccount.waited / targetAccount.time;
+    const awaited = participants.reduce((sum, [, account]) => sum + waitShare(account, target), 0);
+    return { target, involvement: waits + awaited };
   });
-  return all.sort((a, b) => b.much - a.much).map(({ target }) => target);
+  return all.sort((a, b) => b.involvement - a.involvement).map(({ target }) => target);
 }
 
-/** A heading and the matrix; empty if no party waits. */
-function waitsTable(accounts: Accounts): readonly HTMLElement[] {
-  const { parties, byWorker } = accounts;
-  const notable = parties.some(([, { time, waited, seen }]) => {
-    return seen.size > 0 && waited / time >= least;
+/** A heading and the matrix; empty if no participant waits. */
+function waitsTable(accounts: TimeAccounts): readonly HTMLElement[] {
+  const { participants, byWorker } = accounts;
+  const notable = participants.some(([, { time, waited, waitSamples }]) => {
+    return waitSamples.size > 0 && waited / time >= minShare;
   });
-  if (parties.length < 2 || !notable) return [];
-  const involved = involvedIn(accounts);
+  if (participants.length < 2 || !notable) return [];
+  const involved = rankByWaiting(accounts);
   // The scheduler is the last column.
-  const place = (target: Target) => (target === 'scheduler' ? Infinity : target);
-  const names = involved.slice(0, waitingMost).sort((a, b) => place(a) - place(b));
+  const sortKey = (target: WaitTarget) => (target === 'scheduler' ? Infinity : target);
+  const names = involved.slice(0, maxMatrixSize).sort((a, b) => sortKey(a) - sortKey(b));
   const noun = byWorker ? 'worker' : 'host';
-  const rows = names.flatMap((party) => {
-    const account = parties.find(([own]) => own === party)?.[1];
+  const rows = names.flatMap((participant) => {
+    const account = participants.find(([candidate]) => candidate === participant)?.[1];
     if (account === undefined) return [];
     const cells = names.map((target) => {
-      const part = waitOf(account, target);
-      const text = part >= least ? share(part) : target === party ? '' : '–';
-      return styled(h('td', { class: 'cell' }, text), { '--part': part.toFixed(2) });
+      const part = waitShare(account, target);
+      const text = part >= minShare ? formatPercent(part) : target === participant ? '' : '–';
+      return setStyles(h('td', { class: 'cell' }, text), { '--part': part.toFixed(2) });
     });
-    return [rowOf(`${noun} ${party}`, ...cells)];
+    return [createTableRow(`${noun} ${participant}`, ...cells)];
   });
-  const heads = names.map((party) => `for ${party === 'scheduler' ? 'the scheduler' : party}`);
+  const heads = names.map(
+    (participant) => `for ${participant === 'scheduler' ? 'the scheduler' : participant}`,
+  );
   const some = involved.length > names.length ? `, the ${names.length} with the most waiting` : '';
-  return [h('h3', {}, `Who waits for whom${some}`), tableOf(['', ...heads], rows)];
+  return [h('h3', {}, `Who waits for whom${some}`), createTable(['', ...heads], rows)];
 }
 
-export function hostsPanel(changed: () => void): Panel {
-  const each = selection<'host' | 'worker'>('Rows', changed);
+export function hostsPanel(onChange: () => void): Panel {
+  const grouping = createDropdown<'host' | 'worker'>('Rows', onChange);
   const body = h('div', { class: 'scrolls' });
-  const frame = { title: 'Where the time goes', controls: each.element };
-  return panelOf(frame, body, (run) => {
-    const { byWorker, workers, parties } = run.accounts.all;
-    each.element.hidden = byWorker || workers.length === parties.length;
-    const chosen = each.among(['host', 'worker'], (one) => `by ${one}`)!;
+  const frame = { title: 'Where the time goes', controls: grouping.element };
+  return createPanel(frame, body, (run) => {
+    const { byWorker, workers, participants } = run.accounts.all;
+    grouping.element.hidden = byWorker || workers.length === participants.length;
+    const chosen = grouping.setOptions(['host', 'worker'], (one) => `by ${one}`)!;
     const noun = byWorker ? 'worker' : chosen;
-    const { count, shown } = partiesOf(run, noun, shownMost);
+    const { count, shown } = listSlowest(run, noun, maxRows);
     if (shown.length === 0) return undefined;
     const heads = ['', 'time of its workers', 'per clock', 'clocks'];
     const keys = kinds.map(([verb, background]) =>
-      h('span', {}, styled(h('i'), { background }), verb),
+      h('span', {}, setStyles(h('i'), { background }), verb),
     );
     const legend = h('p', { class: 'keys' }, ...keys);
-    fill(body, tableOf(heads, shown.map(row)), legend, ...waitsTable(run.accounts.all));
+    updateChildren(
+      body,
+      createTable(heads, shown.map(renderRow)),
+      legend,
+      ...waitsTable(run.accounts.all),
+    );
     const rest = count - shown.length;
     return rest > 0 ? `The ${shown.length} slowest; ${rest} more ${noun}s are faster.` : '';
   });

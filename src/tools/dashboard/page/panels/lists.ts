@@ -1,8 +1,13 @@
 // Panels with bars: staleness of reads, traffic between hosts, busy rows, and kernels of a profiled run.
 import type { Run } from '../../reading/run.ts';
-import { bytes, duration, share, whole } from '../../reading/words.ts';
+import {
+  formatByteSize,
+  formatTimeSpan,
+  formatPercent,
+  formatInteger,
+} from '../../reading/format.ts';
 import { h } from '../../../../base/page/dom.ts';
-import { barList, fill, panelOf, type Bar, type Panel } from '../panel.ts';
+import { barList, updateChildren, createPanel, type Bar, type Panel } from '../panel.ts';
 
 type Lists = {
   readonly lists: readonly {
@@ -14,53 +19,53 @@ type Lists = {
   readonly note: string;
 };
 
-/** `listsOf` returns undefined if there is nothing to show. */
-function listsPanel(title: string, listsOf: (run: Run) => Lists | undefined): Panel {
+/** `getLists` returns undefined if there is nothing to show. */
+function listsPanel(title: string, getLists: (run: Run) => Lists | undefined): Panel {
   const body = h('div');
-  return panelOf({ title }, body, (run) => {
-    const found = listsOf(run);
-    const parts = found?.lists.flatMap(({ head, bars, whole: full }) => [
+  return createPanel({ title }, body, (run) => {
+    const content = getLists(run);
+    const parts = content?.lists.flatMap(({ head, bars, whole: full }) => [
       ...(head === undefined ? [] : [h('h3', {}, head)]),
       barList(bars, full),
     ]);
-    fill(body, ...(parts ?? []));
-    return found?.note;
+    updateChildren(body, ...(parts ?? []));
+    return content?.note;
   });
 }
 
 type Sums = readonly (readonly [name: string, sum: number])[];
 
 /** Sums by name, the largest first. */
-function sumsOf(values: Sums): Sums {
+function sumByName(values: Sums): Sums {
   const sums = new Map<string, number>();
   for (const [name, value] of values) sums.set(name, (sums.get(name) ?? 0) + value);
   return [...sums].sort(([, a], [, b]) => b - a);
 }
 
 /** Maximum number of bars; the last one includes all larger lags. */
-const lagsMost = 11;
+const maxLagBars = 11;
 
 /** Staleness of the workers' reads, compared with the bound of the run. */
 export const stalenessPanel = () =>
   listsPanel('Staleness of reads', ({ hosts, end }) => {
     const statuses = hosts.flatMap(({ status }) => status ?? []);
-    const told = statuses.map(({ staleness }) => staleness);
-    const isTold = told.some((reads) => reads.some((count) => count > 0));
-    const histograms = isTold ? told : [end?.done?.stalenessHistogram ?? []];
+    const reported = statuses.map(({ staleness }) => staleness);
+    const hasReads = reported.some((reads) => reads.some((count) => count > 0));
+    const histograms = hasReads ? reported : [end?.done?.stalenessHistogram ?? []];
     const bound = statuses[0]?.stalenessBound ?? undefined;
     const longest = Math.max(0, ...histograms.map(({ length }) => length));
     // With a small bound, show every lag that it allows, even if no read had that lag.
-    const allowed = bound !== undefined && bound < lagsMost ? bound + 1 : 0;
+    const allowed = bound !== undefined && bound < maxLagBars ? bound + 1 : 0;
     const count = Math.max(longest, allowed);
-    const reads = Array.from({ length: Math.min(count, lagsMost) }, () => 0);
+    const reads = Array.from({ length: Math.min(count, maxLagBars) }, () => 0);
     for (const histogram of histograms)
-      histogram.forEach((own, lag) => (reads[Math.min(lag, lagsMost - 1)]! += own));
-    const total = reads.reduce((sum, own) => sum + own, 0);
+      histogram.forEach((readCount, lag) => (reads[Math.min(lag, maxLagBars - 1)]! += readCount));
+    const total = reads.reduce((sum, readCount) => sum + readCount, 0);
     if (total === 0) return undefined;
-    const bars = reads.map((own, lag): Bar => {
-      const name = `${lag}${lag === lagsMost - 1 && longest > lagsMost ? ' or more' : ''}`;
-      const text = own > 0 ? share(own / total) : 'none';
-      return { name, value: own, text, warm: bound !== undefined && lag > bound };
+    const bars = reads.map((readCount, lag): Bar => {
+      const name = `${lag}${lag === maxLagBars - 1 && longest > maxLagBars ? ' or more' : ''}`;
+      const text = readCount > 0 ? formatPercent(readCount / total) : 'none';
+      return { name, value: readCount, text, warm: bound !== undefined && lag > bound };
     });
     const rule = bound === undefined ? 'there is no bound' : `at most ${bound} are allowed`;
     return {
@@ -75,34 +80,38 @@ const trafficShown = 6;
 export const trafficPanel = () =>
   listsPanel('Traffic between hosts', ({ hosts, at }) => {
     const statuses = hosts.flatMap(({ status }) => status ?? []);
-    const links = statuses.flatMap(({ rank, links: own }) =>
-      own.map((link) => [`host ${rank} → ${link.rank}`, link.bytesSent] as const),
+    const links = statuses.flatMap(({ rank, links: hostLinks }) =>
+      hostLinks.map((link) => [`host ${rank} → ${link.rank}`, link.bytesSent] as const),
     );
-    const tables = statuses.flatMap(({ tables: own }) =>
+    const tables = statuses.flatMap(({ tables: hostTables }) =>
       // Internal tables, whose names begin with #, hold the sums of programs.
-      own.map(({ name, bytesSent }) => [name.startsWith('#') ? 'sums' : name, bytesSent] as const),
+      hostTables.map(
+        ({ name, bytesSent }) => [name.startsWith('#') ? 'sums' : name, bytesSent] as const,
+      ),
     );
-    const sentBy = (values: Sums) => sumsOf(values).filter(([, sum]) => sum > 0);
+    const sentBy = (values: Sums) => sumByName(values).filter(([, sum]) => sum > 0);
     const [byLink, byTable] = [sentBy(links), sentBy(tables)];
     const total = byLink.reduce((sum, [, value]) => sum + value, 0);
     if (total === 0) return undefined;
-    const barsOf = (sums: Sums) =>
-      sums.slice(0, trafficShown).map(([name, value]) => ({ name, value, text: bytes(value) }));
-    const isCut = byLink.length > trafficShown;
-    const more = isCut ? ` The ${trafficShown} busiest of ${byLink.length} links.` : '';
+    const toBars = (sums: Sums) =>
+      sums
+        .slice(0, trafficShown)
+        .map(([name, value]) => ({ name, value, text: formatByteSize(value) }));
+    const isTruncated = byLink.length > trafficShown;
+    const more = isTruncated ? ` The ${trafficShown} busiest of ${byLink.length} links.` : '';
     return {
       lists: [
-        { head: 'by link', bars: barsOf(byLink) },
-        ...(byTable.length > 0 ? [{ head: 'by table', bars: barsOf(byTable) }] : []),
+        { head: 'by link', bars: toBars(byLink) },
+        ...(byTable.length > 0 ? [{ head: 'by table', bars: toBars(byTable) }] : []),
       ],
-      note: `${bytes(total)} sent so far, ${bytes(total / at)} a second.${more}`,
+      note: `${formatByteSize(total)} sent so far, ${formatByteSize(total / at)} a second.${more}`,
     };
   });
 
-const [tablesMost, rowsMost] = [3, 5];
+const [maxTables, maxRows] = [3, 5];
 
 /** True if the busiest row has far more updates than the least busy of the listed rows. */
-const standsOut = (updates: readonly number[]) =>
+const hasHotRow = (updates: readonly number[]) =>
   updates.length > 0 && Math.max(...updates) >= 1.5 * Math.min(...updates);
 
 /** Rows of tables with the most updates. */
@@ -110,21 +119,21 @@ export const rowsPanel = () =>
   listsPanel('Busiest rows', ({ hosts }) => {
     const all = hosts.flatMap(({ status }) => status?.tables ?? []);
     const lists = [...new Set(all.map(({ name }) => name))].flatMap((name) => {
-      const own = all.filter((table) => table.name === name);
-      const [{ rows }] = own as [(typeof own)[0]];
-      const hot = own.flatMap((table) => table.hot);
-      const sums = sumsOf(hot.map(({ row, updates }) => [`row ${row}`, updates] as const));
+      const shards = all.filter((table) => table.name === name);
+      const [{ rows }] = shards as [(typeof shards)[0]];
+      const hot = shards.flatMap((table) => table.hot);
+      const sums = sumByName(hot.map(({ row, updates }) => [`row ${row}`, updates] as const));
       // Skip small tables, where every row has many updates, and internal tables, whose names begin with #.
-      const isTelling = rows > rowsMost && !name.startsWith('#');
-      if (!isTelling || !standsOut(sums.map(([, updates]) => updates))) return [];
-      const bars = sums.slice(0, rowsMost).map(([row, updates]) => {
-        return { name: row, value: updates, text: whole(updates) };
+      const isRelevant = rows > maxRows && !name.startsWith('#');
+      if (!isRelevant || !hasHotRow(sums.map(([, updates]) => updates))) return [];
+      const bars = sums.slice(0, maxRows).map(([row, updates]) => {
+        return { name: row, value: updates, text: formatInteger(updates) };
       });
-      return [{ head: `${name}, ${whole(rows)} rows`, bars }];
+      return [{ head: `${name}, ${formatInteger(rows)} rows`, bars }];
     });
     if (lists.length === 0) return undefined;
     const note = 'Updates, counted in a sample of the clocks.';
-    return { lists: lists.slice(0, tablesMost), note };
+    return { lists: lists.slice(0, maxTables), note };
   });
 
 const kernelsShown = 8;
@@ -133,11 +142,15 @@ const kernelsShown = 8;
 export const kernelsPanel = () =>
   listsPanel('Kernels', ({ hosts }) => {
     const all = hosts.flatMap(({ status }) => status?.kernels ?? []);
-    const sums = sumsOf(all.map(({ name, ms }) => [name, ms] as const));
+    const sums = sumByName(all.map(({ name, ms }) => [name, ms] as const));
     if (sums.length === 0) return undefined;
     const total = sums.reduce((sum, [, ms]) => sum + ms, 0);
     const bars = sums.slice(0, kernelsShown).map(([name, ms]) => {
-      return { name, value: ms, text: `${share(ms / total)}, ${duration(ms / 1000)}` };
+      return {
+        name,
+        value: ms,
+        text: `${formatPercent(ms / total)}, ${formatTimeSpan(ms / 1000)}`,
+      };
     });
     const rest = sums.length - bars.length;
     const more = rest > 0 ? ` ${rest} more are shorter.` : '';

@@ -1,11 +1,11 @@
 // The objective against time, passes or clocks, for one run or several.
-import { beganAt } from '../../reading/compare.ts';
-import { isBetterHigh, isBetterLow, metricName, metricsOf } from '../../reading/progress.ts';
+import { firstClockTime } from '../../reading/compare.ts';
+import { isHigherBetter, isLowerBetter, metricName, listMetrics } from '../../reading/progress.ts';
 import type { Run } from '../../reading/run.ts';
-import { smoothed } from '../../reading/smooth.ts';
-import { lineChart, type Curve, type Ink, type Scales } from '../chart.ts';
+import { smoothCurve } from '../../reading/smooth.ts';
+import { createLineChart, type Curve, type Ink, type Scales } from '../chart.ts';
 import { h } from '../../../../base/page/dom.ts';
-import { framed, selection, type Shown } from '../panel.ts';
+import { createFrame, createDropdown, type NamedRun } from '../panel.ts';
 
 const axes = ['time', 'pass', 'clock'] as const;
 type Axis = (typeof axes)[number];
@@ -14,7 +14,7 @@ type Axis = (typeof axes)[number];
 const wideRange = 10;
 
 /** `from`: number of seconds at the beginning of the run that are left out. */
-function pointsOf({ steps }: Run, metric: string, axis: Axis, from: number): Curve['points'] {
+function toPoints({ steps }: Run, metric: string, axis: Axis, from: number): Curve['points'] {
   return steps.flatMap(({ at, clock, values }) => {
     const y = values[metric];
     const x = axis === 'time' ? at - from : axis === 'clock' ? clock : values['pass'];
@@ -27,43 +27,43 @@ function isWide(curves: readonly Curve[]): boolean {
   return ys.length > 0 && Math.min(...ys) > 0 && Math.max(...ys) > wideRange * Math.min(...ys);
 }
 
-/** `changed` is called when another axis or metric is selected. */
-export function objectivePanel(changed: () => void) {
-  const chart = lineChart('Progress, arrow keys read values');
-  const metric = selection<string>('What is drawn', changed);
-  const against = selection<Axis>('Against what', changed);
+/** `onChange` is called when another axis or metric is selected. */
+export function objectivePanel(onChange: () => void) {
+  const chart = createLineChart('Progress, arrow keys read values');
+  const metric = createDropdown<string>('What is drawn', onChange);
+  const against = createDropdown<Axis>('Against what', onChange);
   const controls = h('div', {}, metric.element, ' ', against.element);
-  const { element, note } = framed({ title: 'Progress', wide: 2, controls }, chart.element);
+  const { element, note } = createFrame({ title: 'Progress', wide: 2, controls }, chart.element);
 
   return {
     element,
-    update(shown: readonly Shown[], inkOf: (place: number) => Ink): boolean {
-      const steps = shown.flatMap(({ run }) => run.steps);
-      const name = metric.among(metricsOf(steps), metricName);
+    update(runs: readonly NamedRun[], runInk: (index: number) => Ink): boolean {
+      const steps = runs.flatMap(({ run }) => run.steps);
+      const name = metric.setOptions(listMetrics(steps), metricName);
       if (name === undefined) return false;
       const hasPasses = steps.some(({ values }) => values['pass'] !== undefined);
       const offered = axes.filter((one) => one !== 'pass' || hasPasses);
-      const axis = against.among(offered, (one) => `by ${one}`)!;
-      const several = shown.length > 1;
-      const own = shown.map((one, i): Curve => {
+      const axis = against.setOptions(offered, (one) => `by ${one}`)!;
+      const several = runs.length > 1;
+      const rawCurves = runs.map((one, i): Curve => {
         return {
           name: several ? one.name : metricName(name),
-          ink: inkOf(i),
-          points: pointsOf(one.run, name, axis, several ? beganAt(one.run) : 0),
+          ink: runInk(i),
+          points: toPoints(one.run, name, axis, several ? firstClockTime(one.run) : 0),
         };
       });
-      const means = own.map(({ points }) => smoothed(points));
+      const means = rawCurves.map(({ points }) => smoothCurve(points));
       const isNoisy = means.some((points) => points !== undefined);
-      const smooth = own.map((curve, i) => ({ ...curve, points: means[i] ?? curve.points }));
-      const pale = own.map((curve): Curve => ({ ...curve, name: 'each', ink: 'pale' }));
+      const smooth = rawCurves.map((curve, i) => ({ ...curve, points: means[i] ?? curve.points }));
+      const pale = rawCurves.map((curve): Curve => ({ ...curve, name: 'each', ink: 'pale' }));
       const curves = isNoisy && !several ? [...pale, ...smooth] : smooth;
       if (curves.every(({ points }) => points.length < 2)) return false;
       const log = isWide(curves);
       const x: Scales['x'] = axis === 'time' ? 'seconds' : axis;
       chart.draw(curves, { x, log, xFromZero: several });
       const notes = [
-        ...(isBetterHigh(name) ? ['Higher is better'] : []),
-        ...(isBetterLow(name) ? ['Lower is better'] : []),
+        ...(isHigherBetter(name) ? ['Higher is better'] : []),
+        ...(isLowerBetter(name) ? ['Lower is better'] : []),
         ...(isNoisy ? ['Lines are moving averages'] : []),
         ...(several && axis === 'time' ? ['Time counts from the first clock'] : []),
         ...(log ? ['The scale is logarithmic'] : []),

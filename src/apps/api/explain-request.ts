@@ -1,0 +1,43 @@
+// Explains models, like `perpetuum explain`.
+import { configError } from '../../base/errors.ts';
+import type { explainModel } from '../../models/explain/explain.ts';
+import type { Fitted } from './fitted.ts';
+
+export type ExplainOptions = {
+  /** Number of a row, from 1: explains the contribution of each of its cells to its score. */
+  readonly row?: number;
+  /** The class whose score is explained; by default the second of two, else the predicted class of the row. */
+  readonly label?: string | number | boolean;
+  /** Maximum number of columns to show, most important first; default 20. */
+  readonly show?: number;
+  /** Writes the explanation to `file` as an HTML page, with `title` as its heading. */
+  readonly page?: { readonly file: string; readonly title?: string };
+  /** For trees and linear models: writes the contribution of each cell of every row to a CSV file. */
+  readonly rows?: string;
+};
+
+function checkCount(name: string, value: number): void {
+  if (Number.isInteger(value) && value >= 1) return;
+  throw configError(`${name} must be an integer from 1`, value);
+}
+
+/** The request for an explanation. `hasRows`: true if rows are given. @throws ERR_CONFIG */
+export function createExplainRequest(
+  { facts }: Fitted,
+  { row, label, show, page, rows }: ExplainOptions,
+  hasRows: boolean,
+): Omit<Parameters<typeof explainModel>[2], 'data'> {
+  if (show !== undefined) checkCount('show', show);
+  if (row !== undefined) checkCount('row', row);
+  const classes = facts['classes'] as readonly string[];
+  if (label !== undefined && !classes.includes(String(label))) {
+    throw configError(`label must be one of ${classes.slice(0, 20).join(', ')}`, label);
+  }
+  if (row !== undefined && !hasRows) {
+    throw configError('row must be one of the rows that explain is given', 'none');
+  }
+  if (rows !== undefined && !hasRows) {
+    throw configError('rows needs the rows that it is to explain', 'none');
+  }
+  return { row, label: label === undefined ? undefined : String(label), show, page, rows };
+}

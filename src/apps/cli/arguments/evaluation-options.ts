@@ -1,0 +1,120 @@
+// Training options that control evaluation: held-out rows and misclassification costs.
+import type { TrainJob } from '../../../jobs/job.ts';
+import type { Costs } from '../../../models/metrics/operating-point.ts';
+import { integer, number } from '../../../models/core/options.ts';
+import { text, texts, type Flags, type OptionValues } from './option.ts';
+import { optionalGroup, matchPercent, usageError } from './values.ts';
+
+export const evaluationOptions = {
+  test: texts(
+    'FILE|N%',
+    'evaluate on these rows: a file, or a share of the data that is held back',
+  ),
+  group: text(
+    'COLUMN',
+    'column that names what rows belong to, such as a patient: they stay together when data is split',
+  ),
+  crossValidate: integer('evaluate by K-fold cross-validation', {
+    defaultText: 'a fifth of the rows is held back',
+    min: 2,
+    max: 100,
+    placeholder: 'K',
+  }),
+  time: text(
+    'COLUMN',
+    'column with the time of each row: the model is evaluated on the latest rows',
+  ),
+  threshold: number('two classes: probability from which --positive is predicted', {
+    defaultText: '0.5',
+    min: 0,
+    max: 1,
+  }),
+  cost: text(
+    'fn=X,fp=X',
+    'two classes: costs of a missed case and of a false alarm, which choose --threshold',
+    { defaultText: 'fn=1,fp=1' },
+  ),
+  positive: text(
+    'LABEL',
+    'the class of interest: predictions, scores and explanations show its probability',
+    { defaultText: 'the one that means yes, else the rarer one' },
+  ),
+};
+
+type EvaluationValues = OptionValues<typeof evaluationOptions>;
+
+/** @throws ERR_CONFIG */
+function parseCosts(value: string): Costs {
+  const costs = new Map(
+    value.split(',').map((part) => {
+      const [, name = '', cost = ''] = /^\s*(fn|fp)\s*=\s*(\d*\.?\d+)\s*$/.exec(part) ?? [];
+      return [name, Number(cost)] as const;
+    }),
+  );
+  const [missed, falseAlarm] = [costs.get('fn'), costs.get('fp')];
+  if (missed === undefined || falseAlarm === undefined || missed + falseAlarm === 0) {
+    throw usageError(`--cost must be fn=X,fp=X, got "${value}"`, "for example --cost 'fn=10,fp=1'");
+  }
+  return { missed, falseAlarm };
+}
+
+/** The held-out split that --test N%, --cross-validate or --cost asks for; undefined without them. */
+function parseHoldoutSplit({
+  test,
+  crossValidate: folds,
+  cost,
+}: EvaluationValues): TrainJob['heldBack'] {
+  const shares = test.flatMap((word) => matchPercent(word) ?? []);
+  const [share] = shares;
+  if (shares.length > 1 || (share !== undefined && folds !== undefined)) {
+    throw usageError(
+      'rows can be held back in only one way',
+      'give one --test N%, or --cross-validate K',
+    );
+  }
+  if (share !== undefined && !(Number(share) > 0 && Number(share) < 100)) {
+    throw usageError(
+      `--test must be less than all rows, got "${share}%"`,
+      'for example --test 20%',
+    );
+  }
+  const isSplit = share !== undefined || folds !== undefined;
+  if (isSplit && cost === undefined && test.length > shares.length) {
+    const option = folds === undefined ? '--test N%' : '--cross-validate';
+    const rule = 'the model is evaluated on the rows of --test FILE alone';
+    throw usageError(rule, `leave out ${option}, or the file`);
+  }
+  if (!isSplit && cost === undefined) return undefined;
+  return {
+    ...(share !== undefined && { share: Number(share) / 100 }),
+    ...(folds !== undefined && { folds }),
+    asked: true,
+  };
+}
+
+/**
+ * Chooses the rows that a model is evaluated on. By default a part of the training data is held out. --json and --quiet
+ * turn that default off, unless --group or --time is given.
+ */
+export function parseEvaluation(
+  options: EvaluationValues,
+  flags: Flags,
+): Pick<TrainJob, 'test' | 'apart' | 'heldBack' | 'wish'> {
+  const { test, group, time, threshold, cost, positive: label } = options;
+  if (threshold !== undefined && cost !== undefined) {
+    throw usageError('--cost chooses the threshold', 'leave --threshold or --cost out');
+  }
+  const costs = cost === undefined ? undefined : parseCosts(cost);
+  const wantsReport =
+    (group ?? time) !== undefined || !['json', 'quiet'].some((name) => flags[name]);
+  // A recorded run must not depend on measured times.
+  const holdsOutByDefault = wantsReport && test.length === 0 && flags['record'] === undefined;
+  const holdout = parseHoldoutSplit(options) ?? (holdsOutByDefault ? { asked: false } : undefined);
+  return {
+    // Keep only file names: a value such as --test 20% asks for held-out rows instead.
+    test: test.filter((word) => matchPercent(word) === undefined),
+    ...optionalGroup('apart', { group, time }),
+    ...(holdout && { heldBack: holdout }),
+    ...optionalGroup('wish', { label, threshold, costs }),
+  };
+}

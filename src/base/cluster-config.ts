@@ -1,0 +1,38 @@
+// The cluster configuration of a host: its rank, and all that it needs to find the other hosts of a run.
+
+export type ClusterConfig = {
+  readonly rank: number;
+  readonly size: number;
+  /** This host's name, for messages. */
+  readonly host: string;
+  /** Hosts of the run on this machine, which divide its cores. */
+  readonly hostsHere: number;
+  /**
+   * Address at which rank 0 listens. Port 0 lets rank 0 take any free one; it reports that in a `listening` event
+   * before the other hosts get their `ClusterConfig`.
+   */
+  readonly rankZero: { readonly host: string; readonly port: number };
+  /** Address that this host's listener binds. */
+  readonly bind: string;
+  /** Shared secret of this run's hosts, 32 bytes. Undefined on loopback, or with `insecure`. */
+  readonly secret: Uint8Array | undefined;
+  /** Allows plain TCP off loopback. */
+  readonly insecure: boolean;
+  /** Identifies the run: the same for all of its hosts. */
+  readonly runId: string;
+  /** Time that a host waits, from the start of its job, for all others to join. */
+  readonly joinTimeoutMs: number;
+};
+
+export function isLoopback(host: string): boolean {
+  return host === 'localhost' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(host);
+}
+
+/**
+ * The address that host `host` listens on. If rank 0 is on loopback, so is this host, and no other machine can connect.
+ * Otherwise it binds all interfaces, since it does not know which one the others use.
+ */
+export function bindAddress(rankZeroHost: string, host: string): string {
+  if (!isLoopback(rankZeroHost)) return rankZeroHost.includes(':') ? '::' : '0.0.0.0';
+  return isLoopback(host) && host !== 'localhost' ? host : '127.0.0.1';
+}

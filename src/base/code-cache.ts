@@ -1,0 +1,112 @@
+// Loads the bundled program with V8's code cache, because compiling takes longer than a small job. build/parts.mjs
+// writes the bundle as CommonJS wrapped in functions. Dynamically imported parts are loaded on demand.
+//
+// Each file has its cache beside it. The cache's name includes the source hash, the V8 version and the kind of process,
+// since V8 rejects a cache made with other flags. No cache is written in a read-only or temporary folder.
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { Script } from 'node:vm';
+import { SystemError } from './errors.ts';
+
+type Compiled<Exports> = {
+  readonly exports: Exports;
+  /** Writes the code caches, including all functions that have run since loading. Call it when idle. */
+  readonly keep: () => void;
+};
+
+type BundleFunction = (
+  exports: object,
+  require: (name: string) => object,
+  file: string,
+  importLazily: (name: string) => Promise<unknown>,
+  part: (name: string) => unknown,
+) => BundleExports;
+
+type BundleExports = {
+  readonly parts: Readonly<Record<string, () => object>>;
+  /** Maps a part to the file that contains it, where their names differ. Only the entry file has this map. */
+  readonly places?: Readonly<Record<string, string>>;
+};
+
+/** Matches the temporary folder that a host gets over ssh: see src/jobs/launcher/remote/bootstrap.ts. */
+const remoteTempFolder = /[\\/]perpetuum-host-[^\\/]+[\\/]build[\\/]dist[\\/]/;
+
+/** The name of a part contains the hash of its text. */
+const isPart = (name: string) => name.startsWith('./part.');
+
+/** Modules that Node has already loaded at startup. */
+const loadedByNode = /^node:(fs|path|url|events|buffer)$/;
+
+/** `require` for the bundled code. It loads most Node modules lazily: few runs need them, and some are slow to load. */
+const createLazyRequire = (require: NodeJS.Require) => (name: string) => {
+  if (!name.startsWith('node:') || loadedByNode.test(name)) return require(name) as object;
+  const module = () => require(name) as typeof import('node:assert');
+  // `node:assert` is a function itself.
+  return new Proxy(() => undefined, {
+    get: (_, key) => Reflect.get(module(), key) as unknown,
+    apply: (_, self, args) => Reflect.apply(module(), self, args) as unknown,
+  });
+};
+
+/** The text of a part. @throws ERR_CONFIG if a build or an update has removed it from under a running program */
+function readPartSource(path: string): string {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause;
+    const rule = `${path} is gone: perpetuum was built again or updated while this ran`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nrun the command again`, { cause });
+  }
+}
+
+/** `hash`: hash of the source, since V8 itself checks only its length. `processKind`: the kind of process that runs it. */
+export function loadCompiled<Exports>(
+  file: URL,
+  hash: string,
+  processKind = 'job',
+): Compiled<Exports> {
+  const require = createRequire(file);
+  const lazyRequire = createLazyRequire(require);
+  const uncached: { readonly cachePath: string; readonly script: Script }[] = [];
+  const run = (path: string, version: string) => {
+    const cachePath = `${path}.${version}${processKind}.${process.versions.v8}.${process.arch}`;
+    const cachedData = existsSync(cachePath) ? readFileSync(cachePath) : undefined;
+    const script = new Script(readPartSource(path), {
+      filename: path,
+      ...(cachedData && { cachedData }),
+    });
+    const isCached = cachedData !== undefined && script.cachedDataRejected !== true;
+    if (!isCached && !remoteTempFolder.test(path)) uncached.push({ cachePath, script });
+    return (script.runInThisContext() as BundleFunction)({}, lazyRequire, path, importLazily, part);
+  };
+  const files = new Map<string, BundleExports>();
+  let entry: BundleExports | undefined;
+  const part = (name: string): unknown => {
+    const start = entry?.parts[name];
+    if (start !== undefined) return start();
+    const fileName = entry?.places?.[name] ?? name;
+    const bundle = files.get(fileName) ?? run(fileURLToPath(new URL(fileName, file)), '');
+    files.set(fileName, bundle);
+    return bundle.parts[name]?.();
+  };
+  const importLazily = (name: string): Promise<unknown> =>
+    isPart(name) ? new Promise((resolve) => resolve(part(name))) : import(name);
+  const exports = run(fileURLToPath(file), `${hash}.`) as Exports & BundleExports;
+  entry = exports;
+  return {
+    exports,
+    keep() {
+      for (const { cachePath, script } of uncached) {
+        try {
+          const { threadId } = process.getBuiltinModule('node:worker_threads');
+          const tempPath = `${cachePath}.${process.pid}.${threadId}`;
+          writeFileSync(tempPath, script.createCachedData());
+          renameSync(tempPath, cachePath);
+        } catch {
+          // Ignore write errors: the cache only speeds up the next start.
+        }
+      }
+    },
+  };
+}

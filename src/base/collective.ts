@@ -1,0 +1,122 @@
+// Collective operations, in rounds: in each round every host sends the others a value, or its failure. So
+// a failure on one host is the same failure on all, and no host waits for one that has given up.
+//
+//   host 0    work ── value ──▶ │ work ── value ──▶ │ … done ──▶ │
+//   host 1    work ── value ──▶ │ work ── fault ──▶ │            both throw host 1's fault
+import { fromFault, toFault, type Fault } from './errors.ts';
+import type { World } from './world.ts';
+
+export type Communicator = {
+  /**
+   * Gathers the bytes of all hosts, by rank. If `only` is set, only the host of that rank receives them.
+   * @throws the fault of the lowest rank that failed before this round.
+   */
+  gather(bytes: Uint8Array, only?: number): Promise<readonly Uint8Array[]>;
+  /** Plain data of all hosts, by rank; it is sent as JSON. */
+  allGather<T>(value: T): Promise<readonly T[]>;
+};
+
+const gatherSingle = <T>(value: T): Promise<readonly T[]> => Promise.resolve([value]);
+
+export const singleHostComm: Communicator = { gather: gatherSingle, allGather: gatherSingle };
+
+/** Tags a message as a value or a fault. The tag is the last byte, so that the payload stays aligned. */
+const tags = { value: 0, fault: 1 } as const;
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+/** Number of calls so far. It is the same on all hosts, since all run the same job. */
+const callCounts = new WeakMap<World, number>();
+
+function nextCallId(world: World): number {
+  const callId = callCounts.get(world) ?? 0;
+  callCounts.set(world, callId + 1);
+  return callId;
+}
+
+/**
+ * Computes the result of a job on rank 0, and broadcasts it. The other hosts wait only for rank 0, so losing one of
+ * them does not lose the result. @throws rank 0's fault, on all hosts
+ */
+export async function broadcast<T>(world: World, compute: () => Promise<T>): Promise<T> {
+  if (world.size === 1) return compute();
+  const name = `last word ${nextCallId(world)}`;
+  const send = (bytes: Uint8Array) => world.allGather(name, bytes, { from: 0 });
+  if (world.rank > 0) {
+    const [message = new Uint8Array(0)] = await send(new Uint8Array(0));
+    return JSON.parse(decoder.decode(unwrapMessage(message))) as T;
+  }
+  const value = await compute().catch(async (error: unknown) => {
+    await send(appendTag(tags.fault, encoder.encode(JSON.stringify(toFault(error)))));
+    throw error;
+  });
+  // Return the result even if the broadcast fails, for example because a lost host has stopped the run.
+  const sent = send(appendTag(tags.value, encoder.encode(JSON.stringify(value))));
+  await sent.catch(() => undefined);
+  return value;
+}
+
+function appendTag(tag: number, bytes: Uint8Array): Uint8Array {
+  const message = new Uint8Array(bytes.length + 1);
+  message.set(bytes);
+  message[bytes.length] = tag;
+  return message;
+}
+
+const decodeFault = (bytes: Uint8Array) => fromFault(JSON.parse(decoder.decode(bytes)) as Fault);
+
+/** The bytes of a message. @throws the fault that it holds */
+function unwrapMessage(message: Uint8Array): Uint8Array {
+  const bytes = message.subarray(0, -1);
+  if (message.at(-1) === tags.fault) throw decodeFault(bytes);
+  return bytes;
+}
+
+/**
+ * Runs `body` on all hosts, and returns when all have finished it.
+ *
+ *     const sums = await collective(world, 'sums', (comm) => comm.allGather(mySum));
+ *
+ * All bodies must gather equally often. @throws the same fault on every host, from the lowest rank that failed
+ * in the round; ERR_PEER_LOST when a host is gone.
+ */
+export async function collective<T>(
+  world: World,
+  name: string,
+  body: (comm: Communicator) => Promise<T>,
+): Promise<T> {
+  if (world.size === 1) return body(singleHostComm);
+  const callId = nextCallId(world);
+  let round = 0;
+  let hasFailed = false;
+  const runRound = async (tag: number, bytes: Uint8Array, only?: number) => {
+    try {
+      const others = appendTag(tag, new Uint8Array(0));
+      const all = await world.allGather(`${name} ${callId}.${round++}`, appendTag(tag, bytes), {
+        ...(only !== undefined && { only, others }),
+      });
+      return all.map((message, rank) => {
+        if (rank !== world.rank) return unwrapMessage(message);
+        if (tag === tags.fault) throw decodeFault(bytes);
+        return bytes;
+      });
+    } catch (error) {
+      hasFailed = true;
+      throw error;
+    }
+  };
+  const gather = (bytes: Uint8Array, only?: number) => runRound(tags.value, bytes, only);
+  const allGather = async <V>(value: V) => {
+    const all = await gather(encoder.encode(JSON.stringify(value)));
+    return all.map((bytes) => JSON.parse(decoder.decode(bytes)) as V);
+  };
+  try {
+    const result = await body({ gather, allGather });
+    await gather(new Uint8Array(0));
+    return result;
+  } catch (error) {
+    if (!hasFailed) await runRound(tags.fault, encoder.encode(JSON.stringify(toFault(error))));
+    throw error;
+  }
+}

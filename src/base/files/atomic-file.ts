@@ -1,0 +1,189 @@
+// Atomic file writes: the content goes to a temporary file next to the target, is flushed to disk, and is renamed into
+// place. The previous file stays intact until then.
+import { fsync, rmSync, type Stats } from 'node:fs';
+import { mkdir, open, realpath, rename, rm, stat, type FileHandle } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { requireLocalPath } from './address.ts';
+import { toWriteError } from './failure.ts';
+
+type Chunk = string | Uint8Array;
+
+export type AtomicFile = {
+  write(chunk: Chunk): Promise<void>;
+  /** Renames the file to its target path, or to `destination` in the same folder. */
+  finish(destination?: string): Promise<void>;
+  /** Deletes the temporary file. Does nothing after `finish`. */
+  discard(): Promise<void>;
+};
+
+/** Cleanup callbacks to run when this process exits. */
+const exitCallbacks = new Set<() => void>();
+let listening = false;
+
+/** Registers `remove` to run at process exit. Returns a function that cancels it. */
+export function onEarlyExit(remove: () => void): () => void {
+  if (!listening) process.once('exit', () => exitCallbacks.forEach((callback) => callback()));
+  listening = true;
+  exitCallbacks.add(remove);
+  return () => exitCallbacks.delete(remove);
+}
+
+async function writeAll(file: FileHandle, chunk: Chunk): Promise<void> {
+  const bytes = typeof chunk === 'string' ? Buffer.from(chunk) : chunk;
+  for (let done = 0; done < bytes.length;) {
+    // On a nearly full disk a write is partial, and only the next write reports the error.
+    done += (await file.write(bytes, done, bytes.length - done)).bytesWritten;
+  }
+}
+
+/** Used instead of `FileHandle.sync`, which does not work under Yarn Plug'n'Play. */
+const sync = promisify(fsync);
+
+/** Flush errors to ignore: some file systems cannot flush, and Node's permission model never allows it. */
+const ignoredFlushErrors = new Set(['EINVAL', 'ENOTSUP', 'ENOSYS', 'EPERM', 'ERR_ACCESS_DENIED']);
+
+async function flush({ fd }: FileHandle): Promise<void> {
+  await sync(fd).catch((error: NodeJS.ErrnoException) => {
+    if (!ignoredFlushErrors.has(error.code ?? '')) throw error;
+  });
+}
+
+/** A rename is durable only once the folder is flushed. Windows cannot open folders, so it skips this. */
+async function flushFolder(path: string): Promise<void> {
+  const folder = await open(path, 'r').catch(() => undefined);
+  if (folder === undefined) return;
+  await flush(folder).catch(() => undefined);
+  await folder.close();
+}
+
+const busyTimeoutMs = 2_000;
+
+/** Renames over an existing file. Retries on Windows, which refuses while a reader or virus scanner has it open. */
+export async function replaceFile(from: string, to: string): Promise<void> {
+  const deadlineMs = performance.now() + busyTimeoutMs;
+  for (;;) {
+    try {
+      return await rename(from, to);
+    } catch (error) {
+      const busy = ['EPERM', 'EACCES', 'EBUSY'].includes(
+        (error as NodeJS.ErrnoException).code ?? '',
+      );
+      if (!busy || process.platform !== 'win32' || performance.now() > deadlineMs) throw error;
+      await new Promise((done) => setTimeout(done, 50));
+    }
+  }
+}
+
+/** Writes in place, not atomically: for a device, a pipe, or a file in a folder that is not writable. */
+function writeInPlace(file: FileHandle): AtomicFile {
+  return {
+    write: (chunk) => writeAll(file, chunk),
+    async finish() {
+      await flush(file);
+      await file.close();
+    },
+    discard: () => file.close().catch(() => undefined),
+  };
+}
+
+let count = 0;
+
+async function openTempSibling(target: string, old: Stats | undefined): Promise<AtomicFile> {
+  count += 1;
+  const path = `${target}.new-${process.pid}-${count}`;
+  const file = await open(path, 'wx');
+  const cancelCleanup = onEarlyExit(() => rmSync(path, { force: true }));
+  if (old !== undefined) {
+    // Keeps the file's permissions, as far as this process may set them.
+    await file.chown(old.uid, old.gid).catch(() => undefined);
+    await file.chmod(old.mode & 0o7777).catch(() => undefined);
+  }
+  return {
+    write: (chunk) => writeAll(file, chunk),
+    async finish(destination = target) {
+      await flush(file);
+      await file.close();
+      await replaceFile(path, destination);
+      cancelCleanup();
+      await flushFolder(dirname(destination));
+    },
+    async discard() {
+      await file.close().catch(() => undefined);
+      await rm(path, { force: true }).catch(() => undefined);
+      cancelCleanup();
+    },
+  };
+}
+
+async function openTarget(path: string): Promise<AtomicFile> {
+  // Follows a symbolic link, so that its target is replaced and the link stays.
+  const target = await realpath(path).catch(() => resolve(path));
+  const old = await stat(target).catch(() => undefined);
+  if (old !== undefined && !old.isFile()) return writeInPlace(await open(target, 'w'));
+  try {
+    return await openTempSibling(target, old);
+  } catch (error) {
+    const isDenied = ['EACCES', 'EPERM', 'EROFS'].includes(
+      (error as NodeJS.ErrnoException).code ?? '',
+    );
+    if (old === undefined || !isDenied) throw error;
+    return writeInPlace(await open(target, 'w'));
+  }
+}
+
+/** Opens a file for an atomic write. `what` names it in error messages. @throws ERR_CONFIG, ERR_LIMIT */
+export async function openAtomicFile(path: string, what: string): Promise<AtomicFile> {
+  requireLocalPath(path, what, 'write a file, and copy it: aws s3 cp FILE ADDRESS');
+  const mapErrors = <T>(work: Promise<T>) =>
+    work.catch((cause: unknown) => {
+      throw toWriteError(what, cause);
+    });
+  const file = await mapErrors(openTarget(path));
+  return {
+    write: (chunk) => mapErrors(file.write(chunk)),
+    finish: (destination) => mapErrors(file.finish(destination)),
+    discard: () => file.discard(),
+  };
+}
+
+/** Writes all of `chunks` or nothing. @throws ERR_CONFIG, ERR_LIMIT, and whatever the iterator throws */
+export async function writeFileAtomic(
+  path: string,
+  what: string,
+  chunks: Iterable<Chunk>,
+): Promise<void> {
+  const file = await openAtomicFile(path, what);
+  try {
+    for (const chunk of chunks) await file.write(chunk);
+    await file.finish();
+  } finally {
+    await file.discard();
+  }
+}
+
+/**
+ * Creates a folder and its parents, and returns the first one created. Avoids mkdir's `recursive`, which reports a
+ * read-only file system as "no such file" and loops forever under /proc.
+ */
+export async function makeFolder(path: string): Promise<string | undefined> {
+  const exists = async () => (await stat(path).catch(() => undefined))?.isDirectory() === true;
+  try {
+    await mkdir(path);
+    return path;
+  } catch (error) {
+    if (await exists()) return undefined;
+    const parent = dirname(path);
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || parent === path) throw error;
+    const first = await makeFolder(parent);
+    // Another process, such as another host of the run, may create the same folder at the same time.
+    const isOurs = await mkdir(path).then(
+      () => true,
+      async (late: unknown) => {
+        if (await exists()) return false;
+        throw late;
+      },
+    );
+    return first ?? (isOurs ? path : undefined);
+  }
+}

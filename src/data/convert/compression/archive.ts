@@ -1,0 +1,77 @@
+// Converts a zip file that is a workbook, NumPy arrays, or a single file to extract. With several files, the user must
+// choose.
+import { SystemError } from '../../../base/errors.ts';
+import { withOutput } from '../output.ts';
+import { unsupportedFormatError } from '../errors.ts';
+import { spreadsheetHint } from '../signatures.ts';
+import { readEntry, readZip, type ZipEntry, type Zip } from './zip.ts';
+import { formatTruncatedList, sumBy } from '../../../base/lists.ts';
+import type { ByteReader } from '../../../base/files/bytes.ts';
+import type { ConversionResult, OpenTask } from '../../tasks.ts';
+import { assertUnpackedSize } from './size-limit.ts';
+
+/** Document formats that are zip files, recognised by a characteristic entry. */
+const documents: readonly (readonly [entry: string, what: string, next: string])[] = [
+  ['xl/workbook.bin', 'a binary workbook (xlsb)', spreadsheetHint],
+  ['word/document.xml', 'a Word document', 'save it as plain text'],
+  ['ppt/presentation.xml', 'a presentation', 'save its texts as plain text'],
+  ['content.xml', 'an OpenDocument file (ods, odt)', `${spreadsheetHint}; a text as plain text`],
+  ['Index/Document.iwa', 'a document of Numbers or Pages', 'export it as CSV or plain text'],
+];
+
+/** False for folders and for macOS metadata. */
+const isFile = ({ name }: ZipEntry) =>
+  !name.endsWith('/') && !/(^|\/)(__MACOSX\/|\._|\.DS_Store$)/.test(name);
+
+/** Zip-bomb check. It uses the file size rather than the entries' packed sizes, because entries may overlap. */
+function assertNoZipBomb(path: string, { file, entries }: Zip): void {
+  const bytes = sumBy(entries, (entry) => entry.bytes);
+  assertUnpackedSize(path, file.size, bytes);
+}
+
+async function extractSingleFile(
+  task: OpenTask,
+  zip: Zip,
+  files: readonly ZipEntry[],
+): Promise<ConversionResult> {
+  const { path } = task;
+  const [entry, ...others] = files;
+  if (entry === undefined) throw new SystemError('ERR_DATA', `${path}: the zip file has no files`);
+  if (others.length > 0) {
+    const list = formatTruncatedList(files.map(({ name }) => name));
+    const remedy = 'unpack it, or hand one on: unzip -p FILE NAME | perpetuum … -';
+    throw unsupportedFormatError(path, {
+      what: `a zip of ${files.length} files (${list})`,
+      remedy,
+    });
+  }
+  if (entry.encrypted) {
+    throw unsupportedFormatError(path, {
+      what: 'a zip with a password',
+      remedy: 'unpack it: 7z x FILE',
+    });
+  }
+  assertNoZipBomb(path, zip);
+  await withOutput(task, async (output) => {
+    for await (const chunk of readEntry(zip, entry)) output.write(chunk);
+  });
+  return { content: 'bytes', was: `zip of ${entry.name}`, notes: [] };
+}
+
+export async function convertArchive(task: OpenTask, file: ByteReader): Promise<ConversionResult> {
+  const zip = readZip(file, task.control);
+  const has = (name: string) => zip.entries.some((entry) => entry.name === name);
+  const known = documents.find(([entry]) => has(entry));
+  if (known !== undefined)
+    throw unsupportedFormatError(task.path, { what: known[1], remedy: known[2] });
+  const files = zip.entries.filter(isFile);
+  if (has('[Content_Types].xml') && files.some(({ name }) => /workbook\d*\.xml$/i.test(name))) {
+    assertNoZipBomb(task.path, zip);
+    return (await import('../tables/workbook.ts')).convertWorkbook(task, zip);
+  }
+  if (files.length > 0 && files.every(({ name }) => name.endsWith('.npy'))) {
+    assertNoZipBomb(task.path, zip);
+    return (await import('../tables/arrays.ts')).convertNpz(task, zip);
+  }
+  return extractSingleFile(task, zip, files);
+}

@@ -1,0 +1,45 @@
+// Inflates compressed files.
+import { pipeline } from 'node:stream/promises';
+import { createGunzip } from 'node:zlib';
+import { readFileChunks } from '../../parse/stream.ts';
+import { withOutput, type OutputWriter } from '../output.ts';
+import { READ_CHUNK_BYTES, readChunks, type ByteReader } from '../../../base/files/bytes.ts';
+import type { ConversionResult, OpenTask } from '../../tasks.ts';
+import { assertUnpackedSize } from './size-limit.ts';
+
+type Unpacker = (
+  chunks: AsyncIterable<Uint8Array>,
+  write: OutputWriter['write'],
+  file: ByteReader,
+) => Promise<void>;
+
+const unpackers: Readonly<Record<string, Unpacker>> = {
+  // A gzip file may have several concatenated members.
+  gzip: (chunks, write) =>
+    pipeline(chunks, createGunzip({ chunkSize: 4 * READ_CHUNK_BYTES }), async (inflated) => {
+      for await (const chunk of inflated as AsyncIterable<Uint8Array>) write(chunk);
+    }),
+  async bzip2(_, write, file) {
+    const chunks = readChunks(file);
+    (await import('./bzip2.ts')).inflateBzip2(() => chunks.next().value, write);
+  },
+  xz: async (chunks, write) => (await import('./xz.ts')).unxz(chunks, write),
+  async zstd(chunks, write) {
+    const decoder = new (await import('fzstd')).Decompress((chunk) => write(chunk));
+    for await (const chunk of chunks) decoder.push(chunk);
+    decoder.push(new Uint8Array(0), true);
+  },
+};
+
+export async function unpack(task: OpenTask, file: ByteReader): Promise<ConversionResult> {
+  const { path, place, control, wrapping } = task;
+  let bytes = 0;
+  await withOutput(task, (output) => {
+    const write = (chunk: Uint8Array) => {
+      assertUnpackedSize(path, file.size, (bytes += chunk.length));
+      output.write(chunk);
+    };
+    return unpackers[wrapping]!(readFileChunks({ path: place, control }), write, file);
+  });
+  return { content: 'bytes', was: wrapping, notes: [] };
+}

@@ -1,0 +1,49 @@
+// Converts a file that the parsers cannot read directly. The code for each format is imported on first use.
+import { isCompressed } from '../../base/packed-formats.ts';
+import { openBytes, type ByteReader } from '../../base/files/bytes.ts';
+import { toDamagedFileError } from './errors.ts';
+import type { ConversionResult, OpenTask } from '../tasks.ts';
+
+/** Converts a file of a binary format. Errors of its decoder mean that the file is damaged. */
+async function convertBinary(
+  task: OpenTask,
+  convert: (task: OpenTask, file: ByteReader) => Promise<ConversionResult>,
+) {
+  const file = openBytes(task.place);
+  try {
+    return await convert(task, file);
+  } catch (error) {
+    throw toDamagedFileError(task.path, error);
+  } finally {
+    file.close();
+  }
+}
+
+export async function runConversion(task: OpenTask): Promise<ConversionResult> {
+  const { wrapping } = task;
+  if (wrapping === 'gzip' || isCompressed(wrapping)) {
+    return convertBinary(task, (await import('./compression/unpack.ts')).unpack);
+  }
+  switch (wrapping) {
+    case 'zip':
+      return convertBinary(task, (await import('./compression/archive.ts')).convertArchive);
+    case 'parquet':
+      return convertBinary(task, (await import('./tables/parquet.ts')).convertParquet);
+    case 'npy':
+      return convertBinary(task, (await import('./tables/arrays.ts')).convertNpy);
+    case 'json':
+      return (await import('./tables/json.ts')).convertJson(task);
+    case 'arff':
+      return (await import('./tables/arff.ts')).convertArff(task);
+    case 'layout':
+      return (await import('./tables/layouts.ts')).convertLayout(task);
+    case 'labelled':
+      return (await import('./tables/fasttext.ts')).convertFastText(task);
+    case 'text':
+    case 'utf-16le':
+    case 'utf-16be':
+    case 'utf-32le':
+    case 'utf-32be':
+      return (await import('./rewrite.ts')).rewriteText(task);
+  }
+}

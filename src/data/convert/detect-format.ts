@@ -1,0 +1,255 @@
+// Probes the files of a load until each has a format. A file that is wrapped (compressed, archived, …) or has anomalies
+// is first rewritten to a local temporary file, one layer at a time. The calling thread only waits.
+import { stat } from 'node:fs/promises';
+import { SystemError } from '../../base/errors.ts';
+import type { Session } from '../load/session.ts';
+import type { CsvShape, Probe, FileFormatOptions } from '../probe/shapes.ts';
+import type { ProbeTask, Wrapped, Wrapping, ConversionResult } from '../tasks.ts';
+import { loadTextFlags, textFlag, resetTextFlags } from './text-flags.ts';
+import { isFolder } from './paths.ts';
+import { isPipe, copyPipe } from './pipe.ts';
+import type { TextFiles } from './text-folder.ts';
+import { awaitAllSettled } from '../../base/lists.ts';
+
+export type ProbeRequest = Omit<ProbeTask, 'kind' | 'path' | 'place' | 'text' | 'known'>;
+
+/** The result of probing a file. */
+export type FileInspection = {
+  readonly probe: Probe;
+  /** Bytes of the named file; undefined if it has no size. */
+  readonly size: number | undefined;
+  /** Path of the rewritten text, if the named file is not read directly. */
+  readonly place?: string;
+  /** Set if compression is the only layer, so that any host can unpack the file itself. */
+  readonly packing?: Wrapping;
+  /** The `textFlag` bits known for the text (text-flags.ts). */
+  readonly known: number;
+};
+
+/** Maximum layers to unwrap. Real data has at most three, such as a workbook inside two nested archives. */
+const LAYERS_MAX = 5;
+/** Source format (see `TextState.was`) of a table that is built from one text file per row. */
+export const TEXT_FOLDER = 'a folder of texts';
+/** Compressed formats of files of any kind. */
+const compressions = ['gzip', 'bzip2', 'xz', 'zstd'] as const;
+/** Source formats that give a table with a text and a label in each row. */
+const labelledTexts = [TEXT_FOLDER, 'fastText'];
+
+/** Redirects `path` to the rewritten file at `localPath`, and records the layer that was removed. */
+function redirect(
+  { files, texts, notify }: Session,
+  path: string,
+  localPath: string,
+  opened: ConversionResult,
+): void {
+  const { was, content, names: header, notes } = opened;
+  const text = texts.of(path);
+  files.alias(path, localPath);
+  text.was.add(was);
+  if (content === 'table') text.table = { delimiter: ',', ...(header !== undefined && { header }) };
+  notes.forEach(notify);
+}
+
+/** Unwraps one layer of `path` into a temporary file, which is read in its place. */
+export async function convertFile(
+  session: Session,
+  path: string,
+  layer: Wrapped & Partial<Pick<ProbeRequest, 'arrays' | 'purpose'>>,
+): Promise<void> {
+  const { files, texts, control, opening } = session;
+  const localPath = files.resolvePath(path);
+  const { place: to } = await files.scratch.create();
+  const text = texts.of(path);
+  // Text that we have already rewritten is UTF-8, whatever the original encoding.
+  const encoding = loadTextFlags(text.cell) & textFlag.plain ? 'utf-8' : opening.encoding;
+  const task = { ...layer, ...opening, encoding, path, place: localPath, to, control };
+  const result = await session.ask({ ...task, kind: 'open' });
+  redirect(session, path, to, result);
+  text.isConverted ||= result.content === 'table' && layer.wrapping !== 'layout';
+  await files.scratch.drop(localPath);
+  const unbroken = result.content === 'table' || layer.delimiter !== undefined;
+  resetTextFlags(
+    text,
+    (result.content === 'bytes' ? 0 : textFlag.plain) | (unbroken ? textFlag.unbroken : 0),
+  );
+}
+
+/** Builds a table with one row per text file. The table is read in place of `path`. */
+export async function combineTexts(
+  session: Session,
+  path: string,
+  texts: TextFiles,
+): Promise<void> {
+  const { writeTexts } = await import('./text-folder.ts');
+  const { place: to } = await session.files.scratch.create();
+  const notes = await writeTexts(session, { path, to }, texts);
+  redirect(session, path, to, { was: TEXT_FOLDER, content: 'table', names: true, notes });
+}
+
+/** If `path` is a folder of texts, converts it to a table. */
+async function convertTextFolder(
+  session: Session,
+  path: string,
+  request: ProbeRequest,
+): Promise<void> {
+  const { files, given } = session;
+  const { purpose, format = 'csv', columns } = request;
+  if (purpose !== 'samples' || format !== 'csv' || given.has(path)) return;
+  if (files.resolvePath(path) !== files.originalPath(path) || !(await isFolder(path))) return;
+  const textFiles = await (
+    await import('./text-folder.ts')
+  ).listTextFiles(path, columns !== undefined);
+  if (textFiles !== undefined) await combineTexts(session, path, textFiles);
+}
+
+/** Warns that the `options` that are set have no effect on this file. */
+export function warnOfNoEffect(
+  { notify }: Session,
+  path: string,
+  options: object,
+  reason: string,
+): void {
+  const names = Object.entries(options).flatMap(([name, value]) =>
+    value === undefined ? [] : [`--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`],
+  );
+  const rule = `${names.join(' and ')} ${names.length > 1 ? 'have' : 'has'} no effect`;
+  if (names.length > 0) notify({ text: `${path}: ${rule}: ${reason}`, doubt: true });
+}
+
+/** Warns of --sheet, --delimiter and --header if they do not apply to this file. */
+function warnOfUnusedFormat(
+  session: Session,
+  { path, format }: Probe,
+  { delimiter, header }: ProbeRequest,
+): void {
+  const { was, table, isConverted } = session.texts.of(path);
+  const what = [...was].at(-1) ?? format;
+  const { sheet } = [...was].some((layer) => layer.startsWith('xlsx')) ? {} : session.opening;
+  warnOfNoEffect(session, path, { sheet }, 'this is no workbook');
+  // No warning for images, which a table may list, or for in-memory rows, whose format the caller sets.
+  if (session.given.has(path) || format === 'images') return;
+  const isTable = format === 'csv' || format === 'ratings';
+  const isNamed = !isTable || (isConverted && table?.header !== undefined);
+  const unused = { ...((!isTable || isConverted) && { delimiter }), ...(isNamed && { header }) };
+  warnOfNoEffect(session, path, unused, `this is ${isTable ? what : format}`);
+}
+
+async function detectFormat(
+  session: Session,
+  path: string,
+  request: ProbeRequest,
+): Promise<FileInspection> {
+  const { files, texts, opening, given } = session;
+  const { arrays, purpose } = request;
+  const text = texts.of(path);
+  await convertTextFolder(session, path, request);
+  const size = await resolveFileSize(session, path);
+  if (text.anomalies !== 0 && text.last !== undefined) {
+    const { shape } = text.last;
+    const broken = (text.anomalies & textFlag.oddQuotes) !== 0 && shape?.kind === 'csv';
+    await convertFile(session, path, {
+      wrapping: 'text',
+      ...(broken && { delimiter: shape.delimiter }),
+    });
+  }
+  for (let layer = 0; layer <= LAYERS_MAX; layer++) {
+    const localPath = files.resolvePath(path);
+    const known = loadTextFlags(text.cell);
+    // A file that was converted to a table uses the converter's delimiter and header, not the user's.
+    const format = purpose === 'ratings' ? purpose : ('csv' as const);
+    const form: FileFormatOptions | undefined = text.table && { ...text.table, format };
+    const probeOptions = { ...request, ...form, encoding: opening.encoding, text: given.get(path) };
+    const result = await session.ask({
+      ...probeOptions,
+      kind: 'probe',
+      path,
+      place: localPath,
+      known,
+    });
+    if (result.kind === 'wrapped') {
+      await convertFile(session, path, { ...result, arrays, purpose });
+      continue;
+    }
+    text.last = result.probe;
+    warnOfUnusedFormat(session, result.probe, request);
+    const isTexts = labelledTexts.some((was) => text.was.has(was));
+    const probe = { ...result.probe, ...(isTexts && { isTexts }) };
+    const packing = compressions.find((name) => [...text.was].join() === name);
+    const isRewritten = localPath !== files.originalPath(path);
+    return {
+      probe,
+      size,
+      known,
+      ...(isRewritten && { place: localPath }),
+      ...(packing && { packing }),
+    };
+  }
+  throw new SystemError('ERR_DATA', `${path}: more than ${LAYERS_MAX} wrappings; unpack it first`);
+}
+
+/** Size of the file in bytes, or undefined if it has none. A pipe is first copied to a temporary file. */
+async function resolveFileSize({ files, control, notify, given }: Session, path: string) {
+  const text = given.get(path);
+  if (text !== undefined) return text.byteLength;
+  const originalPath = files.originalPath(path);
+  const stats = await stat(originalPath).catch(() => undefined);
+  if (stats?.isFile() === true) return stats.size;
+  if (files.resolvePath(path) === originalPath && isPipe(path, stats)) {
+    const to = await files.scratch.create();
+    await copyPipe(path, { to, control, notify });
+    files.alias(path, to.place);
+  }
+  return undefined;
+}
+
+/**
+ * Position of the label column in a file that has only labels and an optional index column; −1 for any other file.
+ * The index must ascend. If the data file has an index column too, any order is accepted, as rows may be shuffled.
+ */
+function findLabelField({ headings, fields, rising = [] }: CsvShape, data: CsvShape): number {
+  if (fields === 1) return 0;
+  const areNumbered = rising.includes(0) || data.headings[0] === '';
+  return fields === 2 && headings[0] === '' && areNumbered ? 1 : -1;
+}
+
+const JOINED = 'two tables';
+
+/** Joins a table with the labels of its rows, which are in a file of their own: X.csv and y.csv. */
+async function joinLabelFile(
+  session: Session,
+  inspections: readonly FileInspection[],
+  request: ProbeRequest,
+): Promise<readonly FileInspection[]> {
+  const [data, labels] = inspections.map(({ probe }) => probe);
+  const [dataShape, labelShape] = [data?.shape, labels?.shape];
+  if (inspections.length !== 2 || dataShape?.kind !== 'csv' || labelShape?.kind !== 'csv')
+    return inspections;
+  const { files, texts } = session;
+  const { path } = data!;
+  if (texts.of(path).was.has(JOINED)) return inspections.slice(0, 1);
+  const column = findLabelField(labelShape, dataShape);
+  const areNamed = dataShape.hasHeader && labelShape.hasHeader;
+  const isContinuation =
+    dataShape.fields === labelShape.fields &&
+    !(areNamed && dataShape.headings[0] !== labelShape.headings[0]);
+  if (column < 0 || isContinuation || dataShape.fields < labelShape.fields) return inspections;
+  const localPath = await files.fetchFile(labels!.path);
+  await convertFile(session, path, {
+    wrapping: 'layout',
+    beside: { data: data!, labels: labels!, place: localPath, column },
+  });
+  return [await detectFormat(session, path, request)];
+}
+
+/** Examines all files. @throws the error of the first file that has no format */
+export async function detectFormats(
+  session: Session,
+  paths: readonly string[],
+  request: ProbeRequest,
+): Promise<readonly FileInspection[]> {
+  const inspections = new Map(
+    [...new Set(paths)].map((path) => [path, detectFormat(session, path, request)]),
+  );
+  const results = await awaitAllSettled(paths.map((path) => inspections.get(path)!));
+  return request.purpose === 'samples' ? joinLabelFile(session, results, request) : results;
+}

@@ -1,0 +1,97 @@
+// Recognises the wrapping of a file by its first bytes. A parser reads only unwrapped files.
+import { isUtf8 } from 'node:buffer';
+import { readHeadLines, looksLikeIdx, type FileHead } from '../probe/head.ts';
+import { isBinary } from '../probe/reject.ts';
+import type { ProbeTask, Wrapping } from '../tasks.ts';
+import { textFlag } from './text-flags.ts';
+import { findUnclosedQuote, convertBackslashQuotes } from './quotes.ts';
+import { unsupportedFormatError } from './errors.ts';
+import { matchSignature } from './signatures.ts';
+import { looksLikeJson } from './tables/json-text.ts';
+
+type FileStart = Pick<FileHead, 'path' | 'text' | 'mark' | 'whole'>;
+
+const BYTE_ORDER_MARKS: readonly (readonly [Wrapping, ...number[]])[] = [
+  ['utf-32le', 0xff, 0xfe, 0, 0],
+  ['utf-32be', 0, 0, 0xfe, 0xff],
+  ['utf-16le', 0xff, 0xfe],
+  ['utf-16be', 0xfe, 0xff],
+];
+
+/** Detects UTF-16 without a BOM: ASCII characters give zero bytes at only even, or only odd, offsets. */
+function detectUtf16(text: Buffer): Wrapping | undefined {
+  const counts = [0, 0];
+  for (let at = text.indexOf(0); at >= 0; at = text.indexOf(0, at + 1)) {
+    const character = text[at ^ 1] ?? 32;
+    if (character < 9) return undefined;
+    counts[at % 2]! += 1;
+  }
+  const [even = 0, odd = 0] = counts;
+  if (Math.max(even, odd) * 20 < text.length || Math.min(even, odd) > 0) return undefined;
+  return odd > 0 ? 'utf-16le' : 'utf-16be';
+}
+
+/** True if the text is not valid UTF-8, or has lines that end in a lone CR. */
+function needsRewrite({ text, whole }: FileStart): boolean {
+  let end = text.length;
+  if (!whole) {
+    // The head may end in the middle of a UTF-8 character, so drop the last one.
+    while (end > text.length - 3 && ((text[end - 1] ?? 0) & 0xc0) === 0x80) end -= 1;
+    if ((text[end - 1] ?? 0) >= 0xc0) end -= 1;
+  }
+  if (!isUtf8(text.subarray(0, end))) return true;
+  const cr = text.indexOf(13);
+  return cr >= 0 && /\r(?![\r\n])[^]/.test(text.toString('latin1', cr));
+}
+
+/** True for Weka's ARFF format: optional comments, then @relation or @attribute. */
+const looksLikeArff = (text: Buffer) =>
+  /^\s*[%@]/.test(text.toString('latin1', 0, 100)) &&
+  /^(?:\s*%.*\n|\s*\n)*\s*@(?:relation|attribute)\s/i.test(text.toString('latin1'));
+
+/** True for fastText's format, with labels in front of each text or behind it. */
+const looksLikeFastText = (text: Buffer) =>
+  /^(\s*__label__\S+\s[^\n]*(\n\s*__label__|\s*$)|([^\n]*\s__label__[^\s,]+\s*\n){2})/.test(
+    text.toString('latin1', 0, 64 * 1024),
+  );
+
+/** @throws ERR_DATA for a file that can neither be read nor opened */
+export function detectWrapping(head: FileStart, task: ProbeTask): Wrapping | undefined {
+  const { text, mark, path } = head;
+  const { known = 0, encoding, format } = task;
+  if ((known & textFlag.unbroken) !== 0) return undefined;
+  const isTable = format === undefined || format === 'csv' || format === 'ratings';
+  const detectTable = () => {
+    if (!isTable) return undefined;
+    if (looksLikeJson(text.toString())) return 'json';
+    return looksLikeArff(text) ? 'arff' : looksLikeFastText(text) ? 'labelled' : undefined;
+  };
+  if ((known & textFlag.plain) !== 0) return detectTable();
+  const signature = matchSignature(text);
+  if (typeof signature === 'object') throw unsupportedFormatError(path, signature);
+  if (signature !== undefined) return signature;
+  if (format === 'idx' || looksLikeIdx(head)) return undefined;
+  const marked = BYTE_ORDER_MARKS.find(([, ...bytes]) =>
+    bytes.every((byte, i) => text[i] === byte),
+  );
+  if (marked !== undefined && mark === 0) return marked[0];
+  const wide = detectUtf16(text);
+  if (wide !== undefined) return wide;
+  // Leave binary data to the probe.
+  if (isBinary(text)) return undefined;
+  return encoding !== undefined || needsRewrite(head) ? 'text' : detectTable();
+}
+
+/** Number of lines scanned for \" escapes and for line breaks inside quotes. Such breaks are common in headers. */
+const LINES = 200;
+
+/** True if quoted fields contain line breaks or \" escapes, which the parsers cannot read. */
+export function hasOddQuotes(head: FileHead, { known = 0 }: ProbeTask, delimiter: number): boolean {
+  if ((known & textFlag.unbroken) !== 0) return false;
+  const separator = String.fromCharCode(delimiter);
+  return readHeadLines(head, LINES).some(
+    ({ text }) =>
+      findUnclosedQuote(text, separator, 0) >= 0 ||
+      convertBackslashQuotes(text, separator) !== text,
+  );
+}

@@ -1,0 +1,68 @@
+// Reads a whole file as one text document. Mails lose their headers and attachments.
+import { readFile } from 'node:fs/promises';
+import { promisify } from 'node:util';
+import { gunzip } from 'node:zlib';
+import { SystemError } from '../../base/errors.ts';
+import { isGzip } from '../../base/packed-formats.ts';
+import { quoteExcerpt, positionedError } from '../parse/codes.ts';
+import { isBinary } from '../probe/reject.ts';
+import { detectWrapping } from './detect-wrapping.ts';
+import { toDamagedFileError, unsupportedFormatError } from './errors.ts';
+import { formatReadError } from './unreadable.ts';
+
+/** Reads the file at `localPath`, and inflates it if it is gzipped. `path`: its name in messages. @throws ERR_DATA */
+export async function readFileBytes(path: string, localPath: string): Promise<Buffer> {
+  const bytes = await readFile(localPath).catch((error: Error) => {
+    throw new SystemError('ERR_DATA', formatReadError(path, error), { cause: error });
+  });
+  if (!isGzip(bytes)) return bytes;
+  return promisify(gunzip)(bytes).catch((error: unknown) => {
+    throw toDamagedFileError(path, error);
+  });
+}
+
+/** Matches the headers of a real mail. Forum posts have other headers, which are kept as text. */
+const MAIL =
+  /^(?:[\w-]+:[^\n]*\n(?:[ \t][^\n]*\n)*)*?(?:received|mime-version|content-type|content-transfer-encoding):/i;
+
+const isMail = (bytes: Buffer) =>
+  MAIL.test(bytes.toString('latin1', 0, 4096).replace(/^From [^\n]*\n/, ''));
+
+export type Document = {
+  readonly text: string;
+  /** True if the text's encoding was guessed. */
+  readonly isGuessed: boolean;
+};
+
+/**
+ * Reads the document at `localPath`. `encoding` applies to text that is not UTF-8; by default it is guessed from the words.
+ * @throws ERR_DATA for a file that is not text
+ */
+export async function readDocument(
+  path: string,
+  localPath: string,
+  encoding: string | undefined,
+): Promise<Document> {
+  const bytes = await readFileBytes(path, localPath);
+  if (isMail(bytes)) {
+    const { extractMailText } = await import('./mail.ts');
+    return { text: extractMailText(bytes), isGuessed: false };
+  }
+  const head = { path, text: bytes, mark: 0, whole: true };
+  const task = { kind: 'probe', path, purpose: 'corpus', format: 'text', encoding } as const;
+  const wrapping = detectWrapping(head, task);
+  if (wrapping === undefined && isBinary(bytes)) {
+    const rule = 'a document is text, this is binary data; take the text out of it first';
+    throw positionedError(path, 1, 1, rule, quoteExcerpt(bytes.toString('utf8', 0, 20)));
+  }
+  if (wrapping === undefined) return { text: bytes.toString(), isGuessed: false };
+  if (wrapping !== 'text' && !wrapping.startsWith('utf-')) {
+    throw unsupportedFormatError(path, {
+      what: `no text but ${wrapping}`,
+      remedy: 'unpack the files of a folder',
+    });
+  }
+  const name = wrapping === 'text' ? encoding : wrapping;
+  const { decodeText } = await import('./encoding/encoding.ts');
+  return { text: decodeText(bytes, name), isGuessed: name === undefined };
+}

@@ -1,0 +1,97 @@
+// Determines the encoding of a file: from its byte order mark, else from --encoding, else by detection on the whole
+// text.
+import { readFileChunks } from '../../parse/stream.ts';
+import { createWordSampler, UTF8_SEQUENCE } from './evidence.ts';
+import { guessEncoding, type EncodingGuess } from './guess-encoding.ts';
+import { createDecoder, type Decoder } from './decoders.ts';
+import { positionedError } from '../../parse/codes.ts';
+import type { LoadNote, OpenTask } from '../../tasks.ts';
+import { readFirstBytes } from '../../../base/files/bytes.ts';
+
+export type DetectedEncoding = {
+  readonly name: string;
+  readonly decoder: Decoder;
+  readonly notes: readonly LoadNote[];
+};
+
+/** Minimum log-likelihood margin of the best encoding over the runner-up: odds of 4 or 5 to 1. */
+const MIN_MARGIN = 1.5;
+/** Text is UTF-8 with stray bytes if it has at least this many valid characters for each stray byte. */
+const MIN_VALID_PER_STRAY = 4;
+
+/** Finds the first word that the two likeliest encodings decode differently, and returns both versions. */
+function findDifferingWord({ words, other }: EncodingGuess): [string, string] {
+  const at = words.findIndex((word, i) => word !== other?.words[i]);
+  const show = (word = '') => `"${word.slice(0, 30)}"`;
+  return [show(words[at]), show(other?.words[at])];
+}
+
+/** A UTF-8 decoder that reads invalid bytes as windows-1252. */
+function createMixedDecoder(): Decoder {
+  const page = new TextDecoder('windows-1252');
+  const wide = new RegExp(`((?:${UTF8_SEQUENCE.source})+)|[\\x80-\\xff]`, 'g');
+  const decoded = (bytes: Buffer) =>
+    bytes.toString('latin1').replace(wide, (match, valid?: string) => {
+      const matched = Buffer.from(match, 'latin1');
+      return valid === undefined ? page.decode(matched) : matched.toString();
+    });
+  let rest = Buffer.alloc(0);
+  return {
+    decode(chunk) {
+      const bytes = Buffer.concat([rest, chunk]);
+      const end = bytes.lastIndexOf(10) + 1;
+      rest = bytes.subarray(end);
+      return decoded(bytes.subarray(0, end)).replace(/^\ufeff/gm, '');
+    },
+    end: () => decoded(rest),
+  };
+}
+
+async function detectEncoding(
+  path: string,
+  source: Parameters<typeof readFileChunks>[0],
+): Promise<DetectedEncoding> {
+  const sample = createWordSampler();
+  for await (const chunk of readFileChunks(source)) sample.push(chunk);
+  const { words, valid, stray, line, column } = sample.end();
+  if (stray === 0) return { name: 'utf-8', decoder: createDecoder('utf-8', false), notes: [] };
+  if (valid >= MIN_VALID_PER_STRAY * stray) {
+    const what = stray === 1 ? '1 byte is' : `${stray} bytes are`;
+    const text = `${path}: ${what} not UTF-8, from line ${line} on; read as windows-1252`;
+    return { name: 'utf-8', decoder: createMixedDecoder(), notes: [{ text, doubt: true }] };
+  }
+  const guess = guessEncoding(words);
+  const [bestReading, otherReading] = findDifferingWord(guess);
+  if (guess.other !== undefined && guess.other.margin < MIN_MARGIN) {
+    const rule =
+      'the text is not UTF-8 and could be in several encodings: name one with --encoding';
+    const readings = `${bestReading} in ${guess.encoding}, ${otherReading} in ${guess.other.encoding}`;
+    throw positionedError(path, line, column, rule, readings);
+  }
+  const text = `${path}: read as ${guess.encoding} (${bestReading}); --encoding names another`;
+  const notes = [{ text, doubt: true }];
+  return { name: guess.encoding, decoder: createDecoder(guess.encoding, true), notes };
+}
+
+const UTF8_BOM = Buffer.of(0xef, 0xbb, 0xbf);
+
+export async function resolveEncoding(task: OpenTask): Promise<DetectedEncoding> {
+  const { path, place, control, wrapping, encoding } = task;
+  // A byte order mark overrides --encoding.
+  const name = wrapping === 'text' ? encoding : wrapping;
+  if (name === undefined || (wrapping === 'text' && UTF8_BOM.equals(readFirstBytes(place, 3)))) {
+    return detectEncoding(path, { path: place, control });
+  }
+  return { name, decoder: createDecoder(name, wrapping === 'text'), notes: [] };
+}
+
+/** Decodes a whole text in the named encoding, or in the likeliest one, even with little evidence. */
+export function decodeText(bytes: Buffer, name: string | undefined): string {
+  const sample = createWordSampler();
+  if (name === undefined) sample.push(bytes);
+  const { words, valid, stray } = sample.end();
+  const isMixed = stray > 0 && valid >= MIN_VALID_PER_STRAY * stray;
+  const encoding = name ?? (stray === 0 ? 'utf-8' : guessEncoding(words).encoding);
+  const decoder = isMixed ? createMixedDecoder() : createDecoder(encoding, false);
+  return decoder.decode(bytes) + decoder.end();
+}

@@ -1,0 +1,27 @@
+// Errors for files that are not converted: formats that another program must convert first, and damaged files.
+import { SystemError } from '../../base/errors.ts';
+
+export type UnsupportedFormat = {
+  readonly what: string;
+  /** Advice; FILE stands for the path. */
+  readonly remedy: string;
+};
+
+export function unsupportedFormatError(
+  path: string,
+  { what, remedy }: UnsupportedFormat,
+): SystemError {
+  const shellPath = /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
+  return new SystemError(
+    'ERR_DATA',
+    `${path}: this is ${what}; ${remedy.replaceAll('FILE', shellPath)}`,
+  );
+}
+
+/** Errors of this library and of the file system are kept as they are; all others are reported as damaged data. */
+export function toDamagedFileError(path: string, error: unknown): unknown {
+  if (error instanceof SystemError || (error instanceof Error && 'syscall' in error)) return error;
+  const reason = error instanceof Error ? error.message : String(error);
+  const rule = 'the compressed file is damaged or cut off; fetch it again';
+  return new SystemError('ERR_DATA', `${path}: ${rule} (${reason})`, { cause: error });
+}

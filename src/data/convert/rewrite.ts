@@ -1,0 +1,63 @@
+// Decodes a text file of any encoding and normalizes it for the parsers (normalize-lines.ts). The result is written to a new
+// file, or passed to a callback line by line.
+import { attempt } from '../../base/attempt.ts';
+import { limits } from '../../base/limits.ts';
+import { readFileChunks } from '../parse/stream.ts';
+import { resolveEncoding } from './encoding/encoding.ts';
+import { createLineNormalizer } from './normalize-lines.ts';
+import { withOutput } from './output.ts';
+import { positionedError } from '../parse/codes.ts';
+import type { ConversionResult, OpenTask, LoadNote } from '../tasks.ts';
+
+/** Passes the text to `onText` in chunks of whole lines. `delimiter`: see `createLineNormalizer`. Returns its encoding. */
+async function streamText(
+  task: OpenTask,
+  delimiter: string | undefined,
+  onText: (text: string) => void,
+) {
+  const { path, place, control } = task;
+  const { name, decoder, notes } = await resolveEncoding(task);
+  const normalizer = createLineNormalizer(path, delimiter);
+  let lines = 0;
+  /** Decodes strictly: invalid bytes are an error, since replacement characters would make different texts equal. */
+  const decode = (chunk?: Uint8Array) => {
+    const decoded = attempt(() => (chunk === undefined ? decoder.end() : decoder.decode(chunk)));
+    if (decoded === undefined) {
+      const rule =
+        'the text must be in the encoding that was named or guessed: --encoding names another';
+      throw positionedError(path, lines + 1, 1, rule, 'bytes that are none of its characters');
+    }
+    const text = normalizer.push(decoded);
+    for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) lines += 1;
+    onText(text);
+  };
+  for await (const chunk of readFileChunks({ path: place, control })) decode(chunk);
+  decode();
+  onText(normalizer.end());
+  return { was: name, notes };
+}
+
+export async function rewriteText(task: OpenTask): Promise<ConversionResult> {
+  const delimiter = task.delimiter === undefined ? undefined : String.fromCharCode(task.delimiter);
+  const result = await withOutput(task, (output) => streamText(task, delimiter, output.text));
+  return { content: 'text', ...result };
+}
+
+/**
+ * Passes the lines to `onLine`, with their numbers from 1; a record with line breaks in quotes counts as one line.
+ * Returns notes about the encoding. @throws ERR_DATA for a line that is too long
+ */
+export async function forEachLine(
+  task: OpenTask,
+  delimiter: string | undefined,
+  onLine: (line: string, number: number) => void,
+): Promise<readonly LoadNote[]> {
+  let number = 0;
+  const { notes } = await streamText({ ...task, wrapping: 'text' }, delimiter, (text) => {
+    const lines = text.split('\n');
+    const rule = `a line has at most ${limits.lineBytesMax} bytes`;
+    if (lines.pop() !== '') throw positionedError(task.path, number + 1, 1, rule, 'a longer one');
+    for (const line of lines) onLine(line, ++number);
+  });
+  return notes;
+}

@@ -1,0 +1,103 @@
+// Recognises files by their first bytes: formats that are read, and formats that another program must convert
+// first.
+import { detectPackedFormat } from '../../base/packed-formats.ts';
+import { isImage, detectUnsupportedImage } from '../images/header.ts';
+import type { UnsupportedFormat } from './errors.ts';
+import type { Wrapping } from '../tasks.ts';
+
+type Signature = readonly [begins: string, is: Wrapping | UnsupportedFormat];
+
+const pandasHint = (read: string) =>
+  `write its table as Parquet, in Python: pandas.${read}("FILE").to_parquet("data.parquet")`;
+export const spreadsheetHint = 'open it in a spreadsheet and save it as xlsx or CSV';
+
+/** Files of Stata 8 to 12 start with a version byte (113 to 115) and a byte-order flag. */
+const stataMagics = [
+  '<stata_dta>',
+  ...[...'qrs'].flatMap((version) => [`${version}\x01\x01\0`, `${version}\x02\x01\0`]),
+];
+
+/** The signatures are Latin-1 strings: one character per byte. */
+const signatures: readonly Signature[] = [
+  ['\x1f\x8b', 'gzip'],
+  ['\x93NUMPY', 'npy'],
+  ['PK\x07\x08', { what: 'a zip in several parts', remedy: 'unpack it: 7z x FILE' }],
+  ['7z\xbc\xaf\x27\x1c', { what: 'a 7z archive', remedy: 'unpack it: 7z x FILE' }],
+  ['Rar!\x1a\x07', { what: 'a rar archive', remedy: 'unpack it: unrar x FILE' }],
+  ['\x04\x22\x4d\x18', { what: 'compressed by lz4', remedy: 'unpack it: lz4 -d FILE data' }],
+  ['LZIP\x01', { what: 'compressed by lzip', remedy: 'unpack it: lzip -d FILE' }],
+  ['\x1f\x9d', { what: 'compressed by compress', remedy: 'unpack it: gzip -dc FILE > data' }],
+  [
+    '\x5d\0\0',
+    { what: 'compressed by lzma', remedy: 'unpack it: xz --format=lzma -dc FILE > data' },
+  ],
+  [
+    '\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1',
+    { what: 'an old workbook (xls), or one with a password', remedy: spreadsheetHint },
+  ],
+  ['\x89HDF\r\n\x1a\n', { what: 'an HDF5 file', remedy: pandasHint('read_hdf') }],
+  ['%PDF-', { what: 'a PDF', remedy: 'take its text out: pdftotext -layout FILE data.txt' }],
+  [
+    'SQLite format 3\0',
+    {
+      what: 'an SQLite database',
+      remedy: 'write a table as CSV: sqlite3 -header -csv FILE "select * from TABLE" > data.csv',
+    },
+  ],
+  ['ARROW1\0\0', { what: 'an Arrow file (Feather)', remedy: pandasHint('read_feather') }],
+  [
+    'Obj\x01',
+    { what: 'an Avro file', remedy: 'write its records as JSON lines: avro-tools tojson' },
+  ],
+  ...stataMagics.map((magic): Signature => [
+    magic,
+    { what: 'a Stata file', remedy: pandasHint('read_stata') },
+  ]),
+  ['$FL2', { what: 'an SPSS file', remedy: pandasHint('read_spss') }],
+  [
+    '\0\0\0\0\0\0\0\0\0\0\0\0\xc2\xea\x81\x60',
+    { what: 'a SAS file', remedy: pandasHint('read_sas') },
+  ],
+  [
+    'MATLAB 5.0 MAT-file',
+    {
+      what: 'a MATLAB file',
+      remedy: 'write its table as CSV, in MATLAB: writetable or writematrix',
+    },
+  ],
+  ...['RDX2\n', 'RDX3\n', 'X\n\0\0\0\x02', 'X\n\0\0\0\x03'].map((magic): Signature => [
+    magic,
+    { what: 'a file of R', remedy: 'write its table as CSV, in R: write.csv(table, "data.csv")' },
+  ]),
+  [
+    'version https://git-lfs.github.com/spec/',
+    { what: 'a pointer of Git LFS, not the data', remedy: 'fetch the data: git lfs pull' },
+  ],
+];
+
+const tar = { what: 'a tar archive', remedy: 'unpack it: tar xf FILE' };
+/** Pickle protocol versions, stored in the second byte. */
+const PROTOCOLS = [2, 3, 4, 5];
+const pickle = {
+  what: 'a Python pickle',
+  remedy: pandasHint('read_pickle'),
+};
+
+/** Format by the first bytes of a file; undefined when they match none. */
+export function matchSignature(head: Buffer): Wrapping | UnsupportedFormat | undefined {
+  const text = head.toString('latin1', 0, 512);
+  const match =
+    detectPackedFormat(text) ?? signatures.find(([magic]) => text.startsWith(magic))?.[1];
+  if (match !== undefined) return match;
+  if (isImage(head)) {
+    const remedy = 'models of rows are trained on images, as files or a folder of them';
+    return { what: 'an image', remedy };
+  }
+  const image = detectUnsupportedImage(head);
+  if (image !== undefined) {
+    const what = `an image in the format ${image}, which is not read`;
+    return { what, remedy: 'convert it to PNG: magick FILE image.png' };
+  }
+  if (text.startsWith('ustar', 257)) return tar;
+  return head[0] === 0x80 && PROTOCOLS.includes(head[1] ?? 0) ? pickle : undefined;
+}

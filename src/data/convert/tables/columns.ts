@@ -1,0 +1,121 @@
+// Merges the columns of records whose keys differ, as when a database omits null values. A new column is inserted
+// before the column that follows it in its record:
+//
+//   {age, churned}, {age, income, churned}    →    age, income, churned
+import { SystemError } from '../../../base/errors.ts';
+import type { Cell } from './cells.ts';
+
+/** Passes the cells of a record to `put`, in their order. */
+export type RecordVisitor = (put: (column: string, cell: Cell) => void) => void;
+
+type Column = {
+  readonly name: string;
+  /** True if any record has a non-null value in this column. */
+  filled: boolean;
+  /** Number of records that have this column, and number of records that end with it. */
+  records: number;
+  ends: number;
+  /** The columns form a doubly linked list. */
+  next: Column | undefined;
+  before: Column | undefined;
+};
+
+/** Maximum number of distinct columns. With more, the keys are probably data, as in a dictionary. */
+const COLUMNS_MAX = 100_000;
+/** The last column is ambiguous if another column ends at least this fraction as many records. */
+const AMBIGUITY_RATIO = 0.1;
+
+export type MergedColumns = {
+  readonly names: readonly string[];
+  /** Set if the last column is ambiguous: the other candidate. */
+  readonly rival?: string;
+  /** Returns the cells of a record in column order. */
+  row(visit: RecordVisitor): Cell[];
+};
+
+/** Drops the all-null parent of nested columns: `{size: null}` creates an empty `size` next to `size.width`. */
+function dropEmptyParents(all: readonly Column[]): readonly Column[] {
+  if (all.every(({ filled }) => filled)) return all;
+  const nested = new Set<string>();
+  for (const { name } of all) {
+    for (let dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
+      nested.add(name.slice(0, dot));
+    }
+  }
+  return all.filter(({ name, filled }) => filled || !nested.has(name));
+}
+
+function arrange(all: readonly Column[]): MergedColumns {
+  const columns = dropEmptyParents(all);
+  const candidates = columns.filter(
+    ({ records, ends }) => records - ends < AMBIGUITY_RATIO * records,
+  );
+  // The column that comes last in most records becomes the last column. On a tie, the later column wins.
+  const [last, rival] = (candidates.length > 0 ? candidates : columns)
+    .toReversed()
+    .sort((a, b) => b.ends - a.ends);
+  const ordered = [...columns.filter((column) => column !== last), ...(last ? [last] : [])];
+  const indices = new Map(ordered.map(({ name }, index) => [name, index]));
+  const isRival = rival !== undefined && rival.ends >= last!.ends * AMBIGUITY_RATIO;
+  return {
+    names: ordered.map(({ name }) => name),
+    ...(isRival && { rival: rival.name }),
+    row(visit) {
+      const cells = new Array<Cell>(indices.size).fill(null);
+      visit((column, cell) => {
+        const index = indices.get(column);
+        if (index !== undefined) cells[index] = cell;
+      });
+      return cells;
+    },
+  };
+}
+
+export function createColumnMerger(path: string) {
+  const known = new Map<string, Column>();
+  const createColumn = (name: string): Column => {
+    const none = { filled: false, records: 0, ends: 0, next: undefined, before: undefined };
+    return { name, ...none };
+  };
+  const [first, end] = [createColumn(''), createColumn('')];
+  [first.next, end.before] = [end, first];
+  /** Links each new column of a record into the list, before its successor in the record. */
+  const link = (record: readonly Column[]) => {
+    let next = end;
+    for (const column of record.toReversed()) {
+      if (column.next === undefined) {
+        [column.before, column.next] = [next.before, next];
+        next.before!.next = column;
+        next.before = column;
+      }
+      next = column;
+    }
+  };
+  return {
+    /** Adds the columns of a record. @throws ERR_DATA for more than `COLUMNS_MAX` columns */
+    add(visit: RecordVisitor): void {
+      const record: Column[] = [];
+      const before = known.size;
+      visit((name, cell) => {
+        const column = known.get(name) ?? createColumn(name);
+        if (column.records === 0) known.set(name, column);
+        column.filled ||= cell !== null && cell !== undefined;
+        column.records += 1;
+        record.push(column);
+      });
+      const last = record.at(-1);
+      if (last !== undefined) last.ends += 1;
+      if (known.size > before) link(record);
+      if (known.size <= COLUMNS_MAX) return;
+      const rule = `records may have ${COLUMNS_MAX} different keys, one a column, there are more`;
+      const next = 'write each key and its value as a record of their own';
+      throw new SystemError('ERR_DATA', `${path}: ${rule}; ${next}`);
+    },
+    /** The columns of all records that were seen. */
+    end(): MergedColumns {
+      const all: Column[] = [];
+      for (let column = first.next!; column !== end; column = column.next!) all.push(column);
+      return arrange(all);
+    },
+  };
+}

@@ -1,0 +1,47 @@
+// Preprocesses JSON text so that `JSON.parse` loses nothing. It would round long numbers, and move integer keys to the
+// front of their object. Such keys get a marker prefix, which preserves their order.
+
+/** A character that no key begins with. */
+const MARK = '\x7f';
+
+/** True if an integer key follows another kind of key, so that parsing would reorder them. */
+export function reordersKeys(text: string): boolean {
+  if (!/"\d+"\s*:/.test(text)) return false;
+  const first = text.search(/"\d*[^\d"\\][^"\\]*"\s*:/);
+  return first >= 0 && /"\d+"\s*:/.test(text.slice(first));
+}
+
+export const markIntegerKeys = (text: string): string => text.replace(/"(?=\d+"\s*:)/g, `"${MARK}`);
+export const stripKeyMarks = (text: string): string => text.replaceAll(MARK, '');
+
+/** Adds the marker to an integer key, so that it keeps its position. */
+export const markIntegerKey = (name: string): string => (/^\d+$/.test(name) ? MARK + name : name);
+
+/** Quotes integers that JavaScript would round, and replaces Python's NaN and Infinity by null. */
+export function sanitizeJsonNumbers(text: string): string {
+  if (!/(?<![.\d])\d{16}|NaN|Infinity/.test(text)) return text;
+  const tokens =
+    /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![.\dEe+-])-?\d{16,}(?![.\deE])|\bNaN\b|-?\bInfinity\b/gs;
+  return text.replace(tokens, (token) => {
+    if (token.startsWith('"')) return token;
+    return /\d/.test(token) ? `"${token}"` : 'null';
+  });
+}
+
+/** Lines that may precede the JSON: comments and Markdown code fences. */
+export const JSON_COMMENTS = /^(?:\s*(?:```\w*|#.*|\/\/.*)\r?\n)+/;
+
+/** True for JSON records, concatenated or in an array. Comments may precede them. */
+export function looksLikeJson(text: string): boolean {
+  if (!/^\s*[[{`#/]/.test(text.slice(0, 100))) return false;
+  const first = text.replace(JSON_COMMENTS, '').trimStart();
+  if (/^(\{\s*["}]|\[\s*(\{\s*["}]|\[\s*(["\-\d]|null|true|false|NaN)))/.test(first)) return true;
+  // JSON lines whose records are arrays.
+  const [line = ''] = first.split('\n', 1);
+  if (!/^\[.*\]\s*$/.test(line)) return false;
+  try {
+    return Array.isArray(JSON.parse(line));
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,232 @@
+// Reads NumPy's .npy format: a header that is a Python literal, then the elements.
+import { unsupportedFormatError } from '../errors.ts';
+import { formatTimeCell, type Cell } from './cells.ts';
+import { upTo } from '../../../base/lists.ts';
+import { readExactly, type ByteReader } from '../../../base/files/bytes.ts';
+import { DAY_MS } from '../../../base/format-day.ts';
+
+/** Bytes of a file, or of an entry of an archive. */
+export type ArrayBytes = Pick<ByteReader, 'size' | 'read'>;
+
+export type NumpyArray = {
+  readonly shape: readonly number[];
+  /** Names of a structured array's fields; empty for a plain array. */
+  readonly names: readonly string[];
+  /** Offset of the data, if it can be used as is: row-major u8 or little-endian f32. */
+  readonly raw?: { readonly at: number; readonly floats: boolean };
+  /** Yields the rows, with all dimensions after the first flattened. */
+  rows(): Generator<readonly Cell[]>;
+};
+
+type CellReader = (bytes: DataView, at: number) => Cell;
+/** A field of an element. Alignment padding has no `read`. */
+type Field = { readonly name: string; readonly size: number; readonly read?: CellReader };
+
+function decodeFloat16(bits: number): number {
+  const [sign, exponent, fraction] = [bits >> 15 ? -1 : 1, (bits >> 10) & 31, bits & 1023];
+  if (exponent === 31) return NaN;
+  return (
+    sign * (exponent === 0 ? fraction * 2 ** -24 : (1 + fraction / 1024) * 2 ** (exponent - 15))
+  );
+}
+
+const numbers: Readonly<Record<string, (view: DataView, at: number, little: boolean) => Cell>> = {
+  b1: (view, at) => view.getUint8(at) !== 0,
+  i1: (view, at) => view.getInt8(at),
+  u1: (view, at) => view.getUint8(at),
+  i2: (view, at, little) => view.getInt16(at, little),
+  u2: (view, at, little) => view.getUint16(at, little),
+  i4: (view, at, little) => view.getInt32(at, little),
+  u4: (view, at, little) => view.getUint32(at, little),
+  i8: (view, at, little) => view.getBigInt64(at, little),
+  u8: (view, at, little) => view.getBigUint64(at, little),
+  f2: (view, at, little) => decodeFloat16(view.getUint16(at, little)),
+  f4: (view, at, little) => view.getFloat32(at, little),
+  f8: (view, at, little) => view.getFloat64(at, little),
+};
+
+/** Milliseconds per time unit. Months and years are absent because they have no fixed length. */
+const units: Readonly<Record<string, number>> = {
+  W: 7 * DAY_MS,
+  D: DAY_MS,
+  h: 3_600_000,
+  m: 60_000,
+  s: 1000,
+  ms: 1,
+  us: 1e-3,
+  ns: 1e-6,
+};
+const MISSING = -(2n ** 63n);
+
+/** Reader of dates (M) and durations (m): a count of units, as `ns`, `M` or `25s`. */
+function createTimeReader(kind: string, unit: string, little: boolean): CellReader | undefined {
+  const [, digits = '', name = ''] = /^(\d*)([a-zA-Z]+)$/.exec(unit) ?? [];
+  const times = Number(digits || 1);
+  const months = name === 'Y' ? 12 : name === 'M' ? 1 : undefined;
+  const ms = units[name];
+  if (months === undefined ? ms === undefined : kind === 'm') return undefined;
+  return (view, at) => {
+    const stored = view.getBigInt64(at, little);
+    if (stored === MISSING) return null;
+    const count = Number(stored) * times;
+    if (months !== undefined) return new Date(Date.UTC(1970, count * months));
+    return kind === 'M' ? new Date(count * (ms ?? 1)) : formatTimeCell(count * (ms ?? 1));
+  };
+}
+
+function readString(view: DataView, at: number, size: number): string {
+  return Buffer.from(view.buffer, view.byteOffset + at, size)
+    .toString()
+    .replace(/\0+$/, '');
+}
+
+/** Reader for cells of a type: `<f8`, `|S5`, `<U10`, `<M8[ns]`; undefined for other types. */
+function createField(name: string, type: string): Field | undefined {
+  const [, order, kind = '', digits, unit = ''] =
+    /^([<>|=])([a-zA-Z])(\d+)(?:\[(\w+)\])?$/.exec(type) ?? [];
+  const little = order !== '>';
+  const size = Number(digits);
+  const number = numbers[kind + digits];
+  if (number !== undefined) return { name, size, read: (view, at) => number(view, at, little) };
+  if (kind === 'M' || kind === 'm') {
+    const read = createTimeReader(kind, unit, little);
+    return read && { name, size, read };
+  }
+  if (kind === 'V' && name === '') return { name, size };
+  if (kind === 'S') return { name, size, read: (view, at) => readString(view, at, size) };
+  if (kind !== 'U') return undefined;
+  const read: CellReader = (view, at) => {
+    const codes = Array.from({ length: size }, (_, i) => view.getUint32(at + i * 4, little));
+    return String.fromCodePoint(...codes).replace(/\0+$/, '');
+  };
+  return { name, size: size * 4, read };
+}
+
+const PREFIX = 6;
+/** Bytes that are read at once, or one row if it is longer. */
+const BLOCK_BYTES = 1 << 19;
+
+/** The header text, and the offset of the data. */
+function readHeader(bytes: ArrayBytes): { text: string; at: number } {
+  const version = readExactly(bytes, PREFIX, 1)[0] ?? 1;
+  const long = version > 1;
+  const size = readExactly(bytes, PREFIX + 2, 4);
+  const length = long ? size.readUInt32LE(0) : size.readUInt16LE(0);
+  const from = PREFIX + 2 + (long ? 4 : 2);
+  const text = readExactly(bytes, from, length).toString(version < 3 ? 'latin1' : 'utf8');
+  return { text, at: from + length };
+}
+
+/** A NumPy dtype: a type string, or the fields of a structure. A field that is an array also has a shape. */
+type Dtype =
+  | string
+  | readonly (readonly [
+      name: string | readonly string[],
+      type: Dtype,
+      shape?: readonly number[],
+    ])[];
+
+type NpyHeader = {
+  readonly descr: Dtype;
+  readonly fortran_order: boolean;
+  readonly shape: readonly number[];
+};
+
+/** Parses the header by translating the Python literal to JSON. */
+function parseHeader(text: string): NpyHeader {
+  const tokens =
+    /'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|,(?=\s*[)\]}])|[()]|(?<=\d)L|\b(?:True|False)\b/g;
+  const json = text.replace(tokens, (token, single?: string, double?: string) => {
+    const string = single ?? double;
+    if (string !== undefined) return JSON.stringify(string.replace(/\\(['"\\])/g, '$1'));
+    return { '(': '[', ')': ']', ',': '', L: '' }[token] ?? token.toLowerCase();
+  });
+  return JSON.parse(json) as NpyHeader;
+}
+
+export const countElements = (shape: readonly number[]) =>
+  shape.reduce((product, size) => product * size, 1);
+
+/** Flattens an element type into fields. An unsupported field, such as a Python object, is undefined. */
+function flattenDtype(type: Dtype, name = ''): (Field | undefined)[] {
+  if (typeof type === 'string') return [createField(name, type)];
+  return type.flatMap(([label, inner, shape]) => {
+    // A field name may be a (title, name) pair.
+    const field = typeof label === 'string' ? label : (label.at(-1) ?? '');
+    const path = name === '' || field === '' ? field : `${name}.${field}`;
+    if (shape === undefined) return flattenDtype(inner, path);
+    return Array.from({ length: countElements(shape) }, (_, i) =>
+      flattenDtype(inner, `${path}.${i}`),
+    ).flat();
+  });
+}
+
+/** Offsets of the first row's cells, and the stride between rows, both in elements. */
+function computeLayout([rows = 0, ...rest]: readonly number[], byColumn: boolean) {
+  const width = countElements(rest);
+  if (!byColumn) return { step: width, places: upTo(width) };
+  const offsets = Array.from({ length: width }, (_, cell) => {
+    let [left, offset] = [cell, 0];
+    let strides = rows * width;
+    for (const size of [...rest].reverse()) {
+      strides /= size;
+      offset += (left % size) * strides;
+      left = Math.floor(left / size);
+    }
+    return offset;
+  });
+  return { step: 1, places: offsets };
+}
+
+const toDataView = (bytes: Buffer) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+
+/** @throws ERR_DATA for cells that only Python reads, RangeError when the file is cut off. */
+export function readNumpyArray(path: string, bytes: ArrayBytes): NumpyArray {
+  const { text, at: start } = readHeader(bytes);
+  const { descr, fortran_order, shape } = parseHeader(text);
+  const all = flattenDtype(descr);
+  const fields = all.filter((field) => field !== undefined);
+  if (fields.length !== all.length || fields.length === 0 || shape.length === 0) {
+    const remedy = 'save a table of numbers or texts, in Python: numpy.save("data.npy", X)';
+    const what =
+      'an array of Python objects or other unsupported values, or one without dimensions';
+    throw unsupportedFormatError(path, { what, remedy });
+  }
+  const size = fields.reduce((sum, field) => sum + field.size, 0);
+  const { step, places: offsets } = computeLayout(shape, fortran_order);
+  const rows = shape[0] ?? 0;
+  if (bytes.size < start + rows * offsets.length * size) throw new RangeError('it is cut off');
+  const isRaw = descr === '|u1' || descr === '<f4';
+  const isByRow = step === offsets.length || offsets.length === 1;
+  const readCells = (view: DataView, at: number) => {
+    let next = at;
+    const cells: Cell[] = [];
+    for (const { read, size: fieldSize } of fields) {
+      if (read !== undefined) cells.push(read(view, next));
+      next += fieldSize;
+    }
+    return cells;
+  };
+  return {
+    shape,
+    names: fields.map(({ name }) => name).filter((name) => name !== ''),
+    ...(isRaw && isByRow && { raw: { at: start, floats: descr === '<f4' } }),
+    *rows() {
+      const block = Math.max(1, Math.floor(BLOCK_BYTES / (step * size)));
+      for (let first = 0; first < rows; first += block) {
+        const count = Math.min(block, rows - first);
+        const read = (offset: number, length: number) =>
+          toDataView(readExactly(bytes, start + (offset + first * step) * size, length * size));
+        // Row-major data takes one read per block; column-major data takes one per column.
+        const rowMajor = step > 1 || offsets.length === 1 ? read(0, count * step) : undefined;
+        const columns = rowMajor === undefined ? offsets.map((offset) => read(offset, count)) : [];
+        for (let row = 0; row < count; row++) {
+          yield offsets.flatMap((offset, i) => {
+            if (rowMajor !== undefined) return readCells(rowMajor, (row * step + offset) * size);
+            return readCells(columns[i]!, row * size);
+          });
+        }
+      }
+    },
+  };
+}

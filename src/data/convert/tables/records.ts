@@ -1,0 +1,205 @@
+// Reads JSON records as the rows of a table. The records are concatenated, as in JSON lines, or in an array. A record
+// is an object keyed by column, or an array of cells. Uses no Node APIs, because web pages run it too.
+import { SystemError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
+import { quoteExcerpt, positionedError } from '../../parse/codes.ts';
+import { unsupportedFormatError } from '../errors.ts';
+import type { Cell } from './cells.ts';
+import { createColumnMerger, type RecordVisitor } from './columns.ts';
+import { findNestedRows, type NestedRecords } from './json-object.ts';
+import {
+  JSON_COMMENTS,
+  reordersKeys,
+  sanitizeJsonNumbers,
+  markIntegerKeys,
+  stripKeyMarks,
+} from './json-text.ts';
+import { flattenValue, warnOfAmbiguousLabel } from './rows.ts';
+
+/** A JSON source. Each call of `pieces` starts from the beginning, because the text is read more than once. */
+type JsonSource = {
+  readonly path: string;
+  readonly pieces: () => AsyncIterable<string> | Iterable<string>;
+  /** Separator for joining the items of a list into one cell; default: a space. */
+  readonly between?: string | undefined;
+};
+
+/** The text of a record, and the line it starts on. */
+type RecordText = { readonly text: string; readonly line: number };
+
+function invalidRecordError(path: string, { text, line }: RecordText): SystemError {
+  const rule = 'a record must be a JSON object, or a list of cells';
+  return positionedError(path, line, 1, rule, quoteExcerpt(text.trim()));
+}
+
+/** The error for a value that is nested too deeply. `text`: the record up to that value. */
+function nestingError(path: string, { text, line }: RecordText): SystemError {
+  const [last = '', ...above] = text.split('\n').reverse();
+  const rule = `values of a record may stand ${limits.nestingMax} levels deep; bring them to its top`;
+  const actual = `a value at level ${limits.nestingMax + 1}`;
+  const column = new TextEncoder().encode(last).length + 1;
+  return positionedError(path, line + above.length, column, rule, actual);
+}
+
+/** Index after the closing quote of the string whose content starts at `at`; −1 if it is unclosed. */
+function findStringEnd(text: string, at: number): number {
+  for (let end = text.indexOf('"', at); end >= 0; end = text.indexOf('"', end + 1)) {
+    let slashes = 0;
+    while (text[end - 1 - slashes] === '\\') slashes += 1;
+    if (slashes % 2 === 0) return end + 1;
+  }
+  return -1;
+}
+
+const countLineFeeds = (text: string) => text.split('\n').length - 1;
+
+/** Splits chunked text into records. */
+function createRecordSplitter(path: string) {
+  let rest = '';
+  let line = 1;
+  /** `listed`: the records are in a top-level array. `open`: we are inside that array. */
+  let listed: boolean | undefined;
+  let open = false;
+  const skipGap = (gap: string) => {
+    // Backticks are allowed for the closing Markdown code fence.
+    if (!/^[\s,`]*$/.test(gap)) throw invalidRecordError(path, { text: gap, line });
+    line += countLineFeeds(gap);
+  };
+  return {
+    *push(chunk: string): Generator<RecordText> {
+      let text = rest + chunk;
+      if (listed === undefined) {
+        const above = JSON_COMMENTS.exec(text)?.[0] ?? '';
+        line += countLineFeeds(above);
+        text = text.slice(above.length);
+      }
+      listed ??= /^\s*\[\s*[[{\]]/.test(text);
+      const marks = /["{}[\]]/g;
+      let depth = 0;
+      let from = 0;
+      for (let match = marks.exec(text); match !== null; match = marks.exec(text)) {
+        const { 0: mark, index: at } = match;
+        if (mark === '"' && depth > 0) {
+          const end = findStringEnd(text, at + 1);
+          if (end < 0) break;
+          marks.lastIndex = end;
+          continue;
+        }
+        const opens = mark === '{' || mark === '[';
+        if (depth === 0) {
+          skipGap(text.slice(from, at));
+          from = at;
+          if (listed && mark === (open ? ']' : '[')) {
+            open = !open;
+            from = at + 1;
+            continue;
+          }
+          if (!opens) throw invalidRecordError(path, { text: text.slice(at, at + 50), line });
+        }
+        depth += opens ? 1 : -1;
+        if (depth > limits.nestingMax)
+          throw nestingError(path, { text: text.slice(from, at), line });
+        if (depth > 0) continue;
+        const record = text.slice(from, at + 1);
+        yield { text: record, line };
+        line += countLineFeeds(record);
+        from = at + 1;
+      }
+      rest = text.slice(from);
+      if (rest.length > limits.lineBytesMax) throw notRowsError(path);
+    },
+    end(): void {
+      skipGap(rest);
+    },
+  };
+}
+
+/** The error for a single object that is too long to search, or that has several lists of records. */
+function notRowsError(path: string): SystemError {
+  const python = 'in Python pandas.read_json("FILE").to_csv("data.csv", index=False)';
+  const remedy = `write its rows: ${python}, or jq -c ".NAME[]" FILE > data.jsonl`;
+  return unsupportedFormatError(path, { what: 'one JSON object, not a list of rows', remedy });
+}
+
+function parse(path: string, source: RecordText, text = source.text): object {
+  try {
+    return JSON.parse(sanitizeJsonNumbers(text)) as object;
+  } catch {
+    throw invalidRecordError(path, source);
+  }
+}
+
+async function* readRecordTexts({ path, pieces }: JsonSource): AsyncGenerator<RecordText> {
+  const splitter = createRecordSplitter(path);
+  for await (const chunk of pieces()) yield* splitter.push(chunk);
+  splitter.end();
+}
+
+function visitCells(record: object, between?: string): RecordVisitor {
+  return (put) => {
+    if (Array.isArray(record)) record.forEach((cell, i) => put(String(i), cell as Cell));
+    else flattenValue('', record, put, between);
+  };
+}
+
+/** Like `visitCells`, but strips the markers that json-text.ts adds to integer keys. */
+function visitUnmarkedCells(record: object, between?: string): RecordVisitor {
+  const fill = visitCells(record, between);
+  return (put) =>
+    fill((column, cell) => {
+      put(stripKeyMarks(column), typeof cell === 'string' ? stripKeyMarks(cell) : cell);
+    });
+}
+
+/** Finds the rows if the whole file is a single JSON object; undefined if it has one record per row. */
+async function findNestedRecords(json: JsonSource): Promise<NestedRecords | undefined> {
+  let only: RecordText | undefined;
+  for await (const source of readRecordTexts(json)) {
+    if (only !== undefined) return undefined;
+    only = source;
+  }
+  if (only === undefined || !only.text.startsWith('{')) return undefined;
+  const text = reordersKeys(only.text) ? markIntegerKeys(only.text) : only.text;
+  const nested = findNestedRows(parse(json.path, only, text) as Readonly<Record<string, unknown>>);
+  if (nested === 'several') throw notRowsError(json.path);
+  return nested;
+}
+
+/** Reads the records. `names` is undefined if they are arrays. @throws ERR_DATA if there are no records */
+export async function readRecords(json: JsonSource) {
+  const { path, between } = json;
+  const nested = await findNestedRecords(json);
+  /** Yields each record with its cells. `keepsKeyOrder`: preserve the order of integer keys, which is slower. */
+  async function* records(
+    keepsKeyOrder: boolean,
+  ): AsyncGenerator<readonly [object, RecordVisitor]> {
+    for (const record of nested?.records ?? []) yield [record, visitUnmarkedCells(record, between)];
+    for await (const source of nested ? [] : readRecordTexts(json)) {
+      const isMarked = keepsKeyOrder && reordersKeys(source.text);
+      const record = parse(path, source, isMarked ? markIntegerKeys(source.text) : source.text);
+      yield [record, (isMarked ? visitUnmarkedCells : visitCells)(record, between)];
+    }
+  }
+  // The file is read twice: a key may first appear in the last record.
+  const merger = createColumnMerger(path);
+  let [count, lists] = [0, 0];
+  for await (const [record, fill] of records(true)) {
+    merger.add(fill);
+    count += 1;
+    if (Array.isArray(record)) lists += 1;
+  }
+  if (count === 0 && !nested)
+    throw new SystemError('ERR_DATA', `${path}:1:1: the file has no records`);
+  const named = nested ? lists < count : lists === 0;
+  const columns = merger.end();
+  const from = stripKeyMarks(nested?.at ?? '');
+  const sourceNotes =
+    from === '' ? [] : [{ text: `${path}: read from the list "${from}"`, doubt: false }];
+  return {
+    names: named ? columns.names : undefined,
+    notes: [...sourceNotes, ...(named ? warnOfAmbiguousLabel(path, columns) : [])],
+    async *rows() {
+      for await (const [, fill] of records(false)) yield columns.row(fill);
+    },
+  };
+}

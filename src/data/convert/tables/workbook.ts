@@ -1,0 +1,52 @@
+// Converts one sheet of an xlsx workbook to a table.
+import { SystemError } from '../../../base/errors.ts';
+import { withOutput } from '../output.ts';
+import { readEntry, type Zip } from '../compression/zip.ts';
+import { openBook, openSheet, type Archive, type Sheet } from './book.ts';
+import type { ConversionResult, OpenTask } from '../../tasks.ts';
+
+/** The requested sheet, by name or number, or the first visible one. */
+function selectSheet(path: string, sheets: readonly Sheet[], requested: string | undefined): Sheet {
+  const firstVisible = sheets.find(({ hidden }) => !hidden) ?? sheets[0];
+  const sheet =
+    requested === undefined
+      ? firstVisible
+      : (sheets.find(({ name }) => name === requested) ?? sheets[Number(requested) - 1]);
+  if (sheet !== undefined) return sheet;
+  const names = sheets.map(({ name }) => `"${name}"`).join(', ');
+  const rule = `--sheet is the name of a sheet or its number, from 1, got "${requested}"`;
+  throw new SystemError('ERR_CONFIG', `${path}: ${rule}; it has ${names}`);
+}
+
+export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<ConversionResult> {
+  const { path } = task;
+  const entries = new Map(zip.entries.map((entry) => [entry.name, entry]));
+  const read = (name: string) => readEntry(zip, entries.get(name)!);
+  const archive: Archive = { names: [...entries.keys()], read };
+  const { book, sheets } = await openBook(archive, path);
+  const sheet = selectSheet(path, sheets, task.sheet);
+  const rows = await openSheet(archive, sheet, book);
+  if (rows === undefined) {
+    const next = 'name another one with --sheet';
+    throw new SystemError('ERR_DATA', `${path}: the sheet "${sheet.name}" has no cells; ${next}`);
+  }
+  await withOutput(task, async (output) => {
+    let line = 1;
+    for await (const { number, texts } of rows) {
+      // Pad with empty lines, so that line numbers equal the sheet's row numbers.
+      output.text('\n'.repeat(Math.max(number - line, 0)));
+      line = Math.max(number, line) + 1;
+      output.row(texts);
+    }
+  });
+  const others = sheets.filter(({ name, hidden }) => !hidden && name !== sheet.name);
+  const isAmbiguous = others.length > 0 && task.sheet === undefined;
+  const names = others.map(({ name }) => `"${name}"`).join(', ');
+  const more = isAmbiguous ? `; --sheet takes another one: ${names}` : '';
+  const text = `${path}: read from the sheet "${sheet.name}"${more}`;
+  return {
+    content: 'table',
+    was: `xlsx, sheet "${sheet.name}"`,
+    notes: [{ text, doubt: isAmbiguous }],
+  };
+}

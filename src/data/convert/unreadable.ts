@@ -1,0 +1,24 @@
+// Explains why a named file cannot be read.
+import { readdirSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { didYouMean } from '../../base/suggest.ts';
+
+/** In a folder with more files than this, no similar name is suggested. */
+const namesMax = 1000;
+
+function listSiblingNames(path: string): readonly string[] {
+  try {
+    const names = readdirSync(dirname(path));
+    return names.length > namesMax ? [] : names;
+  } catch {
+    return [];
+  }
+}
+
+/** The error message: the path and its problem, then advice. */
+export function formatReadError(path: string, error: Error): string {
+  if ('code' in error && error.code === 'ENOENT') {
+    return `${path}: there is no such file${didYouMean(basename(path), listSiblingNames(path))}`;
+  }
+  return `${path}: cannot be read (${error.message})\ncheck the path and its permissions`;
+}

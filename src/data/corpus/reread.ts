@@ -1,0 +1,27 @@
+// Re-reads the text of a file: to detect phrases and the language from its start, and for excerpts on pages.
+import type { Session } from '../load/session.ts';
+import { readFileChunks } from '../parse/stream.ts';
+import { CONTROL_BYTES } from '../tasks.ts';
+
+export async function* rereadChunks(session: Session, path: string): AsyncGenerator<Uint8Array> {
+  const inMemory = session.given.get(path);
+  // A separate control block, so that re-read bytes do not count as load progress.
+  const control = new SharedArrayBuffer(CONTROL_BYTES);
+  if (inMemory !== undefined) yield Buffer.from(new Uint8Array(inMemory));
+  else yield* readFileChunks({ path: await session.files.fetchFile(path), control });
+}
+
+/** Yields the lines of a file in batches, one batch per chunk read. */
+export async function* rereadLines(
+  session: Session,
+  path: string,
+): AsyncGenerator<readonly string[]> {
+  const decoder = new TextDecoder();
+  let rest = '';
+  for await (const chunk of rereadChunks(session, path)) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
+    rest = lines.pop() ?? '';
+    yield lines;
+  }
+  if (rest !== '') yield [rest];
+}

@@ -1,0 +1,159 @@
+// Maps the files of a load to local paths. A file that is at a URL, or only on rank 0, is mirrored in a local sparse
+// file. Before a task runs, the bytes that it reads are fetched into that file.
+import { stat, type FileHandle } from 'node:fs/promises';
+import { SystemError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import type { World } from '../../base/world.ts';
+import { createScratchFiles } from '../convert/scratch.ts';
+import { toLocalPath, type RemoteFiles, type RemoteFile } from '../../base/files/address.ts';
+import type { LoaderTask } from '../tasks.ts';
+
+const LINE_FEED = 10;
+/** The last line of a chunk may run past the chunk. Its end is searched for in steps of this size. */
+const TAIL_BYTES = 64 * 1024;
+
+/** Number of leading bytes fetched to detect the format. */
+const HEAD_BYTES = limits.lineBytesMax + TAIL_BYTES;
+
+type MirroredFile = RemoteFile & {
+  /** Path of the file on rank 0. */
+  readonly remote?: string;
+};
+
+/** File size in bytes; `'none'` if the file is missing; `'unknown'` for other problems, which reading will report. */
+export async function statFileSize(path: string): Promise<number | 'none' | 'unknown'> {
+  try {
+    const stats = await stat(path);
+    return stats.isFile() ? stats.size : 'unknown';
+  } catch (error) {
+    const code = error instanceof Error && 'code' in error ? error.code : undefined;
+    return code === 'ENOENT' ? 'none' : 'unknown';
+  }
+}
+
+/** Local paths of the files that a task reads. */
+function listTaskPaths(task: LoaderTask): readonly string[] {
+  if ('source' in task) return [task.source.path];
+  if ('sources' in task) return task.sources.filter((source) => typeof source === 'string');
+  return 'place' in task && task.place !== undefined ? [task.place] : [];
+}
+
+/** The byte range [first, last) that a task reads. `lines`: it also reads on to the end of the last line. */
+function computeTaskRange(task: LoaderTask, bytes: number) {
+  const whole = { first: 0, last: bytes, lines: false };
+  if (task.kind === 'probe') return { ...whole, last: Math.min(HEAD_BYTES, bytes) };
+  if (task.kind === 'parse') {
+    const { chunkBytes } = task.source;
+    const first = Math.max(task.chunk * chunkBytes - 1, 0);
+    return { first, last: Math.min((task.chunk + 1) * chunkBytes, bytes), lines: true };
+  }
+  if (task.kind !== 'images') return whole;
+  const first = task.source.dataAt + task.firstRow * task.rowBytes;
+  return { first, last: Math.min(first + task.rows * task.rowBytes, bytes), lines: false };
+}
+
+async function readRange({ file }: RemoteFile, first: number, last: number): Promise<Buffer> {
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(last - first), 0, last - first, first);
+  return buffer.subarray(0, bytesRead);
+}
+
+/** Fetches the bytes that a task reads into the sparse file. */
+async function fetchTaskBytes(task: LoaderTask, from: RemoteFile): Promise<void> {
+  const { first, last, lines } = computeTaskRange(task, from.bytes);
+  await from.fetchRange(first, last);
+  // A probe also reads the tail, where a table may have totals and notes.
+  if (task.kind === 'probe' && last < from.bytes) {
+    await from.fetchRange(Math.max(last, from.bytes - TAIL_BYTES), from.bytes);
+  }
+  if (!lines || last === first) return;
+  const end = Math.min(last + limits.lineBytesMax + TAIL_BYTES, from.bytes);
+  let ended = (await readRange(from, last - 1, last))[0] === LINE_FEED;
+  for (let at = last; !ended && at < end; at += TAIL_BYTES) {
+    const next = Math.min(at + TAIL_BYTES, end);
+    await from.fetchRange(at, next);
+    ended = (await readRange(from, at, next)).includes(LINE_FEED);
+  }
+}
+
+type FileResolverOptions = {
+  readonly remote?: RemoteFiles | undefined;
+  readonly folder?: string | undefined;
+};
+export type FileResolver = ReturnType<typeof createFileResolver>;
+
+/** `folder`: where temporary files go; by default the system's temporary folder. */
+export function createFileResolver(world: World, { remote, folder }: FileResolverOptions) {
+  const aliases = new Map<string, string>();
+  const sparse = new Map<string, MirroredFile>();
+  for (const file of remote?.values() ?? []) sparse.set(file.place, file);
+  const scratch = createScratchFiles(folder);
+  const originalPath = (path: string) => toLocalPath(remote, path);
+  const resolvePath = (path: string) => aliases.get(path) ?? originalPath(path);
+
+  /** Returns a function that copies a byte range from rank 0's file into `file`. Each range is copied once. */
+  function createRangeFetcher(
+    path: string,
+    remotePath: string,
+    file: FileHandle,
+  ): RemoteFile['fetchRange'] {
+    const copy = async (first: number, last: number) => {
+      for (let from = first; from < last; from += limits.chunkBytes) {
+        const bytes = Math.min(limits.chunkBytes, last - from);
+        const chunk = await world.readRemote(remotePath, from, bytes);
+        if (chunk.length !== bytes) {
+          const rule = `${path}: the file changed while it was read`;
+          throw new SystemError('ERR_DATA', `${rule}; found ${chunk.length} bytes at ${from}`);
+        }
+        await file.write(chunk, 0, chunk.length, from);
+      }
+    };
+    const fetched = new Map<string, Promise<void>>();
+    return (first, last) => {
+      const key = `${first}-${last}`;
+      const pending = fetched.get(key) ?? copy(first, last);
+      fetched.set(key, pending);
+      return pending;
+    };
+  }
+
+  return {
+    /** Local path of the file that messages call `path`. */
+    resolvePath,
+    /** Original local path of the file, ignoring `alias` and `mirror`. */
+    originalPath,
+    /** Redirects later reads of `path` to the local file `localPath`. */
+    alias: (path: string, localPath: string) => void aliases.set(path, localPath),
+    /** Temporary files of this host, kept until the load ends. */
+    scratch,
+    /** Redirects later reads of `path` to the file `from` on rank 0. */
+    async mirror(path: string, bytes: number, from: string) {
+      if (sparse.get(resolvePath(path))?.remote === from) return;
+      const { place, file } = await scratch.create();
+      await file.truncate(bytes);
+      sparse.set(place, {
+        place,
+        file,
+        bytes,
+        remote: from,
+        fetchRange: createRangeFetcher(path, from, file),
+      });
+      aliases.set(path, place);
+    },
+    /** Resolves once the bytes that a task reads have been fetched. */
+    async prefetch(task: LoaderTask) {
+      for (const localPath of sparse.size === 0 ? [] : listTaskPaths(task)) {
+        const from = sparse.get(localPath);
+        if (from !== undefined) await fetchTaskBytes(task, from);
+      }
+    },
+    /** Fetches a file, or its first `bytesMax` bytes, and returns its local path. */
+    async fetchFile(path: string, bytesMax = Infinity) {
+      const localPath = resolvePath(path);
+      const from = sparse.get(localPath);
+      await from?.fetchRange(0, Math.min(from.bytes, bytesMax));
+      return localPath;
+    },
+    /** Removes the mirrored files, and all other temporary files of this host. */
+    close: scratch.close,
+  };
+}

@@ -1,0 +1,80 @@
+// Decides before parsing whether rows stay in memory or spill to a file. Their number is estimated from a few chunks.
+import type { Ratings, Samples } from '../../engine/dataset/dataset.ts';
+import { splitLabelTexts, type ParseResult, type ParsedBlock } from '../tasks.ts';
+import type { Probe } from '../probe/shapes.ts';
+import { createParseTasks, type FilePlan } from './files.ts';
+import type { SpillFile } from '../../engine/dataset/spill/locations.ts';
+import type { Session } from './session.ts';
+import { sumBy, upTo } from '../../base/lists.ts';
+
+/** A data set without its blocks: the sizes estimated before parsing. */
+export type SampleSizeEstimate = Omit<Samples, 'blocks'>;
+export type RatingSizeEstimate = Omit<Ratings, 'blocks'>;
+export type SizeEstimate = SampleSizeEstimate | RatingSizeEstimate;
+
+/** The directory of the spill file, and the share of the rows that stays in memory (`kept`). */
+export type SpillLocation = Pick<SpillFile, 'budgetBytes' | 'arrayBytes'> & {
+  readonly directory: string;
+  readonly kept: number;
+};
+
+export type SpillPolicy = {
+  /** Name of the option that requests a spill file, for messages. */
+  readonly option?: string;
+  /** Files smaller than this are always read into memory. */
+  readonly minBytes: number;
+  /** Chooses where to spill; undefined if the rows stay in memory. @throws ERR_LIMIT */
+  choose(sizeEstimate: SizeEstimate): Promise<SpillLocation | undefined>;
+};
+
+/** The blocks of some chunks, and their totals scaled up to all chunks. */
+export type ChunkSample = {
+  readonly pieces: readonly ParsedBlock[];
+  readonly rows: number;
+  readonly nonzeros: number;
+  readonly bytesOnly: boolean;
+  readonly classes: readonly string[];
+};
+
+/** Number of chunks sampled; each takes a few milliseconds. */
+const sampledChunks = 16;
+
+function extrapolate(results: readonly ParseResult[], factor: number): ChunkSample {
+  const pieces = results.flatMap((result) => result.pieces);
+  return {
+    pieces,
+    rows: Math.ceil(factor * sumBy(pieces, ({ rows }) => rows)),
+    nonzeros: Math.ceil(factor * sumBy(pieces, ({ nonzeros }) => nonzeros)),
+    bytesOnly: results.every((result) => result.bytesOnly),
+    classes: [...new Set(pieces.flatMap(({ labels }) => splitLabelTexts(labels)))],
+  };
+}
+
+/** True if the files are large enough for spilling to be considered. */
+export function maySpill(
+  probes: readonly Pick<Probe, 'bytes'>[],
+  spillPolicy: SpillPolicy | undefined,
+): spillPolicy is SpillPolicy {
+  return spillPolicy !== undefined && sumBy(probes, ({ bytes }) => bytes) >= spillPolicy.minBytes;
+}
+
+/** Returns the session to parse with. If `spillPolicy` chooses to spill on any host, every host gets its own spill file. */
+export async function applySpillPolicy(
+  session: Session,
+  plans: readonly FilePlan[],
+  spillPolicy: SpillPolicy | undefined,
+  estimateSize: (sample: ChunkSample) => SizeEstimate,
+): Promise<Session> {
+  const probes = plans.map(({ probe }) => probe);
+  if (!maySpill(probes, spillPolicy)) return session;
+  const tasks = plans.flatMap((plan) => createParseTasks(session, { ...plan, measured: true }));
+  const count = Math.min(tasks.length, sampledChunks);
+  const sampledTasks = upTo(count).map((i) => tasks[Math.floor((i * tasks.length) / count)]!);
+  const sample = extrapolate(await session.askEach(sampledTasks), tasks.length / count);
+  const location = await spillPolicy.choose(estimateSize(sample));
+  const locations = await session.comm.allGather(location ?? null);
+  const chosen = location ?? locations.find((other) => other !== null);
+  if (!chosen) return session;
+  const { directory, ...spillOptions } = chosen;
+  return session.spillTo(directory, spillOptions);
+}

@@ -1,0 +1,257 @@
+// Decides which of the first lines of a table are its header.
+//
+//   2019,,2020,        groups, which tell equal names below them apart
+//   q1,q2,q1,q2        names
+//   kg,kg,kg,kg        units
+//   1.5,2,2.5,3        rows
+import {
+  isDateOrTime,
+  isQuestion,
+  isText,
+  classifyCell,
+  selectColumn,
+  selectFilledCells,
+  isAmount,
+  isFilled,
+  type CellRows,
+} from './cells.ts';
+import type { TableHints } from './delimiter.ts';
+import type { HeadLine } from './head.ts';
+import { formatTruncatedList } from '../../base/lists.ts';
+
+export type SplitLine = { readonly line: HeadLine; readonly cells: readonly string[] };
+
+/** True for 0 1 2 … or 1 2 3 …, optionally after an empty cell: the default column names of a data frame. */
+function isCountingSequence(cells: readonly string[]): boolean {
+  const numbers = cells[0] === '' ? cells.slice(1) : cells;
+  const first = Number(numbers[0]);
+  if (numbers.length < 3 || (first !== 0 && first !== 1)) return false;
+  return numbers.every((cell, i) => cell === String(first + i));
+}
+
+type HeaderGuess = { readonly header: boolean; readonly warning?: string };
+
+const isDate = (cell: string) => classifyCell(cell) === 'date';
+/** True for a text cell that is a date or time, such as 4. März 2021 or 14:30. */
+const isWrittenDate = (cell: string) => isText(cell) && isDateOrTime(cell);
+const isYear = (cell: string) => /^(19|20)\d\d$/.test(cell);
+const startsLowerCase = (text: string) => /^\p{Ll}/u.test(text);
+const countDistinct = (texts: readonly string[]) =>
+  new Set(texts.filter((text) => text !== '')).size;
+
+/** Minimum number of columns named by a year or a date. */
+const PERIODS = 3;
+
+/** Indices of the cells that are evenly spaced, ascending years: 1990 1995 2000. */
+function findYearColumns(cells: readonly string[]): readonly number[] {
+  const columns = [...cells.keys()].filter((column) => isYear(cells[column]!));
+  const years = columns.map((column) => Number(cells[column]));
+  const step = (years[1] ?? 0) - (years[0] ?? 0);
+  const isEven = years.every((year, i) => i === 0 || year - years[i - 1]! === step);
+  return step > 0 && isEven && years.length >= PERIODS ? columns : [];
+}
+
+/** Columns that are named by a year or a date and hold other numbers, as in country,1990,1991. */
+function findPeriodColumns([first = [], ...body]: CellRows): ReadonlySet<number> {
+  const years = findYearColumns(first);
+  if (years.length > 0 && !body.every((row) => findYearColumns(row).length > 0))
+    return new Set(years);
+  const dates = [...first.keys()].filter((column) => {
+    const below = selectColumn(body, column);
+    return classifyCell(first[column]!) === 'date' && below.some(isAmount) && !below.some(isDate);
+  });
+  return new Set(dates.length >= PERIODS ? dates : []);
+}
+
+function guessHeader(sample: string, what = 'names'): HeaderGuess {
+  const warning = `the first line (${sample}) is taken for ${what}; --no-header makes it a row`;
+  return { header: true, warning };
+}
+
+/** Decides whether the first text of a single column is its name: one word, styled unlike most texts below it. */
+function inferSingleHeader(name: string, below: readonly string[]): HeaderGuess {
+  const isSimilar = (text: string) =>
+    !/\s/.test(text) && startsLowerCase(text) === startsLowerCase(name);
+  const similar = below.filter(isSimilar).length;
+  const looksLikeRow = /\s/.test(name) || below.includes(name) || 2 * similar >= below.length;
+  if (looksLikeRow && !isQuestion(name, below)) {
+    const warning = `the first line (${name.slice(0, 40)}) is read as a row`;
+    return { header: false, warning: `${warning}; --header takes it for the name` };
+  }
+  return guessHeader(name, 'a name');
+}
+
+/**
+ * Decides whether the first of `rows` is a header, by comparing each cell with the column below it. `isUnnamed`: the
+ * training data had no header, so a line of texts above texts counts as a row.
+ */
+export function inferHeader(
+  rows: CellRows,
+  names: readonly string[] = [],
+  isUnnamed = false,
+): HeaderGuess {
+  const [first = [], ...body] = rows;
+  const known = new Set(names.filter((name) => name !== '').map((name) => name.toLowerCase()));
+  if (known.size > 0) {
+    const matches = first.filter((cell) => known.has(cell.toLowerCase())).length;
+    if (matches > 0 && 2 * matches >= Math.min(known.size, first.length)) return { header: true };
+  }
+  if (body.length === 0) return { header: !isUnnamed && first.every(isText) };
+  if (isCountingSequence(first) && !body.every(isCountingSequence)) {
+    return guessHeader(`${first.slice(0, 4).join(', ')}, …`);
+  }
+  const periods = findPeriodColumns(rows);
+  let texts = 0;
+  let values = 0;
+  let named = periods.size;
+  let maybe = 0;
+  for (const [column, cell] of first.entries()) {
+    const below = selectFilledCells(body, column);
+    if (below.length === 0 || periods.has(column)) continue;
+    const plain = below.filter((text) => !isText(text)).length;
+    const hasDates = below.filter(isWrittenDate).length > 0.6 * below.length;
+    if (!isText(cell) || (hasDates && isWrittenDate(cell))) {
+      if (isFilled(cell)) values++;
+      continue;
+    }
+    texts++;
+    if (hasDates || plain > 0.6 * below.length) named++;
+    else if (below.includes(cell)) values++;
+    else if (new Set(below).size <= below.length / 2 || cell.length < 30) maybe++;
+  }
+  // Text above numbers suggests a header, unless more cells of the line look like values.
+  if (named > 0) {
+    if (values <= named) return { header: true };
+    const warning = 'the first line has texts where the others have numbers';
+    return {
+      header: false,
+      warning: `${warning}: it is read as a row; --header takes it for names`,
+    };
+  }
+  // Lines may end with a delimiter.
+  const used = first.filter((_, column) => rows.some((row) => (row[column] ?? '') !== ''));
+  if (isUnnamed) return { header: false };
+  const [name = ''] = used;
+  if (used.length === 1 && isText(name))
+    return inferSingleHeader(name, body.flat().filter(Boolean));
+  if (values > 0 || maybe === 0 || body.length < 2) return { header: false };
+  // The column that names the rows may have no name itself.
+  const filled = name === '' ? used.slice(1) : used;
+  if (countDistinct(filled) < filled.length || texts !== filled.length) return { header: false };
+  return guessHeader(formatTruncatedList(first, 4));
+}
+
+/**
+ * Counts the texts of `row` that sit above numeric columns. Returns 0 if it has a number above one of these, or more
+ * empty cells than texts. `isName` decides what counts as a text.
+ */
+function countTextsAboveNumbers(
+  row: readonly string[],
+  laterRows: CellRows,
+  isName = isText,
+): number {
+  if (laterRows.length < 2) return 0;
+  let numeric = 0;
+  let texts = 0;
+  for (const [column, cell] of row.entries()) {
+    const below = selectColumn(laterRows, column);
+    if (below.some(isText) || !below.some(isAmount)) continue;
+    numeric++;
+    if (isName(cell) && !below.includes(cell)) texts++;
+    else if (isFilled(cell)) return 0;
+  }
+  return 2 * texts >= numeric ? texts : 0;
+}
+
+/** True if a row has units: texts where all later rows have numbers. */
+function areUnits(row: readonly string[], laterRows: CellRows): boolean {
+  const texts = countTextsAboveNumbers(row, laterRows);
+  // A single text among other values is not a unit: `Bob,unknown`.
+  const others = row.filter(isFilled).length - texts;
+  return texts > (others > 0 ? 1 : 0);
+}
+
+/** The second and third header line of Orange files: column types and roles. */
+const KIND = /^(c|d|s|t|continuous|discrete|string|time)?$/;
+const ROLE = /^(class|meta|i|ignore|w|weight)?$/;
+/** The third line of a Qualtrics export holds question ids. */
+const QUESTION_ID = /^(\{"ImportId":.*)?$/s;
+
+/** A line of dashes between header and rows, as database clients print. */
+const RULE = /^[\s|+:=]*-{3,}[-\s|+:=]*$/;
+export const isRule = (row: readonly string[]): boolean => RULE.test(row.join('|'));
+
+/** Number of metadata lines after the header: units, questions or column types. */
+export function countMetadataLines([first = [], second = [], ...others]: CellRows): number {
+  const all = (row: readonly string[], form: RegExp) =>
+    countDistinct(row) > 0 && row.every((cell) => form.test(cell));
+  if (all(second, QUESTION_ID) || (all(first, KIND) && all(second, ROLE))) return 2;
+  if (isRule(first)) return 1;
+  if (areUnits(first, [second, ...others])) return 1;
+  return areUnits(first, others) && areUnits(second, others) ? 2 : 0;
+}
+
+/** Joins a header of two or three lines; undefined if the second line holds units or data. */
+function joinHeaderLines([groups = [], names = [], ...below]: CellRows) {
+  if (groups.length !== names.length) return undefined;
+  const [unit = [], ...laterRows] = below;
+  const hasUnits = areUnits(unit, laterRows);
+  const body = hasUnits ? laterRows : below;
+  if (countTextsAboveNumbers(names, body, (cell) => isText(cell) || isYear(cell)) < 2)
+    return undefined;
+  let group = '';
+  // Merged cells have their text only in the first cell, so fill to the right.
+  const filledGroups = groups.map((cell) => (group = cell === '' ? group : cell));
+  const isWhole = !groups.includes('');
+  const joined = names.map((name, column) => {
+    if (name === '') return groups[column] ?? '';
+    const isUnique = names.indexOf(name) === names.lastIndexOf(name);
+    return isUnique && !isWhole ? name : `${filledGroups[column]} ${name}`.trim();
+  });
+  // A third line tells the columns apart: 2022 Q1 sold, 2022 Q1 cost.
+  const whole = joined.map((name, column) => `${name} ${unit[column] ?? ''}`.trim());
+  const isThird =
+    hasUnits &&
+    countDistinct(joined) < joined.length &&
+    countDistinct(whole) > countDistinct(joined);
+  const header = isThird ? { names: whole, lines: 3 } : { names: joined, lines: 2 };
+  return countDistinct(header.names) > countDistinct(groups) ? header : undefined;
+}
+
+/** True if the line `above`, which is one cell short, is the header of all columns except the row names. */
+export function isHeaderWithoutIndex(
+  above: SplitLine,
+  table: readonly SplitLine[],
+  columns: number,
+): boolean {
+  const [next] = table;
+  if (next === undefined || above.line.number + 1 !== next.line.number) return false;
+  if (above.cells.length !== columns - 1) return false;
+  // Test for a letter instead of calling `classifyCell`, which would take the name Na (sodium) for a missing cell.
+  if (!above.cells.every((cell) => /\p{L}/u.test(cell))) return false;
+  const counts = table.every(({ cells }, i) => cells[0] === String(i + 1));
+  if (columns === 2)
+    return counts || table.every(({ line }) => line.text.trimStart().startsWith('"'));
+  return counts || next.cells.slice(1).some((cell) => isAmount(cell) || isDate(cell));
+}
+
+/** Returns the column names, and how many leading `rows` they take (`skip`). `others`: names found in a comment. */
+export function findHeader(rows: CellRows, hints: TableHints, others: readonly string[] = []) {
+  const { header, names: likely = [] } = hints;
+  const warnings: string[] = [];
+  let names = others;
+  let skip = 0;
+  const grouped = header === false || others.length > 0 ? undefined : joinHeaderLines(rows);
+  if (grouped !== undefined) {
+    [names, skip] = [grouped.names, grouped.lines];
+    const list = formatTruncatedList(names, 4);
+    const lines = skip === 2 ? 'two' : 'three';
+    warnings.push(`${lines} lines have the names of the columns, which are read as ${list}`);
+  } else {
+    const guess = inferHeader(rows, likely, hints.isUnnamed);
+    if (header ?? guess.header) [names, skip] = [rows[0] ?? [], 1];
+    if (header === undefined && guess.warning !== undefined && others.length === 0)
+      warnings.push(guess.warning);
+  }
+  return { names, skip, doubts: warnings };
+}

@@ -1,0 +1,273 @@
+// Column statistics of a table. assembly/parse/profile.ts writes a 400-byte record per column for a range of lines.
+// Merging the records of consecutive ranges gives the statistics of the whole table.
+import { assert } from '../../base/assert.ts';
+import type { LocatedBlock } from '../load/files.ts';
+import type { CsvShape } from '../probe/shapes.ts';
+import { incrementCount, sumBy } from '../../base/lists.ts';
+import { listNamedColumns, type NamedColumn } from './find-columns.ts';
+
+export const STATS_BYTES = 400;
+const WORDS = STATS_BYTES / 4;
+
+/** Offsets of the counts in a record, in 4-byte words. */
+const counts = {
+  missing: 0,
+  /** Plain numbers, and how many of them have a point that cannot be a thousands separator. */
+  numbers: 1,
+  fractions: 2,
+  /** Plain numbers with a leading zero: codes such as 01234. */
+  codes: 3,
+  /** Plain numbers that exceed the previous one by exactly 1 (`steps`), and by any amount (`rises`). */
+  steps: 4,
+  rises: 5,
+  /** Texts that are neither plain numbers nor missing. */
+  others: 6,
+  /** How many `others` parse as numbers: with a decimal point, with a decimal comma, and with either. */
+  points: 7,
+  commas: 8,
+  eithers: 9,
+  /** Texts that are a date in any format, and dates that start with a two-digit year. */
+  dateTexts: 10,
+  shortYears: 11,
+  /** Numbers such as <0.1, with a unit or without. */
+  limits: 12,
+  times: 13,
+  /** Texts that do not parse as a number, date or time. */
+  unread: 14,
+  otherUnits: 15,
+  /** Dates that are valid day-first, and valid month-first: two of the formats in assembly/parse/dates.ts. */
+  dayFirsts: 18,
+  monthFirsts: 19,
+  /** Numbers with the column's unit, by decimal sign as above. */
+  unitPoints: 22,
+  unitCommas: 23,
+  unitEithers: 24,
+} as const;
+
+/** Offsets of other fields in a record, in 4-byte words: the line and address of the first text, and flags. */
+export const statsWord = {
+  others: counts.others,
+  line: 25,
+  place: 26,
+  many: 28,
+  dated: 29,
+  timeBits: 30,
+} as const;
+/** Word offsets of the longer fields, which have 8, 16 and 32 bytes. */
+const [UNREAD_BITS, UNIT, NUMBER_BITS] = [32, 34, 38];
+
+/** Offsets of the f64 fields in a record, in units of 8 bytes. */
+const doubles = { textBytes: 23, first: 24, last: 25 } as const;
+
+/** Offsets of the ranges (sum, minimum, maximum) in a record, in units of 8 bytes. */
+const ranges = {
+  /**
+   * Plain numbers. `grouped` has numbers like 1.234, which are thousands in a column with decimal commas; `plain` has
+   * the others.
+   */
+  plain: 26,
+  grouped: 29,
+  /** Other texts that parse as a number: with a decimal point, with a decimal comma, or as a time in hours. */
+  pointed: 32,
+  comma: 35,
+  hours: 38,
+  /** The dates as days since 1970, read day-first (03/04 is in April), month-first, and year-first. */
+  daysFirst: 41,
+  monthsFirst: 44,
+  yearsFirst: 47,
+} as const;
+
+type Range = { readonly sum: number; readonly least: number; readonly largest: number };
+
+export type ColumnStats = Readonly<Record<keyof typeof counts | keyof typeof doubles, number>> &
+  Readonly<Record<keyof typeof ranges, Range>> &
+  NamedColumn & {
+    readonly rows: number;
+    readonly unit: string;
+    readonly unitFirst: boolean;
+    /** Flags for the time notations that occur: `TIME_BITS` in assembly/parse/profile.ts. */
+    readonly timeBits: number;
+    /** A 64-bit hash set of the `unread` texts: each text sets one bit. */
+    readonly unreadBits: bigint;
+    readonly odd:
+      | { readonly path: string; readonly line: number; readonly text: string }
+      | undefined;
+    /** A 256-bit sketch: each plain number sets one bit, so the set bits estimate the number of distinct values. */
+    readonly numberBits: Uint8Array;
+    /** Distinct texts and their counts. The list is incomplete if `many` or `dated`. */
+    readonly texts: Map<string, number>;
+    readonly many: boolean;
+    /** True if `texts` omits some dates: a chunk whose texts are all dates does not list them. */
+    readonly dated: boolean;
+  };
+
+/** Mask of the `timeBits` for 1:02:15 and for 59:30. In a column with both notations, 59:30 means mm:ss. */
+export const BOTH_TIMES = 3;
+const UNIT_FIRST = 4;
+
+const mergeRanges = (one: Range, other: Range): Range => ({
+  sum: one.sum + other.sum,
+  least: Math.min(one.least, other.least),
+  largest: Math.max(one.largest, other.largest),
+});
+
+export const countMatchingCells = (
+  texts: Iterable<readonly [string, number]>,
+  test: (text: string) => boolean,
+) => sumBy([...texts], ([text, cells]) => (test(text) ? cells : 0));
+
+/** Estimated number of different plain numbers in a column; Infinity if they are too many. */
+export function estimateDistinctNumbers({ numberBits }: ColumnStats): number {
+  let bits = 0;
+  for (const byte of numberBits) for (let rest = byte; rest !== 0; rest >>= 1) bits += rest & 1;
+  return bits >= 250 ? Infinity : -256 * Math.log(1 - bits / 256);
+}
+
+export const plainRange = ({ plain, grouped }: ColumnStats): Range => mergeRanges(plain, grouped);
+
+/** The range of all numbers in a column, read with this decimal separator. */
+export function numberRange(column: ColumnStats, decimal: ',' | '.'): Range {
+  if (decimal === '.') return mergeRanges(plainRange(column), column.pointed);
+  const { sum, least, largest } = column.grouped;
+  const thousands = { sum: 1000 * sum, least: 1000 * least, largest: 1000 * largest };
+  return mergeRanges(mergeRanges(column.plain, thousands), column.comma);
+}
+
+/** Typed views of the records in `records`. Records from another host may be unaligned, and are then copied. */
+export function viewStatsRecords(records: Uint8Array) {
+  const bytes = records.byteOffset % 8 === 0 ? records : records.slice();
+  const { buffer, byteOffset: at, length } = bytes;
+  const i32 = new Int32Array(buffer, at, length / 4);
+  return { bytes, i32, f64: new Float64Array(buffer, at, length / 8) };
+}
+
+type StatsRecords = ReturnType<typeof viewStatsRecords>;
+
+function addWords(to: Int32Array, from: Int32Array, first: number, last: number): void {
+  for (let i = first; i <= last; i++) to[i]! += from[i]!;
+}
+
+function orWords(to: Int32Array, from: Int32Array, first: number, last: number): void {
+  for (let i = first; i <= last; i++) to[i]! |= from[i]!;
+}
+
+function mergeRangeFields(to: Float64Array, from: Float64Array, first: number, last: number): void {
+  for (let range = first; range <= last; range += 3) {
+    to[range]! += from[range]!;
+    to[range + 1] = Math.min(to[range + 1]!, from[range + 1]!);
+    to[range + 2] = Math.max(to[range + 2]!, from[range + 2]!);
+  }
+}
+
+/** Adds the plain numbers of a column. The first number of `from` may be a step up from the last number of `to`. */
+function addNumbers(to: StatsRecords, from: StatsRecords, at: number): void {
+  const half = at / 2;
+  const first = from.f64[half + doubles.first]!;
+  const last = to.f64[half + doubles.last]!;
+  if (to.i32[at + counts.numbers] === 0) to.f64[half + doubles.first] = first;
+  else {
+    if (first === last + 1) to.i32[at + counts.steps]! += 1;
+    if (first > last) to.i32[at + counts.rises]! += 1;
+  }
+  to.f64[half + doubles.last] = from.f64[half + doubles.last]!;
+  addWords(to.i32, from.i32, at + counts.numbers, at + counts.rises);
+  mergeRangeFields(to.f64, from.f64, half + ranges.plain, half + ranges.grouped);
+  orWords(to.i32, from.i32, at + NUMBER_BITS, at + NUMBER_BITS + 7);
+}
+
+/** Merges the counts of numbers with a unit. If the unit differs from the first one seen, they go to `otherUnits`. */
+function addMeasures(to: Int32Array, from: Int32Array, at: number): void {
+  const unit = at + UNIT;
+  const isNone = to[unit] === 0;
+  const isSame = [0, 1, 2, 3].every((i) => to[unit + i] === from[unit + i]);
+  if (isNone) to.set(from.subarray(unit, unit + 4), unit);
+  if (isNone || isSame) addWords(to, from, at + counts.unitPoints, at + counts.unitEithers);
+  else to[at + counts.otherUnits]! += from[at + counts.unitEithers]!;
+}
+
+function addTexts(to: StatsRecords, from: StatsRecords, at: number): void {
+  addWords(to.i32, from.i32, at + counts.others, at + counts.unitPoints - 1);
+  to.f64[at / 2 + doubles.textBytes]! += from.f64[at / 2 + doubles.textBytes]!;
+  mergeRangeFields(to.f64, from.f64, at / 2 + ranges.pointed, at / 2 + ranges.yearsFirst);
+  orWords(to.i32, from.i32, at + statsWord.dated, at + UNREAD_BITS + 1);
+  addMeasures(to.i32, from.i32, at);
+}
+
+/** Adds the statistics of later lines to `to`. */
+export function mergeStatsRecords(to: StatsRecords, from: StatsRecords): void {
+  for (let at = 0; at < to.i32.length; at += WORDS) {
+    to.i32[at + counts.missing]! += from.i32[at + counts.missing]!;
+    to.i32[at + statsWord.many]! |= from.i32[at + statsWord.many]!;
+    // Most columns have nothing but numbers.
+    if (from.i32[at + counts.numbers] !== 0) addNumbers(to, from, at);
+    if (from.i32[at + counts.others] !== 0) addTexts(to, from, at);
+  }
+}
+
+function readFields<Name extends string, Value>(
+  offsets: Readonly<Record<Name, number>>,
+  read: (offset: number) => Value,
+): Readonly<Record<Name, Value>> {
+  const fields: Partial<Record<Name, Value>> = {};
+  for (const name in offsets) fields[name] = read(offsets[name]);
+  return fields as Record<Name, Value>;
+}
+
+function decodeColumnStats(
+  known: Pick<ColumnStats, keyof NamedColumn | 'rows' | 'odd'>,
+  records: StatsRecords,
+): ColumnStats {
+  const { at } = known;
+  const bytes = records.bytes.subarray(at * STATS_BYTES, (at + 1) * STATS_BYTES);
+  const i32 = records.i32.subarray(at * WORDS);
+  const f64 = records.f64.subarray((at * WORDS) / 2);
+  const bits = i32[statsWord.timeBits]!;
+  const unread = new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(4 * UNREAD_BITS, true);
+  return {
+    ...known,
+    ...readFields(counts, (offset) => i32[offset]!),
+    ...readFields(doubles, (offset) => f64[offset]!),
+    ...readFields(ranges, (offset): Range => {
+      return { sum: f64[offset]!, least: f64[offset + 1]!, largest: f64[offset + 2]! };
+    }),
+    unit: Buffer.from(bytes.subarray(4 * UNIT, 4 * NUMBER_BITS))
+      .toString()
+      .replace(/\0+$/, ''),
+    unitFirst: (bits & UNIT_FIRST) !== 0,
+    timeBits: bits & BOTH_TIMES,
+    unreadBits: unread,
+    numberBits: bytes.subarray(4 * NUMBER_BITS, 4 * NUMBER_BITS + 32),
+    texts: new Map<string, number>(),
+    many: i32[statsWord.many] !== 0,
+    dated: i32[statsWord.dated] !== 0,
+  };
+}
+
+export function mergeColumnStats(
+  shape: CsvShape,
+  pieces: readonly LocatedBlock[],
+  rows: number,
+): ColumnStats[] {
+  const odds = new Map<number, ColumnStats['odd']>();
+  for (const { profile, path, firstLine } of pieces.toReversed()) {
+    profile?.odds.forEach(({ line, text }, at) =>
+      odds.set(at, { path, line: firstLine + line, text }),
+    );
+  }
+  const profiles = pieces.flatMap(({ profile }) => profile ?? []);
+  const [first, ...others] = profiles;
+  assert(first !== undefined, 'a table with rows has a profile');
+  const total = viewStatsRecords(first.facts.slice());
+  for (const { facts: records } of others) mergeStatsRecords(total, viewStatsRecords(records));
+  const columns = listNamedColumns(shape).map((column) =>
+    decodeColumnStats({ ...column, rows, odd: odds.get(column.at) }, total),
+  );
+  for (const { texts, places } of profiles) {
+    if (places.length === 0) continue;
+    for (const [i, text] of texts.split('\n').entries()) {
+      const known = columns[places[2 * i] ?? 0]?.texts;
+      if (known !== undefined) incrementCount(known, text, places[2 * i + 1]);
+    }
+  }
+  return columns;
+}

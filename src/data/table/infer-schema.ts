@@ -1,0 +1,236 @@
+// Determines how a table is read: a training set by its own cells, a later file by the schema of a trained model.
+import { SystemError } from '../../base/errors.ts';
+import type { Labelling } from '../../engine/dataset/dataset.ts';
+import type { SamplesOptions } from '../load/sample-options.ts';
+import type { Session } from '../load/session.ts';
+import { isMissingLabel } from '../missing.ts';
+import { quoteExcerpt, positionedError } from '../parse/codes.ts';
+import type { Probe, Probes } from '../probe/shapes.ts';
+import { parseMissingCodes } from './codes.ts';
+import { findGroupColumn } from './column-options.ts';
+import { inferTable, prefixWithPath, type InferredTable } from './infer-types.ts';
+import { extendSchema } from './extend-schema.ts';
+import { estimateDistinctNumbers, type ColumnStats } from './column-stats.ts';
+import { findColumn } from './find-columns.ts';
+import { CATEGORIES_MAX, inferColumnType } from './infer-column.ts';
+import type { TableLocale } from './column-type.ts';
+import { warnOfFormatChanges, adaptFeatureToFile } from './saved-formats.ts';
+import { matchSchema } from './match.ts';
+import { findIdColumn, formatColumnName } from './names.ts';
+import { countWithComma, countWithPoint, inferLocale, countPresent } from './numbers.ts';
+import { skipNonDataRows, dropNonDataRows, type TableProfile } from './non-data-rows.ts';
+import { collectParsedTexts, chooseTextLimit } from './derived-features.ts';
+import { buildSchema } from './plan.ts';
+import type { FieldMapping, LabelPlan, WordMapping } from './field-mapping.ts';
+import { profileTable, asCsvShape } from './profile.ts';
+import { describeDroppedColumns } from './reasons.ts';
+import type { CellFormat, Schema } from '../../engine/dataset/schema.ts';
+import { listSchemaColumns, checkTargets, inferTarget, countFeatureColumns } from './targets.ts';
+import { fitVocabularies, createKnownLexicon } from './vocabularies.ts';
+import { fitTableOffsets } from './offsets.ts';
+
+/** A table's schema, and how to read this file with it. */
+export type TableSchemaPlan = {
+  readonly schema: Schema;
+  readonly mapping: FieldMapping;
+  /** Kind of the labels, inferred from the cells. */
+  readonly labels?: Labelling;
+  readonly notes: readonly string[];
+  readonly doubts: readonly string[];
+  /**
+   * Set if the first lines show only plain numbers outside the `label` column (−1 without a label). A faster kernel
+   * then reads the file, and rejects any other cell.
+   */
+  readonly plain?: { readonly label: number };
+};
+
+/**
+ * Adds `texts`, the cells that TypeScript parses, to a file's mapping. Rows of totals and repeated headers are dropped
+ * with a warning, unless `everyLine` is set: then every line needs a prediction.
+ */
+export function completeMapping(
+  probe: Probe,
+  profiled: TableProfile,
+  partial: Omit<FieldMapping, 'texts'>,
+  everyLine = false,
+) {
+  const all = { ...partial, texts: collectParsedTexts(partial, profiled.columns) };
+  const { mapping, doubts: warnings } = everyLine
+    ? { mapping: all, doubts: [] }
+    : skipNonDataRows(profiled, all);
+  return { mapping, rowWarnings: prefixWithPath(probe, warnings) };
+}
+
+/** `form`: the number format of the label in the training data. */
+type LabelHints = {
+  habits: TableLocale;
+  path: string;
+  everyText: boolean;
+  form?: CellFormat | undefined;
+};
+
+/** How the label's cells are read. @throws ERR_DATA if numbers are predicted and the column has other cells */
+function planLabel(column: ColumnStats, kind: Labelling, hints: LabelHints): LabelPlan | undefined {
+  const { habits: locale, everyText, form } = hints;
+  const { at } = column;
+  if (kind === 'none') return undefined;
+  if (kind === 'class') return { at, kind, form: {}, everyText };
+  if (form !== undefined) return { at, kind, form, everyText };
+  const { type } = inferColumnType(column, locale, { named: false });
+  if (type.kind === 'date') return { at, kind, form: { ...type.form, date: true }, everyText };
+  if (type.kind === 'number') return { at, kind, form: type.form, everyText };
+  const all = countPresent(column);
+  const numbers = Math.max(countWithPoint(column), countWithComma(column));
+  const { path = hints.path, line = 1, text } = column.odd ?? {};
+  const problem =
+    numbers > all / 2 ? `${all - numbers} of its ${all} values are not numbers` : 'it has none';
+  const rule = `${formatColumnName(column)} is to be predicted and must have numbers, ${problem}`;
+  const remedy = '--label names another column; classes need a model such as logistic or mlr';
+  const value = text === undefined ? 'empty cells' : quoteExcerpt(text);
+  throw positionedError(path, line, 1, rule, `${value}; ${remedy}`);
+}
+
+/** Infers the types of multiple target columns, which are placed after the features. */
+async function inferTargets(
+  session: Session,
+  probes: Probes,
+  { columns, targets, locale, codes }: InferredTable,
+  schema: Schema,
+  options: SamplesOptions,
+): Promise<Schema> {
+  if (targets.length === 0) return schema;
+  const { labels = 'class', table = {}, inferTargetKind } = options;
+  if (table.joinCase === true) {
+    const rule = '--join-case is for one column to predict';
+    throw new SystemError('ERR_CONFIG', `${rule}, and --label names ${targets.length}`);
+  }
+  const profileOptions = { asTexts: targets, distinctMax: CATEGORIES_MAX, codes };
+  const listed = await profileTable(session, probes, profileOptions);
+  const fixedKind = {
+    kind: labels === 'number' ? ('number' as const) : ('class' as const),
+    why: '',
+  };
+  const hints = { locale, inferTargetKind: inferTargetKind ?? (() => fixedKind) };
+  const first = countFeatureColumns(schema);
+  const profiles = targets.map((at) => ({ column: columns[at]!, listed: listed[at]! }));
+  return { ...schema, targets: profiles.map((one, i) => inferTarget(one, first + i, hints)) };
+}
+
+/** True for a column of fractional plain numbers: measurements rather than classes. */
+const isMeasured = (column: ColumnStats | undefined): boolean =>
+  column !== undefined &&
+  column.fractions > 0 &&
+  column.numbers === countPresent(column) &&
+  estimateDistinctNumbers(column) > 3;
+
+/** Determines the columns of a training set, and how its files are read. */
+export async function inferSchema(
+  session: Session,
+  probes: Probes,
+  options: SamplesOptions,
+): Promise<TableSchemaPlan> {
+  const { labels: requested = 'class', table = {}, coded } = options;
+  const [first] = probes;
+  const inferred = await inferTable(session, probes, options);
+  const {
+    profiled,
+    columns,
+    label: column,
+    uses,
+    locale,
+    codes,
+    doubts: inferenceWarnings,
+  } = inferred;
+  const labels = options.inferTargetKind !== undefined && isMeasured(column) ? 'number' : requested;
+  const { words, lexicons } = await fitVocabularies(session, probes, inferred, table);
+  const encoding = { words, missing: table.missing, coded, gaps: uses.roles };
+  const { schema: featuresOnly, warnings: offsetWarnings } = fitTableOffsets(
+    buildSchema(first, inferred, encoding),
+    { columns, shape: asCsvShape(first), roles: uses.roles, needsOrigin: options.needsOrigin },
+  );
+  const schema = await inferTargets(session, probes, inferred, featuresOnly, options);
+  const everyText = column !== undefined && uses.forcedKind(column.at) === 'categorical';
+  const label =
+    column && planLabel(column, labels, { habits: locale, everyText, path: first.path });
+  const { group } = uses;
+  const id = options.ids === true ? (findIdColumn(schema.leftOut, schema)?.at ?? -1) : -1;
+  const features = listSchemaColumns(schema).map((feature, i) => {
+    return { feature, field: feature.at, needed: i >= schema.features.length };
+  });
+  const partial = { features, label, locale, lexicons, codes, id, group };
+  const { mapping, rowWarnings } = completeMapping(first, profiled, partial);
+  const form = label?.kind === 'number' && { form: label.form };
+  const missing = codes.length > 0 && { missingValues: codes };
+  return {
+    labels,
+    schema: { ...schema, label: schema.label && { ...schema.label, ...form }, ...missing },
+    mapping,
+    notes: [...describeDroppedColumns(first.path, schema.leftOut, columns), ...inferred.notes],
+    doubts: [...inferenceWarnings, ...rowWarnings, ...prefixWithPath(first, offsetWarnings)],
+  };
+}
+
+/** Examines a file that is read with the schema of a trained model. */
+export async function applySchema(
+  session: Session,
+  probes: Probes,
+  saved: Schema,
+  options: SamplesOptions,
+): Promise<TableSchemaPlan> {
+  const { labels = 'class', label: labelName = 'last', table = {}, compared = false } = options;
+  const [first] = probes;
+  const codes = [...(saved.missingValues ?? []), ...parseMissingCodes(table.missingValues)];
+  const schema =
+    options.extend === true ? await extendSchema(session, probes, saved, codes) : saved;
+  const matched = matchSchema(first, schema);
+  const profileOptions = { asTexts: [], distinctMax: chooseTextLimit(schema), codes };
+  const profiled = dropNonDataRows(await profileTable(session, probes, profileOptions));
+  const { columns } = profiled;
+  const locale = inferLocale(columns, table, asCsvShape(first), schema);
+  const file = {
+    schema,
+    table,
+    typed: session.texts.of(first.path).table !== undefined,
+    probe: first,
+  };
+  const features = listSchemaColumns(schema).flatMap((feature, i): FieldMapping['features'] => {
+    const field = matched.fields[i] ?? 0;
+    const needed = i >= schema.features.length && compared;
+    return field < 0
+      ? []
+      : [{ feature: adaptFeatureToFile(feature, columns[field], file), field, needed }];
+  });
+  if (schema.targets !== undefined) checkTargets(schema.targets, columns, labelName);
+  const isLabelOfSchema = labelName === 'last' || schema.targets !== undefined;
+  const labelAt = isLabelOfSchema ? matched.label : findColumn(columns, labelName, 'label');
+  const labelColumn = columns[labelAt];
+  if (options.extend === true && labelColumn && matched.fields.includes(labelAt)) {
+    const rule = `warm start: the model learns from ${formatColumnName(labelColumn)}, so it cannot predict it`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nname the label of the model, or train a new one`);
+  }
+  // New rows may have an empty column where the training data had the labels.
+  const target =
+    labelColumn && (compared || countPresent(labelColumn) > 0) ? labelColumn : undefined;
+  const everyText = options.like?.classes.some(isMissingLabel) === true;
+  const form = schema.label?.name === target?.name ? schema.label?.form : undefined;
+  const label =
+    target && planLabel(target, labels, { habits: locale, path: first.path, form, everyText });
+  const group = findGroupColumn(columns, options, label?.at);
+  const used = new Set([...matched.fields, labelAt]);
+  const others = columns.filter((column) => !used.has(column.at));
+  const id = options.ids === true ? (findIdColumn(others, schema)?.at ?? -1) : -1;
+  const lexicons = new Map<number, WordMapping>();
+  for (const { feature, field } of features) {
+    if (feature.kind === 'words')
+      lexicons.set(field, await createKnownLexicon(session, probes, feature.words));
+  }
+  const partial = { features, label, locale: schema, lexicons, codes, id, group };
+  const { mapping, rowWarnings } = completeMapping(first, profiled, partial, !compared);
+  const totals = probes.flatMap((probe) => prefixWithPath(probe, asCsvShape(probe).totals ?? []));
+  const forms = prefixWithPath(
+    first,
+    warnOfFormatChanges(mapping, columns, { before: schema, now: locale }),
+  );
+  const warnings = [...matched.doubts, ...totals, ...forms, ...rowWarnings];
+  return { schema, mapping, notes: matched.notes, doubts: warnings };
+}

@@ -1,0 +1,201 @@
+// Examines all cells of a table, and infers the type of each column. Training (infer-schema.ts) and `inspect` use the
+// result.
+import { SystemError } from '../../base/errors.ts';
+import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
+import type { Session } from '../load/session.ts';
+import { warnOfNoEffect } from '../convert/detect-format.ts';
+import type { Probe, Probes } from '../probe/shapes.ts';
+import { parseMissingCodes } from './codes.ts';
+import { resolveColumnOptions, type ColumnUses } from './column-options.ts';
+import { isConstant } from './default-label.ts';
+import { warnOfMixedNotation } from './warnings.ts';
+import type { ColumnStats } from './column-stats.ts';
+import { warnOfSentinels, mayHaveCode } from './sentinels.ts';
+import {
+  DEFAULT_MAX_CATEGORIES,
+  CATEGORIES_MAX,
+  inferColumnType,
+  classifyHighCardinality,
+} from './infer-column.ts';
+import type { TableLocale, ColumnType } from './column-type.ts';
+import { formatColumnName, isRowIdName } from './names.ts';
+import { inferLocale, warnOfDroppedNumbers, warnOfThousands } from './numbers.ts';
+import { dropNonDataRows, type TableProfile } from './non-data-rows.ts';
+import { mayHaveParts, MAX_LISTED_TEXTS } from './derived-features.ts';
+import { profileTable, asCsvShape } from './profile.ts';
+import { isProse } from './reasons.ts';
+import { areLongCodes, mayHaveLongCodes } from './offsets.ts';
+import { findIndices } from '../../base/lists.ts';
+
+type InferredTypes = {
+  /** The type of each column, by index. */
+  readonly judged: Map<number, ColumnType>;
+  readonly locale: TableLocale;
+  readonly notes: readonly string[];
+  readonly doubts: readonly string[];
+};
+
+export type InferredTable = InferredTypes & {
+  /** The statistics of the columns, and the texts that mark rows to drop. */
+  readonly profiled: TableProfile;
+  readonly columns: readonly ColumnStats[];
+  /** The column to predict, if it is a single one; else `targets` has their indices. */
+  readonly label: ColumnStats | undefined;
+  readonly targets: readonly number[];
+  readonly uses: ColumnUses;
+  /** Cells that stand for missing values. */
+  readonly codes: readonly string[];
+};
+
+/** Prefixes messages with the file's path. */
+export const prefixWithPath = ({ path }: Probe, texts: readonly string[]) =>
+  texts.map((text) => `${path}: ${text}`);
+
+/** Infers the types of all columns. `allowsRowIndex`: a column that looks like a row index may be a feature. */
+function inferColumnTypes(
+  columns: readonly ColumnStats[],
+  probe: Probe,
+  table: TableOptions,
+  uses: ColumnUses,
+  allowsRowIndex = false,
+): InferredTypes {
+  const shape = asCsvShape(probe);
+  const locale = inferLocale(columns, table, shape);
+  const warnings = prefixWithPath(probe, shape.doubts);
+  const notes: string[] = [];
+  const types = new Map<number, ColumnType>();
+  for (const column of columns) {
+    const { at } = column;
+    if (!uses.isUsed(at)) {
+      types.set(at, { kind: 'out', why: 'asked' });
+      continue;
+    }
+    const isNamed = shape.hasHeader && (!allowsRowIndex || isRowIdName(column.heading));
+    const inferred = inferColumnType(column, locale, {
+      ...table,
+      named: isNamed,
+      asked: uses.forcedKind(at),
+    });
+    types.set(at, inferred.type);
+    if (uses.isPredicted(at)) continue;
+    warnings.push(...inferred.doubts);
+    notes.push(...prefixWithPath(probe, inferred.notes ?? []));
+  }
+  const hasFeature = columns.some(
+    ({ at }) => !uses.isPredicted(at) && types.get(at)?.kind !== 'out',
+  );
+  // If no feature is left, retry and allow a column that looks like a row index.
+  if (!hasFeature && !allowsRowIndex) return inferColumnTypes(columns, probe, table, uses, true);
+  if (table.decimal === undefined) warnings.push(...warnOfThousands(columns, types));
+  return { locale, doubts: warnings, notes, judged: types };
+}
+
+/** Final type of a categorical column, once its texts are listed. `maxCategories`: the maximum number of categories. */
+function finalizeCategories(
+  column: ColumnStats,
+  uses: ColumnUses,
+  maxCategories: number,
+  path: string,
+): ColumnType {
+  const why =
+    uses.forcedKind(column.at) === 'categorical' ? undefined : classifyHighCardinality(column);
+  if (why !== undefined) return { kind: 'out', why };
+  if (!column.many) return { kind: 'category', categories: [...column.texts.keys()].sort() };
+  const rule = `${formatColumnName(column)} has more than ${maxCategories} categories`;
+  throw new SystemError('ERR_DATA', `${path}: ${rule}; --drop leaves it out`);
+}
+
+/** Recurring codes that are too long for float64 are categories; undefined for other numbers. */
+function inferLongCodes(column: ColumnStats): ColumnType | undefined {
+  const categories = [...column.texts.keys()].sort();
+  const areCodes = classifyHighCardinality(column) === undefined && areLongCodes(categories);
+  return areCodes ? { kind: 'category', categories } : undefined;
+}
+
+/** If the only possible feature is a single text column, uses its words even without --text. */
+function useOnlyTextColumn(
+  columns: readonly ColumnStats[],
+  types: Map<number, ColumnType>,
+  { isPredicted }: ColumnUses,
+): void {
+  const features = columns.filter(({ at }) => !isPredicted(at));
+  if (features.some((column) => types.get(column.at)?.kind !== 'out' && !isConstant(column)))
+    return;
+  const texts = features.filter((column) => isProse(column, types.get(column.at)));
+  if (texts.length === 1) types.set(texts[0]!.at, { kind: 'words' });
+}
+
+/** Profiles a table and infers its column types. `needsCodeCheck` selects columns to re-read for codes such as 999. */
+export async function inferTable(
+  session: Session,
+  probes: Probes,
+  options: SamplesOptions,
+  needsCodeCheck = mayHaveCode,
+): Promise<InferredTable> {
+  const { table = {} } = options;
+  const [first] = probes;
+  const codes = parseMissingCodes(table.missingValues);
+  let distinctMax = DEFAULT_MAX_CATEGORIES + 1;
+  const profileAll = async (asTexts: readonly number[] = []) =>
+    dropNonDataRows(await profileTable(session, probes, { asTexts, distinctMax, codes }));
+  let profiled = await profileAll();
+  if (profiled.columns.some(mayHaveParts)) {
+    distinctMax = MAX_LISTED_TEXTS;
+    profiled = await profileAll();
+  }
+  const uses = resolveColumnOptions(profiled.columns, asCsvShape(first), options);
+  const { target, targets, doubt, isPredicted } = uses;
+  let inferred = inferColumnTypes(profiled.columns, first, table, uses);
+  // Categorical columns whose texts were not all listed take another pass.
+  const unlisted = [...inferred.judged].flatMap(([at, type]) =>
+    !isPredicted(at) && type.kind === 'category' && type.categories === undefined ? [at] : [],
+  );
+  const isFree = (at: number) =>
+    options.needsOrigin === undefined && !isPredicted(at) && uses.forcedKind(at) === undefined;
+  const long = findIndices(
+    profiled.columns,
+    (column, at) =>
+      isFree(at) && inferred.judged.get(at)?.kind === 'number' && mayHaveLongCodes(column),
+  );
+  if (unlisted.length + long.length > 0) {
+    if ((table.categorical ?? []).length > 0) distinctMax = CATEGORIES_MAX;
+    profiled = await profileAll([...unlisted, ...long]);
+    inferred = inferColumnTypes(profiled.columns, first, table, uses);
+    for (const at of unlisted) {
+      inferred.judged.set(
+        at,
+        finalizeCategories(profiled.columns[at]!, uses, distinctMax - 1, first.path),
+      );
+    }
+    for (const at of long)
+      inferred.judged.set(at, inferLongCodes(profiled.columns[at]!) ?? inferred.judged.get(at)!);
+  }
+  const { columns } = profiled;
+  const { judged: types, locale, notes } = inferred;
+  useOnlyTextColumn(columns, types, uses);
+  const features = columns.filter(({ at }) => !isPredicted(at));
+  const numbers = columns.filter(({ at }) => types.get(at)?.kind === 'number');
+  const far = await warnOfSentinels(session, probes, numbers.filter(needsCodeCheck), codes);
+  const warnings = [
+    ...prefixWithPath(first, doubt === undefined ? [] : [doubt]),
+    ...inferred.doubts,
+    ...features.flatMap((column) => warnOfDroppedNumbers(column, types.get(column.at))),
+    ...prefixWithPath(first, [...warnOfMixedNotation(numbers), ...far]),
+  ];
+  const hasDates = [...types.values()].some(({ kind }) => kind === 'date');
+  if (!hasDates)
+    warnOfNoEffect(session, first.path, { dayFirst: table.dayFirst }, 'no column has dates');
+  const label = target && columns[target.at];
+  return {
+    profiled,
+    columns,
+    label,
+    targets,
+    uses,
+    judged: types,
+    locale,
+    codes,
+    notes,
+    doubts: warnings,
+  };
+}

@@ -1,0 +1,137 @@
+// Reads the columns of a file given to a trained model, using the cell formats stored in its schema. A row therefore
+// means the same alone in a file, among other rows, and passed in by a program.
+import { splitAmount } from '../cells/amounts.ts';
+import { toAscii } from '../cells/to-ascii.ts';
+import type { ColumnStats } from './column-stats.ts';
+import { formatColumnName } from './names.ts';
+import { countWithComma, countWithPoint } from './numbers.ts';
+import {
+  getCellFormat,
+  type CellFormat,
+  type FeatureColumn,
+  type Schema,
+} from '../../engine/dataset/schema.ts';
+import type { TableOptions } from '../load/sample-options.ts';
+import type { Probe } from '../probe/shapes.ts';
+import { positionedError, quoteExcerpt } from '../parse/codes.ts';
+import type { TableLocale } from './column-type.ts';
+import type { FieldMapping } from './field-mapping.ts';
+
+type PredictionFile = {
+  readonly schema: Schema;
+  readonly table: TableOptions;
+  /** The source has typed numbers (workbook, Parquet, JSON), so the decimal separator is always a point. */
+  readonly typed: boolean;
+  readonly probe: Probe;
+};
+
+function overrideForm(form: CellFormat, { table, typed }: PredictionFile): CellFormat {
+  const { decimal, dayFirst } = table;
+  return {
+    ...form,
+    ...(form.decimal !== undefined && typed && { decimal: '.' as const }),
+    ...(form.decimal !== undefined && decimal !== undefined && { decimal }),
+    ...(form.dayFirst !== undefined && dayFirst !== undefined && { dayFirst }),
+  };
+}
+
+/** True if a column has cells, and none of them is a number or a time. */
+function hasNoNumbers({ rows, missing, texts, ...column }: ColumnStats): boolean {
+  const { numbers, eithers, unitEithers, times } = column;
+  const isAmount = (text: string) => splitAmount(toAscii(text)) !== undefined;
+  return (
+    rows > missing &&
+    numbers + eithers + unitEithers + times === 0 &&
+    ![...texts.keys()].some(isAmount)
+  );
+}
+
+/** Returns the feature with the cell format for this file. @throws ERR_DATA if a numeric column has only texts */
+export function adaptFeatureToFile(
+  feature: FeatureColumn,
+  column: ColumnStats | undefined,
+  file: PredictionFile,
+): FeatureColumn {
+  const { kind, part } = feature;
+  if (part !== undefined || (kind !== 'number' && kind !== 'date')) return feature;
+  // Fewer than 10 rows may all be unreadable by chance. Their cells count as missing, as they would in a large file.
+  if (kind === 'number' && column !== undefined && column.rows >= 10 && hasNoNumbers(column)) {
+    const { path = file.probe.path, line = file.probe.dataLine, text = '' } = column.odd ?? {};
+    throw positionedError(
+      path,
+      line,
+      1,
+      `${formatColumnName(column)} had numbers in the training data`,
+      quoteExcerpt(text),
+    );
+  }
+  return { ...feature, form: overrideForm(getCellFormat(feature, file.schema), file) };
+}
+
+type ColumnReading = { readonly column: ColumnStats; readonly form: CellFormat };
+
+type Conventions = { readonly before: TableLocale; readonly now: TableLocale };
+
+/** True if a column has cells that depend on the decimal separator: 1.234 or 1,234. */
+const hasAmbiguousCells = ({ grouped, points, commas, eithers, ...column }: ColumnStats) =>
+  grouped.largest !== -Infinity ||
+  points + commas > eithers ||
+  column.unitPoints + column.unitCommas > column.unitEithers;
+
+/** Warns about 1.234 and 1,234 if other cells or columns of the file use a different decimal separator. */
+function warnOfDecimalChange(
+  { column, form }: ColumnReading,
+  { before, now }: Conventions,
+): string[] {
+  const { decimal } = form;
+  if (decimal === undefined || !hasAmbiguousCells(column)) return [];
+  const { numbers, eithers, unitPoints, unitCommas, unitEithers } = column;
+  const readable =
+    decimal === ',' ? countWithComma(column) + unitCommas : countWithPoint(column) + unitPoints;
+  const columnDiffers = readable < numbers + eithers + unitEithers;
+  const fileDiffers = decimal === before.decimal && decimal !== now.decimal;
+  if (!columnDiffers && !fileDiffers) return [];
+  const [used, other] = decimal === ',' ? ['commas', '.'] : ['points', ','];
+  const hasPoints = column.grouped.largest !== -Infinity;
+  const thousand = decimal === ',' ? '1.234 counts as 1234' : '1,234 counts as 1234';
+  const sample = decimal === '.' && hasPoints ? '1.234 counts as 1.234, not as 1234' : thousand;
+  const has = columnDiffers ? `${formatColumnName(column)} has` : 'other columns have';
+  const evidence = `${has} decimal ${decimal === ',' ? 'points' : 'commas'}`;
+  const remedy = `--decimal "${other}" reads it as the others`;
+  return [
+    `${formatColumnName(column)} is read with decimal ${used}, as in the training data: ${sample}; but ${evidence}; ${remedy}`,
+  ];
+}
+
+/** Warns about 04/03/2001 if the file's unambiguous dates have the other order of day and month. */
+function warnOfDateOrderChange({ column, form }: ColumnReading, { now }: Conventions): string[] {
+  const { dayFirst } = form;
+  const { dayFirsts: day, monthFirsts: month } = column;
+  if (dayFirst === undefined || dayFirst === now.dayFirst || day === 0 || month === 0) return [];
+  const [first, other, option] = dayFirst
+    ? ['day', 'month', '--no-day-first']
+    : ['month', 'day', '--day-first'];
+  const sample = dayFirst ? '4 March' : '3 April';
+  return [
+    `${formatColumnName(column)} is read with the ${first} first: 04/03/2001 counts as ${sample}; but other dates have the ${other} first; ${option} reads it as these`,
+  ];
+}
+
+/** Warnings about ambiguous cells, where the file's conventions differ from the stored format that is applied. */
+export function warnOfFormatChanges(
+  { features, label }: FieldMapping,
+  columns: readonly ColumnStats[],
+  conventions: Conventions,
+): string[] {
+  const forms = features.map(({ feature, field }) => ({
+    at: field,
+    form: 'form' in feature ? feature.form : undefined,
+  }));
+  return [...forms, ...(label ? [label] : [])].flatMap(({ at, form }) => {
+    const column = columns[at];
+    if (column === undefined || form === undefined) return [];
+    return [warnOfDecimalChange, warnOfDateOrderChange].flatMap((warn) =>
+      warn({ column, form }, conventions),
+    );
+  });
+}

@@ -1,0 +1,155 @@
+// Notes and warnings about how a table was read, shared by training and `inspect`.
+import { formatDay } from '../../base/format-day.ts';
+import type { ParsedFiles } from '../load/files.ts';
+import { quoteExcerpt } from '../parse/codes.ts';
+import type { UnreadCells } from '../tasks.ts';
+import { formatColumnName, formatColumnArgument } from './names.ts';
+import { assignRecords } from './plan.ts';
+import { isForTraining, type SamplesOptions } from '../load/sample-options.ts';
+import { plainRange, type ColumnStats } from './column-stats.ts';
+import type { FeatureColumn } from '../../engine/dataset/schema.ts';
+import type { FieldMapping } from './field-mapping.ts';
+
+/** A feature with the statistics of its parsed values, and the cells that could not be read. */
+export type FeatureTally = Record<'sum' | 'count' | 'least' | 'largest', number> & {
+  readonly feature: FeatureColumn;
+  unread?: UnreadCells & { readonly path: string };
+};
+
+/** Sums the tallies of all blocks for each feature. `fields`: number of columns in the file. */
+export function sumTallies(
+  { pieces }: ParsedFiles,
+  fields: number,
+  columnMap: FieldMapping,
+): readonly FeatureTally[] {
+  const { features: records } = assignRecords(fields, columnMap);
+  const all = new Map<number, FeatureTally>();
+  for (const [i, { feature }] of columnMap.features.entries()) {
+    all.set(records[i]!, { feature, sum: 0, count: 0, least: Infinity, largest: -Infinity });
+  }
+  for (const { tallies, path, firstLine } of pieces) {
+    if (tallies === undefined) continue;
+    const { numbers, unread } = tallies;
+    for (const [record, tally] of all) {
+      // The range is in the units of the file. The sum is that of the stored values.
+      const offset = 'offset' in tally.feature ? tally.feature.offset : 0;
+      tally.sum += numbers[4 * record]!;
+      tally.count += numbers[4 * record + 1]!;
+      tally.least = Math.min(tally.least, numbers[4 * record + 2]! + offset);
+      tally.largest = Math.max(tally.largest, numbers[4 * record + 3]! + offset);
+    }
+    for (const more of unread) {
+      const tally = all.get(more.record);
+      const first = tally?.unread ?? { ...more, cells: 0, path, line: firstLine + more.line };
+      if (tally !== undefined) tally.unread = { ...first, cells: first.cells + more.cells };
+    }
+  }
+  return [...all.values()];
+}
+
+const asDays = 'train with "days ago", as of the day when each table was written';
+
+/** Notes on date columns: future rows will have dates beyond the training range. */
+export function describeDateDrift(
+  cells: readonly FeatureTally[],
+  options: SamplesOptions,
+): string[] {
+  return cells.flatMap(({ feature, largest }): string[] => {
+    if (feature.kind !== 'date' || feature.part !== undefined) return [];
+    if (isForTraining(options)) {
+      const rule = `has dates up to ${formatDay(largest)}, and new rows will have later ones`;
+      return [`${formatColumnName(feature)} ${rule}, whose predictions may drift: ${asDays}`];
+    }
+    if (feature.last === undefined || !(largest > feature.last)) return [];
+    const problem = `has dates up to ${formatDay(largest)}, the training data ends on ${formatDay(feature.last)}`;
+    return [`${formatColumnName(feature)} ${problem}: predictions may be far off; ${asDays}`];
+  });
+}
+
+export function warnOfUnreadCells(
+  cells: readonly FeatureTally[],
+  { like, coded }: SamplesOptions,
+): string[] {
+  return cells.flatMap(({ feature, unread: unreadCells }): string[] => {
+    if (unreadCells === undefined || (feature.part?.of === 'number' && feature.part.nth > 0))
+      return [];
+    const { cells: count, path, line, text } = unreadCells;
+    // A repeated header line, which is dropped anyway.
+    if (text === (feature.heading ?? feature.name)) return [];
+    const describe = (one: string, several: string) =>
+      `${path}:${line}: ${formatColumnName(feature)}: ${count === 1 ? `1 cell ${one}` : `${count} cells ${several}`}, such as ${quoteExcerpt(text)}`;
+    if (feature.kind === 'number' || feature.kind === 'date') {
+      const { kind } = feature;
+      const missing = describe(
+        `is no ${kind} and counts as missing`,
+        `are no ${kind}s and count as missing`,
+      );
+      const remedy = `; --categorical ${formatColumnArgument(feature)} takes the column as texts`;
+      return [like === undefined ? missing + remedy : missing];
+    }
+    // With `coded`, training omits rare categories on purpose, so do not warn about them.
+    if (!('categories' in feature) || feature.aside || (like === undefined && coded === true))
+      return [];
+    const lacks = 'that the training data does not have';
+    return [describe(`has a value ${lacks}`, `have values ${lacks}`)];
+  });
+}
+
+function formatDroppedRows(rows: number, lacking: string): string {
+  if (rows === 1) return `1 row has no ${lacking} and is left out`;
+  return `${rows} rows have no ${lacking} and are left out`;
+}
+
+/** Warnings about dropped rows. `lacking`: the word for the missing label; undefined if rows need no label. */
+export const warnOfDroppedRows = (
+  { dropped, broken }: ParsedFiles,
+  path: string,
+  lacking?: string,
+): string[] => [
+  ...(dropped > 0 && lacking !== undefined
+    ? [`${path}: ${formatDroppedRows(dropped, lacking)}`]
+    : []),
+  ...(broken > 0 ? [`${path}: ${broken} rows with missing cells are left out`] : []),
+];
+
+const CURRENCIES = /[$€£¥]/g;
+
+const findSampleText = ({ texts, odd }: ColumnStats, pattern: RegExp) =>
+  [...texts.keys(), odd?.text ?? ''].find((text) => pattern.test(text));
+
+/** Detects 5 % mixed with 0.05: percentages in a column whose plain numbers are all in [0, 1]. */
+function detectMixedPercentages(column: ColumnStats): string | undefined {
+  const { least, largest } = plainRange(column);
+  const percent = findSampleText(column, /%$/);
+  const areShares = column.fractions > 0 && least >= 0 && largest <= 1;
+  if (percent === undefined || !areShares || column.pointed.largest <= 1) return undefined;
+  return `"${percent}" stands beside shares up to ${largest}, and counts as the number before its sign`;
+}
+
+function detectMixedCurrencies({ texts }: ColumnStats): string | undefined {
+  const symbols = new Set([...texts.keys()].flatMap((text) => text.match(CURRENCIES) ?? []));
+  if (symbols.size < 2) return undefined;
+  return `amounts in ${[...symbols].join(' and ')} count alike`;
+}
+
+/** Detects mixed decimal separators, such as 0,125 and 0.125, which make 1,234 ambiguous. */
+function detectMixedDecimals({ points, commas, eithers, fractions, ...column }: ColumnStats) {
+  const areUnclear = points + commas > eithers && column.pointed.largest > column.comma.largest;
+  if (eithers === points || fractions === 0 || !areUnclear) return undefined;
+  return 'some cells have a decimal point and others a decimal comma, and "1,234" counts as thousands';
+}
+
+/** Warnings about columns whose numbers are all readable but mix units or notations. */
+export function warnOfMixedNotation(columns: readonly ColumnStats[]): readonly string[] {
+  return columns.flatMap((column) =>
+    [
+      detectMixedPercentages(column),
+      detectMixedCurrencies(column),
+      detectMixedDecimals(column),
+    ].flatMap((problem) =>
+      problem === undefined
+        ? []
+        : [`${formatColumnName(column)}: ${problem}; write all cells in one way`],
+    ),
+  );
+}

@@ -1,0 +1,266 @@
+// Routes the packets that a host receives: a run's packets go to its participant, and a gather's to the caller of
+// `gather`. Another host may be a run or a gather ahead. Its packets are buffered until they are needed here.
+import { assert } from '../../base/assert.ts';
+import { fromFault, SystemError, toFault, type Fault } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import type { GatherOptions } from '../../base/world.ts';
+import type { LinkStatistics, Network, NetworkListener, Packet } from '../transport/network.ts';
+import { acquirePayloadCopy } from '../transport/payloads.ts';
+import type { PeerMessage, RouterMessage } from './messages.ts';
+
+/** A chunk of one host's part of a gather: it begins at byte `from` of the part, which has `of` bytes. */
+type GatherMessage = {
+  readonly kind: 'gather';
+  readonly name: string;
+  readonly from: number;
+  readonly of: number;
+};
+
+/** A request for a chunk of a file that another host has, and the answer. */
+type ReadMessage = {
+  readonly kind: 'read';
+  readonly id: number;
+  readonly path: string;
+  readonly from: number;
+  readonly bytes: number;
+};
+type BytesMessage = { readonly kind: 'bytes'; readonly id: number; readonly fault?: Fault };
+type LinkMessage = GatherMessage | ReadMessage | BytesMessage | PeerMessage | RouterMessage;
+
+/** Reads a chunk of a file of this host, for another host. */
+type ServeFile = (path: string, from: number, bytes: number) => Promise<Uint8Array>;
+type Deferred<T> = { resolve(value: T): void; reject(error: Error): void };
+
+/** The parts of all hosts by rank, each with the number of bytes that are still missing. */
+type PendingGather = {
+  readonly parts: { readonly bytes: Uint8Array; missing: number }[];
+  /** The only host whose part is needed; undefined: all are. */
+  from?: number | undefined;
+  settle?: Deferred<void>;
+};
+
+type RunListener = {
+  packet(from: number, packet: Packet): void;
+  room(to: number): void;
+  lost(rank: number, fault: Fault): void;
+};
+
+/** Maximum number of packets to buffer for a run that has not begun here: enough for a few clocks. */
+const earlyPacketsMax = 4096;
+
+export class PacketDispatcher implements NetworkListener {
+  readonly #network: Network;
+  readonly #gathers = new Map<string, PendingGather>();
+  readonly #earlyPackets: { from: number; packet: Packet }[] = [];
+  readonly #lost = new Map<number, Fault>();
+  readonly #serveFile: ServeFile;
+  readonly #reads = new Map<number, Deferred<Uint8Array>>();
+  /** Senders of large parts that wait for send capacity, by the rank of the receiver. */
+  readonly #waiting = new Map<number, (() => void)[]>();
+  #readId = 0;
+  #run = 0;
+  #listener: RunListener | undefined;
+
+  constructor(network: Network, serve: ServeFile) {
+    this.#network = network;
+    this.#serveFile = serve;
+  }
+
+  get statistics(): readonly LinkStatistics[] {
+    return this.#network.statistics();
+  }
+
+  /** Joins run `run`: delivers its buffered packets now, and later ones as they arrive. */
+  begin(run: number, listener: RunListener): void {
+    this.#run = run;
+    this.#listener = listener;
+    for (const [rank, fault] of this.#lost) listener.lost(rank, fault);
+    const early = this.#earlyPackets.splice(0);
+    for (const { from, packet } of early) this.packet(from, packet);
+  }
+
+  end(): void {
+    this.#listener = undefined;
+  }
+
+  /** Tells the other hosts why run `run` ends, after a thread of this host has failed. */
+  fail(fault: Fault, run: number): void {
+    const { rank, size } = this.#network;
+    const header: PeerMessage = { kind: 'fault', fault, run };
+    for (let to = 0; to < size; to++) {
+      if (to !== rank) this.#network.send(to, { header, payload: new Uint8Array(0) });
+    }
+  }
+
+  /** Asks rank 0 to end run `run` early. */
+  askEnd(code: number, run: number): void {
+    const header: PeerMessage = { kind: 'ending', code, run };
+    this.#network.send(0, { header, payload: new Uint8Array(0) });
+  }
+
+  /** See World.allGather. It resolves only when the network also has copies of all chunks of this host's part. */
+  async gather(
+    name: string,
+    bytes: Uint8Array,
+    { only, others = bytes, from }: GatherOptions = {},
+  ): Promise<readonly Uint8Array[]> {
+    const { rank, size } = this.#network;
+    const pending = this.#getOrCreateGather(name);
+    assert(pending.settle === undefined, 'a gathering has a name of its own');
+    if (pending.parts[from ?? rank]?.missing !== 0) this.#checkLost(from);
+    pending.from = from;
+    pending.parts[rank] = { bytes, missing: 0 };
+    const arrived = new Promise<void>((resolve, reject) => {
+      pending.settle = { resolve, reject };
+      this.#resolveIfComplete(name, pending);
+    });
+    const sent = Array.from({ length: size }, async (_, to) => {
+      const isReceiver = only === undefined || to === only;
+      const isSender = from === undefined || from === rank;
+      if (isSender && to !== rank && !this.#lost.has(to))
+        await this.#sendPart(to, name, isReceiver ? bytes : others);
+    });
+    // With `from` (a broadcast), a lost receiver is not an error for the sender.
+    const allSent = from === undefined ? Promise.all(sent) : Promise.allSettled(sent);
+    await Promise.all([arrived, allSent]);
+    return pending.parts.map((part) => part.bytes);
+  }
+
+  /** See World.readRemote. */
+  async read(path: string, from: number, bytes: number): Promise<Uint8Array> {
+    const chunks: Uint8Array[] = [];
+    for (let done = 0; done < bytes;) {
+      const chunkBytes = Math.min(limits.wireBytes, bytes - done);
+      const chunk = await this.#readChunk(path, from + done, chunkBytes);
+      chunks.push(chunk);
+      done += chunk.length;
+      if (chunk.length < chunkBytes) break;
+    }
+    return Buffer.concat(chunks);
+  }
+
+  #readChunk(path: string, from: number, bytes: number): Promise<Uint8Array> {
+    const lost = this.#lost.get(0);
+    if (lost !== undefined) return Promise.reject(fromFault(lost));
+    this.#readId += 1;
+    const id = this.#readId;
+    this.#send(0, { kind: 'read', id, path, from, bytes });
+    return new Promise((resolve, reject) => this.#reads.set(id, { resolve, reject }));
+  }
+
+  #send(to: number, header: LinkMessage, payload: Uint8Array = new Uint8Array(0)): void {
+    this.#network.send(to, { header, payload });
+  }
+
+  async #serveRead(from: number, { id, path, ...chunk }: ReadMessage): Promise<void> {
+    try {
+      const bytes = await this.#serveFile(path, chunk.from, chunk.bytes);
+      if (!this.#lost.has(from)) this.#send(from, { kind: 'bytes', id }, bytes);
+    } catch (thrown) {
+      if (!this.#lost.has(from)) this.#send(from, { kind: 'bytes', id, fault: toFault(thrown) });
+    }
+  }
+
+  #resolveRead({ id, fault }: BytesMessage, payload: Uint8Array): void {
+    const settle = this.#reads.get(id);
+    this.#reads.delete(id);
+    if (fault !== undefined) settle?.reject(fromFault(fault));
+    else settle?.resolve(payload.slice());
+  }
+
+  packet(from: number, packet: Packet): void {
+    const header = packet.header as LinkMessage;
+    if (header.kind === 'read') void this.#serveRead(from, header);
+    else if (header.kind === 'bytes') this.#resolveRead(header, packet.payload);
+    else if (header.kind === 'gather') {
+      this.#receiveChunk(from, header, packet.payload);
+    } else if (this.#listener !== undefined && header.run === this.#run) {
+      this.#listener.packet(from, packet);
+    } else if (header.run > this.#run) {
+      this.#bufferEarly(from, packet);
+    }
+    // Other packets are dropped: their run has ended here, which the sender does not know yet.
+  }
+
+  room(to: number): void {
+    this.#wake(to);
+    this.#listener?.room(to);
+  }
+
+  lost(rank: number, fault: Fault): void {
+    this.#lost.set(rank, fault);
+    this.#listener?.lost(rank, fault);
+    for (const [name, { settle, from = rank }] of this.#gathers) {
+      if (settle === undefined || from !== rank) continue;
+      settle.reject(fromFault({ ...fault, message: `${fault.message}, while gathering ${name}` }));
+      this.#gathers.delete(name);
+    }
+    for (const to of this.#waiting.keys()) this.#wake(to);
+    if (rank !== 0) return;
+    for (const { reject } of this.#reads.values()) reject(fromFault(fault));
+    this.#reads.clear();
+  }
+
+  #bufferEarly(from: number, packet: Packet): void {
+    if (this.#earlyPackets.length >= earlyPacketsMax) {
+      const rule = `at most ${earlyPacketsMax} packets wait for a run that has not begun here`;
+      throw new SystemError('ERR_LIMIT', `${rule}: rank ${from} is too far ahead`);
+    }
+    this.#earlyPackets.push({
+      from,
+      packet: { header: packet.header, payload: packet.payload.slice() },
+    });
+  }
+
+  #getOrCreateGather(name: string): PendingGather {
+    const existing = this.#gathers.get(name);
+    if (existing !== undefined) return existing;
+    const created: PendingGather = { parts: [] };
+    this.#gathers.set(name, created);
+    return created;
+  }
+
+  /** Copies one chunk into its part, so that no turn of the event loop copies more than a chunk. */
+  #receiveChunk(rank: number, { name, from, of }: GatherMessage, payload: Uint8Array): void {
+    const pending = this.#getOrCreateGather(name);
+    const part = (pending.parts[rank] ??= { bytes: new Uint8Array(of), missing: of });
+    part.bytes.set(payload, from);
+    part.missing -= payload.length;
+    this.#resolveIfComplete(name, pending);
+  }
+
+  /** Sends a part chunk by chunk whenever the link has capacity, so that other packets can go out in between. */
+  async #sendPart(to: number, name: string, bytes: Uint8Array): Promise<void> {
+    for (let from = 0; from === 0 || from < bytes.length; from += limits.wireBytes) {
+      while (!this.#network.canSend(to)) {
+        await new Promise<void>((resolve) => {
+          this.#waiting.set(to, [...(this.#waiting.get(to) ?? []), resolve]);
+        });
+        this.#checkLost(to);
+      }
+      const chunk = acquirePayloadCopy(bytes.subarray(from, from + limits.wireBytes));
+      this.#send(to, { kind: 'gather', name, from, of: bytes.length }, chunk);
+    }
+  }
+
+  #wake(to: number): void {
+    const waiting = this.#waiting.get(to) ?? [];
+    this.#waiting.delete(to);
+    for (const resume of waiting) resume();
+  }
+
+  /** @throws ERR_PEER_LOST if host `rank` is lost or, without `rank`, if any host is */
+  #checkLost(rank?: number): void {
+    const [lost] = rank === undefined ? this.#lost.values() : [this.#lost.get(rank)];
+    if (lost !== undefined) throw fromFault(lost);
+  }
+
+  #resolveIfComplete(name: string, { parts, from, settle }: PendingGather): void {
+    const isComplete = (rank: number) => parts[rank]?.missing === 0;
+    const all = Array.from({ length: this.#network.size }, (_, rank) => rank);
+    const ranks = from === undefined ? all : [from];
+    if (settle === undefined || !ranks.every(isComplete)) return;
+    this.#gathers.delete(name);
+    settle.resolve();
+  }
+}

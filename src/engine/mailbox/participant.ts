@@ -1,0 +1,199 @@
+// A host's participant in a run: the server node of a data-parallel run, or the router of a scheduled one, behind one
+// interface for threads and sockets (run.ts) or virtual time (src/engine/simulator).
+import type { Fault } from '../../base/errors.ts';
+import { ringAddress, type Ring } from '../memory/layout.ts';
+import {
+  createLongSender,
+  createReceiver,
+  type Assignment,
+  type SchedulerMessage,
+  type WorkerReport,
+  type WorkerMessage,
+} from '../runtime/messages.ts';
+import type { Network, Packet } from '../transport/network.ts';
+import { acquirePayloadCopy, releasePayload } from '../transport/payloads.ts';
+import { openRingReader, openRingWriter } from '../memory/ring.ts';
+import type { ActorContext } from '../runtime/context.ts';
+import type { ClusterPlan } from '../runtime/plan.ts';
+import { createSpaces } from '../runtime/spaces.ts';
+import { recordMailbox } from '../runtime/record/mailbox-log.ts';
+import type { PeerMessage, RouterMessage } from './messages.ts';
+import { createInputQueue } from './input-queue.ts';
+import { createServerNode, type NodeTuning } from './create-node.ts';
+import { Outbox } from './outbox.ts';
+import { createClockPacer } from './pacer.ts';
+import { ScheduleRouter } from './schedule-router.ts';
+import type { ClockStatus } from './clock-status.ts';
+
+/** The interface through which the event loop drives a participant. */
+export type Participant = {
+  readonly finished: boolean;
+  readonly waitingFor: string;
+  packet(from: number, packet: Packet): void;
+  /** Called when threads may have made progress, or links may have capacity. */
+  step(): void;
+  /** Called when the links are idle. */
+  idle(): void;
+  room(to: number): void;
+  /** Time after which to call `step` again; 0: the participant is in the middle of long work. */
+  readonly waitMs: number | undefined;
+  readonly clocks: number;
+  readonly tableBytes: readonly number[];
+  readonly clockStatus: ClockStatus;
+  /** Counts of buffered data: sent batches not yet confirmed, and received batch parts not yet applied. */
+  readonly buffered: { readonly batches: number; readonly heldParts: number };
+  /** Recorded inputs, in a recorded run. */
+  inputs?(): Uint8Array;
+  toString(): string;
+};
+
+type ParticipantOptions = {
+  readonly cluster: ClusterPlan;
+  readonly network: Network;
+  readonly tuning: NodeTuning;
+};
+
+/** The smaller of two optional times. */
+const minDefined = (a: number | undefined, b: number | undefined) =>
+  a === undefined || b === undefined ? (a ?? b) : Math.min(a, b);
+
+function createNodeParticipant(
+  actor: ActorContext,
+  { cluster, network, tuning }: ParticipantOptions,
+): Participant {
+  const replayLog = actor.plan.tickets && recordMailbox();
+  const created = createServerNode(actor, cluster, network, tuning, replayLog);
+  const { node, inputs, outbox, takeRequests, store } = created;
+  const pacer = createClockPacer(actor, tuning.strideMs);
+  const { add, resume, isBusy } = createInputQueue(actor.nowMs, tuning.sliceMs);
+  return {
+    get finished() {
+      return node.finished && !isBusy();
+    },
+    get waitingFor() {
+      return node.waitingFor;
+    },
+    get waitMs() {
+      return isBusy() ? 0 : minDefined(outbox.waitMs, pacer.waitMs);
+    },
+    get clocks() {
+      return actor.control.minClock();
+    },
+    get tableBytes() {
+      return store.bytesSent;
+    },
+    get clockStatus() {
+      return node.clockStatus;
+    },
+    get buffered() {
+      return node.buffered;
+    },
+    toString: () => node.toString(),
+    packet(from, { header, payload }) {
+      if (!isBusy()) return add(() => inputs.packet(from, { header, payload }));
+      // The payload can be read only during this call, so an input that has to wait gets a copy.
+      const copy = acquirePayloadCopy(payload);
+      add(function* () {
+        yield* inputs.packet(from, { header, payload: copy });
+        releasePayload(copy);
+      });
+    },
+    room: (to) => add(() => inputs.room(to)),
+    idle: () => isBusy() || add(() => inputs.idle()),
+    step() {
+      resume();
+      takeRequests((request, worker) => add(() => inputs.request(request, worker)));
+      if (!isBusy() && pacer.isDue()) add(() => inputs.onWorkerProgress());
+      for (const to of outbox.tick()) add(() => inputs.room(to));
+    },
+    ...(replayLog && { inputs: () => replayLog.bytes() }),
+  };
+}
+
+function createRouterParticipant(
+  actor: ActorContext,
+  { cluster, network, tuning }: ParticipantOptions,
+): Participant {
+  const { arena, plan, control } = actor;
+  const { bytesPerSecond } = cluster.sending;
+  const { burstBytes } = tuning;
+  const outbox = new Outbox(network, { bytesPerSecond, burstBytes, nowMs: actor.nowMs });
+  const ring = (thread: number, name: Ring) => ringAddress(arena.layout, thread, name);
+  const writer = (at: number) => openRingWriter(arena, at);
+  const reader = (at: number) => openRingReader(arena, at);
+  const { scheduler } = plan;
+  const { wakeWorkers: wake } = control;
+  const router = new ScheduleRouter({
+    cluster,
+    outbox,
+    memory: arena.u8,
+    spaces: createSpaces(arena, plan),
+    exclusively: (write) => (plan.pipeline === 0 ? write() : actor.lock.write(write)),
+    tables: plan.tables.length,
+    workers: Array.from({ length: plan.workers }, (_, worker) => ({
+      inbox: createLongSender<Assignment>(writer(ring(worker, 'inbox')), wake),
+      messages: createReceiver<WorkerMessage>(reader(ring(worker, 'reports')), wake),
+    })),
+    scheduler:
+      cluster.rank === 0
+        ? {
+            inbox: createLongSender<WorkerReport>(writer(ring(scheduler, 'inbox')), wake),
+            orders: createReceiver<SchedulerMessage>(reader(ring(scheduler, 'reports')), wake),
+          }
+        : undefined,
+    wake,
+  });
+  return {
+    get finished() {
+      return router.finished;
+    },
+    get waitingFor() {
+      return router.waitingFor;
+    },
+    get waitMs() {
+      return outbox.waitMs;
+    },
+    get clocks() {
+      return router.clocks;
+    },
+    tableBytes: router.bytesSent,
+    get clockStatus() {
+      return router.clockStatus;
+    },
+    buffered: { batches: 0, heldParts: 0 },
+    toString: () => `waits for ${router.waitingFor}`,
+    packet: (from, packet) => router.packet(from, packet),
+    room: () => router.pump(),
+    idle: () => undefined,
+    step() {
+      outbox.tick();
+      router.pump();
+    },
+  };
+}
+
+export function createParticipant(
+  actor: ActorContext,
+  cluster: ClusterPlan,
+  network: Network,
+  tuning: NodeTuning = {},
+): Participant {
+  const create = actor.plan.scheduled ? createRouterParticipant : createNodeParticipant;
+  return create(actor, { cluster, network, tuning });
+}
+
+/** The code of the request, if the packet asks rank 0 to end the run early. */
+export function parseEndRequest({ header }: Packet): number | undefined {
+  const message = header as PeerMessage | RouterMessage;
+  return message.kind === 'ending' ? message.code : undefined;
+}
+
+/** The fault, if the packet says that rank `from` has failed. */
+export function parsePeerFault(from: number, { header }: Packet): Fault | undefined {
+  const message = header as PeerMessage | RouterMessage;
+  if (message.kind !== 'fault') return undefined;
+  const text = message.fault.message;
+  // The message may name its host already.
+  const named = text.startsWith(`rank ${from} `) ? text : `rank ${from}: ${text}`;
+  return { ...message.fault, message: named };
+}

@@ -1,0 +1,374 @@
+// A host's mailbox in a run of a scheduled program. It relays messages and shared bytes between the scheduler on rank 0
+// and the workers on all hosts.
+//
+//   scheduler ─ring─▶ ┌─────────┐ ══ shared, work, end ══▶ ┌─────────┐ ─ring─▶ worker
+//             ◀─ring─ │ rank 0  │ ◀═ shared, report ══════ │ rank r  │ ◀─ring─
+//                     └─────────┘                          └─────────┘
+//
+// The messages of a thread stay in order, so bytes arrive before the work that needs them. With more than two hosts,
+// the direct link between two of them may be slower than the route through rank 0. So a worker's report is held until
+// every receiver other than rank 0 has confirmed the worker's bytes:
+//
+//   rank i ══ shared … flush ══▶ rank j ══ flushed ══▶ rank i ══ report ══▶ rank 0
+import { assert } from '../../base/assert.ts';
+import { copyBytes } from '../../base/copy.ts';
+import { limits } from '../../base/limits.ts';
+import type {
+  Assignment,
+  SchedulerMessage,
+  PieceTransfer,
+  Receiver,
+  Report,
+  WorkerReport,
+  WorkerMessage,
+  Sender,
+} from '../runtime/messages.ts';
+import type { Packet } from '../transport/network.ts';
+import { acquirePayload, releasePayload, retainPayload } from '../transport/payloads.ts';
+import type { ClusterPlan } from '../runtime/plan.ts';
+import { allHosts } from '../runtime/sharing.ts';
+import type { SpaceRange, Spaces } from '../runtime/spaces.ts';
+import { packValue, unpackValue } from './long-values.ts';
+import type { RouterMessage, RouterMessageBody } from './messages.ts';
+import type { Outbox } from './outbox.ts';
+import type { ClockStatus } from './clock-status.ts';
+
+type RouterPorts = {
+  readonly cluster: ClusterPlan;
+  readonly outbox: Pick<Outbox, 'send' | 'canSend' | 'waitMs'>;
+  /** Runs `write`, which stores received bytes. A pipelined run takes the write lock: pushes may be copying them. */
+  exclusively(write: () => void): void;
+  /** The host's memory. `spaces` has the addresses of buffers and tables in it. */
+  readonly memory: Uint8Array;
+  readonly spaces: Spaces;
+  /** Number of tables. Tables come first in `spaces`, and `bytesSent` has a counter for each. */
+  readonly tables: number;
+  /** The rings of this host's workers. */
+  readonly workers: readonly {
+    readonly inbox: Sender<Assignment>;
+    readonly messages: Receiver<WorkerMessage>;
+  }[];
+  /** The scheduler's rings, on rank 0. */
+  readonly scheduler:
+    | { readonly inbox: Sender<WorkerReport>; readonly orders: Receiver<SchedulerMessage> }
+    | undefined;
+  wake(): void;
+};
+
+/** Forwards messages. Yields while there is no message, or no capacity to send one. */
+type Forwarder = Generator<void, void>;
+
+/** A range of a space on another host, and the address of its bytes on this one. */
+type AddressedRange = SpaceRange & { readonly at: number };
+
+export class ScheduleRouter {
+  /** Bytes sent, by table. */
+  readonly bytesSent: number[];
+  readonly #ports: RouterPorts;
+  readonly #forwarders: readonly Forwarder[];
+  /** Reports that wait for space in the scheduler's ring. */
+  readonly #reports: WorkerReport[] = [];
+  /** Assignments that did not fit into a worker's ring yet, by worker of this host. */
+  readonly #assigned: readonly Assignment[][];
+  /** On rank 0, by worker: the clocks of its assignments that have no report yet, oldest first. */
+  readonly #inFlight = new Map<number, number[]>();
+  /** By worker: the ranks that have not yet confirmed that worker's shared bytes. */
+  readonly #unflushed = new Map<number, Set<number>>();
+  #clock = 0;
+  #ended = false;
+  #pumping = false;
+
+  constructor(ports: RouterPorts) {
+    this.#ports = ports;
+    this.bytesSent = new Array<number>(ports.tables).fill(0);
+    const { cluster, workers, scheduler } = ports;
+    this.#assigned = workers.map(() => []);
+    const workerForwarders = workers.map((ring, worker) =>
+      this.#forwardWorkerMessages(ring.messages, cluster.firstWorker + worker),
+    );
+    this.#forwarders = scheduler
+      ? [this.#forwardOrders(scheduler.orders), ...workerForwarders]
+      : workerForwarders;
+  }
+
+  /** Number of clocks that this host has seen; at the end, all clocks of the run. */
+  get clocks(): number {
+    return this.#clock;
+  }
+
+  /** The schedule has ended, and all messages are sent. */
+  get finished(): boolean {
+    const delivered = this.#assigned.every((waiting) => waiting.length === 0);
+    return this.#ended && delivered && this.#ports.outbox.waitMs === undefined;
+  }
+
+  /** Describes what this host waits for, for a timeout message. */
+  get waitingFor(): string {
+    for (const [worker, ranks] of this.#unflushed) {
+      const [rank] = ranks;
+      if (rank !== undefined) {
+        return `rank ${rank} to take what worker ${worker} shared at clock ${this.#clock}`;
+      }
+    }
+    const [oldest] = this.#inFlight;
+    if (oldest === undefined) return `the schedule of clock ${this.#clock} from rank 0`;
+    const [worker, [clock]] = oldest;
+    return `the report of worker ${worker} on rank ${this.#findRank(worker)} at clock ${clock}`;
+  }
+
+  /** Rank 0 knows the clocks of all hosts. Any other host knows only its own clock, and waits for rank 0. */
+  get clockStatus(): ClockStatus {
+    const { rank, hosts } = this.#ports.cluster;
+    if (rank > 0)
+      return {
+        clocks: hosts.map((_, hostRank) => (hostRank === rank ? this.#clock : 0)),
+        waitsFor: 0,
+      };
+    const clocks = hosts.map(() => this.#clock);
+    for (const [worker, [oldest = this.#clock]] of this.#inFlight) {
+      const hostRank = this.#findRank(worker);
+      clocks[hostRank] = Math.min(clocks[hostRank]!, oldest);
+    }
+    const busy = [...this.#inFlight.keys()].map((worker) => this.#findRank(worker));
+    return { clocks, waitsFor: busy.find((hostRank) => hostRank !== rank) };
+  }
+
+  /** Called when progress may be possible: a ring has been written to, or a link has capacity. */
+  pump(): void {
+    if (this.#pumping) return;
+    this.#pumping = true;
+    try {
+      for (const forwarder of this.#forwarders) forwarder.next();
+      this.#deliverAssignments();
+      this.#deliverReports();
+    } finally {
+      this.#pumping = false;
+    }
+  }
+
+  /** Handles a packet of this run from another host. */
+  packet(from: number, packet: Packet): void {
+    const message = packet.header as RouterMessage;
+    switch (message.kind) {
+      case 'piece':
+        this.#ports.spaces.allocatePiece(message.space, message.bytes, message.room);
+        break;
+      case 'shared':
+        this.#storeShared(message.parts, packet.payload);
+        break;
+      case 'flush':
+        this.#send(from, { kind: 'flushed', worker: message.worker });
+        break;
+      case 'flushed':
+        this.#unflushed.get(message.worker)?.delete(from);
+        break;
+      case 'work':
+        this.#assign({ ...message, work: unpackValue(message.work, packet.payload) });
+        break;
+      case 'report':
+        this.#report({ ...message, partial: unpackValue(message.partial, packet.payload) });
+        break;
+      case 'end':
+        this.#end(message.clocks);
+        break;
+    }
+    this.pump();
+  }
+
+  *#forwardOrders(orders: Receiver<SchedulerMessage>): Forwarder {
+    for (;;) {
+      const order = orders.take();
+      if (order === undefined) yield;
+      else if (order.kind === 'work') {
+        yield* this.#waitForCapacity(this.#findRank(order.worker));
+        this.#assign(order);
+      } else if (order.kind === 'shared') {
+        yield* this.#share(order.to === allHosts ? this.#listPeers() : [order.to], order.parts);
+      } else if (order.kind === 'passed') {
+        yield* this.#transferPiece(order);
+      } else {
+        for (const to of this.#listPeers()) this.#send(to, order);
+        this.#end(order.clocks);
+      }
+    }
+  }
+
+  *#forwardWorkerMessages(ring: Receiver<WorkerMessage>, worker: number): Forwarder {
+    const unconfirmed = new Set<number>();
+    const needsConfirmation = this.#ports.cluster.size > 2;
+    for (;;) {
+      const message = ring.take();
+      if (message === undefined) yield;
+      else if (message.kind === 'shared' || message.kind === 'passed') {
+        if (message.kind === 'passed') yield* this.#transferPiece(message);
+        else yield* this.#share([message.to], message.parts);
+        // Rank 0 gets the bytes before the report, over the same link; other ranks must confirm them.
+        if (needsConfirmation && message.to !== 0) unconfirmed.add(message.to);
+      } else {
+        this.#unflushed.set(worker, new Set(unconfirmed));
+        for (const to of unconfirmed) this.#send(to, { kind: 'flush', worker });
+        unconfirmed.clear();
+        while ((this.#unflushed.get(worker)?.size ?? 0) > 0) yield;
+        this.#unflushed.delete(worker);
+        yield* this.#waitForCapacity(0);
+        this.#forwardReport(worker, message);
+      }
+    }
+  }
+
+  *#waitForCapacity(to: number): Forwarder {
+    const { cluster, outbox } = this.#ports;
+    while (to !== cluster.rank && !outbox.canSend(to)) yield;
+  }
+
+  #forwardReport(worker: number, { clock, partial, pushMs }: Report): void {
+    if (this.#ports.cluster.rank === 0) {
+      this.#report({ worker, clock, partial, pushMs });
+      return;
+    }
+    const { inHeader, payload } = packValue(partial);
+    this.#send(0, { kind: 'report', worker, clock, partial: inHeader, pushMs }, payload);
+  }
+
+  /** Hands a piece over to another host, which is first told to allocate it. */
+  *#transferPiece({ to, space, bytes }: PieceTransfer): Forwarder {
+    const { spaces } = this.#ports;
+    yield* this.#waitForCapacity(to);
+    this.#send(to, { kind: 'piece', space, bytes, room: spaces.pieceCapacity(space) });
+    const at = spaces.at({ space, from: 0, bytes });
+    yield* this.#share([to], [at, space, 0, bytes]);
+    spaces.dropPiece(space);
+  }
+
+  /** Sends parts in packets of at most limits.wireBytes, as links have capacity. */
+  *#share(ranks: readonly number[], numbers: readonly number[]): Forwarder {
+    const { outbox, memory } = this.#ports;
+    const packet: { parts: AddressedRange[]; bytes: number } = { parts: [], bytes: 0 };
+    const send = () => {
+      const payload = acquirePayload(packet.bytes);
+      let at = 0;
+      for (const part of packet.parts) {
+        copyBytes(memory.subarray(part.at, part.at + part.bytes), payload, at);
+        at += part.bytes;
+      }
+      const parts = packet.parts.flatMap(({ space, from, bytes }) => [space, from, bytes]);
+      for (const to of ranks) this.#send(to, { kind: 'shared', parts }, retainPayload(payload));
+      releasePayload(payload);
+      packet.parts.length = 0;
+      packet.bytes = 0;
+    };
+    for (let i = 0; i < numbers.length; i += 4) {
+      const [at = 0, space = 0, from = 0, totalBytes = 0] = numbers.slice(i, i + 4);
+      const whole = { at, space, from, bytes: totalBytes };
+      this.#countSent(whole, ranks.length);
+      for (let done = 0; done < whole.bytes;) {
+        const bytes = Math.min(whole.bytes - done, limits.wireBytes - packet.bytes);
+        packet.parts.push({ at: at + done, space, from: from + done, bytes });
+        packet.bytes += bytes;
+        done += bytes;
+        if (packet.bytes < limits.wireBytes) continue;
+        while (!ranks.every((to) => outbox.canSend(to))) yield;
+        send();
+      }
+    }
+    if (packet.bytes > 0) send();
+  }
+
+  #countSent({ space, bytes }: SpaceRange, times: number): void {
+    if (space < this.bytesSent.length) this.bytesSent[space]! += bytes * times;
+  }
+
+  #storeShared(numbers: readonly number[], payload: Uint8Array): void {
+    const { memory, spaces } = this.#ports;
+    this.#ports.exclusively(() => {
+      let at = 0;
+      for (const part of decodeRanges(numbers)) {
+        assert(at + part.bytes <= payload.length, 'a packet has the bytes that it names');
+        copyBytes(payload.subarray(at, at + part.bytes), memory, spaces.at(part));
+        at += part.bytes;
+      }
+    });
+  }
+
+  #assign(order: {
+    readonly worker: number;
+    readonly clock: number;
+    readonly work: unknown;
+  }): void {
+    const { rank, firstWorker } = this.#ports.cluster;
+    const { worker, clock, work } = order;
+    const to = this.#findRank(worker);
+    this.#clock = clock;
+    if (rank === 0) this.#inFlight.set(worker, [...(this.#inFlight.get(worker) ?? []), clock]);
+    if (to === rank) {
+      this.#enqueueAssignment(worker - firstWorker, { kind: 'work', clock, work });
+      return;
+    }
+    const { inHeader, payload } = packValue(work);
+    this.#send(to, { kind: 'work', worker, clock, work: inHeader }, payload);
+  }
+
+  #enqueueAssignment(worker: number, assignment: Assignment): void {
+    this.#assigned[worker]?.push(assignment);
+    this.#deliverAssignments();
+  }
+
+  /** Delivers queued assignments to workers whose rings have space. The queue is bounded by the work in flight. */
+  #deliverAssignments(): void {
+    let delivered = false;
+    this.#assigned.forEach((waiting, worker) => {
+      const inbox = this.#ports.workers[worker]?.inbox;
+      while (waiting[0] !== undefined && inbox?.offer(waiting[0]) === true) {
+        waiting.shift();
+        delivered = true;
+      }
+    });
+    if (delivered) this.#ports.wake();
+  }
+
+  #end(clocks: number): void {
+    this.#clock = clocks;
+    this.#ended = true;
+    this.#ports.workers.forEach((_, worker) => this.#enqueueAssignment(worker, { kind: 'end' }));
+  }
+
+  #report({ worker, clock, partial, pushMs }: WorkerReport): void {
+    const [, ...pending] = this.#inFlight.get(worker) ?? [];
+    if (pending.length > 0) this.#inFlight.set(worker, pending);
+    else this.#inFlight.delete(worker);
+    this.#reports.push({ worker, clock, partial, pushMs });
+  }
+
+  #deliverReports(): void {
+    const inbox = this.#ports.scheduler?.inbox;
+    let delivered = false;
+    for (let next = this.#reports[0]; next !== undefined; next = this.#reports[0]) {
+      if (inbox?.offer(next) !== true) break;
+      this.#reports.shift();
+      delivered = true;
+    }
+    if (delivered) this.#ports.wake();
+  }
+
+  #findRank(worker: number): number {
+    const { hosts } = this.#ports.cluster;
+    return hosts.findIndex(({ first, last }) => first <= worker && worker < last);
+  }
+
+  #listPeers(): readonly number[] {
+    const { rank, size } = this.#ports.cluster;
+    return Array.from({ length: size }, (_, to) => to).filter((to) => to !== rank);
+  }
+
+  #send(to: number, body: RouterMessageBody, payload: Uint8Array = new Uint8Array(0)): void {
+    const header: RouterMessage = { ...body, run: this.#ports.cluster.run };
+    this.#ports.outbox.send(to, { header, payload });
+  }
+}
+
+function* decodeRanges(numbers: readonly number[]): Generator<SpaceRange> {
+  for (let i = 0; i < numbers.length; i += 3) {
+    const [space = 0, from = 0, bytes = 0] = numbers.slice(i, i + 3);
+    yield { space, from, bytes };
+  }
+}

@@ -1,0 +1,113 @@
+// Takes a snapshot of a run's state between two passes when a checkpoint is due, and restores it in another run.
+//
+// Between two passes the whole state is plain data: tables, buffers that the program names, and a plain object.
+// Scheduled programs declare it with `walkPasses` (src/engine/program/passes.ts), others with `isEnabled`. Workers' private
+// memory, addresses and random generators never outlive a pass, and every process repeats the setup before the passes.
+// So a run can resume in another process, on another number of threads, with bit-identical results.
+import type { Snapshot } from '../../program/passes.ts';
+import type { ProgramActorContext } from '../context.ts';
+import { partitionStateBuffer, stateBytes } from '../partition-state.ts';
+import { copyParts, listStateRegions, repeatValues, listRestoreTargets } from './regions.ts';
+import { copyPieces, restorePieces } from './sharded.ts';
+import type { PieceSizes, PieceSizer, Parts } from '../../program/pass-state.ts';
+
+/** Warns that --checkpoint cannot save a user's program, and says what the program lacks. */
+export function warnNotSaved({ plan, events }: ProgramActorContext, remedy: string): void {
+  if ('builtIn' in plan.program || (plan.cluster?.rank ?? 0) > 0) return;
+  const line = `--checkpoint saves nothing of this program: ${remedy}`;
+  events.offer({ kind: 'log', line });
+}
+
+/** The program's description of its state after a pass. */
+type StateDescription = Pick<Snapshot, 'clock' | 'pass' | 'random' | 'state' | 'filed'> & {
+  readonly parts: Parts;
+  readonly pieces?: PieceSizes | undefined;
+};
+
+type PartCallback = (name: string, bytes: number) => void;
+
+function restoreParts(
+  { arena, plan }: ProgramActorContext,
+  {
+    resume,
+    pieces,
+    onPart,
+  }: { resume: Snapshot; pieces: PieceSizes; onPart: PartCallback | undefined },
+): void {
+  const { parts } = restorePieces(arena, plan, { resume, pieces });
+  const sizes = Object.fromEntries(
+    Object.entries(parts).map(([name, { length }]) => [name, length]),
+  );
+  // A scheduled run has all its state on rank 0, and the sizes of the parts do not depend on the number of hosts.
+  const repeats = !plan.scheduled && resume.hosts !== (plan.cluster?.size ?? 1);
+  for (const target of listRestoreTargets(plan, sizes, { resume, repeats })) {
+    const { name, from, bytes, at, filled } = target;
+    arena.u8.set(parts[name]!.subarray(from, from + bytes), at);
+    repeatValues(arena, target);
+    onPart?.(name, filled);
+  }
+}
+
+export function createCheckpointer(actor: ProgramActorContext) {
+  const { arena, plan, control, nowMs, keep } = actor;
+  const { keepEveryMs, resume } = plan;
+  const hosts = plan.cluster?.size ?? 1;
+  const regions = listStateRegions(plan);
+  /** Scheduled runs always save the partitions' state. In other runs it is already among the program's parts. */
+  const partitionParts: Parts =
+    plan.scheduled && plan.ownState ? { [partitionStateBuffer]: stateBytes(plan.ownState) } : {};
+  let lastSavedMs = nowMs();
+  const isEnabled = keep !== undefined && keepEveryMs !== undefined;
+  /** True once the program is known to run in passes, so that it has a state to save. */
+  let inPasses = false;
+  /** True once the final state has been taken, after a request to end the run. */
+  let isLast = false;
+  /** Cached result of `isDue` for the current pass. */
+  let due: boolean | undefined;
+
+  const isDue = (): boolean => {
+    const isRequested = control.endAsked() !== 0 || control.stateAsked();
+    const isTime = isRequested || nowMs() - lastSavedMs >= (keepEveryMs ?? 0);
+    return (due ??= isEnabled && !isLast && isTime);
+  };
+
+  return {
+    isDue,
+    /** To be called after the first pull. */
+    checkPasses(): void {
+      if (!isEnabled || inPasses) return;
+      warnNotSaved(actor, 'its schedule needs passes, by stepwise and walkPasses');
+    },
+    /** A requested end is delayed until the state of the current pass is taken. */
+    mayEnd: () => !isEnabled || !inPasses || isLast,
+    /** Passes a snapshot to `keep` if one is due or the run was asked to end. */
+    passed(describe: () => StateDescription | undefined): void {
+      const shouldSave = isDue();
+      due = undefined;
+      if (keep === undefined || !shouldSave) return;
+      isLast = control.endAsked() !== 0;
+      const description = describe();
+      if (description === undefined) return;
+      control.stateTaken();
+      const { state, parts, pieces = {}, ...rest } = description;
+      keep({
+        ...rest,
+        partitions: plan.partitions,
+        hosts,
+        state: structuredClone(state),
+        parts: {
+          ...copyParts(arena, regions, { ...parts, ...partitionParts }),
+          ...copyPieces(arena, plan, pieces),
+        },
+      });
+      lastSavedMs = nowMs();
+    },
+    /** Restores the saved parts. `onPart` is called for every part except sharded state. */
+    restore(onPart?: PartCallback, sizePieces?: PieceSizer): Snapshot | undefined {
+      inPasses = true;
+      if (resume === undefined) return undefined;
+      restoreParts(actor, { resume, pieces: sizePieces?.(resume.state) ?? {}, onPart });
+      return resume;
+    },
+  };
+}

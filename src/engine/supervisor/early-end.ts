@@ -1,0 +1,72 @@
+// Handles requests to end a training early with a result: at a deadline, or before a batch scheduler's time limit. Only
+// a run that trains can give such a result, not the job's other runs.
+import { limits } from '../../base/limits.ts';
+import { findEarlyEnd, earlyEndCodes, type EarlyEnd } from '../../base/signals.ts';
+import type { AnyProgram } from '../program/program.ts';
+import type { RunRequest } from '../runtime/plan.ts';
+import type { Control } from '../parameter-server/control.ts';
+
+export class EarlyEndTracker {
+  readonly #control: Control;
+  /** Name of the current run's program, and whether it can end early. */
+  #current = { name: '', canEnd: false, trains: false };
+  #running = false;
+  /** True once a run that can end early has finished: later runs only evaluate and save. */
+  #hasResult = false;
+  #by: EarlyEnd | undefined;
+  #requested: EarlyEnd | undefined;
+  #hasModel = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(control: Control) {
+    this.#control = control;
+  }
+
+  begin(program: AnyProgram, request: RunRequest): void {
+    const canEnd = program.endsEarly ?? program.passClocks !== undefined;
+    const trains = program.endsEarly !== undefined || 'url' in request.program;
+    this.#current = { name: program.name, canEnd, trains };
+    this.#running = true;
+    const requested = this.#requested;
+    if (requested === undefined || !canEnd) return;
+    // The request may have arrived while the run was paused for a checkpoint.
+    if (request.goesOn === true) this.#control.askEnd(earlyEndCodes[requested]);
+    // The request may also have ended an earlier run that left no model, as in a search for the number of clusters.
+    // This run then gets `lastRunMs` before it is asked to end.
+    else if (!this.#hasModel) {
+      const end = () => this.#control.askEnd(earlyEndCodes[requested]);
+      this.#timer = setTimeout(end, limits.lastRunMs).unref();
+    }
+  }
+
+  /** Records the end of a run. `succeeded`: the run produced a result. */
+  end(succeeded: boolean): void {
+    this.#running = false;
+    clearTimeout(this.#timer);
+    if (!succeeded) return;
+    this.#hasResult ||= this.#current.canEnd;
+    if (this.#control.endedEarly()) this.#by = findEarlyEnd(this.#control.endAsked());
+  }
+
+  /** @returns the reason why there will be no result; undefined if there will be one */
+  request(by: EarlyEnd): string | undefined {
+    const { name, canEnd, trains } = this.#current;
+    this.#requested = by;
+    if (this.#running && canEnd) this.#control.askEnd(earlyEndCodes[by]);
+    else if (!this.#hasResult) {
+      // Runs that measure the data before there is a model cannot give a result.
+      return this.#running && trains ? `${name} cannot end early, in the middle of its passes` : '';
+    }
+    return undefined;
+  }
+
+  /** Notes that the job has its model. Later runs evaluate it, and must not be cut short. */
+  arrived(): void {
+    this.#hasModel = true;
+  }
+
+  /** The request that has ended a run early, if any. */
+  get by(): EarlyEnd | undefined {
+    return this.#by;
+  }
+}

@@ -1,0 +1,47 @@
+// Runs one-off tasks on the workers between runs, so that no extra threads have to start. Matches a queue of tasks with
+// a queue of idle workers.
+import type { Arena } from '../memory/arena.ts';
+import type { TaskRunner, Outcome } from '../runtime/actor.ts';
+
+export type TaskPool = {
+  readonly threads: number;
+  /** Queues a task. Never rejects: if its thread ends, the outcome is a fault. */
+  run(task: unknown): Promise<Outcome<unknown>>;
+  /** Number of tasks without an answer yet, whether or not anyone waits for it. */
+  pending(): number;
+};
+
+/** Creates the task runner of a host without threads. The engine does not know what the tasks are. */
+export type CreateTaskRunner = (arena: Arena, module: WebAssembly.Module) => TaskPool;
+
+/** The part of a worker's handle that the pool uses. */
+export type TaskRunnerHandle = {
+  call<T>(method: (actor: TaskRunner) => Promise<Outcome<T>>): Promise<Outcome<T>>;
+};
+
+export function createTaskPool(workers: readonly TaskRunnerHandle[]): TaskPool {
+  const idle: TaskRunnerHandle[] = [];
+  const waiting: ((worker: TaskRunnerHandle) => void)[] = [];
+  const release = (worker: TaskRunnerHandle) => {
+    const next = waiting.shift();
+    if (next) next(worker);
+    else idle.push(worker);
+  };
+  // Workers take tasks as soon as they are ready. One that fails to start reports the fault to its first task.
+  for (const worker of workers)
+    void worker.call((actor) => actor.ready()).then(() => release(worker));
+  let pending = 0;
+  return {
+    threads: workers.length,
+    pending: () => pending,
+    async run(task) {
+      pending += 1;
+      const worker =
+        idle.shift() ?? (await new Promise<TaskRunnerHandle>((resolve) => waiting.push(resolve)));
+      const outcome = await worker.call((actor) => actor.runTask(task));
+      release(worker);
+      pending -= 1;
+      return outcome;
+    },
+  };
+}

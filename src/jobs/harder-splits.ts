@@ -1,0 +1,141 @@
+// Tests a training on a harder split than a random one: later rows, rows of new groups (such as patients), or rows
+// without duplicates in the training part. It runs if the table suggests that future rows will be like that, and
+// neither --time nor --group was given. The result is reported only if it is clearly worse.
+import { SystemError } from '../base/errors.ts';
+import type { Samples } from '../engine/dataset/dataset.ts';
+import { isIdName, isTimeName } from '../data/table/names.ts';
+import type { FeatureColumn } from '../engine/dataset/schema.ts';
+import {
+  isWorseThanRandomSplit,
+  countOrderedSteps,
+  hasGroupLeakage,
+} from '../models/metrics/dependent-rows.ts';
+import type { Report } from '../models/metrics/report.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import { readTrueLabels } from '../models/core/evaluate.ts';
+import type { Model, Session, TrainRequest } from '../models/core/model.ts';
+import {
+  readCategories,
+  countOverlap,
+  groupDuplicates,
+  hashRows,
+  type DuplicateCounts,
+  type Grouping,
+} from './row-groups.ts';
+import { readColumn } from '../engine/dataset/rows/columns.ts';
+import { evaluateHoldout } from './holdout.ts';
+import type { HarderSplitResult } from './holdout-types.ts';
+
+type HarderSplit = {
+  /** The rows, with the times or groups to split by. */
+  readonly data: Samples;
+  readonly grouping?: Grouping;
+  describe(report: Report): HarderSplitResult;
+};
+
+const listFeatures = (data: Samples): readonly FeatureColumn[] =>
+  (data.schema?.features ?? []).filter(({ part }) => part === undefined);
+
+/** Finds a time column by which the rows are sorted; the one with the finest steps if there are several. */
+function findTimeSplit(arena: Arena, data: Samples): HarderSplit | undefined {
+  let best: { readonly column: string; times: Float32Array; steps: number } | undefined;
+  for (const { kind, name: column, to } of listFeatures(data)) {
+    if (kind !== 'date' && !(kind === 'number' && isTimeName(column))) continue;
+    const times = readColumn(arena, data, to);
+    const steps = countOrderedSteps(times);
+    if (steps > (best?.steps ?? 0)) best = { column, times, steps };
+  }
+  if (best === undefined) return undefined;
+  const { column, times } = best;
+  return { data: { ...data, times }, describe: (report) => ({ by: 'time', column, report }) };
+}
+
+/** Finds the first column whose categories predict the label. For an id column, a weak prediction is enough. */
+function findGroupSplit(arena: Arena, data: Samples): HarderSplit | undefined {
+  const labels = readTrueLabels(arena, data);
+  for (const feature of listFeatures(data)) {
+    if (feature.kind !== 'category' && feature.kind !== 'code') continue;
+    const groups = readCategories(arena, data, feature);
+    const { name: column } = feature;
+    if (!hasGroupLeakage(groups, labels, isIdName(column) ? 'identifier' : 'category')) continue;
+    const describe = (report: Report): HarderSplitResult => ({ by: 'group', column, report });
+    return { data: { ...data, groups }, grouping: feature, describe };
+  }
+  return undefined;
+}
+
+/** Duplicates matter only if they are at least this fraction of the rows. */
+const duplicatesMin = 0.05;
+/**
+ * Maximum ratio of duplicates with a different label to duplicates with the same label. Above it, rows are equal by
+ * chance, as in a table with few categories.
+ */
+const conflictRatioMax = 0.01;
+const areSignificant = ({ same, other }: DuplicateCounts, rows: number) =>
+  same >= duplicatesMin * rows && other <= conflictRatioMax * same;
+
+function findDuplicateSplit(arena: Arena, data: Samples): HarderSplit | undefined {
+  const { groups, copies } = groupDuplicates(arena, data);
+  if (!areSignificant(copies, data.rows)) return undefined;
+  const { rows } = data;
+  const describe = (report: Report): HarderSplitResult => {
+    return { by: 'copies', copies: copies.same, rows, report };
+  };
+  return { data: { ...data, groups }, describe };
+}
+
+/** Number of test rows that are also in the training set; undefined if they are few, or equal by chance. */
+export async function countLeakedRows(
+  session: Session,
+  train: Samples,
+  test: Samples,
+): Promise<number | undefined> {
+  if (train.labels === 'none' || train.storage !== test.storage) return undefined;
+  const { copies, byChance } = countOverlap(
+    await hashRows(session, test),
+    await hashRows(session, train),
+  );
+  const excess = { ...copies, same: copies.same - byChance };
+  return areSignificant(excess, test.rows) ? copies.same : undefined;
+}
+
+type Trial = {
+  readonly model: Model<Samples>;
+  readonly request: TrainRequest<Samples>;
+  /** The evaluation on rows drawn at random. */
+  readonly randomSplit: Report;
+};
+
+async function evaluateSplit(
+  session: Session,
+  { model, request, randomSplit }: Trial,
+  { data, grouping, describe }: HarderSplit,
+): Promise<HarderSplitResult | undefined> {
+  const split = { asked: false };
+  const trial = { model, request: { ...request, data }, grouping, how: split, wish: undefined };
+  try {
+    const report = (await evaluateHoldout(session, trial))?.report;
+    return report && isWorseThanRandomSplit(report, randomSplit) ? describe(report) : undefined;
+  } catch (error) {
+    // The training may fail, for example if a class occurs only in the later rows. Then there is no result.
+    session.signal.throwIfAborted();
+    if (error instanceof SystemError) return undefined;
+    throw error;
+  }
+}
+
+/** The evaluation on a harder split, if it is clearly worse than the random split. */
+export async function evaluateHarderSplits(
+  session: Session,
+  trial: Trial,
+): Promise<HarderSplitResult | undefined> {
+  const { data } = trial.request;
+  if (data.labels === 'none' || data.times || data.groups) return undefined;
+  const { arena } = session.host;
+  for (const find of [findDuplicateSplit, findGroupSplit, findTimeSplit]) {
+    const split = find(arena, data);
+    const worse = split && (await evaluateSplit(session, trial, split));
+    if (worse !== undefined) return worse;
+  }
+  return undefined;
+}

@@ -1,0 +1,330 @@
+// Held-out evaluation: the training is repeated on some of the rows and tested on the rest. The saved model is trained
+// on all rows.
+import { SystemError } from '../base/errors.ts';
+import { limits } from '../base/limits.ts';
+import { countRecords, type Dataset, type Samples } from '../engine/dataset/dataset.ts';
+import { iterateParts } from '../engine/dataset/rows/parts.ts';
+import { ratingRows } from '../engine/dataset/rows/ratings.ts';
+import { withTarget } from '../engine/dataset/targets.ts';
+import { chooseThreshold, type ThresholdSpec } from '../models/metrics/operating-point.ts';
+import { extractMetrics, type Report } from '../models/metrics/report.ts';
+import {
+  createCrossValidationSplits,
+  createHoldoutSplit,
+  type RowAttributes,
+  type Split,
+} from '../models/metrics/splits.ts';
+import { choosePrimaryMetric, averageMetrics } from '../models/metrics/compare.ts';
+import {
+  applyOperatingPoint,
+  evaluateModel,
+  createEvaluator,
+  predictRows,
+  readTrueLabels,
+  type TrueLabels,
+  type EvaluableModel,
+  type TargetEvaluation,
+} from '../models/core/evaluate.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import type { Model, Session, TrainedModel, TrainRequest } from '../models/core/model.ts';
+import type { Metrics, ModelOptions } from '../models/core/options.ts';
+import { concatArrays } from '../base/concat.ts';
+import { joinPredictions, type Predictions } from '../models/core/predictions.ts';
+import { countWeights } from '../models/core/sample-weights.ts';
+import { resampleRows } from '../models/resample.ts';
+import { createSplitUnits, takeSubset, type SplitUnits } from '../models/core/subset.ts';
+import { maskCategories, type Grouping } from './row-groups.ts';
+import { attachSchema } from './model-saver.ts';
+import type { OperatingPoint } from '../models/metrics/positive-class.ts';
+import type { HoldoutSpec, HoldoutEvaluation } from './holdout-types.ts';
+
+type HoldoutResult = Omit<HoldoutEvaluation, 'from' | 'files' | 'learntFrom'> & {
+  readonly folds: number;
+};
+
+/** One target's predictions for one fold, in batches, and the true values. */
+type FoldPredictions = {
+  readonly predictions: readonly Predictions[];
+  readonly truth: TrueLabels;
+  /** The rows' sample weights, if they have any. */
+  readonly weights: Float64Array | undefined;
+};
+
+type HoldoutTrial = {
+  readonly model: Model<Samples>;
+  readonly request: TrainRequest<Samples>;
+  /** The group column, if it is also a feature. Its held-out categories are unknown to the model. */
+  readonly grouping?: Grouping | undefined;
+  readonly how: HoldoutSpec;
+  readonly wish: ThresholdSpec | undefined;
+};
+
+/** Default fraction of rows to hold out. It is enough unless the data set is small. */
+const defaultShare = 0.2;
+
+function createSplits(
+  rowInfo: RowAttributes,
+  { share, folds }: HoldoutSpec,
+  seed: number,
+): readonly Split[] {
+  if (folds !== undefined) return createCrossValidationSplits(rowInfo, { folds, seed });
+  const groups = rowInfo.groups && new Set(rowInfo.groups).size;
+  const foldCount = Math.min(5, groups ?? 5);
+  // A fifth of a small data set is too little, so cross-validation tests every row.
+  const isSmall =
+    rowInfo.rows < limits.crossValidationRows && rowInfo.times === undefined && foldCount > 1;
+  if (share === undefined && isSmall)
+    return createCrossValidationSplits(rowInfo, { folds: foldCount, seed });
+  return [createHoldoutSplit(rowInfo, { share: share ?? defaultShare, seed })];
+}
+
+const muteSession = (session: Session): Session => ({
+  ...session,
+  keeping: undefined,
+  onProgress: () => undefined,
+  warn: () => undefined,
+  say: () => undefined,
+  onEvent: (event, thread) => event.kind !== 'progress' && session.onEvent(event, thread),
+});
+
+/** Drops the `page` option: the page shows only the model trained on all rows. */
+const trialOptions = ({ options }: Pick<TrainRequest<Dataset>, 'options'>): ModelOptions => {
+  const { page: _, ...others } = options;
+  return others;
+};
+
+/** Baseline RMSE for ratings: always predicts the mean training rating. */
+function computeBaselineRmse(arena: Arena, trainSet: Dataset, test: Dataset): Metrics {
+  if (
+    trainSet.kind !== 'ratings' ||
+    test.kind !== 'ratings' ||
+    trainSet.minimum === trainSet.maximum
+  )
+    return {};
+  let squares = 0;
+  for (const { rating } of ratingRows(arena, test, { first: 0, last: test.count })) {
+    squares += (rating - trainSet.mean) ** 2;
+  }
+  return { plainGuessRmse: Math.sqrt(squares / test.count) };
+}
+
+/** Prepares rows, ratings or documents for splitting, without stratifying by label. */
+function createDivision<Data extends Dataset>(arena: Arena, data: Data): SplitUnits<Data> {
+  const all: Dataset = data;
+  if (all.kind === 'samples' && all.spill !== undefined) {
+    // TypeScript cannot know that the data has the kind that the model reads.
+    return createSplitUnits(arena, all) as SplitUnits<Dataset> as SplitUnits<Data>;
+  }
+  return { facts: { rows: countRecords(data) }, take: (ids) => takeSubset(arena, data, ids) };
+}
+
+type TrainingInput<Data extends Dataset> = {
+  readonly model: Pick<Model<Data>, 'train'>;
+  readonly request: TrainRequest<Data>;
+};
+
+/** Trains on the `train` rows, and passes the model and the held-out rows to `use`. Frees both afterwards. */
+async function withFoldModel<Data extends Dataset, T>(
+  session: Session,
+  { model, request }: TrainingInput<Data>,
+  { take, train, holdout }: Split & Pick<SplitUnits<Data>, 'take'>,
+  use: (trained: TrainedModel, test: Data) => Promise<T>,
+): Promise<T> {
+  const { arena } = session.host;
+  const mark = arena.mark();
+  try {
+    const options = trialOptions(request);
+    const trial = { ...request, data: take(train), test: undefined, options };
+    const { trained } = await model.train(session, trial);
+    // The model needs the column schema to tell whether the numbers are dates.
+    return await use(attachSchema(trained, request.data), take(holdout));
+  } finally {
+    arena.release(mark);
+  }
+}
+
+/**
+ * The model's own metrics on held-out rows, ratings or documents, averaged over the folds. A single split also yields a
+ * report.
+ */
+export async function measureHoldout<Data extends Dataset>(
+  session: Session,
+  trial: TrainingInput<Data> & {
+    readonly model: Pick<Model<Data>, 'train' | 'ranking'> & EvaluableModel<Data>;
+    readonly how: HoldoutSpec;
+  },
+): Promise<{ readonly metrics: Metrics; readonly folds: number; readonly report?: Report }> {
+  const { arena } = session.host;
+  const { model, request, how } = trial;
+  const { facts, take } = createDivision(arena, request.data);
+  const splits = createSplits(facts, { share: defaultShare, ...how }, request.seed);
+  const scores: Metrics[] = [];
+  const reports: Report[] = [];
+  for (const split of splits) {
+    await withFoldModel(muteSession(session), trial, { ...split, take }, async (trained, test) => {
+      const { metrics, report } = await evaluateModel(session, model, trained, test);
+      if (report !== undefined) reports.push(report);
+      // Takes the rows again, because mf reorders its ratings.
+      const trainSet = take(split.train);
+      const ranked = await model.ranking?.(session, trained, {
+        data: test,
+        seen: trainSet,
+        top: 10,
+      });
+      scores.push({ ...metrics, ...computeBaselineRmse(arena, trainSet, test), ...ranked });
+    });
+  }
+  const [report] = reports;
+  const hasReport = splits.length === 1 && report !== undefined;
+  return { metrics: averageMetrics(scores), folds: splits.length, ...(hasReport && { report }) };
+}
+
+/**
+ * Predictions for each target; undefined if they are neither classes nor numbers. They are copied, because spilled rows
+ * are in memory only one part at a time.
+ */
+async function predictAll(
+  session: Session,
+  model: Model<Samples>,
+  trained: TrainedModel,
+  rows: Samples,
+): Promise<readonly (readonly Predictions[])[] | undefined> {
+  const parts = rows.spill === undefined ? [[0, rows] as const] : iterateParts(session.host, rows);
+  const targets: Predictions[][] = [];
+  for (const [, part] of parts) {
+    const batch = await predictRows(session, model, trained, part, { probabilities: true });
+    const perTarget =
+      batch.kind === 'targets' ? batch.targets.map((target) => target.found) : [batch];
+    for (const [t, batch] of perTarget.entries()) {
+      const copied = joinPredictions([batch]);
+      if (copied === undefined) return undefined;
+      (targets[t] ??= []).push(copied);
+    }
+  }
+  return targets;
+}
+
+/** @throws errors of the training, and ERR_CONFIG for impossible splits or thresholds */
+export async function evaluateHoldout(
+  session: Session,
+  trial: HoldoutTrial,
+): Promise<HoldoutResult | undefined> {
+  const { model, request, grouping, how, wish: thresholdSpec } = trial;
+  const { arena } = session.host;
+  const quiet = muteSession(session);
+  const division = createSplitUnits(arena, request.data);
+  // Spilled data gets a single split by default. It is split by pieces, so it looks small, but it has many rows.
+  const isSpilled = request.data.spill !== undefined;
+  const splitSpec = isSpilled ? { share: defaultShare, ...how } : how;
+  const splits = createSplits(division.facts, splitSpec, request.seed);
+  const folds: (readonly FoldPredictions[])[] = [];
+  for (const split of splits) {
+    const parts = await withFoldModel(
+      quiet,
+      trial,
+      { ...division, ...split },
+      async (trained, test) => {
+        const rows = grouping === undefined ? test : maskCategories(arena, test, grouping);
+        const perTarget = await predictAll(quiet, model, trained, rows);
+        return perTarget?.map((predictions, t): FoldPredictions => {
+          const target = rows.targets?.[t];
+          const truth = readTrueLabels(
+            arena,
+            target === undefined ? rows : withTarget(rows, target),
+          );
+          return { predictions, truth, weights: countWeights(arena, rows) };
+        });
+      },
+    );
+    if (parts === undefined) return undefined;
+    folds.push(parts);
+  }
+  const { targets } = request.data;
+  if (targets === undefined)
+    return evaluateFolds(
+      folds.map(([part]) => part!),
+      thresholdSpec,
+    );
+  const evaluations = targets.flatMap(({ name }, t): TargetEvaluation[] => {
+    const result = evaluateFolds(
+      folds.map((parts) => parts[t]!),
+      undefined,
+    );
+    return result === undefined ? [] : [{ name, metrics: result.metrics, report: result.report! }];
+  });
+  const metrics = averageMetrics(evaluations.map((result) => result.metrics));
+  return { metrics, targets: evaluations, folds: splits.length };
+}
+
+/** Evaluates the predictions of all folds. @throws ERR_CONFIG for impossible thresholds */
+function evaluateFolds(
+  folds: readonly FoldPredictions[],
+  thresholdSpec: ThresholdSpec | undefined,
+): HoldoutResult | undefined {
+  const point = thresholdSpec && chooseOperatingPoint(folds, thresholdSpec);
+  const createReport = (selected: readonly FoldPredictions[]) => {
+    const evaluator = createEvaluator(joinTruth(selected.map(({ truth }) => truth)));
+    let first = 0;
+    for (const batch of selected.flatMap(({ predictions }) => predictions)) {
+      evaluator.add(point === undefined ? batch : applyOperatingPoint(batch, point), first);
+      first += countRows(batch);
+    }
+    return evaluator.end()?.report;
+  };
+  const report = createReport(folds);
+  if (report === undefined) return undefined;
+  const metric = choosePrimaryMetric(extractMetrics(report));
+  const scoreFold = (part: FoldPredictions) => {
+    const foldReport = createReport([part]);
+    return (foldReport && extractMetrics(foldReport)[metric]) ?? NaN;
+  };
+  return {
+    metrics: extractMetrics(report),
+    report,
+    folds: folds.length,
+    metric,
+    scores: folds.length === 1 ? [extractMetrics(report)[metric] ?? NaN] : folds.map(scoreFold),
+    ...(point && { operatingPoint: point }),
+  };
+}
+
+const countRows = (batch: Predictions): number => {
+  if (batch.kind === 'classes') return batch.best.length;
+  return batch.kind === 'numbers' ? batch.values.length : 0;
+};
+
+function joinTruth(parts: readonly TrueLabels[]): TrueLabels {
+  const numbers = parts.filter((part) => part instanceof Float64Array);
+  if (numbers.length > 0) return concatArrays(numbers, Float64Array);
+  return concatArrays(
+    parts.filter((part) => part instanceof Int32Array),
+    Int32Array,
+  );
+}
+
+/** @throws ERR_CONFIG if the model gives no class probabilities */
+function chooseOperatingPoint(
+  folds: readonly FoldPredictions[],
+  thresholdSpec: ThresholdSpec,
+): OperatingPoint {
+  const predictions = joinPredictions(folds.flatMap((part) => part.predictions));
+  const truth = joinTruth(folds.map((part) => part.truth));
+  if (predictions?.kind !== 'classes' || !(truth instanceof Int32Array)) {
+    throw new SystemError('ERR_CONFIG', '--threshold and --cost decide between two classes');
+  }
+  if (predictions.probabilities === undefined) {
+    const rule = '--threshold and --cost need probabilities, which the model does not give';
+    throw new SystemError('ERR_CONFIG', `${rule}; svm has them with --calibration-folds 5`);
+  }
+  const weights = folds.flatMap((part) => (part.weights ? [part.weights] : []));
+  if (weights.length === 0) return chooseThreshold({ ...predictions, truth }, thresholdSpec);
+  const rows = resampleRows(concatArrays(weights, Float64Array), 10 * truth.length + 100_000);
+  const { probabilities: all, best, classes } = predictions;
+  const K = classes.length;
+  const probabilities = Float32Array.from(
+    { length: K * rows.length },
+    (_, i) => all[K * rows[Math.floor(i / K)]! + (i % K)]!,
+  );
+  const repeated = { truth: rows.map((row) => truth[row]!), best: rows.map((row) => best[row]!) };
+  return chooseThreshold({ classes, probabilities, ...repeated }, thresholdSpec);
+}

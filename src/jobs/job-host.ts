@@ -1,0 +1,79 @@
+// Creates the host of a job, and the session that models get.
+import { toFault } from '../base/errors.ts';
+import { checkThreads } from '../base/threads.ts';
+import type { World } from '../base/world.ts';
+import { chooseVariant } from '../engine/memory/kernels.ts';
+import type { Session } from '../models/core/model.ts';
+import type { Host, HostOptions, JobHost } from '../engine/supervisor/host.ts';
+import { countLoaderThreads } from './input.ts';
+import type { JobHooks, TrainJob } from './job.ts';
+
+/** The session that a model's methods run in. */
+export function createSession(host: JobHost, hooks: JobHooks, world: World): Session {
+  return {
+    host,
+    world,
+    signal: hooks.signal,
+    keeping: hooks.checkpointer,
+    onProgress: (clock, values) => hooks.onEvent({ kind: 'progress', clock, values }),
+    onEvent(event, thread) {
+      if (event.kind !== 'log') return hooks.onEvent(event);
+      const scheduler = thread === host.threads && { scheduler: true as const };
+      hooks.onEvent({ kind: 'log', thread, line: event.line, ...scheduler });
+    },
+    warn: (text) => hooks.onEvent({ kind: 'warning', text }),
+    say: (text) => hooks.onEvent({ kind: 'facts', text }),
+  };
+}
+
+type JobHostOptions = Omit<HostOptions, 'loaders' | 'variant'> &
+  Pick<JobHooks, 'makeHost'> & {
+    /** The job gives the same bits on any machine. */
+    readonly reproducible?: boolean;
+    /** Number of the job's hosts on this machine. */
+    readonly hostsHere?: number | undefined;
+  };
+
+/** Creates a host with threads. Imported lazily, because small jobs do not need one. */
+async function createThreadedHost(options: HostOptions): Promise<JobHost> {
+  const { Host } = await import('../engine/supervisor/host.ts');
+  return new Host(options);
+}
+
+/** Returns the host if it has its own threads. Only such a host can join others and record runs. */
+export async function asThreadedHost(host: JobHost): Promise<Host | undefined> {
+  const { Host } = await import('../engine/supervisor/host.ts');
+  return host instanceof Host ? host : undefined;
+}
+
+/** Resolves to the `World` of the job once all its hosts have joined. */
+export async function joinWorld(host: JobHost, job: TrainJob, hooks: JobHooks): Promise<World> {
+  const { cluster } = job;
+  if (cluster === undefined) return host.world;
+  const threaded = await asThreadedHost(host);
+  if (threaded === undefined) return host.world;
+  const { joinHosts } = await import('./cluster.ts');
+  return joinHosts(threaded, { ...job, cluster }, hooks);
+}
+
+/** Opens a host for one job, and closes it even if the job fails. */
+export async function withHost<T>(
+  { reproducible = false, makeHost, hostsHere, ...rest }: JobHostOptions,
+  body: (host: JobHost) => Promise<T>,
+): Promise<T> {
+  const options = {
+    ...rest,
+    threads: checkThreads(rest.threads),
+    loaders: countLoaderThreads(hostsHere),
+    variant: chooseVariant({ reproducible, check: rest.check === true }),
+  };
+  const host = makeHost?.(options) ?? (await createThreadedHost(options));
+  try {
+    const result = await body(host);
+    await host.close();
+    return result;
+  } catch (thrown) {
+    await host.close(toFault(thrown));
+    throw thrown;
+  }
+}

@@ -1,0 +1,64 @@
+// Messages about a run that ends early, shared by the monitor of one host process and the launcher of several.
+import { exitCodeOf, type Fault } from '../../base/errors.ts';
+import { earlyEndCodes, stopSignals } from '../../base/signals.ts';
+import type { EarlyEnd, StopSignal, WarningSignal } from '../../base/signals.ts';
+import type { JobDone } from '../job.ts';
+
+/** How a run ends: its exit code, and the fault if it has no result. */
+export type Verdict = { readonly code: number; readonly fault?: Fault };
+
+export const createVerdict = (fault: Fault): Verdict => ({ code: exitCodeOf(fault.code), fault });
+
+/** `where`: what the run was doing, and what became of its model. */
+export function createSignalVerdict(name: StopSignal, where: string): Verdict {
+  const message = `stopped by ${name} ${where}`;
+  return { code: 128 + stopSignals[name], fault: { code: 'ERR_ABORTED', message } };
+}
+
+/** The final outputs of a state machine: the failure, if any, and the exit. */
+export function createFinalOutputs({ code, fault }: Verdict) {
+  const exit = { kind: 'exit', code } as const;
+  return fault ? [{ kind: 'failure', fault, exitCode: code } as const, exit] : [exit];
+}
+
+/** Message when a training ends after its present pass. */
+export function formatEndingNote(by: EarlyEnd): string {
+  const what = by === 'deadline' ? 'the deadline has passed' : `stopped by ${by}`;
+  return `${what}: the run ends after this pass, with the model that it has; a second signal ends it now`;
+}
+
+/** Message for a signal that batch schedulers send ahead of a time limit. */
+export function formatSignalWarning(name: WarningSignal, hasCheckpoints: boolean): string {
+  return requestsCheckpoint(name, hasCheckpoints)
+    ? `${name}: the run saves its state after this pass, and goes on`
+    : `${name}: a time limit may be near; the run goes on`;
+}
+
+/** True if a signal asks for a checkpoint. */
+export const requestsCheckpoint = (name: WarningSignal, hasCheckpoints: boolean): boolean =>
+  name === 'SIGUSR1' && hasCheckpoints;
+
+/** The fault for a rank whose launcher is gone. */
+export function orphanedFault(launcher: string): Fault {
+  const message = `${launcher}, which started this process, is gone: nobody waits for it`;
+  return { code: 'ERR_PEER_LOST', message };
+}
+
+/** The exit code of a result: 0, unless the training was ended early by a request. */
+export function resultExitCode(done: JobDone): number {
+  const by = done.command === 'train' ? done.result.stoppedEarly : undefined;
+  return by === undefined ? 0 : earlyEndCodes[by];
+}
+
+const notSaved = '; the model was not saved';
+
+/** The end of a message for a run without a result. `saved`: the folder with the unscored model, if any. */
+export const formatModelStatus = (saved: string | undefined) =>
+  saved === undefined ? notSaved : `; the model is saved in ${saved}, without its scores`;
+
+/** Turns the fault of a stop request into a remark, for a run that still finished its pass and has a result. */
+export function createRemark({ code, message }: Fault) {
+  const [first = ''] = message.split('\n');
+  const text = `${first.replace(notSaved, '')}; the result is from the end of the last pass`;
+  return { kind: 'remark', fault: { code, message: text } } as const;
+}

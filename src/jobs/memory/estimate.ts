@@ -1,0 +1,98 @@
+// The memory that a training takes, computed from the sizes of its data.
+import type { World } from '../../base/world.ts';
+import type { Ratings, Samples } from '../../engine/dataset/dataset.ts';
+import type { SizeEstimate } from '../../data/load/spill-policy.ts';
+import { estimateMergeBytes } from '../../data/merge-pairs.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
+import type { JobHooks, TrainJob } from '../job.ts';
+import { estimateRowBytes } from './budget.ts';
+import type { LooseModel } from '../../models/core/model.ts';
+
+/** A training whose memory is planned. */
+export type Training = {
+  readonly job: TrainJob;
+  readonly model: LooseModel;
+  /** The hosts that share the rows. */
+  readonly world: World;
+  readonly host: JobHost;
+  readonly hooks: JobHooks;
+};
+
+export type MemoryEstimate = {
+  /** `numbers`: bytes of the values of all rows. `written`: extra bytes that the training writes to the spill file. */
+  readonly numbers: number;
+  readonly written: number;
+  /** Bytes of memory for data and training: with all rows in memory, and with their values on disk. */
+  readonly inMemory: number;
+  readonly onDisk: number;
+};
+
+/** `threads`: on this host. `workers`: on all hosts. `hosts`: number of hosts that share the rows. */
+type Parallelism = { readonly threads: number; readonly workers?: number; readonly hosts?: number };
+
+const countWorkers = ({ threads }: World) => threads.reduce((sum, count) => sum + count, 0);
+
+/**
+ * Thread, worker and host counts for the memory estimate. Sizes of samples are already divided among the hosts. Sizes
+ * of ratings are totals, although each host keeps only the ratings of its own users.
+ */
+export function computeParallelism({ host: { threads }, model, world }: Training): Parallelism {
+  if (world.size === 1) return { threads };
+  if (model.input !== 'ratings') return { threads, hosts: world.size };
+  return { threads, workers: countWorkers(world) };
+}
+
+/** The sizes of this host's share of the data. */
+export function estimateLocalShare({ world, model }: Training, sizes: SizeEstimate): SizeEstimate {
+  if (model.whole === true || sizes.kind === 'ratings') return sizes;
+  const share = world.threads[world.rank]! / countWorkers(world);
+  const { rows, nonzeros } = sizes;
+  return { ...sizes, rows: Math.ceil(rows * share), nonzeros: Math.ceil(nonzeros * share) };
+}
+
+/** A dummy data set with the sizes of `sizes`, in one block. */
+function dummyData(sizes: SizeEstimate): Samples | Ratings {
+  if (sizes.kind === 'ratings') {
+    return { ...sizes, blocks: [{ count: sizes.count, user: 0, item: 0, value: 0 }] };
+  }
+  const { rows, nonzeros } = sizes;
+  const block = { rows, nonzeros, target: 0, x: 0, rowStart: 0, index: 0, value: 0 };
+  return { ...sizes, blocks: [block] };
+}
+
+/** Bytes that a training takes. For models that cannot read rows from disk, `onDisk` is too low. */
+export function estimateMemory(
+  { needs, writes }: Pick<LooseModel, 'needs' | 'writes'>,
+  options: TrainJob['options'],
+  sizes: SizeEstimate,
+  parallelism: Parallelism,
+): MemoryEstimate {
+  const { numbers, others } = estimateRowBytes(sizes);
+  // TypeScript cannot know that the data has the kind that the model reads.
+  const data = dummyData(sizes) as Samples;
+  const spilled = { ...data, spill: { path: '', bytes: 0 } };
+  const { threads, workers = threads } = parallelism;
+  const merging = sizes.kind === 'ratings' ? estimateMergeBytes(sizes.count) : 0;
+  return {
+    numbers,
+    written: ((writes?.(spilled, options, parallelism.hosts) ?? 0) * threads) / workers,
+    inMemory: numbers + others + Math.max(merging, needs?.({ data, ...parallelism }, options) ?? 0),
+    onDisk: others + (needs?.({ data: spilled, ...parallelism }, options) ?? 0),
+  };
+}
+
+/** The reason why a model needs memory even with its rows on disk. Callers append the words "in memory". */
+export const describeModelState = ({ input }: Pick<LooseModel, 'input'>) =>
+  `its state for each ${input === 'ratings' ? 'user and item' : 'row and column'} must be`;
+
+export const rowsNoun = ({ input }: Pick<LooseModel, 'input'>) =>
+  input === 'ratings' ? input : 'rows';
+
+/** The reason why the rows cannot be on disk; undefined if they can. Callers append the words "in memory". */
+export function findNoSpillReason({ model, job, world }: Training): string | undefined {
+  const { name, whole, mustNotSpill } = model;
+  if (mustNotSpill === undefined) return `${name} keeps its ${rowsNoun(model)}`;
+  // A model that needs all rows on every host cannot spill them.
+  const isWhole = world.size > 1 && whole === true;
+  return isWhole ? `on several hosts ${name} keeps all rows` : mustNotSpill(job.options);
+}

@@ -1,0 +1,49 @@
+// Decides whether a multi-host job reads its data again, with the number of partitions that the model prefers. That
+// number depends on the data size, which is known only after the first read. With one partition, rank 0 trains alone.
+import { collective } from '../base/collective.ts';
+import type { Samples } from '../engine/dataset/dataset.ts';
+import type { ResumeInfo } from './checkpoint/checkpoint.ts';
+import { estimateMemory, type Training } from './memory/estimate.ts';
+import { computeMemoryBudget, estimateRowBytes } from './memory/budget.ts';
+import { canReadAgain } from './read-again.ts';
+import type { TrainingData } from './training-data.ts';
+
+/** Rank 0 trains alone only if that needs at most this fraction of its memory. The rest covers estimation errors. */
+const singleHostShare = 0.5;
+
+/** True if the whole training fits into rank 0's memory. False for simulated and recorded runs: they use all hosts. */
+async function fitsFirstHost(
+  { job, model, world, host }: Training,
+  loaded: TrainingData,
+): Promise<boolean> {
+  if (host.workAlone === undefined) return false;
+  const { data, test } = loaded as { readonly data: Samples; readonly test?: Samples };
+  const { numbers = 0, others = 0 } = test === undefined ? {} : estimateRowBytes(test);
+  const { inMemory } = estimateMemory(model, job.options, data, { threads: host.threads });
+  const fits =
+    inMemory + numbers + others <= singleHostShare * computeMemoryBudget(host, job).budgetBytes;
+  const agrees = job.record === undefined && (fits || world.rank > 0);
+  return (await collective(world, 'room', (comm) => comm.allGather(agrees))).every(Boolean);
+}
+
+/** True if there is no checkpoint, or it matches `count`. A resumed training keeps its partitions, or its single host. */
+function matchesCheckpoint({ states: [state] }: ResumeInfo, count: number): boolean {
+  return state === undefined || (count === 1 ? state.kept.hosts : state.kept.partitions) === count;
+}
+
+/** The number of partitions to read the data again with; undefined to keep it as read. All hosts must call this. */
+export async function choosePartitionCount(
+  training: Training,
+  { loaded, resumed }: { readonly loaded: TrainingData; readonly resumed: ResumeInfo | undefined },
+): Promise<number | undefined> {
+  const { job, model, world, hooks } = training;
+  if (world.size === 1 || job.partitions !== undefined) return undefined;
+  const count = model.cutBy?.(loaded.data as never, job.options, world.size);
+  if (count === undefined || (resumed !== undefined && !matchesCheckpoint(resumed, count)))
+    return undefined;
+  const differs = count === 1 ? await fitsFirstHost(training, loaded) : count !== world.partitions;
+  const files = { given: job.input.opening?.given, remote: hooks.remote, folders: true };
+  return differs && (await canReadAgain([...job.data, ...job.test], files, world))
+    ? count
+    : undefined;
+}

@@ -1,0 +1,58 @@
+// Decides whether to standardise columns. Table columns have different units: a salary is not more important than an
+// age because its numbers are larger. The command line standardises by default, unless all columns share one unit, or
+// --lambda gives a penalty in the columns' units.
+import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
+import type { Session, LooseModel } from '../models/core/model.ts';
+import { weightOf } from '../models/core/sample-weights.ts';
+import {
+  hasUniformUnit,
+  hasUniformScale,
+  computeMeanAndStdDev,
+  warnIfScalesDiffer,
+} from '../models/core/parallel/moments.ts';
+import { arePixels } from '../models/core/pixels.ts';
+import type { TrainJob } from './job.ts';
+
+type TrainingInput = { readonly model: Pick<LooseModel, 'purpose'>; readonly data: Dataset };
+
+/** Minimum rows per column for weights to be learnt well without a penalty. */
+const rowsMin = 10;
+
+/**
+ * True if the columns should stay unscaled. A model of distances keeps pixels unscaled. A model with few rows per
+ * column keeps columns of one unit unscaled: nearly constant columns are then noise, which scaling would amplify.
+ */
+async function shouldKeepScale(
+  session: Session,
+  data: Samples,
+  { purpose }: TrainingInput['model'],
+): Promise<boolean> {
+  if (purpose === 'patterns') return arePixels(session, data);
+  if (weightOf(data) >= rowsMin * data.columns) return false;
+  return hasUniformUnit(data, (await computeMeanAndStdDev(session, data)).deviations);
+}
+
+/** Warns that a penalty depends on the units of the columns. */
+async function warnOfUnscaledPenalty(session: Session, data: Samples): Promise<void> {
+  const remedy = '--lambda is in the units of columns, and --standardize makes them count alike';
+  warnIfScalesDiffer(session, data, { ...(await computeMeanAndStdDev(session, data)), remedy });
+}
+
+/** Sets `standardize` in the job if `job.alike` asks for it and the columns of the table have different units. */
+export async function resolveStandardize(
+  session: Session,
+  job: TrainJob,
+  { model, data }: TrainingInput,
+): Promise<TrainJob> {
+  const { alike = false, options, typed = [] } = job;
+  const hasUnscaledPenalty = !alike && typed.includes('lambda') && !typed.includes('standardize');
+  if (!alike && !hasUnscaledPenalty) return job;
+  if (data.kind !== 'samples' || data.image !== undefined || data.scale !== 1) return job;
+  if (hasUniformScale(data)) return job;
+  const { arena } = session.host;
+  const mark = arena.mark();
+  if (hasUnscaledPenalty) await warnOfUnscaledPenalty(session, data);
+  const standardize = alike && !(await shouldKeepScale(session, data, model));
+  arena.release(mark);
+  return { ...job, options: { ...options, standardize } };
+}

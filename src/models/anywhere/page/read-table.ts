@@ -1,0 +1,104 @@
+// Reads tables in a browser: delimited text (in the encodings that spreadsheets write), workbooks, and JSON.
+import { isGzip, detectPackedFormat } from '../../../base/packed-formats.ts';
+import { openBook, openSheet } from '../../../data/convert/tables/book.ts';
+import { formatPlainCell } from '../../../data/convert/tables/cells.ts';
+import { looksLikeJson } from '../../../data/convert/tables/json-text.ts';
+import { readRecords } from '../../../data/convert/tables/records.ts';
+import { readZipArchive, gunzip } from './archive.ts';
+
+/** Name and content of a file, or of pasted cells. */
+export type TableFile = { readonly name: string; readonly bytes: Uint8Array };
+export type Lines = readonly (readonly string[])[];
+
+/** The cells of each line; a quoted cell may have line breaks and the delimiter in it. */
+export function parseDelimited(text: string, delimiter: string): string[][] {
+  const lines: string[][] = [];
+  let line: string[] = [];
+  for (let at = 0; at <= text.length; at++) {
+    let cell = '';
+    if (text[at] === '"') {
+      let end = text.indexOf('"', at + 1);
+      while (end >= 0 && text[end + 1] === '"') end = text.indexOf('"', end + 2);
+      if (end < 0) end = text.length;
+      cell = text.slice(at + 1, end).replaceAll('""', '"');
+      at = end + 1;
+    }
+    const from = at;
+    while (at < text.length && text[at] !== delimiter && text[at] !== '\n') at += 1;
+    line.push((cell + text.slice(from, at)).replace(/\r$/, ''));
+    if (text[at] === delimiter) continue;
+    if (line.length > 1 || line[0] !== '') lines.push(line);
+    line = [];
+  }
+  return lines;
+}
+
+const delimiters = [',', ';', '\t', '|'];
+const sniffLength = 20_000;
+
+/** Decodes text: UTF-16 with a byte order mark, UTF-8, or else Windows-1252. */
+function decodeText(bytes: Uint8Array): string {
+  if (bytes[0] === 0xff && bytes[1] === 0xfe) return new TextDecoder('utf-16le').decode(bytes);
+  if (bytes[0] === 0xfe && bytes[1] === 0xff) return new TextDecoder('utf-16be').decode(bytes);
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch {
+    return new TextDecoder('windows-1252').decode(bytes);
+  }
+}
+
+/** The delimiter that yields the most known column names. Ties go to the one that yields the most cells. */
+export function detectDelimiter(text: string, names: ReadonlySet<string>): string {
+  const candidates = delimiters.map((delimiter) => {
+    const lines = parseDelimited(text.slice(0, sniffLength), delimiter);
+    const known = lines.map((line) => line.filter((cell) => names.has(cell.trim())).length);
+    return { delimiter, known: Math.max(0, ...known), width: lines[0]?.length ?? 0 };
+  });
+  const [best] = candidates.sort((a, b) => b.known - a.known || b.width - a.width);
+  return best!.delimiter;
+}
+
+function parseLines(raw: string, names: ReadonlySet<string>): Lines {
+  // Programs for the classic Macintosh end lines with CR alone.
+  const text = raw.includes('\n') ? raw : raw.replaceAll('\r', '\n');
+  return parseDelimited(text, detectDelimiter(text, names));
+}
+
+async function readSheetLines(bytes: Uint8Array): Promise<Lines> {
+  const archive = readZipArchive(bytes);
+  const { book, sheets } = await openBook(archive, 'the workbook');
+  const sheet = sheets.find(({ hidden }) => !hidden) ?? sheets[0];
+  const rows = sheet && (await openSheet(archive, sheet, book));
+  const lines: (readonly string[])[] = [];
+  for await (const { texts } of rows ?? []) lines.push(texts);
+  return lines;
+}
+
+async function readJsonLines(path: string, text: string): Promise<Lines> {
+  const { names, rows } = await readRecords({ path, pieces: () => [text] });
+  const lines: (readonly string[])[] = names === undefined ? [] : [names];
+  for await (const row of rows()) lines.push(row.map((cell) => formatPlainCell(cell, '.')));
+  return lines;
+}
+
+/**
+ * The lines of a workbook or of JSON, or the text of a delimited file.
+ * @throws RangeError for a zip file that is not a workbook, Error for compressed formats other than gzip
+ */
+export async function readLinesOrText({ name, bytes }: TableFile): Promise<Lines | string> {
+  if (isGzip(bytes)) return readLinesOrText({ name, bytes: await gunzip(bytes) });
+  const format = detectPackedFormat(String.fromCharCode(...bytes.subarray(0, 16)));
+  if (format === 'zip') return readSheetLines(bytes);
+  if (format !== undefined) {
+    const rule = `${name} is a file of ${format}, which this page does not read`;
+    throw new Error(`${rule}: save its table as CSV, or give it to npx perpetuum`);
+  }
+  const text = decodeText(bytes);
+  return looksLikeJson(text) ? readJsonLines(name, text) : text;
+}
+
+/** Reads the lines of a table. `names`: the expected columns. */
+export async function readLines(file: TableFile, names: ReadonlySet<string>): Promise<Lines> {
+  const content = await readLinesOrText(file);
+  return typeof content === 'string' ? parseLines(content, names) : content;
+}

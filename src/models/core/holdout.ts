@@ -1,0 +1,197 @@
+// Held-out rows for early stopping. They are either a share of the data, selected by a hash of the row index, or the
+// rows of a validation file, which are appended to the data. The stopping criterion is the loss or an evaluation
+// metric.
+import { SystemError } from '../../base/errors.ts';
+import { concatArrays } from '../../base/concat.ts';
+import { softmax } from '../../base/softmax.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { allocateRowValues, readOffsets } from '../../data/load/row-columns.ts';
+import { extractMetrics } from '../metrics/report.ts';
+import { readPositiveClass } from '../metrics/positive-class.ts';
+import { signedScore } from '../metrics/compare.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { takeSamples } from './subset.ts';
+import { evaluatePredictions, readLabels } from './evaluate.ts';
+import { resolveMetricKey, metricNames, type MetricName } from './metrics.ts';
+import { choice, text } from './options.ts';
+import type { Predictions } from './predictions.ts';
+
+export const validationOption = {
+  validation: text('file of rows that decide when to stop, in place of a part of the data', {
+    placeholder: 'FILE',
+  }),
+};
+
+export const stopByOption = {
+  stopBy: choice('metric of the rows that decide when to stop', ['loss', ...metricNames]),
+};
+
+/** The metric's key in evaluations, or undefined for the loss. @throws ERR_CONFIG if it does not fit the task */
+export const stopMetric = (stopBy: MetricName | 'loss', task: string): string | undefined =>
+  stopBy === 'loss' ? undefined : resolveMetricKey('stop-by', stopBy, { task, more: ['loss'] });
+
+export type Holdout = {
+  /** Held-out share of all rows. */
+  readonly held: number;
+  /** Index of the first appended validation row. Undefined if the held-out rows are drawn from the data. */
+  readonly heldFrom: number | undefined;
+};
+
+const hashRange = 2 ** 32;
+
+/** Encodes the choice of held-out rows as one number for kernels: see `isHeldOut` of assembly/math.ts. */
+export const encodeHoldout = ({ held, heldFrom }: Holdout): number =>
+  heldFrom === undefined ? held * hashRange : hashRange + heldFrom;
+
+/** The same hash as `mix` of assembly/math.ts. */
+function mix(seed: number, row: number): number {
+  let z = (seed + Math.imul(row, 0x9e3779b9)) | 0;
+  z = Math.imul(z ^ (z >>> 16), 0x21f0aaad);
+  z = Math.imul(z ^ (z >>> 15), 0x735a2d97);
+  return (z ^ (z >>> 15)) >>> 0;
+}
+
+/** The same rule as `isHeldOut` of assembly/math.ts. */
+export function isHeldOut(seed: number, row: number, limit: number): boolean {
+  return limit < hashRange ? mix(seed, row) < limit : row >= limit - hashRange;
+}
+
+/** The rows whose label occurs in the training data, too. */
+function keepKnownLabels(arena: Arena, data: Samples): Samples {
+  if (data.classes.length === 0) return data;
+  const truth = readLabels(arena, data);
+  const known = Array.from(truth.keys()).filter((row) => truth[row]! >= 0);
+  return known.length < data.rows ? takeSamples(arena, data, known) : data;
+}
+
+/** The weights of the training rows, followed by a weight of 1 for each of `more` validation rows. */
+function joinWeights(
+  { f64, allocate }: Arena,
+  { rows, weights }: Samples,
+  more: number,
+): Pick<Samples, 'weights'> {
+  if (weights === undefined) return {};
+  const at = allocate((rows + more) * 8 + 16);
+  f64.copyWithin(at / 8, weights.at / 8, weights.at / 8 + rows);
+  f64.fill(1, at / 8 + rows, at / 8 + rows + more);
+  return {
+    weights: {
+      ...weights,
+      at,
+      total: weights.total + more,
+      sum: weights.sum * (1 + more / weights.total),
+    },
+  };
+}
+
+/** The offsets of the training rows, followed by those from the exposures of the validation rows. */
+function joinOffsets(arena: Arena, data: Samples, validation: Samples): Pick<Samples, 'offsets'> {
+  const { offsets, exposureColumn, rows } = data;
+  if (offsets === undefined || exposureColumn === undefined) return {};
+  const train = arena.f64.subarray(offsets / 8, offsets / 8 + rows);
+  const all = concatArrays([train, readOffsets(arena, validation, exposureColumn)], Float64Array);
+  return { offsets: allocateRowValues(arena, all) };
+}
+
+/** Concatenates the group ids of training and validation rows. Validation ids are offset to stay distinct. */
+function joinGroups({ groups: train }: Samples, { groups: more }: Samples): Int32Array | undefined {
+  if (train === undefined || more === undefined) return undefined;
+  const count = train.reduce((max, group) => Math.max(max, group + 1), 0);
+  return concatArrays([train, more.map((group) => count + group)], Int32Array);
+}
+
+/**
+ * Appends the rows of a validation file to the data. All rows must be on this host.
+ * @throws ERR_CONFIG if --held-out is also given; ERR_DATA if no validation row has a known label
+ */
+export function joinValidation(
+  arena: Arena,
+  data: Samples,
+  {
+    validation,
+    heldOut = 0,
+  }: { readonly validation?: Samples | undefined; readonly heldOut?: number | undefined },
+): { readonly data: Samples } & Holdout {
+  if (validation === undefined) return { data, held: heldOut, heldFrom: undefined };
+  if (heldOut > 0) {
+    const rule = '--validation and --held-out exclude each other';
+    throw new SystemError('ERR_CONFIG', `${rule}: leave one out`);
+  }
+  const labelled = keepKnownLabels(arena, validation);
+  if (labelled.rows === 0) {
+    throw new SystemError('ERR_DATA', '--validation: no row has a label that the data has, too');
+  }
+  const groups = joinGroups(data, labelled);
+  const rows = data.rows + labelled.rows;
+  const both: Samples = {
+    ...data,
+    rows,
+    nonzeros: data.nonzeros + labelled.nonzeros,
+    blocks: [...data.blocks, ...labelled.blocks],
+    ...(groups && { groups }),
+    ...joinWeights(arena, data, labelled.rows),
+    ...joinOffsets(arena, data, labelled),
+  };
+  return { data: both, held: labelled.rows / rows, heldFrom: data.rows };
+}
+
+/** A row's scores. Multiclass: one per class. Binary: the second class's log odds. Regression: the prediction. */
+export type Scores = (row: number) => ArrayLike<number>;
+
+type Labels = Pick<Samples, 'classes' | 'wanted'>;
+
+function scoresToPredictions(labels: Labels, rows: number, scores: Scores): Predictions {
+  const { classes } = labels;
+  const K = classes.length;
+  if (K === 0) {
+    return {
+      kind: 'numbers',
+      values: Float64Array.from({ length: rows }, (_, i) => scores(i)[0]!),
+    };
+  }
+  const probabilities = new Float32Array(rows * K);
+  const best = Int32Array.from({ length: rows }, (_, row) => {
+    const raw = Array.from(scores(row));
+    const all = raw.length === 1 ? [0, raw[0]!] : raw;
+    probabilities.set(softmax(all), row * K);
+    return all.indexOf(Math.max(...all));
+  });
+  return { kind: 'classes', classes, wanted: readPositiveClass(labels), best, probabilities };
+}
+
+/** Computes the metric `name`, signed so that larger is better. Skips rows of weight 0, unless all weights are 0. */
+export function computeStoppingScore(
+  labels: Labels,
+  truth: Int32Array | Float32Array,
+  {
+    name,
+    scores,
+    weightOf,
+  }: {
+    readonly name: string;
+    readonly scores: Scores;
+    readonly weightOf: (row: number) => number;
+  },
+): number {
+  const all = Array.from(truth.keys());
+  const weighted = all.filter((row) => weightOf(row) > 0);
+  const rows = weighted.length > 0 ? weighted : all;
+  const subset = truth.slice(0, rows.length);
+  rows.forEach((row, i) => (subset[i] = truth[row]!));
+  const report = evaluatePredictions(
+    scoresToPredictions(labels, rows.length, (i) => scores(rows[i]!)),
+    subset,
+  );
+  return report === undefined ? -Infinity : signedScore(extractMetrics(report), name);
+}
+
+/** The labels of `count` rows of a row index (assembly/data.ts). */
+export function readIndexedLabels(
+  { i32, f32 }: Arena,
+  { classes }: Pick<Samples, 'classes'>,
+  { directory, count }: { readonly directory: number; readonly count: number },
+): Int32Array | Float32Array {
+  const at = (row: number) => directory / 4 + 4 * row + 3;
+  if (classes.length > 0) return Int32Array.from({ length: count }, (_, row) => i32[at(row)]!);
+  return Float32Array.from({ length: count }, (_, row) => f32[at(row)]!);
+}

@@ -1,0 +1,101 @@
+// Regression losses: the options and checks that all regression models share.
+import { SystemError } from '../../base/errors.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { RegressionLoss } from '../metrics/losses.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { readLabels } from './evaluate.ts';
+import { choice, number, text } from './options.ts';
+
+export const lossOptions = {
+  loss: choice('for numbers: the loss to minimize', [
+    'squared',
+    'poisson',
+    'gamma',
+    'tweedie',
+    'huber',
+    'quantile',
+  ]),
+  power: number('with --loss tweedie: near 1 for mostly zeros, near 2 for hardly any', {
+    default: 1.5,
+    above: 1,
+    max: 1.99,
+  }),
+  delta: number('with --loss huber: larger errors count linearly instead of squared', {
+    above: 0,
+    max: 1e30,
+    defaultText: 'half the distance between the quartiles of the label',
+  }),
+  exposure: text('column with the exposure of each row, such as time: the model learns rates', {
+    placeholder: 'COLUMN',
+  }),
+};
+
+export const intervalOption = {
+  interval: number('for numbers: also predict an interval that holds this percentage of the rows', {
+    min: 1,
+    max: 99.9,
+  }),
+};
+
+/** @throws ERR_CONFIG if --interval is given for a task other than regression, or together with --exposure */
+export function checkInterval({
+  task,
+  interval,
+  exposure,
+}: {
+  readonly task: string;
+  readonly interval: number | undefined;
+  readonly exposure?: string | undefined;
+}): void {
+  if (interval === undefined) return;
+  if (task !== 'regression') {
+    const rule = '--interval is for numbers: use it with --task regression';
+    throw new SystemError('ERR_CONFIG', rule);
+  }
+  if (exposure === undefined) return;
+  const rule = '--interval and --exposure exclude each other: leave one out';
+  throw new SystemError('ERR_CONFIG', rule);
+}
+
+type LossOptions = {
+  readonly loss: RegressionLoss['kind'] | 'squared';
+  readonly exposure: string | undefined;
+};
+
+/** Losses with a log link. Only these support an exposure, which enters as an offset. */
+const logLinkLosses: readonly string[] = ['poisson', 'gamma', 'tweedie'];
+
+/** True if the option `loss` names a loss with a log link. */
+export const hasLogLink = (loss: unknown): boolean => logLinkLosses.includes(loss as string);
+
+/** @throws ERR_CONFIG for an exposure that the loss cannot take into account */
+export function checkExposure({ loss, exposure }: LossOptions): void {
+  if (exposure === undefined || logLinkLosses.includes(loss)) return;
+  const rule = `--exposure needs ${logLinkLosses.map((name) => `--loss ${name}`).join(' or ')}`;
+  throw new SystemError('ERR_CONFIG', `${rule}, got --loss ${loss}`);
+}
+
+/** @throws ERR_DATA for the first label outside the domain of the loss */
+export function checkTargets(arena: Arena, data: Samples, loss: LossOptions['loss']): void {
+  if (!logLinkLosses.includes(loss)) return;
+  const allowsZero = loss !== 'gamma';
+  const row = readLabels(arena, data).findIndex((y: number) => !(allowsZero ? y >= 0 : y > 0));
+  if (row < 0) return;
+  const actual = `row ${data.first + row + 1} has ${readLabels(arena, data)[row]}`;
+  const rule = `--loss ${loss} learns from numbers ${allowsZero ? 'from 0 on' : 'above 0'}`;
+  throw new SystemError('ERR_DATA', `${rule}; ${actual}`);
+}
+
+/** Sample size, in rows, for computing defaults. A larger sample would hardly change them. */
+const sampleRowsMax = 100_000;
+
+/** The quantiles `levels` of the labels, estimated from at most `sampleRowsMax` rows. NaN labels are skipped. */
+export function estimateQuantiles(
+  labels: Int32Array | Float32Array,
+  levels: readonly number[],
+): readonly number[] {
+  const step = Math.ceil(labels.length / sampleRowsMax);
+  const sample = labels.filter((y: number, row: number) => row % step === 0 && !Number.isNaN(y));
+  sample.sort();
+  return levels.map((level) => sample[Math.floor(level * (sample.length - 1))] ?? 0);
+}

@@ -1,0 +1,119 @@
+// Hands sample weights to a model in the scale that its objective needs. They were taken out of the data when it was
+// loaded (data/load/row-columns.ts). `defineModel` applies this to every model; kernels read Samples.weights.
+//
+//   --weights COLUMN   a row of weight 2 counts like two rows
+//   --class-weight     balanced: each class has the same total weight
+import { SystemError } from '../../base/errors.ts';
+import { collective } from '../../base/collective.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { allocateRowValues } from '../../data/load/row-columns.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { countLocalRows } from './parallel/rows.ts';
+import type { Train } from './fit-result.ts';
+import { readLabels } from './evaluate.ts';
+import type { Session } from './model.ts';
+import { choice, text } from './options.ts';
+
+export const weightsOption = {
+  weights: text('column with the weight of each row', { placeholder: 'COLUMN' }),
+};
+export const classWeightOption = {
+  classWeight: choice('balanced: rare classes count as much as common ones', ['none', 'balanced']),
+};
+
+/** The reason that `mustNotSpill` gives with --weights. */
+export const weightsInMemory = '--weights keeps rows';
+
+/** Sums each number over all hosts. */
+async function sumOverHosts(
+  { world }: Session,
+  local: readonly number[],
+): Promise<readonly number[]> {
+  const all = await collective(world, 'weights', (comm) => comm.allGather(local));
+  // The order of addition depends on the number of hosts: rounding to f32 removes the bits that differ.
+  return local.map((_, i) => Math.fround(all.reduce((sum, host) => sum + host[i]!, 0)));
+}
+
+/** Multiplies the weights so that every class has the same sum, except classes whose rows all weigh 0. */
+export async function balanceClassWeights(
+  session: Session,
+  data: Samples,
+  weights: Float64Array,
+): Promise<void> {
+  const classes = readLabels(session.host.arena, data);
+  const local = new Array<number>(data.classes.length).fill(0);
+  weights.forEach((weight, row) => (local[classes[row]!]! += weight));
+  const totals = await sumOverHosts(session, local);
+  const perClass = data.rows / totals.filter((total) => total > 0).length;
+  weights.forEach((weight, row) => {
+    const total = totals[classes[row]!]!;
+    weights[row] = total > 0 ? (weight * perClass) / total : 0;
+  });
+}
+
+/** The number of rows that each row of this host stands for; undefined without weights. */
+export function countWeights({ f64 }: Pick<Arena, 'f64'>, data: Samples): Float64Array | undefined {
+  if (data.weights === undefined) return undefined;
+  const { at, total, sum, areWhole = false } = data.weights;
+  const stored = f64.slice(at / 8, at / 8 + countLocalRows(data));
+  const counts = total === sum ? stored : stored.map((weight) => (weight * sum) / total);
+  return areWhole ? counts.map(Math.round) : counts;
+}
+
+/** How a model takes sample weights. */
+export type SampleWeights = {
+  /**
+   * 'mean' (default): they have a mean of 1, for an objective that is a mean over rows. 'given': as in the data, for an
+   * objective that is their sum. 'counts': as numbers of rows.
+   */
+  readonly scale?: 'mean' | 'given' | 'counts';
+  /** --class-weight is handled here: the model has no implementation of its own. */
+  readonly byClass?: boolean;
+  /** See `WeightRules`. */
+  readonly dropsInvalid?: boolean;
+};
+
+/** Wraps `train`: scales the weights of its data, and multiplies them by class weights if options ask for them. */
+export function withSampleWeights<Options extends { readonly classWeight?: 'none' | 'balanced' }>(
+  train: Train<Options>,
+  { byClass = false, scale = 'mean' }: SampleWeights,
+): Train<Options> {
+  const scaleWeights = async (
+    session: Session,
+    data: Samples,
+    isBalanced: boolean,
+  ): Promise<Samples> => {
+    if (isBalanced && data.classes.length === 0) {
+      const why = data.targets ? 'is for one column to predict' : 'needs classes';
+      const rule = `--class-weight balanced ${why}, and ${data.targets ? 'several' : 'numbers'} are learnt here`;
+      throw new SystemError('ERR_CONFIG', `${rule}: leave it out`);
+    }
+    if (!isBalanced && (data.weights === undefined || scale === 'counts')) return data;
+    const { arena } = session.host;
+    const { sum = data.rows, unit = 1 } = data.weights ?? {};
+    const counts = countWeights(arena, data) ?? new Float64Array(countLocalRows(data)).fill(1);
+    const weights = counts.map((n) => (scale === 'given' ? n * unit : (n * data.rows) / sum));
+    if (isBalanced) await balanceClassWeights(session, data, weights);
+    const total = scale === 'given' ? sum * unit : data.rows;
+    const at = allocateRowValues(arena, weights);
+    const balanced = isBalanced && ({ byClass: true, areWhole: false } as const);
+    return { ...data, weights: { ...data.weights, at, total, sum, ...balanced } };
+  };
+  return async (session, request) => {
+    const isBalanced = byClass && request.options.classWeight === 'balanced';
+    const data = await scaleWeights(session, request.data, isBalanced);
+    const fitResult = await train(session, { ...request, data });
+    const { exposureColumn: exposure } = data;
+    return exposure === undefined
+      ? fitResult
+      : { ...fitResult, facts: { ...fitResult.facts, exposure } };
+  };
+}
+
+/** The number of rows that defaults follow: `weightOf`, except for a checkpoint of a release that did not do so. */
+export const countEffectiveRows = (data: Pick<Samples, 'rows' | 'weights'>): number =>
+  data.weights?.legacy === true ? data.rows : weightOf(data);
+
+/** The number of rows, each counted by its weight. */
+export const weightOf = ({ rows, weights }: Pick<Samples, 'rows' | 'weights'>): number =>
+  weights?.sum ?? rows;

@@ -1,0 +1,145 @@
+// Ranking metrics of a saved or trained model, in a separate run: see ranking.ts. Each partition ranks items for
+// some of the users.
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { allocateRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
+import { defineProgram, type PartitionWork } from '../../../engine/program/program.ts';
+import type { RankingRequest, Session, TrainedModel } from '../../core/model.ts';
+import type { Metrics } from '../../core/options.ts';
+import { runLocal, sumsBytes, sumPartitions } from '../../core/run.ts';
+import { loadItemCounts } from './counts.ts';
+import { getRatings } from './layout.ts';
+import { getMfFacts, minLikedRating, packRows, rankingFactors, packedRowBytes } from './packed.ts';
+import {
+  sortByPopularity,
+  sampleEvenly,
+  rankerBytes,
+  rankCells,
+  rankedUserLimit,
+  rankingMetrics,
+  rankUsers,
+} from './ranking.ts';
+import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
+
+/** Byte offsets of the users' rows and lists, in the order of the users, and of the items' rows. */
+type MfRankOptions = {
+  readonly k: number;
+  readonly rowBytes: number;
+  readonly userRows: number;
+  readonly itemRows: number;
+  /** items × i32, the most popular first. */
+  readonly popular: number;
+  /** End offsets of the lists, and the concatenated lists. Each user has two: liked items, then known items. */
+  readonly ends: number;
+  readonly lists: number;
+  readonly users: number;
+};
+
+export const mfRank = defineProgram<MfRankOptions, PartitionWork, number>({
+  name: 'mf-rank',
+  tables: () => [],
+  clocks: () => 1,
+  buffers: ({ partitions }) => [{ name: 'sums', bytes: partitions * sumsBytes }],
+  start: (ctx) => ctx.arena.allocate(rankerBytes(getRatings(ctx).items, ctx.options.k) + 64),
+  push(ctx, { partition }) {
+    const { kernels, arena, options, state: work } = ctx;
+    const { items } = getRatings(ctx);
+    const { i32 } = arena;
+    const list = (index: number) => {
+      const ends = options.ends / 4 + index;
+      const from = index === 0 ? 0 : i32[ends - 1]!;
+      return i32.subarray(options.lists / 4 + from, options.lists / 4 + i32[ends]!);
+    };
+    const rankedUsers = [];
+    for (let i = partition; i < options.users; i += ctx.partitions) {
+      const row = options.userRows + i * options.rowBytes;
+      rankedUsers.push({ row, liked: new Set(list(2 * i)), known: list(2 * i + 1) });
+    }
+    const popular = i32.subarray(options.popular / 4, options.popular / 4 + items);
+    const { k, rowBytes, itemRows } = options;
+    const tools = { kernels, arena, work, poll: () => ctx.poll() };
+    const sums = rankUsers({ ...tools, k, items, itemRows, rowBytes, popular }, rankedUsers);
+    arena.f64.set(sums, (ctx.buffer('sums') + partition * sumsBytes) / 8);
+  },
+});
+
+/** Calls `visit` for every rating of at least `minRating` whose user and item the model has. */
+function forEachPair(
+  { host: { arena } }: Session,
+  data: Ratings,
+  minRating: number,
+  visit: (user: number, item: number) => void,
+): void {
+  const { i32, f32 } = arena;
+  const mark = arena.mark();
+  const reader = allocateRatingReader(arena, data);
+  for (const block of data.blocks) {
+    const { count, user: users, item: items, value } = reader.read(block);
+    for (let j = 0; j < count; j++) {
+      const [user, item] = [i32[users / 4 + j]!, i32[items / 4 + j]!];
+      if (user >= 0 && item >= 0 && f32[value / 4 + j]! >= minRating) visit(user, item);
+    }
+  }
+  arena.release(mark);
+}
+
+/** For each user in `users` the items with a rating of at least `minRating`. */
+function listUserItems(
+  session: Session,
+  data: Ratings,
+  { minRating, users }: { readonly minRating: number; readonly users: readonly number[] },
+): readonly (readonly number[])[] {
+  const itemsByUser = new Map(users.map((user) => [user, [] as number[]]));
+  forEachPair(session, data, minRating, (user, item) => itemsByUser.get(user)?.push(item));
+  return [...itemsByUser.values()];
+}
+
+/** Items by descending count of training ratings. Older models lack the counts, so `seen` is counted instead. */
+async function listPopularItems(session: Session, trained: TrainedModel, seen: Ratings) {
+  const { items } = getMfFacts(trained);
+  const { i32 } = session.host.arena;
+  const { itemRatings } = trained.facts as { readonly itemRatings?: string };
+  if (itemRatings !== undefined) {
+    const at = (await loadItemCounts(session, trained, items)) / 4;
+    return sortByPopularity(i32.subarray(at, at + items));
+  }
+  const counts = new Int32Array(items);
+  forEachPair(session, seen, -Infinity, (_, item) => (counts[item]! += 1));
+  return sortByPopularity(counts);
+}
+
+/** Compares recommendations with liked items; `seen` has the ratings that the model was trained on. */
+export async function evaluateRanking(
+  session: Session,
+  trained: TrainedModel,
+  { data, seen, top: k }: RankingRequest<Ratings>,
+): Promise<Metrics> {
+  const facts = getMfFacts(trained);
+  const minRating = minLikedRating(trained);
+  const usersWithLikes = new Set<number>();
+  forEachPair(session, data, minRating, (user) => usersWithLikes.add(user));
+  const users = sampleEvenly(
+    [...usersWithLikes].sort((a, b) => a - b),
+    rankedUserLimit(facts.items, false),
+  );
+  const liked = listUserItems(session, data, { minRating, users });
+  const known = listUserItems(session, seen, { minRating: -Infinity, users });
+  const lists = users.flatMap((_, i) => [liked[i]!, known[i]!]);
+  const { arena } = session.host;
+  let end = 0;
+  const factors = rankingFactors(trained);
+  const options: MfRankOptions = {
+    k: Math.min(k, facts.items),
+    rowBytes: packedRowBytes(factors),
+    userRows: packRows(session, trained, 'user', { factors, only: users }),
+    itemRows: packRows(session, trained, 'item', { factors }),
+    popular: allocateIntegers(arena, await listPopularItems(session, trained, seen)),
+    ends: allocateIntegers(
+      arena,
+      lists.map((list) => (end += list.length)),
+    ),
+    lists: allocateIntegers(arena, lists.flat()),
+    users: users.length,
+  };
+  const runResult = await runLocal(session, mfRank, { data, options });
+  return rankingMetrics(sumPartitions(session, runResult, rankCells), k);
+}

@@ -1,0 +1,267 @@
+// Solving user rows needs item rows, and vice versa. This file fetches those rows of the other side. A single host has
+// all rows in one array. With several hosts, each processes its parts in rounds. For each round it gets copies of the
+// rows that the round's ratings refer to, and drops them afterwards.
+//
+//   hosts of the other side's parts ── rows that the round needs ──▶ near: copies, in row order
+//                                                                      (the round's ratings index into them)
+//
+//   userNeeds, itemNeeds   a bitmap of needed rows for each round of each host: assembly/models/mf-near.ts
+//   near                   a piece for each host, with its copies. ccd uses it even on a single host: it holds the
+//                          current block of each row, followed by the last changes of that block
+import { splitRange, type Range } from '../../../../base/ranges.ts';
+import type { Dataset } from '../../../../engine/dataset/dataset.ts';
+import type { BufferSpec, Context, Setup } from '../../../../engine/program/program.ts';
+import {
+  balanceByCost,
+  onEveryHost,
+  hostParts,
+  rangeItems,
+  onHosts,
+  onParts,
+  runPhase,
+  type PhaseRunner,
+  type Scheduler,
+  type Assignment,
+  type PhaseSteps,
+} from '../../../core/parallel/parts.ts';
+import { choiceRowBytes } from '../choice-sizes.ts';
+import { otherSide, getRatings, sides, sideSize, type Side } from '../layout.ts';
+import { forEachTrainSegment } from '../prepare.ts';
+import { partRange, contiguousRowsAddress } from '../shards.ts';
+import { rowsShape, type RowsOptions } from './layout.ts';
+import type { RowsContext } from './context.ts';
+
+/** Selects what to copy from the other side's rows: whole rows, or one block of their columns. */
+export type RowSelection = {
+  readonly side: Side;
+  readonly name: 's' | 'Choices';
+  /** Index of the block, or −1 for whole rows. */
+  readonly block: number;
+};
+
+type SizeInputs = Pick<Setup<RowsOptions>, 'data' | 'options' | 'hosts' | 'workers'>;
+
+const selectionRowBytes = (
+  setup: Omit<SizeInputs, 'hosts' | 'workers'>,
+  name: RowSelection['name'],
+) => (name === 'Choices' ? choiceRowBytes(setup) : rowsShape(setup).rowBytes);
+
+/** Number of rounds in which a host goes through its parts. The result does not depend on it. */
+export function countRounds(setup: Omit<SizeInputs, 'workers'>): number {
+  const { options, hosts } = setup;
+  if (hosts.length === 1) return 1;
+  const { users, items, count } = getRatings(setup);
+  const { grid, rowBytes } = rowsShape(setup);
+  const rows = Math.min(Math.max(users, items), count / hosts.length);
+  const requiredRounds = Math.ceil((rows * rowBytes) / options.nearBytes);
+  return Math.max(1, Math.min(requiredRounds, Math.floor(grid / hosts.length)));
+}
+
+/** Approximate bytes of the copies on a host, and of copies that are being sent to others. */
+export function rowCacheBytes(setup: Omit<SizeInputs, 'workers'>): number {
+  const { options, hosts } = setup;
+  const { users, items, count } = getRatings(setup);
+  const { b, rowBytes } = rowsShape(setup);
+  const maxRows = Math.max(users, items);
+  if (hosts.length === 1) return options.solver === 'ccd' ? 8 * b * maxRows : 0;
+  return 2 * rowBytes * Math.min(maxRows, count / hosts.length / countRounds(setup));
+}
+
+/** Parts that a host processes in a round. */
+function findRoundParts(ctx: SizeInputs, host: number, round: number): Range {
+  const { first, last } = hostParts(ctx, rowsShape(ctx).grid, host);
+  const range = splitRange(last - first, countRounds(ctx), round);
+  return { first: first + range.first, last: first + range.last };
+}
+
+/** Bytes of one round's bitmap of needed rows. */
+const bitmapBytes = (setup: { readonly data: Dataset }, side: Side) =>
+  (Math.floor(sideSize(setup, otherSide(side)) / 32) + 1) * 8;
+
+export function rowCacheBuffers(setup: Setup<RowsOptions>): readonly BufferSpec[] {
+  const { hosts } = setup;
+  if (hosts.length === 1) return [];
+  const bitmapCount = hosts.length * countRounds(setup);
+  return sides.map((side) => ({
+    name: `${side}Needs`,
+    bytes: bitmapCount * bitmapBytes(setup, side),
+  }));
+}
+
+type BitmapContext = SizeInputs & Pick<Context<unknown>, 'buffer'>;
+
+/** Address of a round's bitmap of needed rows; 0 on a single host, which has all rows. */
+function roundBitmapAddress(
+  ctx: BitmapContext,
+  side: Side,
+  { host, round }: Record<'host' | 'round', number>,
+): number {
+  if (ctx.hosts.length === 1) return 0;
+  return ctx.buffer(`${side}Needs`) + (host * countRounds(ctx) + round) * bitmapBytes(ctx, side);
+}
+
+/** Address of the bitmap for the round in which this host processes `part`. */
+export function partBitmapAddress(ctx: RowsContext, side: Side, part: number): number {
+  const { host } = ctx.state;
+  let round = 0;
+  while (findRoundParts(ctx, host, round).last <= part) round++;
+  return roundBitmapAddress(ctx, side, { host, round });
+}
+
+/** Finds the rows that a round of this host needs, after ratings have been sorted by the parts of the side. */
+function markNeededRows(ctx: RowsContext, round: number, { side }: { readonly side: Side }): void {
+  const { kernels, arena, state } = ctx;
+  const bitmap = roundBitmapAddress(ctx, side, { host: state.host, round });
+  const bytes = bitmapBytes(ctx, side);
+  arena.wipe(bitmap, bytes);
+  for (const part of rangeItems(findRoundParts(ctx, state.host, round))) {
+    forEachTrainSegment(ctx, part, ({ count, user, item }) => {
+      kernels.mf_need(count, side === 'user' ? item : user, bitmap);
+    });
+  }
+  kernels.mf_count_needs(sideSize(ctx, otherSide(side)), bitmap);
+  ctx.share(`${side}Needs`, bitmap - ctx.buffer(`${side}Needs`), bytes);
+}
+
+/** Largest number of rows that a round of a host needs. */
+function maxNeededRows(ctx: RowsContext, host: number): number {
+  const counts = sides.flatMap((side) => {
+    const size = sideSize(ctx, otherSide(side));
+    return Array.from({ length: countRounds(ctx) }, (_, round) => {
+      const bitmap = roundBitmapAddress(ctx, side, { host, round });
+      return bitmap === 0 ? size : ctx.kernels.mf_needed(size, bitmap);
+    });
+  });
+  return Math.max(...counts);
+}
+
+/** Byte offset of the changes within a host's `near` piece. */
+const deltasOffset = (ctx: RowsContext, host: number): number =>
+  maxNeededRows(ctx, host) * ctx.state.shape.b * 4;
+
+/** Allocates memory for the copies on this host, after all needs are known. */
+function allocateRowCache(ctx: RowsContext, host: number): void {
+  const { shape } = ctx.state;
+  const block = ctx.options.solver === 'ccd' ? 2 * shape.b * 4 : 0;
+  const rowBytes =
+    ctx.hosts.length === 1 ? block : Math.max(block, choiceRowBytes(ctx), shape.rowBytes);
+  if (rowBytes > 0) ctx.pieces('near').make(host, maxNeededRows(ctx, host) * rowBytes);
+}
+
+/** Addresses of the other side's rows in a round. `changes`: for ccd, the last changes of the same rows. */
+export function locateCachedRows(ctx: RowsContext, { side, name, block }: RowSelection) {
+  const rowBytes = selectionRowBytes(ctx, name);
+  const isWhole = block < 0;
+  if (isWhole && ctx.hosts.length === 1)
+    return { rows: contiguousRowsAddress(ctx, `${otherSide(side)}${name}`), rowBytes, changes: 0 };
+  const cache = ctx.pieces('near').at(ctx.state.host);
+  if (isWhole) return { rows: cache, rowBytes, changes: 0 };
+  // Kernels find block B at an offset of B blocks into a row. These copies hold only block B, so the base address is
+  // shifted down by B blocks.
+  const bytes = ctx.state.shape.b * 4;
+  return {
+    rows: cache - block * bytes,
+    rowBytes: bytes,
+    changes: cache + deltasOffset(ctx, ctx.state.host),
+  };
+}
+
+/** A strided source to copy from: `bytes` per row, starting at address `at(part)`, with rows `stride` bytes apart. */
+type CopySource = {
+  readonly bytes: number;
+  readonly stride: number;
+  /** Offset in `selection` at which the copies begin. */
+  readonly begin: number;
+  at(part: number): number;
+};
+
+function listCopySources(
+  ctx: RowsContext,
+  { side, name, block }: RowSelection,
+  host: number,
+): readonly CopySource[] {
+  const other = otherSide(side);
+  const stride = selectionRowBytes(ctx, name);
+  const rows = ctx.pieces(other + name);
+  if (block < 0) return [{ bytes: stride, stride, begin: 0, at: (part) => rows.at(part) }];
+  const bytes = ctx.state.shape.b * 4;
+  const changes = ctx.pieces(`${other}Deltas`);
+  return [
+    { bytes, stride, begin: 0, at: (part) => rows.at(part) + block * bytes },
+    { bytes, stride: bytes, begin: deltasOffset(ctx, host), at: (part) => changes.at(part) },
+  ];
+}
+
+/** Copies the rows that a round of each host needs, from the parts of this worker. */
+function sendNeededRows(
+  ctx: RowsContext,
+  worker: number,
+  { round, ...selection }: RowSelection & { readonly round: number },
+): void {
+  const { kernels, state, hosts } = ctx;
+  const { side } = selection;
+  // Copies of earlier rounds have been sent by now, so their memory is free.
+  state.sendBuffers.splice(0).forEach((buffer) => state.scratchPool.release(buffer));
+  const parts = splitRange(state.shape.grid, ctx.workers, worker);
+  if (parts.first === parts.last) return;
+  const otherPartRange = (part: number) => partRange(ctx, otherSide(side), part);
+  hosts.forEach(({ first: receiver }, host) => {
+    const roundParts = findRoundParts(ctx, host, round);
+    if (roundParts.first === roundParts.last) return;
+    ctx.poll();
+    const bitmap = roundBitmapAddress(ctx, side, { host, round });
+    const cacheIndex = (row: number) => (bitmap === 0 ? row : kernels.mf_needed(row, bitmap));
+    const first = cacheIndex(otherPartRange(parts.first).first);
+    const count = cacheIndex(otherPartRange(parts.last - 1).last) - first;
+    if (count === 0) return;
+    for (const { bytes, stride, begin, at } of listCopySources(ctx, selection, host)) {
+      const into = begin + first * bytes;
+      const buffer = host === state.host ? undefined : state.scratchPool.acquire(count * bytes);
+      const out = buffer?.at ?? ctx.pieces('near').at(host) + into;
+      for (const part of rangeItems(parts)) {
+        const rows = otherPartRange(part);
+        const to = out + (cacheIndex(rows.first) - first) * bytes;
+        kernels.mf_near_rows(rows.first, rows.last, bytes, stride, bitmap, at(part), to);
+      }
+      if (buffer === undefined) continue;
+      state.sendBuffers.push(buffer);
+      const source = { at: out, bytes: count * bytes };
+      ctx.send(receiver, source, { name: 'near', piece: host, first: into });
+    }
+  });
+}
+
+export const rowCachePhases = {
+  needs: markNeededRows,
+  makeNear: allocateRowCache,
+  near: sendNeededRows,
+};
+const run: PhaseRunner<typeof rowCachePhases> = runPhase;
+
+/** Finds the rows that each round of a side needs, and tells all hosts. */
+export function* findNeededRows(ctx: Scheduler<RowsOptions>, side: Side): PhaseSteps<void> {
+  if (ctx.hosts.length === 1) return;
+  const rounds = countRounds(ctx);
+  yield* run('needs', onEveryHost(ctx, rounds), { side });
+  ctx.share(`${side}Needs`, 0, ctx.hosts.length * rounds * bitmapBytes(ctx, side));
+}
+
+/** Allocates the memory for the copies on every host, after all needs are known. */
+export const allocateRowCaches = (ctx: Scheduler<RowsOptions>) => run('makeNear', onHosts(ctx));
+
+/** Sends every host the rows that its next round needs. */
+export function* fetchNeededRows(
+  ctx: Scheduler<RowsOptions>,
+  selection: RowSelection,
+  round: number,
+): PhaseSteps<void> {
+  if (selection.block < 0 && ctx.hosts.length === 1) return;
+  yield* run('near', onParts(ctx, ctx.workers), { ...selection, round });
+}
+
+/** The parts of a round for each worker, on the hosts that have them. */
+export const assignRoundParts = (
+  ctx: Scheduler<RowsOptions>,
+  round: number,
+  cost?: (part: number) => number,
+): Assignment => balanceByCost(ctx, (host) => rangeItems(findRoundParts(ctx, host, round)), cost);

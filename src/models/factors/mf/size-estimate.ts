@@ -1,0 +1,77 @@
+// Memory and disk space of a training, computed from the sizes of its ratings. `choose` in
+// src/jobs/memory/training.ts uses them to decide where the ratings are stored.
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { overAllocation } from '../../../engine/dataset/rows/buffer-pool.ts';
+import type { AnyProgram, Setup } from '../../../engine/program/program.ts';
+import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate.ts';
+import { countBytes, mfShape, sides, sideSize, type MfOptions } from './layout.ts';
+import { resolveSolverConfig, type MfRequest } from './options.ts';
+import { gatherBytes, rowsShape } from './rows/layout.ts';
+import { rowCacheBytes } from './rows/row-cache.ts';
+import { mfRows } from './rows/program.ts';
+import { mfSgd } from './sgd.ts';
+import { sgdPieceBytes, pieceRowBytes } from './shards.ts';
+
+type Options = MfRequest['options'];
+
+/** Bytes of the sorted ratings, of one part of them, and of each worker's memory for sorting and solving. */
+function sortedBytes(data: Ratings, config: ReturnType<typeof resolveSolverConfig>) {
+  const { count, users, items } = data;
+  if (config.solver === 'sgd') {
+    const { grid } = mfShape({ data, options: config.options });
+    const sorted = 6 * count + 8 * Math.min(count, users * grid);
+    return { all: sorted, part: sorted / grid, room: overAllocation * 4 * users };
+  }
+  const { options } = config;
+  const { grid } = rowsShape({ data, options });
+  const ratingBytes = 8 + (options.confidence > 0 ? 4 : 0) + (options.solver === 'ccd' ? 4 : 0);
+  const sorted = 2 * ratingBytes * count + 8 * (users + items);
+  return { all: sorted, part: sorted / 2 / grid, room: gatherBytes };
+}
+
+const resolveConfig = (data: Ratings, options: Options) =>
+  resolveSolverConfig({ data, options } as unknown as MfRequest);
+
+/** Bytes of the pieces that are distributed over the hosts, and of a host's temporary copies from other hosts. */
+function shardedBytes(setup: Setup<MfOptions>, config: ReturnType<typeof resolveSolverConfig>) {
+  if (config.solver === 'sgd') return { all: sgdPieceBytes(setup), copied: 0 };
+  const { options } = config;
+  const { rowBytes, b } = rowsShape({ ...setup, options });
+  const extraRowBytes = 8 + (options.solver === 'ccd' ? 4 * b : 0);
+  const all = sides.reduce(
+    (sum, side) =>
+      sum + sideSize(setup, side) * (pieceRowBytes(setup, side, rowBytes) + extraRowBytes),
+    0,
+  );
+  return { all, copied: rowCacheBytes({ ...setup, options }) };
+}
+
+export function estimateMfMemory(
+  sizeEstimate: SizeEstimate<Ratings>,
+  modelOptions: Options,
+): number {
+  const { data, threads, workers = threads } = sizeEstimate;
+  const config = resolveConfig(data, modelOptions);
+  const { options } = config;
+  const program: AnyProgram = config.solver === 'sgd' ? mfSgd : mfRows;
+  const hosts = Array.from({ length: Math.ceil(workers / threads) }, (_, host) => {
+    return { first: host * threads, last: Math.min(workers, (host + 1) * threads) };
+  });
+  const setup = { options, data, workers, hosts, partitions: threads, seed: 1 };
+  const { all, part, room: scratchBytes } = sortedBytes(data, config);
+  const sharded = shardedBytes(setup, config);
+  // A host sorts only the ratings of its own users.
+  const sorted =
+    data.spill === undefined ? (all * threads) / workers : overAllocation * threads * part;
+  const factorBytes = (sharded.all * threads) / workers + sharded.copied;
+  return (
+    estimateBufferBytes(program, sizeEstimate, setup) +
+    factorBytes +
+    countBytes({ data }) +
+    sorted +
+    threads * scratchBytes
+  );
+}
+
+export const estimateMfDiskBytes = (data: Ratings, modelOptions: Options): number =>
+  sortedBytes(data, resolveConfig(data, modelOptions)).all;

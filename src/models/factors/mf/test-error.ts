@@ -1,0 +1,94 @@
+// The test error of matrix factorization during training.
+import {
+  onEveryHost,
+  onParts,
+  runPhase,
+  type PhaseRunner,
+  type Scheduler,
+  type PhaseSteps,
+} from '../../core/parallel/parts.ts';
+import { readResult, writeResults, type MfOptions } from './layout.ts';
+import { findLocalRatings, forEachTestSegment } from './prepare.ts';
+import type { MfContext } from './context.ts';
+import { predictRatings } from './predict.ts';
+import { virtualUserBase, contiguousRowsAddress } from './shards.ts';
+
+/** Sorts a chunk of the test set by user part, in place. Ratings of unknown users (−1) go to part 0. */
+function sortTest(ctx: MfContext, index: number): void {
+  const { i32 } = ctx.arena;
+  const { shape, testRatings } = ctx.state;
+  const ranks = ctx.buffer('userRank') / 4;
+  const parts = ctx.buffer('userPart') / 4;
+  const findPart = (user: number) => (user < 0 ? 0 : i32[parts + i32[ranks + user]!]!);
+  const block = ctx.options.test!.blocks[index]!;
+  const chunk = testRatings.read(block);
+  const { count, user, item, value } = chunk;
+  const starts = ctx.buffer('testEnds') / 4 + index * shape.grid;
+  const ends = i32.subarray(starts, starts + shape.grid).fill(0);
+  const columns = [user, item, value].map((at) => ({
+    at: at / 4,
+    cells: i32.slice(at / 4, at / 4 + count),
+  }));
+  const owners = Int32Array.from(columns[0]!.cells, findPart);
+  for (const part of owners) ends[part]! += 1;
+  let sum = 0;
+  const next = ends.map((size) => (sum += size) - size);
+  ends.forEach((size, part) => (ends[part] = next[part]! + size));
+  owners.forEach((part, j) => {
+    const position = next[part]!++;
+    for (const { at, cells } of columns) i32[at + position] = cells[j]!;
+  });
+  testRatings.write(block, chunk, findLocalRatings(ctx, starts * 4));
+}
+
+/**
+ * Computes Σ e² and Σ |e| of user part a's test ratings, in the units of the ratings. Only sgd needs rescaling: the
+ * rows of als and ccd are already in these units.
+ */
+function measureTest(ctx: MfContext, a: number): void {
+  const { arena, state, options } = ctx;
+  const { rowBytes } = state.shape;
+  const bytes = options.test!.blocks.length * 16;
+  const sums = ctx.buffer('testSums') + a * bytes;
+  arena.wipe(sums, bytes);
+  const scorer = {
+    rowBytes,
+    bias: options.bias,
+    mean: readResult(ctx, 'mean'),
+    scale: options.byRow === true ? 1 : readResult(ctx, 'scale'),
+    low: -Infinity,
+    high: Infinity,
+    users: virtualUserBase(ctx, a, { name: 'users', rowBytes }),
+    items: contiguousRowsAddress(ctx, 'items'),
+    userRows: ctx.buffer('userRank'),
+    itemRows: ctx.buffer('itemRank'),
+  };
+  forEachTestSegment(ctx, a, (segment) => {
+    predictRatings(ctx, scorer, segment, { out: 0, sums: sums + segment.chunk * 16 });
+  });
+  ctx.share('testSums', a * bytes, bytes);
+}
+
+/** Phases of trainings with a test set. */
+export const testPhases = { sortTest, test: measureTest };
+const run: PhaseRunner<typeof testPhases> = runPhase;
+
+/** Sorts the test ratings on every host, after the parts are known. */
+export function* sortTestRatings(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
+  const { test } = ctx.options;
+  if (test) yield* run('sortTest', onEveryHost(ctx, test.blocks.length));
+}
+
+/** Computes the error of the test set, from the sums of the parts. */
+export function* computeTestError(ctx: Scheduler<MfOptions>, grid: number): PhaseSteps<number> {
+  const { blocks, count } = ctx.options.test!;
+  yield* run('test', onParts(ctx, grid));
+  let squares = 0;
+  const sums = ctx.buffer('testSums') / 8;
+  for (let cell = 0; cell < grid * blocks.length; cell++) {
+    squares += ctx.arena.f64[sums + cell * 2]!;
+  }
+  const testRmse = Math.sqrt(squares / count);
+  writeResults(ctx, { testRmse });
+  return testRmse;
+}

@@ -1,0 +1,103 @@
+// Chooses the variables that join the working set, by the schedule (src/engine/scheduler).
+//
+//   dynamic                 the worst violators of optimality first, and only violators
+//   static, random, cyclic  the next variables of the schedule, violators or not: for comparison
+import { createPrng, type Prng } from '../../../base/prng.ts';
+import {
+  createSchedule,
+  type Schedule,
+  type ScheduleKind,
+} from '../../../engine/scheduler/schedule.ts';
+import { call } from '../../core/parallel/call.ts';
+import { columnVectors, survivorList, type Workspace } from '../solvers/working-set/layout.ts';
+
+export type SelectionInput = {
+  readonly workspace: Workspace;
+  readonly l1: number;
+  /** Number of variables in `survivors`. */
+  readonly survivors: number;
+};
+
+export type VariableSelector = {
+  /** Returns at most `limit` survivors that are not yet in the working set. */
+  violators(input: SelectionInput, limit: number): Int32Array;
+  /** Returns at most `limit` nonzero variables. Successive calls go through all of them in turn. */
+  support(workspace: Workspace, limit: number): Int32Array;
+};
+
+/** Size of a phase, for schedules that go over all variables. */
+const phaseSize = 64;
+
+function findViolators({ workspace, l1, survivors }: SelectionInput): {
+  readonly variables: Int32Array;
+  readonly priorities: Float64Array;
+} {
+  const list = workspace.at('violators');
+  const priorities = workspace.at('priorities');
+  const kernelArgs = { ...columnVectors(workspace), ...survivorList(workspace, survivors), l1 };
+  const count = call(workspace, 'lasso_violators', { ...kernelArgs, out: list, priorities });
+  return {
+    variables: workspace.arena.i32.slice(list / 4, list / 4 + count),
+    priorities: workspace.arena.f64.slice(priorities / 8, priorities / 8 + count),
+  };
+}
+
+/** Returns up to `limit` variables that violate optimality most. A dynamic schedule picks them among the violators. */
+function pickWorstViolators(input: SelectionInput, limit: number, prng: Prng): Int32Array {
+  const { variables, priorities } = findViolators(input);
+  if (variables.length <= limit) return variables;
+  const schedule = createSchedule({
+    kind: 'dynamic',
+    select: 'top',
+    variables: variables.length,
+    want: limit,
+  });
+  schedule.setPriorities(priorities);
+  const phase = schedule.next(prng);
+  return Int32Array.from(phase?.picked ?? [], (k) => variables[k] ?? 0).sort();
+}
+
+export function createVariableSelector(
+  kind: ScheduleKind,
+  columns: number,
+  seed: number,
+): VariableSelector {
+  const prng = createPrng(seed, 0);
+  let cursor = 0;
+  let schedule: Schedule | undefined;
+  const pickScheduled = ({ workspace }: SelectionInput, limit: number): Int32Array => {
+    schedule ??= createSchedule({ kind, variables: columns, want: Math.min(phaseSize, columns) });
+    const { i32, f64 } = workspace.arena;
+    const isCandidate = (variable: number) =>
+      (i32[workspace.at('slotOf') / 4 + variable] ?? 0) < 0 &&
+      (f64[workspace.at('penaltyFactors') / 8 + variable] ?? 0) > 0;
+    const picked = new Set<number>();
+    // Stop after one pass over all variables: it finds every variable that has no slot.
+    for (let tried = 0; picked.size < limit && tried < columns;) {
+      const phase = schedule.next(prng);
+      if (phase === undefined) break;
+      tried += phase.picked.length;
+      for (const variable of phase.picked) if (isCandidate(variable)) picked.add(variable);
+      schedule.done(phase.number, new Float64Array(phase.picked.length));
+    }
+    return Int32Array.from([...picked].slice(0, limit)).sort();
+  };
+  return {
+    violators: (input, limit) => {
+      if (limit <= 0) return new Int32Array(0);
+      return kind === 'dynamic'
+        ? pickWorstViolators(input, limit, prng)
+        : pickScheduled(input, limit);
+    },
+    support(workspace, limit) {
+      const { arena, kernels, shape } = workspace;
+      const list = workspace.at('violators');
+      const count = kernels.lasso_support(shape.columns, workspace.at('coefficients'), list);
+      const all = arena.i32.slice(list / 4, list / 4 + count);
+      if (count <= limit) return all;
+      const from = cursor % count;
+      cursor = from + limit;
+      return Int32Array.from({ length: limit }, (_, k) => all[(from + k) % count] ?? 0).sort();
+    },
+  };
+}

@@ -1,0 +1,194 @@
+// For explanations: the scores of a linear model, and how they move when cells of typical rows are changed.
+import { isLogarithmic, type RegressionLoss } from '../../metrics/losses.ts';
+import type { Session } from '../../core/model.ts';
+import type { ScoreUnit } from '../../explain/explanation.ts';
+import type { ColumnMetadata, Estimate, Field, FeatureStats } from '../../explain/fields.ts';
+import { meanLogOddsGradient, computeLogOdds } from '../../explain/odds.ts';
+import { drawTypicalRows } from '../../explain/typical.ts';
+import { meanScore, fromDisplayValue, shiftBetween, type Weighted } from '../../explain/units.ts';
+
+/** Scores x·w + b: one for regression, else one for each class. */
+export type LinearModel = {
+  readonly what: string;
+  readonly unit: ScoreUnit;
+  readonly outputs: number;
+  getWeight(column: number, output: number): number;
+  getIntercept(output: number): number;
+};
+
+/** The scores of a classifier. A two-class model may store weights for the second class only. */
+export function createClassifierModel(
+  { host }: Session,
+  {
+    weights,
+    intercept,
+    width,
+  }: {
+    readonly weights: number;
+    /** 0 if the model has none. */
+    readonly intercept: number;
+    /** Number of classes that have weights. */
+    readonly width: number;
+  },
+  labels: Pick<LinearModel, 'what' | 'unit'>,
+): LinearModel {
+  const { f32 } = host.arena;
+  const readWeight = (address: number, output: number) =>
+    width === 1 ? output * f32[address / 4]! : f32[address / 4 + output]!;
+  return {
+    ...labels,
+    outputs: Math.max(2, width),
+    getWeight: (column, output) => readWeight(weights + column * width * 4, output),
+    getIntercept: (output) => (intercept === 0 ? 0 : readWeight(intercept, output)),
+  };
+}
+
+/** The score of a regression model: the prediction, or its logarithm for losses with a log link. */
+export const createRegressionModel = (
+  { host }: Session,
+  {
+    weights,
+    intercept,
+    loss,
+  }: {
+    readonly weights: number;
+    readonly intercept: number;
+    readonly loss: RegressionLoss | undefined;
+  },
+): LinearModel => ({
+  what: '',
+  unit: isLogarithmic(loss) ? 'logarithm' : 'number',
+  outputs: 1,
+  getWeight: (column) => host.arena.f32[weights / 4 + column]!,
+  getIntercept: () => intercept,
+});
+
+export type ColumnMoments = { readonly mean: number; readonly deviation: number };
+
+/** A change to a row: given the row's cells, returns how much the score of `output` moves. */
+export type RowChange = (cells: ArrayLike<number>, output: number) => number;
+
+export type ExplainedModel = {
+  readonly lines: LinearModel;
+  readonly classIndex: number;
+  readonly seen: FeatureStats | undefined;
+  /** See `Estimate`. */
+  readonly errors: readonly number[];
+  readonly means: ArrayLike<number>;
+  /** Derivative of the explained score with respect to a column. */
+  getSensitivity(column: number): number;
+  /** The mean score of typical rows after a change. */
+  meanScoreAfter(change: RowChange): number;
+  /**
+   * Increase of the explained score when rows get the change `to` instead of `from`. With more than two classes it
+   * depends on the row. The result is then the constant shift that would move the mean probability equally far.
+   */
+  scoreChange(from: RowChange, to: RowChange): number;
+};
+
+export const computeLinearScores = (
+  { outputs, getWeight, getIntercept }: LinearModel,
+  cells: ArrayLike<number>,
+) =>
+  Array.from({ length: outputs }, (_, output) => {
+    let score = getIntercept(output);
+    for (let j = 0; j < cells.length; j++) score += cells[j]! * getWeight(j, output);
+    return score;
+  });
+
+/** The score that is explained: the regression score, or the log odds of class `classIndex`. */
+export const selectExplainedScore = (scores: readonly number[], classIndex: number) =>
+  scores.length === 1 ? scores[0]! : computeLogOdds(scores, classIndex);
+
+/** Means of the columns, as far as they are known. */
+function getColumnMeans(facts: ColumnMetadata, seen: FeatureStats | undefined): ArrayLike<number> {
+  if (seen !== undefined) return seen.means;
+  const means = new Float64Array(facts.features);
+  for (const feature of facts.schema?.features ?? []) {
+    if ('mean' in feature) means[feature.to] = feature.mean ?? 0;
+  }
+  return means;
+}
+
+type ScoredRow = { readonly weight: number; readonly scores: readonly number[] };
+
+/** The shift of the explained scores that makes the typical rows' mean prediction match the training data's. */
+const computeMeanShift = (
+  unit: ScoreUnit,
+  mean: number,
+  rows: readonly ScoredRow[],
+  classIndex: number,
+) =>
+  shiftBetween(
+    unit,
+    rows.map(({ weight, scores }) => ({ weight, score: selectExplainedScore(scores, classIndex) })),
+    [{ weight: 1, score: fromDisplayValue(unit, mean) }],
+  );
+
+function selectEstimate(
+  { classes, estimates = [] }: ColumnMetadata,
+  classIndex: number,
+): Estimate | undefined {
+  const [second] = estimates;
+  if (classes.length !== 2) return estimates[classIndex];
+  return second && classIndex === 0 ? { ...second, mean: 1 - second.mean } : second;
+}
+
+export function createExplainedModel(
+  linear: LinearModel,
+  classIndex: number,
+  { facts, seen }: { readonly facts: ColumnMetadata; readonly seen: FeatureStats | undefined },
+): ExplainedModel {
+  const { unit, outputs, getWeight } = linear;
+  const means = getColumnMeans(facts, seen);
+  // Without a link function, the mean prediction equals the prediction for the mean row.
+  const isMean = unit === 'number' || seen === undefined;
+  const typical = isMean ? [{ weight: 1, cells: means }] : drawTypicalRows(seen);
+  const scored = typical.map((row) => ({ ...row, scores: computeLinearScores(linear, row.cells) }));
+  const estimate = selectEstimate(facts, classIndex);
+  const shift =
+    isMean || estimate === undefined
+      ? 0
+      : computeMeanShift(unit, estimate.mean, scored, classIndex);
+  const rows = scored.map((row) => {
+    const output = linear.outputs === 1 ? 0 : classIndex;
+    return { ...row, scores: row.scores.with(output, row.scores[output]! + shift) };
+  });
+  const factors = outputs === 1 ? [1] : meanLogOddsGradient(rows, classIndex);
+  const scoresAfter = (change: RowChange) =>
+    rows.map(({ weight, cells, scores }): Weighted => {
+      const moved = scores.map((score, output) => score + change(cells, output));
+      return { weight, score: selectExplainedScore(moved, classIndex) };
+    });
+  return {
+    lines: linear,
+    classIndex,
+    seen,
+    errors: estimate?.errors ?? [],
+    means,
+    getSensitivity: (column) =>
+      factors.reduce((sum, factor, output) => sum + factor * getWeight(column, output), 0),
+    meanScoreAfter: (change) => meanScore(unit, scoresAfter(change)),
+    scoreChange(from, to) {
+      const [before, after] = [scoresAfter(from), scoresAfter(to)];
+      return outputs > 2 ? shiftBetween(unit, before, after) : after[0]!.score - before[0]!.score;
+    },
+  };
+}
+
+export const getColumnMoments = (
+  { seen, means }: ExplainedModel,
+  column: number,
+): ColumnMoments => ({
+  mean: means[column]!,
+  deviation: seen?.deviations[column] ?? 0,
+});
+
+/** The change that sets column `index` of a field to `x`, and the field's other columns to 0. */
+export const setFieldValue =
+  ({ lines }: ExplainedModel, { columns }: Field, index: number, x = 1): RowChange =>
+  (cells, output) =>
+    columns.reduce((sum, column, i) => {
+      const value = i === index ? x : 0;
+      return sum + (value - cells[column]!) * lines.getWeight(column, output);
+    }, 0);

@@ -1,0 +1,85 @@
+// Decides whether the per-column vectors are sharded over the hosts (sharded-vectors.ts). Sharding suits wide sparse
+// rows. Columns with large values, such as raw counts or standardized rare columns, need other solvers.
+import { collective } from '../../../base/collective.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Session } from '../../core/model.ts';
+import { canShardVectors, largeData } from '../solvers/newton/layout.ts';
+import { ownedPieceName } from './sharded-vectors.ts';
+
+/** Number of hosts that train, or that wrote the checkpoint which the job resumes. */
+export const countTrainingHosts = ({ world, keeping }: Session): number =>
+  keeping?.hosts ?? world.size;
+
+/**
+ * True if the next run resumes a checkpoint with sharded vectors, false if it has whole vectors, undefined without a
+ * checkpoint. A resumed run keeps that layout on any number of hosts.
+ */
+export const isCheckpointSharded = ({ keeping }: Session): boolean | undefined =>
+  keeping?.next?.parts.some((name) => name.split(' ')[0] === ownedPieceName);
+
+/** With fewer entries per column than this, the per-column vectors take more memory than the rows. */
+const maxEntriesPerColumn = 12;
+/** From this many columns on, full-length vectors take more than 100 MB on each host. */
+export const minLargeColumns = 1 << 20;
+/**
+ * Up to this many rows, the solution fits into a block (../solvers/newton/block.ts): L1 selects no more columns than
+ * there are rows.
+ */
+const maxBlockSolutionRows = 3072;
+
+/**
+ * True if the vectors are sharded even with L1. They must take more memory than the rows, and either they are large or
+ * the solution is small. Otherwise each host keeps whole vectors: those solvers take fewer passes when thousands of
+ * correlated columns have nonzero weights.
+ */
+export const shouldShardL1 = (hosts: number, { rows, columns, nonzeros }: Samples): boolean =>
+  hosts > 1 &&
+  nonzeros < maxEntriesPerColumn * columns &&
+  (columns >= minLargeColumns || rows <= maxBlockSolutionRows);
+
+/**
+ * Returns one partition, and so one host, for wide data that is not large. The multi-host solvers of mlr, svm and svr
+ * take three to ten times as much CPU time as the single-host solvers. A loss that is not smooth gets one host at any
+ * size: its solver cannot shard the vectors, and sends a whole copy for each partition.
+ */
+export function preferSingleHost(
+  data: Samples,
+  hosts: number,
+  isSmooth = true,
+): number | undefined {
+  const isSlower = !isSmooth || data.nonzeros < largeData.entries;
+  return hosts > 1 && canShardVectors(data) && isSlower ? 1 : undefined;
+}
+
+/** Rows count as short if their mean ‖x‖²/nλ is at most this. */
+const maxMeanNorm = 100;
+
+/** True if the rows of all hosts have small norms (see `maxMeanNorm`). `data` must be sparse and in memory. */
+async function hasShortRows(
+  { host, world }: Session,
+  data: Samples,
+  lambda: number,
+): Promise<boolean> {
+  const { arena, kernels } = host;
+  const blockSquares = data.blocks.map(({ rows, rowStart, value }) => {
+    const [first, last] = [arena.i32[rowStart / 4]!, arena.i32[rowStart / 4 + rows]!];
+    return kernels.f32_sum_squares(last - first, value + first * 4);
+  });
+  const sumValues = (values: readonly number[]) =>
+    values.reduce((total, squares) => total + squares, 0);
+  const hostSquares = await collective(world, 'lengths', (comm) =>
+    comm.allGather(sumValues(blockSquares)),
+  );
+  return sumValues(hostSquares) <= maxMeanNorm * data.rows ** 2 * lambda;
+}
+
+/** True if the vectors are sharded over the hosts. A resumed run follows its checkpoint. */
+export async function hasShardedVectors(
+  session: Session,
+  data: Samples,
+  lambda: number,
+): Promise<boolean> {
+  const isWorthwhile = () =>
+    countTrainingHosts(session) > 1 && canShardVectors(data) && hasShortRows(session, data, lambda);
+  return isCheckpointSharded(session) ?? isWorthwhile();
+}

@@ -1,0 +1,114 @@
+// svr: linear regression that ignores small errors, dense and sparse.
+//
+//   objective   `formula` below; with --loss hinge max(…) itself, not its square
+//   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
+//   solver      ../solvers/dual-svm/program.ts; squared-loss.ts for the squared loss on wide sparse rows on several hosts
+//   warm start  weights and intercept: kept as the best so far until better ones are found
+import { SystemError } from '../../../base/errors.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { defineModel } from '../../core/define.ts';
+import type { FitResult } from '../../core/fit-result.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import { dualityGapTolerance, type OptionValues } from '../../core/options.ts';
+import {
+  evaluateRegression,
+  loadWarmStartWeights,
+  linearRegressionBase,
+  computeLabelStdDev,
+  addIntervalSupport,
+  storeInterceptAsMetadata,
+} from '../shared/regression.ts';
+import { preferSingleHost } from '../shared/sharding-policy.ts';
+import { estimateStandardizeBytes } from '../shared/scaled-rows.ts';
+import { addStandardization } from '../shared/standardize.ts';
+import { svrOptions } from './options.ts';
+import { defaultPasses, defaultTolerance, estimateMarginBytes, solveMargin } from './solve.ts';
+import { lockStepOnly } from '../../core/unused.ts';
+import { weightOf, weightsInMemory } from '../../core/sample-weights.ts';
+import { estimateDeviation } from '../../../data/label-scaling.ts';
+import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
+
+type Request = TrainRequest<Samples, OptionValues<typeof svrOptions>>;
+
+/** Default ε of the hinge loss as a fraction of the labels' robust deviation. */
+const epsilonFraction = 0.1;
+
+/** By default errors are squared, which predicts the mean. With a given ε, errors up to ε cost nothing. */
+const isSquared = ({ loss, epsilon }: Pick<Request['options'], 'loss' | 'epsilon'>): boolean =>
+  (loss ?? (epsilon === undefined ? 'squared' : 'hinge')) === 'squared';
+
+/** λ and ε. Their defaults follow the labels' scale, so that the model does not depend on the labels' unit. */
+async function resolveLambdaEpsilon(session: Session, { data, options }: Request) {
+  const { lambda, epsilon } = options;
+  if (isSquared(options)) {
+    return { lambda: lambda ?? 1 / weightOf(data), epsilon: epsilon ?? 0 };
+  }
+  if (lambda !== undefined && epsilon !== undefined) return { lambda, epsilon };
+  const stdDev =
+    session.keeping?.hasRawLabels === true
+      ? (await computeLabelStdDev(session, data, { intercept: true })) || 1
+      : estimateDeviation(data);
+  return {
+    lambda: lambda ?? 1 / (weightOf(data) * stdDev),
+    epsilon: epsilon ?? epsilonFraction * stdDev,
+  };
+}
+
+async function solve(session: Session, request: Request): Promise<FitResult> {
+  const { data, options, from } = request;
+  const { lambda, epsilon } = await resolveLambdaEpsilon(session, request);
+  const { tolerance = defaultTolerance } = request;
+  const gapScale = isSquared(options) ? 1 : await computeInlierFraction(session, data);
+  const { fit: found, out } = await solveMargin(
+    session,
+    { ...request, tolerance: tolerance * gapScale },
+    {
+      ...({ task: 'numbers', squared: isSquared(options) } as const),
+      lambda,
+      epsilon,
+      intercept: options.intercept,
+      classWeights: [1, 1],
+      ...(from && { from: loadWarmStartWeights(session, from) }),
+    },
+  );
+  const tensors = { weights: out, intercept: out + data.columns * 4 };
+  const intercept = session.host.arena.f32[tensors.intercept / 4]!;
+  // Compute the RMSE here: with --standardize, the weights match the scaled `data` only until they are converted back.
+  const { rmse = 0 } = await evaluateRegression(session, { weights: out, intercept }, data);
+  const metrics = { trainRmse: rmse };
+  const facts = { intercept: options.intercept, lambda, epsilon, path: [] };
+  return { ...found, tolerance, ...(gapScale < 1 && { gapScale }), facts, tensors, metrics };
+}
+
+const standardized = storeInterceptAsMetadata(addStandardization(solve, () => 1));
+
+function train(session: Session, request: Request): Promise<FitResult> {
+  if (request.data.rows > 0) return standardized(session, request);
+  throw new SystemError('ERR_DATA', 'svr needs at least 1 row, got 0');
+}
+
+export const svr = defineModel({
+  ...linearRegressionBase,
+  name: 'svr',
+  summary: 'a number; can ignore small errors (support vector regression)',
+  formula: [
+    '(1/n) Σ_i c_i max(0, |y_i − z_i| − ε)² + λ/2 ‖w‖²',
+    'z = w·x + b, b is not penalized; c_i: weight of the row',
+  ].join('\n'),
+  purpose: 'column',
+  everyday: ['standardize', 'weights', 'interval', 'lambda', 'epsilon'],
+  defaultPasses,
+  tolerance: dualityGapTolerance(defaultTolerance),
+  options: svrOptions,
+  unused: () => lockStepOnly,
+  cutBy: (data, options, hosts) => preferSingleHost(data, hosts, isSquared(options)),
+  mustNotSpill({ weights, interval }) {
+    if (weights !== undefined) return weightsInMemory;
+    return interval === undefined ? undefined : '--interval keeps rows';
+  },
+  needs: (estimate, options) =>
+    estimateStandardizeBytes(estimate.data, options) +
+    estimateMarginBytes(estimate, { task: 'numbers', squared: isSquared(options) }),
+  perColumn: {},
+  train: addIntervalSupport(train),
+});

@@ -1,0 +1,109 @@
+// Sums and order statistics over the rows whose true value is not NaN. The values are not copied, because there may be
+// too many rows for a copy to fit in memory.
+//
+// Order statistics use radix selection on the 64 bits of a number, with digits of 16 bits:
+//
+//   count the first digits ─▶ find the bucket of the wanted rank ─▶ sort that bucket or, if it is large, repeat
+//                                                                   with the next digit
+
+/** Returns a value for a row. */
+export type RowValue = (row: number) => number;
+
+export type LabelledRows = {
+  readonly count: number;
+  each(call: (row: number) => void): void;
+  /** Σ getValue(row), in the order of the rows. */
+  sum(getValue: RowValue): number;
+  /** The values at these indices of the sorted order. `ranks` must be ascending. */
+  sortedAt(getValue: RowValue, ranks: readonly number[]): readonly number[];
+};
+
+/** Maximum size of a bucket that is sorted directly. */
+const sortedMax = 2 ** 20;
+const digits = 4;
+
+const cell = new Float64Array(1);
+const words = new Uint32Array(cell.buffer);
+
+/** The nth 16-bit digit of a key that sorts like the number. For negative numbers the digits are inverted. */
+function sortKeyDigit(value: number, nth: number): number {
+  cell[0] = value;
+  const word = words[nth < 2 ? 1 : 0]!;
+  const digit = nth % 2 === 0 ? word >>> 16 : word & 0xffff;
+  if (words[1]! >>> 31 === 1) return 0xffff - digit;
+  return nth === 0 ? digit | 0x8000 : digit;
+}
+
+const beginsWith = (value: number, prefix: readonly number[]): boolean => {
+  for (let nth = 0; nth < prefix.length; nth++) {
+    if (sortKeyDigit(value, nth) !== prefix[nth]) return false;
+  }
+  return true;
+};
+
+type Rows = Pick<LabelledRows, 'each'>;
+
+/** The numbers that begin with the given digits, sorted. */
+function sortBucket(
+  { each }: Rows,
+  getValue: RowValue,
+  prefix: readonly number[],
+  count: number,
+): Float64Array {
+  const selected = new Float64Array(count);
+  let at = 0;
+  each((row) => {
+    const value = getValue(row);
+    if (at < count && beginsWith(value, prefix)) selected[at++] = value;
+  });
+  return selected.sort();
+}
+
+/** Among the numbers whose digits begin with `prefix`, selects the ones at sorted indices `ranks`. */
+function select(
+  rows: Rows,
+  getValue: RowValue,
+  ranks: readonly number[],
+  prefix: readonly number[] = [],
+): readonly number[] {
+  const counts = new Uint32Array(2 ** 16);
+  rows.each((row) => {
+    const value = getValue(row);
+    if (beginsWith(value, prefix)) counts[sortKeyDigit(value, prefix.length)]! += 1;
+  });
+  const selected: number[] = [];
+  for (let digit = 0, first = 0; selected.length < ranks.length; first += counts[digit++]!) {
+    const count = counts[digit]!;
+    const inBucket = ranks.slice(selected.length).filter((rank) => rank < first + count);
+    if (inBucket.length === 0) continue;
+    const within = inBucket.map((rank) => rank - first);
+    const longer = [...prefix, digit];
+    if (count > sortedMax && longer.length < digits) {
+      selected.push(...select(rows, getValue, within, longer));
+    } else {
+      // Once the prefix has all digits, the numbers in the bucket are equal, so only one is read.
+      const areEqual = longer.length === digits;
+      const values = sortBucket(rows, getValue, longer, areEqual ? 1 : count);
+      selected.push(...within.map((rank) => values[areEqual ? 0 : rank]!));
+    }
+  }
+  return selected;
+}
+
+/** `numbers`: the true value of each row, or NaN. */
+export function createLabelledRows(numbers: ArrayLike<number>): LabelledRows {
+  const each = (call: (row: number) => void) => {
+    for (let row = 0; row < numbers.length; row++) if (!Number.isNaN(numbers[row]!)) call(row);
+  };
+  const sum = (getValue: RowValue) => {
+    let all = 0;
+    each((row) => (all += getValue(row)));
+    return all;
+  };
+  return {
+    count: sum(() => 1),
+    each,
+    sum,
+    sortedAt: (getValue, ranks) => select({ each }, getValue, ranks),
+  };
+}

@@ -1,0 +1,62 @@
+// The positive class: the label that means yes, or the rarer of two. Predictions are sorted by its probability,
+// and explanations and scores of two classes are about it.
+import { booleanWordPairs } from '../../base/booleans.ts';
+
+export type OperatingPoint = {
+  /** The positive class. */
+  readonly label: string;
+  /** Minimum probability for a row to be assigned to this class. */
+  readonly threshold: number;
+};
+
+/** Pairs of labels for yes and no, in addition to `booleanWordPairs`, which apply to any column. */
+const extraPairs = 'ja/nee waar/onwaar verdadeiro/falso j/n o/n s/n v/f w/f 1/0 1/-1';
+
+/** A label without its accents and capitals. */
+const normalizeLabel = (label: string) =>
+  label.normalize('NFKD').replace(/\p{M}/gu, '').trim().toLowerCase();
+
+/** True if `label` means yes or `other` means no, in any of the languages supported for dates. */
+function isYes(label: string, other: string): boolean {
+  const answers = [...booleanWordPairs, ...extraPairs.split(' ').map((pair) => pair.split('/'))];
+  return answers.some((pair) => {
+    const [yes = '', no = ''] = pair.map(normalizeLabel);
+    if (label === yes && other === no) return true;
+    // A word such as "yes" counts on its own. A single letter or a number counts only in its pair: y/n, 1/0.
+    return (label === yes || other === no) && /^\p{L}{2}/u.test(label === yes ? yes : no);
+  });
+}
+
+/**
+ * Index of the positive class; −1 unless there are two classes. If neither label means yes, it is the class with
+ * fewer `rows`, or the second in a tie.
+ */
+export function choosePositiveClass(
+  classes: readonly string[],
+  rows: readonly number[] = [],
+): number {
+  if (classes.length !== 2) return -1;
+  const [one = '', other = ''] = classes.map(normalizeLabel);
+  const [isOne, isOther] = [isYes(one, other), isYes(other, one)];
+  if (isOne !== isOther) return isOne ? 0 : 1;
+  return (rows[0] ?? 0) < (rows[1] ?? 0) ? 0 : 1;
+}
+
+/** Index of a saved model's positive class, from its metadata. Cards of earlier versions do not name the class. */
+export function readPositiveClass(facts: Readonly<Record<string, unknown>>): number {
+  const {
+    classes = [],
+    wanted,
+    operatingPoint,
+  } = facts as {
+    readonly classes?: readonly string[];
+    readonly wanted?: string;
+    readonly operatingPoint?: OperatingPoint;
+  };
+  const label = wanted ?? operatingPoint?.label;
+  return label === undefined ? choosePositiveClass(classes) : classes.indexOf(label);
+}
+
+/** Heading for the probabilities of a class; without a class, for the probabilities of all. */
+export const probabilityHeader = (label?: string) =>
+  label === undefined ? 'chance' : `chance of ${label}`;

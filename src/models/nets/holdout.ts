@@ -1,0 +1,33 @@
+// Separates a worker group's held-out rows from its training rows. A row's position in the file decides, so the same rows are
+// held out with and without a shuffle, and when a checkpoint resumes on another number of hosts.
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { createRowPermutation } from '../../data/shuffle/permutation.ts';
+import { encodeHoldout, isHeldOut } from '../core/holdout.ts';
+import type { WorkerContext } from './state.ts';
+
+/**
+ * Copies the group's row index: training rows to the front of `to`, and held-out rows to its end, in reverse order.
+ * Returns the number of training rows.
+ */
+export function splitHoldout(
+  { ctx, workerGroup }: WorkerContext,
+  from: number,
+  to: number,
+): number {
+  const { rows, shuffleSeed } = ctx.data as Samples;
+  const { first, last } = workerGroup.rows;
+  const [seed, limit] = [ctx.seed | 0, encodeHoldout(ctx.options)];
+  if (shuffleSeed === undefined) {
+    return ctx.kernels.net_hold_out(last - first, first, seed, limit, from, to);
+  }
+  const { findSource } = createRowPermutation(rows, shuffleSeed);
+  const { i32 } = ctx.arena;
+  let [front, back] = [0, last - first];
+  for (let i = 0; i < last - first; i++) {
+    const entry = isHeldOut(seed, findSource(first + i), limit) ? --back : front++;
+    for (let word = 0; word < 4; word++) {
+      i32[to / 4 + 4 * entry + word] = i32[from / 4 + 4 * i + word]!;
+    }
+  }
+  return front;
+}

@@ -1,0 +1,458 @@
+// Training of networks: the scaling of the data, the program, and the choice of the best weights.
+//
+//   min (1/n) Σ_i loss(f(x_i), y_i) + λ/2 Σ_l ‖W_l‖²
+//
+// x are scaled columns (scaling.ts). The loss is −ln softmax of the class; for numbers ½ e² or Huber's, with the
+// error e in standard deviations of y; for an autoencoder the mean over all columns. Training by mini-batches
+// (program.ts) has no certificate of convergence; held-out rows decide which pass was the best. A warm start
+// continues with the model's weights and scales, and never returns a worse model.
+import { throwConfigError, SystemError } from '../../base/errors.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { withTarget } from '../../engine/dataset/targets.ts';
+import { averageMetrics } from '../metrics/compare.ts';
+import { windowBytes } from '../../engine/dataset/rows/windows.ts';
+import type { RunResult } from '../../engine/supervisor/host.ts';
+import { checkShape, tensorAddress } from '../core/warm-start-checks.ts';
+import { joinValidation, stopMetric, type Holdout } from '../core/holdout.ts';
+import type { FitResult } from '../core/fit-result.ts';
+import { requireClasses } from '../core/labels.ts';
+import { withInitialRows } from '../store/initial-rows.ts';
+import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
+import { estimateBufferBytes, type SizeEstimate } from '../core/size-estimate.ts';
+import type { Metrics } from '../core/options.ts';
+import { mergeTargets } from '../core/targets.ts';
+import { bufferAddress, lockStep, run } from '../core/run.ts';
+import { momentBytes } from '../core/parallel/moments.ts';
+import { countLocalMembers } from './worker-group.ts';
+import { tableBytes } from './network.ts';
+import type { Augmentation } from './augmentation.ts';
+import {
+  chooseBatchSize,
+  chooseHoldoutShare,
+  needsTrialRun,
+  choosePassCount,
+  trialHoldoutShare,
+  type NetOptionValues,
+} from './options.ts';
+import { netTrain } from './program.ts';
+import { computeScaling, computeTargetStats } from './scaling.ts';
+import {
+  labelWithRowIndices,
+  countAllOutputs,
+  writeTargets,
+  separateNets,
+  targetTask,
+} from './multi-target.ts';
+import { loadCustomKernels } from './custom-kernels.ts';
+import { layOutActivations } from './activations.ts';
+import { evaluateNet } from './predict.ts';
+import { findBestPass, findPlateauPass, lossTable } from './pass-loss.ts';
+import { reportTraffic, planFactorExchange } from './factor-traffic.ts';
+import { passClocks, countSteps, layerTableName, type NetOptions } from './state.ts';
+import { lossFromFacts, netFromFacts, type NetFacts } from './stored.ts';
+import { createWarmStartRows, exportWeights } from './tensors.ts';
+import { planDutyCycle } from './duty-cycle.ts';
+import type { MultiTargets } from './loss.ts';
+
+type Request = TrainRequest<Samples, NetOptionValues>;
+
+/** The settings in which dnn and cnn differ. */
+export type NetDesign = {
+  readonly name: string;
+  /** The hidden layers, and the image shape of the input. */
+  readonly shape: Pick<NetFacts, 'hidden' | 'layers' | 'image'>;
+  /** Data augmentation: random shifts and flips of images. */
+  readonly motion?: Augmentation;
+  readonly minPasses: number;
+};
+
+/** Up to this many columns, sparse rows are unpacked: the first layer then reads dense rows. */
+const maxDenseColumns = 4096;
+
+type CheckedOptions = Pick<NetOptionValues, 'task' | 'loss' | 'optimizer' | 'batchNorm'>;
+
+function checkData(
+  name: string,
+  data: Samples,
+  { task, loss, optimizer, batchNorm }: CheckedOptions,
+): void {
+  if (data.targets !== undefined) return checkTargets(name, data, { loss, optimizer, batchNorm });
+  const K = data.classes.length;
+  if (task === 'classification') requireClasses(name, data);
+  const isClassLoss = loss === 'softmax' || loss === 'logistic';
+  if (loss !== 'auto' && isClassLoss !== (task === 'classification')) {
+    throwConfigError(
+      `--loss ${loss} is for ${isClassLoss ? 'classes' : 'numbers'}, got --task ${task}`,
+    );
+  }
+  if (loss === 'logistic' && K > 2) {
+    throwConfigError(`--loss logistic is for two classes, the data has ${K}: use softmax`);
+  }
+  if (batchNorm && optimizer === 'adarevision') {
+    throwConfigError('--batch-norm needs --optimizer adam or momentum, got adarevision');
+  }
+}
+
+function checkTargets(name: string, data: Samples, options: Omit<CheckedOptions, 'task'>): void {
+  if (options.loss === 'logistic') {
+    throwConfigError('--loss logistic is for one column to predict: use softmax');
+  }
+  for (const target of data.targets ?? []) {
+    checkData(name, withTarget(data, target), { ...options, task: targetTask(target) });
+  }
+}
+
+/** Facts of the model that follow from the data's shape and the options. */
+function deriveShapeFacts(
+  {
+    classes,
+    columns,
+    storage,
+    targets = [],
+  }: Pick<Samples, 'classes' | 'columns' | 'storage' | 'targets'>,
+  { task, activation, loss }: NetOptionValues,
+  shape: NetDesign['shape'],
+) {
+  const defaultLoss = task === 'classification' ? 'softmax' : 'squared';
+  const kind = loss === 'auto' ? defaultLoss : loss;
+  const outputs = {
+    classification: kind === 'logistic' ? 1 : classes.length,
+    regression: targets.length === 0 ? 1 : countAllOutputs(targets),
+    autoencoder: columns,
+  };
+  return {
+    ...shape,
+    task,
+    activation,
+    loss: kind,
+    outputs: outputs[task],
+    classes: task === 'classification' ? classes : [],
+    features: columns,
+    sparse:
+      storage === 'csr' && columns > maxDenseColumns && task !== 'autoencoder' && !shape.image,
+  };
+}
+
+/** Facts of the model before training. */
+async function createFacts(
+  session: Session,
+  { data, options, from }: Request,
+  { shape }: NetDesign,
+): Promise<NetFacts> {
+  const shaped = deriveShapeFacts(data, options, shape);
+  const kernels = loadCustomKernels(netFromFacts(shaped), options.kernels, from?.facts);
+  const facts = { ...shaped, ...(kernels !== undefined && { kernels }) };
+  if (from === undefined) {
+    const unscaled = { mean: 0, deviation: 1 };
+    const isNumber = options.task === 'regression' && data.targets === undefined;
+    return {
+      ...facts,
+      ...(isNumber ? await computeTargetStats(session, data, options.loss) : unscaled),
+    };
+  }
+  const saved = from.facts as NetFacts;
+  const { mean, deviation } = saved;
+  const formatLayers = ({ layers, hidden }: NetDesign['shape']) => layers ?? hidden.join();
+  const formatImageSize = ({ image }: NetDesign['shape']) =>
+    image ? `${image.width}x${image.height}x${image.channels}` : 'none';
+  checkShape({ facts: { image: formatImageSize(saved) } }, 'image', formatImageSize(facts));
+  checkShape({ facts: { layers: formatLayers(saved) } }, 'layers', formatLayers(facts));
+  checkShape(from, 'activation', facts.activation);
+  // Another loss can change the number of outputs: for two classes, the logistic loss has one and softmax has two.
+  if (saved.outputs !== facts.outputs) checkShape(from, 'loss', facts.loss);
+  // A network that centres its columns cannot read sparse rows, however many columns the batch adds.
+  return { ...facts, mean, deviation, sparse: facts.sparse && saved.sparse };
+}
+
+/** Returns a function that reads the recorded losses of a pass; undefined if passes were not evaluated. */
+function createLossReader({ host }: Session, { plan }: RunResult) {
+  const scores = plan.tables.find(({ name }) => name === lossTable);
+  if (scores === undefined) return undefined;
+  return (pass: number) => {
+    const from = (scores.at + pass * scores.rowBytes) / 4;
+    return host.arena.i32.subarray(from, from + scores.columns);
+  };
+}
+
+const countPasses = ({ clocks, plan: { data } }: RunResult, options: NetOptions): number =>
+  Math.floor(clocks / passClocks({ data, options }));
+
+/** Addresses of the best pass's weights: in the tables if it was the last one, else in the copy. */
+function locateBestWeights(
+  session: Session,
+  runResult: RunResult,
+  options: NetOptions,
+): readonly number[] {
+  const { tables } = runResult.plan;
+  const layers = options.net.layers.map((_, l) => {
+    return tables.find(({ name }) => name === layerTableName(l))?.at ?? 0;
+  });
+  const losses = createLossReader(session, runResult);
+  const passes = countPasses(runResult, options);
+  if (losses === undefined || findBestPass(losses, passes) === passes - 1) return layers;
+  return layers.map((_, l) => bufferAddress(runResult, 'best') + tableBytes(options.net, l));
+}
+
+/** The objective that the header of this file states. */
+async function computeObjective(
+  session: Session,
+  trained: TrainedModel,
+  data: Samples,
+  lambda: number,
+) {
+  const { loss, metrics } = await evaluateNet(session, trained, data);
+  return { objective: loss + computePenalty(session, trained, lambda), metrics };
+}
+
+/** λ/2 Σ ‖W‖² */
+function computePenalty({ host }: Session, trained: TrainedModel, lambda: number): number {
+  const { f32_sum_squares } = host.kernels;
+  const weights = trained.tensors.filter(({ name }) => name.startsWith('weights'));
+  const squares = weights.reduce((sum, { shape: [rows = 0, columns = 0], at }) => {
+    return sum + f32_sum_squares(rows * columns, at);
+  }, 0);
+  return (lambda / 2) * squares;
+}
+
+type ProgramInput = Pick<Request, 'data' | 'options' | 'partitions' | 'passes'> &
+  Holdout & { readonly hosts: number; readonly several?: MultiTargets | undefined };
+
+function resolveNetOptions(
+  { data, options: modelOptions, partitions, passes, hosts, held, heldFrom, several }: ProgramInput,
+  facts: NetFacts,
+  design: NetDesign,
+) {
+  const { dropout, batchNorm, optimizer, learningRate, lambda, patience } = modelOptions;
+  const net = netFromFacts(facts, { normed: batchNorm, keep: 1 - dropout });
+  const batchSize = chooseBatchSize(
+    heldFrom ?? data.rows,
+    layOutActivations(net, 1, 1).bytes,
+    modelOptions,
+  );
+  const batch = { held, heldFrom, batchSize };
+  const isHostWide = partitions === undefined;
+  return {
+    net,
+    loss: { ...lossFromFacts(facts), ...(several && { target: several }) },
+    ...batch,
+    optimizer,
+    lambda,
+    patience,
+    stopBy: patience === 0 ? undefined : stopMetric(modelOptions.stopBy, modelOptions.task),
+    momentum: modelOptions.momentum,
+    schedule: modelOptions.schedule,
+    warmUp: modelOptions.warmUp,
+    learningRate: learningRate ?? (optimizer === 'adam' ? 0.005 : 0.05),
+    passes: choosePassCount(countSteps(data.rows, batch), passes, design.minPasses),
+    ...(design.motion && { motion: design.motion }),
+    together: isHostWide,
+    turns: planDutyCycle(net, batchSize, partitions ?? hosts),
+    inPlace: isHostWide && hosts === 1 && optimizer !== 'adarevision',
+  };
+}
+
+/** Bytes that a training on one host allocates besides its data. */
+export function estimateNetMemory(
+  sizeEstimate: SizeEstimate,
+  options: NetOptionValues,
+  design: NetDesign,
+): number {
+  const { data, threads } = sizeEstimate;
+  const facts = { ...deriveShapeFacts(data, options, design.shape), mean: 0, deviation: 1 };
+  const holdout = { held: chooseHoldoutShare(data, options), heldFrom: undefined, hosts: 1 };
+  const input = { data, options, partitions: undefined, passes: undefined, ...holdout };
+  const programOptions = { ...resolveNetOptions(input, facts, design), means: 0, scales: 0 };
+  const window = windowBytes(data, countSteps(data.rows, programOptions));
+  return (
+    momentBytes(sizeEstimate) +
+    window +
+    estimateBufferBytes(netTrain, sizeEstimate, { options: programOptions, partitions: threads })
+  );
+}
+
+/**
+ * Finds the number of passes for data with too few rows to hold some out: a first training without a fifth of the
+ * rows shows after how many passes the network overfits. The second training then uses all rows.
+ */
+async function runTrial(
+  session: Session,
+  start: (options: NetOptions) => Promise<RunResult>,
+  options: NetOptions,
+): Promise<NetOptions> {
+  const trial = { ...options, held: trialHoldoutShare, isRehearsal: true } as const;
+  const runResult = await start(trial);
+  const trialPasses = countPasses(runResult, trial);
+  const losses = createLossReader(session, runResult)!;
+  // Checkpoints of earlier releases may have passes after `plateauPass`. Ignore them: their learning rate was falling to 0.
+  const plateauPass = findPlateauPass(losses, trialPasses, options.patience) ?? trialPasses;
+  return {
+    ...options,
+    passes: findBestPass(losses, plateauPass) + 1,
+    patience: 0,
+    stopBy: undefined,
+  };
+}
+
+const total = (numbers: readonly number[]) => numbers.reduce((sum, n) => sum + n, 0);
+
+/**
+ * Estimates the work: the number of clocks (two per step), and a clock's time on one thread in nanoseconds. A step
+ * takes three multiplications per weight and row of the batch.
+ */
+function estimateWork(options: NetOptions, rows: number) {
+  const { net, batchSize, passes } = options;
+  const products = net.layers.map(({ inputs, units, pixels }) => inputs * units * pixels);
+  const stepNs = (1.5 * batchSize * total(products)) / 20;
+  return { steps: 2 * passes * countSteps(rows, options), stepNs };
+}
+
+/**
+ * The training data, and which of its rows are held out: a share (`held`), or all from an index on (`heldFrom`).
+ * @throws ERR_CONFIG for --validation on several hosts
+ */
+function selectHoldout({ host, world }: Session, request: Request) {
+  const { data, validation, partitions, options } = request;
+  if (data.targets !== undefined && (validation !== undefined || options.stopBy !== 'loss')) {
+    const rule = '--validation and --stop-by are for one column to predict';
+    throw new SystemError('ERR_CONFIG', `${rule}: leave them out, or name one with --label`);
+  }
+  if (validation === undefined || options.patience === 0) {
+    return { data, held: chooseHoldoutShare(data, options), heldFrom: undefined };
+  }
+  if (world.size > 1 || partitions !== undefined) {
+    const rule = '--validation is for one host without --partitions';
+    throw new SystemError('ERR_CONFIG', `${rule}: use --held-out, a share of the data`);
+  }
+  return joinValidation(host.arena, data, { validation, heldOut: options.heldOut });
+}
+
+/** Means and scales of the columns: from the model that training continues, or else from the data. */
+async function prepareScaling(
+  session: Session,
+  { data, from, options }: Request,
+  { shape }: NetDesign,
+  keepsZeros: boolean,
+) {
+  if (from !== undefined) {
+    return { means: tensorAddress(from, 'means'), scales: tensorAddress(from, 'scales') };
+  }
+  const sharesScale = data.scale !== 1 || (shape.image?.height ?? 0) > 1;
+  return computeScaling(session, data, {
+    standardize: options.standardize,
+    sharesScale,
+    keepsZeros,
+  });
+}
+
+export async function trainNet(
+  session: Session,
+  request: Request,
+  design: NetDesign,
+): Promise<FitResult> {
+  const { data, options: modelOptions, seed, audit, policy, from } = request;
+  checkData(design.name, data, modelOptions);
+  const facts = await createFacts(session, request, design);
+  const scaling = await prepareScaling(session, request, design, facts.sparse);
+  const isPartitioned = session.world.size > 1 || request.partitions !== undefined;
+  if (isPartitioned && modelOptions.stopBy !== 'loss') {
+    const rule = '--stop-by is for one host without --partitions';
+    throw new SystemError('ERR_CONFIG', `${rule}: leave it out`);
+  }
+  const split = selectHoldout(session, request);
+  const several = data.targets && (await writeTargets(session, data, request.options.loss));
+  const input = { ...request, ...split, several, hosts: session.world.size };
+  const baseOptions: NetOptions = await planFactorExchange(session, request, {
+    ...resolveNetOptions(input, facts, design),
+    ...scaling,
+  });
+  const localWorkers = countLocalMembers(session, estimateWork(baseOptions, split.data.rows));
+  const workers = session.world.size === 1 ? localWorkers : total(session.world.threads);
+  const program =
+    from === undefined
+      ? netTrain
+      : withInitialRows(netTrain, createWarmStartRows(session.host, from, baseOptions.net));
+  const start = (options: NetOptions) =>
+    run(session, program, {
+      data: several ? labelWithRowIndices(session.host.arena, data) : split.data,
+      seed,
+      audit,
+      options,
+      partitions: request.partitions ?? workers,
+      workers: localWorkers,
+      userKernels: facts.kernels,
+      // Threads of one host compute each gradient together, so nothing can be stale.
+      policy: options.together && session.world.size === 1 ? lockStep : policy,
+    });
+  const options = needsTrialRun(request)
+    ? await runTrial(session, start, baseOptions)
+    : baseOptions;
+  const runResult = await start(options);
+  const passes = countPasses(runResult, options);
+  reportTraffic(session, options, passes * countSteps(split.data.rows, options));
+  const addresses = locateBestWeights(session, runResult, options);
+  const scales = [
+    { name: 'means', shape: [data.columns], at: scaling.means },
+    { name: 'scales', shape: [data.columns], at: scaling.scales },
+  ];
+  const tensors = [...scales, ...exportWeights(session.host, options.net, addresses)];
+  const trained: TrainedModel = { model: design.name, facts, tensors };
+  if (several) {
+    return {
+      run: runResult,
+      passes,
+      ...(await splitByTarget(session, trained, { data, several, lambda: modelOptions.lambda })),
+    };
+  }
+  const fitted = await computeObjective(session, trained, data, modelOptions.lambda);
+  // Compare both models by this training's loss: the warm-start model may have been trained with another.
+  const warmModel = from && { ...from, facts };
+  const warmScore =
+    warmModel && (await computeObjective(session, warmModel, data, modelOptions.lambda));
+  const isWorse = warmScore !== undefined && warmScore.objective <= fitted.objective;
+  const { objective, metrics } = isWorse ? warmScore : fitted;
+  return {
+    run: runResult,
+    facts,
+    tensors: isWorse ? from!.tensors : tensors,
+    objective,
+    passes,
+    metrics: prefixTrainMetrics(metrics),
+  };
+}
+
+const prefixTrainMetrics = (metrics: Metrics): Metrics =>
+  Object.fromEntries(
+    Object.entries(metrics).map(([name, value]) => {
+      return [`train${name.charAt(0).toUpperCase()}${name.slice(1)}`, value] as const;
+    }),
+  );
+
+/** Splits the network into one per target; they share all layers but the last. The objective sums their losses. */
+async function splitByTarget(
+  session: Session,
+  trained: TrainedModel,
+  {
+    data,
+    several,
+    lambda,
+  }: { readonly data: Samples; readonly several: MultiTargets; readonly lambda: number },
+) {
+  const { arena } = session.host;
+  const models = separateNets(arena, trained, { targets: data.targets!, several });
+  let objective = computePenalty(session, trained, lambda);
+  const scores: Metrics[] = [];
+  for (const [t, { trained: targetModel }] of models.entries()) {
+    const { loss, metrics } = await evaluateNet(
+      session,
+      targetModel,
+      withTarget(data, data.targets![t]!),
+    );
+    objective += loss;
+    scores.push(metrics);
+  }
+  return {
+    ...mergeTargets(models),
+    objective,
+    metrics: prefixTrainMetrics(averageMetrics(scores)),
+  };
+}

@@ -1,0 +1,176 @@
+// Reads the tensors of a saved model from its files, either whole or a few rows at a time on demand. Reading on demand
+// lets a 100 MB process serve a 10 GB model. Each block of rows has a hash, which is checked before any row of the
+// block is used.
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import type { Range } from '../../base/ranges.ts';
+import { openFirst, readAt, readFileHeader, type OpenFile } from './safetensors.ts';
+import { corruptFileError, tensorSize } from './tensors.ts';
+import type { ModelCard, WeightsPart } from './card.ts';
+import type { Tensor, OnDiskRows } from '../core/model.ts';
+import { pendingWeightsName, isLeftover, weightsName } from './model-folder.ts';
+
+export type OnDiskTensor = Tensor & { readonly files: readonly OnDiskRows[] };
+
+/** Size of a hashed block. It is small enough that reading a whole block for one row is cheap. */
+const blockBytes = 2 ** 18;
+export const hashBytes = 32;
+
+export const rowsPerBlock = (rowBytes: number): number =>
+  Math.max(1, Math.floor(blockBytes / Math.max(1, rowBytes)));
+
+export const sha256Digest = (bytes: Uint8Array): Buffer =>
+  createHash('sha256').update(bytes).digest();
+
+/** Cache of readers, keyed by a tensor's files, so that a service verifies each block only once. */
+const readers = new WeakMap<OnDiskTensor['files'], ReturnType<typeof createTensorReader>>();
+
+/** Reads rows of a tensor. @throws ERR_CHECKPOINT if the rows differ from what was saved */
+export function getTensorReader(tensor: OnDiskTensor) {
+  const reader = readers.get(tensor.files) ?? createTensorReader(tensor);
+  readers.set(tensor.files, reader);
+  return reader;
+}
+
+function createTensorReader({ name, files, ...tensor }: OnDiskTensor) {
+  const { rows, rowBytes } = tensorSize(tensor);
+  const step = rowsPerBlock(rowBytes);
+  const verified = new Uint8Array(Math.ceil(rows / step));
+  let [cachedBlock, last] = [-1, -1];
+  let block: Uint8Array<ArrayBuffer> | undefined;
+  const findFile = (row: number) => files.find(({ last: end }) => row < end)!;
+  const read = (row: number, count: number, into?: Uint8Array<ArrayBuffer>) => {
+    const { file, at, first } = findFile(row);
+    const bytes = readAt(file, at + (row - first) * rowBytes, count * rowBytes, into);
+    if (bytes.length < count * rowBytes)
+      throw corruptFileError(file.path, `tensor "${name}" is cut off`);
+    return bytes;
+  };
+  /** Reads a block, and verifies its hash on the first read. */
+  const readBlock = (number: number) => {
+    block ??= new Uint8Array(Math.min(step, rows) * rowBytes);
+    if (number === cachedBlock) return block;
+    cachedBlock = -1;
+    const from = number * step;
+    const bytes = read(from, Math.min(step, rows - from), block);
+    const { file, first, hashes } = findFile(from);
+    const at = (number - first / step) * hashBytes;
+    const hashMatches = () => sha256Digest(bytes).equals(hashes!.subarray(at, at + hashBytes));
+    if (verified[number] === 0 && hashes && !hashMatches()) {
+      throw corruptFileError(
+        file.path,
+        `rows of "${name}" from ${from} on are not those that were saved`,
+      );
+    }
+    verified[number] = 1;
+    cachedBlock = number;
+    return block;
+  };
+  return {
+    /** Reads rows to the start of `into`, or into a new array. */
+    readRows({ first, last: end }: Range, into?: Uint8Array): Uint8Array {
+      const out = into ?? new Uint8Array((end - first) * rowBytes);
+      for (let row = first; row < end;) {
+        const number = Math.floor(row / step);
+        const to = Math.min(end, (number + 1) * step);
+        const from = (row - number * step) * rowBytes;
+        // Once a block is verified, only the requested rows are read from it.
+        const canReadDirectly = verified[number] === 1 && number !== cachedBlock;
+        const bytes = canReadDirectly
+          ? read(row, to - row)
+          : readBlock(number).subarray(from, from + (to - row) * rowBytes);
+        out.set(bytes, (row - first) * rowBytes);
+        row = to;
+      }
+      return out;
+    },
+    /** A copy of one row. Sequential access reads a whole block at once. */
+    readRow(row: number): Uint8Array<ArrayBuffer> {
+      const number = Math.floor(row / step);
+      const follows = row === last + 1;
+      last = row;
+      if (verified[number] === 1 && number !== cachedBlock && !follows) return read(row, 1);
+      const from = (row - number * step) * rowBytes;
+      return readBlock(number).slice(from, from + rowBytes);
+    },
+  };
+}
+
+/** Copies a tensor from its files, and yields after each block. */
+export function* copyRows(tensor: OnDiskTensor, into: Uint8Array): Generator<void, void> {
+  const { readRows } = getTensorReader(tensor);
+  const { rows, rowBytes } = tensorSize(tensor);
+  const step = rowsPerBlock(rowBytes);
+  for (let first = 0; first < rows; first += step) {
+    readRows({ first, last: Math.min(rows, first + step) }, into.subarray(first * rowBytes));
+    yield;
+  }
+}
+
+/** Header key for the first row of each tensor in a part. The name comes from torch.distributed.checkpoint. */
+export const shardingInfoKey = 'DCP_SHARDING_INFO';
+type ShardingInfo = Readonly<Record<string, { readonly saved_offsets: readonly number[] }>>;
+
+/** Opens a part file, and finds which rows of each tensor it holds. @throws ERR_CHECKPOINT */
+function openPart(directory: string, { file: name, bytes, sha256 }: WeightsPart) {
+  const path = join(directory, name);
+  if (!isLeftover(name)) throw corruptFileError(path, 'no part has such a name');
+  const file = openFirst([path]);
+  if (file.size !== bytes)
+    throw corruptFileError(path, `it must have ${bytes} bytes, and has ${file.size}`);
+  const hashes = Buffer.from(sha256, 'base64');
+  const head = readFileHeader(file);
+  if (!sha256Digest(head.bytes).equals(hashes.subarray(0, hashBytes))) {
+    throw corruptFileError(path, 'its header is not the one that was saved');
+  }
+  const { __metadata__: notes } = JSON.parse(head.text) as { __metadata__: Record<string, string> };
+  const shardingInfo = JSON.parse(notes[shardingInfoKey]!) as ShardingInfo;
+  let at = hashBytes;
+  const tensors = head.tensors.map(({ from, ...entry }) => {
+    const [first = 0] = shardingInfo[entry.name]!.saved_offsets;
+    const { rows: count, rowBytes } = tensorSize(entry);
+    const begin = at;
+    at += hashBytes * Math.ceil(count / rowsPerBlock(rowBytes));
+    const rows = { file, at: from, first, last: first + count };
+    return { ...entry, rows: { ...rows, hashes: hashes.subarray(begin, at) } };
+  });
+  return { file, tensors };
+}
+
+type OpenTensors = {
+  readonly files: readonly OpenFile[];
+  readonly tensors: readonly OnDiskTensor[];
+};
+
+function openParts(directory: string, parts: readonly WeightsPart[]): OpenTensors {
+  const byName = new Map<string, OnDiskTensor & { readonly files: OnDiskRows[] }>();
+  const files = parts.map((part) => {
+    const { file, tensors } = openPart(directory, part);
+    for (const { name, type, shape, rows } of tensors) {
+      const tensor = byName.get(name) ?? { name, type, shape, at: 0, files: [] };
+      byName.set(name, tensor);
+      tensor.files.push(rows);
+    }
+    return file;
+  });
+  const tensors = [...byName.values()].map((tensor) => {
+    const { last } = tensor.files.sort((a, b) => a.first - b.first).at(-1)!;
+    return { ...tensor, shape: tensor.shape.map((size, i) => (i === 0 ? last : size)) };
+  });
+  return { files, tensors };
+}
+
+/** Opens the tensors of the model in a folder without loading their values. @throws ERR_CHECKPOINT */
+export function openTensors(
+  directory: string,
+  { parts, modelHash }: Pick<ModelCard, 'parts' | 'modelHash'>,
+): OpenTensors {
+  if (parts !== undefined) return openParts(directory, parts);
+  const paths = [pendingWeightsName(modelHash), weightsName].map((name) => join(directory, name));
+  const file = openFirst(paths);
+  const tensors = readFileHeader(file).tensors.map(({ name, type, shape, from }) => {
+    const { rows } = tensorSize({ type, shape });
+    return { name, type, shape, at: 0, files: [{ file, at: from, first: 0, last: rows }] };
+  });
+  return { files: [file], tensors };
+}

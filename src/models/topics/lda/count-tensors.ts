@@ -1,0 +1,149 @@
+// The counts of a finished run as tensors, without a copy where possible. With several hosts, each has the words and
+// documents of its own parts.
+import type { Range } from '../../../base/ranges.ts';
+import { hostPartitionRange } from '../../../base/world.ts';
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
+import { openPieces } from '../../../engine/memory/pieces.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import type { Session, Tensor } from '../../core/model.ts';
+import { bufferAddress } from '../../core/run.ts';
+import { blockStart, countLocalSizes, sumFields, sumOverParts, type LdaOptions } from './layout.ts';
+import { getWordBlock } from './words.ts';
+import { call } from '../../core/parallel/call.ts';
+
+/** Gives access to a finished run's buffers and pieces, like a program's context. `parts`: the parts on this host. */
+function viewRunMemory({ host: { arena, kernels }, world }: Session, run: RunResult) {
+  const { plan } = run;
+  return {
+    arena,
+    kernels,
+    grid: plan.partitions,
+    parts: hostPartitionRange(world, plan.partitions, world.rank),
+    isSharded: world.size > 1,
+    buffer: (name: string) => bufferAddress(run, name),
+    pieces: (name: string) => openPieces(arena, plan.pieces[name]!),
+  };
+}
+
+type RunMemory = ReturnType<typeof viewRunMemory>;
+
+/** Addresses of the three arrays that src/models/topics/shared/trained-topics.ts describes. */
+type CountAddresses = { readonly starts: number; readonly topics: number; readonly counts: number };
+
+/** Range of this host's entries among the entries of all words or documents. */
+const localEntryRange = (memory: RunMemory, cell: number): Range => ({
+  first: sumOverParts(memory, memory.parts.first, cell),
+  last: sumOverParts(memory, memory.parts.last, cell),
+});
+
+/** Writes the topics of this host's words, one word after the other. */
+function* exportWords(memory: RunMemory): Generator<void, CountAddresses> {
+  const { arena, parts } = memory;
+  const { first, last } = localEntryRange(memory, sumFields.wordEntries);
+  const firstWord = blockStart(memory, parts.first);
+  const words = blockStart(memory, parts.last) - firstWord;
+  const starts = arena.allocate((words + 1) * 4);
+  const topics = arena.allocate((last - first) * 4);
+  const counts = arena.allocate((last - first) * 4);
+  let end = first;
+  arena.i32[starts / 4] = end;
+  for (let part = parts.first; part < parts.last; part++) {
+    const block = getWordBlock(memory, part);
+    // Subtracting `first` may give an address before the array, or below 0. That is safe: kernels wrap modulo 2^32.
+    end = call(memory, 'lda_export_words', {
+      count: block.count,
+      place: end,
+      rows: block.rows,
+      lengths: block.lengths,
+      entries: block.entries,
+      starts: starts + (block.first - firstWord) * 4,
+      topics: topics - first * 4,
+      counts: counts - first * 4,
+    });
+    yield;
+  }
+  return { starts, topics, counts };
+}
+
+type CountLists = {
+  readonly name: 'word' | 'doc';
+  /** Number of words or documents on all hosts, and the range on this host. */
+  readonly count: number;
+  readonly localRange: Range;
+  /** Index into a part's sums: the cell with the number of entries of its words or documents. */
+  readonly cell: number;
+};
+
+function createListTensors(
+  memory: RunMemory,
+  { name, count, localRange, cell }: CountLists,
+  addresses: CountAddresses,
+): Tensor[] {
+  const { grid, parts, isSharded } = memory;
+  const entries = localEntryRange(memory, cell);
+  const totalEntries = sumOverParts(memory, grid, cell);
+  // `starts` ends with an extra row, the end offset. The host with the last part holds that row.
+  const end = parts.first < grid && parts.last === grid ? 1 : 0;
+  const tensor = (suffix: keyof CountAddresses, rows: number, own: Range): Tensor => ({
+    name: `${name}_${suffix}`,
+    shape: [rows],
+    at: addresses[suffix],
+    type: 'I32',
+    ...(isSharded && { own }),
+  });
+  return [
+    tensor('starts', count + 1, { first: localRange.first, last: localRange.last + end }),
+    tensor('topics', totalEntries, entries),
+    tensor('counts', totalEntries, entries),
+  ];
+}
+
+function documentTensors(memory: RunMemory, data: Corpus): readonly Tensor[] {
+  const { buffer } = memory;
+  const addresses: CountAddresses = {
+    starts: buffer('docStarts'),
+    topics: buffer('docTopics'),
+    counts: buffer('docCounts'),
+  };
+  if (data.spill !== undefined) {
+    // Topics of documents in files are not saved.
+    const tensor = (suffix: keyof CountAddresses, rows: number): Tensor => {
+      return { name: `doc_${suffix}`, shape: [rows], at: addresses[suffix], type: 'I32' };
+    };
+    return [tensor('starts', 1), tensor('topics', 0), tensor('counts', 0)];
+  }
+  const { documents: count, first } = data;
+  const localRange = { first, last: first + countLocalSizes(data).documents };
+  return createListTensors(
+    memory,
+    { name: 'doc', count, localRange, cell: sumFields.documentEntries },
+    addresses,
+  );
+}
+
+export async function createCountTensors(
+  session: Session,
+  run: RunResult,
+  data: Corpus,
+): Promise<readonly Tensor[]> {
+  const memory = viewRunMemory(session, run);
+  const { buffer, parts } = memory;
+  const [first, last] = [blockStart(memory, parts.first), blockStart(memory, parts.last)];
+  const words: CountLists = {
+    name: 'word',
+    count: data.words,
+    localRange: { first, last },
+    cell: sumFields.wordEntries,
+  };
+  const { topics } = run.plan.options as LdaOptions;
+  return [
+    ...createListTensors(
+      memory,
+      words,
+      await runCooperatively(exportWords(memory), session.signal),
+    ),
+    { name: 'topic_totals', shape: [topics], at: buffer('totals'), type: 'I32' },
+    ...documentTensors(memory, data),
+  ];
+}

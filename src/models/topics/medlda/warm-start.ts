@@ -1,0 +1,50 @@
+// Warm start of medlda: the topics as in ../shared/warm-start.ts, and the class weights. New classes begin with
+// weights of 0, and absent ones keep theirs.
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
+import { findTensor } from '../../core/axes.ts';
+import { growTensor } from '../../core/extend-model.ts';
+import { keepAbsentClasses } from '../../core/keep-absent.ts';
+import { countClassRows } from '../../core/label-values.ts';
+import type { Session, TrainedModel } from '../../core/model.ts';
+import { addSavedCounts, loadWarmStartTopics } from '../shared/warm-start.ts';
+import { listLabels } from './sets.ts';
+
+const axes = { tensors: { class_weights: { class: 0 } } };
+
+/** `given`: the documents as they were read. `data`: the same, with a class for each label if they have several. */
+type Batch = { readonly data: Corpus; readonly given: Corpus; readonly topics: number };
+
+type Sizes = Pick<Corpus, 'classes' | 'tokens'> & { readonly samples: number };
+
+/** Returns the initial topics and weights, and a function that merges its result with the saved model. */
+export async function prepareWarmStart(session: Session, from: TrainedModel, batch: Batch) {
+  const { arena } = session.host;
+  const { data, given } = batch;
+  const saved = from.facts as Sizes;
+  const topics = await loadWarmStartTopics(session, from, batch);
+  const growth = { axis: 0, length: data.classes.length };
+  const weights = growTensor(arena, findTensor(from, 'class_weights')!, growth);
+  const labels = new Set(data.sets && listLabels(given));
+  const rows = data.sets
+    ? data.classes.map((label) => Number(labels.has(label)))
+    : await countClassRows(data, { arena, world: session.world });
+  // With several labels, each class has its own threshold at 0, so the scores must not be shifted.
+  const known = data.sets ? 0 : saved.classes.length;
+  return {
+    first: { ...topics, weights: weights.at },
+    merge(trained: TrainedModel): TrainedModel {
+      const update = { from: { ...from, tensors: [weights] }, tensors: trained.tensors };
+      keepAbsentClasses(arena, update, { rows, known, axes });
+      if (!topics.isPrior) return trained;
+      const { samples, tokens } = trained.facts as Sizes;
+      const words = addSavedCounts(arena, { from, tensors: trained.tensors }, 'word');
+      const tensors = addSavedCounts(
+        arena,
+        { from, tensors: words },
+        'mean',
+        samples / saved.samples,
+      );
+      return { ...trained, facts: { ...trained.facts, tokens: tokens + saved.tokens }, tensors };
+    },
+  };
+}

@@ -1,0 +1,118 @@
+// Runs the program topics-read for a model's `evaluate` and `predict`. Each host processes its own documents; scores
+// and counts are added up over the hosts in rank order.
+import { collective } from '../../../base/collective.ts';
+import type { Corpus } from '../../../engine/dataset/dataset.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import type { Session } from '../../core/model.ts';
+import type { Mixture, TopicPredictions } from '../../core/predictions.ts';
+import { runLocal, sumPartitions } from '../../core/run.ts';
+import type { ArenaTopics } from './arena-topics.ts';
+import { inferenceProgram, type InferenceTask } from './inference.ts';
+import { ldaSweeps as defaultSweeps, type Sweeps } from './inference-settings.ts';
+
+/** A sparse mixture leaves out topics with a smaller share than this. */
+const mixtureThreshold = 0.01;
+
+export type InferenceInput = {
+  readonly session: Session;
+  readonly placed: ArenaTopics;
+  /** The documents; their words are numbered as in the model's vocabulary. */
+  readonly data: Corpus;
+  readonly seed: number;
+};
+
+/** Runs topics-read on this host, over its own documents. */
+export function runInference(
+  { session, data, seed }: InferenceInput,
+  options: InferenceTask,
+): Promise<RunResult> {
+  // Estimated at 1000 ns per token, because each token's topic is drawn many times.
+  return runLocal(session, inferenceProgram, { data, options, seed, stepNs: 1000 * data.tokens });
+}
+
+function createDocumentTask({ session, placed, data }: InferenceInput, sweeps: Sweeps) {
+  const { topics, words } = placed.model;
+  const longest = data.blocks.reduce((max, { documents, rowStart, count }) => {
+    return Math.max(max, session.host.kernels.topics_longest(documents, rowStart, count));
+  }, 0);
+  return { plan: placed.plan, topics, words, longest, sweeps };
+}
+
+/** Held-out score of documents: see sampler.ts. Words that the model does not have are left out. */
+export type HoldoutScore = {
+  readonly perplexity: number;
+  readonly logLikelihood: number;
+  /** Number of scored tokens. */
+  readonly tokens: number;
+};
+
+/**
+ * Perplexity of held-out documents.
+ * @param particles number of particles for left-to-right scoring of all tokens. 0 selects document completion, which
+ *   scores half of the tokens given the other half.
+ */
+export async function scoreHoldout(
+  input: InferenceInput,
+  { particles = 0, sweeps = defaultSweeps } = {},
+): Promise<HoldoutScore> {
+  const { session } = input;
+  return collective(session.world, 'held-out', async (comm) => {
+    const task = createDocumentTask(input, sweeps);
+    const leftToRight = { kind: 'left-to-right', particles, ...task } as const;
+    const options = particles > 0 ? leftToRight : ({ kind: 'completion', ...task } as const);
+    const perHost = await comm.allGather(
+      sumPartitions(session, await runInference(input, options), 2),
+    );
+    const [sum, count] = [0, 1].map((i) => perHost.reduce((total, share) => total + share[i]!, 0));
+    const [total = 0, scored = 0] = [sum, count];
+    return { logLikelihood: total, tokens: scored, perplexity: Math.exp(-total / scored) };
+  });
+}
+
+/**
+ * Infers the topics of unseen documents, and returns addresses. `mixtures` has `slots` slots {i32 topic, f32 θ} per
+ * document; `found` has an i32 per document, the number of slots used. With `dense`, all K topics are written.
+ */
+export async function inferMixtures(
+  input: InferenceInput,
+  { dense = false, sweeps = defaultSweeps } = {},
+): Promise<{ readonly mixtures: number; readonly found: number; readonly slots: number }> {
+  const { topics } = input.placed.model;
+  const threshold = dense ? 0 : mixtureThreshold;
+  const slots = dense ? topics : Math.min(topics, Math.floor(1 / threshold));
+  const task = { kind: 'mixtures', threshold, room: slots } as const;
+  const { plan } = await runInference(input, { ...task, ...createDocumentTask(input, sweeps) });
+  const { mixtures = 0, found = 0 } = plan.buffers;
+  return { mixtures, found, slots };
+}
+
+/**
+ * Topics of the unseen documents on this host: posterior mean of θ by Gibbs sampling.
+ * @param dense true for all topics, false for topics with a share of at least 1 %
+ */
+export async function createMixtureReader(
+  input: InferenceInput,
+  { dense = false, sweeps = defaultSweeps } = {},
+): Promise<(document: number) => Mixture> {
+  const { arena } = input.session.host;
+  const addresses = await inferMixtures(input, { dense, sweeps });
+  return (document) => {
+    const at = addresses.mixtures / 4 + document * addresses.slots * 2;
+    const count = arena.i32[addresses.found / 4 + document] ?? 0;
+    const entries = Array.from({ length: count }, (_, i) => ({
+      topic: arena.i32[at + 2 * i] ?? 0,
+      share: arena.f32[at + 2 * i + 1] ?? 0,
+    }));
+    return dense ? entries : entries.sort((a, b) => b.share - a.share || a.topic - b.topic);
+  };
+}
+
+/** Topics of every document on this host: topics with a share of at least 1 %, or all topics with `dense`. */
+export async function predictTopics(
+  input: InferenceInput,
+  dense: boolean,
+): Promise<TopicPredictions> {
+  const getMixture = await createMixtureReader(input, { dense });
+  const documents = input.data.blocks.reduce((sum, block) => sum + block.documents, 0);
+  return { kind: 'topics', documents, topics: input.placed.model.topics, of: getMixture };
+}

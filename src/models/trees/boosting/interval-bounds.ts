@@ -1,0 +1,87 @@
+// Trains the bounds of a prediction interval (../interval.ts): trees for a low and a high quantile. Held-out rows are
+// used for early stopping. They also determine how far both bounds must move outwards to reach the requested coverage
+// (conformalized quantile regression, Romano, Patterson and Candès 2019).
+import { sortWeighted } from '../../../base/weighted-quantile.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { readLabels } from '../../core/evaluate.ts';
+import { encodeHoldout, isHeldOut } from '../../core/holdout.ts';
+import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
+import { sides, boundTensorName, type IntervalBound, type Interval } from '../interval.ts';
+import { predictNumbers } from '../score.ts';
+import { quantileLoss, resampleLabels } from './loss.ts';
+import type { BoostOptions } from './worker-group.ts';
+
+/** Held-out share of the rows, unless --held-out or --validation is given. */
+const defaultHoldout = 0.2;
+
+/** A trained regression model. */
+type BoundModel = { readonly facts: IntervalBound; readonly tensors: readonly Tensor[] };
+
+type BoundsRequest = {
+  readonly data: Samples;
+  readonly options: BoostOptions;
+  readonly percent: number;
+  readonly seed: number;
+  /** `loss`: name of the objective in reports. */
+  grow(options: BoostOptions, loss: string): Promise<BoundModel>;
+  /** Wraps the trees of one bound as a separate model. */
+  toModel(end: BoundModel): TrainedModel;
+};
+
+/** Distance by which both bounds must move outwards to reach the requested coverage. */
+async function conformalWidth(
+  session: Session,
+  { data, options, percent, seed, toModel }: BoundsRequest,
+  { ends: bounds, limit }: { readonly ends: readonly BoundModel[]; readonly limit: number },
+): Promise<number> {
+  const { arena } = session.host;
+  const mark = arena.mark();
+  const predicted: Float64Array[] = [];
+  for (const end of bounds)
+    predicted.push((await predictNumbers(session, toModel(end), data)).slice());
+  arena.release(mark);
+  const labels = readLabels(arena, data);
+  const rows = Array.from(labels.keys()).filter((row) => isHeldOut(seed, row, limit));
+  const scores = sortWeighted(
+    rows.map((row) =>
+      Math.max(predicted[0]![row]! - labels[row]!, labels[row]! - predicted[1]![row]!),
+    ),
+    rows.map((row) => arena.f32[options.weights / 4 + row]!),
+  );
+  return scores.at(Math.ceil((percent / 100) * (scores.count + 1)) - 1) || 0;
+}
+
+export async function trainIntervalBounds(
+  session: Session,
+  request: BoundsRequest,
+): Promise<{ readonly interval: Interval; readonly tensors: readonly Tensor[] }> {
+  const { options, percent, grow } = request;
+  const outside = (1 - percent / 100) / 2;
+  const held = options.held || defaultHoldout;
+  const boundOptions = {
+    ...options,
+    held,
+    stopBy: undefined,
+    from: 0,
+    first: undefined,
+    offset: 0,
+    exposure: 1,
+  };
+  const labels = resampleLabels(session.host.arena, request.data, options.weights);
+  const bounds: BoundModel[] = [];
+  for (const [i, quantile] of [outside, 1 - outside].entries()) {
+    const loss = quantileLoss(labels, quantile);
+    bounds.push(await grow({ ...boundOptions, loss }, `${sides[i]!}EndLoss`));
+  }
+  const width = await conformalWidth(session, request, {
+    ends: bounds,
+    limit: encodeHoldout(boundOptions),
+  });
+  const [low, high] = bounds.map(({ facts: { trees, offset } }, i) => {
+    return { trees, offset: offset + (i === 0 ? -width : width) };
+  });
+  const tensors = bounds.flatMap((end, i) =>
+    end.tensors.map((tensor) => ({ ...tensor, name: boundTensorName(sides[i]!, tensor.name) })),
+  );
+  return { interval: { percent, ends: { low: low!, high: high! } }, tensors };
+}

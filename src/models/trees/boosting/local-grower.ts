@@ -1,0 +1,160 @@
+// Lets a worker grow whole trees by itself: with a single kernel if possible, otherwise by running the steps of the
+// usual schedule locally. No worker waits for another, so small trees grow several times as fast.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Context } from '../../../engine/program/program.ts';
+import { locateGrownTree } from './forest.ts';
+import { growTrees } from './grow.ts';
+import { createHistogramPool, writeMonotoneSigns } from './histograms.ts';
+import {
+  leafBounds,
+  growingNodeBytes,
+  growsInKernel,
+  leafLimit,
+  groupBuffers,
+  kernelHistogramCount,
+  type BoostOptions,
+} from './worker-group.ts';
+import { sampleColumns } from './tree.ts';
+import {
+  runWorkerPhase,
+  type WorkerContext,
+  type Phase,
+  type RoundParams,
+  type WorkerState,
+} from './worker.ts';
+import type { Range } from '../../../base/ranges.ts';
+import { getCategorySmoothing, getMinGain } from './loss.ts';
+
+/** Trees [first, last) of a round. */
+export type TreesWork = RoundParams & Range & { readonly kind: 'trees' };
+
+/** Returns a function that grows tree k of a round by the steps of its schedule. */
+function createSteppedGrower(group: WorkerContext): (k: number, round: RoundParams) => void {
+  const histograms = createHistogramPool(group);
+  return (k, round) => {
+    const trees = { first: k, last: k + 1 };
+    runWorkerPhase(group, { kind: 'roots', trees, first: 0, last: group.partitions });
+    const steps = growTrees(group, histograms, { ...round, trees });
+    for (let step = steps.next([]); step.done !== true; step = steps.next([])) {
+      for (const work of step.value) runWorkerPhase(group, work);
+    }
+  };
+}
+
+/** Work per kernel call, in cells added up or searched. It takes a few milliseconds. */
+const budget = 5_000_000;
+
+/**
+ * Layout of the kernel's job struct. `noiseAt`: f64 index of the fields that follow boost_find's fields. `fieldsAt`: i32
+ * index of the sizes and addresses. `resultAt`: i32 index of the result, the tree's node count and word count.
+ * `minGainAt`: f64 index of the minimum gain, which the smoothing of categories follows.
+ */
+const [jobBytes, noiseAt, fieldsAt, resultAt, minGainAt] = [344, 17, 40, 69, 41];
+
+/**
+ * Returns a function that grows tree k of a round, and adds it to the scores. One kernel takes all steps of a tree
+ * (assembly/trees/grow-local.ts), with the same bits as the schedule in grow.ts.
+ */
+function createKernelGrower(ctx: WorkerContext): (k: number, round: RoundParams) => void {
+  const { arena, kernels, options, seed, state } = ctx;
+  const { i32, f64 } = arena;
+  const { rows, columns } = ctx.data as Samples;
+  const { bins, kinds, cuts, sparse, outputs } = options;
+  const [job, list] = [arena.allocate(jobBytes), arena.allocate(options.columns.length * 4)];
+  const [signs, histogramCount, leaves] = [
+    writeMonotoneSigns(ctx),
+    kernelHistogramCount(ctx),
+    leafLimit(ctx),
+  ];
+  const growing = ctx.buffer('growing');
+  const open = growing + 2 * options.leaves * growingNodeBytes;
+  const free = open + 2 * options.leaves * 4;
+  return (k, { turn, scales, noise }) => {
+    const choices = sampleColumns(options, seed, turn * outputs + k).columns;
+    const prior = turn === 0 ? arena.f32[ctx.buffer('prior') / 4 + k]! : 0;
+    const tree = locateGrownTree(ctx, k);
+    i32.set(choices, list / 4);
+    f64.set([1 / scales[0], 1 / scales[1], options.lambda, options.minLeaf], job / 8);
+    f64.set(leafBounds(options), job / 8 + 4);
+    f64.set([noise, options.rate, prior], job / 8 + noiseAt);
+    f64.set([getMinGain(options.loss), getCategorySmoothing(options.loss)], job / 8 + minGainAt);
+    i32.set(
+      [
+        rows,
+        columns,
+        options.width,
+        options.cells,
+        options.depth,
+        leaves === Infinity ? 0 : leaves,
+        outputs,
+        k,
+        bins,
+        kinds,
+        cuts,
+        sparse?.starts ?? 0,
+        sparse?.entries ?? 0,
+        sparse?.usual ?? 0,
+        state.codes,
+        list,
+        choices.length,
+        signs,
+        ctx.buffer('gradients') + k * rows * 8,
+        ctx.buffer('scores'),
+        ctx.buffer('order') + k * rows * 4,
+        state.spare,
+        growing,
+        open,
+        ctx.buffer('histograms'),
+        free,
+        tree.nodes * 4,
+        tree.notes * 4,
+        tree.words * 4,
+      ],
+      job / 4 + fieldsAt,
+    );
+    kernels.boost_begin(job, histogramCount);
+    while (kernels.boost_grow(job, budget) === 1) ctx.poll();
+    i32.copyWithin(tree.at, job / 4 + resultAt, job / 4 + resultAt + 2);
+  };
+}
+
+/** A group of one worker, which has all rows. */
+export type LocalGrower = ReturnType<typeof createLocalGrower>;
+
+export function createLocalGrower(
+  ctx: Context<BoostOptions>,
+  { worker, state }: { readonly worker: number; readonly state: WorkerState },
+) {
+  const { arena, kernels, options, data, seed, partitions, hosts } = ctx;
+  const addresses = new Map(
+    Object.entries(groupBuffers({ data, options, isLocal: true }, 1)).map(([name, bytes]) => {
+      return [name, ctx.buffer(name) + worker * bytes];
+    }),
+  );
+  const group: WorkerContext = {
+    arena,
+    kernels,
+    options,
+    data,
+    seed,
+    partitions,
+    hosts,
+    state,
+    poll: ctx.poll,
+    isLocal: true,
+    workers: 1,
+    worker: 0,
+    buffer: (name) => addresses.get(name) ?? ctx.buffer(name),
+    // This host has all rows.
+    share: () => {},
+  };
+  const growOne = growsInKernel(group) ? createKernelGrower(group) : createSteppedGrower(group);
+  return {
+    /** Carries out a phase for all partitions. */
+    run: (phase: Phase): void => runWorkerPhase(group, { ...phase, first: 0, last: partitions }),
+    /** Grows trees, one after the other. */
+    grow({ first, last, ...round }: Omit<TreesWork, 'kind'>): void {
+      for (let k = first; k < last; k++) growOne(k, round);
+    },
+  };
+}

@@ -1,0 +1,227 @@
+// The group that grows a tree. It is either the scheduler and all workers, each with a share of the rows, or a single
+// worker with all rows and its own buffers (local-grower.ts).
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { chooseWorkerCount } from '../../../base/threads.ts';
+import { align } from '../../../engine/memory/address.ts';
+import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
+import type { Holdout } from '../../core/holdout.ts';
+import type { BinnedRows } from '../bins.ts';
+import type { Groups } from '../groups.ts';
+import type { WarmStartTrees } from '../table.ts';
+import { maxLogStep, type Loss } from './loss.ts';
+
+/** Options that the boosting model passes to its program. */
+export type BoostOptions = BinnedRows &
+  Holdout & {
+    /** Trees per round: one, or one per class. */
+    readonly outputs: number;
+    readonly loss: Loss;
+    /** For the loss `rank`: the groups within which rows are ranked. */
+    readonly groups: Groups | undefined;
+    /** Maximum number of rounds. `patience`: maximum number of rounds without an improvement on held-out rows. */
+    readonly turns: number;
+    readonly patience: number;
+    readonly depth: number;
+    readonly leaves: number;
+    readonly rate: number;
+    readonly lambda: number;
+    readonly minLeaf: number;
+    /** Metric of the held-out rows that picks the best round; if undefined, the loss does. */
+    readonly stopBy: string | undefined;
+    /** Share of the rows sampled in each round. */
+    readonly sample: number;
+    /** Columns that trees may split on. `width` columns are interleaved in memory. */
+    readonly columns: readonly number[];
+    /** Share of these columns that is drawn for each tree. */
+    readonly columnSample: number;
+    /** Groups of columns that may interact; undefined: all may. */
+    readonly together: readonly (readonly number[])[] | undefined;
+    readonly width: number;
+    /** Histogram cells per column. */
+    readonly cells: number;
+    /** Monotone constraints: the prediction may only rise (1) or fall (−1) with the column. */
+    readonly signs: readonly (readonly [column: number, sign: number])[];
+    /** Address of the rows' initial scores, from a warm start's model and from exposures; 0 if there is neither. */
+    readonly from: number;
+    /** Constant term of a warm start's model. */
+    readonly offset: number;
+    /** Mean exposure of the rows; 1 without exposures. */
+    readonly exposure: number;
+    /** Trees of a warm start's model; they are kept unchanged. */
+    readonly first: WarmStartTrees | undefined;
+  };
+
+/** Context of both kinds of group. `isLocal`: a single worker, which grows one tree after the other. */
+export type GroupContext = Pick<
+  ScheduleContext<BoostOptions, unknown>,
+  | 'arena'
+  | 'kernels'
+  | 'options'
+  | 'data'
+  | 'seed'
+  | 'workers'
+  | 'partitions'
+  | 'hosts'
+  | 'buffer'
+  | 'share'
+> & { readonly isLocal?: true };
+
+type SizingInput = Pick<GroupContext, 'data' | 'options' | 'isLocal'>;
+
+export const histogramBytes = ({ data, options }: Pick<GroupContext, 'data' | 'options'>): number =>
+  (data as Samples).columns * options.cells * 8;
+
+/** Record sizes in i32. A leaf: tree, node, value (f32). A split: the fields `grow` reads, then an 8-word bit set. */
+export const [leafCells, taskCells] = [4, 16];
+
+/** Number of 8-byte counters for a leaf's residuals: one for underflow, 256 buckets, one for overflow. */
+export const residualCells = 258;
+
+/** Bytes of a growing node in assembly/trees/grow-local.ts. */
+export const growingNodeBytes = 128;
+
+/** Histogram memory budget of each worker and of the scheduler. `minPoolSize` ensures that a tree of depth 7 fits. */
+const histogramBudgetBytes = 256 * 2 ** 20;
+const [minPoolSize, maxPoolSize] = [64, 4096];
+
+/**
+ * Divides the histogram budget. `trees`: trees grown at once. `poolSize`: histograms that the scheduler keeps. `parts`:
+ * histograms that a worker fills.
+ */
+export function planHistograms(input: SizingInput) {
+  const { outputs, depth, leaves } = input.options;
+  const bytes = histogramBytes(input);
+  const poolLimit = Math.max(
+    minPoolSize,
+    Math.min(maxPoolSize, Math.floor(histogramBudgetBytes / bytes)),
+  );
+  const perTree = Math.min(2 ** (depth - 1), 3 * leaves, poolLimit);
+  const fit = input.isLocal ? 1 : Math.floor(histogramBudgetBytes / (perTree * bytes));
+  const trees = Math.max(1, Math.min(outputs, fit));
+  return { trees, poolSize: trees * perTree, parts: trees * Math.max(1, Math.ceil(perTree / 2)) };
+}
+
+/** Maximum number of leaves per tree, or Infinity if only the depth limits it. */
+export const leafLimit = ({ options: { leaves, depth } }: Pick<GroupContext, 'options'>): number =>
+  leaves < 2 ** depth ? leaves : Infinity;
+
+/** Histograms that the kernel for whole trees needs: one for each level, or for each leaf if leaves are limited. */
+export const kernelHistogramCount = (input: Pick<GroupContext, 'options'>): number =>
+  leafLimit(input) === Infinity ? input.options.depth : input.options.leaves;
+
+/** True if a single worker grows each tree in one kernel call: see local-grower.ts. */
+export function growsInKernel(input: SizingInput): boolean {
+  const { loss, together } = input.options;
+  if (!input.isLocal || loss.kind === 'quantile' || together !== undefined) return false;
+  return (
+    leafLimit(input) === Infinity ||
+    kernelHistogramCount(input) * histogramBytes(input) <= histogramBudgetBytes
+  );
+}
+
+export function groupBuffers(
+  input: SizingInput,
+  workers: number,
+): Readonly<Record<string, number>> {
+  if (growsInKernel(input)) {
+    const poolSize = kernelHistogramCount(input);
+    const growing = align(2 * input.options.leaves * (growingNodeBytes + 4) + 4 * poolSize, 16);
+    return { histograms: poolSize * histogramBytes(input), growing };
+  }
+  const { outputs, leaves, loss } = input.options;
+  const budget = planHistograms(input);
+  const bytes = histogramBytes(input);
+  return {
+    parts: workers * budget.parts * bytes,
+    histograms: budget.poolSize * bytes,
+    tasks: budget.poolSize * taskCells * 4,
+    leaves: outputs * leaves * leafCells * 4,
+    ranges: loss.kind === 'quantile' ? leaves * 16 : 0,
+    spread: loss.kind === 'quantile' ? workers * leaves * residualCells * 8 : 0,
+  };
+}
+
+/** Number of workers that grow trees when each grows whole trees alone. */
+export const countGrowers = ({
+  workers,
+  options,
+}: Pick<GroupContext, 'workers' | 'options'>): number => Math.min(workers, options.outputs);
+
+/** Single-thread cost in ns: adding a row's value to a histogram, searching a histogram cell, merging two cells. */
+const [rowNs, findNs, mergeNs] = [0.7, 2.2, 0.3];
+/** Overhead of a phase in ns: the messages to all workers and back. */
+const phaseNs = 400_000;
+/** Slowdown of filling histograms in a group: its workers share caches and wait for the slowest. */
+const contentionFactor = 1.4;
+
+/** Estimated single-thread time to fill the histograms of one tree. */
+function fillNs({ data, options }: Pick<GroupContext, 'data' | 'options'>): number {
+  const { rows, columns, nonzeros } = data as Samples;
+  const { depth, leaves, sparse } = options;
+  const cells = sparse === undefined ? rows * columns : nonzeros;
+  // Each level fills only the smaller children's histograms, so it visits at most half the rows. Computing gradients
+  // and splitting rows cost about as much as four extra columns.
+  return rowNs * (cells + 4 * rows) * (1 + Math.min(depth, leaves) / 2);
+}
+
+/** Estimated single-thread time of a step: one level of a tree, or with several outputs all trees of a round. */
+export function boostStepNs(input: Pick<GroupContext, 'data' | 'options'>): number {
+  const { outputs, depth } = input.options;
+  return outputs > 1 ? outputs * fillNs(input) : fillNs(input) / depth;
+}
+
+/**
+ * Restricts the setup to the workers that take part. If steps are too short to pay for exchanging histograms between
+ * hosts, worker 0 trains alone. It can, because every host has all rows.
+ */
+export function selectActiveWorkers<S extends Setup<BoostOptions>>(setup: S): S {
+  if (setup.hosts.length === 1 || chooseWorkerCount(boostStepNs(setup), 2) > 1) return setup;
+  // Inherits from the setup instead of copying it: a copy would freeze `clock` at its current value.
+  const first = { workers: { value: 1 }, hosts: { value: [{ first: 0, last: 1 }] } };
+  return Object.create(setup, first) as S;
+}
+
+/** True if each worker grows whole trees alone, which is faster for small tables. The trees are the same. */
+export function growsLocally(setup: Setup<BoostOptions>): boolean {
+  const { data, options, workers, hosts } = setup;
+  if (hosts.length > 1) return false;
+  if (workers === 1) return true;
+  const growers = countGrowers(setup);
+  const bufferSizes = Object.values(groupBuffers({ data, options, isLocal: true }, 1));
+  const bytes = growers * bufferSizes.reduce((a, b) => a + b);
+  if (growers > 1 && bytes > 2 * histogramBudgetBytes) return false;
+  const { outputs, depth, leaves, cells } = options;
+  const levels = Math.min(depth, leaves);
+  const fill = fillNs(setup);
+  const histograms = (data as Samples).columns * cells * leaves;
+  const localNs = Math.ceil(outputs / workers) * (fill + findNs * histograms);
+  const groupNs = (contentionFactor * fill) / workers + (findNs + mergeNs * workers) * histograms;
+  return localNs <= outputs * groupNs + phaseNs * (levels + 2);
+}
+
+/** Limits of a leaf's value, before the learning rate. */
+export function leafBounds({ loss, rate }: BoostOptions): readonly [least: number, most: number] {
+  const max = loss.kind === 'tweedie' ? maxLogStep / rate : Infinity;
+  return [-max, max];
+}
+
+/** A scheduler that grows trees itself yields to the event loop after this much time or this many rounds. */
+const [pauseNs, pauseRounds] = [5_000_000, 16];
+
+/** Rounds per batch when there is only one worker. The worker computes the first round, the scheduler the rest. */
+export function roundsPerBatch(setup: Setup<BoostOptions>): number {
+  if (setup.workers > 1 || setup.hosts.length > 1) return 1;
+  const rounds = Math.floor(pauseNs / (setup.options.outputs * fillNs(setup)));
+  return Math.min(Math.max(rounds, 1), pauseRounds);
+}
+
+/** Buffers for growing trees: one set for all workers together, or one for each worker that grows trees alone. */
+export function growerBuffers(setup: Setup<BoostOptions>) {
+  const { data, options, workers } = setup;
+  const isLocal = growsLocally(setup);
+  const bytes = isLocal
+    ? groupBuffers({ data, options, isLocal: true }, 1)
+    : groupBuffers({ data, options }, workers);
+  const times = isLocal ? countGrowers(setup) : 1;
+  return Object.entries(bytes).map(([name, size]) => ({ name, bytes: times * size }));
+}

@@ -1,0 +1,163 @@
+// Multi-target forests. Each tree is grown for all targets together (assembly/trees/multi-target.ts), and is then converted
+// to one tree per target.
+import { SystemError } from '../../../base/errors.ts';
+import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { nodeFlags, treeTensors } from '../stored.ts';
+import type { Session, Tensor } from '../../core/model.ts';
+
+/** Targets as kernels read them. */
+export type MultiTarget = ReturnType<typeof writeTargets>;
+
+const quoteName = ({ name }: Target) => `"${name}"`;
+
+/** The task of all targets. @throws ERR_CONFIG if some are classes and others numbers */
+export function inferCommonTask(targets: readonly Target[]): 'classification' | 'regression' {
+  const numbers = targets.filter(({ labels }) => labels === 'number');
+  const classes = targets.filter(({ labels }) => labels === 'class');
+  if (numbers.length === 0) return 'classification';
+  if (classes.length === 0) return 'regression';
+  const rule = 'the columns that are predicted together are all classes or all numbers';
+  const detail = `${classes.map(quoteName).join(', ')} has classes, ${numbers.map(quoteName).join(', ')} numbers`;
+  const remedy = 'train a model for each kind, or choose one for all with --task';
+  throw new SystemError('ERR_CONFIG', `${rule}: ${detail}\n${remedy}`);
+}
+
+/** The mean of a target. Targets are centred, so that f32 has enough precision to compare splits. */
+function targetMean(arena: Arena, { place }: Target, rows: number): number {
+  const values = arena.f32.subarray(place / 4, place / 4 + rows);
+  return values.reduce((sum, value) => sum + value, 0) / rows;
+}
+
+/** Writes the targets into the arena, interleaved by row. Numbers are scaled, so that units do not decide splits. */
+export function writeTargets(
+  { host: { arena }, keeping }: Session,
+  { rows }: Samples,
+  targets: readonly Target[],
+) {
+  const scales = targets.map(({ scaling }) =>
+    keeping?.hasRawLabels ? 1 : (scaling?.labelScale ?? 1),
+  );
+  const areNumbers = inferCommonTask(targets) === 'regression';
+  const T = targets.length;
+  const address = arena.allocate(rows * T * 4 + 16);
+  const firsts: number[] = [];
+  let outputs = 0;
+  const means = targets.map((target, t) => {
+    const first = outputs;
+    firsts.push(first);
+    outputs += areNumbers ? 1 : target.classes.length;
+    const [from, to] = [target.place / 4, address / 4 + t];
+    if (!areNumbers) {
+      for (let i = 0; i < rows; i++) arena.i32[to + i * T] = first + arena.i32[from + i]!;
+      return 0;
+    }
+    const mean = targetMean(arena, target, rows);
+    for (let i = 0; i < rows; i++)
+      arena.f32[to + i * T] = (arena.f32[from + i]! - mean) / scales[t]!;
+    return mean;
+  });
+  return {
+    place: address,
+    count: T,
+    /** Values per leaf: one per target for regression, one per class of each target for classification. */
+    outputs,
+    areNumbers,
+    /** Per target: the index of its first output, and its values' transform (y − mean) / scale. */
+    firsts,
+    means,
+    scales,
+  };
+}
+
+/** Trees whose leaves have values for all targets. */
+export type JointTrees = Readonly<Record<'nodes' | 'words' | 'starts', Int32Array>>;
+
+const setWords = 8;
+/** A leaf counts as pure if one class has a larger share than this. The margin allows for rounding. */
+const pureShare = 1 - 1e-6;
+
+/** The trees with only the leaf values of target t. */
+function extractTargetTrees(joint: JointTrees, multiTarget: MultiTarget, t: number): JointTrees {
+  const { firsts, means, scales, areNumbers, outputs } = multiTarget;
+  const [first, end] = [firsts[t]!, firsts[t + 1] ?? outputs];
+  const [nodes, starts] = [joint.nodes.slice(), joint.starts.slice()];
+  const values = new Float32Array(nodes.buffer);
+  const shares = new Float32Array(joint.words.buffer, joint.words.byteOffset, joint.words.length);
+  const words = new Int32Array(joint.words.length);
+  const targetShares = new Float32Array(words.buffer);
+  let length = 0;
+  for (let tree = 0; tree + 1 < starts.length / 2; tree++) {
+    const from = joint.starts[2 * tree + 1]!;
+    const begin = length;
+    starts[2 * tree + 1] = begin;
+    for (let node = starts[2 * tree]!; node < starts[2 * tree + 2]!; node++) {
+      const at = 4 * node;
+      const list = from + nodes[at + 1]!;
+      if (nodes[at]! >= 0) {
+        if ((nodes[at + 3]! & nodeFlags.category) === 0) continue;
+        words.set(joint.words.subarray(list, list + setWords), length);
+        nodes[at + 1] = length - begin;
+        length += setWords;
+        continue;
+      }
+      if (areNumbers) {
+        values[at + 1] = shares[list + 2 + 2 * t]! * scales[t]! + means[t]!;
+        nodes[at + 3] = 0;
+        continue;
+      }
+      let count = 0;
+      for (let i = 0; i < joint.words[list]!; i++) {
+        const output = joint.words[list + 1 + 2 * i]!;
+        if (output < first || output >= end) continue;
+        words[length + 1 + 2 * count] = output - first;
+        targetShares[length + 2 + 2 * count] = shares[list + 2 + 2 * i]!;
+        count += 1;
+      }
+      if (count === 1 && targetShares[length + 2]! > pureShare) {
+        nodes[at + 1] = words[length + 1]!;
+        nodes[at + 3] = nodeFlags.class;
+        continue;
+      }
+      words[length] = count;
+      nodes[at + 1] = length - begin;
+      length += 1 + 2 * count;
+    }
+  }
+  starts[starts.length - 1] = length;
+  return { nodes, starts, words: words.subarray(0, length) };
+}
+
+/** Tensors of the trees for each target; all targets share the notes of the nodes. */
+export function separateTrees(
+  arena: Arena,
+  tensors: readonly Tensor[],
+  multiTarget: MultiTarget,
+): readonly (readonly Tensor[])[] {
+  const find = (name: string) => tensors.find((tensor) => tensor.name === name)!;
+  const cells = (name: string) => {
+    const { at, shape } = find(name);
+    return arena.i32.slice(at / 4, at / 4 + shape.reduce((all, size) => all * size, 1));
+  };
+  const joint = { nodes: cells('nodes'), words: cells('words'), starts: cells('starts') };
+  return multiTarget.firsts.map((_, t) => {
+    const trees = extractTargetTrees(joint, multiTarget, t);
+    const put = (values: Int32Array) => {
+      const at = arena.allocate(values.byteLength + 16);
+      arena.i32.set(values, at / 4);
+      return at;
+    };
+    const addresses: Readonly<Record<string, number>> = {
+      nodes: put(trees.nodes),
+      words: put(trees.words),
+      starts: put(trees.starts),
+      notes: find('notes').at,
+    };
+    const counts = {
+      trees: trees.starts.length / 2 - 1,
+      nodes: trees.nodes.length / 4,
+      words: trees.words.length,
+    };
+    return treeTensors(counts, (name) => addresses[name]!);
+  });
+}

@@ -1,0 +1,90 @@
+// Prints how the times of kernels have changed: as a table for people, and as a line of JSON for programs.
+import { formatColumns, formatSignificant, formatDataSize } from '../format.ts';
+import { loadWarning } from '../load.ts';
+import { comparisonRuns } from './against.ts';
+import type { FileComparison, KernelChange, SizeChange, MedianInterval } from './against.ts';
+import { kernelTitle } from './report.ts';
+
+/** Formats a change as `+7.1 %` or `−7.1 %`. */
+const percent = (share: number): string =>
+  `${share < 0 ? '−' : '+'}${Math.abs(100 * share).toFixed(1)} %`;
+
+/** `60.5 ± 0.4`: the median, and its distance to the farther end of its confidence interval. */
+function formatInterval({ median, low, high }: MedianInterval, size: number): string {
+  const off = Math.max(high - median, median - low) / size;
+  return `${formatSignificant(median / size)} ± ${Number(Math.max(off, 0.01).toPrecision(1))}`;
+}
+
+function sizeCells({ bytes, size = 1, beforeNs, afterNs, by, verdict }: SizeChange): string[] {
+  return [
+    formatDataSize(bytes),
+    String(size),
+    formatInterval(beforeNs, size),
+    formatInterval(afterNs, size),
+    percent(by.median),
+    `${percent(by.low)} … ${percent(by.high)}`,
+    verdict,
+  ];
+}
+
+function changeTable({ kernel, sizes }: KernelChange): string {
+  const unit = kernel.args.find(({ kind }) => kind === 'size')?.name ?? 'calls';
+  const head = ['data', unit, 'ns before', 'ns each', 'change', 'between', ''];
+  return formatColumns([head, ...sizes.map(sizeCells)], 1);
+}
+
+function resultText({ comparison }: KernelChange, against: string): string {
+  if (comparison.same) return `Same results as ${against}.\n`;
+  const { what, got, want } = comparison;
+  return `DIFFERENT RESULTS: ${what} is ${got}, but ${want} in ${against}.\n`;
+}
+
+export function formatComparison(
+  { kernels, fresh, others }: FileComparison,
+  against: string,
+): string {
+  const warning = loadWarning(
+    others,
+    'times are processor time and remain valid, unless the data exceeds the caches',
+  );
+  return [
+    ...kernels.map((change) => {
+      const title = `\n${kernelTitle(change.kernel)}, against ${against}: medians of ${comparisonRuns} runs\n`;
+      return title + changeTable(change) + resultText(change, against);
+    }),
+    fresh.length > 0 ? `\nNot in ${against}, or with other arguments: ${fresh.join(', ')}.\n` : '',
+    warning === undefined ? '' : `\n${warning}\n`,
+  ].join('');
+}
+
+export function formatComparisonJson({ kernels, others }: FileComparison, against: string): string {
+  const lines = kernels.map(({ kernel: { name }, sizes, comparison }) => {
+    const changes = sizes.map(({ by, ...rest }) => ({ ...rest, change: by }));
+    return {
+      event: 'comparison',
+      name,
+      against,
+      runs: comparisonRuns,
+      sizes: changes,
+      comparison,
+      others,
+    };
+  });
+  return lines.map((line) => `${JSON.stringify(line)}\n`).join('');
+}
+
+/** A sentence that lists the kernels that slowed down by more than the share `maxSlowdown`; undefined if there are none. */
+export function formatRegressions(
+  { kernels }: FileComparison,
+  maxSlowdown: number,
+): string | undefined {
+  const slower = kernels.flatMap(({ kernel, sizes }) =>
+    sizes
+      .filter(({ verdict, by }) => verdict === 'slower' && by.median > maxSlowdown)
+      .map(
+        ({ bytes, by }) => `${kernel.name} by ${percent(by.median)} with ${formatDataSize(bytes)}`,
+      ),
+  );
+  if (slower.length === 0) return undefined;
+  return `Slower by more than ${Number((100 * maxSlowdown).toPrecision(6))} %: ${slower.join(', ')}.\n`;
+}

@@ -1,0 +1,103 @@
+// Uses the last records of a trace to find the line where a kernel failed, or the loop that it is stuck in.
+import { SystemError } from '../../../base/errors.ts';
+import type { SiteMap, Site, Step } from '../../../engine/wasm/sites.ts';
+import type { Event } from '../../../engine/wasm/trace.ts';
+
+type Trap = WebAssembly.RuntimeError | RangeError;
+
+/** True for a WebAssembly trap or a stack overflow. */
+export const isTrap = (thrown: unknown): thrown is Trap =>
+  thrown instanceof WebAssembly.RuntimeError || thrown instanceof RangeError;
+
+type TraceTail = {
+  /** The last events of the call, the last one first. */
+  readonly last: readonly Event[];
+  readonly placed: SiteMap;
+};
+
+const eventSite = (event: Event): number =>
+  event.kind === 'access' ? event.step.site : event.steps[0]!.site;
+
+/** The innermost loop that contains all of the events. */
+function commonLoop({ last, placed: { sites, parentLoops } }: TraceTail): number | undefined {
+  const enclosingLoops = (loop: number | undefined): number[] =>
+    loop === undefined ? [] : [loop, ...enclosingLoops(parentLoops.get(loop))];
+  const loopSets = [...new Set(last.map(eventSite))].map(
+    (site) => new Set(enclosingLoops(sites[site]!.loop)),
+  );
+  return enclosingLoops(sites[eventSite(last[0]!)]!.loop).find((loop) =>
+    loopSets.every((all) => all.has(loop)),
+  );
+}
+
+/** The first line of a loop. */
+function findLoopHead({ sites }: SiteMap, loop: number): Site {
+  const loopSites = sites.filter((site) => site.loop === loop && site.line > 0);
+  return loopSites.reduce((first, site) => (site.line < first.line ? site : first), loopSites[0]!);
+}
+
+/** Instructions that can trap, apart from loads and stores. */
+const trappingPattern = /^(unreachable|memory\.(copy|fill))$|\.(div|rem)_|\.trunc_f/;
+
+/** The only instructions that occur in an abort function, such as Rust's panic handler. */
+const abortPattern = /^(unreachable|end|call|local\.get|\w+\.const)$/;
+
+/** If the kernel trapped in an abort function, the site that called it; otherwise undefined. */
+function findAbortCaller({ last, placed: { sites, steps } }: TraceTail): Site | undefined {
+  const abortSteps = new Set<Step>();
+  for (const body of steps.values()) {
+    const names = body.map(({ instruction }) => instruction.opcode.name);
+    const onlyStops =
+      names.includes('unreachable') && names.every((name) => abortPattern.test(name));
+    if (onlyStops) body.forEach((step) => abortSteps.add(step));
+  }
+  const stretches = last.flatMap((event) => (event.kind === 'stretch' ? [event.steps] : []));
+  const stop = stretches[0]?.[0];
+  if (stop === undefined || !abortSteps.has(stop)) return undefined;
+  const caller = stretches.find(([first]) => !abortSteps.has(first!));
+  const call = caller?.find(({ instruction }) => instruction.opcode.name === 'call');
+  return call && sites[call.site];
+}
+
+/** The site of the trap: the call's last memory access, or a later instruction that can trap. */
+function findTrapSite({ last, placed: { sites } }: TraceTail, isAccess: boolean): Site {
+  const access = last[0]!;
+  if (isAccess && access.kind === 'access') return sites[access.step.site]!;
+  const stretch = last.find((event) => event.kind === 'stretch');
+  const step = stretch?.steps.find(({ instruction }) =>
+    trappingPattern.test(instruction.opcode.name),
+  );
+  return sites[step?.site ?? eventSite(access)]!;
+}
+
+const formatLocation = ({ line, source }: Site) => `line ${line} of ${source}`;
+
+/** The error for a call that has ended with `thrown`. */
+export function kernelFault(kernel: string, thrown: unknown, tail: TraceTail): unknown {
+  if (!isTrap(thrown) || tail.last.length === 0) return thrown;
+  const error = (text: string) => new SystemError('ERR_PROGRAM', text, { cause: thrown });
+  const { message } = thrown;
+  if (thrown instanceof RangeError) {
+    return error(
+      `${kernel} calls itself without end in ${formatLocation(findTrapSite(tail, false))}`,
+    );
+  }
+  const isAccess = message.includes('out of bounds');
+  const caller = findAbortCaller(tail);
+  if (caller)
+    return error(`${kernel} stops in ${formatLocation(caller)}: a check there has failed`);
+  const stop = findTrapSite(tail, isAccess);
+  if (isAccess) {
+    const [last] = tail.last;
+    const does = last!.kind === 'access' && last!.writes ? 'writes' : 'reads';
+    return error(`${kernel} ${does} outside of the memory in ${formatLocation(stop)}`);
+  }
+  const isUnreachable = stop.code.some(({ opcode }) => opcode.name === 'unreachable');
+  const loop = commonLoop(tail);
+  if (message.includes('unreachable') && !isUnreachable && loop !== undefined) {
+    const next = 'if the loop is only slow, profile it on less data: --set ARGUMENT=VALUE';
+    const where = formatLocation(findLoopHead(tail.placed, loop));
+    return error(`${kernel} does not come to an end: it stays in the loop in ${where}\n${next}`);
+  }
+  return error(`${kernel} stops in ${formatLocation(stop)}: ${message}`);
+}

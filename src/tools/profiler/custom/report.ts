@@ -1,0 +1,177 @@
+// Prints the profile of a user's kernel as text or JSON: its times, each source line with its share of the time and
+// its WebAssembly, and hints.
+import {
+  formatColumns,
+  formatSignificant,
+  formatLimit,
+  formatRates,
+  formatDataSize,
+} from '../format.ts';
+import { loadWarning } from '../load.ts';
+import { pickL2Measurement } from '../sizes.ts';
+import type { OutOfBounds } from '../../../engine/wasm/trace-analysis.ts';
+import { isSlow } from '../../../engine/wasm/opcodes.ts';
+import { suggestHints, type Hint, type HotLoop } from './hints.ts';
+import { evaluateScalars } from './inputs.ts';
+import type { CustomKernelProfile, SizeMeasurement, SiteStats } from './measure.ts';
+import type { CustomKernel } from './annotations.ts';
+import { lineKey, sourceLines, sourceTable } from './source-table.ts';
+import type { KernelReport } from './kernel-report.ts';
+
+/** Innermost loops with their measurements. */
+function hotLoops({ sites, accesses, chains, iterations }: CustomKernelProfile): HotLoop[] {
+  const loops = [...chains].filter(([loop]) => iterations.has(loop));
+  return loops.map(([loop, { carried }]): HotLoop => {
+    const loopSites = sites.filter((site) => site.loop === loop);
+    const numbers = new Set(sites.flatMap((site, i) => (site.loop === loop ? [i] : [])));
+    const lines = loopSites.toSorted((a, b) => b.share - a.share);
+    const slow = loopSites.flatMap(({ line, share, names }) => {
+      const name = names.find((each) => isSlow(each));
+      return name === undefined ? [] : [{ line, share, name }];
+    });
+    return {
+      line: lines[0]?.line ?? 0,
+      carried,
+      slow,
+      share: loopSites.reduce((sum, { share }) => sum + share, 0),
+      names: loopSites.flatMap(({ names }) => names),
+      accesses: accesses.filter(({ site }) => numbers.has(site)),
+    };
+  });
+}
+
+/** Hints for a kernel, from the measurements of its loops. Hints on the hottest lines come first. */
+function rankHints({ profile }: KernelReport): readonly Hint[] {
+  const { limit } = pickL2Measurement(profile.sizes);
+  const hints = suggestHints({ loops: hotLoops(profile), limit });
+  const lines = [...sourceLines(profile.sites).values()];
+  const lineShare = (hint: Hint) => lines.find(({ line }) => line === hint.line)?.share ?? 0;
+  return hints.toSorted((a, b) => lineShare(b) - lineShare(a));
+}
+
+function sizeRow({
+  bytes,
+  size,
+  ns,
+  referenceNs,
+  work,
+  limit,
+  cause,
+}: SizeMeasurement): readonly string[] {
+  return [
+    formatDataSize(bytes),
+    size === undefined ? '1' : String(size),
+    formatSignificant(ns / (size ?? 1)),
+    referenceNs === undefined ? '' : `× ${(referenceNs / ns).toFixed(1)}`,
+    ...formatRates(work, ns),
+    formatLimit(limit),
+    formatLimit(cause),
+  ];
+}
+
+function timesTable({ kernel, profile, reference }: KernelReport): string {
+  const size = kernel.args.find(({ kind }) => kind === 'size')?.name ?? 'calls';
+  const head = [
+    'data',
+    size,
+    'ns each',
+    reference ?? '',
+    'GB/s',
+    'GFLOP/s',
+    'of the limit',
+    'in the core',
+  ];
+  const rows = [head, ...profile.sizes.map(sizeRow)];
+  const usedColumns = head.flatMap((_, i) =>
+    rows.slice(1).some((row) => row[i] !== '') ? [i] : [],
+  );
+  return formatColumns(
+    rows.map((row) => usedColumns.map((i) => row[i]!)),
+    2,
+  );
+}
+
+function comparisonText({ profile: { comparison }, kernel, reference }: KernelReport): string {
+  if (comparison === undefined) return '';
+  if (comparison.same) return `Same results as ${reference}.\n`;
+  const { what, got, want } = comparison;
+  return `WRONG: ${what} is ${got} in ${kernel.name}; expected ${want} (${reference}).\n`;
+}
+
+function formatOutOfBounds(outside: OutOfBounds | undefined, sites: readonly SiteStats[]): string {
+  if (outside === undefined) return '';
+  const { region, by, writes, site, isBefore } = outside;
+  const does = writes ? 'writes' : 'reads';
+  const size = `which has ${region.bytes} bytes`;
+  const where = `${by} bytes ${isBefore ? 'before' : 'behind'} ${region.name}, ${size}`;
+  const next = `  if that is too few, say how long it is: --set ${region.name}=f32[…]`;
+  return `WRONG: line ${sites[site]!.line} ${does} ${where}.\n${next}\n`;
+}
+
+const estimatesText =
+  'Shares of lines are ranges where the processor works on several lines of a loop at once.\n';
+
+const noLinesText = '\nThe module has no line information: compile it with -g.\n';
+const noMachineText = 'This Node.js does not print machine code.\n';
+
+const hintText = ({ line, text }: Hint) => `  ${line > 0 ? `line ${line}: ` : ''}${text}\n`;
+
+/** `hinge, columns 64`: the kernel's name and its scalar arguments. */
+export function kernelTitle({ name, args }: CustomKernel): string {
+  const numbers = evaluateScalars(args, 0);
+  const scalars = args.flatMap((arg) =>
+    arg.kind === 'number' ? [`${arg.name} ${numbers.get(arg.name)}`] : [],
+  );
+  return [name, ...scalars].join(', ');
+}
+
+/** The full text report for one kernel. */
+export function formatKernelReport(report: KernelReport): string {
+  const { kernel, profile } = report;
+  const hints = rankHints(report);
+  const warning = loadWarning(profile.others, 'measure again when the machine is idle');
+  return [
+    `\n${kernelTitle(kernel)}\n`,
+    timesTable(report),
+    ...[...report.sources].map(([source, text]) => sourceTable({ source, text }, report)),
+    report.sources.size === 0 ? noLinesText : '',
+    '\n',
+    profile.sites.some(({ isEstimate }) => isEstimate) ? estimatesText : '',
+    report.machine === undefined ? noMachineText : '',
+    formatOutOfBounds(profile.outside, profile.sites),
+    comparisonText(report),
+    hints.length > 0
+      ? `What would make it faster:\n${hints.map(hintText).join('')}`
+      : 'No hints.\n',
+    warning === undefined ? '' : `${warning}\n`,
+  ].join('');
+}
+
+/** The object that `--json` prints. Times are in nanoseconds per call; shares are between 0 and 1. */
+export function toKernelEvent(report: KernelReport): object {
+  const { kernel, profile, reference } = report;
+  const { sizes, sites, outside, comparison, others } = profile;
+  const lines = [...sourceLines(sites).values()]
+    .filter(({ share, isEstimate }) => share > 0 || isEstimate)
+    .map(({ source, line, share, between, isEstimate }) => {
+      const machine = report.machine?.get(lineKey({ source, line }));
+      return { source, line, share, between, isEstimate, ...(machine && { machine }) };
+    });
+  const violation = outside && {
+    line: sites[outside.site]!.line,
+    writes: outside.writes,
+    array: outside.region.name,
+    bytes: outside.by,
+    isBefore: outside.isBefore,
+  };
+  return {
+    event: 'kernel',
+    name: kernel.name,
+    sizes,
+    lines,
+    hints: rankHints(report),
+    ...(reference !== undefined && { reference, comparison }),
+    ...(violation && { outside: violation }),
+    others,
+  };
+}

@@ -1,0 +1,576 @@
+// Every way a run can end, as inputs and outputs of the monitor's state machine.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { addressSpaceRemedy } from '../../../src/base/address-space.ts';
+import { threadsRemedy } from '../../../src/base/system-limits.ts';
+import type { FromHost } from '../../../src/jobs/launcher/channel.ts';
+import { MonitorMachine } from '../../../src/jobs/launcher/monitor-machine.ts';
+import type {
+  MonitorConfig,
+  MonitorInput,
+  MonitorOutput,
+} from '../../../src/jobs/launcher/monitor-machine.ts';
+import type { EarlyEnd } from '../../../src/base/signals.ts';
+import type { JobDone, JobEvent, TrainDone } from '../../../src/jobs/job.ts';
+
+const config: MonitorConfig = {
+  deadlineMs: 5000,
+  silentTicksMax: 3,
+  activity: 'training',
+  isCustomProgram: false,
+  hasCheckpoints: false,
+};
+
+const hostMessage = (message: FromHost): MonitorInput => ({ kind: 'message', message });
+const hostEvent = (event: JobEvent) => hostMessage({ kind: 'event', event });
+const signal = (name: 'SIGINT' | 'SIGTERM' | 'SIGHUP'): MonitorInput => ({ kind: 'signal', name });
+const gone = (code: number | null, by: string | null = null, ...outputTail: string[]) =>
+  ({ kind: 'hostExit', code, signal: by, outputTail }) as MonitorInput;
+
+const notStarted: MonitorInput = {
+  kind: 'hostExit',
+  code: null,
+  signal: null,
+  outputTail: [],
+  fault: { code: 'ERR_LIMIT', message: 'the host process could not be started' },
+};
+
+const ready = hostMessage({ kind: 'ready' });
+const alive = hostMessage({ kind: 'alive' });
+const loading = hostEvent({ kind: 'load', bytesDone: 5e5, bytesTotal: 2e6 });
+const loaded = hostEvent({ kind: 'load', bytesDone: 2e6, bytesTotal: 2e6 });
+const progress = hostEvent({
+  kind: 'progress',
+  clock: 12,
+  values: { pass: 3, passes: 10, objective: 0.5 },
+});
+const predicted: JobDone = { command: 'predict', rows: 3, out: null };
+const done = hostMessage({ kind: 'done', done: predicted });
+const ending = hostMessage({ kind: 'ending' });
+const doneEarly = (stoppedEarly: EarlyEnd) =>
+  hostMessage({ kind: 'done', done: { command: 'train', result: { stoppedEarly } as TrainDone } });
+const saved = hostEvent({ kind: 'saved', out: 'm' });
+const dataFault = hostMessage({
+  kind: 'fault',
+  fault: { code: 'ERR_DATA', message: 'a:1:1: bad' },
+});
+const aborted = hostMessage({ kind: 'fault', fault: { code: 'ERR_ABORTED', message: 'stopped' } });
+const deadline: MonitorInput = { kind: 'deadline' };
+const graceOver: MonitorInput = { kind: 'graceOver' };
+const outputClosed: MonitorInput = { kind: 'outputClosed' };
+const tick: MonitorInput = { kind: 'tick' };
+
+/** One word an output; failures with code and message, exits with the code. */
+function word(output: MonitorOutput): string {
+  switch (output.kind) {
+    case 'failure':
+      return `failure ${output.exitCode} ${output.fault.code} ${output.fault.message}`;
+    case 'remark':
+      return `remark ${output.fault.code} ${output.fault.message}`;
+    case 'exit':
+      return `exit ${output.code}`;
+    case 'show':
+      return `show ${output.event.kind}`;
+    case 'sendStop':
+      return output.after === undefined ? output.kind : `${output.kind} after ${output.after}`;
+    case 'startGrace':
+      return output.ms === undefined ? output.kind : `${output.kind} ${output.ms}`;
+    case 'warn':
+      return `warn ${output.text}`;
+    case 'sendJob':
+    case 'sendKeep':
+    case 'kill':
+    case 'endGrace':
+    case 'result':
+      return output.kind;
+  }
+}
+
+function run(inputs: readonly MonitorInput[], changes: Partial<MonitorConfig> = {}): string[] {
+  const machine = new MonitorMachine({ ...config, ...changes });
+  return inputs.flatMap((input) => machine.step(input).map(word));
+}
+
+const stopping = ['sendStop', 'startGrace'];
+const stoppingAfter = (by: EarlyEnd) => [`sendStop after ${by}`, 'startGrace'];
+const endsAfter = (what: string) =>
+  `warn ${what}: the run ends after this pass, with the model that it has; a second signal ends it now`;
+const at12 = 'while training, at clock 12 (pass 3 of 10, objective 0.5)';
+const unsaved = '; the model was not saved';
+const unscored = '; the model is saved in m, without its scores';
+const ended = '; the result is from the end of the last pass';
+const report = 'please report this with the command line that led to it';
+
+type Path = readonly [
+  name: string,
+  inputs: readonly MonitorInput[],
+  outputs: readonly string[],
+  config?: Partial<MonitorConfig>,
+];
+
+const paths: readonly Path[] = [
+  [
+    'done: the result at once, the exit when the host is gone',
+    [ready, progress, done, gone(0)],
+    ['sendJob', 'show progress', 'result', 'startGrace', 'exit 0'],
+  ],
+  [
+    'done, and the host fails at its end: the work was complete',
+    [ready, done, gone(1)],
+    ['sendJob', 'result', 'startGrace', 'exit 0'],
+  ],
+  [
+    'done, but the host stays: killed after the grace',
+    [ready, done, graceOver, gone(null, 'SIGKILL')],
+    ['sendJob', 'result', 'startGrace', 'kill', 'startGrace', 'exit 0'],
+  ],
+  [
+    'fault: its code is the exit code',
+    [ready, dataFault, gone(1)],
+    ['sendJob', 'startGrace', 'failure 3 ERR_DATA a:1:1: bad', 'exit 3'],
+  ],
+  [
+    'Ctrl-C while training',
+    [ready, progress, signal('SIGINT'), aborted, gone(1)],
+    [
+      'sendJob',
+      'show progress',
+      ...stopping,
+      'startGrace',
+      `failure 130 ERR_ABORTED stopped by SIGINT ${at12}${unsaved}`,
+      'exit 130',
+    ],
+  ],
+  [
+    'SIGTERM while loading',
+    [ready, loading, signal('SIGTERM'), gone(1)],
+    [
+      'sendJob',
+      'show load',
+      ...stoppingAfter('SIGTERM'),
+      `failure 143 ERR_ABORTED stopped by SIGTERM while loading, 500.0 kB of 2.0 MB read${unsaved}`,
+      'exit 143',
+    ],
+  ],
+  [
+    'SIGHUP before the host is ready: no job is sent any more',
+    [signal('SIGHUP'), ready, gone(0)],
+    [
+      ...stoppingAfter('SIGHUP'),
+      `failure 129 ERR_ABORTED stopped by SIGHUP while starting${unsaved}`,
+      'exit 129',
+    ],
+  ],
+  [
+    'Ctrl-C twice: kills at once',
+    [ready, loaded, signal('SIGINT'), signal('SIGINT'), gone(null, 'SIGKILL')],
+    [
+      'sendJob',
+      'show load',
+      ...stopping,
+      'kill',
+      'startGrace',
+      `failure 130 ERR_ABORTED stopped by SIGINT while training, before the first clock since its start${unsaved}`,
+      'exit 130',
+    ],
+  ],
+  [
+    'Ctrl-C, and the host does not stop: killed after the grace',
+    [ready, signal('SIGINT'), graceOver, gone(null, 'SIGKILL')],
+    [
+      'sendJob',
+      ...stopping,
+      'kill',
+      'startGrace',
+      `failure 130 ERR_ABORTED stopped by SIGINT while loading${unsaved}`,
+      'exit 130',
+    ],
+  ],
+  [
+    'not even SIGKILL ends the host: the guardian ends all the same',
+    [ready, signal('SIGINT'), graceOver, graceOver],
+    [
+      'sendJob',
+      ...stopping,
+      'kill',
+      'startGrace',
+      `failure 130 ERR_ABORTED stopped by SIGINT while loading${unsaved}`,
+      'exit 130',
+    ],
+  ],
+  [
+    'Ctrl-C, but the result was under way: it counts',
+    [ready, signal('SIGINT'), done, gone(0)],
+    ['sendJob', ...stopping, 'result', 'startGrace', 'exit 0'],
+  ],
+  [
+    'Ctrl-C, and then another fault: the stop was first',
+    [ready, signal('SIGINT'), dataFault, gone(1)],
+    [
+      'sendJob',
+      ...stopping,
+      'startGrace',
+      `failure 130 ERR_ABORTED stopped by SIGINT while loading${unsaved}`,
+      'exit 130',
+    ],
+  ],
+  [
+    'Ctrl-C reached the host before it could ignore it',
+    [gone(null, 'SIGINT')],
+    [`failure 130 ERR_ABORTED stopped by SIGINT while starting${unsaved}`, 'exit 130'],
+  ],
+  [
+    'the deadline: says how far training was',
+    [ready, progress, deadline, aborted, gone(1)],
+    [
+      'sendJob',
+      'show progress',
+      ...stoppingAfter('deadline'),
+      'startGrace',
+      `failure 124 ERR_DEADLINE --deadline 5 s passed ${at12}${unsaved}\n` +
+        'allow more seconds or fewer --passes',
+      'exit 124',
+    ],
+  ],
+  [
+    'the deadline of an evaluation: nothing is said of saving',
+    [ready, loaded, deadline, gone(1)],
+    [
+      'sendJob',
+      'show load',
+      ...stoppingAfter('deadline'),
+      'failure 124 ERR_DEADLINE --deadline 5 s passed while evaluating, before the first clock since its start\n' +
+        'allow more seconds, or use more --threads',
+      'exit 124',
+    ],
+    { activity: 'evaluating' },
+  ],
+  [
+    'the deadline after a Ctrl-C: the first reason stays',
+    [ready, signal('SIGINT'), deadline, gone(1)],
+    [
+      'sendJob',
+      ...stopping,
+      `failure 130 ERR_ABORTED stopped by SIGINT while loading${unsaved}`,
+      'exit 130',
+    ],
+  ],
+  [
+    'SIGTERM, and the host has a result by the end of its pass',
+    [ready, progress, signal('SIGTERM'), ending, progress, doneEarly('SIGTERM'), gone(0)],
+    [
+      'sendJob',
+      'show progress',
+      ...stoppingAfter('SIGTERM'),
+      'endGrace',
+      endsAfter('stopped by SIGTERM'),
+      'show progress',
+      'result',
+      `remark ERR_ABORTED stopped by SIGTERM ${at12}${ended}`,
+      'startGrace',
+      'exit 143',
+    ],
+  ],
+  [
+    'SIGTERM, and the job was done before it could be cut short',
+    [ready, signal('SIGTERM'), ending, done, gone(0)],
+    [
+      'sendJob',
+      ...stoppingAfter('SIGTERM'),
+      'endGrace',
+      endsAfter('stopped by SIGTERM'),
+      'result',
+      'startGrace',
+      'exit 0',
+    ],
+  ],
+  [
+    'SIGTERM twice: the second one does not wait for the pass',
+    [ready, progress, signal('SIGTERM'), ending, signal('SIGTERM'), aborted, gone(1)],
+    [
+      'sendJob',
+      'show progress',
+      ...stoppingAfter('SIGTERM'),
+      'endGrace',
+      endsAfter('stopped by SIGTERM'),
+      ...stopping,
+      'startGrace',
+      `failure 143 ERR_ABORTED stopped by SIGTERM ${at12}${unsaved}`,
+      'exit 143',
+    ],
+  ],
+  [
+    'SIGTERM, the host ends its pass, and dies of it: that is the news',
+    [ready, signal('SIGTERM'), ending, dataFault, gone(1)],
+    [
+      'sendJob',
+      ...stoppingAfter('SIGTERM'),
+      'endGrace',
+      endsAfter('stopped by SIGTERM'),
+      'startGrace',
+      'failure 3 ERR_DATA a:1:1: bad',
+      'exit 3',
+    ],
+  ],
+  [
+    'the deadline: a pass that ends in time',
+    [ready, progress, deadline, ending, doneEarly('deadline'), gone(0)],
+    [
+      'sendJob',
+      'show progress',
+      ...stoppingAfter('deadline'),
+      'startGrace 30000',
+      endsAfter('the deadline has passed'),
+      'result',
+      `remark ERR_DEADLINE --deadline 5 s passed ${at12}${ended}`,
+      'startGrace',
+      'exit 124',
+    ],
+  ],
+  [
+    'the deadline: a pass that takes too long',
+    [ready, progress, deadline, ending, graceOver, aborted, gone(1)],
+    [
+      'sendJob',
+      'show progress',
+      ...stoppingAfter('deadline'),
+      'startGrace 30000',
+      endsAfter('the deadline has passed'),
+      ...stopping,
+      'startGrace',
+      `failure 124 ERR_DEADLINE --deadline 5 s passed ${at12}${unsaved}\n` +
+        'allow more seconds or fewer --passes',
+      'exit 124',
+    ],
+  ],
+  [
+    'SIGTERM, and scores that take too long: the model is saved',
+    [ready, progress, signal('SIGTERM'), ending, saved, graceOver, aborted, gone(1)],
+    [
+      'sendJob',
+      'show progress',
+      ...stoppingAfter('SIGTERM'),
+      'endGrace',
+      endsAfter('stopped by SIGTERM'),
+      'startGrace 10000',
+      ...stopping,
+      'startGrace',
+      `failure 143 ERR_ABORTED stopped by SIGTERM ${at12}${unscored}`,
+      'exit 143',
+    ],
+  ],
+  [
+    'the deadline while a pass ends for SIGTERM: no more than its time',
+    [ready, signal('SIGTERM'), ending, deadline, doneEarly('SIGTERM'), gone(0)],
+    [
+      'sendJob',
+      ...stoppingAfter('SIGTERM'),
+      'endGrace',
+      endsAfter('stopped by SIGTERM'),
+      'startGrace 30000',
+      'result',
+      `remark ERR_ABORTED stopped by SIGTERM while loading${ended}`,
+      'startGrace',
+      'exit 143',
+    ],
+  ],
+  [
+    'SIGUSR1, with checkpoints: the host saves its state',
+    [ready, { kind: 'warned', name: 'SIGUSR1' }, { kind: 'warned', name: 'SIGUSR2' }],
+    [
+      'sendJob',
+      'warn SIGUSR1: the run saves its state after this pass, and goes on',
+      'sendKeep',
+      'warn SIGUSR2: a time limit may be near; the run goes on',
+    ],
+    { hasCheckpoints: true },
+  ],
+  [
+    'a scheduler warns: the run goes on',
+    [ready, { kind: 'warned', name: 'SIGUSR1' }, done, gone(0)],
+    [
+      'sendJob',
+      'warn SIGUSR1: a time limit may be near; the run goes on',
+      'result',
+      'startGrace',
+      'exit 0',
+    ],
+  ],
+  [
+    'the launcher of a rank is gone: so is the rank',
+    [ready, progress, { kind: 'orphaned', launcher: 'Open MPI' }, aborted, gone(1)],
+    [
+      'sendJob',
+      'show progress',
+      ...stopping,
+      'startGrace',
+      'failure 4 ERR_PEER_LOST Open MPI, which started this process, is gone: nobody waits for it',
+      'exit 4',
+    ],
+  ],
+  [
+    'rank 0 of its run is not found: there is no job to begin',
+    [ready, { kind: 'refused', fault: { code: 'ERR_PEER_LOST', message: 'm' } }, aborted, gone(1)],
+    ['sendJob', ...stopping, 'startGrace', 'failure 4 ERR_PEER_LOST m', 'exit 4'],
+  ],
+  [
+    'nobody reads the output: ends without a word, as by SIGPIPE',
+    [ready, outputClosed, aborted, gone(1)],
+    ['sendJob', ...stopping, 'startGrace', 'exit 141'],
+  ],
+  [
+    'nobody reads the result of a finished job: it is done',
+    [ready, done, outputClosed, gone(0)],
+    ['sendJob', 'result', 'startGrace', 'exit 0'],
+  ],
+  [
+    'while it stops: warnings and logs are shown, progress is not',
+    [
+      ready,
+      outputClosed,
+      progress,
+      hostEvent({ kind: 'warning', text: 'w' }),
+      hostEvent({ kind: 'log', thread: 0, line: 'l' }),
+      gone(0),
+    ],
+    ['sendJob', ...stopping, 'show warning', 'show log', 'exit 141'],
+  ],
+  [
+    'the host is killed from outside',
+    [ready, progress, gone(null, 'SIGKILL')],
+    [
+      'sendJob',
+      'show progress',
+      `failure 1 ERR_INTERNAL the host process was ended by SIGKILL ${at12}\n` +
+        'was it the out-of-memory killer? perpetuum doctor shows memory',
+      'exit 1',
+    ],
+  ],
+  [
+    'the host runs out of heap',
+    [ready, gone(null, 'SIGABRT', 'FATAL ERROR: JavaScript heap out of memory')],
+    [
+      'sendJob',
+      'failure 1 ERR_INTERNAL the host process was ended by SIGABRT while loading; ' +
+        'it last wrote: FATAL ERROR: JavaScript heap out of memory\n' +
+        'a thread ran out of JavaScript heap: NODE_OPTIONS=--max-old-space-size=8192',
+      'exit 1',
+    ],
+  ],
+  [
+    'the system ends the host for its memory',
+    [ready, { ...gone(null, 'SIGKILL'), outOfMemory: true } as MonitorInput],
+    [
+      'sendJob',
+      'failure 2 ERR_LIMIT the host process was ended by SIGKILL while loading\n' +
+        'memory ran out: give the machine, or this container, more memory, or use less data; ' +
+        'perpetuum doctor shows what is free',
+      'exit 2',
+    ],
+  ],
+  [
+    'the host finds no addresses for a thread',
+    [ready, gone(null, 'SIGTRAP', '# Fatal process OOM in Failed to reserve memory')],
+    [
+      'sendJob',
+      'failure 2 ERR_LIMIT the host process was ended by SIGTRAP while loading; ' +
+        'it last wrote: # Fatal process OOM in Failed to reserve memory\n' +
+        addressSpaceRemedy,
+      'exit 2',
+    ],
+  ],
+  [
+    'the system refuses the first thread of the host',
+    [gone(1, null, 'Error: EAGAIN')],
+    [
+      'failure 2 ERR_LIMIT the host process exited with code 1 while starting; it last wrote: Error: EAGAIN\n' +
+        'the limit on processes and threads may have been reached: raise ulimit -u, or pids.max of the container, or use fewer --threads',
+      'exit 2',
+    ],
+  ],
+  [
+    'the host exits before it is ready: its last words are in the message',
+    [gone(7, null, 'one', 'two')],
+    [
+      'failure 1 ERR_INTERNAL the host process exited with code 7 while starting; ' +
+        `it last wrote: one | two\n${report}`,
+      'exit 1',
+    ],
+  ],
+  [
+    'a program calls process.exit(0): not a success',
+    [ready, gone(0)],
+    [
+      'sendJob',
+      'failure 1 ERR_PROGRAM the host process exited with code 0 while loading\n' +
+        'a program must not call process.exit; it ends a run by returning',
+      'exit 1',
+    ],
+    { isCustomProgram: true },
+  ],
+  [
+    'the host cannot be started',
+    [notStarted],
+    ['failure 2 ERR_LIMIT the host process could not be started', 'exit 2'],
+  ],
+  [
+    'silence: killed after so many ticks without a message',
+    [ready, tick, tick, alive, tick, tick, tick, gone(null, 'SIGKILL')],
+    [
+      'sendJob',
+      'kill',
+      'startGrace',
+      'failure 1 ERR_TIMEOUT the host process has not answered for 3 s while loading; it was killed',
+      'exit 1',
+    ],
+  ],
+  [
+    'silence before the host is ready',
+    [tick, tick, tick, gone(null, 'SIGKILL')],
+    [
+      'kill',
+      'startGrace',
+      'failure 1 ERR_TIMEOUT the host process has not answered for 3 s while starting; it was killed' +
+        `\n${threadsRemedy}`,
+      'exit 1',
+    ],
+  ],
+  [
+    'after the end nothing happens',
+    [ready, done, gone(0), signal('SIGINT'), graceOver, deadline, gone(1), tick],
+    ['sendJob', 'result', 'startGrace', 'exit 0'],
+  ],
+];
+
+for (const [name, inputs, outputs, changes] of paths) {
+  test(`monitor: ${name}`, () => assert.equal(run(inputs, changes), [...outputs]));
+}
+
+test('monitor: a rank that reports no clocks is not said to be before its first', () => {
+  const describeExit = (follows: boolean) =>
+    run([ready, loaded, gone(null, 'SIGKILL')], { follows }).join();
+  assert.match(describeExit(false), 'while training, before the first clock');
+  assert.match(describeExit(true), 'while training');
+  assert.not.match(describeExit(true), 'first clock');
+});
+
+// Counts the machine's outputs, independent of its own state.
+test('monitor: in every order of inputs it exits at most once, and last', () => {
+  const inputs = [ready, progress, done, dataFault, signal('SIGINT'), deadline, outputClosed];
+  const early = [signal('SIGTERM'), ending, doneEarly('SIGTERM')];
+  const all = [...inputs, ...early, graceOver, tick, gone(0), gone(null, 'SIGKILL')];
+  let state = 1;
+  const below = (n: number) => (state = (state * 48271) % 2147483647) % n;
+  for (let round = 0; round < 3000; round++) {
+    const order = Array.from({ length: 12 }, () => all[below(all.length)] ?? tick);
+    const words = run([...order, gone(1)]);
+    const exits = words.filter((output) => output.startsWith('exit'));
+    assert.is(exits.length, 1, words.join('; '));
+    assert.is(words.at(-1), exits[0]);
+    assert.ok(words.filter((output) => output === 'sendJob').length <= 1);
+    const failed = words.some((output) => output.startsWith('failure'));
+    if (failed) assert.is.not(exits[0], 'exit 0', words.join('; '));
+  }
+});
+
+test.run();

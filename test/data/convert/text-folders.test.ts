@@ -1,0 +1,45 @@
+// Folders with a text in each file: files beside the classes, and classes that are links.
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { loadPlainSamples } from '../../helpers/loading.ts';
+import { closeHosts, host } from '../../helpers/ways.ts';
+
+test.after(closeHosts);
+
+let folders = 0;
+
+/** A folder with three texts in each class. */
+function createNewsFolder(classes: readonly string[]): string {
+  const folder = join(host().folder, `news${folders++}`);
+  for (const name of classes) {
+    mkdirSync(join(folder, name), { recursive: true });
+    for (let i = 0; i < 3; i++) {
+      writeFileSync(join(folder, name, `${i}.txt`), `A long story of ${name}, number ${i}.`);
+    }
+  }
+  return folder;
+}
+
+for (const name of ['README.md', 'a.csv']) {
+  test(`text folders: ${name} beside the classes is no text`, async () => {
+    const folder = createNewsFolder(['money', 'sport']);
+    writeFileSync(join(folder, name), 'Who,wrote\nthis,and why\n');
+    const { rows, classes } = await loadPlainSamples(host(), [folder]);
+    assert.equal([rows, classes], [6, ['money', 'sport']]);
+  });
+}
+
+if (process.platform !== 'win32') {
+  test('text folders: a class may be a link, and a link back is not followed', async () => {
+    const elsewhere = createNewsFolder(['sport']);
+    const folder = createNewsFolder(['money']);
+    symlinkSync(join(elsewhere, 'sport'), join(folder, 'sport'));
+    symlinkSync(folder, join(folder, 'money', 'back'));
+    const { rows, classes } = await loadPlainSamples(host(), [folder]);
+    assert.equal([rows, classes], [6, ['money', 'sport']]);
+  });
+}
+
+test.run();

@@ -1,0 +1,308 @@
+// Text in the encodings and with the line ends that people's files have gives the data of the plain
+// file, wherever in it the first oddity stands.
+import { gzipSync } from 'node:zlib';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { captureLoadError, put, loadPlainSamples, withChunks } from '../../helpers/loading.ts';
+import {
+  assertShares,
+  closeShares,
+  getTestHost,
+  loadShares,
+  values,
+} from '../../helpers/shares.ts';
+import { closeHosts, host } from '../../helpers/ways.ts';
+import type { SamplesOptions } from '../../../src/data/load/sample-options.ts';
+import type { LoadNote } from '../../../src/data/tasks.ts';
+
+test.after(async () => {
+  await closeHosts();
+  await closeShares();
+});
+
+const HEAD = 'länge,breite,art\n';
+const ROWS = ['1.5,2,Kürbis', '0.25,3,Möhre', '7,-1,Kürbis', '2,2,Süßkartoffel'];
+const plain = HEAD + ROWS.map((row) => `${row}\n`).join('');
+/** ASCII for so long that the other characters are far behind the head of the file. */
+const far = `a,b,art\n${`1,2,${'x'.repeat(200)}\n`.repeat(500)}`;
+
+function utf16(text: string, swapped: boolean): Buffer {
+  const bytes = Buffer.from(text, 'utf16le');
+  return swapped ? bytes.swap16() : bytes;
+}
+
+function utf32(text: string): Buffer {
+  return Buffer.from(Uint32Array.from([...text], (c) => c.codePointAt(0) ?? 0).buffer);
+}
+
+const forms: Readonly<Record<string, Uint8Array>> = {
+  'UTF-8 with a mark': Buffer.from(`\ufeff${plain}`),
+  'UTF-16 with a mark': utf16(`\ufeff${plain}`, false),
+  'UTF-16, big-endian, with a mark': utf16(`\ufeff${plain}`, true),
+  'UTF-16 without a mark': utf16(plain, false),
+  'UTF-16, big-endian, without a mark': utf16(plain, true),
+  'UTF-32 with a mark': utf32(`\ufeff${plain}`),
+  'windows-1252': Buffer.from(plain, 'latin1'),
+  'decomposed accents': Buffer.from(plain.normalize('NFD')),
+  'CR LF': Buffer.from(plain.replaceAll('\n', '\r\n')),
+  'CR CR LF': Buffer.from(plain.replaceAll('\n', '\r\r\n')),
+  'CR alone': Buffer.from(plain.replaceAll('\n', '\r')),
+  'CR alone in windows-1252': Buffer.from(plain.replaceAll('\n', '\r'), 'latin1'),
+  'mixed line ends': Buffer.from(`${HEAD}${ROWS[0]}\r${ROWS[1]}\n${ROWS[2]}\r\n${ROWS[3]}`),
+};
+
+const loadWithNotes = async (
+  content: Uint8Array | string,
+  options: SamplesOptions = {},
+  chunk = 1 << 20,
+) => {
+  const notes: LoadNote[] = [];
+  const here = withChunks(host(), chunk);
+  const onNote = (note: LoadNote) => void notes.push(note);
+  const data = await loadPlainSamples(here, [put(here, content)], { ...options, onNote });
+  return { data, notes: notes.map(({ text }) => text.replace(/^.*\/[^:]*/, 'FILE')) };
+};
+
+for (const [name, bytes] of Object.entries(forms)) {
+  test(`text: ${name} gives the data of the plain file`, async () => {
+    const wanted = await loadPlainSamples(host(), [put(host(), plain)]);
+    for (const content of [bytes, gzipSync(bytes)]) {
+      const { data } = await loadWithNotes(content);
+      assert.equal(data, wanted);
+    }
+  });
+}
+
+test('text: an oddity behind the head begins the load anew', async () => {
+  const cases: readonly (readonly [string, string | Uint8Array])[] = [
+    [`${far}3,4,Möhre\n`, Buffer.from(`${far}3,4,Möhre\n`, 'latin1')],
+    [`${far}3,4,Möhre\n`, `${far}3,4,Möhre\n`.normalize('NFD')],
+    [`${far}3,4,x\n5,6,y\n`, `${far}3,4,x\r5,6,y\r\n`],
+    [`${far}3,4,"y z"\n\n5,6,x\n`, `${far}3,4,"y\nz"\n5,6,x\n`],
+    [`${far}3,4,"y z"\n\n5,6,x\n`, `${far}3,4,"y\r\nz"\r\n5,6,x\n`.replaceAll('\n', '\r\n')],
+  ];
+  const mark = host().arena.mark();
+  for (const [good, odd] of cases) {
+    const wanted = await loadWithNotes(good, {}, 5000);
+    for (const chunk of [5000, 1 << 20]) {
+      const { data } = await loadWithNotes(odd, {}, chunk);
+      assert.equal(data.data, wanted.data.data);
+      assert.equal(data.classes, wanted.data.classes);
+      const packed = await loadWithNotes(gzipSync(odd), {}, chunk);
+      assert.equal(packed.data.data, wanted.data.data);
+    }
+  }
+  assert.is(host().arena.mark(), mark, 'nothing is left of what was loaded twice');
+});
+
+test('text: rank 0 rewrites the text, and other hosts fetch it from there', async () => {
+  const casts = [
+    [1, 1],
+    [1, 2, 1],
+  ];
+  for (const cast of casts) {
+    for (const odd of [Buffer.from(plain, 'latin1'), Buffer.from(`${far}3,4,Möhre\n`, 'latin1')]) {
+      const good = Buffer.from(odd.toString('latin1'));
+      const whole = await loadPlainSamples(withChunks(getTestHost(), 5000), [
+        put(getTestHost(), good),
+      ]);
+      const path = put(getTestHost(), odd);
+      const shares = await loadShares(cast, () => [path], {}, { chunkBytes: 5000 });
+      assertShares(values(shares), whole, cast, 'windows-1252');
+    }
+  }
+});
+
+test('text: a guessed encoding is reported once, and a named one obeyed', async () => {
+  const bytes = Buffer.from(plain, 'latin1');
+  const guessed = await loadWithNotes(bytes);
+  assert.equal(guessed.notes, ['FILE: read as windows-1252 ("länge"); --encoding names another']);
+  const named = await loadWithNotes(bytes, { encoding: 'windows-1251' });
+  assert.equal(named.notes, []);
+  assert.equal(named.data.columnNames, ['lдnge', 'breite']);
+  const marked = await loadWithNotes(`\ufeff${plain}`, { encoding: 'windows-1251' });
+  assert.equal(marked.data.columnNames, ['länge', 'breite']);
+  const wrong = () => loadWithNotes(bytes, { encoding: 'utf-8' });
+  const { code, message } = await captureLoadError(host(), wrong);
+  assert.match(`${code} ${message}`, /^ERR_DATA file\d+:1:1: .*--encoding/);
+});
+
+test('text: a named encoding is that of the file, also if its text is written again', async () => {
+  const encoding = 'windows-1252';
+  const rows = ['Köln', 'Düren', 'Köln'].map((city) => `1,"two\nlines",${city}\n`);
+  const table = await loadWithNotes(Buffer.from(`größe,note,city\n${rows.join('')}`, 'latin1'), {
+    encoding,
+  });
+  assert.equal([table.data.columnNames[0], table.data.classes], ['größe', ['Düren', 'Köln']]);
+  const texts = '__label__groß Köln\n__label__klein Düren\n'.repeat(3);
+  const labelled = await loadWithNotes(Buffer.from(texts, 'latin1'), { encoding });
+  assert.equal(labelled.data.classes, ['groß', 'klein']);
+});
+
+test('text: JSON and ARFF may have their first character beyond ASCII anywhere', async () => {
+  const row = (city: string, i: number) => `{"size": ${i % 7}, "city": "${city}"}\n`;
+  const pickCity = (i: number) => (i < 5000 ? 'Oslo' : 'Köln');
+  const json = Array.from({ length: 5004 }, (_, i) => row(pickCity(i), i)).join('');
+  const read = await loadWithNotes(Buffer.from(json, 'latin1'));
+  assert.equal(read.data.classes, ['Köln', 'Oslo']);
+  assert.equal(read.notes, ['FILE: read as windows-1252 ("Köln"); --encoding names another']);
+  const stray = await loadWithNotes(
+    Buffer.concat([Buffer.from(json), Buffer.from(row('Köln', 1), 'latin1')]),
+  );
+  assert.equal(stray.data.classes, ['Köln', 'Oslo']);
+  const arff = `@relation r\n@attribute a numeric\n@attribute city {Oslo,K}\n@data\n${'1,Oslo\n'.repeat(20_000)}`;
+  const cities = await loadWithNotes(Buffer.from(`${arff}${'2,Köln\n'.repeat(3)}`, 'latin1'));
+  assert.equal(cities.data.classes, ['Köln', 'Oslo']);
+});
+
+test('text: UTF-8 with some stray bytes loses neither', async () => {
+  const odd = Buffer.concat([Buffer.from(plain), Buffer.from('1,2,Möhre\n', 'latin1')]);
+  const { data, notes } = await loadWithNotes(odd);
+  assert.equal(data.classes, ['Kürbis', 'Möhre', 'Süßkartoffel']);
+  assert.equal(notes, ['FILE: 1 byte is not UTF-8, from line 6 on; read as windows-1252']);
+});
+
+test('text: an ambiguous encoding stops the load', async () => {
+  const odd = Buffer.from('1,2,é\n3,4,a\n', 'latin1');
+  const { code, message } = await captureLoadError(host(), () => loadWithNotes(odd));
+  const rule =
+    /^ERR_DATA file\d+:1:5: the text is not UTF-8 .*--encoding; found ".+" in \S+, ".+" in/;
+  assert.match(`${code} ${message}`, rule);
+});
+
+test('quotes: lines keep their numbers, and an open quote is named where it opens', async () => {
+  const fail = async (text: string) => {
+    const { code, message } = await captureLoadError(host(), () => loadWithNotes(text));
+    return `${code} ${message.replace(/^file\d+/, 'FILE')}`;
+  };
+  const broken = '1,"2",a\n3,4,"b\n\nc"\n5,6,a,9\n7,8,a\n';
+  assert.match(await fail(broken), /^ERR_DATA FILE:5:7: 3 fields expected/);
+  const open = await fail(`1,2,a\n3,4,"b\n${'5,6,c\n'.repeat(9)}`);
+  assert.match(open, /^ERR_DATA FILE:2:5: a quoted field begins here and is not closed/);
+});
+
+test('quotes: names of columns have line breaks, too', async () => {
+  const { data } = await loadWithNotes('"width\n(cm)","a, b",kind\r\n1,2,x\r\n3,4,y\r\n');
+  assert.equal(data.columnNames, ['width (cm)', 'a, b']);
+  assert.is(data.rows, 2);
+});
+
+test('quotes: between tabs, a quote that only later rows could close is text', async () => {
+  const texts = ['"wait for me', 'free "prize', 'ok', 'call now', '"see you', '"bye'];
+  const written = ['"wait for me', 'free "prize', '"ok"', '"call\nnow"', '"see you', '"bye'];
+  const { data } = await loadWithNotes(written.map((text, i) => `${i}\t${text}\n`).join(''));
+  assert.is(data.rows, texts.length);
+  assert.equal([...data.classes].sort(), [...texts].sort());
+});
+
+test('quotes: a backslash marks a quote inside a field, as a second quote does', async () => {
+  const read = (quote: string) => {
+    const rows = Array.from({ length: 6 }, (_, i) => {
+      return `"${i}${quote} pipe, ${quote}new${quote}","C:\\dir\\",${i}`;
+    });
+    const path = put(host(), `name,at,y\n${rows.join('\n')}\n`, 'quotes.csv');
+    return loadPlainSamples(host(), [path], { table: { categorical: ['name'] } });
+  };
+  const got = await read('\\"');
+  assert.is(got.columnNames?.[0], 'name=0" pipe, "new"');
+  assert.equal(got, await read('""'));
+});
+
+test('quotes: the first backslash before a quote may stand anywhere in a table', async () => {
+  const plain = Array.from(
+    { length: 400 },
+    (_, i) => `"C:\\dir\\",${i % 7},"pipe ${i % 2}"\n`,
+  ).join('');
+  for (const [marked, doubled] of [
+    ['"a",1,"5\\" pipe"', '"a",1,"5"" pipe"'],
+    ['"so \\"new\\", he said",2,"pipe 1"', '"so ""new"", he said",2,"pipe 1"'],
+    ['"12\\"",3,"pipe 0"', '"12""",3,"pipe 0"'],
+  ]) {
+    const table = (row: string) => `at,size,name\n${plain}${row}\n${plain}`;
+    for (const chunk of [3000, 1 << 20]) {
+      const { data } = await loadWithNotes(table(marked!), {}, chunk);
+      const wanted = await loadWithNotes(table(doubled!), {}, chunk);
+      assert.equal([data.classes, data.data], [wanted.data.classes, wanted.data.data], marked);
+    }
+  }
+});
+
+test('quotes: a field that goes on below its line may have quotes with backslashes in any line', async () => {
+  const others = Array.from({ length: 20 }, (_, i) => `"plain ${i % 3}",${i % 2 ? 'yes' : 'no'}\n`);
+  for (const field of [
+    'He said \\"go\\" now\n\nand \\"no\\" then\nso I left',
+    'He said\n\\"go\\" now\nand \\"no\\", then\nleft',
+    'It is\nso \\"new\\"',
+  ]) {
+    const table = (text: string) => `why,goes\n"${text}",yes\n${others.join('')}`;
+    const options = { table: { categorical: ['why'] } };
+    const { data } = await loadWithNotes(table(field), options);
+    const wanted = await loadWithNotes(table(field.replaceAll('\\"', '""')), options);
+    assert.is(data.rows, 21, field);
+    const read = [wanted.data.columnNames, wanted.data.data];
+    assert.equal([data.columnNames, data.data], read, field);
+  }
+});
+
+test('quotes: a backslash at the end of a field that began above is text', async () => {
+  const path = (from: string) => `"","${from}\nC:\\",5\n`;
+  const { data } = await loadWithNotes(path('first').repeat(3) + path('last').repeat(3), {
+    label: '1',
+  });
+  assert.equal([data.rows, data.classes], [6, ['first C:\\', 'last C:\\']]);
+});
+
+test('quotes: a folder in quotes that ends with a backslash is a cell of its own', async () => {
+  const rows = Array.from({ length: 12 }, (_, i) => `"${'CDE'[i % 3]}:\\",${i % 2}\n`);
+  const { data } = await loadWithNotes(`path,size\n${rows.join('')}`, { label: 'path' });
+  assert.equal([data.rows, data.columnNames, data.classes.length], [12, ['size'], 3]);
+});
+
+test('quotes: between tabs, a text with a quote in front keeps its backslashes', async () => {
+  const rows = ['ham\t"wait for me', 'spam\tC:\\"x', 'ham\tok', 'spam\tbye', 'ham\t"TV 55\\"""'];
+  const { data } = await loadWithNotes(rows.map((row) => `${row}\n`).join(''));
+  assert.equal(data.classes, ['"wait for me', 'C:\\"x', 'TV 55\\"', 'bye', 'ok']);
+});
+
+test('quotes: a quote inside a field is text', async () => {
+  const { data } = await loadWithNotes('1,2,"a\nb"\n3,4,5" pipe\n5,6,5" pipe\n');
+  assert.equal(data.classes, ['5" pipe', 'a b']);
+});
+
+test('quotes: a text between tabs may begin with a quote, and separators inside quotes are text', async () => {
+  const texts = [
+    '"wait for me',
+    'late, then',
+    '"wait "again" there',
+    'said "',
+    '"a ""b"" c"',
+    '"ends',
+  ];
+  const tabs = texts.map((text, i) => `${i % 2 === 0 ? 'ham' : 'spam'}\t${text}\t${i}\n`).join('');
+  const wanted = [
+    '"wait for me',
+    'late, then',
+    '"wait "again" there',
+    'said "',
+    'a "b" c',
+    '"ends',
+  ];
+  const { data } = await loadWithNotes(tabs.repeat(4), { label: '1' });
+  assert.equal(data.rows, 24);
+  assert.equal(data.classes, wanted.toSorted());
+  const two = await loadWithNotes('kind\ttext\nx\t"two\nlines"\ny\tone\n', { label: 'text' });
+  assert.equal(two.data.classes, ['one', 'two lines']);
+  for (const by of [',', ';']) {
+    const other = by === ',' ? ';' : ',';
+    const lists = Array.from(
+      { length: 30 },
+      (_, i) => `${i % 7}${by}"oak${other} elm${other} ash ${i % 3}"`,
+    );
+    const got = await loadWithNotes(`size${by}trees\n${lists.join('\n')}\n`);
+    assert.equal([got.data.columns, got.data.classes.length], [1, 3], by);
+  }
+  const swallowed = await captureLoadError(host(), () => loadWithNotes('1,"a\n2,b\n3,"c"\n4,d\n'));
+  assert.match(swallowed.message, /:1:3: a quoted field begins here and is not closed/);
+});
+
+test.run();

@@ -1,0 +1,123 @@
+// Lines below a table that are no rows: totals, notes and other tables. Each case is read in one chunk, in many and compressed.
+import { gzipSync } from 'node:zlib';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { put, loadPlainSamples, startHost } from '../helpers/loading.ts';
+import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
+
+const host = startHost(2);
+test.after(() => host.close());
+
+const shops = Array.from({ length: 40 }, (_, i) => {
+  return `${['north', 'south', 'west'][i % 3]!},${(i * 7) % 23},${100 + ((i * 37) % 59)}.5`;
+});
+const head = 'region,units,price';
+
+const read = async (lines: readonly string[], options: SamplesOptions = {}) => {
+  const text = `${lines.join('\n')}\n`;
+  const how = { labels: 'number' as const, ...options };
+  const found = await loadPlainSamples(host, [put(host, text)], how);
+  const packed = await loadPlainSamples(host, [put(host, gzipSync(text))], how);
+  assert.equal(packed.data, found.data, 'compressed');
+  return found;
+};
+
+const cases: Readonly<Record<string, readonly [below: readonly string[], told: RegExp]>> = {
+  'a total that is no sum': [['Total,,95.5'], /1 line is below the table.*"Total,,95.5"/],
+  'several statistics': [
+    ['Average,12.5,128.1', 'Max,22,158.5', 'Sum,500,5124'],
+    /3 lines are below/,
+  ],
+  'a note behind a total': [
+    ['', 'Grand total:,500,5124', 'Source: our shops,,'],
+    /2 lines are below/,
+  ],
+  'the note of a database': [['(40 rows)'], /1 line is below/],
+  'a rule, and texts behind it': [['_____', 'State: 4 March,,'], /2 lines are below/],
+  'another table': [
+    ['', 'month,sold,returned', 'May,17,3', 'June,12,4'],
+    /another table begins below \("month,sold,returned"\)/,
+  ],
+  'another table without numbers': [
+    ['', 'month,manager,', 'May,Ann,', 'June,Bob,'],
+    /another table begins below \("month,manager,"\)/,
+  ],
+  'a total and another table': [
+    ['Total,500,5124', ',,', 'month,sold,', 'May,17,'],
+    /1 line.*another/s,
+  ],
+};
+
+for (const [name, [below, told]] of Object.entries(cases)) {
+  test(`lines below a table are no rows: ${name}`, async () => {
+    const plain = await read([head, ...shops]);
+    const found = await read([head, ...shops, ...below]);
+    assert.equal(found.data, plain.data);
+    assert.equal(found.schema, plain.schema);
+    assert.match(found.warnings.join('\n'), told);
+    assert.is(found.warnings.length, plain.warnings.length + told.source.split('.*another').length);
+  });
+}
+
+test('separators alone are no rows, as spreadsheets write their empty ones', async () => {
+  const plain = await read([head, ...shops]);
+  const found = await read([head, ...shops, ',,', ',,']);
+  assert.equal(
+    [found.data, found.schema, found.warnings],
+    [plain.data, plain.schema, plain.warnings],
+  );
+});
+
+test('rows that only look like totals stay', async () => {
+  for (const below of [
+    ['north,3,99', 'Max,3,99'],
+    ['Media,3,99'],
+    ['Total,3,99', 'north,3,99'],
+    ['', head, ...shops],
+    ['', 'north,12,88'],
+  ]) {
+    const rows = below.filter((line) => line !== '' && line !== head).length;
+    assert.is((await read([head, ...shops, ...below])).rows, shops.length + rows, below[0]);
+  }
+  const grades = shops.map((line, i) => line.replace(/^\w+/, ['good', 'average'][i % 2]!));
+  assert.is((await read([head, ...grades])).rows, grades.length);
+});
+
+test('last rows stay rows: a category such as average, a rare text, a cell of several lines', async () => {
+  const rated = shops.map((_, i) => `${i},${20 + (i % 9)},${['good', 'poor'][i % 2]!}`);
+  const rowsWith = async (rows: readonly string[], last: readonly string[]) => {
+    const found = await read(['id,age,rating', ...rows, ...last], { labels: 'class' });
+    return found.rows - rows.length;
+  };
+  assert.is(await rowsWith(rated, ['40,31,average']), 1);
+  assert.is(await rowsWith(rated, ['', 'new,unknown,good', '41,30,poor']), 2);
+  // A cell of several lines behind the first 200.
+  const many = Array.from({ length: 6 }, () => rated).flat();
+  const letter = '240,30,"Hello,\n\nI bought this, and it broke\nNote: good"';
+  assert.is(await rowsWith(many, [letter]), 1);
+  assert.is(await rowsWith(many, [letter, ...rated]), 1 + rated.length);
+  const things = await read([head, ...shops, 'Notebook,,'], { labels: 'none' });
+  assert.is(things.rows, shops.length + 1);
+});
+
+test('the end of a table is found in a long file, and predictions are for all lines', async () => {
+  const many = Array.from({ length: 6000 }, (_, i) => shops[i % shops.length]!);
+  const lines = [head, ...many, 'Total,,95.5'];
+  const path = put(host, lines.join('\n'));
+  const long = await loadPlainSamples(host, [path], { labels: 'number' });
+  assert.is(long.rows, many.length);
+  assert.is(
+    (await loadPlainSamples(host, [path], { labels: 'number', like: long, compared: true })).rows,
+    many.length,
+  );
+  const others = { labels: 'none' as const, like: long };
+  const each = await loadPlainSamples(host, [path], others);
+  assert.is(each.rows, many.length + 1);
+  assert.match(each.warnings.join('\n'), /1 line is below the table and counts as a row, too/);
+  assert.is(
+    (await loadPlainSamples(host, [path], { ...others, dropsFooter: true })).rows,
+    many.length,
+  );
+});
+
+test.run();

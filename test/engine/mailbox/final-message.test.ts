@@ -1,0 +1,71 @@
+// The final message of a job: rank 0 broadcasts it, and nobody waits for a host that is gone.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { SystemError } from '../../../src/base/errors.ts';
+import { broadcast } from '../../../src/base/collective.ts';
+import type { World } from '../../../src/base/world.ts';
+import { PacketDispatcher } from '../../../src/engine/mailbox/dispatcher.ts';
+import type { Network } from '../../../src/engine/transport/network.ts';
+
+const fault = (rank: number) => ({ code: 'ERR_PEER_LOST' as const, message: `rank ${rank} left` });
+
+/** Three hosts whose packets arrive at once. */
+function createWorlds() {
+  const links: PacketDispatcher[] = [];
+  const worlds = [0, 1, 2].map((rank): World => {
+    const network: Network = {
+      rank,
+      size: 3,
+      send: (to, packet) => links[to]?.packet(rank, packet),
+      canSend: () => true,
+      statistics: () => [],
+    };
+    const link = new PacketDispatcher(network, () => Promise.reject(new Error('none')));
+    links.push(link);
+    return {
+      rank,
+      size: 3,
+      threads: [1, 1, 1],
+      allGather: (name, bytes, to) => link.gather(name, bytes, to),
+      readRemote: () => Promise.reject(new Error('none')),
+    };
+  });
+  return { worlds, links };
+}
+
+const unneeded = () => Promise.reject(new Error('rank 0 computes'));
+
+test('last word: a host that is lost takes it from nobody else', async () => {
+  const { worlds, links } = createWorlds();
+  const early = broadcast(worlds[1]!, unneeded);
+  for (const rank of [0, 1]) links[rank]!.lost(2, fault(2));
+  assert.is(await broadcast(worlds[0]!, () => Promise.resolve('saved')), 'saved');
+  assert.is(await early, 'saved');
+});
+
+test('last word: it is there for a host that asks when rank 0 has left', async () => {
+  const { worlds, links } = createWorlds();
+  await broadcast(worlds[0]!, () => Promise.resolve(3));
+  for (const rank of [0, 2]) links[1]!.lost(rank, fault(rank));
+  assert.is(await broadcast(worlds[1]!, unneeded), 3);
+});
+
+test('final message: a result stands, even if it cannot be delivered', async () => {
+  const { worlds } = createWorlds();
+  const stopped = () => Promise.reject(new SystemError('ERR_ABORTED', 'the run was stopped'));
+  const world: World = { ...worlds[0]!, allGather: stopped };
+  assert.is(await broadcast(world, () => Promise.resolve('saved')), 'saved');
+});
+
+test('last word: an error of rank 0, or its loss, is known to all', async () => {
+  const { worlds, links } = createWorlds();
+  const codes = [1, 2].map((rank) =>
+    broadcast(worlds[rank]!, unneeded).catch((error: SystemError) => error.code),
+  );
+  const full = () => Promise.reject(new SystemError('ERR_DATA', 'the disk is full'));
+  links[2]!.lost(0, fault(0));
+  await broadcast(worlds[0]!, full).catch(() => undefined);
+  assert.equal(await Promise.all(codes), ['ERR_DATA', 'ERR_PEER_LOST']);
+});
+
+test.run();

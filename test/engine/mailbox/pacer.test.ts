@@ -1,0 +1,71 @@
+// When a host announces its clocks.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createClockPacer } from '../../../src/engine/mailbox/pacer.ts';
+import type { ActorContext } from '../../../src/engine/runtime/context.ts';
+
+/** A host with one worker, and the time since its start. */
+function open(staleness: number, lockStep = false) {
+  const at = { clock: 0, ms: 0, isWaiting: false, due: 0 };
+  const ground = {
+    plan: { policy: { consistency: 'essp', staleness }, lockStep, workers: 1 },
+    control: {
+      minClock: () => at.clock,
+      setDue: (_told: number, due: number) => void (at.due = due),
+      activityOf: () => ({ now: at.isWaiting ? 'waitingForClocks' : 'pushing', steps: 0 }),
+    },
+    nowMs: () => at.ms,
+  } as unknown as ActorContext;
+  return { at, pace: createClockPacer(ground) };
+}
+
+test('pace: short clocks go together, within half of the bound', () => {
+  const { at, pace } = open(8);
+  const told: number[] = [];
+  for (at.clock = 1; at.clock <= 12; at.clock++) {
+    at.ms += 0.1;
+    if (pace.isDue()) told.push(at.clock);
+  }
+  assert.equal(told, [4, 8, 12]);
+});
+
+test('pace: long clocks are announced at once, as all are where nothing may lag', () => {
+  for (const [staleness, ms] of [
+    [8, 5],
+    [1, 0.1],
+    [0, 0.1],
+  ] as const) {
+    const { at, pace } = open(staleness);
+    for (at.clock = 1; at.clock <= 5; at.clock++) {
+      at.ms += ms;
+      assert.ok(pace.isDue(), `staleness ${staleness}, clock ${at.clock}`);
+    }
+  }
+  assert.ok(open(8, true).pace.isDue());
+});
+
+test('pace: workers that wait are a reason to announce what is left', () => {
+  const { at, pace } = open(8);
+  at.clock = 1;
+  assert.not(pace.isDue());
+  at.isWaiting = true;
+  assert.ok(pace.isDue());
+});
+
+test('pace: workers call for the clock that is due, and time for those before it', () => {
+  const { at, pace } = open(8);
+  at.clock = 1;
+  assert.not(pace.isDue());
+  assert.is(at.due, 4);
+  assert.is(pace.waitMs, 2);
+  at.ms = 2;
+  assert.ok(pace.isDue());
+  assert.is(at.due, 5);
+  at.ms = 10;
+  pace.isDue();
+  assert.is(at.due, 2, 'a long clock is told as soon as it ends');
+  assert.is(pace.waitMs, undefined);
+  assert.is(open(1).at.due, 0, 'every clock');
+});
+
+test.run();

@@ -1,0 +1,255 @@
+// The schedule router in isolation, over rings and links of this test: the messages that it passes on, their order, and its waits.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { limits } from '../../../src/base/limits.ts';
+import type { RouterMessage, RouterMessageBody } from '../../../src/engine/mailbox/messages.ts';
+import { ScheduleRouter } from '../../../src/engine/mailbox/schedule-router.ts';
+import type {
+  Assignment,
+  SchedulerMessage,
+  WorkerReport,
+  WorkerMessage,
+} from '../../../src/engine/runtime/messages.ts';
+
+const hosts = [
+  { first: 0, last: 1 },
+  { first: 1, last: 3 },
+  { first: 3, last: 4 },
+];
+
+/** A relay on `rank` of three hosts, or of the first `size`; its outputs are in the lists. */
+function open(rank: number, size = 3) {
+  const memory = new Uint8Array(4 * limits.wireBytes);
+  const own = hosts[rank]!;
+  const messages = Array.from({ length: own.last - own.first }, (): WorkerMessage[] => []);
+  const handed = messages.map((): Assignment[] => []);
+  const orders: SchedulerMessage[] = [];
+  const reported: WorkerReport[] = [];
+  const sent: { to: number; header: RouterMessage; payload: Uint8Array }[] = [];
+  const moved: string[] = [];
+  const room = { links: true, ring: true, inbox: true };
+  const relay = new ScheduleRouter({
+    cluster: {
+      rank,
+      size,
+      run: 7,
+      firstWorker: own.first,
+      workers: hosts[size - 1]!.last,
+      hosts: hosts.slice(0, size),
+      clocks: 0,
+      sending: { bytesPerSecond: undefined, early: false, order: 'first', encoding: 'full' },
+      replicas: [],
+    },
+    outbox: {
+      send: (to, { header, payload }) => {
+        sent.push({ to, header: header as RouterMessage, payload });
+      },
+      canSend: () => room.links,
+      waitMs: undefined,
+    },
+    memory,
+    exclusively: (write) => write(),
+    // Space s is the bytes from 1000 s on; the first is a table.
+    spaces: {
+      findByName: () => 0,
+      findLog: () => 0,
+      findPiece: () => 0,
+      pieceBytes: () => 0,
+      pieceCapacity: () => 16,
+      at: ({ space, from }) => space * 1000 + from,
+      allocatePiece: (space, bytes, most) => {
+        moved.push(`${space} enters with ${bytes} of ${most} bytes`);
+      },
+      dropPiece: (space) => void moved.push(`${space} leaves after ${sent.length} packets`),
+    },
+    tables: 1,
+    workers: messages.map((list, worker) => ({
+      messages: { take: () => list.shift() },
+      inbox: { offer: (message) => room.inbox && (handed[worker]?.push(message) ?? 0) > 0 },
+    })),
+    scheduler:
+      rank === 0
+        ? {
+            orders: { take: () => orders.shift() },
+            inbox: { offer: (message) => room.ring && reported.push(message) > 0 },
+          }
+        : undefined,
+    wake: () => undefined,
+  });
+  const packet = (from: number, body: RouterMessageBody, payload = new Uint8Array(0)) =>
+    relay.packet(from, { header: { ...body, run: 7 }, payload });
+  /** Packets sent since the last call: rank and kind. */
+  const news = () => sent.splice(0).map(({ to, header }) => `${to} ${header.kind}`);
+  return { relay, memory, moved, messages, handed, orders, reported, sent, room, packet, news };
+}
+
+const report = { kind: 'report', clock: 5, partial: 'p', pushMs: 1 } as const;
+
+test('relay: work goes to the host of its worker, behind what was shared', () => {
+  const { relay, memory, orders, handed, sent, news } = open(0);
+  memory.set([1, 2, 3, 4, 5, 6], 1000);
+  orders.push({ kind: 'shared', to: -1, parts: [1004, 1, 4, 2, 1000, 1, 0, 1] });
+  for (let worker = 0; worker < 4; worker++) {
+    orders.push({ kind: 'work', worker, clock: 2, work: worker * 10 });
+  }
+  relay.pump();
+  assert.equal(sent[0]?.header, { kind: 'shared', parts: [1, 4, 2, 1, 0, 1], run: 7 });
+  assert.equal([...(sent[0]?.payload ?? [])], [5, 6, 1]);
+  assert.equal(news(), ['1 shared', '2 shared', '1 work', '1 work', '2 work']);
+  assert.equal(handed, [[{ kind: 'work', clock: 2, work: 0 }]]);
+  assert.match(relay.waitingFor, /^the report of worker 0 on rank 0 at clock 2$/);
+  assert.is(relay.clockStatus.waitsFor, 1, 'another host');
+  orders.push({ kind: 'end', clocks: 3 });
+  relay.pump();
+  assert.equal(news(), ['1 end', '2 end']);
+  assert.equal(handed[0]?.at(-1), { kind: 'end' });
+  assert.ok(relay.finished);
+  assert.is(relay.clocks, 3);
+});
+
+test('relay: bytes are put where their places are on this host', () => {
+  const { memory, handed, packet } = open(1);
+  const parts = [2, 7, 2, 3, 0, 1];
+  packet(0, { kind: 'shared', parts }, Uint8Array.of(8, 9, 10));
+  assert.equal([...memory.subarray(2006, 2010)], [0, 8, 9, 0]);
+  assert.is(memory[3000], 10);
+  packet(0, { kind: 'work', worker: 2, clock: 4, work: 'w' });
+  assert.equal(handed, [[], [{ kind: 'work', clock: 4, work: 'w' }]]);
+  assert.throws(() => packet(0, { kind: 'shared', parts: [2, 0, 4] }, Uint8Array.of(1, 2, 3)));
+});
+
+test('relay: a report waits until third hosts have what its worker shared', () => {
+  const { relay, messages, packet, news } = open(1);
+  messages[1]!.push({ kind: 'shared', to: 0, parts: [1000, 1, 0, 1] });
+  messages[1]!.push({ kind: 'shared', to: 2, parts: [1000, 1, 0, 1] }, report);
+  messages[0]!.push({ kind: 'shared', to: 0, parts: [1000, 1, 0, 1] }, report);
+  relay.pump();
+  assert.equal(news(), ['0 shared', '0 report', '0 shared', '2 shared', '2 flush']);
+  assert.match(relay.waitingFor, /^rank 2 to take what worker 2 shared at clock 0$/);
+  relay.pump();
+  packet(2, { kind: 'flushed', worker: 1 });
+  assert.equal(news(), [], 'that was the answer to another');
+  packet(2, { kind: 'flushed', worker: 2 });
+  assert.equal(news(), ['0 report']);
+  messages[1]!.push(report);
+  relay.pump();
+  assert.equal(news(), ['0 report'], 'nothing is owed any more');
+});
+
+test('relay: a report to the scheduler of this host waits, too', () => {
+  const { relay, messages, reported, packet, news } = open(0);
+  messages[0]!.push({ kind: 'shared', to: 2, parts: [1000, 1, 0, 1] }, report);
+  relay.pump();
+  assert.equal(reported, []);
+  packet(1, { kind: 'report', worker: 2, clock: 5, partial: 'q', pushMs: 2 });
+  assert.equal(reported, [{ worker: 2, clock: 5, partial: 'q', pushMs: 2 }]);
+  packet(2, { kind: 'flushed', worker: 0 });
+  assert.equal(reported[1], { worker: 0, clock: 5, partial: 'p', pushMs: 1 });
+  assert.equal(news(), ['2 shared', '2 flush']);
+});
+
+test('router: two hosts have one link, which keeps what was shared before the work that needs it', () => {
+  const { relay, messages, orders, reported, news } = open(0, 2);
+  messages[0]!.push({ kind: 'shared', to: 1, parts: [1000, 1, 0, 1] }, report);
+  relay.pump();
+  assert.equal(reported, [{ worker: 0, clock: 5, partial: 'p', pushMs: 1 }]);
+  orders.push({ kind: 'work', worker: 1, clock: 6, work: 'w' });
+  relay.pump();
+  assert.equal(news(), ['1 shared', '1 work']);
+});
+
+test('relay: flushes are answered when what came before is in place', () => {
+  const { packet, news } = open(2);
+  packet(1, { kind: 'flush', worker: 1 });
+  assert.equal(news(), ['1 flushed']);
+});
+
+test('router: large parts go in chunks, as links have capacity', () => {
+  const { relay, memory, messages, sent, room } = open(1);
+  const bytes = 2 * limits.wireBytes + 5;
+  memory.forEach((_, i) => (memory[i] = i % 251));
+  messages[0]!.push({ kind: 'shared', to: 0, parts: [3, 0, 3, bytes, 1000, 1, 0, 2] }, report);
+  room.links = false;
+  relay.pump();
+  relay.pump();
+  assert.is(sent.length, 0);
+  room.links = true;
+  relay.pump();
+  assert.equal(
+    sent.map(({ header, payload }) => [header.kind, payload.length]),
+    [
+      ['shared', limits.wireBytes],
+      ['shared', limits.wireBytes],
+      ['shared', 7],
+      ['report', 0],
+    ],
+  );
+  const other = new Uint8Array(memory.length);
+  for (const { header, payload } of sent) {
+    if (header.kind !== 'shared') continue;
+    let at = 0;
+    for (let i = 0; i < header.parts.length; i += 3) {
+      const [space = 0, from = 0, size = 0] = header.parts.slice(i, i + 3);
+      other.set(payload.subarray(at, at + size), space * 1000 + from);
+      at += size;
+    }
+  }
+  assert.equal(Buffer.compare(other.subarray(3, 3 + bytes), memory.subarray(3, 3 + bytes)), 0);
+  assert.equal(relay.bytesSent, [bytes], 'bytes of tables are counted');
+});
+
+test('router: a piece gets a buffer before it arrives, which is freed when it has left', () => {
+  const { relay, memory, moved, messages, packet, sent, news } = open(1);
+  memory.set([7, 8, 9], 3000);
+  messages[1]!.push({ kind: 'passed', to: 2, space: 3, bytes: 3 }, report);
+  relay.pump();
+  assert.equal(moved, ['3 leaves after 2 packets']);
+  assert.equal(sent[0]?.header, { kind: 'piece', space: 3, bytes: 3, room: 16, run: 7 });
+  assert.equal([...(sent[1]?.payload ?? [])], [7, 8, 9]);
+  assert.equal(news(), ['2 piece', '2 shared', '2 flush'], 'the report waits until it is there');
+  packet(0, { kind: 'piece', space: 5, bytes: 12, room: 20 });
+  assert.is(moved[1], '5 enters with 12 of 20 bytes');
+});
+
+test('router: reports wait for space in the ring of the scheduler', () => {
+  const { relay, reported, room, packet } = open(0);
+  room.ring = false;
+  packet(1, { kind: 'report', worker: 1, clock: 0, partial: 1, pushMs: 0 });
+  packet(2, { kind: 'report', worker: 3, clock: 0, partial: 3, pushMs: 0 });
+  assert.equal(reported, []);
+  room.ring = true;
+  relay.pump();
+  assert.equal(
+    reported.map(({ worker }) => worker),
+    [1, 3],
+  );
+});
+
+test('relay: several works are under way, and a full inbox gets them later, in order', () => {
+  const { relay, orders, handed, room, packet } = open(0);
+  room.inbox = false;
+  for (const clock of [4, 5]) {
+    for (const worker of [0, 2]) orders.push({ kind: 'work', worker, clock, work: clock });
+  }
+  orders.push({ kind: 'end', clocks: 6 });
+  relay.pump();
+  assert.equal(handed, [[]]);
+  assert.not(relay.finished, 'the end has not been handed out');
+  const waits = (worker: number, clock: number) =>
+    new RegExp(`report of worker ${worker} on rank ${worker} at clock ${clock}$`);
+  assert.match(relay.waitingFor, /^the report of worker 0 on rank 0 at clock 4$/);
+  room.inbox = true;
+  relay.pump();
+  assert.equal(
+    handed[0]?.map((message) => (message.kind === 'work' ? message.clock : 'end')),
+    [4, 5, 'end'],
+  );
+  assert.ok(relay.finished);
+  const said = { kind: 'report', partial: 0, pushMs: 0 } as const;
+  packet(0, { ...said, worker: 0, clock: 4 });
+  assert.match(relay.waitingFor, waits(0, 5));
+  packet(0, { ...said, worker: 0, clock: 5 });
+  assert.match(relay.waitingFor, /worker 2 on rank 1 at clock 4$/);
+});
+
+test.run();

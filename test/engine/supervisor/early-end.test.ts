@@ -1,0 +1,59 @@
+// Requests to end a job early, over the several runs that a training may take.
+import { mock } from 'node:test';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { limits } from '../../../src/base/limits.ts';
+import { defineProgram } from '../../../src/engine/program/program.ts';
+import { EarlyEndTracker } from '../../../src/engine/supervisor/early-end.ts';
+import type { Control } from '../../../src/engine/parameter-server/control.ts';
+import { request } from '../../helpers/hosts.ts';
+
+const program = defineProgram({
+  name: 'passes',
+  tables: () => [],
+  clocks: () => 100,
+  passClocks: () => 1,
+  start: () => undefined,
+  push: () => undefined,
+});
+const runRequest = request('none', {}, {});
+
+/** Counts the requests that reach the words that workers read. */
+function createEndingFixture() {
+  const seen = { asked: 0 };
+  const control = {
+    askEnd: () => void (seen.asked += 1),
+    endAsked: () => 0,
+    endedEarly: () => false,
+  };
+  return { seen, ending: new EarlyEndTracker(control as unknown as Control) };
+}
+
+test.before(() => mock.timers.enable({ apis: ['setTimeout'] }));
+test.after(() => mock.timers.reset());
+
+test('ending: the run after the one that was asked to end has some time, and then ends after its pass', () => {
+  const { seen, ending } = createEndingFixture();
+  ending.begin(program, runRequest);
+  assert.is(ending.request('SIGTERM'), undefined);
+  assert.is(seen.asked, 1);
+  ending.end(true);
+  ending.begin(program, runRequest);
+  mock.timers.tick(limits.lastRunMs - 1);
+  assert.is(seen.asked, 1);
+  mock.timers.tick(1);
+  assert.is(seen.asked, 2);
+});
+
+test('ending: runs that try the model have all of their passes', () => {
+  const { seen, ending } = createEndingFixture();
+  ending.begin(program, runRequest);
+  ending.request('deadline');
+  ending.end(true);
+  ending.arrived();
+  ending.begin(program, runRequest);
+  mock.timers.tick(limits.lastRunMs);
+  assert.is(seen.asked, 1);
+});
+
+test.run();

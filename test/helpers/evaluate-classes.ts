@@ -1,0 +1,12 @@
+// The report on predictions that are all there at once.
+import { createClassEvaluator, type PredictedRows } from '../../src/models/metrics/classes.ts';
+import type { ClassReport } from '../../src/models/metrics/report.ts';
+
+/** Undefined when there are no rows. */
+export function evaluateAllClasses(judged: PredictedRows): ClassReport | undefined {
+  const { truth, classes } = judged;
+  if (truth.length === 0 || classes.length === 0) return undefined;
+  const judge = createClassEvaluator(judged, truth);
+  judge.add(judged, 0);
+  return judge.end().report;
+}

@@ -1,0 +1,49 @@
+// Labels that may be classes or numbers: the files are read again for numbers, and the user is informed once.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { loadInferringLabels } from '../../src/jobs/infer-labels.ts';
+import { put } from '../helpers/loading.ts';
+import { closeShares, getTestHost, values } from '../helpers/shares.ts';
+import { fakeWorlds, onAll } from '../helpers/worlds.ts';
+
+test.after(closeShares);
+
+test('files that are read twice report their notes and the end of the loading once', async () => {
+  const rows = [
+    'North,1,10.5',
+    ',2,11.5',
+    ',3,12.25',
+    ',4,13',
+    'South,1,20.5',
+    ',2,21',
+    ',3,22',
+    ',4,23.5',
+  ];
+  const path = put(getTestHost(), `region,quarter,sold\n${rows.join('\n')}\n`);
+  const notes: string[] = [];
+  let ends = 0;
+  const watch = {
+    onNote: ({ text }: { readonly text: string }) => void notes.push(text),
+    onProgress: (done: number, total: number) => void (ends += done === total ? 1 : 0),
+  };
+  const found = await loadInferringLabels([path], watch, getTestHost());
+  assert.is(found.labels, 'number');
+  assert.equal([notes.length, ends], [1, 1], notes.join('\n'));
+});
+
+test('numbers are numbers on several hosts, too, whether each has all rows or some', async () => {
+  const rows = Array.from({ length: 120 }, (_, i) => `${i % 7},${(i * 37) % 101},${i / 8}\n`);
+  const path = put(getTestHost(), `a,b,y\n${rows.join('')}`);
+  for (const whole of [true, false]) {
+    const found = await onAll(fakeWorlds(2, { threads: [1, 1] }), (world) =>
+      loadInferringLabels([path], { whole }, { ...getTestHost(world.rank), world }),
+    );
+    assert.equal(
+      values(found).map(({ labels }) => labels),
+      ['number', 'number'],
+      `whole: ${whole}`,
+    );
+  }
+});
+
+test.run();

@@ -1,0 +1,104 @@
+// Vectors over the columns that lie with the partitions of several hosts, and never come together. Hosts are simulated.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createPrng } from '../../../src/base/prng.ts';
+import { withFolder } from '../../helpers/command.ts';
+import { some } from '../../helpers/long.ts';
+import {
+  resumeTraining,
+  parseTrainJob,
+  takeAllCheckpoints,
+  trainOnSite,
+} from '../../helpers/resumed.ts';
+import { smallData } from '../../helpers/small-data.ts';
+
+const { broad, broadClasses, sparse } = smallData('spread-hosts');
+
+const train = (line: string, threads: readonly number[]) =>
+  trainOnSite(parseTrainJob(line), { threads }, () => ({}));
+
+const lines = [
+  `logistic ${broad} --lambda 1e-3`,
+  `lasso ${broad} --lambda-ratio 0.05`,
+  `mlr ${broadClasses} --lambda 2e-3`,
+  `svm ${broadClasses} --calibration-folds 0`,
+];
+
+for (const line of some(lines, 3)) {
+  const [model] = line.split(' ');
+  test(`sharded vectors: ${model} begins at the weights of a saved model`, () =>
+    withFolder(async (folder) => {
+      const out = join(folder, 'model');
+      const first = await train(`${line} --tolerance 1e-8 --out ${out}`, [1, 1]);
+      const again = await train(`${line} --tolerance 1e-3 --warm-start ${out}`, [2, 1, 1]);
+      assert.ok(Math.abs(again.objective / first.objective - 1) < 1e-7, `${again.objective}`);
+      assert.ok(
+        again.passes < first.passes / 2,
+        `${again.passes} passes, at first ${first.passes}`,
+      );
+    }));
+
+  test(`sharded vectors: ${model} resumes twice on one host, to the model of several`, async () => {
+    const fine = `${line} --tolerance 1e-8`;
+    const { done, states } = await takeAllCheckpoints(fine, { threads: [1, 1] });
+    const later = await takeAllCheckpoints(fine, { threads: [1] }, states[0]);
+    assert.ok(later.states.length > 0, 'it was saved again');
+    assert.is(
+      (await resumeTraining(fine, { threads: [1] }, later.states[0]!)).modelHash,
+      done.modelHash,
+    );
+  });
+}
+
+test('sharded vectors: the gap of a margin loss is a bound, and close enough to end after the ascent', () =>
+  withFolder(async (folder) => {
+    const { below } = createPrng(1);
+    const entries = () => Array.from({ length: 10 }, (_, j) => `${1 + j * 1700 + below(1700)}:0.3`);
+    const rows = Array.from(
+      { length: 6000 },
+      () => `${Number(below(4) === 0)} ${entries().join(' ')}`,
+    );
+    const data = join(folder, 'rows.svm');
+    writeFileSync(data, rows.join('\n'));
+    for (const line of [`svm ${data} --calibration-folds 0`, `svr ${data} --loss squared`]) {
+      const at = (more: string) => train(`${line} --lambda 0.01 --partitions 4 ${more}`, [1, 1]);
+      const { objective: best } = await at('--tolerance 1e-9');
+      const { objective, gap, passes } = await at('--tolerance 0.01');
+      const distance = 1 - best / objective;
+      assert.ok(
+        distance <= gap! && gap! < 2 * distance,
+        `${line}: gap ${gap}, distance ${distance}`,
+      );
+      assert.is(passes, 3, 'two passes of the ascent, and one evaluation');
+    }
+  }));
+
+test('logistic has the same bits on one host and on several by default, with any number of columns', async () => {
+  for (const data of [sparse, broad]) {
+    const { modelHash } = await train(`logistic ${data}`, [1]);
+    assert.is((await train(`logistic ${data}`, [2, 1])).modelHash, modelHash, data);
+  }
+});
+
+test('logistic takes two partitions for small wide data, on three hosts too', async () => {
+  const line = `logistic ${broad} --tolerance 1e-3`;
+  const { objective } = await train(line, [1, 1, 1]);
+  assert.is((await train(`${line} --partitions 2`, [1])).objective, objective);
+  assert.is.not((await train(`${line} --partitions 16`, [1])).objective, objective);
+});
+
+test('whole vectors: lanes of the hinge loss merge once a pass, if they have more columns than entries', () =>
+  withFolder(async (folder) => {
+    const path = join(folder, 'wide.svm');
+    const formatRow = (_: unknown, i: number) => `${i % 2} ${1 + 2 * i}:1 ${2 + 2 * i}:1\n`;
+    writeFileSync(path, Array.from({ length: 9000 }, formatRow).join(''));
+    const countClocks = async (passes: number) => {
+      const line = `svm ${path} --loss hinge --partitions 2 --tolerance 1e-12 --passes ${passes}`;
+      return (await train(line, [1, 1])).clocks;
+    };
+    assert.is((await countClocks(2)) - (await countClocks(1)), 1);
+  }));
+
+test.run();

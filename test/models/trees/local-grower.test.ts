@@ -1,0 +1,56 @@
+// Boosted trees that are grown in one call each (src/models/trees/boosting/local-grower.ts) are the same as trees grown step
+// by step.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createPrng } from '../../../src/base/prng.ts';
+import { trainOn } from '../../helpers/models.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-whole-'));
+test.after(() => rmSync(folder, { recursive: true }));
+
+/** Numbers, some of them missing, and categories. */
+const columns = ['area', 'rooms', 'city', 'age'];
+const prng = createPrng(9);
+const rows = Array.from({ length: 900 }, () => {
+  const [area, rooms, city, age] = [prng.below(150), prng.below(6), prng.below(7), prng.below(90)];
+  const price = area * (city % 3 === 0 ? 3 : 1) + (rooms === 0 ? 90 : 10 * rooms) + prng.below(40);
+  const kind = ['low', 'middle', 'high'][Math.min(2, Math.floor(price / 120))]!;
+  return { cells: [area, rooms || '', `town${city}`, age].join(), price: price + 1, kind };
+});
+
+function file(label: 'price' | 'kind'): string {
+  const path = join(folder, `${label}.csv`);
+  const lines = rows.map((row) => `${row.cells},${row[label]}\n`);
+  writeFileSync(path, `${columns.join()},${label}\n${lines.join('')}`);
+  return path;
+}
+
+const cases = {
+  price: [
+    {},
+    { leaves: 9, depth: 12 },
+    { monotone: 'area:+,age:-', 'min-leaf': 4 },
+    { loss: 'gamma', sample: 0.7, 'column-sample': 0.6 },
+  ],
+  kind: [{}, { leaves: 6, 'held-out': 0.2 }],
+};
+
+for (const label of ['price', 'kind'] as const) {
+  const data = file(label);
+  for (const more of cases[label]) {
+    test(`boosting: one call for a tree grows what its steps do (${label}, ${JSON.stringify(more)})`, async () => {
+      const grow = async (options: Readonly<Record<string, string | number>>) => {
+        const own = { trees: 8, 'early-stopping': 'no', ...more, ...options };
+        return (await trainOn('boosting', { data, threads: 1, options: own })).modelHash;
+      };
+      // Groups of columns that may act together are left to the steps: one of all columns forbids nothing.
+      assert.is(await grow({}), await grow({ interactions: columns.join() }));
+      assert.is.not(await grow({}), await grow({ lambda: 2 }));
+    });
+  }
+}
+
+test.run();
