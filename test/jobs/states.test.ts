@@ -25,7 +25,7 @@ test('states: hosts share the rows out as the run did, if it had enough partitio
   withFolder(async (folder) => {
     await writeState(folder, card, snapshot);
     const checkpoint = { directory: folder, everyMs: 1000, fresh: false };
-    const job = { checkpoint } as TrainJob & { checkpoint: typeof checkpoint };
+    const job = { checkpoint, options: {} } as TrainJob & { checkpoint: typeof checkpoint };
     const hooks = { onEvent: () => undefined, signal: new AbortController().signal };
     const partitionsOn = async (threads: readonly number[]) => {
       const worlds = fakeWorlds(threads.length, { threads });

@@ -80,6 +80,10 @@ onEveryBuild('rows_standardize: pixels and numbers become padded rows of f32', (
 
 for (const storage of ['rows', 'entries'] as const) {
   onEveryBuild(`${storage}_standardize_reversibly: is undone bit for bit, or stops`, (lab) => {
+    const [convert, restore] =
+      storage === 'rows'
+        ? [lab.kernels.rows_standardize_reversibly, lab.kernels.rows_unstandardize]
+        : [lab.kernels.entries_standardize_reversibly, lab.kernels.entries_unstandardize];
     const [d, n] = [8, 800];
     // Column 1 is far from 0, and column 2 is constant.
     const shifts = Float64Array.of(0, 1000, 7, 0, 0, 0, 0, 0);
@@ -96,22 +100,14 @@ for (const storage of ['rows', 'entries'] as const) {
       const [x, corrections] = [lab.output(given), lab.output(new Uint8Array(n / 4))];
       const [s, f, v] = [lab.input(shifts), lab.input(factors), lab.input(inverses)];
       const columns = storage === 'rows' ? d : lab.input(index);
-      const done = lab.kernels[`${storage}_standardize_reversibly`](
-        n,
-        columns,
-        x,
-        s,
-        f,
-        v,
-        corrections,
-      );
+      const done = convert(n, columns, x, s, f, v, corrections);
       assert.is(done, end < n && storage === 'entries' ? end + 2 : end);
       const want = given.map((value, i) =>
         i < done ? (value - shifts[i % d]!) * factors[i % d]! : value,
       );
       same(lab.f32(x, n), want, 'converted');
       assert.ok(lab.u8(corrections, n / 4).some(Boolean));
-      lab.kernels[`${storage}_unstandardize`](done, columns, x, s, v, corrections);
+      restore(done, columns, x, s, v, corrections);
       lab.check(storage);
       assert.equal(lab.i32(x, n), new Int32Array(given.buffer));
     }

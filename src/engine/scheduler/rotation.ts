@@ -1,4 +1,4 @@
-// Distributes items over workers. For blocks that rotate between hosts, see src/models/core/parallel/parts.ts.
+// Distributes items over workers. For blocks that rotate between hosts, see src/models/core/parallel/phases.ts.
 import { splitRange, type Range } from '../../base/ranges.ts';
 
 /**

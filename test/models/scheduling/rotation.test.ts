@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { findPartIndex, splitRange } from '../../../src/base/ranges.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { createCosts } from '../../../src/engine/scheduler/costs.ts';
-import { onStratum } from '../../../src/models/core/parallel/parts.ts';
+import { onStratum } from '../../../src/models/core/parallel/phases.ts';
 import { balance, ranges } from '../../../src/engine/scheduler/rotation.ts';
 import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import { draws } from '../../programs/drawing-program.ts';

@@ -4,7 +4,7 @@
 //   buffer `workerCounts`    counts of each worker of a host
 //   sharded state `counts`    one piece: the sums
 import type { BufferSpec, Context, PushContext, Setup } from '../../../engine/program/program.ts';
-import { onHosts, runPhase, type PhaseSteps } from './parts.ts';
+import { onHosts, runPhase, type PhaseSteps } from './phases.ts';
 
 /** A buffer for the counts of each worker of a host, `bytes` for each worker. */
 export function countBuffer({ hosts }: Pick<Setup<unknown>, 'hosts'>, bytes: number): BufferSpec {

@@ -24,7 +24,12 @@ import {
   type Setup,
 } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
-import { onEveryPartition, type PartitionTask, type ScheduleSteps } from './phases.ts';
+import {
+  onEveryPartition,
+  type PartitionTask,
+  type ScheduleSteps,
+  type MapArgument,
+} from './phases.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAddress } from './rows.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { align } from '../../../engine/memory/address.ts';
@@ -64,10 +69,6 @@ type MapContext<Options, Shape> = PushContext<Options, ThreadState> & { readonly
 type Maps<Options, Shape> = Readonly<
   Record<string, (ctx: MapContext<Options, Shape>, rows: PartitionRows, argument: never) => void>
 >;
-export type MapArgument<Map> = Map extends (ctx: never, rows: never, argument: infer G) => void
-  ? G
-  : unknown;
-
 /** Operations of a schedule on all rows. */
 export type AllRows<M> = {
   /**

@@ -1,7 +1,21 @@
-// Phases of a scheduled program: every partition has the same work, done by a worker on the host that has its rows.
-import type { Range } from '../../../base/ranges.ts';
-import type { ScheduleContext, Sharing } from '../../../engine/program/program.ts';
-import { ranges } from '../../../engine/scheduler/rotation.ts';
+// Phases of scheduled programs. The data is split into partitions, each on one host, and the schedule assigns the work
+// of a phase to workers there: as ranges of partitions, or item by item (parts, chunks of the data, blocks of a grid).
+//
+//   yield* onEveryPartition(ctx, phase);                      every partition, on its host
+//   yield* run('build', onParts(ctx, grid));                  every part, on its host
+//   yield* run('sort', onEveryHost(ctx, chunks), { side });   every chunk, on every host
+//
+// Block (a, b) of a G × G grid has the number a·G + b. Stratum t is the blocks (a, (a + t) mod G): no two share a row
+// part or a column part, so they may be updated at the same time, in any order, by any workers, with the same result.
+import { splitRange, type Range } from '../../../base/ranges.ts';
+import type {
+  PushContext,
+  ScheduleContext,
+  Setup,
+  Sharing,
+} from '../../../engine/program/program.ts';
+import { stepwise, type StepState } from '../../../engine/program/steps.ts';
+import { balance, ranges } from '../../../engine/scheduler/rotation.ts';
 
 /** A phase, with the partitions [first, last) that a worker carries it out for. */
 export type PartitionTask<Phase> = Phase & Range;
@@ -51,3 +65,145 @@ export function runPartitionTask<Ctx extends Pick<Sharing, 'share'>>(
   for (let p = first; p < last; p++) run(ctx, p, work as never);
   for (const name of writes) ctx.share(name, first * bytes[name]!, (last - first) * bytes[name]!);
 }
+
+export type MapArgument<Map> = Map extends (ctx: never, rows: never, argument: infer G) => void
+  ? G
+  : unknown;
+
+type Topology = Pick<Setup<unknown>, 'hosts' | 'workers'>;
+
+/** The items of each worker, on all hosts. */
+export type Assignment = readonly (readonly number[])[];
+
+export const rangeItems = ({ first, last }: Range): readonly number[] =>
+  Array.from({ length: last - first }, (_, i) => first + i);
+
+/** The range of parts that a host has. It may be empty. */
+export function hostParts({ hosts, workers }: Topology, parts: number, host: number): Range {
+  const { first, last } = hosts[host]!;
+  return {
+    first: splitRange(parts, workers, first).first,
+    last: splitRange(parts, workers, last).first,
+  };
+}
+
+export const hostOfWorker = ({ hosts }: Pick<Topology, 'hosts'>, worker: number): number =>
+  hosts.findIndex(({ last }) => worker < last);
+
+/** The first worker of the host that owns `part`. */
+export const firstWorkerOfPart = (topology: Topology, parts: number, part: number): number =>
+  topology.hosts.find((_, host) => part < hostParts(topology, parts, host).last)!.first;
+
+/** Every part, on its host. */
+export const onParts = ({ workers }: Topology, parts: number): Assignment =>
+  ranges(parts, workers).map(rangeItems);
+
+/** `count` items, all of them on every host. */
+export const onEveryHost = ({ hosts }: Topology, count: number): Assignment =>
+  hosts.flatMap(({ first, last }) => ranges(count, last - first).map(rangeItems));
+
+/** Gives each host's first worker one item: the host's number. With `only`, just on that host. */
+export const onHosts = ({ hosts }: Topology, only?: number): Assignment =>
+  hosts.flatMap(({ first, last }, host) => {
+    const items = only === undefined || only === host ? [host] : [];
+    return Array.from({ length: last - first }, (_, worker) => (worker === 0 ? items : []));
+  });
+
+/** Items of each host, distributed over its workers by their costs. */
+export const balanceByCost = (
+  { hosts }: Topology,
+  hostItems: (host: number) => readonly number[],
+  cost: (item: number) => number = () => 1,
+): Assignment =>
+  hosts.flatMap(({ first, last }, host) => balance(hostItems(host), last - first, cost));
+
+/** The blocks of stratum t, on the hosts of their row parts. */
+export const onStratum = (
+  topology: Topology,
+  { grid, t }: Readonly<Record<'grid' | 't', number>>,
+  cost: (block: number) => number,
+): Assignment =>
+  balanceByCost(
+    topology,
+    (host) =>
+      rangeItems(hostParts(topology, grid, host)).map((row) => row * grid + ((row + t) % grid)),
+    cost,
+  );
+
+/** Says why two blocks must not run at once, if they conflict. `rows`, `columns`: the axis names for the message. */
+export function blockConflict(
+  [a, b]: readonly [number, number],
+  {
+    grid,
+    rows,
+    columns,
+  }: { readonly grid: number; readonly rows: string; readonly columns: string },
+): string | undefined {
+  const row = Math.floor(a / grid);
+  if (row === Math.floor(b / grid)) return `they are blocks that share ${rows} part ${row}`;
+  const column = a % grid;
+  return column === b % grid ? `they are blocks that share ${columns} part ${column}` : undefined;
+}
+
+/** Work of a push: a phase for some items. */
+export type PhaseTask = {
+  readonly phase: string;
+  readonly items: readonly number[];
+  readonly argument: unknown;
+};
+export type Scheduler<Options, Answer = void> = ScheduleContext<
+  Options,
+  StepState<PhaseTask, readonly Answer[]>
+>;
+export type PhaseSteps<T, Answer = void> = ScheduleSteps<PhaseTask, readonly Answer[], T>;
+
+/** Runs a phase; returns its answers for all items. */
+export function* runPhase<Answer>(
+  phase: string,
+  assignment: Assignment,
+  argument?: unknown,
+): PhaseSteps<readonly Answer[], Answer> {
+  const answers = yield assignment.map((items) => ({ phase, items, argument }));
+  return answers.flat();
+}
+
+/** `runPhase`, typed with the names and arguments of a program's phases. */
+export type PhaseRunner<Phases, Answer = void> = <Name extends keyof Phases & string>(
+  phase: Name,
+  assignment: Assignment,
+  ...argument: unknown extends MapArgument<Phases[Name]> ? [] : [MapArgument<Phases[Name]>]
+) => PhaseSteps<readonly Answer[], Answer>;
+
+/** Reports items as in flight, for watchers, while a phase runs. */
+export function* inFlight<T, Answer>(
+  ctx: Pick<ScheduleContext<unknown, unknown>, 'clock' | 'began' | 'ended'>,
+  items: Assignment,
+  body: PhaseSteps<T, Answer>,
+): PhaseSteps<T, Answer> {
+  const number = ctx.clock;
+  ctx.began({ number, picked: items.flat() });
+  const result = yield* body;
+  ctx.ended(number);
+  return result;
+}
+
+/** Builds the functions of a program from its phases and its schedule. */
+export const definePhases = <Options, State, Answer = void>(
+  phases: Readonly<
+    Record<string, (ctx: PushContext<Options, State>, item: number, argument: never) => Answer>
+  >,
+  steps: (ctx: Scheduler<Options, Answer>) => PhaseSteps<void, Answer>,
+) => ({
+  endsEarly: true,
+  tables: () => [],
+  deltaBytes: () => 0,
+  push: (
+    ctx: PushContext<Options, State>,
+    { phase, items, argument }: PhaseTask,
+  ): readonly Answer[] =>
+    items.map((item) => {
+      ctx.poll();
+      return phases[phase]!(ctx, item, argument as never);
+    }),
+  ...stepwise<Options, PhaseTask, readonly Answer[]>(steps),
+});

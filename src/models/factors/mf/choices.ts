@@ -12,7 +12,7 @@ import {
   type PhaseRunner,
   type Scheduler,
   type PhaseSteps,
-} from '../../core/parallel/parts.ts';
+} from '../../core/parallel/phases.ts';
 import { createTallOps } from '../tall.ts';
 import {
   dequantizerAddress,

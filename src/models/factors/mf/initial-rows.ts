@@ -16,7 +16,7 @@ import {
   type PhaseRunner,
   type Scheduler,
   type PhaseSteps,
-} from '../../core/parallel/parts.ts';
+} from '../../core/parallel/phases.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import { choiceRowBytes } from './choice-sizes.ts';
 import {

@@ -21,7 +21,7 @@ import {
   type PhaseRunner,
   type Scheduler,
   type PhaseSteps,
-} from '../../core/parallel/parts.ts';
+} from '../../core/parallel/phases.ts';
 import { createArrayStore } from './array-store.ts';
 import {
   countBytes,

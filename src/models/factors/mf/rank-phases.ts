@@ -1,6 +1,6 @@
 // Ranking metrics at the end of a training with a test set, computed for one part of the users at a time: ranking.ts.
 import { readInteger } from '../../../engine/memory/address.ts';
-import type { Scheduler } from '../../core/parallel/parts.ts';
+import type { Scheduler } from '../../core/parallel/phases.ts';
 import { choiceRowBytes } from './choice-sizes.ts';
 import { getRatings, type MfOptions } from './layout.ts';
 import { locateCounts, forEachTrainSegment, forEachTestSegment } from './prepare.ts';

@@ -35,7 +35,7 @@ import {
   type PhaseRunner,
   type Scheduler,
   type PhaseSteps,
-} from '../../core/parallel/parts.ts';
+} from '../../core/parallel/phases.ts';
 import { gridChoicePhases, learnGridChoices } from './choices.ts';
 import { initPhases, initializeRows } from './initial-rows.ts';
 import {

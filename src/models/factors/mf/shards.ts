@@ -16,7 +16,7 @@
 import type { Range } from '../../../base/ranges.ts';
 import type { ShardedState } from '../../../engine/program/pass-state.ts';
 import type { BufferSpec, Context, Setup } from '../../../engine/program/program.ts';
-import { firstWorkerOfPart } from '../../core/parallel/parts.ts';
+import { firstWorkerOfPart } from '../../core/parallel/phases.ts';
 import { choiceRowBytes } from './choice-sizes.ts';
 import { mfShape, sides, sideSize, type MfOptions, type MfShape, type Side } from './layout.ts';
 import type { MfContext } from './context.ts';

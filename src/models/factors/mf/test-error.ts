@@ -6,7 +6,7 @@ import {
   type PhaseRunner,
   type Scheduler,
   type PhaseSteps,
-} from '../../core/parallel/parts.ts';
+} from '../../core/parallel/phases.ts';
 import { readResult, writeResults, type MfOptions } from './layout.ts';
 import { findLocalRatings, forEachTestSegment } from './prepare.ts';
 import type { MfContext } from './context.ts';

@@ -14,7 +14,7 @@ import { explainLinearClassifier } from '../shared/explain.ts';
 import { addEstimates } from '../shared/estimates.ts';
 import { addStandardization } from '../shared/standardize.ts';
 import { unusedIfJoint, rejectSampleWeights, solveIndependent } from '../shared/independent.ts';
-import { loadSoftmax, layOutWeights, predictSoftmax, evaluateSoftmax } from '../mlr/predict.ts';
+import { loadSoftmax, layOutWeights, predictSoftmax, evaluateSoftmax } from '../shared/predict.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { estimateNewtonBytes, solveNewton, type NewtonSolution } from '../solvers/newton/solve.ts';
 import { canShardVectors, chooseWidePartitions } from '../solvers/newton/layout.ts';

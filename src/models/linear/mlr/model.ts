@@ -44,7 +44,7 @@ import { requireClasses, warnIfNumericLabels } from '../../core/labels.ts';
 import { defineModel } from '../../core/define.ts';
 import type { FitResult } from '../../core/fit-result.ts';
 import { mlrOptions } from './options.ts';
-import { predictSoftmax, evaluateSoftmax, loadSoftmax, type Softmax } from './predict.ts';
+import { predictSoftmax, evaluateSoftmax, loadSoftmax, type Softmax } from '../shared/predict.ts';
 import { checkMlrState } from '../stored.ts';
 import { weightOf, weightsInMemory } from '../../core/sample-weights.ts';
 import { useBinarySolver, toSoftmaxWeights, toBinaryWeights } from './binary.ts';

@@ -5,7 +5,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { weightOf } from '../../core/sample-weights.ts';
 import { fitScoreMap } from './calibrate.ts';
-import type { WeightAddresses } from '../mlr/predict.ts';
+import type { WeightAddresses } from '../shared/predict.ts';
 import { computeMachineScores } from './scores.ts';
 import { holdoutStride } from '../solvers/dual-svm/layout.ts';
 

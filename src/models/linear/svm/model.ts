@@ -26,7 +26,7 @@ import { coupleMachines, estimateCouplingBytes, shouldCouple } from './couple.ts
 import { explainUncalibrated } from './calibrated.ts';
 import { svmOptions } from './options.ts';
 import { kernelTolerance, trainKernel } from './kernel/machine.ts';
-import type { WeightAddresses } from '../mlr/predict.ts';
+import type { WeightAddresses } from '../shared/predict.ts';
 import { computeLinearAccuracy, explainSvm, predictSvm } from './predict.ts';
 import { defaultPasses, defaultTolerance, estimateMarginBytes, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../core/unused.ts';

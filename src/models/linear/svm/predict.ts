@@ -18,7 +18,7 @@ import {
   type ClassifierMetadata,
   type WeightAddresses,
   type Softmax,
-} from '../mlr/predict.ts';
+} from '../shared/predict.ts';
 
 type SvmMetadata = ClassifierMetadata & { readonly calibrated: boolean };
 

@@ -3,7 +3,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
 import { bufferAddress, runLocal } from '../../core/run.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
-import type { WeightAddresses } from '../mlr/predict.ts';
+import type { WeightAddresses } from '../shared/predict.ts';
 import { linearScore } from '../shared/score.ts';
 import { holdoutStride } from '../solvers/dual-svm/layout.ts';
 

@@ -2,7 +2,7 @@
 // the topics of documents for saving.
 import { assert } from '../../../base/assert.ts';
 import type { Context } from '../../../engine/program/program.ts';
-import { hostOfWorker, hostParts } from '../../core/parallel/parts.ts';
+import { hostOfWorker, hostParts } from '../../core/parallel/phases.ts';
 import {
   asCorpus,
   ldaShape,

@@ -34,7 +34,7 @@ import {
   type PhaseRunner,
   type Scheduler as Scheduling,
   type PhaseSteps as Walking,
-} from '../../core/parallel/parts.ts';
+} from '../../core/parallel/phases.ts';
 import {
   blockStart,
   asCorpus,

@@ -19,7 +19,7 @@ import { withSpill, type Extent } from '../../../engine/dataset/spill/file.ts';
 import { toFileOffset } from '../../../engine/dataset/spill/locations.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Context } from '../../../engine/program/program.ts';
-import { hostOfWorker, hostParts } from '../../core/parallel/parts.ts';
+import { hostOfWorker, hostParts } from '../../core/parallel/phases.ts';
 import {
   blockStart,
   asCorpus,

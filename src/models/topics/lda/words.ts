@@ -9,7 +9,7 @@
 //
 // A block is packed for sending (assembly/lda/pack.ts), and unpacked when it is needed.
 import type { Context, ScheduleContext } from '../../../engine/program/program.ts';
-import { hostOfWorker, firstWorkerOfPart } from '../../core/parallel/parts.ts';
+import { hostOfWorker, firstWorkerOfPart } from '../../core/parallel/phases.ts';
 import {
   blockStart,
   asCorpus,

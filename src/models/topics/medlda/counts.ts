@@ -2,7 +2,7 @@
 // computes their likelihood. On each host one worker does this for the host's documents.
 import type { Range } from '../../../base/ranges.ts';
 import type { Context } from '../../../engine/program/program.ts';
-import type { Scheduler as Scheduling } from '../../core/parallel/parts.ts';
+import type { Scheduler as Scheduling } from '../../core/parallel/phases.ts';
 import { asCorpus, countLocalSizes } from '../lda/layout.ts';
 import { viewResults, tableRowBytes, type MedldaContext, type MedldaOptions } from './layout.ts';
 import { call } from '../../core/parallel/call.ts';

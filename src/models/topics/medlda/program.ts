@@ -29,7 +29,7 @@ import {
   type PhaseRunner,
   type Scheduler as Scheduling,
   type PhaseSteps as Walking,
-} from '../../core/parallel/parts.ts';
+} from '../../core/parallel/phases.ts';
 import { asCorpus, sumOverParts } from '../lda/layout.ts';
 import { partDocumentRange } from '../lda/windows.ts';
 import { partitionWords, exportCounts, computeTopicLikelihood } from './counts.ts';

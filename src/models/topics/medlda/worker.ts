@@ -3,7 +3,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { writeAddress } from '../../../engine/memory/address.ts';
 import { addCounts } from '../../core/parallel/host-counts.ts';
-import { hostOfWorker, firstWorkerOfPart } from '../../core/parallel/parts.ts';
+import { hostOfWorker, firstWorkerOfPart } from '../../core/parallel/phases.ts';
 import { blockStart, asCorpus, sumCells, partSumsAddress } from '../lda/layout.ts';
 import { partDocumentRange } from '../lda/windows.ts';
 import { countLocalWords, localDocumentRange, writeLocalTokens } from './counts.ts';

@@ -4,7 +4,7 @@ import {
   hostParts,
   type Scheduler,
   type PhaseSteps,
-} from '../../../core/parallel/parts.ts';
+} from '../../../core/parallel/phases.ts';
 import { readResult, type Side } from '../layout.ts';
 import { momentGroups, rowsShape, type RowsOptions } from './layout.ts';
 import { groupPartRange } from './solve.ts';

@@ -9,7 +9,7 @@ import {
   onParts,
   type Scheduler,
   type PhaseSteps,
-} from '../../../core/parallel/parts.ts';
+} from '../../../core/parallel/phases.ts';
 import { getRatings, readResult, writeResults, sides, sideSize } from '../layout.ts';
 import { computeTestError } from '../test-error.ts';
 import { getPartRows, describeCheckpointRows } from '../shards.ts';

@@ -5,7 +5,7 @@ import {
   type PhaseRunner,
   type Scheduler,
   type PhaseSteps,
-} from '../../../core/parallel/parts.ts';
+} from '../../../core/parallel/phases.ts';
 import { choicePhases } from '../choices.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
 import { sideSize } from '../layout.ts';

@@ -23,7 +23,7 @@ import {
   definePhases,
   type Scheduler,
   type PhaseSteps,
-} from '../../../core/parallel/parts.ts';
+} from '../../../core/parallel/phases.ts';
 import { learnChoices } from '../choices.ts';
 import {
   resolveLambda,

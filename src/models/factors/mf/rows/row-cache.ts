@@ -23,7 +23,7 @@ import {
   type Scheduler,
   type Assignment,
   type PhaseSteps,
-} from '../../../core/parallel/parts.ts';
+} from '../../../core/parallel/phases.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
 import { otherSide, getRatings, sides, sideSize, type Side } from '../layout.ts';
 import { forEachTrainSegment } from '../prepare.ts';

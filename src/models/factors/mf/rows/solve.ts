@@ -1,7 +1,7 @@
 // The workers' side of a pass: each worker solves the rows of its parts.
 import { splitRange, type Range } from '../../../../base/ranges.ts';
 import { SystemError } from '../../../../base/errors.ts';
-import { hostParts } from '../../../core/parallel/parts.ts';
+import { hostParts } from '../../../core/parallel/phases.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
 import { otherSide, getRatings, readResult, sides, sideSize, type Side } from '../layout.ts';
 import { locateCounts } from '../prepare.ts';

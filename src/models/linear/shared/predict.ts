@@ -7,8 +7,8 @@ import { tensorAddress } from '../../core/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import type { ClassPredictions } from '../../core/predictions.ts';
 import { bufferAddress, runLocal, sumPartitions } from '../../core/run.ts';
-import { mlrEvaluate, type MlrEvaluateOptions } from './evaluate.ts';
-import { mlrShape } from './shape.ts';
+import { mlrEvaluate, type MlrEvaluateOptions } from '../mlr/evaluate.ts';
+import { mlrShape } from '../mlr/shape.ts';
 
 /** The metadata that a classifier needs for prediction, besides its weights. */
 export type ClassifierMetadata = {
