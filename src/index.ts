@@ -41,6 +41,7 @@ export {
   type Learning,
   type LearningContext,
   type OwnProgram,
+  type OwnProgram as CustomProgram,
 } from './models/custom/define.ts';
 export type { OptionDeclaration } from './models/custom/options.ts';
 export type { TrainedTables } from './models/custom/scorer.ts';

@@ -18,4 +18,7 @@ jobs:
           cache: npm
           cache-dependency-path: '**/package-lock.json'
       - run: sudo apt-get install -y nftables
+      - run: python3 -m venv "$RUNNER_TEMP/xgboost" && "$RUNNER_TEMP/xgboost/bin/pip" install xgboost-cpu
       - run: npm run test:all
+        env:
+          XGBOOST_PYTHON: ${{ runner.temp }}/xgboost/bin/python

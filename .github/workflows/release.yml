@@ -20,7 +20,7 @@ jobs:
           check-latest: true
       - name: The tag is the version of package.json
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
-      - run: npm test
+      - run: npm run test:full
       - name: The package names this repository, which npm compares with the provenance
         run: npm pkg set repository.type=git repository.url="git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       # Trusted publishing: npm knows this workflow, so there is no token to keep.

@@ -31,4 +31,4 @@ jobs:
         run: |
           sudo ifconfig lo0 alias 127.0.0.2
           sudo ifconfig lo0 alias 127.0.0.3
-      - run: npm test
+      - run: npm run test:full

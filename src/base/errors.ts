@@ -128,7 +128,7 @@ export function toFault(thrown: unknown, fallback: ErrorCode = 'ERR_INTERNAL'): 
     ...(hosts !== undefined && { hosts }),
     ...(wantedBytes !== undefined && { wantedBytes }),
   };
-  const fault = { code: code, message: thrown.message, ...details };
+  const fault = { code, message: thrown.message, ...details };
   return thrown.stack === undefined ? fault : { ...fault, stack: thrown.stack };
 }
 

@@ -292,7 +292,7 @@ export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =
         const { session, trained } = applied;
         checkPredicts(applied.model, trained);
         checkProbabilities(job, applied.model, trained);
-        const { as = 'lines', raw = false, probabilities, inverse, previewRows: previewRows } = job;
+        const { as = 'lines', raw = false, probabilities, inverse, previewRows } = job;
         const preview =
           previewRows === undefined ? undefined : createPreviewCollector(previewRows, trained);
         const ids = as !== 'lines' || preview !== undefined;

@@ -38,7 +38,7 @@ export function selectTableOptions(
   const labels = model.labelsBy?.(settings) ?? model.labels;
   const group = model.groupBy?.(settings);
   return {
-    ...(labels !== undefined && { labels: labels }),
+    ...(labels !== undefined && { labels }),
     ...(coded !== undefined && { coded }),
     ...(group !== undefined && { group }),
     ...(model.several === true && labels !== 'none' && !group && { several: true }),

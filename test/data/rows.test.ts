@@ -1,4 +1,5 @@
 // Rows of samples as a program without kernels reads them: decoded, from every storage, cut anywhere.
+import { unknownClassTarget } from '../../src/base/unknown-classes.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sampleRows } from '../../src/engine/dataset/rows/samples.ts';
@@ -68,6 +69,16 @@ test('rows: a row that is used after its turn, or a wrong list of weights, is re
       assert.throws(() => row.dot([1]), /dot takes a list of 37 numbers, one a column, got 1/);
       assert.throws(() => row.addTo([]), /addTo takes a list of 37 numbers/);
     }
+    return Promise.resolve();
+  }));
+
+test('rows: a program sees −1 for a class that the training data lacks', () =>
+  withHost(1, ({ arena }) => {
+    const labels = [2, -1, unknownClassTarget(0), unknownClassTarget(1)];
+    const samples = { storage: 'f32', scale: 1, columns, classes: 3 } as const;
+    const data = placeSamples(arena, { ...samples, values: values.slice(0, 4), targets: labels });
+    const seen = Array.from(sampleRows(arena, data, { first: 0, last: 4 }), ({ y }) => y);
+    assert.equal(seen, [2, -1, -1, -1]);
     return Promise.resolve();
   }));
 

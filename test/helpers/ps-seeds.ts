@@ -8,7 +8,7 @@ import { all } from './long.ts';
 const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 100_000 : 120));
 const firstSeed = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
 const parts = 4;
-const command = 'npm test -- --only sim-cluster-seeds-1';
+const command = 'npm test -- --only simulator-cluster-seeds-1';
 
 /** Adds the test of part `part` (1 to 4) of all seeds. */
 export function testSeeds(part: number): void {

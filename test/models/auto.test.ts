@@ -147,12 +147,12 @@ test('auto: trees are tried on tables of many columns, but not on texts', async 
   });
 });
 
-test('auto: what promises most comes first, if there is time for it', () => {
+test('auto: the best candidate of the trial comes first, if there is time for it', () => {
   const entries = [
-    { name: 'linear', promise: 0.85, seconds: 1 },
-    { name: 'slow', promise: 0.9, seconds: 50 },
-    { name: 'trees', promise: 0.87, seconds: 9 },
-    { name: 'untried', promise: 0, seconds: Infinity },
+    { name: 'linear', trialScore: 0.85, seconds: 1 },
+    { name: 'slow', trialScore: 0.9, seconds: 50 },
+    { name: 'trees', trialScore: 0.87, seconds: 9 },
+    { name: 'untried', trialScore: 0, seconds: Infinity },
   ];
   const order = (left: number) => orderCandidates(entries, left).map(({ name }) => name);
   assert.equal(order(200), ['slow', 'trees', 'linear', 'untried']);

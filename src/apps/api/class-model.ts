@@ -1,4 +1,5 @@
 // A fitted classifier: predicts many rows on threads, and one in the caller's thread.
+import { declareAsFloat32 } from './matrix-offsets.ts';
 import { assert } from '../../base/assert.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import type { ClassReport } from '../../models/metrics/report.ts';
@@ -64,11 +65,13 @@ export class ClassModel<L extends AnyLabel = Label> {
   }
 
   /** Intercepts: one for each class for mlr, a single one for logistic, none for a model without intercepts. Float64 if a column is far from zero. */
-  get intercept(): Float32Array | Float64Array {
+  get intercept(): Float32Array {
     const stored = this.#predictor.floats('intercept');
     if (this.#predictor.offsets.length === 0) return stored;
-    return Float64Array.from(stored, (value, k) =>
-      this.#predictor.restoreIntercept(value, k, stored.length),
+    return declareAsFloat32(
+      Float64Array.from(stored, (value, k) =>
+        this.#predictor.restoreIntercept(value, k, stored.length),
+      ),
     );
   }
 

@@ -11,3 +11,4 @@ export * from './predicting.ts';
 export * from './selection.ts';
 export { close } from './shared-hosts.ts';
 export * from './targets-model.ts';
+export type { TargetsSaid as PredictedTargets } from './targets-model.ts';

@@ -2,6 +2,7 @@
 //
 //     const model = await new Pca({ components: 2 }).fit(rows);     // objects, arrays, typed arrays
 //     const scores = await model.transform(rows);                   // two numbers a row
+import { declareAsFloat32 } from './matrix-offsets.ts';
 import { assert } from '../../base/assert.ts';
 import type { Metrics, Settings } from '../../models/core/options.ts';
 import type { Predictions } from '../../models/core/predictions.ts';
@@ -72,8 +73,8 @@ export class FactorModel {
    * Approximately reconstructs rows from their codes, with a number for each of `columns`. Float64 if a column is far from zero.
    * @throws ERR_CONFIG for a learned distance, which cannot be inverted
    */
-  async inverseTransform(codes: Numbers): Promise<(Float32Array | Float64Array)[]> {
-    return this.#predictor.restore(codes);
+  async inverseTransform(codes: Numbers): Promise<Float32Array[]> {
+    return (await this.#predictor.restore(codes)).map(declareAsFloat32);
   }
 
   /** Evaluates the reconstruction error, like `perpetuum evaluate`. A learned distance needs the labels y. */

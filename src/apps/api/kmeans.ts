@@ -2,6 +2,7 @@
 //
 //     const model = await new Kmeans({ clusters: 4 }).fit(rows);    // objects, arrays, typed arrays
 //     const numbers = await model.predict(rows);                    // 0 to 3
+import { declareAsFloat32 } from './matrix-offsets.ts';
 import type { Metrics, Settings } from '../../models/core/options.ts';
 import { kmeans } from '../../models/clusters/kmeans.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
@@ -30,13 +31,14 @@ export class KmeansModel {
   }
 
   /** Clusters × columns, row-major. Float64 if a column is far from zero. */
-  get centres(): Float32Array | Float64Array {
+  get centres(): Float32Array {
     const { fitted, offsets } = this.#predictor;
-    return addOffsets(
+    const centres = addOffsets(
       this.#predictor.floats('centres'),
       fitted.facts['features'] as number,
       offsets,
     );
+    return declareAsFloat32(centres);
   }
 
   /** Names of the columns of `centres`: `age`, `city=Paris`. Empty if it was trained on rows of numbers. */

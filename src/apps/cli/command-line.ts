@@ -54,7 +54,7 @@ function addPreview(request: JobRequest, { streams }: Environment): JobRequest {
   const { job, view } = request;
   if (job.command !== 'predict' || view.json || !streams.out.isTTY) return request;
   const hasOutputFormat = job.probabilities || (job.out ?? job.as) !== undefined;
-  return hasOutputFormat ? request : { ...request, job: { ...job, previewRows: previewRows } };
+  return hasOutputFormat ? request : { ...request, job: { ...job, previewRows } };
 }
 
 async function runJob(

@@ -345,7 +345,7 @@ export async function openCheckpoint(
   resumed: ResumeInfo,
   { kernels, hooks, partitions: minPartitions, arena }: CheckpointContext,
 ): Promise<Checkpoint> {
-  const { directory: directory, everyMs } = job.checkpoint;
+  const { directory, everyMs } = job.checkpoint;
   const { world, states } = resumed;
   let measured: Promise<Identity> | undefined;
   const identity = () => (measured ??= computeIdentity(job, kernels, hooks));

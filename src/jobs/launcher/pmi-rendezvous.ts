@@ -33,7 +33,7 @@ function deriveKey(privateKey: KeyObject, other: string, launch: string): Buffer
     key: { kty: 'OKP', crv: 'X25519', x: other },
     format: 'jwk',
   });
-  const shared = diffieHellman({ privateKey: privateKey, publicKey });
+  const shared = diffieHellman({ privateKey, publicKey });
   return createHmac('sha256', shared).update(`perpetuum ${launch}`).digest();
 }
 

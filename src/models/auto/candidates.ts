@@ -51,12 +51,12 @@ function listLinearCandidates(data: Samples): Candidate[] {
   const model = classes.length === 2 ? logistic : mlr;
   const isWide = model === logistic && columns > rows / 10;
   return [
-    { model: model, options: withStandardize(data, { lambda: 1 / rows }) },
+    { model, options: withStandardize(data, { lambda: 1 / rows }) },
     // Tables with many columns for each row need a model that selects columns.
     ...(isWide
-      ? [{ model: model, options: withStandardize(data, { 'l1-ratio': 1, 'lambda-ratio': 0.3 }) }]
+      ? [{ model, options: withStandardize(data, { 'l1-ratio': 1, 'lambda-ratio': 0.3 }) }]
       : []),
-    { model: model, options: withStandardize(data, { lambda: 10 / rows }) },
+    { model, options: withStandardize(data, { lambda: 10 / rows }) },
     { model: svm, options: withStandardize(data, { 'calibration-folds': 5 }) },
   ];
 }

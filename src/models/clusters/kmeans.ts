@@ -176,7 +176,7 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
     },
     tensors: { centres: bufferAddress(runResult, 'best'), scales },
     objective,
-    passes: passes,
+    passes,
     ...convergenceFields(improvement, limits),
   };
 }

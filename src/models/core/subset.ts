@@ -128,7 +128,7 @@ export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>
   const takeWeights = (all: NonNullable<Samples['weights']>) => {
     const at = takeF64(all.at);
     const total = f64.subarray(at / 8, at / 8 + count).reduce((sum, weight) => sum + weight, 0);
-    return { ...all, at, total: total, sum: (all.sum * total) / all.total };
+    return { ...all, at, total, sum: (all.sum * total) / all.total };
   };
   return {
     ...data,

@@ -54,7 +54,7 @@ export async function predictScores(
         : cells[row * classes.length + classIndex]!,
     );
     if (probabilities !== undefined || scores === undefined) {
-      return { unit: 'share', values: values } as const;
+      return { unit: 'share', values } as const;
     }
     return {
       unit: 'distance',

@@ -108,18 +108,15 @@ function hasArrived(ctx: WorkerContext['ctx'], host: number, step: number): bool
 
 type HostStep = { readonly host: number; readonly step: number };
 
-/** Applies several hosts' steps to the member's rows of a layer. All updates are computed from the same weights. */
-function stepLayer(worker: WorkerContext, l: number, arrived: readonly HostStep[]): void {
-  const { ctx, workerGroup } = worker;
+/** The factors of a layer that other hosts have sent, each with its optimizer state. Packs them for the product. */
+function readPeers({ ctx }: WorkerContext, l: number, arrived: readonly HostStep[]) {
   const { kernels, options, state, arena } = ctx;
-  const { net, factors, lambda, turns, learningRate } = options;
+  const { net, factors, turns } = options;
   const layer = net.layers[l]!;
-  const { inputs, units, rowBytes: layerRowBytes } = layer;
-  const xBytes = sampleBytes(net, layer.from);
-  const weights = ctx.table(layerTableName(l)).at;
+  const { units, rowBytes: layerRowBytes } = layer;
   const factorsAt = ctx.table(factorTableName(l)).at;
   const slot = computeSlotLayout(net, l, factors!.most);
-  const peers = arrived.map(({ host, step }) => {
+  return arrived.map(({ host, step }) => {
     const at = factorsAt + slotOffset(factors!, slot.bytes, host, step);
     const count = arena.i32[at / 4 + countWord]!;
     const [panels, changes] = [state.received.panels[host]!, state.received.changes[host]!];
@@ -141,6 +138,18 @@ function stepLayer(worker: WorkerContext, l: number, arrived: readonly HostStep[
       stepped: createOptimizerStep(kernels, options, { t: step, ...getStepSchedule(ctx), turns }),
     };
   });
+}
+
+/** Applies several hosts' steps to the member's rows of a layer. All updates are computed from the same weights. */
+function stepLayer(worker: WorkerContext, l: number, arrived: readonly HostStep[]): void {
+  const { ctx, workerGroup } = worker;
+  const { kernels, options, state } = ctx;
+  const { net, lambda, turns, learningRate } = options;
+  const layer = net.layers[l]!;
+  const { inputs, units, rowBytes: layerRowBytes } = layer;
+  const xBytes = sampleBytes(net, layer.from);
+  const weights = ctx.table(layerTableName(l)).at;
+  const peers = readPeers(worker, l, arrived);
   const present = peers.filter(({ count }) => count > 0);
   const applyUpdate = (rows: RowSelection, gradient: (peer: (typeof peers)[number]) => void) => {
     for (const peer of present) {

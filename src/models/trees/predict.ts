@@ -78,7 +78,7 @@ function extractBoundModel(trained: TrainedModel, side: Side): TrainedModel {
   return {
     ...trained,
     facts: boundMetadata(trained.facts as TreesMetadata, side),
-    tensors: tensors,
+    tensors,
   };
 }
 

@@ -11,7 +11,7 @@ import { all } from '../../helpers/long.ts';
 
 const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 100_000 : 200));
 const firstSeed = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
-const command = 'npm test -- --only sim-network';
+const command = 'npm test -- --only simulator-network';
 
 test(`simulated network: exactly once, in order, or lost for a reason (${seeds} seeds)`, () => {
   const total = { packets: 0, losses: 0, reconnects: 0 };

@@ -7,7 +7,7 @@ import { all } from '../../helpers/long.ts';
 
 const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 20_000 : 100));
 const first = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
-const command = 'npm test -- --only sim-scheduled-seeds';
+const command = 'npm test -- --only simulator-scheduled-seeds';
 
 test(`simulated scheduled runs: every partial once and in order, same bits (${seeds} seeds)`, () => {
   const total = { pulls: 0, finished: 0, faults: 0 };

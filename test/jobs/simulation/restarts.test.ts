@@ -8,7 +8,7 @@ import { fuzzRestarts, type Planted } from '../../helpers/restarts-fuzz.ts';
 
 const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 10_000 : 1000));
 const first = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
-const command = 'npm test -- --only sim-restarts';
+const command = 'npm test -- --only simulation-restarts';
 
 test(`simulated launches: whatever is killed, the same result or an end with its cause (${seeds} seeds)`, () => {
   const total = { restarts: 0, finished: 0 };

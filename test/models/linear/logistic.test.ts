@@ -381,8 +381,8 @@ test('logistic: λ is 1 / rows by default; a solver that ended by itself says so
     const { objective } = (await solve(host, samples, { lambda: 1 / 250 })).outcome;
     const request = createTrainRequest('logistic', placeSamples(host.arena, samples), {});
     close((await logistic.train(createTestSession(host), request)).objective, objective, 1e-9, 'λ');
-    // Weights in f32 are too coarse for columns that lie so far from 0.
-    const far = { ...samples, values: samples.values.map((row) => row.map((x) => x + 1000)) };
+    // Weights in f32 are too coarse for columns this far from 0, which are not yet centred.
+    const far = { ...samples, values: samples.values.map((row) => row.map((x) => x + 100)) };
     const stalled = await solve(host, far, { lambda: 1e-2, tolerance: 1e-14 });
     assert.equal([stalled.outcome.converged, stalled.outcome.stalled], [false, 'rounding']);
     const short = await solve(host, samples, { lambda: 1e-2, tolerance: 1e-12, passes: 2 });

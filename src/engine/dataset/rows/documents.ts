@@ -34,7 +34,7 @@ export function documentRows(arena: Arena, data: Corpus, range: Range): Rows<Doc
         for (let row = 0; row < documents; row++) {
           const [from = 0, to = 0] = [i32[rowStart / 4 + row], i32[rowStart / 4 + row + 1]];
           current.number += 1;
-          current.y = i32[target / 4 + row] ?? -1;
+          current.y = Math.max(-1, i32[target / 4 + row] ?? -1);
           current.words = i32.subarray(index / 4 + from, index / 4 + to);
           current.counts = i32.subarray(count / 4 + from, count / 4 + to);
           yield current;

@@ -86,7 +86,9 @@ class SampleCursor implements SampleRow {
 
   get y(): number {
     const { f32, i32 } = this.#arena;
-    return (this.#data.labels === 'number' ? f32 : i32)[this.#target] ?? NaN;
+    if (this.#data.labels === 'number') return f32[this.#target] ?? NaN;
+    // Only the metrics tell unknown classes apart.
+    return Math.max(-1, i32[this.#target] ?? NaN);
   }
 
   get x(): Float32Array {

@@ -149,7 +149,7 @@ export const dmlProgram = mapRows({
         recordStep(map.vectors, state);
         state.fall = (state.value - objective) / Math.max(state.value, objectiveFloor);
         state.value = objective;
-        ctx.report({ pass: state.pass, objective: objective });
+        ctx.report({ pass: state.pass, objective });
         return false;
       },
       keeps: () => ({ vectors: lbfgsBytes(d * width) }),

@@ -339,7 +339,7 @@ export const factorizeRows = mapRows({
           H.update(parts > 1 ? runningSums : sums);
         }
         recordPass(state, objective, { parts, squares });
-        ctx.report({ pass: state.pass, objective: objective });
+        ctx.report({ pass: state.pass, objective });
         return false;
       },
       keeps: () => ({ V: d * width * 4, w: n * width * 4, kept: parts > 1 ? cells * 8 : 0 }),

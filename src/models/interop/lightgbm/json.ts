@@ -85,7 +85,7 @@ export function readJson(model: LightgbmJson): ParsedLightgbm<Inner | Leaf> {
     ),
     texts: model.pandas_categorical ?? null,
     trees: model.tree_info.map(({ tree_structure: root }) => {
-      return { root, size: Infinity, readNode: readNode };
+      return { root, size: Infinity, readNode };
     }),
   };
 }

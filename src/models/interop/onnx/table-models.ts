@@ -91,7 +91,7 @@ function scoreLinear(graph: Graph, rows: string, facts: Metadata, find: Find): S
   const mapped = calibrated(graph, map.length === 2 && width > 1 ? second() : linear, map);
   const logits = map.length === 2 ? prependZeroScore(graph, mapped) : mapped;
   const probabilities = node('Softmax', [logits], { attributes: { axis: 1 } });
-  return { scores: pair(linear), probabilities: probabilities };
+  return { scores: pair(linear), probabilities };
 }
 
 /** Inverse link functions, from the trees' sum to the prediction, as in assembly/trees/predict.ts. */

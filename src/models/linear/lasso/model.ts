@@ -358,7 +358,7 @@ const commonDefinition = {
     '1/(2n) ‖y − Xβ − b‖² + λ (α ‖β‖₁ + (1 − α)/2 ‖β‖²)',
     'b is not penalized; lasso: α = 1',
   ].join('\n'),
-  defaultPasses: defaultPasses,
+  defaultPasses,
   tolerance: number('stop when, for every λ, the gap is at most this times ‖y − ȳ‖² / 2n', {
     default: defaultTolerance,
     min: 0,

@@ -59,7 +59,7 @@ function checkLambdas(options: Values, data: Samples): void {
 }
 
 function solve(session: Session, request: Request): Promise<NewtonSolution> {
-  const { data, options: options } = request;
+  const { data, options } = request;
   return solveNewton(session, request, {
     alpha: options.l1Ratio,
     ...resolveLambdas(options, data),

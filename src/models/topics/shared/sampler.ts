@@ -43,6 +43,21 @@ export type DocumentSampler = {
   mixture(sweeps: Sweeps, threshold: number, out: number): number;
 };
 
+function allocateSampler(memory: KernelMemory, { topics, tokens, particles }: SamplerSizes) {
+  const allocate = (bytes: number) => allocateZeros(memory, bytes);
+  const workBytes = topics * 8 + particles * 12 + particles * (topics + tokens) * 4;
+  return {
+    words: allocate(tokens * 4),
+    z: allocate(tokens * 4),
+    random: allocate(16),
+    masses: allocate(topics * 8),
+    counts: allocate(topics * 4),
+    sums: allocate(topics * 4),
+    touched: allocate(topics * 4),
+    work: particles === 0 ? 0 : allocate(workBytes),
+  };
+}
+
 /** Creates a sampler over `plan` (see ArenaTopics), with its own memory. */
 export function createDocumentSampler(
   memory: KernelMemory,
@@ -50,38 +65,12 @@ export function createDocumentSampler(
   sizes: SamplerSizes,
 ): DocumentSampler {
   const { kernels, arena } = memory;
-  const { topics, tokens: maxTokens, particles } = sizes;
-  const allocate = (bytes: number) => allocateZeros(memory, bytes);
-  const [words, z, random, masses] = [
-    allocate(maxTokens * 4),
-    allocate(maxTokens * 4),
-    allocate(16),
-    allocate(topics * 8),
-  ];
-  const [counts, sums, touched] = [
-    allocate(topics * 4),
-    allocate(topics * 4),
-    allocate(topics * 4),
-  ];
-  const work =
-    particles === 0
-      ? 0
-      : allocate(topics * 8 + particles * 12 + particles * (topics + maxTokens) * 4);
+  const { tokens: maxTokens, particles } = sizes;
+  const { words, z, random, masses, counts, sums, touched, work } = allocateSampler(memory, sizes);
   let n = 0;
+  const buffers = [words, z, counts, sums, touched, masses, random] as const;
   const foldIn = (tokens: number, { burn, samples }: Sweeps) =>
-    kernels.topics_fold(
-      plan,
-      tokens,
-      burn,
-      samples,
-      words,
-      z,
-      counts,
-      sums,
-      touched,
-      masses,
-      random,
-    );
+    kernels.topics_fold(plan, tokens, burn, samples, ...buffers);
   return {
     open({ nonzeros, index, count }, vocabulary, prng) {
       n = kernels.topics_tokens(nonzeros, vocabulary, maxTokens, index, count, words);
