@@ -80,7 +80,7 @@ class Host {
     this.#goOn();
   }
 
-  room(): void {}
+  onDrain(): void {}
 
   lost(rank: number): void {
     throw new Error(`host ${rank} is lost`);

@@ -59,7 +59,7 @@ async function receive(ports: Record<Series, number>): Promise<void> {
         if (header === 'last') mesh.send(0, { header: null, payload: empty });
         if (header === 'end') void mesh.close();
       },
-      room: () => undefined,
+      onDrain: () => undefined,
       lost: (_, fault) => process.stderr.write(`${fault.message}\n`),
     });
   }
@@ -94,7 +94,7 @@ function meshLink(mesh: Mesh, payload: Buffer): Link {
   let [answered, room] = [() => undefined as void, () => undefined as void];
   mesh.attach({
     packet: () => answered(),
-    room: () => room(),
+    onDrain: () => room(),
     lost: (_, fault) => process.stderr.write(`${fault.message}\n`),
   });
   return {

@@ -110,14 +110,18 @@ function describeUse(column: ColumnStats, inferred: ColumnType): string {
 function inspectColumn(
   column: ColumnStats,
   inferred: ColumnType,
-  { isLabel, all, measured }: { isLabel: boolean; all: number; measured: FeatureTally | undefined },
+  {
+    isLabel,
+    totalRows,
+    tally,
+  }: { isLabel: boolean; totalRows: number; tally: FeatureTally | undefined },
 ): InspectedColumn {
   const { name, at, rows, numbers, texts, many, odd } = column;
   const isDate = inferred.kind === 'date';
   const isNumber = inferred.kind === 'number' || (!isDate && numbers > 0 && texts.size === 0);
-  const missing = measured === undefined ? column.missing : all - measured.count;
-  const { least, largest, sum } = measured ?? plainRange(column);
-  const mean = sum / (measured?.count ?? numbers);
+  const missing = tally === undefined ? column.missing : totalRows - tally.count;
+  const { least, largest, sum } = tally ?? plainRange(column);
+  const mean = sum / (tally?.count ?? numbers);
   const commonest = [...texts].sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1));
   const kind = inferred.kind === 'out' && isNumber ? 'numbers' : kinds[inferred.kind];
   const showTexts = !isNumber && !isDate && texts.size > 0;
@@ -131,7 +135,7 @@ function inspectColumn(
       ...(!many && { distinct: texts.size }),
       commonest: commonest.slice(0, COMMONEST).map(([text, cells]) => ({ text, cells })),
     }),
-    ...(isDate && measured && { dates: { first: formatDay(least), last: formatDay(largest) } }),
+    ...(isDate && tally && { dates: { first: formatDay(least), last: formatDay(largest) } }),
     ...(isDate && odd !== undefined && { sample: odd.text.split(/[",;\t|]/)[0] || odd.text }),
     role: isLabel ? 'label' : inferred.kind === 'out' ? 'out' : 'feature',
     use: isLabel
@@ -241,8 +245,8 @@ async function inspectTable(session: Session, probe: Probe, options: SamplesOpti
       const isLabel = column.at === label?.at || targets.includes(column.at);
       return inspectColumn(column, inferred, {
         isLabel,
-        all: rows,
-        measured: measured.get(column.at),
+        totalRows: rows,
+        tally: measured.get(column.at),
       });
     }),
   };

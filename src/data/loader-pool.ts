@@ -40,8 +40,8 @@ export function createLoaderPool(options: LoaderPoolOptions): LoaderPool {
   assert(threads >= 1 && threads <= limits.loadersMax, 'a pool has 1 to loadersMax threads');
   assert(chunkBytes >= 1 && chunkBytes <= limits.chunkBytes, 'scratch holds a chunk');
   arena.reserveScratch(threads);
-  const claimed = new SharedArrayBuffer(4);
-  const loaderData: LoaderData = { memory, module, layout, threads, claimed };
+  const claimedSlots = new SharedArrayBuffer(4);
+  const loaderData: LoaderData = { memory, module, layout, threads, claimedSlots };
   const piscina = new Piscina<LoaderTask, never>({
     filename: new URL('./loader-actor.cjs', import.meta.url).href,
     name: 'runTask',

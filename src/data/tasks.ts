@@ -277,7 +277,7 @@ export type ChunkProfile = {
   readonly texts: string;
   readonly places: Int32Array;
   /** For each column, its first non-numeric text, with the line relative to the task's first line. */
-  readonly odds: Map<number, { readonly line: number; readonly text: string }>;
+  readonly firstNonNumeric: Map<number, { readonly line: number; readonly text: string }>;
 };
 
 /** The count of unparsable cells for one record of the parse plan (table/plan.ts), and the first such cell. */
@@ -324,7 +324,7 @@ export type ParseResult = {
   readonly rows: number;
   readonly dropped: number;
   /** Rows of a table that are left out for missing cells. */
-  readonly broken: number;
+  readonly incompleteRows: number;
   /** Number of rows added as mirror images of the file's entries, for a symmetric matrix. */
   readonly mirrored: number;
   /** Bit flags, defined by the kernel, for the kinds of cells that were not read literally. */
@@ -380,7 +380,7 @@ export type LexiconTask = {
   /** True if numbers count as words. */
   readonly numbers: boolean;
   /** True if the names of HTML tags are skipped. */
-  readonly tags: boolean;
+  readonly skipsHtmlTags: boolean;
   /**
    * Two lists with one word per line. Words in `stop` are left out. If `keep` is not empty, any word outside it counts
    * as unknown.

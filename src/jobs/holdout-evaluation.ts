@@ -142,26 +142,26 @@ async function predictsLabels(
 }
 
 type TimedHoldoutInput = HoldoutInput & {
-  readonly wish: ThresholdSpec | undefined;
-  /** Duration of the training. */
-  readonly ms: number;
+  readonly thresholdSpec: ThresholdSpec | undefined;
+  readonly trainingMs: number;
 };
 
 /** Evaluates a classifier or regressor on held-out rows, if the user asked for it or it is quick. */
 async function evaluateLabelled(
   session: Session,
-  { ms, wish: thresholdSpec, ...input }: TimedHoldoutInput,
+  { trainingMs, thresholdSpec, ...input }: TimedHoldoutInput,
   how: HoldoutSpec,
 ): Promise<HoldoutEvaluation | undefined> {
   const request = input.request as unknown as TrainRequest<Samples>;
-  const isLong = ms > limits.holdoutMs || countCells(request.data) > limits.holdoutCellsMax;
+  const isLong = trainingMs > limits.holdoutMs || countCells(request.data) > limits.holdoutCellsMax;
   if (!how.asked && isLong) return undefined;
   const trial = { model: input.model as unknown as Model<Samples>, request };
   const result = await evaluateHoldout(session, { ...trial, how, wish: thresholdSpec });
   if (result === undefined) return undefined;
   const { report } = result;
   // Up to three more trials may follow, each about as long as the training.
-  const canAffordMore = !isLong && 3 * ms <= limits.holdoutMs && request.data.spill === undefined;
+  const canAffordMore =
+    !isLong && 3 * trainingMs <= limits.holdoutMs && request.data.spill === undefined;
   const others =
     canAffordMore && report
       ? await evaluateHarderSplits(session, { ...trial, randomSplit: report })
@@ -170,9 +170,9 @@ async function evaluateLabelled(
 }
 
 /** True for ratings and labelled documents that train quickly. Other data is held out only on request. */
-function isQuickToEvaluate({ model, request, ms }: TimedHoldoutInput): boolean {
+function isQuickToEvaluate({ model, request, trainingMs }: TimedHoldoutInput): boolean {
   const data = request.data as Dataset;
-  if (data.kind === 'samples' || ms > limits.holdoutMs) return false;
+  if (data.kind === 'samples' || trainingMs > limits.holdoutMs) return false;
   if (data.kind === 'ratings') return data.count <= limits.holdoutCellsMax;
   return model.labels === 'class' && data.nonzeros <= limits.holdoutCellsMax;
 }
@@ -221,7 +221,7 @@ export async function evaluateTraining(
   session: Session,
   outcome: TrainOutcome,
   {
-    files,
+    testData,
     names,
     leakedRows,
     ...input
@@ -229,12 +229,12 @@ export async function evaluateTraining(
     /** See `countTestOverlap`. */
     readonly leakedRows: number | undefined;
     /** Data of --test, unless it has been evaluated already. */
-    readonly files: Dataset | undefined;
+    readonly testData: Dataset | undefined;
     readonly names?: readonly string[];
   },
 ): Promise<HoldoutEvaluation | undefined> {
   const result = await evaluateOnHoldout(session, outcome, input);
-  if (files === undefined) return result;
+  if (testData === undefined) return result;
   const { operatingPoint: saved } = outcome.trained.facts as Pick<
     HoldoutEvaluation,
     'operatingPoint'
@@ -242,7 +242,7 @@ export async function evaluateTraining(
   const point = result?.operatingPoint ?? saved;
   const facts = { ...outcome.trained.facts, ...(point && { operatingPoint: point }) };
   const trained = { ...outcome.trained, facts };
-  const evaluation = await evaluateModel(session, input.model, trained, files as Samples);
+  const evaluation = await evaluateModel(session, input.model, trained, testData as Samples);
   return {
     from: 'files',
     ...(leakedRows !== undefined && { learntFrom: leakedRows }),

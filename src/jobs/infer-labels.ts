@@ -76,8 +76,9 @@ async function readInferringLabels(
     reader.arena.release(mark);
     return loadSamples(paths, { ...options, labels, inferTargetKind }, reader);
   };
-  // `folders`: whether a folder data set may be read again. After a failed read it may not: the error stands.
-  const canRepeat = (folders = false) => canReadAgain(paths, { ...options, folders }, reader.world);
+  // `allowsFolders`: whether a folder data set may be read again. After a failed read it may not: the error stands.
+  const canRepeat = (allowsFolders = false) =>
+    canReadAgain(paths, { ...options, allowsFolders }, reader.world);
   let classError: SystemError | undefined;
   let rows = 0;
   let shape: LabelShape = { kind: 'number', why: 'there are too many values for classes' };

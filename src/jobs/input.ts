@@ -280,7 +280,7 @@ export function withRowReader(
 /** Reads a training set, and a test set with the same classes and columns. */
 async function readPair<Like extends object, T extends Dataset & Like>(
   read: (context: ReadContext, paths: readonly string[], like?: Like) => Promise<T>,
-  { reading: context, data, test }: TrainTestInput,
+  { readContext: context, data, test }: TrainTestInput,
   saved?: Like,
 ): Promise<{ data: T; test: T | undefined }> {
   const batch = saved && { extend: true, compared: true };
@@ -297,7 +297,7 @@ async function readPair<Like extends object, T extends Dataset & Like>(
 }
 
 type TrainTestInput = {
-  readonly reading: ReadContext;
+  readonly readContext: ReadContext;
   readonly data: readonly string[];
   readonly test: readonly string[];
   /** The model of a warm start. `data` is read with its preprocessing, and extends it. */

@@ -45,9 +45,9 @@ const sum = (counts: Float64Array) => counts.reduce((all, count) => all + count,
 
 type FilledLate = {
   readonly name: string;
-  /** `rows`: rows in which the column is filled. `right`: number of these rows whose class is `label`. */
+  /** `rows`: rows in which the column is filled. `labelRows`: number of these rows whose class is `label`. */
   readonly rows: number;
-  readonly right: number;
+  readonly labelRows: number;
   readonly label: string;
 };
 
@@ -67,7 +67,7 @@ function findFilledLate(arena: Arena, data: Samples): readonly FilledLate[] {
   // Most cells are not missing. A flat array tests that quickly; thousands of mark objects would not fit in cache.
   const sentinels = Float64Array.from(byColumn, (marker) => marker?.sentinel ?? NaN);
   const cells = selectCellView(arena, data);
-  visitCells(arena, data, { to: 0, width: columns }, (row, column, index) => {
+  visitCells(arena, data, { start: 0, width: columns }, (row, column, index) => {
     const value = cells[index]!;
     const sentinel = sentinels[column]!;
     const isMissing =
@@ -78,10 +78,10 @@ function findFilledLate(arena: Arena, data: Samples): readonly FilledLate[] {
   return markers.flatMap(({ name, filled }) => {
     const count = sum(filled);
     const topClass = filled.indexOf(Math.max(...filled));
-    const right = filled[topClass]!;
+    const labelRows = filled[topClass]!;
     const expected = count * (1 - all[topClass]! / rows);
-    if (expected < othersMin || count - right > errorsMax * expected) return [];
-    return [{ name, rows: count, right, label: classes[topClass]! }];
+    if (expected < othersMin || count - labelRows > errorsMax * expected) return [];
+    return [{ name, rows: count, labelRows, label: classes[topClass]! }];
   });
 }
 
@@ -155,8 +155,8 @@ export function findLeakageWarnings(arena: Arena, data: Dataset): readonly strin
   if (data.classes.length < 2 || countCells(data) > limits.holdoutCellsMax) return [];
   const late = findFilledLate(arena, data);
   const lateNames = late.map(({ name }) => name);
-  const details = late.map(({ name, rows, right, label }) => {
-    return `${quoteExcerpt(name)} (${formatCount(right)} of ${formatCount(rows)} rows are ${quoteExcerpt(label)})`;
+  const details = late.map(({ name, rows, labelRows, label }) => {
+    return `${quoteExcerpt(name)} (${formatCount(labelRows)} of ${formatCount(rows)} rows are ${quoteExcerpt(label)})`;
   });
   const others = data.schema.features.filter(({ name }) => !lateNames.includes(name));
   const synonyms = findLabelCopies(arena, data, others);

@@ -77,7 +77,7 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
   const { typed } = requestedJob;
   const job = {
     ...requestedJob,
-    ...(resumed?.from !== undefined && { warmStart: resumed.from }),
+    ...(resumed?.warmStartPath !== undefined && { warmStart: resumed.warmStartPath }),
     ...(resumed?.legacyWeights && { legacyWeights: true as const }),
     ...(resumed?.hasOffsets === false && {
       needsOrigin: 'the checkpoint was begun without offsets',

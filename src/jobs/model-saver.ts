@@ -1,7 +1,7 @@
 // Saves the model of a training. If a run is asked to end, its model is saved before it is scored, because scoring may
 // take longer than a batch scheduler waits. If the write fails, the model stays in memory and the write is retried.
 //
-//   arrived   the model is trained but not scored yet; it is saved at once if the run is asked to end
+//   onTrained the model is trained but not scored yet; it is saved at once if the run is asked to end
 //   finish    saves the model with its scores, at the end
 import type { Dataset } from '../engine/dataset/dataset.ts';
 import { SystemError } from '../base/errors.ts';
@@ -27,7 +27,7 @@ type SaveResult = { readonly modelHash: string; readonly out: string | null };
 export type ModelSaver = {
   /** @returns the reason if the run cannot end with a model; otherwise undefined */
   endEarly(by: EarlyEnd): string | undefined;
-  arrived(trained: TrainedModel): Promise<void>;
+  onTrained(trained: TrainedModel): Promise<void>;
   finish(scored: ScoredOutcome): Promise<SaveResult>;
 };
 
@@ -131,7 +131,7 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
       earlySave ??= unscored && saveUnscored();
       return undefined;
     },
-    async arrived(trained) {
+    async onTrained(trained) {
       by ??= host.endedBy;
       host.arrived?.();
       // No early save for a model that is sharded across several hosts: all hosts must save it together.

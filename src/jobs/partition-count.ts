@@ -42,7 +42,7 @@ export async function choosePartitionCount(
   if (count === undefined || (resumed !== undefined && !matchesCheckpoint(resumed, count)))
     return undefined;
   const differs = count === 1 ? await fitsFirstHost(training, loaded) : count !== world.partitions;
-  const files = { given: job.input.opening?.given, remote: hooks.remote, folders: true };
+  const files = { given: job.input.opening?.given, remote: hooks.remote, allowsFolders: true };
   return differs && (await canReadAgain([...job.data, ...job.test], files, world))
     ? count
     : undefined;

@@ -163,13 +163,13 @@ export function evaluateJob(job: EvaluateJob, hooks: JobHooks): Promise<JobDone>
         if (isLabelled) requireLabels(job, data);
         if (job.page) requireSingleTarget(trained.facts, '--page');
         const rows = countRecords(data);
-        let drawn: ReportWithCurves | undefined;
+        let report: ReportWithCurves | undefined;
         const listeners = {
           maxBytes: computeRankingBudget(host, job, rows),
-          ...(job.page && { onCurves: (charts: ReportWithCurves) => (drawn = charts) }),
+          ...(job.page && { onCurves: (charts: ReportWithCurves) => (report = charts) }),
         };
         const evaluation = await evaluateModel(session, model, trained, data, listeners);
-        if (job.page) await writePage(job, job.page, { model: trained.model, drawn });
+        if (job.page) await writePage(job, job.page, { model: trained.model, report });
         const { top = 10 } = job.ranking ?? {};
         const ranked =
           seen && (await model.ranking?.(session, trained, { data, seen: seen as never, top }));
@@ -186,19 +186,19 @@ export function evaluateJob(job: EvaluateJob, hooks: JobHooks): Promise<JobDone>
 async function writePage(
   { modelDirectory, data }: EvaluateJob,
   { file, command }: NonNullable<EvaluateJob['page']>,
-  { model, drawn }: { readonly model: string; readonly drawn: ReportWithCurves | undefined },
+  { model, report }: { readonly model: string; readonly report: ReportWithCurves | undefined },
 ): Promise<void> {
   const what = `--page ${file}`;
-  if (drawn === undefined) {
+  if (report === undefined) {
     const rule = `${what} needs predicted classes or numbers, and ${model} gives neither here`;
     throw new SystemError('ERR_CONFIG', `${rule}\nleave --page out`);
   }
-  const about = `${basename(modelDirectory)} (${model}) on ${data.map((path) => basename(path)).join(', ')}`;
+  const description = `${basename(modelDirectory)} (${model}) on ${data.map((path) => basename(path)).join(', ')}`;
   // Imported lazily, because the module includes the page's script.
   const { renderEvaluationPage } = await import('../models/metrics/page/html.ts');
   try {
     await makeFolder(dirname(resolve(file)));
-    await writeFileAtomic(file, what, [renderEvaluationPage({ about, command, ...drawn })]);
+    await writeFileAtomic(file, what, [renderEvaluationPage({ description, command, ...report })]);
   } catch (cause) {
     throw toWriteError(what, cause);
   }
@@ -225,11 +225,15 @@ function findRowNames(data: Dataset, first: number): RowNames | undefined {
   if (data.kind === 'samples' && data.ids !== undefined) {
     const { column, parts, always } = data.ids;
     const lookupName = createNameLookup(parts);
-    return { columns: [column], of: (row) => [lookupName(first + row)], ...(always && { always }) };
+    return {
+      columns: [column],
+      readCells: (row) => [lookupName(first + row)],
+      ...(always && { always }),
+    };
   }
   if (data.kind !== 'corpus' || data.names.length === 0) return undefined;
   const { names } = data;
-  return { columns: ['document'], of: (row) => [names[first + row] ?? ''] };
+  return { columns: ['document'], readCells: (row) => [names[first + row] ?? ''] };
 }
 
 /** A model that turns rows into codes, which `--inverse` reads. */

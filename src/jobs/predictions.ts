@@ -31,7 +31,7 @@ export type PredictionFormat = {
 /** Id columns that name the rows in their file. The model does not use these columns. */
 export type RowNames = {
   readonly columns: readonly string[];
-  readonly of: (row: number) => readonly string[];
+  readonly readCells: (row: number) => readonly string[];
   /** Include the names in plain lines, too: if each row is a file, row numbers are useless. */
   readonly always?: true;
 };
@@ -283,7 +283,7 @@ function* csvLines(
   const idColumns = dedupeIdNames(names, columns);
   if (follows !== true) yield record([...idColumns, ...columns].map(cell));
   for (let row = 0; row < rows; row++) {
-    yield record([...(names?.of(row) ?? []), ...cells(row)].map(cell));
+    yield record([...(names?.readCells(row) ?? []), ...cells(row)].map(cell));
   }
 }
 
@@ -302,7 +302,9 @@ function* jsonTargets(
   const object = (members: readonly (readonly [name: string, text: string])[]) =>
     `{${members.map(([name, text]) => `${JSON.stringify(name)}:${text}`).join(',')}}`;
   for (let row = 0; row < (perTarget[0]?.rows ?? 0); row++) {
-    const ids = (names?.of(row) ?? []).map((id, i) => [idColumns[i]!, JSON.stringify(id)] as const);
+    const ids = (names?.readCells(row) ?? []).map(
+      (id, i) => [idColumns[i]!, JSON.stringify(id)] as const,
+    );
     const values = perTarget.map(({ name, value }) => [name, JSON.stringify(value(row))] as const);
     const ends = perTarget.flatMap(({ name, beside }) => {
       const cells = beside.map(({ of }) => of(row));
@@ -330,7 +332,7 @@ function* jsonLines(predictions: OnePrediction, names: RowNames | undefined): Ge
   const member = (key: string) => `${JSON.stringify(key)}:`;
   const [ids, keys] = [idColumns.map(member), classes.map(member)];
   for (let row = 0; row < rows; row++) {
-    const members = (names?.of(row) ?? []).map((id, i) => `${ids[i]}${JSON.stringify(id)}`);
+    const members = (names?.readCells(row) ?? []).map((id, i) => `${ids[i]}${JSON.stringify(id)}`);
     if (predictions.kind === 'codes') {
       const code = probabilities(row).map((x) => round(x, countCodeDigits(predictions)));
       members.push(member('code') + JSON.stringify(code));
@@ -356,7 +358,7 @@ function* namedLines(
 ): Generator<string> {
   let row = hasHeader ? -1 : 0;
   for (const line of lines) {
-    const idColumns = row < 0 ? names.columns : names.of(row);
+    const idColumns = row < 0 ? names.columns : names.readCells(row);
     yield [...idColumns.map(printable), line].join('\t');
     row += 1;
   }

@@ -85,7 +85,7 @@ export function createPreviewCollector(maxRows: number, { facts }: Pick<TrainedM
       for (let row = 0; row < rows; row++) {
         const rowProbability = probability(row);
         if (top.length === maxRows && rowProbability <= lastItem(top).probability) continue;
-        const named = names?.of(row) ?? [String(first + row + 1)];
+        const named = names?.readCells(row) ?? [String(first + row + 1)];
         // Skips a totals line below the table: it gets a prediction, but is not a real row.
         if (named.some(isTotalName)) continue;
         top.push({ probability: rowProbability, cells: [...named, ...cells(row).map(formatCell)] });

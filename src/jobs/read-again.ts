@@ -19,10 +19,10 @@ export function isRereadable(
 /** True if all hosts can read the files again. Rank 0 decides, because other hosts may get a file only through it. */
 export async function canReadAgain(
   paths: readonly string[],
-  options: Parameters<typeof isRereadable>[1] & { readonly folders: boolean },
+  options: Parameters<typeof isRereadable>[1] & { readonly allowsFolders: boolean },
   world: World | undefined,
 ): Promise<boolean> {
-  const canReread = paths.every((path) => isRereadable(path, options, options.folders));
+  const canReread = paths.every((path) => isRereadable(path, options, options.allowsFolders));
   if (world === undefined) return canReread;
   return (await collective(world, 'files', (comm) => comm.allGather(canReread)))[0] === true;
 }

@@ -9,11 +9,11 @@ import { countLocalRows } from '../models/core/parallel/rows.ts';
 /** A column whose categories group the rows. */
 export type Grouping = CategoryColumn | CodeColumn;
 
-/** A range of `width` columns that starts at column `to`. */
-type Columns = { readonly to: number; readonly width: number };
+/** A range of `width` columns that starts at column `start`. */
+type Columns = { readonly start: number; readonly width: number };
 
 const toColumnRange = (column: Grouping): Columns => {
-  return { to: column.to, width: column.kind === 'code' ? 1 : column.categories.length };
+  return { start: column.to, width: column.kind === 'code' ? 1 : column.categories.length };
 };
 
 /** The view of the arena that has the cell type of `data`. */
@@ -29,7 +29,7 @@ export const selectCellView = (
 export function visitCells(
   { i32 }: Arena,
   data: Samples,
-  { to, width }: Columns,
+  { start, width }: Columns,
   visit: (row: number, column: number, index: number) => void,
 ): void {
   let row = 0;
@@ -38,13 +38,13 @@ export function visitCells(
       if (data.storage === 'csr') {
         const end = i32[block.rowStart / 4 + i + 1]!;
         for (let entry = i32[block.rowStart / 4 + i]!; entry < end; entry++) {
-          const column = i32[block.index / 4 + entry]! - to;
+          const column = i32[block.index / 4 + entry]! - start;
           if (column < 0 || column >= width) continue;
           visit(row, column, block.value / 4 + entry);
         }
         continue;
       }
-      const first = (data.storage === 'u8' ? block.x : block.x / 4) + i * data.stride + to;
+      const first = (data.storage === 'u8' ? block.x : block.x / 4) + i * data.stride + start;
       for (let column = 0; column < width; column++) visit(row, column, first + column);
     }
   }

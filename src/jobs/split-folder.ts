@@ -26,13 +26,13 @@ function choose({ test, heldBack }: TrainJob, layout: SplitFolders): SplitChoice
       );
   const unused = parts
     .filter((part) => part !== trainPart && part !== testPart)
-    .map(({ at }) => path(at));
-  const trial = testPart === undefined ? '' : `, tries the model on ${path(testPart.at)}`;
+    .map(({ subpath }) => path(subpath));
+  const trial = testPart === undefined ? '' : `, tries the model on ${path(testPart.subpath)}`;
   const rest = unused.length === 0 ? '' : `, leaves out ${unused.join(' and ')}`;
   return {
-    data: [path(trainPart.at)],
-    test: testPart === undefined ? test : [path(testPart.at)],
-    note: `${folder}: learns from ${path(trainPart.at)}${trial}${rest}`,
+    data: [path(trainPart.subpath)],
+    test: testPart === undefined ? test : [path(testPart.subpath)],
+    note: `${folder}: learns from ${path(trainPart.subpath)}${trial}${rest}`,
   };
 }
 

@@ -98,15 +98,15 @@ async function fitAndEvaluate(
     const { facts, ...named } = attachSchema(trained, data);
     return { ...named, facts: { ...facts, ...point } };
   };
-  const arrived = (trained: TrainedModel) => saver.arrived(complete(trained));
+  const arrived = (trained: TrainedModel) => saver.onTrained(complete(trained));
   allHooks.onCanEndEarly?.((by) => saver.endEarly(by));
   const endReport =
     job.watched === true ? host.report?.(loaded.startMs, allHooks.onEvent) : undefined;
   // The test file is scored afterwards, as `evaluate` does it.
   const isSkipped = model.skipsTest?.(data as Samples, job.options, world.size) === true;
   const evaluatesHere = !isSkipped && hasReport(model, job.options, data);
-  const files = evaluatesHere ? test : undefined;
-  const leakedRows = await countTestOverlap(session, data, files);
+  const testData = evaluatesHere ? test : undefined;
+  const leakedRows = await countTestOverlap(session, data, testData);
   const lag = monitorEventLoopDelay({ resolution: lagTickMs });
   lag.enable();
   const fitStartMs = performance.now();
@@ -127,12 +127,12 @@ async function fitAndEvaluate(
     ...trial,
     // After an early stop, the user should not have to wait for a held-out evaluation.
     heldBack: end.stoppedEarly === undefined ? job.heldBack : undefined,
-    files,
+    testData,
     leakedRows,
     // If the test files were chosen automatically, the result names them.
     ...(job.test.join() !== requestedJob.test.join() && { names: job.test }),
-    wish: thresholdSpec,
-    ms: trainedMs - fitStartMs,
+    thresholdSpec,
+    trainingMs: trainedMs - fitStartMs,
   });
   const { operatingPoint = point.operatingPoint } = unseen ?? {};
   if (operatingPoint === point.operatingPoint) warnOfUntunedCosts(session, thresholdSpec, point);

@@ -123,9 +123,9 @@ export async function readTrainingData(
   const datasets = await withLoaders(
     host,
     async (pool) => {
-      const reading = { ...common, pool };
-      const both = await readTrainAndTest(model.input, { reading, data, test, from });
-      return { ...both, validation: await readValidation(reading, job.options, both.data) };
+      const readContext = { ...common, pool };
+      const both = await readTrainAndTest(model.input, { readContext, data, test, from });
+      return { ...both, validation: await readValidation(readContext, job.options, both.data) };
     },
     [...data, ...test, ...listValidationFiles(job.options)],
   );

@@ -130,7 +130,7 @@ test('spill: nothing is left of a load that is refused or aborted, at whatever t
 test('spill: a job reads what it trains on into a file, not what it is tested on', async () => {
   const path = put(host, '0:1 2:1\n0:3\n');
   const said: string[] = [];
-  const reading: ReadContext = {
+  const readContext: ReadContext = {
     host: host as unknown as JobHost,
     pool: host.pool,
     spill: { directory: freshFolder() },
@@ -140,7 +140,11 @@ test('spill: a job reads what it trains on into a file, not what it is tested on
     },
     input: { format: undefined, label: 'last', delimiter: undefined, header: undefined },
   };
-  const { data, test } = await readTrainAndTest('corpus', { reading, data: [path], test: [path] });
+  const { data, test } = await readTrainAndTest('corpus', {
+    readContext,
+    data: [path],
+    test: [path],
+  });
   assert.ok(data.kind === 'corpus' && test?.kind === 'corpus');
   assert.equal([data.spill?.bytes, data.blocks.length], [24, 1]);
   assert.equal([test.spill, test.blocks.length], [undefined, 1]);

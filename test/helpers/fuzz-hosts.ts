@@ -95,7 +95,7 @@ export function runHosts(
     },
     onRestart(rank) {
       // A new life takes no part in the run of the old one.
-      network.open(rank, { packet: nothing, room: nothing, lost: nothing });
+      network.open(rank, { packet: nothing, onDrain: nothing, lost: nothing });
     },
   });
   const places = hosts.map((host, rank) => {

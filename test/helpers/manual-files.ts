@@ -93,7 +93,7 @@ function onnxOfLine(): Uint8Array {
     version: '1',
     inputs: [describeTensor('table', 2)],
     outputs: [describeTensor('number', 1)],
-    about: {},
+    metadata: {},
   });
 }
 

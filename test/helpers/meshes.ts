@@ -44,7 +44,7 @@ export function watch(mesh: Mesh, logs: string[] = []): Host {
     packet: (from, { header, payload }) => {
       seen.packets.push({ from, header, bytes: Buffer.from(payload) });
     },
-    room: (to) => seen.rooms.push(to),
+    onDrain: (to) => seen.rooms.push(to),
     lost: (rank, fault) => seen.lost.push({ rank, fault }),
   });
   return { mesh, seen, logs };

@@ -34,7 +34,7 @@ export function placeNetwork(lab: Lab, net: Net, count: number, userKernels: Use
       { first: 0, last: Math.min(layer.inputs, packedRows) },
       { first: packedRows, last: layer.inputs },
     ]) {
-      const own = { at: at[l]!, panels, back: l === 0 ? 0 : back };
+      const own = { at: at[l]!, panels, transposedPanels: l === 0 ? 0 : back };
       if (rows.last > rows.first) packRows(lab.kernels, layer, own, rows);
     }
   });

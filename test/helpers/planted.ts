@@ -69,7 +69,7 @@ export const ignoresIncarnations: CreateSession = (config, nowMs) => {
   const session = new Session(config, nowMs);
   return around(session, (input, atMs) => {
     if (input.kind !== 'frame') return session.step(input, atMs);
-    const frame = { ...input.frame, from: peerIncarnation, to: incarnation };
+    const frame = { ...input.frame, fromIncarnation: peerIncarnation, toIncarnation: incarnation };
     return session.step({ kind: 'frame', frame }, atMs);
   });
 };
@@ -80,7 +80,7 @@ export const ignoresBackpressure: CreateSession = (config, nowMs) => {
   return around(
     session,
     (input, atMs) => session.step(input, atMs),
-    () => session.bufferedBytes.sending + 512 < config.hardBytes,
+    () => session.bufferedBytes.sending + 512 < config.hardLimitBytes,
   );
 };
 

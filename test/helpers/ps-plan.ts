@@ -86,7 +86,7 @@ export function drawTrouble(prng: Prng, size: number, horizonMs: number): FaultP
 
 export function drawSettings(prng: Prng): Partial<SessionSettings> {
   return {
-    hardBytes: 2 ** 20,
+    hardLimitBytes: 2 ** 20,
     windowBytes: 2 ** 16,
     softBytes: pickOne(prng, [500, 4000, 60_000]),
     heartbeatMs: 100,

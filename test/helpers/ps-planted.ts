@@ -72,7 +72,7 @@ const eachPush = (change: (push: Push) => Push) => (outputs: readonly ShardOutpu
 /** Reads that wait for a clock are answered one clock before it. */
 export const answersEarly = shardWith((shard) => ({
   step: (input) =>
-    shard.step(input.kind === 'ask' ? { ...input, required: input.required - 1 } : input),
+    shard.step(input.kind === 'ask' ? { ...input, minClock: input.minClock - 1 } : input),
 }));
 
 /** A push claims to contain the clocks of the fastest host instead of the slowest. */
@@ -121,7 +121,7 @@ export const forgetsReplay = clientWith(
   (client) => (input) =>
     client
       .step(input)
-      .map((output) => (output.kind === 'install' ? { ...output, replay: [] } : output)),
+      .map((output) => (output.kind === 'install' ? { ...output, replayEpochs: [] } : output)),
 );
 
 /** A batch is released when the one before it is confirmed. */

@@ -69,7 +69,7 @@ function clientLine(output: ClientOutput): string {
     case 'cut':
       return `cut epoch=${output.epoch} clock=${output.clock}${output.early ? ' early' : ''}`;
     case 'install':
-      return `install from=${output.from} replay=${list(output.replay)}`;
+      return `install from=${output.from} replay=${list(output.replayEpochs)}`;
     case 'release':
       return `release owner=${output.owner} epoch=${output.epoch}`;
     case 'visible':
@@ -89,7 +89,7 @@ function clientInput(words: Words): ClientInput {
       return { kind: 'quiet', clock: words.number('clock') };
     case 'want': {
       const want = { id: words.number('id'), table: words.number('table') };
-      return { kind: 'want', ...want, of: words.numbers('of'), whole: words.has('whole') };
+      return { kind: 'want', ...want, ownerRanks: words.numbers('of'), whole: words.has('whole') };
     }
     case 'values': {
       const [clock, includes] = [words.number('clock'), words.number('includes')];
@@ -154,8 +154,8 @@ function shardInput(words: Words): ShardInput {
       return { kind: words.verb, from, table, rows: words.rows() };
     case 'ask': {
       const rows = words.has('all') ? 'all' : words.rows();
-      const [id, required] = [words.number('id'), words.number('required')];
-      return { kind: 'ask', from, table, rows, id, required };
+      const [id, minClock] = [words.number('id'), words.number('required')];
+      return { kind: 'ask', from, table, rows, id, minClock };
     }
     case 'full':
     case 'room':

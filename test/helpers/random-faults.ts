@@ -107,9 +107,11 @@ export function drawFaults(prng: Prng, swarm: Swarm): FaultPlan {
   // Crashes hide the effects of other faults, so they are rarer.
   const crashes = several(prng, swarmWeight(prng, 0.05, 1), () => {
     const crash = { rank: prng.below(size), atMs: prng.uniform() * horizonMs };
-    const silent = prng.below(2) === 0;
+    const leavesConnectionsOpen = prng.below(2) === 0;
     const restartMs = crash.atMs + prng.uniform() * horizonMs;
-    return prng.below(2) === 0 ? { ...crash, silent } : { ...crash, silent, restartMs };
+    return prng.below(2) === 0
+      ? { ...crash, leavesConnectionsOpen }
+      : { ...crash, leavesConnectionsOpen, restartMs };
   });
   const slowdowns = drawSlowdowns(prng, swarm);
   const skews = new Map<number, ClockSkew>();

@@ -130,10 +130,10 @@ class World {
 
   run(): void {
     const { kills, freezes, signalMs } = this.plan;
-    for (const atMs of kills) this.time.at(atMs, 'kill', () => this.#hit('gone'));
-    for (const atMs of freezes) this.time.at(atMs, 'freeze', () => this.#hit('frozen'));
+    for (const atMs of kills) this.time.scheduleAt(atMs, 'kill', () => this.#hit('gone'));
+    for (const atMs of freezes) this.time.scheduleAt(atMs, 'freeze', () => this.#hit('frozen'));
     if (signalMs !== undefined) {
-      this.time.at(signalMs, 'signal', () => {
+      this.time.scheduleAt(signalMs, 'signal', () => {
         this.#signalledMs = this.time.nowMs;
         this.#feed({ kind: 'signal', name: 'SIGINT' });
       });
@@ -175,7 +175,7 @@ class World {
 
   #after(ms: number, act: () => void): void {
     const attempt = this.#attempt;
-    this.time.after(ms, 'process', () => {
+    this.time.scheduleAfter(ms, 'process', () => {
       if (attempt === this.#attempt && this.code === undefined) act();
     });
   }
@@ -185,7 +185,7 @@ class World {
   }
 
   #tick(): void {
-    this.time.after(limits.aliveMs, 'tick', () => {
+    this.time.scheduleAfter(limits.aliveMs, 'tick', () => {
       if (this.code !== undefined) return;
       this.#processes.forEach((_, rank) => this.#send(rank, { kind: 'alive' }));
       this.#feed({ kind: 'tick' });
@@ -247,10 +247,14 @@ class World {
       case 'kill':
         return this.#after(1, () => this.#end(output.rank, killed));
       case 'startCauseGrace':
-        this.#timers.push(this.time.after(1000, 'cause', () => this.#feed({ kind: 'causeOver' })));
+        this.#timers.push(
+          this.time.scheduleAfter(1000, 'cause', () => this.#feed({ kind: 'causeOver' })),
+        );
         return;
       case 'startGrace':
-        this.#timers.push(this.time.after(5000, 'grace', () => this.#feed({ kind: 'graceOver' })));
+        this.#timers.push(
+          this.time.scheduleAfter(5000, 'grace', () => this.#feed({ kind: 'graceOver' })),
+        );
         return;
       case 'restart':
         if (this.time.nowMs >= this.#signalledMs)

@@ -24,7 +24,7 @@ function intercept(
         ways.set(from, way);
         way(packet);
       },
-      room: (to) => listener.room(to),
+      onDrain: (to) => listener.onDrain(to),
       lost: (to, fault) => listener.lost(to, fault),
     };
   };
@@ -79,10 +79,10 @@ export const foldsTwice: Interceptor = intercept((give, _, rank) => (packet) => 
   give(packet);
   if (packetKind(packet) !== 'shared' || rank > 0) return;
   const message = packet.header as Extract<RouterMessage, { kind: 'shared' }>;
-  const [space = 0, from = 0, bytes = 0] = message.parts.slice(-3);
+  const [space = 0, from = 0, bytes = 0] = message.ranges.slice(-3);
   if (space < firstLog) return;
   const payload = packet.payload.slice(-bytes);
-  give({ header: { ...message, parts: [space + 1, from, bytes] }, payload });
+  give({ header: { ...message, ranges: [space + 1, from, bytes] }, payload });
 });
 
 /** Two workers of a host are taken for each other. */

@@ -24,14 +24,14 @@ type Event = { readonly atMs: number; readonly order: number; readonly run: () =
 
 const windowBytes = 4096;
 const softBytes = 2048;
-const hardBytes = 8192;
+const hardLimitBytes = 8192;
 
 function createConfig(rank: number): SessionConfig {
   const incarnations = { incarnation: 100 + rank, peerIncarnation: 101 - rank };
-  const sizes = { softBytes, hardBytes, windowBytes };
+  const sizes = { softBytes, hardLimitBytes, windowBytes };
   const times = { resendMs: 40, heartbeatMs: 100, silenceMs: 400, peerTimeoutMs: 60_000 };
   const pauses = { reconnectMinMs: 5, reconnectMaxMs: 50 };
-  const ends = { rank, peer: 1 - rank, connects: rank === 1, ...incarnations };
+  const ends = { rank, peer: 1 - rank, isInitiator: rank === 1, ...incarnations };
   return { ...sessionDefaults, ...ends, ...sizes, ...times, ...pauses };
 }
 
@@ -66,16 +66,16 @@ export function runChannel(seed: number, packets: number, canary: Canary = 'none
     const session = sessions[rank]!;
     for (const output of session.step(input, nowMs)) act(rank, output);
     const { sending, receiving } = session.bufferedBytes;
-    if (sending > hardBytes + 128) fail(`rank ${rank} holds ${sending} bytes to send`);
+    if (sending > hardLimitBytes + 128) fail(`rank ${rank} holds ${sending} bytes to send`);
     if (receiving > windowBytes) fail(`rank ${rank} holds ${receiving} bytes received`);
   };
 
-  const disconnect = (why: string) => {
+  const disconnect = (reason: string) => {
     if (!up) return;
     up = false;
     cuts += 1;
     for (const rank of [0, 1]) {
-      later(prng.below(20), () => up || feed(rank, { kind: 'disconnected', why }));
+      later(prng.below(20), () => up || feed(rank, { kind: 'disconnected', reason }));
     }
   };
 
@@ -112,7 +112,7 @@ export function runChannel(seed: number, packets: number, canary: Canary = 'none
         return deliver(rank, output);
       case 'connect':
         return later(1 + prng.below(10), () => {
-          if (prng.below(4) === 0) return feed(1, { kind: 'disconnected', why: 'refused' });
+          if (prng.below(4) === 0) return feed(1, { kind: 'disconnected', reason: 'refused' });
           up = true;
           if (canary === 'forgets-after-cut' && cuts > 0)
             sessions[1] = new Session(createConfig(1), 0);
@@ -120,7 +120,7 @@ export function runChannel(seed: number, packets: number, canary: Canary = 'none
           feed(1, { kind: 'connected' });
         });
       case 'drop':
-        return disconnect(output.why);
+        return disconnect(output.reason);
       case 'lost':
         return fail(`rank ${rank}: ${output.fault.message}`);
       case 'closed':

@@ -5,7 +5,7 @@ import { sessionDefaults } from '../../src/engine/transport/session-types.ts';
 import { Session } from '../../src/engine/transport/session.ts';
 
 const none = new Uint8Array(0);
-const sizes = { softBytes: 400, hardBytes: 1000, windowBytes: 1000 };
+const sizes = { softBytes: 400, hardLimitBytes: 1000, windowBytes: 1000 };
 
 type Words = Readonly<Record<string, string>>;
 
@@ -19,8 +19,8 @@ function parseFrame(kind: string, words: Words): Frame {
   const header = said ? encodeHeader(words['header'] ?? null) : none;
   return {
     kind: kind as FrameKind,
-    from: number('from', 201),
-    to: number('to', 100),
+    fromIncarnation: number('from', 201),
+    toIncarnation: number('to', 100),
     seq: number('seq', 0),
     ack: number('ack', 0),
     credit: number('credit', 1000),
@@ -39,7 +39,7 @@ function parseInput(verb: string, rest: readonly string[]): SessionInput {
     case 'frame':
       return { kind: 'frame', frame: parseFrame(rest[0] ?? '', parseWords(rest.slice(1))) };
     case 'disconnected':
-      return { kind: 'disconnected', why: rest.join(' ') };
+      return { kind: 'disconnected', reason: rest.join(' ') };
     case 'consumed':
       return { kind: 'consumed', bytes: Number(rest[0]) };
     case 'close':
@@ -68,7 +68,7 @@ function formatOutput(output: SessionOutput): string {
       return `deliver header=${String(header)} bytes=${payload.length} (consume ${output.bytes})`;
     }
     case 'drop':
-      return `drop: ${output.why}`;
+      return `drop: ${output.reason}`;
     case 'lost':
       return `lost ${output.fault.code}: ${output.fault.message}`;
     case 'left':
@@ -90,8 +90,8 @@ export function createTextSession(): (command: string) => readonly string[] {
     let words = command.split(' ');
     if (words[0] === 'session') {
       const resendMs = words.includes('lossy') ? 200 : undefined;
-      const connects = words.includes('connects');
-      session = new Session({ ...sessionDefaults, ...ends, ...sizes, resendMs, connects }, 0);
+      const isInitiator = words.includes('connects');
+      session = new Session({ ...sessionDefaults, ...ends, ...sizes, resendMs, isInitiator }, 0);
       return [String(session)];
     }
     if (words[0] === 'at') {

@@ -15,7 +15,7 @@ import { VirtualTime } from '../../src/engine/simulator/virtual-time.ts';
 /** As in production, five to ten times as fast, and with queues that are full now and then. */
 const stormSettings = {
   softBytes: 2048,
-  hardBytes: 8192,
+  hardLimitBytes: 8192,
   windowBytes: 3072,
   heartbeatMs: 100,
   silenceMs: 400,
@@ -71,7 +71,7 @@ function sendOn(host: VirtualHost, traffic: Traffic, bursts: number): void {
     memory.sampled(rank, to, host.bufferedBytes(to).sending);
   }
   const delayMs = (horizonMs / 8) * prng.uniform() ** 2;
-  time.after(delayMs, `traffic of ${rank}`, () => {
+  time.scheduleAfter(delayMs, `traffic of ${rank}`, () => {
     host.processor.run(0.001, 'burst', () => sendOn(host, traffic, bursts - 1));
   });
 }
@@ -122,7 +122,7 @@ export function storm(seed: number, options: StormOptions = {}): Storm {
         exactlyOnce.arrived(from, rank, { number: header, payload });
         memory.arrived(from, rank, frameBytes(payload));
       },
-      room: () => undefined,
+      onDrain: () => undefined,
       lost: (peer) => {
         losses += 1;
         exactlyOnce.lost(rank, peer);

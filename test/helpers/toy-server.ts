@@ -82,8 +82,8 @@ export function runToyServer(seed: number, { staleness, exact, bug }: ToyOptions
     pending[worker]?.push(...deltas);
     const doneMs = time.nowMs + 10 * prng.uniform();
     lastArrivalMs[worker] = Math.max(lastArrivalMs[worker] ?? 0, doneMs + 20 * prng.uniform() ** 3);
-    time.at(lastArrivalMs[worker] ?? 0, 'arrival', () => arrive(worker, deltas));
-    if (clock + 1 < clocks) time.at(doneMs, 'clock', () => begin(worker, clock + 1));
+    time.scheduleAt(lastArrivalMs[worker] ?? 0, 'arrival', () => arrive(worker, deltas));
+    if (clock + 1 < clocks) time.scheduleAt(doneMs, 'clock', () => begin(worker, clock + 1));
   };
   const begin = (worker: number, clock: number) => {
     const early = bug === 'one clock early' ? 1 : bug === 'waits for itself' ? -staleness - 1 : 0;

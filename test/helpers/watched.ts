@@ -1,6 +1,6 @@
 // Lines of a made-up watched run: hosts with given times per clock, under bounded staleness, computed clock by
 // clock.
-import type { BeginLine, EndLine, LogLine } from '../../src/tools/dashboard/log-line.ts';
+import type { RunStartLine, RunEndLine, LogLine } from '../../src/tools/dashboard/log-line.ts';
 import type { TrainDone } from '../../src/jobs/job.ts';
 import type { HostStatus, WorkerStatus } from '../../src/engine/program/events.ts';
 
@@ -76,7 +76,7 @@ function createStatus(
   return status;
 }
 
-export function createBeginLine({ clockMs, staleness, clocks }: Plan): BeginLine {
+export function createBeginLine({ clockMs, staleness, clocks }: Plan): RunStartLine {
   return {
     at: 0,
     kind: 'begin',
@@ -116,7 +116,10 @@ export function createLogLines(plan: Plan): readonly LogLine[] {
   return [createBeginLine(plan), ...events.sort((a, b) => a.at - b.at)];
 }
 
-export function createEndLine(lines: readonly LogLine[], more: Partial<EndLine> = {}): EndLine {
+export function createEndLine(
+  lines: readonly LogLine[],
+  more: Partial<RunEndLine> = {},
+): RunEndLine {
   return { at: lines.at(-1)!.at, kind: 'end', exitCode: 0, ...more };
 }
 

@@ -159,7 +159,7 @@ export function randomLog(
   for (let n = 0; n < taste.records; n++) {
     const table = tables[prng.below(tables.length)]!;
     const view = createTableView(arena, place.kernels, table);
-    view.point(table.at, log, 0);
+    view.bindTo(table.at, log, 0);
     const words = table.type === 'f32' ? arena.f32 : arena.i32;
     const fillRow = (row: number, at: number) => {
       const values = randomValues(table, prng, taste);

@@ -77,7 +77,7 @@ const json = (predictions: Predictions, names?: RowNames) =>
     (line) => JSON.parse(line) as object,
   );
 
-const ids: RowNames = { columns: ['customer'], of: (row) => [['00017', '=1+1'][row]!] };
+const ids: RowNames = { columns: ['customer'], readCells: (row) => [['00017', '=1+1'][row]!] };
 
 test('lines: one prediction each', () => {
   const lines = (of: Predictions) => [...formatPredictions(of, form('lines'))];
@@ -151,7 +151,7 @@ test('jsonl: an object a line', () => {
 });
 
 test('a column of the rows that is called like another one gets a name of its own', () => {
-  const names: RowNames = { columns: ['label', 'ham'], of: () => ['a', 'b'] };
+  const names: RowNames = { columns: ['label', 'ham'], readCells: () => ['a', 'b'] };
   assert.equal(csv(labelled, names)[0], ['label_id', 'ham_id', 'label', ...classes]);
   const [first] = json(labelled, names) as [Record<string, unknown>];
   assert.equal([first['label_id'], first['ham'], first['label']], ['a', 'b', classes[1]]);

@@ -203,8 +203,8 @@ test('rows on disk: a thread reads range after range into the same memory', () =
       choose: () => Promise.resolve({ directory: disk, kept: 0 }),
     };
     const { data } = await withLoaders(host, (pool) => {
-      const reading = { host, pool, hooks, input, spillPolicy };
-      return readTrainAndTest('samples', { reading, data: [two], test: [] });
+      const readContext = { host, pool, hooks, input, spillPolicy };
+      return readTrainAndTest('samples', { readContext, data: [two], test: [] });
     });
     await withSpillCleanup(data, assert.unreachable, () => {
       const tools = { arena: host.arena, kernels: host.kernels, poll: () => undefined };

@@ -103,7 +103,7 @@ async function saveFrom(
   assert.ok(first?.status === 'fulfilled', JSON.stringify(all));
   const card = { run: 0, program: 'mf-sgd', partitions: 4, identity, written: 'then' };
   const kept = { clock, partitions: 4, hosts: size, state: null, parts: {}, filed: sizes };
-  await withStates(directory, { reads: false }, (folder) =>
+  await withStates(directory, { needsContent: false }, (folder) =>
     writeState(folder, { ...card, files: first.value }, kept),
   );
 }
@@ -247,7 +247,7 @@ test('state files: in a bucket, with the files of older states removed', async (
       'run-0-3.state',
       'states.json',
     ]);
-    const [state] = await withStates(directory, { reads: true }, (folder) =>
+    const [state] = await withStates(directory, { needsContent: true }, (folder) =>
       readStates(folder, {
         onSkip: () => undefined,
         replace: () => Promise.resolve(false),

@@ -141,7 +141,7 @@ for (const { layers: text, image, normed = false } of some(cases, 3)) {
       Int32Array.from({ length: 4 * count }, (_, i) => (i % 4 === 3 ? (i >> 2) % classes : 0)),
     );
     const loss = { kind: 'softmax', target: 'class', mean: 0, factor: 1 } as const;
-    computeLoss(lab.kernels, { net, loss, part, directory, costs: 0, share: 1 });
+    computeLoss(lab.kernels, { net, loss, part, directory, sampleWeights: 0, share: 1 });
     backward(tools, net, weights, part);
     const total = () => run().reduce((sum, z, i) => sum + softmaxLoss(z, i % classes), 0);
     net.layers.forEach((layer, l) => {

@@ -337,7 +337,7 @@ for (const { name, activation, normed = false, keep = 1, loss } of cases) {
       );
     });
     const share = 1 / count;
-    const found = computeLoss(lab.kernels, { net, loss, part, directory, costs: 0, share });
+    const found = computeLoss(lab.kernels, { net, loss, part, directory, sampleWeights: 0, share });
     backward(tools, net, weights, part);
 
     const layers = net.layers.map((layer, l): oracle.OracleLayer => {

@@ -112,7 +112,7 @@ test('auto: the time of a training on all rows is that of rows, and what is the 
 test('auto: the best is that on the folds that two have, not the one with more of them', () => {
   const scored = (...accuracies: number[]) => ({
     scores: accuracies.map((accuracy) => ({ accuracy })),
-    tested: accuracies.map((_, i) => 10 - (i % 2)),
+    testRowCounts: accuracies.map((_, i) => 10 - (i % 2)),
   });
   const [quick, slow, poor] = [scored(0.86, 0.85, 0.9), scored(0.87, 0.88), scored(0.8)];
   const best = (entries: readonly ReturnType<typeof scored>[]) =>

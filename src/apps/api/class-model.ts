@@ -66,7 +66,7 @@ export class ClassModel<L extends AnyLabel = Label> {
 
   /** Intercepts: one for each class for mlr, a single one for logistic, none for a model without intercepts. Float64 if a column is far from zero. */
   get intercept(): Float32Array {
-    const stored = this.#predictor.floats('intercept');
+    const stored = this.#predictor.findFloatTensor('intercept');
     if (this.#predictor.offsets.length === 0) return stored;
     return declareAsFloat32(
       Float64Array.from(stored, (value, k) =>

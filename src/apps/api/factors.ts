@@ -56,7 +56,10 @@ export class FactorModel {
   /** The factors, such as principal components or NMF parts. Each has one number per column. */
   get factors(): Float32Array[] {
     const { facts } = this.#predictor.fitted;
-    return splitRows(this.#predictor.floats(this.#predictor.factors), facts['features'] as number);
+    return splitRows(
+      this.#predictor.findFloatTensor(this.#predictor.factors),
+      facts['features'] as number,
+    );
   }
 
   /** Names of the columns of `factors`: `age`, `city=Paris`. Empty if it was trained on rows of numbers. */

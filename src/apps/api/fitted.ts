@@ -170,7 +170,7 @@ export function createLazyModel(
   return { model, facts, tensors: lazyTensors };
 }
 
-/** Arguments of `withModelOnHost`. `put` copies the model into the host: `copyModelToHost` (the default) or `createLazyModel`. */
+/** Arguments of `withModelOnHost`. `copyModel` copies the model into the host: `copyModelToHost` (the default) or `createLazyModel`. */
 type ModelCall<D> = {
   readonly fitted: Fitted;
   readonly options?: FitOptions;

@@ -57,7 +57,7 @@ export type LoadedInput = {
   readonly read: Pick<LoadedSamples, 'notes' | 'warnings' | 'schema'>;
   /** Class labels in their original types: string, number or boolean. */
   readonly classes: readonly AnyLabel[];
-  /** The rows as read with the options `again`. */
+  /** The rows as read with `secondParseOptions`. */
   readonly again?: LoadedInput;
 };
 

@@ -103,10 +103,10 @@ async function withLog(
   const { openRunLog } = await import('../../tools/dashboard/run-directory.ts');
   const { watchRun } = await import('../../tools/dashboard/run-lines.ts');
   const hosts = [{ rank: 0, host: hostname() }];
-  const facts = { job, hosts, startedAt: new Date().toISOString() };
+  const runInfo = { job, hosts, startedAt: new Date().toISOString() };
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
-  const log = await openRunLog({ directory, facts, rank: 0, warn });
-  const watcher = watchRun({ facts, listeners: [log], nowMs: () => performance.now() });
+  const log = await openRunLog({ directory, facts: runInfo, rank: 0, warn });
+  const watcher = watchRun({ runInfo, listeners: [log], nowMs: () => performance.now() });
   const onEvent: JobHooks['onEvent'] = (event) => {
     watcher.event(0, event);
     hooks.onEvent(event);

@@ -34,7 +34,7 @@ export class KmeansModel {
   get centres(): Float32Array {
     const { fitted, offsets } = this.#predictor;
     const centres = addOffsets(
-      this.#predictor.floats('centres'),
+      this.#predictor.findFloatTensor('centres'),
       fitted.facts['features'] as number,
       offsets,
     );

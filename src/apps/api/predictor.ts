@@ -91,7 +91,7 @@ export class Predictor<P> {
   get weights(): Float32Array {
     const { facts } = this.fitted;
     const isLinear = 'intercept' in facts && facts['kernel'] === undefined;
-    return isLinear ? this.floats('weights') : new Float32Array(0);
+    return isLinear ? this.findFloatTensor('weights') : new Float32Array(0);
   }
 
   /** What the training subtracted from the columns that are far from zero. */
@@ -107,7 +107,7 @@ export class Predictor<P> {
   }
 
   /** The model's float tensor of this name, or an empty array. */
-  floats(name: string): Float32Array {
+  findFloatTensor(name: string): Float32Array {
     return readFloatTensor(this.fitted, name) ?? new Float32Array(0);
   }
 

@@ -69,10 +69,11 @@ function readFile(
   return withRemote([path], quiet, (rename, hooks) => {
     const paths = [rename(path)];
     const read = async (pool: Parameters<Parameters<typeof withLoaders>[1]>[0]) => {
-      const reading = { ...common, hooks, pool };
+      const readContext = { ...common, hooks, pool };
       if (known !== undefined)
-        return readForModel(model.input, reading, { paths, trained: known.trained });
-      return (await readTrainAndTest(model.input, { reading, data: paths, test: [], from })).data;
+        return readForModel(model.input, readContext, { paths, trained: known.trained });
+      return (await readTrainAndTest(model.input, { readContext, data: paths, test: [], from }))
+        .data;
     };
     return withLoaders(host, read, paths);
   });

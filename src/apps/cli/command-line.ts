@@ -26,7 +26,7 @@ function createRankRequest(request: JobRequest, { rankInfo, launcher }: JoinedRu
   const view = rankInfo.rank === 0 ? {} : { quiet: true, json: false };
   const rankJob = {
     ...job,
-    threads: threads ?? computeCoreShare(rankInfo, launcher?.binds === true),
+    threads: threads ?? computeCoreShare(rankInfo, launcher?.pinsCores === true),
   };
   return { ...request, job: rankJob, view: { ...request.view, ...view } };
 }
@@ -89,7 +89,7 @@ async function runJob(
     request.job.command === 'train'
       ? await attachWatchers(request.watch, {
           ...run,
-          block: renderer.isLive && !small,
+          showsProgressBlock: renderer.isLive && !small,
           isListed: !small,
           job: request.job,
         })

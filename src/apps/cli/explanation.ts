@@ -85,7 +85,7 @@ function formatEffects(explanation: Explanation, { width, all }: Layout): string
   const factor = `${unit === 'log odds' ? 'odds' : 'mean'}${hasMargins ? ' (95 %)' : ''}`;
   const effectHeader = isMultiplicative(unit) ? factor : 'adds';
   const head = ['column', 'change', effectHeader, ...lastCells('coefficient', 'importance')];
-  const table = formatFittedTable([head, ...rows], { width, left: new Set([0, 1]) });
+  const table = formatFittedTable([head, ...rows], { width, leftAligned: new Set([0, 1]) });
   return `${wrapText(`What changes ${what}`, width)}\n\n${table}`;
 }
 
@@ -103,8 +103,8 @@ function formatCurves(explanation: Explanation, { width }: Layout): string {
   const range = `from ${min} (▁) to ${max} (█)`;
   const intro = `How ${describeSubject(explanation)} changes with each column alone: ${range}.`;
   const head = ['column', 'importance', 'by its value'];
-  const left = new Set([0, head.length - 1]);
-  return `${wrapText(intro, width)}\n\n${formatFittedTable([head, ...rows], { width, left })}`;
+  const leftAligned = new Set([0, head.length - 1]);
+  return `${wrapText(intro, width)}\n\n${formatFittedTable([head, ...rows], { width, leftAligned })}`;
 }
 
 function formatRow(
@@ -126,7 +126,9 @@ function formatRow(
       printable(cell),
     ]);
   const table =
-    rows.length === 0 ? '' : `\n${formatFittedTable(rows, { width, left: new Set([1, 2]) })}`;
+    rows.length === 0
+      ? ''
+      : `\n${formatFittedTable(rows, { width, leftAligned: new Set([1, 2]) })}`;
   return `\n${wrapText(head, width)}\n${table}`;
 }
 
@@ -149,9 +151,9 @@ function formatNotes(explanation: Explanation, { width, all }: Layout): string {
 export type Layout = { readonly width: number; readonly all: boolean };
 
 function formatMain(explanation: Explanation, layout: Layout): string {
-  const { columns, clusters, factors, score: what } = explanation;
+  const { columns, clusters, factors, score: heading } = explanation;
   if (clusters !== undefined) return formatClusters(clusters, layout);
-  if (factors !== undefined) return formatFactors(factors, { ...layout, what });
+  if (factors !== undefined) return formatFactors(factors, { ...layout, heading });
   if (columns.length === 0) return 'No column decides: the model says the same of all rows.\n';
   const hasEffects = columns.some(({ effect }) => effect !== undefined);
   const table = (hasEffects ? formatEffects : formatCurves)(explanation, layout);

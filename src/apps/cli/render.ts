@@ -294,6 +294,6 @@ export class Renderer {
   /** Writes `text` above the progress, which is drawn again below it. */
   #writeAbove(text: string): void {
     const { terminal, err } = this.#screen;
-    err(terminal ? this.#statusLines.above(text, this.#lines()) : text);
+    err(terminal ? this.#statusLines.writeAbove(text, this.#lines()) : text);
   }
 }

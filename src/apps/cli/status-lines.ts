@@ -18,7 +18,7 @@ export class StatusLines {
   }
 
   /** Writes `text`, then draws `lines` below it. Skips `lines` if `text` ends in mid-line, since more may follow. */
-  above(text: string, lines: readonly string[]): string {
+  writeAbove(text: string, lines: readonly string[]): string {
     const output = this.#rows > 0 ? `\r${toEndOfScreen}${text}` : text;
     const ends = text.endsWith('\n');
     if (ends && lines.length > 0) {

@@ -18,7 +18,7 @@ export type WatchedRun = {
   readonly launch?: unknown;
   readonly renderer: Renderer;
   /** Progress is shown on a terminal. */
-  readonly block: boolean;
+  readonly showsProgressBlock: boolean;
   /** `perpetuum status` shows the run. */
   readonly isListed: boolean;
 };
@@ -33,7 +33,7 @@ function clearWhenStopped(renderer: Renderer): void {
 
 async function createListeners(
   { log, dashboard, tokenFile, extraListener }: WatchRequest,
-  { rank, renderer, block, isListed }: WatchedRun,
+  { rank, renderer, showsProgressBlock, isListed }: WatchedRun,
   facts: RunInfo,
 ): Promise<readonly LineListener[]> {
   const listeners: LineListener[] = extraListener === undefined ? [] : [extraListener];
@@ -42,7 +42,7 @@ async function createListeners(
     const warn = (text: string) => renderer.show({ kind: 'warning', text });
     listeners.push(await openRunLog({ directory: log, facts, rank, warn }));
   }
-  if (block) {
+  if (showsProgressBlock) {
     const { TerminalBlock } = await import('../../tools/dashboard/terminal-block.ts');
     const terminalBlock = new TerminalBlock();
     renderer.follow(terminalBlock);
@@ -70,10 +70,10 @@ async function createListeners(
 async function createLineWatcher(request: WatchRequest, run: WatchedRun): Promise<Watcher> {
   const { job, hosts, command, launch } = run;
   const startedAt = new Date().toISOString();
-  const facts = { job, hosts, command, startedAt, ...(launch !== undefined && { launch }) };
-  const listeners = await createListeners(request, run, facts);
+  const runInfo = { job, hosts, command, startedAt, ...(launch !== undefined && { launch }) };
+  const listeners = await createListeners(request, run, runInfo);
   const { watchRun } = await import('../../tools/dashboard/run-lines.ts');
-  return watchRun({ facts, listeners, nowMs: () => performance.now() });
+  return watchRun({ runInfo, listeners, nowMs: () => performance.now() });
 }
 
 /** Profiles the run. Under an external launcher, each host writes its own files. */
@@ -99,7 +99,7 @@ export async function attachWatchers(
 ): Promise<{ readonly job: TrainJob; readonly watcher?: Watcher }> {
   const { job } = run;
   const { profile, ...lines } = request ?? {};
-  const watched = run.block || run.isListed || Object.keys(lines).length > 0;
+  const watched = run.showsProgressBlock || run.isListed || Object.keys(lines).length > 0;
   if (!watched && profile === undefined) return { job };
   const watchers = [
     ...(watched ? [await createLineWatcher(lines, run)] : []),

@@ -58,7 +58,7 @@ export async function readDocument(
   if (wrapping === undefined) return { text: bytes.toString(), isGuessed: false };
   if (wrapping !== 'text' && !wrapping.startsWith('utf-')) {
     throw unsupportedFormatError(path, {
-      what: `no text but ${wrapping}`,
+      description: `no text but ${wrapping}`,
       remedy: 'unpack the files of a folder',
     });
   }

@@ -2,19 +2,19 @@
 import { SystemError } from '../../base/errors.ts';
 
 export type UnsupportedFormat = {
-  readonly what: string;
+  readonly description: string;
   /** Advice; FILE stands for the path. */
   readonly remedy: string;
 };
 
 export function unsupportedFormatError(
   path: string,
-  { what, remedy }: UnsupportedFormat,
+  { description, remedy }: UnsupportedFormat,
 ): SystemError {
   const shellPath = /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
   return new SystemError(
     'ERR_DATA',
-    `${path}: this is ${what}; ${remedy.replaceAll('FILE', shellPath)}`,
+    `${path}: this is ${description}; ${remedy.replaceAll('FILE', shellPath)}`,
   );
 }
 

@@ -21,65 +21,71 @@ const stataMagics = [
 const signatures: readonly Signature[] = [
   ['\x1f\x8b', 'gzip'],
   ['\x93NUMPY', 'npy'],
-  ['PK\x07\x08', { what: 'a zip in several parts', remedy: 'unpack it: 7z x FILE' }],
-  ['7z\xbc\xaf\x27\x1c', { what: 'a 7z archive', remedy: 'unpack it: 7z x FILE' }],
-  ['Rar!\x1a\x07', { what: 'a rar archive', remedy: 'unpack it: unrar x FILE' }],
-  ['\x04\x22\x4d\x18', { what: 'compressed by lz4', remedy: 'unpack it: lz4 -d FILE data' }],
-  ['LZIP\x01', { what: 'compressed by lzip', remedy: 'unpack it: lzip -d FILE' }],
-  ['\x1f\x9d', { what: 'compressed by compress', remedy: 'unpack it: gzip -dc FILE > data' }],
+  ['PK\x07\x08', { description: 'a zip in several parts', remedy: 'unpack it: 7z x FILE' }],
+  ['7z\xbc\xaf\x27\x1c', { description: 'a 7z archive', remedy: 'unpack it: 7z x FILE' }],
+  ['Rar!\x1a\x07', { description: 'a rar archive', remedy: 'unpack it: unrar x FILE' }],
+  ['\x04\x22\x4d\x18', { description: 'compressed by lz4', remedy: 'unpack it: lz4 -d FILE data' }],
+  ['LZIP\x01', { description: 'compressed by lzip', remedy: 'unpack it: lzip -d FILE' }],
+  [
+    '\x1f\x9d',
+    { description: 'compressed by compress', remedy: 'unpack it: gzip -dc FILE > data' },
+  ],
   [
     '\x5d\0\0',
-    { what: 'compressed by lzma', remedy: 'unpack it: xz --format=lzma -dc FILE > data' },
+    { description: 'compressed by lzma', remedy: 'unpack it: xz --format=lzma -dc FILE > data' },
   ],
   [
     '\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1',
-    { what: 'an old workbook (xls), or one with a password', remedy: spreadsheetHint },
+    { description: 'an old workbook (xls), or one with a password', remedy: spreadsheetHint },
   ],
-  ['\x89HDF\r\n\x1a\n', { what: 'an HDF5 file', remedy: pandasHint('read_hdf') }],
-  ['%PDF-', { what: 'a PDF', remedy: 'take its text out: pdftotext -layout FILE data.txt' }],
+  ['\x89HDF\r\n\x1a\n', { description: 'an HDF5 file', remedy: pandasHint('read_hdf') }],
+  ['%PDF-', { description: 'a PDF', remedy: 'take its text out: pdftotext -layout FILE data.txt' }],
   [
     'SQLite format 3\0',
     {
-      what: 'an SQLite database',
+      description: 'an SQLite database',
       remedy: 'write a table as CSV: sqlite3 -header -csv FILE "select * from TABLE" > data.csv',
     },
   ],
-  ['ARROW1\0\0', { what: 'an Arrow file (Feather)', remedy: pandasHint('read_feather') }],
+  ['ARROW1\0\0', { description: 'an Arrow file (Feather)', remedy: pandasHint('read_feather') }],
   [
     'Obj\x01',
-    { what: 'an Avro file', remedy: 'write its records as JSON lines: avro-tools tojson' },
+    { description: 'an Avro file', remedy: 'write its records as JSON lines: avro-tools tojson' },
   ],
   ...stataMagics.map((magic): Signature => [
     magic,
-    { what: 'a Stata file', remedy: pandasHint('read_stata') },
+    { description: 'a Stata file', remedy: pandasHint('read_stata') },
   ]),
-  ['$FL2', { what: 'an SPSS file', remedy: pandasHint('read_spss') }],
+  ['$FL2', { description: 'an SPSS file', remedy: pandasHint('read_spss') }],
   [
     '\0\0\0\0\0\0\0\0\0\0\0\0\xc2\xea\x81\x60',
-    { what: 'a SAS file', remedy: pandasHint('read_sas') },
+    { description: 'a SAS file', remedy: pandasHint('read_sas') },
   ],
   [
     'MATLAB 5.0 MAT-file',
     {
-      what: 'a MATLAB file',
+      description: 'a MATLAB file',
       remedy: 'write its table as CSV, in MATLAB: writetable or writematrix',
     },
   ],
   ...['RDX2\n', 'RDX3\n', 'X\n\0\0\0\x02', 'X\n\0\0\0\x03'].map((magic): Signature => [
     magic,
-    { what: 'a file of R', remedy: 'write its table as CSV, in R: write.csv(table, "data.csv")' },
+    {
+      description: 'a file of R',
+      remedy: 'write its table as CSV, in R: write.csv(table, "data.csv")',
+    },
   ]),
   [
     'version https://git-lfs.github.com/spec/',
-    { what: 'a pointer of Git LFS, not the data', remedy: 'fetch the data: git lfs pull' },
+    { description: 'a pointer of Git LFS, not the data', remedy: 'fetch the data: git lfs pull' },
   ],
 ];
 
-const tar = { what: 'a tar archive', remedy: 'unpack it: tar xf FILE' };
+const tar = { description: 'a tar archive', remedy: 'unpack it: tar xf FILE' };
 /** Pickle protocol versions, stored in the second byte. */
 const PROTOCOLS = [2, 3, 4, 5];
 const pickle = {
-  what: 'a Python pickle',
+  description: 'a Python pickle',
   remedy: pandasHint('read_pickle'),
 };
 
@@ -91,12 +97,12 @@ export function matchSignature(head: Buffer): Wrapping | UnsupportedFormat | und
   if (match !== undefined) return match;
   if (isImage(head)) {
     const remedy = 'models of rows are trained on images, as files or a folder of them';
-    return { what: 'an image', remedy };
+    return { description: 'an image', remedy };
   }
   const image = detectUnsupportedImage(head);
   if (image !== undefined) {
-    const what = `an image in the format ${image}, which is not read`;
-    return { what, remedy: 'convert it to PNG: magick FILE image.png' };
+    const description = `an image in the format ${image}, which is not read`;
+    return { description, remedy: 'convert it to PNG: magick FILE image.png' };
   }
   if (text.startsWith('ustar', 257)) return tar;
   return head[0] === 0x80 && PROTOCOLS.includes(head[1] ?? 0) ? pickle : undefined;

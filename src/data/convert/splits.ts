@@ -14,7 +14,7 @@ type SplitRole = 'train' | 'val' | 'test' | 'new';
 type Split = {
   readonly role: SplitRole;
   /** Relative path of the folder with this split's class folders: `train`, `seg_train/seg_train`. */
-  readonly at: string;
+  readonly subpath: string;
   /** The split has a folder for each class. */
   readonly hasClasses: boolean;
 };
@@ -73,7 +73,7 @@ async function describeSplit(folder: string, name: string, role: SplitRole): Pro
   const { at, folders, files } = await skipSingleFolders(folder, name);
   // With more files than subfolders, this is probably one class that keeps some of its files in subfolders.
   const hasClasses = folders.length > 1 && files <= folders.length;
-  return { role, at: hasClasses ? at : name, hasClasses };
+  return { role, subpath: hasClasses ? at : name, hasClasses };
 }
 
 /** Finds the splits in a folder; undefined if its subfolders are classes, or if it has none. */
@@ -100,15 +100,15 @@ export async function findSplits(path: string): Promise<SplitFolders | undefined
 /** The error that asks the user to name the folder of one split. */
 export function splitsError({ folder, parts, others }: SplitFolders): SystemError {
   const list = (names: readonly string[]) => names.join(', ');
-  const divided = parts.filter(({ hasClasses }) => hasClasses).map(({ at }) => at);
+  const divided = parts.filter(({ hasClasses }) => hasClasses).map(({ subpath }) => subpath);
   const [first] = divided;
   if (first === undefined) {
-    const rule = `${folder}: ${list(parts.map(({ at }) => at))} are parts of a data set, not classes`;
+    const rule = `${folder}: ${list(parts.map(({ subpath }) => subpath))} are parts of a data set, not classes`;
     const remedy = 'put the files of each class into a folder of its own: train/cat/1.jpg';
     return new SystemError('ERR_DATA', `${rule}, and have no folder for each class; ${remedy}`);
   }
   const trainSplit =
-    parts.find(({ role, hasClasses }) => role === 'train' && hasClasses)?.at ?? first;
+    parts.find(({ role, hasClasses }) => role === 'train' && hasClasses)?.subpath ?? first;
   const testSplit = divided.find((at) => at !== trainSplit);
   const rule = `${folder}: ${list(divided)} ${divided.length === 1 ? 'looks like a part' : 'look like parts'} of a data set, not like classes`;
   const mixed = others.length === 0 ? '' : `, and ${list(others.slice(0, 5))} like classes`;
@@ -120,8 +120,8 @@ export function splitsError({ folder, parts, others }: SplitFolders): SystemErro
 
 /** The class of a file: the first folder of its relative path, after the path of its split if it has one. */
 export function findClassFolder(name: string, splits?: SplitFolders): string | undefined {
-  const part = splits?.parts.find(({ at }) => name.startsWith(`${at}/`));
-  const below = part === undefined ? name : name.slice(part.at.length + 1);
+  const part = splits?.parts.find(({ subpath }) => name.startsWith(`${subpath}/`));
+  const below = part === undefined ? name : name.slice(part.subpath.length + 1);
   const end = below.indexOf('/');
   // macOS stores "é" as two code points.
   return end < 0 ? undefined : below.slice(0, end).normalize('NFC');

@@ -78,7 +78,7 @@ export function selectLocalDocuments(
   }
   const range = localRowRange(session, documents);
   const localBlocks = sliceBlocks(blocks, {
-    first: 0,
+    firstRow: 0,
     range,
     countRows: (block) => block.documents,
     slice: (block, from, to) => ({

@@ -55,7 +55,7 @@ export function decodeGif(bytes: Buffer): Pixels | undefined {
   const [packed] = joinBlocks(bytes, at + 1);
   const indices = unpackLzw(packed, frameWidth * frameHeight, {
     bits: bytes[at]!,
-    isLowFirst: true,
+    isLsbFirst: true,
   });
   if (indices.length < frameWidth * frameHeight) return undefined;
   for (const [row, line] of listRowOrder(frameHeight, (imageFlags & 0x40) !== 0).entries()) {

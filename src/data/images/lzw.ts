@@ -6,14 +6,14 @@ type LzwOptions = {
   /** Bits of a single value. */
   readonly bits: number;
   /** True for GIF, whose codes are packed LSB first. TIFF packs MSB first, and widens codes one code earlier. */
-  readonly isLowFirst: boolean;
+  readonly isLsbFirst: boolean;
 };
 
 /** Returns `size` values, or fewer if the data is damaged. */
 export function unpackLzw(
   bytes: Uint8Array,
   size: number,
-  { bits, isLowFirst }: LzwOptions,
+  { bits, isLsbFirst }: LzwOptions,
 ): Uint8Array {
   const out = new Uint8Array(size);
   const [clear, end] = [1 << bits, (1 << bits) + 1];
@@ -27,12 +27,12 @@ export function unpackLzw(
     for (; bitCount < width; bitCount += 8) {
       if (at >= bytes.length) return out.subarray(0, to);
       const byte = bytes[at++]!;
-      bitBuffer = isLowFirst ? bitBuffer | (byte << bitCount) : (bitBuffer << 8) | byte;
+      bitBuffer = isLsbFirst ? bitBuffer | (byte << bitCount) : (bitBuffer << 8) | byte;
     }
     bitCount -= width;
     const mask = (1 << width) - 1;
-    const code = isLowFirst ? bitBuffer & mask : (bitBuffer >>> bitCount) & mask;
-    bitBuffer = isLowFirst ? bitBuffer >>> width : bitBuffer & ((1 << bitCount) - 1);
+    const code = isLsbFirst ? bitBuffer & mask : (bitBuffer >>> bitCount) & mask;
+    bitBuffer = isLsbFirst ? bitBuffer >>> width : bitBuffer & ((1 << bitCount) - 1);
     if (code === end) break;
     if (code === clear) {
       [width, next, previous] = [bits + 1, end + 1, -1];
@@ -52,7 +52,7 @@ export function unpackLzw(
       lengths[next] = lengths[previous]! + 1;
       next += 1;
     }
-    if (next + (isLowFirst ? 0 : 1) >= 1 << width && width < 12) width += 1;
+    if (next + (isLsbFirst ? 0 : 1) >= 1 << width && width < 12) width += 1;
     to += length + (isNew ? 1 : 0);
     previous = code;
   }

@@ -35,7 +35,7 @@ type Unpack = (bytes: Uint8Array, size: number) => Uint8Array;
 const inflate: Unpack = (bytes, size) => inflateSync(bytes, { maxOutputLength: 2 * size + 1024 });
 const decompressors: Readonly<Record<number, Unpack>> = {
   1: (bytes) => bytes,
-  5: (bytes, size) => unpackLzw(bytes, size, { bits: 8, isLowFirst: false }),
+  5: (bytes, size) => unpackLzw(bytes, size, { bits: 8, isLsbFirst: false }),
   8: inflate,
   32946: inflate,
   32773: unpackBits,
@@ -52,7 +52,7 @@ type Layout = {
   /** Size of a strip or tile. */
   readonly across: number;
   readonly down: number;
-  readonly isLittle: boolean;
+  readonly isLittleEndian: boolean;
 };
 
 /** Undoes horizontal differencing (TIFF predictor 2) of one row, in place. */
@@ -63,7 +63,7 @@ function undoDifferencing(line: Uint8Array | Uint16Array, samples: number): void
 /** The samples of a strip or tile, one after the other. */
 function unpackSamples(
   bytes: Uint8Array,
-  { across: tileWidth, down: tileHeight, bits, samples, isPlanar, isLittle }: Layout,
+  { across: tileWidth, down: tileHeight, bits, samples, isPlanar, isLittleEndian }: Layout,
   isDifferences: boolean,
 ): Uint8Array | Uint16Array {
   const tileSamples = isPlanar ? 1 : samples;
@@ -77,7 +77,7 @@ function unpackSamples(
       const at = y * lineBytes + ((i * bits) >> 3);
       if (bits === 16) {
         const [one, other] = [bytes[at]!, bytes[at + 1]!];
-        line[i] = isLittle ? one | (other << 8) : (one << 8) | other;
+        line[i] = isLittleEndian ? one | (other << 8) : (one << 8) | other;
       } else line[i] = (bytes[at]! >> (8 - bits - ((i * bits) & 7))) & (2 ** bits - 1);
     }
     if (isDifferences) undoDifferencing(line, tileSamples);
@@ -141,7 +141,7 @@ function readLayout(bytes: Buffer, tags: TiffTags): Layout {
     isPlanar: number(284, 1) === 2,
     across: number(322, width),
     down: Math.min(number(323, number(278, height)), tags(322).length > 0 ? Infinity : height),
-    isLittle: bytes[0] === 0x49,
+    isLittleEndian: bytes[0] === 0x49,
   };
 }
 

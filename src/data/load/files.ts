@@ -49,7 +49,7 @@ export type LocatedBlock = ParsedBlock & {
   readonly firstLine: number;
   /** Index of its task, and its index among that task's blocks. */
   readonly task: number;
-  readonly nth: number;
+  readonly indexInTask: number;
   /** The block is stored on this host. Otherwise its addresses are not valid here. */
   readonly isLocal: boolean;
 };
@@ -57,7 +57,7 @@ export type LocatedBlock = ParsedBlock & {
 export type ParsedFiles = {
   readonly pieces: readonly LocatedBlock[];
   readonly dropped: number;
-  readonly broken: number;
+  readonly incompleteRows: number;
   readonly rows: number;
   readonly bytesOnly: boolean;
   /** Flags set by the parse kernel, ORed over all tasks. */
@@ -255,9 +255,9 @@ export async function parseFiles(
       }
       const task = at + j;
       const firstLine = dataLine + lines;
-      for (const [nth, block] of result.pieces.entries()) {
+      for (const [indexInTask, block] of result.pieces.entries()) {
         const isHere = block.isStored && isLocal[task] === true;
-        pieces.push({ ...block, path, firstLine, task, nth, isLocal: isHere });
+        pieces.push({ ...block, path, firstLine, task, indexInTask, isLocal: isHere });
       }
       lines += result.lines;
     }
@@ -271,7 +271,7 @@ export async function parseFiles(
     tasks,
     results,
     dropped: sumBy(all, (result) => result.dropped),
-    broken: sumBy(all, (result) => result.broken),
+    incompleteRows: sumBy(all, (result) => result.incompleteRows),
     rows: sumBy(all, (result) => result.rows),
     bytesOnly: all.every((result) => result.bytesOnly),
     notes: all.reduce((bits, result) => bits | result.notes, 0),

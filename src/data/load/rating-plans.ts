@@ -141,20 +141,28 @@ function firstSkippedError(plans: readonly FilePlan[], results: ParsedFiles['res
 }
 
 /**
- * Warnings about skipped lines: `broken` lines have a missing cell, the rest are unreadable.
+ * Warnings about skipped lines: `incompleteRows` lines have a missing cell, the rest are unreadable.
  * @throws ERR_DATA if there are too many
  */
 export function reportSkippedLines(
   plans: readonly FilePlan[],
-  { results, rows, dropped, broken }: Pick<ParsedFiles, 'results' | 'rows' | 'dropped' | 'broken'>,
+  {
+    results,
+    rows,
+    dropped,
+    incompleteRows,
+  }: Pick<ParsedFiles, 'results' | 'rows' | 'dropped' | 'incompleteRows'>,
 ): readonly string[] {
   if (dropped === 0) return [];
   const error = firstSkippedError(plans, results);
-  const [all, invalid] = [rows + dropped, dropped - broken];
+  const [all, invalid] = [rows + dropped, dropped - incompleteRows];
   const maxInvalid = Math.max(all >= MIN_LINES_TO_TOLERATE ? 1 : 0, MAX_INVALID_SHARE * all);
-  if (invalid > maxInvalid || broken >= MAX_MISSING_SHARE * all) throw error;
+  if (invalid > maxInvalid || incompleteRows >= MAX_MISSING_SHARE * all) throw error;
   const count = (n: number) => (n === 1 ? '1 line is left out' : `${n} lines are left out`);
-  const missingWarning = `${plans[0]?.probe.path}: ${count(broken)}: a user, an item or a rating is missing`;
+  const missingWarning = `${plans[0]?.probe.path}: ${count(incompleteRows)}: a user, an item or a rating is missing`;
   const invalidWarning = `${count(invalid)}${invalid === 1 ? '' : ', the first'}: ${error.message}`;
-  return [...(broken > 0 ? [missingWarning] : []), ...(invalid > 0 ? [invalidWarning] : [])];
+  return [
+    ...(incompleteRows > 0 ? [missingWarning] : []),
+    ...(invalid > 0 ? [invalidWarning] : []),
+  ];
 }

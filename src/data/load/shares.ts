@@ -46,9 +46,9 @@ function findMissingBlocks(pieces: readonly LocatedBlock[], range: Range): Locat
 async function fetchRows(session: Session, parsed: ParsedFiles): Promise<ParsedFiles> {
   const lacking = findMissingBlocks(parsed.pieces, localRowRange(session, parsed.rows));
   const rangeByTask = new Map<number, { first: number; last: number }>();
-  for (const { task, nth } of lacking) {
-    const { first } = rangeByTask.get(task) ?? { first: nth };
-    rangeByTask.set(task, { first, last: nth + 1 });
+  for (const { task, indexInTask } of lacking) {
+    const { first } = rangeByTask.get(task) ?? { first: indexInTask };
+    rangeByTask.set(task, { first, last: indexInTask + 1 });
   }
   const numbers = [...rangeByTask.keys()];
   const tasks = [...rangeByTask].map(([number, keep]) => ({ ...parsed.tasks[number]!, keep }));
@@ -58,7 +58,7 @@ async function fetchRows(session: Session, parsed: ParsedFiles): Promise<ParsedF
     const result = fresh.get(block.task);
     if (result === undefined || block.isLocal) return block;
     if (result.kind === 'failure') throw fromFault(result);
-    const reparsed = result.pieces[block.nth];
+    const reparsed = result.pieces[block.indexInTask];
     if (reparsed?.rows !== block.rows || reparsed.nonzeros !== block.nonzeros) {
       throw new SystemError('ERR_DATA', `${block.path}: the file changed while it was read`);
     }

@@ -179,7 +179,7 @@ export function parseLines(lines: LineBatch, rules: Parameters<typeof runParser>
   if (task.sink.kind === 'blocks') {
     done.dropped += rules.kind === 'text' ? state.unknown : state.dropped;
     if (rules.kind === 'named' && state.dropped > 0) {
-      done.broken += state.broken;
+      done.incompleteRows += state.broken;
       // Report an unreadable line in preference to one with a missing cell.
       const isWorse =
         done.left?.code === parseErrorCode.emptyField &&

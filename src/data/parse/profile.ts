@@ -75,7 +75,7 @@ function findFirstNonNumbers(
   { thread, done }: LineBatch,
   rules: ProfileRules,
   stats: number,
-  odds: ProfileAccumulator['odds'],
+  odds: ProfileAccumulator['firstNonNumeric'],
 ) {
   const { u32, bytes, scratch } = thread;
   for (let field = 0; field < rules.fields; field++) {
@@ -113,8 +113,8 @@ export function profileLines(lines: LineBatch, rules: ProfileRules): void {
   const chunkStats = arena.u8.subarray(stats, stats + columns * STATS_BYTES);
   if (done.profile)
     mergeStatsRecords(viewStatsRecords(done.profile.facts), viewStatsRecords(chunkStats));
-  done.profile ??= { facts: copyToShared(chunkStats), odds: new Map(), textCounts: [] };
-  findFirstNonNumbers(lines, rules, stats, done.profile.odds);
+  done.profile ??= { facts: copyToShared(chunkStats), firstNonNumeric: new Map(), textCounts: [] };
+  findFirstNonNumbers(lines, rules, stats, done.profile.firstNonNumeric);
   const textCounts = collectTexts(thread, stats, texts);
   if (textCounts.places.length > 0) done.profile.textCounts.push(textCounts);
   advance(lines, state);
@@ -122,11 +122,11 @@ export function profileLines(lines: LineBatch, rules: ProfileRules): void {
 
 /** Wraps the column statistics of a whole task in a block. */
 export function toProfileBlock(
-  { facts: stats, odds, textCounts }: ProfileAccumulator,
+  { facts: stats, firstNonNumeric, textCounts }: ProfileAccumulator,
   rows: number,
 ): ParsedBlock {
   const texts = textCounts.map((part) => part.texts).join('\n');
   const all = textCounts.map((part) => part.places);
-  const profile = { facts: stats, texts, places: concatArrays(all, Int32Array), odds };
+  const profile = { facts: stats, texts, places: concatArrays(all, Int32Array), firstNonNumeric };
   return { ...emptyParsedBlock, rows, profile };
 }

@@ -41,7 +41,7 @@ function parseAll(lines: LineBatch): void {
 
 function parse(thread: LoaderThread, task: ParseTask): ParseResult {
   const { source, chunk } = task;
-  const none = { lines: 0, rows: 0, dropped: 0, broken: 0, mirrored: 0, notes: 0, last: 0 };
+  const none = { lines: 0, rows: 0, dropped: 0, incompleteRows: 0, mirrored: 0, notes: 0, last: 0 };
   const done: ParseProgress = { kind: 'parsed', ...none, bytesOnly: true, pieces: [] };
   const { parts = 1 } = source;
   const part = { ...source, chunkBytes: source.chunkBytes / parts };

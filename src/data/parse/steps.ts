@@ -24,7 +24,7 @@ export function writeToSpill(
   { from, bytes, to }: { readonly from: number; readonly bytes: number; readonly to: number },
 ): void {
   withSpill(arena, { ...spill, mode: 'write' }, (file) =>
-    file.write({ at: toFileOffset(to), address: from, bytes }),
+    file.write({ fileOffset: toFileOffset(to), address: from, bytes }),
   );
 }
 
@@ -88,7 +88,7 @@ function runStaged(thread: LoaderThread, spill: SpillFile, step: KernelStep): nu
   for (const [name, bytes] of Object.entries(listStepExtents(thread, step))) {
     const location = addresses[name] ?? 0;
     if (!isInFile(location)) continue;
-    extents.push({ name, at: toFileOffset(location), address, bytes });
+    extents.push({ name, fileOffset: toFileOffset(location), address, bytes });
     address += Math.ceil(bytes / 16) * 16;
   }
   if (extents.length === 0) return run(thread, step);
@@ -116,7 +116,7 @@ export function sumColumns(
     const x = isInFile(location) ? text : location;
     if (x !== location) {
       file!.read({
-        at: toFileOffset(location),
+        fileOffset: toFileOffset(location),
         address: x,
         bytes: rows * stride * (bytes ? 1 : 4),
       });

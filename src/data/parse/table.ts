@@ -90,7 +90,7 @@ export function encodeLines(all: LineBatch, rules: TableRules): void {
     if (state === undefined) return;
     assert(state.at > begin, 'there is room for a row');
     done.dropped += state.dropped;
-    done.broken += state.broken;
+    done.incompleteRows += state.broken;
     done.bytesOnly &&= state.bytesOnly;
     const tallies = readTallies(thread, buffers.tallies, rules.records, done.lines);
     if (state.rows > 0 || hasCells(tallies)) {

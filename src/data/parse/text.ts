@@ -62,7 +62,7 @@ export function createWordTable(thread: LoaderThread, task: LexiconTask): number
     complete: 0,
     where: arena.allocate(threads * wordsMax * 4),
     pairs: task.pairs ? 1 : 0,
-    counted: (task.numbers ? 1 : 0) + (task.tags ? 2 : 0),
+    counted: (task.numbers ? 1 : 0) + (task.skipsHtmlTags ? 2 : 0),
   };
   u32.set(Object.values(header), table / 4);
   kernels.bytes_zero(slots * 4, header.slots);

@@ -18,7 +18,7 @@ export type LoaderData = {
   readonly layout: Layout;
   readonly threads: number;
   /** One i32: the number of scratch slots claimed so far. */
-  readonly claimed: SharedArrayBuffer;
+  readonly claimedSlots: SharedArrayBuffer;
 };
 
 /** Measures the thread's kernel calls in a profiled run. */
@@ -42,7 +42,7 @@ assert(LABELS_AT + LABEL_ENTRIES + 4096 * LABEL_ENTRY_BYTES < TEXT_AT, 'the labe
 
 /** Claims a scratch slot and instantiates the kernels: once per thread of a pool. */
 export function claimLoaderThread(data: LoaderData, meter?: Meter): LoaderThread {
-  const slot = Atomics.add(new Int32Array(data.claimed), 0, 1);
+  const slot = Atomics.add(new Int32Array(data.claimedSlots), 0, 1);
   assert(slot < data.threads, 'a loader thread that died is not replaced');
   const resources = { ...data, ...(meter && { meter }) };
   return createLoaderThread(resources, slot);

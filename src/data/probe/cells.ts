@@ -6,7 +6,7 @@ import { toAscii } from '../cells/to-ascii.ts';
 import { isMissing } from '../missing.ts';
 import { upTo } from '../../base/lists.ts';
 
-/** A formatted ("dressed") number: 1.234,5 · 1 234,5 · $1,234.50 · 12 % */
+/** A formatted number: 1.234,5 · 1 234,5 · $1,234.50 · 12 % */
 const FORMATTED_NUMBER =
   /^[$€£¥]? ?[+-]?(\d+|\d{1,3}([.,'’ \u00a0\u202f]\d{3})+)([.,]\d+)?(e[+-]?\d+)? ?[%$€£¥]?$/i;
 const DATE = /^\d{1,4}[-/.]\d{1,2}([-/.]\d{1,4})?([ T]\d{1,2}:\d{2}.*)?$/;

@@ -25,7 +25,7 @@ export type Exchange = {
   readonly comm: Communicator;
   readonly rank: number;
   /** By rank: the end of the host's range of rows. */
-  readonly ends: readonly number[];
+  readonly rowEnds: readonly number[];
   readonly permutation: RowPermutation;
   /** Mean bytes of a row; the same on all hosts. */
   readonly rowBytes: number;
@@ -48,15 +48,15 @@ function* listRounds({ permutation, rowBytes }: Exchange): Generator<readonly Mo
 }
 
 /** The spans that this host sends in a round, by receiver, and those that it receives, by sender. */
-function planRound({ rank, ends }: Exchange, round: readonly Move[], all: readonly Transfer[]) {
-  const [sent, received] = [ends.map((): Span[] => []), ends.map((): Span[] => [])];
-  const findHost = (row: number) => ends.findIndex((end) => row < end);
+function planRound({ rank, rowEnds }: Exchange, round: readonly Move[], all: readonly Transfer[]) {
+  const [sent, received] = [rowEnds.map((): Span[] => []), rowEnds.map((): Span[] => [])];
+  const findHost = (row: number) => rowEnds.findIndex((end) => row < end);
   for (const move of round) {
     // A run may lie on several hosts.
     for (let done = 0; done < move.count;) {
       const [from, to] = [move.from + done, move.to + done];
       const [sender, receiver] = [findHost(from), findHost(to)];
-      const count = Math.min(move.count - done, ends[sender]! - from, ends[receiver]! - to);
+      const count = Math.min(move.count - done, rowEnds[sender]! - from, rowEnds[receiver]! - to);
       for (const { source, destination } of all) {
         if (sender === rank) sent[receiver]!.push(...source({ first: from, last: from + count }));
         if (receiver === rank) {
@@ -78,7 +78,7 @@ function copySpans(
   const copy = (file?: SpillIo) => {
     let address = 0;
     for (const { place, bytes } of spans) {
-      if (isInFile(place)) file![mode]({ at: toFileOffset(place), address, bytes });
+      if (isInFile(place)) file![mode]({ fileOffset: toFileOffset(place), address, bytes });
       else if (mode === 'read') message.set(u8.subarray(place, place + bytes), address);
       else u8.set(message.subarray(address, address + bytes), place);
       address += bytes;

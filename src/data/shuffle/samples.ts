@@ -30,9 +30,9 @@ const countLocalRows = ({ blocks }: Samples): number => sumBy(blocks, ({ rows })
 
 function transferRows({ arena, world, data, seed }: Shuffle, transfers: readonly Transfer[]) {
   return collective(world, 'shuffle', async (comm) => {
-    const ends = await comm.allGather(data.first + countLocalRows(data));
+    const rowEnds = await comm.allGather(data.first + countLocalRows(data));
     const permutation = createRowPermutation(data.rows, seed);
-    const sizes = { ends, rowBytes: rowBytes(data), spill: data.spill };
+    const sizes = { rowEnds, rowBytes: rowBytes(data), spill: data.spill };
     await moveRows({ arena, comm, rank: world.rank, permutation, ...sizes }, transfers);
   });
 }

@@ -250,7 +250,7 @@ export function mergeColumnStats(
 ): ColumnStats[] {
   const odds = new Map<number, ColumnStats['odd']>();
   for (const { profile, path, firstLine } of pieces.toReversed()) {
-    profile?.odds.forEach(({ line, text }, at) =>
+    profile?.firstNonNumeric.forEach(({ line, text }, at) =>
       odds.set(at, { path, line: firstLine + line, text }),
     );
   }

@@ -229,7 +229,7 @@ export async function applySchema(
   const totals = probes.flatMap((probe) => prefixWithPath(probe, asCsvShape(probe).totals ?? []));
   const forms = prefixWithPath(
     first,
-    warnOfFormatChanges(mapping, columns, { before: schema, now: locale }),
+    warnOfFormatChanges(mapping, columns, { trained: schema, current: locale }),
   );
   const warnings = [...matched.doubts, ...totals, ...forms, ...rowWarnings];
   return { schema, mapping, notes: matched.notes, doubts: warnings };

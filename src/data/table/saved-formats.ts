@@ -70,7 +70,7 @@ export function adaptFeatureToFile(
 
 type ColumnReading = { readonly column: ColumnStats; readonly form: CellFormat };
 
-type Conventions = { readonly before: TableLocale; readonly now: TableLocale };
+type Conventions = { readonly trained: TableLocale; readonly current: TableLocale };
 
 /** True if a column has cells that depend on the decimal separator: 1.234 or 1,234. */
 const hasAmbiguousCells = ({ grouped, points, commas, eithers, ...column }: ColumnStats) =>
@@ -81,7 +81,7 @@ const hasAmbiguousCells = ({ grouped, points, commas, eithers, ...column }: Colu
 /** Warns about 1.234 and 1,234 if other cells or columns of the file use a different decimal separator. */
 function warnOfDecimalChange(
   { column, form }: ColumnReading,
-  { before, now }: Conventions,
+  { trained, current }: Conventions,
 ): string[] {
   const { decimal } = form;
   if (decimal === undefined || !hasAmbiguousCells(column)) return [];
@@ -89,7 +89,7 @@ function warnOfDecimalChange(
   const readable =
     decimal === ',' ? countWithComma(column) + unitCommas : countWithPoint(column) + unitPoints;
   const columnDiffers = readable < numbers + eithers + unitEithers;
-  const fileDiffers = decimal === before.decimal && decimal !== now.decimal;
+  const fileDiffers = decimal === trained.decimal && decimal !== current.decimal;
   if (!columnDiffers && !fileDiffers) return [];
   const [used, other] = decimal === ',' ? ['commas', '.'] : ['points', ','];
   const hasPoints = column.grouped.largest !== -Infinity;
@@ -104,10 +104,14 @@ function warnOfDecimalChange(
 }
 
 /** Warns about 04/03/2001 if the file's unambiguous dates have the other order of day and month. */
-function warnOfDateOrderChange({ column, form }: ColumnReading, { now }: Conventions): string[] {
+function warnOfDateOrderChange(
+  { column, form }: ColumnReading,
+  { current }: Conventions,
+): string[] {
   const { dayFirst } = form;
   const { dayFirsts: day, monthFirsts: month } = column;
-  if (dayFirst === undefined || dayFirst === now.dayFirst || day === 0 || month === 0) return [];
+  if (dayFirst === undefined || dayFirst === current.dayFirst || day === 0 || month === 0)
+    return [];
   const [first, other, option] = dayFirst
     ? ['day', 'month', '--no-day-first']
     : ['month', 'day', '--day-first'];

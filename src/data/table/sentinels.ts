@@ -13,7 +13,7 @@ const CLEAR_CODE = /^-?(9{2,}|8{2,}|7{2,})$/;
 /** In a column with at most this many distinct values, −1 may be a real value. */
 const DISTINCT = 10;
 
-type Code = { readonly at: number; readonly text: string; readonly cells: number };
+type Code = { readonly columnIndex: number; readonly text: string; readonly cells: number };
 
 /**
  * A column has no far outlier if more than this share of the integers in its range occur. A far outlier would leave at
@@ -43,7 +43,7 @@ function findCodes(column: ColumnStats): Code[] {
     .filter(([text, cells]) => {
       return cells > 1 && CODE.test(text) && [least, largest].includes(Number(text));
     })
-    .map(([text, cells]) => ({ at: column.at, text, cells }));
+    .map(([text, cells]) => ({ columnIndex: column.at, text, cells }));
 }
 
 /** True if a code's distance from the other numbers of its column exceeds their range. */
@@ -76,8 +76,8 @@ export async function warnOfSentinels(
     distinctMax: 64,
     codes: without,
   });
-  return sentinels.flatMap(({ at, text, cells }) => {
-    const [column, rest] = [counted[at], others[at]];
+  return sentinels.flatMap(({ columnIndex, text, cells }) => {
+    const [column, rest] = [counted[columnIndex], others[columnIndex]];
     if (column === undefined || rest === undefined) return [];
     if (!isFar(Number(text), rest, column.many ? Infinity : column.texts.size)) return [];
     const remedy = `--missing-values=${text} counts them as missing`;

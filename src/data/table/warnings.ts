@@ -102,14 +102,16 @@ function formatDroppedRows(rows: number, lacking: string): string {
 
 /** Warnings about dropped rows. `lacking`: the word for the missing label; undefined if rows need no label. */
 export const warnOfDroppedRows = (
-  { dropped, broken }: ParsedFiles,
+  { dropped, incompleteRows }: ParsedFiles,
   path: string,
   lacking?: string,
 ): string[] => [
   ...(dropped > 0 && lacking !== undefined
     ? [`${path}: ${formatDroppedRows(dropped, lacking)}`]
     : []),
-  ...(broken > 0 ? [`${path}: ${broken} rows with missing cells are left out`] : []),
+  ...(incompleteRows > 0
+    ? [`${path}: ${incompleteRows} rows with missing cells are left out`]
+    : []),
 ];
 
 const CURRENCIES = /[$€£¥]/g;

@@ -114,7 +114,7 @@ function createRecordedInputs(node: ServerNode, replayLog: MailboxReplayLog | un
     },
     *room(to: number): Steps {
       replayLog?.write('room', to);
-      yield* node.room(to);
+      yield* node.onDrain(to);
     },
     *request(request: RowRequest, worker: number): Steps {
       replayLog?.write('want', worker);

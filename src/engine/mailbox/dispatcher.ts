@@ -8,12 +8,12 @@ import type { LinkStatistics, Network, NetworkListener, Packet } from '../transp
 import { acquirePayloadCopy } from '../transport/payloads.ts';
 import type { PeerMessage, RouterMessage } from './messages.ts';
 
-/** A chunk of one host's part of a gather: it begins at byte `from` of the part, which has `of` bytes. */
+/** A chunk of one host's part of a gather. */
 type GatherMessage = {
   readonly kind: 'gather';
   readonly name: string;
-  readonly from: number;
-  readonly of: number;
+  readonly offset: number;
+  readonly totalBytes: number;
 };
 
 /** A request for a chunk of a file that another host has, and the answer. */
@@ -21,7 +21,7 @@ type ReadMessage = {
   readonly kind: 'read';
   readonly id: number;
   readonly path: string;
-  readonly from: number;
+  readonly offset: number;
   readonly bytes: number;
 };
 type BytesMessage = { readonly kind: 'bytes'; readonly id: number; readonly fault?: Fault };
@@ -33,7 +33,7 @@ type Deferred<T> = { resolve(value: T): void; reject(error: Error): void };
 
 /** The parts of all hosts by rank, each with the number of bytes that are still missing. */
 type PendingGather = {
-  readonly parts: { readonly bytes: Uint8Array; missing: number }[];
+  readonly parts: { readonly bytes: Uint8Array; missingBytes: number }[];
   /** The only host whose part is needed; undefined: all are. */
   from?: number | undefined;
   settle?: Deferred<void>;
@@ -41,7 +41,7 @@ type PendingGather = {
 
 type RunListener = {
   packet(from: number, packet: Packet): void;
-  room(to: number): void;
+  onDrain(to: number): void;
   lost(rank: number, fault: Fault): void;
 };
 
@@ -93,8 +93,8 @@ export class PacketDispatcher implements NetworkListener {
   }
 
   /** Asks rank 0 to end run `run` early. */
-  askEnd(code: number, run: number): void {
-    const header: PeerMessage = { kind: 'ending', code, run };
+  requestEarlyEnd(reasonCode: number, run: number): void {
+    const header: PeerMessage = { kind: 'ending', reasonCode, run };
     this.#network.send(0, { header, payload: new Uint8Array(0) });
   }
 
@@ -107,9 +107,9 @@ export class PacketDispatcher implements NetworkListener {
     const { rank, size } = this.#network;
     const pending = this.#getOrCreateGather(name);
     assert(pending.settle === undefined, 'a gathering has a name of its own');
-    if (pending.parts[from ?? rank]?.missing !== 0) this.#checkLost(from);
+    if (pending.parts[from ?? rank]?.missingBytes !== 0) this.#checkLost(from);
     pending.from = from;
-    pending.parts[rank] = { bytes, missing: 0 };
+    pending.parts[rank] = { bytes, missingBytes: 0 };
     const arrived = new Promise<void>((resolve, reject) => {
       pending.settle = { resolve, reject };
       this.#resolveIfComplete(name, pending);
@@ -139,12 +139,12 @@ export class PacketDispatcher implements NetworkListener {
     return Buffer.concat(chunks);
   }
 
-  #readChunk(path: string, from: number, bytes: number): Promise<Uint8Array> {
+  #readChunk(path: string, offset: number, bytes: number): Promise<Uint8Array> {
     const lost = this.#lost.get(0);
     if (lost !== undefined) return Promise.reject(fromFault(lost));
     this.#readId += 1;
     const id = this.#readId;
-    this.#send(0, { kind: 'read', id, path, from, bytes });
+    this.#send(0, { kind: 'read', id, path, offset, bytes });
     return new Promise((resolve, reject) => this.#reads.set(id, { resolve, reject }));
   }
 
@@ -154,7 +154,7 @@ export class PacketDispatcher implements NetworkListener {
 
   async #serveRead(from: number, { id, path, ...chunk }: ReadMessage): Promise<void> {
     try {
-      const bytes = await this.#serveFile(path, chunk.from, chunk.bytes);
+      const bytes = await this.#serveFile(path, chunk.offset, chunk.bytes);
       if (!this.#lost.has(from)) this.#send(from, { kind: 'bytes', id }, bytes);
     } catch (thrown) {
       if (!this.#lost.has(from)) this.#send(from, { kind: 'bytes', id, fault: toFault(thrown) });
@@ -182,9 +182,9 @@ export class PacketDispatcher implements NetworkListener {
     // Other packets are dropped: their run has ended here, which the sender does not know yet.
   }
 
-  room(to: number): void {
+  onDrain(to: number): void {
     this.#wake(to);
-    this.#listener?.room(to);
+    this.#listener?.onDrain(to);
   }
 
   lost(rank: number, fault: Fault): void {
@@ -221,25 +221,32 @@ export class PacketDispatcher implements NetworkListener {
   }
 
   /** Copies one chunk into its part, so that no turn of the event loop copies more than a chunk. */
-  #receiveChunk(rank: number, { name, from, of }: GatherMessage, payload: Uint8Array): void {
+  #receiveChunk(
+    rank: number,
+    { name, offset, totalBytes }: GatherMessage,
+    payload: Uint8Array,
+  ): void {
     const pending = this.#getOrCreateGather(name);
-    const part = (pending.parts[rank] ??= { bytes: new Uint8Array(of), missing: of });
-    part.bytes.set(payload, from);
-    part.missing -= payload.length;
+    const part = (pending.parts[rank] ??= {
+      bytes: new Uint8Array(totalBytes),
+      missingBytes: totalBytes,
+    });
+    part.bytes.set(payload, offset);
+    part.missingBytes -= payload.length;
     this.#resolveIfComplete(name, pending);
   }
 
   /** Sends a part chunk by chunk whenever the link has capacity, so that other packets can go out in between. */
   async #sendPart(to: number, name: string, bytes: Uint8Array): Promise<void> {
-    for (let from = 0; from === 0 || from < bytes.length; from += limits.wireBytes) {
+    for (let offset = 0; offset === 0 || offset < bytes.length; offset += limits.wireBytes) {
       while (!this.#network.canSend(to)) {
         await new Promise<void>((resolve) => {
           this.#waiting.set(to, [...(this.#waiting.get(to) ?? []), resolve]);
         });
         this.#checkLost(to);
       }
-      const chunk = acquirePayloadCopy(bytes.subarray(from, from + limits.wireBytes));
-      this.#send(to, { kind: 'gather', name, from, of: bytes.length }, chunk);
+      const chunk = acquirePayloadCopy(bytes.subarray(offset, offset + limits.wireBytes));
+      this.#send(to, { kind: 'gather', name, offset, totalBytes: bytes.length }, chunk);
     }
   }
 
@@ -256,7 +263,7 @@ export class PacketDispatcher implements NetworkListener {
   }
 
   #resolveIfComplete(name: string, { parts, from, settle }: PendingGather): void {
-    const isComplete = (rank: number) => parts[rank]?.missing === 0;
+    const isComplete = (rank: number) => parts[rank]?.missingBytes === 0;
     const all = Array.from({ length: this.#network.size }, (_, rank) => rank);
     const ranks = from === undefined ? all : [from];
     if (settle === undefined || !ranks.every(isComplete)) return;

@@ -1,10 +1,10 @@
 // Messages between hosts in a run: one union for data-parallel programs (server-node.ts), one for scheduled ones
 // (schedule-router.ts). Rows are sent as payloads of the packets (src/engine/parameter-server/wire).
 //
-//   client ── batch {epoch, clock} ──▶ owner      deltas, in parts, the last one marked
+//   client ── batch ──▶ owner                     deltas, in parts, the last one marked
 //   client ── ask ──▶ owner                       rows that a read misses
 //   client ── drop ──▶ owner                      rows that its cache has evicted
-//   client ◀── values {clock, includes} ── owner  rows, in parts, the last one marked
+//   client ◀── values ── owner                    rows, in parts, with the client's batches up to `appliedEpoch`
 //   host ── table ──▶ everyone                    a table that was created during the run
 //   rank 0 ── last ──▶ everyone                   the clock after which the run ends early
 //   host ── ending ──▶ rank 0                     a request to end the run early
@@ -22,10 +22,9 @@ type Body =
   | {
       readonly kind: 'batch';
       readonly epoch: number;
-      /** Clocks that the sender has finished, including this batch. */
+      /** Includes the clocks of this batch. `epoch` numbers the sender's batches. */
       readonly clock: number;
       readonly last: boolean;
-      /** The sender has changed no rows at all. */
       readonly silent: boolean;
     }
   | {
@@ -34,7 +33,7 @@ type Body =
       readonly includes: number;
       readonly answers: readonly number[];
       readonly last: boolean;
-      /** The last values of the run: all hosts have finished. */
+      /** All hosts have finished: no more values follow. */
       readonly final: boolean;
     }
   | {
@@ -42,15 +41,15 @@ type Body =
       readonly id: number;
       readonly table: number;
       readonly required: number;
-      /** True asks for all of the owner's rows. If false, the payload lists the row numbers (i32). */
+      /** If false, the payload lists the row numbers (i32). */
       readonly whole: boolean;
     }
-  /** The index-th table created in this run. Every host sends this to all others before any rows of the table. */
-  | { readonly kind: 'table'; readonly index: number; readonly created: CreatedTable }
-  /** The run ends early, after this many clocks. Rank 0 sends this before any host gets that far. */
-  | { readonly kind: 'last'; readonly clocks: number }
-  /** To rank 0: this host was asked to end the run early; `code` names the request. */
-  | { readonly kind: 'ending'; readonly code: number }
+  /** A table created in this run. Every host sends this to all others before any rows of the table. */
+  | { readonly kind: 'table'; readonly creationIndex: number; readonly definition: CreatedTable }
+  /** The run ends early. Rank 0 sends this before any host reaches `totalClocks`. */
+  | { readonly kind: 'last'; readonly totalClocks: number }
+  /** To rank 0: this host was asked to end the run early. */
+  | { readonly kind: 'ending'; readonly reasonCode: number }
   /** The sender no longer caches the rows (i32) of the payload. */
   | { readonly kind: 'drop'; readonly table: number }
   | { readonly kind: 'fault'; readonly fault: Fault };
@@ -62,14 +61,14 @@ export type PeerMessageBody = Body;
 export type RouterMessageBody =
   | {
       readonly kind: 'piece';
-      readonly space: number;
+      readonly spaceId: number;
       readonly bytes: number;
-      readonly room: number;
+      readonly capacityBytes: number;
     }
   | {
       readonly kind: 'shared';
-      /** Triples [space, from, bytes]; the payload has their bytes, one after the other. */
-      readonly parts: readonly number[];
+      /** Triples [spaceId, offset, bytes]; the payload has their bytes, one after the other. */
+      readonly ranges: readonly number[];
     }
   | { readonly kind: 'flush' | 'flushed'; readonly worker: number }
   | {
@@ -83,10 +82,10 @@ export type RouterMessageBody =
       readonly kind: 'report';
       readonly worker: number;
       readonly clock: number;
-      /** The partial result, unless it is long and goes into the payload. */
+      /** Absent if it is long and goes into the payload. */
       readonly partial?: unknown;
       readonly pushMs: number;
     }
-  | { readonly kind: 'end'; readonly clocks: number };
+  | { readonly kind: 'end'; readonly totalClocks: number };
 
 export type RouterMessage = RouterMessageBody & { readonly run: number };

@@ -34,7 +34,7 @@ export type Participant = {
   step(): void;
   /** Called when the links are idle. */
   idle(): void;
-  room(to: number): void;
+  onDrain(to: number): void;
   /** Time after which to call `step` again; 0: the participant is in the middle of long work. */
   readonly waitMs: number | undefined;
   readonly clocks: number;
@@ -98,7 +98,7 @@ function createNodeParticipant(
         releasePayload(copy);
       });
     },
-    room: (to) => add(() => inputs.room(to)),
+    onDrain: (to) => add(() => inputs.room(to)),
     idle: () => isBusy() || add(() => inputs.idle()),
     step() {
       resume();
@@ -128,8 +128,8 @@ function createRouterParticipant(
     outbox,
     memory: arena.u8,
     spaces: createSpaces(arena, plan),
-    exclusively: (write) => (plan.pipeline === 0 ? write() : actor.lock.write(write)),
-    tables: plan.tables.length,
+    withWriteLock: (write) => (plan.pipeline === 0 ? write() : actor.lock.write(write)),
+    tableCount: plan.tables.length,
     workers: Array.from({ length: plan.workers }, (_, worker) => ({
       inbox: createLongSender<Assignment>(writer(ring(worker, 'inbox')), wake),
       messages: createReceiver<WorkerMessage>(reader(ring(worker, 'reports')), wake),
@@ -138,7 +138,7 @@ function createRouterParticipant(
       cluster.rank === 0
         ? {
             inbox: createLongSender<WorkerReport>(writer(ring(scheduler, 'inbox')), wake),
-            orders: createReceiver<SchedulerMessage>(reader(ring(scheduler, 'reports')), wake),
+            outgoing: createReceiver<SchedulerMessage>(reader(ring(scheduler, 'reports')), wake),
           }
         : undefined,
     wake,
@@ -163,7 +163,7 @@ function createRouterParticipant(
     buffered: { batches: 0, heldParts: 0 },
     toString: () => `waits for ${router.waitingFor}`,
     packet: (from, packet) => router.packet(from, packet),
-    room: () => router.pump(),
+    onDrain: () => router.pump(),
     idle: () => undefined,
     step() {
       outbox.tick();
@@ -185,7 +185,7 @@ export function createParticipant(
 /** The code of the request, if the packet asks rank 0 to end the run early. */
 export function parseEndRequest({ header }: Packet): number | undefined {
   const message = header as PeerMessage | RouterMessage;
-  return message.kind === 'ending' ? message.code : undefined;
+  return message.kind === 'ending' ? message.reasonCode : undefined;
 }
 
 /** The fault, if the packet says that rank `from` has failed. */

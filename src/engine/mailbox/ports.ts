@@ -33,7 +33,7 @@ export type NodeStore = {
   /** Marks requested rows of `table` as fresh up to `clock`. */
   markFresh(table: number, rows: Int32Array, clock: number): void;
   /** Rows that caches have dropped since the last call. */
-  takeDrops(): readonly { readonly table: number; readonly rows: Int32Array }[];
+  takeEvictedRows(): readonly { readonly table: number; readonly rows: Int32Array }[];
   /** Tables that were created since the last call. */
   newTables(): readonly { readonly created: CreatedTable; readonly table: ShardTable }[];
   /** Records the index-th created table, as another host describes it. */

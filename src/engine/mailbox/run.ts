@@ -35,7 +35,7 @@ export type MailboxSummary = {
 const idleMs = 2;
 
 /** Why a run ends on this host, and where that came from: a local error, a peer's fault, or a lost link. */
-type RunFailure = { readonly fault: Fault; readonly from: 'here' | 'peer' | 'link' };
+type RunFailure = { readonly fault: Fault; readonly origin: 'here' | 'peer' | 'link' };
 
 /** Passes network events to the participant. An error in them, or in anything run by `guarded`, ends the run. */
 function connect(
@@ -49,7 +49,7 @@ function connect(
     try {
       action();
     } catch (thrown) {
-      failure = { fault: toFault(thrown), from: 'here' };
+      failure = { fault: toFault(thrown), origin: 'here' };
     }
     if (failure !== undefined || participant.finished) control.callMailbox();
   };
@@ -62,13 +62,13 @@ function connect(
           if (endCode !== undefined) control.askEnd(endCode);
           else if (fault === undefined) participant.packet(from, packet);
           // Faults after the end do not belong to this run.
-          else if (!participant.finished) failure = { fault, from: 'peer' };
+          else if (!participant.finished) failure = { fault, origin: 'peer' };
         }),
-      room: (to) => guarded(() => participant.room(to)),
+      onDrain: (to) => guarded(() => participant.onDrain(to)),
       lost(_, lost) {
         if (participant.finished) return;
         const message = `${lost.message}; waited for ${participant.waitingFor}`;
-        guarded(() => (failure = { fault: { code: lost.code, message }, from: 'link' }));
+        guarded(() => (failure = { fault: { code: lost.code, message }, origin: 'link' }));
       },
     });
   });
@@ -102,14 +102,14 @@ export async function runMailbox(
       const code = control.endAsked();
       if (!endForwarded && code !== 0) {
         endForwarded = true;
-        dispatcher.askEnd(code, cluster.run);
+        dispatcher.requestEarlyEnd(code, cluster.run);
       }
       const { clocks, tableBytes } = participant;
       // Checked before errors: a stop may have aborted a wait for the table lock. The stop's caller tells the peers.
       if (control.stopped()) return { clocks, stopped: true, tableBytes };
       const failure = getFailure();
-      if (failure?.from === 'here') throw fromFault(failure.fault);
-      if (failure?.from === 'link') dispatcher.fail(failure.fault, cluster.run);
+      if (failure?.origin === 'here') throw fromFault(failure.fault);
+      if (failure?.origin === 'link') dispatcher.fail(failure.fault, cluster.run);
       if (failure !== undefined) return { clocks, stopped: true, tableBytes, fault: failure.fault };
       if (participant.finished) {
         const inputs = participant.inputs?.();

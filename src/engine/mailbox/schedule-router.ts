@@ -37,12 +37,12 @@ type RouterPorts = {
   readonly cluster: ClusterPlan;
   readonly outbox: Pick<Outbox, 'send' | 'canSend' | 'waitMs'>;
   /** Runs `write`, which stores received bytes. A pipelined run takes the write lock: pushes may be copying them. */
-  exclusively(write: () => void): void;
+  withWriteLock(write: () => void): void;
   /** The host's memory. `spaces` has the addresses of buffers and tables in it. */
   readonly memory: Uint8Array;
   readonly spaces: Spaces;
   /** Number of tables. Tables come first in `spaces`, and `bytesSent` has a counter for each. */
-  readonly tables: number;
+  readonly tableCount: number;
   /** The rings of this host's workers. */
   readonly workers: readonly {
     readonly inbox: Sender<Assignment>;
@@ -50,7 +50,7 @@ type RouterPorts = {
   }[];
   /** The scheduler's rings, on rank 0. */
   readonly scheduler:
-    | { readonly inbox: Sender<WorkerReport>; readonly orders: Receiver<SchedulerMessage> }
+    | { readonly inbox: Sender<WorkerReport>; readonly outgoing: Receiver<SchedulerMessage> }
     | undefined;
   wake(): void;
 };
@@ -80,14 +80,14 @@ export class ScheduleRouter {
 
   constructor(ports: RouterPorts) {
     this.#ports = ports;
-    this.bytesSent = new Array<number>(ports.tables).fill(0);
+    this.bytesSent = new Array<number>(ports.tableCount).fill(0);
     const { cluster, workers, scheduler } = ports;
     this.#assigned = workers.map(() => []);
     const workerForwarders = workers.map((ring, worker) =>
       this.#forwardWorkerMessages(ring.messages, cluster.firstWorker + worker),
     );
     this.#forwarders = scheduler
-      ? [this.#forwardOrders(scheduler.orders), ...workerForwarders]
+      ? [this.#forwardOrders(scheduler.outgoing), ...workerForwarders]
       : workerForwarders;
   }
 
@@ -151,10 +151,10 @@ export class ScheduleRouter {
     const message = packet.header as RouterMessage;
     switch (message.kind) {
       case 'piece':
-        this.#ports.spaces.allocatePiece(message.space, message.bytes, message.room);
+        this.#ports.spaces.allocatePiece(message.spaceId, message.bytes, message.capacityBytes);
         break;
       case 'shared':
-        this.#storeShared(message.parts, packet.payload);
+        this.#storeShared(message.ranges, packet.payload);
         break;
       case 'flush':
         this.#send(from, { kind: 'flushed', worker: message.worker });
@@ -169,7 +169,7 @@ export class ScheduleRouter {
         this.#report({ ...message, partial: unpackValue(message.partial, packet.payload) });
         break;
       case 'end':
-        this.#end(message.clocks);
+        this.#end(message.totalClocks);
         break;
     }
     this.pump();
@@ -183,12 +183,12 @@ export class ScheduleRouter {
         yield* this.#waitForCapacity(this.#findRank(order.worker));
         this.#assign(order);
       } else if (order.kind === 'shared') {
-        yield* this.#share(order.to === allHosts ? this.#listPeers() : [order.to], order.parts);
+        yield* this.#share(order.to === allHosts ? this.#listPeers() : [order.to], order.ranges);
       } else if (order.kind === 'passed') {
         yield* this.#transferPiece(order);
       } else {
         for (const to of this.#listPeers()) this.#send(to, order);
-        this.#end(order.clocks);
+        this.#end(order.totalClocks);
       }
     }
   }
@@ -201,7 +201,7 @@ export class ScheduleRouter {
       if (message === undefined) yield;
       else if (message.kind === 'shared' || message.kind === 'passed') {
         if (message.kind === 'passed') yield* this.#transferPiece(message);
-        else yield* this.#share([message.to], message.parts);
+        else yield* this.#share([message.to], message.ranges);
         // Rank 0 gets the bytes before the report, over the same link; other ranks must confirm them.
         if (needsConfirmation && message.to !== 0) unconfirmed.add(message.to);
       } else {
@@ -231,13 +231,13 @@ export class ScheduleRouter {
   }
 
   /** Hands a piece over to another host, which is first told to allocate it. */
-  *#transferPiece({ to, space, bytes }: PieceTransfer): Forwarder {
+  *#transferPiece({ to, space: spaceId, bytes }: PieceTransfer): Forwarder {
     const { spaces } = this.#ports;
     yield* this.#waitForCapacity(to);
-    this.#send(to, { kind: 'piece', space, bytes, room: spaces.pieceCapacity(space) });
-    const at = spaces.at({ space, from: 0, bytes });
-    yield* this.#share([to], [at, space, 0, bytes]);
-    spaces.dropPiece(space);
+    this.#send(to, { kind: 'piece', spaceId, bytes, capacityBytes: spaces.pieceCapacity(spaceId) });
+    const at = spaces.at({ space: spaceId, offset: 0, bytes });
+    yield* this.#share([to], [at, spaceId, 0, bytes]);
+    spaces.dropPiece(spaceId);
   }
 
   /** Sends parts in packets of at most limits.wireBytes, as links have capacity. */
@@ -251,19 +251,19 @@ export class ScheduleRouter {
         copyBytes(memory.subarray(part.at, part.at + part.bytes), payload, at);
         at += part.bytes;
       }
-      const parts = packet.parts.flatMap(({ space, from, bytes }) => [space, from, bytes]);
-      for (const to of ranks) this.#send(to, { kind: 'shared', parts }, retainPayload(payload));
+      const ranges = packet.parts.flatMap(({ space, offset, bytes }) => [space, offset, bytes]);
+      for (const to of ranks) this.#send(to, { kind: 'shared', ranges }, retainPayload(payload));
       releasePayload(payload);
       packet.parts.length = 0;
       packet.bytes = 0;
     };
     for (let i = 0; i < numbers.length; i += 4) {
-      const [at = 0, space = 0, from = 0, totalBytes = 0] = numbers.slice(i, i + 4);
-      const whole = { at, space, from, bytes: totalBytes };
+      const [at = 0, space = 0, offset = 0, totalBytes = 0] = numbers.slice(i, i + 4);
+      const whole = { at, space, offset, bytes: totalBytes };
       this.#countSent(whole, ranks.length);
       for (let done = 0; done < whole.bytes;) {
         const bytes = Math.min(whole.bytes - done, limits.wireBytes - packet.bytes);
-        packet.parts.push({ at: at + done, space, from: from + done, bytes });
+        packet.parts.push({ at: at + done, space, offset: offset + done, bytes });
         packet.bytes += bytes;
         done += bytes;
         if (packet.bytes < limits.wireBytes) continue;
@@ -280,7 +280,7 @@ export class ScheduleRouter {
 
   #storeShared(numbers: readonly number[], payload: Uint8Array): void {
     const { memory, spaces } = this.#ports;
-    this.#ports.exclusively(() => {
+    this.#ports.withWriteLock(() => {
       let at = 0;
       for (const part of decodeRanges(numbers)) {
         assert(at + part.bytes <= payload.length, 'a packet has the bytes that it names');
@@ -368,7 +368,7 @@ export class ScheduleRouter {
 
 function* decodeRanges(numbers: readonly number[]): Generator<SpaceRange> {
   for (let i = 0; i < numbers.length; i += 3) {
-    const [space = 0, from = 0, bytes = 0] = numbers.slice(i, i + 3);
-    yield { space, from, bytes };
+    const [space = 0, offset = 0, bytes = 0] = numbers.slice(i, i + 3);
+    yield { space, offset, bytes };
   }
 }

@@ -147,7 +147,7 @@ export class ServerNode {
   *#broadcastLastClock(): Steps {
     const last = this.#control.lastClock();
     if (this.#network.rank !== 0 || last === 0 || last === this.#clocks) return;
-    for (const to of this.#peers) this.#send(to, { kind: 'last', clocks: last });
+    for (const to of this.#peers) this.#send(to, { kind: 'last', totalClocks: last });
     yield* this.#endAfter(last);
   }
 
@@ -177,7 +177,13 @@ export class ServerNode {
     }
     this.#requests.set(id, request);
     const whole = request.rows === undefined;
-    const outputs = this.#client.step({ kind: 'want', id, table, of: [...owners.keys()], whole });
+    const outputs = this.#client.step({
+      kind: 'want',
+      id,
+      table,
+      ownerRanks: [...owners.keys()],
+      whole,
+    });
     for (const [to, rows] of owners) {
       const list = Int32Array.from(rows);
       const bytes = new Uint8Array(list.buffer);
@@ -198,7 +204,7 @@ export class ServerNode {
     this.#wakeWorkers();
   }
 
-  *room(to: number): Steps {
+  *onDrain(to: number): Steps {
     yield* this.#runShardOutputs(this.#shard.step({ kind: 'room', to }));
     yield* this.onWorkerProgress();
     this.#wakeWorkers();
@@ -220,20 +226,20 @@ export class ServerNode {
         break;
       }
       case 'ask': {
-        const { id, table, required, whole } = message;
+        const { id, table, required: minClock, whole } = message;
         const rows = whole ? ('all' as const) : { rows: decodeRowIds(packet.payload) };
         yield* this.#runShardOutputs(
-          this.#shard.step({ kind: 'ask', from, id, table, rows, required }),
+          this.#shard.step({ kind: 'ask', from, id, table, rows, minClock }),
         );
         break;
       }
       case 'table':
-        this.#store.registerTable(message.index, message.created);
+        this.#store.registerTable(message.creationIndex, message.definition);
         yield* this.#adoptTables();
         break;
       case 'last':
-        this.#control.setLastClock(message.clocks);
-        yield* this.#endAfter(message.clocks);
+        this.#control.setLastClock(message.totalClocks);
+        yield* this.#endAfter(message.totalClocks);
         break;
       case 'drop': {
         const { table } = message;
@@ -267,10 +273,10 @@ export class ServerNode {
 
   /** Registers the tables that workers have created. Other hosts are told of a table before they get its rows. */
   *#adoptTables(): Steps {
-    for (const { created, table } of this.#store.newTables()) {
+    for (const { created: definition, table } of this.#store.newTables()) {
       this.#tables.push(table);
-      const index = this.#createdTableCount++;
-      for (const to of this.#peers) this.#send(to, { kind: 'table', index, created });
+      const creationIndex = this.#createdTableCount++;
+      for (const to of this.#peers) this.#send(to, { kind: 'table', creationIndex, definition });
       this.#shard.addTable(table);
       yield* this.#runClientOutputs(this.#client.addTable());
     }
@@ -280,7 +286,7 @@ export class ServerNode {
   /** Notifies owners which rows this host no longer caches. */
   #sendEvictions(): void {
     const { size } = this.#network;
-    for (const { table, rows } of this.#store.takeDrops()) {
+    for (const { table, rows } of this.#store.takeEvictedRows()) {
       const total = this.#tables[table]?.rows ?? 0;
       for (const to of this.#peers) {
         const list = rows.filter((row) => findPartIndex(total, size, row) === to);
@@ -308,7 +314,7 @@ export class ServerNode {
           yield* this.#flushBatches(output);
           break;
         case 'install':
-          this.#installValues(output.from, output.replay);
+          this.#installValues(output.from, output.replayEpochs);
           break;
         case 'release':
           this.#releaseBatches(output.owner, output.epoch);
@@ -413,7 +419,8 @@ export class ServerNode {
           }
           break;
         case 'applyHeld':
-          if (!output.silent) this.#markTouched(this.#network.rank, this.#store.clearReplaced());
+          if (!output.hasNoUpdates)
+            this.#markTouched(this.#network.rank, this.#store.clearReplaced());
           yield* this.#applyHeld(output.epoch);
           break;
         case 'quiet':

@@ -68,8 +68,7 @@ type StoreContext = {
   readonly ranks: readonly number[];
   readonly foldContext: ReturnType<typeof createFoldContext>;
   readonly caches: ReturnType<typeof createCacheLookup>;
-  /** Counts payloads as sent. */
-  count(payloads: Payloads): Payloads;
+  countSent(payloads: Payloads): Payloads;
 };
 
 /** Bytes of rows that are packed in one step. */
@@ -80,7 +79,13 @@ const countStepRows = ({ rowBytes }: TablePlan) => Math.max(1, Math.floor(stepBy
 function createFlush(
   { plan, lock }: ActorContext,
   cluster: ClusterPlan,
-  { ranks, foldContext, caches, count, earlyBytes }: StoreContext & { readonly earlyBytes: number },
+  {
+    ranks,
+    foldContext,
+    caches,
+    countSent,
+    earlyBytes,
+  }: StoreContext & { readonly earlyBytes: number },
 ): NodeStore['flush'] {
   const { tables } = plan;
   const { size, rank, replicas, sending } = cluster;
@@ -103,7 +108,7 @@ function createFlush(
         const taken = cached
           ? takeSlotDeltas(foldContext, cached, slice)
           : takeDeltas(foldContext, from, slice, options);
-        payloads.push(...count(taken));
+        payloads.push(...countSent(taken));
         yield;
       }
     }
@@ -135,7 +140,7 @@ function createFlush(
 const createValuePacker =
   (
     { plan: { tables }, lock }: ActorContext,
-    { foldContext, count }: StoreContext,
+    { foldContext, countSent }: StoreContext,
   ): NodeStore['values'] =>
   (pushed) =>
     lock.inSteps('read', function* () {
@@ -145,7 +150,7 @@ const createValuePacker =
         const [list, rowsPerStep] = [rows.toRows(), spec ? countStepRows(spec) : 1];
         for (let from = 0; spec && from < list.length; from += rowsPerStep) {
           const slice = list.subarray(from, from + rowsPerStep);
-          payloads.push(...count(packValues(foldContext, spec, slice)));
+          payloads.push(...countSent(packValues(foldContext, spec, slice)));
           yield;
         }
       }
@@ -156,7 +161,7 @@ const createValuePacker =
 function createLogFlush(
   { arena, plan, control }: ActorContext,
   cluster: ClusterPlan,
-  { ranks, foldContext, count }: StoreContext,
+  { ranks, foldContext, countSent }: StoreContext,
 ): Pick<NodeStore, 'flushOrdered' | 'clearReplaced' | 'foldLocal'> {
   const { tables } = plan;
   const { rank, size } = cluster;
@@ -172,14 +177,14 @@ function createLogFlush(
       const parts = ranks.map((): Uint8Array[] => []);
       for (const [owner, payloads] of parts.entries()) {
         for (const log of owner === rank ? [] : logs) {
-          payloads.push(...count(packLog(foldContext, log, tables, ownedRows(cluster, owner))));
+          payloads.push(...countSent(packLog(foldContext, log, tables, ownedRows(cluster, owner))));
           yield;
         }
       }
       return { parts, silent: logs.every((log) => log.isEmpty()) };
     },
     clearReplaced: () =>
-      clearReplacedTables(foldContext, tables, { index: rank, of: size }).map(
+      clearReplacedTables(foldContext, tables, { index: rank, sliceCount: size }).map(
         ({ table, rows: { first, last } }) => ({
           table,
           rows: { first, count: last - first },
@@ -215,14 +220,14 @@ export function createNodeStore(
   const created = openTableDirectory(actor);
   const bytesSent: number[] = tables.map(() => 0);
   const deltas = () => replicas.map((replica) => replica.deltas);
-  const count = (payloads: Payloads) => {
+  const countSent = (payloads: Payloads) => {
     for (const { table, bodyBytes } of payloads.flatMap(parseSections)) {
       bytesSent[table] = (bytesSent[table] ?? 0) + HEADER_BYTES + padded(bodyBytes);
     }
     return payloads;
   };
   const ranks = Array.from({ length: cluster.size }, (_, owner) => owner);
-  const shared = { ranks, foldContext, caches, count };
+  const shared = { ranks, foldContext, caches, countSent };
   const currentClock = () => actor.control.minClock();
   const check = (payload: Uint8Array, owner: number) => {
     const error = checkPayload(payload, tables, ownedRows(cluster, owner));
@@ -256,7 +261,7 @@ export function createNodeStore(
         return { created, table: toShardTable(adopted) };
       }),
     registerTable: (index, description) => created.register(index, description),
-    takeDrops() {
+    takeEvictedRows() {
       const cached = caches().filter((entry) => entry !== undefined);
       if (!cached.some(({ cache }) => cache.hasEvicted())) return [];
       return lock.write(() =>

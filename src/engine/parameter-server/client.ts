@@ -26,13 +26,12 @@ export type ClientInput =
   | { readonly kind: 'clock'; readonly clock: number }
   /** The links are idle: some of the deltas may be sent early. */
   | { readonly kind: 'idle' }
-  /** A worker needs rows of `table`. `of`: the ranks that own these rows. */
+  /** A worker needs rows of `table`. */
   | {
       readonly kind: 'want';
       readonly id: number;
       readonly table: number;
-      readonly of: readonly number[];
-      /** All rows of the table, rather than some. */
+      readonly ownerRanks: readonly number[];
       readonly whole: boolean;
     }
   /** A packet of values; `last` ends a push. */
@@ -43,7 +42,6 @@ export type ClientInput =
       readonly clock: number;
       /** Number of own batches that the values contain. */
       readonly includes: number;
-      /** Ids of the read requests that these values answer. */
       readonly answers: readonly number[];
       readonly last: boolean;
     }
@@ -59,7 +57,7 @@ export type ClientOutput =
       readonly early: boolean;
     }
   /** Install the values, then add own batches of these epochs and unflushed deltas on top. */
-  | { readonly kind: 'install'; readonly from: number; readonly replay: readonly number[] }
+  | { readonly kind: 'install'; readonly from: number; readonly replayEpochs: readonly number[] }
   /** The owner has included own batches up to `epoch`: this host need not keep copies of them. */
   | { readonly kind: 'release'; readonly owner: number; readonly epoch: number }
   /** Reads of `table` now see `clock` clocks of every other host. */
@@ -69,8 +67,8 @@ export type ClientOutput =
 
 type PendingRequest = {
   readonly table: number;
-  readonly whole: boolean;
-  readonly missing: Set<number>;
+  readonly allRows: boolean;
+  readonly pendingOwners: Set<number>;
 };
 
 export class Client {
@@ -157,11 +155,11 @@ export class Client {
   }
 
   #onRequest(input: Extract<ClientInput, { kind: 'want' }>): readonly ClientOutput[] {
-    const { id, table, whole } = input;
+    const { id, table, whole: allRows } = input;
     assert(!this.#requests.has(id), 'a want has a number of its own');
-    const missing = new Set(input.of.filter((owner) => owner !== this.#config.rank));
-    if (missing.size === 0) return [{ kind: 'grant', id }];
-    this.#requests.set(id, { table, whole, missing });
+    const pendingOwners = new Set(input.ownerRanks.filter((owner) => owner !== this.#config.rank));
+    if (pendingOwners.size === 0) return [{ kind: 'grant', id }];
+    this.#requests.set(id, { table, allRows, pendingOwners });
     return [];
   }
 
@@ -170,9 +168,9 @@ export class Client {
     assert(from !== this.#config.rank, 'values come from other hosts');
     assert(includes <= this.#epoch, 'an owner includes what was sent');
     assert(includes >= (this.#included[from] ?? 0), 'an owner forgets no batch');
-    const replay: number[] = [];
-    for (let epoch = includes + 1; epoch <= this.#epoch; epoch++) replay.push(epoch);
-    const outputs: ClientOutput[] = [{ kind: 'install', from, replay }];
+    const replayEpochs: number[] = [];
+    for (let epoch = includes + 1; epoch <= this.#epoch; epoch++) replayEpochs.push(epoch);
+    const outputs: ClientOutput[] = [{ kind: 'install', from, replayEpochs }];
     if (!last) return outputs;
     if (includes > (this.#included[from] ?? 0)) {
       this.#included[from] = includes;
@@ -199,10 +197,10 @@ export class Client {
 
   #onAnswer(id: number, from: number, clock: number): readonly ClientOutput[] {
     const request = this.#requests.get(id);
-    assert(request?.missing.delete(from) === true, 'an answer is to a question');
+    assert(request?.pendingOwners.delete(from) === true, 'an answer is to a question');
     const answered = this.#answered[request.table];
-    if (request.whole && answered) answered[from] = Math.max(answered[from] ?? 0, clock);
-    if (request.missing.size > 0) return [];
+    if (request.allRows && answered) answered[from] = Math.max(answered[from] ?? 0, clock);
+    if (request.pendingOwners.size > 0) return [];
     this.#requests.delete(id);
     return [{ kind: 'grant', id }];
   }

@@ -8,10 +8,10 @@ import { reduceRecord } from './reduce.ts';
 import { mergeSparseRow } from './sparse-rows.ts';
 import type { TablePlan, FoldContext, RowRange } from './types.ts';
 
-/** One slice of a table's rows, cut into `of` even slices: from rows·index/of up to rows·(index + 1)/of. */
-type Share = { readonly index: number; readonly of: number };
+/** One of `sliceCount` even slices of a table's rows. */
+type Share = { readonly index: number; readonly sliceCount: number };
 
-export const wholeTable: Share = { index: 0, of: 1 };
+export const wholeTable: Share = { index: 0, sliceCount: 1 };
 
 /** The error of an update that made `row` infinite or NaN. */
 export function notFiniteError(table: TablePlan, row: number, clock: number): SystemError {
@@ -137,7 +137,7 @@ export function clearReplacedTables(
   share: Share,
 ): readonly { readonly table: number; readonly rows: RowRange }[] {
   return tables.flatMap((table) => {
-    const rows = splitRange(table.rows, share.of, share.index);
+    const rows = splitRange(table.rows, share.sliceCount, share.index);
     if (!table.replaces || rows.first === rows.last) return [];
     const { at, rowBytes } = table;
     arena.wipe(at + rows.first * rowBytes, (rows.last - rows.first) * rowBytes);
@@ -153,7 +153,7 @@ export function foldLog(
   scope: { readonly share: Share; readonly clock: number },
 ): void {
   const selectRows = (table: TablePlan) => [
-    splitRange(table.rows, scope.share.of, scope.share.index),
+    splitRange(table.rows, scope.share.sliceCount, scope.share.index),
   ];
   foldRows(ctx, tables, log, { selectRows, clock: scope.clock });
 }

@@ -2,8 +2,8 @@
 // which reads wait, and which rows are pushed to which host. The caller handles the bytes.
 //
 //   host ── batch {epoch, clock} ──▶ owner     apply; rows become dirty for all hosts that hold them
-//   host ◀── values {clock, includes} ── owner     when the clocks of all others have advanced
-//   host ── ask {rows, required} ──▶ owner     from now on the host holds the rows; the ask waits until `required`
+//   host ◀── values {clock, appliedEpoch} ── owner when the clocks of all others have advanced
+//   host ── ask {rows, minClock} ──▶ owner     from now on the host holds the rows; the ask waits until `minClock`
 //
 // Values for host h need the clocks of all hosts but h, which adds its own deltas itself (client.ts). So between two
 // hosts a clock takes one trip, not two. No other host has a complete copy of these rows: a run that loses their
@@ -43,7 +43,7 @@ type ReadRequest = {
   readonly id: number;
   readonly table: number;
   readonly rows: RowList | 'all';
-  readonly required: number;
+  readonly minClock: number;
 };
 
 export type ShardInput =
@@ -54,7 +54,6 @@ export type ShardInput =
       readonly epoch: number;
       readonly clock: number;
       readonly last: boolean;
-      /** True if the sender has changed no rows. */
       readonly silent?: boolean;
     }
   /** Rows that were changed by an applied part. */
@@ -81,8 +80,8 @@ export type ShardOutput =
   | { readonly kind: 'apply'; readonly from: number }
   /** The received part is to be kept until its epoch is complete. */
   | { readonly kind: 'hold'; readonly from: number; readonly epoch: number }
-  /** Apply all kept parts of this epoch by rank, and by arrival within a rank. `silent`: no part has deltas. */
-  | { readonly kind: 'applyHeld'; readonly epoch: number; readonly silent: boolean }
+  /** Apply all held parts of this epoch by rank, and by arrival within a rank. */
+  | { readonly kind: 'applyHeld'; readonly epoch: number; readonly hasNoUpdates: boolean }
   /** Nothing was changed in this clock: every host knows that, and no values are sent. */
   | { readonly kind: 'quiet'; readonly clock: number }
   | {
@@ -102,13 +101,13 @@ type PeerState = {
   /** By table: rows whose changes are sent to this host; undefined: all. */
   readonly cached: (RowSet | undefined)[];
   readonly dirty: RowSet[];
-  readonly parked: ReadRequest[];
+  readonly pendingReads: ReadRequest[];
   pushedClock: number;
   pushedEpoch: number;
-  /** True while a batch has arrived only in part. Values cannot be pushed then: their `includes` would be wrong. */
-  open: boolean;
-  full: boolean;
-  final: boolean;
+  /** Values cannot be pushed while a batch has arrived only in part: their `appliedEpoch` would be wrong. */
+  hasPartialBatch: boolean;
+  isLinkFull: boolean;
+  hasFinalValues: boolean;
 };
 
 export class Shard {
@@ -132,12 +131,12 @@ export class Shard {
     this.#peers = Array.from({ length: size }, () => ({
       cached: [],
       dirty: [],
-      parked: [],
+      pendingReads: [],
       pushedClock: 0,
       pushedEpoch: 0,
-      open: false,
-      full: false,
-      final: false,
+      hasPartialBatch: false,
+      isLinkFull: false,
+      hasFinalValues: false,
     }));
     for (const table of tables) this.addTable(table);
   }
@@ -172,10 +171,10 @@ export class Shard {
         this.#lastClock = input.clocks;
         return this.pushes();
       case 'full':
-        this.#peer(input.to).full = true;
+        this.#peer(input.to).isLinkFull = true;
         return [];
       case 'room':
-        this.#peer(input.to).full = false;
+        this.#peer(input.to).isLinkFull = false;
         return this.#pushTo(input.to, false);
       case 'idle':
         return this.#peerRanks().flatMap((to) => this.#pushTo(to, true));
@@ -189,7 +188,7 @@ export class Shard {
 
   /** True once all hosts have been sent their final values. */
   get finished(): boolean {
-    return this.#peerRanks().every((to) => this.#peer(to).final);
+    return this.#peerRanks().every((to) => this.#peer(to).hasFinalValues);
   }
 
   /** Clocks of every host, by rank. */
@@ -205,7 +204,9 @@ export class Shard {
   }
 
   toString(): string {
-    const parked = this.#peers.flatMap(({ parked: requests }) => requests.map(({ id }) => id));
+    const parked = this.#peers.flatMap(({ pendingReads: requests }) =>
+      requests.map(({ id }) => id),
+    );
     const dirty = this.#peers
       .map((peer, to) => `${to}:${peer.dirty.map(String).join('')}`)
       .filter((_, to) => to !== this.#config.rank);
@@ -238,7 +239,7 @@ export class Shard {
     if (ordered) outputs.push({ kind: 'hold', from, epoch });
     else if (from !== rank) outputs.push({ kind: 'apply', from });
     const peer = this.#peer(from);
-    peer.open = !last;
+    peer.hasPartialBatch = !last;
     if (!last) return outputs;
     this.#epochs[from] = epoch;
     this.#clocks.advance(from, clock);
@@ -249,7 +250,7 @@ export class Shard {
       if (Math.min(...this.#epochs) === this.#applied) return outputs;
       this.#applied += 1;
       const isSilent = !this.#epochsWithDeltas.delete(this.#applied);
-      outputs.push({ kind: 'applyHeld', epoch: this.#applied, silent: isSilent });
+      outputs.push({ kind: 'applyHeld', epoch: this.#applied, hasNoUpdates: isSilent });
       if (isSilent) outputs.push(...this.#skipPush());
     }
     outputs.push({ kind: 'clock', clock: this.#clockFor(rank) });
@@ -299,18 +300,18 @@ export class Shard {
       addMissing(dirty, cached, request.rows, isBounded ? undefined : this.#changed[request.table]);
       cached.addList(request.rows);
     }
-    peer.parked.push(request);
+    peer.pendingReads.push(request);
     return this.#pushTo(request.from, false);
   }
 
   #pushTo(to: number, early: boolean): readonly ShardOutput[] {
     const { eager, asynchronous, epochsMax } = this.#config;
     const peer = this.#peer(to);
-    if (peer.full || peer.open || peer.final) return [];
+    if (peer.isLinkFull || peer.hasPartialBatch || peer.hasFinalValues) return [];
     const clock = this.#clockFor(to);
     const includes = this.#epochs[to] ?? 0;
     const finished = this.#clocks.min() >= this.#lastClock;
-    const ready = peer.parked.filter(({ required }) => clock >= required);
+    const ready = peer.pendingReads.filter(({ minClock }) => clock >= minClock);
     const hasAdvanced = clock > peer.pushedClock || includes > peer.pushedEpoch;
     // A confirmation is due after half of `epochsMax` batches: a client with too many unconfirmed batches stalls.
     const mustConfirm = includes >= peer.pushedEpoch + Math.ceil(epochsMax / 2);
@@ -321,14 +322,14 @@ export class Shard {
       (eager ? clock > peer.pushedClock || mustConfirm : hasAdvanced) ||
       ((asynchronous || early) && eager && changed());
     if (!due) return [];
-    for (const request of ready) peer.parked.splice(peer.parked.indexOf(request), 1);
+    for (const request of ready) peer.pendingReads.splice(peer.pendingReads.indexOf(request), 1);
     const rows = finished ? this.#finalRows(peer) : this.#takeDirty(peer, eager ? 'all' : ready);
     peer.pushedClock = clock;
     peer.pushedEpoch = includes;
     // Without eager pushes, only an answer states how fresh its rows are.
     const reportedClock = eager || ready.length > 0 || finished ? clock : -1;
     const answers = ready.map(({ id }) => id);
-    peer.final = finished;
+    peer.hasFinalValues = finished;
     return [{ kind: 'push', to, clock: reportedClock, includes, answers, rows, final: finished }];
   }
 

@@ -62,7 +62,7 @@ export type MutableView = TableView & {
    * Makes the view read from `at` and write to `log`. `readable` is the number of rows at `at`. `list` is the address
    * of their row numbers (i32); without it they are the first rows of the table.
    */
-  point(at: number, log: DeltaLog, readable: number, list?: number): void;
+  bindTo(at: number, log: DeltaLog, readable: number, list?: number): void;
   /** Refuses all further changes: the push has returned. */
   close(): void;
 };
@@ -259,7 +259,7 @@ export function createTableView(
     get at() {
       return at;
     },
-    point(rowsAt, deltaLog, rowsToRead, listAt) {
+    bindTo(rowsAt, deltaLog, rowsToRead, listAt) {
       readable = rowsToRead;
       list = listAt;
       at = rowsAt;

@@ -43,13 +43,13 @@ export type BoundsChecker = {
   /** Copies the deltas so far into the log, so that they can be folded while a function of the program runs. */
   commit(): void;
   /** Runs a function of the program. @throws ERR_PROGRAM when a kernel wrote outside its own memory */
-  within<T>(activity: Activity, action: () => T): T;
+  runChecked<T>(activity: Activity, action: () => T): T;
 };
 
 const unchecked: BoundsChecker = {
   guard: (log) => log,
   commit: () => undefined,
-  within: (_, action) => action(),
+  runChecked: (_, action) => action(),
 };
 
 function overrunError(
@@ -216,7 +216,7 @@ export function createBoundsChecker(
         deltas.push({ at, bytes, target, name, table });
         return at;
       }),
-    within(activity, action) {
+    runChecked(activity, action) {
       control.setActivity(thread, 'waitingForWork');
       return exclusiveLock.write(() => {
         control.setActivity(thread, activity);

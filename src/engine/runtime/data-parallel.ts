@@ -84,7 +84,7 @@ function createFolder(actor: ProgramActorContext): (clock: number) => Generator<
     }
   };
   const foldShare = (clock: number) => {
-    const share = { index: worker, of: plan.workers };
+    const share = { index: worker, sliceCount: plan.workers };
     clearReplacedTables(foldContext, plan.tables, share);
     for (const log of allLogs) {
       foldLog(foldContext, plan.tables, log, { share, clock });
@@ -104,8 +104,8 @@ function createFolder(actor: ProgramActorContext): (clock: number) => Generator<
     }
     if (localLogs.some((log) => !log.isEmpty())) control.setLogged(worker, clock);
     control.setPushed(worker, clock + 1);
-    const until = cluster ? () => isFolded(clock) : () => control.minPushed() > clock;
-    yield { kind: 'wait', why: 'waitingForClocks', until };
+    const isReady = cluster ? () => isFolded(clock) : () => control.minPushed() > clock;
+    yield { kind: 'wait', activity: 'waitingForClocks', isReady };
     const isBlank = !cluster && control.isBlank(clock);
     if (!isBlank) control.setActivity(worker, 'folding');
     if (!cluster && !isBlank) foldShare(clock);
@@ -187,10 +187,10 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
       adoptTables(actor, clock);
       let waitedMs = 0;
       const startMs = nowMs();
-      const wait = function* (until: () => boolean): Generator<Step, void> {
-        if (until()) return;
+      const wait = function* (isReady: () => boolean): Generator<Step, void> {
+        if (isReady()) return;
         const since = nowMs();
-        yield { kind: 'wait', why: 'waitingForClocks', until };
+        yield { kind: 'wait', activity: 'waitingForClocks', isReady };
         waitedMs += nowMs() - since;
       };
       if (!replayLog?.isReplaying && !isReady) yield* wait(() => gate.isOpen(clock));
@@ -205,11 +205,11 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
         yield { kind: 'pushed', clock, partition };
       }
       pusher.updateLedger();
-      gate.finished(clock, { waitedMs, busyMs: nowMs() - startMs - waitedMs });
+      gate.recordClockTimes(clock, { waitedMs, busyMs: nowMs() - startMs - waitedMs });
       replayLog?.check(clock, hashLogSample(actor, partitions));
       if (replayLog?.isReplaying) yield { kind: 'ready' };
       isReady = yield* endClock(clock);
-      pusher.created.check(clock);
+      pusher.createdTables.check(clock);
     }
     // Saves the state of a run that ends early, so that another run can continue it.
     if (checkpointer && clock < countClocks(actor.program, createSetup(plan)))

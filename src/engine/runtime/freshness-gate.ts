@@ -43,7 +43,7 @@ export type Gate = {
   /** Lets fetched rows leave the cache, once the push has its copy of them. */
   release(): void;
   /** Reports the times of a clock, for an adaptive bound. */
-  finished(clock: number, times: ClockTimes): void;
+  recordClockTimes(clock: number, times: ClockTimes): void;
 };
 
 /**
@@ -357,6 +357,6 @@ export function createGate(actor: ProgramActorContext): Gate {
     },
     isBarrier,
     release: () => pins.release(),
-    finished: bound.finished,
+    recordClockTimes: bound.finished,
   };
 }

@@ -90,7 +90,7 @@ export type GaugeReading = {
   readonly waitedMs: number;
   readonly lags: readonly number[];
   /** Pairs of table and row; empty if the thread has not pushed since the last reading. */
-  readonly changed: Int32Array;
+  readonly changedRows: Int32Array;
 };
 
 /** Reads a thread's gauge, and requests the next sample. */
@@ -98,7 +98,7 @@ export function readGauge({ i32 }: Arena, gaugesAt: number, thread: number): Gau
   const at = (gaugesAt + thread * gaugeBytes) / 4;
   const isFresh = Atomics.load(i32, at + requestCell) === 0;
   const count = isFresh ? Atomics.load(i32, at + countCell) : 0;
-  const changed = i32.slice(at + sampleCell, at + sampleCell + 2 * count);
+  const changedRows = i32.slice(at + sampleCell, at + sampleCell + 2 * count);
   if (isFresh) {
     Atomics.store(i32, at + countCell, 0);
     Atomics.store(i32, at + requestCell, 1);
@@ -106,6 +106,6 @@ export function readGauge({ i32 }: Arena, gaugesAt: number, thread: number): Gau
   return {
     waitedMs: Atomics.load(i32, at + waitedCell),
     lags: Array.from(i32.subarray(at + lagsCell, at + lagsCell + lagCells)),
-    changed,
+    changedRows,
   };
 }

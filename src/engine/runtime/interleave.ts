@@ -11,14 +11,14 @@ type InterleavedLoop = {
 export function* interleave(loops: readonly InterleavedLoop[]): Generator<Step, void> {
   const actors = loops.map((loop) => ({ loop, until: (): boolean => true, done: false }));
   let ready: typeof actors = [];
-  // A loop's `until` may consume the awaited item, so once true it is not called again before that loop's next step.
-  const until = () => (ready = actors.filter((actor) => !actor.done && actor.until())).length > 0;
+  // A loop's `isReady` may consume the awaited item, so once true it is not called again before that loop's next step.
+  const isReady = () => (ready = actors.filter((actor) => !actor.done && actor.until())).length > 0;
   while (actors.some(({ done }) => !done)) {
-    yield { kind: 'wait', why: 'waitingForWork', until };
+    yield { kind: 'wait', activity: 'waitingForWork', isReady };
     for (const actor of ready) {
       const { value, done } = actor.loop.steps.next();
       actor.done = done === true;
-      actor.until = value?.kind === 'wait' ? value.until : () => true;
+      actor.until = value?.kind === 'wait' ? value.isReady : () => true;
       if (value) actor.loop.stepped?.(value);
     }
   }

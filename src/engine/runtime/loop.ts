@@ -6,8 +6,8 @@ import type { ProgramActorContext } from './context.ts';
 export type Step =
   /** In a replay: the loop is about to take the table lock. */
   | { readonly kind: 'ready' }
-  /** `until` may consume the awaited item, so the loop must continue as soon as it has returned true. */
-  | { readonly kind: 'wait'; readonly why: Activity; readonly until: () => boolean }
+  /** `isReady` may consume the awaited item, so the loop must continue as soon as it has returned true. */
+  | { readonly kind: 'wait'; readonly activity: Activity; readonly isReady: () => boolean }
   /** A push has finished, but its deltas are not visible yet. In a scheduled run, `partition` is the worker. */
   | { readonly kind: 'pushed'; readonly clock: number; readonly partition: number };
 
@@ -25,10 +25,10 @@ export function runLoop<Summary>(
     for (const step of loop.steps) {
       if (control.stopped()) throw new Stopped();
       if (step.kind !== 'wait') continue;
-      control.setActivity(thread, step.why);
-      if (step.why === 'waitingForClocks') control.callForWait(thread);
+      control.setActivity(thread, step.activity);
+      if (step.activity === 'waitingForClocks') control.callForWait(thread);
       const sinceMs = gauge ? nowMs() : 0;
-      control.waitUntil(step.until);
+      control.waitUntil(step.isReady);
       gauge?.waited(nowMs() - sinceMs);
     }
   } catch (thrown) {

@@ -38,7 +38,7 @@ export type SharedBytes = {
   readonly kind: 'shared';
   /** Rank of the receiver; −1: all other hosts. */
   readonly to: number;
-  readonly parts: readonly number[];
+  readonly ranges: readonly number[];
 };
 
 /** A piece of sharded state that moves to rank `to`. */
@@ -62,7 +62,7 @@ export type SchedulerMessage =
       readonly clock: number;
       readonly work: unknown;
     }
-  | { readonly kind: 'end'; readonly clocks: number };
+  | { readonly kind: 'end'; readonly totalClocks: number };
 
 export type WorkerReport = Omit<Report, 'kind'> & { readonly worker: number };
 

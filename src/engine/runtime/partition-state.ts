@@ -17,8 +17,7 @@ type Field = {
   readonly name: string;
   readonly type: ArrayType;
   readonly length: number;
-  /** Byte offset of the array in the buffer. */
-  readonly from: number;
+  readonly byteOffset: number;
 };
 
 /** The fields of a partition, and its bytes [first, last) of the buffer. */
@@ -72,9 +71,9 @@ export function planStates(states: readonly OwnState[]): PartitionStatePlan {
   return states.map((state) => {
     const first = end;
     const fields = Object.entries(state).map(([name, { length, byteLength }]): Field => {
-      const from = end;
+      const byteOffset = end;
       end += align(byteLength, 16);
-      return { name, type: detectArrayType(state[name])!, length, from };
+      return { name, type: detectArrayType(state[name])!, length, byteOffset };
     });
     return { first, last: end, fields };
   });
@@ -104,8 +103,8 @@ export function openPartitionState(
     const cached = cache.get(partition);
     if (cached !== undefined) return cached;
     const fields = ownState[partition]?.fields ?? [];
-    const arrays = fields.map(({ name, type, length, from }) => {
-      return [name, viewArray(arena, type, { at: at + from, length })] as const;
+    const arrays = fields.map(({ name, type, length, byteOffset }) => {
+      return [name, viewArray(arena, type, { at: at + byteOffset, length })] as const;
     });
     const state = Object.fromEntries(arrays);
     cache.set(partition, state);

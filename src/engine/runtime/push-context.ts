@@ -26,7 +26,7 @@ type PushServices = {
   readonly views: Views;
   readonly arrays: ProgramArrays;
   readonly bounds: BoundsChecker;
-  readonly created: TableDirectory;
+  readonly createdTables: TableDirectory;
   readonly sharing: SharingBuffer;
 };
 
@@ -48,7 +48,7 @@ export function createPushContext(
     ...createRowAccessors(arena, plan, { share: () => share, getState }),
     worker: toGlobalWorker(plan, actor.thread),
   };
-  const state = services.bounds.within('starting', () =>
+  const state = services.bounds.runChecked('starting', () =>
     requireSync(program.start(common) as unknown, 'start'),
   );
   const parts = program.schedule === undefined ? (program.passClocks?.(common) ?? 1) : 1;
@@ -67,7 +67,7 @@ export function createPushContext(
     prngAt: (clock) => createPushPrng(seed, current.partition, clock),
     table: (name: string) => services.views.table(name),
     end: () => void (hasEnded ||= share.partitions.first === 0),
-    createTable: (spec) => services.created.create(spec, current.clock),
+    createTable: (spec) => services.createdTables.create(spec, current.clock),
     share: services.sharing.share,
     send: services.sharing.send,
     pass: services.sharing.pass,

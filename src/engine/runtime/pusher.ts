@@ -22,7 +22,7 @@ export type Pusher = {
   /** Histogram of reads by lag, in clocks. */
   readonly lags: readonly number[];
   readonly gate: Gate;
-  readonly created: TableDirectory;
+  readonly createdTables: TableDirectory;
   /** Requests the rows that `work` reads. Call `push` once `gate.isAnswered()` is true. */
   prepare(work: unknown, slot: PushSlot): void;
   /** Runs the program's push on copies of what it reads; its deltas are in the partition's log afterwards. */
@@ -32,7 +32,7 @@ export type Pusher = {
   /** In an audited run, counts this worker's finished clock in the ledger table, via the delta log of its last push. */
   updateLedger(): void;
   /** Bytes that the last push of a scheduled program shared with other hosts, and the deltas of that push. */
-  shared(): readonly (SharedBytes | PieceTransfer)[];
+  takeShared(): readonly (SharedBytes | PieceTransfer)[];
 };
 
 /** Creates the pusher, and the program's private state of this worker. */
@@ -42,11 +42,11 @@ export function createPusher(actor: ProgramActorContext): Pusher {
   const views = createViews(actor);
   const arrays = createProgramArrays(arena, plan.check);
   const bounds = createBoundsChecker(actor, arrays);
-  const created = openTableDirectory(actor);
+  const createdTables = openTableDirectory(actor);
   const gate = createGate(actor);
   const reader = createTableReader(actor, { views, bounds, gate });
   const sharing = createSharing(arena, plan);
-  const context = createPushContext(actor, { views, arrays, bounds, created, sharing });
+  const context = createPushContext(actor, { views, arrays, bounds, createdTables, sharing });
   const { ctx } = context;
 
   const logs = new Map<number, DeltaLog>();
@@ -64,7 +64,7 @@ export function createPusher(actor: ProgramActorContext): Pusher {
     },
     lags: reader.lags,
     gate,
-    created,
+    createdTables,
     prepare(work, slot) {
       context.begin(slot);
       const log = getLog(slot);
@@ -81,7 +81,7 @@ export function createPusher(actor: ProgramActorContext): Pusher {
       const { log, reads } = prepared;
       reader.open(ctx.clock, reads, log);
       const push = () => requireSync(program.push(ctx, work) as unknown, 'push');
-      const partial = bounds.within('pushing', push);
+      const partial = bounds.runChecked('pushing', push);
       views.close();
       actor.gauge?.pushed(log, plan.tables);
       return partial;
@@ -94,7 +94,7 @@ export function createPusher(actor: ProgramActorContext): Pusher {
     updateLedger() {
       if (plan.audit) views.table(ledgerTable).inc(worker, [1]);
     },
-    shared() {
+    takeShared() {
       // The scheduler saves the state of this worker's partitions, so that state must be sent to the scheduler's host.
       if (plan.ownState && plan.keepEveryMs !== undefined) {
         const { first, last } = findStateRange(

@@ -27,7 +27,11 @@ export type SchedulerSummary = {
 /** After this many consecutive clocks without work, the program is taken to loop forever. */
 const idleMax = 100_000;
 
-const wait = (until: () => boolean): Step => ({ kind: 'wait', why: 'waitingForWork', until });
+const wait = (isReady: () => boolean): Step => ({
+  kind: 'wait',
+  activity: 'waitingForWork',
+  isReady,
+});
 
 /** Checks that `schedule` returned a list with at most one work item per worker. */
 function checkWorks(works: readonly unknown[], workers: number): void {

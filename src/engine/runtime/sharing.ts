@@ -33,11 +33,11 @@ type AddressedRange = SpaceRange & { readonly at: number };
  */
 function mergeRanges(parts: readonly AddressedRange[]): readonly AddressedRange[] {
   const merged: AddressedRange[] = [];
-  for (const part of [...parts].sort((a, b) => a.space - b.space || a.from - b.from)) {
+  for (const part of [...parts].sort((a, b) => a.space - b.space || a.offset - b.offset)) {
     const last = merged.at(-1);
-    const gap = last?.space === part.space ? part.from - last.from - last.bytes : Infinity;
-    if (last !== undefined && gap <= 0 && part.at - part.from === last.at - last.from) {
-      const bytes = Math.max(last.bytes, part.from + part.bytes - last.from);
+    const gap = last?.space === part.space ? part.offset - last.offset - last.bytes : Infinity;
+    if (last !== undefined && gap <= 0 && part.at - part.offset === last.at - last.offset) {
+      const bytes = Math.max(last.bytes, part.offset + part.bytes - last.offset);
       merged[merged.length - 1] = { ...last, bytes };
     } else if (gap < 0) return parts;
     else merged.push(part);
@@ -49,7 +49,7 @@ function mergeRanges(parts: readonly AddressedRange[]): readonly AddressedRange[
 const copyWithin =
   (arena: Arena, spaces: Spaces): Sharing['send'] =>
   (_, { at, bytes }, { name, piece, first = 0 }) => {
-    const target = spaces.at({ space: spaces.findPiece(name, piece), from: first, bytes });
+    const target = spaces.at({ space: spaces.findPiece(name, piece), offset: first, bytes });
     arena.copy(target, at, bytes);
   };
 
@@ -80,8 +80,13 @@ function createRankQueues(selfRank: number) {
         const merged = mergeRanges(parts);
         for (let i = 0; i < merged.length; i += partsMax) {
           const numbers = merged.slice(i, i + partsMax);
-          const flat = numbers.flatMap(({ at, space, from, bytes }) => [at, space, from, bytes]);
-          shared.push({ kind: 'shared', to, parts: flat });
+          const flat = numbers.flatMap(({ at, space, offset, bytes }) => [
+            at,
+            space,
+            offset,
+            bytes,
+          ]);
+          shared.push({ kind: 'shared', to, ranges: flat });
         }
       }
       collected.clear();
@@ -113,10 +118,10 @@ export function createSharing(
   const transfers: PieceTransfer[] = [];
   const defaultTarget = role === 'worker' ? 0 : allHosts;
   return {
-    share(name, from, bytes, to) {
+    share(name, offset, bytes, to) {
       add(to === undefined ? defaultTarget : findRank(to), {
         space: spaces.findByName(name),
-        from,
+        offset,
         bytes,
       });
     },
@@ -124,7 +129,7 @@ export function createSharing(
       const rank = findRank(to);
       if (rank === cluster.rank) sendLocally(to, from, into);
       const space = spaces.findPiece(into.name, into.piece);
-      queues.add(rank, { ...from, space, from: into.first ?? 0 });
+      queues.add(rank, { ...from, space, offset: into.first ?? 0 });
     },
     pass(name, piece, to) {
       const rank = findRank(to);
@@ -141,14 +146,14 @@ export function createSharing(
         const listed = kind === recordKind.rows;
         const rows = listed ? arena.i32.subarray(keys / 4, keys / 4 + count) : [first];
         for (const row of rows) {
-          add(defaultTarget, { space: table, from: row * rowBytes, bytes: run * rowBytes });
+          add(defaultTarget, { space: table, offset: row * rowBytes, bytes: run * rowBytes });
         }
       }
     },
     take(log) {
       if (log) {
         const space = spaces.findLog(log.worker, log.clock);
-        add(defaultTarget, { space, from: 0, bytes: log.used });
+        add(defaultTarget, { space, offset: 0, bytes: log.used });
       }
       return [...queues.take(), ...transfers.splice(0)];
     },

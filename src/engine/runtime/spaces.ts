@@ -8,7 +8,11 @@ import { openPieces, type Pieces } from '../memory/pieces.ts';
 import { logAddress, selectArena, type RunPlan } from './plan.ts';
 
 /** A range of bytes in a space. On the wire, each part is these three numbers. */
-export type SpaceRange = { readonly space: number; readonly from: number; readonly bytes: number };
+export type SpaceRange = {
+  readonly space: number;
+  readonly offset: number;
+  readonly bytes: number;
+};
 
 export type Spaces = {
   /** @throws ERR_PROGRAM when no buffer or table has this name */
@@ -120,13 +124,15 @@ export function createSpaces(arena: Arena, plan: RunPlan): Spaces {
       return pieces.findByName(name, piece);
     },
     pieceBytes: (space) => pieceSpace(space).bytes,
-    at({ space, from, bytes }) {
+    at({ space, offset, bytes }) {
       const region = resolveSpace(space);
       assert(region !== undefined, 'hosts of a run have the same spaces');
-      const areIntegers = [from, bytes].every((value) => Number.isSafeInteger(value) && value >= 0);
-      if (areIntegers && from + bytes <= region.bytes) return region.at + from;
+      const areIntegers = [offset, bytes].every(
+        (value) => Number.isSafeInteger(value) && value >= 0,
+      );
+      if (areIntegers && offset + bytes <= region.bytes) return region.at + offset;
       const rule = `"${region.name}" has ${region.bytes} bytes`;
-      throw new SystemError('ERR_PROGRAM', `share: ${rule}, got ${bytes} from byte ${from}`);
+      throw new SystemError('ERR_PROGRAM', `share: ${rule}, got ${bytes} from byte ${offset}`);
     },
     pieceCapacity(space) {
       const { name, piece } = pieces.find(space);

@@ -69,7 +69,7 @@ export function createTableReader(
       plan.tables.forEach((table, index) => {
         const rows = declaredRows(table, reads);
         const readable = table.access === 'none' ? 0 : (rows?.count ?? table.rows);
-        views.all()[index]?.point(addresses[index] ?? 0, log, readable, rows?.at);
+        views.all()[index]?.bindTo(addresses[index] ?? 0, log, readable, rows?.at);
       });
       if (isMeasured && plan.audit) auditRead(clock);
     },

@@ -16,7 +16,7 @@ export const activityStatus: Readonly<Record<Activity, WorkerStatus['doing']>> =
 export type ThreadState = {
   readonly clock: number;
   /** In lock-step runs: number of finished pushes. It exceeds `clock` until the last push is folded. */
-  readonly pushed: number;
+  readonly finishedPushes: number;
   readonly doing: WorkerStatus['doing'];
 };
 
@@ -32,7 +32,8 @@ export type HostState = {
 const isBusy = ({ doing }: ThreadState) => doing !== 'wait' && doing !== 'idle';
 
 /** Number of clocks that a worker has finished. A push that is done but not yet folded counts as half a clock. */
-const measureProgress = ({ clock, pushed }: ThreadState) => clock + (pushed > clock ? 0.5 : 0);
+const measureProgress = ({ clock, finishedPushes }: ThreadState) =>
+  clock + (finishedPushes > clock ? 0.5 : 0);
 
 function findSlowest(workers: readonly ThreadState[], except: number): number | undefined {
   let slowestWorker: number | undefined;

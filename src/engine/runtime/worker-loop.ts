@@ -31,7 +31,7 @@ function shareThread(
     steps: { next },
     stepped(step: Step) {
       if (step.kind !== 'wait') return;
-      control.setActivity(thread, step.why);
+      control.setActivity(thread, step.activity);
       if (gauge) sinceMs = nowMs();
     },
   };

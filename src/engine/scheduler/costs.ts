@@ -8,9 +8,9 @@
 // rates emerge over time. Pass the costs to `balance` (rotation.ts) only if the result does not depend on which worker
 // does which work: measured times are not reproducible.
 export type Costs = {
-  of(block: number): number;
+  estimate(block: number): number;
   /** Records that a worker took `ms` for these blocks together. */
-  measured(blocks: readonly number[], ms: number): void;
+  recordTime(blocks: readonly number[], ms: number): void;
 };
 
 export function createCosts(
@@ -23,8 +23,8 @@ export function createCosts(
   const averaged = (old: number | undefined, rate: number) =>
     old === undefined ? rate : old + weight * (rate - old);
   return {
-    of: (block) => units(block) * (rates.get(block) ?? meanRate ?? 1),
-    measured(blocks, ms) {
+    estimate: (block) => units(block) * (rates.get(block) ?? meanRate ?? 1),
+    recordTime(blocks, ms) {
       const totalUnits = blocks.reduce((sum, block) => sum + units(block), 0);
       if (!(totalUnits > 0) || !(ms > 0)) return;
       const rate = ms / totalUnits;

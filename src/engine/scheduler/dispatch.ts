@@ -132,34 +132,34 @@ export type CandidateSource = {
   /** Up to `count` candidates of the next range that has some. */
   draw(prng: Prng, count: number, inFlight: ReadonlySet<number>): Pool | undefined;
   /** Returns candidates of a pool that did not become part of the phase. */
-  back(picker: number, left: Iterable<number>): void;
-  learn(picker: number, picked: Int32Array, changes: Float64Array): void;
+  putBack(picker: number, left: Iterable<number>): void;
+  recordChanges(picker: number, picked: Int32Array, changes: Float64Array): void;
   priority(picker: number, variable: number): number;
 };
 
 export type DispatchOptions = {
-  readonly want: number;
-  /** Maximum variables per phase: `want`, or the size of the largest block. */
+  readonly targetPhaseSize: number;
+  /** `targetPhaseSize`, or the size of the largest block. */
   readonly most: number;
   readonly depth: number;
   readonly correlations: Correlations | undefined;
   /** Number of candidates per phase. If undefined, it adapts to the number of recent rejections. */
-  readonly pool: number | undefined;
+  readonly poolSize: number | undefined;
   /** Number of ranges that the source draws from in turns. */
   readonly ranges: number;
 };
 
 /**
- * Estimates how many candidates are needed to fill a phase, capped at 2 × `want`. More would be wasteful: each
+ * Estimates how many candidates are needed to fill a phase, capped at 2 × `targetPhaseSize`. More would be wasteful: each
  * candidate needs its correlations with all others, and in most data few pairs are rejected.
  */
-function createPoolSize({ want, correlations, pool }: DispatchOptions) {
+function createPoolSize({ targetPhaseSize, correlations, poolSize }: DispatchOptions) {
   /** Exponential moving average of rejections per phase. */
-  let meanRejections = want;
+  let meanRejections = targetPhaseSize;
   return {
     get size() {
-      if (pool !== undefined || correlations === undefined) return pool ?? want;
-      return Math.min(2 * want, want + Math.ceil(1.5 * meanRejections) + 1);
+      if (poolSize !== undefined || correlations === undefined) return poolSize ?? targetPhaseSize;
+      return Math.min(2 * targetPhaseSize, targetPhaseSize + Math.ceil(1.5 * meanRejections) + 1);
     },
     learn: (turnedDown: number) => void (meanRejections += 0.25 * (turnedDown - meanRejections)),
   };
@@ -183,7 +183,7 @@ export function createDispatcher(source: CandidateSource, options: DispatchOptio
     const { accepted, left, ...rejections } = filterCandidates(candidates, most, filter);
     poolSize.learn(rejections.turnedDown);
     const priorities = Float64Array.from(accepted, (variable) => source.priority(picker, variable));
-    source.back(picker, left);
+    source.putBack(picker, left);
     if (accepted.length === 0) return undefined;
     const phase = { number, picked: accepted, priorities, ...rejections };
     phases.begin(number, { picker, picked: accepted });
@@ -221,11 +221,11 @@ export function createDispatcher(source: CandidateSource, options: DispatchOptio
     done(phase: number, changes: Float64Array): void {
       const { picker, picked } = phases.end(phase, changes.length);
       blocked = 0;
-      source.learn(picker, picked, changes);
+      source.recordChanges(picker, picked, changes);
     },
     /** Gives the drawn candidates back to the source, when their priorities are out of date. */
     dropPool(): void {
-      if (pool !== undefined) source.back(pool.picker, pool.candidates);
+      if (pool !== undefined) source.putBack(pool.picker, pool.candidates);
       pool = undefined;
     },
   };

@@ -13,16 +13,20 @@ export type Picker = {
   /** Up to `count` distinct variables that are not in flight, best first. */
   take(prng: Prng, count: number, inFlight: ReadonlySet<number>): Int32Array;
   /** Takes back variables that were not updated: they will be proposed again. */
-  back(variables: Iterable<number>): void;
+  putBack(variables: Iterable<number>): void;
   /** Learns how much the variables of a phase have changed. */
-  learn(variables: Int32Array, changes: Float64Array): void;
+  recordChanges(variables: Int32Array, changes: Float64Array): void;
   /** Sets priorities of all variables of the range, for programs that compute better ones. */
   setPriorities(values: Float64Array): void;
   /** The priority that a variable was picked by; 0 if the picker has no priorities. */
   priority(variable: number): number;
 };
 
-const noPriority = { learn: () => undefined, setPriorities: () => undefined, priority: () => 0 };
+const noPriority = {
+  recordChanges: () => undefined,
+  setPriorities: () => undefined,
+  priority: () => 0,
+};
 
 /**
  * Picks the next `count` variables in cyclic order, starting with any that were given back. With `bounds`, picks the
@@ -70,7 +74,7 @@ export function createOrderPicker(
       for (let i = 0; i < fresh && passesLeft > 0; i++) add(next());
       return Int32Array.from(taken);
     },
-    back(variables) {
+    putBack(variables) {
       returned.unshift(...variables);
     },
   };
@@ -81,7 +85,7 @@ export function createRandomPicker(range: Range): Picker {
   const size = range.last - range.first;
   return {
     ...noPriority,
-    back: () => undefined,
+    putBack: () => undefined,
     take(prng, count, inFlight) {
       let busy = 0;
       for (const variable of inFlight) {

@@ -7,7 +7,7 @@
 // weighted and a uniform draw, so the weights need no lower bound. An initial sweep visits all variables once, in
 // order, to find priorities; a program may also set them itself (violations of optimality, say).
 //
-// With `top`, the variables with the largest weights are taken deterministically, as a working set.
+// With `rootValue`, the variables with the largest weights are taken deterministically, as a working set.
 import { SystemError } from '../../base/errors.ts';
 import type { Prng } from '../../base/prng.ts';
 import type { Range } from '../../base/ranges.ts';
@@ -43,12 +43,12 @@ function draw(
   eta: number,
   { size, excluded }: { readonly size: number; readonly excluded: Excluded },
 ): number | undefined {
-  const totalWeight = tree.top + eta * (size - excluded.size);
+  const totalWeight = tree.rootValue + eta * (size - excluded.size);
   if (!(totalWeight > 0)) return undefined;
   const point = fineUniform(prng) * totalWeight;
-  if (point < tree.top) return tree.find(point);
+  if (point < tree.rootValue) return tree.find(point);
   // With η = 0, `point` can reach the total weight only through rounding.
-  if (eta === 0) return tree.find(tree.top);
+  if (eta === 0) return tree.find(tree.rootValue);
   for (;;) {
     const index = prng.below(size);
     if (!excluded.has(index)) return index;
@@ -82,7 +82,7 @@ export function createPriorityPicker(range: Range, options: PriorityOptions): Pi
       sweptVariables = new Set(swept);
       /** Weights of variables that are excluded until the end of this function. */
       const excluded = new Map<number, number>();
-      const eta = select === 'top' ? 0 : positive === 0 ? 1 : (floor * tree.top) / positive;
+      const eta = select === 'top' ? 0 : positive === 0 ? 1 : (floor * tree.rootValue) / positive;
       const exclude = (index: number) => {
         excluded.set(index, tree.get(index));
         if (tree.get(index) > 0) tree.set(index, 0);
@@ -103,11 +103,11 @@ export function createPriorityPicker(range: Range, options: PriorityOptions): Pi
       picked.sort((a, b) => tree.get(b) - tree.get(a));
       return Int32Array.from([...swept, ...picked.map((index) => range.first + index)]);
     },
-    back(variables) {
+    putBack(variables) {
       // Priorities are unchanged; the variables that the sweep proposed will be proposed again.
-      sweep?.back([...variables].filter((variable) => sweptVariables.has(variable)));
+      sweep?.putBack([...variables].filter((variable) => sweptVariables.has(variable)));
     },
-    learn(variables, changes) {
+    recordChanges(variables, changes) {
       variables.forEach((variable, i) => {
         const index = variable - range.first;
         set(index, toWeight(changes[i] ?? 0, index));

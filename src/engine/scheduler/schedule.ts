@@ -118,10 +118,17 @@ export function checkOptions(options: ScheduleOptions): void {
 }
 
 export function toDispatchOptions(options: ScheduleOptions): DispatchOptions {
-  const { kind, want, depth = 0, correlations, pool, schedulers: ranges = 1 } = options;
-  // The size of a block does not depend on `want`.
-  const max = kind === 'static' ? Infinity : want;
-  return { want, most: max, depth, correlations, pool, ranges };
+  const {
+    kind,
+    want: targetPhaseSize,
+    depth = 0,
+    correlations,
+    pool: poolSize,
+    schedulers: ranges = 1,
+  } = options;
+  // The size of a block does not depend on `targetPhaseSize`.
+  const max = kind === 'static' ? Infinity : targetPhaseSize;
+  return { targetPhaseSize, most: max, depth, correlations, poolSize, ranges };
 }
 
 export function createSchedule(options: ScheduleOptions): Schedule {
@@ -141,8 +148,8 @@ export function createSchedule(options: ScheduleOptions): Schedule {
       }
       return undefined;
     },
-    back: (picker, left) => pickers[picker]!.back(left),
-    learn: (picker, picked, changes) => pickers[picker]!.learn(picked, changes),
+    putBack: (picker, left) => pickers[picker]!.putBack(left),
+    recordChanges: (picker, picked, changes) => pickers[picker]!.recordChanges(picked, changes),
     priority: (picker, variable) => pickers[picker]!.priority(variable),
   };
   const dispatcher = createDispatcher(source, toDispatchOptions(options));

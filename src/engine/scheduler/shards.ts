@@ -57,8 +57,8 @@ export function createShard(options: ScheduleOptions, shard: number): Shard {
   return {
     range,
     plan({ count, seed, inFlight, ended, changes, left }) {
-      picker.learn(Int32Array.from(ended), Float64Array.from(changes));
-      picker.back(left);
+      picker.recordChanges(Int32Array.from(ended), Float64Array.from(changes));
+      picker.putBack(left);
       const candidates = picker.take(createPrng(seed), count, new Set(inFlight));
       const priorities = Array.from(candidates, (variable) => picker.priority(variable));
       return { shard, candidates: Array.from(candidates), priorities };
@@ -106,8 +106,8 @@ export function createCoordinator(options: ScheduleOptions): Coordinator {
       }
       return undefined;
     },
-    back: (picker, left) => void states[picker]!.left.push(...left),
-    learn(picker, picked, changes) {
+    putBack: (picker, left) => void states[picker]!.left.push(...left),
+    recordChanges(picker, picked, changes) {
       states[picker]!.ended.push(...picked);
       states[picker]!.changes.push(...changes);
     },

@@ -12,13 +12,13 @@ const fanOut = 16;
 
 export type WeightTree = {
   /** Sum of all weights, or the largest one. */
-  readonly top: number;
+  readonly rootValue: number;
   get(index: number): number;
   set(index: number, weight: number): void;
   /** Sets all weights: weight i is `getWeight(i)`. */
   fill(getWeight: (index: number) => number): void;
   /**
-   * In a tree of sums: the index where the running sum first exceeds `point`, a number in [0, top). In a tree of
+   * In a tree of sums: the index where the running sum first exceeds `point`, a number in [0, rootValue). In a tree of
    * maxima: the first with the largest weight; `point` is ignored.
    */
   find(point: number): number;
@@ -75,7 +75,7 @@ export function createWeightTree(count: number, kind: 'sum' | 'max'): WeightTree
     levels[level]![index] = join(below, index * fanOut, last);
   };
   return {
-    get top() {
+    get rootValue() {
       return levels.at(-1)?.[0] ?? 0;
     },
     get: (index) => leaves[index] ?? 0,

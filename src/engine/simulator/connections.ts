@@ -35,7 +35,7 @@ type Direction = {
   readonly to: number;
   /** Queue of frames in flight; `undefined` marks the end of the stream. Each arrival event takes the first. */
   readonly frames: (Frame | undefined)[];
-  freeMs: number;
+  busyUntilMs: number;
   lastArrivalMs: number;
   heldUntilMs: number;
   /** No more frames can be sent. */
@@ -44,13 +44,13 @@ type Direction = {
   receiveClosed: boolean;
 };
 
-type Connection = { readonly id: number; readonly ways: readonly [Direction, Direction] };
+type Connection = { readonly id: number; readonly directions: readonly [Direction, Direction] };
 
 type Host = {
   endpoint: Endpoint | undefined;
   processor: Processor;
-  sendMs: number;
-  takeMs: number;
+  sendBusyUntilMs: number;
+  receiveBusyUntilMs: number;
 };
 
 const segmentBytes = 1460;
@@ -96,12 +96,12 @@ export class Connections {
     this.#trace = trace;
     this.#hosts = Array.from({ length: size }, (_, rank) => ({
       endpoint: undefined,
-      sendMs: 0,
-      takeMs: 0,
+      sendBusyUntilMs: 0,
+      receiveBusyUntilMs: 0,
       processor: this.#processor(rank),
     }));
     for (const { a, b, atMs } of faults.resets) {
-      time.backgroundAt(atMs, `reset ${a}-${b}`, () => this.reset(a, b));
+      time.scheduleBackgroundAt(atMs, `reset ${a}-${b}`, () => this.reset(a, b));
     }
   }
 
@@ -121,7 +121,7 @@ export class Connections {
     host.processor.end();
     this.#trace.add(`crash ${rank}${silent ? ' silent' : ''}`);
     for (const connection of [...this.#open.values()]) {
-      for (const direction of connection.ways) {
+      for (const direction of connection.directions) {
         if (direction.to === rank) direction.receiveClosed = true;
         else if (direction.from === rank && !direction.ended) {
           direction.ended = true;
@@ -137,7 +137,7 @@ export class Connections {
     const { latencyMs } = this.#faults.link;
     const caller = this.#host(from).endpoint;
     const answer = (delayMs: number, action: () => void) =>
-      this.#time.after(delayMs, `connect ${from}>${to}`, () => {
+      this.#time.scheduleAfter(delayMs, `connect ${from}>${to}`, () => {
         if (this.#host(from).endpoint === caller) action();
       });
     const refuse = () => this.#host(from).processor.run(0, 'refused', () => caller?.refused(to));
@@ -155,7 +155,7 @@ export class Connections {
   /** Sends a frame. The connection keeps its bytes: do not write to them again. */
   write(connection: number, from: number, frame: Frame): void {
     const open = this.#open.get(connection);
-    const direction = open?.ways.find((each) => each.from === from);
+    const direction = open?.directions.find((each) => each.from === from);
     if (open === undefined || direction === undefined || direction.ended) return;
     const { lost, twice, overtaking } = this.#faults.channel;
     const fate = this.#drawEvent(lost) ? 'lost' : this.#drawEvent(twice) ? 'twice' : '';
@@ -179,7 +179,7 @@ export class Connections {
     const open = this.#open.get(connection);
     if (open === undefined) return;
     this.#trace.add(`close ${connection} by ${by}`);
-    for (const direction of open.ways) {
+    for (const direction of open.directions) {
       if (direction.from === by) this.#end(open, direction);
       else if (!keepsReceiving) direction.receiveClosed = true;
     }
@@ -189,9 +189,9 @@ export class Connections {
   /** Breaks the connections between two hosts, if there are any. */
   reset(a: number, b: number): void {
     for (const open of [...this.#open.values()]) {
-      if (!open.ways.some(({ from, to }) => from === a && to === b)) continue;
+      if (!open.directions.some(({ from, to }) => from === a && to === b)) continue;
       this.#trace.add(`reset ${open.id}`);
-      for (const direction of open.ways) this.#breakDirection(open, direction);
+      for (const direction of open.directions) this.#breakDirection(open, direction);
     }
   }
 
@@ -214,18 +214,18 @@ export class Connections {
       from,
       to,
       frames: [],
-      freeMs: 0,
+      busyUntilMs: 0,
       lastArrivalMs: 0,
       heldUntilMs: 0,
       ended: false,
       receiveClosed: false,
     });
     const back = direction(b, a);
-    this.#open.set(id, { id, ways: [direction(a, b), back] });
+    this.#open.set(id, { id, directions: [direction(a, b), back] });
     this.#trace.add(`connected ${id} ${a}-${b}`);
     // The accepting end is notified first, the connecting end one latency later.
     this.#notify(b, (endpoint) => endpoint.connected(id, a));
-    this.#time.after(this.#faults.link.latencyMs, `connected ${a}-${b}`, () => {
+    this.#time.scheduleAfter(this.#faults.link.latencyMs, `connected ${a}-${b}`, () => {
       if (!back.receiveClosed) this.#notify(a, (endpoint) => endpoint.connected(id, b));
     });
   }
@@ -241,14 +241,14 @@ export class Connections {
     const { nowMs } = this.#time;
     const length = countFrameBytes(frame);
     const sender = this.#host(direction.from);
-    sender.sendMs = Math.max(sender.sendMs, nowMs) + length / bytesPerMs;
+    sender.sendBusyUntilMs = Math.max(sender.sendBusyUntilMs, nowMs) + length / bytesPerMs;
     const roundTripMs = 2 * latencyMs;
     const lossyRate =
       loss > 0 && roundTripMs > 0
         ? (segmentBytes * 1.22) / (roundTripMs * Math.sqrt(loss))
         : Infinity;
-    direction.freeMs = Math.max(direction.freeMs, nowMs) + length / lossyRate;
-    const leavesMs = Math.max(sender.sendMs, direction.freeMs);
+    direction.busyUntilMs = Math.max(direction.busyUntilMs, nowMs) + length / lossyRate;
+    const leavesMs = Math.max(sender.sendBusyUntilMs, direction.busyUntilMs);
     const arrivesMs = leavesMs + latencyMs + this.#jitter() + this.#lossDelay(length);
     direction.lastArrivalMs = Math.max(direction.lastArrivalMs, arrivesMs);
     direction.frames.push(frame);
@@ -262,8 +262,9 @@ export class Connections {
   #planArrival(open: Connection, direction: Direction, timeMs: number): void {
     const what = `arrival ${direction.from}>${direction.to}`;
     const action = () => this.#arrive(open, direction);
-    if (direction.frames.at(-1)?.kind === 'ack') this.#time.backgroundAt(timeMs, what, action);
-    else this.#time.at(timeMs, what, action);
+    if (direction.frames.at(-1)?.kind === 'ack')
+      this.#time.scheduleBackgroundAt(timeMs, what, action);
+    else this.#time.scheduleAt(timeMs, what, action);
   }
 
   /** Delivers the first frame in flight, unless it is delayed. */
@@ -285,11 +286,16 @@ export class Connections {
     const frame = direction.frames.shift();
     const receiver = this.#host(direction.to);
     const length = countFrameBytes(frame);
-    receiver.takeMs = Math.max(nowMs, receiver.takeMs + length / this.#faults.link.bytesPerMs);
-    if (receiver.takeMs === nowMs) this.#deliver(open, direction, frame);
+    receiver.receiveBusyUntilMs = Math.max(
+      nowMs,
+      receiver.receiveBusyUntilMs + length / this.#faults.link.bytesPerMs,
+    );
+    if (receiver.receiveBusyUntilMs === nowMs) this.#deliver(open, direction, frame);
     else {
       const what = `line of ${direction.to}`;
-      this.#time.at(receiver.takeMs, what, () => this.#deliver(open, direction, frame));
+      this.#time.scheduleAt(receiver.receiveBusyUntilMs, what, () =>
+        this.#deliver(open, direction, frame),
+      );
     }
   }
 
@@ -300,7 +306,7 @@ export class Connections {
       if (frame === undefined) {
         this.#trace.add(`ended ${open.id} ${direction.from}>${direction.to}`);
         direction.receiveClosed = true;
-        for (const each of open.ways) if (each !== direction) this.#end(open, each);
+        for (const each of open.directions) if (each !== direction) this.#end(open, each);
         this.#removeIfEnded(open);
         endpoint.disconnected(open.id);
       } else {
@@ -319,7 +325,7 @@ export class Connections {
   }
 
   #removeIfEnded(open: Connection): void {
-    if (open.ways.every(({ ended }) => ended)) this.#open.delete(open.id);
+    if (open.directions.every(({ ended }) => ended)) this.#open.delete(open.id);
   }
 
   /** True if the connection between the two is cut now, in one direction or both. */

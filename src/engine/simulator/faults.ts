@@ -43,7 +43,7 @@ export type Crash = {
   readonly rank: number;
   readonly atMs: number;
   /** True for a power cut: the host's connections are not closed, they become silent. */
-  readonly silent: boolean;
+  readonly leavesConnectionsOpen: boolean;
   /** Time of its restart, with empty memory. */
   readonly restartMs?: number;
 };

@@ -47,7 +47,7 @@ export class Processor {
     const startMs = Math.max(this.#freeMs, this.#time.nowMs);
     while ((this.#slowdowns[0]?.untilMs ?? Infinity) <= startMs) this.#slowdowns.shift();
     this.#freeMs = computeFinishMs(this.#slowdowns, startMs, costMs);
-    this.#time.at(this.#freeMs, what, () => {
+    this.#time.scheduleAt(this.#freeMs, what, () => {
       if (!this.#ended) action();
     });
   }

@@ -90,7 +90,7 @@ export class ReplayedHost {
   describe(): string {
     const entry = this.#inputs.peek();
     const next = entry === undefined ? 'nothing' : `${entry.kind} ${entry.operand}`;
-    return `${this.#inputs.where()}, where ${next} is next`;
+    return `${this.#inputs.describePosition()}, where ${next} is next`;
   }
 
   /** Receives a packet of another replayed host. */
@@ -189,7 +189,7 @@ export class ReplayedHost {
     const node = this.#handle?.node;
     assert(entry !== undefined && node !== undefined, 'there is an input to a member');
     const { kind, operand } = entry;
-    const before = this.#inputs.where();
+    const before = this.#inputs.describePosition();
     switch (kind) {
       case 'clock':
         runToCompletion(node.onWorkerProgress());
@@ -207,7 +207,7 @@ export class ReplayedHost {
         break;
       case 'room':
         this.#inputs.take(kind);
-        runToCompletion(node.room(operand));
+        runToCompletion(node.onDrain(operand));
         break;
       case 'idle':
         this.#inputs.take(kind);
@@ -218,7 +218,7 @@ export class ReplayedHost {
       case 'folded':
         break;
     }
-    if (this.#inputs.where() !== before) return true;
+    if (this.#inputs.describePosition() !== before) return true;
     throw divergedError(before, `${kind} was recorded, but the mailbox does not expect it here`);
   }
 

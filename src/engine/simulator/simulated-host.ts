@@ -45,7 +45,7 @@ export type SimulatedHostOptions = ActorEnvironment & {
 type Actor<Summary = WorkerSummary | SchedulerSummary> = Loop<Summary> & {
   readonly processor: Processor;
   /** Condition that the actor waits for; undefined while it computes, and when it has finished. */
-  until: (() => boolean) | undefined;
+  isReady: (() => boolean) | undefined;
   /** Time when the actor began to wait. */
   sinceMs: number;
   waitedMs: number;
@@ -105,7 +105,7 @@ export class SimulatedHost implements NetworkListener {
     const actor = <Summary>(loop: Loop<Summary>): Actor<Summary> => ({
       ...loop,
       processor: new Processor(time, slowdowns),
-      until: () => true,
+      isReady: () => true,
       sinceMs: time.nowMs,
       waitedMs: 0,
       done: false,
@@ -147,7 +147,7 @@ export class SimulatedHost implements NetworkListener {
             if (fault === undefined) participant.packet(from, packet);
             else if (!participant.finished) throw fromFault(fault);
           }),
-        room: (to) => this.#guarded(() => participant.room(to)),
+        onDrain: (to) => this.#guarded(() => participant.onDrain(to)),
         lost: (rank, lost) => {
           if (participant.finished) return;
           const message = `rank ${rank} is lost: ${lost.message}; waited for ${participant.waitingFor}`;
@@ -210,7 +210,9 @@ export class SimulatedHost implements NetworkListener {
   }
 
   describe(): string {
-    const waiting = this.#actors.map(({ done, until }) => (done ? 'done' : until ? 'wait' : 'run'));
+    const waiting = this.#actors.map(({ done, isReady }) =>
+      done ? 'done' : isReady ? 'wait' : 'run',
+    );
     return `clock ${this.clock} actors ${waiting.join(' ')} ${this.#participant?.toString()}`;
   }
 
@@ -219,8 +221,8 @@ export class SimulatedHost implements NetworkListener {
     this.#pump();
   }
 
-  room(to: number): void {
-    this.#dispatcher?.room(to);
+  onDrain(to: number): void {
+    this.#dispatcher?.onDrain(to);
     this.#pump();
   }
 
@@ -252,7 +254,7 @@ export class SimulatedHost implements NetworkListener {
       this.#guarded(() => this.#participant?.step());
       for (const [index, actor] of this.#actors.entries()) {
         this.#guarded(() => {
-          if (actor.until?.() === true) this.#advance(actor, index);
+          if (actor.isReady?.() === true) this.#advance(actor, index);
         });
       }
       if (this.#control.tick.now() !== before) this.#again = true;
@@ -270,7 +272,7 @@ export class SimulatedHost implements NetworkListener {
   }
 
   #advance(actor: Actor, index: number): void {
-    actor.until = undefined;
+    actor.isReady = undefined;
     const { time } = this.#options;
     actor.waitedMs += time.nowMs - actor.sinceMs;
     const { program } = this.#options.request;
@@ -282,7 +284,7 @@ export class SimulatedHost implements NetworkListener {
     if (done === true || value === undefined) {
       actor.done = true;
     } else if (value.kind === 'wait') {
-      actor.until = value.until;
+      actor.isReady = value.isReady;
       actor.sinceMs = time.nowMs;
       this.#again = true; // the condition may be true by now
     } else if (value.kind === 'pushed') {
@@ -302,11 +304,11 @@ export class SimulatedHost implements NetworkListener {
     this.#timer?.cancel();
     this.#timer = undefined;
     if (waitMs !== undefined) {
-      this.#timer = time.after(Math.max(waitMs, 0.1), 'budget', () => this.#pump());
+      this.#timer = time.scheduleAfter(Math.max(waitMs, 0.1), 'budget', () => this.#pump());
     }
     if (!topology.sending.early) return;
     const pumps = this.#pumps;
-    time.backgroundAt(time.nowMs + idleMs, 'idle', () => {
+    time.scheduleBackgroundAt(time.nowMs + idleMs, 'idle', () => {
       if (this.#pumps !== pumps) return;
       this.#guarded(() => this.#participant?.idle());
       this.#pump();

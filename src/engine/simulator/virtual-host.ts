@@ -21,7 +21,7 @@ export type CreateSession = (config: SessionConfig, nowMs: number) => SessionLik
 /** Settings that all sessions share. */
 export type SessionSettings = Omit<
   SessionConfig,
-  'rank' | 'peer' | 'incarnation' | 'peerIncarnation' | 'connects'
+  'rank' | 'peer' | 'incarnation' | 'peerIncarnation' | 'isInitiator'
 >;
 
 export type VirtualHostOptions = {
@@ -81,7 +81,8 @@ export class VirtualHost implements Network {
     this.processor = connections.start(rank, {
       accepts: (peer) => this.#getPeer(peer).session.phase !== 'lost',
       connected: (connection, peer) => this.#connected(connection, this.#getPeer(peer)),
-      refused: (peer) => this.#step(this.#getPeer(peer), { kind: 'disconnected', why: 'refused' }),
+      refused: (peer) =>
+        this.#step(this.#getPeer(peer), { kind: 'disconnected', reason: 'refused' }),
       frame: (connection, frame) => this.#frame(connection, frame),
       disconnected: (connection) => this.#disconnected(connection),
     });
@@ -156,7 +157,7 @@ export class VirtualHost implements Network {
       ...settings,
       rank: this.rank,
       peer: rank,
-      connects: this.rank > rank,
+      isInitiator: this.rank > rank,
       incarnation,
       peerIncarnation: firstIncarnation,
     };
@@ -203,7 +204,7 @@ export class VirtualHost implements Network {
     const peer = this.#peers.find((each) => each.connection === connection);
     if (peer === undefined) return;
     peer.connection = undefined;
-    this.#step(peer, { kind: 'disconnected', why: 'it broke' });
+    this.#step(peer, { kind: 'disconnected', reason: 'it broke' });
   }
 
   /** Steps a session and handles its outputs in order. Outputs of reentrant calls from listeners are queued. */
@@ -231,11 +232,11 @@ export class VirtualHost implements Network {
       case 'deliver':
         return this.#deliver(peer, output);
       case 'room':
-        return this.#listener.room(peer.rank);
+        return this.#listener.onDrain(peer.rank);
       case 'connect':
         return connections.connect(rank, peer.rank);
       case 'drop':
-        trace.add(`drop ${rank}-${peer.rank} ${output.why}`);
+        trace.add(`drop ${rank}-${peer.rank} ${output.reason}`);
         return this.#detach(peer);
       case 'lost':
         trace.add(`lost ${rank}-${peer.rank} ${output.fault.message}`);
@@ -263,7 +264,7 @@ export class VirtualHost implements Network {
   #tick(): void {
     const { time, tickMs } = this.#options;
     const dueMs = this.clock.virtualMs(this.clock.nowMs() + tickMs);
-    time.backgroundAt(dueMs, 'tick', () => {
+    time.scheduleBackgroundAt(dueMs, 'tick', () => {
       this.processor.run(0, `tick ${this.rank}`, () => this.#onTick());
     });
   }

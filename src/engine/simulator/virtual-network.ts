@@ -86,13 +86,13 @@ export function createVirtualNetwork(options: VirtualNetworkOptions): VirtualNet
     reset: (a, b) => connections.reset(a, b),
   };
   time.watch(() => hosts.some((host) => host !== undefined && hasPendingWork(host, hosts)));
-  for (const { rank, atMs, silent, restartMs } of faults.crashes) {
-    time.backgroundAt(atMs, `crash ${rank}`, () => {
+  for (const { rank, atMs, leavesConnectionsOpen, restartMs } of faults.crashes) {
+    time.scheduleBackgroundAt(atMs, `crash ${rank}`, () => {
       if (hosts[rank] === undefined) return;
-      network.crash(rank, silent);
+      network.crash(rank, leavesConnectionsOpen);
       onCrash?.(rank);
       if (restartMs === undefined) return;
-      time.at(restartMs, `restart ${rank}`, () => onRestart?.(rank));
+      time.scheduleAt(restartMs, `restart ${rank}`, () => onRestart?.(rank));
     });
   }
   return network;

@@ -23,7 +23,7 @@ export type VirtualEvent = { readonly timeMs: number; cancel(): void };
 type Entry = {
   readonly timeMs: number;
   readonly order: number;
-  readonly what: string;
+  readonly label: string;
   readonly background: boolean;
   action: (() => void) | undefined;
 };
@@ -75,18 +75,18 @@ export class VirtualTime {
     this.#watchers.push(isPending);
   }
 
-  /** Calls `action` at `timeMs`, or now if that has passed. `what` names the event in error reports. */
-  at(timeMs: number, what: string, action: () => void): VirtualEvent {
-    return this.#push(timeMs, what, { action, background: false });
+  /** Calls `action` at `timeMs`, or now if that has passed. `label` names the event in error reports. */
+  scheduleAt(timeMs: number, label: string, action: () => void): VirtualEvent {
+    return this.#push(timeMs, label, { action, background: false });
   }
 
-  after(delayMs: number, what: string, action: () => void): VirtualEvent {
-    return this.#push(this.#nowMs + delayMs, what, { action, background: false });
+  scheduleAfter(delayMs: number, label: string, action: () => void): VirtualEvent {
+    return this.#push(this.#nowMs + delayMs, label, { action, background: false });
   }
 
-  /** Like `at`, but does not keep the run going. */
-  backgroundAt(timeMs: number, what: string, action: () => void): VirtualEvent {
-    return this.#push(timeMs, what, { action, background: true });
+  /** Like `scheduleAt`, but does not keep the run going. */
+  scheduleBackgroundAt(timeMs: number, label: string, action: () => void): VirtualEvent {
+    return this.#push(timeMs, label, { action, background: true });
   }
 
   /** Sets the rate of the clock of `host`, from the start. */
@@ -123,12 +123,12 @@ export class VirtualTime {
     return this.#done - first;
   }
 
-  #push(timeMs: number, what: string, entry: Pick<Entry, 'action' | 'background'>): VirtualEvent {
+  #push(timeMs: number, label: string, entry: Pick<Entry, 'action' | 'background'>): VirtualEvent {
     assert(!Number.isNaN(timeMs), 'a time is a number');
     const { action, background } = entry;
     const order = this.#order++;
     const at = Math.max(timeMs, this.#nowMs);
-    const added: Entry = { timeMs: at, order, what, background, action };
+    const added: Entry = { timeMs: at, order, label, background, action };
     if (!background) this.#foreground += 1;
     this.#siftUp(added);
     return { timeMs: at, cancel: () => this.#cancel(added) };
@@ -158,7 +158,7 @@ export class VirtualTime {
     entry.action = undefined;
     if (!entry.background) this.#foreground -= 1;
     this.#done += 1;
-    if (this.#done > this.#eventsMax - namedEvents) this.#recent.push(entry.what);
+    if (this.#done > this.#eventsMax - namedEvents) this.#recent.push(entry.label);
     if (this.#done > this.#eventsMax) this.#livelock();
     action?.();
   }

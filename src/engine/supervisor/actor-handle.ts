@@ -24,9 +24,9 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
   readonly #pending = new Set<(fault: Fault) => void>();
 
   /** Receives the saved states of the actor's run. */
-  onKept: ((snapshot: Snapshot) => void) | undefined;
+  onSnapshot: ((snapshot: Snapshot) => void) | undefined;
   /** Handles the actor's requests to write or read parts of a checkpoint. */
-  onFiling: ((request: FileRequest) => void) | undefined;
+  onFileRequest: ((request: FileRequest) => void) | undefined;
 
   /** `clock` returns the actor's current clock, for the error message if its thread ends. */
   constructor(thread: Thread, boot: BootMessage, clock: () => number) {
@@ -37,8 +37,8 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
     this.#remote = wrap<A>(nodeEndpoint(this.#thread)) as unknown as Remote<A>;
     this.#thread.on('message', (message: CheckpointMessage | object | undefined) => {
       if (message === undefined) return;
-      if ('kept' in message) this.onKept?.(message.kept);
-      else if ('filing' in message) this.onFiling?.(message.filing);
+      if ('kept' in message) this.onSnapshot?.(message.kept);
+      else if ('filing' in message) this.onFileRequest?.(message.filing);
     });
     this.#thread.on('error', (error: unknown) => {
       this.#end(toThreadFault(error, this.name, clock()));

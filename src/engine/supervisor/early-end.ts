@@ -61,12 +61,12 @@ export class EarlyEndTracker {
   }
 
   /** Notes that the job has its model. Later runs evaluate it, and must not be cut short. */
-  arrived(): void {
+  markTrained(): void {
     this.#hasModel = true;
   }
 
   /** The request that has ended a run early, if any. */
-  get by(): EarlyEnd | undefined {
+  get reason(): EarlyEnd | undefined {
     return this.#by;
   }
 }

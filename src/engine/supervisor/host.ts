@@ -52,7 +52,7 @@ export type HostOptions = {
   readonly loaders: number;
   readonly variant: KernelVariant;
   readonly pushTimeoutMs?: number;
-  /** Records the events that decide the results of runs: see `records`. */
+  /** Records the events that decide the results of runs: see `recordings`. */
   readonly recording?: boolean;
   /** If true, checks that kernels stay within their memory bounds. */
   readonly check?: boolean;
@@ -237,7 +237,7 @@ export class Host {
     const membership = request.local === true || this.#isSingleHost ? undefined : this.#membership;
     this.#running = true;
     const planned = await this.#plan(program, request, {
-      others: membership,
+      membership,
       signal: hooks.signal,
     });
     this.#control.reset();
@@ -264,10 +264,7 @@ export class Host {
   async #plan(
     program: AnyProgram,
     request: RunRequest,
-    {
-      others: membership,
-      signal,
-    }: { others: Membership | undefined; signal: AbortSignal | undefined },
+    { membership, signal }: { membership: Membership | undefined; signal: AbortSignal | undefined },
   ): Promise<RunPlan> {
     const { check, recording } = this.#options;
     const topology = membership?.nextRun(this.#world);
@@ -339,7 +336,7 @@ export class Host {
 
   /** Notes that the job has its model: a request to end early does not apply to later runs. */
   arrived(): void {
-    this.#earlyEnd.arrived();
+    this.#earlyEnd.markTrained();
   }
 
   /** Asks for a snapshot after the current pass, if the run saves its state. */
@@ -349,7 +346,7 @@ export class Host {
 
   /** The source of the request that ended a run early, if there was one. */
   get endedBy(): EarlyEnd | undefined {
-    return this.#earlyEnd.by;
+    return this.#earlyEnd.reason;
   }
 
   get #handles(): readonly Handle[] {

@@ -68,14 +68,14 @@ type InlineOptions = ActorEnvironment & {
 };
 
 /**
- * True if some actor can continue. `until` is retried as long as it makes progress: one call may transfer only part
+ * True if some actor can continue. `isReady` is retried as long as it makes progress: one call may transfer only part
  * of a long message, and so enable another actor to transfer the next part.
  */
 function canContinue(step: Step, { tick }: Control): boolean {
   if (step.kind !== 'wait') return true;
   for (;;) {
     const seen = tick.now();
-    if (step.until()) return true;
+    if (step.isReady()) return true;
     if (tick.now() === seen) return false;
   }
 }

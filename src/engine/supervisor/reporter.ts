@@ -35,10 +35,10 @@ type Run = {
   readonly gaugesAt: number;
   readonly program: string;
   /** True if the run's clocks and reads are added to the job's totals; false for runs that only evaluate. */
-  readonly counts: boolean;
+  readonly addsToTotals: boolean;
 };
 
-/** Final values of the last run with `counts` set. They are still reported during evaluation, and after the end. */
+/** Final values of the last run with `addsToTotals` set. They are still reported during evaluation, and after the end. */
 type FinalStatus = Pick<HostStatus, 'program' | 'stalenessBound' | 'hostClocks' | 'staleness'> & {
   /** Clocks by thread. */
   readonly clocks: readonly number[];
@@ -78,7 +78,7 @@ export class Reporter {
   /** Allocates the threads' gauges, and adds them to the plan of a new run. */
   begin(plan: RunPlan, program: string, isLocal: boolean): RunPlan {
     const gaugesAt = allocateGauges(this.#options.arena, this.#options.threads + 1);
-    this.#run = { plan, gaugesAt, program, counts: !isLocal };
+    this.#run = { plan, gaugesAt, program, addsToTotals: !isLocal };
     this.#clockStatus = undefined;
     this.#tables.begin(plan.tables);
     return { ...plan, gauges: gaugesAt };
@@ -100,10 +100,10 @@ export class Reporter {
 
   /** Adds the counts of a finished run to the counts of the job. */
   end(tableBytes: readonly number[]): void {
-    this.#tables.sent(tableBytes);
+    this.#tables.setBytesSent(tableBytes);
     const { program, stalenessBound, staleness, hostClocks } = this.#status(performance.now());
     const clocks = this.#waits.map((_, thread) => this.#options.control.clock(thread));
-    if (this.#run?.counts === true) {
+    if (this.#run?.addsToTotals === true) {
       const maxClock = Math.max(...hostClocks, ...clocks);
       const all = hostClocks.map(() => maxClock);
       this.#final = { program, stalenessBound, staleness, hostClocks: all, clocks };
@@ -126,7 +126,7 @@ export class Reporter {
     // The answer may arrive during another run.
     if (run === undefined || run !== this.#run) return;
     this.#clockStatus = report.clockStatus;
-    this.#tables.sent(report.tableBytes);
+    this.#tables.setBytesSent(report.tableBytes);
   }
 
   #status(nowMs: number): HostStatus {
@@ -147,7 +147,7 @@ export class Reporter {
         bytesReceived,
       })),
       ...(kernels && { kernels }),
-      tables: this.#tables.now,
+      tables: this.#tables.current,
       memoryBytes: process.memoryUsage.rss(),
     };
   }
@@ -155,7 +155,7 @@ export class Reporter {
   #clocks(lags: readonly number[]): Omit<FinalStatus, 'program' | 'clocks'> {
     const { control, rank } = this.#options;
     const { stalenessBound, staleness, hostClocks } = this.#final;
-    if (this.#run?.counts !== true) return { stalenessBound, staleness, hostClocks };
+    if (this.#run?.addsToTotals !== true) return { stalenessBound, staleness, hostClocks };
     const { tables, policy, scheduled } = this.#run.plan;
     const read = readPolicy(tables, policy);
     const clocks = [...(this.#clockStatus?.clocks ?? [])];
@@ -192,11 +192,11 @@ export class Reporter {
   #readState(thread: number): ThreadState {
     const { control, threads } = this.#options;
     const doing = activityStatus[control.activityOf(thread).now];
-    const pushed = thread < threads ? control.pushed(thread) : 0;
-    const isFinal = this.#run?.counts !== true;
+    const finishedPushes = thread < threads ? control.pushed(thread) : 0;
+    const isFinal = this.#run?.addsToTotals !== true;
     return {
       clock: isFinal ? (this.#final.clocks[thread] ?? 0) : control.clock(thread),
-      pushed,
+      finishedPushes,
       doing,
     };
   }
@@ -207,7 +207,7 @@ export class Reporter {
     if (wait.steps !== steps) Object.assign(wait, { steps, sinceMs: nowMs });
     if (this.#run === undefined) return { waitedMs: Math.round(wait.reportedMs), lags: [] };
     const reading = readGauge(this.#options.arena, this.#run.gaugesAt, thread);
-    this.#tables.updated(reading.changed);
+    this.#tables.addUpdates(reading.changedRows);
     const ongoingMs = doing === 'wait' ? nowMs - wait.sinceMs : 0;
     // A waiting time never decreases, not even by rounding.
     wait.reportedMs = Math.max(wait.reportedMs, wait.earlierMs + reading.waitedMs + ongoingMs);

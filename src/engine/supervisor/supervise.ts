@@ -129,7 +129,7 @@ function createTimeoutCheck(
     isStuck = true;
     const { name, threadId } = actors[stuck.thread]!;
     const clock = control.clock(stuck.thread);
-    const what = `${name} is ${stuck.now} at clock ${clock} since ${Math.round(stuck.forMs)} ms`;
+    const what = `${name} is ${stuck.now} at clock ${clock} since ${Math.round(stuck.durationMs)} ms`;
     const remedy = 'a push must return within the push timeout: cut its work into more clocks';
     void locateStuckThread(threadId, plan.program).then((location) =>
       fail({ code: 'ERR_TIMEOUT', message: `${what}; ${remedy}${location}` }),
@@ -154,8 +154,8 @@ export async function supervise(
   const pending = new Set(run.handles);
   const summaries: Summary[] = [];
   const answers = run.handles.map(async (handle) => {
-    handle.onKept = hooks.onKept?.bind(hooks);
-    handle.onFiling = (request) => {
+    handle.onSnapshot = hooks.onKept?.bind(hooks);
+    handle.onFileRequest = (request) => {
       assert(hooks.onFiling !== undefined, 'only runs that are saved have files');
       const done = () => control.setFiled(request.number);
       hooks.onFiling(request).then(done, (thrown: unknown) => fail(toFault(thrown)));

@@ -30,7 +30,7 @@ export class TableCounts {
   }
 
   /** Sets the bytes that the run has sent so far, by the table's number. */
-  sent(bytes: readonly number[]): void {
+  setBytesSent(bytes: readonly number[]): void {
     bytes.forEach((sum, id) => {
       const counts = this.#getCounts(id);
       if (counts !== undefined) counts.bytes = sum;
@@ -38,7 +38,7 @@ export class TableCounts {
   }
 
   /** Adds sampled updates: pairs of table and row. */
-  updated(pairs: Int32Array): void {
+  addUpdates(pairs: Int32Array): void {
     for (let i = 0; i < pairs.length; i += 2) {
       const updates = this.#getCounts(pairs[i]!)?.updates;
       const row = pairs[i + 1]!;
@@ -50,7 +50,7 @@ export class TableCounts {
     }
   }
 
-  get now(): HostStatus['tables'] {
+  get current(): HostStatus['tables'] {
     this.#tables.forEach((_, id) => this.#getCounts(id));
     return [...this.#byName].map(([name, { rows, earlierBytes, bytes, updates }]) => {
       const hot = [...updates].sort(([, a], [, b]) => b - a).slice(0, hotRows);

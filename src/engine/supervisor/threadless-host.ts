@@ -53,10 +53,10 @@ export function createThreadlessHost(
       }
     },
     endEarly: (by) => earlyEnd.request(by),
-    arrived: () => earlyEnd.arrived(),
+    arrived: () => earlyEnd.markTrained(),
     keepState: () => control.askState(),
     get endedBy() {
-      return earlyEnd.by;
+      return earlyEnd.reason;
     },
     linkStatistics: () => Promise.resolve([]),
     close: () => Promise.resolve(),

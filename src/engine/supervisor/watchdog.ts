@@ -8,7 +8,7 @@ import type { Activity } from '../parameter-server/control.ts';
 
 export type ActivitySample = { readonly now: Activity; readonly steps: number };
 
-type Stuck = { readonly thread: number; readonly now: Activity; readonly forMs: number };
+type Stuck = { readonly thread: number; readonly now: Activity; readonly durationMs: number };
 
 type LastProgress = { steps: number; sinceMs: number };
 
@@ -39,8 +39,9 @@ export class Watchdog {
         this.#progress[thread] = { steps, sinceMs: nowMs };
         return;
       }
-      const forMs = nowMs - before.sinceMs;
-      if (forMs > this.#limitMs && forMs > (worst?.forMs ?? 0)) worst = { thread, now, forMs };
+      const durationMs = nowMs - before.sinceMs;
+      if (durationMs > this.#limitMs && durationMs > (worst?.durationMs ?? 0))
+        worst = { thread, now, durationMs };
     });
     return worst;
   }

@@ -39,9 +39,9 @@ export type FrameKind = (typeof kinds)[number];
 
 export type Frame = {
   readonly kind: FrameKind;
-  /** Incarnations of sender and receiver. A restarted rank has a greater incarnation. */
-  readonly from: number;
-  readonly to: number;
+  /** A restarted rank has a greater incarnation. */
+  readonly fromIncarnation: number;
+  readonly toIncarnation: number;
   readonly seq: number;
   readonly ack: number;
   readonly credit: number;
@@ -114,8 +114,8 @@ export function writeHead(target: Buffer, at: number, frame: Frame, checksum: bo
   target.writeUInt16LE(header.length, at + 6);
   target.writeUInt32LE(payload.length, at + 8);
   target.writeUInt32LE(0, at + 12);
-  writeUint64(target, at + 16, frame.from);
-  writeUint64(target, at + 24, frame.to);
+  writeUint64(target, at + 16, frame.fromIncarnation);
+  writeUint64(target, at + 24, frame.toIncarnation);
   writeUint64(target, at + 32, frame.seq);
   writeUint64(target, at + 40, frame.ack);
   writeUint64(target, at + 48, frame.credit);
@@ -181,8 +181,8 @@ export class FrameParser {
     this.#options = options;
   }
 
-  /** Sets the maximum payload size, which is initially 0. */
-  allow(payloadBytesMax: number): void {
+  /** The limit is initially 0. */
+  setPayloadLimit(payloadBytesMax: number): void {
     this.#payloadBytesMax = payloadBytesMax;
   }
 
@@ -298,8 +298,8 @@ export class FrameParser {
     const head = this.#head;
     return {
       kind: kinds[(head[4] ?? 1) - 1] ?? 'refuse',
-      from: readUint64(head, 16),
-      to: readUint64(head, 24),
+      fromIncarnation: readUint64(head, 16),
+      toIncarnation: readUint64(head, 24),
       seq: readUint64(head, 32),
       ack: readUint64(head, 40),
       credit: readUint64(head, 48),

@@ -12,7 +12,7 @@ export type NetworkListener = {
   /** The receiver may use the payload only during the call; it must copy what it keeps. */
   packet(from: number, packet: Packet): void;
   /** There is room again for a peer for which `canSend` was false. */
-  room(to: number): void;
+  onDrain(to: number): void;
   /** The peer is gone for good. Nothing more arrives from it, nothing more can be sent to it. */
   lost(rank: number, fault: Fault): void;
 };
@@ -37,7 +37,7 @@ export interface Network {
    * @throws ERR_LIMIT when a sender ignored `canSend` and passed the hard limit.
    */
   send(to: number, packet: Packet): void;
-  /** False while the bytes queued for `to` exceed the soft limit. Bulk senders then pause until `room`. */
+  /** False while the bytes queued for `to` exceed the soft limit. Bulk senders then pause until `onDrain`. */
   canSend(to: number): boolean;
   statistics(): readonly LinkStatistics[];
 }

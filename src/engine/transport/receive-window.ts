@@ -39,7 +39,7 @@ export class ReceiveWindow {
     return this.#early.size;
   }
   /** Lowest sequence number among the out-of-order frames, if any: the frames before it are missing. */
-  get firstEarly(): number | undefined {
+  get firstOutOfOrderSeq(): number | undefined {
     let min: number | undefined;
     for (const seq of this.#early.keys()) if (min === undefined || seq < min) min = seq;
     return min;
@@ -62,7 +62,7 @@ export class ReceiveWindow {
   }
 
   /** The next frame, if it came early. */
-  takeEarly(): Frame | undefined {
+  takeBuffered(): Frame | undefined {
     const frame = this.#early.get(this.#nextSeq);
     if (frame === undefined) return undefined;
     this.#early.delete(frame.seq);

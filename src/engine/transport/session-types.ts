@@ -13,11 +13,11 @@ export type SessionConfig = {
   readonly incarnation: number;
   readonly peerIncarnation: number;
   /** True if this end opens connections: it asks for them with `connect`. */
-  readonly connects: boolean;
+  readonly isInitiator: boolean;
   /** A packet that was not acknowledged for this long is sent again; undefined on links without losses. */
   readonly resendMs: number | undefined;
   readonly softBytes: number;
-  readonly hardBytes: number;
+  readonly hardLimitBytes: number;
   readonly windowBytes: number;
   readonly heartbeatMs: number;
   readonly silenceMs: number;
@@ -33,7 +33,7 @@ export type SessionConfig = {
 export const sessionDefaults = {
   resendMs: undefined,
   softBytes: limits.sendSoftBytes,
-  hardBytes: limits.sendHardBytes,
+  hardLimitBytes: limits.sendHardBytes,
   windowBytes: limits.windowBytes,
   heartbeatMs: limits.heartbeatMs,
   silenceMs: limits.silenceMs,
@@ -50,7 +50,7 @@ export type SessionInput =
   /** A connection is open, and the other end is the configured incarnation of the peer. */
   | { readonly kind: 'connected' }
   /** The connection broke, or the attempt that `connect` asked for failed. */
-  | { readonly kind: 'disconnected'; readonly why: string }
+  | { readonly kind: 'disconnected'; readonly reason: string }
   /** There is no connection, and the peer's port is closed. */
   | { readonly kind: 'refused' }
   /** There is no connection, but the peer's port is open. */
@@ -73,7 +73,7 @@ export type SessionOutput =
   /** Open a connection now, and answer with connected or disconnected. */
   | { readonly kind: 'connect' }
   /** Close the connection, now; no `disconnected` is needed. */
-  | { readonly kind: 'drop'; readonly why: string }
+  | { readonly kind: 'drop'; readonly reason: string }
   | { readonly kind: 'lost'; readonly fault: Fault }
   /** The peer has finished; it will not see the last `dropped` packets of this end. */
   | { readonly kind: 'left'; readonly dropped: number }

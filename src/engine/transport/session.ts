@@ -102,7 +102,7 @@ export class Session {
       case 'connected':
         return this.#greet();
       case 'disconnected':
-        return this.#goDown(input.why);
+        return this.#goDown(input.reason);
       case 'refused':
         return this.#onRefused();
       case 'answered':
@@ -158,8 +158,8 @@ export class Session {
     }
     const bytes = encodeHeader(header);
     const after = this.#queue.bytes + frameBytes(bytes.length, payload.length);
-    if (after > this.#config.hardBytes) {
-      const rule = `at most ${this.#config.hardBytes} bytes may wait for rank ${this.#config.peer}`;
+    if (after > this.#config.hardLimitBytes) {
+      const rule = `at most ${this.#config.hardLimitBytes} bytes may wait for rank ${this.#config.peer}`;
       throw new SystemError('ERR_LIMIT', `${rule}, got ${after}: ask hasRoom, and wait for room`);
     }
     // On an idle link, the resend timer starts with this packet rather than with the last acknowledgement.
@@ -199,16 +199,18 @@ export class Session {
 
   #drop(reason: string): void {
     if (this.#phase === 'down') return;
-    this.#outputs.push({ kind: 'drop', why: reason });
+    this.#outputs.push({ kind: 'drop', reason });
     this.#goDown(reason);
   }
 
-  #isOurs({ from, to }: Frame): boolean {
-    return from === this.#config.peerIncarnation && to === this.#config.incarnation;
+  #isOurs({ fromIncarnation, toIncarnation }: Frame): boolean {
+    return (
+      fromIncarnation === this.#config.peerIncarnation && toIncarnation === this.#config.incarnation
+    );
   }
 
   #onFrame(frame: Frame): void {
-    if (frame.kind === 'resume' && frame.from > this.#config.peerIncarnation)
+    if (frame.kind === 'resume' && frame.fromIncarnation > this.#config.peerIncarnation)
       return this.#markLost('it has started again, and knows nothing of this run');
     if (!this.#isOurs(frame)) {
       this.#stale += 1;
@@ -271,7 +273,7 @@ export class Session {
     switch (this.#window.offer(frame)) {
       case 'next':
         this.#deliver(frame);
-        for (let early = this.#window.takeEarly(); early; early = this.#window.takeEarly())
+        for (let early = this.#window.takeBuffered(); early; early = this.#window.takeBuffered())
           this.#deliver(early);
         break;
       case 'early':
@@ -313,7 +315,7 @@ export class Session {
   /** Asks for the frames that are missing: once for each gap, and again if they have not come in time. */
   #requestMissing(): void {
     const missing = this.#window.ack + 1;
-    const first = this.#window.firstEarly;
+    const first = this.#window.firstOutOfOrderSeq;
     const { resendMs } = this.#config;
     const again = this.#nowMs - this.#gapAtMs >= (resendMs ?? this.#config.silenceMs);
     if (first === undefined || (missing === this.#gapAt && !again)) return;
@@ -342,7 +344,7 @@ export class Session {
       return this.#end('closed');
     if (silentMs >= peerTimeoutMs) return this.#markLost(this.#describeSilence(silentMs));
     if (this.#phase === 'down') {
-      if (!this.#config.connects || this.#connecting || this.#nowMs < this.#connectAtMs) return;
+      if (!this.#config.isInitiator || this.#connecting || this.#nowMs < this.#connectAtMs) return;
       this.#connecting = true;
       this.#outputs.push({ kind: 'connect' });
       return;
@@ -419,11 +421,11 @@ export class Session {
     payload: Uint8Array = empty,
   ): void {
     if (this.#phase === 'down') return;
-    const { incarnation: from, peerIncarnation: to } = this.#config;
+    const { incarnation: fromIncarnation, peerIncarnation: toIncarnation } = this.#config;
     const { ack, credit } = this.#window;
     this.#owedBytes = 0;
     this.#wroteAtMs = this.#nowMs;
-    const frame = { kind, from, to, seq, ack, credit, header, payload };
+    const frame = { kind, fromIncarnation, toIncarnation, seq, ack, credit, header, payload };
     this.#outputs.push({ kind: 'write', frame });
   }
 }

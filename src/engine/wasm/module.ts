@@ -13,7 +13,7 @@ export type Instruction = {
   readonly bytes: Uint8Array;
 };
 
-export type Type = { readonly takes: readonly ValueType[]; readonly gives: readonly ValueType[] };
+export type Type = { readonly takes: readonly ValueType[]; readonly results: readonly ValueType[] };
 
 export type Body = {
   /** Function index, as calls and exports use it. */
@@ -146,7 +146,7 @@ export function readModule(bytes: Uint8Array): Module {
     readSection(1, (reader) =>
       reader.list(() => {
         assert(reader.byte() === 0x60, 'a type is a function');
-        return { takes: letterList(reader), gives: letterList(reader) };
+        return { takes: letterList(reader), results: letterList(reader) };
       }),
     ) ?? [];
   const functionTypes =

@@ -12,10 +12,10 @@ const section = (id: number, items: readonly (readonly number[])[]) => [
   ...prefixLength(encodeVector(items)),
 ];
 const encodeName = (word: string) => prefixLength([...Buffer.from(word)]);
-const functionType = ({ takes, gives }: Type) => [
+const functionType = ({ takes, results }: Type) => [
   0x60,
   ...encodeVector(takes.map((letter) => [valueTypeCodes[letter]])),
-  ...encodeVector(gives.map((letter) => [valueTypeCodes[letter]])),
+  ...encodeVector(results.map((letter) => [valueTypeCodes[letter]])),
 ];
 
 const toBytes = (values: Float32Array | Float64Array) => [...new Uint8Array(values.buffer)];
@@ -28,7 +28,7 @@ function encodeConstant(letter: ValueType, value: number): number[] {
     : [0x41, ...encodeSigned(value | 0)];
 }
 
-const repeatType: Type = { takes: ['i'], gives: [] };
+const repeatType: Type = { takes: ['i'], results: [] };
 const head = [0, 97, 115, 109, 1, 0, 0, 0];
 
 function buildRepeatModule(type: Type, values: readonly number[]): Uint8Array {
@@ -36,7 +36,7 @@ function buildRepeatModule(type: Type, values: readonly number[]): Uint8Array {
   const code = [
     ...[0x03, 0x40], // loop
     ...[...argumentCode, 0x10, 0x00], // call $kernel
-    ...type.gives.map(() => 0x1a), // drop
+    ...type.results.map(() => 0x1a), // drop
     ...[0x20, 0x00, 0x41, 0x01, 0x6b, 0x22, 0x00], // $times ← $times − 1
     ...[0x0d, 0x00, 0x0b, 0x0b], // br_if 0, end, end
   ];

@@ -51,7 +51,7 @@ class Lowering {
     this.#body = body;
     const { type, locals } = body;
     this.writer = new Writer(locals.length, previousVotes);
-    this.#blocks = [{ height: 0, gives: type.gives, isLoop: false }];
+    this.#blocks = [{ height: 0, gives: type.results, isLoop: false }];
     locals.forEach((letter, local) => {
       if (letter !== 'v') return;
       this.#vectorLocals.set(local, this.#allocateLanes(`local ${local}`));
@@ -156,7 +156,7 @@ class Lowering {
       case 'call': {
         const type = this.#module.bodies[number]!.type;
         this.#drop(type.takes.length);
-        this.#pushResults(type.gives);
+        this.#pushResults(type.results);
         break;
       }
       case 'global.get':

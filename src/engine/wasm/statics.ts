@@ -12,9 +12,8 @@ export type Range = { readonly from: number; readonly to: number };
 type Value = {
   /** Sum of the constant terms of the integer. */
   readonly known: number;
-  /** True if the integer is a constant, equal to `known`. */
+  /** True if the integer is a constant, equal to `constantPart`. */
   readonly isWhole: boolean;
-  /** True if the integer may contain a pointer. */
   readonly points: boolean;
 };
 const unknown: Value = { known: 0, isWhole: false, points: true };
@@ -179,7 +178,7 @@ class DataFlowPass {
       case 'call': {
         const { type } = this.#module.bodies[number]!;
         this.#take(type.takes.length);
-        this.#stack.push(...type.gives.map(() => unknown));
+        this.#stack.push(...type.results.map(() => unknown));
         break;
       }
       default:

@@ -59,7 +59,7 @@ export type TraceAnalysis = {
   readonly accesses: readonly Access[];
   readonly outside: OutOfBounds | undefined;
   /** Execution count of the basic block that begins at each site. */
-  readonly runs: ReadonlyMap<number, number>;
+  readonly executionCounts: ReadonlyMap<number, number>;
 };
 
 const lanes = /^[if]\d+x(\d+)\./;
@@ -76,9 +76,9 @@ function countFlops({ opcode: { name } }: Instruction): number {
 type Stream = {
   count: number;
   split: number;
-  /** `regular`: steps with the same stride as the step before. `far`: other steps longer than `nearBytes`. */
-  regular: number;
-  far: number;
+  /** `regularSteps`: steps with the same stride as the step before. `farSteps`: other steps longer than `nearBytes`. */
+  regularSteps: number;
+  farSteps: number;
   last: number | undefined;
   distance: number;
   lowest: number;
@@ -89,7 +89,7 @@ type Stream = {
 };
 
 const createStream = (): Stream => {
-  const none = { count: 0, split: 0, regular: 0, far: 0, distance: 0 };
+  const none = { count: 0, split: 0, regularSteps: 0, farSteps: 0, distance: 0 };
   const range = { last: undefined, lowest: Infinity, highest: 0 };
   return { ...none, ...range, region: undefined, addresses: [] };
 };
@@ -115,8 +115,8 @@ function recordAccess(stream: Stream, address: number, bytes: number): void {
   if ((address % lineBytes) + bytes > lineBytes) stream.split += 1;
   if (stream.last !== undefined) {
     const distance = address - stream.last;
-    if (distance === stream.distance) stream.regular += 1;
-    else if (Math.abs(distance) > nearBytes) stream.far += 1;
+    if (distance === stream.distance) stream.regularSteps += 1;
+    else if (Math.abs(distance) > nearBytes) stream.farSteps += 1;
     stream.distance = distance;
   }
   stream.last = address;
@@ -125,7 +125,7 @@ function recordAccess(stream: Stream, address: number, bytes: number): void {
 }
 
 /** True if most steps have the same distance as the previous one. */
-const isSteady = ({ regular, count }: Stream) => regular > 0.7 * count;
+const isSteady = ({ regularSteps, count }: Stream) => regularSteps > 0.7 * count;
 
 const containsAccess = ({ at, bytes }: Region, address: number, size: number) =>
   address >= at && address + size <= at + bytes;
@@ -212,12 +212,12 @@ export function analyzeTrace(
     !isSteady(stream) &&
     stream.region?.isNear !== true &&
     stream.highest - stream.lowest >= cacheBytes;
-  const loads = streams.reduce((sum, stream) => sum + (isRandom(stream) ? stream.far : 0), 0);
+  const loads = streams.reduce((sum, stream) => sum + (isRandom(stream) ? stream.farSteps : 0), 0);
   return {
     work: { bytes: lines.bytes(), operations, loads },
     accesses,
     outside,
-    runs: runsBySite(events, runs),
+    executionCounts: runsBySite(events, runs),
   };
 }
 
@@ -233,11 +233,11 @@ function runsBySite(events: readonly Event[], runs: readonly number[]): Map<numb
 
 /** Iteration count of each loop that ran, by the loop's position. */
 export function countLoopIterations(
-  { runs }: TraceAnalysis,
+  { executionCounts }: TraceAnalysis,
   { sites }: Pick<SiteMap, 'sites'>,
 ): Map<number, number> {
   const iterations = new Map<number, number>();
-  for (const [site, count] of runs) {
+  for (const [site, count] of executionCounts) {
     const { loop } = sites[site]!;
     if (loop !== undefined && count > 0)
       iterations.set(loop, Math.max(iterations.get(loop) ?? 0, count));

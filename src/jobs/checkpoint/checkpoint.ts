@@ -64,7 +64,7 @@ export type ResumeInfo = {
   /** False if the training began in a version that subtracted no column offsets. */
   readonly hasOffsets: boolean;
   /** The model to warm-start from, if the states were written by another version. */
-  readonly from: string | undefined;
+  readonly warmStartPath: string | undefined;
   /** Releases the lock on the folder. */
   release(): void;
 };
@@ -126,22 +126,26 @@ export function loadResumeInfo(
     let localStates: readonly SavedState[] = [];
     let lock: Lock | undefined;
     if (world.rank === 0) {
-      localStates = await withStates(directory, { reads: !checkpoint.fresh }, async (folder) => {
-        await prepareFolder(folder);
-        if (!isS3(directory)) lock = await lockStates(folder);
-        if (checkpoint.fresh) await removeStates(folder);
-        return readStates(folder, {
-          onSkip: (text) => hooks.onEvent({ kind: 'warning', text }),
-          // Files in a bucket need no check, because uploads are atomic.
-          check: async ({ files, folder: partsFolder }) =>
-            isS3(directory) || !files
-              ? undefined
-              : verifyStateFiles({ folder: partsFolder, files }),
-          // Not for a bucket: its local folder is temporary, so a copy of the model would be lost.
-          replace: async (state) =>
-            !isS3(directory) && (await copyStoppedModel(job, { directory: folder, state })),
-        });
-      });
+      localStates = await withStates(
+        directory,
+        { needsContent: !checkpoint.fresh },
+        async (folder) => {
+          await prepareFolder(folder);
+          if (!isS3(directory)) lock = await lockStates(folder);
+          if (checkpoint.fresh) await removeStates(folder);
+          return readStates(folder, {
+            onSkip: (text) => hooks.onEvent({ kind: 'warning', text }),
+            // Files in a bucket need no check, because uploads are atomic.
+            check: async ({ files, folder: partsFolder }) =>
+              isS3(directory) || !files
+                ? undefined
+                : verifyStateFiles({ folder: partsFolder, files }),
+            // Not for a bucket: its local folder is temporary, so a copy of the model would be lost.
+            replace: async (state) =>
+              !isS3(directory) && (await copyStoppedModel(job, { directory: folder, state })),
+          });
+        },
+      );
     }
     const model = join(resolve(directory), modelCopyName);
     const [from = null] = await comm.allGather(existsSync(model) ? model : null);
@@ -177,7 +181,7 @@ export function loadResumeInfo(
       defaults,
       legacyWeights,
       hasOffsets,
-      from: from ?? undefined,
+      warmStartPath: from ?? undefined,
       release: () => lock?.release(),
     };
   });
@@ -289,11 +293,11 @@ function createCheckpointer(
   {
     everyMs,
     onResume,
-    keep,
+    saveSnapshot,
   }: {
     readonly everyMs: number;
     onResume(saved: SharedState): void;
-    keep(snapshot: Snapshot, of: Pick<StateHeader, 'run' | 'program'>): void;
+    saveSnapshot(snapshot: Snapshot, of: Pick<StateHeader, 'run' | 'program'>): void;
   },
 ): Checkpointer {
   let runs = 0;
@@ -310,7 +314,7 @@ function createCheckpointer(
       return {
         resume: saved?.kept,
         files: files.of(run, saved),
-        keep: (snapshot) => keep(snapshot, { run, program }),
+        keep: (snapshot) => saveSnapshot(snapshot, { run, program }),
       };
     },
   };
@@ -324,7 +328,7 @@ const createFollowerCheckpoint = (
   checkpointer: createCheckpointer(resumed, files, {
     everyMs: Infinity,
     onResume: () => undefined,
-    keep: () => undefined,
+    saveSnapshot: () => undefined,
   }),
   announce: () => undefined,
   end: () => Promise.resolve(),
@@ -367,7 +371,7 @@ export async function openCheckpoint(
   const writer = createWriter(async (snapshot, header) => {
     try {
       const fullHeader = { ...header, identity: await identity() };
-      await withStates(directory, { reads: false }, (folder) =>
+      await withStates(directory, { needsContent: false }, (folder) =>
         writeState(folder, fullHeader, snapshot),
       );
       if (shouldAnnounce)
@@ -389,7 +393,7 @@ export async function openCheckpoint(
       everyMs,
       onResume: (saved) =>
         hooks.onEvent({ kind: 'facts', text: formatResumeNote(saved, directory) }),
-      keep(snapshot, of) {
+      saveSnapshot(snapshot, of) {
         const partFiles = snapshot.filed && files.take();
         // Skips the state if its part files could not be written.
         if (snapshot.filed && partFiles === undefined) return;
@@ -407,7 +411,7 @@ export async function openCheckpoint(
       await writer.end(isComplete);
       resumed.release();
       if (!isComplete) return;
-      await withStates(directory, { reads: false }, removeStates).catch((thrown) => {
+      await withStates(directory, { needsContent: false }, removeStates).catch((thrown) => {
         const text = `the states in ${directory} could not be removed: ${toFault(thrown).message}`;
         hooks.onEvent({ kind: 'warning', text });
       });

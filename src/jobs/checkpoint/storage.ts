@@ -76,12 +76,12 @@ async function syncToBucket(
 }
 
 /**
- * Runs `body` with a local folder of the states. `reads`: it needs their content, not only their names.
+ * Runs `body` with a local folder of the states. `needsContent`: it needs their content, not only their names.
  * @throws ERR_CONFIG, ERR_DATA, ERR_CHECKPOINT
  */
 export async function withStates<T>(
   directory: string,
-  { reads }: { readonly reads: boolean },
+  { needsContent }: { readonly needsContent: boolean },
   body: (folder: string) => Promise<T>,
 ): Promise<T> {
   if (!isS3(directory)) {
@@ -97,7 +97,7 @@ export async function withStates<T>(
       const before = await fetchStateList(address);
       await mkdir(folder);
       for (const name of before.keys()) {
-        if (reads) await fetchFile(address, name, folder);
+        if (needsContent) await fetchFile(address, name, folder);
         else await writeFile(join(folder, name), '');
       }
       const result = await body(folder);
@@ -118,7 +118,7 @@ export const lockName = '.training.lock';
  * @throws ERR_CONFIG, ERR_LIMIT
  */
 export async function createPartsFolder(directory: string, run: number): Promise<string> {
-  const name = await withStates(directory, { reads: false }, (folder) =>
+  const name = await withStates(directory, { needsContent: false }, (folder) =>
     prepareNextFolder(folder, run),
   );
   if (isS3(directory)) return name;
@@ -139,16 +139,18 @@ export async function withPartsDestination<T>(
   { folder, group }: { readonly folder: string; readonly group: HostGroup },
   write: (destination: WeightsDestination | undefined) => Promise<T>,
 ): Promise<T> {
-  const what = `--checkpoint ${directory}`;
+  const description = `--checkpoint ${directory}`;
   if (!isS3(directory)) {
     const isShared = await canSeeLock(group, join(resolve(directory), lockName));
-    return write(isShared ? folderDestination(join(resolve(directory), folder), what) : undefined);
+    return write(
+      isShared ? folderDestination(join(resolve(directory), folder), description) : undefined,
+    );
   }
   const { bucketDestination, reserveAddress } = await import('../../models/store/remote-model.ts');
   const mayWrite = group.rank === 0 || (await reserveAddress(directory).catch(() => undefined));
   if (mayWrite === undefined) return write(undefined);
   return withTempFolder((temp) => {
     const address = `${directory.replace(/\/+$/, '')}/${folder}`;
-    return write(bucketDestination(address, { path: join(temp, 'part'), what }));
+    return write(bucketDestination(address, { path: join(temp, 'part'), description }));
   });
 }

@@ -131,8 +131,8 @@ export class Attempt {
   }
 
   /** Sends a heartbeat to every process. */
-  beat(): void {
-    for (const child of this.#processes) child.beat();
+  sendHeartbeat(): void {
+    for (const child of this.#processes) child.sendHeartbeat();
   }
 
   /** Releases all processes; later messages from them are ignored. */
@@ -155,7 +155,7 @@ export class Attempt {
       rank: rank.rank,
       size,
       host: rank.host,
-      hostsHere: rank.share,
+      hostsHere: rank.localRanks,
       rankZero,
       bind: bindAddress(rankZero.host, rank.host),
       secret,

@@ -22,7 +22,7 @@ export type ToHost =
   | { readonly kind: 'job'; readonly job: Job }
   | { readonly kind: 'keep' }
   | { readonly kind: 'taken' }
-  /** `after`: the cause of the stop (see earlyEndCodes). If set, a training may finish its pass and keep its model. */
+  /** `reason`: the cause of the stop (see earlyEndCodes). If set, a training may finish its pass and keep its model. */
   | { readonly kind: 'stop'; readonly after?: EarlyEnd | undefined };
 
 export type FromHost =

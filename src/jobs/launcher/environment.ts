@@ -27,7 +27,7 @@ export type RankEnvironment = {
   /** File descriptor of the PMI socket, through which the launcher's processes find each other (pmi.ts). */
   readonly pmi: number | undefined;
   /** Name of the rank variable. A process that has it was started by this launcher, or by a compatible one. */
-  readonly marker: string;
+  readonly rankVariable: string;
   /** This host's name, where the environment has it. */
   readonly host: string | undefined;
   /** Processes of the run on this machine, which share its cores. */
@@ -95,7 +95,7 @@ function readTorchrun(variables: Variables): RankEnvironment | undefined {
     source,
     ...position,
     master: { host, port: isPortTaken ? adjacent : port },
-    marker: 'RANK',
+    rankVariable: 'RANK',
     launch: `${run ?? ''} ${host}:${port}`.trim(),
     pmi: undefined,
     host: undefined,
@@ -107,8 +107,8 @@ function readTorchrun(variables: Variables): RankEnvironment | undefined {
 function readOpenMpi(variables: Variables): RankEnvironment | undefined {
   const source = 'Open MPI';
   const read = createReader(variables, source);
-  const marker = 'OMPI_COMM_WORLD_RANK';
-  const position = read.place(marker, 'OMPI_COMM_WORLD_SIZE');
+  const rankVariable = 'OMPI_COMM_WORLD_RANK';
+  const position = read.place(rankVariable, 'OMPI_COMM_WORLD_SIZE');
   if (position === undefined) return undefined;
   const { host, port } = readMaster(read);
   const job = read.text('SLURM_JOB_NODELIST');
@@ -116,7 +116,7 @@ function readOpenMpi(variables: Variables): RankEnvironment | undefined {
     // In a Slurm job, rank 0 runs on the first host of the job.
     source,
     ...position,
-    marker,
+    rankVariable,
     master: { host: host ?? (job && expandNodes(job)[0]), port },
     launch: read.text('PMIX_NAMESPACE') ?? read.text('OMPI_MCA_ess_base_jobid'),
     pmi: undefined,
@@ -135,7 +135,7 @@ function readMpich(variables: Variables): RankEnvironment | undefined {
     source,
     ...position,
     master: readMaster(read),
-    marker: 'PMI_RANK',
+    rankVariable: 'PMI_RANK',
     // Ignores PMI_JOBID under mpiexec: mpiexec does not set it, so it would come from another launch.
     launch: read.text('MPI_LOCALNRANKS') === undefined ? read.text('PMI_JOBID') : undefined,
     pmi: read.integer('PMI_FD', 0, 65535),
@@ -174,7 +174,7 @@ function readSlurm(variables: Variables): RankEnvironment | undefined {
   return {
     source,
     ...position,
-    marker: 'SLURM_PROCID',
+    rankVariable: 'SLURM_PROCID',
     // Rank 0 runs on the first host of the list.
     master: { host: host ?? expandNodes(list)[0], port },
     launch: `${job}.${text('SLURM_STEP_ID') ?? ''}`,

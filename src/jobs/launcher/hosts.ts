@@ -62,11 +62,14 @@ export function parseHostList(text: string): readonly HostSpec[] {
   return checkHostCount(hosts, '-H');
 }
 
-type Token = { readonly text: string; readonly at: string };
-type BosenLine = { readonly id: number; readonly at: string; readonly host: HostSpec };
+type Token = { readonly text: string; readonly location: string };
+type BosenLine = { readonly id: number; readonly location: string; readonly host: HostSpec };
 
 function syntaxError(word: Token, problem: string): SystemError {
-  return new SystemError('ERR_CONFIG', `${word.at}: ${problem}, found "${word.text}"\n${nextStep}`);
+  return new SystemError(
+    'ERR_CONFIG',
+    `${word.location}: ${problem}, found "${word.text}"\n${nextStep}`,
+  );
 }
 
 /** Parses `name` or `name:slots`. A word with more colons is an IPv6 address. */
@@ -100,15 +103,15 @@ function parseBosenLine(id: Token, name: Token, port: Token): BosenLine {
   if (!namePattern.test(name.text)) throw syntaxError(name, 'an address must follow the id');
   const number = Number(port.text);
   if (number < 1 || number > 65535) throw syntaxError(port, 'a port is a number from 1 to 65535');
-  return { id: Number(id.text), at: id.at, host: { name: name.text, port: number } };
+  return { id: Number(id.text), location: id.location, host: { name: name.text, port: number } };
 }
 
 /** The hosts sorted by id. The ids need not be consecutive. */
 function sortBosenHosts(lines: readonly BosenLine[]): readonly HostSpec[] {
   const sorted = [...lines].sort((a, b) => a.id - b.id);
-  sorted.forEach(({ id, at }, i) => {
+  sorted.forEach(({ id, location }, i) => {
     if (id !== sorted[i - 1]?.id) return;
-    const problem = `${at}: every id must occur once, found "${id}" again`;
+    const problem = `${location}: every id must occur once, found "${id}" again`;
     throw new SystemError('ERR_CONFIG', `${problem}\nnumber the hosts 0, 1, 2, …`);
   });
   // Up to Bösen 0.93, id 0 was a name server on the machine of host 1, and hosts had the ids 1, 1000, 2000, …
@@ -125,7 +128,7 @@ export function parseHostFile(text: string, path: string): readonly HostSpec[] {
     const matches = [...line.replace(/#.*/, '').matchAll(/\S+/g)];
     const words = matches.map(({ 0: word, index }) => ({
       text: word,
-      at: `${path}:${i + 1}:${index + 1}`,
+      location: `${path}:${i + 1}:${index + 1}`,
     }));
     const [first, second, third] = words;
     if (first === undefined) return;

@@ -39,8 +39,8 @@ export type JoinedRun = {
   readonly warning: string | undefined;
   /** The process that started the ranks on this machine. Undefined if unknown, or if the ranks were set up by hand. */
   readonly launcher: LauncherProcess | undefined;
-  /** The place of this rank, as soon as it is known. @throws ERR_PEER_LOST, ERR_CONFIG */
-  place(): Promise<ClusterConfig>;
+  /** The cluster configuration of this rank, as soon as it is known. @throws ERR_PEER_LOST, ERR_CONFIG */
+  resolveCluster(): Promise<ClusterConfig>;
   /** Tells the other ranks, if needed, the port that rank 0 listens on. @throws ERR_PEER_LOST */
   announce(port: number): Promise<void>;
   /** Ends the rendezvous, once all ranks have joined or the run is over. */
@@ -70,7 +70,7 @@ function readExplicitDiscovery({
   rank,
   size,
   master,
-}: JoinOptions): { told: RankInfo; discovery: Discovery } | undefined {
+}: JoinOptions): { rankInfo: RankInfo; discovery: Discovery } | undefined {
   const count = [rank, size, master].filter((value) => value !== undefined).length;
   if (count === 0) return undefined;
   if (rank === undefined || size === undefined || master === undefined) {
@@ -92,7 +92,7 @@ function readExplicitDiscovery({
     host: undefined,
   };
   return {
-    told: rankInfo,
+    rankInfo,
     discovery: { kind: 'known', rankZero: parseMaster(master), runId: `options-${master}` },
   };
 }
@@ -167,7 +167,7 @@ export function joinRun(
 ): JoinedRun | undefined {
   const explicit = readExplicitDiscovery(options);
   const environment = explicit ? undefined : readRankEnvironment(variables);
-  const rankInfo = explicit?.told ?? environment;
+  const rankInfo = explicit?.rankInfo ?? environment;
   if (rankInfo === undefined || rankInfo.size === 1) return undefined;
   const { rank, size } = rankInfo;
   const timeoutMs = options.joinTimeoutMs ?? limits.joinTimeoutMs;
@@ -178,7 +178,7 @@ export function joinRun(
   const byHand =
     environment?.source === 'torchrun' && variables['TORCHELASTIC_RUN_ID'] === undefined;
   const launcher =
-    environment && !byHand ? findLauncher(process.pid, environment.marker) : undefined;
+    environment && !byHand ? findLauncher(process.pid, environment.rankVariable) : undefined;
   const discovery =
     explicit?.discovery ??
     chooseDiscovery(environment!, { secured, launcherId: () => launcher?.id });
@@ -195,7 +195,7 @@ export function joinRun(
     const known = { ...common, rankZero, bind, secret: secretFile?.secret, insecure, runId };
     return {
       ...base,
-      place: () => Promise.resolve(known),
+      resolveCluster: () => Promise.resolve(known),
       announce: () => Promise.resolve(),
       close: () => undefined,
     };
@@ -215,7 +215,7 @@ export function joinRun(
     ...base,
     announce: rendezvous.announce.bind(rendezvous),
     close: rendezvous.close.bind(rendezvous),
-    async place() {
+    async resolveCluster() {
       const result = mixSecrets(
         await (rank === 0 ? rendezvous.begin() : rendezvous.find()),
         secretFile?.secret,

@@ -151,7 +151,7 @@ export function launch(options: LaunchOptions): Promise<number> {
     const feed = (input: LauncherInput) => machine.step(input).forEach(execute);
     const unlisten = listenToTerminal({ deadlineMs, out: options.streams.out }, (input) => {
       if (input.kind === 'tick') {
-        attempt.beat();
+        attempt.sendHeartbeat();
         renderer.tick();
       }
       feed(input);

@@ -54,7 +54,7 @@ export type LauncherOutput =
   | { readonly kind: 'start'; readonly rank: number }
   /** Send the host its job, with the port that rank 0 listens on. */
   | { readonly kind: 'sendJob'; readonly rank: number; readonly port: number }
-  /** `after`: the cause of the stop. If set, a training may finish its pass. */
+  /** `reason`: the cause of the stop. If set, a training may finish its pass. */
   | { readonly kind: 'sendStop'; readonly rank: number; readonly after?: EarlyEnd }
   /** Ask for a checkpoint after the pass. */
   | { readonly kind: 'sendKeep'; readonly rank: number }

@@ -9,7 +9,7 @@ export type LauncherProcess = {
   /** An identifier that no other process of this machine has, nor will have. */
   readonly id: string;
   /** True if the launcher has pinned the rank to cores, which shows as different CPU affinities. */
-  readonly binds: boolean;
+  readonly pinsCores: boolean;
   isRunning(): boolean;
 };
 
@@ -19,10 +19,10 @@ export type ProcessFiles = (pid: number, file: 'stat' | 'environ' | 'status') =>
 const kernelFiles: ProcessFiles = (pid, file) => readSystemFile(`/proc/${pid}/${file}`);
 
 /** Parent and start time from /proc/PID/stat. They follow the name, which may contain spaces and brackets. */
-function parseStat(text: string | undefined): { parent: number; started: string } | undefined {
+function parseStat(text: string | undefined): { parent: number; startTime: string } | undefined {
   const words = text?.slice(text.lastIndexOf(')') + 2).split(' ');
-  const [parent, started] = [Number(words?.[1]), words?.[19]];
-  return started === undefined || !(parent >= 0) ? undefined : { parent, started };
+  const [parent, startTime] = [Number(words?.[1]), words?.[19]];
+  return startTime === undefined || !(parent >= 0) ? undefined : { parent, startTime };
 }
 
 /** The launcher that set the variable `marker` for process `rankPid`. Undefined if the system does not reveal it. */
@@ -31,7 +31,7 @@ export function findLauncher(
   marker: string,
   files: ProcessFiles = kernelFiles,
 ): LauncherProcess | undefined {
-  const readStartTime = (pid: number) => parseStat(files(pid, 'stat'))?.started;
+  const readStartTime = (pid: number) => parseStat(files(pid, 'stat'))?.startTime;
   const readAffinity = (pid: number) => /^Cpus_allowed:.*$/m.exec(files(pid, 'status') ?? '')?.[0];
   const hasRankVariable = (pid: number) =>
     `\0${files(pid, 'environ') ?? ''}`.includes(`\0${marker}=`);
@@ -47,7 +47,7 @@ export function findLauncher(
   return {
     pid,
     id: `${pid}-${started}`,
-    binds: readAffinity(rankPid) !== readAffinity(pid),
+    pinsCores: readAffinity(rankPid) !== readAffinity(pid),
     isRunning: () => readStartTime(pid) === started,
   };
 }

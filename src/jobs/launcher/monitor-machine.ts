@@ -58,7 +58,7 @@ export type MonitorInput =
 
 export type MonitorOutput =
   | { readonly kind: 'sendJob' }
-  /** `after`: the cause of the stop. If set, a training may finish its pass. */
+  /** `reason`: the cause of the stop. If set, a training may finish its pass. */
   | { readonly kind: 'sendStop'; readonly after?: EarlyEnd }
   /** Ask for a checkpoint after the pass. */
   | { readonly kind: 'sendKeep' }

@@ -27,7 +27,7 @@ import { WatcherNotifier, type Watcher } from './watcher.ts';
 /** A rank of a run that another program started, as join.ts returns it. */
 export type Membership = Pick<
   JoinedRun,
-  'rankInfo' | 'host' | 'launcher' | 'place' | 'announce' | 'close'
+  'rankInfo' | 'host' | 'launcher' | 'resolveCluster' | 'announce' | 'close'
 >;
 
 export type MonitorOptions = {
@@ -60,7 +60,7 @@ const activities: Readonly<Record<Job['command'], string>> = {
 /** The job with this host's place in its run, once that is known. */
 async function addClusterPlace(job: Job, membership: Membership | undefined): Promise<Job> {
   if (membership === undefined || job.command !== 'train') return job;
-  return { ...job, cluster: await membership.place() };
+  return { ...job, cluster: await membership.resolveCluster() };
 }
 
 /** Announces this host's port to the others; closes the rendezvous when all hosts have found each other. */

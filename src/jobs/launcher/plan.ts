@@ -13,7 +13,7 @@ export type RankPlan = {
   /** Worker threads. Default: the machine's cores divided by the ranks on it. */
   readonly threads: number | undefined;
   /** Ranks on the same machine, this one included. */
-  readonly share: number;
+  readonly localRanks: number;
 };
 
 export type LaunchPlan = {
@@ -43,7 +43,7 @@ export function planLocal(size: number, { threads, port }: PlanOptions): LaunchP
     host: 'localhost',
     ssh: undefined,
     threads,
-    share: size,
+    localRanks: size,
   }));
   return { ranks, spares: [], rankZeroHost: local, port: port ?? 0 };
 }
@@ -69,7 +69,7 @@ export function planHosts(
       host: hostAddress(spec),
       ssh: localNames.includes(name) ? undefined : name,
       threads: slots ?? threads,
-      share: hosts.filter((other) => other.name === name).length,
+      localRanks: hosts.filter((other) => other.name === name).length,
     };
   });
   const remote = ranks.find(({ host }) => !isLoopback(host) && host !== hostname);
@@ -90,10 +90,10 @@ export function planHosts(
 export function restrictPlan(plan: LaunchPlan, members: readonly number[]): LaunchPlan {
   const remaining = [...plan.ranks, ...plan.spares].filter(({ rank }) => members.includes(rank));
   const ranks = remaining.map((member, rank) => {
-    const share = remaining.filter(
+    const localRanks = remaining.filter(
       ({ host, ssh }) => host === member.host && ssh === member.ssh,
     ).length;
-    return { ...member, rank, share };
+    return { ...member, rank, localRanks };
   });
   const [first] = ranks;
   const rankZeroHost = plan.rankZeroHost === local || !first ? plan.rankZeroHost : first.host;
@@ -101,8 +101,8 @@ export function restrictPlan(plan: LaunchPlan, members: readonly number[]): Laun
 }
 
 /** Number of threads for a rank on a machine with `cores` cores. */
-export function countRankThreads({ threads, share }: RankPlan, cores: number): number {
-  const fair = Math.max(1, Math.floor(cores / share));
+export function countRankThreads({ threads, localRanks }: RankPlan, cores: number): number {
+  const fair = Math.max(1, Math.floor(cores / localRanks));
   return Math.min(threads ?? fair, limits.workersMax);
 }
 
@@ -113,7 +113,7 @@ export function formatPlan(
   formatCommand: (rank: RankPlan) => string,
 ): string {
   const lines = ranks.map((rank) => {
-    const cores = rank.share === 1 ? 'one per core' : `cores / ${rank.share}, at least 1`;
+    const cores = rank.localRanks === 1 ? 'one per core' : `cores / ${rank.localRanks}, at least 1`;
     const threads = rank.threads ?? cores;
     return `rank ${rank.rank}  ${rank.host}  threads: ${threads}\n  ${formatCommand(rank)}\n`;
   });

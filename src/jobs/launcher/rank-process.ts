@@ -23,8 +23,8 @@ export type RankListener = {
 
 export type RankProcess = {
   send(message: ToHost): void;
-  /** Sends a heartbeat. Called every limits.aliveMs. */
-  beat(): void;
+  /** Called every limits.aliveMs. */
+  sendHeartbeat(): void;
   /** Kills the process. `ended` follows, unless the process cannot be reached. */
   kill(): void;
   /** Releases the launcher's resources for the process, without waiting. */
@@ -121,7 +121,7 @@ export function forkRank(host: HostProcess, listener: RankListener, name: string
   });
   return {
     send: (message) => sendTo(host, message),
-    beat: () => undefined,
+    sendHeartbeat: () => undefined,
     kill: () => endChild(host, 'SIGKILL'),
     release() {
       endChild(host, 'SIGKILL');

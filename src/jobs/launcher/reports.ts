@@ -37,11 +37,11 @@ export function deliverReport(
       if (isReporter) renderer.result(report.done, job);
       return;
     case 'remark':
-      notifier.reason(report.fault);
+      notifier.setFault(report.fault);
       if (isReporter) renderer.remark(report.fault, prefix());
       return;
     case 'failure':
-      notifier.reason(report.fault);
+      notifier.setFault(report.fault);
       if (spread && report.fault.hosts !== undefined) return spread(report.fault);
       renderer.failure(report.fault, report.exitCode, prefix());
   }

@@ -51,7 +51,7 @@ export class WatcherNotifier {
     this.#done = done;
   }
 
-  reason(fault: Fault): void {
+  setFault(fault: Fault): void {
     this.#fault = fault;
   }
 

@@ -19,9 +19,9 @@ export type Training = {
 };
 
 export type MemoryEstimate = {
-  /** `numbers`: bytes of the values of all rows. `written`: extra bytes that the training writes to the spill file. */
+  /** `valueBytes`: bytes of the values of all rows. `spillBytes`: extra bytes that the training writes to the spill file. */
   readonly numbers: number;
-  readonly written: number;
+  readonly spillBytes: number;
   /** Bytes of memory for data and training: with all rows in memory, and with their values on disk. */
   readonly inMemory: number;
   readonly onDisk: number;
@@ -75,7 +75,7 @@ export function estimateMemory(
   const merging = sizes.kind === 'ratings' ? estimateMergeBytes(sizes.count) : 0;
   return {
     numbers,
-    written: ((writes?.(spilled, options, parallelism.hosts) ?? 0) * threads) / workers,
+    spillBytes: ((writes?.(spilled, options, parallelism.hosts) ?? 0) * threads) / workers,
     inMemory: numbers + others + Math.max(merging, needs?.({ data, ...parallelism }, options) ?? 0),
     onDisk: others + (needs?.({ data: spilled, ...parallelism }, options) ?? 0),
   };

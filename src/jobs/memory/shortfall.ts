@@ -106,10 +106,17 @@ function chooseNextProcessCount(training: Training, wantedBytes: number): number
 }
 
 /** A memory shortfall: bytes needed, bytes available, and why the data must be in memory. */
-type Shortfall = { readonly need: number; readonly room: number; readonly why: string };
+type Shortfall = {
+  readonly neededBytes: number;
+  readonly availableBytes: number;
+  readonly reason: string;
+};
 
-const formatShortfall = ({ model, job }: Training, { need, room: capacity, why }: Shortfall) =>
-  `${job.data[0]}: ${model.name} would need at least ${formatBytes(need)} of memory, and has ${formatBytes(capacity)}: ${why} in memory`;
+const formatShortfall = (
+  { model, job }: Training,
+  { neededBytes, availableBytes: capacity, reason }: Shortfall,
+) =>
+  `${job.data[0]}: ${model.name} would need at least ${formatBytes(neededBytes)} of memory, and has ${formatBytes(capacity)}: ${reason} in memory`;
 
 /** The error for a training that would fit into several processes; undefined if it would not. */
 function createShardingError(
@@ -133,22 +140,26 @@ export async function throwOutOfMemory(
 ): Promise<never> {
   const shardingError = createShardingError(training, estimate, shortfall);
   if (shardingError !== undefined) throw shardingError;
-  const remedy = await suggestRemedy(training, estimate, shortfall.room);
+  const remedy = await suggestRemedy(training, estimate, shortfall.availableBytes);
   throw new SystemError('ERR_LIMIT', `${formatShortfall(training, shortfall)}\n${remedy}`);
 }
 
 /** The error for a training whose estimate exceeds the memory of one process, but would fit into several. */
 function createEstimatedError(training: Training, data: Dataset): SystemError | undefined {
   if (data.kind === 'corpus') return undefined;
-  const { inMemory: need } = estimateMemory(
+  const { inMemory: neededBytes } = estimateMemory(
     training.model,
     training.job.options,
     data,
     computeParallelism(training),
   );
   const capacity = computeEmptyCapacity(training.host);
-  const shortfall = { need, room: capacity, why: describeModelState(training.model) };
-  return need < estimatedShare * capacity
+  const shortfall = {
+    neededBytes,
+    availableBytes: capacity,
+    reason: describeModelState(training.model),
+  };
+  return neededBytes < estimatedShare * capacity
     ? undefined
     : createShardingError(training, data, shortfall);
 }

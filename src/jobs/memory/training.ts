@@ -72,7 +72,7 @@ function measureReadSpeed(path: string): number {
  */
 function splitStorage(
   { model, world, job }: Training,
-  { numbers, written, onDisk }: MemoryEstimate,
+  { numbers, spillBytes, onDisk }: MemoryEstimate,
   capacity: number,
 ) {
   // The process itself counts towards the user's limit. Without this reserve, sorting would exceed the limit.
@@ -81,7 +81,7 @@ function splitStorage(
   const reading = residentShare * capacity;
   if (model.input === 'ratings') {
     // Ratings are sorted once, and then read in that order.
-    const passBytes = Math.max(0, written - free);
+    const passBytes = Math.max(0, spillBytes - free);
     return {
       kept: 0,
       budgetBytes: reading,
@@ -92,8 +92,8 @@ function splitStorage(
   }
   // No rows stay in memory in two cases: the training rewrites them, so passes read only the rewritten form; or
   // there are several hosts, which may share one machine's memory.
-  const resident = written > 0 || world.size > 1 ? 0 : Math.min(residentShare, free / numbers);
-  const bytes = (1 - resident) * numbers + written;
+  const resident = spillBytes > 0 || world.size > 1 ? 0 : Math.min(residentShare, free / numbers);
+  const bytes = (1 - resident) * numbers + spillBytes;
   return { kept: resident, budgetBytes: reading, bytes, passBytes: bytes };
 }
 
@@ -140,9 +140,9 @@ async function chooseStorage(
     if (fits || shouldTryAnyway(training, sizes, need)) return undefined;
     const minimum = reason === undefined ? onDisk : inMemory;
     return throwOutOfMemory(training, sizes, {
-      need: minimum,
-      room: capacity,
-      why: reason ?? describeModelState(model),
+      neededBytes: minimum,
+      availableBytes: capacity,
+      reason: reason ?? describeModelState(model),
     });
   }
   const directory = await findDiskFolder();

@@ -86,10 +86,10 @@ type Entry = {
   readonly name: string;
   readonly scores: Metrics[];
   /** Number of rows that each of the scores is based on. */
-  readonly tested: number[];
+  readonly testRowCounts: number[];
   /** Estimated seconds of a training on all rows. */
   seconds: number;
-  /** The candidate's score on a sample of the rows. `trial` holds all metrics of that sample. */
+  /** The candidate's score on a sample of the rows. `trialMetrics` holds all metrics of that sample. */
   trialScore: number;
   trial?: Metrics;
 };
@@ -101,7 +101,7 @@ type Search = {
   readonly by: string;
   readonly metricLabel: string;
   secondsLeft(): number;
-  say(text: string): void;
+  log(text: string): void;
 };
 
 /** Trains on some rows and evaluates on others. */
@@ -209,9 +209,9 @@ async function compare(search: Search, entries: readonly Entry[], splits: readon
       if (!isFirst && entry.seconds + reserved > search.secondsLeft()) continue;
       const { metrics, seconds } = await trainAndScore(search, entry, split);
       entry.scores.push(metrics);
-      entry.tested.push(split.holdout.length);
+      entry.testRowCounts.push(split.holdout.length);
       entry.seconds = (seconds * search.request.data.rows) / split.train.length;
-      search.say(formatEntry(entry, search));
+      search.log(formatEntry(entry, search));
     }
     const ranked = remaining
       .filter(({ scores }) => scores.length > round)
@@ -238,7 +238,7 @@ function pickBest(entries: readonly Entry[], { by, secondsLeft }: Search): Entry
 
 /** The rows for the final training: all, or as many as the time allows. */
 function limitRowsToBudget(
-  { session, say }: Search,
+  { session, log }: Search,
   data: Samples,
   { seconds, room }: Readonly<Record<'seconds' | 'room', number>>,
 ): Samples {
@@ -248,7 +248,7 @@ function limitRowsToBudget(
     Math.floor((data.rows * room) / seconds),
   );
   const rows = pickSampleRows(session.host.arena, data, count);
-  say(`auto had time to train the best model on ${count} of ${data.rows} rows: raise --budget`);
+  log(`auto had time to train the best model on ${count} of ${data.rows} rows: raise --budget`);
   return takeSamples(session.host.arena, data, rows);
 }
 
@@ -290,11 +290,11 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
     // If the job is asked to end, no time is left for trials.
     secondsLeft: () =>
       session.host.endedBy === undefined ? budgetSeconds - (performance.now() - started) / 1000 : 0,
-    say: (text) => session.say?.(text),
+    log: (text) => session.say?.(text),
   };
   const entries = listCandidates(data, kind === 'auto' ? {} : { task }).map((candidate): Entry => {
     const name = formatCandidate(candidate);
-    return { candidate, name, scores: [], tested: [], seconds: 0, trialScore: 0 };
+    return { candidate, name, scores: [], testRowCounts: [], seconds: 0, trialScore: 0 };
   });
   const facts = readRowAttributes(session.host.arena, data);
   const isLarge = data.rows >= 2 * sampleRows || data.rows * data.columns >= largeDataCells;
@@ -303,7 +303,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
     await compare(search, entries, createCrossValidationSplits(facts, { folds, seed }));
   const best = pickBest(entries, search);
   const { model } = best.candidate;
-  search.say(`the best: ${best.name}`);
+  search.log(`the best: ${best.name}`);
   const availableSeconds = Math.max(search.secondsLeft(), finalBudgetFraction * budgetSeconds);
   const all = await request.rowsFor(model);
   const rows = isLarge

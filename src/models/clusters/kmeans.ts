@@ -42,7 +42,7 @@ import { readColumn } from '../../engine/dataset/rows/columns.ts';
 import { chooseClusterCount, maxAutoClusters } from './cluster-count.ts';
 import { describeClusters } from './describe.ts';
 import { kmeansProgram } from './lloyd.ts';
-import { unauditedLockStep } from '../core/unused.ts';
+import { lockStepUnusedOptions } from '../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../core/sample-weights.ts';
 
 const defaultLimits = { passes: 300, tolerance: 1e-5 };
@@ -196,7 +196,7 @@ export const kmeans = defineModel({
   tolerance: improvementTolerance(defaultLimits.tolerance),
   unused: ({ centers }) => {
     const reason = centers !== undefined && 'with --centers';
-    return { ...unauditedLockStep, clusters: reason, seeding: reason, restarts: reason };
+    return { ...lockStepUnusedOptions, clusters: reason, seeding: reason, restarts: reason };
   },
   startsAnew({ clusters, centers }) {
     if (centers !== undefined) return '--centers has the first centres';

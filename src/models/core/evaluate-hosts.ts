@@ -15,7 +15,7 @@ type Scoring<Truth extends Labels> = {
   readonly truth: Truth;
   predict(session: Session, part: Samples | Corpus): Promise<Predictions>;
   /** Called on rank 0 with an array for the labels of all rows. A batch's labels are in it when the batch is added. */
-  open(truth: Truth): { add(predictions: Predictions, first: number): void };
+  createEvaluator(truth: Truth): { add(predictions: Predictions, first: number): void };
 };
 
 /** Drops the additional columns of predictions: they are functions, and no metric reads them. */
@@ -50,7 +50,7 @@ async function predictDocuments(
   return rows === 0 ? [] : [{ rows, truth, predictions }];
 }
 
-/** Passes the predictions of all hosts to what `open` returns, on rank 0. All hosts must call this. */
+/** Passes the predictions of all hosts to what `createEvaluator` returns, on rank 0. All hosts must call this. */
 export async function gatherPredictions<Truth extends Labels>(
   session: Session,
   data: Samples | Corpus,
@@ -60,7 +60,7 @@ export async function gatherPredictions<Truth extends Labels>(
   const totalRows = countRecords(data);
   const Labels = scoring.truth.constructor as new (length: number) => Truth;
   const truth = new Labels(world.rank === 0 ? totalRows : 0);
-  const receiver = scoring.open(truth);
+  const receiver = scoring.createEvaluator(truth);
   await streamRows(world, {
     localRows: scoring.truth.length,
     totalRows,

@@ -216,7 +216,7 @@ async function computeReport(
     (evaluator = createEvaluator(all, { maxBytes, unknownClasses: data.unknownClasses }));
   if (world.size > 1) {
     const { gatherPredictions } = await import('./evaluate-hosts.ts');
-    await gatherPredictions(session, data, { truth, predict, open });
+    await gatherPredictions(session, data, { truth, predict, createEvaluator: open });
   } else {
     const { add } = open(truth);
     const parts = data.kind === 'samples' ? iterateParts(host, data) : [[0, data] as const];

@@ -115,15 +115,15 @@ function measureDistance(tensors: readonly ClassTensor[], a: number, b: number):
  * Restores the classes without rows. The batch determines only the differences among its own classes, so each absent
  * class moves with the present class that was nearest to it: the boundary between the two stays where it was. In a
  * network the boundaries move with the hidden layers anyway, and it follows the mean of the present classes.
- * `rows`: by class. `known`: number of saved classes.
+ * `rows`: by class. `savedClassCount`: number of saved classes.
  */
 export function keepAbsentClasses(
   arena: Arena,
   update: Update,
-  { rows, known, axes }: { rows: readonly number[]; known: number; axes: Axes },
+  { rows, savedClassCount, axes }: { rows: readonly number[]; savedClassCount: number; axes: Axes },
 ): void {
   const tensors = [...pairTensors(arena, update, axes, (tensor) => tensor.class)];
-  const present = [...rows.keys()].filter((k) => k < known && rows[k]! > 0);
+  const present = [...rows.keys()].filter((k) => k < savedClassCount && rows[k]! > 0);
   for (const absent of [...rows.keys()].filter((k) => rows[k] === 0)) {
     const distances = present.map((k) => measureDistance(tensors, absent, k));
     const least = minBy(distances, Number);

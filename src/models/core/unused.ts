@@ -17,7 +17,7 @@ const lockStepReason = 'because it runs in lock-step';
 /** Options without effect in models whose reads are never stale. */
 export const lockStepOnly = { consistency: lockStepReason, staleness: lockStepReason };
 /** Like `lockStepOnly`, but also marks --audit as unused, for models that have no message of their own for it. */
-export const unauditedLockStep = { ...lockStepOnly, audit: lockStepReason };
+export const lockStepUnusedOptions = { ...lockStepOnly, audit: lockStepReason };
 
 const tableOptions = [
   'drop',

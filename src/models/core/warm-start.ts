@@ -118,7 +118,7 @@ export async function createWarmStart(
     async finish(trained) {
       const update = { from, tensors: trained.tensors };
       await keepAbsentColumns(session, update, { data, axes });
-      keepAbsentClasses(arena, update, { rows, known: classes.length, axes });
+      keepAbsentClasses(arena, update, { rows, savedClassCount: classes.length, axes });
       const batch = trained.facts['seen'] as FeatureStats | undefined;
       const ranges = seen && batch && { seen: mergeRanges(seen, batch, mapping) };
       return { ...trained, facts: { ...carried, ...trained.facts, ...ranges } };

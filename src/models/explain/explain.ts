@@ -173,19 +173,19 @@ async function prepareExplainer(target: ExplainTarget, { data, row: number, labe
 async function describeColumns(
   explainer: Explainer,
   {
-    shuffled,
+    importance,
     curves,
     rows,
   }: {
-    readonly shuffled: PermutationImportance | undefined;
+    readonly importance: PermutationImportance | undefined;
     readonly curves: Curves | undefined;
     readonly rows: readonly Float32Array[] | undefined;
   },
   show: number,
 ): Promise<readonly ColumnExplanation[]> {
-  const costs = shuffled?.costs ?? [];
+  const costs = importance?.costs ?? [];
   const order = [...explainer.fields.keys()];
-  if (shuffled) order.sort((a, b) => (costs[b]?.loss ?? 0) - (costs[a]?.loss ?? 0));
+  if (importance) order.sort((a, b) => (costs[b]?.loss ?? 0) - (costs[a]?.loss ?? 0));
   const columns: ColumnExplanation[] = [];
   for (const i of order.slice(0, show)) {
     const field = explainer.fields[i]!;
@@ -217,15 +217,17 @@ async function explainColumns(target: ExplainTarget, request: Request): Promise<
   const curves = sample && (await createPartialDependence(context, sample, unit));
   const fields = explainer.fields.slice(0, Math.max(show, limits.explainedColumnsMax));
   const hasLabels = data !== undefined && data.unlabelled !== true;
-  const shuffled =
+  const importance =
     sample && hasLabels ? await computePermutationImportance(context, sample, fields) : undefined;
-  if (shuffled && shuffled.costs.length < fields.length) {
-    session.warn(`there was time to shuffle ${shuffled.costs.length} of ${fields.length} columns`);
+  if (importance && importance.costs.length < fields.length) {
+    session.warn(
+      `there was time to shuffle ${importance.costs.length} of ${fields.length} columns`,
+    );
   }
   const rows =
     sample &&
     Array.from({ length: sample.rows }, (_, i) => viewDenseRow(session.host.arena, sample, i));
-  const columns = await describeColumns(explainer, { shuffled, curves, rows }, show);
+  const columns = await describeColumns(explainer, { importance, curves, rows }, show);
   const facts = trained.facts as ColumnMetadata;
   const subject = formatSubject(facts, context.classIndex);
   const { labelOffset, labelScale = 1 } = trained.facts as LabelScaling;
@@ -239,7 +241,11 @@ async function explainColumns(target: ExplainTarget, request: Request): Promise<
     mean: curves?.mean ?? explainer.mean,
     ...(intercept !== undefined && { intercept }),
     ...(labelOffset !== undefined && { resolution: labelScale / 10 }),
-    ...(shuffled && { metric: shuffled.metric, quality: shuffled.quality, tried: shuffled.rows }),
+    ...(importance && {
+      metric: importance.metric,
+      quality: importance.quality,
+      tried: importance.rows,
+    }),
     columns,
     ...(row && { row: await explainRow(explainer, row) }),
     ...(file !== undefined && { rows: file }),

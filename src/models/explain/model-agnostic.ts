@@ -69,7 +69,7 @@ export async function explainPredictions(
   const changes: number[] = [];
   for (const { columns } of all.slice(0, limits.explainedColumnsMax)) {
     if (context.isTimedOut()) break;
-    await withShuffledColumns(session.host.arena, data, { columns, times: 1 }, async () => {
+    await withShuffledColumns(session.host.arena, data, { columns, repeats: 1 }, async () => {
       const { values: others } = await predictScores(context, data);
       changes.push(Math.sqrt(computeMean(values.map((x, row) => (x - others[row]!) ** 2))));
     });

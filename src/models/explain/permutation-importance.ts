@@ -121,7 +121,7 @@ export async function computePermutationImportance(
     if (context.isTimedOut()) break;
     const trials: Measurement[] = [];
     const { arena } = context.session.host;
-    await withShuffledColumns(arena, sample, { columns, times: shuffles }, async () => {
+    await withShuffledColumns(arena, sample, { columns, repeats: shuffles }, async () => {
       trials.push(await measure(context, sample));
     });
     rawCosts.push(computeCost(baseline, trials));

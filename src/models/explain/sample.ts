@@ -101,11 +101,11 @@ function randomPermutation(rows: number, prng: Prng): Int32Array {
   return order;
 }
 
-/** Shuffles the cells of some columns, calls `body`, and repeats this `times` times; then restores the cells. */
+/** Shuffles the cells of some columns, calls `body`, and repeats this `repeats` times; then restores the cells. */
 export async function withShuffledColumns(
   arena: Arena,
   sample: Samples,
-  { columns, times }: { readonly columns: readonly number[]; readonly times: number },
+  { columns, repeats }: { readonly columns: readonly number[]; readonly repeats: number },
   body: () => Promise<void>,
 ): Promise<void> {
   const prng = createPrng(1, columns[0]);
@@ -115,7 +115,7 @@ export async function withShuffledColumns(
       writeDenseColumn(arena, sample, column, (row) => before[c]![order(row)]!),
     );
   try {
-    for (let i = 0; i < times; i++) {
+    for (let i = 0; i < repeats; i++) {
       const order = randomPermutation(sample.rows, prng);
       put((row) => order[row]!);
       await body();

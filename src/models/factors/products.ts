@@ -83,9 +83,9 @@ export type RowBlock = {
   /** Addresses. `x`: the block's rows as f32, padded to a multiple of 4 (dense data only). `z`: the product X V. */
   readonly x: number;
   readonly z: number;
-  times(factor: FactorMatrix): void;
+  multiply(factor: FactorMatrix): void;
   /** Adds Xᵀ z to the sums. `z`: address of rows of `width` f32 each; default: the block's own `z`. */
-  collect(z?: number): void;
+  addTransposedProduct(z?: number): void;
   /** For dense rows: x ← x + z Vᵀ, with the packed form of Vᵀ. */
   add(panels: number): void;
 };
@@ -110,10 +110,10 @@ function denseProducts(
     z,
     gemm,
   }: Readonly<Record<'count' | 'd' | 'width' | 'x' | 'z' | 'gemm', number>>,
-): Pick<RowBlock, 'times' | 'add'> {
+): Pick<RowBlock, 'multiply' | 'add'> {
   const [zBytes, xBytes] = [width * 4, paddedLength(d) * 4];
   return {
-    times: ({ panels: packed }) =>
+    multiply: ({ panels: packed }) =>
       call(ctx, 'gemm', {
         transposed: 0,
         add: 0,
@@ -166,8 +166,8 @@ export function forEachRowBlock(
         count,
         x,
         z,
-        times: ({ V }) => kernels.sparse_times(count, entries, width, V, z),
-        collect: (from = z) => kernels.sparse_outer(count, entries, width, from, sums),
+        multiply: ({ V }) => kernels.sparse_times(count, entries, width, V, z),
+        addTransposedProduct: (from = z) => kernels.sparse_outer(count, entries, width, from, sums),
         add: () => undefined,
       });
       continue;
@@ -180,7 +180,7 @@ export function forEachRowBlock(
       x,
       z,
       ...denseProducts(ctx, { count, d, width, x, z, gemm }),
-      collect(from = z) {
+      addTransposedProduct(from = z) {
         kernels.gemm_pack(0, count, width, zBytes, from, panels);
         const add = collected === 0 ? 0 : 1;
         call(ctx, 'gemm', {

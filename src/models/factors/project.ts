@@ -38,8 +38,8 @@ export const projectRows = mapRows({
       const factor = { V: ctx.buffer('V'), panels: ctx.buffer('panels') };
       const blockOptions = { width, work, origin: ctx.buffer('origin'), sums };
       each({}, (rows, at) =>
-        forEachRowBlock(ctx, rows, blockOptions, ({ first, count, z, times }) => {
-          times(factor);
+        forEachRowBlock(ctx, rows, blockOptions, ({ first, count, z, multiply }) => {
+          multiply(factor);
           kernels.rows_shift(count, width, ctx.buffer('c'), 0, z, sums + 8);
           arena.f64[sums / 8]! += kernels.f32_sum_squares(count * width, z);
           kernels.rows_repack(count, k * 4, width * 4, k * 4, z, at('codes') + first * k * 4);

@@ -87,8 +87,8 @@ type Sums = {
   /** `known`: rows whose label the model knows. `withProbabilities`: labelled rows that have probabilities. */
   known: number;
   withProbabilities: number;
-  losses: number;
-  squares: number;
+  logLossSum: number;
+  brierSum: number;
 };
 
 /** Predictions of some rows, with their true classes. */
@@ -112,10 +112,10 @@ function addRows(
     if (probabilities === undefined) return;
     sums.withProbabilities += 1;
     const probability = isKnown ? probabilities[row * K + label]! : 0;
-    sums.losses -= Math.log(Math.max(probability, probabilityMin));
-    if (!isKnown) sums.squares += 1;
+    sums.logLossSum -= Math.log(Math.max(probability, probabilityMin));
+    if (!isKnown) sums.brierSum += 1;
     for (let k = 0; k < K; k++) {
-      sums.squares += (probabilities[row * K + k]! - (k === label ? 1 : 0)) ** 2;
+      sums.brierSum += (probabilities[row * K + k]! - (k === label ? 1 : 0)) ** 2;
     }
   });
 }
@@ -183,7 +183,7 @@ function buildClassReport(
     wanted = choosePositiveClass(labels),
     truth: { length: rows },
   }: Pick<ScoredRows, 'classes' | 'unknownClasses' | 'wanted' | 'truth'>,
-  { counts, known, withProbabilities, losses, squares }: Sums,
+  { counts, known, withProbabilities, logLossSum, brierSum }: Sums,
   scored: ScoredRows | undefined,
 ): ClassReport {
   const cells = [...counts].map(([cell, count]): Mistake => {
@@ -222,8 +222,8 @@ function buildClassReport(
     ...(auc !== undefined && { auc }),
     ...(averagePrecision !== undefined && { averagePrecision }),
     ...(withProbabilities > 0 && {
-      logLoss: losses / withProbabilities,
-      brier: squares / (withProbabilities * (labels.length === 2 ? 2 : 1)),
+      logLoss: logLossSum / withProbabilities,
+      brier: brierSum / (withProbabilities * (labels.length === 2 ? 2 : 1)),
     }),
   };
 }
@@ -244,7 +244,13 @@ export function createClassEvaluator(
   maxBytes = Infinity,
 ): ClassEvaluator {
   const base = { classes, unknownClasses, truth, ...(wanted !== undefined && { wanted }) };
-  const sums: Sums = { counts: new Map(), known: 0, withProbabilities: 0, losses: 0, squares: 0 };
+  const sums: Sums = {
+    counts: new Map(),
+    known: 0,
+    withProbabilities: 0,
+    logLossSum: 0,
+    brierSum: 0,
+  };
   const cells = truth.length * classes.length;
   const isUnranked = cells > rankedMax || truth.length * rankedBytes(classes.length) > maxBytes;
   const scores: { probabilities?: Float32Array; scores?: Float32Array } = {};

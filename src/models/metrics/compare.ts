@@ -41,21 +41,24 @@ export function averageMetrics(folds: readonly Metrics[]): Metrics {
 }
 
 /** A model's metrics on each fold, and the number of test rows in each. */
-type Evaluated = { readonly scores: readonly Metrics[]; readonly tested: readonly number[] };
+type Evaluated = { readonly scores: readonly Metrics[]; readonly testRowCounts: readonly number[] };
 
 /**
  * Row-weighted mean of `signedScore` over the first `folds` folds. Skips folds without the metric: a fold that lacks a
  * class has no AUC.
  */
 export function meanSignedScore(
-  { scores, tested }: Evaluated,
+  { scores, testRowCounts }: Evaluated,
   metric: string,
   folds = scores.length,
 ) {
   const known = scores.flatMap((metrics, i) => (i < folds && metric in metrics ? [i] : []));
   if (known.length === 0) return -Infinity;
-  const sum = known.reduce((total, i) => total + signedScore(scores[i]!, metric) * tested[i]!, 0);
-  return sum / known.reduce((rows, i) => rows + tested[i]!, 0);
+  const sum = known.reduce(
+    (total, i) => total + signedScore(scores[i]!, metric) * testRowCounts[i]!,
+    0,
+  );
+  return sum / known.reduce((rows, i) => rows + testRowCounts[i]!, 0);
 }
 
 /** Relative differences up to this one are rounding errors. */

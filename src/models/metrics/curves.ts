@@ -15,7 +15,7 @@ export type CalibrationBin = {
   readonly rows: number;
   /** Mean probability, and the share of rows that belong to the class. */
   readonly predicted: number;
-  readonly found: number;
+  readonly observed: number;
 };
 
 /** A class against all others. */
@@ -27,12 +27,12 @@ export type ClassCurves = {
   readonly calibration?: readonly CalibrationBin[];
 };
 
-/** Prediction errors within one decile. `low`, `middle` and `high` are their 10th, 50th and 90th percentiles. */
+/** Prediction errors within one decile. `low`, `median` and `high` are their 10th, 50th and 90th percentiles. */
 export type DecileErrors = {
   readonly from: number;
   readonly to: number;
   readonly low: number;
-  readonly middle: number;
+  readonly median: number;
   readonly high: number;
 };
 
@@ -106,7 +106,7 @@ function computeCalibration(
         to: (i + 1) / bins,
         rows,
         predicted: predicted / rows,
-        found: found / rows,
+        observed: found / rows,
       },
     ];
   });
@@ -159,7 +159,7 @@ export function computeNumberCurves(
     }).sort();
     first += rows;
     const at = (level: number) => errorsSorted[Math.round(level * (rows - 1))]!;
-    return { from, to, low: at(0.1), middle: at(0.5), high: at(0.9) };
+    return { from, to, low: at(0.1), median: at(0.5), high: at(0.9) };
   });
   return { points, errors };
 }

@@ -117,13 +117,18 @@ const splitAt = (fold: Int32Array, holdoutFold: number): Split => ({
  */
 const groupParts = 3;
 
-/** Trains on the rows up to time `after`, and tests on the later rows up to `until`. */
+/** Trains on the rows up to time `trainEnd`, and tests on the later rows up to `testEnd`. */
 function splitByTime(
   { rows, times = [], groups = new Int32Array(0) }: RowAttributes,
-  { after, until, part, seed }: { after: number; until: number; part: number; seed: number },
+  {
+    trainEnd,
+    testEnd,
+    part,
+    seed,
+  }: { trainEnd: number; testEnd: number; part: number; seed: number },
 ): Split {
-  const isPast = (row: number) => times[row]! <= after;
-  const isNext = (row: number) => times[row]! > after && times[row]! <= until;
+  const isPast = (row: number) => times[row]! <= trainEnd;
+  const isNext = (row: number) => times[row]! > trainEnd && times[row]! <= testEnd;
   const [past, next] = [isPast, isNext].map((matches) => {
     return new Set(groups.filter((_, row) => matches(row)));
   });
@@ -165,8 +170,8 @@ export function createCrossValidationSplits(
       attributes,
       Array.from({ length: folds + 1 }, (_, part) => (part + 1) / (folds + 1)),
     );
-    return ends.slice(1).map((until, part) => {
-      return splitByTime(attributes, { after: ends[part]!, until, part, seed: options.seed });
+    return ends.slice(1).map((testEnd, part) => {
+      return splitByTime(attributes, { trainEnd: ends[part]!, testEnd, part, seed: options.seed });
     });
   }
   const fold = assignFolds(attributes, options);
@@ -180,7 +185,7 @@ export function createHoldoutSplit(
 ): Split {
   if (attributes.times !== undefined) {
     const [cutoff = 0] = timeQuantiles(attributes, [1 - share]);
-    return splitByTime(attributes, { after: cutoff, until: Infinity, part: 0, seed });
+    return splitByTime(attributes, { trainEnd: cutoff, testEnd: Infinity, part: 0, seed });
   }
   const { rows, groups } = attributes;
   if (groups !== undefined) {

@@ -89,7 +89,7 @@ function listEntries(
   });
 }
 
-/** A thread's buffers for its query rows: as lists, and transposed (`turned`). */
+/** A thread's buffers for its query rows: as lists, and transposed. */
 export type QueryBuffers = SparseLists & { readonly turned: number; readonly limits: number };
 
 export function allocateQueryBuffers(arena: Arena, data: Samples): QueryBuffers {

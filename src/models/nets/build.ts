@@ -96,7 +96,7 @@ function addLayer(builder: NetBuilder, input: LayerInput, item: LayerDescription
     case 'dense':
       return addDenseLayer(builder, input, { ...settings, units: item.units });
     case 'conv': {
-      const window = (item.inside ? validWindow : samePaddedWindow)(input, item);
+      const window = (item.validPadding ? validWindow : samePaddedWindow)(input, item);
       return addWindowLayer(builder, { kind: 'conv', from }, window, {
         ...settings,
         keep: 1,

@@ -198,7 +198,7 @@ function forwardBackward(worker: WorkerContext, batch: Batch, part: BatchPart): 
       loss,
       part: chunk,
       directory,
-      costs: rowWeights,
+      sampleWeights: rowWeights,
       share: rowWeight,
     });
     backward(tools, net, weights, chunk);
@@ -248,7 +248,7 @@ export function evaluatePass(worker: WorkerContext, pass: number): void {
       continue;
     }
     units += toLossUnits(
-      computeLoss(ctx.kernels, { net, loss, part, directory, costs: rowWeights, share: 0 }),
+      computeLoss(ctx.kernels, { net, loss, part, directory, sampleWeights: rowWeights, share: 0 }),
     );
     evaluatedRows += count;
   }

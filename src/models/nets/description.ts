@@ -16,7 +16,7 @@ export type LayerDescription = {
       readonly down: number;
       readonly stride: number;
       /** True if windows stay inside the image, without padding. */
-      readonly inside: boolean;
+      readonly validPadding: boolean;
     }
   | { readonly kind: 'residual'; readonly units: number; readonly stride: number }
   /** Pooling. A size of 0 means global pooling, over the whole image. */
@@ -95,7 +95,7 @@ function parseLayer(text: string): LayerDescription {
     if (kind === 'conv') {
       const units = readCount(maxUnits);
       const [across, down] = readSize(3);
-      return { kind, units, across, down, stride: readStride(1), inside: accept('inside') };
+      return { kind, units, across, down, stride: readStride(1), validPadding: accept('inside') };
     }
     const [across, down] = readSize(kind === 'pool' ? 2 : 0);
     const window = { across, down, stride: readStride(Math.max(across, down)) };

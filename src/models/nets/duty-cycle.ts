@@ -12,7 +12,7 @@ import type { Net } from './network.ts';
 
 export type DutyCycle = {
   /** Number of worker groups on all hosts, and of those that work in a step. */
-  readonly crews: number;
+  readonly groupCount: number;
   readonly active: number;
   /** Share of the steps in which a group works. */
   readonly duty: number;
@@ -21,23 +21,23 @@ export type DutyCycle = {
 /** Fewer rows give means and variances too noisy to normalize by. */
 const minBatchNormRows = 8;
 
-export function planDutyCycle({ layers }: Net, batchSize: number, crews: number): DutyCycle {
+export function planDutyCycle({ layers }: Net, batchSize: number, groupCount: number): DutyCycle {
   const isNormed = layers.some(({ normed }) => normed);
   const active = isNormed
-    ? Math.max(1, Math.min(crews, Math.floor(batchSize / minBatchNormRows)))
-    : crews;
-  return { crews, active, duty: active / crews };
+    ? Math.max(1, Math.min(groupCount, Math.floor(batchSize / minBatchNormRows)))
+    : groupCount;
+  return { groupCount, active, duty: active / groupCount };
 }
 
 type Position = Readonly<Record<'workerGroup' | 'rows' | 'steps' | 'step', number>>;
 
 /** The part of its `rows` rows that a worker group takes in one of `steps` steps; empty if the group is idle. */
 export function sliceBatch(
-  { crews, active }: DutyCycle,
+  { groupCount, active }: DutyCycle,
   { workerGroup, rows, steps, step }: Position,
 ): Range {
-  const batches = Math.ceil((steps * active) / crews);
-  const phase = Math.floor((workerGroup * steps) / crews);
+  const batches = Math.ceil((steps * active) / groupCount);
+  const phase = Math.floor((workerGroup * steps) / groupCount);
   const countBefore = (end: number) => Math.floor((end * batches + phase) / steps);
   const batch = countBefore(step);
   return countBefore(step + 1) > batch ? splitRange(rows, batches, batch) : { first: 0, last: 0 };

@@ -111,7 +111,7 @@ type HostStep = { readonly host: number; readonly step: number };
 /** The factors of a layer that other hosts have sent, each with its optimizer state. Packs them for the product. */
 function readPeers({ ctx }: WorkerContext, l: number, arrived: readonly HostStep[]) {
   const { kernels, options, state, arena } = ctx;
-  const { net, factors, turns } = options;
+  const { net, factors, turns: dutyCycle } = options;
   const layer = net.layers[l]!;
   const { units, rowBytes: layerRowBytes } = layer;
   const factorsAt = ctx.table(factorTableName(l)).at;
@@ -135,7 +135,11 @@ function readPeers({ ctx }: WorkerContext, l: number, arrived: readonly HostStep
         rowBytes: layerRowBytes,
       },
       state: ctx.buffer('peers') + stateOffset,
-      stepped: createOptimizerStep(kernels, options, { t: step, ...getStepSchedule(ctx), turns }),
+      stepped: createOptimizerStep(kernels, options, {
+        t: step,
+        ...getStepSchedule(ctx),
+        dutyCycle,
+      }),
     };
   });
 }

@@ -28,7 +28,7 @@ export type FactorExchange = {
   /** Number of slots for each host: the most steps that a host may be ahead of a reader, plus one. */
   readonly ring: number;
   /** True if steps of other hosts may arrive later than the host's own. */
-  readonly late: boolean;
+  readonly allowsLateSteps: boolean;
 };
 
 export const slotRowBytes = 1024;
@@ -81,7 +81,9 @@ export function chooseFactors(
   });
   // A slot must not be overwritten before all readers have taken their step; they may be `staleness` clocks behind.
   const ring = Math.ceil((staleness + 2) / 2 + Math.ceil(staleness / 2));
-  return layers.length === 0 ? undefined : { layers, most: maxRows, ring, late: staleness > 0 };
+  return layers.length === 0
+    ? undefined
+    : { layers, most: maxRows, ring, allowsLateSteps: staleness > 0 };
 }
 
 /** Bytes that a host sends in a step with `rows` rows, if gradients are exchanged as factors and if not. */

@@ -1,7 +1,7 @@
 // The computations of each kind of layer, by kernels: a network is a list of layers.
 //
 //   sums        z ← W x                              dense        all inputs at once: a product of matrices
-//   back        G ← Wᵀ D, or G + Wᵀ D                conv         the window of each pixel, by the same product
+//   backward    G ← Wᵀ D, or G + Wᵀ D                conv         the window of each pixel, by the same product
 //   gradient    some rows of Σ x Dᵀ over a batch     max, mean    the window of each pixel, without weights
 //                                                    own          a user's kernel for each pixel
 import type { Kernels } from '../../engine/memory/signatures.ts';
@@ -45,7 +45,7 @@ export type WeightRange = {
 type LayerOps = {
   sums(args: LayerArgs): void;
   /** Writes the gradient with respect to x; with `add`, adds it to the gradient that other layers have written. */
-  back(args: LayerArgs, gradient: number, add: boolean): void;
+  backward(args: LayerArgs, gradient: number, add: boolean): void;
   /** Writes the gradient of the weights, as rows of the layer's table; `add`: adds it to earlier samples' gradient. */
   gradient(args: LayerArgs, range: WeightRange, to: number, add: boolean): void;
 };
@@ -55,7 +55,7 @@ const dense: LayerOps = {
     const { units, inputs, rowBytes } = layer;
     kernels.gemm(0, 0, count, units, inputs, xBytes, x, panels, rowBytes, z, work);
   },
-  back({ kernels, layer, count, xBytes, z, back, work }, gradient, add) {
+  backward({ kernels, layer, count, xBytes, z, back, work }, gradient, add) {
     const { units, inputs, rowBytes } = layer;
     const sizes = [Number(add), count, inputs, units] as const;
     kernels.gemm(0, ...sizes, rowBytes, z, back, xBytes, gradient, work);
@@ -81,7 +81,7 @@ const conv: LayerOps = {
     const { units, rowBytes } = layer;
     kernels.net_conv(window, count, x, units, panels, rowBytes, z, work);
   },
-  back(args, gradient, add) {
+  backward(args, gradient, add) {
     const { kernels, layer, window, count, z, back, work } = args;
     clearUnlessAdding(args, gradient, add);
     kernels.net_conv_back(window, count, layer.units, layer.rowBytes, z, back, gradient, work);
@@ -97,7 +97,7 @@ const pool = (mean: 0 | 1): LayerOps => ({
   sums({ kernels, layer, window, count, x, z }) {
     kernels.net_pool(mean, window, count, x, layer.rowBytes, z);
   },
-  back(args, gradient, add) {
+  backward(args, gradient, add) {
     const { kernels, layer, window, count, x, z } = args;
     clearUnlessAdding(args, gradient, add);
     kernels.net_pool_back(mean, window, count, x, layer.rowBytes, z, gradient);
@@ -112,7 +112,7 @@ const custom: LayerOps = {
     const { name, inputs } = spec!;
     userKernels[name]!(count * pixels, inputs, units, x, weights, z);
   },
-  back(args, gradient, add) {
+  backward(args, gradient, add) {
     const { kernels, userKernels, layer, part, x, xBytes, weights, z, sums } = args;
     const { units, pixels, rowBytes, own: spec } = layer;
     const { name, inputs, rows } = spec!;

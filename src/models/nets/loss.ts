@@ -32,7 +32,7 @@ type LossArgs = {
   readonly part: BatchPart;
   readonly directory: number;
   /** Address of the row weights, as records (assembly/nets/losses.ts); 0 if all are 1. */
-  readonly costs: number;
+  readonly sampleWeights: number;
   /** Scale factor of the output gradients: one row's weight in the mean loss. */
   readonly share: number;
 };
@@ -40,7 +40,7 @@ type LossArgs = {
 /** Σ loss; replaces the outputs by the gradients. */
 export function computeLoss(
   kernels: Kernels,
-  { net, loss, part, directory, costs, share }: LossArgs,
+  { net, loss, part, directory, sampleWeights, share }: LossArgs,
 ): number {
   const { count } = part;
   const { units, rowBytes } = net.layers.at(-1)!;
@@ -49,16 +49,25 @@ export function computeLoss(
   if (typeof target === 'object') {
     const { count: T, sizes, place } = target;
     const args = [Number(kind === 'huber'), count, directory, T, sizes, place] as const;
-    return kernels.net_targets_loss(...args, rowBytes, costs, share, z);
+    return kernels.net_targets_loss(...args, rowBytes, sampleWeights, share, z);
   }
   if (target === 'class') {
     const code = kind === 'logistic' ? 1 : 0;
-    return kernels.net_classes_loss(code, count, directory, units, rowBytes, costs, share, z);
+    return kernels.net_classes_loss(
+      code,
+      count,
+      directory,
+      units,
+      rowBytes,
+      sampleWeights,
+      share,
+      z,
+    );
   }
   const code = kind === 'huber' ? 1 : 0;
   if (target === 'number') {
     const args = [count, directory, mean, factor] as const;
-    return kernels.net_numbers_loss(code, ...args, rowBytes, costs, share, z);
+    return kernels.net_numbers_loss(code, ...args, rowBytes, sampleWeights, share, z);
   }
   const x = activationAddress(net, part, 'a', -1);
   return kernels.net_columns_loss(
@@ -68,7 +77,7 @@ export function computeLoss(
     paddedRowBytes(net.features),
     x,
     rowBytes,
-    costs,
+    sampleWeights,
     share,
     z,
   );

@@ -78,7 +78,10 @@ function sliceColumns(
 export function separateNets(
   arena: Arena,
   { model, facts, tensors }: TrainedModel,
-  { targets, several }: { readonly targets: readonly Target[]; readonly several: MultiTargets },
+  {
+    targets,
+    multiTargets,
+  }: { readonly targets: readonly Target[]; readonly multiTargets: MultiTargets },
 ): readonly TargetModel<Tensor>[] {
   const joint = facts as NetFacts;
   const last = listTensorNumbers(netFromFacts(joint)).at(-1)!;
@@ -95,7 +98,7 @@ export function separateNets(
       loss,
       outputs,
       ...classMetadata(target),
-      ...several.scales[t]!,
+      ...multiTargets.scales[t]!,
     };
     const sliced = tensors.map((tensor) =>
       isLast(tensor) ? sliceColumns(arena, tensor, first, outputs) : tensor,

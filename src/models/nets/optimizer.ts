@@ -88,7 +88,7 @@ type UpdateArgs = RowSelection & {
 export function createOptimizerStep(
   { net_adam, net_momentum }: Kernels,
   options: OptimizerOptions,
-  position: StepSchedule & { readonly t: number; readonly turns: DutyCycle },
+  position: StepSchedule & { readonly t: number; readonly dutyCycle: DutyCycle },
 ): (args: UpdateArgs) => number {
   const { optimizer, momentum } = options;
   const rate = learningRateAt(options, position.t, position);
@@ -97,7 +97,7 @@ export function createOptimizerStep(
     1 - betas[0] ** (position.t + 1),
     Math.sqrt(1 - betas[1] ** (position.t + 1)),
   ];
-  const { active, duty } = position.turns;
+  const { active, duty } = position.dutyCycle;
   const adamRate = (rate * second) / first / Math.sqrt(active);
   const decays = [betas[0] ** (1 / duty), betas[1] ** (1 / duty)] as const;
   const effectiveMomentum = momentum ** (1 / duty);

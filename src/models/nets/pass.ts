@@ -193,7 +193,7 @@ export function backward(
       });
     }
     if (from < 0) continue;
-    layerOps[layer.kind].back(args, gradients[from]!, hasGradient.has(from));
+    layerOps[layer.kind].backward(args, gradients[from]!, hasGradient.has(from));
     hasGradient.add(from);
   }
 }

@@ -112,9 +112,16 @@ function scoreChunk(
     predictFromScores(ctx, { row: to, count, directory }, scoring);
   }
   const sourceWeights = weightsAddress(ctx.data as Samples, row);
-  const costs = sourceWeights === 0 ? 0 : state.costs;
-  if (sourceWeights > 0) kernels.weights_narrow(count, 1, 8, sourceWeights, 16, costs + 12);
-  arena.f64[sums / 8 + 4]! += computeLoss(kernels, { net, loss, part, directory, costs, share: 0 });
+  const sampleWeights = sourceWeights === 0 ? 0 : state.costs;
+  if (sourceWeights > 0) kernels.weights_narrow(count, 1, 8, sourceWeights, 16, sampleWeights + 12);
+  arena.f64[sums / 8 + 4]! += computeLoss(kernels, {
+    net,
+    loss,
+    part,
+    directory,
+    sampleWeights,
+    share: 0,
+  });
   arena.f64[sums / 8 + 5]! += count;
 }
 

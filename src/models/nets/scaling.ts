@@ -17,16 +17,16 @@ import { estimateDeviation } from '../../data/label-scaling.ts';
 const constantShare = 1e-6;
 const rareShare = 0.2;
 
-type Moments = { readonly count: number; readonly sum: number; readonly squares: number };
+type Moments = { readonly count: number; readonly sum: number; readonly sumSquares: number };
 
-function columnScaling(rows: number, { count, sum, squares }: Moments, keepsZeros: boolean) {
+function columnScaling(rows: number, { count, sum, sumSquares }: Moments, keepsZeros: boolean) {
   if (count === 0) return [0, 0] as const;
   if (keepsZeros || count < rows / 2) {
-    const size = Math.max(Math.sqrt(squares / rows), rareShare * Math.sqrt(squares / count));
+    const size = Math.max(Math.sqrt(sumSquares / rows), rareShare * Math.sqrt(sumSquares / count));
     return [0, 1 / size] as const;
   }
   const mean = sum / rows;
-  const variance = squares / rows - mean ** 2;
+  const variance = sumSquares / rows - mean ** 2;
   return [mean, variance > (constantShare * mean) ** 2 ? 1 / Math.sqrt(variance) : 0] as const;
 }
 
@@ -53,7 +53,7 @@ export async function computeScaling(
   if (!standardize) return { means, scales };
   const moments = await computeMoments(session, data);
   const readMoments = (j: number): Moments => {
-    return { count: moments.count(j), sum: moments.sum(j), squares: moments.squares(j) };
+    return { count: moments.count(j), sum: moments.sum(j), sumSquares: moments.squares(j) };
   };
   const oneHot = findOneHotColumns(data);
   const isTable = !sharesScale && !keepsZeros && oneHot.size === 0;
@@ -61,7 +61,7 @@ export async function computeScaling(
   let [sum, squares] = [0, 0];
   for (let j = 0; j < columns; j++) {
     sum += readMoments(j).sum;
-    squares += readMoments(j).squares;
+    squares += readMoments(j).sumSquares;
   }
   const sharedMean = hasPixels ? sum / columns / rows : 0;
   const sharedDeviation = Math.sqrt(squares / columns / rows - sharedMean ** 2) || 1;

@@ -99,7 +99,8 @@ export function firstClockAfterSteps({ data, options }: NetSetup): number {
   return 1 + 2 * (countWindows(samples, steps) + steps);
 }
 
-export const hasLateFactors = ({ options }: NetSetup): boolean => options.factors?.late === true;
+export const hasLateFactors = ({ options }: NetSetup): boolean =>
+  options.factors?.allowsLateSteps === true;
 
 /**
  * Number of clocks in a pass: the first, two for each step and for each window of a file, one for late factors, and
@@ -293,7 +294,12 @@ export function packWeights(worker: WorkerContext): void {
     const rows = inPlace
       ? memberWeightRows(workerGroup, layer.inputs)
       : { first: 0, last: layer.inputs };
-    packRows(ctx.kernels, layer, { at: at[l]!, panels: panels[l]!, back: back[l]! }, rows);
+    packRows(
+      ctx.kernels,
+      layer,
+      { at: at[l]!, panels: panels[l]!, transposedPanels: back[l]! },
+      rows,
+    );
   });
 }
 

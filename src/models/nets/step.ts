@@ -40,11 +40,11 @@ function createBatchPart(worker: WorkerContext, first: number, count: number): B
 function createUpdater(worker: WorkerContext, t: number): UpdateRows {
   const { ctx } = worker;
   const { options, state } = ctx;
-  const { turns, inPlace, net, lambda } = options;
+  const { turns: dutyCycle, inPlace, net, lambda } = options;
   const applyStep = createOptimizerStep(ctx.kernels, options, {
     t,
     ...getStepSchedule(ctx),
-    turns,
+    dutyCycle,
   });
   return (l, rows, gradient) => {
     const { inputs, rowBytes, own } = net.layers[l]!;
@@ -64,7 +64,7 @@ function createUpdater(worker: WorkerContext, t: number): UpdateRows {
       changes,
       inPlace,
       // The L2 penalty is on weights only, not on biases, shifts and gains.
-      decay: first < inputs || own !== undefined ? lambda / turns.active : 0,
+      decay: first < inputs || own !== undefined ? lambda / dutyCycle.active : 0,
     });
     ctx.poll();
     if (badRow >= 0) throw notFiniteError(ctx, l);
@@ -103,7 +103,11 @@ function stepWeights(worker: WorkerContext, batch: Batch, update: UpdateRows, l:
   const { panels } = state;
   const tools = worker.tools;
   const weights = locateWeights(worker);
-  const packed = { at: weights.at[l]!, panels: weights.panels[l]!, back: weights.back[l]! };
+  const packed = {
+    at: weights.at[l]!,
+    panels: weights.panels[l]!,
+    transposedPanels: weights.back[l]!,
+  };
   const { first, last } = memberWeightRows(workerGroup, layer.inputs);
   const rowsPerCall = rowsPerUpdate(layer);
   const { gradient } = layerOps[layer.kind];

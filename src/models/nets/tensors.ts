@@ -70,7 +70,8 @@ export function loadWeights({ arena, kernels }: JobHost, trained: TrainedModel):
     if (own !== undefined) return { at, panels: 0 };
     copyRows(`bias${number}`, 1, at + inputs * rowBytes);
     const panels = l === 0 && net.sparse ? 0 : arena.allocate(panelSizes(layer)[0]);
-    if (panels > 0) packRows(kernels, layer, { at, panels, back: 0 }, { first: 0, last: inputs });
+    if (panels > 0)
+      packRows(kernels, layer, { at, panels, transposedPanels: 0 }, { first: 0, last: inputs });
     return { at, panels };
   });
   return {

@@ -359,8 +359,8 @@ export async function trainNet(
     throw new SystemError('ERR_CONFIG', `${rule}: leave it out`);
   }
   const split = selectHoldout(session, request);
-  const several = data.targets && (await writeTargets(session, data, request.options.loss));
-  const input = { ...request, ...split, several, hosts: session.world.size };
+  const multiTargets = data.targets && (await writeTargets(session, data, request.options.loss));
+  const input = { ...request, ...split, several: multiTargets, hosts: session.world.size };
   const baseOptions: NetOptions = await planFactorExchange(session, request, {
     ...resolveNetOptions(input, facts, design),
     ...scaling,
@@ -373,7 +373,7 @@ export async function trainNet(
       : withInitialRows(netTrain, createWarmStartRows(session.host, from, baseOptions.net));
   const start = (options: NetOptions) =>
     run(session, program, {
-      data: several ? labelWithRowIndices(session.host.arena, data) : split.data,
+      data: multiTargets ? labelWithRowIndices(session.host.arena, data) : split.data,
       seed,
       audit,
       options,
@@ -396,11 +396,15 @@ export async function trainNet(
   ];
   const tensors = [...scales, ...exportWeights(session.host, options.net, addresses)];
   const trained: TrainedModel = { model: design.name, facts, tensors };
-  if (several) {
+  if (multiTargets) {
     return {
       run: runResult,
       passes,
-      ...(await splitByTarget(session, trained, { data, several, lambda: modelOptions.lambda })),
+      ...(await splitByTarget(session, trained, {
+        data,
+        multiTargets,
+        lambda: modelOptions.lambda,
+      })),
     };
   }
   const fitted = await computeObjective(session, trained, data, modelOptions.lambda);
@@ -433,12 +437,12 @@ async function splitByTarget(
   trained: TrainedModel,
   {
     data,
-    several,
+    multiTargets,
     lambda,
-  }: { readonly data: Samples; readonly several: MultiTargets; readonly lambda: number },
+  }: { readonly data: Samples; readonly multiTargets: MultiTargets; readonly lambda: number },
 ) {
   const { arena } = session.host;
-  const models = separateNets(arena, trained, { targets: data.targets!, several });
+  const models = separateNets(arena, trained, { targets: data.targets!, multiTargets });
   let objective = computePenalty(session, trained, lambda);
   const scores: Metrics[] = [];
   for (const [t, { trained: targetModel }] of models.entries()) {

@@ -22,7 +22,7 @@ export const packedRows = 8;
 export function packRows(
   { gemm_pack }: Kernels,
   { inputs, units, rowBytes }: Layer,
-  to: { readonly at: number; readonly panels: number; readonly back: number },
+  to: { readonly at: number; readonly panels: number; readonly transposedPanels: number },
   { first, last }: { readonly first: number; readonly last: number },
 ): void {
   const from = to.at + first * rowBytes;
@@ -30,5 +30,6 @@ export function packRows(
     const panel = to.panels + 4 * j * inputs + 32 * first;
     gemm_pack(0, last - first, Math.min(8, units - j), rowBytes, from + 4 * j, panel);
   }
-  if (to.back !== 0) gemm_pack(1, units, last - first, rowBytes, from, to.back + 4 * first * units);
+  if (to.transposedPanels !== 0)
+    gemm_pack(1, units, last - first, rowBytes, from, to.transposedPanels + 4 * first * units);
 }

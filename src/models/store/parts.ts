@@ -34,7 +34,7 @@ type PlannedPart = {
 };
 
 /** Sent by each host to the others: its row range of each tensor, and whether it can write parts. */
-type HostInfo = { readonly ranges: readonly (Range | null)[]; readonly writes: boolean };
+type HostInfo = { readonly ranges: readonly (Range | null)[]; readonly canWrite: boolean };
 
 /**
  * Splits the rows of a host into slices of whole blocks. A block with rows of several hosts goes to the first of these
@@ -62,11 +62,11 @@ function assignWriters(tensor: Tensor, index: number, hosts: readonly HostInfo[]
   const all = { first: 0, last: rows };
   if (!isShardedTensor(tensor)) return [{ rows: all, writer: 0, isCollected: false }];
   if (tensor.own !== undefined) {
-    return hosts.map(({ ranges, writes }, host) => {
-      return { rows: ranges[index] ?? all, writer: writes ? host : 0, isCollected: !writes };
+    return hosts.map(({ ranges, canWrite }, host) => {
+      return { rows: ranges[index] ?? all, writer: canWrite ? host : 0, isCollected: !canWrite };
     });
   }
-  const writers = hosts.flatMap(({ writes }, host) => (writes ? [host] : []));
+  const writers = hosts.flatMap(({ canWrite }, host) => (canWrite ? [host] : []));
   return writers.map((writer, i) => ({
     rows: splitRange(rows, writers.length, i),
     writer,
@@ -160,18 +160,22 @@ async function* gatherWindows(
 
 /** Where a host gets the rows of its parts, besides its own memory. */
 type Sources = {
-  readonly ends: ReadonlyMap<Slice, Uint8Array>;
+  readonly boundaryBlocks: ReadonlyMap<Slice, Uint8Array>;
   readonly collected: AsyncGenerator<Uint8Array>;
 };
 
 /** The blocks of a part, on the host that writes it. Each is valid until the next is asked for. */
-async function* readBlocks(group: HostGroup, part: PlannedPart, { ends, collected }: Sources) {
+async function* readBlocks(
+  group: HostGroup,
+  part: PlannedPart,
+  { boundaryBlocks, collected }: Sources,
+) {
   const localGroup = { ...group, comm: singleHostComm };
   for (const slice of part.slices) {
     const { rowBytes } = tensorSize(slice.tensor);
     const blockBytes = rowsPerBlock(rowBytes) * rowBytes;
     for (const { tensor, rows } of splitIntoWindows(slice, part)) {
-      const end = rows.last === slice.rows.last ? ends.get(slice) : undefined;
+      const end = rows.last === slice.rows.last ? boundaryBlocks.get(slice) : undefined;
       const bytes = part.isCollected
         ? ((await collected.next()).value as Uint8Array)
         : (end ?? (await gatherTensorRows(localGroup, tensor, rows, group.rank)));
@@ -263,9 +267,12 @@ export async function writeParts(
 ): Promise<PartsWritten> {
   const { comm, rank } = group;
   const ranges = tensors.map((tensor) => tensor.own ?? null);
-  const hosts = await comm.allGather<HostInfo>({ ranges, writes: destination !== undefined });
+  const hosts = await comm.allGather<HostInfo>({ ranges, canWrite: destination !== undefined });
   const planned = planParts(tensors, hosts);
-  const ends = await gatherBoundaryBlocks(group, tensors, { members: hosts, parts: planned });
+  const boundaryBlocks = await gatherBoundaryBlocks(group, tensors, {
+    members: hosts,
+    parts: planned,
+  });
   const collected = gatherWindows(group, planned);
   const written: (readonly [number, WeightsPart])[] = [];
   // Parts made of this host's own rows are written first, because they need no waiting for other hosts.
@@ -273,7 +280,7 @@ export async function writeParts(
   for (const [i, part] of order.filter(([, { writer }]) => writer === rank)) {
     written.push([
       i,
-      await writePart(destination!, part, readBlocks(group, part, { ends, collected })),
+      await writePart(destination!, part, readBlocks(group, part, { boundaryBlocks, collected })),
     ]);
   }
   // Sends the rows that other hosts still need.

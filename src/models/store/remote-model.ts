@@ -83,11 +83,11 @@ async function listCardFiles(address: string): Promise<readonly string[]> {
  */
 export const bucketDestination = (
   address: string,
-  { path, what }: { readonly path: string; readonly what: string },
+  { path, description }: { readonly path: string; readonly description: string },
   sent: string[] = [],
 ): WeightsDestination => ({
   async open() {
-    const file = await openAtomicFile(path, what);
+    const file = await openAtomicFile(path, description);
     return {
       ...file,
       async finish(name) {
@@ -118,7 +118,7 @@ export async function withBucket<T>(
     // Each part in turn is staged in the file `weights` before its upload.
     const [weights, card] = [join(folder, weightsName), join(folder, cardName)];
     const destination: ModelDestination = {
-      ...bucketDestination(address, { path: weights, what: `--out ${address}` }, sent),
+      ...bucketDestination(address, { path: weights, description: `--out ${address}` }, sent),
       async complete(text, { modelHash, parts }) {
         const before = await listCardFiles(address);
         await writeFile(card, text);

@@ -47,7 +47,7 @@ function createChainSampler({
   const tails = inverse.map((value, k) => (tail += alpha[k]! * beta * value));
   const smoothing = Array.from(alpha).reduce((sum, value) => sum + value, 0);
 
-  return (document: readonly number[], { burn, samples, seed }: ChainOptions): number[] => {
+  return (document: readonly number[], { burnIn, samples, seed }: ChainOptions): number[] => {
     const uniform = createUniform(seed);
     const tokens = [...document];
     for (let i = tokens.length - 1; i > 0; i--) {
@@ -86,14 +86,14 @@ function createChainSampler({
     }
 
     for (let i = 0; i < tokens.length; i++) assign(i);
-    for (let sweep = 0; sweep < burn + samples; sweep++) {
+    for (let sweep = 0; sweep < burnIn + samples; sweep++) {
       backgroundMass = z.reduce((sum, k) => sum + background[k]!, 0);
       for (let i = 0; i < tokens.length; i++) {
         counts[z[i]!]! -= 1;
         backgroundMass = Math.max(backgroundMass - background[z[i]!]!, 0);
         assign(i);
       }
-      if (sweep >= burn) for (const k of z) sums[k]! += 1;
+      if (sweep >= burnIn) for (const k of z) sums[k]! += 1;
     }
     return Array.from(sums, (sum, k) => (sum / samples + alpha[k]!) / (tokens.length + smoothing));
   };

@@ -35,8 +35,8 @@ type BinOptions = {
   readonly classWeights: number;
   /** Address of the row weights, or 0 if all are 1. */
   readonly rowWeights: number;
-  /** The cuts are computed from the first `known` rows only. */
-  readonly known: number;
+  /** The cuts are computed from the first `trainingRows` rows only. */
+  readonly trainingRows: number;
   /** With sample weights: the rows that the cuts are computed from. */
   readonly resampled?: Resampled | undefined;
   /** True to store the binned rows as lists of entries. */
@@ -100,7 +100,7 @@ function forEachResampled(
 
 function computeCuts(ctx: Context, { first, last }: Range): void {
   const { arena, kernels, options } = ctx;
-  const data = { ...(ctx.data as Samples), rows: options.known };
+  const data = { ...(ctx.data as Samples), rows: options.trainingRows };
   const { resampled } = options;
   const sample = resampled?.count ?? countSampledRows(data);
   const visit = (onRange: (range: Range, directory: number) => void) =>
@@ -266,7 +266,7 @@ export const binnedBytes = (estimate: SizeEstimate, sparse = false): number =>
       categories: [],
       classWeights: 0,
       rowWeights: 0,
-      known: estimate.data.rows,
+      trainingRows: estimate.data.rows,
       sparse,
     } satisfies BinOptions,
     partitions: 1,
@@ -291,7 +291,7 @@ function resample(arena: Arena, data: Samples, known: number): Resampled | undef
 export async function binRows(session: Session, data: Samples, binOptions: BinOptions) {
   const options = {
     ...binOptions,
-    resampled: resample(session.host.arena, data, binOptions.known),
+    resampled: resample(session.host.arena, data, binOptions.trainingRows),
   };
   const run = await runLocal(session, treesBins, { data, options });
   const at = (name: string) => bufferAddress(run, name);

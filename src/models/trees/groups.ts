@@ -10,7 +10,6 @@ export type Groups = {
   /** Address of an i32 array: the first row of each group, followed by the total number of rows. */
   readonly starts: number;
   readonly count: number;
-  /** Number of rows of the largest group. */
   readonly most: number;
   /** Only the first `top` positions of a ranking count: see assembly/trees/rank.ts. */
   readonly top: number;

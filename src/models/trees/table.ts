@@ -85,7 +85,7 @@ export async function buildBinnedTable(
   const binned = await binRows(session, data, {
     width,
     sparse,
-    known: heldFrom ?? data.rows,
+    trainingRows: heldFrom ?? data.rows,
     rowWeights: rowWeights === undefined ? 0 : storeFloats(session.host.arena, weigh(rowWeights)),
     categories: features.flatMap((feature) =>
       feature.kind === 'code' ? [[feature.to, feature.categories.length] as const] : [],

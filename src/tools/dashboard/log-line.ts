@@ -10,7 +10,7 @@ import type { JobEvent, TrainDone, TrainJob } from '../../jobs/job.ts';
 /** Time since the run began, by the clock of the watching process. */
 type Timestamp = { readonly at: number };
 
-export type BeginLine = Timestamp & {
+export type RunStartLine = Timestamp & {
   readonly kind: 'begin';
   /** Version of Perpetuum. */
   readonly version: string;
@@ -45,7 +45,7 @@ export type EventLine = Timestamp & { readonly rank: number } & (
     | { readonly kind: 'fault'; readonly fault: Fault }
   );
 
-export type EndLine = Timestamp & {
+export type RunEndLine = Timestamp & {
   readonly kind: 'end';
   readonly exitCode: number;
   readonly done?: TrainDone;
@@ -53,7 +53,7 @@ export type EndLine = Timestamp & {
   readonly fault?: Fault;
 };
 
-export type LogLine = BeginLine | EventLine | EndLine;
+export type LogLine = RunStartLine | EventLine | RunEndLine;
 
 /** Kinds of lines that come several times a second. They are points of curves, so they can be downsampled. */
 export const frequentKinds = new Set<LogLine['kind']>(['load', 'progress', 'schedule', 'status']);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { printable } from '../../base/printable.ts';
-import type { BeginLine, LogLine } from './log-line.ts';
+import type { RunStartLine, LogLine } from './log-line.ts';
 
 const logNamePattern = /^events(-(\d+))?\.jsonl$/;
 
@@ -48,7 +48,7 @@ function damagedLineError(location: string, text: string): SystemError {
 }
 
 /** @throws ERR_DATA */
-function parseLog(text: string, path: string): readonly [BeginLine, ...LogLine[]] {
+function parseLog(text: string, path: string): readonly [RunStartLine, ...LogLine[]] {
   const texts = text.split('\n');
   // The last line is incomplete if the run was killed while writing it.
   texts.pop();
@@ -67,7 +67,7 @@ function parseLog(text: string, path: string): readonly [BeginLine, ...LogLine[]
 }
 
 /** Merges the separate logs of several hosts, on the time axis of the first. */
-function mergeLogs(logs: readonly (readonly [BeginLine, ...LogLine[]])[]): readonly LogLine[] {
+function mergeLogs(logs: readonly (readonly [RunStartLine, ...LogLine[]])[]): readonly LogLine[] {
   const [[begin, ...firstLines], ...others] = logs as [(typeof logs)[0], ...typeof logs];
   const otherLines = others.flatMap(([theirs, ...lines]) => {
     const offset = (Date.parse(theirs.startedAt) - Date.parse(begin.startedAt)) / 1000;

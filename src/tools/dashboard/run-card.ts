@@ -8,7 +8,7 @@ import type { DataFile } from '../../data/data-files.ts';
 import { redactSecrets } from '../../base/files/address.ts';
 import { toPortableJob, redactJob } from '../../jobs/job-files.ts';
 import type { TrainJob } from '../../jobs/job.ts';
-import type { BeginLine } from './log-line.ts';
+import type { RunStartLine } from './log-line.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -66,7 +66,7 @@ export function createRunCard({ job, ...info }: RunInfo): RunCard {
   };
 }
 
-export function createBeginLine({ job, hosts, startedAt, ...info }: RunInfo): BeginLine {
+export function createRunStartLine({ job, hosts, startedAt, ...info }: RunInfo): RunStartLine {
   const { model, data, options, seed, threads, consistency, staleness } = redactJob(job);
   return {
     at: 0,

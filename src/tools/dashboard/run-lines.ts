@@ -2,8 +2,8 @@
 //
 //   hosts ── events ──▶ launcher ── Watcher ──▶ watchRun ── LogLine ──▶ listeners
 import type { Watcher } from '../../jobs/launcher/watcher.ts';
-import type { EndLine, EventLine, LogLine } from './log-line.ts';
-import { createBeginLine, type RunInfo } from './run-card.ts';
+import type { RunEndLine, EventLine, LogLine } from './log-line.ts';
+import { createRunStartLine, type RunInfo } from './run-card.ts';
 
 export type LineListener = {
   line(line: LogLine): void;
@@ -12,18 +12,18 @@ export type LineListener = {
 };
 
 type WatchOptions = {
-  readonly facts: RunInfo;
+  readonly runInfo: RunInfo;
   readonly listeners: readonly LineListener[];
   /** Monotonic time. */
   readonly nowMs: () => number;
 };
 
 /** Emits the `begin` line at once. The run's time is measured from this call. */
-export function watchRun({ facts, listeners, nowMs }: WatchOptions): Watcher {
+export function watchRun({ runInfo, listeners, nowMs }: WatchOptions): Watcher {
   const beganMs = nowMs();
   const at = () => Math.round(nowMs() - beganMs) / 1000;
   const emit = (line: LogLine) => listeners.forEach((listener) => listener.line(line));
-  emit(createBeginLine(facts));
+  emit(createRunStartLine(runInfo));
   return {
     event(rank, event) {
       const { kind } = event;
@@ -35,7 +35,13 @@ export function watchRun({ facts, listeners, nowMs }: WatchOptions): Watcher {
     fault: (rank, fault) => emit({ at: at(), rank, kind: 'fault', fault }),
     async end({ exitCode, done, fault }) {
       const result = done?.command === 'train' ? { done: done.result } : {};
-      const line: EndLine = { at: at(), kind: 'end', exitCode, ...result, ...(fault && { fault }) };
+      const line: RunEndLine = {
+        at: at(),
+        kind: 'end',
+        exitCode,
+        ...result,
+        ...(fault && { fault }),
+      };
       emit(line);
       await Promise.all(listeners.map(async (listener) => listener.end?.()));
     },

@@ -168,7 +168,7 @@ export class TerminalBlock {
     const number: Segment = { text: `${metricName(name)} ${formatNumber(latest)}`, priority: 5 };
     const rate = computeRate(this.#run);
     const perSecond = rate && Number(rate.perSecond.toPrecision(2));
-    const speed = rate && { text: `${perSecond} ${rate.noun}/s`, priority: 3, tint: dim };
+    const speed = rate && { text: `${perSecond} ${rate.unit}/s`, priority: 3, tint: dim };
     const others = speed ? [number, speed] : [number];
     const available = Math.min(maxSparkWidth, width - totalWidth(others) - gap.length);
     if (available < minSparkWidth || values.length < 2) return others;

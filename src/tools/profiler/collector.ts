@@ -36,7 +36,7 @@ async function writeFiles(
   const tracks = buildTracks(threads, hosts);
   const exporter = `perpetuum ${PERPETUUM_VERSION}`;
   const files = {
-    'index.html': profilePage({ model, profile, lanes: tracks }),
+    'index.html': profilePage({ model, profile, tracks }),
     'threads.cpuprofile': JSON.stringify(toCpuProfile(tracks)),
     'threads.speedscope.json': JSON.stringify(toSpeedscope(tracks, model, exporter)),
   };

@@ -13,7 +13,7 @@ import { kernelCells, kernelHeads, timeCells, timeHeads, type Profile } from './
 type PageOptions = {
   readonly model: string;
   readonly profile: Profile;
-  readonly lanes: Tracks;
+  readonly tracks: Tracks;
 };
 
 /** The summary mentions only kernels and activities that take at least this share of the time. */
@@ -48,10 +48,10 @@ function largestParts([workers]: Profile['times']): string {
   return parts.length === 0 ? '' : withNoBreakSpaces(`The time of workers: ${parts.join(', ')}.`);
 }
 
-function body({ profile, lanes, model }: PageOptions): string {
+function body({ profile, tracks, model }: PageOptions): string {
   const { seconds, times, kernels, hosts } = profile;
   const where = hosts > 1 ? ` on ${hosts} hosts` : '';
-  const threads = lanes.lanes.map(
+  const threads = tracks.lanes.map(
     ({ name }, i) => `<option value="${i}">${escapeHtml(name)}</option>`,
   );
   return `<div id="page">
@@ -85,5 +85,5 @@ ${renderHtmlTable('Kernels', kernelHeads, kernelCells(profile))}</section>
 /** @returns text of an HTML file */
 export function profilePage(options: PageOptions): string {
   const title = `profile of ${fileName(options.model)}`;
-  return renderHtmlPage({ title, style, script, body: body(options), data: options.lanes });
+  return renderHtmlPage({ title, style, script, body: body(options), data: options.tracks });
 }

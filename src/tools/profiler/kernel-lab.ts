@@ -95,7 +95,7 @@ export class KernelLab {
     return (this.#state >>> 8) / 2 ** 24;
   }
 
-  below(bound: number): number {
+  randomBelow(bound: number): number {
     return Math.floor(this.uniform() * bound);
   }
 
@@ -140,7 +140,7 @@ export class KernelLab {
   }
 
   /** n 16-bit integers. */
-  halves(n: number, value: () => number): number {
+  shorts(n: number, value: () => number): number {
     const at = this.allocate(2 * n);
     for (let i = 0; i < n; i++) this.#u16[at / 2 + i] = value();
     return at;
@@ -213,7 +213,7 @@ export class KernelLab {
     const at = this.allocate(8 * count * perList);
     const part = Math.floor(bound / perList);
     for (let i = 0; i < count * perList; i++) {
-      this.#i32[at / 4 + 2 * i] = (i % perList) * part + this.below(part);
+      this.#i32[at / 4 + 2 * i] = (i % perList) * part + this.randomBelow(part);
       this.#f32[at / 4 + 2 * i + 1] = this.uniform() - 0.5;
     }
     return at;
@@ -225,7 +225,7 @@ export class KernelLab {
     const part = Math.floor(columns / entriesPerRow);
     const rowStart = this.integers(rows + 1, (i) => i * entriesPerRow);
     const index = this.integers(rows * entriesPerRow, (i) => {
-      return (i % entriesPerRow) * part + this.below(part);
+      return (i % entriesPerRow) * part + this.randomBelow(part);
     });
     const [value, target] = [this.floats(rows * entriesPerRow), this.#targets(rows, classes)];
     this.kernels.directory_csr(rows, rowStart, index, value, target, directory);
@@ -241,6 +241,6 @@ export class KernelLab {
   }
 
   #targets(rows: number, classes: number): number {
-    return this.integers(rows, () => this.below(classes));
+    return this.integers(rows, () => this.randomBelow(classes));
   }
 }

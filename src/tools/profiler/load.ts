@@ -2,14 +2,14 @@
 import { cpus } from 'node:os';
 
 /** Total and busy processor time since boot, in milliseconds, summed over all processors. */
-function readCpuTimes(): { readonly all: number; readonly worked: number } {
+function readCpuTimes(): { readonly totalMs: number; readonly busyMs: number } {
   const times = cpus().map(({ times: { user, nice, sys, irq, idle } }) => {
     const worked = user + nice + sys + irq;
     return { all: worked + idle, worked };
   });
   return {
-    all: times.reduce((sum, { all }) => sum + all, 0),
-    worked: times.reduce((sum, { worked }) => sum + worked, 0),
+    totalMs: times.reduce((sum, { all }) => sum + all, 0),
+    busyMs: times.reduce((sum, { worked }) => sum + worked, 0),
   };
 }
 
@@ -24,9 +24,9 @@ export function watchLoad(): () => number {
   const [before, selfBefore] = [readCpuTimes(), processorMs()];
   return () => {
     const [now, selfMs] = [readCpuTimes(), processorMs() - selfBefore];
-    const all = now.all - before.all;
+    const all = now.totalMs - before.totalMs;
     if (all <= 0) return 0;
-    return (Math.max(0, now.worked - before.worked - selfMs) / all) * cpus().length;
+    return (Math.max(0, now.busyMs - before.busyMs - selfMs) / all) * cpus().length;
   };
 }
 

@@ -26,7 +26,7 @@ export type Tracks = {
   readonly frames: readonly Frame[];
   /** For each node its parent, which comes before it, and its frame. Node 0 is the root. */
   readonly parents: readonly number[];
-  readonly frameOf: readonly number[];
+  readonly nodeFrames: readonly number[];
   readonly lanes: readonly Track[];
 };
 
@@ -70,7 +70,7 @@ class Tree {
   }
 
   /** Merges a thread's nodes into this tree. Returns each node's index in the merged tree. */
-  adopt({ frames, nodes }: Samples): readonly number[] {
+  merge({ frames, nodes }: Samples): readonly number[] {
     const frameNumbers = frames.map((frame) => this.#frame(frame));
     const pairs = toInt32Array(nodes);
     const nodeIds: number[] = [0];
@@ -114,7 +114,7 @@ export function buildTracks(threads: readonly RankProfile[], hosts: number): Tra
   const tree = new Tree();
   const firstMs = Math.min(...threads.map(({ beganMs }) => beganMs));
   const lanes = sortThreads(threads).map((thread): Track => {
-    const nodeIds = tree.adopt(thread.samples);
+    const nodeIds = tree.merge(thread.samples);
     const runs = [...toInt32Array(thread.samples.runs)].map((value, i) =>
       i % 2 === 0 ? (nodeIds[value] ?? 0) : value,
     );
@@ -122,6 +122,6 @@ export function buildTracks(threads: readonly RankProfile[], hosts: number): Tra
     const name = threadName(thread, hosts);
     return { rank, role, number, name, beganUs: Math.round((beganMs - firstMs) * 1000), runs };
   });
-  const { frames, parents, frameOf } = tree;
-  return { frames, parents, frameOf, lanes };
+  const { frames, parents, frameOf: nodeFrames } = tree;
+  return { frames, parents, nodeFrames, lanes };
 }

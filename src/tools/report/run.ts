@@ -30,8 +30,7 @@ export type Results = {
   readonly machine: readonly MachineLimits[];
 };
 
-/** The result of a training. */
-export const findDone = (lines: readonly Line[]) =>
+export const findTrainResult = (lines: readonly Line[]) =>
   lines.findLast(({ event }) => event === 'done') as unknown as TrainDone;
 
 export const listProgress = (lines: readonly Line[]) =>

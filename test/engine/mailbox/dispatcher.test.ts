@@ -27,7 +27,7 @@ function createHosts(size: number, roomMax: number) {
     const { from, to, packet } = sent.shift()!;
     links[to]!.packet(from, packet);
     waiting[from]![to]! -= 1;
-    links[from]!.room(to);
+    links[from]!.onDrain(to);
   };
   return { links, sent, deliver };
 }
@@ -83,7 +83,7 @@ test('late packets of a run that has ended are dropped, early ones of the next r
   const runs: unknown[] = [];
   const listener = {
     packet: (_: number, { header }: Packet) => void runs.push(header),
-    room: () => undefined,
+    onDrain: () => undefined,
     lost: () => undefined,
   };
   const createPacket = (run: number) => ({ header: { run }, payload: new Uint8Array(0) });

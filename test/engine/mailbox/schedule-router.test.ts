@@ -48,7 +48,7 @@ function open(rank: number, size = 3) {
       waitMs: undefined,
     },
     memory,
-    exclusively: (write) => write(),
+    withWriteLock: (write) => write(),
     // Space s is the bytes from 1000 s on; the first is a table.
     spaces: {
       findByName: () => 0,
@@ -56,13 +56,13 @@ function open(rank: number, size = 3) {
       findPiece: () => 0,
       pieceBytes: () => 0,
       pieceCapacity: () => 16,
-      at: ({ space, from }) => space * 1000 + from,
+      at: ({ space, offset }) => space * 1000 + offset,
       allocatePiece: (space, bytes, most) => {
         moved.push(`${space} enters with ${bytes} of ${most} bytes`);
       },
       dropPiece: (space) => void moved.push(`${space} leaves after ${sent.length} packets`),
     },
-    tables: 1,
+    tableCount: 1,
     workers: messages.map((list, worker) => ({
       messages: { take: () => list.shift() },
       inbox: { offer: (message) => room.inbox && (handed[worker]?.push(message) ?? 0) > 0 },
@@ -70,7 +70,7 @@ function open(rank: number, size = 3) {
     scheduler:
       rank === 0
         ? {
-            orders: { take: () => orders.shift() },
+            outgoing: { take: () => orders.shift() },
             inbox: { offer: (message) => room.ring && reported.push(message) > 0 },
           }
         : undefined,
@@ -88,7 +88,7 @@ const report = { kind: 'report', clock: 5, partial: 'p', pushMs: 1 } as const;
 test('relay: work goes to the host of its worker, behind what was shared', () => {
   const { relay, memory, orders, handed, sent, news } = open(0);
   memory.set([1, 2, 3, 4, 5, 6], 1000);
-  orders.push({ kind: 'shared', to: -1, parts: [1004, 1, 4, 2, 1000, 1, 0, 1] });
+  orders.push({ kind: 'shared', to: -1, ranges: [1004, 1, 4, 2, 1000, 1, 0, 1] });
   for (let worker = 0; worker < 4; worker++) {
     orders.push({ kind: 'work', worker, clock: 2, work: worker * 10 });
   }
@@ -99,7 +99,7 @@ test('relay: work goes to the host of its worker, behind what was shared', () =>
   assert.equal(handed, [[{ kind: 'work', clock: 2, work: 0 }]]);
   assert.match(relay.waitingFor, /^the report of worker 0 on rank 0 at clock 2$/);
   assert.is(relay.clockStatus.waitsFor, 1, 'another host');
-  orders.push({ kind: 'end', clocks: 3 });
+  orders.push({ kind: 'end', totalClocks: 3 });
   relay.pump();
   assert.equal(news(), ['1 end', '2 end']);
   assert.equal(handed[0]?.at(-1), { kind: 'end' });
@@ -109,20 +109,20 @@ test('relay: work goes to the host of its worker, behind what was shared', () =>
 
 test('relay: bytes are put where their places are on this host', () => {
   const { memory, handed, packet } = open(1);
-  const parts = [2, 7, 2, 3, 0, 1];
-  packet(0, { kind: 'shared', parts }, Uint8Array.of(8, 9, 10));
+  const ranges = [2, 7, 2, 3, 0, 1];
+  packet(0, { kind: 'shared', ranges }, Uint8Array.of(8, 9, 10));
   assert.equal([...memory.subarray(2006, 2010)], [0, 8, 9, 0]);
   assert.is(memory[3000], 10);
   packet(0, { kind: 'work', worker: 2, clock: 4, work: 'w' });
   assert.equal(handed, [[], [{ kind: 'work', clock: 4, work: 'w' }]]);
-  assert.throws(() => packet(0, { kind: 'shared', parts: [2, 0, 4] }, Uint8Array.of(1, 2, 3)));
+  assert.throws(() => packet(0, { kind: 'shared', ranges: [2, 0, 4] }, Uint8Array.of(1, 2, 3)));
 });
 
 test('relay: a report waits until third hosts have what its worker shared', () => {
   const { relay, messages, packet, news } = open(1);
-  messages[1]!.push({ kind: 'shared', to: 0, parts: [1000, 1, 0, 1] });
-  messages[1]!.push({ kind: 'shared', to: 2, parts: [1000, 1, 0, 1] }, report);
-  messages[0]!.push({ kind: 'shared', to: 0, parts: [1000, 1, 0, 1] }, report);
+  messages[1]!.push({ kind: 'shared', to: 0, ranges: [1000, 1, 0, 1] });
+  messages[1]!.push({ kind: 'shared', to: 2, ranges: [1000, 1, 0, 1] }, report);
+  messages[0]!.push({ kind: 'shared', to: 0, ranges: [1000, 1, 0, 1] }, report);
   relay.pump();
   assert.equal(news(), ['0 shared', '0 report', '0 shared', '2 shared', '2 flush']);
   assert.match(relay.waitingFor, /^rank 2 to take what worker 2 shared at clock 0$/);
@@ -138,7 +138,7 @@ test('relay: a report waits until third hosts have what its worker shared', () =
 
 test('relay: a report to the scheduler of this host waits, too', () => {
   const { relay, messages, reported, packet, news } = open(0);
-  messages[0]!.push({ kind: 'shared', to: 2, parts: [1000, 1, 0, 1] }, report);
+  messages[0]!.push({ kind: 'shared', to: 2, ranges: [1000, 1, 0, 1] }, report);
   relay.pump();
   assert.equal(reported, []);
   packet(1, { kind: 'report', worker: 2, clock: 5, partial: 'q', pushMs: 2 });
@@ -150,7 +150,7 @@ test('relay: a report to the scheduler of this host waits, too', () => {
 
 test('router: two hosts have one link, which keeps what was shared before the work that needs it', () => {
   const { relay, messages, orders, reported, news } = open(0, 2);
-  messages[0]!.push({ kind: 'shared', to: 1, parts: [1000, 1, 0, 1] }, report);
+  messages[0]!.push({ kind: 'shared', to: 1, ranges: [1000, 1, 0, 1] }, report);
   relay.pump();
   assert.equal(reported, [{ worker: 0, clock: 5, partial: 'p', pushMs: 1 }]);
   orders.push({ kind: 'work', worker: 1, clock: 6, work: 'w' });
@@ -168,7 +168,7 @@ test('router: large parts go in chunks, as links have capacity', () => {
   const { relay, memory, messages, sent, room } = open(1);
   const bytes = 2 * limits.wireBytes + 5;
   memory.forEach((_, i) => (memory[i] = i % 251));
-  messages[0]!.push({ kind: 'shared', to: 0, parts: [3, 0, 3, bytes, 1000, 1, 0, 2] }, report);
+  messages[0]!.push({ kind: 'shared', to: 0, ranges: [3, 0, 3, bytes, 1000, 1, 0, 2] }, report);
   room.links = false;
   relay.pump();
   relay.pump();
@@ -188,8 +188,8 @@ test('router: large parts go in chunks, as links have capacity', () => {
   for (const { header, payload } of sent) {
     if (header.kind !== 'shared') continue;
     let at = 0;
-    for (let i = 0; i < header.parts.length; i += 3) {
-      const [space = 0, from = 0, size = 0] = header.parts.slice(i, i + 3);
+    for (let i = 0; i < header.ranges.length; i += 3) {
+      const [space = 0, from = 0, size = 0] = header.ranges.slice(i, i + 3);
       other.set(payload.subarray(at, at + size), space * 1000 + from);
       at += size;
     }
@@ -207,7 +207,7 @@ test('router: a piece gets a buffer before it arrives, which is freed when it ha
   assert.equal(sent[0]?.header, { kind: 'piece', space: 3, bytes: 3, room: 16, run: 7 });
   assert.equal([...(sent[1]?.payload ?? [])], [7, 8, 9]);
   assert.equal(news(), ['2 piece', '2 shared', '2 flush'], 'the report waits until it is there');
-  packet(0, { kind: 'piece', space: 5, bytes: 12, room: 20 });
+  packet(0, { kind: 'piece', spaceId: 5, bytes: 12, capacityBytes: 20 });
   assert.is(moved[1], '5 enters with 12 of 20 bytes');
 });
 
@@ -231,7 +231,7 @@ test('relay: several works are under way, and a full inbox gets them later, in o
   for (const clock of [4, 5]) {
     for (const worker of [0, 2]) orders.push({ kind: 'work', worker, clock, work: clock });
   }
-  orders.push({ kind: 'end', clocks: 6 });
+  orders.push({ kind: 'end', totalClocks: 6 });
   relay.pump();
   assert.equal(handed, [[]]);
   assert.not(relay.finished, 'the end has not been handed out');

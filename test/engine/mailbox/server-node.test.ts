@@ -9,7 +9,7 @@ test('member: rows that a worker waits for are installed, then marked as fresh, 
   const events: string[] = [];
   const store: Partial<NodeStore> = {
     newTables: () => [],
-    takeDrops: () => [],
+    takeEvictedRows: () => [],
     install: () => void events.push('install'),
     markFresh: (_, rows, clock) => void events.push(`rows ${rows.join()} have clock ${clock}`),
   };

@@ -88,7 +88,7 @@ test('kinds: a sorted row in place, as schedule and pull see it, is in order', (
   arena.i32.set([0, 2, 3, 5, 8], columns / 4);
   arena.f32.set([1, -2, 7, 1, 7], values / 4);
   const view = createTableView(arena, place.kernels, table!);
-  view.point(table!.at, bench.log(), 2);
+  view.bindTo(table!.at, bench.log(), 2);
   const { columns: order, values: sorted } = view.getSparse(1);
   assert.equal([...order], [3, 8, 0, 5, 2]);
   assert.equal([...sorted], [7, 7, 1, 1, -2]);
@@ -105,7 +105,7 @@ test('kinds: refused: columns that a table has not, dense incs of sparse rows', 
   log.clear();
   const [dense, sparse] = tables.map((table) => {
     const view = createTableView(arena, place.kernels, table);
-    view.point(table.at, log, 3);
+    view.bindTo(table.at, log, 3);
     return view;
   });
   const refusals: [() => void, RegExp][] = [
@@ -130,7 +130,7 @@ test('kinds: incs of some columns take a few bytes of the log, not a row', () =>
   const log = openDeltaLog(arena, arena.allocate(4096), 4096);
   log.clear();
   const view = createTableView(arena, place.kernels, table!);
-  view.point(table!.at, log, 2);
+  view.bindTo(table!.at, log, 2);
   for (let i = 0; i < 20; i++) {
     view.incColumns(1, [999_999, i], [1, 2]);
     view.incSpan(1, 500_000 + i, [1, 2, 3]);

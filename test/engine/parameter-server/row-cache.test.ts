@@ -143,7 +143,7 @@ test('row cache: own rows of a table far beyond 4 GiB are read, written and pack
   assert.ok(huge.at < -(2 ** 37), 'row 0 would be far below the memory');
   const log = bench.log();
   const view = createTableView(arena, place.kernels, huge);
-  view.point(0, log, 0);
+  view.bindTo(0, log, 0);
   const list = arena.allocate(64);
   arena.i32.set([900_007, 900_039], list / 4);
   view.incSpan(900_007, 10, [1, 2, 3]);
@@ -152,7 +152,7 @@ test('row cache: own rows of a table far beyond 4 GiB are read, written and pack
   arena.f32[view.incRange(900_007, 1) / 4 + 65_535] = 8;
   foldRows(place, [huge], log, { selectRows: () => [own], clock: 0 });
   const snapshots = createReadCopies(arena, place.kernels, true);
-  view.point(snapshots.take(huge, { at: list, count: 2 }), log, 2, list);
+  view.bindTo(snapshots.take(huge, { at: list, count: 2 }), log, 2, list);
   const found = [...view.each()].map(([row, values]) => [
     row,
     [...values].flatMap((value, column) => (value === 0 ? [] : [[column, value]])),

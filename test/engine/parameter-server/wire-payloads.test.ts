@@ -51,7 +51,7 @@ for (const layout of ['dense', 'sparse'] as const) {
       const [marks] = bench.marks([table!]);
       const view = createTableView(arena, place.kernels, table!);
       const log = bench.log();
-      view.point(table!.at, log, 0);
+      view.bindTo(table!.at, log, 0);
       let [values, indices] = [0, 0];
       for (let row = 0; row < rows; row++) {
         if (prng.uniform() >= shape.changed) continue;
@@ -163,7 +163,7 @@ test('wire: long sparse rows: a payload of their own, and a limit', () => {
   const inc = (count: number, first: number) => {
     const log = bench.log();
     const view = createTableView(arena, place.kernels, table);
-    view.point(table.at, log, 0);
+    view.bindTo(table.at, log, 0);
     const columns = Array.from({ length: count }, (_, i) => first + i);
     view.incSparse(
       1,
@@ -205,7 +205,7 @@ function budget(cut: Omit<FlushOptions, 'encoding'>, layout: 'dense' | 'sparse')
       [values, value],
     ] as const) {
       const view = createTableView(arena, place.kernels, table[0]!);
-      view.point(table[0]!.at, to, 0);
+      view.bindTo(table[0]!.at, to, 0);
       const all = [what, what, what, what];
       if (layout === 'dense') view.inc(row, all);
       else view.incSparse(row, [0, 1, 2, 3], all);
@@ -309,7 +309,7 @@ test('wire: log: changes of single rows share sections, in their order, beside s
   const [direct, packed] = [bench.tables(specs), bench.tables(specs)];
   const [log, prng] = [bench.log(), createPrng(3)];
   const views = direct.map((table) => createTableView(arena, place.kernels, table));
-  views.forEach((view, i) => view.point(direct[i]!.at, log, 0));
+  views.forEach((view, i) => view.bindTo(direct[i]!.at, log, 0));
   const changes = 2500;
   for (let i = 0; i < changes; i++) {
     const table = i % 500 > 490 ? 1 : 0;

@@ -22,7 +22,7 @@ function listSentRanges(sends: readonly (readonly [number, number, number])[]): 
     sharing.send(1, { at, bytes }, { name: 'blocks', piece: 0, first });
   }
   return sharing.take().flatMap((message) => {
-    const parts = message.kind === 'shared' ? message.parts : [];
+    const parts = message.kind === 'shared' ? message.ranges : [];
     return Array.from({ length: parts.length / 4 }, (_, i) => {
       const [at = 0, , from = 0, bytes = 0] = parts.slice(4 * i);
       return [at, from, bytes];

@@ -29,9 +29,9 @@ test('weight tree: like a plain array, for any changes', () => {
         for (const tree of [sums, maxima]) tree.set(at % count, weight);
       }
       const total = plain.reduce((a, b) => a + b, 0);
-      assert.is(sums.top, total);
-      assert.is(maxima.top, Math.max(...plain));
-      if (maxima.top > 0) assert.is(maxima.find(0), plain.indexOf(maxima.top));
+      assert.is(sums.rootValue, total);
+      assert.is(maxima.rootValue, Math.max(...plain));
+      if (maxima.rootValue > 0) assert.is(maxima.find(0), plain.indexOf(maxima.rootValue));
       for (let point = 0; point < total; point++) {
         let rest = point;
         const expected = plain.findIndex((weight) => (rest -= weight) < 0);
@@ -39,7 +39,7 @@ test('weight tree: like a plain array, for any changes', () => {
       }
       const filled = createWeightTree(count, 'sum');
       filled.fill((i) => plain[i]!);
-      assert.is(filled.top, total);
+      assert.is(filled.rootValue, total);
     }),
   );
 });

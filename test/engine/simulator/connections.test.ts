@@ -12,8 +12,8 @@ import { VirtualTime } from '../../../src/engine/simulator/virtual-time.ts';
 const none = new Uint8Array(0);
 const createFrame = (seq: number): Frame => ({
   kind: 'packet',
-  from: 1,
-  to: 1,
+  fromIncarnation: 1,
+  toIncarnation: 1,
   seq,
   ack: 0,
   credit: 0,
@@ -56,7 +56,7 @@ test('connections: frames come in order, without a hole, until the end, which is
         written.set(`${rank} ${id}`, count + 1);
         connections.write(id, rank, createFrame(count));
         const more = () => write(id);
-        if (count < 30) time.after(20 * prng.uniform(), 'write', more);
+        if (count < 30) time.scheduleAfter(20 * prng.uniform(), 'write', more);
         else if (prng.below(2) === 0) connections.close(id, rank, true);
       };
       connections.start(rank, {

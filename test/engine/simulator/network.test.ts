@@ -80,12 +80,12 @@ test('simulated network: a host that closes delivers everything first, and nobod
         packet: (_, { header }) => {
           if (arrived.push(header) === 50) network.host(1)?.close();
         },
-        room: () => undefined,
+        onDrain: () => undefined,
         lost: (_, { message }) => assert.unreachable(`SEED=${seed}: ${message}`),
       }),
     );
     const [sender] = hosts;
-    time.at(90, 'send', () => {
+    time.scheduleAt(90, 'send', () => {
       for (let n = 0; n < 50; n++) sender?.send(1, { header: n, payload: new Uint8Array(n) });
       sender?.close();
     });
@@ -102,7 +102,7 @@ function arrivalMs(faults: FaultPlan, sizes: readonly number[]): readonly number
   const time = new VirtualTime();
   const network = createVirtualNetwork({ size: 2, seed: 1, time, faults });
   const at: number[] = [];
-  const quiet = { packet: () => undefined, room: () => undefined, lost: () => undefined };
+  const quiet = { packet: () => undefined, onDrain: () => undefined, lost: () => undefined };
   const sender = network.open(0, quiet);
   network.open(1, { ...quiet, packet: () => at.push(time.nowMs - startMs) });
   time.runUntil(500);

@@ -113,10 +113,10 @@ test('simulated scheduled runs: what is lost, doubled or overtaken arrives once 
 
 test('simulated scheduled runs: a host that is lost ends all in time, with what was awaited', () => {
   for (const seed of seeds) {
-    for (const silent of [false, true]) {
+    for (const leavesConnectionsOpen of [false, true]) {
       for (const rank of [0, 1]) {
         const plan = { ...quietPlan(seed), clocks: 1000 };
-        const crashes = [{ rank, atMs: 30, silent }];
+        const crashes = [{ rank, atMs: 30, leavesConnectionsOpen }];
         const faults = { ...noFaults, link: { ...perfectLink, latencyMs: 1 }, crashes };
         // Every seed checks that faults name the lost host and the awaited event.
         const ran = runScheduledPlan({ ...plan, faults });

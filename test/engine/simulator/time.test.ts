@@ -16,7 +16,7 @@ test('virtual time: events happen in the order of their times, then of asking', 
   for (let order = 0; order < 2000; order++) {
     const event = { timeMs: prng.below(300), order };
     planned.push(event);
-    time.at(event.timeMs, 'event', () => {
+    time.scheduleAt(event.timeMs, 'event', () => {
       assert.is(time.nowMs, event.timeMs);
       happened.push(event);
     });
@@ -31,9 +31,9 @@ test('virtual time: events happen in the order of their times, then of asking', 
 test('virtual time: what events ask for happens too, and never in the past', () => {
   const time = new VirtualTime();
   const seen: string[] = [];
-  time.at(5, 'first', () => {
-    time.at(3, 'late', () => seen.push(`late ${time.nowMs}`));
-    time.after(2, 'after', () => seen.push(`after ${time.nowMs}`));
+  time.scheduleAt(5, 'first', () => {
+    time.scheduleAt(3, 'late', () => seen.push(`late ${time.nowMs}`));
+    time.scheduleAfter(2, 'after', () => seen.push(`after ${time.nowMs}`));
   });
   time.runUntilIdle();
   assert.equal(seen, ['late 5', 'after 7']);
@@ -41,7 +41,7 @@ test('virtual time: what events ask for happens too, and never in the past', () 
 
 test('virtual time: a cancelled event does not happen and keeps nothing going', () => {
   const time = new VirtualTime();
-  const event = time.at(5, 'never', () => assert.unreachable());
+  const event = time.scheduleAt(5, 'never', () => assert.unreachable());
   event.cancel();
   event.cancel();
   assert.ok(time.idle);
@@ -54,10 +54,10 @@ test('virtual time: background events keep nothing going, unless a watch says so
   let beats = 0;
   const beat = () => {
     beats += 1;
-    time.backgroundAt(time.nowMs + 10, 'beat', beat);
+    time.scheduleBackgroundAt(time.nowMs + 10, 'beat', beat);
   };
-  time.backgroundAt(10, 'beat', beat);
-  time.at(25, 'work', () => undefined);
+  time.scheduleBackgroundAt(10, 'beat', beat);
+  time.scheduleAt(25, 'work', () => undefined);
   time.runUntilIdle();
   assert.is(beats, 2);
   time.watch(() => beats < 5);
@@ -70,7 +70,7 @@ test('virtual time: background events keep nothing going, unless a watch says so
 
 test('virtual time: a livelock is an error that names the last events', () => {
   const time = new VirtualTime({ eventsMax: 100 });
-  const ping = () => void time.after(0, 'ping', () => time.after(0, 'pong', ping));
+  const ping = () => void time.scheduleAfter(0, 'ping', () => time.scheduleAfter(0, 'pong', ping));
   ping();
   assert.throws(
     () => time.runUntilIdle(),

@@ -50,7 +50,7 @@ test('ending: runs that try the model have all of their passes', () => {
   ending.begin(program, runRequest);
   ending.request('deadline');
   ending.end(true);
-  ending.arrived();
+  ending.markTrained();
   ending.begin(program, runRequest);
   mock.timers.tick(limits.lastRunMs);
   assert.is(seen.asked, 1);

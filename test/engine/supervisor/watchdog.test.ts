@@ -30,7 +30,7 @@ test('watchdog: the time in which the whole process stood still does not count',
   dog.step([at('pushing')], 0);
   assert.is(dog.step([at('pushing')], 60_000), undefined);
   for (let ms = 64_000; ms <= 70_000; ms += 2000) dog.step([at('pushing')], ms);
-  assert.is(dog.step([at('pushing')], 70_001)?.forMs, 10_001);
+  assert.is(dog.step([at('pushing')], 70_001)?.durationMs, 10_001);
 });
 
 test('watchdog: a change of the count is progress, even back to the same activity', () => {

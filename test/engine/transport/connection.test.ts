@@ -8,8 +8,8 @@ import { Connection } from '../../../src/engine/transport/tcp/connection.ts';
 
 const createFrame = (seq: number, bytes: number): Frame => ({
   kind: 'packet',
-  from: 1,
-  to: 2,
+  fromIncarnation: 1,
+  toIncarnation: 2,
   seq,
   ack: 0,
   credit: 0,
@@ -43,18 +43,18 @@ class FakeSocket extends Duplex {
 
 function open({ isSlow = false, checksums = true } = {}) {
   const socket = new FakeSocket(isSlow);
-  const ignore = { frame: () => undefined, ended: () => undefined };
+  const ignore = { onFrame: () => undefined, onClose: () => undefined };
   const sender = new Connection(socket as unknown as Socket, checksums, ignore);
   /** Sequence number and size of each frame that the other end finds in what was written. */
   const received = () => {
     const frames: (readonly [number, number])[] = [];
     const other = new FakeSocket(false) as unknown as Socket;
     const handlers = {
-      frame: ({ seq, payload }: Frame) => {
+      onFrame: ({ seq, payload }: Frame) => {
         assert.ok(payload.every((value) => value === seq));
         frames.push([seq, payload.length]);
       },
-      ended: (why: string) => assert.unreachable(why),
+      onClose: (why: string) => assert.unreachable(why),
     };
     const receiver = new Connection(other, checksums, handlers);
     receiver.promote(handlers);

@@ -25,8 +25,8 @@ function drawFrame(prng: Prng, payloadBytes = prng.below(40)): Frame {
   const header = prng.below(3) === 0 ? undefined : { epoch: prng.uint32(), rows: [1, 'two', null] };
   return {
     kind: kinds[prng.below(kinds.length)]!,
-    from: wide(),
-    to: wide(),
+    fromIncarnation: wide(),
+    toIncarnation: wide(),
     seq: wide(),
     ack: wide(),
     credit: wide(),
@@ -55,7 +55,7 @@ const copy = (frame: Frame): Frame => {
 function parserFor(payloadBytesMax: number, checksum = true) {
   const frames: Frame[] = [];
   const parser = new FrameParser({ checksum, onFrame: (frame) => frames.push(copy(frame)) });
-  parser.allow(payloadBytesMax);
+  parser.setPayloadLimit(payloadBytesMax);
   return { parser, frames };
 }
 
@@ -110,7 +110,7 @@ test('frame: payloads start at a multiple of 8, and are the parser’s own memor
     assert.is.not(payload.buffer, bytes.buffer);
   };
   const parser = new FrameParser({ checksum: true, onFrame });
-  parser.allow(100);
+  parser.setPayloadLimit(100);
   assert.is(parser.feed(bytes), undefined);
   assert.equal(offsets, [0]);
 });
@@ -197,7 +197,7 @@ test('frame: 100 000 random and mutated streams are refused, or decoded as they 
 
 function shared(onFrame: (frame: Frame) => void): FrameParser {
   const parser = new FrameParser({ checksum: true, onFrame });
-  parser.allow(1000);
+  parser.setPayloadLimit(1000);
   return parser;
 }
 

@@ -87,7 +87,7 @@ for (const [way, options] of some(ways, 1)) {
   });
 
   test(`mesh: a full queue says so, and when it has capacity again (${way})`, async () => {
-    const session = { ...quick, softBytes: 1 << 20, hardBytes: 4 << 20, windowBytes: 2 << 20 };
+    const session = { ...quick, softBytes: 1 << 20, hardLimitBytes: 4 << 20, windowBytes: 2 << 20 };
     const [zero, one] = await startAll(2, { ...options, session });
     const payload = new Uint8Array(1 << 18);
     let sent = 0;

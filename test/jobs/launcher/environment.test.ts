@@ -177,7 +177,7 @@ test('join: alone without options and variables, and in a run of one', () => {
 });
 
 test('join: on loopback without a secret', async () => {
-  const place = await joinRun(local, {}, 'me')?.place();
+  const place = await joinRun(local, {}, 'me')?.resolveCluster();
   assert.equal(place, {
     rank: 1,
     size: 2,
@@ -199,7 +199,7 @@ test('join: options before the environment', () => {
 test('join: off loopback with a secret, or openly', async () => {
   const words = 'a run of 2 hosts (options) needs --secret FILE, the same on all of them';
   assert.is(why(far), words);
-  const place = await joinRun({ ...far, insecure: true }, {}, 'me')?.place();
+  const place = await joinRun({ ...far, insecure: true }, {}, 'me')?.resolveCluster();
   assert.equal([place?.insecure, place?.secret, place?.bind], [true, undefined, '0.0.0.0']);
   assert.ok(why(none, torch).startsWith('a run of 4 hosts (torchrun) needs --secret FILE'));
 });
@@ -210,7 +210,7 @@ test('join: the secret is the same for the same file, and 32 bytes', () =>
     writeFileSync(one, 'sixteen bytes ok', { mode: 0o600 });
     writeFileSync(two, 'sixteen bytes oh', { mode: 0o600 });
     const readJoinSecret = async (secret: string) =>
-      (await joinRun({ ...far, secret }, {}, 'me')?.place())?.secret;
+      (await joinRun({ ...far, secret }, {}, 'me')?.resolveCluster())?.secret;
     assert.is((await readJoinSecret(one))?.length, 32);
     assert.equal(await readJoinSecret(one), await readJoinSecret(one));
     assert.not.equal(await readJoinSecret(one), await readJoinSecret(two));
@@ -249,7 +249,7 @@ for (const [options, words] of wrong) {
 }
 
 test('join: an IPv6 address stands in brackets', async () => {
-  const place = await joinRun({ ...local, master: '[::1]:9' }, {}, 'me')?.place();
+  const place = await joinRun({ ...local, master: '[::1]:9' }, {}, 'me')?.resolveCluster();
   assert.equal(place?.rankZero, { host: '::1', port: 9 });
 });
 

@@ -260,7 +260,8 @@ test('plan: in words', () => {
 test('plan: spare hosts wait, and share nothing with those that begin', () => {
   const hosts = ['a', 'b', 'b', 'c'].map((name) => ({ name }));
   const plan = planHosts(hosts, 'me', { ...free, spares: 2 });
-  const shares = ({ ranks }: LaunchPlan) => ranks.map(({ host, share }) => `${host} ${share}`);
+  const shares = ({ ranks }: LaunchPlan) =>
+    ranks.map(({ host, localRanks }) => `${host} ${localRanks}`);
   assert.equal(shares(plan), ['a 1', 'b 1']);
   assert.match(
     formatPlan(plan, 'x', () => ''),

@@ -195,7 +195,7 @@ test('launcher process: the nearest that does not know the rank, and tells when 
   assert.is(findLauncherId(40), '20-100');
   // Its parent was the launcher, and is gone already.
   assert.equal([findLauncherId(50), findLauncherId(99)], [undefined, undefined]);
-  const binds = (own: number) => findLauncher(own, 'PMI_RANK', files)?.binds;
+  const binds = (own: number) => findLauncher(own, 'PMI_RANK', files)?.pinsCores;
   assert.equal([binds(31), binds(30)], [true, false], 'ranks with cores of their own, and without');
   let started = true;
   const changing: ProcessFiles = (pid, file) =>

@@ -119,7 +119,7 @@ test('page: predictions, what decided them, and a file for spreadsheets', () => 
     rows: [['=1+1', 'free', '2', '3', '40']],
   };
   const row = toRowObject(table, table.rows[0]!);
-  const asked = { model, wanted: 1 };
+  const asked = { model, positiveClass: 1 };
   const said = predictRow(asked, row);
   assert.is(said.text, 'yes');
   const [first] = findTopEffects(asked, row, table.names);
@@ -142,7 +142,10 @@ test('page: predictions, what decided them, and a file for spreadsheets', () => 
   const loyal = { ...row, months: '50', last_login_days: '1', tickets: '0' };
   assert.is(predictRow(asked, loyal).text, 'no');
   assert.is(predictRow(asked, loyal).probability, model.probabilities(loyal)[1]);
-  assert.is(predictRow({ model, wanted: -1 }, loyal).probability, model.probabilities(loyal)[0]);
+  assert.is(
+    predictRow({ model, positiveClass: -1 }, loyal).probability,
+    model.probabilities(loyal)[0],
+  );
   const known = { ...table, names: [...table.names, 'churned'] };
   assert.equal(predictionHeaders(known, asked, 'churned'), [
     'churned (predicted)',
@@ -153,7 +156,10 @@ test('page: predictions, what decided them, and a file for spreadsheets', () => 
 test('page: the ends of an interval are saved beside the prediction', async () => {
   await answerTo('$ perpetuum train lasso customers.csv --label months --interval 90 --out stay');
   const card = JSON.parse(readFileSync('stay/model.json', 'utf8')) as object;
-  const asked = { model: openAny(card, readFileSync('stay/weights.safetensors')), wanted: -1 };
+  const asked = {
+    model: openAny(card, readFileSync('stay/weights.safetensors')),
+    positiveClass: -1,
+  };
   const table = {
     names: ['plan', 'tickets', 'last_login_days', 'churned'],
     rows: [['free', '3', '40', 'yes']],

@@ -54,7 +54,7 @@ for (const [rows, K, off] of [
       assert.ok(Math.abs(stairs(precision) - one.averagePrecision!) < 1e-9, label);
       assert.ok(roc.length <= 202 && precision.length <= 101, `${roc.length} points`);
       assert.equal([roc[0], roc.at(-1), precision.at(-1)![0]], [[0, 0], [1, 1], 1]);
-      const binned = calibration!.reduce((sum, bin) => sum + bin.found * bin.rows, 0);
+      const binned = calibration!.reduce((sum, bin) => sum + bin.observed * bin.rows, 0);
       assert.is(Math.round(binned), one.rows, 'every row is in a bin');
     }
   });
@@ -81,7 +81,7 @@ test('curves: numbers, and their errors by tenths', () => {
   assert.ok(points.every(([x, y]) => Math.abs(x - y) <= 5));
   assert.ok(points.every(([x], i) => i === 0 || x > points[i - 1]![0]));
   assert.is(errors.length, 10);
-  for (const { low, middle, high } of errors) assert.equal([low, middle, high], [-4, 0, 4]);
+  for (const { low, median, high } of errors) assert.equal([low, median, high], [-4, 0, 4]);
 });
 
 test('page of an evaluated model: the result first, curves of the positive class, no markup of labels', () => {
@@ -89,7 +89,7 @@ test('page of an evaluated model: the result first, curves of the positive class
   const report = evaluateAllClasses(judged)!;
   const curves = computeClassCurves(judged, report);
   const page = renderEvaluationPage({
-    about: 'm on <i>.csv',
+    description: 'm on <i>.csv',
     command: 'perpetuum x',
     report,
     curves,
@@ -103,7 +103,7 @@ test('page of an evaluated model: the result first, curves of the positive class
   assert.match(page, /<footer class="made"><code><span>perpetuum<\/span> <span>x<\/span><\/code>/);
   const numbers = evaluateNumbers(truth, predicted)!;
   const own = { report: numbers, curves: computeNumberCurves(truth, predicted, numbers) };
-  const other = renderEvaluationPage({ about: 'm', ...own });
+  const other = renderEvaluationPage({ description: 'm', ...own });
   assert.match(other, /<h1>Off by 2\.73 \(±\u00a00\.\d+\) on average for 1,000 rows<\/h1>/);
   assert.not.match(other + page, /NaN|undefined/);
 });

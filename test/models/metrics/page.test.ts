@@ -24,7 +24,7 @@ test('page of an evaluated model: every class has its curves, one is shown', () 
   const judged = { classes, truth, best, probabilities };
   const report = evaluateAllClasses(judged)!;
   const page = renderEvaluationPage({
-    about: 'a',
+    description: 'a',
     report,
     curves: computeClassCurves(judged, report),
   });
@@ -45,7 +45,7 @@ if (browser === undefined) {
       const curves = computeClassCurves(judged, report);
       writeFileSync(
         file,
-        renderEvaluationPage({ about: 'a', command: 'perpetuum b', report, curves }),
+        renderEvaluationPage({ description: 'a', command: 'perpetuum b', report, curves }),
       );
       await withBrowser(browser, async (tab) => {
         for (const [width, dark] of [

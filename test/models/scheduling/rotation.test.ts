@@ -102,17 +102,17 @@ test('costs: what blocks really cost is learned from what workers took, and shar
     const found = loads(shares);
     return Math.max(...found) / (found.reduce((a, b) => a + b) / found.length);
   };
-  const naive = worst(balance(blocks, 4, costs.of));
+  const naive = worst(balance(blocks, 4, costs.estimate));
   for (let clock = 0; clock < 200; clock++) {
     const some = blocks.filter(() => prng.uniform() < 0.5);
-    const shares = balance(some, 4, costs.of);
-    loads(shares).forEach((ms, worker) => costs.measured(shares[worker]!, ms));
+    const shares = balance(some, 4, costs.estimate);
+    loads(shares).forEach((ms, worker) => costs.recordTime(shares[worker]!, ms));
   }
-  const learnt = worst(balance(blocks, 4, costs.of));
+  const learnt = worst(balance(blocks, 4, costs.estimate));
   assert.ok(naive > 1.15 && learnt < 1.08, `${naive} → ${learnt}`);
-  costs.measured([], 5);
-  costs.measured([0], 0);
-  assert.ok(costs.of(0) > 0, 'nothing measured is nothing learnt');
+  costs.recordTime([], 5);
+  costs.recordTime([0], 0);
+  assert.ok(costs.estimate(0) > 0, 'nothing measured is nothing learnt');
 });
 
 test('ranges: cover 0 … count in order, sizes differ by at most 1', () => {

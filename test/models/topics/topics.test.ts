@@ -77,7 +77,7 @@ test('held out: completion is the exact predictive of the second half, in the me
     [3, 2],
   ]);
   const got = await reading(tiny, rows, (read) =>
-    scoreHoldout(read, { sweeps: { burn: 20, samples: 600 } }),
+    scoreHoldout(read, { sweeps: { burnIn: 20, samples: 600 } }),
   );
   const phi = computePhi(tiny);
   const splits: number[] = [];

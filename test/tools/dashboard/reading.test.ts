@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { TrainDone } from '../../../src/jobs/job.ts';
 import type { WaitTarget } from '../../../src/engine/program/events.ts';
-import type { BeginLine, LogLine } from '../../../src/tools/dashboard/log-line.ts';
+import type { RunStartLine, LogLine } from '../../../src/tools/dashboard/log-line.ts';
 import {
   describeComparison,
   findDifferences,
@@ -242,7 +242,7 @@ test('comparison: the run that is first at what all reach, and the settings that
     name: string,
     clockMs: number,
     staleness: number,
-    more: Partial<BeginLine> = {},
+    more: Partial<RunStartLine> = {},
   ) => {
     const [begin, ...rest] = createLogLines({ clockMs: [clockMs], staleness, clocks: 200 });
     return { name, run: Run.of([{ ...begin, ...more } as LogLine, ...rest]) };

@@ -5,10 +5,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { HostStatus } from '../../../src/engine/program/events.ts';
 import { findWaitTarget, type ThreadState } from '../../../src/engine/runtime/waiting.ts';
-import type { EndLine, LogLine } from '../../../src/tools/dashboard/log-line.ts';
+import type { RunEndLine, LogLine } from '../../../src/tools/dashboard/log-line.ts';
 import { built, perpetuum, withFolder } from '../../helpers/command.ts';
 
-type Watched = { readonly statuses: readonly HostStatus[]; readonly end: EndLine };
+type Watched = { readonly statuses: readonly HostStatus[]; readonly end: RunEndLine };
 
 /** Trains on digits with a log; returns its contents. */
 async function watch(hosts: number, train: readonly string[]): Promise<Watched> {
@@ -94,9 +94,9 @@ test('status: a scheduled program on two hosts has a scheduler, on rank 0 alone'
   assert.is(sum(first.staleness), 0);
 });
 
-const at = (clock: number, doing: ThreadState['doing'], pushed = clock): ThreadState => ({
+const at = (clock: number, doing: ThreadState['doing'], finishedPushes = clock): ThreadState => ({
   clock,
-  pushed,
+  finishedPushes,
   doing,
 });
 const singleHost = { scheduler: undefined, scheduled: false, host: undefined };

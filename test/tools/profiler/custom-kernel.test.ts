@@ -193,7 +193,7 @@ test('profile kernel: an unrolled loop reads in a row', () => {
     passes: 1,
   };
   const accesses = Array.from({ length: 4 }, () => ({ ...access, distance: 64 }));
-  const loop = { line: 1, share: 1, names: ['f32x4.add'], carried: 4, slow: [] };
+  const loop = { line: 1, share: 1, names: ['f32x4.add'], accumulators: 4, slowLines: [] };
   const limit = { by: 'arithmetic', share: 0.3 } as const;
   const hints = (seen: typeof accesses) =>
     suggestHints({ loops: [{ ...loop, accesses: seen }], limit });

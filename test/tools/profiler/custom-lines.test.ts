@@ -88,9 +88,12 @@ for (const [name, shares] of known) {
 test('shares: a loop has its own, and how several lines share it is an estimate', () => {
   const add = { at: 0, opcode: opcodes.get(146)!, numbers: [], bytes: new Uint8Array() };
   const sites = [1, 1, 2].map((loop, i) => ({ source: 'a', line: i + 1, loop, code: [add] }));
-  const byLine = { counts: [600, 200, 2400], areEnough: true };
-  const shares = (areEnough: boolean) =>
-    computeSiteShares(sites, [1, 1, 2], { byLoop: { counts: [0, 1000, 3000], areEnough }, byLine });
+  const byLine = { counts: [600, 200, 2400], isReliable: true };
+  const shares = (isReliable: boolean) =>
+    computeSiteShares(sites, [1, 1, 2], {
+      byLoop: { counts: [0, 1000, 3000], isReliable },
+      byLine,
+    });
   const [first, second, third] = shares(true);
   const error = 3 * Math.sqrt((0.25 * 0.75) / 4000);
   // By samples the first line has three quarters of its loop, by instructions a half.

@@ -44,7 +44,7 @@ test('lanes: workers first, from when they began, and the same stack is the same
   );
   const [first, , last] = tracks.lanes;
   assert.is(first!.runs[2], last!.runs[0], 'both are in the kernel');
-  assert.is(tracks.frames[tracks.frameOf[tracks.parents[last!.runs[0]!]!]!]![0], 'PUSH');
+  assert.is(tracks.frames[tracks.nodeFrames[tracks.parents[last!.runs[0]!]!]!]![0], 'PUSH');
 });
 
 test('levels: one graph of all threads has their time, a track has its own', () => {
@@ -52,7 +52,7 @@ test('levels: one graph of all threads has their time, a track has its own', () 
   assert.is(totals[0], 16_000);
   const levels = mergeStacks(tracks, totals);
   const boxes = levels.map(({ from, to, nodes }) =>
-    nodes.map((node, i) => [tracks.frames[tracks.frameOf[node]!]![0], to[i]! - from[i]!]),
+    nodes.map((node, i) => [tracks.frames[tracks.nodeFrames[node]!]![0], to[i]! - from[i]!]),
   );
   assert.equal(boxes, [
     [['all', 16_000]],

@@ -120,11 +120,11 @@ test('profile: every thread accounts for its time', () => {
 });
 
 /** Share of the active time whose frames have a name. */
-function named({ frames, frameOf, lanes }: Tracks): number {
+function named({ frames, nodeFrames, lanes }: Tracks): number {
   let [busy, known] = [0, 0];
   for (const { runs } of lanes) {
     for (let i = 0; i < runs.length; i += 2) {
-      const frame = frames[frameOf[runs[i]!]!]!;
+      const frame = frames[nodeFrames[runs[i]!]!]!;
       if (['idle', 'wait'].includes(classifyFrame(frame))) continue;
       busy += runs[i + 1]!;
       if (frame[0] !== '' && frame[0] !== 'native code') known += runs[i + 1]!;

@@ -13,7 +13,7 @@ import {
   type FigureResult,
 } from '../../../src/tools/report/page.ts';
 import { listFigures } from '../../../src/tools/report/report.ts';
-import { findDone, runKey, listProgress } from '../../../src/tools/report/run.ts';
+import { findTrainResult, runKey, listProgress } from '../../../src/tools/report/run.ts';
 import { executeRuns } from '../../../src/tools/report/runner.ts';
 import { medianRange, combineCurves } from '../../../src/tools/report/median-range.ts';
 import { findBrowser, withBrowser } from '../../helpers/browser.ts';
@@ -154,7 +154,7 @@ longTest('report: a run without a process of its own gives what its command give
       signal,
       onRun: () => undefined,
     });
-    const [own, other] = [run, typed].map((one) => findDone(results.of(one)));
+    const [own, other] = [run, typed].map((one) => findTrainResult(results.of(one)));
     assert.is(own!.modelHash, other!.modelHash);
     assert.equal(listProgress(results.of(run)), listProgress(results.of(typed)));
   }
@@ -167,7 +167,7 @@ test('report: a run whose hosts may be killed reads data where the others do, an
   const { signal } = new AbortController();
   const results = await executeRuns([run], { concurrency: 1, signal, onRun: () => undefined });
   const lines = results.of(run);
-  assert.ok(findDone(lines).modelHash.length > 0);
+  assert.ok(findTrainResult(lines).modelHash.length > 0);
   assert.ok(lines.every(({ sinceStart }) => Number(sinceStart) > 0));
   assert.not(existsSync('state-of-report'));
 });

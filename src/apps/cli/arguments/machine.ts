@@ -51,11 +51,11 @@ export const demo = defineCommand({
   read(parsed) {
     requireNoArguments(parsed);
     const { out = './model', ...others } = parsed.given;
-    const extra = Object.entries(others).flatMap(([name, value]) =>
+    const extraArgs = Object.entries(others).flatMap(([name, value]) =>
       value === true ? [`--${name}`] : [`--${name}`, String(value)],
     );
     return createStandaloneRequest(
-      { extra, out: String(out) },
+      { extraArgs, out: String(out) },
       async () => (await import('../commands/demo.ts')).runDemo,
     );
   },

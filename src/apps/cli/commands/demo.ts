@@ -86,12 +86,12 @@ function formatNextSteps(args: readonly string[], out: string): string {
 
 /** @throws ERR_CONFIG, ERR_DATA */
 export async function runDemo(
-  { extra, out }: { readonly extra: readonly string[]; readonly out: string },
+  { extraArgs, out }: { readonly extraArgs: readonly string[]; readonly out: string },
   environment: Environment,
 ): Promise<number> {
   checkDemoOutput(out);
-  const line = demoArguments(out, extra);
-  const isQuiet = extra.includes('--quiet');
+  const line = demoArguments(out, extraArgs);
+  const isQuiet = extraArgs.includes('--quiet');
   const { err } = environment.streams;
   if (!isQuiet) err.write(`${printableLines(formatCommand(line))}\n`);
   const code = await executeRequest(parseCommandLine(line, environment.models), environment, line);

@@ -117,7 +117,7 @@ export async function runLaunch(
     command,
     launch: resolvePaths(options),
     renderer,
-    block: renderer.isLive,
+    showsProgressBlock: renderer.isLive,
     isListed: true,
   };
   const { job, watcher } = await attachWatchers(train.watch, run);

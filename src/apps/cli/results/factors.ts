@@ -12,7 +12,7 @@ const formatWeight = (weight: number) => String(Number(weight.toPrecision(2))).r
 
 export function formatFactors(
   factors: readonly Factor[],
-  { width, what }: { readonly width: number; readonly what: string },
+  { width, heading }: { readonly width: number; readonly heading: string },
 ): string {
   const hasShares = factors.some(({ share }) => share !== undefined);
   let sum = 0;
@@ -24,6 +24,6 @@ export function formatFactors(
     const shares = hasShares ? [percent(share), percent(sum)] : [];
     return [String(factor), ...shares, topColumns.join(', ')];
   });
-  const head = [what, ...(hasShares ? ['share', 'in all'] : []), 'most of'];
-  return formatFittedTable([head, ...rows], { width, left: new Set([head.length - 1]) });
+  const head = [heading, ...(hasShares ? ['share', 'in all'] : []), 'most of'];
+  return formatFittedTable([head, ...rows], { width, leftAligned: new Set([head.length - 1]) });
 }

@@ -9,7 +9,7 @@ const isNumber = (cell = '') => Number.isFinite(Number(cell.replace(/ %$/, '')))
 /** `rows`: total number of predicted rows, shown or not. */
 export function formatPreview({ columns, rows: shown, by }: Preview, rows: number, width: number) {
   const isText = (i: number) => i === 0 || !shown.every((cells) => isNumber(cells[i]));
-  const left = new Set([...columns.keys()].filter(isText));
+  const leftAligned = new Set([...columns.keys()].filter(isText));
   const table = [columns, ...shown].map((cells) => cells.map(printable));
   const portion = `${shown.length} of ${formatRowCount(rows)}`;
   const which =
@@ -17,5 +17,5 @@ export function formatPreview({ columns, rows: shown, by }: Preview, rows: numbe
   const add = 'Add --as csv --out predictions.csv';
   const note =
     rows > shown.length ? `These are ${which}. ${add} for all of them.` : `${add} to save them.`;
-  return `${formatFittedTable(table, { width, left })}\n${wrapText(note, width)}\n`;
+  return `${formatFittedTable(table, { width, leftAligned })}\n${wrapText(note, width)}\n`;
 }

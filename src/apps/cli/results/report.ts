@@ -65,7 +65,7 @@ function formatRegression(report: NumberReport, details: boolean): string {
   return `${head}\n${formatTable([['true value', 'rows', 'off by', 'too high or low'], ...rows])}`;
 }
 
-/** `which`: a phrase that says which rows were evaluated. */
+/** `rowsPhrase`: a phrase that says which rows were evaluated. */
 type ReportStyle = { readonly width: number; readonly details: boolean; readonly which?: string };
 
 /** The whole evaluation; without `details` a few lines. */

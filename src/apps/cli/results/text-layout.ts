@@ -35,12 +35,12 @@ export function wrapLine(text: string, width: number): readonly string[] {
 /** Aligned columns within `width` letters: the widest columns of texts are shortened until the table fits. */
 export function formatFittedTable(
   rows: readonly (readonly string[])[],
-  { width, left }: { readonly width: number; readonly left: ReadonlySet<number> },
+  { width, leftAligned }: { readonly width: number; readonly leftAligned: ReadonlySet<number> },
 ): string {
   const widths = (rows[0] ?? []).map((_, i) =>
     Math.max(...rows.map((row) => textWidth(row[i] ?? ''))),
   );
-  const texts = [...left];
+  const texts = [...leftAligned];
   for (;;) {
     const total = widths.reduce((sum, columnWidth) => sum + columnWidth + 2, 0);
     const widest = texts.reduce((best, i) => (widths[i]! > widths[best]! ? i : best), texts[0]!);
@@ -48,9 +48,9 @@ export function formatFittedTable(
     widths[widest]! -= 1;
   }
   const cells = rows.map((row) =>
-    row.map((cell, i) => (left.has(i) ? truncate(cell, widths[i]!) : cell)),
+    row.map((cell, i) => (leftAligned.has(i) ? truncate(cell, widths[i]!) : cell)),
   );
-  return formatTable(cells, left);
+  return formatTable(cells, leftAligned);
 }
 
 /** Wraps the lines of a text at blanks; lines that begin with a blank are tables, and stay unchanged. */

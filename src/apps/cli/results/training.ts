@@ -301,7 +301,7 @@ export function formatTraining(
     done.clusters === undefined ? '' : `\n${formatClusters(done.clusters, { width, all: false })}`,
     done.factors === undefined
       ? ''
-      : `\n${formatFactors(done.factors, { width, what: 'component' })}`,
+      : `\n${formatFactors(done.factors, { width, heading: 'component' })}`,
     details ? formatDetails(done) : '',
     wrapText(formatEnding(done, quiet), width),
     ...(quiet ? [] : [suggestHoldout(done, job), formatNextSteps(done, job, program)]),

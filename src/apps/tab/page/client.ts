@@ -147,7 +147,7 @@ async function renderPredictions({ files }: Outcome, task: Task): Promise<readon
   const container = h('div');
   const label = schema.label?.name ?? 'prediction';
   const positiveClass = readPositiveClass(card.facts);
-  const shown = { model, wanted: positiveClass, schema, columns, label, pageSize: 10 };
+  const shown = { model, positiveClass, schema, columns, label, pageSize: 10 };
   const summary = await showPredictions(shown, findTable(lines, columns), container, setStatus);
   const note = 'It has learnt from these rows, so it knows them better than new ones.';
   return [section('Predictions for your rows', h('p', {}, `${summary} ${note}`), container)];

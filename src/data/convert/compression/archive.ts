@@ -41,13 +41,13 @@ async function extractSingleFile(
     const list = formatTruncatedList(files.map(({ name }) => name));
     const remedy = 'unpack it, or hand one on: unzip -p FILE NAME | perpetuum … -';
     throw unsupportedFormatError(path, {
-      what: `a zip of ${files.length} files (${list})`,
+      description: `a zip of ${files.length} files (${list})`,
       remedy,
     });
   }
   if (entry.encrypted) {
     throw unsupportedFormatError(path, {
-      what: 'a zip with a password',
+      description: 'a zip with a password',
       remedy: 'unpack it: 7z x FILE',
     });
   }
@@ -63,7 +63,7 @@ export async function convertArchive(task: OpenTask, file: ByteReader): Promise<
   const has = (name: string) => zip.entries.some((entry) => entry.name === name);
   const known = documents.find(([entry]) => has(entry));
   if (known !== undefined)
-    throw unsupportedFormatError(task.path, { what: known[1], remedy: known[2] });
+    throw unsupportedFormatError(task.path, { description: known[1], remedy: known[2] });
   const files = zip.entries.filter(isFile);
   if (has('[Content_Types].xml') && files.some(({ name }) => /workbook\d*\.xml$/i.test(name))) {
     assertNoZipBomb(task.path, zip);

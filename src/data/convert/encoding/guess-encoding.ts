@@ -69,7 +69,7 @@ function scoreWord(word: string, language: BigramModel): number {
 export type Decoding = { readonly encoding: string; readonly words: readonly string[] };
 
 export type EncodingGuess = Decoding & {
-  /** The runner-up: the likeliest encoding that yields different text. `margin`: the gap in log-likelihood. */
+  /** The likeliest encoding that yields different text. `margin`: the gap in log-likelihood. */
   readonly other?: Decoding & { readonly margin: number };
 };
 

@@ -84,10 +84,10 @@ export async function openBook(
 ): Promise<{ readonly book: Book; readonly sheets: readonly Sheet[] }> {
   const { workbook, targets, byType } = await findWorkbookParts(archive);
   const sheets: Sheet[] = [];
-  let mac = false;
+  let date1904 = false;
   for await (const tag of readTags(archive, workbook)) {
     if (/^workbookPr\/?$/.test(tag.name)) {
-      mac = /^(1|true)$/.test(readAttribute(tag, 'date1904') ?? '');
+      date1904 = /^(1|true)$/.test(readAttribute(tag, 'date1904') ?? '');
     }
     if (!/^sheet\/?$/.test(tag.name)) continue;
     const file = targets.get(readAttribute(tag, 'id') ?? '');
@@ -98,7 +98,7 @@ export async function openBook(
   }
   const texts = await readSharedStrings(archive, byType.get('sharedStrings'));
   const styles = await readStyles(archive, byType.get('styles'));
-  return { book: { path, mac, texts, styles }, sheets };
+  return { book: { path, date1904, texts, styles }, sheets };
 }
 
 /** Number of leading rows searched for titles and headers. */

@@ -11,13 +11,13 @@ export type RecordVisitor = (put: (column: string, cell: Cell) => void) => void;
 type Column = {
   readonly name: string;
   /** True if any record has a non-null value in this column. */
-  filled: boolean;
+  hasValues: boolean;
   /** Number of records that have this column, and number of records that end with it. */
-  records: number;
-  ends: number;
+  recordCount: number;
+  endCount: number;
   /** The columns form a doubly linked list. */
   next: Column | undefined;
-  before: Column | undefined;
+  previous: Column | undefined;
 };
 
 /** Maximum number of distinct columns. With more, the keys are probably data, as in a dictionary. */
@@ -35,28 +35,28 @@ export type MergedColumns = {
 
 /** Drops the all-null parent of nested columns: `{size: null}` creates an empty `size` next to `size.width`. */
 function dropEmptyParents(all: readonly Column[]): readonly Column[] {
-  if (all.every(({ filled }) => filled)) return all;
+  if (all.every(({ hasValues }) => hasValues)) return all;
   const nested = new Set<string>();
   for (const { name } of all) {
     for (let dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
       nested.add(name.slice(0, dot));
     }
   }
-  return all.filter(({ name, filled }) => filled || !nested.has(name));
+  return all.filter(({ name, hasValues }) => hasValues || !nested.has(name));
 }
 
 function arrange(all: readonly Column[]): MergedColumns {
   const columns = dropEmptyParents(all);
   const candidates = columns.filter(
-    ({ records, ends }) => records - ends < AMBIGUITY_RATIO * records,
+    ({ recordCount, endCount }) => recordCount - endCount < AMBIGUITY_RATIO * recordCount,
   );
   // The column that comes last in most records becomes the last column. On a tie, the later column wins.
   const [last, rival] = (candidates.length > 0 ? candidates : columns)
     .toReversed()
-    .sort((a, b) => b.ends - a.ends);
+    .sort((a, b) => b.endCount - a.endCount);
   const ordered = [...columns.filter((column) => column !== last), ...(last ? [last] : [])];
   const indices = new Map(ordered.map(({ name }, index) => [name, index]));
-  const isRival = rival !== undefined && rival.ends >= last!.ends * AMBIGUITY_RATIO;
+  const isRival = rival !== undefined && rival.endCount >= last!.endCount * AMBIGUITY_RATIO;
   return {
     names: ordered.map(({ name }) => name),
     ...(isRival && { rival: rival.name }),
@@ -74,19 +74,25 @@ function arrange(all: readonly Column[]): MergedColumns {
 export function createColumnMerger(path: string) {
   const known = new Map<string, Column>();
   const createColumn = (name: string): Column => {
-    const none = { filled: false, records: 0, ends: 0, next: undefined, before: undefined };
+    const none = {
+      hasValues: false,
+      recordCount: 0,
+      endCount: 0,
+      next: undefined,
+      previous: undefined,
+    };
     return { name, ...none };
   };
   const [first, end] = [createColumn(''), createColumn('')];
-  [first.next, end.before] = [end, first];
+  [first.next, end.previous] = [end, first];
   /** Links each new column of a record into the list, before its successor in the record. */
   const link = (record: readonly Column[]) => {
     let next = end;
     for (const column of record.toReversed()) {
       if (column.next === undefined) {
-        [column.before, column.next] = [next.before, next];
-        next.before!.next = column;
-        next.before = column;
+        [column.previous, column.next] = [next.previous, next];
+        next.previous!.next = column;
+        next.previous = column;
       }
       next = column;
     }
@@ -98,13 +104,13 @@ export function createColumnMerger(path: string) {
       const before = known.size;
       visit((name, cell) => {
         const column = known.get(name) ?? createColumn(name);
-        if (column.records === 0) known.set(name, column);
-        column.filled ||= cell !== null && cell !== undefined;
-        column.records += 1;
+        if (column.recordCount === 0) known.set(name, column);
+        column.hasValues ||= cell !== null && cell !== undefined;
+        column.recordCount += 1;
         record.push(column);
       });
       const last = record.at(-1);
-      if (last !== undefined) last.ends += 1;
+      if (last !== undefined) last.endCount += 1;
       if (known.size > before) link(record);
       if (known.size <= COLUMNS_MAX) return;
       const rule = `records may have ${COLUMNS_MAX} different keys, one a column, there are more`;

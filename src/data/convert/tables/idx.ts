@@ -38,7 +38,7 @@ function* readBlocks(path: string, array: NumpyArray, bytes: ArrayBytes, width: 
       if (typeof value !== 'number') {
         const remedy = 'number them, in Python: numpy.unique(y, return_inverse=True)[1]';
         throw unsupportedFormatError(path, {
-          what: 'an array of texts or dates beside one of numbers',
+          description: 'an array of texts or dates beside one of numbers',
           remedy,
         });
       }
@@ -103,9 +103,9 @@ export function writeIdx(
     else {
       const invalid = values.findIndex((value) => !Number.isFinite(Math.fround(value)));
       if (invalid >= 0) {
-        const what = `an array with ${values[invalid]} in row ${row + Math.floor(invalid / width)}`;
+        const description = `an array with ${values[invalid]} in row ${row + Math.floor(invalid / width)}`;
         throw unsupportedFormatError(path, {
-          what,
+          description,
           remedy: 'fill in what is missing, in Python: numpy.nan_to_num(X)',
         });
       }

@@ -188,9 +188,9 @@ export function readNumpyArray(path: string, bytes: ArrayBytes): NumpyArray {
   const fields = all.filter((field) => field !== undefined);
   if (fields.length !== all.length || fields.length === 0 || shape.length === 0) {
     const remedy = 'save a table of numbers or texts, in Python: numpy.save("data.npy", X)';
-    const what =
+    const description =
       'an array of Python objects or other unsupported values, or one without dimensions';
-    throw unsupportedFormatError(path, { what, remedy });
+    throw unsupportedFormatError(path, { description, remedy });
   }
   const size = fields.reduce((sum, field) => sum + field.size, 0);
   const { step, places: offsets } = computeLayout(shape, fortran_order);

@@ -16,10 +16,10 @@ import {
 } from './json-text.ts';
 import { flattenValue, warnOfAmbiguousLabel } from './rows.ts';
 
-/** A JSON source. Each call of `pieces` starts from the beginning, because the text is read more than once. */
+/** A JSON source. Each call of `readChunks` starts from the beginning, because the text is read more than once. */
 type JsonSource = {
   readonly path: string;
-  readonly pieces: () => AsyncIterable<string> | Iterable<string>;
+  readonly readChunks: () => AsyncIterable<string> | Iterable<string>;
   /** Separator for joining the items of a list into one cell; default: a space. */
   readonly between?: string | undefined;
 };
@@ -118,7 +118,10 @@ function createRecordSplitter(path: string) {
 function notRowsError(path: string): SystemError {
   const python = 'in Python pandas.read_json("FILE").to_csv("data.csv", index=False)';
   const remedy = `write its rows: ${python}, or jq -c ".NAME[]" FILE > data.jsonl`;
-  return unsupportedFormatError(path, { what: 'one JSON object, not a list of rows', remedy });
+  return unsupportedFormatError(path, {
+    description: 'one JSON object, not a list of rows',
+    remedy,
+  });
 }
 
 function parse(path: string, source: RecordText, text = source.text): object {
@@ -129,9 +132,9 @@ function parse(path: string, source: RecordText, text = source.text): object {
   }
 }
 
-async function* readRecordTexts({ path, pieces }: JsonSource): AsyncGenerator<RecordText> {
+async function* readRecordTexts({ path, readChunks }: JsonSource): AsyncGenerator<RecordText> {
   const splitter = createRecordSplitter(path);
-  for await (const chunk of pieces()) yield* splitter.push(chunk);
+  for await (const chunk of readChunks()) yield* splitter.push(chunk);
   splitter.end();
 }
 

@@ -16,7 +16,7 @@ export type Book = {
   /** For each cell style, how it displays numbers: as a number, date, time or duration. */
   readonly styles: readonly DisplayFormat[];
   /** Days count from 1904. */
-  readonly mac: boolean;
+  readonly date1904: boolean;
 };
 
 /** Cells of a row by their columns, from 0. */
@@ -44,7 +44,7 @@ type Cell = {
   formula: boolean;
 };
 
-function formatCell({ path, texts, styles, mac }: Book, cell: Cell): string {
+function formatCell({ path, texts, styles, date1904 }: Book, cell: Cell): string {
   const { type, value, style, formula, reference } = cell;
   if (value === '' && formula && type !== 'str') {
     const rule = 'the file has a formula here and not its value';
@@ -65,7 +65,7 @@ function formatCell({ path, texts, styles, mac }: Book, cell: Cell): string {
     case 'inlineStr':
       return unescapeXml(value);
     default:
-      return value === '' ? '' : formatSerial(styles[style] ?? 'number', Number(value), mac);
+      return value === '' ? '' : formatSerial(styles[style] ?? 'number', Number(value), date1904);
   }
 }
 

@@ -3,7 +3,7 @@
 //   { name: 'directory', bytes: rowIndexBytes(data) }                    a buffer of the program
 //   const rows = createRowReader(ctx, data, { directory, grain });          once per thread
 //   rows.open(range);                                                     before the first visit
-//   visitRows(rows, range, ({ first, last, directory }) => …);            `grain` rows at a time
+//   visitRows(rows, range, ({ first, last, directory }) => …);            `rowsPerCall` rows at a time
 import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../dataset.ts';
@@ -12,8 +12,7 @@ import { createFileBlockSource } from './file-blocks.ts';
 import type { RowBlock, BlockSource } from './block-source.ts';
 
 export type RowReader = {
-  /** Rows per kernel call. */
-  readonly grain: number;
+  readonly rowsPerCall: number;
   /** Prepares rows for repeated visits. */
   open(range: Range): void;
   /** The blocks of a range that has been opened, in order. */
@@ -24,17 +23,17 @@ export type RowReader = {
 
 export type RowVisitor = (range: Range, use: (rows: RowBlock) => void) => void;
 
-/** Calls `use` with the rows of a range in order, `grain` at a time. */
+/** Calls `use` with the rows of a range in order, `rowsPerCall` at a time. */
 export function visitRows(
-  { grain, blocks }: RowReader,
+  { rowsPerCall, blocks }: RowReader,
   range: Range,
   use: (rows: RowBlock) => void,
 ): void {
   const source = blocks(range);
   for (let i = 0; i < source.count; i++) {
     const { first: begin, last: end, directory } = source.lease(i);
-    for (let first = begin; first < end; first += grain) {
-      const last = Math.min(first + grain, end);
+    for (let first = begin; first < end; first += rowsPerCall) {
+      const last = Math.min(first + rowsPerCall, end);
       use({ first, last, directory: directory + (first - begin) * 16 });
     }
     source.release(i);
@@ -45,27 +44,27 @@ export function visitRows(
 export const rowIndexBytes = ({ rows, spill }: Samples): number => (spill ? 0 : rows * 16);
 
 /**
- * Reads rows through an in-memory row index, or from their spill file. `grain`: rows per kernel call. Block sizes are
- * multiples of `grain`, so that sums are added in the same order whether rows come from memory or from a file.
+ * Reads rows through an in-memory row index, or from their spill file. `rowsPerCall`: rows per kernel call. Block sizes are
+ * multiples of `rowsPerCall`, so that sums are added in the same order whether rows come from memory or from a file.
  */
 export function createRowReader(
   tools: KernelContext,
   data: Samples,
-  { directory, grain }: { readonly directory: number; readonly grain: number },
+  { directory, grain: rowsPerCall }: { readonly directory: number; readonly grain: number },
 ): RowReader {
   const { spill } = data;
   if (spill !== undefined) {
     const shuffle = () => assert(false, 'rows of a file keep their order');
     return {
-      grain,
+      rowsPerCall,
       open: () => undefined,
-      blocks: createFileBlockSource(tools, data, spill, grain),
+      blocks: createFileBlockSource(tools, data, spill, rowsPerCall),
       shuffle,
     };
   }
   const entryAddress = ({ first }: Range) => directory + first * 16;
   return {
-    grain,
+    rowsPerCall,
     open: (range) => void writeRowIndex(tools, data, range, entryAddress(range)),
     blocks: (range) => ({
       count: 1,

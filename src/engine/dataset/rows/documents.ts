@@ -20,7 +20,7 @@ export type DocumentRow = {
 export function documentRows(arena: Arena, data: Corpus, range: Range): Rows<DocumentRow, RawRows> {
   const { i32 } = arena;
   const blocks = sliceBlocks<RawRows>(data.blocks, {
-    first: data.first,
+    firstRow: data.first,
     range,
     countRows: ({ documents }) => documents,
     slice: (block, from, to) => sliceDocuments(arena, block, from, to),

@@ -99,7 +99,7 @@ function loadBlock(
   { relocated, arrays }: ReturnType<typeof planCopy>,
 ): SampleBlock {
   for (const { source, address, bytes } of arrays) {
-    if (isInFile(source)) file.read({ at: toFileOffset(source), address, bytes });
+    if (isInFile(source)) file.read({ fileOffset: toFileOffset(source), address, bytes });
     else u8.copyWithin(address, source, source + bytes);
   }
   return relocated;
@@ -238,7 +238,7 @@ export async function transformBlocks(
       const plan = planCopy(arena, data, block, at);
       changed.push({ ...block, nonzeros: transform(loadBlock(arena, file, plan)).nonzeros });
       for (const { source, ...array } of plan.arrays)
-        file.write({ at: toFileOffset(source), ...array });
+        file.write({ fileOffset: toFileOffset(source), ...array });
     });
     await new Promise((resolve) => setImmediate(resolve));
   }

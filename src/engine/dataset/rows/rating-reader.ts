@@ -63,8 +63,8 @@ export function createRatingReader(
       const addresses: Partial<Record<Column, number>> = {};
       withFile('read', (file) =>
         forEachColumn(part, columns, (column, address) => {
-          const at = toFileOffset(part[column]!);
-          file.read({ at, address, bytes: part.count * widths[column] });
+          const fileOffset = toFileOffset(part[column]!);
+          file.read({ fileOffset, address, bytes: part.count * widths[column] });
           addresses[column] = address;
         }),
       );
@@ -79,7 +79,7 @@ export function createRatingReader(
         ]) {
           const [skipped, bytes] = [first * widths[column], (last - first) * widths[column]];
           const address = read[column]! + skipped;
-          file.write({ at: toFileOffset(block[column]!) + skipped, address, bytes });
+          file.write({ fileOffset: toFileOffset(block[column]!) + skipped, address, bytes });
         }
       });
     },

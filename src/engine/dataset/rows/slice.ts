@@ -5,7 +5,7 @@ import type { CorpusBlock, RatingBlock, SampleBlock, Samples } from '../dataset.
 
 export type SliceOptions<B> = {
   /** Number of the first row of the first block. */
-  readonly first: number;
+  readonly firstRow: number;
   readonly range: Range;
   readonly countRows: (block: B) => number;
   /** The rows [from, to) of a block. */
@@ -15,9 +15,9 @@ export type SliceOptions<B> = {
 /** The parts of the blocks that lie in `range`; none of them is empty. */
 export function sliceBlocks<B>(
   blocks: readonly B[],
-  { first, range, countRows, slice }: SliceOptions<B>,
+  { firstRow, range, countRows, slice }: SliceOptions<B>,
 ): readonly B[] {
-  let before = first;
+  let before = firstRow;
   return blocks.flatMap((block) => {
     const size = countRows(block);
     const from = Math.max(range.first - before, 0);
@@ -35,7 +35,7 @@ export function sliceSamples(
 ): readonly SampleBlock[] {
   const strideBytes = data.stride * (data.storage === 'u8' ? 1 : 4);
   return sliceBlocks(data.blocks, {
-    first: data.first,
+    firstRow: data.first,
     range,
     countRows: ({ rows }) => rows,
     slice(block, from, to) {
@@ -58,7 +58,7 @@ export function sliceSamples(
 /** A host that uses ratings holds all of them, so their numbering starts at 0. */
 export function sliceRatings(blocks: readonly RatingBlock[], range: Range): readonly RatingBlock[] {
   return sliceBlocks(blocks, {
-    first: 0,
+    firstRow: 0,
     range,
     countRows: ({ count }) => count,
     slice: ({ user, item, value, ...rest }, from, to) => ({

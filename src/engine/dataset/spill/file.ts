@@ -11,8 +11,12 @@ import { makeFolder } from '../../../base/files/atomic-file.ts';
 import type { SpillFile } from './locations.ts';
 import { readInto } from '../../../base/files/bytes.ts';
 
-/** `bytes` bytes at offset `at` of the file, and their `address` in memory. */
-export type Extent = { readonly at: number; readonly address: number; readonly bytes: number };
+/** A range of the file, and its `address` in memory. */
+export type Extent = {
+  readonly fileOffset: number;
+  readonly address: number;
+  readonly bytes: number;
+};
 
 /** A file, identified by its path or, once unlinked, by its descriptor. */
 type SpillHandle = { readonly path: string; readonly descriptor?: number };
@@ -58,14 +62,14 @@ function toSpillError(path: string, mode: keyof typeof modes, cause: Error): Sys
 
 function createSpillIo(file: number, path: string, { u8 }: Pick<Arena, 'u8'>): SpillIo {
   return {
-    read({ at, address, bytes }) {
-      const bytesRead = readInto(file, u8.subarray(address, address + bytes), at);
+    read({ fileOffset, address, bytes }) {
+      const bytesRead = readInto(file, u8.subarray(address, address + bytes), fileOffset);
       if (bytesRead < bytes)
-        throw toSpillError(path, 'read', new Error(`it ends at byte ${at + bytesRead}`));
+        throw toSpillError(path, 'read', new Error(`it ends at byte ${fileOffset + bytesRead}`));
     },
-    write({ at, address, bytes }) {
+    write({ fileOffset, address, bytes }) {
       for (let done = 0; done < bytes;) {
-        done += writeSync(file, u8, address + done, bytes - done, at + done);
+        done += writeSync(file, u8, address + done, bytes - done, fileOffset + done);
       }
     },
   };

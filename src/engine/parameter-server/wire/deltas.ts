@@ -250,7 +250,7 @@ export function takeDeltas(
 ): readonly Uint8Array[] {
   const { table, deltas, marks } = tables;
   const encoding = encodings[table.type === 'i32' ? 'full' : options.encoding];
-  const source = { table: deltas, encoding, take: true, skip: true, marks };
+  const source = { table: deltas, encoding, clearsSource: true, skipsEmptyRows: true, marks };
   const writer = createPayloadWriter(ctx);
   if (options.bytesMax === undefined) {
     const mark = encoding === encodings.full ? 0 : 1;

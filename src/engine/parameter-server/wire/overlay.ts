@@ -9,8 +9,8 @@ import { lowerBound, type RowSpan, type WrittenRows } from './written-rows.ts';
 import { getStaging } from './writer.ts';
 import { recordKind } from '../delta-log.ts';
 
-/** Target rows in a dense table. Row `picks[i]` of the values is added to row `rows[i]`. */
-type Picked = { readonly rows: Int32Array; readonly picks: Int32Array };
+/** Row `sourceRows[i]` of the values is added to row `rows[i]` of a dense table. */
+type Picked = { readonly rows: Int32Array; readonly sourceRows: Int32Array };
 
 type DeltaValues = {
   readonly place: FoldContext;
@@ -41,14 +41,14 @@ function addRun(values: DeltaValues, first: number, pick: number, count: number)
   if (bad >= 0) throw notFiniteError(table, first + bad, clock);
 }
 
-function addPicked(values: DeltaValues, { rows, picks }: Picked): void {
+function addPicked(values: DeltaValues, { rows, sourceRows }: Picked): void {
   const { place: ctx, table, at, stride, clock } = values;
   const staging = getStaging(ctx);
   const rowsPerChunk = (staging.rows - staging.picks) / 4;
   for (let done = 0; done < rows.length; done += rowsPerChunk) {
     const part = rows.subarray(done, done + rowsPerChunk);
     ctx.arena.i32.set(part, staging.rows / 4);
-    ctx.arena.i32.set(picks.subarray(done, done + rowsPerChunk), staging.picks / 4);
+    ctx.arena.i32.set(sourceRows.subarray(done, done + rowsPerChunk), staging.picks / 4);
     const bad = ctx.kernels.rows_add(
       isFloat(table),
       part.length,
@@ -90,7 +90,7 @@ function addRange(values: DeltaValues, first: number, count: number, set: Writte
   }
   const all = set.rows();
   const rows = all.subarray(lowerBound(all, first), lowerBound(all, last));
-  if (rows.length > 0) addPicked(values, { rows, picks: rows.map((row) => row - first) });
+  if (rows.length > 0) addPicked(values, { rows, sourceRows: rows.map((row) => row - first) });
   for (const part of set.parts) {
     if (part.row < first || part.row >= last) continue;
     const at = values.at + (part.row - first) * values.stride;
@@ -114,7 +114,7 @@ function addListed(values: DeltaValues, { section, keys }: StagedSection, set: W
     }
   }
   if (rows.length === 0) return;
-  addPicked(values, { rows: Int32Array.from(rows), picks: Int32Array.from(picks) });
+  addPicked(values, { rows: Int32Array.from(rows), sourceRows: Int32Array.from(picks) });
 }
 
 type Entries = { row: number; count: number; columns: number; values: number };

@@ -18,9 +18,8 @@ export type PackSource = {
   readonly table: TablePlan;
   readonly encoding: number;
   /** If true, packed rows are zeroed in the source. With a rounding encoding, they keep the rounding error. */
-  readonly take: boolean;
-  /** Leaves out rows without entries. */
-  readonly skip: boolean;
+  readonly clearsSource: boolean;
+  readonly skipsEmptyRows: boolean;
   /** Address of the marks (u8), which are set for rows that keep a rounding error. */
   readonly marks: number | undefined;
 };
@@ -42,7 +41,7 @@ function copyRows(ctx: FoldContext, source: PackSource, rows: Rows, out: number)
   const { table, encoding } = source;
   const { columns, rowBytes } = table;
   const { list, count } = rows;
-  const take = source.take ? 1 : 0;
+  const take = source.clearsSource ? 1 : 0;
   const base = list === 0 ? table.at + rows.first * rowBytes : table.at;
   const isFull = encoding === encodings.full;
   const full = isFull ? out : getStaging(ctx).values;
@@ -51,7 +50,7 @@ function copyRows(ctx: FoldContext, source: PackSource, rows: Rows, out: number)
   kernels.rows_pack(take, n, width, rowBytes, list, base, full);
   if (isFull) return;
   kernels.halves_encode(encoding, count * columns, full, out);
-  if (!source.take) return;
+  if (!source.clearsSource) return;
   const bad = kernels.rows_add(1, count, columns, rowBytes, columns * 4, 0, list, full, base);
   assert(bad < 0, 'what an accumulator holds is finite');
   keepResidual(ctx, source, rows);
@@ -105,7 +104,7 @@ function packEntries(
   const columns = counts + 4 * count;
   const out = columns + 4 * entries;
   const values = encoding === encodings.full ? out : decoded;
-  const take = source.take ? 1 : 0;
+  const take = source.clearsSource ? 1 : 0;
   if (table.layout === 'sparse') {
     kernels.sparse_pack(take, count, list, table.at, columns, values);
   } else {
@@ -115,7 +114,7 @@ function packEntries(
   if (encoding === encodings.full) return body;
   kernels.halves_encode(encoding, entries, values, out);
   const rows = { list, first: 0, count };
-  if (source.take) restoreResiduals(ctx, source, rows, { counts, columns, values });
+  if (source.clearsSource) restoreResiduals(ctx, source, rows, { counts, columns, values });
   return body;
 }
 
@@ -126,7 +125,7 @@ function packRun(writer: PayloadWriter, source: PackSource, first: number, count
   copyRows(writer.place, source, { list: 0, first, count }, body);
 }
 
-/** Packs a `rows` section. `names`: address of the row numbers. `picks`: address of their indices in the source. */
+/** Packs a `rows` section. `rowIds` and `sourceRows` (their indices in the source) are addresses. */
 export function packListed(
   writer: PayloadWriter,
   source: PackSource,
@@ -172,10 +171,11 @@ export function packWideRow(writer: PayloadWriter, source: PackSource, row: numb
     const window = { ...source, table: part, marks: undefined };
     ctx.kernels.rows_nonzeros(1, n, rowBytes, 0, at, counts);
     const entries = i32[counts / 4] ?? 0;
-    if (entries === 0 && source.skip) continue;
+    if (entries === 0 && source.skipsEmptyRows) continue;
     writer.flush();
     const header = { table: table.id, kind: sectionKind.part, encoding, first: row, count: n };
-    const isPart = !source.skip || entries * (4 + valueBytes(encoding)) >= n * valueBytes(encoding);
+    const isPart =
+      !source.skipsEmptyRows || entries * (4 + valueBytes(encoding)) >= n * valueBytes(encoding);
     if (isPart) {
       const body = writer.section(header, 4 + n * valueBytes(encoding));
       i32[body / 4] = column;
@@ -187,7 +187,7 @@ export function packWideRow(writer: PayloadWriter, source: PackSource, row: numb
       i32[body / 4] = row;
       ctx.kernels.i32_shift(entries, column, body + 8);
     }
-    if (source.take && encoding !== encodings.full) {
+    if (source.clearsSource && encoding !== encodings.full) {
       keepResidual(ctx, source, { list: 0, first: row, count: 1 });
     }
   }
@@ -203,7 +203,7 @@ function packBatch(writer: PayloadWriter, source: PackSource, { list, first, cou
   const base = list === 0 ? table.at + first * rowBytes : table.at;
   if (isSparse) kernels.sparse_counts(count, list, base, counts);
   else kernels.rows_nonzeros(count, columns, rowBytes, list, base, counts);
-  const flags = [isSparse ? 1 : 0, source.skip ? 1 : 0] as const;
+  const flags = [isSparse ? 1 : 0, source.skipsEmptyRows ? 1 : 0] as const;
   for (let done = 0; done < count;) {
     const skipped = list === 0 ? 0 : list + 4 * done;
     kernels.rows_plan(

@@ -81,8 +81,8 @@ export function setPayload(
   const sections = parseSections(payload);
   const isCached = ({ table }: Section) => local.cached?.[table] !== undefined;
   if (local.cached !== undefined && sections.some(isCached)) {
-    const { cached, replay, clock } = local;
-    setSlots(ctx, payload, sections.filter(isCached), { tables, cached, replay, clock });
+    const { cached, replay: unappliedPayloads, clock } = local;
+    setSlots(ctx, payload, sections.filter(isCached), { tables, cached, unappliedPayloads, clock });
   }
   const touched = sections.flatMap((section) => {
     if (isCached(section)) return [];

@@ -91,8 +91,8 @@ export function takeSlotDeltas(
   const source = {
     table: deltas,
     encoding: encodings.full,
-    take: true,
-    skip: false,
+    clearsSource: true,
+    skipsEmptyRows: false,
     marks: undefined,
   };
   const rowBytes = 4 + deltas.columns * 4;
@@ -164,7 +164,7 @@ function eachRow(
 
 /**
  * Sets the rows of `sections` that have a slot, then adds own deltas that are not in the values yet: from the
- * payloads `replay`, and from the accumulators. @throws ERR_NOT_FINITE naming table, row and clock.
+ * payloads `unappliedPayloads`, and from the accumulators. @throws ERR_NOT_FINITE naming table, row and clock.
  */
 export function setSlots(
   ctx: FoldContext,
@@ -173,7 +173,7 @@ export function setSlots(
   local: {
     readonly tables: readonly TablePlan[];
     readonly cached: readonly (CachedTable | undefined)[];
-    readonly replay: readonly Uint8Array[];
+    readonly unappliedPayloads: readonly Uint8Array[];
     readonly clock: number;
   },
 ): void {
@@ -193,7 +193,7 @@ export function setSlots(
       rows?.add(row);
     });
   }
-  for (const delta of local.replay) {
+  for (const delta of local.unappliedPayloads) {
     for (const section of parseSections(delta)) {
       const [rows, entry] = [writtenRows.get(section.table), cached[section.table]];
       if (rows === undefined || entry === undefined || rows.size === 0) continue;

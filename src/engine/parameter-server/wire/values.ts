@@ -14,7 +14,13 @@ export function packValues(
   rows: Int32Array | RowRange,
 ): readonly Uint8Array[] {
   const writer = createPayloadWriter(ctx);
-  const source = { table, encoding: encodings.full, take: false, skip: false, marks: undefined };
+  const source = {
+    table,
+    encoding: encodings.full,
+    clearsSource: false,
+    skipsEmptyRows: false,
+    marks: undefined,
+  };
   if (rows instanceof Int32Array) packRowIds(writer, source, rows);
   else packRange(writer, source, rows.first, rows.last);
   return writer.finish();
@@ -44,7 +50,12 @@ function packRowsRecord(
         const row = i32[rows / 4 + from] ?? 0;
         const pick = i32[picks / 4 + from] ?? 0;
         const moved = { ...table, at: at + (pick - row) * table.rowBytes };
-        const whole = { table: moved, encoding: encodings.full, take: false, skip: true };
+        const whole = {
+          table: moved,
+          encoding: encodings.full,
+          clearsSource: false,
+          skipsEmptyRows: true,
+        };
         packWideRow(writer, { ...whole, marks: undefined }, row);
         from++;
         continue;
@@ -56,7 +67,11 @@ function packRowsRecord(
       }
       const count = Math.min(fit, matched - from);
       const lists = { names: rows + 4 * from, picks: picks + 4 * from, count };
-      packListed(writer, { ...source, take: false, skip: false, marks: undefined }, lists);
+      packListed(
+        writer,
+        { ...source, clearsSource: false, skipsEmptyRows: false, marks: undefined },
+        lists,
+      );
       from += count;
     }
   }
@@ -180,7 +195,12 @@ function packRangeRecord(
   range: RowRange,
 ): void {
   const at = values - first * table.rowBytes; // the address that row 0 would have
-  const source = { table: { ...table, at }, encoding: encodings.full, take: false, skip: true };
+  const source = {
+    table: { ...table, at },
+    encoding: encodings.full,
+    clearsSource: false,
+    skipsEmptyRows: true,
+  };
   const last = Math.min(first + count, range.last);
   packRange(writer, { ...source, marks: undefined }, Math.max(first, range.first), last);
 }

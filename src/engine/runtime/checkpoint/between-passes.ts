@@ -17,7 +17,11 @@ import {
   snapshotMismatchError,
 } from './regions.ts';
 
-const wait = (until: () => boolean): Step => ({ kind: 'wait', why: 'waitingForClocks', until });
+const wait = (isReady: () => boolean): Step => ({
+  kind: 'wait',
+  activity: 'waitingForClocks',
+  isReady,
+});
 
 type PlannedProgram = Pick<ProgramActorContext, 'plan' | 'program'>;
 

@@ -158,7 +158,7 @@ export function resolvePartNames(
   );
 }
 
-/** Destination of a saved part: its bytes are copied to `at`, and repeated until `filled` bytes are written. */
+/** Destination of a saved part: its bytes are copied to `at`, and repeated until `fillBytes` are written. */
 export type RestoreTarget = Omit<LocalSlice, 'whole'> & { readonly filled: number };
 
 /**

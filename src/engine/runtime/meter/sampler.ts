@@ -15,7 +15,7 @@ export type SampledThread = {
   /** Time that the thread has waited so far. */
   waitedMs(): number;
   /** Long waits since the last call. */
-  waits(): readonly Wait[];
+  takeLongWaits(): readonly Wait[];
 };
 
 export type Sampler = {
@@ -33,7 +33,7 @@ export type SamplerOptions = {
   readonly minWorkMs: number;
   readonly thread: SampledThread;
   /** Files whose frames are left out. */
-  readonly hidden: (url: string) => boolean;
+  readonly isHiddenFile: (url: string) => boolean;
 };
 
 const noPauses: readonly Pause[] = [];
@@ -70,7 +70,7 @@ type V8Profiler = ReturnType<typeof startProfiler>;
 
 export function createSampler({
   beganMs,
-  hidden,
+  isHiddenFile,
   minWorkMs,
   thread,
   ...options
@@ -81,10 +81,11 @@ export function createSampler({
   const startUtilization = performance.eventLoopUtilization();
   const idleMs = () => performance.eventLoopUtilization(startUtilization).idle;
   const unsampledIdle = (): readonly Pause[] => [{ cause: 'idle', atMs: beganMs, ms: idleMs() }];
-  const stacks = new Stacks(beganMs, hidden);
+  const stacks = new Stacks(beganMs, isHiddenFile);
   let last = { nowMs: beganMs, kernelMs: 0, idleMs: 0 };
   let segmentEndMs = 0;
-  const stop = (from: V8Profiler) => stacks.add(from.stop(), thread.waits(), 'the profiler');
+  const stop = (from: V8Profiler) =>
+    stacks.add(from.stop(), thread.takeLongWaits(), 'the profiler');
   const shouldStart = (nowMs: number): boolean => {
     const workedMs = nowMs - beganMs - thread.waitedMs();
     if (minWorkMs > 0) return workedMs >= minWorkMs && workedMs - idleMs() >= minWorkMs;
@@ -105,7 +106,7 @@ export function createSampler({
         idleDeltaMs > 0 && nowMs - stacks.endMs < minIntervalMs ? 'idle' : describeActivity(),
       );
       last = now;
-      stacks.thin();
+      stacks.downsample();
     },
     tick(nowMs) {
       if (profiler === undefined) {
@@ -118,7 +119,7 @@ export function createSampler({
       segmentEndMs ||= nowMs + segmentMs;
       if (nowMs < segmentEndMs) return noPauses;
       const pauses = stop(profiler);
-      if (stacks.thin()) [everyUs, segmentMs] = [2 * everyUs, 2 * segmentMs];
+      if (stacks.downsample()) [everyUs, segmentMs] = [2 * everyUs, 2 * segmentMs];
       profiler.begin(everyUs);
       segmentEndMs = nowMs + segmentMs;
       return pauses;
@@ -130,7 +131,7 @@ export function createSampler({
       }
       const pauses = stop(profiler);
       profiler.close();
-      while (stacks.thin());
+      while (stacks.downsample());
       return { samples: stacks.end(), pauses };
     },
   };

@@ -85,7 +85,7 @@ export class Stacks {
   }
 
   /** Halves the runs if they exceed the limit. Returns true if so: the sampler should then sample less often. */
-  thin(): boolean {
+  downsample(): boolean {
     if (this.#runs.length <= 2 * limits.profileRunsMax) return false;
     this.#runs = halveRuns(this.#runs);
     return true;

@@ -131,9 +131,9 @@ function createTrack(
     thread: {
       isFree: () => isIdle || sheet.cause === 'waiting',
       waitedMs: () => sheet.waitedMs,
-      waits: () => sheet.takeLongWaits(),
+      takeLongWaits: () => sheet.takeLongWaits(),
     },
-    hidden: (url) => url === import.meta.url,
+    isHiddenFile: (url) => url === import.meta.url,
   });
 
   const moment = (): Moment => ({ nowMs: nowMs(), kernelMs: meter.totalMs() });
@@ -145,7 +145,7 @@ function createTrack(
     const now = moment();
     sampler.recordActivity(now, describeActivity);
     sheet.enter(cause, now, whom);
-    for (const pause of sampler.tick(now.nowMs)) sheet.paused(pause);
+    for (const pause of sampler.tick(now.nowMs)) sheet.recordPause(pause);
   };
   let steps = 0;
   /** Like `enter`, but cheaper: while the cause stays the same, it records only one step in `stepsPerSample`. */
@@ -172,7 +172,7 @@ function createTrack(
       clearInterval(idleTimer);
       enter(defaultCause);
       const { samples, pauses } = sampler.end(nowMs());
-      for (const pause of pauses) sheet.paused(pause);
+      for (const pause of pauses) sheet.recordPause(pause);
       return samples;
     },
   };
@@ -243,7 +243,7 @@ export function createThreadMeter(config: Omit<MeterConfig, 'channel' | 'opened'
       const sleep: Control['sleep'] = (cell, seen) => {
         const fromMs = nowMs();
         control.sleep(cell, seen);
-        sheet.waited({ fromMs, toMs: nowMs(), whom: tableLock });
+        sheet.recordWait({ fromMs, toMs: nowMs(), whom: tableLock });
       };
       if (role === 'mailbox') {
         const onStanding: MeteredControl['onStanding'] = ({ clocks, waitsFor }) =>

@@ -24,7 +24,7 @@ const longWaitMs = 0.5;
 /** Name of a wait whose cause is not known yet. */
 export const unnamed = '';
 
-/** Causes that garbage collection may have interrupted. Pauses in loading are matched by time instead: see `paused`. */
+/** Causes that garbage collection may have interrupted. Pauses in loading are matched by time instead: see `recordPause`. */
 const allocating: readonly Cause[] = ['other', 'scheduling', 'folding', 'mailbox', 'starting'];
 
 type Interval = { fromMs: number; toMs: number };
@@ -87,7 +87,7 @@ export class TimeSheet {
   }
 
   /** Adds a wait that happened during the current cause, and subtracts it from the time of that cause. */
-  waited(wait: Wait): void {
+  recordWait(wait: Wait): void {
     const ms = wait.toMs - wait.fromMs;
     this.#causes[this.#cause] -= ms;
     this.#causes.waiting += ms;
@@ -103,7 +103,7 @@ export class TimeSheet {
   }
 
   /** Subtracts a pause from the time of the cause that it interrupted. */
-  paused({ cause, atMs, ms }: Pause): void {
+  recordPause({ cause, atMs, ms }: Pause): void {
     this.#causes[cause] += ms;
     const isLoading = this.#loads.some(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs);
     if (isLoading) this.#causes.loading -= ms;

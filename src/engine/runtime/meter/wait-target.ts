@@ -18,7 +18,7 @@ export function describeWaitTarget(control: Control, plan: RunPlan, self: number
   const { cluster, scheduled, workers: count, scheduler: schedulerThread } = plan;
   const readState = (thread: number): ThreadState => ({
     clock: control.clock(thread),
-    pushed: thread < count ? control.pushed(thread) : 0,
+    finishedPushes: thread < count ? control.pushed(thread) : 0,
     doing: activityStatus[control.activityOf(thread).now],
   });
   const workers = Array.from({ length: count }, (_, worker) => readState(worker));

@@ -56,7 +56,7 @@ export class ByteReader {
   }
 
   /** Byte offset of the next number. */
-  get at(): number {
+  get offset(): number {
     return this.#at;
   }
 

@@ -34,7 +34,7 @@ export type MailboxPlayer = {
   peek(): ReplayEntry | undefined;
   take(kind: ReplayKind): ReplayEntry;
   /** Describes the current position in the log, for error messages. */
-  where(): string;
+  describePosition(): string;
 };
 
 export function playMailbox(bytes: Uint8Array, name: string): MailboxPlayer {
@@ -44,12 +44,12 @@ export function playMailbox(bytes: Uint8Array, name: string): MailboxPlayer {
     const kind = kinds[value % 8];
     return kind && { kind, operand: Math.floor(value / 8) };
   };
-  const where = () => `${name}, byte ${reader.at} of its mailbox's tape`;
+  const describePosition = () => `${name}, byte ${reader.offset} of its mailbox's tape`;
   return {
-    where,
+    describePosition,
     peek: () => entry(reader.peek()),
     take(kind) {
-      const at = where();
+      const at = describePosition();
       const recorded = entry(reader.read());
       if (recorded?.kind === kind) return recorded;
       throw divergedError(at, `${kind} is next, ${recorded?.kind ?? 'the end'} was recorded`);

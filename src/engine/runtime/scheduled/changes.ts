@@ -18,7 +18,7 @@ export function createSchedulerTables(
   const schedulerLog = openDeltaLog(arena, arena.allocate(logs.bytes), logs.bytes);
   schedulerLog.clear();
   const guardedLog = bounds.guard(schedulerLog);
-  tables.forEach((table, index) => views.all()[index]?.point(table.at, guardedLog, table.rows));
+  tables.forEach((table, index) => views.all()[index]?.bindTo(table.at, guardedLog, table.rows));
   /** With a pipeline, workers copy rows while the scheduler folds, so folding needs the lock. */
   const exclusively = (action: () => void): void =>
     pipeline === 0 ? action() : lock.write(action);

@@ -40,7 +40,7 @@ type Clocks = {
 type PassServices = {
   readonly random: ReturnType<typeof createRandomStreams>;
   /** Folds the changes of a pass into the tables, so that the saved state has them. */
-  settle(): void;
+  foldChanges(): void;
   readonly sharing: SharingBuffer;
 };
 
@@ -48,7 +48,7 @@ type PassServices = {
 function createPassTracker(
   actor: ProgramActorContext,
   clocks: Clocks,
-  { random, settle, sharing }: PassServices,
+  { random, foldChanges, sharing }: PassServices,
 ) {
   const { control } = actor;
   const checkpointer = createCheckpointer(actor);
@@ -79,7 +79,7 @@ function createPassTracker(
     passed(keeps: Parameters<ScheduleContext<unknown, unknown>['passed']>[0]): void {
       const clock = clocks.now();
       checkpointer.passed(() => {
-        settle();
+        foldChanges();
         const description = keeps();
         if (description === undefined) return undefined;
         const { pieces, ...rest } = description;
@@ -100,16 +100,16 @@ export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks
   const sharing = createSharing(actor.arena, plan, 'scheduler');
   const tables = createSchedulerTables(actor, { bounds, sharing });
   const foldLocal = () => tables.foldLocal(clocks.now());
-  const settle = () => {
+  const foldChanges = () => {
     bounds.commit();
     foldLocal();
   };
   const random = createRandomStreams(plan.seed);
-  const passes = createPassTracker(actor, clocks, { random, settle, sharing });
+  const passes = createPassTracker(actor, clocks, { random, foldChanges, sharing });
   const observer = createScheduleObserver(actor, () => ctx);
   const context = createContext(actor, clocks.now, arrays);
   let lastReports: readonly PushResult[] = [];
-  const state = bounds.within('starting', () =>
+  const state = bounds.runChecked('starting', () =>
     requireSync(program.startSchedule?.(context) as unknown, 'startSchedule'),
   );
   const ctx: ScheduleContext<unknown, unknown> = {
@@ -143,7 +143,7 @@ export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks
     ended: (phase) => observer.ended(phase),
     pushMs: (worker) => lastReports[worker]?.pushMs ?? 0,
   };
-  const within = <T>(action: () => T): T => bounds.within('scheduling', action);
+  const within = <T>(action: () => T): T => bounds.runChecked('scheduling', action);
   return {
     workers: ctx.workers,
     auditedPairs: () => observer.auditedPairs,

@@ -135,9 +135,9 @@ export function createClusterWorkerChannels(actor: ProgramActorContext): WorkerC
       }
       return reports.take(count, clock);
     },
-    end(clocks, shared) {
+    end(totalClocks, shared) {
       shared.forEach(orders.push);
-      orders.push({ kind: 'end', clocks });
+      orders.push({ kind: 'end', totalClocks });
       flush();
     },
     isFlushed() {

@@ -28,7 +28,11 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
   const mustWake = worker > 0 || plan.cluster !== undefined || !hasInlineScheduler(plan);
   let clocks = 0;
 
-  const wait = (until: () => boolean): Step => ({ kind: 'wait', why: 'waitingForWork', until });
+  const wait = (isReady: () => boolean): Step => ({
+    kind: 'wait',
+    activity: 'waitingForWork',
+    isReady,
+  });
   /** Sends a message, waiting until the ring has space for it. */
   const send = (message: WorkerMessage) => wait(() => reports.offer(message));
   function* steps(): Generator<Step, void> {
@@ -48,7 +52,7 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
       const partial = pieceTask ? undefined : pusher.push(work);
       yield { kind: 'pushed', clock, partition };
       const pushMs = nowMs() - sinceMs;
-      for (const shared of pusher.shared()) yield send(shared);
+      for (const shared of pusher.takeShared()) yield send(shared);
       if (fileRequest !== undefined) yield wait(() => control.filed() >= fileRequest);
       yield send({ kind: 'report', clock, partial, pushMs });
       if (mustWake) control.wake();

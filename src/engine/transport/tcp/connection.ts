@@ -13,11 +13,10 @@ import { formatSocketError } from './security.ts';
 
 type ConnectionHandlers = {
   /** The header and payload of the frame are valid during the call only. */
-  readonly frame: (frame: Frame) => void;
-  /** Bytes came in. */
+  readonly onFrame: (frame: Frame) => void;
   readonly heard?: () => void;
   /** Called once: the connection has ended, whichever end closed it. */
-  readonly ended: (reason: string) => void;
+  readonly onClose: (reason: string) => void;
 };
 
 /** Payloads from this size on are not copied. */
@@ -56,7 +55,7 @@ export class Connection {
     this.#checksums = checksums;
     this.#handlers = handlers;
     const onFrame = (frame: Frame) => {
-      if (!this.#over) this.#handlers.frame(frame);
+      if (!this.#over) this.#handlers.onFrame(frame);
     };
     this.#parser = new FrameParser({ checksum: checksums, onFrame });
     socket.setNoDelay(true);
@@ -74,7 +73,7 @@ export class Connection {
     socket.on('close', () => this.#finish('it was closed'));
   }
 
-  get isOver(): boolean {
+  get isClosed(): boolean {
     return this.#over;
   }
 
@@ -86,7 +85,7 @@ export class Connection {
   /** The other end has authenticated: new handlers take over, and payloads are allowed. */
   promote(handlers: ConnectionHandlers): void {
     this.#handlers = handlers;
-    this.#parser.allow(limits.framePayloadBytesMax);
+    this.#parser.setPayloadLimit(limits.framePayloadBytesMax);
   }
 
   /** Takes bytes that arrived, from a socket that does not emit them as `data`. */
@@ -109,7 +108,7 @@ export class Connection {
     });
   }
 
-  /** Closes the connection at once; `ended` is not called. */
+  /** Closes the connection at once; `onClose` is not called. */
   destroy(): void {
     this.#over = true;
     this.#pending = [];
@@ -139,7 +138,7 @@ export class Connection {
     this.#over = true;
     this.#pending = [];
     if (!this.#ending) this.#socket.destroy();
-    this.#handlers.ended(reason);
+    this.#handlers.onClose(reason);
   }
 
   #flush(): void {

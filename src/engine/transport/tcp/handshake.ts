@@ -28,7 +28,7 @@ const empty = new Uint8Array(0);
 
 /** A frame outside sessions: it has only a kind and a header. */
 function plainFrame(kind: FrameKind, header: unknown): Frame {
-  const numbers = { from: 0, to: 0, seq: 0, ack: 0, credit: 0 };
+  const numbers = { fromIncarnation: 0, toIncarnation: 0, seq: 0, ack: 0, credit: 0 };
   return { kind, ...numbers, header: encodeHeader(header), payload: empty };
 }
 
@@ -91,13 +91,13 @@ export function acceptHandshake(
     settle({ join, connection, welcome, refuse: (why) => refuse(why, false) });
   };
   const connection = open({
-    frame: (frame) => {
+    onFrame: (frame) => {
       const { nonce } = frame.kind === 'challenge' ? decodeFields(frame) : {};
       if (isNonce(nonce)) remoteNonce ??= nonce;
       else if (frame.kind === 'hello') onHello(frame);
       else settle(`a ${frame.kind} is no hello`);
     },
-    ended: (why) => settle(why),
+    onClose: (why) => settle(why),
   });
   connection.write(plainFrame('challenge', { nonce: localNonce }));
   return connection;
@@ -105,8 +105,8 @@ export function acceptHandshake(
 
 export type DialResult =
   | { readonly kind: 'welcome'; readonly connection: Connection; readonly members: HostInfo[] }
-  /** `final`: trying again would not help. */
-  | { readonly kind: 'failed'; readonly why: string; readonly final: boolean };
+  /** `isPermanent`: trying again would not help. */
+  | { readonly kind: 'failed'; readonly reason: string; readonly isPermanent: boolean };
 
 type DialOptions = Target & {
   /** The rank that is expected to answer. */
@@ -130,7 +130,8 @@ export function dial(options: DialOptions, done: (result: DialResult) => void): 
     if (result.kind === 'failed') connection.destroy();
     done(result);
   };
-  const fail = (why: string, final = false) => settle({ kind: 'failed', why, final });
+  const fail = (reason: string, isPermanent = false) =>
+    settle({ kind: 'failed', reason, isPermanent });
   const deadline = (what: string, ms: number) =>
     setTimeout(() => fail(`${what} in ${Math.round(ms)} ms`), ms);
   let timer = deadline('no answer', limits.handshakeMs);
@@ -159,7 +160,7 @@ export function dial(options: DialOptions, done: (result: DialResult) => void): 
     const hint = 'do both ends have the same secret and run?';
     if (isTlsMismatch(error)) fail(`${formatSocketError(error)}; ${hint}`, true);
   });
-  const ended = (why: string) => {
+  const onClose = (why: string) => {
     const wasSilent = key.kind === 'plain' && remoteNonce === undefined && socket.bytesWritten > 0;
     fail(
       wasSilent
@@ -167,7 +168,7 @@ export function dial(options: DialOptions, done: (result: DialResult) => void): 
         : why,
     );
   };
-  const connection = new Connection(socket, key.checksums, { frame: onFrame, ended });
+  const connection = new Connection(socket, key.checksums, { onFrame, onClose });
   socket.once(ready, () => connection.write(plainFrame('challenge', { nonce: localNonce })));
   return () => {
     if (over) return;

@@ -81,7 +81,7 @@ export class Listener {
     this.#admit = onCaller;
     const waiting = [...this.#waiting.values()];
     this.#waiting.clear();
-    for (const caller of waiting) if (!caller.connection.isOver) onCaller(caller);
+    for (const caller of waiting) if (!caller.connection.isClosed) onCaller(caller);
   }
 
   /** Rejects callers that have not identified themselves in time. */

@@ -144,12 +144,12 @@ function awaitPeers({ options, self, acceptor, throttledLog }: JoinContext): Pro
       const link = callers.push(caller) - 1;
       const { connection, join } = caller;
       connection.promote({
-        frame: (frame) => {
+        onFrame: (frame) => {
           log(`rank ${join.rank} sent a ${frame.kind} before it was welcome`);
           connection.destroy();
           feed({ kind: 'unlinked', link });
         },
-        ended: (why) => {
+        onClose: (why) => {
           throttledLog.log(`rank ${join.rank} went away before all were there: ${why}`);
           feed({ kind: 'unlinked', link });
         },
@@ -184,11 +184,11 @@ async function joinRankZero({
         const members = result.members.map((m) => (m.rank === 0 ? { ...m, host, port } : m));
         return { members, connections: [result.connection] };
       }
-      const what = `rank ${self.rank} cannot join rank 0 at ${host}:${port}: ${result.why}`;
-      if (result.final) throw new SystemError('ERR_CONFIG', what);
+      const what = `rank ${self.rank} cannot join rank 0 at ${host}:${port}: ${result.reason}`;
+      if (result.isPermanent) throw new SystemError('ERR_CONFIG', what);
       if (nowMs() + pauseMs >= deadlineMs) {
         // A DNS failure is retried until the deadline: the name may be right, and rank 0's machine not up yet.
-        const isUnknown = /ENOTFOUND|EAI_/.test(result.why);
+        const isUnknown = /ENOTFOUND|EAI_/.test(result.reason);
         const remedy = `\n${host} cannot be resolved: give rank 0 a name or an address that all hosts know`;
         throw new SystemError('ERR_PEER_LOST', `${what}${isUnknown ? remedy : ''}`);
       }
@@ -229,7 +229,7 @@ class TcpMesh implements Mesh {
     this.#timer = setInterval(() => this.#tick(), tickMs);
     connections.forEach((connection, rank) => {
       // The connection may have broken while others joined.
-      if (connection?.isOver === false) this.#peers[rank]?.attach(connection);
+      if (connection?.isClosed === false) this.#peers[rank]?.attach(connection);
     });
     acceptor?.admit((caller) => this.#onCaller(caller, members));
     this.#tick(); // calls the ranks below
@@ -288,7 +288,7 @@ class TcpMesh implements Mesh {
       ...options.session,
       rank: self.rank,
       peer: rank,
-      connects: rank < self.rank,
+      isInitiator: rank < self.rank,
       peerHost: member.host,
       incarnation: self.incarnation,
       peerIncarnation: member.incarnation,
@@ -312,7 +312,7 @@ class TcpMesh implements Mesh {
           consumed(bytes);
         });
       },
-      room: () => this.#emit((listener) => listener.room(rank)),
+      room: () => this.#emit((listener) => listener.onDrain(rank)),
       lost: (fault) => this.#emit((listener) => listener.lost(rank, fault)),
     });
   }

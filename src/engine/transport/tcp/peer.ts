@@ -97,7 +97,13 @@ export class Peer {
   restarted(incarnation: number): void {
     const { rank, config } = { rank: this.rank, config: this.#options.config };
     this.#options.log(`rank ${rank} is connecting again as a new process`);
-    const numbers = { from: incarnation, to: config.incarnation, seq: 0, ack: 0, credit: 0 };
+    const numbers = {
+      fromIncarnation: incarnation,
+      toIncarnation: config.incarnation,
+      seq: 0,
+      ack: 0,
+      credit: 0,
+    };
     const empty = new Uint8Array(0);
     const frame: Frame = { kind: 'resume', ...numbers, header: empty, payload: empty };
     this.#step({ kind: 'frame', frame });
@@ -109,17 +115,17 @@ export class Peer {
     this.#connection = connection;
     this.#connections += 1;
     connection.promote({
-      frame: (frame) => this.#step({ kind: 'frame', frame }),
+      onFrame: (frame) => this.#step({ kind: 'frame', frame }),
       heard: () => this.#step({ kind: 'heard' }),
-      ended: (why) => {
+      onClose: (reason) => {
         if (this.#connection !== connection) return;
         this.#detach();
-        this.#step({ kind: 'disconnected', why });
+        this.#step({ kind: 'disconnected', reason });
       },
     });
     this.#step({ kind: 'connected' });
     // Probes the port once while the peer is known to be alive: behind a gateway, the port always looks closed.
-    if (this.#connections === 1 && !this.#options.config.connects) this.#probe();
+    if (this.#connections === 1 && !this.#options.config.isInitiator) this.#probe();
   }
 
   /** Says goodbye; resolves when the peer has everything, or is gone. */
@@ -201,7 +207,7 @@ export class Peer {
         return this.#connect();
       case 'drop':
         // A lost peer is reported separately, with its own reason.
-        if (!this.isLost) this.#log(`rank ${this.rank}: connection dropped: ${output.why}`);
+        if (!this.isLost) this.#log(`rank ${this.rank}: connection dropped: ${output.reason}`);
         return this.#detach()?.destroy();
       case 'lost':
         this.#cancelDial?.();
@@ -240,9 +246,9 @@ export class Peer {
     this.#cancelDial = dial(target, (result) => {
       this.#cancelDial = undefined;
       if (result.kind === 'welcome') return this.attach(result.connection);
-      this.#failures.log(`rank ${rank} at ${host}:${port}: ${result.why}`);
-      this.#step({ kind: 'disconnected', why: result.why });
-      if (result.why.includes('ECONNREFUSED')) this.#step({ kind: 'refused' });
+      this.#failures.log(`rank ${rank} at ${host}:${port}: ${result.reason}`);
+      this.#step({ kind: 'disconnected', reason: result.reason });
+      if (result.reason.includes('ECONNREFUSED')) this.#step({ kind: 'refused' });
     });
   }
 }

@@ -85,7 +85,7 @@ class RemoteRank implements RankProcess {
     endChild(this.#ssh, 'SIGTERM');
   }
 
-  beat(): void {
+  sendHeartbeat(): void {
     if (this.#hello !== undefined) this.#write({ kind: 'beat' });
   }
 

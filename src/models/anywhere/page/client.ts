@@ -24,11 +24,11 @@ const model = openAny(
   Uint8Array.from(atob(weights), (character) => character.charCodeAt(0)),
 );
 const { facts } = card;
-const wanted = readPositiveClass(facts);
+const positiveClass = readPositiveClass(facts);
 const offsetDigits = countOffsetDigits(facts);
 const view = {
   model,
-  wanted,
+  positiveClass,
   offsetDigits,
   schema: facts.schema,
   label,

@@ -125,7 +125,7 @@ export type CellEffect = {
 export type Predictor = {
   readonly model: RowModel;
   /** Index of the positive class, or −1. */
-  readonly wanted: number;
+  readonly positiveClass: number;
   /** Leading digits that predicted numbers share, which are shown beside the usual ones. */
   readonly offsetDigits?: number;
 };
@@ -160,8 +160,8 @@ function tryProbabilities(model: RowModel, row: Row): readonly number[] | undefi
 }
 
 /** The class whose probability is shown and explained for a prediction, or −1. */
-const pickShownClass = ({ model, wanted }: Predictor, value: Prediction) =>
-  wanted < 0 ? model.classes.indexOf(value) : wanted;
+const pickShownClass = ({ model, positiveClass }: Predictor, value: Prediction) =>
+  positiveClass < 0 ? model.classes.indexOf(value) : positiveClass;
 
 export function predictRow(predictor: Predictor, row: Row): RowPrediction {
   const { model, offsetDigits } = predictor;
@@ -223,11 +223,11 @@ export function findTopEffects(
  */
 export function predictionHeaders(
   { names }: Table,
-  { model, wanted }: Predictor,
+  { model, positiveClass }: Predictor,
   label: string,
 ): readonly [answer: string, chance: string] {
   const isTaken = names.includes(label);
-  const className = wanted < 0 ? undefined : String(model.classes[wanted]);
+  const className = positiveClass < 0 ? undefined : String(model.classes[positiveClass]);
   return [isTaken ? `${label} (predicted)` : label, probabilityHeader(className)];
 }
 

@@ -75,7 +75,7 @@ async function readSheetLines(bytes: Uint8Array): Promise<Lines> {
 }
 
 async function readJsonLines(path: string, text: string): Promise<Lines> {
-  const { names, rows } = await readRecords({ path, pieces: () => [text] });
+  const { names, rows } = await readRecords({ path, readChunks: () => [text] });
   const lines: (readonly string[])[] = names === undefined ? [] : [names];
   for await (const row of rows()) lines.push(row.map((cell) => formatPlainCell(cell, '.')));
   return lines;

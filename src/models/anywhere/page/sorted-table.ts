@@ -30,17 +30,17 @@ function sortRows(values: NonNullable<Column['values']>, direction: Direction): 
   });
 }
 
-/** Builds a sortable table whose first column holds the row headers. `by`: the initial sort column. */
+/** Builds a sortable table whose first column holds the row headers. `sortColumn`: the initial sort column. */
 export function createSortedTable(
   columns: readonly Column[],
   {
     rows,
-    by,
+    sortColumn,
     pageSize,
     ariaLabel,
   }: {
     readonly rows: number;
-    readonly by: Column | undefined;
+    readonly sortColumn: Column | undefined;
     readonly pageSize: number;
     readonly ariaLabel: string;
   },
@@ -78,8 +78,8 @@ export function createSortedTable(
     header.firstElementChild?.addEventListener('click', () => sortBy(i)),
   );
   more.addEventListener('click', appendPage);
-  if (by === undefined) appendPage();
-  else sortBy(columns.indexOf(by));
+  if (sortColumn === undefined) appendPage();
+  else sortBy(columns.indexOf(sortColumn));
   const table = h('table', {}, h('thead', {}, h('tr', {}, ...headers)), body);
   const scrolls = { class: 'scrolls', tabindex: 0, role: 'group', 'aria-label': ariaLabel };
   return { parts: [h('div', scrolls, table), more], order: () => order };

@@ -194,7 +194,8 @@ export async function showPredictions(
   const headers = predictionHeaders(table, view, view.label);
   const { parts, order } = createSortedTable(columns, {
     rows: table.rows.length,
-    by: view.wanted < 0 ? undefined : columns.find(({ name }) => name === headers[1]),
+    sortColumn:
+      view.positiveClass < 0 ? undefined : columns.find(({ name }) => name === headers[1]),
     pageSize: view.pageSize,
     ariaLabel: 'Predictions',
   });

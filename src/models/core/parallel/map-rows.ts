@@ -128,13 +128,13 @@ const chunkRows = 512;
 const lineBytes = (cells: number) => align(cells, 8) * 8;
 
 /**
- * Rows to draw by weight. `rest`: the point in the cumulative weights of `partition` that selects the row.
+ * Rows to draw by weight. `weightOffset`: the point in the cumulative weights of `partition` that selects the row.
  * `to`: the row's destination offset in `buffer`.
  */
 type DrawRequest = {
   readonly weights: string;
   readonly buffer: string;
-  readonly rows: readonly { partition: number; rest: number; to: number }[];
+  readonly rows: readonly { partition: number; weightOffset: number; to: number }[];
 };
 
 const partitionRange = (ctx: PushContext<unknown, ThreadState>, partition: number): Range =>
@@ -153,10 +153,11 @@ function copyDrawnRows(
   const { kernels, state } = ctx;
   const data = ctx.data as Samples;
   const { first, last } = partitionRange(ctx, partition);
-  for (const { partition: owner, rest, to } of request.rows) {
+  for (const { partition: owner, weightOffset, to } of request.rows) {
     if (owner !== partition) continue;
     const weights = ctx.buffer(request.weights) + first * 4;
-    const row = first + kernels.f32_draw(last - first, weights, weightsAddress(data, first), rest);
+    const row =
+      first + kernels.f32_draw(last - first, weights, weightsAddress(data, first), weightOffset);
     const at = ctx.buffer(request.buffer) + to;
     visitRows(state.rows, { first: row, last: row + 1 }, ({ directory }) => {
       const { columns, scale, storage } = data;

@@ -48,11 +48,11 @@ to ${text(scale.max)}; the thin line is the mean, ${text(mean)}.`,
 
 /** The cards of the clusters, or of a factor model's vectors. Undefined for other models. */
 function renderVectors(
-  { clusters, factors, score: what }: Explanation,
+  { clusters, factors, score: vectorName }: Explanation,
   pictures: readonly (string | undefined)[],
 ): string | undefined {
   if (clusters !== undefined) return renderClusters(clusters, pictures);
-  return factors && renderFactors(factors, { what, pictures });
+  return factors && renderFactors(factors, { vectorName, pictures });
 }
 
 /** The text of an HTML file. `pictures`: images of the vectors, for a model of images. */

@@ -62,16 +62,19 @@ export function renderClusters(
   return renderCards(cards, { min: -maxDistance, max: maxDistance }, pictures);
 }
 
-/** `what`: name of the vectors. */
+/** `vectorName`: name of the vectors. */
 export function renderFactors(
   factors: readonly Factor[],
-  { what, pictures }: { readonly what: string; readonly pictures: readonly (string | undefined)[] },
+  {
+    vectorName,
+    pictures,
+  }: { readonly vectorName: string; readonly pictures: readonly (string | undefined)[] },
 ): string {
   const weights = factors.flatMap(({ columns }) => columns.map(({ weight }) => weight));
   const maxWeight = maxAbs(weights);
   const cards = factors.map(({ factor, share, columns }): Card => ({
     number: factor,
-    name: `${what[0]!.toUpperCase()}${what.slice(1)} ${factor}`,
+    name: `${vectorName[0]!.toUpperCase()}${vectorName.slice(1)} ${factor}`,
     note: share === undefined ? undefined : `${percent(share)} of the data`,
     columns: columns.map(({ name, weight }) => {
       return { name: escapeHtml(name), value: Number(weight.toPrecision(3)), size: weight };

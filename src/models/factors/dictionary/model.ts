@@ -27,7 +27,7 @@ import type { FactorizeOptions } from '../factorize/layout.ts';
 import { defineCoding, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
 import { computeMeanAndStdDev, warnIfScalesDiffer } from '../../core/parallel/moments.ts';
-import { unauditedLockStep } from '../../core/unused.ts';
+import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
 
 const defaultLimits = { passes: 50, tolerance: 1e-3 };
@@ -80,8 +80,12 @@ const toFactorizeOptions = ({
 
 function computeCodes(session: Session, trained: TrainedModel, data: Samples) {
   const facts = trained.facts as SparseCodingFacts;
-  const first = tensorAddress(trained, 'dictionary');
-  return encodeRows(session, data, { ...toFactorizeOptions(facts), coder: facts.transform, first });
+  const initialFactors = tensorAddress(trained, 'dictionary');
+  return encodeRows(session, data, {
+    ...toFactorizeOptions(facts),
+    coder: facts.transform,
+    first: initialFactors,
+  });
 }
 
 type Request = TrainRequest<Samples, OptionValues<typeof options>>;
@@ -98,8 +102,13 @@ async function trainRows(session: Session, request: Request): Promise<FitResult>
   }
   const nonzeros = Math.min(atoms, modelOptions.nonzeros ?? Math.ceil(atoms / 10));
   const facts = { atoms, lambda, nonNegative, transform, nonzeros };
-  const first = from === undefined ? 0 : tensorAddress(from, 'dictionary');
-  const trainOptions = { coder: 'lasso', batchSize, first, fresh: from === undefined } as const;
+  const initialFactors = from === undefined ? 0 : tensorAddress(from, 'dictionary');
+  const trainOptions = {
+    coder: 'lasso',
+    batchSize,
+    first: initialFactors,
+    fresh: from === undefined,
+  } as const;
   const result = await factorize(session, data, {
     seed,
     partitions,
@@ -120,10 +129,10 @@ async function trainRows(session: Session, request: Request): Promise<FitResult>
 
 /** Relative error ‖X − C D‖ / ‖X‖, and the mean objective of a row, which can be compared between data sets. */
 const computeMetrics = (
-  [objective = NaN, left = NaN, squares = NaN]: readonly number[],
+  [objective = NaN, lossValue = NaN, sumSquares = NaN]: readonly number[],
   rows: number,
 ) => ({
-  error: relativeError(left, squares),
+  error: relativeError(lossValue, sumSquares),
   meanObjective: objective / rows,
 });
 
@@ -142,7 +151,7 @@ export const sparseCoding = defineModel({
   defaultPasses: defaultLimits.passes,
   tolerance: improvementTolerance(defaultLimits.tolerance),
   unused: ({ transform }) => ({
-    ...unauditedLockStep,
+    ...lockStepUnusedOptions,
     nonzeros: transform !== 'omp' && 'without --transform omp',
   }),
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),

@@ -36,7 +36,7 @@ import { resolveDirectionCount, subspaceProgram } from '../pca/subspace.ts';
 import { drawPairs, readPairs } from './pairs.ts';
 import { findPreconditioner, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
-import { unauditedLockStep } from '../../core/unused.ts';
+import { lockStepUnusedOptions } from '../../core/unused.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
@@ -244,7 +244,7 @@ export const dml = defineModel({
   options,
   defaultPasses: defaultLimits.passes,
   tolerance: improvementTolerance(defaultLimits.tolerance),
-  unused: () => unauditedLockStep,
+  unused: () => lockStepUnusedOptions,
   state(stored) {
     const [rank, features] = [stored.count('rank', 1), stored.count('features', 1)];
     stored.floats('matrix', [rank, features]);

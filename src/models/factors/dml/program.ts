@@ -34,12 +34,12 @@ export type DmlOptions = {
   readonly margin: number;
   readonly near: Pairs;
   readonly far: Pairs;
-  /** Addresses. `scales`: s, d f32. `axes`: the map for choosing pairs; `first`: the initial L; both rank × d f32. */
+  /** Addresses. `scales`: s, d f32. `axes`: the map for choosing pairs; `initialMap`: the initial L; both rank × d f32. */
   readonly scales: number;
   readonly axes: number;
-  readonly first: number;
+  readonly initialMap: number;
   /** True if the initial L already has the right scale, as in a warm start. */
-  readonly sized: boolean;
+  readonly isScaled: boolean;
   /** Address of p, d f32, if the solver's variables are L / p, column by column. */
   readonly preconditioner?: number;
   readonly passes: number;
@@ -79,8 +79,8 @@ export const dmlProgram = mapRows({
       const factor = { V: ctx.buffer('V'), panels: ctx.buffer('panels') };
       const blockOptions = { width, work, origin: ctx.buffer('origin'), sums: 0 };
       each({}, (rows, at) => {
-        forEachRowBlock(ctx, rows, blockOptions, ({ first, count, z, times }) => {
-          times(factor);
+        forEachRowBlock(ctx, rows, blockOptions, ({ first, count, z, multiply }) => {
+          multiply(factor);
           const to = at('z') + first * width * 4;
           ctx.arena.copy(to, z, count * width * 4);
         });
@@ -91,8 +91,8 @@ export const dmlProgram = mapRows({
       const { width } = ctx.shape;
       const blockOptions = { width, work, origin: ctx.buffer('origin'), sums };
       each({}, (rows, at) => {
-        forEachRowBlock(ctx, rows, blockOptions, ({ first, collect }) =>
-          collect(at('u') + first * width * 4),
+        forEachRowBlock(ctx, rows, blockOptions, ({ first, addTransposedProduct }) =>
+          addTransposedProduct(at('u') + first * width * 4),
         );
       });
     },
@@ -128,9 +128,9 @@ export const dmlProgram = mapRows({
 
     const { value, pass, fall } = yield* walkPasses<DmlOptions, MapCall, void, State>(ctx, {
       *begin() {
-        if (options.first !== options.axes) map.setMatrix(options.first);
-        if (!options.sized && options.first !== options.axes) yield* map.place();
-        if (!options.sized) map.scaleToMargin();
+        if (options.initialMap !== options.axes) map.setMatrix(options.initialMap);
+        if (!options.isScaled && options.initialMap !== options.axes) yield* map.place();
+        if (!options.isScaled) map.scaleToMargin();
         return { value: yield* map.evaluate(), pass: 1, fall: 1, next: 0, steps: [] };
       },
       *pass(state) {

@@ -49,7 +49,7 @@ export async function factorize(session: Session, data: Samples, request: Factor
     objective,
     passes,
     fall: improvement,
-    /** `loss`: the loss, ½ ‖X − W H‖² or the divergence. `squares`: ‖X‖². */
+    /** `lossValue`: ½ ‖X − W H‖² or the divergence. `sumSquares`: ‖X‖². */
     left: loss,
     squares,
     /** For each vector, the sum of its codes w over the rows. */
@@ -73,8 +73,8 @@ export const encodeRows = (
   });
 
 /** ‖X − W H‖ / ‖X‖ */
-export const relativeError = (loss: number, squares: number): number =>
-  squares > 0 ? Math.sqrt((2 * Math.max(0, loss)) / squares) : 0;
+export const relativeError = (loss: number, sumSquares: number): number =>
+  sumSquares > 0 ? Math.sqrt((2 * Math.max(0, loss)) / sumSquares) : 0;
 
 type CodingSpec = {
   /** `name`: the term for one vector, such as "atom". `count`, `tensor`: keys of the vectors' count and tensor. */

@@ -254,12 +254,12 @@ export const factorizeRows = mapRows({
             if (!isFinal)
               add(sumWeightedSquares(ctx, { count, length: align(d, 4), x, weights }) / 2);
           }
-          block.times({ V, panels });
+          block.multiply({ V, panels });
           const value = updateCodes(ctx, { count, weights, z, w, work }, isFinal);
           if (!isFinal || data.storage === 'csr') add(value);
           if (!isFinal) {
             kernels.codes_gram(count, k, width, weights, w, moments);
-            block.collect(weights === 0 ? w : applyWeights(count, weights, w, z));
+            block.addTransposedProduct(weights === 0 ? w : applyWeights(count, weights, w, z));
             return;
           }
           applyWeights(count, weights, w, z);

@@ -77,7 +77,7 @@ function createFileStore({ arena, buffer }: StoreContext, spill: RatingFile): Ar
     let end = 0;
     for (const array of arrays) {
       const offset = align(end, 16);
-      file.write({ at: unit * unitBytes + offset, address: array.at, bytes: array.bytes });
+      file.write({ fileOffset: unit * unitBytes + offset, address: array.at, bytes: array.bytes });
       offsets.push(offset);
       // The padding before an empty array is never written, so it must not be read back.
       if (array.bytes > 0) end = offset + array.bytes;
@@ -104,7 +104,7 @@ function createFileStore({ arena, buffer }: StoreContext, spill: RatingFile): Ar
       const buffer = pool.acquire(bytes);
       opened = { ...buffer, unit };
       withSpill(arena, { ...spill, mode: 'read' }, (file) =>
-        file.read({ at: unit * unitBytes, address: buffer.at, bytes }),
+        file.read({ fileOffset: unit * unitBytes, address: buffer.at, bytes }),
       );
       return buffer.at;
     },
@@ -113,7 +113,7 @@ function createFileStore({ arena, buffer }: StoreContext, spill: RatingFile): Ar
       assert(opened?.unit === unit, 'the arrays are open');
       const address = opened.at + from;
       withSpill(arena, { ...spill, mode: 'write' }, (file) =>
-        file.write({ at: unit * unitBytes + from, address, bytes: bytes - from }),
+        file.write({ fileOffset: unit * unitBytes + from, address, bytes: bytes - from }),
       );
     },
   };

@@ -9,7 +9,7 @@ import { contiguousBuffers } from './shards.ts';
 import {
   sides,
   getRatings,
-  sideSize,
+  countUsersOrItems,
   mfShape,
   gridEntryBytes,
   countBytes,
@@ -28,8 +28,8 @@ export function commonBuffers(
   const testChunks = options.test?.blocks.length ?? 0;
   const perSide = sides.flatMap((side) => [
     // `Rank` maps an id to its row, and `Part` maps a row to its part. Every host needs both to sort the ratings.
-    { name: `${side}Rank`, bytes: sideSize(setup, side) * 4 },
-    { name: `${side}Part`, bytes: sideSize(setup, side) * 4 },
+    { name: `${side}Rank`, bytes: countUsersOrItems(setup, side) * 4 },
+    { name: `${side}Part`, bytes: countUsersOrItems(setup, side) * 4 },
     { name: `${side}Starts`, bytes: (grid + 1) * 4 },
   ]);
   // Buffer size for one range of rows, which factor-tensors.ts reorders by id.

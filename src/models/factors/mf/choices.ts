@@ -80,7 +80,7 @@ function getItemChoiceRows(ctx: MfContext, part: number) {
 }
 
 /** Phases on the items of one part, shared by all solvers. */
-export const choicePhases = {
+export const choiceFactorPhases = {
   startChoices(ctx: MfContext, part: number) {
     const bytesPerRow = choiceRowBytes(ctx);
     for (const side of sides) ensurePiece(ctx, `${side}Choices`, { side, part, bytesPerRow });
@@ -126,7 +126,7 @@ export function* learnChoices(
   accumulate: (side: Side, share: number) => PhaseSteps<void>,
 ): PhaseSteps<void> {
   if (choiceRowBytes(ctx) === 0) return;
-  const run: PhaseRunner<typeof choicePhases> = runPhase;
+  const run: PhaseRunner<typeof choiceFactorPhases> = runPhase;
   const parts = onParts(ctx, grid);
   const sample = Math.min(1, sampleRatings / getRatings(ctx).count);
   yield* run('startChoices', parts);
@@ -143,7 +143,7 @@ export function* learnChoices(
 
 /** The phases for sgd, which visits the ratings block by block in its grid. */
 export const gridChoicePhases = {
-  ...choicePhases,
+  ...choiceFactorPhases,
   /** Adds a block's ratings to the user or item rows. Then sends the block's items to the host that needs them next. */
   choose(
     ctx: MfContext,

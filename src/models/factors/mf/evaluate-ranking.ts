@@ -27,9 +27,9 @@ type MfRankOptions = {
   readonly userRows: number;
   readonly itemRows: number;
   /** items × i32, the most popular first. */
-  readonly popular: number;
+  readonly itemsByPopularity: number;
   /** End offsets of the lists, and the concatenated lists. Each user has two: liked items, then known items. */
-  readonly ends: number;
+  readonly listEnds: number;
   readonly lists: number;
   readonly users: number;
 };
@@ -45,7 +45,7 @@ export const mfRank = defineProgram<MfRankOptions, PartitionWork, number>({
     const { items } = getRatings(ctx);
     const { i32 } = arena;
     const list = (index: number) => {
-      const ends = options.ends / 4 + index;
+      const ends = options.listEnds / 4 + index;
       const from = index === 0 ? 0 : i32[ends - 1]!;
       return i32.subarray(options.lists / 4 + from, options.lists / 4 + i32[ends]!);
     };
@@ -54,7 +54,10 @@ export const mfRank = defineProgram<MfRankOptions, PartitionWork, number>({
       const row = options.userRows + i * options.rowBytes;
       rankedUsers.push({ row, liked: new Set(list(2 * i)), known: list(2 * i + 1) });
     }
-    const popular = i32.subarray(options.popular / 4, options.popular / 4 + items);
+    const popular = i32.subarray(
+      options.itemsByPopularity / 4,
+      options.itemsByPopularity / 4 + items,
+    );
     const { k, rowBytes, itemRows } = options;
     const tools = { kernels, arena, work, poll: () => ctx.poll() };
     const sums = rankUsers({ ...tools, k, items, itemRows, rowBytes, popular }, rankedUsers);
@@ -132,8 +135,8 @@ export async function evaluateRanking(
     rowBytes: packedRowBytes(factors),
     userRows: packRows(session, trained, 'user', { factors, only: users }),
     itemRows: packRows(session, trained, 'item', { factors }),
-    popular: allocateIntegers(arena, await listPopularItems(session, trained, seen)),
-    ends: allocateIntegers(
+    itemsByPopularity: allocateIntegers(arena, await listPopularItems(session, trained, seen)),
+    listEnds: allocateIntegers(
       arena,
       lists.map((list) => (end += list.length)),
     ),

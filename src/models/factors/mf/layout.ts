@@ -39,7 +39,7 @@ export type MfOptions = {
   readonly bias: boolean;
   readonly learningRate: number;
   /** Number of times that a diverging learning rate is halved before training fails. */
-  readonly halvings: number;
+  readonly maxHalvings: number;
   readonly passes: number;
   /** Grid size G; 0 chooses it from the data. */
   readonly blocks: number;
@@ -62,7 +62,7 @@ export function getRatings({ data }: { readonly data: Dataset }): Ratings {
 }
 
 /** Number of users or items. */
-export const sideSize = (setup: { readonly data: Dataset }, side: Side): number =>
+export const countUsersOrItems = (setup: { readonly data: Dataset }, side: Side): number =>
   getRatings(setup)[`${side}s`];
 
 /** Data and options, from which all sizes follow. */
@@ -126,7 +126,7 @@ export function openGridBlock(
 
 /** Bytes of the rating counts of all users and items: │ users × i32 │ items × i32 │. */
 export const countBytes = (setup: { readonly data: Dataset }): number =>
-  (sideSize(setup, 'user') + sideSize(setup, 'item')) * 4;
+  (countUsersOrItems(setup, 'user') + countUsersOrItems(setup, 'item')) * 4;
 
 export const resultsBytes = 80;
 /** f64 cells of the results buffer. */

@@ -142,7 +142,7 @@ function createCommonOptions(request: MfRequest, values: ResolvedOptions): MfOpt
     shrinkage: values.shrinkage ?? defaultShrinkage,
     bias: values.bias && !values.implicit,
     learningRate: values.learningRate ?? defaultLearningRate(request.data),
-    halvings: values.learningRate === undefined ? 6 : 0,
+    maxHalvings: values.learningRate === undefined ? 6 : 0,
     blocks: values.blocks,
     passes: request.passes ?? defaultPassCount(values.solver, request.data),
     test: request.test,
@@ -184,7 +184,7 @@ export function resolveSolverConfig(request: MfRequest) {
     tolerance: request.tolerance ?? defaultTolerance,
     schedule: values.schedule,
     continuation: values.continuation && !values.implicit,
-    nearBytes: limits.remoteRowCacheBytes,
+    rowCacheBytes: limits.remoteRowCacheBytes,
   };
   return { solver, options } as const;
 }

@@ -32,7 +32,7 @@ import {
   ratingSteps,
   readResult,
   sides,
-  sideSize,
+  countUsersOrItems,
   type MfOptions,
   type MfShape,
   type Side,
@@ -78,7 +78,7 @@ function countChunk(ctx: MfContext, index: number): void {
 /** Addresses of the total rating counts per user and per item, on the scheduler's host. */
 export function locateCounts(ctx: Pick<Context<unknown>, 'pieces' | 'data'>) {
   const user = ctx.pieces('counts').at(0);
-  return { user, item: user + sideSize(ctx, 'user') * 4 };
+  return { user, item: user + countUsersOrItems(ctx, 'user') * 4 };
 }
 
 /** Fills in the row-to-part maps for the rows of one part. */
@@ -165,10 +165,14 @@ export function* orderSides(
   const run: PhaseRunner<typeof commonPhases> = runPhase;
   // Reuse this buffer as scratch: the workers' counts are already summed, and the parts are not marked yet.
   const scratch = ctx.buffer('workerCounts');
-  const orders = { user: scratch, item: scratch + sideSize(ctx, 'user') * 4 };
+  const orders = { user: scratch, item: scratch + countUsersOrItems(ctx, 'user') * 4 };
   for (const side of sides) {
     const at = (name: string) => ctx.buffer(side + name);
-    const [size, seed, counts] = [sideSize(ctx, side), seeds[side], locateCounts(ctx)[side]];
+    const [size, seed, counts] = [
+      countUsersOrItems(ctx, side),
+      seeds[side],
+      locateCounts(ctx)[side],
+    ];
     const [order, rank, sorted, starts] = [orders[side], at('Rank'), at('Part'), at('Starts')];
     const partition = (cost: number) =>
       call(ctx, 'mf_order', {

@@ -39,9 +39,9 @@ type MfRecommendOptions = {
   readonly ranking: Pick<Scorer, 'rowBytes' | 'users' | 'items'>;
   readonly ratings: Scorer;
   /** Number of items. */
-  readonly size: number;
+  readonly itemCount: number;
   /** items × u8: 1 for items that are never recommended. */
-  readonly rare: number;
+  readonly rareItemMask: number;
   readonly users: readonly { readonly user: number; readonly known: readonly number[] }[];
   readonly top: number;
 };
@@ -67,7 +67,7 @@ const readTopList = ({ i32, f32 }: Arena, at: number, top: number, count: number
 /** Addresses of the users' result lists, of their lengths, and of scratch memory. */
 type SearchBuffers = Readonly<Record<'found' | 'counts' | 'scratch', number>>;
 
-const scratchBytes = ({ size, top }: SearchRequest) => align(size, 16) + top * 4 + 16;
+const scratchBytes = ({ itemCount, top }: SearchRequest) => align(itemCount, 16) + top * 4 + 16;
 
 type Tools = Pick<Session['host'], 'arena' | 'kernels'>;
 type UserSearch = SearchBuffers & { readonly k: number };
@@ -75,15 +75,23 @@ type UserSearch = SearchBuffers & { readonly k: number };
 /** Finds the top items for `users[k]`, and writes them to that user's list. */
 function findTopItems(
   { arena, kernels }: Tools,
-  { size, ranking, rare, top, users }: Omit<MfRecommendOptions, 'ratings'>,
+  { itemCount, ranking, rareItemMask, top, users }: Omit<MfRecommendOptions, 'ratings'>,
   { found: lists, counts, scratch: marks, k }: UserSearch,
 ): void {
   const { user, known } = users[k]!;
-  arena.copy(marks, rare, size);
+  arena.copy(marks, rareItemMask, itemCount);
   for (const item of known) arena.u8[marks + item] = 1;
   const list = lists + k * topListBytes(top);
   const userRow = ranking.users + user * ranking.rowBytes;
-  const count = kernels.mf_top(size, ranking.rowBytes, top, marks, userRow, ranking.items, list);
+  const count = kernels.mf_top(
+    itemCount,
+    ranking.rowBytes,
+    top,
+    marks,
+    userRow,
+    ranking.items,
+    list,
+  );
   arena.i32[counts / 4 + k] = count;
 }
 
@@ -93,12 +101,12 @@ function findTopItems(
  */
 function predictTopRatings(
   tools: Tools,
-  { size, ratings, top, users }: MfRecommendOptions,
+  { itemCount, ratings, top, users }: MfRecommendOptions,
   { found: lists, counts, scratch, k, item }: UserSearch & { readonly item?: number },
 ): void {
   const { i32 } = tools.arena;
   const [list, count] = [lists + k * topListBytes(top), i32[counts / 4 + k]!];
-  const user = scratch + align(size, 16);
+  const user = scratch + align(itemCount, 16);
   i32.fill(users[k]!.user, user / 4, user / 4 + count);
   const pairs = { count, user, item: item ?? list, value: 0 };
   predictRatings(tools, ratings, pairs, { out: list + top * 4, sums: 0 });
@@ -307,7 +315,11 @@ async function searchAll(
   const listMemory = arena.allocate(users.length * topListBytes(top));
   const lists = { found: listMemory, counts: arena.allocate(users.length * 4) };
   if (users.length > 1) {
-    const data: Ratings = { ...noRatings, users: getMfFacts(trained).users, items: request.size };
+    const data: Ratings = {
+      ...noRatings,
+      users: getMfFacts(trained).users,
+      items: request.itemCount,
+    };
     const options = { ...request, ...packBoth(session, trained, requestedUsers), ...lists };
     await runLocal(session, mfRecommend, { data, partitions: host.threads, options });
   }
@@ -362,8 +374,8 @@ export async function recommend(
   const { marks, counts } = await markRareItems(session, trained, leastRatings);
   const listSize = Math.min(top, items);
   const request = {
-    size: items,
-    rare: marks,
+    itemCount: items,
+    rareItemMask: marks,
     users: users.filter(({ user }) => user >= 0),
     top: listSize,
   };

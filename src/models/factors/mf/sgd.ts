@@ -51,7 +51,7 @@ import {
   resultsBytes,
   writeResults,
   sides,
-  sideSize,
+  countUsersOrItems,
   slicesPerBlock,
   computeRatingStats,
   type MfOptions,
@@ -109,7 +109,7 @@ function computeRates(ctx: MfContext, side: Side, part: number): void {
   const { base, decay, prior } = locateRates(ctx, side, part, count);
   const lambda = readResult(ctx, 'lambda') / readResult(ctx, 'scale');
   const { shrinkage: c } = ctx.options;
-  const mean = getRatings(ctx).count / sideSize(ctx, side);
+  const mean = getRatings(ctx).count / countUsersOrItems(ctx, side);
   const decaysPerPass = isItem ? ctx.state.shape.grid * slicesPerBlock : 1;
   call(ctx, 'mf_rates', {
     n: count,
@@ -233,7 +233,7 @@ function* runStrata(ctx: Scheduler<MfOptions>, costs: Costs, state?: State): Pha
   const { grid, rowBytes } = mfShape(ctx);
   const needsCopies = options.test !== undefined && ctx.hosts.length > 1;
   for (let t = 0; t < grid; t++) {
-    const blocks = onStratum(ctx, { grid, t }, costs.of);
+    const blocks = onStratum(ctx, { grid, t }, costs.estimate);
     if (state === undefined) {
       yield* run('blocks', blocks, { step: undefined, shouldBroadcast: false });
       continue;
@@ -242,15 +242,15 @@ function* runStrata(ctx: Scheduler<MfOptions>, costs: Costs, state?: State): Pha
     const eta = currentLearningRate(options, state) * (1 - (pass + t / grid) / options.passes);
     const shouldBroadcast = needsCopies && t + 1 === grid;
     yield* inFlight(ctx, blocks, run('blocks', blocks, { step: { eta, weight }, shouldBroadcast }));
-    blocks.forEach((workerBlocks, worker) => costs.measured(workerBlocks, ctx.pushMs(worker)));
-    if (shouldBroadcast) ctx.share('shownItems', 0, sideSize(ctx, 'item') * rowBytes);
+    blocks.forEach((workerBlocks, worker) => costs.recordTime(workerBlocks, ctx.pushMs(worker)));
+    if (shouldBroadcast) ctx.share('shownItems', 0, countUsersOrItems(ctx, 'item') * rowBytes);
   }
   return sumBuffer(ctx, 'losses', grid * grid);
 }
 
 /** Restarts with half the learning rate. @throws ERR_NOT_FINITE if the user set the rate, or no halvings are left */
 function* restartWithLowerRate(ctx: Scheduler<MfOptions>, state: State): PhaseSteps<void> {
-  if (state.tried === ctx.options.halvings) {
+  if (state.tried === ctx.options.maxHalvings) {
     const where = `tables "users" and "items": the error is not finite`;
     const remedy = `training diverged: use a --learning-rate below ${currentLearningRate(ctx.options, state)}`;
     throw new SystemError('ERR_NOT_FINITE', `${where}; ${remedy}`);

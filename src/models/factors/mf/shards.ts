@@ -18,7 +18,14 @@ import type { ShardedState } from '../../../engine/program/pass-state.ts';
 import type { BufferSpec, Context, Setup } from '../../../engine/program/program.ts';
 import { firstWorkerOfPart } from '../../core/parallel/phases.ts';
 import { choiceRowBytes } from './choice-sizes.ts';
-import { mfShape, sides, sideSize, type MfOptions, type MfShape, type Side } from './layout.ts';
+import {
+  mfShape,
+  sides,
+  countUsersOrItems,
+  type MfOptions,
+  type MfShape,
+  type Side,
+} from './layout.ts';
 import type { MfContext } from './context.ts';
 
 const rowNames = ['users', 'items', 'userChoices', 'itemChoices'] as const;
@@ -42,7 +49,7 @@ export function contiguousBuffers(
 ): readonly BufferSpec[] {
   const { options, hosts } = setup;
   if (hosts.length > 1) {
-    const bytes = sideSize(setup, 'item') * Math.max(rowBytes, choiceRowBytes(setup));
+    const bytes = countUsersOrItems(setup, 'item') * Math.max(rowBytes, choiceRowBytes(setup));
     return options.test === undefined ? [] : [{ name: 'shownItems', bytes }];
   }
   return rowNames
@@ -51,7 +58,7 @@ export function contiguousBuffers(
       const bytesPerRow = name.endsWith('Choices') ? choiceRowBytes(setup) : rowBytes;
       return {
         name: `all ${name}`,
-        bytes: sideSize(setup, isItems(name) ? 'item' : 'user') * bytesPerRow,
+        bytes: countUsersOrItems(setup, isItems(name) ? 'item' : 'user') * bytesPerRow,
       };
     });
 }
@@ -91,7 +98,7 @@ export function sgdPieceBytes(setup: Setup<MfOptions>): number {
   const { rowBytes } = mfShape(setup);
   return sides.reduce((sum, side) => {
     const bytesPerRow = pieceRowBytes(setup, side, rowBytes) + 8 + (side === 'user' ? 8 : 12);
-    return sum + sideSize(setup, side) * bytesPerRow;
+    return sum + countUsersOrItems(setup, side) * bytesPerRow;
   }, 0);
 }
 

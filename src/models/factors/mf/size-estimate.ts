@@ -4,7 +4,7 @@ import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { overAllocation } from '../../../engine/dataset/rows/buffer-pool.ts';
 import type { AnyProgram, Setup } from '../../../engine/program/program.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate.ts';
-import { countBytes, mfShape, sides, sideSize, type MfOptions } from './layout.ts';
+import { countBytes, mfShape, sides, countUsersOrItems, type MfOptions } from './layout.ts';
 import { resolveSolverConfig, type MfRequest } from './options.ts';
 import { gatherBytes, rowsShape } from './rows/layout.ts';
 import { rowCacheBytes } from './rows/row-cache.ts';
@@ -40,7 +40,7 @@ function shardedBytes(setup: Setup<MfOptions>, config: ReturnType<typeof resolve
   const extraRowBytes = 8 + (options.solver === 'ccd' ? 4 * b : 0);
   const all = sides.reduce(
     (sum, side) =>
-      sum + sideSize(setup, side) * (pieceRowBytes(setup, side, rowBytes) + extraRowBytes),
+      sum + countUsersOrItems(setup, side) * (pieceRowBytes(setup, side, rowBytes) + extraRowBytes),
     0,
   );
   return { all, copied: rowCacheBytes({ ...setup, options }) };

@@ -31,7 +31,7 @@ import type { FactorizeOptions } from '../factorize/layout.ts';
 import { defineCoding, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
 import { summarizeParts, computePartShares, listParts } from './parts.ts';
-import { unauditedLockStep } from '../../core/unused.ts';
+import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
 
 const defaultLimits = { passes: 500, tolerance: 1e-5 };
@@ -218,7 +218,7 @@ export const nmf = defineModel({
   defaultPasses: defaultLimits.passes,
   tolerance: improvementTolerance(defaultLimits.tolerance),
   unused: ({ lambda, loss }) => ({
-    ...unauditedLockStep,
+    ...lockStepUnusedOptions,
     l1Ratio: lambda === 0 && 'without --lambda',
     solver: loss === 'kullback-leibler' && 'with --loss kullback-leibler',
   }),

@@ -38,7 +38,7 @@ import { project } from '../project.ts';
 import type { SubspaceOptions } from './subspace.ts';
 import { resolveDirectionCount, subspaceBytes, subspaceProgram } from './subspace.ts';
 import { createWhitenFacts, computeWhiteningFactors, type WhitenFacts } from './whiten.ts';
-import { unauditedLockStep } from '../../core/unused.ts';
+import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
@@ -195,8 +195,8 @@ async function train(session: Session, request: Request): Promise<FitResult> {
     : resolveDirectionCount(data, { option: 'components', requested, usual: defaultComponents });
   if (from !== undefined) checkShape(from, 'components', componentCount);
   const { total, columnVariances, places: addresses } = await prepareColumns(session, request);
-  const first = from === undefined ? 0 : tensorAddress(from, 'components');
-  const search = { first, ...limits, seed, partitions, ...addresses };
+  const initialVectors = from === undefined ? 0 : tensorAddress(from, 'components');
+  const search = { initialVectors, ...limits, seed, partitions, ...addresses };
   const biasFactor = (data.rows - 1) / data.rows;
   // The variances of the search are divided by rows − 1, but whole weights count rows too.
   const effectiveRows = data.weights?.areWhole === true ? data.weights.sum : data.rows;
@@ -292,7 +292,7 @@ export const pca = defineModel({
     default: defaultLimits.tolerance,
     min: 0,
   }),
-  unused: () => unauditedLockStep,
+  unused: () => lockStepUnusedOptions,
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
   startsAnew: ({ components = 1 }) =>
     components < 1 ? 'the number of --components follows from the data' : undefined,

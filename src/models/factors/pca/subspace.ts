@@ -35,7 +35,7 @@ export type SubspaceOptions = {
   readonly means: number;
   readonly origin: number;
   /** Address of the initial vectors, components × d f32. 0 means a random start. */
-  readonly first: number;
+  readonly initialVectors: number;
   readonly passes: number;
   readonly tolerance: number;
   /** Missing numbers (NaN) of dense rows count as 0. */
@@ -130,8 +130,10 @@ function initializeBlock(space: Basis): number {
   const count = Math.min(W, d);
   for (let j = 0; j < d; j++) {
     for (let t = 0; t < W; t++) {
-      const hasInitial = options.first > 0 && t < k;
-      const value = hasInitial ? arena.f32[options.first / 4 + t * d + j]! : prng.uniform() - 0.5;
+      const hasInitial = options.initialVectors > 0 && t < k;
+      const value = hasInitial
+        ? arena.f32[options.initialVectors / 4 + t * d + j]!
+        : prng.uniform() - 0.5;
       arena.f64[space.block.at / 8 + j * W + t] = t < count ? value : 0;
     }
   }
@@ -380,13 +382,18 @@ export const subspaceProgram = mapRows({
       const blockOptions = { width, work, origin: ctx.options.origin, sums };
       const totals = sums + d * width * 8;
       each({}, (rows, _, weights) =>
-        forEachRowBlock(ctx, rows, blockOptions, ({ first, count, x, z, times, collect }) => {
-          if (ctx.options.gaps === true) ctx.kernels.rows_complete(count, d, x, 0, 0, 0);
-          times(factor);
-          const rowWeights = weights === 0 ? 0 : weights + first * 8;
-          ctx.kernels.rows_shift(count, width, ctx.buffer('c'), rowWeights, z, totals);
-          collect();
-        }),
+        forEachRowBlock(
+          ctx,
+          rows,
+          blockOptions,
+          ({ first, count, x, z, multiply, addTransposedProduct }) => {
+            if (ctx.options.gaps === true) ctx.kernels.rows_complete(count, d, x, 0, 0, 0);
+            multiply(factor);
+            const rowWeights = weights === 0 ? 0 : weights + first * 8;
+            ctx.kernels.rows_shift(count, width, ctx.buffer('c'), rowWeights, z, totals);
+            addTransposedProduct();
+          },
+        ),
       );
     },
   },

@@ -18,26 +18,26 @@ export function describeTensor(
 }
 
 export function encodeOnnxFile(
-  { nodes, constants, usesTables }: Graph,
+  { nodes, constants, usesMlDomain }: Graph,
   {
     name,
     version,
     inputs,
     outputs,
-    about,
+    metadata,
   }: {
     readonly name: string;
     readonly version: string;
     readonly inputs: readonly Uint8Array[];
     readonly outputs: readonly Uint8Array[];
     /** Metadata, as JSON by name. */
-    readonly about: Readonly<Record<string, unknown>>;
+    readonly metadata: Readonly<Record<string, unknown>>;
   },
 ): Uint8Array {
   const graph = encodeMessage({ 1: nodes, 2: name, 5: constants, 11: inputs, 12: outputs });
   const sets = [encodeMessage({ 2: operators })];
-  if (usesTables) sets.push(encodeMessage({ 1: tableDomain, 2: tableOperators }));
-  const entries = Object.entries(about).map(([key, value]) =>
+  if (usesMlDomain) sets.push(encodeMessage({ 1: tableDomain, 2: tableOperators }));
+  const entries = Object.entries(metadata).map(([key, value]) =>
     encodeMessage({ 1: key, 2: JSON.stringify(value) }),
   );
   return encodeMessage({

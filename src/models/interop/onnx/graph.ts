@@ -17,7 +17,7 @@ export type Graph = {
   readonly nodes: readonly Uint8Array[];
   readonly constants: readonly Uint8Array[];
   /** True if some node uses an operator of the ai.onnx.ml domain (tables and trees). */
-  readonly usesTables: boolean;
+  readonly usesMlDomain: boolean;
   /** Adds a constant; returns its name. */
   constant(values: ArrayLike<number>, shape?: readonly number[]): string;
   /** Adds a float64 constant; returns its name. */
@@ -71,7 +71,7 @@ export function createGraph(): Graph {
   return {
     nodes,
     constants,
-    get usesTables() {
+    get usesMlDomain() {
       return usesTables;
     },
     constant: (values, shape = [values.length]) =>

@@ -162,6 +162,6 @@ export function writeOnnx(
     version,
     inputs,
     outputs: [output],
-    about: { classes, columns: columnNames },
+    metadata: { classes, columns: columnNames },
   });
 }

@@ -240,6 +240,6 @@ export function writeTableModel(
     version,
     inputs,
     outputs: described,
-    about: { classes: facts.classes, inputs: about },
+    metadata: { classes: facts.classes, inputs: about },
   });
 }

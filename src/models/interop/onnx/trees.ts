@@ -22,10 +22,10 @@ type Node = {
   readonly mode: 'BRANCH_LEQ' | 'BRANCH_EQ' | 'LEAF';
   readonly column: number;
   readonly value: number;
-  readonly yes: number;
-  readonly no: number;
+  readonly trueChild: number;
+  readonly falseChild: number;
   /** True if missing values go where the comparison is true. */
-  readonly missingYes: boolean;
+  readonly missingTracksTrue: boolean;
 };
 
 /** Contribution of a leaf to a score. */
@@ -51,16 +51,16 @@ function buildCategoryChain(
   // For an empty set the node tests for −1, which no category has.
   const tested = [...(testsLeft ? left : others)];
   if (tested.length === 0) tested.push(-1);
-  const [yes, no] = testsLeft ? [child, child + 1] : [child + 1, child];
+  const [trueChild, no] = testsLeft ? [child, child + 1] : [child + 1, child];
   return tested.map((value, i) => ({
     tree,
     id: i === 0 ? id : next + i - 1,
     mode: 'BRANCH_EQ',
     column: split.column(id),
     value,
-    yes,
-    no: i + 1 === tested.length ? no : next + i,
-    missingYes: split.has(id, 'missingLeft') === testsLeft,
+    trueChild,
+    falseChild: i + 1 === tested.length ? no : next + i,
+    missingTracksTrue: split.has(id, 'missingLeft') === testsLeft,
   }));
 }
 
@@ -78,7 +78,14 @@ function convertNodes(
       throw new SystemError('ERR_CONFIG', rule);
     }
     if (column < 0) {
-      const leaf = { mode: 'LEAF', column: 0, value: 0, yes: 0, no: 0, missingYes: false } as const;
+      const leaf = {
+        mode: 'LEAF',
+        column: 0,
+        value: 0,
+        trueChild: 0,
+        falseChild: 0,
+        missingTracksTrue: false,
+      } as const;
       nodes.push({ tree, id, ...leaf });
     } else if (source.has(id, 'category')) {
       const chain = buildCategoryChain(source, {
@@ -90,12 +97,21 @@ function convertNodes(
       next += chain.length - 1;
       nodes.push(...chain);
     } else {
-      const [value, yes, missingYes] = [
+      const [value, trueChild, missingTracksTrue] = [
         source.value(id),
         source.child(id),
         source.has(id, 'missingLeft'),
       ];
-      nodes.push({ tree, id, mode: 'BRANCH_LEQ', column, value, yes, no: yes + 1, missingYes });
+      nodes.push({
+        tree,
+        id,
+        mode: 'BRANCH_LEQ',
+        column,
+        value,
+        trueChild,
+        falseChild: trueChild + 1,
+        missingTracksTrue,
+      });
     }
   }
   return nodes;
@@ -143,9 +159,11 @@ export function sumTrees(
       nodes_modes: nodes.map(({ mode }) => mode),
       nodes_featureids: nodes.map(({ column }) => column),
       nodes_values: Float32Array.from(nodes, ({ value }) => value),
-      nodes_truenodeids: nodes.map(({ yes }) => yes),
-      nodes_falsenodeids: nodes.map(({ no }) => no),
-      nodes_missing_value_tracks_true: nodes.map(({ missingYes }) => Number(missingYes)),
+      nodes_truenodeids: nodes.map(({ trueChild }) => trueChild),
+      nodes_falsenodeids: nodes.map(({ falseChild }) => falseChild),
+      nodes_missing_value_tracks_true: nodes.map(({ missingTracksTrue }) =>
+        Number(missingTracksTrue),
+      ),
       target_treeids: leafWeights.map(({ tree }) => tree),
       target_nodeids: leafWeights.map(({ id }) => id),
       target_ids: leafWeights.map(({ to }) => to),

@@ -132,7 +132,7 @@ export function allocateColumnBuffer(
 export function writeToSpill(
   { arena }: ArenaContext,
   spill: SampleFile,
-  extent: { readonly at: number; readonly address: number; readonly bytes: number },
+  extent: { readonly fileOffset: number; readonly address: number; readonly bytes: number },
 ): void {
   withSpill(arena, { ...spill, mode: 'write' }, (file) => file.write(extent));
 }
@@ -157,13 +157,13 @@ export function readListedColumns(
   withSpill(arena, { ...spill, mode: 'read' }, ({ read }) => {
     for (; count < room.columns && first + count < list.count; count++) {
       const j = readInteger(arena, list.at + 4 * (first + count));
-      const { at, ...column } = dense
+      const { at: fileOffset, ...column } = dense
         ? { at: places.x + 4 * j * length, count: length }
         : locateColumn(ctx, columns, j);
       const bytes = column.count * (dense ? 4 : 8);
       if (count > 0 && used + bytes > maxBytes) break;
       assert(used + bytes <= room.bytes, 'the columns have room');
-      if (bytes > 0) read({ at, address: room.entries + used, bytes });
+      if (bytes > 0) read({ fileOffset, address: room.entries + used, bytes });
       arena.i32[room.starts / 4 + count] = used / 8;
       used += bytes;
     }
@@ -179,9 +179,9 @@ export function readColumnRange(
   { from, bytes }: { readonly from: number; readonly bytes: number },
 ): void {
   assert(bytes <= room.bytes, 'the columns have room');
-  const at = (dense ? places.x : places.entries) + from;
+  const fileOffset = (dense ? places.x : places.entries) + from;
   withSpill(arena, { ...spill, mode: 'read' }, ({ read }) =>
-    read({ at, address: room.entries, bytes }),
+    read({ fileOffset, address: room.entries, bytes }),
   );
 }
 
@@ -209,10 +209,10 @@ export function packListedColumns(
     poll();
     withSpill(arena, { ...columns.spill, mode: 'read' }, ({ read }) =>
       indices.forEach((j, k) => {
-        const { at, count } = locateColumn(ctx, columns, j);
+        const { at: fileOffset, count } = locateColumn(ctx, columns, j);
         if (count === 0) return;
         const address = to + 8 * next[k]!;
-        read({ at, address, bytes: 8 * count });
+        read({ fileOffset, address, bytes: 8 * count });
         kernels.sweep_move(count, firsts[p]!, address);
         next[k]! += count;
       }),

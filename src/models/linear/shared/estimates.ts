@@ -93,7 +93,7 @@ function createLinearModel(
     });
   }
   const addresses = { weights, intercept: facts['intercept'] === true ? intercept : 0, width };
-  return createClassifierModel(session, addresses, { what: '', unit: 'log odds' });
+  return createClassifierModel(session, addresses, { scoreLabel: '', unit: 'log odds' });
 }
 
 /** Sums over the rows of this host, for one output: a number, or a class against all others. */
@@ -101,12 +101,12 @@ type OutputSums = SandwichMoments & { predicted: number; rows: number };
 
 function addRows(
   {
-    lines,
+    linear,
     columns,
     loss,
     areWhole,
   }: {
-    lines: LinearModel;
+    linear: LinearModel;
     columns: readonly number[];
     loss: RegressionLoss | undefined;
     areWhole: boolean;
@@ -119,7 +119,7 @@ function addRows(
   const width = cells.length / weights.length;
   for (const [row, target] of targets.entries()) {
     const rowCells = cells.subarray(row * width, (row + 1) * width);
-    const scores = computeLinearScores(lines, rowCells);
+    const scores = computeLinearScores(linear, rowCells);
     for (let i = 0; i < columns.length; i++) x[i] = rowCells[columns[i]!]!;
     const [weight, count] = [weights[row]!, counts[row]!];
     // Integer weights are frequencies, of rows with independent errors. Others are sampling weights.
@@ -128,14 +128,14 @@ function addRows(
       const classIndex = outputSums.length === 1 ? 1 : k;
       const score = selectExplainedScore(scores, classIndex);
       const { gradient, hessian } =
-        lines.outputs > 1
+        linear.outputs > 1
           ? computeClassDerivatives(score, target === classIndex)
           : computeRegressionDerivatives(loss, target, score + offsets[row]!);
       addSandwichMoments(sums, x, {
         gradient: gradientWeight * gradient,
         hessian: weight * hessian,
       });
-      sums.predicted += count * toDisplayValue(lines.unit, score);
+      sums.predicted += count * toDisplayValue(linear.unit, score);
       sums.rows += count;
     }
   }
@@ -213,7 +213,7 @@ export function addEstimates<Values>(
     });
     addRows(
       {
-        lines: model,
+        linear: model,
         columns,
         loss: fitResult.facts['loss'] as RegressionLoss | undefined,
         areWhole: data.weights?.areWhole === true,

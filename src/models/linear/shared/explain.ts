@@ -63,13 +63,17 @@ export function explainLinearModel(
   { host }: Session,
   { facts: metadata }: TrainedModel,
   {
-    lines,
-    one,
+    linear,
+    classIndex,
     data,
-  }: { readonly lines: LinearModel; readonly one: number; readonly data: Samples | undefined },
+  }: {
+    readonly linear: LinearModel;
+    readonly classIndex: number;
+    readonly data: Samples | undefined;
+  },
 ): Explainer {
   const facts = metadata as ColumnMetadata;
-  const model = createExplainedModel(lines, one, {
+  const model = createExplainedModel(linear, classIndex, {
     facts,
     seen: facts.seen ?? (data && computeLocalFeatureStats(host.arena, data)),
   });
@@ -99,9 +103,9 @@ export function explainLinearModel(
   const origin = new Float64Array(facts.features);
   for (const { column, offset } of listOffsets(facts)) origin[column] = -offset;
   return {
-    what: lines.what,
-    unit: lines.unit,
-    intercept: selectExplainedScore(computeLinearScores(lines, origin), one),
+    what: linear.scoreLabel,
+    unit: linear.unit,
+    intercept: selectExplainedScore(computeLinearScores(linear, origin), classIndex),
     mean: model.meanScoreAfter(() => 0),
     fields,
     effectsOf(field) {
@@ -113,13 +117,13 @@ export function explainLinearModel(
   };
 }
 
-const logOddsLabels = { what: 'log odds of', unit: 'log odds' } as const;
+const logOddsLabels = { scoreLabel: 'log odds of', unit: 'log odds' } as const;
 
 /** Explains a classifier whose scores are log odds. */
 export function explainLinearClassifier(
   session: Session,
   trained: TrainedModel,
-  { one, data }: { readonly one: number; readonly data: Samples | undefined },
+  { one: classIndex, data }: { readonly one: number; readonly data: Samples | undefined },
 ): Explainer {
   const shape = trained.tensors.find(({ name }) => name === 'weights')?.shape ?? [];
   const addresses = {
@@ -128,5 +132,5 @@ export function explainLinearClassifier(
     width: shape[1] ?? 1,
   };
   const linear = createClassifierModel(session, addresses, logOddsLabels);
-  return explainLinearModel(session, trained, { lines: linear, one, data });
+  return explainLinearModel(session, trained, { linear, classIndex, data });
 }

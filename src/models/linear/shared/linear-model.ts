@@ -9,7 +9,7 @@ import { meanScore, fromDisplayValue, shiftBetween, type Weighted } from '../../
 
 /** Scores x·w + b: one for regression, else one for each class. */
 export type LinearModel = {
-  readonly what: string;
+  readonly scoreLabel: string;
   readonly unit: ScoreUnit;
   readonly outputs: number;
   getWeight(column: number, output: number): number;
@@ -30,7 +30,7 @@ export function createClassifierModel(
     /** Number of classes that have weights. */
     readonly width: number;
   },
-  labels: Pick<LinearModel, 'what' | 'unit'>,
+  labels: Pick<LinearModel, 'scoreLabel' | 'unit'>,
 ): LinearModel {
   const { f32 } = host.arena;
   const readWeight = (address: number, output: number) =>
@@ -56,7 +56,7 @@ export const createRegressionModel = (
     readonly loss: RegressionLoss | undefined;
   },
 ): LinearModel => ({
-  what: '',
+  scoreLabel: '',
   unit: isLogarithmic(loss) ? 'logarithm' : 'number',
   outputs: 1,
   getWeight: (column) => host.arena.f32[weights / 4 + column]!,

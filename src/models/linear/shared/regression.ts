@@ -152,6 +152,6 @@ export const linearRegressionBase = {
   ): Explainer {
     const { loss } = trained.facts as ScoringMetadata;
     const linear = createRegressionModel(session, { ...locateCoefficients(trained), loss });
-    return explainLinearModel(session, trained, { lines: linear, one: 0, data });
+    return explainLinearModel(session, trained, { linear, classIndex: 0, data });
   },
 };

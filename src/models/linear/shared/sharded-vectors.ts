@@ -19,37 +19,36 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { countOwnedColumns, inboxOffset, ownerOffset, type ShardContext } from './column-owners.ts';
 import { isInGroup, type VectorStore, type PartitionGroup } from './vector-ops.ts';
 
-/** The columns that this partition owns and partition `of` uses. A partition also has a link to itself. */
+/** The columns that this partition owns and partition `peer` uses. A partition also has a link to itself. */
 type Link = {
   readonly of: number;
   readonly count: number;
   /** Address of the columns' indices in the own vectors, i32. Unused in the self-link, which has all own columns. */
   readonly list: number;
   /**
-   * Address of the columns in `seen` of partition `of`. If `of` is on another host, this is a byte offset into that
-   * piece, and they are sent from `out`. That is where the sums of `of` arrive, so these must be used before a `show`.
+   * Address of the columns in `seen` of partition `peer`. If `peer` is on another host, this is a byte offset into that
+   * piece, and they are sent from `out`. That is where the sums of `peer` arrive, so these must be used before a `broadcast`.
    */
   readonly seen: number;
   readonly out: number | undefined;
-  /** `sums`: address of the sums over the rows of partition `of`. `every`: byte stride between vectors of sums. */
+  /** `sums`: address of the sums over the rows of `peer`. `stride`: bytes between vectors of sums. */
   readonly sums: number;
   readonly every: number;
 };
 
-/** Sums for partition `to` on another host. `from`: source address. `first`: target offset in its piece `given`. */
+/** Sums for partition `to` on another host. `from`: source address. `offset`: target in its piece `given`. */
 type OutgoingSums = {
   readonly to: number;
   readonly from: number;
   readonly count: number;
-  readonly first: number;
-  readonly every: number;
+  readonly offset: number;
+  readonly stride: number;
 };
 
 /** The columns of a partition's rows. */
 export type ColumnShard = {
   readonly partition: number;
   readonly width: number;
-  /** Number of columns that the partition owns, and number that its rows use. */
   readonly own: number;
   readonly all: number;
   /** Addresses of its pieces. `ids` holds the data's column index of each own column, i32. */
@@ -195,8 +194,8 @@ export function linkShard(ctx: ShardContext, columns: ColumnShard): ColumnShard 
       to: peer,
       from: summed + ownerOffset(ctx, partition, peer) * bytes,
       count: outgoingCount,
-      first: inboxOffset(ctx, peer, partition) * bytes,
-      every: inboxOffset(ctx, peer, partitions) * bytes,
+      offset: inboxOffset(ctx, peer, partition) * bytes,
+      stride: inboxOffset(ctx, peer, partitions) * bytes,
     });
   }
   return { ...columns, links, outgoing };
@@ -208,11 +207,11 @@ export function sendSums(
   { all, width, outgoing }: ColumnShard,
   { sums, isTurn }: { readonly sums: number; readonly isTurn: boolean },
 ): void {
-  for (const { to, from, count, first, every } of outgoing) {
+  for (const { to, from, count, offset, stride } of outgoing) {
     const worker = findPartIndex(ctx.partitions, ctx.workers, to);
     for (let i = 0; i < sums; i++) {
       const at = from + i * (all + 1) * width * 8;
-      const into = { name: 'given', piece: to, first: first + i * every };
+      const into = { name: 'given', piece: to, first: offset + i * stride };
       sendColumns(ctx, worker, { at, cells: count * width, isNarrow: isTurn && width > 1 }, into);
     }
   }
@@ -314,6 +313,6 @@ export function createShardStore(
       }
     },
     add: (factor, x, turn) => addSums(ctx, columns, { factor, x, part: 0, turn }),
-    show: (x, turn) => broadcastOwned(ctx, columns, x, turn),
+    broadcast: (x, turn) => broadcastOwned(ctx, columns, x, turn),
   };
 }

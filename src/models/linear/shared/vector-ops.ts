@@ -6,9 +6,9 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Kernels } from '../../../engine/memory/signatures.ts';
 
 /** Every n-th partition, from `first` on. */
-export type PartitionGroup = { readonly first: number; readonly every: number };
+export type PartitionGroup = { readonly first: number; readonly stride: number };
 export const isInGroup = (group: PartitionGroup | undefined, partition: number): boolean =>
-  group === undefined || partition % group.every === group.first;
+  group === undefined || partition % group.stride === group.first;
 
 /** A kernel call: its name, its range (`all` includes the intercept), and its remaining arguments. */
 type KernelCall = readonly [
@@ -42,7 +42,7 @@ export type VectorStore = {
   at(vector: string): number;
   sum(count: number, x: number): void;
   add(factor: number, x: number, group: PartitionGroup): void;
-  show(x: number, group?: PartitionGroup): void;
+  broadcast(x: number, group?: PartitionGroup): void;
 };
 
 type KernelContext = { readonly arena: Arena; readonly kernels: Kernels };
@@ -87,7 +87,7 @@ export function runVectorOps(
         store.add(op[1], at(op[2]), op[3]);
         break;
       case 'show':
-        store.show(at(op[1]), op[2]);
+        store.broadcast(at(op[1]), op[2]);
         break;
     }
   }

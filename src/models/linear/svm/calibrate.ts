@@ -107,7 +107,7 @@ export async function calibrate(
   for (let fold = 0; fold < folds; fold++) {
     const { held } = await solveMargin(session, request, {
       ...problem,
-      fold: { own: fold, of: folds },
+      fold: { index: fold, count: folds },
     });
     // Each row has a score in one fold, and 0 in the others.
     kernels.f32_add(cells, held, scores);

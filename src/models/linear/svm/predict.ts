@@ -44,16 +44,16 @@ function loadCalibratedSoftmax(session: Session, trained: TrainedModel): Softmax
 export function explainSvm(
   session: Session,
   trained: TrainedModel,
-  { one, data }: { readonly one: number; readonly data: Samples | undefined },
+  { one: classIndex, data }: { readonly one: number; readonly data: Samples | undefined },
 ): Explainer | undefined {
   if (isKernelModel(trained)) return undefined;
   const facts = getMetadata(trained);
   const addresses = facts.calibrated ? foldCalibration(session, trained) : locateWeights(trained);
   const labels = facts.calibrated
-    ? ({ what: 'log odds of', unit: 'log odds' } as const)
-    : ({ what: 'score of', unit: 'distance' } as const);
+    ? ({ scoreLabel: 'log odds of', unit: 'log odds' } as const)
+    : ({ scoreLabel: 'score of', unit: 'distance' } as const);
   const linear = createClassifierModel(session, addresses, labels);
-  return explainLinearModel(session, trained, { lines: linear, one, data });
+  return explainLinearModel(session, trained, { linear, classIndex, data });
 }
 
 /** The fraction of rows whose true class has the largest score. */

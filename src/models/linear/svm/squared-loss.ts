@@ -46,7 +46,7 @@ async function computeRowCosts(
     else readLabels(arena, data).forEach((k, row) => (cells[row]! *= classWeights[k]!));
   }
   if (fold === undefined) return { costs, mask: 0 };
-  kernels.folds_mask(localRows, data.first, fold.own, fold.of, seed, mask);
+  kernels.folds_mask(localRows, data.first, fold.index, fold.count, seed, mask);
   kernels.mask_weigh(localRows, mask, at);
   return { costs, mask };
 }

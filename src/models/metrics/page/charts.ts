@@ -56,8 +56,8 @@ export function precisionChart(
 
 /** The bars below the curve show the number of rows in each bin. */
 export function calibrationChart(bins: readonly CalibrationBin[]): string {
-  const descriptions = bins.map(({ rows, predicted, found }) => {
-    return `${formatShare(predicted)} predicted, ${formatShare(found)} found in ${formatCount(rows)} rows`;
+  const descriptions = bins.map(({ rows, predicted, observed }) => {
+    return `${formatShare(predicted)} predicted, ${formatShare(observed)} found in ${formatCount(rows)} rows`;
   });
   const panel = {
     title: 'Calibration: predicted and real shares',
@@ -72,7 +72,7 @@ export function calibrationChart(bins: readonly CalibrationBin[]): string {
     const y = plot.toY((0.2 * rows) / maxRows);
     return element('rect', { class: 'few', x, y, width: end - x, height: plot.toY(0) - y });
   });
-  const points = bins.map(({ predicted, found }): Point => [predicted, found]);
+  const points = bins.map(({ predicted, observed }): Point => [predicted, observed]);
   const curve = plot.path('line', points) + plot.dots('now', points, 3.5);
   return renderChart(panel, bars.join('') + plot.line('level', [0, 0], [1, 1]) + curve);
 }
@@ -105,8 +105,8 @@ export function errorsChart(errors: readonly DecileErrors[]): string {
     }),
   };
   const descriptions = errors.map(
-    ({ from, to, middle }) =>
-      `${formatSignificant(middle)} from ${formatSignificant(from)} to ${formatSignificant(to)}`,
+    ({ from, to, median }) =>
+      `${formatSignificant(median)} from ${formatSignificant(from)} to ${formatSignificant(to)}`,
   );
   const panel = {
     title: 'Errors by the size of the true number',
@@ -118,8 +118,8 @@ export function errorsChart(errors: readonly DecileErrors[]): string {
     description: descriptions.join('; '),
   };
   const plot = createPlot(panel);
-  const bars = errors.map(({ low, middle, high }, i) => {
-    return plot.line('reach', [i, low], [i, high]) + plot.dots('now', [[i, middle]], 4);
+  const bars = errors.map(({ low, median, high }, i) => {
+    return plot.line('reach', [i, low], [i, high]) + plot.dots('now', [[i, median]], 4);
   });
   // The deciles are centred on whole numbers, so the zero line extends by 0.5 to reach the edges.
   const none = plot.line('level', [-0.5, 0], [errors.length - 0.5, 0]);

@@ -24,7 +24,7 @@ import { text as style } from './style.css?page';
 
 type EvaluationPage = {
   /** Text that names the model and the files. */
-  readonly about: string;
+  readonly description: string;
   readonly command?: string | undefined;
 } & (
   | { readonly report: ClassReport; readonly curves: readonly ClassCurves[] }
@@ -90,7 +90,7 @@ function renderBinsTable(bins: readonly CalibrationBin[]): string {
     `${Math.round(100 * bin.from)} to ${Math.round(100 * bin.to)} %`,
     formatCount(bin.rows),
     formatShare(bin.predicted),
-    formatShare(bin.found),
+    formatShare(bin.observed),
   ]);
   const headers = ['probability', 'rows', 'predicted on average', 'really so'];
   return `<details><summary>Probabilities as a table</summary>${renderHtmlTable('Probabilities', headers, rows)}</details>`;
@@ -134,7 +134,11 @@ function renderRegression(report: NumberReport, curves: NumberCurves): string {
 }
 
 /** @returns text of an HTML file */
-export function renderEvaluationPage({ about, command, ...evaluation }: EvaluationPage): string {
+export function renderEvaluationPage({
+  description,
+  command,
+  ...evaluation
+}: EvaluationPage): string {
   const { report } = evaluation;
   const [result, baseline] = formatHeadline(report);
   const recallText = report.kind === 'classes' ? describePrecisionRecall(report) : undefined;
@@ -144,7 +148,7 @@ export function renderEvaluationPage({ about, command, ...evaluation }: Evaluati
       ? `<div class="tables">${renderConfusion(evaluation.report)}${renderClasses(evaluation.report)}</div>
 ${renderCurves(evaluation.report, evaluation.curves as readonly ClassCurves[])}`
       : renderRegression(evaluation.report, evaluation.curves as NumberCurves);
-  const body = `<header><p class="about">${escapeHtml(about)}</p>
+  const body = `<header><p class="about">${escapeHtml(description)}</p>
 <h1>${toHtml(result)}</h1>
 <p class="guess">A plain guess, ${toHtml(baseline)}.</p>
 ${recallText === undefined ? '' : `<p class="finds">${toHtml(recallText)}</p>`}${unknown === undefined ? '' : `<p>${unknown}</p>`}</header>

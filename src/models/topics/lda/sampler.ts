@@ -40,7 +40,7 @@ type Scratch = {
 export type Sampler = {
   readonly documentBytes: Kernels['lda_document_bytes'];
   /** Name of the kernel that lays out the documents. */
-  readonly place: 'lda_place' | 'lda_mh_place';
+  readonly layoutKernel: 'lda_place' | 'lda_mh_place';
   readonly begin: Kernels['lda_begin'];
   readonly sample: Kernels['lda_sample'];
   /** Bytes of a token's topic in a part's `topics`. */
@@ -77,7 +77,7 @@ function planMh(ctx: SamplerContext, to: Scratch): void {
 const samplers: Readonly<Record<SamplerName, (kernels: Kernels) => Sampler>> = {
   exact: (kernels) => ({
     documentBytes: kernels.lda_document_bytes,
-    place: 'lda_place',
+    layoutKernel: 'lda_place',
     begin: kernels.lda_begin,
     sample: kernels.lda_sample,
     topicBytes: 4,
@@ -85,7 +85,7 @@ const samplers: Readonly<Record<SamplerName, (kernels: Kernels) => Sampler>> = {
   }),
   mh: (kernels) => ({
     documentBytes: kernels.lda_mh_bytes,
-    place: 'lda_mh_place',
+    layoutKernel: 'lda_mh_place',
     begin: kernels.lda_mh_begin,
     sample: kernels.lda_mh_sample,
     topicBytes: 0,

@@ -56,8 +56,8 @@ export function loadBlock(
   const bytes = block.nonzeros * 4;
   const count = staging + padTo16(bytes);
   withSpill(arena, { ...spill, mode: 'read' }, ({ read }) => {
-    read({ at: toFileOffset(block.index), address: staging, bytes });
-    read({ at: toFileOffset(block.count), address: count, bytes });
+    read({ fileOffset: toFileOffset(block.index), address: staging, bytes });
+    read({ fileOffset: toFileOffset(block.count), address: count, bytes });
   });
   return { ...block, index: staging, count };
 }
@@ -190,9 +190,9 @@ function transferImage(
 ): void {
   const spill = getSpill(ctx)!;
   const { first } = hostParts(ctx, ctx.partitions, hostOfWorker(ctx, ctx.worker));
-  const at = getImageOffsets(ctx)[(part - first) * ctx.options.windows + window]!;
+  const fileOffset = getImageOffsets(ctx)[(part - first) * ctx.options.windows + window]!;
   const image: Extent = {
-    at,
+    fileOffset,
     address: windowDescriptors(ctx, part)(window)[windowFields.topics]!,
     bytes,
   };
@@ -264,7 +264,7 @@ function buildWindow(ctx: LdaContext, descriptor: Uint32Array, range: Range): vo
   let offset = 0;
   forEachSegment(getBlockSource(ctx), range, ({ rowStart, index, count }, first, last) => {
     ctx.poll();
-    offset = call(ctx, getSampler(ctx).place, {
+    offset = call(ctx, getSampler(ctx).layoutKernel, {
       first,
       last,
       k: topics,

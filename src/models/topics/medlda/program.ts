@@ -128,9 +128,9 @@ function* sweep(ctx: Scheduler, pass: number): Walk<number> {
 }
 
 /** Draws λ of all documents, and checks that no count was lost. */
-function* drawAllLambdas(ctx: Scheduler, round: number, summed: boolean): Walk<void> {
+function* drawAllLambdas(ctx: Scheduler, round: number, addsToMean: boolean): Walk<void> {
   const { kernels, partitions: grid, options } = ctx;
-  const lost = yield* run('lambda', onParts(ctx, grid), { round, summed });
+  const lost = yield* run('lambda', onParts(ctx, grid), { round, addsToMean });
   assert(total(lost) === 0, 'medlda: Σ_k n_dk = N_d and Σ_k n_kw = N_w');
   for (const name of ['documentTotals', 'wordTotals']) {
     const wrong = kernels.lda_lost(options.topics, grid, ctx.buffer('totals'), ctx.buffer(name));
@@ -154,10 +154,10 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
   results[resultFields.drift] = drift;
   const round = firstRound(ctx, pass) + ctx.partitions;
   const isLast = pass === passes || ctx.ending;
-  const summed = isLast || pass > passes - samples;
-  if (summed) results[resultFields.summed]! += 1;
-  yield* drawAllLambdas(ctx, round, summed);
-  if (summed) kernels.i32_add(topics, ctx.buffer('totals'), ctx.buffer('meanTotals'));
+  const addsToMean = isLast || pass > passes - samples;
+  if (addsToMean) results[resultFields.summed]! += 1;
+  yield* drawAllLambdas(ctx, round, addsToMean);
+  if (addsToMean) kernels.i32_add(topics, ctx.buffer('totals'), ctx.buffer('meanTotals'));
   const labelled = sumField(ctx, sumFields.labelled);
   // This accuracy is far above the accuracy on new documents: topics are drawn with the labels, and reveal them.
   const fit = {
@@ -165,7 +165,7 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
     accuracy: sumField(ctx, sumFields.correct) / labelled,
   };
   ctx.report({ pass, passes, drift, ...(pass > 1 && fit) });
-  yield* drawAllWeights(ctx, { round: round + 1, summed });
+  yield* drawAllWeights(ctx, { round: round + 1, addsToMean });
   return isLast;
 }
 

@@ -29,12 +29,12 @@ export async function prepareWarmStart(session: Session, from: TrainedModel, bat
     ? data.classes.map((label) => Number(labels.has(label)))
     : await countClassRows(data, { arena, world: session.world });
   // With several labels, each class has its own threshold at 0, so the scores must not be shifted.
-  const known = data.sets ? 0 : saved.classes.length;
+  const savedClassCount = data.sets ? 0 : saved.classes.length;
   return {
     first: { ...topics, weights: weights.at },
     merge(trained: TrainedModel): TrainedModel {
       const update = { from: { ...from, tensors: [weights] }, tensors: trained.tensors };
-      keepAbsentClasses(arena, update, { rows, known, axes });
+      keepAbsentClasses(arena, update, { rows, savedClassCount, axes });
       if (!topics.isPrior) return trained;
       const { samples, tokens } = trained.facts as Sizes;
       const words = addSavedCounts(arena, { from, tensors: trained.tensors }, 'word');

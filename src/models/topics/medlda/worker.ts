@@ -26,7 +26,7 @@ export type PhaseResult = number | void;
 
 export type WeightArgs = {
   /** True if η is added to the saved mean. */
-  readonly summed: boolean;
+  readonly addsToMean: boolean;
   /** Number of the round, which selects the random numbers. */
   readonly round: number;
 };
@@ -42,7 +42,7 @@ function locateSystem(ctx: MedldaContext, t: number) {
 }
 
 /** Adds this host's documents to the system of class t; the last host draws η. */
-function drawWeights(ctx: MedldaContext, t: number, { round, summed }: WeightArgs): void {
+function drawWeights(ctx: MedldaContext, t: number, { round, addsToMean }: WeightArgs): void {
   const { kernels, arena, state, options, hosts } = ctx;
   const { plan, work, random } = state;
   const { topics } = options;
@@ -58,10 +58,10 @@ function drawWeights(ctx: MedldaContext, t: number, { round, summed }: WeightArg
   const prng = createRandomStream(ctx, round, t);
   arena.i32.set([prng.uint32(), prng.uint32()], random / 4);
   const sumsOffset = t * topics * 8;
-  const sums = summed ? ctx.buffer('etaSums') + sumsOffset : 0;
+  const sums = addsToMean ? ctx.buffer('etaSums') + sumsOffset : 0;
   kernels.medlda_weights(t, plan, system, rightHandSide, sums, work, random);
   ctx.share('eta', t * tableRowBytes(options), tableRowBytes(options));
-  if (summed) ctx.share('etaSums', sumsOffset, topics * 8);
+  if (addsToMean) ctx.share('etaSums', sumsOffset, topics * 8);
 }
 
 type SampleArgs = {
@@ -164,14 +164,18 @@ function countInconsistentRows(
   return kernels.medlda_lost(last - first, options.topics, row, starts, table, totals);
 }
 
-/** `summed`: the counts of words are added to the mean. */
-type LambdaArgs = { readonly round: number; readonly summed: boolean };
+/** `addsToMean`: the counts of words are added to the mean. */
+type LambdaArgs = { readonly round: number; readonly addsToMean: boolean };
 
 /**
  * Draws λ for a part's documents. Returns the number of document rows and word rows whose counts do not add up,
  * which is 0 unless there is a bug.
  */
-function drawLambda(ctx: MedldaContext, part: number, { round, summed }: LambdaArgs): PhaseResult {
+function drawLambda(
+  ctx: MedldaContext,
+  part: number,
+  { round, addsToMean }: LambdaArgs,
+): PhaseResult {
   const { kernels, arena, state } = ctx;
   const sums = partSumsAddress(ctx, part);
   arena.f64.fill(0, sums / 8, sums / 8 + sumCells);
@@ -183,7 +187,7 @@ function drawLambda(ctx: MedldaContext, part: number, { round, summed }: LambdaA
     const correct = kernels.medlda_lambda(first, last, state.plan, sums, state.random);
     arena.f64[sums / 8 + sumFields.correct]! += correct;
   }
-  if (summed) addToWordMeans(ctx, part);
+  if (addsToMean) addToWordMeans(ctx, part);
   const words = { first: blockStart(ctx, part), last: blockStart(ctx, part + 1) };
   const documents = countInconsistentRows(ctx, { ...range, of: 'document', part });
   return documents + countInconsistentRows(ctx, { ...words, of: 'word', part });

@@ -40,11 +40,11 @@ export type InferenceTask =
   /** Writes the sums {Σ ln p, tokens} of each partition to `sums`. */
   | ({ readonly kind: 'completion' } & DocumentTask)
   | ({ readonly kind: 'left-to-right'; readonly particles: number } & DocumentTask)
-  /** Writes up to `room` (topic, share) pairs per document to `mixtures`, and their number to `topicCount`. */
+  /** Writes up to `slotsPerDocument` (topic, share) pairs per document to `mixtures`, and their number to `topicCount`. */
   | ({
       readonly kind: 'mixtures';
       readonly threshold: number;
-      readonly room: number;
+      readonly slotsPerDocument: number;
     } & DocumentTask)
   | ({ readonly kind: 'cooccurrence' } & PairIndex);
 
@@ -94,24 +94,24 @@ function countPairs(
   });
 }
 
-/** Scores the documents of a block, or computes their mixtures. `before`: host-local index of its first document. */
+/** Scores the documents of a block, or computes their mixtures. `firstDocument`: host-local index of its first document. */
 function processBlock(
   ctx: InferenceContext,
   block: CorpusBlock,
-  at: { before: number; partition: number },
+  at: { firstDocument: number; partition: number },
 ): void {
   const { arena, options: task, state } = ctx;
   const { sampler } = state;
   if (task.kind === 'cooccurrence') return countPairs(ctx, block, task);
   assert(sampler !== undefined, 'documents are read by a sampler');
-  const first = getCorpus(ctx.data).first + at.before;
+  const first = getCorpus(ctx.data).first + at.firstDocument;
   const sums = ctx.buffer('sums') / 8 + (at.partition * sumsBytes) / 8;
   for (const { d, bag } of iterateDocuments(ctx, block)) {
     const n = sampler.open(bag, task.words, createPrng(ctx.seed, first + d));
     if (task.kind === 'mixtures') {
-      const out = ctx.buffer('mixtures') + (at.before + d) * task.room * 8;
+      const out = ctx.buffer('mixtures') + (at.firstDocument + d) * task.slotsPerDocument * 8;
       const topicCount = sampler.mixture(task.sweeps, task.threshold, out);
-      arena.i32[ctx.buffer('found') / 4 + at.before + d] = topicCount;
+      arena.i32[ctx.buffer('found') / 4 + at.firstDocument + d] = topicCount;
     } else if (n > 0) {
       const completed = task.kind === 'completion';
       const score = completed ? sampler.completion(task.sweeps) : sampler.leftToRight();
@@ -132,7 +132,10 @@ export const inferenceProgram = defineProgram<InferenceTask, PartitionWork, Stat
       (sum, { documents }) => sum + documents,
       0,
     );
-    const mixtures = { name: 'mixtures', bytes: localDocuments * options.room * 8 + 16 };
+    const mixtures = {
+      name: 'mixtures',
+      bytes: localDocuments * options.slotsPerDocument * 8 + 16,
+    };
     return [sums, mixtures, { name: 'found', bytes: localDocuments * 4 + 16 }];
   },
   start({ arena, kernels, options }) {
@@ -154,11 +157,13 @@ export const inferenceProgram = defineProgram<InferenceTask, PartitionWork, Stat
     const range = splitRange(blocks.length, ctx.partitions, partition);
     const sums = ctx.buffer('sums') + partition * sumsBytes;
     ctx.arena.wipe(sums, sumsBytes);
-    let before = blocks.slice(0, range.first).reduce((sum, { documents }) => sum + documents, 0);
+    let firstDocument = blocks
+      .slice(0, range.first)
+      .reduce((sum, { documents }) => sum + documents, 0);
     for (const block of blocks.slice(range.first, range.last)) {
       ctx.poll();
-      processBlock(ctx, block, { before, partition });
-      before += block.documents;
+      processBlock(ctx, block, { firstDocument, partition });
+      firstDocument += block.documents;
     }
   },
 });

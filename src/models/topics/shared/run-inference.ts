@@ -71,19 +71,19 @@ export async function scoreHoldout(
 
 /**
  * Infers the topics of unseen documents, and returns addresses. `mixtures` has `slots` slots {i32 topic, f32 θ} per
- * document; `found` has an i32 per document, the number of slots used. With `dense`, all K topics are written.
+ * document; `topicCounts` has an i32 per document, the number of slots used. With `dense`, all K topics are written.
  */
 export async function inferMixtures(
   input: InferenceInput,
   { dense = false, sweeps = defaultSweeps } = {},
-): Promise<{ readonly mixtures: number; readonly found: number; readonly slots: number }> {
+): Promise<{ readonly mixtures: number; readonly topicCounts: number; readonly slots: number }> {
   const { topics } = input.placed.model;
   const threshold = dense ? 0 : mixtureThreshold;
   const slots = dense ? topics : Math.min(topics, Math.floor(1 / threshold));
-  const task = { kind: 'mixtures', threshold, room: slots } as const;
+  const task = { kind: 'mixtures', threshold, slotsPerDocument: slots } as const;
   const { plan } = await runInference(input, { ...task, ...createDocumentTask(input, sweeps) });
-  const { mixtures = 0, found = 0 } = plan.buffers;
-  return { mixtures, found, slots };
+  const { mixtures = 0, found: topicCounts = 0 } = plan.buffers;
+  return { mixtures, topicCounts, slots };
 }
 
 /**
@@ -98,7 +98,7 @@ export async function createMixtureReader(
   const addresses = await inferMixtures(input, { dense, sweeps });
   return (document) => {
     const at = addresses.mixtures / 4 + document * addresses.slots * 2;
-    const count = arena.i32[addresses.found / 4 + document] ?? 0;
+    const count = arena.i32[addresses.topicCounts / 4 + document] ?? 0;
     const entries = Array.from({ length: count }, (_, i) => ({
       topic: arena.i32[at + 2 * i] ?? 0,
       share: arena.f32[at + 2 * i + 1] ?? 0,

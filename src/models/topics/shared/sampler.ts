@@ -69,8 +69,8 @@ export function createDocumentSampler(
   const { words, z, random, masses, counts, sums, touched, work } = allocateSampler(memory, sizes);
   let n = 0;
   const buffers = [words, z, counts, sums, touched, masses, random] as const;
-  const foldIn = (tokens: number, { burn, samples }: Sweeps) =>
-    kernels.topics_fold(plan, tokens, burn, samples, ...buffers);
+  const foldIn = (tokens: number, { burnIn, samples }: Sweeps) =>
+    kernels.topics_fold(plan, tokens, burnIn, samples, ...buffers);
   return {
     open({ nonzeros, index, count }, vocabulary, prng) {
       n = kernels.topics_tokens(nonzeros, vocabulary, maxTokens, index, count, words);

@@ -32,7 +32,7 @@ type BoundsRequest = {
 async function conformalWidth(
   session: Session,
   { data, options, percent, seed, toModel }: BoundsRequest,
-  { ends: bounds, limit }: { readonly ends: readonly BoundModel[]; readonly limit: number },
+  { bounds, limit }: { readonly bounds: readonly BoundModel[]; readonly limit: number },
 ): Promise<number> {
   const { arena } = session.host;
   const mark = arena.mark();
@@ -74,7 +74,7 @@ export async function trainIntervalBounds(
     bounds.push(await grow({ ...boundOptions, loss }, `${sides[i]!}EndLoss`));
   }
   const width = await conformalWidth(session, request, {
-    ends: bounds,
+    bounds,
     limit: encodeHoldout(boundOptions),
   });
   const [low, high] = bounds.map(({ facts: { trees, offset } }, i) => {

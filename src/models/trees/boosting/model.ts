@@ -58,7 +58,7 @@ import {
   type Loss,
 } from './loss.ts';
 import { type BoostOptions, boostStepNs } from './worker-group.ts';
-import { unauditedLockStep } from '../../core/unused.ts';
+import { lockStepUnusedOptions } from '../../core/unused.ts';
 
 /**
  * Tables with at most this many rows are easily overfitted. For them, up to three trial trainings on part of the rows
@@ -344,8 +344,8 @@ async function tuneTrees(
   trainerFor: (session: Session) => ReturnType<typeof createTrainer>,
   {
     usual: baseOptions,
-    others,
-  }: Readonly<{ usual: BoostOptions; others: readonly Partial<BoostOptions>[] }>,
+    alternatives,
+  }: Readonly<{ usual: BoostOptions; alternatives: readonly Partial<BoostOptions>[] }>,
 ): Promise<{ readonly options: BoostOptions; readonly objective: number }> {
   const { arena } = session.host;
   const runTrial = async (candidate: BoostOptions, trialSession: Session) => {
@@ -357,7 +357,7 @@ async function tuneTrees(
   };
   const first = await runTrial(baseOptions, session);
   let best = first;
-  for (const change of others) {
+  for (const change of alternatives) {
     const trial = await runTrial(
       { ...best.options, ...change },
       { ...session, keeping: undefined },
@@ -497,7 +497,7 @@ export const boosting = defineModel({
     const hasClasses = task === 'auto' || task === 'classification';
     const notClasses = !hasClasses && `with --task ${task}`;
     return {
-      ...unauditedLockStep,
+      ...lockStepUnusedOptions,
       tolerance: 'because it ends after its trees, or by --held-out',
       top: notRanking,
       balanced: notClasses,
@@ -537,7 +537,7 @@ export const boosting = defineModel({
     const { given, data, facts, own, tunes } = await prepare(session, request);
     const trainerFor = (trialSession: Session) => createTrainer(trialSession, { ...request, data });
     const grow = trainerFor(session);
-    const trees = { usual: own, others: listTrialShapes(data, given, own) };
+    const trees = { usual: own, alternatives: listTrialShapes(data, given, own) };
     const best = tunes ? await tuneTrees(session, trainerFor, trees) : undefined;
     const {
       run,

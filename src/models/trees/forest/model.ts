@@ -32,7 +32,7 @@ import { agreeOnBudget, usesSparseRows } from './memory.ts';
 import { drawSamples } from './samples.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
 import { mergeTargets } from '../../core/targets.ts';
-import { unauditedLockStep } from '../../core/unused.ts';
+import { lockStepUnusedOptions } from '../../core/unused.ts';
 
 const options = {
   trees: integer('number of trees: more are never worse, but slower', {
@@ -118,11 +118,11 @@ async function tuneShape(
   session: Session,
   trainerFor: (trialSession: Session) => ReturnType<typeof createTrainer>,
   {
-    given,
+    requested,
     options,
     rows,
   }: {
-    readonly given: { readonly [Name in keyof Shape]: Shape[Name] | undefined };
+    readonly requested: { readonly [Name in keyof Shape]: Shape[Name] | undefined };
     readonly options: GrowOptions;
     readonly rows: number;
   },
@@ -132,13 +132,13 @@ async function tuneShape(
   // training is run 0.
   const grow = trainerFor(rows > maxTrialRows ? { ...session, keeping: undefined } : session);
   const sampled = (): BootstrapPlan => {
-    const all = options.draws ?? planBootstrap(arena, new Float32Array(rows).fill(1));
+    const all = options.bootstrap ?? planBootstrap(arena, new Float32Array(rows).fill(1));
     return { ...all, count: Math.min(all.count, maxTrialRows) };
   };
   const trialError = async (shape: Shape) => {
     const mark = arena.mark();
-    const draws = rows > maxTrialRows ? sampled() : options.draws;
-    const { grown, bags } = await grow({ ...options, ...shape, draws, trees: trialTrees });
+    const bootstrap = rows > maxTrialRows ? sampled() : options.bootstrap;
+    const { grown, bags } = await grow({ ...options, ...shape, bootstrap, trees: trialTrees });
     let error = 0;
     for (const [t, target] of grown.entries()) {
       const scale = options.several?.scales[t] ?? 1;
@@ -150,8 +150,8 @@ async function tuneShape(
   const shape = { tries: options.tries, minLeaf: options.minLeaf };
   const all = Math.max(1, options.columns.length);
   const others = [
-    ...(given.minLeaf === undefined ? [{ change: { minLeaf: 2 }, minGain: 0 }] : []),
-    ...(given.tries === undefined ? [{ change: { tries: all }, minGain: minImprovement }] : []),
+    ...(requested.minLeaf === undefined ? [{ change: { minLeaf: 2 }, minGain: 0 }] : []),
+    ...(requested.tries === undefined ? [{ change: { tries: all }, minGain: minImprovement }] : []),
   ];
   let best = { shape, error: others.length > 0 ? await trialError(shape) : 0 };
   for (const { change, minGain } of others) {
@@ -195,7 +195,7 @@ export const randomForest = defineModel({
   unused({ task }) {
     const notClasses = task === 'regression' && 'with --task regression';
     return {
-      ...unauditedLockStep,
+      ...lockStepUnusedOptions,
       tolerance: 'because it ends after its trees',
       balanced: notClasses,
       classWeight: notClasses,
@@ -225,10 +225,10 @@ export const randomForest = defineModel({
     if (targets) checkSingleTarget(userOptions);
     checkInterval({ ...userOptions, task });
     const isNumber = task === 'regression';
-    let draws: BootstrapPlan | undefined;
+    let bootstrap: BootstrapPlan | undefined;
     const toDrawWeights = (weights: Float32Array) => {
-      draws = planBootstrap(session.host.arena, weights);
-      return weights.map((weight) => (weight > 0 ? draws!.worth : 0));
+      bootstrap = planBootstrap(session.host.arena, weights);
+      return weights.map((weight) => (weight > 0 ? bootstrap!.worth : 0));
     };
     const sparse = usesSparseRows(data);
     const table = await buildBinnedTable(session, data, {
@@ -247,7 +247,7 @@ export const randomForest = defineModel({
       ...binned,
       columns,
       depth: userOptions.depth,
-      draws,
+      bootstrap,
       first,
       hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
       minLeaf: chooseMinLeaf(data, userOptions.minLeaf, isNumber),
@@ -260,7 +260,7 @@ export const randomForest = defineModel({
     const shouldTune = isNumber && treeCount > tuningMinTrees && from === undefined;
     const { rows } = data;
     const shape = shouldTune
-      ? await tuneShape(session, trainerFor, { given: userOptions, options, rows })
+      ? await tuneShape(session, trainerFor, { requested: userOptions, options, rows })
       : {};
     const { run, grown, trees, nodes, bags } = await trainerFor(session)({ ...options, ...shape });
     const { interval: percent } = userOptions;

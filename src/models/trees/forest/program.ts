@@ -47,7 +47,7 @@ export type GrowOptions = BinnedRows & {
   readonly first: WarmStartTrees | undefined;
   readonly room: ForestBudget;
   /** How rows are drawn, if they have weights. */
-  readonly draws: BootstrapPlan | undefined;
+  readonly bootstrap: BootstrapPlan | undefined;
   /** Set if the forest predicts several targets instead of one label. */
   readonly several: MultiTarget | undefined;
 };
@@ -64,8 +64,8 @@ function countOutputs({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'opti
 
 type Work =
   | ({ readonly kind: 'grow' } & Range)
-  /** Copies the worker's trees into the forest, at the node and word offsets in `behind`. */
-  | { readonly kind: 'place'; readonly behind: TreeSize };
+  /** Copies the worker's trees into the forest, at the node and word offsets in `offsets`. */
+  | { readonly kind: 'place'; readonly offsets: TreeSize };
 /** Nodes and words of each tree. */
 type TreeSizes = readonly TreeSize[];
 /** State of a worker that grows trees; it is allocated with the first tree. */
@@ -219,7 +219,7 @@ function growTree(ctx: PushContext<GrowOptions, State>, grower: Grower, tree: nu
   i32.set([prng.uint32(), prng.uint32()], job / 4 + 28);
   // Restores the order of the columns, which the previous tree has shuffled: a tree must depend on its number alone.
   i32.set(options.columns, readAddress(arena, job + 64) / 4);
-  const { ends, count } = options.draws ?? { ends: 0, count: 0 };
+  const { ends, count } = options.bootstrap ?? { ends: 0, count: 0 };
   kernels.forest_begin(job, counts, bag, ends, count);
   for (;;) {
     const open = kernels.forest_grow(job, cellBudget);
@@ -314,14 +314,14 @@ function* growPhase(
   if (done.trees >= ctx.options.trees || (done.trees > 0 && ctx.ending)) return true;
   const grown = yield [...assignTrees(ctx, done.trees)];
   yield grown.map((list): Work => {
-    const behind = { nodes: done.nodes, words: done.words };
+    const offsets = { nodes: done.nodes, words: done.words };
     for (const { nodes, words } of list) {
       done.trees += 1;
       done.nodes += nodes;
       done.words += words;
       writeTreeStart(ctx, capacity, done);
     }
-    return { kind: 'place', behind };
+    return { kind: 'place', offsets };
   });
   ctx.report({ pass: done.trees, nodes: done.nodes });
   return false;
@@ -347,7 +347,7 @@ export const forestGrow = defineProgram({
   start: (): State => ({ grower: undefined }),
   push(ctx: PushContext<GrowOptions, State>, work: Work): TreeSizes {
     if (work.kind === 'place') {
-      if (ctx.state.grower) copyTrees(ctx, ctx.state.grower, work.behind);
+      if (ctx.state.grower) copyTrees(ctx, ctx.state.grower, work.offsets);
       return [];
     }
     const grown: TreeSize[] = [];

@@ -1,6 +1,6 @@
 // The top of the page: the name of the run, a verdict in plain words, the main numbers, and the command.
 import { quoteArgument } from '../../../base/format.ts';
-import type { BeginLine } from '../log-line.ts';
+import type { RunStartLine } from '../log-line.ts';
 import { listSettings } from '../reading/compare.ts';
 import { estimateSecondsLeft } from '../reading/pace.ts';
 import type { Run } from '../reading/run.ts';
@@ -80,7 +80,7 @@ function createSettingsView() {
   const element = h('div', { class: 'asked' }, line, all);
   return {
     element,
-    update(begin: BeginLine | undefined) {
+    update(begin: RunStartLine | undefined) {
       element.hidden = begin === undefined;
       const { command } = begin ?? {};
       line.hidden = command === undefined;

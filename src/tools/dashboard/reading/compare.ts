@@ -1,5 +1,5 @@
 // Compares several runs: which settings differ, and which run is first to reach an objective that all of them reach.
-import type { BeginLine } from '../log-line.ts';
+import type { RunStartLine } from '../log-line.ts';
 import { isHigherBetter, metricName, listMetrics } from './progress.ts';
 import { listScores, formatScore } from './result.ts';
 import type { Run } from './run.ts';
@@ -9,7 +9,7 @@ import type { Sentence } from './sentence.ts';
 type NamedRun = { readonly name: string; readonly run: Run };
 
 /** Settings by their names on the command line. */
-export function listSettings(begin: BeginLine | undefined): ReadonlyMap<string, string> {
+export function listSettings(begin: RunStartLine | undefined): ReadonlyMap<string, string> {
   if (begin === undefined) return new Map();
   const { model, data, consistency, staleness, threads, hosts, seed, passes, tolerance } = begin;
   const all = {

@@ -15,7 +15,7 @@ export function readProgress(
 export function computeRate({
   steps: all,
   restarts,
-}: Run): { perSecond: number; noun: string } | undefined {
+}: Run): { perSecond: number; unit: string } | undefined {
   const steps = all.filter(({ at }) => at >= restarts.at).slice(-10);
   const [from, to] = [steps[0], steps.at(-1)];
   if (from === undefined || to === undefined || to.at <= from.at) return undefined;
@@ -23,10 +23,10 @@ export function computeRate({
   const readCount = ({ values }: Step) => values[counted];
   const [before, now] = [readCount(from), readCount(to)];
   if (before === undefined || now === undefined) {
-    return { perSecond: (to.clock - from.clock) / (to.at - from.at), noun: 'clocks' };
+    return { perSecond: (to.clock - from.clock) / (to.at - from.at), unit: 'clocks' };
   }
-  const noun = counted === 'pass' ? 'passes' : 'values';
-  return { perSecond: (now - before) / (to.at - from.at), noun };
+  const unit = counted === 'pass' ? 'passes' : 'values';
+  return { perSecond: (now - before) / (to.at - from.at), unit };
 }
 
 /** Estimated seconds for the remaining passes, or values of λ. */

@@ -1,6 +1,6 @@
 // The state of a run, computed from its lines so far: the whole page is drawn from it.
 import type { HostStatus, ScheduleEvent } from '../../../engine/program/events.ts';
-import type { BeginLine, EndLine, EventLine, LogLine } from '../log-line.ts';
+import type { RunStartLine, RunEndLine, EventLine, LogLine } from '../log-line.ts';
 import { TimeAccounts } from './accounts.ts';
 import { sampleClock, type ClockSample } from './lag.ts';
 import { pickNumbers, type Step } from './progress.ts';
@@ -48,7 +48,7 @@ const toStatusSample = (sample: ClockSample, { memoryBytes, links }: HostStatus)
 });
 
 /** Restores NaN in a result's objective and metrics, which JSON wrote as null. */
-function restoreNaN(line: EndLine): EndLine {
+function restoreNaN(line: RunEndLine): RunEndLine {
   const { done } = line;
   if (done === undefined) return line;
   const objective = done.objective ?? NaN;
@@ -58,8 +58,8 @@ function restoreNaN(line: EndLine): EndLine {
 export class Run {
   /** Seconds since the run began. */
   at = 0;
-  begin: BeginLine | undefined;
-  end: EndLine | undefined;
+  begin: RunStartLine | undefined;
+  end: RunEndLine | undefined;
   /** `all`: accounts since the start. `now`: accounts of the recent past. */
   accounts = { all: new TimeAccounts(false), now: new TimeAccounts(false, recentHalfLifeMs) };
   /** Size of the training set in words. It is read first, before any test or validation data. */
@@ -102,7 +102,7 @@ export class Run {
     else this.#onEvent(line);
   }
 
-  #onBegin(line: BeginLine): void {
+  #onBegin(line: RunStartLine): void {
     this.begin = line;
     for (const { rank, host } of line.hosts) this.#getHost(rank, host);
     const byWorker = line.hosts.length === 1;

@@ -5,9 +5,9 @@ import { msPerClock, waitShare, type TimeAccounts } from './accounts.ts';
 export type Straggler = {
   readonly participant: number;
   /** Share of their time that other participants wait for this one. */
-  readonly waited: number;
+  readonly waitShare: number;
   /** Its work per clock, as a multiple of the median. */
-  readonly times: number;
+  readonly slowdown: number;
 };
 
 /** Minimum share of time spent waiting that is worth reporting. */
@@ -34,12 +34,13 @@ export function findStraggler(accounts: TimeAccounts): Straggler | undefined {
   // For two hosts, the median is the faster one.
   const median = paces[Math.floor((paces.length - 1) / 2)]!;
   const all = participants.map(([participant, account]): Straggler => {
-    const times = median > 0 ? (msPerClock(account) ?? 0) / median : 1;
-    return { participant, waited: computeBlame(participant, participants), times };
+    const slowdown = median > 0 ? (msPerClock(account) ?? 0) / median : 1;
+    return { participant, waitShare: computeBlame(participant, participants), slowdown };
   });
-  const [first, second] = all.sort((a, b) => b.waited - a.waited);
-  if (first!.waited >= minWaitShare && first!.waited >= blameRatio * second!.waited) return first;
-  const slowest = all.reduce((max, one) => (one.times > max.times ? one : max));
+  const [first, second] = all.sort((a, b) => b.waitShare - a.waitShare);
+  if (first!.waitShare >= minWaitShare && first!.waitShare >= blameRatio * second!.waitShare)
+    return first;
+  const slowest = all.reduce((max, one) => (one.slowdown > max.slowdown ? one : max));
   // Workers of one host share its cores, so the slowest one changes all the time.
-  return !accounts.byWorker && slowest.times >= slowRatio ? slowest : undefined;
+  return !accounts.byWorker && slowest.slowdown >= slowRatio ? slowest : undefined;
 }

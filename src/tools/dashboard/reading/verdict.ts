@@ -1,6 +1,6 @@
 // The sentences at the top of the page: whether the run converges, the cause of delays, and which host is slow.
 import type { TrainDone } from '../../../jobs/job.ts';
-import type { EndLine } from '../log-line.ts';
+import type { RunEndLine } from '../log-line.ts';
 import { msPerClock, waitShare, type TimeAccounts } from './accounts.ts';
 import {
   isHigherBetter,
@@ -122,15 +122,15 @@ function stragglerSentence(accounts: TimeAccounts, straggler: Straggler, past: b
   const [hold, wait, waits, take] = past
     ? ['held', 'waited', 'waited', 'took']
     : ['holds', 'wait', 'waits', 'takes'];
-  if (straggler.waited < minWaitShare) {
-    const times = `${straggler.times.toFixed(1)} times as long for a clock`;
+  if (straggler.waitShare < minWaitShare) {
+    const times = `${straggler.slowdown.toFixed(1)} times as long for a clock`;
     return [name, ` ${take} ${times}, but the others hardly ${wait} for it.`];
   }
   const others = accounts.participants.filter(
     ([participant]) => participant !== straggler.participant,
   );
   const [only] = others.length === 1 ? others : [];
-  const shareText = `${formatPercent(straggler.waited)} of`;
+  const shareText = `${formatPercent(straggler.waitShare)} of`;
   return [
     name,
     only
@@ -213,7 +213,7 @@ function goneSentence({ at }: Run, silence: Silence, trend: Trend | undefined): 
 }
 
 /** The verdict of a failed run. The remedy takes the place of the cause of delay. */
-function faultSentences({ fault, exitCode }: EndLine): Verdict {
+function faultSentences({ fault, exitCode }: RunEndLine): Verdict {
   const { code, message = `it ended with exit code ${exitCode}` } = fault ?? {};
   const [first = '', advice] = message.split('\n');
   const isStopped = code === 'ERR_ABORTED' || code === 'ERR_DEADLINE';

@@ -24,7 +24,7 @@ function block(lab: KernelLab, ratings: number) {
     itemCount: items,
     code: 0,
     runs: lab.integers(2 * users, (i) => (i % 2 === 0 ? i / 2 : perUser)),
-    ix: lab.halves(users * perUser, () => lab.below(items)),
+    ix: lab.shorts(users * perUser, () => lab.randomBelow(items)),
     values: lab.floats(users * perUser + 4),
     users: lab.floats(users * rank),
     items: lab.floats(items * rank),
@@ -46,7 +46,7 @@ function rows(lab: KernelLab, ratings: number) {
   ) as [number, number];
   const scratchBytes = 2 ** 14;
   const starts = lab.integers(n + 1, (i) => i * perUser);
-  const ids = lab.integers(n * perUser, () => lab.below(items));
+  const ids = lab.integers(n * perUser, () => lab.randomBelow(items));
   const words = [16, 2, rowBytes, items, -1, -1, 2, scratchBytes, floatBits(0.05), floatBits(1)];
   const tables = [
     lab.floats(n * rank),

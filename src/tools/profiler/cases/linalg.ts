@@ -8,7 +8,7 @@ const rowBytes = 256;
 const indexedRows = (lab: KernelLab, n: number) => ({
   count: n,
   rowBytes,
-  rows: lab.integers(n, () => lab.below(n)),
+  rows: lab.integers(n, () => lab.randomBelow(n)),
   base: lab.floats(64 * n),
   values: lab.allocate(rowBytes * n),
   out: lab.allocate(rowBytes * n),
@@ -106,7 +106,7 @@ export const linalg: TimingCases = {
     per: 'entry',
     bytes: 8,
     args(lab, n) {
-      const columns = lab.integers(n, () => lab.below(4 * n));
+      const columns = lab.integers(n, () => lab.randomBelow(4 * n));
       const values = lab.floats(n);
       const again = lab.snapshot([columns, 4 * n], [values, 4 * n]);
       return { isFloat: 1, n, columns, values, again };

@@ -33,8 +33,9 @@ export const parse: TimingCases = {
     per: 'byte',
     bytes: 1,
     args(lab, n) {
-      const entry = (_: unknown, j: number) => ` ${1 + 500 * j + lab.below(500)}:${lab.decimal(6)}`;
-      const line = () => `${lab.below(2)}${Array.from({ length: 50 }, entry).join('')}\n`;
+      const entry = (_: unknown, j: number) =>
+        ` ${1 + 500 * j + lab.randomBelow(500)}:${lab.decimal(6)}`;
+      const line = () => `${lab.randomBelow(2)}${Array.from({ length: 50 }, entry).join('')}\n`;
       const text = lines(lab, n, line);
       const [rowsMax, entriesMax] = [text.steps >> 1, text.steps >> 2];
       return {
@@ -62,7 +63,7 @@ export const parse: TimingCases = {
     args(lab, n) {
       const columns = 21;
       const cells = () => Array.from({ length: columns - 1 }, () => lab.decimal(5)).join(',');
-      const text = lines(lab, n, () => `${cells()},${lab.below(2)}\n`);
+      const text = lines(lab, n, () => `${cells()},${lab.randomBelow(2)}\n`);
       const [rowsMax, stride] = [Math.floor(text.steps / (2 * columns)), 20];
       return {
         ...text,
@@ -82,7 +83,8 @@ export const parse: TimingCases = {
     per: 'byte',
     bytes: 1,
     args(lab, n) {
-      const line = () => `${1 + lab.below(70_000)} ${1 + lab.below(10_000)} ${1 + lab.below(5)}\n`;
+      const line = () =>
+        `${1 + lab.randomBelow(70_000)} ${1 + lab.randomBelow(10_000)} ${1 + lab.randomBelow(5)}\n`;
       const text = lines(lab, n, line);
       const entriesMax = text.steps >> 1;
       return {

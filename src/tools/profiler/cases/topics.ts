@@ -15,7 +15,7 @@ function corpus(lab: KernelLab, tokens: number) {
   const size = documents * perDocument;
   const part = Math.floor(words / perDocument);
   const rowStart = lab.integers(documents + 1, (i) => i * perDocument);
-  const index = lab.integers(size, (i) => (i % perDocument) * part + lab.below(part));
+  const index = lab.integers(size, (i) => (i % perDocument) * part + lab.randomBelow(part));
   const count = lab.integers(size, () => 1);
   const counts = lab.allocate(4 * words);
   kernels.lda_count(0, documents, rowStart, index, count, counts);
@@ -114,10 +114,10 @@ function supervised(lab: KernelLab, tokens: number) {
   const size = documents * perDocument;
   const data = [
     lab.integers(documents + 1, (i) => i * perDocument),
-    lab.integers(size, (i) => (i % perDocument) * part + lab.below(part)),
+    lab.integers(size, (i) => (i % perDocument) * part + lab.randomBelow(part)),
     lab.allocate(4 * size),
     ...[documents, words, 1].map((rows) => lab.allocate(laneBytes * rows)),
-    lab.integers(documents, () => lab.below(classCount)),
+    lab.integers(documents, () => lab.randomBelow(classCount)),
     lab.floats(documents * classCount, () => 1),
     lab.floats(classCount * lanes),
   ];

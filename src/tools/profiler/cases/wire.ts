@@ -43,7 +43,7 @@ export const wire: TimingCases = {
     args: (lab, n) => ({
       kind: 0,
       n,
-      from: lab.halves(n, () => lab.below(30_000)),
+      from: lab.shorts(n, () => lab.randomBelow(30_000)),
       to: lab.allocate(4 * n),
     }),
   },

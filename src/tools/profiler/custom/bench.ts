@@ -96,7 +96,7 @@ export type Traced = { readonly facts: TraceAnalysis; readonly size: number | un
  * @throws ERR_PROGRAM, naming the source line, if the call fails or does not terminate
  */
 export function traceKernel(bench: Bench, bytes: number = tracedBytes): Traced {
-  const { lab, module, placed, kernel } = bench;
+  const { lab, module, placed: siteMap, kernel } = bench;
   const doubled = generateData(bench, 2 * bytes).regions;
   const data = generateData(bench, bytes, traceBytes(records));
   const { values, size, room } = data;
@@ -105,13 +105,13 @@ export function traceKernel(bench: Bench, bytes: number = tracedBytes): Traced {
     return { ...region, isNear };
   });
   const buffer = { at: room, records };
-  const traced = instrumentModule(module, placed, buffer);
+  const traced = instrumentModule(module, siteMap, buffer);
   const call = instantiateInLab(traced.bytes, lab)[kernel.name]!;
   try {
     call(...toCallArguments(bench.body, values));
   } catch (thrown) {
     const last = lastEvents(lab.memory, buffer).map((event) => traced.events[event]!);
-    throw kernelFault(kernel.name, thrown, { last, placed });
+    throw kernelFault(kernel.name, thrown, { lastEvents: last, siteMap });
   }
   const { total, cells } = readTrace(lab.memory, buffer);
   if (total > records && size !== undefined && bytes > 1024) return traceKernel(bench, bytes / 2);

@@ -62,7 +62,7 @@ export function findChains({ bodies }: Module, body: Body, steps: readonly Step[
     } else if (name === 'call') {
       const { type } = bodies[local]!;
       take(type.takes.length);
-      for (const _ of type.gives) stack.push(noDependencies);
+      for (const _ of type.results) stack.push(noDependencies);
     } else if (name === 'select') {
       take(1);
       stack.push(take(2));

@@ -11,21 +11,24 @@ export const isTrap = (thrown: unknown): thrown is Trap =>
 
 type TraceTail = {
   /** The last events of the call, the last one first. */
-  readonly last: readonly Event[];
-  readonly placed: SiteMap;
+  readonly lastEvents: readonly Event[];
+  readonly siteMap: SiteMap;
 };
 
 const eventSite = (event: Event): number =>
   event.kind === 'access' ? event.step.site : event.steps[0]!.site;
 
 /** The innermost loop that contains all of the events. */
-function commonLoop({ last, placed: { sites, parentLoops } }: TraceTail): number | undefined {
+function commonLoop({
+  lastEvents,
+  siteMap: { sites, parentLoops },
+}: TraceTail): number | undefined {
   const enclosingLoops = (loop: number | undefined): number[] =>
     loop === undefined ? [] : [loop, ...enclosingLoops(parentLoops.get(loop))];
-  const loopSets = [...new Set(last.map(eventSite))].map(
+  const loopSets = [...new Set(lastEvents.map(eventSite))].map(
     (site) => new Set(enclosingLoops(sites[site]!.loop)),
   );
-  return enclosingLoops(sites[eventSite(last[0]!)]!.loop).find((loop) =>
+  return enclosingLoops(sites[eventSite(lastEvents[0]!)]!.loop).find((loop) =>
     loopSets.every((all) => all.has(loop)),
   );
 }
@@ -43,7 +46,7 @@ const trappingPattern = /^(unreachable|memory\.(copy|fill))$|\.(div|rem)_|\.trun
 const abortPattern = /^(unreachable|end|call|local\.get|\w+\.const)$/;
 
 /** If the kernel trapped in an abort function, the site that called it; otherwise undefined. */
-function findAbortCaller({ last, placed: { sites, steps } }: TraceTail): Site | undefined {
+function findAbortCaller({ lastEvents, siteMap: { sites, steps } }: TraceTail): Site | undefined {
   const abortSteps = new Set<Step>();
   for (const body of steps.values()) {
     const names = body.map(({ instruction }) => instruction.opcode.name);
@@ -51,7 +54,7 @@ function findAbortCaller({ last, placed: { sites, steps } }: TraceTail): Site | 
       names.includes('unreachable') && names.every((name) => abortPattern.test(name));
     if (onlyStops) body.forEach((step) => abortSteps.add(step));
   }
-  const stretches = last.flatMap((event) => (event.kind === 'stretch' ? [event.steps] : []));
+  const stretches = lastEvents.flatMap((event) => (event.kind === 'stretch' ? [event.steps] : []));
   const stop = stretches[0]?.[0];
   if (stop === undefined || !abortSteps.has(stop)) return undefined;
   const caller = stretches.find(([first]) => !abortSteps.has(first!));
@@ -60,10 +63,10 @@ function findAbortCaller({ last, placed: { sites, steps } }: TraceTail): Site | 
 }
 
 /** The site of the trap: the call's last memory access, or a later instruction that can trap. */
-function findTrapSite({ last, placed: { sites } }: TraceTail, isAccess: boolean): Site {
-  const access = last[0]!;
+function findTrapSite({ lastEvents, siteMap: { sites } }: TraceTail, isAccess: boolean): Site {
+  const access = lastEvents[0]!;
   if (isAccess && access.kind === 'access') return sites[access.step.site]!;
-  const stretch = last.find((event) => event.kind === 'stretch');
+  const stretch = lastEvents.find((event) => event.kind === 'stretch');
   const step = stretch?.steps.find(({ instruction }) =>
     trappingPattern.test(instruction.opcode.name),
   );
@@ -74,7 +77,7 @@ const formatLocation = ({ line, source }: Site) => `line ${line} of ${source}`;
 
 /** The error for a call that has ended with `thrown`. */
 export function kernelFault(kernel: string, thrown: unknown, tail: TraceTail): unknown {
-  if (!isTrap(thrown) || tail.last.length === 0) return thrown;
+  if (!isTrap(thrown) || tail.lastEvents.length === 0) return thrown;
   const error = (text: string) => new SystemError('ERR_PROGRAM', text, { cause: thrown });
   const { message } = thrown;
   if (thrown instanceof RangeError) {
@@ -88,7 +91,7 @@ export function kernelFault(kernel: string, thrown: unknown, tail: TraceTail): u
     return error(`${kernel} stops in ${formatLocation(caller)}: a check there has failed`);
   const stop = findTrapSite(tail, isAccess);
   if (isAccess) {
-    const [last] = tail.last;
+    const [last] = tail.lastEvents;
     const does = last!.kind === 'access' && last!.writes ? 'writes' : 'reads';
     return error(`${kernel} ${does} outside of the memory in ${formatLocation(stop)}`);
   }
@@ -96,7 +99,7 @@ export function kernelFault(kernel: string, thrown: unknown, tail: TraceTail): u
   const loop = commonLoop(tail);
   if (message.includes('unreachable') && !isUnreachable && loop !== undefined) {
     const next = 'if the loop is only slow, profile it on less data: --set ARGUMENT=VALUE';
-    const where = formatLocation(findLoopHead(tail.placed, loop));
+    const where = formatLocation(findLoopHead(tail.siteMap, loop));
     return error(`${kernel} does not come to an end: it stays in the loop in ${where}\n${next}`);
   }
   return error(`${kernel} stops in ${formatLocation(stop)}: ${message}`);

@@ -12,9 +12,9 @@ export type HotLoop = {
   readonly names: readonly string[];
   readonly accesses: readonly Access[];
   /** Number of accumulators in the loop. */
-  readonly carried: number;
+  readonly accumulators: number;
   /** Lines with divisions or square roots, and their share of the time. */
-  readonly slow: readonly {
+  readonly slowLines: readonly {
     readonly line: number;
     readonly share: number;
     readonly name: string;
@@ -67,9 +67,10 @@ function vectorHint({ line, names, accesses }: HotLoop): Hint | undefined {
   return { line, text };
 }
 
-function accumulatorHint({ line, names, carried }: HotLoop): Hint | undefined {
-  if (carried === 0 || carried >= targetAccumulators || !names.some(isVectorMath)) return undefined;
-  const has = carried === 1 ? 'one accumulator' : `${carried} accumulators`;
+function accumulatorHint({ line, names, accumulators }: HotLoop): Hint | undefined {
+  if (accumulators === 0 || accumulators >= targetAccumulators || !names.some(isVectorMath))
+    return undefined;
+  const has = accumulators === 1 ? 'one accumulator' : `${accumulators} accumulators`;
   const text = `${has}: each addition waits for the one before it; use ${targetAccumulators} accumulators, and add them up after the loop`;
   return { line, text };
 }
@@ -91,8 +92,8 @@ function reuseHint({ line, names, accesses }: HotLoop): Hint | undefined {
   return { line, text };
 }
 
-function divisionHints({ slow }: HotLoop): Hint[] {
-  return slow
+function divisionHints({ slowLines }: HotLoop): Hint[] {
+  return slowLines
     .filter(({ share }) => share >= slowShare)
     .map(({ line, name }) => {
       const what = name.endsWith('sqrt') ? 'a square root' : 'a division';

@@ -73,7 +73,8 @@ function fill(
 ) {
   const bound = below === undefined ? undefined : Math.max(1, evaluateAmount(below, numbers));
   const stride = step === undefined ? undefined : evaluateAmount(step, numbers);
-  const nextInteger = (i: number) => (stride === undefined ? lab.below(bound ?? 2) : i * stride);
+  const nextInteger = (i: number) =>
+    stride === undefined ? lab.randomBelow(bound ?? 2) : i * stride;
   switch (element) {
     case 'f32':
       return lab.floats(count);
@@ -82,9 +83,9 @@ function fill(
     case 'i32':
       return lab.integers(count, nextInteger);
     case 'u16':
-      return lab.halves(count, () => lab.below(bound ?? 2));
+      return lab.shorts(count, () => lab.randomBelow(bound ?? 2));
     case 'u8':
-      return lab.bytes(count, () => lab.below(bound ?? 256));
+      return lab.bytes(count, () => lab.randomBelow(bound ?? 256));
   }
 }
 

@@ -11,6 +11,6 @@ export type KernelReport = {
   /** Name of the reference kernel, against which results and times are compared. */
   readonly reference: string | undefined;
   /** Machine code by `source:line`; undefined if this Node.js does not print it. */
-  readonly machine: ReadonlyMap<string, MachineCode> | undefined;
+  readonly machineCode: ReadonlyMap<string, MachineCode> | undefined;
   readonly columns: number;
 };

@@ -94,7 +94,7 @@ export function computeSiteShares(
     const loopSites = loops.flatMap((each, site) => (each === loop ? [site] : []));
     const counts = loopSites.map((site) => byLine.counts[site]!);
     const share = byLoop.counts[loop]! / all;
-    const isEstimate = share >= smallShare && (loopSites.length > 1 || !byLoop.areEnough);
+    const isEstimate = share >= smallShare && (loopSites.length > 1 || !byLoop.isReliable);
     const error = samplingError(share, all);
     const { all: parts, best } = splitLoopTime(
       loopSites.map((site) => sites[site]!),
@@ -121,9 +121,9 @@ export function lineShares(
   const byLoop = sampleCopy(bench, loops, startSampler);
   const lines = { mark: addLineMarkers, sites: sites.length, callNs };
   const byLine = sampleCopy(bench, lines, startSampler);
-  const areEnough = byLoop.areEnough && callNs >= overlappingNs;
+  const isReliable = byLoop.isReliable && callNs >= overlappingNs;
   return computeSiteShares(sites, listSiteLoops(bench.placed), {
-    byLoop: { ...byLoop, areEnough },
+    byLoop: { ...byLoop, isReliable },
     byLine,
   });
 }

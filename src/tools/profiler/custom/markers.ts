@@ -119,10 +119,10 @@ const loopNumbers = ({ parentLoops }: SiteMap): ReadonlyMap<number | undefined, 
 function markLoops(
   { locals, type }: Body,
   steps: readonly Step[],
-  { placed, cell }: { readonly placed: SiteMap; readonly cell: number },
+  { siteMap, cell }: { readonly siteMap: SiteMap; readonly cell: number },
 ): NewBody {
-  const numbers = loopNumbers(placed);
-  const outer = new Set(placed.parentLoops.values());
+  const numbers = loopNumbers(siteMap);
+  const outer = new Set(siteMap.parentLoops.values());
   const enter = (loop: number | undefined) => mark(numbers.get(loop)!, cell, 0, undefined);
   const blocks: { readonly before: number | undefined; holdsLoop: boolean }[] = [];
   let loop: number | undefined;
@@ -153,7 +153,7 @@ function markLoops(
 export function addLoopMarkers(module: Module, siteMap: SiteMap, cell: number): Uint8Array {
   return replaceBodies(module, (body) => {
     const steps = siteMap.steps.get(body);
-    return steps && markLoops(body, steps, { placed: siteMap, cell });
+    return steps && markLoops(body, steps, { siteMap, cell });
   });
 }
 

@@ -59,10 +59,10 @@ function sample(run: (times: number) => void, times: number): number {
 }
 
 /** Finds how many calls fill a sample (at least 1), and the time per call. */
-function calibrateCalls(run: (times: number) => void): { times: number; ms: number } {
+function calibrateCalls(run: (times: number) => void): { calls: number; ms: number } {
   for (let times = 1; ; times *= 4) {
     const ms = sample(run, times);
-    if (ms * times >= sampleMs / 4) return { times: Math.max(1, Math.round(sampleMs / ms)), ms };
+    if (ms * times >= sampleMs / 4) return { calls: Math.max(1, Math.round(sampleMs / ms)), ms };
   }
 }
 
@@ -88,7 +88,7 @@ function timeSize(
   const counts = runs.map(calibrateCalls);
   if (counts.some(({ ms }) => ms > maxMs)) return undefined;
   // Both versions get the same number of calls: a kernel that changes its data then computes with the same numbers.
-  const times = Math.min(...counts.map((count) => count.times));
+  const times = Math.min(...counts.map((count) => count.calls));
   const minMs = runs.map(() => Infinity);
   for (let round = 0; round < samples; round++) {
     for (const i of round % 2 === 0 ? [0, 1] : [1, 0]) {

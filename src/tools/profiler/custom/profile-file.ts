@@ -94,14 +94,14 @@ export async function profileFile(
       }),
     );
     const { columns } = request;
-    const machine = getMachineCode?.(kernel.name);
+    const machineCode = getMachineCode?.(kernel.name);
     const called = reference?.called;
     reports.push({
       kernel,
       profile: profile!,
       sources,
       reference: called,
-      machine,
+      machineCode,
       columns,
     });
   }

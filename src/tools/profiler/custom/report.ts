@@ -21,18 +21,18 @@ import type { KernelReport } from './kernel-report.ts';
 /** Innermost loops with their measurements. */
 function hotLoops({ sites, accesses, chains, iterations }: CustomKernelProfile): HotLoop[] {
   const loops = [...chains].filter(([loop]) => iterations.has(loop));
-  return loops.map(([loop, { carried }]): HotLoop => {
+  return loops.map(([loop, { carried: accumulators }]): HotLoop => {
     const loopSites = sites.filter((site) => site.loop === loop);
     const numbers = new Set(sites.flatMap((site, i) => (site.loop === loop ? [i] : [])));
     const lines = loopSites.toSorted((a, b) => b.share - a.share);
-    const slow = loopSites.flatMap(({ line, share, names }) => {
+    const slowLines = loopSites.flatMap(({ line, share, names }) => {
       const name = names.find((each) => isSlow(each));
       return name === undefined ? [] : [{ line, share, name }];
     });
     return {
       line: lines[0]?.line ?? 0,
-      carried,
-      slow,
+      accumulators,
+      slowLines,
       share: loopSites.reduce((sum, { share }) => sum + share, 0),
       names: loopSites.flatMap(({ names }) => names),
       accesses: accesses.filter(({ site }) => numbers.has(site)),
@@ -137,7 +137,7 @@ export function formatKernelReport(report: KernelReport): string {
     report.sources.size === 0 ? noLinesText : '',
     '\n',
     profile.sites.some(({ isEstimate }) => isEstimate) ? estimatesText : '',
-    report.machine === undefined ? noMachineText : '',
+    report.machineCode === undefined ? noMachineText : '',
     formatOutOfBounds(profile.outside, profile.sites),
     comparisonText(report),
     hints.length > 0
@@ -154,7 +154,7 @@ export function toKernelEvent(report: KernelReport): object {
   const lines = [...sourceLines(sites).values()]
     .filter(({ share, isEstimate }) => share > 0 || isEstimate)
     .map(({ source, line, share, between, isEstimate }) => {
-      const machine = report.machine?.get(lineKey({ source, line }));
+      const machine = report.machineCode?.get(lineKey({ source, line }));
       return { source, line, share, between, isEstimate, ...(machine && { machine }) };
     });
   const violation = outside && {

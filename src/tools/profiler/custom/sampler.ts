@@ -68,7 +68,7 @@ export type Samples = {
   /** Number of samples of each site. */
   readonly counts: readonly number[];
   /** False if so many batches were interrupted that the counts are unreliable. */
-  readonly areEnough: boolean;
+  readonly isReliable: boolean;
 };
 
 type SamplingOptions = {
@@ -101,7 +101,7 @@ export function sampleWhile(
     // If all batches were interrupted, use their counts anyway.
     return {
       counts: samples > 0 ? counts : sumBatches(batches.map((_, i) => i + 1)),
-      areEnough: samples >= targetSamples,
+      isReliable: samples >= targetSamples,
     };
   };
   const began = performance.now();
@@ -116,7 +116,7 @@ export function sampleWhile(
     delay = delayMs();
     const waitedMs = before === undefined || delay === undefined ? undefined : delay - before;
     batches.push({ ms: now - from, waitedMs });
-    if (now - began > longestMs || (now - began > targetMs && collect().areEnough)) break;
+    if (now - began > longestMs || (now - began > targetMs && collect().isReliable)) break;
   }
   Atomics.store(cells, endCell, 1);
   Atomics.wait(cells, endCell, 1);

@@ -73,7 +73,7 @@ type Row = {
   readonly line: number;
   readonly text: string;
   /** Measurements of the line; undefined for lines without code. */
-  readonly seen: SourceLine | undefined;
+  readonly stats: SourceLine | undefined;
 };
 
 /** `31 %`, or for an estimate the range that it lies in: `20–45 %`. */
@@ -85,14 +85,14 @@ function shareText({ share, between, isEstimate }: SourceLine): string {
 
 /** Formats a row of the table, `width` letters wide. */
 function rowText(
-  { line, text, seen }: Row,
+  { line, text, stats }: Row,
   width: number,
-  { machine, columns }: KernelReport,
+  { machineCode: machine, columns }: KernelReport,
 ): string {
-  const start = `  ${(seen ? shareText(seen) : '').padStart(7)} ${String(line).padStart(5)}  `;
-  if (seen === undefined || seen.share < codeShare) return (start + text).trimEnd();
-  const code = wasmText(seen.names);
-  const machineCode = seen.share < machineShare ? undefined : machine?.get(lineKey(seen));
+  const start = `  ${(stats ? shareText(stats) : '').padStart(7)} ${String(line).padStart(5)}  `;
+  if (stats === undefined || stats.share < codeShare) return (start + text).trimEnd();
+  const code = wasmText(stats.names);
+  const machineCode = stats.share < machineShare ? undefined : machine?.get(lineKey(stats));
   const indent = start.length + text.search(/\S|$/) + 2;
   const below = machineCode ? wrapIndented(machineText(machineCode), indent, columns) : '';
   const isBeside = code.length <= codeWidth && start.length + width + codeWidth + 2 <= columns;
@@ -118,7 +118,7 @@ export function sourceTable(
   const isNear = (line: number) => hot.some((each) => Math.abs(each - line) <= context);
   const between = Array.from({ length: last - first + 1 }, (_, i) => first + i).filter(isNear);
   const rows = (text.some((row) => row !== '') ? between : hot).map((line): Row => {
-    return { line, text: text[line - 1] ?? '', seen: lines.get(lineKey({ source, line })) };
+    return { line, text: text[line - 1] ?? '', stats: lines.get(lineKey({ source, line })) };
   });
   const indents = rows.flatMap((row) => (row.text.trim() === '' ? [] : [row.text.search(/\S/)]));
   const shortened = rows.map((row) => ({ ...row, text: row.text.slice(Math.min(...indents)) }));

@@ -34,7 +34,7 @@ const toCallFrame = ([name, url, line, column]: Frame): Node['callFrame'] => ({
 });
 
 /** The nodes of one track, numbered for the file. */
-function createNodeMapper({ frames, parents, frameOf }: Tracks, nodes: Node[], { name }: Track) {
+function createNodeMapper({ frames, parents, nodeFrames }: Tracks, nodes: Node[], { name }: Track) {
   const add = (frame: Frame, parent: Node | undefined): Node => {
     const node = { id: nodes.length + 1, callFrame: toCallFrame(frame), hitCount: 0, children: [] };
     nodes.push(node);
@@ -45,7 +45,7 @@ function createNodeMapper({ frames, parents, frameOf }: Tracks, nodes: Node[], {
   const find = (at: number): Node => {
     const cached = mapped.get(at);
     if (cached !== undefined) return cached;
-    const created = add(frames[frameOf[at]!]!, find(parents[at]!));
+    const created = add(frames[nodeFrames[at]!]!, find(parents[at]!));
     mapped.set(at, created);
     return created;
   };

@@ -8,7 +8,7 @@ const toFrame = ([name, file, line, column]: Frame) => ({
   ...(line > 0 && { line, col: column }),
 });
 
-function toProfile({ parents, frameOf: frames }: Tracks, { name, beganUs, runs }: Track) {
+function toProfile({ parents, nodeFrames: frames }: Tracks, { name, beganUs, runs }: Track) {
   const stacks = new Map<number, readonly number[]>([[0, []]]);
   const getStack = (node: number): readonly number[] => {
     const cached = stacks.get(node);

@@ -8,7 +8,7 @@ import { classifyFrame, kinds, type Kind } from './kinds.ts';
 import { mergeStacks, overTime, topOverTime, sumNodeTimes } from './levels.ts';
 
 const profile = JSON.parse(byId('data').textContent ?? '') as Tracks;
-const frames = profile.frameOf.map((frame) => profile.frames[frame]!);
+const frames = profile.nodeFrames.map((frame) => profile.frames[frame]!);
 const getFrame = (node: number): Frame => frames[node]!;
 
 const status = byId('said');

@@ -46,7 +46,7 @@ function buildSeries(
   optimum: number,
   xAxis: XAxis,
 ): readonly Series[] {
-  return policies.map(({ name, consistency, look: style }) => {
+  return policies.map(({ name, consistency, style }) => {
     const runs = seedRuns.map(({ seed, lines }) => {
       const points = findPolicy(lines, consistency).objectives.map((moment) => {
         return { x: xAxis.read(moment), y: Math.max(1e-5, moment.objective - optimum) };
@@ -61,17 +61,24 @@ const factor = (range: MedianRange) =>
   formatMedianRange(range, (value) => (Number.isFinite(value) ? value.toFixed(2) : 'never'));
 
 /** The claim holds if essp's time and clocks, relative to bsp, are within these limits. */
-const maxRatio = { time: { stalls: 0.8, calm: 1.05 }, clocks: { stalls: 1.1, calm: 1.1 } } as const;
+const maxRatio = {
+  time: { stalls: 0.8, baseline: 1.05 },
+  clocks: { stalls: 1.1, baseline: 1.1 },
+} as const;
 
-function describeFinding({ id }: XAxis, calm: Compared, stalls: Compared): Omit<Drawing, 'charts'> {
+function describeFinding(
+  { id }: XAxis,
+  baseline: Compared,
+  stalls: Compared,
+): Omit<Drawing, 'charts'> {
   const both = (name: 'ssp' | 'essp') =>
-    `${factor(stalls[name])} while hosts stall, and ${factor(calm[name])} when none does`;
+    `${factor(stalls[name])} while hosts stall, and ${factor(baseline[name])} when none does`;
   const detail =
     `Until the objective is within 0.1 % of the optimum, essp needs this share of the ${id} of bsp: ` +
     `${both('essp')}. With ssp it is ${both('ssp')}.`;
   const [whileStalling, greatest] = [
     stalls.essp.middle,
-    Math.max(calm.essp.middle, stalls.essp.middle),
+    Math.max(baseline.essp.middle, stalls.essp.middle),
   ];
   if (!Number.isFinite(greatest)) {
     return { detail, finding: 'The model of essp does not come near the optimum', holds: false };
@@ -80,7 +87,8 @@ function describeFinding({ id }: XAxis, calm: Compared, stalls: Compared): Omit<
     id === 'time'
       ? `When hosts stall, essp is near the optimum after ${whileStalling.toFixed(2)} of the time of bsp`
       : `To come near the optimum, essp needs at most ${greatest.toFixed(2)} times the clocks of bsp`;
-  const holds = whileStalling <= maxRatio[id].stalls && calm.essp.middle <= maxRatio[id].calm;
+  const holds =
+    whileStalling <= maxRatio[id].stalls && baseline.essp.middle <= maxRatio[id].baseline;
   return { detail, finding, holds };
 }
 
@@ -104,12 +112,12 @@ function draw(settings: ReportSettings, xAxis: XAxis, results: Results): Drawing
     },
   };
   const level = { at: near - optimum, name: 'near the optimum', side: 'below' } as const;
-  const [calm, stalls] = seedRuns.map((sceneRuns) => shares(sceneRuns, near, xAxis)) as [
+  const [baseline, stalls] = seedRuns.map((sceneRuns) => shares(sceneRuns, near, xAxis)) as [
     Compared,
     Compared,
   ];
   return {
-    ...describeFinding(xAxis, calm, stalls),
+    ...describeFinding(xAxis, baseline, stalls),
     charts: scenes.map(({ name }, i) =>
       lineChart({ id: name, title: name, ...axes, series: series[i]!, level }),
     ),
@@ -120,7 +128,7 @@ const common = (settings: ReportSettings, xAxis: XAxis) => ({
   id: xAxis.id,
   rule:
     `essp needs at most ${maxRatio[xAxis.id].stalls} of the ${xAxis.id} of bsp while hosts stall, and ` +
-    `${maxRatio[xAxis.id].calm} when none does, in the median of the seeds`,
+    `${maxRatio[xAxis.id].baseline} when none does, in the median of the seeds`,
   varied: `seeds ${seedsText(settings.seeds)} in --seed and --sim-seed; without --straggler`,
   runs: [...simulations(settings), optimumRun(settings, income)],
   draw: (results: Results) => draw(settings, xAxis, results),

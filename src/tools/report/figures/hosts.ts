@@ -17,23 +17,23 @@ import { scenes, type Scene } from './simulated.ts';
 
 const partitions = 64;
 /** Step size at which both policies converge well: the default is three times as large. */
-const calmRate = 1;
-/** Speed-up that essp must reach: `calm` × the number of hosts without stalls, `stalls` × bsp's speed-up with them. */
-const minSpeedUp = { calm: 0.7, stalls: 1.25 } as const;
+const baselineRate = 1;
+/** Speed-up that essp must reach: `baseline` × the number of hosts without stalls, `stalls` × bsp's speed-up with them. */
+const minSpeedUp = { baseline: 0.7, stalls: 1.25 } as const;
 const policies = [
-  { name: 'bsp', consistency: 'bsp', look: 0 },
-  { name: 'essp, s = 8', consistency: 'essp', look: 2 },
-] as const satisfies readonly { name: string; consistency: string; look: SeriesStyle }[];
+  { name: 'bsp', consistency: 'bsp', style: 0 },
+  { name: 'essp, s = 8', consistency: 'essp', style: 2 },
+] as const satisfies readonly { name: string; consistency: string; style: SeriesStyle }[];
 
 const listHostCounts = ({ quick }: ReportSettings) => (quick ? [2, 8] : [2, 4, 8, 16]);
 
-/** The calm scene needs only one seed: stalls are the only source of randomness in the time. */
+/** The scene without stalls needs only one seed: stalls are the only source of randomness in the time. */
 const listSeeds = ({ seeds }: ReportSettings, { id }: Scene) =>
   seeds.slice(0, id === 'calm' ? 1 : 3);
 
 function createRun({ data }: ReportSettings, scene: Scene, hosts: number, seed: number): Run {
   const cluster = [...splitArgs(`--hosts ${hosts} --latency 1ms`), ...scene.options];
-  const steps = `--solver sgd --batch-size 1024 --passes 1 --learning-rate ${calmRate}`;
+  const steps = `--solver sgd --batch-size 1024 --passes 1 --learning-rate ${baselineRate}`;
   return {
     args: [
       'simulate',
@@ -54,7 +54,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   // Estimates the time of one host as twice the time of two hosts: without stalls, two hosts hardly wait.
   const unit = 2 * readSeconds(scenes[0], 'bsp', sizes[0]!, settings.seeds[0]!);
   const series = scenes.map((scene) =>
-    policies.map(({ name, consistency, look: style }): Series => {
+    policies.map(({ name, consistency, style }): Series => {
       const runs = listSeeds(settings, scene).map((seed) => {
         const points = sizes.map((x) => ({
           x,
@@ -65,7 +65,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
       return { name, style, runs };
     }),
   );
-  const [calm, stalls] = series.map((sceneSeries) => {
+  const [baseline, stalls] = series.map((sceneSeries) => {
     const [bsp, essp] = sceneSeries.map(({ runs }) =>
       medianRange(runs.map(({ points }) => points.at(-1)!.y)),
     );
@@ -85,10 +85,10 @@ function draw(settings: ReportSettings, results: Results): Drawing {
       `${text(stalls!.bsp.middle)} as with bsp`,
     detail:
       `Over the seeds it is ${formatMedianRange(stalls!.essp, text)} and ${formatMedianRange(stalls!.bsp, text)}; when none ` +
-      `stalls, ${text(calm!.essp.middle)} and ${text(calm!.bsp.middle)}. Two hosts with bsp that never stall ` +
+      `stalls, ${text(baseline!.essp.middle)} and ${text(baseline!.bsp.middle)}. Two hosts with bsp that never stall ` +
       `count as two. Every host has its share of ${partitions} partitions, and pushes them one by one.`,
     holds:
-      calm!.essp.middle >= minSpeedUp.calm * maxHosts &&
+      baseline!.essp.middle >= minSpeedUp.baseline * maxHosts &&
       stalls!.essp.middle >= minSpeedUp.stalls * stalls!.bsp.middle,
     charts: scenes.map(({ name }, i) =>
       lineChart({
@@ -112,7 +112,7 @@ export function speedByHosts(settings: ReportSettings): Figure {
     id: 'hosts',
     draw: (results) => draw(settings, results),
     rule:
-      `with essp the largest number of hosts does at least ${minSpeedUp.calm} of the work that it could when none ` +
+      `with essp the largest number of hosts does at least ${minSpeedUp.baseline} of the work that it could when none ` +
       `stalls, and ${minSpeedUp.stalls} times that of bsp while some do`,
     measure: 'virtual time',
     claim: 'More hosts finish sooner, and stale reads keep that true when some of them stall.',

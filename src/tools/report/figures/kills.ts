@@ -9,7 +9,7 @@ import {
   type Figure,
   type SeriesStyle,
 } from '../figure.ts';
-import { findDone, listProgress, type Results, type Run } from '../run.ts';
+import { findTrainResult, listProgress, type Results, type Run } from '../run.ts';
 
 const names = ['no host is killed', 'three are killed'] as const;
 
@@ -36,12 +36,12 @@ function draw(settings: ReportSettings, results: Results): Drawing {
       style: i as SeriesStyle,
       runs: [{ points }],
       points,
-      done: findDone(lines),
+      done: findTrainResult(lines),
     };
   });
-  const [calm, hit] = runs.map(({ done }) => done);
-  const [calmEnd, hitEnd] = runs.map(({ points }) => lastItem(points).x);
-  const holds = calm!.modelHash === hit!.modelHash;
+  const [baseline, withKills] = runs.map(({ done }) => done);
+  const [baselineEnd, withKillsEnd] = runs.map(({ points }) => lastItem(points).x);
+  const holds = baseline!.modelHash === withKills!.modelHash;
   const all = runs.flatMap(({ points }) => points);
   const [xs, ys] = [all.map(({ x }) => x), all.map(({ y }) => y)];
   return {
@@ -49,8 +49,8 @@ function draw(settings: ReportSettings, results: Results): Drawing {
       ? 'After three killed hosts the model has the same bits'
       : 'After three killed hosts the model differs',
     detail:
-      `The training began again ${hit!.restarts ?? 0} times from its last state, saved twice a second, and took ` +
-      `${hitEnd!.toFixed(1)} s in place of ${calmEnd!.toFixed(1)} s. What was not saved yet is done again: there the curve steps back.`,
+      `The training began again ${withKills!.restarts ?? 0} times from its last state, saved twice a second, and took ` +
+      `${withKillsEnd!.toFixed(1)} s in place of ${baselineEnd!.toFixed(1)} s. What was not saved yet is done again: there the curve steps back.`,
     holds,
     charts: [
       lineChart({

@@ -11,7 +11,7 @@ import {
   type ReportSettings,
   type Figure,
 } from '../figure.ts';
-import { findDone, listPolicies, type Results, type Run } from '../run.ts';
+import { findTrainResult, listPolicies, type Results, type Run } from '../run.ts';
 import { medianRange, type MedianRange } from '../median-range.ts';
 import { findConvergencePoint } from './reached.ts';
 import { scenes, type Scene } from './simulated.ts';
@@ -32,9 +32,9 @@ const listLatencyRatios = ({ quick }: ReportSettings) =>
   quick ? latencyRatios.slice(1, 4) : latencyRatios;
 /** Each training gets a map without stalls. One map with stalls is enough: stalls cost all models about the same. */
 const listMaps = (settings: ReportSettings) => {
-  const [calm, stalls] = scenes;
+  const [baseline, stalls] = scenes;
   const trainings = listTrainings(settings);
-  const all = trainings.map((training) => ({ training, scene: calm as Scene }));
+  const all = trainings.map((training) => ({ training, scene: baseline as Scene }));
   return settings.quick ? all : [...all, { training: trainings[0]!, scene: stalls as Scene }];
 };
 
@@ -89,7 +89,7 @@ const realSeeds = ({ quick, seeds }: ReportSettings) => seeds.slice(0, quick ? 1
 function readMeasurements(settings: ReportSettings, results: Results, training: Training) {
   const runs = realSeeds(settings).map((seed) => {
     const [one, bsp, essp] = realRuns(settings, training, seed).map((run) =>
-      findDone(results.of(run)),
+      findTrainResult(results.of(run)),
     );
     const pushMs = (1000 * one!.seconds.train) / (2 * bsp!.clocks);
     // Each bsp clock waits for one round trip to the owners of the rows, so a message takes half of the wait.
@@ -108,7 +108,7 @@ function readMeasurements(settings: ReportSettings, results: Results, training: 
 type RatioResult = {
   readonly price: LatencyRatio;
   readonly shares: readonly number[];
-  readonly all: MedianRange;
+  readonly totalTimeRatio: MedianRange;
 };
 
 /** For each ratio and seed: essp's time to get near the optimum, relative to bsp. */
@@ -131,8 +131,8 @@ function collectRatios(
       return Number.isFinite(time) ? timeToOptimum(essp!) / time : Infinity;
     });
     // Both policies have the same number of clocks in the whole training: only their pace differs.
-    const all = medianRange(rows.map(([bsp, essp]) => essp!.seconds / bsp!.seconds));
-    return { price, shares, all };
+    const totalTimeRatio = medianRange(rows.map(([bsp, essp]) => essp!.seconds / bsp!.seconds));
+    return { price, shares, totalTimeRatio };
   });
 }
 
@@ -147,10 +147,12 @@ function toBand({ price: { ratio }, shares }: RatioResult): Band {
 /** essp's total training time relative to bsp at any ratio, interpolated between the simulated ratios. */
 function interpolateRatio(ratios: readonly RatioResult[], ratio: number): number {
   const after = ratios.findIndex(({ price }) => price.ratio >= ratio);
-  if (after <= 0) return ratios.at(after)!.all.middle;
+  if (after <= 0) return ratios.at(after)!.totalTimeRatio.middle;
   const [low, high] = [ratios[after - 1]!, ratios[after]!];
   const share = Math.log(ratio / low.price.ratio) / Math.log(high.price.ratio / low.price.ratio);
-  return low.all.middle + share * (high.all.middle - low.all.middle);
+  return (
+    low.totalTimeRatio.middle + share * (high.totalTimeRatio.middle - low.totalTimeRatio.middle)
+  );
 }
 
 const axis = () => logScale({ from: 0.01, to: 100 });
@@ -175,9 +177,9 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   });
   const filterScene = (id: Scene['id']) =>
     maps.flatMap(({ scene, seen }) => (scene.id === id ? [seen] : []));
-  const [calm, stalls] = [worstByRatio(filterScene('calm')), filterScene('stalls')[0]];
-  const expensive = Math.max(...calm.map(({ ratio, share }) => (ratio < 1 ? 0 : share)));
-  const greatest = Math.max(...calm.map(({ share }) => share));
+  const [baseline, stalls] = [worstByRatio(filterScene('calm')), filterScene('stalls')[0]];
+  const expensive = Math.max(...baseline.map(({ ratio, share }) => (ratio < 1 ? 0 : share)));
+  const greatest = Math.max(...baseline.map(({ share }) => share));
   const finding = Number.isFinite(expensive)
     ? `Where a message takes as long as a push or longer, stale reads need at most ${text(expensive)} of the time of bsp`
     : 'Stale reads do not always come near the optimum';
@@ -193,15 +195,15 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   return {
     finding,
     detail:
-      `For each ratio of latency to push time, the worst training's time relative to bsp is ${formatRatios(calm)}.` +
+      `For each ratio of latency to push time, the worst training's time relative to bsp is ${formatRatios(baseline)}.` +
       `${stalls === undefined ? '' : ` While hosts stall, the first training needs ${formatRatios(worstByRatio([stalls]))}.`} ` +
       `Two real hosts took this share of the time of bsp for a whole training: ${real.join('; ')}.`,
     holds: expensive <= maxTimeRatio.gain && greatest <= maxTimeRatio.loss,
     charts: maps.map(({ training: { name }, scene, seen }, i) => {
       const { pushMs: x, messageMs: y, share } = measured[i % measured.length]!;
-      const isCalm = scene.id === 'calm';
+      const isBaseline = scene.id === 'calm';
       const panel = {
-        title: isCalm ? name : `${name}, while hosts stall`,
+        title: isBaseline ? name : `${name}, while hosts stall`,
         description: finding,
         x: { label: 'a push, ms', scale: axis() },
         y: { label: 'a message, ms', scale: axis() },
@@ -216,13 +218,16 @@ function draw(settings: ReportSettings, results: Results): Drawing {
         svg: planeChart(
           panel,
           seen.map(toBand),
-          isCalm ? [{ x, y, text: `real: ${text(share)}` }] : [],
+          isBaseline ? [{ x, y, text: `real: ${text(share)}` }] : [],
         ),
         keys: [
           { name: 'stale reads are faster', look: 2, mark: 'bar' },
           { name: 'bsp is faster', look: 1, mark: 'bar' },
         ],
-        data: [...simulations.filter((one) => Number.isFinite(one.y)), ...(isCalm ? [real] : [])],
+        data: [
+          ...simulations.filter((one) => Number.isFinite(one.y)),
+          ...(isBaseline ? [real] : []),
+        ],
       };
     }),
   };

@@ -9,14 +9,14 @@ import {
   type Figure,
   type SeriesStyle,
 } from '../figure.ts';
-import { findDone, type Results, type Run } from '../run.ts';
+import { findTrainResult, type Results, type Run } from '../run.ts';
 import { medianRange, formatMedianRange } from '../median-range.ts';
 
 const policies = [
-  { name: 'bsp', options: 'bsp', look: 0 },
-  { name: 'ssp, s = 8', options: 'ssp --staleness 8', look: 1 },
-  { name: 'essp, s = 8', options: 'essp --staleness 8', look: 2 },
-] as const satisfies readonly { name: string; options: string; look: SeriesStyle }[];
+  { name: 'bsp', options: 'bsp', style: 0 },
+  { name: 'ssp, s = 8', options: 'ssp --staleness 8', style: 1 },
+  { name: 'essp, s = 8', options: 'essp --staleness 8', style: 2 },
+] as const satisfies readonly { name: string; options: string; style: SeriesStyle }[];
 /** Limits for the claim: essp's time relative to bsp, and the relative difference between final objectives. */
 const maxRatio = { time: 0.95, apart: 0.01 } as const;
 type LoadCondition = NonNullable<Run['timed']>;
@@ -42,10 +42,10 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   const byPolicy = policies.map((policy) => ({
     ...policy,
     runs: conditions.map((timed) =>
-      seeds.map((seed) => findDone(results.of(createRun(settings, policy, timed, seed)))),
+      seeds.map((seed) => findTrainResult(results.of(createRun(settings, policy, timed, seed)))),
     ),
   }));
-  const series = byPolicy.map(({ name, look: style, runs }) => {
+  const series = byPolicy.map(({ name, style, runs }) => {
     return {
       name,
       style,

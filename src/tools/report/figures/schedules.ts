@@ -3,7 +3,7 @@
 import { lineChart } from '../chart/lines.ts';
 import { linearScale, logScale } from '../../../base/chart/scale.ts';
 import { seedsText, splitArgs, type Drawing, type ReportSettings, type Figure } from '../figure.ts';
-import { findDone, listProgress, type Results, type Run } from '../run.ts';
+import { findTrainResult, listProgress, type Results, type Run } from '../run.ts';
 import { medianRange, formatMedianRange, type Point } from '../median-range.ts';
 
 const schedules = [
@@ -82,7 +82,7 @@ function largePhaseRun(
  */
 function readGapCurve(results: Results, run: Run): readonly Point[] {
   const lines = results.of(run);
-  const { gapScale = 1 } = findDone(lines);
+  const { gapScale = 1 } = findTrainResult(lines);
   const variables = countVariables(results, run);
   return listProgress(lines).map(
     ({ updates = 0, gap = 0, objective = 0, latest = objective }, i) => {
@@ -93,7 +93,7 @@ function readGapCurve(results: Results, run: Run): readonly Point[] {
 }
 
 function countVariables(results: Results, run: Run): number {
-  const { metrics, passes } = findDone(results.of(run));
+  const { metrics, passes } = findTrainResult(results.of(run));
   return Math.round((metrics['updates'] ?? 0) / passes);
 }
 
@@ -112,7 +112,9 @@ function collectLargePhase(
   variant: keyof typeof largePhaseVariants,
 ) {
   const runs = settings.seeds.map((seed) => largePhaseRun(settings, seed, variant));
-  const diverged = runs.filter((run) => findDone(results.of(run)).stalled === 'divergence').length;
+  const diverged = runs.filter(
+    (run) => findTrainResult(results.of(run)).stalled === 'divergence',
+  ).length;
   const curves = runs.map((run, i): Curve => {
     return { seed: settings.seeds[i]!, points: readGapCurve(results, run) };
   });
@@ -137,7 +139,7 @@ function compare(settings: ReportSettings, results: Results) {
       }),
     );
   const readSeconds = (schedule: Schedule, seed: number) =>
-    findDone(results.of(timedRun(settings, seed, schedule))).seconds.train;
+    findTrainResult(results.of(timedRun(settings, seed, schedule))).seconds.train;
   const slower = settings.quick
     ? undefined
     : medianRange(

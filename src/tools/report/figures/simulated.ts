@@ -18,10 +18,10 @@ export type Scene = (typeof scenes)[number];
 export const staleness = 8;
 
 export const policies = [
-  { name: 'bsp', consistency: 'bsp', look: 0 },
-  { name: `ssp, s = ${staleness}`, consistency: 'ssp', look: 1 },
-  { name: `essp, s = ${staleness}`, consistency: 'essp', look: 2 },
-] as const satisfies readonly { name: string; consistency: string; look: SeriesStyle }[];
+  { name: 'bsp', consistency: 'bsp', style: 0 },
+  { name: `ssp, s = ${staleness}`, consistency: 'ssp', style: 1 },
+  { name: `essp, s = ${staleness}`, consistency: 'essp', style: 2 },
+] as const satisfies readonly { name: string; consistency: string; style: SeriesStyle }[];
 
 /** The run that simulates one training under bsp, ssp and essp. */
 export function simulation(settings: ReportSettings, scene: Scene, seed: number): Run {

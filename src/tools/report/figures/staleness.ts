@@ -23,27 +23,29 @@ function draw(settings: ReportSettings, results: Results): Drawing {
     .flatMap(({ rows }) => rows.map((row) => row.stalenessHistogram));
   const longest = Math.max(...histograms.map(({ length }) => length - 1));
   const lags = Array.from({ length: Math.max(bound, longest) + 2 }, (_, lag) => lag);
-  const [calm, stalls] = byScene.map(([ssp, essp]) => ({ ssp: ssp!.mean, essp: essp!.mean }));
+  const [baseline, stalls] = byScene.map(([ssp, essp]) => ({ ssp: ssp!.mean, essp: essp!.mean }));
   const text = (value: number) => value.toFixed(1);
   return {
     finding:
-      `Reads are ${text(calm!.essp.middle)} clocks behind with essp, ${text(calm!.ssp.middle)} with ssp; ` +
+      `Reads are ${text(baseline!.essp.middle)} clocks behind with essp, ${text(baseline!.ssp.middle)} with ssp; ` +
       `${bound} are allowed`,
     detail:
-      `On average, when no host stalls: over the seeds ${formatMedianRange(calm!.essp, text)} and ` +
-      `${formatMedianRange(calm!.ssp, text)}. While hosts stall it is ${formatMedianRange(stalls!.essp, text)} and ` +
+      `On average, when no host stalls: over the seeds ${formatMedianRange(baseline!.essp, text)} and ` +
+      `${formatMedianRange(baseline!.ssp, text)}. While hosts stall it is ${formatMedianRange(stalls!.essp, text)} and ` +
       `${formatMedianRange(stalls!.ssp, text)}. Each of ` +
       `${sum(histograms.flat()).toLocaleString('en-US')} reads was checked against a hidden table that counts the clocks ` +
       `really in it; the longest lag was ${longest}.`,
     holds:
-      calm!.essp.high < calm!.ssp.low && stalls!.essp.high < stalls!.ssp.low && longest <= bound,
+      baseline!.essp.high < baseline!.ssp.low &&
+      stalls!.essp.high < stalls!.ssp.low &&
+      longest <= bound,
     charts: scenes.map(({ name: chart }, i) => ({
       ...barChart({
         id: chart,
         title: chart,
         labels: ['clocks that a read lagged', 'share of reads, %'],
         groups: lags.map(String),
-        series: byScene[i]!.map(({ name, look: style, rows }) => {
+        series: byScene[i]!.map(({ name, style, rows }) => {
           const values = lags.map((lag) =>
             rows.map(
               ({ stalenessHistogram: histogram }) => (100 * (histogram[lag] ?? 0)) / sum(histogram),

@@ -10,7 +10,7 @@ import {
   type ReportSettings,
   type Figure,
 } from '../figure.ts';
-import { findDone, type Results, type Run } from '../run.ts';
+import { findTrainResult, type Results, type Run } from '../run.ts';
 import { medianRange, formatMedianRange } from '../median-range.ts';
 import type { Rates } from '../../profiler/rates.ts';
 
@@ -48,7 +48,7 @@ const createRun = (
 
 function draw(settings: ReportSettings, results: Results): Drawing {
   const { threads } = settings;
-  const readSeconds = (run: Run) => findDone(results.of(run)).seconds.train;
+  const readSeconds = (run: Run) => findTrainResult(results.of(run)).seconds.train;
   const machine = ceilings.map(({ name, rate }) => {
     return { name, values: results.machine.map(({ one, all }) => all[rate] / one[rate]) };
   });

@@ -1,6 +1,6 @@
 // Trainings whose optimum is known. All policies use the same step sizes and passes, chosen to suit bsp.
 import { splitArgs, type ReportSettings } from '../figure.ts';
-import { findDone, type Results, type Run } from '../run.ts';
+import { findTrainResult, type Results, type Run } from '../run.ts';
 
 export type Training = {
   readonly name: string;
@@ -9,7 +9,7 @@ export type Training = {
   /** Options of the runs that are compared. */
   readonly steps: readonly string[];
   /** Options of a run that finds the least objective. */
-  readonly toOptimum: readonly string[];
+  readonly optimumOptions: readonly string[];
   /** Approximate time of a simulated run on one core, in seconds. */
   readonly cost: number;
 };
@@ -21,21 +21,21 @@ export const income: Training = {
   name: 'logistic regression, incomes',
   job: ({ data }) => ['mlr', data('a9a.gz'), '--lambda', '0.01'],
   steps: splitArgs('--solver sgd --batch-size 1024 --passes 12 --learning-rate 2 --partitions 4'),
-  toOptimum: certified,
+  optimumOptions: certified,
   cost: 1.2,
 };
 const diamonds: Training = {
   name: 'softmax regression, diamonds',
   job: ({ data }) => ['mlr', data('diamonds.csv'), '--label', 'cut', '--lambda', '0.01'],
   steps: splitArgs('--solver sgd --batch-size 512 --passes 24 --partitions 4'),
-  toOptimum: certified,
+  optimumOptions: certified,
   cost: 0.5,
 };
 const digits: Training = {
   name: 'softmax regression, digits',
   job: ({ data }) => ['mlr', data('digits.csv.gz'), '--lambda', '1'],
   steps: splitArgs('--solver sgd --batch-size 256 --passes 30 --learning-rate 0.02 --partitions 4'),
-  toOptimum: certified,
+  optimumOptions: certified,
   cost: 0.7,
 };
 /** Not convex, but without local optima: the optimum is given by the top singular vectors. */
@@ -47,7 +47,7 @@ const factors: Training = {
     ...splitArgs('--drop 64 --rank 4'),
   ],
   steps: splitArgs('--passes 20 --partitions 4'),
-  toOptimum: splitArgs('--passes 200 --partitions 4 --consistency bsp'),
+  optimumOptions: splitArgs('--passes 200 --partitions 4 --consistency bsp'),
   cost: 5,
 };
 
@@ -56,8 +56,11 @@ export const listTrainings = ({ quick }: ReportSettings): readonly Training[] =>
   quick ? [income, digits] : [income, diamonds, digits, factors];
 
 /** A run that finds the least objective. */
-export const optimumRun = (settings: ReportSettings, { name, job, toOptimum }: Training): Run => ({
-  args: ['train', ...job(settings), ...toOptimum],
+export const optimumRun = (
+  settings: ReportSettings,
+  { name, job, optimumOptions }: Training,
+): Run => ({
+  args: ['train', ...job(settings), ...optimumOptions],
   label: `the optimum of ${name}`,
   cost: 1,
 });
@@ -66,6 +69,6 @@ export const optimumRun = (settings: ReportSettings, { name, job, toOptimum }: T
 const nearShare = 1e-3;
 
 export function readOptimum(settings: ReportSettings, results: Results, training: Training) {
-  const optimum = findDone(results.of(optimumRun(settings, training))).objective;
+  const optimum = findTrainResult(results.of(optimumRun(settings, training))).objective;
   return { least: optimum, near: (1 + nearShare) * optimum };
 }

@@ -117,8 +117,8 @@ test('stacks: of too many runs every two become one, and no time is lost', () =>
     i % 2 ? 'push' : 'wait',
   );
   stacks.add(createProfile(0, tree, names), [], 'start');
-  assert.ok(stacks.thin());
-  assert.not.ok(stacks.thin(), 'once is enough');
+  assert.ok(stacks.downsample());
+  assert.not.ok(stacks.downsample(), 'once is enough');
   const runs = listRuns(stacks.end());
   assert.is(
     runs.reduce((sum, [, ms]) => sum + ms, 0),

@@ -75,7 +75,7 @@ test('time sheet: waits that nobody looked at are for whom the others are, but n
   sheet.enter('other', at(4));
   sheet.enter('waiting', at(4));
   sheet.enter('other', at(12));
-  sheet.waited({ fromMs: 12, toMs: 14, whom: tableLock });
+  sheet.recordWait({ fromMs: 12, toMs: 14, whom: tableLock });
   const { causes, waits } = sheet.end(at(20));
   assert.is(causes.waiting, 14);
   assert.equal(waits, [
@@ -89,7 +89,7 @@ test('time sheet: a wait in the middle of something is taken out of that', () =>
   const sheet = new TimeSheet('other', at(0));
   sheet.enter('folding', at(10));
   const wait = { fromMs: 11, toMs: 15, whom: 'the lock of the tables' };
-  sheet.waited(wait);
+  sheet.recordWait(wait);
   const { causes, waits } = sheet.end(at(20));
   assert.equal([causes.starting, causes.folding, causes.waiting], [10, 6, 4]);
   assert.equal(waits, [{ whom: wait.whom, ms: 4 }]);
@@ -103,9 +103,9 @@ test('time sheet: a pause is taken out of what it was in the middle of', () => {
   sheet.enter('other', at(200));
   sheet.enter('folding', at(300));
   sheet.enter('other', at(400));
-  sheet.paused({ cause: 'idle', atMs: 20, ms: 50 });
-  sheet.paused({ cause: 'collecting', atMs: 150, ms: 30 });
-  sheet.paused({ cause: 'collecting', atMs: 350, ms: 5 });
+  sheet.recordPause({ cause: 'idle', atMs: 20, ms: 50 });
+  sheet.recordPause({ cause: 'collecting', atMs: 150, ms: 30 });
+  sheet.recordPause({ cause: 'collecting', atMs: 350, ms: 5 });
   const end = sheet.end(at(400));
   const { loading, idle, collecting, folding } = end.causes;
   assert.equal([loading, idle, collecting], [70, 50, 35]);

@@ -27,7 +27,7 @@ export type RowsOptions = MfOptions & {
   /** True if the first passes use a larger λ, derived from the noise level: see penalty.ts. */
   readonly continuation: boolean;
   /** Approximate memory limit, in bytes, for a host's copies of other hosts' rows. */
-  readonly nearBytes: number;
+  readonly rowCacheBytes: number;
 };
 
 /** Number of parts of a side, which is also the maximum number of busy threads. */

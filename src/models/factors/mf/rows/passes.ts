@@ -10,7 +10,7 @@ import {
   type Scheduler,
   type PhaseSteps,
 } from '../../../core/parallel/phases.ts';
-import { getRatings, readResult, writeResults, sides, sideSize } from '../layout.ts';
+import { getRatings, readResult, writeResults, sides, countUsersOrItems } from '../layout.ts';
 import { computeTestError } from '../test-error.ts';
 import { getPartRows, describeCheckpointRows } from '../shards.ts';
 import { pilotStride, rowsShape, type RowsOptions } from './layout.ts';
@@ -41,14 +41,14 @@ function* solveSide({ ctx, costs }: PassContext, task: SolveTask): PhaseSteps<vo
   const costIndex = (part: number) => (task.side === 'user' ? part : grid + part);
   const activeFactor = (part: number) =>
     task.pilot && task.side === 'user' && part % pilotStride !== 0 ? 0 : 1;
-  const cost = (part: number) => activeFactor(part) * costs.of(costIndex(part));
+  const cost = (part: number) => activeFactor(part) * costs.estimate(costIndex(part));
   for (let round = 0; round < countRounds(ctx); round++) {
     yield* fetchNeededRows(ctx, selectRows(task), round);
     const parts = assignRoundParts(ctx, round, cost);
     const costIndices = parts.map((workerParts) => workerParts.map(costIndex));
     yield* inFlight(ctx, costIndices, run('solve', parts, task));
     if (task.pilot) continue;
-    costIndices.forEach((workerParts, worker) => costs.measured(workerParts, ctx.pushMs(worker)));
+    costIndices.forEach((workerParts, worker) => costs.recordTime(workerParts, ctx.pushMs(worker)));
   }
   yield* computeMoments(ctx, task.side);
 }
@@ -137,7 +137,7 @@ function upgradeBlockedRows(ctx: Scheduler<RowsOptions>, state: State): void {
   state.whole = true;
   const bytes = b * 4;
   for (const side of sides) {
-    const size = sideSize(ctx, side);
+    const size = countUsersOrItems(ctx, side);
     const copy = arena.allocate(size * rowBytes);
     const parts = Array.from({ length: grid }, (_, part) => getPartRows(ctx, side, part));
     for (const { first, count, rows } of parts) {

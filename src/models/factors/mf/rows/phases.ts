@@ -6,9 +6,9 @@ import {
   type Scheduler,
   type PhaseSteps,
 } from '../../../core/parallel/phases.ts';
-import { choicePhases } from '../choices.ts';
+import { choiceFactorPhases } from '../choices.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
-import { sideSize } from '../layout.ts';
+import { countUsersOrItems } from '../layout.ts';
 import { testPhases } from '../test-error.ts';
 import { commonPhases } from '../prepare.ts';
 import { rankRowsPart } from '../rank-phases.ts';
@@ -22,7 +22,7 @@ export const phases = {
   ...commonPhases,
   ...testPhases,
   ...rowCachePhases,
-  ...choicePhases,
+  ...choiceFactorPhases,
   build: buildRows,
   first: initializePartRows,
   solve: solvePart,
@@ -44,5 +44,5 @@ export function* broadcastItemRows(
   const { grid, rowBytes: factorRowBytes } = rowsShape(ctx);
   const rowBytes = name === 'items' ? factorRowBytes : choiceRowBytes(ctx);
   yield* run('show', onParts(ctx, grid), { name, rowBytes });
-  ctx.share('shownItems', 0, sideSize(ctx, 'item') * rowBytes);
+  ctx.share('shownItems', 0, countUsersOrItems(ctx, 'item') * rowBytes);
 }

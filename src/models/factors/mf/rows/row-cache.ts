@@ -25,7 +25,7 @@ import {
   type PhaseSteps,
 } from '../../../core/parallel/phases.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
-import { otherSide, getRatings, sides, sideSize, type Side } from '../layout.ts';
+import { otherSide, getRatings, sides, countUsersOrItems, type Side } from '../layout.ts';
 import { forEachTrainSegment } from '../prepare.ts';
 import { partRange, contiguousRowsAddress } from '../shards.ts';
 import { rowsShape, type RowsOptions } from './layout.ts';
@@ -53,7 +53,7 @@ export function countRounds(setup: Omit<SizeInputs, 'workers'>): number {
   const { users, items, count } = getRatings(setup);
   const { grid, rowBytes } = rowsShape(setup);
   const rows = Math.min(Math.max(users, items), count / hosts.length);
-  const requiredRounds = Math.ceil((rows * rowBytes) / options.nearBytes);
+  const requiredRounds = Math.ceil((rows * rowBytes) / options.rowCacheBytes);
   return Math.max(1, Math.min(requiredRounds, Math.floor(grid / hosts.length)));
 }
 
@@ -76,7 +76,7 @@ function findRoundParts(ctx: SizeInputs, host: number, round: number): Range {
 
 /** Bytes of one round's bitmap of needed rows. */
 const bitmapBytes = (setup: { readonly data: Dataset }, side: Side) =>
-  (Math.floor(sideSize(setup, otherSide(side)) / 32) + 1) * 8;
+  (Math.floor(countUsersOrItems(setup, otherSide(side)) / 32) + 1) * 8;
 
 export function rowCacheBuffers(setup: Setup<RowsOptions>): readonly BufferSpec[] {
   const { hosts } = setup;
@@ -119,14 +119,14 @@ function markNeededRows(ctx: RowsContext, round: number, { side }: { readonly si
       kernels.mf_need(count, side === 'user' ? item : user, bitmap);
     });
   }
-  kernels.mf_count_needs(sideSize(ctx, otherSide(side)), bitmap);
+  kernels.mf_count_needs(countUsersOrItems(ctx, otherSide(side)), bitmap);
   ctx.share(`${side}Needs`, bitmap - ctx.buffer(`${side}Needs`), bytes);
 }
 
 /** Largest number of rows that a round of a host needs. */
 function maxNeededRows(ctx: RowsContext, host: number): number {
   const counts = sides.flatMap((side) => {
-    const size = sideSize(ctx, otherSide(side));
+    const size = countUsersOrItems(ctx, otherSide(side));
     return Array.from({ length: countRounds(ctx) }, (_, round) => {
       const bitmap = roundBitmapAddress(ctx, side, { host, round });
       return bitmap === 0 ? size : ctx.kernels.mf_needed(size, bitmap);

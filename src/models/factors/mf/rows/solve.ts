@@ -3,7 +3,14 @@ import { splitRange, type Range } from '../../../../base/ranges.ts';
 import { SystemError } from '../../../../base/errors.ts';
 import { hostParts } from '../../../core/parallel/phases.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
-import { otherSide, getRatings, readResult, sides, sideSize, type Side } from '../layout.ts';
+import {
+  otherSide,
+  getRatings,
+  readResult,
+  sides,
+  countUsersOrItems,
+  type Side,
+} from '../layout.ts';
 import { locateCounts } from '../prepare.ts';
 import { ensurePiece, partRange, getPartRows } from '../shards.ts';
 import {
@@ -27,7 +34,7 @@ export function findLongestRow(
 ): number {
   const longest = sides.map((side) => {
     const at = locateCounts(ctx)[side] / 4;
-    const counts = ctx.arena.i32.subarray(at, at + sideSize(ctx, side));
+    const counts = ctx.arena.i32.subarray(at, at + countUsersOrItems(ctx, side));
     const maxCount = counts.reduce((max, count) => Math.max(max, count), 0);
     if (maxCount <= maxRowRatings) return maxCount;
     const rule = `a ${side} may have ${maxRowRatings} ratings with --solver als and ccd`;
@@ -67,7 +74,7 @@ function writePlan(ctx: RowsContext, part: number, task: SolveTask): void {
   const free = options.bias ? (side === 'user' ? 0 : 1) : -1;
   const implicit = options.confidence > 0;
   const cached = locateCachedRows(ctx, selectRows(task));
-  const others = sideSize(ctx, other);
+  const others = countUsersOrItems(ctx, other);
   const flags = (options.nonNegative ? 1 : 0) + (implicit ? 0 : 2);
   const words = [shape.b, shape.blocks, cached.rowBytes, others, fixed, free, flags, gatherBytes];
   arena.i32.set(words, plan / 4);

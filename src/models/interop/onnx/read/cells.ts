@@ -20,7 +20,7 @@ function impute(
     all.map((column, i) => {
       const [source, weight] = soleSource(column) ?? [];
       const isPlain = source?.kind === 'number' && source.fill === undefined;
-      if (!isPlain || weight !== 1 || column.start !== 0) {
+      if (!isPlain || weight !== 1 || column.intercept !== 0) {
         return throwUnsupported(operation, 'imputes columns that were already transformed');
       }
       const codes = code === undefined || Number.isNaN(code) ? {} : { codes: [code] };

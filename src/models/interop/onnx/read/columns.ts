@@ -22,7 +22,7 @@ export type Branch = {
 export type Tree = {
   readonly root: number;
   readonly size: number;
-  readonly open: (node: number) => Leaf | Branch;
+  readonly readNode: (node: number) => Leaf | Branch;
 };
 
 export type Ensemble = { readonly columns: readonly Column[]; readonly trees: readonly Tree[] };
@@ -48,16 +48,16 @@ export type Source =
   /** One score of trees: the sum of their leaves. */
   | { readonly kind: 'trees'; readonly ensemble: Ensemble; readonly score: number }
   /** Σ x² over some columns, a part of a distance. */
-  | { readonly kind: 'squares'; readonly of: readonly Column[] };
+  | { readonly kind: 'squares'; readonly columns: readonly Column[] };
 
-export type Column = { readonly start: number; readonly terms: ReadonlyMap<Source, number> };
+export type Column = { readonly intercept: number; readonly terms: ReadonlyMap<Source, number> };
 
 export const sourceColumn = (source: Source): Column => ({
-  start: 0,
+  intercept: 0,
   terms: new Map([[source, 1]]),
 });
 
-export const zero: Column = { start: 0, terms: new Map() };
+export const zero: Column = { intercept: 0, terms: new Map() };
 
 /** start + Σ weights[i] · columns[i] */
 export function weightedSum(
@@ -69,13 +69,13 @@ export function weightedSum(
   let sum = start;
   columns.forEach((column, i) => {
     const weight = weights[i] ?? 0;
-    sum += weight * column.start;
+    sum += weight * column.intercept;
     for (const [source, termWeight] of column.terms) {
       const added = weight * termWeight;
       if (added !== 0) terms.set(source, (terms.get(source) ?? 0) + added);
     }
   });
-  return { start: sum, terms };
+  return { intercept: sum, terms };
 }
 
 /** The source of a column with its weight, if there is only one; else undefined. */
@@ -89,7 +89,7 @@ export function areOpposite([a, b]: readonly Column[]): boolean {
   const sum = weightedSum([a, b], [1, 1]);
   const near = (x: number, size: number) => Math.abs(x) <= 1e-5 * (1e-3 + Math.abs(size));
   return (
-    near(sum.start, a.start) &&
+    near(sum.intercept, a.intercept) &&
     [...sum.terms].every(([source, weight]) => near(weight, a.terms.get(source) ?? 0))
   );
 }

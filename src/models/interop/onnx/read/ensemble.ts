@@ -71,5 +71,5 @@ export function readOnnxTrees(attributes: Attributes, kind: 'class' | 'target'):
     if (entry === undefined) byTree.set(tree, { root: ids[i] ?? 0, size: 1 });
     else entry.size += 1;
   });
-  return [...byTree].map(([tree, entry]) => ({ ...entry, open: (id) => open(tree, id) }));
+  return [...byTree].map(([tree, entry]) => ({ ...entry, readNode: (id) => open(tree, id) }));
 }

@@ -27,8 +27,8 @@ function classifierOutputs(
   const label: Value = { kind: 'label', classes, scores };
   const postTransform = operation.attributes.text('post_transform') ?? 'NONE';
   if (postTransform === 'NONE') return [label, ...columns(scores)];
-  if (postTransform === 'SOFTMAX') return [label, { kind: 'shares', how: 'softmax', scores }];
-  if (postTransform === 'LOGISTIC') return [label, { kind: 'shares', how: 'chance', scores }];
+  if (postTransform === 'SOFTMAX') return [label, { kind: 'shares', transform: 'softmax', scores }];
+  if (postTransform === 'LOGISTIC') return [label, { kind: 'shares', transform: 'chance', scores }];
   return throwUnsupported(operation, `ends with ${postTransform}, which no model here has`);
 }
 
@@ -81,7 +81,7 @@ function readTreeScores(
   const weight = aggregate === 'SUM' ? 1 : 1 / ensemble.trees.length;
   return Array.from({ length: count }, (_, score) => {
     const source: Source = { kind: 'trees', ensemble, score };
-    return { start: bases[score] ?? 0, terms: new Map([[source, weight]]) };
+    return { intercept: bases[score] ?? 0, terms: new Map([[source, weight]]) };
   });
 }
 

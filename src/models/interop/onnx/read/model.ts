@@ -110,7 +110,7 @@ type OutputSpec = {
   readonly classes: readonly string[];
   readonly scores: readonly Column[];
   /** Conversion of the scores to predictions. */
-  readonly how: Kind<'shares'>['how'] | Kind<'number'>['how'] | 'plain';
+  readonly how: Kind<'shares'>['transform'] | Kind<'number'>['transform'] | 'plain';
 };
 
 function interpretOutputs(values: readonly Value[]): OutputSpec {
@@ -119,7 +119,7 @@ function interpretOutputs(values: readonly Value[]): OutputSpec {
     find(values, 'shares'),
     find(values, 'number'),
   ];
-  if (number !== undefined) return { classes: [], scores: [number.score], how: number.how };
+  if (number !== undefined) return { classes: [], scores: [number.score], how: number.transform };
   if (label === undefined && shares === undefined) {
     const scores = find(values, 'columns')?.columns ?? [];
     if (scores.length === 1) return { classes: [], scores, how: 'plain' };
@@ -138,7 +138,7 @@ function interpretOutputs(values: readonly Value[]): OutputSpec {
   if (classes.length !== scores.length) {
     return throwConfigError(`it has ${classes.length} classes and ${scores.length} scores`);
   }
-  return { classes, scores, how: shares?.how ?? 'plain' };
+  return { classes, scores, how: shares?.transform ?? 'plain' };
 }
 
 /** Warns if a numeric column has no imputed value: a linear model cannot predict rows where it is missing. */
@@ -177,7 +177,7 @@ function readLinearModel(table: readonly TableColumn[], spec: OutputSpec): Impor
     const loss = how === 'exp' && { loss: { kind: 'poisson' } };
     return {
       model: 'lasso',
-      facts: { ...facts, intercept: scores[0]!.start, ...loss },
+      facts: { ...facts, intercept: scores[0]!.intercept, ...loss },
       values: { weights },
       ...listImputationNotes(columns.schema),
     };
@@ -192,7 +192,7 @@ function readLinearModel(table: readonly TableColumn[], spec: OutputSpec): Impor
   return {
     model: hasProbabilities ? (width === 1 ? 'logistic' : 'mlr') : 'svm',
     facts: { ...facts, intercept: true, ...(!hasProbabilities && svmMetadata) },
-    values: { weights, intercept: Float32Array.from(scores, ({ start }) => start) },
+    values: { weights, intercept: Float32Array.from(scores, ({ intercept }) => intercept) },
     ...listImputationNotes(columns.schema),
   };
 }
@@ -209,7 +209,7 @@ function toLeafProbabilities(
   scores: readonly Column[],
   trees: number,
 ) {
-  const shares = contributions.map((add, k) => trees * add + scores[k]!.start);
+  const shares = contributions.map((add, k) => trees * add + scores[k]!.intercept);
   const sum = shares.reduce((all, share) => all + share, 0);
   if (Math.abs(sum - 1) > 1e-3 || shares.some((share) => share < -1e-4)) {
     return throwConfigError(
@@ -233,7 +233,7 @@ function readTrees(table: readonly TableColumn[], spec: OutputSpec): ImportedMod
   const trees = ensemble.trees.length;
   const outputs = scores.length;
   // The base value goes into the fact `offset` for regression, and into the first tree for classification.
-  const start = (k: number) => (classes.length === 0 ? 0 : scores[k]!.start);
+  const start = (k: number) => (classes.length === 0 ? 0 : scores[k]!.intercept);
   const values = convertTrees(ensemble, {
     scores,
     columns,
@@ -250,7 +250,7 @@ function readTrees(table: readonly TableColumn[], spec: OutputSpec): ImportedMod
     classes,
     outputs,
     trees,
-    offset: classes.length === 0 ? scores[0]!.start : 0,
+    offset: classes.length === 0 ? scores[0]!.intercept : 0,
   };
   return {
     model: isVoted ? 'random-forest' : 'boosting',
@@ -266,9 +266,9 @@ function readClusters(table: readonly TableColumn[], distances: readonly Column[
   if (squares === undefined || distances.some(({ terms }) => terms.get(squares) !== 1)) {
     return refuseOrder();
   }
-  const axes = squares.of.map((column) => {
+  const axes = squares.columns.map((column) => {
     const [source, scale] = soleSource(column) ?? refuseOrder();
-    return 'input' in source ? { source, scale, start: column.start } : refuseOrder();
+    return 'input' in source ? { source, scale, start: column.intercept } : refuseOrder();
   });
   const columns = planColumns(table, new Set<Source>(axes.map(({ source }) => source)), false);
   const facts = schemaMetadata(columns.schema);
@@ -277,7 +277,7 @@ function readClusters(table: readonly TableColumn[], distances: readonly Column[
     new Float32Array(features * distances.length),
     new Float32Array(features),
   ];
-  distances.forEach(({ terms, start }, k) => {
+  distances.forEach(({ terms, intercept }, k) => {
     let length = 0;
     for (const { source, scale, start: shift } of axes) {
       const at = columns.findFeature(source);
@@ -286,7 +286,7 @@ function readClusters(table: readonly TableColumn[], distances: readonly Column[
       centres[k * features + at] = (centre - shift) / scale;
       scales[at] = Math.abs(scale);
     }
-    if (Math.abs(length - start) > 1e-3 * (1 + Math.abs(length))) refuseOrder();
+    if (Math.abs(length - intercept) > 1e-3 * (1 + Math.abs(length))) refuseOrder();
   });
   const clusters = distances.length;
   return {

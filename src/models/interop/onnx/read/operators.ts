@@ -31,9 +31,9 @@ const fractional = [1, 10, 11];
 /** An input minus a constant that is then rounded to float32 is a column with an offset, which keeps its digits. */
 function takeOffset(column: Column): Column {
   const [source, weight] = soleSource(column) ?? [];
-  if (source?.kind !== 'number' || weight !== 1 || column.start === 0) return column;
+  if (source?.kind !== 'number' || weight !== 1 || column.intercept === 0) return column;
   const isInput = source.fill === undefined && source.offset === undefined;
-  return isInput ? sourceColumn({ ...source, offset: -column.start }) : column;
+  return isInput ? sourceColumn({ ...source, offset: -column.intercept }) : column;
 }
 
 /** A cast to an integer type would truncate, so it is only allowed for integer inputs. */
@@ -97,9 +97,13 @@ function add(by: 1 | -1): OperatorReader {
 }
 
 /** Subtracts sigmoid probabilities from 1 by negating their scores: 1 − σ(z) = σ(−z). */
-function complement(one: Constant, { how, scores }: Probabilities, operation: Operation): Value {
-  if (one.numbers[0] !== 1 || how !== 'chance') return throwUnsupported(operation);
-  return { kind: 'shares', how, scores: scores.map((score) => weightedSum([score], [-1])) };
+function complement(
+  one: Constant,
+  { transform, scores }: Probabilities,
+  operation: Operation,
+): Value {
+  if (one.numbers[0] !== 1 || transform !== 'chance') return throwUnsupported(operation);
+  return { kind: 'shares', transform, scores: scores.map((score) => weightedSum([score], [-1])) };
 }
 
 function subtractCentres(value: Value | undefined, points: Constant, operation: Operation): Value {
@@ -117,7 +121,7 @@ const multiply: OperatorReader = ([a, b], operation) => {
     return scaled(expectColumns(value, operation), (i) => broadcastItem(constant.numbers, i, 1));
   }
   // The only supported product of two columns is the signed square of a score, s · |s|.
-  if (b?.kind === 'number' && b.how === 'size') return [{ ...b, how: 'square' }];
+  if (b?.kind === 'number' && b.transform === 'size') return [{ ...b, transform: 'square' }];
   return throwUnsupported(operation, 'multiplies columns');
 };
 
@@ -125,7 +129,7 @@ const divide: OperatorReader = ([value, by], operation) => {
   if (isNumericConstant(by))
     return scaled(expectColumns(value, operation), (i) => 1 / broadcastItem(by.numbers, i, 1));
   // This divides probabilities by their sum: `reduceSum` represents the sum by the probabilities themselves.
-  if (value?.kind === 'shares' && by === value) return [{ ...value, how: 'apart' }];
+  if (value?.kind === 'shares' && by === value) return [{ ...value, transform: 'apart' }];
   return throwUnsupported(operation, 'divides columns');
 };
 
@@ -165,34 +169,36 @@ const concat: OperatorReader = (values, operation) => {
 
 /** Probabilities, each from its own score. */
 const sigmoid: OperatorReader = ([value], operation) => [
-  { kind: 'shares', how: 'chance', scores: expectColumns(value, operation) },
+  { kind: 'shares', transform: 'chance', scores: expectColumns(value, operation) },
 ];
 
 const unaryOperator =
-  (how: Extract<Value, { readonly kind: 'number' }>['how']): OperatorReader =>
+  (transform: Extract<Value, { readonly kind: 'number' }>['transform']): OperatorReader =>
   ([value], operation) => {
     const [score, ...more] = expectColumns(value, operation);
     return score === undefined || more.length > 0
       ? throwUnsupported(operation)
-      : [{ kind: 'number', how, score }];
+      : [{ kind: 'number', transform, score }];
   };
 
 const normalizer: OperatorReader = ([value], operation) => {
   const isSum = operation.attributes.text('norm') === 'L1';
   if (!isSum || value?.kind !== 'shares') return throwUnsupported(operation, 'normalizes rows');
   return [
-    value.how === 'chance' && !areOpposite(value.scores) ? { ...value, how: 'apart' } : value,
+    value.transform === 'chance' && !areOpposite(value.scores)
+      ? { ...value, transform: 'apart' }
+      : value,
   ];
 };
 
 const squares: OperatorReader = ([value], operation) => {
   if (value?.kind !== 'apart') {
     const of = expectColumns(value, operation);
-    return columns([sourceColumn({ kind: 'squares', of })]);
+    return columns([sourceColumn({ kind: 'squares', columns: of })]);
   }
   // Expand each squared distance into a weighted sum of sources: Σ (x − c)² = Σ x² − 2 Σ c x + Σ c²
   const { columns: of, centres } = value;
-  const normSquared: Source = { kind: 'squares', of };
+  const normSquared: Source = { kind: 'squares', columns: of };
   return columns(
     centres.map((centre) =>
       weightedSum(
@@ -224,7 +230,7 @@ const extract: OperatorReader = ([from, at], operation) => {
 
 /** A sum over columns is only supported for normalizing probabilities. It returns them unchanged, for `divide`. */
 const reduceSum: OperatorReader = ([value], operation) =>
-  value?.kind === 'shares' && value.how === 'chance' ? [value] : throwUnsupported(operation);
+  value?.kind === 'shares' && value.transform === 'chance' ? [value] : throwUnsupported(operation);
 
 export const operators: Readonly<Record<string, OperatorReader>> = {
   Identity: identity,
@@ -284,7 +290,7 @@ export const operators: Readonly<Record<string, OperatorReader>> = {
     );
   },
   Softmax: rejectRowAxis(([value], operation) => [
-    { kind: 'shares', how: 'softmax', scores: expectColumns(value, operation) },
+    { kind: 'shares', transform: 'softmax', scores: expectColumns(value, operation) },
   ]),
   ArgMax: requireColumnAxis(([value], operation) => [
     { kind: 'best', scores: getScores(value, operation) },

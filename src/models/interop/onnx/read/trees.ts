@@ -45,10 +45,10 @@ type Split = {
  * Merges a chain of nodes into one split by a set of categories. Each node of the chain tests for one category, and
  * all have the same "yes" child.
  */
-function mergeChain(branch: Branch & { readonly only: number }, { open }: Tree) {
+function mergeChain(branch: Branch & { readonly only: number }, { readNode }: Tree) {
   const codes = [branch.only];
   let { no } = branch;
-  for (let next = open(no); !isLeaf(next) && next.only !== undefined; next = open(no)) {
+  for (let next = readNode(no); !isLeaf(next) && next.only !== undefined; next = readNode(no)) {
     const { column, yes, missingYes } = next;
     const isSame = column === branch.column && yes === branch.yes;
     if (!isSame || missingYes !== branch.missingYes) break;
@@ -71,11 +71,11 @@ function convertSplit(
   const [source, weight] = soleSource(column) ?? [];
   if (source === undefined || weight === undefined) {
     if (column.terms.size > 0) return throwConfigError('its trees compare sums of columns');
-    return column.start <= most ? yes : no;
+    return column.intercept <= most ? yes : no;
   }
   const at = columns.findFeature(source);
   if (source.kind === 'category' || source.kind === 'gap') {
-    const [isIn, isOut] = [weight + column.start <= most, column.start <= most];
+    const [isIn, isOut] = [weight + column.intercept <= most, column.intercept <= most];
     if (source.kind === 'gap' || source.text === undefined || only !== undefined) {
       return throwConfigError('its trees split on whether a cell is missing');
     }
@@ -94,11 +94,11 @@ function convertSplit(
       return throwConfigError('its trees test numbers for equality');
     const { codes, no: last } = mergeChain({ ...branch, only }, tree);
     // −1 stands for an empty set, as no category has this number.
-    const left = codes.map((code) => code - column.start).filter((code) => code >= 0);
+    const left = codes.map((code) => code - column.intercept).filter((code) => code >= 0);
     return { column: at, left, missingLeft, children: [yes, last] };
   }
-  const isPlain = weight === 1 && column.start === 0;
-  const end = isPlain ? most : (most - column.start) / weight;
+  const isPlain = weight === 1 && column.intercept === 0;
+  const end = isPlain ? most : (most - column.intercept) / weight;
   if (weight > 0) return { column: at, left: floorToFloat(end), missingLeft, children: [yes, no] };
   const below = floorToFloat(end);
   const left = below < end ? below : nextFloat(below, -1);
@@ -106,12 +106,12 @@ function convertSplit(
 }
 
 /** Counts the leaves below a node. This stands in for the number of training rows, which the file lacks. */
-function leafCounts({ open }: Tree): (node: number) => number {
+function leafCounts({ readNode }: Tree): (node: number) => number {
   const counts = new Map<number, number>();
   const count = (id: number): number => {
     const known = counts.get(id);
     if (known !== undefined) return known;
-    const node = open(id);
+    const node = readNode(id);
     const total = isLeaf(node) ? 1 : count(node.yes) + count(node.no);
     counts.set(id, total);
     return total;
@@ -145,13 +145,13 @@ export function convertTrees(
       size: tree.size,
       readNode(id) {
         const notes = { gain: 0, weight: countLeaves(id) };
-        let node = tree.open(id);
+        let node = tree.readNode(id);
         while (!isLeaf(node)) {
           const column =
             inputs[node.column] ?? throwConfigError(`its trees ask for column ${node.column}`);
           const split = convertSplit(node, { tree, column, columns });
           if (typeof split !== 'number') return { ...notes, split };
-          node = tree.open(split);
+          node = tree.readNode(split);
         }
         return { ...notes, ...convertLeaf(leafContributions(node, scores), number) };
       },
@@ -163,11 +163,11 @@ export function convertTrees(
 /** Sources of the columns that an ensemble compares. */
 export function comparedSources({ columns, trees }: Ensemble): ReadonlySet<Source> {
   const sources = new Set<Source>();
-  for (const { root, open } of trees) {
+  for (const { root, readNode } of trees) {
     const stack = [root];
     const seen = new Set<number>();
     for (let id = stack.pop(); id !== undefined; id = stack.pop()) {
-      const node = open(id);
+      const node = readNode(id);
       if (isLeaf(node) || seen.has(id)) continue;
       seen.add(id);
       for (const source of columns[node.column]?.terms.keys() ?? []) sources.add(source);

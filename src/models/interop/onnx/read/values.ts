@@ -9,7 +9,7 @@ import type { Constant, Operation } from './file.ts';
  */
 export type Probabilities = {
   readonly kind: 'shares';
-  readonly how: 'softmax' | 'chance' | 'apart';
+  readonly transform: 'softmax' | 'chance' | 'apart';
   readonly scores: readonly Column[];
 };
 
@@ -29,7 +29,7 @@ export type Value =
   /** A function of one score. */
   | {
       readonly kind: 'number';
-      readonly how: 'exp' | 'softplus' | 'square' | 'size';
+      readonly transform: 'exp' | 'softplus' | 'square' | 'size';
       readonly score: Column;
     }
   /** The class with the largest score. */
@@ -67,7 +67,7 @@ export function throwUnsupported(
 export function expectColumns(value: Value | undefined, operation: Operation): readonly Column[] {
   if (value?.kind === 'columns') return value.columns;
   if (value?.kind === 'constant' && value.texts.length === 0) {
-    return value.numbers.map((start) => ({ start, terms: new Map() }));
+    return value.numbers.map((intercept) => ({ intercept, terms: new Map() }));
   }
   return throwUnsupported(operation, 'has an input that is no column of numbers');
 }

@@ -178,7 +178,7 @@ function createGroups(
   const terms = { inverse, boost, lanes, epsilon: options.epsilon, K, rowBytes: cells * 8 };
   const baseArgs = { first: 0, last: 0, ...order, ...rows, ...addresses, ...loss, ...terms };
   const args = { ...baseArgs, alpha: duals, beta: duals, work: state.work };
-  const chunk = Math.ceil(state.rows.grain / group);
+  const chunk = Math.ceil(state.rows.rowsPerCall / group);
   const visit = ({ first, last }: Range): void => {
     arena.f64[line / 8 + cell.size] = size;
     for (let step = first; step < last; step += chunk) {

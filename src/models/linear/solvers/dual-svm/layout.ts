@@ -35,7 +35,7 @@ export type MarginOptions = {
   /** Addresses of the weights of a trained model. */
   readonly from?: InitialWeights;
   /** Rows of this fold are held out and scored: see `held`. */
-  readonly fold?: { readonly own: number; readonly of: number };
+  readonly fold?: { readonly index: number; readonly count: number };
 };
 
 /** A call of assembly/margin/interior.ts or newton.ts for a problem. */

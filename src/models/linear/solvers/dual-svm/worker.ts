@@ -92,7 +92,7 @@ function open(ctx: Push, unit: Unit): void {
   const stride = holdoutStride(shape.width);
   const holdout = unit.at('held', stride * 4) / 4;
   arena.f32.fill(0, holdout, holdout + (last - first) * stride);
-  kernels.folds_mask(last - first, first, fold.own, fold.of, seed, unit.at('mask', 8));
+  kernels.folds_mask(last - first, first, fold.index, fold.count, seed, unit.at('mask', 8));
 }
 
 /** Computes each row's cost from its class and its weight. Runs once for all problems, and again on resuming. */

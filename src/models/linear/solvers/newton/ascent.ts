@@ -57,14 +57,14 @@ const expandPerIntercept = (value: Ascent['centre'], count: number): readonly nu
 const minSoftmaxRounds = 3;
 
 /** The turns of a pass. Each turn is a set of partitions that ascend at the same time. */
-function planTurns({ seed, options }: Scheduler, pass: number, rounds: number, every: number) {
+function planTurns({ seed, options }: Scheduler, pass: number, rounds: number, stride: number) {
   const prng = createPrng(seed, pass);
   return Array.from({ length: rounds }, (_, round) => {
-    const remaining = Array.from({ length: every }, (_, first) => first);
+    const remaining = Array.from({ length: stride }, (_, first) => first);
     const next = () => (options.classes === undefined ? 0 : prng.below(remaining.length));
-    return Array.from({ length: every }, () => {
+    return Array.from({ length: stride }, () => {
       const [first = 0] = remaining.splice(next(), 1);
-      return { round, turn: { first, every } };
+      return { round, turn: { first, stride } };
     });
   }).flat();
 }

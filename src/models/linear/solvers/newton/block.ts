@@ -203,8 +203,8 @@ function* pickFeatures(solver: Solver): Phases<BlockFeatures | undefined> {
   const diagonal = state.fall > samplingThreshold;
   return yield* pickSharded(solver, {
     near: getViolationThreshold(solver),
-    fresh: minNewFeatures,
-    usedMax: maxBlockNonzeros,
+    minNew: minNewFeatures,
+    maxNonzeros: maxBlockNonzeros,
     diagonal,
   });
 }

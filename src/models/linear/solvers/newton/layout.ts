@@ -47,7 +47,7 @@ export type NewtonOptions = LambdaOptions & {
   /** Addresses of the warm-start weights, for training with a single λ. */
   readonly from?: InitialWeights;
   /** True if the vectors over the features are sharded over the partitions (shared/sharded-vectors.ts). */
-  readonly isSpread: boolean;
+  readonly isSharded: boolean;
 };
 
 /** Weight of a row of each class. */
@@ -71,7 +71,7 @@ export type Round = ClassCosts &
 
 /** Limits on the features that a partition picks for a block (picks.ts). */
 export type PickLimits = {
-  /** A feature with zero weight is picked if its violation is at least `least`; at most `most` are picked. */
+  /** A feature with zero weight is picked if its violation is at least `minViolation`. */
   readonly least: number;
   readonly most: number;
 };
@@ -180,7 +180,7 @@ export const minShardedColumns = 1 << 14;
 export const isVeryWide = ({ storage, columns }: Samples): boolean =>
   storage === 'csr' && columns >= minShardedColumns;
 export const canShardVectors = (data: Samples): boolean => isVeryWide(data) && isWide({ data });
-export const isSharded = ({ options }: Pick<SizeContext, 'options'>): boolean => options.isSpread;
+export const isSharded = ({ options }: Pick<SizeContext, 'options'>): boolean => options.isSharded;
 
 /** True for the squared hinge and the squared ε-insensitive loss. Their rows have weights. */
 export const isMarginLoss = (loss: Loss | undefined): loss is Loss =>

@@ -83,9 +83,9 @@ function* findThreshold(
 /** Block sizes, and the violation threshold `near` as in assembly/logistic/violations.ts. */
 type PickOptions = {
   readonly near: number;
-  /** `fresh`: minimum number of slots for new features. `usedMax`: maximum number of nonzero weights. */
-  readonly fresh: number;
-  readonly usedMax: number;
+  /** `minNew`: minimum number of slots for new features. `maxNonzeros`: maximum number of nonzero weights. */
+  readonly minNew: number;
+  readonly maxNonzeros: number;
   /** True if Σ h x² of each feature is needed. */
   readonly diagonal: boolean;
 };
@@ -96,7 +96,7 @@ type PickOptions = {
  */
 export function* pickSharded(
   solver: Solver,
-  { near, fresh, usedMax, diagonal }: PickOptions,
+  { near, minNew, maxNonzeros, diagonal }: PickOptions,
 ): Phases<BlockFeatures | undefined> {
   const { ctx, v } = solver;
   const { arena, partitions } = ctx;
@@ -108,8 +108,8 @@ export function* pickSharded(
     ['logistic_violations', 'columns', l1, l2, near, 'w', 'g', 'search', 'free'],
     ['logistic_priorities', 'columns', 0, 0, 'w', 'search'],
   );
-  if (nonzeros > usedMax) return undefined;
-  const capacity = Math.min(Math.max(fresh, nonzeros), maxPicks - nonzeros);
+  if (nonzeros > maxNonzeros) return undefined;
+  const capacity = Math.min(Math.max(minNew, nonzeros), maxPicks - nonzeros);
   const { least, reached } =
     count > capacity ? yield* findThreshold(solver, capacity) : { least: 0, reached: count };
   const most = reached <= capacity ? capacity : Math.max(1, Math.floor(capacity / partitions));

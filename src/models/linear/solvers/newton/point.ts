@@ -23,7 +23,7 @@ function* measure(solver: Solver, ...before: readonly VectorOp[]): Phases<void> 
   const phase = { kind: 'evaluate', c0, c1, machine } as const;
   const results = yield* runAndReduce(ctx, phase, { count, vector: 'g' }, ...steps);
   norms.sizes = alpha > 0 ? results[0]! : 0;
-  norms.squares = alpha < 1 ? results.at(-1)! : 0;
+  norms.l2Squared = alpha < 1 ? results.at(-1)! : 0;
 }
 
 /** Recomputes the per-row state from the saved weights, when a new process resumes the run. */
@@ -58,7 +58,7 @@ export const takeFullStep = (solver: Solver): Phases<void> =>
 export function computeObjective(solver: Solver): number {
   const { ctx, norms } = solver;
   const { l1, l2 } = getPenalties(solver);
-  return sumCell(ctx, cell.loss) + l1 * norms.sizes + (l2 / 2) * norms.squares;
+  return sumCell(ctx, cell.loss) + l1 * norms.sizes + (l2 / 2) * norms.l2Squared;
 }
 
 const armijoFactor = 0.01;

@@ -353,7 +353,7 @@ function* steps(ctx: Scheduler): Phases<void> {
     v: locateVectors(ctx),
     ...computeClassCosts(ctx),
     logs,
-    norms: { sizes: 0, squares: 0 },
+    norms: { sizes: 0, l2Squared: 0 },
   };
   const findDirection = createDirectionFinder(ctx);
   let isInitialized = false;

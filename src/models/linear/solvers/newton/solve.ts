@@ -44,13 +44,15 @@ type ProblemKind = Pick<NewtonOptions, 'alpha'> & Partial<NewtonOptions>;
 function choosePartitionCount(
   world: World,
   data: Samples,
-  { alpha, isSpread = false }: ProblemKind,
+  { alpha, isSharded = false }: ProblemKind,
 ): number {
   const isLight =
     alpha > 0
       ? data.columns < maxNarrowColumns
       : data.columns < minShardedColumns || canShardVectors(data);
-  return world.size > 1 || isSpread || isLight ? defaultPartitionCount(world) : countReplicas(data);
+  return world.size > 1 || isSharded || isLight
+    ? defaultPartitionCount(world)
+    : countReplicas(data);
 }
 
 /** True if a new run splits its vectors by partition. With L1 on one host, unsplit is faster (block.ts, sweeps.ts). */
@@ -76,11 +78,11 @@ export function estimateNewtonBytes(
 ): number {
   const { data, threads, hosts = 1 } = estimate;
   const world = singleHostWorld(threads);
-  const isSpread = shouldShard({ hosts, partitions: defaultPartitionCount(world) }, data, problem);
-  const options = { ...problem, isSpread };
+  const isSharded = shouldShard({ hosts, partitions: defaultPartitionCount(world) }, data, problem);
+  const options = { ...problem, isSharded };
   const partitions = choosePartitionCount(world, data, options);
   const [vectors, width] = [listVectorNames(options).names.length, getVectorWidth(options)];
-  const shardBytes = options.isSpread
+  const shardBytes = options.isSharded
     ? estimateShardBytes(data, { vectors, width, partitions, hosts })
     : 0;
   const scales = problem.standardize ? momentBytes(estimate) : 0;
@@ -118,7 +120,7 @@ const defaults = {
   classWeights: [1, 1],
 } as const;
 type DefaultKey = keyof typeof defaults;
-type NewtonInput = Omit<NewtonOptions, DefaultKey | 'isSpread'> &
+type NewtonInput = Omit<NewtonOptions, DefaultKey | 'isSharded'> &
   Partial<Pick<NewtonOptions, DefaultKey>>;
 
 export async function solveNewton(
@@ -132,12 +134,12 @@ export async function solveNewton(
   const {
     partitions = choosePartitionCount(session.world, data, {
       ...resolved,
-      isSpread: wasSharded === true,
+      isSharded: wasSharded === true,
     }),
   } = request;
-  const isSpread =
+  const isSharded =
     wasSharded ?? shouldShard({ hosts: countTrainingHosts(session), partitions }, data, resolved);
-  if (isSpread && data.spill !== undefined) {
+  if (isSharded && data.spill !== undefined) {
     const rule =
       '--checkpoint: the state is of a training with its rows in memory, and they are on disk now';
     throw new SystemError(
@@ -145,7 +147,7 @@ export async function solveNewton(
       `${rule}\ngive it as much memory as before, or begin anew with --fresh`,
     );
   }
-  const options: NewtonOptions = { ...resolved, isSpread };
+  const options: NewtonOptions = { ...resolved, isSharded };
   if (audit) session.warn(nothingToAudit);
   const runResult = await run(session, newtonProgram, { data, seed, audit, options, partitions });
   const { passes, wrong, solved, exhausted } = results.read(session, runResult);
@@ -155,7 +157,7 @@ export async function solveNewton(
   );
   const at = bufferAddress(runResult, 'out');
   // Sharded vectors lie behind the weights. Later steps, which copy the weights, use their memory again.
-  if (isSpread) session.host.arena.release(align(at + outBytes({ data, options }), 16));
+  if (isSharded) session.host.arena.release(align(at + outBytes({ data, options }), 16));
   const last = machines === undefined ? values.slice(-1) : values;
   const sum = (name: 'objective' | 'gap' | 'nonzeros') =>
     last.reduce((total, value) => total + value[name], 0);

@@ -48,7 +48,7 @@ export type Solver = ClassCosts & {
   /** Logarithms of the weights of a softmax's classes. */
   readonly logs: readonly number[];
   /** ‖w‖₁ and ‖w‖² where the rows were last evaluated; 0 for a norm without a penalty. */
-  readonly norms: { sizes: number; squares: number };
+  readonly norms: { sizes: number; l2Squared: number };
   readonly state: State;
 };
 

@@ -33,7 +33,7 @@ function createSchedulerStore(ctx: Scheduler): VectorStore {
         if (isInGroup(group, p)) kernels.f64_axpy(length, factor, parts + p * bytes, x);
       }
     },
-    show(x) {
+    broadcast(x) {
       arena.copy(vector, x, bytes);
       ctx.share('vector', 0, bytes);
     },

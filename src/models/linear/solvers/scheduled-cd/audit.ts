@@ -2,7 +2,7 @@
 // computes the sums for its variables and for those in flight, over its own rows. The correlations are computed afresh
 // from the columns, not taken from the filter's cache.
 //
-//   a partition's record   Σ x of `count` variables │ Σ x² │ Σ x_j x_k, `count` for each of `fresh`
+//   a partition's record   Σ x of `count` variables │ Σ x² │ Σ x_j x_k, `count` for each of `newCount`
 import type { Context } from '../../../../engine/program/program.ts';
 import type { Columns } from '../../shared/column-file.ts';
 import { addColumns, computeColumnDots } from '../../shared/columns.ts';
@@ -19,7 +19,7 @@ type KernelContext = Pick<Context<unknown>, 'arena' | 'kernels' | 'poll' | 'scra
 export function measurePairs(
   ctx: KernelContext,
   { columns, column }: { readonly columns: Columns; readonly column: number },
-  { count, fresh, list, out }: AuditRequest & { readonly list: number; readonly out: number },
+  { count, newCount, list, out }: AuditRequest & { readonly list: number; readonly out: number },
 ): void {
   const { f64 } = ctx.arena;
   const [squares, products] = [out + count * 8, out + count * 16];
@@ -34,7 +34,7 @@ export function measurePairs(
     addColumns(ctx, columns, { list: single, a: factor, v: column });
     computeColumnDots(ctx, columns, { list: single, v: column, out: squares + k * 8 });
     const line = products + k * count * 8;
-    if (k < fresh) computeColumnDots(ctx, columns, { list: allColumns, v: column, out: line });
+    if (k < newCount) computeColumnDots(ctx, columns, { list: allColumns, v: column, out: line });
     // Subtracting the column again leaves exact zeros.
     f64[factor / 8] = -1;
     addColumns(ctx, columns, { list: single, a: factor, v: column });
@@ -49,10 +49,10 @@ export function* auditPairs(
 ): Flow<PhaseWork, PairCorrelations> {
   const { ctx, shape } = problem;
   const list = Int32Array.from([...picked, ...inFlight]);
-  const [count, fresh] = [list.length, picked.length];
+  const [count, newCount] = [list.length, picked.length];
   ctx.arena.i32.set(list, ctx.buffer('candidates') / 4);
   ctx.share('candidates', 0, count * 4);
-  yield* sendAndWait(problem, { kind: 'audit', count, fresh });
+  yield* sendAndWait(problem, { kind: 'audit', count, newCount });
   const sum = (index: number) => {
     let total = 0;
     for (let p = 0; p < ctx.partitions; p++) {
@@ -66,7 +66,7 @@ export function* auditPairs(
   const moment = (index: number, j: number, k: number) => sum(index) - n * means[j]! * means[k]!;
   const norms = means.map((_, k) => Math.sqrt(moment(count + k, k, k)));
   const correlations = new Map<string, number>();
-  for (let j = 0; j < fresh; j++) {
+  for (let j = 0; j < newCount; j++) {
     for (let k = j + 1; k < count; k++) {
       const scale = norms[j]! * norms[k]!;
       const covariance = moment((2 + j) * count + k, j, k);

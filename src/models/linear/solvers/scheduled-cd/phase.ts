@@ -3,8 +3,8 @@
 /** The phases whose changes are to be applied: from `from` to `to` − 1. */
 export type PhaseRange = { readonly from: number; readonly to: number };
 
-/** The first `fresh` of the `count` candidates are new: their products with all candidates are computed. */
-export type MomentsRequest = { readonly count: number; readonly fresh: number };
+/** The first `newCount` of the `count` candidates are new: their products with all candidates are computed. */
+export type MomentsRequest = { readonly count: number; readonly newCount: number };
 
 /** A point to measure: `t` is the offset of the scores; slopes are multiplied by s0 or s1, by the row's class. */
 export type DualPoint = { readonly t: number; readonly s0: number; readonly s1: number };
@@ -24,8 +24,8 @@ export type PhaseStep =
 
 export type PhaseWork = PhaseStep & { readonly first: number; readonly last: number };
 
-/** The first `fresh` of `count` variables are about to begin; the other variables are in flight. */
-export type AuditRequest = { readonly count: number; readonly fresh: number };
+/** The first `newCount` of `count` variables are about to begin; the other variables are in flight. */
+export type AuditRequest = { readonly count: number; readonly newCount: number };
 
 /** Correlation of each pair in flight, keyed by `pairOf`. It is Pearson's with an intercept, else the cosine. */
 export type PairCorrelations = ReadonlyMap<string, number>;

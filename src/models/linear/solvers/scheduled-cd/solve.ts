@@ -25,8 +25,8 @@ import { cell, locateSlot, trace, maxTraceRows } from './layout.ts';
 import { sendAndWait, countRows, send, type Problem } from './scheduler.ts';
 import type { PhaseWork } from './phase.ts';
 
-/** A phase in flight. Its sums are complete once `answers` work items have been pulled. */
-type PhaseInFlight = Phase & { readonly answers: number; readonly offset: number };
+/** A phase in flight. Its sums are complete once `completeAfter` work items have been pulled. */
+type PhaseInFlight = Phase & { readonly completeAfter: number; readonly offset: number };
 
 export type SolverState = {
   readonly problem: Problem;
@@ -96,16 +96,16 @@ function* recordMoments(
 ): Flow<PhaseWork> {
   const { ctx, means } = problem;
   const count = list.length;
-  const fresh = correlations.newOf(list);
+  const newCount = correlations.newOf(list);
   ctx.arena.i32.set(list, ctx.buffer('candidates') / 4);
   ctx.share('candidates', 0, count * 4);
-  yield* sendAndWait(problem, { kind: 'moments', count, fresh });
+  yield* sendAndWait(problem, { kind: 'moments', count, newCount });
   const at = ctx.buffer('moments');
-  ctx.kernels.phase_gradient(fresh * count, ctx.partitions, 0, at, 0, 0, at);
-  const gram = ctx.arena.f64.subarray(at / 8, at / 8 + fresh * count);
+  ctx.kernels.phase_gradient(newCount * count, ctx.partitions, 0, at, 0, 0, at);
+  const gram = ctx.arena.f64.subarray(at / 8, at / 8 + newCount * count);
   if (ctx.options.intercept) {
     const n = countRows(problem);
-    for (let j = 0; j < fresh; j++) {
+    for (let j = 0; j < newCount; j++) {
       const scaledMean = n * (means[list[j] ?? 0] ?? 0);
       for (let k = 0; k < count; k++)
         gram[j * count + k]! -= scaledMean * (means[list[k] ?? 0] ?? 0);
@@ -139,7 +139,7 @@ function* beginPhase(solver: SolverState, phase: Phase): Flow<PhaseWork> {
   ctx.began(phase);
   yield* send(problem, { kind: 'phase', phase: phase.number, t, from, to });
   problem.delivered = to;
-  flights.push({ ...phase, answers: problem.sent, offset: t });
+  flights.push({ ...phase, completeAfter: problem.sent, offset: t });
   counts.updates += phase.picked.length;
   counts.phases += 1;
   counts.turnedDown += phase.turnedDown;
@@ -196,7 +196,7 @@ function* finishOldestPhase(solver: SolverState): Flow<PhaseWork> {
   const { problem, flights, schedule } = solver;
   const flight = flights.shift();
   if (flight === undefined) return;
-  yield { pulled: flight.answers };
+  yield { pulled: flight.completeAfter };
   const moved = update(problem, flight);
   problem.ctx.ended(flight.number);
   if (moved.every(Number.isFinite)) schedule.done(flight.number, moved);

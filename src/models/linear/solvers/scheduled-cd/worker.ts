@@ -122,15 +122,15 @@ function sumSquares(ctx: PhasesContext, p: number, point: { readonly mean: numbe
 }
 
 /**
- * Computes the dot product of each new candidate's column with every candidate's column: `fresh` × `count` values.
+ * Computes the dot product of each new candidate's column with every candidate's column: `newCount` × `count` values.
  * It takes the cheaper of two ways: scanning the columns of all candidates, or scanning the rows in which the new
  * candidate occurs. So a rare column costs only its own few rows.
  */
-function computeProducts(ctx: PhasesContext, p: number, { count, fresh }: MomentsRequest): void {
+function computeProducts(ctx: PhasesContext, p: number, { count, newCount }: MomentsRequest): void {
   const { columns, rows, column } = getPart(ctx, p);
   const { i32, f64 } = ctx.arena;
   const list = ctx.buffer('candidates');
-  const out = ctx.buffer('moments') + p * fresh * count * 8;
+  const out = ctx.buffer('moments') + p * newCount * count * 8;
   const entries = (k: number) => {
     const whole = { count: columns.rows, at: 0 };
     return columns.dense ? whole : locateColumn(ctx, columns, i32[list / 4 + k] ?? 0);
@@ -141,7 +141,7 @@ function computeProducts(ctx: PhasesContext, p: number, { count, fresh }: Moment
   const one = ctx.scratch.at;
   const slots = rows.slots;
   if (!columns.dense) ctx.kernels.phase_mark(count, list, slots, 1);
-  for (let k = 0; k < fresh; k++) {
+  for (let k = 0; k < newCount; k++) {
     const to = out + k * count * 8;
     const candidate = entries(k);
     if (!columns.dense && candidate.count * rowLength < totalEntries) {
@@ -226,9 +226,9 @@ function begin(ctx: PhasesContext, p: number): void {
   addColumns(ctx, columns, { list: 'all', a: ctx.buffer('out'), v: z });
 }
 
-function audit(ctx: PhasesContext, p: number, { count, fresh }: AuditRequest): void {
+function audit(ctx: PhasesContext, p: number, { count, newCount }: AuditRequest): void {
   const out = ctx.buffer('audit') + p * auditCells(getPhasesShape(ctx)) * 8;
-  measurePairs(ctx, getPart(ctx, p), { count, fresh, list: ctx.buffer('candidates'), out });
+  measurePairs(ctx, getPart(ctx, p), { count, newCount, list: ctx.buffer('candidates'), out });
 }
 
 const steps = {
@@ -249,5 +249,5 @@ export const pushPhase = (ctx: PhasesContext, work: PhaseWork): void =>
     cells: cellCount * 8,
     gradients: getPhasesShape(ctx).variables * 8,
     audit: auditCells(getPhasesShape(ctx)) * 8,
-    moments: work.kind === 'moments' ? work.fresh * work.count * 8 : 0,
+    moments: work.kind === 'moments' ? work.newCount * work.count * 8 : 0,
   });

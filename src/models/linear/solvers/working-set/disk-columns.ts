@@ -21,7 +21,7 @@ import { byRowBytes } from '../../shared/gram.ts';
 /** A worker's memory for columns in a file. */
 export type DiskColumnState = {
   readonly reader: RowReader;
-  readonly room: ColumnBuffer;
+  readonly buffer: ColumnBuffer;
   /** Address of a row-major copy of a partition's entries. */
   readonly byRow: number;
   /** File offset of each of this host's partitions, in units of `fileUnitBytes`. */
@@ -95,7 +95,7 @@ export function createDiskColumnState(
   const isNeeded = isLoader && data.storage === 'csr';
   return {
     reader: createRowReader(ctx, data, { directory: 0, grain }),
-    room: allocateColumnBuffer(ctx, bufferSize, data.columns),
+    buffer: allocateColumnBuffer(ctx, bufferSize, data.columns),
     byRow: isNeeded ? ctx.arena.allocate(byRowBytes({ rows, entries: bytes })) : 0,
     units,
   };
@@ -120,17 +120,21 @@ export function* leasedChunks(
 export function writePartition(
   ctx: Pick<Context<unknown>, 'arena' | 'kernels' | 'scratch' | 'poll' | 'partitions'>,
   data: Samples,
-  { reader, room, units }: DiskColumnState,
+  { reader, buffer, units }: DiskColumnState,
   p: number,
 ): { readonly columns: Columns; readonly unit: number } {
   const range = splitRange(data.rows, ctx.partitions, p);
   const columns = buildColumns(ctx, data, {
     rows: range.last - range.first,
     chunks: { [Symbol.iterator]: () => leasedChunks(ctx, reader, range) },
-    allocateEntries: () => room.entries,
+    allocateEntries: () => buffer.entries,
   });
   const unit = units.get(p)!;
   const bytes = columns.dense ? 4 * columns.length * columns.columns : 8 * columns.nonzeros;
-  writeToSpill(ctx, data.spill!, { at: unit * fileUnitBytes, address: room.entries, bytes });
+  writeToSpill(ctx, data.spill!, {
+    fileOffset: unit * fileUnitBytes,
+    address: buffer.entries,
+    bytes,
+  });
   return { columns, unit };
 }

@@ -313,7 +313,7 @@ export function readPartitionColumns(workspace: Workspace, partition: number): C
   assert(rows <= length, 'the partition was opened');
   const inMemory = { rows, columns, nonzeros, dense, length, places };
   if (data.spill === undefined || filed === undefined) return inMemory;
-  return { ...inMemory, file: { spill: data.spill, room: filed.room } };
+  return { ...inMemory, file: { spill: data.spill, room: filed.buffer } };
 }
 
 export function locateSlots(workspace: Workspace): Slots {

@@ -120,7 +120,7 @@ function* begin(job: Job, solver: Solver, lambdaMax: number): WorkSteps<State> {
   const { f64 } = workspace.arena;
   f64.fill(0, results / 8, results / 8 + resultCells);
   f64[results / 8 + result.scale] = solver.scale;
-  f64[results / 8 + result.columns] = solver.varying;
+  f64[results / 8 + result.columns] = solver.varyingColumns;
   const count = setLambdas(job, listLambdas(workspace.options, lambdaMax));
   // A path starts from 0, so only a single λ starts from given coefficients.
   if (from !== undefined && path === 0) yield* job.run(loadWarmStart(solver, from), false);

@@ -25,7 +25,7 @@ export type Solver = SolverSnapshot & {
   readonly n: number;
   readonly scale: number;
   readonly labelMean: number;
-  readonly varying: number;
+  readonly varyingColumns: number;
 };
 
 export type Penalty = { readonly l1: number; readonly l2: number };

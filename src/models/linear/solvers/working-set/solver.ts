@@ -85,7 +85,13 @@ export function* startSolver(
     workspace.at('penaltyFactors'),
   ];
   kernels.parts_mean(columns, partitions, bytes, n, workspace.at('parts'), t);
-  const varying = kernels.lasso_scales(columns, options.standardize ? 1 : 0, means, t, omega);
+  const varyingColumns = kernels.lasso_scales(
+    columns,
+    options.standardize ? 1 : 0,
+    means,
+    t,
+    omega,
+  );
   clear(workspace.at('coefficients'));
   arena.i32.fill(-1, workspace.at('slotOf') / 4, workspace.at('slotOf') / 4 + columns);
   const solver: Solver = {
@@ -93,7 +99,7 @@ export function* startSolver(
     selector: createSelector(workspace),
     n,
     labelMean,
-    varying,
+    varyingColumns,
     used: 0,
     partial: false,
     sweeping: false,

@@ -62,7 +62,7 @@ export type LassoPhase =
 
 /** A worker's partitions, and its index among the workers of its host. */
 export type Assignment = {
-  readonly own: Range;
+  readonly partitions: Range;
   readonly rank: number;
   /** All partitions of the worker's host. */
   readonly host: Range;
@@ -78,7 +78,7 @@ export type LassoWork =
 /** All of the work, for one worker alone. */
 export function assignAll(partitions: number): Assignment {
   const all = { first: 0, last: partitions };
-  return { own: all, rank: 0, host: all, index: 0, workers: 1 };
+  return { partitions: all, rank: 0, host: all, index: 0, workers: 1 };
 }
 
 /** Divides the work among the workers of all hosts. */
@@ -90,7 +90,7 @@ export function assignWork({ partitions, workers, hosts }: Setup<unknown>): read
     const { first = 0, last = activeWorkers } = hosts[rank] ?? {};
     const end = Math.min(last, activeWorkers) - 1;
     const host = { first: shares[first]?.first ?? 0, last: shares[end]?.last ?? partitions };
-    return { own: range, rank, host, index: worker - first, workers: end + 1 - first };
+    return { partitions: range, rank, host, index: worker - first, workers: end + 1 - first };
   });
 }
 
@@ -102,7 +102,7 @@ export function runPhase(workspace: Workspace, phase: LassoPhase, assignment: As
   }
   if (phase.kind === 'write') return writeColumns(workspace, assignment);
   if (phase.kind === 'read') return readPartition(workspace, phase, assignment);
-  for (let p = assignment.own.first; p < assignment.own.last; p++) {
+  for (let p = assignment.partitions.first; p < assignment.partitions.last; p++) {
     switch (phase.kind) {
       case 'start':
         if (phase.open) loadPartition(workspace, p);
@@ -291,7 +291,7 @@ function describeLoadedBatch(workspace: Workspace, turn: number, host: Range) {
   const isLast = turn + 1 === countLoadBatches(shape);
   const gram = {
     places: workspace.at('opened'),
-    slots: { ...locateSlots(workspace), list: filed.room.numbers },
+    slots: { ...locateSlots(workspace), list: filed.buffer.numbers },
     batch: { sums: workspace.at('gramSums'), isFirst: turn === 0, isLast },
   };
   return { first, last: Math.min(host.last, first + shape.loaders), gram };

@@ -20,11 +20,11 @@ export type Links = { topic(index: number): void; word(word: string): void };
 const wordsShown = 15;
 
 /** A row with a word and two overlaid bars: its count in this topic, and behind it its count in all topics. */
-function wordRow({ word, inTopic, all }: WordBar, max: number, links: Links): HTMLElement {
+function wordRow({ word, inTopic, total }: WordBar, max: number, links: Links): HTMLElement {
   const bar = (name: string, count: number) =>
     setStyles(h('span', { class: name }), { width: `${((100 * count) / max).toFixed(1)}%` });
   const times = (count: number) => `${formatCount(count)} ${count === 1 ? 'time' : 'times'}`;
-  const title = `${word}: ${times(inTopic)} in this topic, ${times(all)} in all`;
+  const title = `${word}: ${times(inTopic)} in this topic, ${times(total)} in all`;
   const wordButton = button(
     { class: 'word', title: `Where else is “${word}”?` },
     () => links.word(word),
@@ -37,7 +37,7 @@ function wordRow({ word, inTopic, all }: WordBar, max: number, links: Links): HT
     h(
       'span',
       { class: 'bars', title, role: 'img', 'aria-label': title },
-      bar('all', all),
+      bar('all', total),
       bar('here', inTopic),
     ),
   );
@@ -50,7 +50,7 @@ function renderWords(data: PageData, topic: PageTopic, links: Links): void {
     topic,
     Number((byId('lambda') as HTMLInputElement).value) / 100,
   ).slice(0, wordsShown);
-  const max = bars.reduce((largest, { all }) => Math.max(largest, all), 1);
+  const max = bars.reduce((largest, { total }) => Math.max(largest, total), 1);
   byId('words').replaceChildren(...bars.map((bar) => wordRow(bar, max, links)));
 }
 

@@ -7,7 +7,7 @@ export type WordBar = {
   readonly word: string;
   /** Occurrences of the word in the topic, and in all topics. */
   readonly inTopic: number;
-  readonly all: number;
+  readonly total: number;
 };
 
 const nameWords = 3;
@@ -23,10 +23,15 @@ export function rankTopicWords(
   const norm = topic.total + data.vocabulary * data.beta;
   const bars: (WordBar & { readonly score: number })[] = [];
   for (let i = 0; i < topic.words.length; i += 2) {
-    const [word, all] = data.words[topic.words[i]!]!;
+    const [word, total] = data.words[topic.words[i]!]!;
     const inTopic = topic.words[i + 1]!;
     const weight = Math.log((inTopic + data.beta) / norm);
-    bars.push({ word, inTopic, all, score: weight - (1 - lambda) * Math.log(all / data.tokens) });
+    bars.push({
+      word,
+      inTopic,
+      total,
+      score: weight - (1 - lambda) * Math.log(total / data.tokens),
+    });
   }
   return bars.sort((a, b) => b.score - a.score);
 }

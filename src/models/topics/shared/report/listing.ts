@@ -32,13 +32,13 @@ const resolveLambda = ({ by = 'relevance' }: TopicsQuery): number =>
 async function topicDetails(
   memory: KernelMemory,
   trained: NamedTopics,
-  { ask, shown }: { readonly ask: TopicsQuery; readonly shown: readonly number[] },
+  { query, shown }: { readonly query: TopicsQuery; readonly shown: readonly number[] },
 ): Promise<readonly TopicDetail[]> {
   const { placed, documents } = trained;
   const { model, tokens } = placed;
   const { totals, beta } = model;
-  const lambda = resolveLambda(ask);
-  const best = await rankTopWords(memory, placed, { top: ask.words, lambda, chosen: shown });
+  const lambda = resolveLambda(query);
+  const best = await rankTopWords(memory, placed, { top: query.words, lambda, chosen: shown });
   const typical = await findTypicalDocuments(memory, placed, {
     documents,
     top: typicalDocumentCount,
@@ -82,13 +82,13 @@ async function topicDetails(
 export async function listTopics(
   session: Session,
   trained: NamedTopics,
-  { ask, page, data }: ListingRequest,
+  { ask: query, page, data }: ListingRequest,
 ): Promise<TopicsListing> {
   const { placed, documents } = trained;
   const { topics } = placed.model;
-  if (ask.topic !== undefined && ask.topic >= topics) {
+  if (query.topic !== undefined && query.topic >= topics) {
     const rule = `--topic is a number from 0 to ${topics - 1}`;
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${ask.topic}`);
+    throw new SystemError('ERR_CONFIG', `${rule}, got ${query.topic}`);
   }
   if (data !== undefined && documents.documents === 0) {
     const rule = 'the model has no documents (it was trained with --spill)';
@@ -100,15 +100,15 @@ export async function listTopics(
     throw new SystemError('ERR_CONFIG', `${rule}, got ${data.documents}; ${remedy}`);
   }
   const named = { ...trained, data: { ...trained.data, ...(data && pickNamesAndDates(data)) } };
-  const { show, words } = ask;
+  const { show, words } = query;
   const table = await buildTopicRows(session.host, named, {
     show,
     words,
-    lambda: resolveLambda(ask),
+    lambda: resolveLambda(query),
   });
-  const shown = ask.topic === undefined ? sortTopicsBySize(named).slice(0, show) : [ask.topic];
-  const details = await topicDetails(session.host, named, { ask, shown });
-  const rows = ask.topic === undefined ? table.rows : [];
+  const shown = query.topic === undefined ? sortTopicsBySize(named).slice(0, show) : [query.topic];
+  const details = await topicDetails(session.host, named, { query, shown });
+  const rows = query.topic === undefined ? table.rows : [];
   const listing = { ...table, rows, details };
   return page === undefined ? listing : { ...listing, ...(await writePage(session, named, page)) };
 }

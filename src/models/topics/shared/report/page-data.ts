@@ -137,7 +137,7 @@ async function collectTimelines(
 export type PageContent = {
   readonly page: PageData;
   /** Corpus indices of the page's documents, in page order. */
-  readonly shown: readonly number[];
+  readonly documentIndices: readonly number[];
 };
 
 /** The data of the page. It is deterministic, and its size depends only on the number of topics on the page. */
@@ -177,6 +177,6 @@ export function buildPageData(memory: KernelMemory, source: PageSource): Promise
       words: words.words.map((word) => wordEntry(source, word, shown)),
       periods: { first: periods.first, years: periods.years, documents: periods.documents },
     };
-    return { page, shown: typical.documents };
+    return { page, documentIndices: typical.documents };
   });
 }

@@ -112,13 +112,16 @@ export async function buildTopicRows(
 }
 
 /** Adds an excerpt to each of the page's documents whose text is available. */
-async function addExcerpts(session: Session, { page, shown }: PageContent): Promise<PageData> {
-  const excerpts = await session.excerpts?.(shown).catch((error: unknown) => {
+async function addExcerpts(
+  session: Session,
+  { page, documentIndices }: PageContent,
+): Promise<PageData> {
+  const excerpts = await session.excerpts?.(documentIndices).catch((error: unknown) => {
     session.warn(`the page has no texts of documents: ${toFault(error).message}`);
   });
   if (excerpts === undefined) return page;
   const documents = page.documents.map(([name, year], i) => {
-    const excerpt = excerpts.get(shown[i]!) ?? '';
+    const excerpt = excerpts.get(documentIndices[i]!) ?? '';
     return excerpt === '' ? ([name, year] as const) : ([name, year, excerpt] as const);
   });
   return { ...page, documents };
