@@ -56,6 +56,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/data/loader-pool.ts',
       'src/data/tasks.ts',
       'src/data/load/sample-options.ts',
+      'src/data/load/rounded-formats.ts',
       'src/data/load/rating-options.ts',
       'src/data/load/spill-policy.ts',
       'src/data/load/ids.ts',
@@ -188,7 +189,6 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
   'src/data/offsets/saved.ts': [
     'src/apps/api/kmeans.ts',
     'src/apps/api/matrix-offsets.ts',
-    'src/apps/api/matrix.ts',
     'src/apps/api/predictor.ts',
     'src/apps/api/row-schema.ts',
     'src/engine/dataset/dataset.ts',

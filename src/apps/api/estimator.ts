@@ -49,6 +49,13 @@ export function predictionOptions({ threads, consistency }: FitOptions): FitOpti
   };
 }
 
+const warningsBySession = new WeakMap<Session, ReadonlySet<string>>();
+
+/** The warnings of a job so far. Those of a training become notes of its summary. */
+export const listWarnings = (session: Session): readonly string[] => [
+  ...(warningsBySession.get(session) ?? []),
+];
+
 /**
  * Queues `body` to run on the program's threads. If the job has to wait, `data` is copied, so that the caller's later
  * changes to its arrays do not affect it.
@@ -66,6 +73,7 @@ export function runOnSharedHost<D, T>(
     let [snapshot, hasStarted] = [data, false];
     const result = sharedHostPool.use(hostRequest, signal, (host) => {
       hasStarted = true;
+      const warnings = new Set<string>();
       const session: Session = {
         host,
         byWork: options.threads === undefined,
@@ -73,9 +81,10 @@ export function runOnSharedHost<D, T>(
         signal,
         onProgress: (_, values) => reportProgress(values),
         onEvent: (event) => event.kind === 'progress' && reportProgress(event.values),
-        warn: () => undefined,
+        warn: (text) => void warnings.add(text),
         say: (text) => call(() => options.onMessage?.(toLibraryWording(text))),
       };
+      warningsBySession.set(session, warnings);
       return body(host, session, snapshot);
     });
     if (!hasStarted) snapshot = tryClone(data);

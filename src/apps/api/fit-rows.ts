@@ -99,7 +99,7 @@ async function fitModel(
   const request = { ...createTrainRequest(host, fit), data, validation, options };
   const outcome = await model.train(rowSession, request);
   const scored = { ...outcome, metrics: { ...outcome.metrics, ...metrics } };
-  return { ...extractFitted(host, scored, { fit, options, read }), code: model };
+  return { ...extractFitted(session, scored, { fit, options, read }), code: model };
 }
 
 /** A warm start standardizes if its model did. */

@@ -28,7 +28,7 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { createPolicy } from '../../engine/parameter-server/freshness.ts';
 import { withCallbacks } from './callbacks.ts';
-import { runOnSharedHost, type FitOptions } from './estimator.ts';
+import { runOnSharedHost, type FitOptions, listWarnings } from './estimator.ts';
 import { toLibraryWording } from './option-names.ts';
 import type { LoadedSamples } from '../../data/load/sample-options.ts';
 
@@ -39,7 +39,7 @@ export type FitSummary = Pick<
   TrainOutcome,
   'objective' | 'metrics' | 'converged' | 'gap' | 'tolerance' | 'passes' | 'clocks'
 > & {
-  /** Notes about the columns of rows. */
+  /** Notes about the columns of rows, and the warnings of the training. */
   readonly notes: readonly string[];
 };
 
@@ -83,12 +83,13 @@ type FitContext = {
 
 /** Copies the result of a training out of its host. */
 export function extractFitted(
-  host: JobHost,
+  session: Session,
   outcome: TrainOutcome,
   { fit, options, read }: FitContext,
 ): Fitted {
-  const notes =
-    read === undefined ? [] : [...(read.notes ?? []), ...read.warnings].map(toLibraryWording);
+  const { host } = session;
+  const texts = [...(read?.notes ?? []), ...(read?.warnings ?? []), ...listWarnings(session)];
+  const notes = [...new Set(texts)].map(toLibraryWording);
   const { facts, ...copy } = copyModelFromHost(host, outcome.trained);
   const schema = facts['schema'] ?? read?.schema;
   return {
@@ -211,7 +212,8 @@ function copyWarmStart(
 ): Pick<TrainRequest<never>, 'from'> {
   if (warmStart === undefined) return {};
   const fitted = fittedByModel.get(warmStart);
-  if (fitted !== undefined) return { from: copyModelToHost(host, fitted) };
+  if (fitted !== undefined)
+    return { from: { ...copyModelToHost(host, fitted), options: fitted.options } };
   throw new SystemError('ERR_CONFIG', 'warmStart must be a model that fit or load has returned');
 }
 

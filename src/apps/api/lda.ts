@@ -146,7 +146,7 @@ async function fitLda(fit: LdaFitOptions, texts: readonly string[]): Promise<Lda
     const data = await loadTexts(host, snapshot, { ...words, ...batch, signal: session.signal });
     const outcome = await lda.train(session, { ...createTrainRequest(host, fit), data, options });
     const topics = await listTopics(session, outcome.trained);
-    return new LdaModel(extractFitted(host, outcome, { fit, options }), topics, fit);
+    return new LdaModel(extractFitted(session, outcome, { fit, options }), topics, fit);
   });
 }
 

@@ -265,7 +265,7 @@ async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
     const like = saved && extractPreprocessing('ratings', request.from!);
     const data = like ? extendRatings(host.arena, batch, like) : batch;
     const outcome = await mf.train(session, { ...request, data, options });
-    const fitted = extractFitted(host, outcome, { fit: params, options });
+    const fitted = extractFitted(session, outcome, { fit: params, options });
     return new MfModel(
       fitted,
       saved ? restoreIdTypes(readIdMaps(fitted), idsByModel.get(saved)!, sides) : sides,

@@ -182,7 +182,7 @@ export async function run(program: ProgramOrModule, runOptions: RunOptions): Pro
     const loaded = await loadProgramData({ session, model }, { ...snapshot, from: common.from });
     const request = { ...common, data: loaded.data as never, options };
     const outcome = await model.train(session, request);
-    const fitted = extractFitted(host, outcome, { fit, options, read: loaded.read });
+    const fitted = extractFitted(session, outcome, { fit, options, read: loaded.read });
     const { labels } = loaded;
     const facts = labels === undefined ? fitted.facts : { ...fitted.facts, labels };
     return new ProgramModel(runnable, { ...fitted, facts }, fit);

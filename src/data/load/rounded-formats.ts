@@ -26,8 +26,9 @@ const COARSE = 2 ** 24;
 /** Warns of the columns that are far from zero, judging by the rounded values of the first block. */
 export function findLostDigits(
   { i32, f32 }: Arena,
-  { blocks: [block], storage, stride, columns, base, spill }: Samples,
+  { blocks: [block], storage, stride, columns, columnNames, base, spill }: Samples,
   path: string,
+  reason = 'only tables and libsvm are read with an offset',
 ): readonly string[] {
   if (block === undefined || block.rows === 0 || storage === 'u8' || spill) return [];
   const { rows, x, rowStart, index, value } = block;
@@ -44,7 +45,7 @@ export function findLostDigits(
     const range = sampleColumn(rows, (row) => readCell(row, column));
     if (range === undefined || !losesDigits(range)) return [];
     if (fitOffset(range) === undefined && Math.abs(range.least) < COARSE) return [];
-    const reason = 'only tables and libsvm are read with an offset';
-    return [describeLostDigits(`${path}: column ${column + base}`, range, reason)];
+    const name = columnNames[column] ?? `column ${column + base}`;
+    return [describeLostDigits(`${path}: ${name}`, range, reason)];
   });
 }

@@ -6,7 +6,7 @@ import { toAscii } from '../cells/to-ascii.ts';
 import { isMissing } from '../missing.ts';
 import { upTo } from '../../base/lists.ts';
 
-/** A formatted number: 1.234,5 · 1 234,5 · $1,234.50 · 12 % */
+/** A formatted ("formatted") number: 1.234,5 · 1 234,5 · $1,234.50 · 12 % */
 const FORMATTED_NUMBER =
   /^[$€£¥]? ?[+-]?(\d+|\d{1,3}([.,'’ \u00a0\u202f]\d{3})+)([.,]\d+)?(e[+-]?\d+)? ?[%$€£¥]?$/i;
 const DATE = /^\d{1,4}[-/.]\d{1,2}([-/.]\d{1,4})?([ T]\d{1,2}:\d{2}.*)?$/;
@@ -49,21 +49,21 @@ export const selectFilledCells = (rows: CellRows, column: number): string[] =>
 export const isFilled = (cell: string): boolean => !isMissing(cell);
 
 /** True for a number, however it is written. */
-export const isAmount = (cell: string): boolean => /^(number|dressed)$/.test(classifyCell(cell));
+export const isAmount = (cell: string): boolean => /^(number|formatted)$/.test(classifyCell(cell));
 
-export type CellKind = 'number' | 'dressed' | 'date' | 'missing' | 'text';
+export type CellKind = 'number' | 'formatted' | 'date' | 'missing' | 'text';
 
 export const isText = (cell: string): boolean => classifyCell(cell) === 'text';
 
 export function classifyCell(cell: string): CellKind {
   if (isNumber(cell)) return 'number';
   if (isMissing(cell)) return 'missing';
-  if (FORMATTED_NUMBER.test(cell)) return 'dressed';
+  if (FORMATTED_NUMBER.test(cell)) return 'formatted';
   if (DATE.test(cell)) return 'date';
   if (!/\p{Nd}/u.test(cell)) return 'text';
   // Non-Western digits, and amounts with a unit: ۱۲۳, 13.2 H
   const text = toAscii(cell);
-  if (splitAmount(text) !== undefined || FORMATTED_NUMBER.test(text)) return 'dressed';
+  if (splitAmount(text) !== undefined || FORMATTED_NUMBER.test(text)) return 'formatted';
   return DATE.test(text) ? 'date' : 'text';
 }
 

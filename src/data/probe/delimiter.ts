@@ -80,7 +80,7 @@ function scoreDelimiter(lines: readonly string[], delimiter: string): number {
       all++;
       if (isSplitQuote(cell)) continue;
       const kind = classifyCell(cell);
-      if (kind !== 'text') good += kind === 'dressed' && delimiter === ' ' ? 0.5 : 1;
+      if (kind !== 'text') good += kind === 'formatted' && delimiter === ' ' ? 0.5 : 1;
       else if (delimiter === ' ' && /[,;|]/.test(cell)) good += 0;
       else if (!others.some((other) => cell.includes(other))) good += delimiter === ' ' ? 0.5 : 0.9;
       else good += 0.3;

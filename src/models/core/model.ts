@@ -137,7 +137,7 @@ export type TrainRequest<Data, Values = ModelOptions> = {
   readonly seed: number;
   readonly audit: boolean;
   /** The model for a warm start. It is of the same kind, and every host has its tensors. */
-  readonly from?: TrainedModel;
+  readonly from?: TrainedModel & { readonly options?: Readonly<Record<string, unknown>> };
   /** In a warm start on a table: 1 for each column that the saved model lacked, else 0. */
   readonly newColumns?: Uint8Array;
 };

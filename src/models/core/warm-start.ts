@@ -1,6 +1,7 @@
 // The warm start of a model of samples, the same for all models: `defineModel` calls it around the training.
 //
 //   saved model ──▶ extended to the batch ──▶ training ──▶ absent columns and classes restored
+import { findLostDigits } from '../../data/load/rounded-formats.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { FeatureStats } from '../explain/fields.ts';
@@ -81,6 +82,20 @@ function warnOfAbsentClasses({ warn }: Session, axes: Axes, absent: readonly str
   warn(`${rule}, and a network then confuses classes; add some earlier rows of every class`);
 }
 
+/** Options that change what the rows mean, or what the model predicts. A warm start does not inherit them. */
+const significantOptions = ['weights', 'exposure', 'interval'];
+
+function warnOfOmittedOptions({ warn }: Session, { from, options }: TrainRequest<Samples>): void {
+  for (const name of significantOptions) {
+    const value = from?.options?.[name];
+    if (typeof value !== 'string' && typeof value !== 'number') continue;
+    if (options[name] !== undefined) continue;
+    warn(
+      `warm start: the model was trained with --${name} ${value}, and this training is not; give it again to keep it`,
+    );
+  }
+}
+
 /** Prepares a training from `request.from`. @throws ERR_CONFIG if the model cannot be extended to the batch */
 export async function createWarmStart(
   session: Session,
@@ -91,6 +106,9 @@ export async function createWarmStart(
   const saved = request.from!;
   const { classes, seen, labels, features } = saved.facts as SavedMetadata;
   const data = completeBatch(request.data, saved.facts as SavedMetadata);
+  warnOfOmittedOptions(session, request);
+  const reason = 'the model has no offset for it';
+  for (const text of findLostDigits(arena, data, 'warm start', reason)) session.warn(text);
   const mapping = findColumnMapping(saved, data);
   const from = extendModel(arena, saved, data, axes);
   const rows =

@@ -49,6 +49,19 @@ test('linear models: absent categories and constant columns keep their effect, n
   }
 });
 
+test('a warm start warns of omitted weights, and of a far column that the model has no offset for', async () => {
+  const rows = first.map((row, i) => ({ ...row, share: 1 + (i % 3) }));
+  const warmStart = await new P.Lasso({ ...oneThread, weights: 'share' }).fit(rows, 'price');
+  const update = async (batch: typeof rows, options: { weights?: string }) => {
+    const model = await new P.Lasso({ ...oneThread, ...options, warmStart }).fit(batch, 'price');
+    return model.summary.notes.filter((text) => text.includes('warm start'));
+  };
+  assert.equal(await update(rows, { weights: 'share' }), []);
+  assert.match((await update(rows, {})).join(), /weights.*share/);
+  const far = rows.map((row) => ({ ...row, age: row.age + 1.7e9 }));
+  assert.match((await update(far, { weights: 'share' })).join(), /age .*1700000000/);
+});
+
 test('a step of size zero changes no prediction, also for a new category', async () => {
   const batch = flats(60, ['west', 'east']);
   const still = { learningRate: 1e-30, passes: 1 };

@@ -104,7 +104,7 @@ test('tab: every class that fits models is there', () => {
 const browser = all ? findBrowser() : undefined;
 if (browser !== undefined) {
   test('tab: a browser trains the models of Node', () =>
-    withBrowser(browser, async ({ open: show, evaluate: evaluate }) => {
+    withBrowser(browser, async ({ open: show, evaluate }) => {
       const server = createServer(({ url }, answer) => {
         const type = url === '/tab.js' ? 'text/javascript' : 'text/html';
         answer
