@@ -151,6 +151,31 @@ function redirectLog(
   };
 }
 
+/** Checks all of the program's memory. @throws ERR_PROGRAM if a kernel wrote outside its own */
+function checkMemory(
+  actor: ProgramActorContext,
+  arrays: ProgramArrays,
+  deltas: readonly Delta[],
+  copies: ReadonlyMap<number, Copy>,
+  constants: Uint8Array,
+): void {
+  const { arena } = actor;
+  const arrayRegions = arrays
+    .regions()
+    .map((region) => ({ ...region, name: 'an array of ctx.array' }));
+  for (const region of [
+    ...deltas,
+    ...copies.values(),
+    ...arrayRegions,
+    ...listPersistentRegions(actor),
+  ]) {
+    checkGuards(arena, region);
+  }
+  checkConstants(arena, constants);
+  for (const delta of deltas) checkPadding(arena, delta);
+  for (const copy of copies.values()) checkRead(arena, copy);
+}
+
 /** Creates the bounds checks of a thread. `arrays`: the arrays that its program makes, which are checked, too. */
 export function createBoundsChecker(
   actor: ProgramActorContext,
@@ -170,22 +195,7 @@ export function createBoundsChecker(
   let deltas: Delta[] = [];
   let constants = new Uint8Array();
 
-  const verify = () => {
-    const arrayRegions = arrays
-      .regions()
-      .map((region) => ({ ...region, name: 'an array of ctx.array' }));
-    for (const region of [
-      ...deltas,
-      ...copies.values(),
-      ...arrayRegions,
-      ...listPersistentRegions(actor),
-    ]) {
-      checkGuards(arena, region);
-    }
-    checkConstants(arena, constants);
-    for (const delta of deltas) checkPadding(arena, delta);
-    for (const copy of copies.values()) checkRead(arena, copy);
-  };
+  const verify = () => checkMemory(actor, arrays, deltas, copies, constants);
   const runVerified = <T>(action: () => T): T => {
     try {
       return action();

@@ -86,6 +86,20 @@ function openEntries(context: DirectoryContext) {
   };
 }
 
+/** @throws ERR_PROGRAM if the entry at `index` has another clock or spec */
+function checkSameTable(
+  context: DirectoryContext,
+  index: number,
+  { spec, clock }: CreatedTable,
+): void {
+  const existing = readEntry(context, index);
+  if (existing.clock !== clock) {
+    throw misuseError(spec.name, `it was created at clock ${existing.clock} and again at ${clock}`);
+  }
+  const [text, other] = [canonicalJson(spec), canonicalJson(existing.spec)];
+  if (text !== other) throw misuseError(spec.name, `got ${text} and ${other}`);
+}
+
 export type TableDirectory = ReturnType<typeof openTableDirectory>;
 
 export function openTableDirectory(actor: ActorContext) {
@@ -110,17 +124,6 @@ export function openTableDirectory(actor: ActorContext) {
     control.wake();
     return index;
   };
-  const checkSame = (index: number, { spec, clock }: CreatedTable) => {
-    const existing = readEntry(actor, index);
-    if (existing.clock !== clock) {
-      throw misuseError(
-        spec.name,
-        `it was created at clock ${existing.clock} and again at ${clock}`,
-      );
-    }
-    const [text, other] = [canonicalJson(spec), canonicalJson(existing.spec)];
-    if (text !== other) throw misuseError(spec.name, `got ${text} and ${other}`);
-  };
 
   return {
     /** ctx.createTable of this worker. */
@@ -135,7 +138,7 @@ export function openTableDirectory(actor: ActorContext) {
       lock.write(() => {
         const existing = directory.find(spec.name);
         const index = existing >= 0 ? existing : append(spec, clock);
-        checkSame(index, { spec, clock });
+        checkSameTable(actor, index, { spec, clock });
         directory.markCalled(index, thread);
       });
     },
@@ -144,7 +147,7 @@ export function openTableDirectory(actor: ActorContext) {
       lock.write(() => {
         assert(index <= directory.count(), 'tables are told in their order');
         if (index === directory.count()) append(created.spec, created.clock);
-        checkSame(index, created);
+        checkSameTable(actor, index, created);
       });
     },
     /**

@@ -289,6 +289,26 @@ function createPrefetch(
   };
 }
 
+/** Tells how many of the slowest writer's clocks a push would see without waiting. */
+function createVisibleClockReader(
+  { plan, control }: ProgramActorContext,
+  listReadTables: () => readonly TablePlan[],
+  findOldestClock: ReturnType<typeof createAgeChecks>['findOldestClock'],
+): Gate['visibleClock'] {
+  const { cluster } = plan;
+  const eager = isEager(plan);
+  return (reads) => {
+    const local = control.minClock();
+    if (cluster === undefined) return local;
+    const cached = listReadTables().map((table) => {
+      // Rows fetched on request each have their own age. Rows sent eagerly share the clock of their table.
+      const isOnDemand = !eager && table.access === 'rows';
+      return isOnDemand ? findOldestClock(cluster, table, reads) : control.tableClock(table.id);
+    });
+    return Math.min(local, control.shardClock(), ...cached);
+  };
+}
+
 export function createGate(actor: ProgramActorContext): Gate {
   const { plan, control, program, replayLog } = actor;
   const { cluster } = plan;
@@ -345,16 +365,7 @@ export function createGate(actor: ProgramActorContext): Gate {
     },
     isAnswered: requester.isAnswered,
     prefetch: createPrefetch(actor, { bound, requester, caches }),
-    visibleClock(reads) {
-      const local = control.minClock();
-      if (cluster === undefined) return local;
-      const cached = listReadTables().map((table) => {
-        // Rows fetched on request each have their own age. Rows sent eagerly share the clock of their table.
-        const isOnDemand = !eager && table.access === 'rows';
-        return isOnDemand ? findOldestClock(cluster, table, reads) : control.tableClock(table.id);
-      });
-      return Math.min(local, control.shardClock(), ...cached);
-    },
+    visibleClock: createVisibleClockReader(actor, listReadTables, findOldestClock),
     isBarrier,
     release: () => pins.release(),
     recordClockTimes: bound.finished,

@@ -35,6 +35,17 @@ export type Pusher = {
   takeShared(): readonly (SharedBytes | PieceTransfer)[];
 };
 
+/** The scheduler saves the state of this worker's partitions, so that state must be sent to the scheduler's host. */
+function sharePartitionState(
+  { plan, thread }: ProgramActorContext,
+  sharing: ReturnType<typeof createSharing>,
+): void {
+  if (plan.ownState && plan.keepEveryMs !== undefined) {
+    const { first, last } = findStateRange(plan.ownState, findWorkerPartitions(plan, thread));
+    sharing.share(partitionStateBuffer, first, last - first);
+  }
+}
+
 /** Creates the pusher, and the program's private state of this worker. */
 export function createPusher(actor: ProgramActorContext): Pusher {
   const { arena, plan, program } = actor;
@@ -95,14 +106,7 @@ export function createPusher(actor: ProgramActorContext): Pusher {
       if (plan.audit) views.table(ledgerTable).inc(worker, [1]);
     },
     takeShared() {
-      // The scheduler saves the state of this worker's partitions, so that state must be sent to the scheduler's host.
-      if (plan.ownState && plan.keepEveryMs !== undefined) {
-        const { first, last } = findStateRange(
-          plan.ownState,
-          findWorkerPartitions(plan, actor.thread),
-        );
-        sharing.share(partitionStateBuffer, first, last - first);
-      }
+      sharePartitionState(actor, sharing);
       const at = logAddress(plan, worker, ctx.clock);
       const used = plan.cluster === undefined ? 0 : (arena.i32[at / 4] ?? 0);
       return sharing.take({ worker, clock: ctx.clock, used });

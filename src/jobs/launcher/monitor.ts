@@ -85,13 +85,29 @@ function createMachine({ job, deadlineMs, membership }: MonitorOptions): Monitor
   });
 }
 
+/** Feeds terminal events to the machine; a tick also redraws and checks the launcher. Returns a function that stops it. */
+function watchTerminal(
+  { deadlineMs, streams, renderer, membership }: MonitorOptions,
+  feed: (input: MonitorInput) => void,
+): () => void {
+  return listenToTerminal({ deadlineMs, out: streams.out }, (input) => {
+    if (input.kind === 'tick') renderer.tick();
+    const isGone = input.kind === 'tick' && membership?.launcher?.isRunning() === false;
+    feed(isGone ? { kind: 'orphaned', launcher: membership.rankInfo.source } : input);
+  });
+}
+
+/** Shows an event, if it is specific to this host or this host is the reporter. */
+function renderEvent({ renderer, prefix, isReporter }: ReportTargets, event: JobEvent): void {
+  if (isHostSpecific(event)) renderer.show(event, prefix());
+  else if (isReporter) renderer.show(event);
+}
+
 /** Runs the job in a host process, to its end. Resolves to the exit code; no process is left. */
 export function monitorJob(options: MonitorOptions): Promise<number> {
-  const { job, renderer, membership, spread, deadlineMs, streams } = options;
+  const { job, renderer, membership, spread, streams } = options;
   const rank = membership?.rankInfo.rank ?? 0;
-  const prefix = membership
-    ? createLinePrefix(membership.rankInfo.rank, membership.host)
-    : () => '';
+  const prefix = membership ? createLinePrefix(rank, membership.host) : () => '';
   const machine = createMachine(options);
   const notifier = new WatcherNotifier(options.watcher, rank);
   // All hosts report progress and the result, but only rank 0's reports are shown.
@@ -146,18 +162,13 @@ export function monitorJob(options: MonitorOptions): Promise<number> {
     };
     const show = (event: JobEvent) => {
       if (membership) advanceRendezvous(membership, event, refuse);
-      if (isHostSpecific(event)) renderer.show(event, prefix());
-      else if (audience.isReporter) renderer.show(event);
+      renderEvent(audience, event);
       // The callback of an empty write runs when all earlier writes are done.
       if (event.kind === 'output') streams.out.write('', () => host.send({ kind: 'taken' }));
     };
     const feed = (input: MonitorInput) => machine.step(input).forEach(execute);
     const refuse = (thrown: unknown) => feed({ kind: 'refused', fault: toFault(thrown) });
-    const unlisten = listenToTerminal({ deadlineMs, out: streams.out }, (input) => {
-      if (input.kind === 'tick') renderer.tick();
-      const isGone = input.kind === 'tick' && membership?.launcher?.isRunning() === false;
-      feed(isGone ? { kind: 'orphaned', launcher: membership.rankInfo.source } : input);
-    });
+    const unlisten = watchTerminal(options, feed);
     const lines = new LinePrefixer(prefix);
   });
 }

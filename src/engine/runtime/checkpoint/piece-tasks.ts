@@ -50,6 +50,23 @@ const countBytes = ({ sizes }: ShardedState): number =>
     .flat()
     .reduce((sum, bytes) => sum + bytes, 0);
 
+/** Groups the pieces by home host, which holds them between two passes. */
+function groupPiecesByHost(
+  { sizes, home }: ShardedState,
+  hosts: ReturnType<typeof listHostWorkers>,
+): readonly (readonly Piece[])[] {
+  const hostPieces = hosts.map((): Piece[] => []);
+  for (const [name, all] of Object.entries(sizes)) {
+    const capacity = Math.max(...all);
+    for (const [piece, bytes] of all.entries()) {
+      const worker = home(piece);
+      const host = hosts.findIndex(({ first, last }) => first <= worker && worker < last);
+      hostPieces[host]!.push({ name, piece, bytes, room: capacity });
+    }
+  }
+  return hostPieces;
+}
+
 /** The scheduler's side. */
 export function createPieceTasks(actor: ProgramActorContext, sharing: Pick<SharingBuffer, 'pass'>) {
   const { arena, plan, file } = actor;
@@ -59,19 +76,6 @@ export function createPieceTasks(actor: ProgramActorContext, sharing: Pick<Shari
   let copies: readonly Piece[] = [];
   let filed: Snapshot['filed'];
 
-  /** Groups the pieces by home host, which holds them between two passes. */
-  const byHost = ({ sizes, home }: ShardedState): readonly (readonly Piece[])[] => {
-    const hostPieces = hosts.map((): Piece[] => []);
-    for (const [name, all] of Object.entries(sizes)) {
-      const capacity = Math.max(...all);
-      for (const [piece, bytes] of all.entries()) {
-        const worker = home(piece);
-        const host = hosts.findIndex(({ first, last }) => first <= worker && worker < last);
-        hostPieces[host]!.push({ name, piece, bytes, room: capacity });
-      }
-    }
-    return hostPieces;
-  };
   const createTasks = (operation: PieceTask['#pieces'], pieces: readonly (readonly Piece[])[]) => {
     number += 1;
     const tasks = hosts.flatMap(({ first, last }, host) =>
@@ -90,7 +94,7 @@ export function createPieceTasks(actor: ProgramActorContext, sharing: Pick<Shari
       return filed;
     },
     collect(sharded: ShardedState): readonly never[] {
-      const pieces = byHost(sharded);
+      const pieces = groupPiecesByHost(sharded, hosts);
       if (file !== undefined && countBytes(sharded) > (plan.filedFrom ?? Infinity)) {
         filed = listSizes(pieces);
         return createTasks('save', pieces);
@@ -110,7 +114,7 @@ export function createPieceTasks(actor: ProgramActorContext, sharing: Pick<Shari
       const { resume } = plan;
       assert(resume !== undefined, 'a run that goes on has a state');
       if (resume.filed !== undefined) {
-        const pieces = byHost(sharded);
+        const pieces = groupPiecesByHost(sharded, hosts);
         const differs = ([name, bytes]: readonly [string, number]) => resume.filed![name] !== bytes;
         if (Object.entries(listSizes(pieces)).some(differs))
           throw snapshotMismatchError(resume, plan);
