@@ -93,6 +93,26 @@ function createBlockIterator(
   return { line, counts, each };
 }
 
+/** The blocks that still have ratings after merging, and the statistics of their values. */
+function summarizeRemaining(
+  { arena, kernels }: MergeContext,
+  data: MergeOptions['data'],
+  { line, counts, each }: ReturnType<typeof createBlockIterator>,
+) {
+  const stats = allocateCleared(arena, 16);
+  arena.f32.set([Infinity, -Infinity], stats / 4 + 2);
+  each(['value'], () => kernels.pairs_facts(line, stats));
+  const remaining = data.blocks.map(({ time: _, ...block }, i) => ({
+    ...block,
+    count: counts[i]!,
+  }));
+  const count = sumBy(counts);
+  const [minimum = 0, maximum = 0] = arena.f32.subarray(stats / 4 + 2);
+  const values = { count, mean: arena.f64[stats / 8]! / count, minimum, maximum };
+  const blocks = remaining.filter((block) => block.count > 0);
+  return { blocks, values };
+}
+
 /**
  * Combines the ratings of each pair into one, in place (assembly/parse/repeated.ts). The caller releases the memory
  * that this takes.
@@ -156,17 +176,8 @@ export function mergePairs(
   }
   const seen = { users: users - unratedUsers, items: items - kernels.i32_count(items, 0, marks) };
   if (sums === 0) return { seen };
-  const stats = allocateCleared(arena, 16);
-  arena.f32.set([Infinity, -Infinity], stats / 4 + 2);
-  each(['value'], () => kernels.pairs_facts(line, stats));
-  const remaining = data.blocks.map(({ time: _, ...block }, i) => ({
-    ...block,
-    count: counts[i]!,
-  }));
-  const count = sumBy(counts);
-  const [minimum = 0, maximum = 0] = arena.f32.subarray(stats / 4 + 2);
-  const values = { count, mean: arena.f64[stats / 8]! / count, minimum, maximum };
-  const blocks = remaining.filter((block) => block.count > 0);
+  const { blocks, values } = summarizeRemaining(context, data, { line, counts, each });
+  const { count } = values;
   return { seen, merged: { blocks, ...values, repeated, returned: all - repeated - count } };
 }
 

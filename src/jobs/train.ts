@@ -67,13 +67,11 @@ function warnOfUntunedCosts(
   warn(`${reason}: the threshold is ${point.threshold}, ${caveat}`);
 }
 
-/** Trains the model, and evaluates it on held-out rows. `requestedJob`: the job as the user gave it. */
-async function fitAndEvaluate(
+/** The hooks for the fit. `getPasses` returns the last pass that was reported through them. */
+function createFitHooks(
   loaded: LoadedTraining,
-  requestedJob: TrainJob,
   checkpointer: Checkpoint['checkpointer'] | undefined,
 ) {
-  const { job, allHooks, host, world, model, data, test, validation, from } = loaded;
   let passes = 0;
   const hooks: JobHooks = {
     ...loaded.hooks,
@@ -83,6 +81,17 @@ async function fitAndEvaluate(
       loaded.hooks.onEvent(event);
     },
   };
+  return { hooks, getPasses: () => passes };
+}
+
+/** Trains the model, and evaluates it on held-out rows. `requestedJob`: the job as the user gave it. */
+async function fitAndEvaluate(
+  loaded: LoadedTraining,
+  requestedJob: TrainJob,
+  checkpointer: Checkpoint['checkpointer'] | undefined,
+) {
+  const { job, allHooks, host, world, model, data, test, validation, from } = loaded;
+  const { hooks, getPasses } = createFitHooks(loaded, checkpointer);
   const baseSession = { ...createSession(host, hooks, world), byWork: job.byWork };
   const session = withRowReader(withExcerpts(baseSession, { ...job, remote: hooks.remote }), {
     input: job.input,
@@ -122,7 +131,7 @@ async function fitAndEvaluate(
   await endReport?.(true);
   const trainedMs = performance.now();
   await arrived(trained.trained);
-  const end = describeEnd(trained, host, passes);
+  const end = describeEnd(trained, host, getPasses());
   const unseen = await evaluateTraining(session, trained, {
     ...trial,
     // After an early stop, the user should not have to wait for a held-out evaluation.

@@ -75,6 +75,33 @@ async function fetchTaskBytes(task: LoaderTask, from: RemoteFile): Promise<void>
   }
 }
 
+/** Returns a function that copies a byte range from rank 0's file into `file`. Each range is copied once. */
+function createRangeFetcher(
+  world: World,
+  path: string,
+  remotePath: string,
+  file: FileHandle,
+): RemoteFile['fetchRange'] {
+  const copy = async (first: number, last: number) => {
+    for (let from = first; from < last; from += limits.chunkBytes) {
+      const bytes = Math.min(limits.chunkBytes, last - from);
+      const chunk = await world.readRemote(remotePath, from, bytes);
+      if (chunk.length !== bytes) {
+        const rule = `${path}: the file changed while it was read`;
+        throw new SystemError('ERR_DATA', `${rule}; found ${chunk.length} bytes at ${from}`);
+      }
+      await file.write(chunk, 0, chunk.length, from);
+    }
+  };
+  const fetched = new Map<string, Promise<void>>();
+  return (first, last) => {
+    const key = `${first}-${last}`;
+    const pending = fetched.get(key) ?? copy(first, last);
+    fetched.set(key, pending);
+    return pending;
+  };
+}
+
 type FileResolverOptions = {
   readonly remote?: RemoteFiles | undefined;
   readonly folder?: string | undefined;
@@ -89,32 +116,6 @@ export function createFileResolver(world: World, { remote, folder }: FileResolve
   const scratch = createScratchFiles(folder);
   const originalPath = (path: string) => toLocalPath(remote, path);
   const resolvePath = (path: string) => aliases.get(path) ?? originalPath(path);
-
-  /** Returns a function that copies a byte range from rank 0's file into `file`. Each range is copied once. */
-  function createRangeFetcher(
-    path: string,
-    remotePath: string,
-    file: FileHandle,
-  ): RemoteFile['fetchRange'] {
-    const copy = async (first: number, last: number) => {
-      for (let from = first; from < last; from += limits.chunkBytes) {
-        const bytes = Math.min(limits.chunkBytes, last - from);
-        const chunk = await world.readRemote(remotePath, from, bytes);
-        if (chunk.length !== bytes) {
-          const rule = `${path}: the file changed while it was read`;
-          throw new SystemError('ERR_DATA', `${rule}; found ${chunk.length} bytes at ${from}`);
-        }
-        await file.write(chunk, 0, chunk.length, from);
-      }
-    };
-    const fetched = new Map<string, Promise<void>>();
-    return (first, last) => {
-      const key = `${first}-${last}`;
-      const pending = fetched.get(key) ?? copy(first, last);
-      fetched.set(key, pending);
-      return pending;
-    };
-  }
 
   return {
     /** Local path of the file that messages call `path`. */
@@ -135,7 +136,7 @@ export function createFileResolver(world: World, { remote, folder }: FileResolve
         file,
         bytes,
         remote: from,
-        fetchRange: createRangeFetcher(path, from, file),
+        fetchRange: createRangeFetcher(world, path, from, file),
       });
       aliases.set(path, place);
     },

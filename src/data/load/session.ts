@@ -213,6 +213,27 @@ function createControl({ signal, onProgress }: LoadOptions) {
   };
 }
 
+/** Repeats `attempt` until no host finds a new anomaly in the text of a file. */
+async function retryOnAnomalies<R>(
+  { arena, world, texts }: Pick<Session, 'arena' | 'world' | 'texts'>,
+  attempt: (comm: Communicator) => Promise<{ result: R; odd: boolean }>,
+): Promise<R> {
+  for (let attempts = 1; ; attempts++) {
+    assert(attempts <= ATTEMPTS_MAX, 'text that was written again has no oddities');
+    const mark = arena.mark();
+    try {
+      const { result, odd } = await collective(world, 'load', attempt);
+      if (!odd) return result;
+    } catch (error) {
+      // These failures do not depend on the text of a file, and are the same on all hosts.
+      const isFinal = ['ERR_ABORTED', 'ERR_PEER_LOST'].includes(toFault(error).code);
+      // Other errors may be caused by an anomaly that some host found. If so, retry.
+      if (isFinal || !(await collective(world, 'text', texts.collect))) throw error;
+    }
+    arena.release(mark);
+  }
+}
+
 /**
  * Runs `load` in a new session. If one host fails, all fail. If the parsers meet text that they cannot read, the load
  * restarts, and files.ts has that file rewritten first.
@@ -274,20 +295,7 @@ export async function withSession<R>(
     return { result, odd: await texts.collect(comm) };
   };
   try {
-    for (let attempts = 1; ; attempts++) {
-      assert(attempts <= ATTEMPTS_MAX, 'text that was written again has no oddities');
-      const mark = arena.mark();
-      try {
-        const { result, odd } = await collective(world, 'load', attempt);
-        if (!odd) return result;
-      } catch (error) {
-        // These failures do not depend on the text of a file, and are the same on all hosts.
-        const isFinal = ['ERR_ABORTED', 'ERR_PEER_LOST'].includes(toFault(error).code);
-        // Other errors may be caused by an anomaly that some host found. If so, retry.
-        if (isFinal || !(await collective(world, 'text', texts.collect))) throw error;
-      }
-      arena.release(mark);
-    }
+    return await retryOnAnomalies({ arena, world, texts }, attempt);
   } catch (error) {
     await closeFile();
     throw error;

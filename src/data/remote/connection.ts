@@ -81,6 +81,13 @@ function toRetryableError(thrown: unknown, signal: AbortSignal): Error {
   return error;
 }
 
+/** The error for a request that is not retried any more. */
+function createNetworkError(name: string, failed: HttpRequest, error: Error): SystemError {
+  const done = failed.method === 'GET' ? 'read' : 'written';
+  const problem = `${name}: cannot be ${done}: ${error.message}`;
+  return new SystemError(chooseErrorCode(failed), `${problem}\ncheck the address and the network`);
+}
+
 type Transport = {
   readonly agents: { readonly 'http:': http.Agent; readonly 'https:': https.Agent };
   readonly signal: AbortSignal;
@@ -176,14 +183,7 @@ export function openConnection(
           const pauseMs = isFinal
             ? undefined
             : retry.nextDelay({ nowMs: performance.now(), jitter, retryAfterMs });
-          if (pauseMs === undefined) {
-            const done = attempt.method === 'GET' ? 'read' : 'written';
-            const problem = `${name}: cannot be ${done}: ${error.message}`;
-            throw new SystemError(
-              chooseErrorCode(attempt),
-              `${problem}\ncheck the address and the network`,
-            );
-          }
+          if (pauseMs === undefined) throw createNetworkError(name, attempt, error);
           await sleep(pauseMs, undefined, { signal }).catch((stopped) => {
             throw toRetryableError(stopped, signal);
           });

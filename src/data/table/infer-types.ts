@@ -105,6 +105,21 @@ function finalizeCategories(
   throw new SystemError('ERR_DATA', `${path}: ${rule}; --drop leaves it out`);
 }
 
+/** Indices of the numeric features that may hold codes too long for float64. */
+function findLongCodeColumns(
+  columns: readonly ColumnStats[],
+  types: ReadonlyMap<number, ColumnType>,
+  uses: ColumnUses,
+  options: SamplesOptions,
+) {
+  const isFree = (at: number) =>
+    options.needsOrigin === undefined && !uses.isPredicted(at) && uses.forcedKind(at) === undefined;
+  return findIndices(
+    columns,
+    (column, at) => isFree(at) && types.get(at)?.kind === 'number' && mayHaveLongCodes(column),
+  );
+}
+
 /** Recurring codes that are too long for float64 are categories; undefined for other numbers. */
 function inferLongCodes(column: ColumnStats): ColumnType | undefined {
   const categories = [...column.texts.keys()].sort();
@@ -150,13 +165,7 @@ export async function inferTable(
   const unlisted = [...inferred.judged].flatMap(([at, type]) =>
     !isPredicted(at) && type.kind === 'category' && type.categories === undefined ? [at] : [],
   );
-  const isFree = (at: number) =>
-    options.needsOrigin === undefined && !isPredicted(at) && uses.forcedKind(at) === undefined;
-  const long = findIndices(
-    profiled.columns,
-    (column, at) =>
-      isFree(at) && inferred.judged.get(at)?.kind === 'number' && mayHaveLongCodes(column),
-  );
+  const long = findLongCodeColumns(profiled.columns, inferred.judged, uses, options);
   if (unlisted.length + long.length > 0) {
     if ((table.categorical ?? []).length > 0) distinctMax = CATEGORIES_MAX;
     profiled = await profileAll([...unlisted, ...long]);

@@ -343,6 +343,25 @@ type CheckpointContext = {
   readonly arena: Arena;
 };
 
+/** Checks the states' identity, and warns if other kernels computed them. @throws ERR_CONFIG on all hosts */
+function verifySameTraining(
+  resumed: ResumeInfo,
+  identity: () => Promise<Identity>,
+  {
+    directory,
+    kernels,
+    hooks,
+  }: Pick<CheckpointContext, 'kernels' | 'hooks'> & { readonly directory: string },
+): Promise<void> {
+  return collective(resumed.world, 'identity', async () => {
+    if (resumed.identity === undefined) return;
+    checkIdentity(directory, resumed.identity, await identity());
+    if (resumed.identity.kernels === kernels) return;
+    const text = `the state was computed with ${resumed.identity.kernels} kernels, and this machine has ${kernels} ones`;
+    hooks.onEvent({ kind: 'warning', text: `${text}: the model will be nearly the same` });
+  });
+}
+
 /** @throws ERR_CONFIG if the states belong to a different training */
 export async function openCheckpoint(
   job: CheckpointedJob,
@@ -353,13 +372,7 @@ export async function openCheckpoint(
   const { world, states } = resumed;
   let measured: Promise<Identity> | undefined;
   const identity = () => (measured ??= computeIdentity(job, kernels, hooks));
-  await collective(world, 'identity', async () => {
-    if (resumed.identity === undefined) return;
-    checkIdentity(directory, resumed.identity, await identity());
-    if (resumed.identity.kernels === kernels) return;
-    const text = `the state was computed with ${resumed.identity.kernels} kernels, and this machine has ${kernels} ones`;
-    hooks.onEvent({ kind: 'warning', text: `${text}: the model will be nearly the same` });
-  });
+  await verifySameTraining(resumed, identity, { directory, kernels, hooks });
   let [failed, shouldAnnounce] = [false, false];
   const fail = (thrown: unknown) => {
     const { code, message } = toFault(thrown);
