@@ -237,6 +237,36 @@ function assembleModel(
   };
 }
 
+/** Assembles the model that `train` has fitted, and evaluates it. `score` computes the metrics of the test data. */
+async function finishTraining<Data extends Dataset>(
+  session: Session,
+  { run, facts, tensors, evaluate, ...results }: FitResult,
+  {
+    model,
+    request,
+    warm,
+    score,
+  }: {
+    readonly model: Parameters<typeof assembleModel>[0];
+    readonly request: Pick<TrainRequest<Data>, 'data' | 'test'>;
+    readonly warm: Awaited<ReturnType<typeof prepareWarmStart>>;
+    readonly score: Model<Data>['evaluate'] | false | undefined;
+  },
+): Promise<TrainOutcome> {
+  const fitted = assembleModel(model, request.data, { facts, tensors });
+  const unscored = (await warm?.finish(fitted)) ?? fitted;
+  if (evaluate !== undefined || request.test !== undefined) await session.arrived?.(unscored);
+  const {
+    facts: extraFacts,
+    metrics = {},
+    ...evaluation
+  } = evaluate ? await evaluate() : (results as FitMetrics);
+  const trained = { ...unscored, facts: { ...unscored.facts, ...extraFacts } };
+  const tested = score && request.test && (await score(session, trained, request.test));
+  const report = { trained, metrics: { ...metrics, ...tested }, ...summarizeRun(run) };
+  return { ...noTolerance, ...results, ...evaluation, ...report };
+}
+
 /** Wraps a model of samples in what all of them share. */
 const wrapSamples = (model: Model<Samples>) =>
   withSharedMetrics(withLabelScaling(addShuffling(model)));
@@ -292,20 +322,9 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
         : each?.fitEachTarget(fit as never, { model: name, state });
       const fitRequest = withPartitionCount(session, { ...request, options }, cutBy);
       const fitResult = await ((fitEach as typeof train | undefined) ?? fit)(session, fitRequest);
-      const { run, facts, tensors, evaluate, ...results } = fitResult;
-      const fitted = assembleModel({ name, state }, request.data, { facts, tensors });
-      const unscored = (await warm?.finish(fitted)) ?? fitted;
-      if (evaluate !== undefined || request.test !== undefined) await session.arrived?.(unscored);
-      const {
-        facts: extraFacts,
-        metrics = {},
-        ...evaluation
-      } = evaluate ? await evaluate() : (results as FitMetrics);
-      const trained = { ...unscored, facts: { ...unscored.facts, ...extraFacts } };
       const score = test ?? model.evaluate;
-      const tested = score && request.test && (await score(session, trained, request.test));
-      const report = { trained, metrics: { ...metrics, ...tested }, ...summarizeRun(run) };
-      return { ...noTolerance, ...results, ...evaluation, ...report };
+      const context = { model: { name, state }, request, warm, score };
+      return finishTraining<DataOf<Kind>>(session, fitResult, context);
     },
     ...wrapMemoryRules(table, { mustNotSpill, needs, writes, cutBy, perColumn }),
     ...warmStartRule,

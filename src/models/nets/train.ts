@@ -344,6 +344,26 @@ async function prepareScaling(
   });
 }
 
+/** Returns the tensors and scores of `trained`, or of the warm start's model if that is no worse. */
+async function chooseBetterModel(
+  session: Session,
+  trained: TrainedModel,
+  { data, options: { lambda }, from }: Request,
+) {
+  const { facts, tensors } = trained;
+  const fitted = await computeObjective(session, trained, data, lambda);
+  // Compare both models by this training's loss: the warm-start model may have been trained with another.
+  const warmModel = from && { ...from, facts };
+  const warmScore = warmModel && (await computeObjective(session, warmModel, data, lambda));
+  const isWorse = warmScore !== undefined && warmScore.objective <= fitted.objective;
+  const { objective, metrics } = isWorse ? warmScore : fitted;
+  return {
+    tensors: isWorse ? from!.tensors : tensors,
+    objective,
+    metrics: prefixTrainMetrics(metrics),
+  };
+}
+
 export async function trainNet(
   session: Session,
   request: Request,
@@ -407,21 +427,8 @@ export async function trainNet(
       })),
     };
   }
-  const fitted = await computeObjective(session, trained, data, modelOptions.lambda);
-  // Compare both models by this training's loss: the warm-start model may have been trained with another.
-  const warmModel = from && { ...from, facts };
-  const warmScore =
-    warmModel && (await computeObjective(session, warmModel, data, modelOptions.lambda));
-  const isWorse = warmScore !== undefined && warmScore.objective <= fitted.objective;
-  const { objective, metrics } = isWorse ? warmScore : fitted;
-  return {
-    run: runResult,
-    facts,
-    tensors: isWorse ? from!.tensors : tensors,
-    objective,
-    passes,
-    metrics: prefixTrainMetrics(metrics),
-  };
+  const { metrics, ...better } = await chooseBetterModel(session, trained, request);
+  return { run: runResult, facts, ...better, passes, metrics };
 }
 
 const prefixTrainMetrics = (metrics: Metrics): Metrics =>

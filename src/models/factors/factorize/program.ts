@@ -149,6 +149,44 @@ function* initializeColumns(
   initializeFactors(ctx, shape, mean);
 }
 
+/** Updates the codes and then H, for each mini-batch of a pass. Returns the objective. */
+function* updateFactors(
+  ctx: Ctx,
+  rows: AllRows<Maps>,
+  H: ReturnType<typeof createColumnUpdater>,
+  args: Readonly<Record<'base' | 'cells' | 'parts' | 'runningSums', number>> &
+    Pick<PassArgs, 'begin' | 'gaps'>,
+): ScheduleSteps<MapCall, void, number> {
+  const { kernels } = ctx;
+  const { f64 } = ctx.arena;
+  const { cells, parts, runningSums, begin, gaps } = args;
+  let objective = args.base;
+  for (let part = 0; part < parts; part++) {
+    if (part > 0) H.publish(false);
+    const sums = yield* rows.map('update', cells, { begin, isFinal: false, gaps, part, parts });
+    objective += f64[sums / 8]!;
+    // The sums of earlier batches decay exponentially.
+    if (parts > 1) kernels.f64_xpay(cells, 1 - 1 / parts, sums, runningSums);
+    H.update(parts > 1 ? runningSums : sums);
+  }
+  return objective;
+}
+
+/** Returns a function that writes and shares H, the objective and the state of convergence. */
+function createResultWriter(ctx: Ctx, { d, k, width }: ReturnType<typeof computeFactorizeShape>) {
+  const { kernels } = ctx;
+  const { f64 } = ctx.arena;
+  const { tolerance } = ctx.options;
+  return (objective: number, state: Omit<State, 'value'>) => {
+    kernels.factor_rows(k, d, width, ctx.buffer('V'), ctx.buffer('parts'));
+    const results = ctx.buffer('results') / 8;
+    f64.set([objective, state.pass, state.fall], results);
+    f64[results + k + 5] = hasConverged(state, tolerance) ? 1 : 0;
+    ctx.share('parts', 0, k * d * 4);
+    ctx.share('results', 0, (k + 6) * 8);
+  };
+}
+
 export const factorizeRows = mapRows({
   name: 'factorize-rows',
   shape: computeFactorizeShape,
@@ -275,9 +313,9 @@ export const factorizeRows = mapRows({
     },
   },
   *steps(ctx, rows, shape) {
-    const { arena, kernels, options } = ctx;
+    const { arena, options } = ctx;
     const { f64 } = arena;
-    const { d, n, k, width, isDivergence, data } = shape;
+    const { d, n, width, isDivergence, data } = shape;
     const { passes, signed, solver, tolerance, leastGain } = options;
     const {
       squares,
@@ -287,14 +325,7 @@ export const factorizeRows = mapRows({
       absent,
     } = yield* computeDataStats(ctx, rows, d);
     const hasMissing = missing > 0;
-    const writeResults = (objective: number, state: Omit<State, 'value'>) => {
-      kernels.factor_rows(k, d, width, ctx.buffer('V'), ctx.buffer('parts'));
-      const results = ctx.buffer('results') / 8;
-      f64.set([objective, state.pass, state.fall], results);
-      f64[results + k + 5] = hasConverged(state, tolerance) ? 1 : 0;
-      ctx.share('parts', 0, k * d * 4);
-      ctx.share('results', 0, (k + 6) * 8);
-    };
+    const writeResults = createResultWriter(ctx, shape);
     // An infinite objective signals invalid data: see `checkObjective` in codes.ts.
     if (negativeCount > 0 && !signed) return writeResults(-Infinity, { pass: 0, fall: 0 });
     if (hasMissing && !isDivergence && data.storage === 'csr')
@@ -322,22 +353,10 @@ export const factorizeRows = mapRows({
       *pass(state) {
         const { pass } = state;
         if (pass >= passes || hasConverged(state, tolerance) || ctx.ending) return true;
-        let objective = constant + H.publish(false);
+        const base = constant + H.publish(false);
         const begin = initialCodeForPass(pass);
-        for (let part = 0; part < parts; part++) {
-          if (part > 0) H.publish(false);
-          const sums = yield* rows.map('update', cells, {
-            begin,
-            isFinal: false,
-            gaps: hasMissing,
-            part,
-            parts,
-          });
-          objective += f64[sums / 8]!;
-          // The sums of earlier batches decay exponentially.
-          if (parts > 1) kernels.f64_xpay(cells, 1 - 1 / parts, sums, runningSums);
-          H.update(parts > 1 ? runningSums : sums);
-        }
+        const batches = { base, cells, parts, runningSums, begin, gaps: hasMissing };
+        const objective = yield* updateFactors(ctx, rows, H, batches);
         recordPass(state, objective, { parts, squares });
         ctx.report({ pass: state.pass, objective });
         return false;

@@ -95,6 +95,17 @@ function findRange({ minimum, maximum }: Ratings, from: TrainedModel | undefined
   return [Math.min(minimum, saved.minimum), Math.max(maximum, saved.maximum)] as const;
 }
 
+/** Facts that models of both explicit and implicit ratings have. */
+function createBaseFacts(
+  { data, from }: MfRequest,
+  { rank, bias }: Pick<MfFacts, 'rank' | 'bias'>,
+  { implicit, mean }: { readonly implicit: boolean; readonly mean: number },
+): MfFacts {
+  const { users, items, userBase, itemBase } = data;
+  const [minimum, maximum] = implicit ? [0, 1] : findRange(data, from);
+  return { mean, users, items, userBase, itemBase, minimum, maximum, rank, bias };
+}
+
 async function trainBatch(session: Session, request: MfRequest) {
   const { data, test, seed, audit, from } = request;
   const config = resolveSolverConfig(request);
@@ -112,21 +123,8 @@ async function trainBatch(session: Session, request: MfRequest) {
   const readCell = (name: Parameters<typeof readResult>[1]) =>
     readResult({ arena, buffer: (buffer) => bufferAddress(runResult, buffer) }, name);
   const implicit = 'confidence' in options && options.confidence > 0;
-  const { users, items, userBase, itemBase, columns } = data;
-  const [minimum, maximum] = implicit ? [0, 1] : findRange(data, from);
-  const { rank, bias } = options;
-  const mean = readCell('mean');
-  const baseFacts: MfFacts = {
-    mean,
-    users,
-    items,
-    userBase,
-    itemBase,
-    minimum,
-    maximum,
-    rank,
-    bias,
-  };
+  const { columns } = data;
+  const baseFacts = createBaseFacts(request, options, { implicit, mean: readCell('mean') });
   const deviation = readCell('scale') || 1;
   const choices: ChoiceFacts = { rank: choiceRank({ data, options }), deviation };
   const facts: MfFacts = implicit ? baseFacts : { ...baseFacts, choices };

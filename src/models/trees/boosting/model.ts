@@ -384,6 +384,24 @@ function chooseLeafLimits({ classes, weights }: Samples, userOptions: Options, l
   return { lambda: userOptions.lambda ?? row, minLeaf };
 }
 
+/** The model's metadata that is known before its trees are grown. */
+function createFacts<Task extends string>(
+  data: Samples,
+  { task, group = 'qid', top }: Pick<Options, 'group' | 'top'> & { readonly task: Task },
+  loss: Loss,
+) {
+  const K = data.classes.length;
+  return {
+    task,
+    classes: data.classes,
+    features: data.columns,
+    outputs: K > 2 ? K : 1,
+    link: inferLink(loss),
+    ...lossMetadata(loss),
+    ...(task === 'ranking' && { group, top }),
+  } as const;
+}
+
 /** Checks the request and bins its rows. Returns the model's metadata, and the options for growing its trees. */
 async function prepare(
   session: Session,
@@ -394,8 +412,7 @@ async function prepare(
   checkLoss(given);
   checkInterval(given);
   if (given.task === 'classification') requireClasses('boosting', request.data);
-  const { task, leaves, sample, patience } = given;
-  const { group = 'qid', top } = given;
+  const { task, leaves, sample, patience, top } = given;
   const isRanking = task === 'ranking';
   const { data: all, ...holdout } = joinValidation(session.host.arena, request.data, {
     ...request,
@@ -420,16 +437,7 @@ async function prepare(
     data.offsets === undefined ? undefined : readExposures(arena, data, data.exposureColumn!);
   const before = from && { from: from.facts as TreesMetadata };
   const loss = resolveLoss(session, data, { given, weights: binned.weights, ...before });
-  const K = data.classes.length;
-  const facts = {
-    task,
-    classes: data.classes,
-    features: data.columns,
-    outputs: K > 2 ? K : 1,
-    link: inferLink(loss),
-    ...lossMetadata(loss),
-    ...(isRanking && { group, top }),
-  } as const;
+  const facts = createFacts(data, given, loss);
   const boostOptions: BoostOptions = {
     ...binned,
     outputs: facts.outputs,

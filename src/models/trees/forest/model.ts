@@ -183,6 +183,33 @@ function chooseMinLeaf(
   return minLeaf / Math.max(1, weights?.unit ?? 1);
 }
 
+/** Returns the model of each target. With `percent`, it includes the samples for prediction intervals. */
+async function buildTargetModels(
+  session: Session,
+  grown: readonly TargetForest[],
+  {
+    percent,
+    nodes,
+    bags,
+    seed,
+  }: Readonly<Record<'nodes' | 'bags' | 'seed', number>> & { readonly percent: number | undefined },
+): Promise<TrainedModel[]> {
+  const models: TrainedModel[] = [];
+  for (const { data: rows, trained } of grown) {
+    const grownOn = { data: rows, bags, seed };
+    models.push(
+      percent === undefined
+        ? trained
+        : addIntervalSamples(trained, {
+            percent,
+            nodes,
+            at: await drawSamples(session, trained, grownOn),
+          }),
+    );
+  }
+  return models;
+}
+
 export const randomForest = defineModel({
   name: 'random-forest',
   summary: 'a class or a number, by many trees that vote',
@@ -264,19 +291,7 @@ export const randomForest = defineModel({
       : {};
     const { run, grown, trees, nodes, bags } = await trainerFor(session)({ ...options, ...shape });
     const { interval: percent } = userOptions;
-    const models: TrainedModel[] = [];
-    for (const { data: rows, trained } of grown) {
-      const grownOn = { data: rows, bags, seed };
-      models.push(
-        percent === undefined
-          ? trained
-          : addIntervalSamples(trained, {
-              percent,
-              nodes,
-              at: await drawSamples(session, trained, grownOn),
-            }),
-      );
-    }
+    const models = await buildTargetModels(session, grown, { percent, nodes, bags, seed });
     const saved = from?.facts['outOfBag'] as OutOfBag | undefined;
     const isUnchanged = trees === before && saved !== undefined;
     const combined =
