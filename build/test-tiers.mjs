@@ -22,6 +22,22 @@ const essential = [
   'models-anywhere-recorded',
   'apps-cli-interface',
   'docs-types',
+  // Every model, from training to a saved file, on threads and on hosts.
+  'models-contract',
+  // The commands, as processes.
+  'apps-cli-new',
+  'apps-cli-output',
+  'apps-cli-process',
+  'apps-cli-status',
+  'docs-start',
+  'jobs-end-to-end',
+  'jobs-recommend',
+  'jobs-simulation-replay',
+  'tools-dashboard-runs',
+  'tools-profiler-kernels',
+  // Several hosts, started by the launcher.
+  'docs-hosts',
+  'jobs-launcher-process',
 ];
 
 /** @throws if a name above is not that of a test file, so that a renamed file cannot drop out unnoticed */

@@ -36,6 +36,8 @@ test('tidy: the tree is read', () => {
 
 /** The package's main module exports everything that users need, from its original place. */
 const mainModule = 'src/index.ts';
+/** Only code that the build generates imports this file. */
+const browserStubs = 'src/apps/tab/absent.ts';
 
 test('tidy: files of src do not import each other in a circle, not even types', () => {
   const targets = new Map(
@@ -271,7 +273,7 @@ test('tidy: nothing silences the compiler, no test runs alone or not at all', ()
 test('tidy: what is exported is used somewhere else', () => {
   const users = tree.filter(isCode);
   const problems: string[] = [];
-  for (const file of sources.filter(({ path }) => path !== mainModule)) {
+  for (const file of sources.filter(({ path }) => ![mainModule, browserStubs].includes(path))) {
     for (const name of exportedValues(file)) {
       const word = new RegExp(`\\b${name}\\b`);
       const used = users.some(({ path, code }) => path !== file.path && word.test(code));

@@ -168,7 +168,7 @@ function isIdColumn(column: ColumnStats): boolean {
  * True if a table looks like ratings, from which ordinary models learn little. With a header, the column names decide.
  * Without one, the columns must fit the usual order: user, item, rating, time.
  */
-export function looksLikeRatings(columns: readonly ColumnStats[], isNamed: boolean): boolean {
+function looksLikeRatings(columns: readonly ColumnStats[], isNamed: boolean): boolean {
   if (isNamed) {
     const names = columns.map(({ heading }) => heading);
     const isRated = findRoleCandidates('rating', names).best.length > 0;

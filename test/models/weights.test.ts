@@ -1,4 +1,6 @@
 // Weights of rows: a row of weight n counts like n equal rows.
+import { selectRowColumns } from '../../src/models/core/row-columns.ts';
+import { takeRowColumns } from '../../src/data/load/row-columns.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Samples, Storage } from '../../src/engine/dataset/dataset.ts';
@@ -183,7 +185,12 @@ async function trainForObjective(
   more: ModelOptions,
 ) {
   const { model, options, labels, passes, partitions } = given;
-  const data = placeLabelled(host, samples, labels);
+  // Loading also drops rows of weight 0. Here they stay, because the solvers must ignore them, too.
+  const data = await takeRowColumns(
+    { arena: host.arena, gather: (local) => Promise.resolve([local]) },
+    placeLabelled(host, samples, labels),
+    selectRowColumns(findModel(model)!, { ...options, ...more }),
+  );
   const request = createTrainRequest(
     model,
     data,

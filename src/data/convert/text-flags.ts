@@ -34,7 +34,7 @@ export function loadTextFlags(cell: SharedArrayBuffer): number {
   return Atomics.load(new Int32Array(cell), 0);
 }
 
-export function setFlags(cell: SharedArrayBuffer, bits: number): void {
+function setFlags(cell: SharedArrayBuffer, bits: number): void {
   Atomics.or(new Int32Array(cell), 0, bits);
 }
 

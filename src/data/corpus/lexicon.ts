@@ -80,7 +80,7 @@ export async function createLexicon(
       known.length > 0 ? fixedCount + 1 : fixedCount + estimateWordCount((pairs ? 2 : 1) * bytes),
     pairs,
     numbers: options.numbers === true,
-    tags: known.some(isHtmlWord),
+    skipsHtmlTags: known.some(isHtmlWord),
     stop: stop.join('\n'),
     keep: known.join('\n'),
   });

@@ -13,7 +13,7 @@ import type { Preprocessing } from '../preprocessing.ts';
 
 const MAX_INTEGER_ID = 2 ** 31 - 2;
 
-export function asRatingsShape(probe: Probe): RatingsShape {
+function asRatingsShape(probe: Probe): RatingsShape {
   assert(probe.shape?.kind === 'ratings', 'a file of ratings has its shape');
   return probe.shape;
 }

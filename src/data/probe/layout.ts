@@ -37,7 +37,7 @@ const MIN_LIST_LENGTH = 16;
 const BYTES = /^(?:0x|\\x)?((?:[\da-f]{2}){65,})$/i;
 
 /** Splits a cell into numbers: `51 38 38`, `[0.5, 1, 0.25]` or hex bytes (`332626…`). Empty for any other cell. */
-export function splitNumberCell(cell: string): readonly string[] {
+function splitNumberCell(cell: string): readonly string[] {
   const bytes = BYTES.exec(cell)?.[1];
   if (bytes !== undefined) return Array.from(Buffer.from(bytes, 'hex'), String);
   const numbers = cell

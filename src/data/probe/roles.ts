@@ -99,7 +99,7 @@ const patterns: Readonly<Record<Role, readonly RegExp[]>> = {
 };
 
 /** Normalizes a name for matching against the patterns: `User-ID`, `user_id:token`, `Benützer`, `Score (0-5)`. */
-export function normalizeColumnName(name: string): string {
+function normalizeColumnName(name: string): string {
   const known = name.replace(
     /:(token|float|token_seq|float_seq)$|(?<=\S)\s*[([][^()[\]]*[)\]]\s*$/,
     '',

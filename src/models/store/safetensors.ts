@@ -15,7 +15,7 @@ import {
 } from './tensors.ts';
 import { readInto } from '../../base/files/bytes.ts';
 
-export function getTensorType({ values }: NamedTensor): TensorType {
+function getTensorType({ values }: NamedTensor): TensorType {
   if (values instanceof Uint8Array) return 'U8';
   return values instanceof Int32Array ? 'I32' : 'F32';
 }

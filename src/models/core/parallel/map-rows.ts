@@ -141,7 +141,7 @@ const partitionRange = (ctx: PushContext<unknown, ThreadState>, partition: numbe
   partitionRows((ctx.data as Samples).rows, ctx.partitions, partition);
 
 /** Describes the rows of a row index to a kernel. */
-export function toRowArguments(data: Samples, directory: number, count: number): RowArguments {
+function toRowArguments(data: Samples, directory: number, count: number): RowArguments {
   return [storageCode[data.storage], count, directory, data.columns, data.scale];
 }
 

@@ -39,7 +39,7 @@ function readNumbers(lines: Lines, name: string, count: number): readonly number
 
 const readNumber = (lines: Lines, name: string): number => readNumbers(lines, name, 1)[0]!;
 
-export const listSetBits = (words: readonly number[]): number[] =>
+const listSetBits = (words: readonly number[]): number[] =>
   words.flatMap((word, i) =>
     Array.from({ length: 32 }, (_, bit) => bit)
       .filter((bit) => ((word >>> bit) & 1) === 1)

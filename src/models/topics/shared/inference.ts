@@ -48,7 +48,7 @@ export type InferenceTask =
     } & DocumentTask)
   | ({ readonly kind: 'cooccurrence' } & PairIndex);
 
-export const getCorpus = (data: { readonly kind: string }): Corpus => {
+const getCorpus = (data: { readonly kind: string }): Corpus => {
   assert(data.kind === 'corpus', 'topics read documents');
   return data as Corpus;
 };
