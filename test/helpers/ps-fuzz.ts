@@ -22,7 +22,7 @@ import { failureWords, fuzzProgram, isBarrier, type Report } from './ps-program.
 export type FuzzOptions = FaultInjection & {
   readonly machines?: StateMachines;
   /** See NodeTuning. */
-  readonly turnMs?: number;
+  readonly sliceMs?: number;
 };
 
 type FuzzReport = {
@@ -145,7 +145,7 @@ function createHosts(
 ): readonly SimulatedHost[] {
   const { seed, threads, partitions, consistency, staleness, audit, sending } = plan;
   const { epochsSpare, earlyBytes, burstBytes, faults } = plan;
-  const { machines, turnMs: sliceMs } = options;
+  const { machines, sliceMs } = options;
   const request = {
     program: { builtIn: 'fuzz' },
     userKernels: undefined,

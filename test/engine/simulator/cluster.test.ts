@@ -101,7 +101,7 @@ test('simulated cluster: bulk-synchronous runs give the same bits on 1 to 5 host
     assert.ok(expected?.every((table) => table.some((byte) => byte !== 0)));
     for (const threads of ways) {
       // Also where the thread of a mailbox pauses after every step.
-      for (const options of [{}, { turnMs: 0 }]) {
+      for (const options of [{}, { sliceMs: 0 }]) {
         for (const tables of runForTables(seed, threads, options)) {
           assert.equal(tables, expected, `SEED=${seed} threads ${threads.join(' ')}`);
         }

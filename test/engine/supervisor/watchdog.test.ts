@@ -12,8 +12,8 @@ for (const now of ['starting', 'pushing', 'folding', 'scheduling'] as const) {
     assert.is(dog.step([at(now)], 5000), undefined);
     assert.is(dog.step([at(now)], 5999), undefined);
     assert.is(dog.step([at(now)], 6000), undefined);
-    assert.equal(dog.step([at(now)], 6001), { thread: 0, now, forMs: 1001 });
-    assert.equal(dog.step([at(now)], 9000), { thread: 0, now, forMs: 4000 });
+    assert.equal(dog.step([at(now)], 6001), { thread: 0, now, durationMs: 1001 });
+    assert.equal(dog.step([at(now)], 9000), { thread: 0, now, durationMs: 4000 });
   });
 }
 
@@ -44,7 +44,7 @@ test('watchdog: of several, the one that stands still longest is named', () => {
   dog.step([at('pushing', 1), at('pushing', 1), at('waitingForClocks')], 0);
   dog.step([at('pushing', 2), at('pushing', 1), at('waitingForClocks')], 60);
   const stuck = dog.step([at('pushing', 2), at('pushing', 1), at('waitingForClocks')], 500);
-  assert.equal(stuck, { thread: 1, now: 'pushing', forMs: 500 });
+  assert.equal(stuck, { thread: 1, now: 'pushing', durationMs: 500 });
 });
 
 test('watchdog: never finds an actor that moved within the limit (any history)', () => {

@@ -181,14 +181,14 @@ function createAllRows<M>(ctx: ScheduleContext<unknown, State>): AllRows<M> {
     },
     *draw(count, { to, ...from }) {
       const all = arena.f64[ctx.buffer('total') / 8]!;
-      const rows = Array.from({ length: count }, (_, i) => {
+      const rows: DrawRequest['rows'] = Array.from({ length: count }, (_, i) => {
         let [partition, rest] = [0, ctx.prng.uniform() * all];
         for (; partition < partitions - 1; partition++) {
           const part = arena.f64[(ctx.buffer('sums') + partition * bytes) / 8]!;
           if (rest < part) break;
           rest -= part;
         }
-        return { partition, rest, to: to + i * (ctx.data as Samples).columns * 4 };
+        return { partition, weightOffset: rest, to: to + i * (ctx.data as Samples).columns * 4 };
       });
       yield* onEveryPartition(ctx, { map: drawMapName, cells: 0, argument: { ...from, rows } });
     },

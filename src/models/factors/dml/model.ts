@@ -91,7 +91,7 @@ async function computePrincipalAxes(
   arena.f32.fill(0, origin / 4, origin / 4 + data.columns + 4);
   const pcaOptions = {
     components: rank,
-    first: 0,
+    initialVectors: 0,
     passes: 2,
     tolerance: 0.1,
     scales,
@@ -127,7 +127,11 @@ async function prepareStart(
     : allocateFloats(columnScales(data, { deviations, standardize }));
   const means = allocateFloats(moments.means);
   const axes = await computePrincipalAxes(session, data, { ...shape, scales, means });
-  const start = { scales, axes, first: from === undefined ? axes : tensorAddress(from, 'matrix') };
+  const start = {
+    scales,
+    axes,
+    initialMap: from === undefined ? axes : tensorAddress(from, 'matrix'),
+  };
   const scaled = deviations.map((deviation, j) => deviation * arena.f32[scales / 4 + j]!);
   const factors =
     standardize || session.keeping?.hasRawColumns === true
@@ -141,7 +145,11 @@ async function prepareStart(
     scales: preconditioner,
     means,
   });
-  return { ...start, preconditioner, first: scaleColumns(arena, components, shape.rank, factors) };
+  return {
+    ...start,
+    preconditioner,
+    initialMap: scaleColumns(arena, components, shape.rank, factors),
+  };
 }
 
 /** Maps the rows by L. It runs locally, because every host has all rows. */
@@ -272,7 +280,14 @@ export const dml = defineModel({
           };
     const start = await prepareStart(session, request, { rank, partitions });
     const { scales, axes } = start;
-    const programOptions = { rank, lambda, margin, ...pairs, ...start, sized: from !== undefined };
+    const programOptions = {
+      rank,
+      lambda,
+      margin,
+      ...pairs,
+      ...start,
+      isScaled: from !== undefined,
+    };
     const fit = (options: typeof programOptions, passes: number) =>
       run(session, dmlProgram, {
         data,
@@ -296,7 +311,7 @@ export const dml = defineModel({
         : undefined;
     // A single pass evaluates the objective of the blend.
     if (blend !== undefined)
-      runResult = await fit({ ...programOptions, first: blend, sized: true }, 1);
+      runResult = await fit({ ...programOptions, initialMap: blend, isScaled: true }, 1);
     const [objective = NaN] = viewBufferF64(session, runResult, 'results');
     const tensors = { matrix: bufferAddress(runResult, 'matrix'), scales };
     const trained = toTrainedModel(tensors.matrix);

@@ -94,7 +94,7 @@ async function initializeNndsvd(
       scales: allocateFilled(1),
       means: zeros,
       origin: zeros,
-      first: 0,
+      initialVectors: 0,
       passes: 6,
       tolerance: 0.1,
       gaps: data.storage === 'f32',

@@ -42,7 +42,7 @@ export function estimateMarginBytes(
       options: { ...options, ...fold },
       partitions: 1,
     });
-  const calibration = folds > 0 ? folds * bytesWith({ fold: { own: 0, of: folds } }) : 0;
+  const calibration = folds > 0 ? folds * bytesWith({ fold: { index: 0, count: folds } }) : 0;
   const leased = data.spill === undefined ? 0 : leasedBytes(data, threads * residentBlocks);
   return momentBytes(estimate) + bytesWith({}) + calibration + leased;
 }
