@@ -256,7 +256,7 @@ test('programs: new takes one folder, kernel build takes sources', () => {
 
 test('profile kernel: another version is a file or a commit, and a percentage may fail', () => {
   const line = 'profile kernel a.ts --against HEAD~1';
-  const common = { file: 'a.ts', names: [], notes: new Map() };
+  const common = { file: 'a.ts', names: [], annotations: new Map() };
   const told = { watch: false, json: false, noColor: false, failAbove: undefined };
   const against = { ...common, ...told, against: 'HEAD~1' };
   assert.equal(parseStandalone(line), against);
@@ -267,9 +267,9 @@ test('profile kernel: another version is a file or a commit, and a percentage ma
 });
 
 test('the demo: hands its options on to train', () => {
-  assert.equal(parseStandalone('demo'), { extra: [], out: './model' });
+  assert.equal(parseStandalone('demo'), { extraArgs: [], out: './model' });
   assert.equal(parseStandalone('demo --out x --passes 3 --json'), {
-    extra: ['--passes', '3', '--json'],
+    extraArgs: ['--passes', '3', '--json'],
     out: 'x',
   });
 });

@@ -93,7 +93,7 @@ test('relay: work goes to the host of its worker, behind what was shared', () =>
     orders.push({ kind: 'work', worker, clock: 2, work: worker * 10 });
   }
   relay.pump();
-  assert.equal(sent[0]?.header, { kind: 'shared', parts: [1, 4, 2, 1, 0, 1], run: 7 });
+  assert.equal(sent[0]?.header, { kind: 'shared', ranges: [1, 4, 2, 1, 0, 1], run: 7 });
   assert.equal([...(sent[0]?.payload ?? [])], [5, 6, 1]);
   assert.equal(news(), ['1 shared', '2 shared', '1 work', '1 work', '2 work']);
   assert.equal(handed, [[{ kind: 'work', clock: 2, work: 0 }]]);
@@ -204,7 +204,7 @@ test('router: a piece gets a buffer before it arrives, which is freed when it ha
   messages[1]!.push({ kind: 'passed', to: 2, space: 3, bytes: 3 }, report);
   relay.pump();
   assert.equal(moved, ['3 leaves after 2 packets']);
-  assert.equal(sent[0]?.header, { kind: 'piece', space: 3, bytes: 3, room: 16, run: 7 });
+  assert.equal(sent[0]?.header, { kind: 'piece', spaceId: 3, bytes: 3, capacityBytes: 16, run: 7 });
   assert.equal([...(sent[1]?.payload ?? [])], [7, 8, 9]);
   assert.equal(news(), ['2 piece', '2 shared', '2 flush'], 'the report waits until it is there');
   packet(0, { kind: 'piece', spaceId: 5, bytes: 12, capacityBytes: 20 });
