@@ -87,7 +87,7 @@ test('layers: in words, or in a file', () => {
   const line = 'conv 16 5x5, pool, residual 32 stride 2 tanh, dropout 0.2, 64';
   assert.is(readLayersOption(path), line);
   assert.equal(parseLayers(line), [
-    { kind: 'conv', units: 16, across: 5, down: 5, stride: 1, inside: false },
+    { kind: 'conv', units: 16, across: 5, down: 5, stride: 1, validPadding: false },
     { kind: 'max', across: 2, down: 2, stride: 2 },
     { kind: 'residual', units: 32, stride: 2, activation: 'tanh' },
     { kind: 'dropout', share: 0.2 },
