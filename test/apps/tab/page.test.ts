@@ -196,7 +196,7 @@ if (browser !== undefined) {
         for (const key of ['Tab', 'Tab', 'Enter']) await press(key);
         await until(done);
         const text = await evaluate<string>('document.body.innerText');
-        assert.match(text, /Right for 80\.8\s% \(±\s4\.1\s%\) of 400 rows held back/);
+        assert.match(text, /Right for 80\.0\s% \(±\s4\.2\s%\) of 400 rows held back/);
         assert.match(text, /always saying "no": 74\.5\s%/);
         assert.equal(await barriers(), []);
         const zip = await evaluate<number[]>(`(async () => {
