@@ -82,6 +82,7 @@ export { text_bag, words_intern, word_documents, word_select } from './parse/wor
 export { parse_bags, bag_rows, bag_empty, i32_total } from './parse/bags';
 export { text_oddities } from './parse/text-flags';
 export * from './wire/marks';
+export * from './wire/collectives';
 export * from './wire/rows';
 export * from './wire/halves';
 export { lda_begin, lda_sample } from './lda/sample';

@@ -48,6 +48,8 @@ export type { TrainedTables } from './models/custom/scorer.ts';
 export type { Sums } from './models/custom/sums.ts';
 export { run, type ProgramModel, type ProgramOrModule, type RunOptions } from './apps/api/run.ts';
 export type { ProgramData } from './apps/api/program-data.ts';
+export { evenShards, type Collectives } from './engine/collectives/operations.ts';
+export { sumPartitions } from './engine/program/partition-sums.ts';
 export { stepwise, sumwise, type Ask, type Steps, type StepState } from './engine/program/steps.ts';
 export { walkPasses, type Passes } from './engine/program/passes.ts';
 export type { Parts, Plain } from './engine/program/pass-state.ts';

@@ -22,6 +22,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'transport',
     'parameter-server',
     'scheduler',
+    'collectives',
     'program',
     'runtime',
     'mailbox',

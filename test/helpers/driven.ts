@@ -143,7 +143,8 @@ export function drive(
       createTable: () => undefined,
       end: () => undefined,
     };
-    scheduledCdProgram.push(own, work);
+    // This program calls no collectives.
+    scheduledCdProgram.push(own as never, work);
     flight.done += 1;
   };
   for (;;) {

@@ -14,6 +14,7 @@
 //   host ── piece ──▶ host                        announces a piece, so that the receiver allocates it
 //   host ── shared ──▶ host                       bytes of spaces (src/engine/runtime/spaces.ts)
 //   host ── flush ──▶ host, ◀── flushed ──        confirms that all earlier shared bytes have arrived
+//   host ── segment ──▶ host, ◀── posted ──       messages of collectives (collective-exchange.ts)
 //   host ── report ──▶ rank 0                     the partial result of a worker
 import type { CreatedTable } from '../runtime/created-tables.ts';
 import type { Fault } from '../../base/errors.ts';
@@ -58,7 +59,20 @@ type Body =
 export type PeerMessage = Body & { readonly run: number };
 export type PeerMessageBody = Body;
 
+/** A part of a message of a collective operation; the payload has its bytes. */
+export type Segment = {
+  readonly kind: 'segment';
+  /** Number of the exchange in the run. */
+  readonly sequence: number;
+  readonly clock: number;
+  readonly signature: number;
+  /** Size of the whole message. */
+  readonly bytes: number;
+};
+
 export type RouterMessageBody =
+  | Segment
+  | { readonly kind: 'posted'; readonly sequence: number }
   | {
       readonly kind: 'piece';
       readonly spaceId: number;
@@ -77,6 +91,7 @@ export type RouterMessageBody =
       readonly clock: number;
       /** The work, unless it is long and goes into the payload (long-values.ts). */
       readonly work?: unknown;
+      readonly active?: number;
     }
   | {
       readonly kind: 'report';

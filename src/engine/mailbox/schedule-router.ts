@@ -21,6 +21,7 @@ import type {
   Report,
   WorkerReport,
   WorkerMessage,
+  WorkOrder,
   Sender,
 } from '../runtime/messages.ts';
 import type { Packet } from '../transport/network.ts';
@@ -28,6 +29,7 @@ import { acquirePayload, releasePayload, retainPayload } from '../transport/payl
 import type { ClusterPlan } from '../runtime/plan.ts';
 import { allHosts } from '../runtime/sharing.ts';
 import type { SpaceRange, Spaces } from '../runtime/spaces.ts';
+import { CollectiveExchange } from './collective-exchange.ts';
 import { packValue, unpackValue } from './long-values.ts';
 import type { RouterMessage, RouterMessageBody } from './messages.ts';
 import type { Outbox } from './outbox.ts';
@@ -65,6 +67,7 @@ export class ScheduleRouter {
   /** Bytes sent, by table. */
   readonly bytesSent: number[];
   readonly #ports: RouterPorts;
+  readonly #exchange: CollectiveExchange;
   readonly #forwarders: readonly Forwarder[];
   /** Reports that wait for space in the scheduler's ring. */
   readonly #reports: WorkerReport[] = [];
@@ -82,6 +85,12 @@ export class ScheduleRouter {
     this.#ports = ports;
     this.bytesSent = new Array<number>(ports.tableCount).fill(0);
     const { cluster, workers, scheduler } = ports;
+    this.#exchange = new CollectiveExchange({
+      memory: ports.memory,
+      canSend: (to) => ports.outbox.canSend(to),
+      send: (to, body, payload) => this.#send(to, body, payload),
+      wake: () => ports.wake(),
+    });
     this.#assigned = workers.map(() => []);
     const workerForwarders = workers.map((ring, worker) =>
       this.#forwardWorkerMessages(ring.messages, cluster.firstWorker + worker),
@@ -104,6 +113,8 @@ export class ScheduleRouter {
 
   /** Describes what this host waits for, for a timeout message. */
   get waitingFor(): string {
+    const { waitsFor } = this.#exchange;
+    if (waitsFor !== undefined) return `rank ${waitsFor} in a collective at clock ${this.#clock}`;
     for (const [worker, ranks] of this.#unflushed) {
       const [rank] = ranks;
       if (rank !== undefined) {
@@ -122,7 +133,7 @@ export class ScheduleRouter {
     if (rank > 0)
       return {
         clocks: hosts.map((_, hostRank) => (hostRank === rank ? this.#clock : 0)),
-        waitsFor: 0,
+        waitsFor: this.#exchange.waitsFor ?? 0,
       };
     const clocks = hosts.map(() => this.#clock);
     for (const [worker, [oldest = this.#clock]] of this.#inFlight) {
@@ -130,7 +141,10 @@ export class ScheduleRouter {
       clocks[hostRank] = Math.min(clocks[hostRank]!, oldest);
     }
     const busy = [...this.#inFlight.keys()].map((worker) => this.#findRank(worker));
-    return { clocks, waitsFor: busy.find((hostRank) => hostRank !== rank) };
+    return {
+      clocks,
+      waitsFor: this.#exchange.waitsFor ?? busy.find((hostRank) => hostRank !== rank),
+    };
   }
 
   /** Called when progress may be possible: a ring has been written to, or a link has capacity. */
@@ -155,6 +169,12 @@ export class ScheduleRouter {
         break;
       case 'shared':
         this.#storeShared(message.ranges, packet.payload);
+        break;
+      case 'segment':
+        this.#exchange.receive(from, message, packet.payload);
+        break;
+      case 'posted':
+        this.#exchange.notePosted(from, message.sequence);
         break;
       case 'flush':
         this.#send(from, { kind: 'flushed', worker: message.worker });
@@ -199,12 +219,14 @@ export class ScheduleRouter {
     for (;;) {
       const message = ring.take();
       if (message === undefined) yield;
+      else if (message.kind === 'exchange') yield* this.#exchange.run(message);
       else if (message.kind === 'shared' || message.kind === 'passed') {
         if (message.kind === 'passed') yield* this.#transferPiece(message);
         else yield* this.#share([message.to], message.ranges);
         // Rank 0 gets the bytes before the report, over the same link; other ranks must confirm them.
         if (needsConfirmation && message.to !== 0) unconfirmed.add(message.to);
       } else {
+        if (worker === this.#ports.cluster.firstWorker) this.#exchange.finishClock(message.clock);
         this.#unflushed.set(worker, new Set(unconfirmed));
         for (const to of unconfirmed) this.#send(to, { kind: 'flush', worker });
         unconfirmed.clear();
@@ -290,22 +312,19 @@ export class ScheduleRouter {
     });
   }
 
-  #assign(order: {
-    readonly worker: number;
-    readonly clock: number;
-    readonly work: unknown;
-  }): void {
+  #assign(order: WorkOrder & { readonly worker: number }): void {
     const { rank, firstWorker } = this.#ports.cluster;
-    const { worker, clock, work } = order;
+    const { worker, clock, work, active } = order;
+    const common = { kind: 'work', clock, ...(active !== undefined && { active }) } as const;
     const to = this.#findRank(worker);
     this.#clock = clock;
     if (rank === 0) this.#inFlight.set(worker, [...(this.#inFlight.get(worker) ?? []), clock]);
     if (to === rank) {
-      this.#enqueueAssignment(worker - firstWorker, { kind: 'work', clock, work });
+      this.#enqueueAssignment(worker - firstWorker, { ...common, work });
       return;
     }
     const { inHeader, payload } = packValue(work);
-    this.#send(to, { kind: 'work', worker, clock, work: inHeader }, payload);
+    this.#send(to, { ...common, worker, work: inHeader }, payload);
   }
 
   #enqueueAssignment(worker: number, assignment: Assignment): void {

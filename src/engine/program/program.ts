@@ -13,6 +13,7 @@
 // `push` never waits: the runtime waits before it and folds its deltas in after it. So a program runs unchanged in
 // every runtime, and user code cannot deadlock.
 import type { Prng } from '../../base/prng.ts';
+import type { Collectives } from '../collectives/operations.ts';
 import type { Dataset, RatingBlock, SampleBlock } from '../dataset/dataset.ts';
 import type { RawRows } from '../dataset/rows/slice.ts';
 import type { DocumentRow } from '../dataset/rows/documents.ts';
@@ -138,8 +139,14 @@ export type OwnRows = {
 
 export type PushContext<Options, State> = Context<Options> &
   OwnRows &
-  Sharing & {
+  Sharing &
+  Collectives & {
     readonly state: State;
+    /**
+     * Starts sending what `share`, `send` and `pass` have queued, so that the transfer overlaps the rest of the push.
+     * The push must not change these bytes any more.
+     */
+    flush(): void;
     /** This partition's state, initialised by the program's `own`. With a schedule: `rows().partitions[i].own`. */
     readonly own: OwnState;
     readonly worker: number;

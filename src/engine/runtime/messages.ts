@@ -18,9 +18,15 @@ import type { Progress, ScheduleEvent } from '../program/events.ts';
 import type { RingReader, RingWriter } from '../memory/ring.ts';
 import { cloneValue, createValueDecoder, createValueEncoder } from '../transport/values.ts';
 
-export type Assignment =
-  | { readonly kind: 'work'; readonly clock: number; readonly work: unknown }
-  | { readonly kind: 'end' };
+export type WorkOrder = {
+  readonly kind: 'work';
+  readonly clock: number;
+  readonly work: unknown;
+  /** Number of workers that have work in this clock; absent if all do. */
+  readonly active?: number;
+};
+
+export type Assignment = WorkOrder | { readonly kind: 'end' };
 
 export type Report = {
   readonly kind: 'report';
@@ -49,19 +55,27 @@ export type PieceTransfer = {
   readonly bytes: number;
 };
 
-/** Messages of a worker to its mailbox: first the shared bytes, then its report. */
-export type WorkerMessage = SharedBytes | PieceTransfer | Report;
+/** One step of a collective operation. */
+export type ExchangeRequest = {
+  readonly kind: 'exchange';
+  readonly clock: number;
+  /** Hash of the clock's calls, which must be equal on all hosts. */
+  readonly signature: number;
+  /** Triples [rank, at, bytes]. */
+  readonly sends: readonly number[];
+  readonly receives: readonly number[];
+  /** Address of a u32 that the mailbox sets to 1 at the end. The size of each received message follows it. */
+  readonly replyAt: number;
+};
+
+/** Messages of a worker to its mailbox. Its report is the last of a clock. */
+export type WorkerMessage = ExchangeRequest | SharedBytes | PieceTransfer | Report;
 
 /** Messages of the scheduler to its mailbox. Workers are numbered through all hosts. */
 export type SchedulerMessage =
   | SharedBytes
   | PieceTransfer
-  | {
-      readonly kind: 'work';
-      readonly worker: number;
-      readonly clock: number;
-      readonly work: unknown;
-    }
+  | (WorkOrder & { readonly worker: number })
   | { readonly kind: 'end'; readonly totalClocks: number };
 
 export type WorkerReport = Omit<Report, 'kind'> & { readonly worker: number };

@@ -10,6 +10,7 @@ import { planPieces, type PiecesPlan } from '../memory/pieces.ts';
 import type { Policy } from '../parameter-server/freshness.ts';
 import type { LockOrderBuffer } from './record/lock-order.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
+import { planBoard } from './scheduled/board.ts';
 import { planScratch, type ScratchPlan } from './scratch.ts';
 import { fillTables } from '../parameter-server/initial.ts';
 import { checkReplaced, isLockStep, planTables } from '../parameter-server/table.ts';
@@ -76,6 +77,8 @@ export type RunPlan = ScratchPlan & {
    * has the logs of all hosts' workers. See logAddress.
    */
   readonly logs: { readonly at: number; readonly bytes: number; readonly first: number };
+  /** In a scheduled run: address of the workers' barrier for collectives, see scheduled/board.ts. */
+  readonly board: number;
   /** The program has a schedule. */
   readonly scheduled: boolean;
   /** For a scheduled program: number of clocks that may be scheduled ahead of the clock that is pulled next. */
@@ -184,6 +187,7 @@ export const ledgerTable = '#ledger';
 type PlannedKey =
   | 'planned'
   | 'scheduled'
+  | 'board'
   | 'created'
   | 'tables'
   | 'lockStep'
@@ -477,6 +481,7 @@ function allocatePlan(
     ...buffers,
     pieces: call('pieces', () => planShardedState(arena, program, setup)),
     scratch,
+    board: isScheduled ? planBoard(arena, workers) : 0,
   };
   checkReplaced(tables, lockStep && !isScheduled && !request.audit);
   const run = { workers, scheduler: threads, cluster, pipeline, scheduled: isScheduled };

@@ -53,7 +53,8 @@ export function createProgramArrays(arena: Arena, check = false): ProgramArrays 
     make(type, length) {
       const region = take(countArrayBytes(type, length));
       if (check) writeGuards(arena, region);
-      return viewArray(arena, type, { at: region.at, length }).fill(0) as ArrayOf<typeof type>;
+      arena.wipe(region.at, region.bytes);
+      return viewArray(arena, type, { at: region.at, length });
     },
     nextPush() {
       isPushing = true;

@@ -1,5 +1,6 @@
 // The context of a worker's pushes: the program's functions receive the same object at every clock. Its getters
 // return the clock, rows, state and random numbers of the current push.
+import type { Collectives } from '../collectives/operations.ts';
 import { requireSync } from '../program/module.ts';
 import type { PushContext } from '../program/program.ts';
 import type { BoundsChecker } from './bounds.ts';
@@ -28,6 +29,8 @@ type PushServices = {
   readonly bounds: BoundsChecker;
   readonly createdTables: TableDirectory;
   readonly sharing: SharingBuffer;
+  readonly collectives: Collectives;
+  readonly flush: () => void;
 };
 
 /** Creates the context, and the program's private state of this worker. */
@@ -71,6 +74,8 @@ export function createPushContext(
     share: services.sharing.share,
     send: services.sharing.send,
     pass: services.sharing.pass,
+    flush: services.flush,
+    ...services.collectives,
   };
   return {
     ctx,

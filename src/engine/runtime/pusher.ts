@@ -3,7 +3,7 @@ import { assert } from '../../base/assert.ts';
 import { requireSync } from '../program/module.ts';
 import type { Reads } from '../program/program.ts';
 import { openDeltaLog, type DeltaLog } from '../parameter-server/delta-log.ts';
-import { createBoundsChecker } from './bounds.ts';
+import { createBoundsChecker, type BoundsChecker } from './bounds.ts';
 import { createViews, type ProgramActorContext } from './context.ts';
 import { openTableDirectory, type TableDirectory } from './created-tables.ts';
 import { createGate, type Gate } from './freshness-gate.ts';
@@ -14,6 +14,7 @@ import { findStateRange, partitionStateBuffer } from './partition-state.ts';
 import { ledgerTable, logAddress, findWorkerPartitions, toGlobalWorker } from './plan.ts';
 import { createPushContext, type PushSlot } from './push-context.ts';
 import { createTableReader } from './table-reader.ts';
+import { createCollectiveQueue, type CollectiveQueue } from './scheduled/collectives.ts';
 import { createSharing } from './sharing.ts';
 
 export type Pusher = {
@@ -31,6 +32,7 @@ export type Pusher = {
   pushPieces(work: PieceTask, slot: PushSlot): number | undefined;
   /** In an audited run, counts this worker's finished clock in the ledger table, via the delta log of its last push. */
   updateLedger(): void;
+  readonly runCollectives: CollectiveQueue['run'];
   /** Bytes that the last push of a scheduled program shared with other hosts, and the deltas of that push. */
   takeShared(): readonly (SharedBytes | PieceTransfer)[];
 };
@@ -46,8 +48,22 @@ function sharePartitionState(
   }
 }
 
-/** Creates the pusher, and the program's private state of this worker. */
-export function createPusher(actor: ProgramActorContext): Pusher {
+/** Opens the delta log of a partition and clock, once for each address. */
+function createLogLookup({ arena, plan }: ProgramActorContext, bounds: BoundsChecker) {
+  const logs = new Map<number, DeltaLog>();
+  return ({ partition, clock }: PushSlot): DeltaLog => {
+    const at = logAddress(plan, partition, clock);
+    const log = logs.get(at) ?? bounds.guard(openDeltaLog(arena, at, plan.logs.bytes));
+    logs.set(at, log);
+    return log;
+  };
+}
+
+/** Creates the pusher, and the program's private state of this worker. `sendEarly` takes what a push flushes. */
+export function createPusher(
+  actor: ProgramActorContext,
+  sendEarly?: (shared: readonly (SharedBytes | PieceTransfer)[]) => void,
+): Pusher {
   const { arena, plan, program } = actor;
   const worker = toGlobalWorker(plan, actor.thread);
   const views = createViews(actor);
@@ -57,16 +73,13 @@ export function createPusher(actor: ProgramActorContext): Pusher {
   const gate = createGate(actor);
   const reader = createTableReader(actor, { views, bounds, gate });
   const sharing = createSharing(arena, plan);
-  const context = createPushContext(actor, { views, arrays, bounds, createdTables, sharing });
+  const { calls: collectives, run: runCollectives } = createCollectiveQueue(actor);
+  const flush = () => sendEarly?.(sharing.take());
+  const services = { views, arrays, bounds, createdTables, sharing, collectives, flush };
+  const context = createPushContext(actor, services);
   const { ctx } = context;
 
-  const logs = new Map<number, DeltaLog>();
-  const getLog = ({ partition, clock }: PushSlot): DeltaLog => {
-    const at = logAddress(plan, partition, clock);
-    const log = logs.get(at) ?? bounds.guard(openDeltaLog(arena, at, plan.logs.bytes));
-    logs.set(at, log);
-    return log;
-  };
+  const getLog = createLogLookup(actor, bounds);
   let prepared: { readonly log: DeltaLog; readonly reads: Reads } | undefined;
 
   return {
@@ -76,6 +89,7 @@ export function createPusher(actor: ProgramActorContext): Pusher {
     lags: reader.lags,
     gate,
     createdTables,
+    runCollectives,
     prepare(work, slot) {
       context.begin(slot);
       const log = getLog(slot);

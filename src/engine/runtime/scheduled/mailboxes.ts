@@ -69,6 +69,10 @@ function createReports() {
   };
 }
 
+/** The fields that all assignments of a clock share. */
+const describeClock = (clock: number, active: number, workers: number) =>
+  ({ kind: 'work', clock, ...(active < workers && { active }) }) as const;
+
 export function createLocalWorkerChannels(actor: ProgramActorContext): WorkerChannels {
   const { arena, control, plan, localChannels } = actor;
   const reports = createReports();
@@ -87,7 +91,8 @@ export function createLocalWorkerChannels(actor: ProgramActorContext): WorkerCha
   return {
     send(works, clock) {
       reports.expect(clock);
-      works.forEach((work, worker) => workers[worker]?.inbox.push({ kind: 'work', clock, work }));
+      const common = describeClock(clock, works.length, plan.workers);
+      works.forEach((work, worker) => workers[worker]?.inbox.push({ ...common, work }));
       flush();
     },
     collect(count, clock) {
@@ -111,7 +116,7 @@ export function createLocalWorkerChannels(actor: ProgramActorContext): WorkerCha
 }
 
 export function createClusterWorkerChannels(actor: ProgramActorContext): WorkerChannels {
-  const { arena, control, thread } = actor;
+  const { arena, control, plan, thread } = actor;
   const at = (ring: 'inbox' | 'reports') => ringAddress(arena.layout, thread, ring);
   const orders = createBacklog(
     createLongSender<SchedulerMessage>(openRingWriter(arena, at('reports')), control.wake),
@@ -125,7 +130,8 @@ export function createClusterWorkerChannels(actor: ProgramActorContext): WorkerC
     send(works, clock, shared) {
       reports.expect(clock);
       shared.forEach(orders.push);
-      works.forEach((work, worker) => orders.push({ kind: 'work', worker, clock, work }));
+      const common = describeClock(clock, works.length, plan.cluster!.workers);
+      works.forEach((work, worker) => orders.push({ ...common, worker, work }));
       flush();
     },
     collect(count, clock) {

@@ -22,7 +22,18 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
     inbox: createReceiver<Assignment>(openRingReader(arena, at('inbox')), control.wake),
     reports: createLongSender<WorkerMessage>(openRingWriter(arena, at('reports')), control.wake),
   };
-  const pusher = createPusher(actor);
+  /** Shared bytes that the ring has not taken yet. */
+  const backlog: WorkerMessage[] = [];
+  const drainBacklog = (): boolean => {
+    const before = backlog.length;
+    while (backlog[0] !== undefined && reports.offer(backlog[0])) backlog.shift();
+    if (backlog.length < before) control.callMailbox();
+    return backlog.length === 0;
+  };
+  const pusher = createPusher(actor, (shared) => {
+    backlog.push(...shared);
+    drainBacklog();
+  });
   const partition = toGlobalWorker(plan, worker);
   // A report must wake another thread, unless the scheduler runs on this worker's thread.
   const mustWake = worker > 0 || plan.cluster !== undefined || !hasInlineScheduler(plan);
@@ -42,7 +53,7 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
       assert(assignment !== undefined, 'waited for an assignment');
       if (assignment.kind === 'end') return;
       control.setActivity(worker, 'pushing');
-      const { clock, work } = assignment;
+      const { clock, work, active } = assignment;
       control.noteClock(worker, clock);
       const slot = { clock, partition };
       const pieceTask = asPieceTask(work);
@@ -52,6 +63,8 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
       const partial = pieceTask ? undefined : pusher.push(work);
       yield { kind: 'pushed', clock, partition };
       const pushMs = nowMs() - sinceMs;
+      if (backlog.length > 0) yield wait(drainBacklog);
+      yield* pusher.runCollectives({ clock, active, send });
       for (const shared of pusher.takeShared()) yield send(shared);
       if (fileRequest !== undefined) yield wait(() => control.filed() >= fileRequest);
       yield send({ kind: 'report', clock, partial, pushMs });

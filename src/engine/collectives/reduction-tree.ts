@@ -1,0 +1,58 @@
+// The fixed order in which floating-point sums over partitions are taken. Node i of level d is the sum over
+// splitRange(leaves, 2^d, i), and is the sum of its two children. The tree depends on the number of leaves alone, so
+// the root has the same bits whoever adds which nodes. With 2^d equal hosts, each holds exactly one node of level d.
+import { SystemError } from '../../base/errors.ts';
+import { splitRange, type Range } from '../../base/ranges.ts';
+import type { Kernels } from '../memory/signatures.ts';
+import type { ElementType, PartialSum } from './operations.ts';
+
+type TreeFold = {
+  /** The address of a node's sum, or undefined if it is to be computed from the node's children. */
+  find(node: Range): number | undefined;
+  /** Adds the vector at `right` to the one at `left`. */
+  add(left: number, right: number): void;
+};
+
+/** Computes the largest nodes that lie within `range`, from left to right. */
+export function foldTree(leaves: number, range: Range, { find, add }: TreeFold): PartialSum[] {
+  const visit = (parts: number, part: number): PartialSum[] => {
+    const { first, last } = splitRange(leaves, parts, part);
+    if (Math.max(first, range.first) >= Math.min(last, range.last)) return [];
+    const isInside = range.first <= first && last <= range.last;
+    const at = isInside ? find({ first, last }) : undefined;
+    if (at !== undefined) return [{ first, last, at }];
+    if (last - first === 1) {
+      const rule =
+        'the terms of a reduction are nodes of the reduction tree that cover all partitions';
+      throw new SystemError(
+        'ERR_PROGRAM',
+        `${rule}, but none has partition ${first}\nuse sumPartitions`,
+      );
+    }
+    const nodes = [...visit(2 * parts, 2 * part), ...visit(2 * parts, 2 * part + 1)];
+    if (!isInside) return nodes;
+    add(nodes[0]!.at, nodes[1]!.at);
+    return [{ first, last, at: nodes[0]!.at }];
+  };
+  return visit(1, 0);
+}
+
+/** The largest nodes within `range`. */
+export const listRoots = (leaves: number, range: Range): readonly Range[] =>
+  foldTree(leaves, range, { find: () => 0, add: () => undefined });
+
+/** Adds up `terms`, which cover `range`, as far as the tree allows. */
+export function mergeTerms(
+  terms: readonly PartialSum[],
+  { leaves, range, add }: { leaves: number; range: Range; add: TreeFold['add'] },
+): PartialSum[] {
+  const byFirst = new Map(terms.map((term) => [term.first, term]));
+  const find = ({ first, last }: Range) => {
+    const term = byFirst.get(first);
+    return term?.last === last ? term.at : undefined;
+  };
+  return foldTree(leaves, range, { find, add });
+}
+
+/** The kernel for y ← y + x. */
+export const selectAddKernel = (kernels: Kernels, type: ElementType) => kernels[`${type}_add`];

@@ -1,0 +1,136 @@
+// The collectives give the exact result on any threads and hosts, in the simulator and over TCP; a host's traffic does
+// not grow with the number of partitions or hosts; and a program that misuses them gets an error, not a deadlock.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { compileKernels } from '../../../src/engine/memory/kernels.ts';
+import { defaultSendOptions } from '../../../src/engine/runtime/plan.ts';
+import { noFaults, type FaultPlan } from '../../../src/engine/simulator/faults.ts';
+import { SimulatedHost } from '../../../src/engine/simulator/simulated-host.ts';
+import { createVirtualNetwork } from '../../../src/engine/simulator/virtual-network.ts';
+import { VirtualTime } from '../../../src/engine/simulator/virtual-time.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
+import { withCluster } from '../../helpers/joined-hosts.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
+import { memoryBytesFor } from '../../helpers/simulated-memory.ts';
+import { program, type CollectivesOptions } from '../../programs/collectives-program.ts';
+
+const module = compileKernels('release');
+const pages = memoryBytesFor(3, 64 * 2 ** 20) / 65_536;
+const memories = Array.from(
+  { length: 8 },
+  () => new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true }),
+);
+
+type Cluster = {
+  threads: readonly number[];
+  partitions?: number;
+  faults?: FaultPlan;
+  seed?: number;
+};
+
+function simulate(options: CollectivesOptions, cluster: Cluster) {
+  const { threads, partitions = 16, faults = noFaults, seed = 1 } = cluster;
+  const [time, size] = [new VirtualTime({ eventsMax: 1e6 }), threads.length];
+  const network = createVirtualNetwork({ size, seed, time, faults });
+  const hosts = threads.map(
+    (_, rank) =>
+      new SimulatedHost({
+        program,
+        module,
+        time,
+        request: request('collectives-program', options, { partitions }),
+        memory: memories[rank]!,
+        slowdowns: [],
+        place: { rank, size, run: 1, threads, sending: defaultSendOptions },
+        pushMs: (worker, clock) => 1 + ((seed + 3 * rank + 5 * worker + 7 * clock) % 11),
+      }),
+  );
+  const endpoints = hosts.map((host, rank) => network.open(rank, host));
+  hosts.forEach((host, rank) => host.start(endpoints[rank]!));
+  const findFault = () => hosts.find(({ fault }) => fault)?.fault;
+  time.runWhile(() => findFault() === undefined && !hosts.every(({ finished }) => finished));
+  const sent = endpoints.map((endpoint) =>
+    endpoint.statistics().reduce((sum, { bytesSent }) => sum + bytesSent, 0),
+  );
+  return { fault: findFault(), isFinished: hosts.every(({ finished }) => finished), sent };
+}
+
+function succeed(options: CollectivesOptions, cluster: Cluster): number {
+  const { fault, isFinished, sent } = simulate(options, cluster);
+  const plan = JSON.stringify({ options, cluster });
+  assert.is(fault?.message, undefined, `${fault?.message} ${plan}`);
+  assert.ok(isFinished, plan);
+  return Math.max(...sent);
+}
+
+test('every host gets the sum in tree order, on random clusters with broken connections', () => {
+  for (let seed = 1; seed <= 40; seed++) {
+    const prng = createTestPrng(seed);
+    const draw = (count: number) => Math.floor(prng.uniform() * count);
+    const threads = Array.from({ length: 1 + draw(6) }, () => 1 + draw(3));
+    const faults = {
+      ...noFaults,
+      link: { latencyMs: draw(3), jitterMs: draw(4), bytesPerMs: 20_000, loss: 0 },
+      resets: threads.length > 1 ? [{ a: 0, b: 1, atMs: draw(60) }] : [],
+    };
+    const options = { length: [1, 3, 100, 20_001][draw(4)]!, clocks: 2, sparse: draw(2) === 1 };
+    succeed(options, { threads, partitions: 1 + draw(24), faults, seed });
+  }
+});
+
+test('messages of several segments wait for their receiver', () => {
+  succeed({ length: 700_001, clocks: 1 }, { threads: [1, 1, 1], partitions: 3 });
+});
+
+test('on one host, only the workers that have work take part', () => {
+  succeed({ length: 100, clocks: 2, active: 2 }, { threads: [3] });
+});
+
+test('an all-reduce sends less than two vectors a host, whatever the partitions and hosts', () => {
+  const options = { length: 40_000, clocks: 1, only: 'allReduce' } as const;
+  for (const [hosts, partitions] of [
+    [2, 2],
+    [2, 22],
+    [8, 24],
+  ] as const) {
+    const sent = succeed(options, { threads: new Array<number>(hosts).fill(1), partitions });
+    const expected = (2 * 8 * options.length * (hosts - 1)) / hosts;
+    assert.ok(Math.abs(sent / expected - 1) < 0.02, `${hosts} hosts: ${sent} for ${expected}`);
+  }
+  const sparse = succeed({ ...options, sparse: true }, { threads: [1, 1] });
+  assert.ok(sparse < 0.15 * 8 * options.length, `a tenth of the elements takes ${sparse} bytes`);
+});
+
+const misuses = [
+  ['skips', [2], /same collectives.*clock 1/],
+  ['skips', [1, 1], /same collectives.*rank 0 differs at clock 1/],
+  ['shorter', [2], /same collectives.*clock 1/],
+  ['shorter', [1, 1, 1], /same collectives.*clock 1/],
+  ['idle', [1, 2], /work for all 3 workers.*2/],
+  ['overflows', [1, 1], /20 bytes from rank 1, got 21/],
+] as const;
+
+for (const [mistake, threads, message] of misuses) {
+  test(`a mistake ends the run: ${mistake}, threads ${threads.join('+')}`, () => {
+    const { fault } = simulate({ length: 10, clocks: 2, mistake }, { threads });
+    assert.is(fault?.code, 'ERR_PROGRAM');
+    assert.match(fault!.message, message);
+  });
+}
+
+test('collectives on real threads and sockets', async () => {
+  const real = await importProgram('collectives-program');
+  for (const options of [
+    { length: 50, clocks: 200 },
+    { length: 400_000, clocks: 1, sparse: true },
+  ]) {
+    const run = request('collectives-program', options, { partitions: 7 });
+    const clocks = await withCluster([2, 1, 1], (hosts) =>
+      Promise.all(hosts.map(async (host) => (await host.run(real, run)).clocks)),
+    );
+    clocks.push(await withHost(3, async (host) => (await host.run(real, run)).clocks));
+    assert.equal(clocks, new Array(4).fill(options.clocks + 1));
+  }
+});
+
+test.run();

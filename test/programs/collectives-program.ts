@@ -1,0 +1,132 @@
+// Runs each collective once a clock, on vectors that depend on the partition and the clock, and compares the results
+// with sums that it computes itself. A wrong element ends the run with an error.
+import { splitRange } from '../../src/base/ranges.ts';
+import { elementBytes, evenShards } from '../../src/engine/collectives/operations.ts';
+import { sumPartitions } from '../../src/engine/program/partition-sums.ts';
+import { defineProgram, type PushContext } from '../../src/engine/program/program.ts';
+import { stepwise } from '../../src/engine/program/steps.ts';
+
+export type CollectivesOptions = {
+  readonly length: number;
+  readonly clocks: number;
+  /** Nine in ten elements are zero. */
+  readonly sparse?: boolean;
+  /** Makes only this call. */
+  readonly only?: 'allReduce';
+  /** A mistake of the last worker at clock 1, or of the schedule. */
+  readonly mistake?: 'skips' | 'shorter' | 'idle' | 'overflows';
+  /** Number of workers that get work. */
+  readonly active?: number;
+};
+type Context = PushContext<CollectivesOptions, undefined>;
+
+/** Magnitudes differ so much that a sum in another order has other bits. */
+function computeTerm({ options }: Context, partition: number, clock: number, i: number): number {
+  if (options.sparse === true && i % 10 !== 0) return 0;
+  return (1 << ((partition * 5 + i) % 29)) / (1 + i + 7 * partition + clock);
+}
+
+function sumInTreeOrder(ctx: Context, i: number, parts = 1, part = 0): number {
+  const { first, last } = splitRange(ctx.partitions, parts, part);
+  if (last - first === 1) return computeTerm(ctx, first, ctx.clock - 1, i);
+  return (
+    sumInTreeOrder(ctx, i, 2 * parts, 2 * part) + sumInTreeOrder(ctx, i, 2 * parts, 2 * part + 1)
+  );
+}
+
+const findRank = ({ hosts, worker }: Context) => hosts.findIndex(({ last }) => worker < last);
+const countWorkers = ({ options, workers }: Context) => options.active ?? workers;
+/** Bytes of the message from one host to another. */
+const sizeMessage = ({ options }: Context, from: number, to: number) =>
+  ((from + 2 * to) % 3) * options.length;
+
+function expect(what: string, found: number | undefined, expected: number): void {
+  if (found !== expected) throw new Error(`${what} is ${found}, not ${expected}`);
+}
+
+function checkResults(ctx: Context): void {
+  const { arena, options, hosts, clock } = ctx;
+  const rank = findRank(ctx);
+  for (let i = 0; i < options.length; i += 1 + (i >> 6)) {
+    expect(`sum ${i}`, arena.f64[ctx.buffer('sum') / 8 + i], sumInTreeOrder(ctx, i));
+  }
+  if (options.only) return;
+  // Odd workers add nothing.
+  const contributors = Math.ceil(countWorkers(ctx) / 2);
+  const counts = new Int32Array(arena.u8.buffer, ctx.buffer('counts'), options.length);
+  expect(
+    'wrong count',
+    counts.findIndex((count, i) => count !== contributors * (i % 5) * clock),
+    -1,
+  );
+  hosts.forEach((_, from) => {
+    const bytes = sizeMessage(ctx, from, rank);
+    expect(`size from ${from}`, ctx.received()[from], bytes);
+    const at = ctx.buffer('inbox') + from * 2 * options.length;
+    const wrong = arena.u8.subarray(at, at + bytes).findIndex((byte) => byte !== from + clock);
+    expect(`wrong byte from ${from}`, wrong, -1);
+  });
+}
+
+function requestCollectives(ctx: Context): void {
+  const { arena, options, hosts, worker, clock } = ctx;
+  const { sparse = false } = options;
+  const rank = findRank(ctx);
+  const mistake = worker === ctx.workers - 1 && clock === 1 ? options.mistake : undefined;
+  if (mistake === 'skips') return;
+  const length = options.length - (mistake === 'shorter' ? 1 : 0);
+  const range = splitRange(ctx.partitions, countWorkers(ctx), worker);
+  const terms = sumPartitions(ctx, { type: 'f64', length, range }, (partition, at) => {
+    for (let i = 0; i < length; i++)
+      arena.f64[at / 8 + i]! += computeTerm(ctx, partition, clock, i);
+  });
+  ctx.allReduce({ type: 'f64', length, terms, into: ctx.buffer('sum'), sparse });
+  if (options.only) return;
+
+  const counts = ctx.array('i32', length);
+  counts.forEach((_, i) => (counts[i] = (i % 5) * (clock + 1)));
+  // The first host has no shard, if there are others.
+  const shards = hosts.length > 1 ? [0, ...evenShards(length, hosts.length - 1)] : [0, length];
+  const offsets = shards.map((first) => first * elementBytes.i32);
+  const [at, term] = [ctx.buffer('counts'), worker % 2 === 0 ? counts.byteOffset : undefined];
+  ctx.reduceScatter({
+    type: 'i32',
+    length,
+    terms: term,
+    into: at + offsets[rank]!,
+    shards,
+    sparse,
+  });
+  ctx.allGather({ at, shards: offsets, sparse });
+
+  const message = ctx.array('u8', 2 * length + 1).fill(rank + clock + 1);
+  ctx.allToAll({
+    sends: hosts.map((_, to) => ({
+      at: message.byteOffset,
+      bytes: mistake === 'overflows' && to === 0 ? message.length : sizeMessage(ctx, rank, to),
+    })),
+    receives: hosts.map((_, from) => ({
+      at: ctx.buffer('inbox') + from * 2 * length,
+      bytes: 2 * length,
+    })),
+  });
+}
+
+export const program = defineProgram({
+  name: 'collectives',
+  tables: () => [],
+  buffers: ({ options: { length }, hosts }) => [
+    { name: 'sum', bytes: 8 * length },
+    { name: 'counts', bytes: 4 * length },
+    { name: 'inbox', bytes: 2 * length * hosts.length },
+  ],
+  start: () => undefined,
+  push(ctx: Context) {
+    if (ctx.clock > 0) checkResults(ctx);
+    if (ctx.clock < ctx.options.clocks) requestCollectives(ctx);
+  },
+  ...stepwise<CollectivesOptions, number, void>(function* ({ options, workers }) {
+    const active = options.mistake === 'idle' ? workers - 1 : (options.active ?? workers);
+    for (let clock = 0; clock <= options.clocks; clock++) yield new Array<number>(active).fill(0);
+  }),
+});
