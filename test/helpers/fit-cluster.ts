@@ -6,7 +6,7 @@ import { loadSamples } from '../../src/data/load-samples.ts';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
 import type { ModelOptions } from '../../src/models/core/options.ts';
 import type { Model } from '../../src/models/core/model.ts';
-import type { Host } from '../../src/engine/supervisor/host.ts';
+import type { Host, JobHost } from '../../src/engine/supervisor/host.ts';
 import { withCluster } from './joined-hosts.ts';
 import { hashTensors, createTrainRequest, createTestSession } from './models.ts';
 import type { FeatureStats } from '../../src/models/explain/fields.ts';
@@ -31,6 +31,15 @@ type Fit = {
   readonly options: ModelOptions;
   readonly partitions?: number;
 };
+
+/** Runs `body` on a host of a cluster; returns its result, and the bytes that the host sent meanwhile. */
+export async function measureTraffic<T>(host: JobHost, body: () => Promise<T>) {
+  const countSent = async () =>
+    (await host.linkStatistics()).reduce((sum, link) => sum + link.bytesSent, 0);
+  const before = await countSent();
+  const result = await body();
+  return { result, sent: (await countSent()) - before };
+}
 
 /** Trains on all hosts; returns the result of rank 0, with which the others agree. */
 export async function fitSamples(

@@ -8,6 +8,7 @@ export const interfaces: readonly GroupInterface[] = [
     users: ['data', 'models', 'jobs', 'tools', 'apps'],
     entries: [
       'src/engine/program/',
+      'src/engine/collectives/operations.ts',
       'src/engine/scheduler/',
       'src/engine/dataset/',
       'src/engine/memory/address.ts',

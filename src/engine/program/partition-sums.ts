@@ -13,14 +13,19 @@ type SumContext = Pick<
  * Calls `fill` for each partition of this worker, in order, with the address of a zeroed vector, and adds the vectors
  * up. Returns the `terms` for `ctx.allReduce` or `ctx.reduceScatter`. It needs about log2(partitions) vectors, which last
  * until the next push. `range`: the worker's partitions, if a clock on one host gives work to only some workers.
+ * `allocate`: returns the address of another zeroed vector, at most once for each partition; default: `ctx.array`.
  */
 export function sumPartitions(
   ctx: SumContext,
-  vector: Pick<Reduction, 'type' | 'length' | 'leaves'> & { readonly range?: Range },
+  vector: Pick<Reduction, 'type' | 'length' | 'leaves'> & {
+    readonly range?: Range;
+    readonly allocate?: () => number;
+  },
   fill: (partition: number, at: number) => void,
 ): readonly PartialSum[] {
   const { type, length, leaves = ctx.partitions } = vector;
   const bytes = length * elementBytes[type];
+  const { allocate = () => ctx.array('u8', bytes).byteOffset } = vector;
   const add = selectAddKernel(ctx.kernels, type);
   const free: number[] = [];
   return foldTree(leaves, vector.range ?? splitRange(leaves, ctx.workers, ctx.worker), {
@@ -28,7 +33,7 @@ export function sumPartitions(
       if (last - first > 1) return undefined;
       const reused = free.pop();
       if (reused !== undefined) ctx.arena.wipe(reused, bytes);
-      const at = reused ?? ctx.array('u8', bytes).byteOffset;
+      const at = reused ?? allocate();
       fill(first, at);
       return at;
     },

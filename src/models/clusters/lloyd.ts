@@ -172,7 +172,7 @@ function createCentreSet(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
   function* assign(from: number, args: AssignArgs): ScheduleSteps<MapCall, void, number> {
     const bytes = paddedBytes(args.centres);
     kernels.kmeans_weights(args.centres, columns, bytes, scales, means, from, ctx.buffer('w'));
-    ctx.share('w', 0, (columns + 1) * bytes);
+    rows.broadcast('w', (columns + 1) * bytes);
     return yield* rows.map('assign', args.first === undefined ? cells : 1, args);
   }
 

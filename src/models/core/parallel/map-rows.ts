@@ -2,10 +2,15 @@
 // accumulate sums. A schedule reads the sums, updates the inputs of the maps, and calls the next map.
 //
 //   const sums = yield* rows.map('assign', 12, moved);      12 cells (f64), added over all partitions in
-//   kernels.kmeans_step(…, sums, …);                        their order: the same bits on any number of
-//   ctx.share('centres', 0, bytes);                         threads and hosts
+//   kernels.kmeans_step(…, sums, …);                        a fixed tree: the same bits on any number of
+//   rows.broadcast('centres', bytes);                       threads and hosts
+//
+// Sums are all-reduced, and large inputs are scattered and then all-gathered. So no host sends or receives more than
+// about twice their size, however many hosts and partitions there are.
 //
 // `mapOnce` makes a program that goes over the rows of this host once, such as one that scores them.
+import { evenShards, type Shards } from '../../../engine/collectives/operations.ts';
+import { sumPartitions } from '../../../engine/program/partition-sums.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
   rowIndexBytes,
@@ -25,6 +30,8 @@ import {
 } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import {
+  hostOfWorker,
+  hostParts,
   onEveryPartition,
   type PartitionTask,
   type ScheduleSteps,
@@ -69,8 +76,12 @@ type MapContext<Options, Shape> = PushContext<Options, ThreadState> & { readonly
 type Maps<Options, Shape> = Readonly<
   Record<string, (ctx: MapContext<Options, Shape>, rows: PartitionRows, argument: never) => void>
 >;
+export type Broadcaster = {
+  /** Copies the first `bytes` bytes of a buffer to all hosts, before the next map. */
+  readonly broadcast: (buffer: string, bytes: number) => void;
+};
 /** Operations of a schedule on all rows. */
-export type AllRows<M> = {
+export type AllRows<M> = Broadcaster & {
   /**
    * Runs a map that sums `cells` f64 cells over all rows. Returns the address of the sums, valid until the next map.
    */
@@ -89,10 +100,11 @@ export type AllRows<M> = {
   ): ScheduleSteps<MapCall, void, void>;
 };
 
-/** Buffer sizes in bytes, by name. Three names are reserved for the buffers that every program has. */
+/** Buffer sizes in bytes, by name. Four names are reserved for the buffers that every program has. */
 type Sizes = Readonly<Record<string, number>> & {
   readonly directory?: never;
   readonly sums?: never;
+  readonly firstCells?: never;
   readonly total?: never;
 };
 
@@ -111,7 +123,7 @@ type MapRowsDefinition<Options, Shape, M extends Maps<Options, Shape>> = {
   readonly maps: M;
   /**
    * The schedule. It must call `ctx.share` for everything that it writes into buffers and that maps or the end of the
-   * run read. Otherwise other hosts keep the old values.
+   * run read, or `rows.broadcast` for large inputs of maps. Otherwise other hosts keep the old values.
    */
   steps(
     ctx: ScheduleContext<Options, State>,
@@ -121,7 +133,13 @@ type MapRowsDefinition<Options, Shape, M extends Maps<Options, Shape>> = {
 };
 
 /** Built-in maps. The brackets keep their names from clashing with a program's own maps. */
-const [openMapName, drawMapName] = ['(open)', '(draw)'];
+const [openMapName, drawMapName, gatherMapName] = ['(open)', '(draw)', '(gather)'];
+
+/** A smaller broadcast is not worth a clock of its own: rank 0 sends it to every host. */
+const minScatteredBytes = 2 ** 20;
+
+/** Buffers whose shards are on different hosts. */
+type Scattered = readonly { readonly buffer: string; readonly shards: Shards }[];
 
 const chunkRows = 512;
 /** Bytes of a partition's sums: whole cache lines, so that no two threads write to the same one. */
@@ -168,23 +186,35 @@ function copyDrawnRows(
 }
 
 function createAllRows<M>(ctx: ScheduleContext<unknown, State>): AllRows<M> {
-  const { arena, kernels, partitions } = ctx;
-  /** Bytes of a partition's sums in the last map. */
-  let bytes = 0;
+  const { arena, hosts, partitions } = ctx;
+  const scattered: Scattered[number][] = [];
   return {
     *map(map, cells, ...[argument]) {
+      if (scattered.length > 0) {
+        yield* onEveryPartition(ctx, {
+          map: gatherMapName,
+          cells: 0,
+          argument: scattered.splice(0),
+        });
+      }
       yield* onEveryPartition(ctx, { map, cells, argument });
-      bytes = lineBytes(cells);
-      const [from, to] = [ctx.buffer('sums'), ctx.buffer('total')];
-      kernels.f64_sum_parts(bytes / 8, partitions, from, to);
-      return to;
+      return ctx.buffer('total');
+    },
+    broadcast(buffer, bytes) {
+      // The number of hosts must not decide this: clocks select the schedule's random numbers.
+      if (bytes < minScatteredBytes) return ctx.share(buffer, 0, bytes);
+      const shards = evenShards(bytes, hosts.length);
+      for (const [host, { first }] of hosts.entries()) {
+        ctx.share(buffer, shards[host]!, shards[host + 1]! - shards[host]!, first);
+      }
+      scattered.push({ buffer, shards });
     },
     *draw(count, { to, ...from }) {
       const all = arena.f64[ctx.buffer('total') / 8]!;
       const rows: DrawRequest['rows'] = Array.from({ length: count }, (_, i) => {
         let [partition, rest] = [0, ctx.prng.uniform() * all];
         for (; partition < partitions - 1; partition++) {
-          const part = arena.f64[(ctx.buffer('sums') + partition * bytes) / 8]!;
+          const part = arena.f64[ctx.buffer('firstCells') / 8 + partition]!;
           if (rest < part) break;
           rest -= part;
         }
@@ -232,13 +262,12 @@ function createPartitionRows(
   };
 }
 
-/** The buffers that every program has, plus its per-row buffers. */
-function listBuffers(setup: Setup<unknown>, perRow: Sizes, cells: number): readonly BufferSpec[] {
+/** The row index, and a program's per-row buffers. */
+function listBuffers(setup: Setup<unknown>, perRow: Sizes): readonly BufferSpec[] {
   const data = setup.data as Samples;
   return [
     ...Object.entries(perRow).map(([name, bytes]) => ({ name, bytes: data.rows * bytes })),
     { name: 'directory', bytes: rowIndexBytes(data) },
-    { name: 'sums', bytes: setup.partitions * lineBytes(cells) },
   ];
 }
 
@@ -251,10 +280,10 @@ function createThreadState(ctx: Context<unknown>, work: number): ThreadState {
   };
 }
 
-/** Zeroes the partition's sums, and returns their address. */
-function clearSums({ arena, buffer }: Context<unknown>, partition: number, cells: number): number {
+/** Zeroes a slot of the buffer `sums`, and returns its address. */
+function clearSums({ arena, buffer }: Context<unknown>, slot: number, cells: number): number {
   const bytes = lineBytes(cells);
-  const sums = buffer('sums') + partition * bytes;
+  const sums = buffer('sums') + slot * bytes;
   arena.wipe(sums, bytes);
   return sums;
 }
@@ -276,13 +305,38 @@ export const mapOnce = <Options>({ name, perRow, sums, work, map }: MapOnceDefin
     tables: () => [],
     clocks: () => 1,
     deltaBytes: () => 0,
-    buffers: (setup) => listBuffers(setup, perRow(setup), sums),
+    buffers: (setup) => [
+      ...listBuffers(setup, perRow(setup)),
+      { name: 'sums', bytes: setup.partitions * lineBytes(sums) },
+    ],
     start: (ctx) => createThreadState(ctx, work?.(ctx) ?? 0),
     push(ctx, { partition }) {
       ctx.state.rows.open(partitionRange(ctx, partition));
       map(ctx, createPartitionRows(ctx, partition, clearSums(ctx, partition, sums), perRow(ctx)));
     },
   });
+
+/** Sums `cells` cells over all partitions into the buffer `total`. `draw` needs each partition's first cell, too. */
+function reduceRows(
+  ctx: PushContext<unknown, ThreadState>,
+  { cells, first, last }: Range & { readonly cells: number },
+  mapPartition: (partition: number, sums: number) => void,
+): void {
+  const { f64 } = ctx.arena;
+  const vector = { type: 'f64', length: cells } as const;
+  let slot = first - hostParts(ctx, ctx.partitions, hostOfWorker(ctx, ctx.worker)).first;
+  const allocate = () => clearSums(ctx, slot++, cells);
+  const terms = sumPartitions(
+    ctx,
+    { ...vector, range: { first, last }, allocate },
+    (partition, sums) => {
+      mapPartition(partition, sums);
+      f64[ctx.buffer('firstCells') / 8 + partition] = f64[sums / 8]!;
+    },
+  );
+  ctx.share('firstCells', first * 8, (last - first) * 8);
+  ctx.allReduce({ ...vector, terms, into: ctx.buffer('total'), sparse: true });
+}
 
 export function mapRows<Options, Shape, M extends Maps<Options, Shape>>(
   definition: MapRowsDefinition<Options, Shape, M>,
@@ -294,10 +348,12 @@ export function mapRows<Options, Shape, M extends Maps<Options, Shape>>(
     const shape = definition.shape(ctx);
     // Copies the context once for all partitions: a copy takes as long as mapping a small partition.
     const [mapContext, perRow] = [{ ...ctx, shape }, definition.perRow(shape)];
-    for (let partition = first; partition < last; partition++) {
-      const rows = createPartitionRows(ctx, partition, clearSums(ctx, partition, cells), perRow);
+    const mapPartition = (partition: number, sums: number) => {
+      const rows = createPartitionRows(ctx, partition, sums, perRow);
       definition.maps[map]!(mapContext, rows, argument as never);
-    }
+    };
+    if (cells > 0) return reduceRows(ctx, { cells, first, last }, mapPartition);
+    for (let partition = first; partition < last; partition++) mapPartition(partition, 0);
   }
   return defineProgram({
     name: definition.name,
@@ -306,22 +362,30 @@ export function mapRows<Options, Shape, M extends Maps<Options, Shape>>(
     buffers(setup) {
       const shape = definition.shape(setup);
       const cells = definition.sums(shape);
-      const shared = { total: lineBytes(cells), ...definition.buffers(shape) };
+      const hostRanges = setup.hosts.map((_, host) => hostParts(setup, setup.partitions, host));
+      const slots = Math.max(...hostRanges.map(({ first, last }) => last - first));
+      const shared = {
+        sums: slots * lineBytes(cells),
+        total: lineBytes(cells),
+        firstCells: setup.partitions * 8,
+        ...definition.buffers(shape),
+      };
       return [
-        ...listBuffers(setup, definition.perRow(shape), cells),
+        ...listBuffers(setup, definition.perRow(shape)),
         ...Object.entries(shared).map(([name, bytes]) => ({ name, bytes })),
       ];
     },
     start: (ctx) => createThreadState(ctx, definition.work(definition.shape(ctx))),
     push(ctx, call) {
-      const { map, cells, first, last } = call;
+      const { map, first, last } = call;
       if (map === openMapName)
         for (let p = first; p < last; p++) ctx.state.rows.open(partitionRange(ctx, p));
       else if (map === drawMapName)
         for (let p = first; p < last; p++) copyDrawnRows(ctx, p, call.argument as DrawRequest);
+      else if (map === gatherMapName)
+        for (const { buffer, shards } of call.argument as Scattered)
+          ctx.allGather({ at: ctx.buffer(buffer), shards });
       else runMap(ctx, call);
-      const bytes = lineBytes(cells);
-      if (bytes > 0) ctx.share('sums', first * bytes, (last - first) * bytes);
     },
     ...stepwise<Options, MapCall, void>(function* (ctx) {
       yield* onEveryPartition(ctx, { map: openMapName, cells: 0, argument: undefined });

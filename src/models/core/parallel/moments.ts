@@ -1,6 +1,6 @@
 // Weighted column moments over the rows of all hosts: the number of nonzero values, their sum, and the sum of their
 // squares. Every host reads its own rows. In the first clock each partition sums its rows. In the second, each
-// partition adds up the sums of all partitions for a share of the columns.
+// partition adds up the sums of all partitions for a share of the columns. An all-reduce then adds up the hosts.
 import { collective } from '../../../base/collective.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -17,10 +17,10 @@ import { estimateBufferBytes, type SizeEstimate } from '../size-estimate.ts';
 import { viewBufferF64, runLocal } from '../run.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAddress } from './rows.ts';
 import { call } from './call.ts';
+import { sumOverHosts } from './host-sums.ts';
 
-/** f64 cells per column, as in assembly/data.ts. In messages between hosts, the last cell holds the column index. */
+/** f64 cells per column, as in assembly/data.ts. The last one is padding. */
 const momentCells = 4;
-const indexCell = 3;
 /** Number of partitions. It is small for very wide data, because each partition keeps sums for all columns. */
 const partitionCounts = { narrow: 16, wide: 2, wideColumns: 4096 } as const;
 /** Rows of one kernel call, which takes a few milliseconds. */
@@ -93,39 +93,16 @@ export type ColumnMoments = {
   squares(column: number): number;
 };
 
-/** Keeps only the columns that have nonzero values on this host. In very wide data these may be few. */
-function packNonEmpty(cells: Float64Array): Float64Array {
-  let used = 0;
-  for (let at = 0; at < cells.length; at += momentCells) if (cells[at] !== 0) used += 1;
-  const result = new Float64Array(used * momentCells);
-  for (let at = 0, to = 0; at < cells.length; at += momentCells) {
-    if (cells[at] === 0) continue;
-    for (let cell = 0; cell < indexCell; cell++) result[to + cell] = cells[at + cell]!;
-    result[to + indexCell] = at / momentCells;
-    to += momentCells;
-  }
-  return result;
-}
-
 /** The moments of `data`, the same on every host. */
 export async function computeMoments(session: Session, data: Samples): Promise<ColumnMoments> {
   const { host, world } = session;
   const partitions = choosePartitions(data.columns, host.threads);
-  const cells = await collective(world, 'moments', async (comm) => {
-    const run = await runLocal(session, columnMoments, { data, options: null, partitions });
-    const sums = viewBufferF64(session, run, 'moments').subarray(0, data.columns * momentCells);
-    if (world.size === 1) return sums;
-    const messages = await comm.gather(new Uint8Array(packNonEmpty(sums).buffer));
-    sums.fill(0);
-    for (const message of messages) {
-      const remote = new Float64Array(message.slice().buffer); // a copy is aligned
-      for (let from = 0; from < remote.length; from += momentCells) {
-        const to = remote[from + indexCell]! * momentCells;
-        for (let cell = 0; cell < indexCell; cell++) sums[to + cell]! += remote[from + cell]!;
-      }
-    }
-    return sums;
-  });
+  // In a collective, so that a failure on one host is a failure on all.
+  const run = await collective(world, 'moments', () =>
+    runLocal(session, columnMoments, { data, options: null, partitions }),
+  );
+  const cells = viewBufferF64(session, run, 'moments').subarray(0, data.columns * momentCells);
+  await sumOverHosts(session, data, cells);
   const reader = (cell: number) => (column: number) => cells[column * momentCells + cell] ?? 0;
   const [count, squares] = [reader(0), reader(2)];
   // Sparse rows may store explicit zeros.

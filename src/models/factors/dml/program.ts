@@ -4,12 +4,13 @@
 //   z = L s x        u_i = Σ_pairs ∂ of the pair's term by z_i        ∂ by L = Σ_i u_i (s x_i)ᵀ
 //
 // L-BFGS gives the steps (lbfgs.ts). L is stored by columns, d × width f64.
+import { splitRange } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import type { StepState } from '../../../engine/program/steps.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { mapRows, type AllRows, type MapCall } from '../../core/parallel/map-rows.ts';
-import type { ScheduleSteps } from '../../core/parallel/phases.ts';
+import { hostParts, type ScheduleSteps } from '../../core/parallel/phases.ts';
 import {
   forEachRowBlock,
   factorBytes,
@@ -166,6 +167,16 @@ export const dmlProgram = mapRows({
 type Ctx = ScheduleContext<DmlOptions, StepState<MapCall, void>>;
 type Maps = Readonly<Record<'place' | 'turn', (ctx: never, rows: never) => void>>;
 
+/** Sends each host u of its own rows. */
+function scatterRowGradients(ctx: Ctx, rows: number, rowBytes: number): void {
+  const offset = (partition: number) =>
+    splitRange(rows, ctx.partitions, partition).first * rowBytes;
+  for (const [host, { first: worker }] of ctx.hosts.entries()) {
+    const { first, last } = hostParts(ctx, ctx.partitions, host);
+    ctx.share('u', offset(first), offset(last) - offset(first), worker);
+  }
+}
+
 /** The map L at `vectors.point`, and operations on L and the pairs. */
 function createLinearMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, data }: Shape) {
   const { arena, kernels, options } = ctx;
@@ -195,7 +206,7 @@ function createLinearMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, dat
   function* projectRows(): ScheduleSteps<MapCall, void, void> {
     kernels.basis_floats(d, width, columnFactors, width * 8, point, V);
     const packed = packFactor(ctx, data, { V, panels, width });
-    ctx.share(packed, 0, factorBytes(data, width)[packed]);
+    rows.broadcast(packed, factorBytes(data, width)[packed]);
     yield* rows.map('place', 0);
     arena.wipe(U, n * width * 4);
   }
@@ -208,7 +219,7 @@ function createLinearMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, dat
       const value =
         kernels.pairs_pull(nearCount, width, near, 1 / nearCount, 0, Z, U) +
         kernels.pairs_pull(farCount, width, far, lambda / farCount, margin, Z, U);
-      ctx.share('u', 0, n * width * 4);
+      scatterRowGradients(ctx, n, width * 4);
       const sums = yield* rows.map('turn', d * width);
       kernels.basis_scale(d, width, columnFactors, width * 8, sums, width * 8, gradient);
       return value;

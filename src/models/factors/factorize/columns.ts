@@ -1,6 +1,7 @@
 // The scheduler's work on H: initialises it, computes the arrays that a pass over the rows needs, and updates it.
 import type { ScheduleContext } from '../../../engine/program/program.ts';
 import { factorBytes, packFactor } from '../products.ts';
+import type { Broadcaster } from '../../core/parallel/map-rows.ts';
 import { call } from '../../core/parallel/call.ts';
 import { solverLimits, locateSums, type FactorizeOptions, type FactorizeShape } from './layout.ts';
 
@@ -47,8 +48,12 @@ export function initializeFactors(
 const sumRange = (values: Float32Array, first: number, count: number) =>
   values.subarray(first, first + count).reduce((a, b) => a + b, 0);
 
-/** Returns the operations on H. `hasMissing`: true if the data has missing values. */
-export function createColumnUpdater(ctx: Scheduler, shape: FactorizeShape, hasMissing: boolean) {
+/** `hasMissing`: true if the data has missing values. */
+type UpdaterInput = Broadcaster & { readonly hasMissing: boolean };
+
+/** Returns the operations on H. */
+export function createColumnUpdater(ctx: Scheduler, shape: FactorizeShape, input: UpdaterInput) {
+  const { hasMissing, broadcast } = input;
   const { arena, kernels, options } = ctx;
   const { f32, f64 } = arena;
   const { d, k, width, isDivergence, data } = shape;
@@ -57,7 +62,6 @@ export function createColumnUpdater(ctx: Scheduler, shape: FactorizeShape, hasMi
   const [V, panels, gram] = [ctx.buffer('V'), ctx.buffer('panels'), ctx.buffer('gram')];
   const [ones, scratch, totals] = [ctx.buffer('ones'), ctx.buffer('own'), ctx.buffer('totals')];
   f64.fill(1, ones / 8, ones / 8 + d + width);
-  const share = (name: string, bytes: number) => ctx.share(name, 0, bytes);
   return {
     /** Computes the arrays for the next pass; returns the penalty of H. */
     publish(isFinal: boolean): number {
@@ -72,14 +76,14 @@ export function createColumnUpdater(ctx: Scheduler, shape: FactorizeShape, hasMi
       kernels.rows_shift(d, width, totals, 0, V, scratch);
       for (let t = 0; t < k; t++) total += f32[totals / 4 + t] = f64[scratch / 8 + t]!;
       const packed = packFactor(ctx, data, { V, panels, width });
-      if (packed !== 'V' && (isDivergence || hasMissing)) share('V', d * width * 4);
-      share(packed, factorBytes(data, width)[packed]);
+      if (packed !== 'V' && (isDivergence || hasMissing)) broadcast('V', d * width * 4);
+      broadcast(packed, factorBytes(data, width)[packed]);
       if (isFinal && data.storage !== 'csr') {
         kernels.gemm_pack(1, width, d, width * 4, V, ctx.buffer('across'));
-        share('across', factorBytes(data, width).panels + 64 * width);
+        broadcast('across', factorBytes(data, width).panels + 64 * width);
       }
-      share('gram', width * width * 4);
-      share('totals', width * 4);
+      broadcast('gram', width * width * 4);
+      broadcast('totals', width * 4);
       return (l2 / 2) * squares + l1 * total;
     },
     /** Updates H by the sums of a pass. */

@@ -333,7 +333,7 @@ export const factorizeRows = mapRows({
 
     const totalWeight = (ctx.data as Samples).weights?.total ?? n;
     const mean = Math.max(sum / Math.max(1, totalWeight * d - absent), 1e-30);
-    const H = createColumnUpdater(ctx, shape, hasMissing);
+    const H = createColumnUpdater(ctx, shape, { hasMissing, broadcast: rows.broadcast });
     const constant = isDivergence || hasMissing ? 0 : squares / 2;
     const cells = countSumCells(shape);
     const parts = Math.ceil(n / (options.batchSize || n));

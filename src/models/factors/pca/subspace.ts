@@ -16,7 +16,7 @@ import { align } from '../../../engine/memory/address.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate.ts';
-import { mapRows, type MapCall } from '../../core/parallel/map-rows.ts';
+import { mapRows, type Broadcaster, type MapCall } from '../../core/parallel/map-rows.ts';
 import {
   forEachRowBlock,
   factorBytes,
@@ -157,7 +157,7 @@ function scaleRows(
 }
 
 /** Copies the block to the buffer `V`, which the next pass over the rows reads. Returns its padded width. */
-function publishBlock(space: Basis, { m, count }: State): number {
+function publishBlock(space: Basis, { m, count }: State, rows: Broadcaster): number {
   const { ctx, shape, tall, by, block } = space;
   const width = paddedWidth(count);
   const V = ctx.buffer('V');
@@ -169,7 +169,7 @@ function publishBlock(space: Basis, { m, count }: State): number {
   const c = ctx.buffer('c') / 4;
   for (let t = 0; t < width; t++) ctx.arena.f32[c + t] = t < count ? shift(0, t) : 0;
   const packed = packFactor(ctx, shape.data, { V, panels: ctx.buffer('panels'), width });
-  ctx.share(packed, 0, factorBytes(shape.data, width)[packed]);
+  rows.broadcast(packed, factorBytes(shape.data, width)[packed]);
   ctx.share('c', 0, width * 4);
   return width;
 }
@@ -415,7 +415,7 @@ export const subspaceProgram = mapRows({
         };
       },
       *pass(state) {
-        const width = publishBlock(space, state);
+        const width = publishBlock(space, state, rows);
         appendBlock(space, state, yield* rows.map('apply', (d + 1) * width, { width }));
         state.pass += 1;
         const step =
