@@ -315,32 +315,43 @@ for (const sampler of samplers) {
   });
 }
 
-onEveryBuild('lda_pack, lda_unpack: a table comes back, and takes no more room packed', (lab) => {
+onEveryBuild('lda_pack, lda_unpack: a table that is packed range by range comes back', (lab) => {
   const prng = createTestPrng(5);
-  const large = [0, 1, 2, 0x3fff, 0x4000, 0x7fff, 0x8000, 2 ** 29, 2 ** 30 - 1];
-  const any = () => (prng.below(3) > 0 ? 1 + prng.below(3) : large[prng.below(large.length)]!);
-  for (const v of [0, 1, 2, 65, 300]) {
+  const sum = (numbers: readonly number[]) => numbers.reduce((total, n) => total + n, 0);
+  for (const [v, bits] of [
+    [0, 7],
+    [1, 2],
+    [65, 7],
+    [300, 15],
+    [65, 16],
+    [65, 20],
+  ] as const) {
     lab.reset();
-    const rooms = Array.from({ length: v }, () => (v === 1 ? 40_000 : prng.below(9)));
-    const starts = [0, ...rooms].map((_, w) => rooms.slice(0, w).reduce((sum, n) => sum + n, 0));
-    const all = starts[v]!;
-    const counts = rooms.map((room) => prng.below(room + 1));
-    const cells = Array.from({ length: 2 * all }, any);
-    const [rows, lengths, entries, sizes] = [starts, counts, cells, [0, 0, 0]].map((values) =>
-      lab.output(Int32Array.from(values)),
-    ) as [number, number, number, number];
-    lab.kernels.lda_pack(v, rows, lengths, entries, sizes);
-    const packed = lab.i32(sizes, 3);
-    assert.ok(packed[0]! <= 4 * v && packed[1]! <= 4 * v && packed[2]! <= 8 * all, `${v} words`);
-    lab.kernels.lda_unpack(v, all, rows, lengths, entries, sizes);
-    assert.equal([...lab.i32(rows, v + 1)], starts);
-    assert.equal([...lab.i32(lengths, v)], counts);
-    const table = lab.i32(entries, 2 * all);
-    counts.forEach((count, w) => {
-      const [from, to] = [2 * starts[w]!, 2 * (starts[w]! + count)];
-      assert.equal([...table.subarray(from, to)], cells.slice(from, to), `word ${w} of ${v}`);
-    });
-    lab.check(`${v} words`);
+    const codeBytes = bits < 16 ? 2 : 4;
+    const cap = 2 ** (8 * codeBytes - bits) - 1;
+    const counts = [1, 1, 2, cap, cap + 1, cap + 2, 2 ** 31 - 1];
+    const capacities = Array.from({ length: v }, () => prng.below(9));
+    const starts = [0, ...capacities].map((_, w) => sum(capacities.slice(0, w)));
+    const wordLengths = capacities.map((capacity) => prng.below(capacity + 1));
+    const cells = Array.from({ length: 2 * starts[v]! }, (_, i) =>
+      i % 2 === 0 ? prng.below(2 ** bits) : counts[prng.below(counts.length)]!,
+    );
+    const listUsed = (all: readonly number[]) =>
+      wordLengths.flatMap((n, w) => all.slice(2 * starts[w]!, 2 * (starts[w]! + n)));
+    const arrays = [starts, wordLengths, cells, wordLengths.map(() => 0), cells.map(() => 0)];
+    const [rows = 0, lengths = 0, entries = 0, newLengths = 0, newEntries = 0] = arrays.map(
+      (values) => lab.output(Int32Array.from(values)),
+    );
+    const half = lab.kernels.lda_pack(0, v >> 1, bits, 0, rows, lengths, entries);
+    const later = 2 * starts[v >> 1]!;
+    assert.equal([...lab.i32(entries, cells.length)].slice(later), cells.slice(later));
+    const bytes = lab.kernels.lda_pack(v >> 1, v, bits, half, rows, lengths, entries);
+    const large = listUsed(cells).filter((cell, i) => i % 2 === 1 && cell > cap);
+    assert.is(bytes, sum(wordLengths) * codeBytes + 4 * large.length);
+    lab.kernels.lda_unpack(v, bits, lengths, entries, rows, newLengths, newEntries);
+    assert.equal([...lab.i32(newLengths, v)], wordLengths);
+    assert.equal(listUsed([...lab.i32(newEntries, cells.length)]), listUsed(cells));
+    lab.check(`${v} words, ${bits} bits`);
   }
 });
 

@@ -213,6 +213,7 @@ const describeResumedState = ([state]: ResumeInfo['states']) => ({
   hasAllColumns: state !== undefined && state.occurring !== true,
   hasRawColumns: state !== undefined && state.centred !== true,
   hasRawLabels: state !== undefined && state.labelScaling !== true,
+  hasShortWindows: state !== undefined && state.longWindows !== true,
 });
 
 /**
@@ -401,6 +402,7 @@ export async function openCheckpoint(
   const occurring = !describeResumedState(states).hasAllColumns;
   const centred = !describeResumedState(states).hasRawColumns;
   const labelScaling = !describeResumedState(states).hasRawLabels;
+  const longWindows = !describeResumedState(states).hasShortWindows;
   return {
     checkpointer: createCheckpointer(resumed, files, {
       everyMs,
@@ -412,7 +414,7 @@ export async function openCheckpoint(
         if (snapshot.filed && partFiles === undefined) return;
         cancelWarning();
         const written = new Date().toISOString();
-        const flags = { occurring, centred, labelScaling };
+        const flags = { occurring, centred, labelScaling, longWindows };
         writer.put(snapshot, { ...of, partitions, ...flags, written, files: partFiles });
       },
     }),

@@ -35,6 +35,8 @@ export type StateHeader = {
   readonly centred?: boolean | undefined;
   /** True if the labels have their offset and scale. States of earlier versions have them as given. */
   readonly labelScaling?: boolean | undefined;
+  /** True if the windows of lda may have more than 64 tokens for each word. Those of earlier versions do not. */
+  readonly longWindows?: boolean | undefined;
   readonly identity: Identity;
   readonly written: string;
   /** The part files of a large state, which are in its parts folder. */

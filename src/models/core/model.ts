@@ -85,6 +85,8 @@ export type Checkpointer = {
   readonly hasRawColumns?: boolean | undefined;
   /** True if the state is of a version without label scaling: it goes on without an offset, and with its defaults. */
   readonly hasRawLabels?: boolean | undefined;
+  /** True if the state is of a version in which the windows of lda had 64 tokens for each word. It keeps them. */
+  readonly hasShortWindows?: boolean | undefined;
   /** Called when a run of the job begins. `resume`: state from which it continues. */
   begin(program: string): {
     readonly resume?: Snapshot | undefined;

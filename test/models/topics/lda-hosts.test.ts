@@ -7,8 +7,10 @@ import { splitRange, type Range } from '../../../src/base/ranges.ts';
 import { hostPartitionRange } from '../../../src/base/world.ts';
 import type { Corpus } from '../../../src/engine/dataset/dataset.ts';
 import type { Arena } from '../../../src/engine/memory/arena.ts';
+import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { hashModel } from '../../../src/models/store/weights.ts';
 import { lda } from '../../../src/models/topics/lda/model.ts';
+import { measureTraffic } from '../../helpers/fit-cluster.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
@@ -163,6 +165,57 @@ test('lda: each of several hosts has its share of the words and documents, and s
   } finally {
     Object.assign(limits, { partBytes });
   }
+});
+
+/** Trains on hosts of a thread each, with a part each, or with all parts on one host. */
+const trainParts = (
+  known: TestCorpus,
+  { hosts, parts, passes }: Readonly<Record<'hosts' | 'parts' | 'passes', number>>,
+  options: ModelOptions,
+) =>
+  withCluster(Array<number>(hosts).fill(1), async (cluster) => {
+    const fitted = await Promise.all(
+      cluster.map(async (host) => {
+        const { world, arena } = host;
+        const range = splitRange(known.documents.length, hosts, world.rank);
+        const data = placePart(arena, { ...known, isDated: false }, range);
+        const asked = { passes, partitions: parts, audit: false };
+        const request = createTrainRequest('lda', data, options, asked);
+        const train = () => lda.train({ ...createTestSession(host), world }, request);
+        const { result: outcome, sent } = await measureTraffic(host, train);
+        return { host, outcome, sent };
+      }),
+    );
+    const { outcome } = fitted[0]!;
+    return { outcome, hash: hashClusterTensors(fitted), sent: fitted.map(({ sent }) => sent) };
+  });
+
+test('lda: blocks that are sent in several ranges arrive whole, in about 2 bytes a count', async () => {
+  // A block of a part has about 70,000 tokens: two ranges. Word 0 has counts that are too large for a code.
+  const prng = createTestPrng(5);
+  const [words, passes] = [4000, 4];
+  const documents = Array.from({ length: 2100 }, () =>
+    Array.from({ length: 300 }, (_, i) => (i < 30 ? 0 : prng.below(words))),
+  );
+  const train = (hosts: number) =>
+    trainParts({ documents, words }, { hosts, parts: 3, passes }, { topics: 20 });
+  const [alone, three] = [await train(1), await train(3)];
+  assert.is(three.hash, alone.hash);
+  // Three clocks prepare, one enters the window, and four measure and export.
+  assert.is(three.outcome.clocks, 4 + 3 * passes + 4);
+  const tableBytes = 2 * words * (20 + 1);
+  const countBytes = 2 * 4 * words;
+  for (const sent of three.sent)
+    assert.ok(sent < 1.05 * passes * tableBytes + countBytes, `${sent}`);
+});
+
+test('lda: hosts find the coherence of topics from their own words, as one host does', async () => {
+  const known = plantTopics(createTestPrng(3), { topics: 5, documents: 30, length: 18 });
+  const train = (hosts: number) =>
+    trainParts(known, { hosts, parts: 3, passes: 6 }, { topics: 'auto' });
+  const [alone, three] = [await train(1), await train(3)];
+  assert.is(alone.outcome.tried?.values.length, 2);
+  assert.equal(three.outcome.tried, alone.outcome.tried);
 });
 
 test.run();

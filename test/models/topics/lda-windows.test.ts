@@ -181,16 +181,22 @@ test('lda: a file that is cut off or gone while training says so', async () => {
   }
 });
 
-test('lda: a window has 64 tokens for each word, unless a small one is asked for', () => {
-  const windowsFor = (words: number, window: number) => {
+test('lda: a window has 64 to 256 tokens for each word, unless a small one is asked for', () => {
+  const windowsFor = (words: number, window: number, hasShortWindows = false) => {
     const data = { words, tokens: 2 ** 26, documents: 2 ** 20 };
     const asked = { data, options: { topics: 10, sampler: 'exact', window } };
-    return resolveLdaOptions(asked as unknown as LdaRequest, 8).windows;
+    return resolveLdaOptions(asked as unknown as LdaRequest, 8, { hasShortWindows }).windows;
   };
+  const vocabularies = [14, 15, 16, 18, 19].map((bits) => 2 ** bits);
   assert.equal(
-    [windowsFor(2 ** 16, 64), windowsFor(2 ** 18, 64), windowsFor(2 ** 18, 32)],
-    [16, 4, 32],
+    vocabularies.map((words) => windowsFor(words, 64)),
+    [16, 8, 4, 4, 2],
   );
+  assert.equal(
+    vocabularies.map((words) => windowsFor(words, 64, true)),
+    [16, 16, 16, 4, 2],
+  );
+  assert.is(windowsFor(2 ** 18, 32), 32);
 });
 
 test.run();

@@ -98,6 +98,9 @@ export const firstWorkerOfPart = (topology: Topology, parts: number, part: numbe
 export const onParts = ({ workers }: Topology, parts: number): Assignment =>
   ranges(parts, workers).map(rangeItems);
 
+/** Gives each worker one item: its own number. For phases that call collectives. */
+export const onWorkers = (topology: Topology): Assignment => onParts(topology, topology.workers);
+
 /** `count` items, all of them on every host. */
 export const onEveryHost = ({ hosts }: Topology, count: number): Assignment =>
   hosts.flatMap(({ first, last }) => ranges(count, last - first).map(rangeItems));

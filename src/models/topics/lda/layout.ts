@@ -22,7 +22,7 @@ import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { BufferSpec, Context, PushContext, Setup } from '../../../engine/program/program.ts';
 import { align } from '../../../engine/memory/address.ts';
-import { countBuffer } from '../../core/parallel/host-counts.ts';
+import { wordFrequencyBuffer } from '../shared/word-counts.ts';
 
 export type LdaOptions = {
   readonly topics: number;
@@ -197,7 +197,7 @@ export function ldaBuffers(setup: Setup<LdaOptions>): readonly BufferSpec[] {
     docCounts: local.tokens * 4,
   };
   const others = Object.entries(bytes).map(([name, size]) => ({ name, bytes: size }));
-  return [countBuffer(setup, words * 4), ...others];
+  return [wordFrequencyBuffer(setup), ...others];
 }
 
 /** The ERR_LIMIT error for a document so long that a topic's count could overflow its bit field. */

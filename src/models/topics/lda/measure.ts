@@ -19,7 +19,7 @@ import {
   type LdaOptions,
 } from './layout.ts';
 import { partDocumentRange } from './windows.ts';
-import { getWordBlock } from './words.ts';
+import { getWordBlock, wordCountsAddress } from './words.ts';
 import { call } from '../../core/parallel/call.ts';
 
 /** Minimum α of a topic, so that a topic without tokens can gain some again. */
@@ -82,7 +82,7 @@ export function measureBlock(ctx: LdaContext, part: number): boolean {
     first: 0,
     last: count,
     beta: viewResults(ctx)[resultFields.beta]!,
-    counts: ctx.pieces('tokens').at(part),
+    counts: wordCountsAddress(ctx, part),
     rows,
     lengths,
     entries,

@@ -113,9 +113,7 @@ async function train(session: Session, request: UnresolvedLdaRequest): Promise<F
     const trialRequest = { ...withTopics(topics), passes: Math.ceil(trialPassShare * passes) };
     const { facts, tensors } = await trainTopics(session, trialRequest);
     const trained = { model: 'lda', facts, tensors };
-    const { meanNpmi } = await computeCoherence(
-      await prepareInferenceOnAllHosts(session, trained, data),
-    );
+    const { meanNpmi } = await computeCoherence(await prepareInference(session, trained, data));
     arena.release(mark);
     return meanNpmi;
   });
@@ -128,7 +126,7 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
   checkHasTokens(request);
   const { data, seed, audit } = request;
   const { from, partitions = defaultPartitionCount(session.world, minGridSize) } = request;
-  const baseOptions = resolveLdaOptions(request, partitions);
+  const baseOptions = resolveLdaOptions(request, partitions, session.keeping);
   const warmStart =
     from && (await loadWarmStartTopics(session, from, { data, topics: baseOptions.topics }));
   const ldaOptions = { ...baseOptions, ...(warmStart && { from: warmStart }) };

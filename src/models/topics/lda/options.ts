@@ -1,7 +1,7 @@
 // The options of lda, and the program's options that follow from them.
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { choice, integer, number, orAuto, type OptionValues } from '../../core/options.ts';
-import type { TrainRequest } from '../../core/model.ts';
+import type { Checkpointer, TrainRequest } from '../../core/model.ts';
 import { pageOptions } from '../shared/report/report.ts';
 import type { LdaOptions, SamplerName } from './layout.ts';
 
@@ -14,10 +14,11 @@ const maxTopics = 1_000_000;
 const windowTokenBytes = 16;
 const defaultWindowMib = 64;
 /**
- * Minimum tokens per vocabulary word in a window, unless --window is below its default. Each window visits the counts
- * of all words, and several hosts pass them around. With fewer tokens, that takes longer than the sampling.
+ * Tokens per vocabulary word in a window, unless --window is below its default. Each window visits the counts of all
+ * words, and several hosts pass them around. With fewer than `min` tokens, that takes longer than the sampling. A
+ * window grows to `preferred` tokens as long as it has at most `maxPreferredMib`.
  */
-const minTokensPerWord = 64;
+const tokensPerWord = { min: 64, preferred: 256, maxPreferredMib: 256 } as const;
 const maxWindows = 65_536;
 /** With at least this many topics per document, Metropolis–Hastings is twice as fast as exact sampling. */
 const minTopicsForMh = 800;
@@ -69,6 +70,7 @@ export const options = {
   ...pageOptions,
 };
 
+type ResumedState = Pick<Checkpointer, 'hasShortWindows'>;
 type LdaOptionValues = OptionValues<typeof options>;
 /** Options with a known number of topics. */
 type ResolvedValues = Omit<LdaOptionValues, 'topics'> & { readonly topics: number };
@@ -93,21 +95,37 @@ function chooseSampler(
   return expectedTopicCount(topics, alpha, tokens / documents) >= minTopicsForMh ? 'mh' : 'exact';
 }
 
+/** Bytes of a window that is worth a visit of all words. */
+function efficientWindowBytes(words: number, { hasShortWindows }: ResumedState): number {
+  const { min, preferred, maxPreferredMib } = tokensPerWord;
+  const tokenBytes = windowTokenBytes * words;
+  const preferredBytes = Math.min(preferred * tokenBytes, maxPreferredMib * 2 ** 20);
+  return Math.max(min * tokenBytes, hasShortWindows === true ? 0 : preferredBytes);
+}
+
 /**
  * The number of windows. It affects the result, so it must not depend on the number or the memory of the hosts.
  * In each window, every part needs an index with an entry per word. A window is at least twice the size of these
  * indexes: a smaller one would save no memory.
  */
-function chooseWindowCount({ data, options: values }: LdaRequest, partitions: number): number {
+function chooseWindowCount(
+  { data, options: values }: LdaRequest,
+  partitions: number,
+  resumed: ResumedState,
+): number {
   const minBytes = 2 * partitions * (data.words + 1) * 4;
   const efficientBytes =
-    values.window < defaultWindowMib ? 0 : minTokensPerWord * windowTokenBytes * data.words;
+    values.window < defaultWindowMib ? 0 : efficientWindowBytes(data.words, resumed);
   const bytes = Math.max(values.window * 2 ** 20, minBytes, efficientBytes);
   const limit = Math.min(maxWindows, Math.ceil(data.documents / partitions));
   return Math.max(1, Math.min(limit, Math.ceil((data.tokens * windowTokenBytes) / bytes)));
 }
 
-export function resolveLdaOptions(request: LdaRequest, partitions: number): LdaOptions {
+export function resolveLdaOptions(
+  request: LdaRequest,
+  partitions: number,
+  resumed: ResumedState = {},
+): LdaOptions {
   const { data, passes = defaultPasses } = request;
   const { topics, alpha = defaultAlphaSum / topics, beta, ...values } = request.options;
   return {
@@ -117,7 +135,7 @@ export function resolveLdaOptions(request: LdaRequest, partitions: number): LdaO
     passes,
     evaluateInterval: values.evaluateInterval,
     optimizeInterval: values.optimizeInterval,
-    windows: chooseWindowCount(request, partitions),
+    windows: chooseWindowCount(request, partitions, resumed),
     sampler: chooseSampler(values.sampler, { topics, alpha }, data),
   };
 }

@@ -22,12 +22,12 @@ import { walkPasses } from '../../../engine/program/passes.ts';
 import type { Parts, ShardedState } from '../../../engine/program/pass-state.ts';
 import { defineProgram, type Context } from '../../../engine/program/program.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
-import { addCounts, resetCounts, sumCounts } from '../../core/parallel/host-counts.ts';
 import {
   blockConflict,
   inFlight,
   onParts,
   onStratum,
+  onWorkers,
   definePhases,
   runPhase,
   firstWorkerOfPart,
@@ -35,6 +35,7 @@ import {
   type Scheduler as Scheduling,
   type PhaseSteps as Walking,
 } from '../../core/parallel/phases.ts';
+import { allocateWorkerCounts, sumWordCounts } from '../shared/word-counts.ts';
 import {
   blockStart,
   asCorpus,
@@ -58,6 +59,7 @@ import {
   updatePriors,
   computeWordGradient,
 } from './measure.ts';
+import { allocateInboxes, createBlockSender, inboxCount, receiveBlock } from './rotation.ts';
 import { bindPlan, writePlan, samplerBytes, getSampler, withPriorCounts } from './sampler.ts';
 import {
   buildPart,
@@ -68,18 +70,7 @@ import {
   computeWindowSizes,
   stagingBytes,
 } from './windows.ts';
-import {
-  buildBlock,
-  wordCountBytes,
-  partitionWords,
-  sendBlock,
-  allocateWordCounts,
-  receiveBlock,
-  sendWordCounts,
-  getWordTable,
-  tableSizes,
-  wordPieces,
-} from './words.ts';
+import { buildBlock, partitionWords, getWordTable, tableSizes, wordPieces } from './words.ts';
 
 /** Result of a phase: false if its check finds that token counts were lost. */
 type CountCheck = boolean | void;
@@ -101,7 +92,8 @@ function sampleBlock(
   const { arena, seed, partitions: grid } = ctx;
   const { topics } = ctx.state.shape;
   const [row, column] = [Math.floor(block / grid), block % grid];
-  receiveBlock(ctx, column);
+  receiveBlock(ctx, { block: column, round });
+  const sendWords = createBlockSender(ctx, row, { block: column, round });
   const copy = ctx.buffer('copies') + row * topics * 4;
   arena.copy(copy, ctx.buffer('totals'), topics * 4);
   const isFirstPass = round < ctx.options.windows * grid;
@@ -131,10 +123,10 @@ function sampleBlock(
         ? sample()
         : withPriorCounts(ctx, { ...prior, ...words, block: column }, sample);
     isConsistent &&= changed >= 0;
+    sendWords?.(call);
   }
   if (prior !== undefined) ctx.kernels.lda_gain(topics, prior.totals, copy, copy);
   ctx.share('copies', row * topics * 4, topics * 4);
-  sendBlock(ctx, column, firstWorkerOfPart(ctx, grid, (row + grid - 1) % grid));
   return isConsistent;
 }
 
@@ -149,16 +141,15 @@ const partPhases = {
     const bytes = ctx.options.windows * descriptorBytes;
     ctx.share('windows', part * bytes, bytes);
   },
-  place: allocateWordCounts,
   build(ctx: LdaContext, part: number) {
     buildPart(ctx, part);
     buildBlock(ctx, part);
+    allocateInboxes(ctx, part);
   },
   enter: enterWindow,
   documents: measureDocuments,
   documentSlopes: addDocumentGradients,
   leave: leaveWindow,
-  receive: receiveBlock,
   words: measureBlock,
   wordSlopes: computeWordGradient,
   export(ctx: LdaContext, part: number) {
@@ -171,8 +162,9 @@ type PartPhase = keyof typeof partPhases;
 
 const phases = {
   ...partPhases,
-  addCounts: (ctx: LdaContext, host: number) => addCounts(ctx, host, wordCountBytes(ctx)),
+  sumWordCounts,
   sample: sampleBlock,
+  receive: (ctx: LdaContext, block: number, round: number) => receiveBlock(ctx, { block, round }),
 };
 const run: PhaseRunner<typeof phases, CountCheck> = runPhase;
 
@@ -212,11 +204,9 @@ function sharePriors(ctx: Scheduler): void {
 /** Counts words and cuts them into blocks, and builds the documents. */
 function* prepare(ctx: Scheduler): Walk<void> {
   yield* runOnParts(ctx, 'count');
-  yield* sumCounts(ctx);
+  yield* run('sumWordCounts', onWorkers(ctx));
   partitionWords(ctx);
   initializePriors(ctx);
-  yield* runOnParts(ctx, 'place');
-  sendWordCounts(ctx);
   yield* runOnParts(ctx, 'build');
   if (!swapsWindows(ctx)) yield* runOnParts(ctx, 'enter');
 }
@@ -227,7 +217,8 @@ function* sampleStratum(ctx: Scheduler, t: number, round: number): Walk<number> 
   const { topics } = ldaShape(ctx);
   const { tokens } = asCorpus(ctx.data);
   const cost = (block: number) => arena.i32[ctx.buffer('blockTokens') / 4 + block]!;
-  const blocks = onStratum(ctx, { grid, t }, cost);
+  // In the order of parts, a worker begins with the block that leaves its host.
+  const blocks = onStratum(ctx, { grid, t }, cost).map((items) => items.toSorted((a, b) => a - b));
   const checks = yield* inFlight(ctx, blocks, run('sample', blocks, { round }));
   assert(!checks.includes(false), 'lda: Σ_k n_wk = N_w after a stratum');
   const results = viewResults(ctx);
@@ -253,9 +244,13 @@ function* sweep(ctx: Scheduler, pass: number, extraPhases: readonly PartPhase[])
     for (const phase of extraPhases) yield* runOnParts(ctx, phase, window);
     if (!isInMemory(ctx)) yield* runOnParts(ctx, 'leave', window);
   }
-  // All blocks are back on their home hosts.
-  if (ctx.hosts.length > 1) yield* runOnParts(ctx, 'receive');
   return drift;
+}
+
+/** Unpacks the blocks that have come back to their home hosts at the end of a pass. */
+function* receiveBlocks(ctx: Scheduler, pass: number): Walk<void> {
+  const { hosts, options, partitions: grid } = ctx;
+  if (hosts.length > 1) yield* run('receive', onParts(ctx, grid), pass * options.windows * grid);
 }
 
 /** Measures the documents of all windows, if the last pass has not done so. */
@@ -283,6 +278,7 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
   results[resultFields.drift] = drift;
   const endsEarly = pass < passes && ctx.ending;
   if (endsEarly && !isMeasured) yield* measureAll(ctx);
+  if (isMeasured || endsEarly || fitsPriors) yield* receiveBlocks(ctx, pass);
   if (isMeasured || endsEarly) yield* runOnParts(ctx, 'words');
   const logLikelihood = isMeasured || endsEarly ? computeLikelihood(ctx) : undefined;
   if (fitsPriors && !endsEarly) {
@@ -324,6 +320,7 @@ function* steps(ctx: Scheduler): Walk<void> {
     },
     pass: (state: State) => runPass(ctx, state),
     keeps: () => checkpointBuffers(ctx),
+    gather: (state: State) => receiveBlocks(ctx, state.pass - 1),
     ...(isInMemory(ctx) && { spread: checkpointPieces(ctx) }),
   });
   ctx.share('sums', 0, ctx.partitions * sumCells * 8);
@@ -336,7 +333,7 @@ export const ldaRotation = defineProgram({
   buffers: ldaBuffers,
   pieces({ partitions }) {
     const names = [...wordPieces, 'documents', 'docTopics'];
-    return { ...Object.fromEntries(names.map((name) => [name, partitions])), counts: 1 };
+    return { ...Object.fromEntries(names.map((name) => [name, partitions])), inbox: inboxCount };
   },
   scratchBytes: (setup) => samplerBytes(ldaShape(setup)),
   start(ctx): LdaState {
@@ -344,7 +341,7 @@ export const ldaRotation = defineProgram({
     return {
       shape,
       plan: writePlan(ctx, shape),
-      perWord: resetCounts(ctx, wordCountBytes(ctx)),
+      perWord: allocateWorkerCounts(ctx),
       staging: ctx.arena.allocate(stagingBytes(asCorpus(ctx.data))),
       images: [],
     };

@@ -18,7 +18,7 @@ function clearBuffer(
 }
 
 /** Range of the documents on this host; empty if it has no part. */
-export function localDocumentRange({ data }: Pick<Context<unknown>, 'data'>): Range {
+function localDocumentRange({ data }: Pick<Context<unknown>, 'data'>): Range {
   const { first } = asCorpus(data);
   return { first, last: first + countLocalSizes(asCorpus(data)).documents };
 }
@@ -28,7 +28,7 @@ export function countLocalWords(ctx: MedldaContext): number {
   let total = 0;
   for (const { documents, rowStart, index, count, tokens } of asCorpus(ctx.data).blocks) {
     ctx.poll();
-    ctx.kernels.lda_count(0, documents, rowStart, index, count, ctx.state.counts);
+    ctx.kernels.lda_count(0, documents, rowStart, index, count, ctx.state.perWord);
     total += tokens;
   }
   return total;
@@ -40,7 +40,7 @@ export function partitionWords(ctx: Scheduler): void {
   const { words } = asCorpus(ctx.data);
   const { topics } = ctx.options;
   const at = ctx.buffer.bind(ctx);
-  const counts = ctx.pieces('counts').at(0);
+  const counts = at('wordFrequencies');
   kernels.lda_blocks(words, topics, grid, counts, at('blocks'));
   kernels.lda_starts(words, counts, at('wordTokens'));
   clearBuffer(ctx, 'totals', topics * 4);

@@ -19,10 +19,10 @@
 import { createPrng } from '../../../base/prng.ts';
 import type { Parts } from '../../../engine/program/pass-state.ts';
 import type { BufferSpec, Context, PushContext, Setup } from '../../../engine/program/program.ts';
-import { countBuffer, resetCounts } from '../../core/parallel/host-counts.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
 import type { WarmStartTopics } from '../shared/trained-topics.ts';
+import { allocateWorkerCounts, wordFrequencyBuffer } from '../shared/word-counts.ts';
 import { asCorpus, sumCells } from '../lda/layout.ts';
 import { align, writeAddress } from '../../../engine/memory/address.ts';
 
@@ -53,13 +53,12 @@ export const sumFields = { hinge: 0, labelled: 1, correct: 2 } as const;
 
 export type MedldaState = {
   /** Address of this worker's word counts. */
-  readonly counts: number;
+  readonly perWord: number;
   /** The kernels' plan, in this thread's scratch. */
   readonly plan: number;
   /** Address of the random generator's state, a u64. */
   readonly random: number;
-  /** Address of a K × K system of f64 and its right-hand side. `work`, the kernels' work memory, follows it. */
-  readonly system: number;
+  /** Address of the kernels' work memory. */
   readonly work: number;
 };
 export type MedldaContext = PushContext<MedldaOptions, MedldaState>;
@@ -79,15 +78,12 @@ export function tokenStart({ arena, buffer }: BufferAccess, document: number): n
 /** Bytes of a K × K system of f64, followed by its right-hand side. */
 export const systemBytes = ({ topics }: MedldaOptions): number => topics * (topics + 1) * 8;
 
-/** With several hosts: the number of classes whose K × K systems a host accumulates in one step. */
-export const classesPerStep = ({ hosts }: Pick<Setup<unknown>, 'hosts'>, classes: number): number =>
-  Math.min(classes, Math.max(...hosts.map(({ first, last }) => last - first)));
+/** Maximum bytes of the systems that are summed together. */
+const groupBytes = 8 * 2 ** 20;
 
-/** Number of systems that are sent from host to host at a time. */
-const systemsInFlight = (setup: Pick<Setup<unknown>, 'hosts'>, classes: number): number =>
-  setup.hosts.length === 1 ? 0 : setup.hosts.length * classesPerStep(setup, classes);
-
-export const wordCountBytes = ({ data }: Pick<Setup<unknown>, 'data'>) => asCorpus(data).words * 4;
+/** Number of classes whose systems are summed together. It does not affect the result. */
+export const classesPerGroup = ({ options, data }: Setup<MedldaOptions>): number =>
+  Math.min(asCorpus(data).classes.length, Math.ceil(groupBytes / systemBytes(options)));
 
 /** Size in bytes of each buffer, by name. */
 function computeBufferSizes(setup: Setup<MedldaOptions>) {
@@ -116,7 +112,7 @@ function computeBufferSizes(setup: Setup<MedldaOptions>) {
     eta: classes.length * row,
     etaSums: classes.length * topics * 8,
     weights: classes.length * topics * 4,
-    systems: systemsInFlight(setup, classes.length) * systemBytes(options),
+    systems: Math.ceil(classesPerGroup(setup) / setup.hosts.length) * systemBytes(options),
     sums: grid * sumCells * 8,
     results: resultsBytes,
     wordStarts: (words + 1) * 4,
@@ -137,7 +133,7 @@ export function medldaBuffers(setup: Setup<MedldaOptions>): readonly BufferSpec[
     name,
     bytes,
   }));
-  return [countBuffer(setup, wordCountBytes(setup)), ...others];
+  return [wordFrequencyBuffer(setup), ...others];
 }
 
 /** Buffers that the next pass needs. */
@@ -170,7 +166,6 @@ function threadArraySizes({ options, data }: Pick<Setup<MedldaOptions>, 'options
     topics * row,
     ...[topics, classes, classes, classes, topics].map((n) => n * 4),
     16,
-    systemBytes(options),
     topics * 16,
   ].map((bytes) => align(bytes + 16, 16));
 }
@@ -180,7 +175,7 @@ export function stateBytes(setup: Setup<MedldaOptions>): number {
 }
 
 /** Writes a thread's plan to its scratch, and allocates its private arrays. */
-export function writePlan(ctx: Context<MedldaOptions>): Omit<MedldaState, 'counts'> {
+export function writePlan(ctx: Context<MedldaOptions>): Omit<MedldaState, 'perWord'> {
   const { arena, scratch, options } = ctx;
   const { topics, alpha, beta, cost, margin } = options;
   const { words, classes } = asCorpus(ctx.data);
@@ -188,7 +183,7 @@ export function writePlan(ctx: Context<MedldaOptions>): Omit<MedldaState, 'count
   let top = scratch.at + planBytes;
   const addresses = threadArraySizes(ctx).map((bytes) => (top += bytes) - bytes);
   const [inverse, running, factors, stamps, residuals, gains, without, stayWeights] = addresses;
-  const [random, system, work] = addresses.slice(8);
+  const [random, work] = addresses.slice(8);
   const shared = [
     'tokenStarts',
     'tokenWords',
@@ -213,12 +208,13 @@ export function writePlan(ctx: Context<MedldaOptions>): Omit<MedldaState, 'count
   arena.i32.set([topics, row, classes.length, ...shared, ...threadArrays], scratch.at / 4);
   arena.f64.set([alpha, beta, beta * words, cost, margin], scratch.at / 8 + 10);
   writeAddress(arena, scratch.at + 120, options.sets);
-  return { plan: scratch.at, random: random!, system: system!, work: work! };
+  return { plan: scratch.at, random: random!, work: work! };
 }
 
-export const createState = (
-  ctx: Context<MedldaOptions> & Pick<MedldaContext, 'worker'>,
-): MedldaState => ({ ...writePlan(ctx), counts: resetCounts(ctx, wordCountBytes(ctx)) });
+export const createState = (ctx: Context<MedldaOptions>): MedldaState => ({
+  ...writePlan(ctx),
+  perWord: allocateWorkerCounts(ctx),
+});
 
 /** The i32 index in a plan that holds the address of n_k. */
 export const planTotals = 8;

@@ -9,13 +9,13 @@
 // documents stay where they are and word blocks rotate.
 //
 // Random numbers depend on (seed, round, part or class), copies are added in the order of parts, and systems are
-// summed in the order of documents: the result does not depend on threads or hosts.
+// summed in a fixed tree over the parts: the result does not depend on threads or hosts.
 //
 // A run can resume after any pass: see checkpointBuffers.
 import { assert } from '../../../base/assert.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { defineProgram } from '../../../engine/program/program.ts';
-import { sumCounts } from '../../core/parallel/host-counts.ts';
+import { ranges } from '../../../engine/scheduler/rotation.ts';
 import {
   balanceByCost,
   blockConflict,
@@ -24,6 +24,7 @@ import {
   onHosts,
   onParts,
   onStratum,
+  onWorkers,
   definePhases,
   runPhase,
   type PhaseRunner,
@@ -35,7 +36,7 @@ import { partDocumentRange } from '../lda/windows.ts';
 import { partitionWords, exportCounts, computeTopicLikelihood } from './counts.ts';
 import {
   checkpointBuffers,
-  classesPerStep,
+  classesPerGroup,
   medldaBuffers,
   writePlan,
   createState,
@@ -48,38 +49,25 @@ import {
   type MedldaOptions,
   type MedldaState,
 } from './layout.ts';
-import { type PhaseResult, type WeightArgs, phases } from './worker.ts';
+import { hostClasses, type WeightArgs } from './weights.ts';
+import { type PhaseResult, phases } from './worker.ts';
 
 type Scheduler = Scheduling<MedldaOptions, PhaseResult>;
 
 type Walk<T> = Walking<T, PhaseResult>;
 
-/**
- * Draws the weights of all classes. Each class needs a K × K system, summed over all documents in order. With several
- * hosts, the system is passed from host to host: each adds its documents, and the last one draws. A host works on L
- * classes at a time:
- *
- *   step 0     step 1     step 2     step 3
- *   host 0: A  host 0: B  host 0: C            A, B, C: groups of L classes. Documents are added in the
- *              host 1: A  host 1: B  host 1: C same order as on a single host.
- */
-function* drawAllWeights(ctx: Scheduler, draw: WeightArgs): Walk<void> {
-  const { hosts } = ctx;
+const run: PhaseRunner<typeof phases, PhaseResult> = runPhase;
+
+/** Draws the weights of all classes, group by group. */
+function* drawAllWeights(ctx: Scheduler, draw: Omit<WeightArgs, 'classes'>): Walk<void> {
   const { length } = asCorpus(ctx.data).classes;
-  const group = hosts.length === 1 ? length : classesPerStep(ctx, length);
-  const groups = Math.ceil(length / group);
-  for (let step = 0; step < groups + hosts.length - 1; step++) {
-    const classes = balanceByCost(ctx, (host) => {
-      const at = step - host;
-      if (at < 0 || at >= groups) return [];
-      return rangeItems({ first: at * group, last: Math.min(length, (at + 1) * group) });
-    });
-    yield* runPhase('weights', classes, draw);
+  for (const classes of ranges(length, Math.ceil(length / classesPerGroup(ctx)))) {
+    yield* run('sumSystems', onWorkers(ctx), classes);
+    const owned = (host: number) => rangeItems(hostClasses(classes, ctx.hosts.length, host));
+    yield* run('weights', balanceByCost(ctx, owned), { ...draw, classes });
   }
   ctx.share('eta', 0, length * tableRowBytes(ctx.options));
 }
-
-const run: PhaseRunner<typeof phases, PhaseResult> = runPhase;
 
 const total = (counts: readonly PhaseResult[]) =>
   counts.reduce<number>((sum, count) => sum + count!, 0);
@@ -88,7 +76,7 @@ const total = (counts: readonly PhaseResult[]) =>
 function* prepare(ctx: Scheduler): Walk<void> {
   const tokens = yield* run('count', onHosts(ctx));
   assert(total(tokens) === asCorpus(ctx.data).tokens, 'a corpus has as many tokens as it says');
-  yield* sumCounts(ctx);
+  yield* run('sumWordCounts', onWorkers(ctx));
   partitionWords(ctx);
   const tokenOffsets = tokens.map((_, host) => total(tokens.slice(0, host)));
   yield* run('place', onHosts(ctx), { tokenOffsets });
@@ -211,7 +199,6 @@ function* steps(ctx: Scheduler): Walk<void> {
 export const medldaRotation = defineProgram({
   name: 'medlda-rotation',
   buffers: medldaBuffers,
-  pieces: () => ({ counts: 1 }),
   scratchBytes: stateBytes,
   start: createState,
   conflict: ({ partitions: grid }, a, b) =>

@@ -1,68 +1,26 @@
-// The workers' side of medlda: draws topics of a block, λ of a part's documents, and η of a class.
+// The workers' side of medlda: draws topics of a block and λ of a part's documents. η is in weights.ts.
 import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { writeAddress } from '../../../engine/memory/address.ts';
-import { addCounts } from '../../core/parallel/host-counts.ts';
-import { hostOfWorker, firstWorkerOfPart } from '../../core/parallel/phases.ts';
+import { firstWorkerOfPart } from '../../core/parallel/phases.ts';
 import { blockStart, asCorpus, sumCells, partSumsAddress } from '../lda/layout.ts';
 import { partDocumentRange } from '../lda/windows.ts';
-import { countLocalWords, localDocumentRange, writeLocalTokens } from './counts.ts';
+import { sumWordCounts } from '../shared/word-counts.ts';
+import { countLocalWords, writeLocalTokens } from './counts.ts';
 import {
   splitIntoCalls,
-  wordCountBytes,
-  classesPerStep,
   planTotals,
   tableRowBytes,
   createRandomStream,
   sumFields,
-  systemBytes,
   tokenStart,
   type MedldaContext,
 } from './layout.ts';
+import { drawWeights, sumSystems } from './weights.ts';
 import { call } from '../../core/parallel/call.ts';
 
 /** A phase's result. `count` returns the number of tokens, `sample` the changed tokens, `lambda` the lost counts. */
 export type PhaseResult = number | void;
-
-export type WeightArgs = {
-  /** True if η is added to the saved mean. */
-  readonly addsToMean: boolean;
-  /** Number of the round, which selects the random numbers. */
-  readonly round: number;
-};
-
-/** Address of class t's K × K system. With several hosts, `skip` is its byte offset in the buffer they exchange. */
-function locateSystem(ctx: MedldaContext, t: number) {
-  const { hosts, options, state } = ctx;
-  if (hosts.length === 1) return { system: state.system, skip: 0 };
-  const groupSize = classesPerStep(ctx, asCorpus(ctx.data).classes.length);
-  const slot = (Math.floor(t / groupSize) % hosts.length) * groupSize + (t % groupSize);
-  const skip = slot * systemBytes(options);
-  return { system: ctx.buffer('systems') + skip, skip };
-}
-
-/** Adds this host's documents to the system of class t; the last host draws η. */
-function drawWeights(ctx: MedldaContext, t: number, { round, addsToMean }: WeightArgs): void {
-  const { kernels, arena, state, options, hosts } = ctx;
-  const { plan, work, random } = state;
-  const { topics } = options;
-  const host = hostOfWorker(ctx, ctx.worker);
-  const { system, skip } = locateSystem(ctx, t);
-  const rightHandSide = system + topics * topics * 8;
-  for (const { first, last } of splitIntoCalls(ctx, localDocumentRange(ctx))) {
-    kernels.medlda_system(t, first, last, plan, system, rightHandSide, work);
-  }
-  const next = hosts[host + 1];
-  if (next !== undefined) return ctx.share('systems', skip, systemBytes(options), next.first);
-  assert(kernels.cholesky(topics, system) === 0, 'medlda: I + Σ z̄ z̄ᵀ c² / λ is positive');
-  const prng = createRandomStream(ctx, round, t);
-  arena.i32.set([prng.uint32(), prng.uint32()], random / 4);
-  const sumsOffset = t * topics * 8;
-  const sums = addsToMean ? ctx.buffer('etaSums') + sumsOffset : 0;
-  kernels.medlda_weights(t, plan, system, rightHandSide, sums, work, random);
-  ctx.share('eta', t * tableRowBytes(options), tableRowBytes(options));
-  if (addsToMean) ctx.share('etaSums', sumsOffset, topics * 8);
-}
 
 type SampleArgs = {
   readonly isFirstPass: boolean;
@@ -221,10 +179,11 @@ export function gather(ctx: MedldaContext, part: number): void {
 
 export const phases = {
   count: countLocalWords,
-  addCounts: (ctx: MedldaContext, host: number) => addCounts(ctx, host, wordCountBytes(ctx)),
+  sumWordCounts,
   place: writeLocalTokens,
   sample: sampleBlock,
   lambda: drawLambda,
+  sumSystems,
   weights: drawWeights,
   collect,
   gather,

@@ -8,7 +8,7 @@
 import { collective } from '../../../base/collective.ts';
 import { allocateZeros, type KernelMemory } from './arena-topics.ts';
 import { runInference, type InferenceInput } from './run-inference.ts';
-import { rankTopWords } from './words.ts';
+import { rankTopWordsAcrossHosts } from './words.ts';
 
 /** Number of top words per topic that coherence is computed on. */
 const coherenceWords = 10;
@@ -89,7 +89,7 @@ export async function computeCoherence(
   return collective(session.world, 'coherence', async (comm) => {
     const { host } = session;
     const { words, topics } = placed.model;
-    const best = await rankTopWords(host, placed, { top });
+    const best = await rankTopWordsAcrossHosts(host, placed, { top, comm });
     const lists = Array.from({ length: topics }, (_, k) => best(k).map(({ item }) => item));
     const pairs = buildPairIndex(host, words, lists, top);
     await runInference(inference, { kind: 'cooccurrence', ...pairs });

@@ -6,6 +6,7 @@
 //               skipped whenever λ < 1
 //
 // and its documents, by θ_dk.
+import type { Communicator } from '../../../base/collective.ts';
 import type { DocTopics } from './trained-topics.ts';
 import {
   withArenaScope,
@@ -96,6 +97,23 @@ export function rankTopWords(
       toGlobalIndices(first);
     });
   });
+}
+
+/** The top words of topics, on all hosts. If the words are distributed, the hosts merge their lists. */
+export async function rankTopWordsAcrossHosts(
+  memory: KernelMemory,
+  placed: ArenaTopics,
+  { comm, ...ranking }: WordRanking & { readonly comm: Communicator },
+): Promise<RankedLists> {
+  const local = await rankTopWords(memory, placed, ranking);
+  if (placed.model.first === undefined) return local;
+  const length = ranking.chosen?.length ?? placed.model.topics;
+  const perHost = await comm.allGather(Array.from({ length }, (_, list) => local(list)));
+  return (list) =>
+    perHost
+      .flatMap((lists) => lists[list]!)
+      .sort((a, b) => b.score - a.score || a.item - b.item)
+      .slice(0, ranking.top);
 }
 
 /**

@@ -13,7 +13,12 @@ import { buildPageData, type PageContent } from './page-data.ts';
 import { choosePeriods, computeTimeline } from './periods.ts';
 import type { KernelMemory } from '../arena-topics.ts';
 import { relevanceLambda } from '../relevance.ts';
-import { rankTopWords, type RankedLists } from '../words.ts';
+import {
+  rankTopWords,
+  rankTopWordsAcrossHosts,
+  type RankedLists,
+  type WordRanking,
+} from '../words.ts';
 import {
   sortTopicsBySize,
   listDocumentDates,
@@ -46,51 +51,25 @@ export type TableSpec = { readonly show: number; readonly words: number; readonl
 
 const defaultTableSpec: TableSpec = { show: 20, words: 12, lambda: relevanceLambda };
 
-/** Returns the best words of a topic, given its row in the table. */
-type TopWordsLookup = (index: number) => readonly number[];
-
 const listShownTopics = (trained: NamedTopics, { show }: TableSpec) =>
   sortTopicsBySize(trained).slice(0, show);
 
-function rankWords(
-  memory: KernelMemory,
-  trained: NamedTopics,
-  spec: TableSpec,
-): Promise<RankedLists> {
-  const { placed } = trained;
-  const { words: top, lambda } = spec;
-  return rankTopWords(memory, placed, { top, lambda, chosen: listShownTopics(trained, spec) });
-}
-
-/** Ranks words on several hosts: each host ranks its own words, and the lists are merged. */
-async function rankWordsAcrossHosts(
-  { host, world }: Session,
-  trained: NamedTopics,
-): Promise<TopWordsLookup> {
-  const ranked = await rankWords(host, trained, defaultTableSpec);
-  const localLists = listShownTopics(trained, defaultTableSpec).map((_, index) =>
-    ranked(index).map(({ item: word, score }) => ({ word, score })),
-  );
-  const perHost = await collective(world, 'top words', (comm) => comm.allGather(localLists));
-  return (index) => {
-    const best = perHost
-      .flatMap((lists) => lists[index]!)
-      .sort((a, b) => b.score - a.score || a.word - b.word);
-    return best.slice(0, defaultTableSpec.words).map(({ word }) => word);
-  };
-}
+const toWordRanking = (trained: NamedTopics, spec: TableSpec): WordRanking => ({
+  top: spec.words,
+  lambda: spec.lambda,
+  chosen: listShownTopics(trained, spec),
+});
 
 /** The rows of the table: the largest topics, with words by relevance, and shares over time if documents have dates. */
 export async function buildTopicRows(
   memory: KernelMemory,
   trained: NamedTopics,
   spec = defaultTableSpec,
-  getTopWords?: TopWordsLookup,
+  topWords?: RankedLists,
 ): Promise<TopicsSummary> {
   const { placed, documents } = trained;
   const { totals } = placed.model;
-  const ranked = getTopWords ? undefined : await rankWords(memory, trained, spec);
-  const best = getTopWords ?? ((index) => ranked!(index).map(({ item }) => item));
+  const best = topWords ?? (await rankTopWords(memory, placed, toWordRanking(trained, spec)));
   const dates = listDocumentDates(trained);
   const periods = choosePeriods(dates, maxSparklineWidth);
   const meanShare =
@@ -102,7 +81,7 @@ export async function buildTopicRows(
     return {
       topic,
       share: totals[topic]! / Math.max(1, placed.tokens),
-      words: best(index).map((word) => formatWord(trained, word)),
+      words: best(index).map(({ item }) => formatWord(trained, item)),
       ...(overTime !== undefined && { overTime }),
     };
   });
@@ -182,11 +161,18 @@ export async function reportTopics(
   trained: NamedTopics,
   page: PageRequest | undefined,
 ): Promise<TopicsSummary | undefined> {
-  const data = await gatherNamesAndDates(session, trained.data);
-  const isSharded = trained.placed.model.first !== undefined;
-  const getTopWords = isSharded ? await rankWordsAcrossHosts(session, trained) : undefined;
-  if (session.world.rank > 0) return undefined;
+  const { host, world } = session;
+  const { placed } = trained;
+  const isSharded = placed.model.first !== undefined;
+  const data = isSharded ? trained.data : await gatherNamesAndDates(session, trained.data);
+  const ranking = toWordRanking(trained, defaultTableSpec);
+  const topWords = isSharded
+    ? await collective(world, 'top words', (comm) =>
+        rankTopWordsAcrossHosts(host, placed, { ...ranking, comm }),
+      )
+    : undefined;
+  if (world.rank > 0) return undefined;
   const whole = { ...trained, data };
-  const table = await buildTopicRows(session.host, whole, defaultTableSpec, getTopWords);
+  const table = await buildTopicRows(host, whole, defaultTableSpec, topWords);
   return page === undefined ? table : { ...table, ...(await writePage(session, whole, page)) };
 }
