@@ -19,6 +19,8 @@ export type World = {
   readonly size: number;
   /** Worker threads of every host, by rank. */
   readonly threads: readonly number[];
+  /** True if some hosts compete for the cores of one machine. */
+  readonly sharesCores?: boolean;
   /** Number of partitions, if a resumed state or the model's `cutBy` has set it. */
   readonly partitions?: number;
   /**

@@ -27,6 +27,7 @@ import type { VirtualRun } from '../engine/simulator/simulated-runs.ts';
 import type { SamplesOptions, TableOptions } from '../data/load/sample-options.ts';
 import type { CorpusOptions, TextOptions } from '../data/corpus/options.ts';
 import type { OpenOptions } from '../data/tasks.ts';
+import type { ScalingPrediction } from './scaling/prediction.ts';
 import type { HoldoutSpec, HoldoutEvaluation } from './holdout-types.ts';
 
 export type InputOptions = FileFormatOptions & {
@@ -164,6 +165,8 @@ export type SimulateJob = {
   readonly policies: readonly Policy[];
   /** Target objective. Default: slightly above the final objective of bsp. */
   readonly objective: number | undefined;
+  /** Also predict the real time of the training on 1 to 64 hosts. */
+  readonly predicts?: boolean;
 };
 
 export type InspectJob = {
@@ -268,6 +271,16 @@ export type JobEvent =
   /** Predictions for standard output. */
   | { readonly kind: 'output'; readonly text: string };
 
+/** Shares of a run's time that add up to 1. */
+export type TimeShares = Readonly<
+  Record<'loading' | 'computing' | 'communication' | 'waiting', number>
+> & {
+  /** Some hosts compete for the cores of one machine. */
+  readonly sharedCores: boolean;
+  /** Rank 0 did all the work. */
+  readonly trainedAlone: boolean;
+};
+
 export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   readonly model: string;
   readonly threads: number;
@@ -276,6 +289,8 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   readonly staleness: number;
   readonly seed: number;
   readonly seconds: { readonly load: number; readonly train: number; readonly total: number };
+  /** On several hosts: where the time went. */
+  readonly timeShares?: TimeShares;
   readonly memoryBytesMax: number;
   readonly bytesSent: number;
   /** Traffic of this host with each of the others. */
@@ -332,6 +347,7 @@ export type SimulateDone = Pick<SimulateJob, 'hosts' | 'threads' | 'seed'> & {
   readonly pushMs: number;
   readonly measuredPushMs: number;
   readonly policies: readonly SimulatedPolicy[];
+  readonly prediction?: ScalingPrediction;
   /** Hash of all policies' traces: equal for equal seeds. */
   readonly traceHash: string;
 };

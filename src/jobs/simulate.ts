@@ -1,5 +1,5 @@
 // The simulate job: runs one training under several policies, each on the same simulated hosts. The job's real code
-// runs; only the time of pushes and of the network is virtual.
+// runs; only the time of pushes and of the network is virtual. It may also predict real times: scaling/predict.ts.
 import { createHash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { createInlineLoader } from './inline-host.ts';
@@ -19,6 +19,7 @@ import {
 import { defaultSendOptions } from '../engine/runtime/plan.ts';
 import type { JobHost } from '../engine/supervisor/host.ts';
 import type { JobHooks, SimulatedPolicy, SimulateDone, SimulateJob, TrainDone } from './job.ts';
+import { predictScaling } from './scaling/predict.ts';
 import { trainJob } from './train.ts';
 
 /** The default target objective, as a multiple of the final objective of bsp. */
@@ -27,9 +28,11 @@ const targetShare = 1.001;
 /** Reports of one pass, which is complete when all partitions have reported. */
 type Pass = { seconds: number; loss: number; rows: number };
 
+type JoinedRuns = Omit<VirtualRun, 'busiest' | 'schedulerMs'>;
+
 type Simulated = {
   readonly done: TrainDone;
-  readonly run: VirtualRun;
+  readonly run: JoinedRuns;
   readonly passes: Pass[];
   readonly objectives: readonly ObjectivePoint[];
   /** True if the programs have a schedule. The result is then the same under every policy. */
@@ -81,7 +84,7 @@ function combineHashes(traceHashes: readonly string[]): string {
 }
 
 /** Combines consecutive runs. */
-function joinRuns(runs: readonly VirtualRun[]): VirtualRun {
+function joinRuns(runs: readonly VirtualRun[]): JoinedRuns {
   const [first] = runs;
   if (first !== undefined && runs.length === 1) return first;
   const seconds = sumValues(runs.map((run) => run.seconds));
@@ -227,6 +230,7 @@ function median(values: readonly number[]): number {
 
 /** bsp comes first, because the others are compared with it. */
 function orderPolicies({ policies, objective }: SimulateJob): readonly Policy[] {
+  if (policies.length === 0) return [];
   const bsp: Policy = { consistency: 'bsp', staleness: 0 };
   const others = policies.filter(({ consistency }) => consistency !== 'bsp');
   const includesBsp = others.length < policies.length || objective === undefined;
@@ -239,6 +243,7 @@ function orderPolicies({ policies, objective }: SimulateJob): readonly Policy[] 
  * @throws ERR_CONFIG for a model whose program does not run on all hosts; errors of the job
  */
 export async function simulateJob(job: SimulateJob, hooks: JobHooks): Promise<SimulateDone> {
+  const startMs = performance.now();
   const cluster = createCluster(job);
   setMaxListeners(0, hooks.signal); // each host listens
   // No fused multiply-add: it differs between machines, so traces would not be comparable.
@@ -262,7 +267,10 @@ export async function simulateJob(job: SimulateJob, hooks: JobHooks): Promise<Si
     break;
   }
   const target = job.objective ?? computeDefaultTarget(rows);
+  const prediction =
+    job.predicts === true && (await predictScaling(job, hooks, { startMs, memories }));
   return {
+    ...(prediction && { prediction }),
     model: job.train.model,
     hosts: job.hosts,
     threads: job.threads,

@@ -10,7 +10,7 @@ import type { Host, JobHost } from '../engine/supervisor/host.ts';
 import { toPortableJob } from './job-files.ts';
 import { asThreadedHost } from './job-host.ts';
 import type { ResumeInfo, Checkpoint } from './checkpoint/checkpoint.ts';
-import type { JobHooks, TrainDone, Trained, TrainJob } from './job.ts';
+import type { JobHooks, TimeShares, TrainDone, Trained, TrainJob } from './job.ts';
 import { summarizeData } from './data-summary.ts';
 import type { Trainable } from './training-data.ts';
 import type { ModelSaver } from './model-saver.ts';
@@ -74,6 +74,28 @@ async function readTraffic(host: JobHost): Promise<Pick<TrainDone, 'bytesSent' |
   return { bytesSent: links.reduce((sum, link) => sum + link.bytesSent, 0), links };
 }
 
+/** Splits the time of a job that has joined other hosts. Undefined for any other. */
+function computeTimeShares({
+  host,
+  world,
+  startMs,
+  loadedMs,
+}: LoadedTraining): TimeShares | undefined {
+  const idle = host.takeIdleTime?.();
+  if (idle === undefined || host.world.size === 1) return undefined;
+  const totalMs = performance.now() - startMs;
+  const loading = (loadedMs - startMs) / totalMs;
+  const [communication, waiting] = [idle.communicationMs / totalMs, idle.waitingMs / totalMs];
+  return {
+    loading,
+    computing: Math.max(0, 1 - loading - communication - waiting),
+    communication,
+    waiting,
+    sharedCores: host.world.sharesCores === true,
+    trainedAlone: world.size === 1,
+  };
+}
+
 /** The result, without times and hash. */
 async function summarizeResult(
   { job, model, data, world, chosen }: LoadedTraining,
@@ -122,8 +144,10 @@ export async function finishTraining(
     const traffic = await readTraffic(host);
     allHooks.onEvent({ kind: 'finished' });
     const { modelHash, out } = saved ?? (await save());
+    const timeShares = computeTimeShares(loaded);
     return {
       ...summary,
+      ...(timeShares && { timeShares }),
       seconds: {
         load: seconds(startMs, loadedMs),
         train: seconds(loadedMs, trainedMs),

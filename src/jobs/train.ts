@@ -172,6 +172,7 @@ async function trainOnHost(
   const folders: LoadRequest['folders'] = [];
   const trainOn = async (loaded: LoadedTraining) => {
     const { host } = loaded;
+    host.takeIdleTime?.(); // Waits so far count as loading.
     const kernels = chooseVariant({ reproducible, check });
     const checkpoint = await maybeOpenCheckpoint(loaded, kernels);
     if (checkpoint !== undefined) {

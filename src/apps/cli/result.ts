@@ -21,6 +21,7 @@ import { formatPairs, metricRows, type OutputStyle } from './results/text-layout
 import { formatPreview } from './results/preview.ts';
 import { formatRanking, withoutRanking } from './results/ranking.ts';
 import { formatReport, formatTargets } from './results/report.ts';
+import { formatPrediction } from './results/scaling.ts';
 import { formatTopicListing } from './results/topics.ts';
 import { formatTraining } from './results/training.ts';
 import { formatWrittenFiles } from './results/written.ts';
@@ -44,6 +45,10 @@ function formatReplay({ model, hosts, objective, modelHash, runs }: ReplayDone):
 
 function formatSimulation(done: SimulateDone): string {
   const { hosts, threads, seed, target, policies, pushMs, measuredPushMs, traceHash } = done;
+  const threadsText = `${threads} ${threads === 1 ? 'thread' : 'threads'}`;
+  const predicted = done.prediction && formatPrediction(done.prediction, threadsText);
+  // No policy changes a program with a schedule, so there is nothing to compare.
+  if (predicted !== undefined && policies.length <= 1) return predicted;
   const bsp = policies.find(({ consistency }) => consistency === 'bsp')?.secondsToObjective;
   const rows = policies.map((row) => {
     const { secondsToObjective: to } = row;
@@ -60,7 +65,6 @@ function formatSimulation(done: SimulateDone): string {
     ];
   });
   const head = ['policy', 'to objective', '/ bsp', 'in all', 'objective', 'clocks', 'staleness'];
-  const threadsText = `${threads} ${threads === 1 ? 'thread' : 'threads'}`;
   const hasReport = policies.some(({ objectives }) => objectives.length > 0);
   const what = hasReport ? 'an objective' : 'a mean loss';
   const goal = target === null ? 'no losses reported' : `to ${what} of ${formatNumber(target)}`;
@@ -70,6 +74,7 @@ function formatSimulation(done: SimulateDone): string {
     formatTable([[...head, 'waited', 'sent per host'], ...rows]),
     `  times are virtual: a push takes ${formatNumber(pushMs)} ms, one really took ${real} here\n`,
     `  trace ${traceHash}\n`,
+    predicted === undefined ? '' : `\n${predicted}`,
   ].join('');
 }
 

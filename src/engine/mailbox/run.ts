@@ -4,6 +4,7 @@
 //   notifier (workers)   ─┐
 //   packets (sockets)    ─┼──▶ participant ──▶ outbox ──▶ links
 //   timer (budget, idle) ─┘
+import { performance } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import { fromFault, toFault, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -25,6 +26,8 @@ export type MailboxSummary = {
   readonly stopped: boolean;
   /** Bytes of rows that were sent, by table. */
   readonly tableBytes: readonly number[];
+  /** Time that the mailbox's thread was not idle. */
+  readonly busyMs?: number;
   /** In a recorded run: the inputs of the server node. */
   readonly inputs?: Uint8Array;
   /** The reason why the run ended, if it came from another host. */
@@ -89,6 +92,7 @@ export async function runMailbox(
   control.setActivity(thread, 'waitingForClocks');
   const participant = createParticipant(actor, cluster, network);
   const notifier = createNotifier(arena.i32, control);
+  const utilization = performance.eventLoopUtilization();
   control.attend();
   onStart(participant);
   const { guarded, getFailure } = connect(participant, dispatcher, { control, run: cluster.run });
@@ -113,7 +117,8 @@ export async function runMailbox(
       if (failure !== undefined) return { clocks, stopped: true, tableBytes, fault: failure.fault };
       if (participant.finished) {
         const inputs = participant.inputs?.();
-        return { clocks, stopped: false, tableBytes, ...(inputs && { inputs }) };
+        const busyMs = performance.eventLoopUtilization(utilization).active;
+        return { clocks, stopped: false, tableBytes, busyMs, ...(inputs && { inputs }) };
       }
       const sleepMs = cluster.sending.early ? idleMs : limits.gateWaitMs;
       const waitMs = participant.waitMs ?? sleepMs;

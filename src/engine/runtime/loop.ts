@@ -18,22 +18,26 @@ export type Loop<Summary> = {
 
 /** Runs a loop to its end, or until the run is stopped. Blocks its thread. */
 export function runLoop<Summary>(
-  { control, thread, gauge, nowMs }: ProgramActorContext,
+  { control, thread, gauge, nowMs, plan }: ProgramActorContext,
   loop: Loop<Summary>,
-): Summary {
+): Summary & { readonly waitedMs: number } {
+  const isTimed = gauge !== undefined || plan.cluster !== undefined;
+  let waitedMs = 0;
   try {
     for (const step of loop.steps) {
       if (control.stopped()) throw new Stopped();
       if (step.kind !== 'wait') continue;
       control.setActivity(thread, step.activity);
       if (step.activity === 'waitingForClocks') control.callForWait(thread);
-      const sinceMs = gauge ? nowMs() : 0;
+      const sinceMs = isTimed ? nowMs() : 0;
       control.waitUntil(step.isReady);
-      gauge?.waited(nowMs() - sinceMs);
+      const ms = isTimed ? nowMs() - sinceMs : 0;
+      waitedMs += ms;
+      gauge?.waited(ms);
     }
   } catch (thrown) {
     if (!(thrown instanceof Stopped)) throw thrown;
-    return loop.summary(true);
+    return { ...loop.summary(true), waitedMs };
   }
-  return loop.summary(false);
+  return { ...loop.summary(false), waitedMs };
 }

@@ -9,6 +9,7 @@
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { ProgramActorContext } from './context.ts';
+import { addIdleTimes, noIdleTime, splitClock, type IdleTime } from './idle-time.ts';
 import { runLoop, type Loop, type Step } from './loop.ts';
 import { createScheduleContext } from './scheduled/context.ts';
 import {
@@ -22,6 +23,8 @@ export type SchedulerSummary = {
   readonly stopped: boolean;
   /** Audited runs: number of concurrent pairs that were checked against the program's conflict rule. */
   readonly auditedPairs: number | undefined;
+  /** On several hosts. */
+  readonly idleTime: IdleTime;
 };
 
 /** After this many consecutive clocks without work, the program is taken to loop forever. */
@@ -45,6 +48,31 @@ function checkWorks(works: readonly unknown[], workers: number): void {
   }
 }
 
+/** Counts consecutive clocks without work. @throws ERR_PROGRAM if there are too many */
+function countIdleClocks(before: number, works: readonly unknown[]): number {
+  if (works.length > 0) return 0;
+  if (before < idleMax) return before + 1;
+  const rule = `schedule has handed out no work for ${idleMax} clocks`;
+  throw new SystemError('ERR_PROGRAM', `${rule}\nto end the run, return undefined`);
+}
+
+/** Accounts for the time between the ends of consecutive clocks. */
+function createIdleAccount({ plan, nowMs }: ProgramActorContext) {
+  let [total, lastMs, waitsSinceMs] = [noIdleTime, nowMs(), 0];
+  const workers = plan.cluster?.workers;
+  return {
+    total: () => total,
+    beginWait: () => void (waitsSinceMs = workers === undefined ? 0 : nowMs()),
+    endClock(reports: readonly PushResult[]): void {
+      if (workers === undefined) return;
+      const times = { workers, clockMs: nowMs() - lastMs, schedulerMs: waitsSinceMs - lastMs };
+      const pushesMs = reports.map(({ pushMs }) => pushMs);
+      total = addIdleTimes(total, splitClock(pushesMs, times));
+      lastMs += times.clockMs;
+    },
+  };
+}
+
 /** The scheduler's loop, as a generator (loop.ts). */
 export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerSummary> {
   const { control, thread, plan } = actor;
@@ -63,10 +91,9 @@ export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerS
       pulled = later;
     },
   });
-  const workers = plan.cluster
-    ? createClusterWorkerChannels(actor)
-    : createLocalWorkerChannels(actor);
+  const workers = (plan.cluster ? createClusterWorkerChannels : createLocalWorkerChannels)(actor);
 
+  const account = createIdleAccount(actor);
   /** Schedules and sends the next clock's work. Returns false if there is none. */
   const schedule = (): boolean => {
     clock = pulled + inFlight.length;
@@ -74,18 +101,16 @@ export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerS
     program.foldLocal();
     if (works === undefined) return false;
     checkWorks(works, program.workers);
-    idle = works.length === 0 ? idle + 1 : 0;
-    if (idle > idleMax) {
-      const rule = `schedule has handed out no work for ${idleMax} clocks`;
-      throw new SystemError('ERR_PROGRAM', `${rule}\nto end the run, return undefined`);
-    }
+    idle = countIdleClocks(idle, works);
     workers.send(works, clock, program.shared());
     inFlight.push(works.length);
     return true;
   };
   function* pullOldest(count: number): Generator<Step, void> {
     let reports: readonly PushResult[] | undefined;
+    account.beginWait();
     yield wait(() => (reports = workers.collect(count, pulled)) !== undefined);
+    account.endClock(reports ?? []);
     control.setActivity(thread, 'scheduling');
     clock = pulled;
     program.pull(reports ?? []);
@@ -109,7 +134,12 @@ export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerS
   }
   return {
     steps: run(),
-    summary: (stopped) => ({ clocks: pulled, stopped, auditedPairs: program.auditedPairs() }),
+    summary: (stopped) => ({
+      clocks: pulled,
+      stopped,
+      auditedPairs: program.auditedPairs(),
+      idleTime: account.total(),
+    }),
   };
 }
 

@@ -37,6 +37,8 @@ export type SimulatedHostOptions = ActorEnvironment & {
   readonly slowdowns: readonly Slowdown[];
   /** Virtual duration of a partition's push on a host that is not slow, in ms. */
   pushMs(worker: number, clock: number, partition: number): number;
+  /** With this clock, a push takes the real time that its worker has computed since the last one, not `pushMs`. */
+  readonly realNowMs?: (() => number) | undefined;
   readonly tuning?: NodeTuning;
   /** Called after events that may end the run. */
   changed?(): void;
@@ -49,6 +51,8 @@ type Actor<Summary = WorkerSummary | SchedulerSummary> = Loop<Summary> & {
   /** Time when the actor began to wait. */
   sinceMs: number;
   waitedMs: number;
+  /** Real time of the steps since the last push. */
+  computedMs: number;
   done: boolean;
 };
 
@@ -108,6 +112,7 @@ export class SimulatedHost implements NetworkListener {
       isReady: () => true,
       sinceMs: time.nowMs,
       waitedMs: 0,
+      computedMs: 0,
       done: false,
     });
     const createWorker = (thread: number) =>
@@ -199,6 +204,11 @@ export class SimulatedHost implements NetworkListener {
     return this.#workers.reduce((sum, { waitedMs }) => sum + waitedMs, 0);
   }
 
+  /** Real time that the scheduler has computed. It takes no virtual time. */
+  get schedulerMs(): number {
+    return this.#scheduler?.computedMs ?? 0;
+  }
+
   /** Bytes of rows sent, by table. */
   get tableBytes(): readonly number[] {
     return this.#participant?.tableBytes ?? [];
@@ -276,11 +286,14 @@ export class SimulatedHost implements NetworkListener {
     const { time } = this.#options;
     actor.waitedMs += time.nowMs - actor.sinceMs;
     const { program } = this.#options.request;
+    const { realNowMs } = this.#options;
+    const startMs = realNowMs?.() ?? 0;
     const { value, done } = runActorStep(
       program,
       () => this.#describeActor(index),
       () => actor.steps.next(),
     );
+    actor.computedMs += (realNowMs?.() ?? 0) - startMs;
     if (done === true || value === undefined) {
       actor.done = true;
     } else if (value.kind === 'wait') {
@@ -288,7 +301,10 @@ export class SimulatedHost implements NetworkListener {
       actor.sinceMs = time.nowMs;
       this.#again = true; // the condition may be true by now
     } else if (value.kind === 'pushed') {
-      const cost = this.#options.pushMs(index, value.clock, value.partition);
+      const cost = realNowMs
+        ? actor.computedMs
+        : this.#options.pushMs(index, value.clock, value.partition);
+      actor.computedMs = 0;
       actor.processor.run(cost, `push ${this.#options.place.rank}.${index}`, () => {
         actor.sinceMs = time.nowMs;
         this.#guarded(() => this.#advance(actor, index));

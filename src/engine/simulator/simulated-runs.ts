@@ -6,6 +6,7 @@ import type { Event } from '../runtime/messages.ts';
 import { adoptTables } from '../runtime/created-tables.ts';
 import type { SendOptions } from '../runtime/plan.ts';
 import type { AnyProgram } from '../program/program.ts';
+import type { LinkStatistics } from '../transport/network.ts';
 import { drawTransientStragglers, type FaultPlan, type Slowdown } from './faults.ts';
 import type { TransientStraggler } from './options.ts';
 import { SimulatedHost } from './simulated-host.ts';
@@ -35,6 +36,10 @@ export type VirtualRun = {
   readonly waited: number;
   /** Mean number of bytes that a host has sent. */
   readonly bytesSent: number;
+  /** The most that a host has sent or received. */
+  readonly busiest: { readonly bytes: number; readonly packets: number };
+  /** Real time of the scheduler, which `seconds` does not include. */
+  readonly schedulerMs: number;
   readonly traceHash: string;
   /** Real durations of pushes, in ms. */
   readonly pushesMs: readonly number[];
@@ -44,6 +49,8 @@ export type SimulatedRunOptions = Cluster & {
   readonly module: WebAssembly.Module;
   readonly run: number;
   readonly signal: AbortSignal;
+  /** True if pushes take their real time, instead of `pushMs`. */
+  readonly measures?: boolean;
   /** True if the model is copied during the run. */
   readonly observes?: boolean;
   /** Receives reports of workers, with their virtual time. */
@@ -105,6 +112,7 @@ function createHost(options: SimulatedRunOptions, run: HostRun, state: RunState)
     place: { rank, size: threads.length, run: options.run, threads, sending },
     slowdowns: slowdowns.filter((slowdown) => slowdown.rank === rank),
     pushMs: () => pushMs,
+    realNowMs: options.measures === true ? () => performance.now() : undefined,
     ...(hooks.onKept && { keep: (snapshot) => hooks.onKept?.(snapshot) }),
     onEvent(event, thread) {
       onEvent(event, time.nowMs);
@@ -194,13 +202,22 @@ export async function simulateRun(
       pushesMs,
       lags: sumLags(results.map(({ stalenessHistogram }) => stalenessHistogram)),
       waited: endMs > 0 ? waitedMs / (workers * endMs) : 0,
-      bytesSent: sumBytesSent(network, threads.length) / threads.length,
+      ...summarizeTraffic(network, threads.length),
+      schedulerMs: hosts[0]?.schedulerMs ?? 0,
       traceHash: network.trace.hash,
     },
   };
 }
 
-function sumBytesSent(network: VirtualNetwork, size: number): number {
-  const links = Array.from({ length: size }, (_, rank) => network.host(rank)?.statistics() ?? []);
-  return links.flat().reduce((sum, link) => sum + link.bytesSent, 0);
+function summarizeTraffic(network: VirtualNetwork, size: number) {
+  const hosts = Array.from({ length: size }, (_, rank) => network.host(rank)?.statistics() ?? []);
+  const sumByHost = (field: keyof LinkStatistics) =>
+    hosts.map((links) => links.reduce((sum, link) => sum + link[field], 0));
+  return {
+    bytesSent: sumByHost('bytesSent').reduce((sum, bytes) => sum + bytes, 0) / size,
+    busiest: {
+      bytes: Math.max(...sumByHost('bytesSent'), ...sumByHost('bytesReceived')),
+      packets: Math.max(...sumByHost('packetsSent'), ...sumByHost('packetsReceived')),
+    },
+  };
 }

@@ -24,6 +24,7 @@ import {
   type RunRequest,
   type SendOptions,
 } from '../runtime/plan.ts';
+import type { IdleTime } from '../runtime/idle-time.ts';
 import { planLockOrder, type RunRecording } from '../runtime/record/run-recording.ts';
 import type { SchedulerSummary } from '../runtime/scheduler-loop.ts';
 import { openControl, type Control } from '../parameter-server/control.ts';
@@ -34,7 +35,13 @@ import { createTaskPool, type TaskPool } from './task-pool.ts';
 import { Membership } from './membership.ts';
 import type { Meters } from './meters.ts';
 import { Reporter } from './reporter.ts';
-import { toRunRecording, toRunResult, type RunResult, type Summary } from './run-result.ts';
+import {
+  findIdleTime,
+  toRunRecording,
+  toRunResult,
+  type RunResult,
+  type Summary,
+} from './run-result.ts';
 import { supervise, type Handle, type RunHooks } from './supervise.ts';
 import { takeThread, type Role } from './thread.ts';
 import { startOrThrow } from './thread-fault.ts';
@@ -85,7 +92,17 @@ export type JobHost = Pick<
   /** Undefined if the host has no workers for tasks. */
   errands(): TaskPool | undefined;
 } & Partial<
-    Pick<Host, 'endEarly' | 'arrived' | 'keepState' | 'endedBy' | 'report' | 'files' | 'workAlone'>
+    Pick<
+      Host,
+      | 'endEarly'
+      | 'arrived'
+      | 'keepState'
+      | 'endedBy'
+      | 'report'
+      | 'files'
+      | 'workAlone'
+      | 'takeIdleTime'
+    >
   >;
 
 export class Host {
@@ -205,6 +222,11 @@ export class Host {
     return this.#recordings;
   }
 
+  /** Time without computing since the last call; undefined if the host has not joined others. */
+  takeIdleTime(): IdleTime | undefined {
+    return this.#membership?.takeIdleTime();
+  }
+
   /** Traffic of the links so far. */
   async linkStatistics(): Promise<readonly LinkStatistics[]> {
     return (await this.#membership?.linkStatistics()) ?? [];
@@ -255,6 +277,7 @@ export class Host {
     if (this.#options.recording === true) {
       this.#recordings.push(toRunRecording(this.arena, plan, summaries));
     }
+    membership?.addIdleTime(findIdleTime(plan, summaries));
     const result = toRunResult(plan, summaries);
     this.#reporter?.end(result.tableBytes);
     return result;

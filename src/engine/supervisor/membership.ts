@@ -1,11 +1,14 @@
 // A host as a member of a job of several hosts: the supervisor's calls to its mailbox thread, from joining to leaving.
 import { proxy, transfer } from 'comlink';
+import { collective } from '../../base/collective.ts';
+import { detectPlacement, sharesCores } from '../../base/core-sharing.ts';
 import { fromFault, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
 import type { JoinOptions, JoinCallbacks, MailboxActor } from '../mailbox/actor.ts';
 import type { MailboxSummary } from '../mailbox/run.ts';
 import type { Outcome } from '../runtime/actor.ts';
+import { addIdleTimes, noIdleTime, type IdleTime } from '../runtime/idle-time.ts';
 import type { ClusterInfo, SendOptions } from '../runtime/plan.ts';
 import type { LinkStatistics } from '../transport/network.ts';
 import type { ActorHandle } from './actor-handle.ts';
@@ -17,6 +20,7 @@ export class Membership {
   readonly #sending: SendOptions;
   /** Number of the last run of all hosts. */
   #run = 0;
+  #idleTime = noIdleTime;
 
   constructor(mailbox: MailboxHandle, sending: SendOptions) {
     this.mailbox = mailbox;
@@ -33,15 +37,36 @@ export class Membership {
   /** @throws ERR_PEER_LOST naming the ranks that did not join; ERR_CONFIG when this host is refused */
   async join(mesh: JoinOptions, callbacks: JoinCallbacks): Promise<World> {
     const { threads } = await this.#call((actor) => actor.join(mesh, proxy(callbacks)));
-    return {
+    const world: World = {
       rank: mesh.rank,
       size: mesh.size,
       threads,
       // Buffers are transferred, not shared: V8 frees shared ones so late that gigabytes pile up while a model is saved.
-      allGather: (name, bytes, receivers) =>
-        this.#call((actor) => actor.gather(name, transfer(bytes, [bytes.buffer]), receivers)),
+      allGather: async (name, bytes, receivers) => {
+        const startMs = performance.now();
+        const all = await this.#call((actor) =>
+          actor.gather(name, transfer(bytes, [bytes.buffer]), receivers),
+        );
+        this.addIdleTime({ communicationMs: 0, waitingMs: performance.now() - startMs });
+        return all;
+      },
       readRemote: (path, from, bytes) => this.#call((actor) => actor.read(path, from, bytes)),
     };
+    const placements = await collective(world, 'cores', (comm) =>
+      comm.allGather(detectPlacement(mesh.threads)),
+    );
+    return { ...world, sharesCores: sharesCores(placements) };
+  }
+
+  /** Idle time since the last call, in runs and in gathers between them. */
+  takeIdleTime(): IdleTime {
+    const time = this.#idleTime;
+    this.#idleTime = noIdleTime;
+    return time;
+  }
+
+  addIdleTime(time: IdleTime): void {
+    this.#idleTime = addIdleTimes(this.#idleTime, time);
   }
 
   /** Numbers the next run of all hosts, and returns this host's topology. */

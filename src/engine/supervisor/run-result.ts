@@ -2,6 +2,7 @@
 import type { MailboxSummary } from '../mailbox/run.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { WorkerSummary } from '../runtime/data-parallel.ts';
+import { splitWaits, type IdleTime } from '../runtime/idle-time.ts';
 import type { RunPlan } from '../runtime/plan.ts';
 import { checkRecorded, type RunRecording } from '../runtime/record/run-recording.ts';
 import { readLockOrder } from '../runtime/record/lock-order.ts';
@@ -60,6 +61,17 @@ export function toRunResult(plan: RunPlan, outcomes: readonly Summary[]): RunRes
     auditedPairs,
     tableBytes,
   };
+}
+
+/** Idle time in a run on several hosts. Only rank 0 knows it for a scheduled run. */
+export function findIdleTime({ workers }: RunPlan, summaries: readonly Summary[]): IdleTime {
+  let [waitedMs, busyMs] = [0, 0];
+  for (const summary of summaries) {
+    if ('idleTime' in summary) return summary.idleTime;
+    if ('waitedMs' in summary) waitedMs += Number(summary.waitedMs);
+    if ('busyMs' in summary) busyMs = summary.busyMs ?? 0;
+  }
+  return splitWaits(waitedMs / workers, busyMs);
 }
 
 /** The recording of a run, from which `replay` repeats it. */

@@ -19,6 +19,9 @@ const example = 'for example perpetuum simulate --hosts 4 -- train mlr data.csv 
 const defaultPolicies = 'bsp,ssp:1,ssp:2,ssp:4,ssp:8,essp:1,essp:4,auto';
 const names: readonly Consistency[] = ['bsp', 'ssp', 'essp', 'async', 'auto'];
 
+/** Options that ask for the comparison of policies alone. */
+const policyOptions = ['only', 'straggler', 'push', 'objective', 'loss'] as const;
+
 /** Parses `essp:4`, or only a name. */
 function parsePolicy(word: string): Policy {
   const [name = '', staleness, ...rest] = word.split(':');
@@ -60,10 +63,14 @@ function checkSimulated({ job: { out }, watch }: TrainingRequest): void {
 
 export const simulate = defineWrapperCommand({
   name: 'simulate',
-  summary: 'compares policies on simulated hosts',
+  summary: 'predicts the time on 1 to 64 hosts; compares policies',
   usage: ['simulate [options] -- train MODEL …'],
   about: [
-    'Trains once for each policy, bsp first, in one process and one thread: the real program on the ' +
+    'Predicts whether more hosts will help: times the real training on 1, 2 and 8 simulated hosts, ' +
+      'for about 30 s each at most, and extrapolates to 64. The network is the loopback of this ' +
+      `machine, unless --bandwidth and --latency describe a slower one. ${policyOptions.map((name) => `--${name}`).join(', ')} ` +
+      'leave the prediction out.',
+    'It also trains once for each policy, bsp first, in one process and one thread: the real program on the ' +
       'real data, but the time of pushes and of the network is virtual. Every policy has the same ' +
       'partitions, the same order of rows, and stragglers at the same times.',
     'Columns: when the global model (the rows of all hosts, not the older copy of a worker) was as ' +
@@ -80,12 +87,14 @@ export const simulate = defineWrapperCommand({
     'TIME is a number with us, ms or s, RATE one with kbit, mbit, gbit, kB, MB or GB, SHARE one with %.',
   ],
   examples: [
+    'simulate --predict --bandwidth 1gbit --latency 200us -- train logistic a9a.gz',
     'simulate --hosts 16 --straggler 3x --latency 1ms -- train mlr a9a.gz --solver sgd',
     'simulate --straggler transient:4clocks:50% --only essp:4 -- train mlr a9a.gz --solver sgd --passes 4',
   ],
   options: {
     hosts: integer('simulated hosts', { default: 4, min: 2, max: limits.workersMax }),
     threads: integer('worker threads of each', { default: 1, min: 1, max: limits.workersMax }),
+    predict: flag('only predict the times; do not compare policies'),
     ...networkOptions,
     push: text('TIME', 'virtual time of the push of one partition', { defaultText: '5ms' }),
     simSeed: integer('seed of delays, losses and stragglers', {
@@ -117,7 +126,12 @@ export const simulate = defineWrapperCommand({
     const network = pickExplicit(networkOptions, given);
     parseNetworkFaults(network, hosts);
     parsePushMs(push);
-    const policies = parsePolicies(only);
+    const policyOption = policyOptions.find((name) => given[name] !== undefined);
+    if (options.predict && policyOption !== undefined) {
+      const rule = `--${policyOption} is for the comparison of policies, which --predict leaves out`;
+      throw usageError(rule, 'give one of the two');
+    }
+    const policies = options.predict ? [] : parsePolicies(only);
     const { deadlineMs = train.deadlineMs, ...request } = createJobRequest(given, {
       command: 'simulate',
       train: train.job,
@@ -128,6 +142,7 @@ export const simulate = defineWrapperCommand({
       seed,
       policies,
       objective,
+      predicts: policyOption === undefined,
     });
     return { ...request, deadlineMs, view: train.view, threads };
   },

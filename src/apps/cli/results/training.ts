@@ -26,6 +26,7 @@ import { formatRanking, withoutRanking } from './ranking.ts';
 import { formatReport, formatTargets } from './report.ts';
 import { formatClusters } from './clusters.ts';
 import { formatFactors } from './factors.ts';
+import { formatTimeShares } from './scaling.ts';
 import { formatTopics } from './topics.ts';
 import type { HoldoutEvaluation } from '../../../jobs/holdout-types.ts';
 
@@ -303,6 +304,7 @@ export function formatTraining(
       ? ''
       : `\n${formatFactors(done.factors, { width, heading: 'component' })}`,
     details ? formatDetails(done) : '',
+    quiet ? '' : wrapText(formatTimeShares(done), width),
     wrapText(formatEnding(done, quiet), width),
     ...(quiet ? [] : [suggestHoldout(done, job), formatNextSteps(done, job, program)]),
   ];

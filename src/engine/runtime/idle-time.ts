@@ -1,0 +1,41 @@
+// The time that workers spend not computing, in runs on several hosts.
+
+/** Means over workers, in ms. */
+export type IdleTime = {
+  /** Transfers that no computing overlaps. */
+  readonly communicationMs: number;
+  /** Waiting for slower workers and for the scheduler. */
+  readonly waitingMs: number;
+};
+
+export const noIdleTime: IdleTime = { communicationMs: 0, waitingMs: 0 };
+
+export const addIdleTimes = (a: IdleTime, b: IdleTime): IdleTime => ({
+  communicationMs: a.communicationMs + b.communicationMs,
+  waitingMs: a.waitingMs + b.waitingMs,
+});
+
+/**
+ * Splits a clock of a scheduled run. What the clock took beyond its slowest push is communication; what a worker's push
+ * was shorter than the slowest, and the scheduler's own work, is waiting.
+ */
+export function splitClock(
+  pushesMs: readonly number[],
+  {
+    workers,
+    clockMs,
+    schedulerMs,
+  }: Readonly<Record<'workers' | 'clockMs' | 'schedulerMs', number>>,
+): IdleTime {
+  const slowestMs = Math.max(0, ...pushesMs);
+  const meanMs = pushesMs.reduce((sum, ms) => sum + ms, 0) / workers;
+  const idleMs = Math.max(0, clockMs - meanMs);
+  const waitingMs = Math.min(idleMs, slowestMs - meanMs + schedulerMs);
+  return { communicationMs: idleMs - waitingMs, waitingMs };
+}
+
+/** Splits the waits of a data-parallel run: they count as communication as far as the mailbox was busy. */
+export function splitWaits(waitedMs: number, mailboxBusyMs: number): IdleTime {
+  const communicationMs = Math.min(waitedMs, mailboxBusyMs);
+  return { communicationMs, waitingMs: waitedMs - communicationMs };
+}

@@ -1,0 +1,70 @@
+// Times what simulated hosts do between their synchronization points: loading, evaluation and the like. The hosts share
+// one thread, so they take turns: a host keeps its turn, also while it reads a file, until it waits for the others.
+// A phase then takes as long as its slowest host.
+
+export class PhaseTimer {
+  readonly #nowMs: () => number;
+  /** By phase and rank. */
+  readonly #busyMs: number[][] = [];
+  /** Each host's current phase. */
+  readonly #phases: number[];
+  readonly #waiting: { readonly rank: number; resume(): void }[] = [];
+  #turn: { readonly rank: number; sinceMs: number } | undefined;
+
+  constructor(hosts: number, nowMs: () => number) {
+    this.#nowMs = nowMs;
+    this.#phases = new Array<number>(hosts).fill(0);
+  }
+
+  /** Resolves when it is this host's turn. */
+  acquire(rank: number): Promise<void> {
+    if (this.#turn?.rank === rank) return Promise.resolve();
+    return new Promise((resume) => {
+      this.#waiting.push({ rank, resume });
+      if (this.#turn === undefined) this.#passTurn();
+    });
+  }
+
+  release(rank: number): void {
+    if (this.#turn?.rank !== rank) return;
+    this.#charge(rank, this.#nowMs() - this.#turn.sinceMs);
+    this.#passTurn();
+  }
+
+  /** Ends the host's phase, and lets the others run until `action`, which all of them call, has ended. */
+  async synchronize<T>(rank: number, action: () => Promise<T>): Promise<T> {
+    this.release(rank);
+    this.#phases[rank]! += 1;
+    const result = await action();
+    await this.acquire(rank);
+    return result;
+  }
+
+  /** Runs `action` in the host's turn, and counts the time that it returns instead of the time that it took. */
+  async substitute(rank: number, action: () => Promise<number>): Promise<void> {
+    const startMs = this.#nowMs();
+    const ms = await action();
+    this.#charge(rank, ms - (this.#nowMs() - startMs));
+  }
+
+  /** Duration of all phases so far. */
+  get elapsedMs(): number {
+    const turn = this.#turn;
+    if (turn !== undefined) {
+      const nowMs = this.#nowMs();
+      this.#charge(turn.rank, nowMs - turn.sinceMs);
+      turn.sinceMs = nowMs;
+    }
+    return this.#busyMs.reduce((sum, byRank) => sum + Math.max(...byRank), 0);
+  }
+
+  #charge(rank: number, ms: number): void {
+    (this.#busyMs[this.#phases[rank]!] ??= this.#phases.map(() => 0))[rank]! += ms;
+  }
+
+  #passTurn(): void {
+    const next = this.#waiting.shift();
+    this.#turn = next && { rank: next.rank, sinceMs: this.#nowMs() };
+    next?.resume();
+  }
+}

@@ -1,0 +1,112 @@
+// Predicts the time of a training on 1 to 64 hosts from measurements on 1, 2 and 8. Pure.
+//
+// Loading and computing follow Amdahl's law, a + b / hosts, through the last two measurements. Communication is
+// counted on the busiest host, and is taken not to overlap computing.
+
+export type Measurement = {
+  readonly hosts: number;
+  /** The job is so small that rank 0 trains alone, after the others have read their share. */
+  readonly trainsAlone: boolean;
+  readonly loadMs: number;
+  /** Includes the waiting for slower hosts. */
+  readonly computeMs: number;
+  /** Traffic of the busiest host, in the direction that has more. */
+  readonly bytes: number;
+  readonly packets: number;
+  readonly clocks: number;
+};
+
+export type Network = {
+  /** Processor time of a packet. */
+  readonly packetMs: number;
+  readonly latencyMs: number;
+  readonly bytesPerMs: number;
+};
+
+/** The largest part of a time. `serial`: work that does not shrink with more hosts. `size`: rank 0 trains alone. */
+export type Bottleneck = 'loading' | 'computing' | 'serial' | 'bandwidth' | 'latency' | 'size';
+
+export type PredictedTime = {
+  readonly hosts: number;
+  /** The whole command. */
+  readonly seconds: number;
+  readonly speedUp: number;
+  readonly loadingSeconds: number;
+  readonly computingSeconds: number;
+  readonly communicationSeconds: number;
+  readonly limitedBy: Bottleneck;
+  /** True if this number of hosts was simulated; the others are interpolated or extrapolated. */
+  readonly simulated: boolean;
+};
+
+export const calibratedHosts = [1, 2, 8] as const;
+const predictedHosts = [1, 2, 4, 8, 16, 32, 64] as const;
+
+/** An all-reduce sends less than twice as much on many hosts as on two. Traffic that grows faster is taken as linear. */
+const boundedGrowth = 2.5;
+
+type Quantity = Exclude<keyof Measurement, 'trainsAlone'>;
+
+function createCurves(few: Measurement, many: Measurement) {
+  const through = (quantity: Quantity, basis: (hosts: number) => number, hosts: number) => {
+    const step = (basis(hosts) - basis(few.hosts)) / (basis(many.hosts) - basis(few.hosts));
+    return Math.max(0, few[quantity] + step * (many[quantity] - few[quantity]));
+  };
+  const inverse = (quantity: Quantity, hosts: number) => through(quantity, (n) => 1 / n, hosts);
+  const linear = (quantity: Quantity, hosts: number) => through(quantity, (n) => n, hosts);
+  // Noise or caches may suggest a gain that is better than linear; it would not last.
+  const amdahl = (quantity: Quantity, hosts: number) =>
+    Math.max(inverse(quantity, hosts), (many[quantity] * many.hosts) / Math.max(hosts, many.hosts));
+  const bytesCurve = many.bytes > boundedGrowth * few.bytes ? linear : inverse;
+  return (hosts: number): Measurement => ({
+    hosts,
+    trainsAlone: few.trainsAlone && many.trainsAlone,
+    loadMs: amdahl('loadMs', hosts),
+    computeMs: amdahl('computeMs', hosts),
+    bytes: bytesCurve('bytes', hosts),
+    packets: linear('packets', hosts),
+    clocks: inverse('clocks', hosts),
+  });
+}
+
+const findLargest = <Name extends string>(parts: Readonly<Record<Name, number>>): Name =>
+  (Object.keys(parts) as Name[]).reduce((a, b) => (parts[b] > parts[a] ? b : a));
+
+/** `measurements`: for `calibratedHosts`. `startMs`: the time that a process takes to start. */
+export function extrapolate(
+  measurements: readonly Measurement[],
+  { network, startMs }: { readonly network: Network; readonly startMs: number },
+): readonly PredictedTime[] {
+  const single = measurements[0]!;
+  const [, few, many] = measurements.map((each) =>
+    each.trainsAlone
+      ? { ...each, loadMs: each.loadMs + single.loadMs, computeMs: single.computeMs }
+      : each,
+  );
+  const estimate = createCurves(few!, many!);
+  const singleMs = startMs + single.loadMs + single.computeMs;
+  return predictedHosts.map((hosts) => {
+    const measured = [single, few!, many!].find((each) => each.hosts === hosts);
+    const { loadMs, computeMs, bytes, packets, clocks, trainsAlone } = measured ?? estimate(hosts);
+    // Packets to different hosts travel at the same time, and each clock adds a step for the reports.
+    const steps = hosts === 1 ? 0 : clocks + packets / (hosts - 1);
+    const bandwidth = bytes / network.bytesPerMs;
+    const latency = packets * network.packetMs + steps * network.latencyMs;
+    const loading = Math.min(loadMs, single.loadMs / hosts);
+    const computing = Math.min(computeMs, single.computeMs / hosts);
+    const serial = startMs + loadMs + computeMs - loading - computing;
+    const totalMs = startMs + loadMs + computeMs + bandwidth + latency;
+    return {
+      hosts,
+      seconds: totalMs / 1000,
+      speedUp: singleMs / totalMs,
+      loadingSeconds: loadMs / 1000,
+      computingSeconds: computeMs / 1000,
+      communicationSeconds: (bandwidth + latency) / 1000,
+      limitedBy: trainsAlone
+        ? 'size'
+        : findLargest({ loading, computing, serial, bandwidth, latency }),
+      simulated: measured !== undefined,
+    };
+  });
+}

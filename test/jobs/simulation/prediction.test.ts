@@ -1,0 +1,148 @@
+// Whether more hosts will help: the calibration on simulated hosts, its extrapolation, and the shares of a real run.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { parseCoreList, sharesCores } from '../../../src/base/core-sharing.ts';
+import { splitClock, splitWaits } from '../../../src/engine/runtime/idle-time.ts';
+import { PhaseTimer } from '../../../src/engine/simulator/phase-timer.ts';
+import type { SimulateJob, TimeShares } from '../../../src/jobs/job.ts';
+import { extrapolate, type Measurement } from '../../../src/jobs/scaling/extrapolate.ts';
+import { predictScaling } from '../../../src/jobs/scaling/predict.ts';
+import { lastEvent, perpetuum } from '../../helpers/command.ts';
+import { longTest } from '../../helpers/long.ts';
+import { a9aJob, fewRows } from '../../helpers/simulate.ts';
+
+const network = { packetMs: 0, latencyMs: 0, bytesPerMs: 100_000 };
+
+function predict(measure: (hosts: number) => Partial<Measurement>, link = network) {
+  const idle = { trainsAlone: false, loadMs: 0, computeMs: 0, bytes: 0, packets: 0, clocks: 0 };
+  const measurements = [1, 2, 8].map((hosts) => ({ ...idle, hosts, ...measure(hosts) }));
+  const times = extrapolate(measurements, { network: link, startMs: 0 });
+  return {
+    seconds: times.map(({ seconds }) => Number(seconds.toFixed(3))),
+    limits: times.map(({ limitedBy }) => limitedBy).join(' '),
+  };
+}
+
+test("serial work limits the gain, by Amdahl's law", () => {
+  const { seconds, limits } = predict((hosts) => ({ computeMs: 4000 + 64_000 / hosts }));
+  assert.equal(seconds, [68, 36, 20, 12, 8, 6, 5]);
+  assert.is(limits, 'computing computing computing computing computing serial serial');
+});
+
+test('the traffic of an all-reduce levels off, that of a gather keeps growing', () => {
+  const allReduce = predict((hosts) => ({ loadMs: 8000 / hosts, bytes: 2e8 * (1 - 1 / hosts) }));
+  assert.equal(allReduce.seconds, [8, 5, 3.5, 2.75, 2.375, 2.188, 2.094]);
+  assert.match(allReduce.limits, /^loading loading loading bandwidth/);
+  const gather = predict((hosts) => ({ computeMs: 6400 / hosts, bytes: 1e8 * (hosts - 1) }));
+  assert.is(gather.seconds.at(-1), 63.1);
+});
+
+test('latency counts once for each step, not for each packet', () => {
+  const measure = (hosts: number) => ({
+    computeMs: 64 / hosts,
+    packets: 100 * (hosts - 1),
+    clocks: 50,
+  });
+  const { seconds, limits } = predict(measure, { ...network, latencyMs: 10 });
+  assert.equal([seconds[1], seconds[6]], [1.532, 1.501]);
+  assert.match(limits, /^computing latency/);
+});
+
+test('where rank 0 trains alone, more hosts only add their loading', () => {
+  const { seconds, limits } = predict((hosts) =>
+    hosts === 1 ? { loadMs: 800, computeMs: 1000 } : { trainsAlone: true, loadMs: 800 / hosts },
+  );
+  assert.equal(seconds.slice(0, 4), [1.8, 2.2, 2, 1.9]);
+  assert.match(limits, /^computing( size){6}$/);
+});
+
+test('hosts take turns, and a phase lasts as long as its slowest host', async () => {
+  let nowMs = 0;
+  const timer = new PhaseTimer(2, () => nowMs);
+  const arrived: (() => void)[] = [];
+  const meet = () =>
+    new Promise<void>((resolve) => {
+      if (arrived.push(resolve) === 2) arrived.forEach((resume) => resume());
+    });
+  const work = async (ms: number) => {
+    nowMs += ms / 2;
+    await new Promise((resolve) => setImmediate(resolve));
+    nowMs += ms / 2;
+  };
+  const run = async (rank: number, before: number, after: number) => {
+    await timer.acquire(rank);
+    await work(before);
+    await timer.synchronize(rank, meet);
+    await work(after);
+    await timer.substitute(rank, () => work(1000).then(() => 2));
+    timer.release(rank);
+  };
+  await Promise.all([run(0, 30, 4), run(1, 10, 8)]);
+  assert.is(timer.elapsedMs, 30 + 8 + 2);
+});
+
+const createJob = (passes: number): SimulateJob => ({
+  command: 'simulate',
+  train: a9aJob({ passes, partitions: 8, options: { solver: 'sgd', 'batch-size': 2048 } }),
+  hosts: 2,
+  threads: 1,
+  network: { bandwidth: '8kbit' },
+  push: '5ms',
+  seed: 1,
+  policies: [],
+  objective: undefined,
+});
+
+test('a long training is cut short, and its traffic is scaled up to the planned passes', async () => {
+  const hooks = { onEvent: () => undefined, signal: new AbortController().signal };
+  const options = { startMs: 0, memories: [] };
+  const job = createJob(8);
+  const whole = await predictScaling(job, hooks, options);
+  const cut = await predictScaling(job, hooks, { ...options, budgetMs: 0 });
+  assert.equal([whole.measuredPasses, whole.bytesPerSecond], [undefined, 1000]);
+  assert.ok(cut.measuredPasses! < 6, `${cut.measuredPasses} passes`);
+  assert.is(cut.predictedPasses, 8);
+  // At this bandwidth the time is that of the bytes, whatever the machine.
+  const ratio = cut.times[1]!.communicationSeconds / whole.times[1]!.communicationSeconds;
+  assert.ok(ratio > 0.75 && ratio < 1.35, `ratio ${ratio}`);
+  assert.is(whole.times[1]!.limitedBy, 'bandwidth');
+  assert.ok(whole.times[0]!.computingSeconds > 0 && whole.times[0]!.loadingSeconds > 0);
+});
+
+test('a clock is split into waiting and communication', () => {
+  const split = splitClock([10, 6], { workers: 2, clockMs: 14, schedulerMs: 1 });
+  assert.equal(split, { communicationMs: 3, waitingMs: 3 });
+  assert.equal(splitWaits(5, 2), { communicationMs: 2, waitingMs: 3 });
+  assert.equal(splitWaits(1, 2), { communicationMs: 1, waitingMs: 0 });
+});
+
+test('hosts share cores if they are confined to fewer than they have threads', () => {
+  const host = (cores: string, threads = 1, machine = 'a') => ({
+    machine,
+    cores: parseCoreList(cores),
+    threads,
+  });
+  assert.equal(parseCoreList('0-2,8'), [0, 1, 2, 8]);
+  assert.not.ok(sharesCores([host('0'), host('1')]));
+  assert.not.ok(sharesCores([host('0-3', 2), host('0-3', 2)]));
+  assert.not.ok(sharesCores([host('0', 4), host('0', 4, 'b')]));
+  assert.ok(sharesCores([host('0'), host('0'), host('1-7')]));
+  assert.ok(sharesCores([host('0-3', 4), host('0-1', 1)]));
+});
+
+longTest('the commands print the prediction, and the shares of a real run', async () => {
+  const train = ['train', 'kmeans', fewRows, '--clusters', '4', '--partitions', '64'];
+  const [simulated, launched] = await Promise.all([
+    perpetuum(['simulate', '--predict', '--', ...train]),
+    perpetuum(['launch', '--local', '2', '--', ...train, '--threads', '1', '--json']),
+  ]);
+  assert.is(simulated.code, 0, simulated.err);
+  assert.equal(simulated.out.match(/^ {2}\d+\*?/gm)?.join(''), '  1  2  4*  8  16*  32*  64*');
+  const { loading, computing, communication, waiting } = lastEvent(launched)[
+    'timeShares'
+  ] as TimeShares;
+  assert.ok(Math.min(loading, computing, communication, waiting) > 0);
+  assert.ok(Math.abs(loading + computing + communication + waiting - 1) < 1e-9);
+});
+
+test.run();
