@@ -1,0 +1,202 @@
+// Do more hosts train faster? Whole commands on hosts of one thread, each pinned to a core; Linux only.
+//
+//   two hosts     wall time, over loopback and over a 1 Gbit/s link with TLS between network namespaces (needs root)
+//   eight hosts   share the cores, so their figure is the processor time of the busiest: a bound for separate machines
+//   predicted     what `perpetuum simulate` says, on one core
+//
+// PERPETUUM_BENCH_JOBS selects large jobs by name, such as `mf,lda`. PERPETUUM_BENCH_REPEATS: runs of each, default 3.
+import type { SimulateDone, TrainDone } from '../src/jobs/job.ts';
+import { whyNoNamespaces, whyNoRates, withNet } from '../test/helpers/namespaces.ts';
+import { digits, smoke, table } from './bench.ts';
+import { built } from './large/hosts.ts';
+import { parseDone, runPinned, trainPinned, warmFiles, type HostsRun } from './scale-out/hosts.ts';
+import {
+  boostingTrees,
+  largeJobs,
+  listArguments,
+  smallJobs,
+  type ScaleOutJob,
+} from './scale-out/jobs.ts';
+import { listBoostingPeers, trainPeer } from './scale-out/peers.ts';
+
+const repeats = smoke ? 1 : Number(process.env['PERPETUUM_BENCH_REPEATS'] ?? 3);
+const selected = smoke ? ['boosting'] : process.env['PERPETUUM_BENCH_JOBS']?.split(',');
+
+/** Runs the variants in turns, and returns the fastest run of each. */
+async function runInTurns<Run extends { readonly wall: number }>(
+  variants: readonly (() => Promise<Run>)[],
+): Promise<readonly Run[]> {
+  const best: Run[] = [];
+  for (let turn = 0; turn < repeats; turn++) {
+    for (const [i, variant] of variants.entries()) {
+      const run = await variant();
+      if (run.wall < (best[i]?.wall ?? Infinity)) best[i] = run;
+    }
+  }
+  return best;
+}
+
+const trainOverLink = (args: readonly string[]) =>
+  withNet(2, (hosts) => {
+    for (const host of hosts) host.rate(1000);
+    return trainPinned(2, args, hosts);
+  });
+
+type Measured = {
+  readonly job: ScaleOutJob;
+  readonly args: readonly string[];
+  readonly one: HostsRun;
+  readonly two: HostsRun;
+  readonly linked: HostsRun | undefined;
+  readonly eight: HostsRun;
+};
+
+async function measureLargeJobs(): Promise<readonly Measured[]> {
+  const whyNoLink = smoke ? 'a smoke run' : (whyNoNamespaces() ?? whyNoRates());
+  if (whyNoLink !== undefined) console.log(`LEFT OUT: the 1 Gbit/s link (${whyNoLink})\n`);
+  const results: Measured[] = [];
+  for (const job of largeJobs.filter(({ name }) => selected?.includes(name) ?? true)) {
+    const args = listArguments(job);
+    if (args === undefined) {
+      console.log(`LEFT OUT: ${job.name} (${job.data} is not in PERPETUUM_BENCH_DATA)\n`);
+      continue;
+    }
+    const [one, two, linked] = await runInTurns([
+      () => trainPinned(1, args),
+      () => trainPinned(2, args),
+      ...(whyNoLink === undefined ? [() => trainOverLink(args)] : []),
+    ]);
+    results.push({ job, args, one: one!, two: two!, linked, eight: await trainPinned(8, args) });
+  }
+  return results;
+}
+
+const ratio = (a: number, b: number | undefined) => (b === undefined ? '-' : (a / b).toFixed(2));
+const formatQuality = ({ objective, metrics }: TrainDone) =>
+  metrics['testAccuracy']?.toFixed(4) ?? objective.toPrecision(6);
+
+function printSpeedUps(results: readonly Measured[]): void {
+  table(
+    'Jobs, and their objective or test accuracy',
+    ['job', 'data, rows', 'options', '1 host', '2 hosts', '8 hosts'],
+    results.map(({ job, one, two, eight }) => [
+      job.name,
+      job.data,
+      job.options && `\`${job.options}\``,
+      ...[one, two, eight].map(({ done }) => formatQuality(done)),
+    ]),
+  );
+  table(
+    'Two hosts: seconds of the whole command',
+    ['job', '1 host', '2 hosts', 'speed-up', 'at 1 Gbit/s', 'speed-up', 'MB sent by rank 0'],
+    results.map(({ job, one, two, linked }) => [
+      job.name,
+      digits(one.wall),
+      digits(two.wall),
+      ratio(one.wall, two.wall),
+      digits(linked?.wall ?? NaN),
+      ratio(one.wall, linked?.wall),
+      digits(two.done.bytesSent / 1e6),
+    ]),
+  );
+  table(
+    'Eight hosts: processor seconds',
+    ['job', 'busiest host', '1 host ÷ busiest', 'busiest ÷ mean', 'MB sent by rank 0'],
+    results.map(({ job, one, eight: { cpu, done } }) => {
+      const [busiest, mean] = [Math.max(...cpu), cpu.reduce((a, b) => a + b) / cpu.length];
+      return [
+        job.name,
+        digits(busiest),
+        ratio(one.wall, busiest),
+        ratio(busiest, mean),
+        digits(done.bytesSent / 1e6),
+      ];
+    }),
+  );
+}
+
+async function printPeers({ args, one, two }: Measured): Promise<void> {
+  const row = (name: string, [single, pair]: readonly { wall: number }[], loss: number) => [
+    name,
+    digits(single!.wall),
+    digits(pair!.wall),
+    ratio(single!.wall, pair!.wall),
+    loss.toFixed(4),
+  ];
+  const rows = [row('Perpetuum', [one, two], two.done.objective)];
+  for (const peer of listBoostingPeers()) {
+    const runs = await runInTurns(
+      ([1, 2] as const).map(
+        (workers) => () => trainPeer(peer, args[1]!, { trees: boostingTrees, workers }),
+      ),
+    );
+    rows.push(row(`${peer} ${runs[0]!.version}`, runs, runs[0]!.loss));
+  }
+  table(
+    'Boosting beside its peers',
+    ['program', '1 host', '2 hosts', 'speed-up', 'training log loss'],
+    rows,
+  );
+}
+
+/** Two simulations run at once, one on each of two cores, as two hosts do. */
+async function printPredictions(results: readonly Measured[]): Promise<void> {
+  const rows: string[][] = [];
+  const queue = [...results.entries()];
+  const simulate = async (core: number) => {
+    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
+      const [i, { job, args, two }] = next;
+      process.stderr.write(`simulating ${job.name} …\n`);
+      warmFiles(args);
+      const command = [
+        process.execPath,
+        built('cli.js'),
+        'simulate',
+        '--predict',
+        '--json',
+        '--',
+        'train',
+        ...args,
+      ];
+      const { times } = parseDone<SimulateDone>(await runPinned(core, command)).prediction!;
+      const { seconds } = times[1]!;
+      const speedUps = times.slice(1).map(({ speedUp }) => speedUp.toFixed(1));
+      rows[i] = [
+        job.name,
+        digits(seconds),
+        ratio(seconds, two.wall),
+        ...speedUps,
+        times.at(-1)!.limitedBy,
+      ];
+    }
+  };
+  await Promise.all([simulate(0), simulate(1)]);
+  const hosts = ['2', '4', '8', '16', '32', '64'];
+  table(
+    'Predicted by `simulate`: seconds on two hosts, and speed-up by hosts',
+    ['job', 'seconds', '÷ measured', ...hosts, 'limit at 64'],
+    rows,
+  );
+}
+
+async function printSmallJobs(): Promise<void> {
+  const rows: string[][] = [];
+  for (const job of smoke ? smallJobs.slice(0, 1) : smallJobs) {
+    const args = listArguments(job)!;
+    const [one, two] = await runInTurns([1, 2].map((hosts) => () => trainPinned(hosts, args)));
+    rows.push([job.name, job.data, ...[one!.wall, two!.wall, 1.1 * one!.wall + 1].map(digits)]);
+  }
+  table('Small jobs: seconds', ['job', 'data', '1 host', '2 hosts', 'allowed: + 10 % + 1 s'], rows);
+}
+
+if (process.platform === 'linux') {
+  console.log(`Runs of each command: ${repeats}; on eight hosts and in the simulator, 1.\n`);
+  const results = await measureLargeJobs();
+  printSpeedUps(results);
+  const boosting = results.find(({ job }) => job.name === 'boosting');
+  if (boosting !== undefined) await printPeers(boosting);
+  await printSmallJobs();
+  await printPredictions(results);
+} else {
+  table('Scale-out', ['LEFT OUT'], [['pinning hosts to cores needs Linux']]);
+}

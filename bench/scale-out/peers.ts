@@ -1,0 +1,52 @@
+// Distributed LightGBM and XGBoost on pinned workers. PERPETUUM_BENCH_PYTHON names a Python that has both, and polars.
+// Each worker reads a file of its own rows; splitting the data is not timed.
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { isInstalled } from '../peers/programs.ts';
+import { findFreePort, parseDone, runPinned, warmFiles } from './hosts.ts';
+
+const python = process.env['PERPETUUM_BENCH_PYTHON'] ?? 'python3';
+const script = fileURLToPath(new URL('../../bench/scale-out/boosting.py', import.meta.url));
+const env = { OMP_NUM_THREADS: '1', POLARS_MAX_THREADS: '1' };
+
+export const listBoostingPeers = (): readonly string[] =>
+  ['LightGBM', 'XGBoost'].filter((peer) =>
+    isInstalled(
+      peer,
+      [python, '-c', `import polars, ${peer.toLowerCase()}`],
+      'PERPETUUM_BENCH_PYTHON names its Python',
+    ),
+  );
+
+function splitInHalves(path: string): readonly string[] {
+  const halves = [0, 1].map((half) => path.replace(/\.csv$/, `.${half}.csv`));
+  if (halves.every((half) => existsSync(half))) return halves;
+  const bytes = readFileSync(path);
+  const [header, middle] = [bytes.indexOf('\n') + 1, bytes.indexOf('\n', bytes.length >> 1) + 1];
+  writeFileSync(halves[0]!, bytes.subarray(0, middle));
+  writeFileSync(halves[1]!, Buffer.concat([bytes.subarray(0, header), bytes.subarray(middle)]));
+  return halves;
+}
+
+export async function trainPeer(
+  peer: string,
+  path: string,
+  { trees, workers }: { trees: number; workers: 1 | 2 },
+) {
+  process.stderr.write(`${peer} on ${workers} …\n`);
+  const files = workers === 1 ? [path] : splitInHalves(path);
+  const ports = (await Promise.all(files.map(findFreePort))).join();
+  warmFiles(files);
+  const startMs = performance.now();
+  const [output] = await Promise.all(
+    files.map((file, rank) =>
+      runPinned(
+        rank,
+        [python, script, peer.toLowerCase(), file, `${trees}`, `${rank}`, ports],
+        env,
+      ),
+    ),
+  );
+  const wall = (performance.now() - startMs) / 1000;
+  return { wall, ...parseDone<{ version: string; loss: number }>(output!) };
+}
