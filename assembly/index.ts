@@ -61,7 +61,8 @@ export { parse_libsvm } from './parse/libsvm';
 export { parse_ratings } from './parse/ratings';
 export { parse_named_ratings } from './parse/named-ratings';
 export {
-  pairs_add, pairs_count, pairs_facts, pairs_keep, pairs_mark, pairs_place, pairs_starts, pairs_turn,
+  pairs_add, pairs_count, pairs_facts, pairs_keep, pairs_mark, pairs_place, pairs_route, pairs_starts, pairs_turn,
+  pairs_update,
 } from './parse/repeated';
 export {
   ids_integers, ids_lines, ids_merge, ids_number, ids_places, ids_slots, ids_texts, ids_values,

@@ -178,3 +178,73 @@ export function pairs_facts(block: usize, facts: usize): void {
   store<f32>(facts, low, 8);
   store<f32>(facts, high, 12);
 }
+
+// On several hosts, each host merges the pairs of a range of users. owners: users × i32, the host of each user. `self` is
+// this host. `routed` describes a copy of the block's ratings of other hosts' users, stably sorted by host.
+//
+//   pairs_route of each block   (steps 1 and 2 on the users' hosts)   pairs_update of each block
+
+@inline
+function findOwner(owners: usize, user: usize): usize {
+  return <usize>load<u32>(owners + (<usize>load<u32>(user) << 2));
+}
+
+/** Fills `routed`, whose columns have room for the whole block. ends: hosts × i32, gets the end of each host's ratings. */
+export function pairs_route(block: usize, owners: usize, self: i32, hosts: i32, ends: usize, routed: usize): void {
+  const user: usize = load<u32>(block, 4), item: usize = load<u32>(block, 8);
+  const value: usize = load<u32>(block, 12), size = <usize>load<u32>(block) << 2;
+  const time: usize = load<u32>(block, 16);
+  memory.fill(ends, 0, <usize>hosts << 2);
+  for (let k: usize = 0; k < size; k += 4) {
+    const owner = findOwner(owners, user + k), cell = ends + (owner << 2);
+    if (owner != <usize>self) store<u32>(cell, load<u32>(cell) + 1);
+  }
+  let total: u32 = 0;
+  for (let cell = ends; cell < ends + (<usize>hosts << 2); cell += 4) {
+    const count = load<u32>(cell);
+    store<u32>(cell, total);
+    total += count;
+  }
+  store<u32>(routed, total);
+  if (total == 0) return;
+  const toUser: usize = load<u32>(routed, 4), toItem: usize = load<u32>(routed, 8);
+  const toValue: usize = load<u32>(routed, 12), toTime: usize = load<u32>(routed, 16);
+  for (let k: usize = 0; k < size; k += 4) {
+    const owner = findOwner(owners, user + k), cell = ends + (owner << 2);
+    if (owner == <usize>self) continue;
+    const position = load<u32>(cell), to = <usize>position << 2;
+    store<u32>(cell, position + 1);
+    store<u32>(toUser + to, load<u32>(user + k));
+    store<u32>(toItem + to, load<u32>(item + k));
+    store<u32>(toValue + to, load<u32>(value + k));
+    if (time) store<f64>(toTime + (to << 1), load<f64>(time + (k << 1)));
+  }
+}
+
+/**
+ * Compacts a block after the other hosts have merged their ratings in `routed`, and stores the new count. A rating of
+ * another host stays, with its merged value, if it is that host's next remaining one. Times are not moved.
+ * ranges: hosts × { first, last }, i32, the remaining ratings of each host in `routed`; they are used up.
+ */
+export function pairs_update(block: usize, owners: usize, self: i32, ranges: usize, routed: usize): void {
+  const user: usize = load<u32>(block, 4), item: usize = load<u32>(block, 8);
+  const value: usize = load<u32>(block, 12), size = <usize>load<u32>(block) << 2;
+  const keptUser: usize = load<u32>(routed, 4), keptItem: usize = load<u32>(routed, 8);
+  const keptValue: usize = load<u32>(routed, 12);
+  let outOffset: usize = 0;
+  for (let k: usize = 0; k < size; k += 4) {
+    const u = load<u32>(user + k), i = load<u32>(item + k), owner = findOwner(owners, user + k);
+    let x = load<f32>(value + k);
+    if (owner != <usize>self) {
+      const range = ranges + (owner << 3), next = load<u32>(range), at = <usize>next << 2;
+      if (next == load<u32>(range, 4) || load<u32>(keptUser + at) != u || load<u32>(keptItem + at) != i) continue;
+      x = load<f32>(keptValue + at);
+      store<u32>(range, next + 1);
+    }
+    store<u32>(user + outOffset, u);
+    store<u32>(item + outOffset, i);
+    store<f32>(value + outOffset, x);
+    outOffset += 4;
+  }
+  store<u32>(block, <u32>(outOffset >>> 2));
+}

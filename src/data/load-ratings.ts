@@ -1,5 +1,6 @@
-// Ratings from files: triples `user item rating`, or a Matrix Market coordinate matrix. Every host reads all ratings:
-// a host can tell which ratings it needs only after counting the ratings of each user and item.
+// Ratings from files: triples `user item rating`, or a Matrix Market coordinate matrix. On several hosts, each parses
+// and keeps a share of the blocks, unless the option `whole` is set. Ids and statistics are the same on all hosts.
+import { assert } from '../base/assert.ts';
 import type { RatingNames, Ratings } from '../engine/dataset/dataset.ts';
 import { minBy, maxBy, sumBy } from '../base/lists.ts';
 import { extendRatings } from './load/extend-ids.ts';
@@ -21,7 +22,8 @@ import {
   type Side,
 } from './load/rating-plans.ts';
 import { withSession, type LoadHost, type Session } from './load/session.ts';
-import { describeSpillFile } from './load/shares.ts';
+import { mergeShardedPairs } from './load/sharded-pairs.ts';
+import { describeSpillFile, isSharded } from './load/shares.ts';
 import { describeMerge, type MergeMode } from './merge-pairs.ts';
 import { maxIdSpan } from './probe/ratings.ts';
 import { MIN_TIMESTAMP } from './probe/roles.ts';
@@ -86,9 +88,11 @@ async function readAll(
     mean: sumBy(pieces, ({ sum }) => sum) / count,
     minimum,
     maximum: maxBy(pieces, ({ maximum }) => maximum),
-    blocks: pieces.map(({ rows, target, index, value, x: time }) => {
-      return { count: rows, user: target, item: index, value, ...(time !== 0 && { time }) };
-    }),
+    blocks: pieces
+      .filter(({ isLocal }) => isLocal)
+      .map(({ rows, target, index, value, x: time }) => {
+        return { count: rows, user: target, item: index, value, ...(time !== 0 && { time }) };
+      }),
     ...(spill && { spill: { ...describeSpillFile(spill), arrayBytes: spill.arrayBytes ?? 0 } }),
     notes: [],
     warnings: [...warnings, ...skipped, ...(await unknownIdWarnings(session, parsed, options))],
@@ -109,13 +113,16 @@ async function readMerged(
   const beforeReading = arena.mark();
   const data = await readAll(session, probes, options, mergeMode === 'latest');
   const beforeMerging = arena.mark();
-  const paired = await session.ask({
+  const task = {
     kind: 'pairs',
     control,
     data,
     mode: mergeMode,
     capacity: spill?.budgetBytes,
-  });
+  } as const;
+  const paired = isSharded(session)
+    ? await mergeShardedPairs(session, data, mergeMode)
+    : await session.ask(task);
   arena.release(beforeMerging);
   if (paired === 'refused') {
     discard(session, beforeReading);
@@ -184,7 +191,25 @@ export async function loadRatings(
   const { like, extend } = options;
   if (like === undefined || extend !== true) return readFiles(paths, options, host, like?.columns);
   const batch = await readFiles(paths, { ...options, like: undefined }, host, like.columns);
+  assert(batch.countsByHost === undefined, 'every host holds the whole batch of a warm start');
   return extendRatings(host.arena, batch, like);
+}
+
+/** Reads the ratings, and merges repeated pairs as the options say. */
+async function readProbed(
+  session: Session,
+  probes: Probes,
+  options: RatingsOptions,
+): Promise<LoadedRatings> {
+  const { repeated } = options;
+  // Lines without a rating are events: the rating of a pair is its number of lines.
+  const areEvents = options.values === 'optional' && probes.every(isPairsFile);
+  const loadSession = await planRatingSpill(session, probes, options, areEvents);
+  if (areEvents) return { ...(await readMerged(loadSession, probes, options, 'sum')), areEvents };
+  if (repeated === undefined) return readAll(loadSession, probes, options);
+  if (repeated === 'sum') return readMerged(loadSession, probes, options, 'sum');
+  const hasTimes = probes.every(({ shape }) => shape?.kind === 'ratings' && shape.time >= 0);
+  return readMerged(loadSession, probes, options, hasTimes ? undefined : 'mean');
 }
 
 /** `trainedColumns`: the columns that the training data was read from. */
@@ -204,13 +229,9 @@ async function readFiles(
     const probes = await probeFiles(session, paths, request);
     requireFormat(probes[0].format, ['ratings', 'mtx'], 'ratings');
     session.setTotalBytes(sumBy(probes, ({ bytes }) => bytes));
-    // Lines without a rating are events: the rating of a pair is its number of lines.
-    const areEvents = options.values === 'optional' && probes.every(isPairsFile);
-    const loadSession = await planRatingSpill(session, probes, options, areEvents);
-    if (areEvents) return { ...(await readMerged(loadSession, probes, options, 'sum')), areEvents };
-    if (repeated === undefined) return readAll(loadSession, probes, options);
-    if (repeated === 'sum') return readMerged(loadSession, probes, options, 'sum');
-    const hasTimes = probes.every(({ shape }) => shape?.kind === 'ratings' && shape.time >= 0);
-    return readMerged(loadSession, probes, options, hasTimes ? undefined : 'mean');
+    const ratings = await readProbed(session, probes, options);
+    if (!isSharded(session)) return ratings;
+    const countsByHost = await session.comm.allGather(ratings.blocks.map(({ count }) => count));
+    return { ...ratings, countsByHost };
   });
 }

@@ -7,13 +7,13 @@
 import type { Range } from '../base/ranges.ts';
 import { allocateCleared, type Arena } from '../engine/memory/arena.ts';
 import type { Kernels } from '../engine/memory/signatures.ts';
-import type { Ratings } from '../engine/dataset/dataset.ts';
+import type { RatingBlock, Ratings } from '../engine/dataset/dataset.ts';
 import {
   baseColumns,
   allocateRatingReader,
   type Column,
 } from '../engine/dataset/rows/rating-reader.ts';
-import { maxBy, sumBy } from '../base/lists.ts';
+import { maxBy, minBy, sumBy } from '../base/lists.ts';
 import { callParseKernel } from './parse/thread.ts';
 
 /** Ways to merge repeated ratings. The index is the kernel's `how` argument. */
@@ -21,7 +21,7 @@ const mergeModes = ['sum', 'mean', 'latest'] as const;
 export type MergeMode = (typeof mergeModes)[number];
 
 /** Bytes of the block descriptor that kernels read, and of a rating's index. */
-const lineBytes = 20;
+export const lineBytes = 20;
 const firstBytes = 4;
 /** Bytes of accumulators per rating: one f64 for 'sum', two for 'mean' and 'latest'. */
 const sumBytes = (mode: MergeMode | undefined) =>
@@ -64,6 +64,12 @@ export type MergeResult = {
   readonly merged?: MergedRatings;
 };
 
+/** Writes the descriptor of a block that is in memory to `line`. */
+export function describeBlock(arena: Arena, line: number, block: RatingBlock): void {
+  const { count, user, item, value, time = 0 } = block;
+  arena.i32.set([count, user, item, value, time], line / 4);
+}
+
 /** Returns `each`, a loop over the blocks. For every block it calls `poll`, and writes its descriptor to `line`. */
 function createBlockIterator(
   { arena }: MergeContext,
@@ -76,69 +82,91 @@ function createBlockIterator(
   const each = (columns: readonly Column[], use: () => void, writesBack = false) => {
     for (const [i, block] of data.blocks.entries()) {
       poll();
-      const {
-        count,
-        user,
-        item,
-        value,
-        time = 0,
-      } = reader.read({ ...block, count: counts[i]! }, columns);
-      arena.i32.set([count, user, item, value, time], line / 4);
+      const read = reader.read({ ...block, count: counts[i]! }, columns);
+      describeBlock(arena, line, read);
       use();
       if (!writesBack) continue;
       counts[i] = arena.i32[line / 4]!;
-      reader.write(block, { count: counts[i], user, item, value, ...(time !== 0 && { time }) });
+      reader.write(block, { ...read, count: counts[i] });
     }
   };
   return { line, counts, each };
 }
 
-/** The blocks that still have ratings after merging, and the statistics of their values. */
-function summarizeRemaining(
+export type BlockStats = Readonly<Record<'count' | 'sum' | 'minimum' | 'maximum', number>>;
+
+/** Statistics of the block that `line` describes. `cells`: 16 bytes of scratch memory. */
+export function measureBlock(
   { arena, kernels }: MergeContext,
-  data: MergeOptions['data'],
-  { line, counts, each }: ReturnType<typeof createBlockIterator>,
-) {
-  const stats = allocateCleared(arena, 16);
-  arena.f32.set([Infinity, -Infinity], stats / 4 + 2);
-  each(['value'], () => kernels.pairs_facts(line, stats));
-  const remaining = data.blocks.map(({ time: _, ...block }, i) => ({
-    ...block,
-    count: counts[i]!,
-  }));
-  const count = sumBy(counts);
-  const [minimum = 0, maximum = 0] = arena.f32.subarray(stats / 4 + 2);
-  const values = { count, mean: arena.f64[stats / 8]! / count, minimum, maximum };
-  const blocks = remaining.filter((block) => block.count > 0);
-  return { blocks, values };
+  line: number,
+  cells: number,
+): BlockStats {
+  arena.f64[cells / 8] = 0;
+  arena.f32.set([Infinity, -Infinity], cells / 4 + 2);
+  kernels.pairs_facts(line, cells);
+  const [minimum = 0, maximum = 0] = arena.f32.subarray(cells / 4 + 2);
+  return { count: arena.i32[line / 4]!, sum: arena.f64[cells / 8]!, minimum, maximum };
 }
 
-/**
- * Combines the ratings of each pair into one, in place (assembly/parse/repeated.ts). The caller releases the memory
- * that this takes.
- */
-export function mergePairs(
+/** Statistics of the merged ratings, from those of all blocks in file order. `before`: the count before merging. */
+export function summarizeMerge(
+  blocks: readonly BlockStats[],
+  { before, repeated }: Readonly<Record<'before' | 'repeated', number>>,
+): Omit<MergedRatings, 'blocks'> {
+  const remaining = blocks.filter((block) => block.count > 0);
+  const count = sumBy(remaining, (block) => block.count);
+  return {
+    count,
+    mean: sumBy(remaining, ({ sum }) => sum) / count,
+    minimum: minBy(remaining, ({ minimum }) => minimum),
+    maximum: maxBy(remaining, ({ maximum }) => maximum),
+    repeated,
+    returned: before - repeated - count,
+  };
+}
+
+export const resizeBlocks = (blocks: readonly RatingBlock[], counts: readonly number[]) =>
+  blocks.map(({ time: _, ...block }, i): RatingBlock => ({ ...block, count: counts[i]! }));
+
+export type RangeMerge = {
+  /** Number of ratings that remain in each block. */
+  readonly counts: readonly number[];
+  /** False if no rating was written. */
+  readonly isChanged: boolean;
+  readonly repeated: number;
+  /** Number of users of the range that have ratings. */
+  readonly ratedUsers: number;
+  /** Address of an i32 for each item, which is 0 unless one of these users has rated it. */
+  readonly marks: number;
+};
+
+/** Merges the pairs of a range of users, in place (assembly/parse/repeated.ts). Other users' ratings stay as they are. */
+export function mergeUserRange(
   context: MergeContext,
-  { data, mode, capacity = Infinity }: MergeOptions,
-  poll = () => {},
-): MergeResult | 'refused' {
+  { data, mode, capacity = Infinity, range }: MergeOptions & { readonly range: Range },
+  poll: () => void,
+): RangeMerge | 'refused' {
   const { arena, kernels } = context;
   const { users, items } = data;
   const { line, counts, each } = createBlockIterator(context, data, poll);
-  const all = sumBy(counts);
   const [cursors, marks] = [
     allocateCleared(arena, (users + 1) * 4),
     allocateCleared(arena, items * 4),
   ];
   each(['user'], () => kernels.pairs_count(line, cursors));
-  const unratedUsers = kernels.i32_count(users, 0, cursors + 4);
+  const size = range.last - range.first;
+  const ratedUsers = size - kernels.i32_count(size, 0, cursors + 4 + range.first * 4);
   kernels.pairs_starts(users, cursors);
   const starts = arena.u32.slice(cursors / 4, cursors / 4 + users + 1);
+  // The kernels take a user's first entry from the cursor of the previous user, which they expect at its end.
+  if (range.first > 0) arena.u32[cursors / 4 + range.first - 1] = starts[range.first]!;
+  const all = starts[range.last]! - starts[range.first]!;
   const ranges = splitUsers(
     starts,
+    range,
     Math.min(maxBatchRatings(all), capacity / (firstBytes + sumBytes(mode))),
   );
-  const maxRatings = maxBy(ranges, ({ last, base }) => starts[last]! - base);
+  const maxRatings = maxBy(ranges, ({ last, base }) => starts[last]! - base, 0);
   const first = arena.allocate(maxRatings * firstBytes);
   // Purchases with returns have negative values. Pairs whose sum is not positive are dropped.
   const hasReturns = mode === 'sum' && data.minimum < 0;
@@ -174,27 +202,46 @@ export function mergePairs(
       true,
     );
   }
-  const seen = { users: users - unratedUsers, items: items - kernels.i32_count(items, 0, marks) };
-  if (sums === 0) return { seen };
-  const { blocks, values } = summarizeRemaining(context, data, { line, counts, each });
-  const { count } = values;
-  return { seen, merged: { blocks, ...values, repeated, returned: all - repeated - count } };
+  return { counts, isChanged: sums !== 0, repeated, ratedUsers, marks };
+}
+
+/** Combines the ratings of each pair into one, in place. The caller releases the memory that this takes. */
+export function mergePairs(
+  context: MergeContext,
+  options: MergeOptions,
+  poll = () => {},
+): MergeResult | 'refused' {
+  const { data } = options;
+  const range = { first: 0, last: data.users };
+  const result = mergeUserRange(context, { ...options, range }, poll);
+  if (result === 'refused') return result;
+  const { counts, isChanged, repeated, ratedUsers, marks } = result;
+  const items = data.items - context.kernels.i32_count(data.items, 0, marks);
+  const seen = { users: ratedUsers, items };
+  if (!isChanged) return { seen };
+  const blocks = resizeBlocks(data.blocks, counts).filter(({ count }) => count > 0);
+  const { line, each } = createBlockIterator(context, { ...data, blocks }, poll);
+  const cells = context.arena.allocate(16);
+  const stats: BlockStats[] = [];
+  each(['value'], () => stats.push(measureBlock(context, line, cells)));
+  const before = sumBy(data.blocks, ({ count }) => count);
+  return { seen, merged: { blocks, ...summarizeMerge(stats, { before, repeated }) } };
 }
 
 /**
- * Splits the users into ranges with at most `maxRatings` ratings each. A user with more ratings is alone in a range.
+ * Splits a range of users into ranges with at most `maxRatings` ratings each. A user with more ratings is alone in a range.
  * `starts`: index of each user's first rating.
  */
 function splitUsers(
   starts: Uint32Array,
+  users: Range,
   maxRatings: number,
 ): (Range & { readonly base: number })[] {
-  const users = starts.length - 1;
   const ranges = [];
-  let first = 0;
-  for (let last = 1; last <= users; last++) {
+  let { first } = users;
+  for (let last = first + 1; last <= users.last; last++) {
     const base = starts[first]!;
-    if (last < users && starts[last + 1]! - base <= maxRatings) continue;
+    if (last < users.last && starts[last + 1]! - base <= maxRatings) continue;
     ranges.push({ first, last, base });
     first = last;
   }

@@ -13,6 +13,9 @@
 //   ids      ids of users or items ------>    a table of ids, and the entry of each
 //   steps    kernels to call       ------>    their return values
 //   pairs    ratings               ------>    ratings without repeated pairs
+//   route    a block of ratings    ------>    its ratings of other hosts' users, by host
+//   range    ratings               ------>    the same, without repeated pairs of some users
+//   update   a block of ratings    ------>    the block with the other hosts' merged pairs
 //   rows     entries of each row   ------>    blocks of rows
 //
 // All tasks and their results are listed first. Their types follow in the same order.
@@ -20,13 +23,18 @@ import type { Range } from '../base/ranges.ts';
 import type { ParseRules } from './parse/rules.ts';
 import type { FileFormatOptions, Probe, MtxShape } from './probe/shapes.ts';
 import type { ErrorCode } from '../base/errors.ts';
-import type { ImageShape, RatingNames, SampleBlock } from '../engine/dataset/dataset.ts';
+import type {
+  ImageShape,
+  RatingBlock,
+  RatingNames,
+  SampleBlock,
+} from '../engine/dataset/dataset.ts';
 import type { Violation } from './parse/codes.ts';
 import type { SpillFile } from '../engine/dataset/spill/locations.ts';
 import type { ByteSource } from '../base/files/bytes.ts';
 import type { PackedFormat } from '../base/packed-formats.ts';
 import type { NamedArguments, KernelName } from '../engine/memory/signatures.ts';
-import type { MergeResult, MergeOptions } from './merge-pairs.ts';
+import type { BlockStats, MergeResult, MergeOptions, RangeMerge } from './merge-pairs.ts';
 import { readerArguments } from '../engine/memory/reader-arguments.ts';
 
 export type LoaderTask =
@@ -41,6 +49,9 @@ export type LoaderTask =
   | IdsTask
   | StepsTask
   | PairsTask
+  | RouteTask
+  | RangeTask
+  | UpdateTask
   | RowsTask;
 
 /** Results by the kind of their task. */
@@ -64,6 +75,9 @@ type Results = {
   /** Return values of the steps; 0 for a step that returns nothing. */
   readonly steps: readonly number[];
   readonly pairs: MergeResult | 'refused';
+  readonly route: readonly RatingBlock[];
+  readonly range: RangeMerge | 'refused';
+  readonly update: BlockStats;
   readonly rows: readonly Readonly<Record<'rows' | 'first' | 'nonzeros' | 'rowStart', number>>[];
 };
 
@@ -437,6 +451,26 @@ export type StepsTask = {
 export type PairsTask = MergeOptions & {
   readonly kind: 'pairs';
   readonly control: SharedArrayBuffer;
+};
+
+/** A block of sharded ratings. `owners`: address of an i32 for each user, the host that merges its pairs. */
+type OwnedBlock = {
+  readonly block: RatingBlock;
+  readonly owners: number;
+  readonly rank: number;
+  readonly spill: SpillFile | undefined;
+};
+
+/** Copies the ratings of other hosts' users out of a block. */
+export type RouteTask = OwnedBlock & { readonly kind: 'route'; readonly hosts: number };
+
+/** Like `PairsTask`, for a range of the users. */
+export type RangeTask = Omit<PairsTask, 'kind'> & { readonly kind: 'range'; readonly range: Range };
+
+/** Applies the merges of other hosts to a block. `merged`: by host, what remains of the ratings that it was sent. */
+export type UpdateTask = OwnedBlock & {
+  readonly kind: 'update';
+  readonly merged: readonly RatingBlock[];
 };
 
 /** Splits sparse rows into blocks by their entry counts, and replaces each row's count by its write cursor. */

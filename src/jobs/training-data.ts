@@ -18,6 +18,7 @@ import type { JobHost } from '../engine/supervisor/host.ts';
 import { readTrainAndTest, withLoaders, type ReadContext } from './input.ts';
 import { readValidation } from './validation.ts';
 import type { JobHooks, TrainJob } from './job.ts';
+import { holdsAllRatings } from './memory/estimate.ts';
 import { createSpillPolicy, createTestSpillPolicy } from './memory/training.ts';
 import { listValidationFiles } from './job-files.ts';
 import { explainOrigin } from '../models/core/origin.ts';
@@ -109,7 +110,7 @@ export async function readTrainingData(
     ...tableOptions,
     ...selectRowColumns(model, job.options),
     ...(job.legacyWeights && { weightRules: { ...model.weightRules, legacy: true } }),
-    whole: model.whole,
+    whole: model.whole === true || holdsAllRatings({ model, from }),
     ids: model.ids,
     needsOrigin: job.needsOrigin ?? explainOrigin(model, job.options),
     ...(job.spill !== undefined && { spill: { directory: job.spill } }),

@@ -111,7 +111,8 @@ test('several hosts merge the same ratings as one', async () => {
     { ...options, header: false },
     { chunkBytes: 30 },
   );
-  for (const { data, count, userNames } of values(shares)) {
+  const data = values(shares).flatMap((share) => share.data);
+  for (const { count, userNames } of values(shares)) {
     assert.equal([data, count, userNames], [right.data, right.count, right.userNames]);
   }
 });

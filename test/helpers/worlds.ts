@@ -21,23 +21,27 @@ export type WorldsOptions = {
 /** One world a host. Hosts that gather under different names have parted: that throws. */
 export function fakeWorlds(size: number, options: WorldsOptions = {}): World[] {
   const threads = options.threads ?? Array.from({ length: size }, () => 1);
-  let meeting: Meeting | undefined;
+  /** Meetings by the number of the call: a host may have several open. */
+  const meetings = new Map<number, Meeting>();
   return Array.from({ length: size }, (_, rank): World => {
+    let calls = 0;
     return {
       rank,
       size,
       threads,
       allGather(name, bytes) {
-        meeting ??= { name, bytes: [], resolve: [] };
+        const call = calls++;
+        const meeting = meetings.get(call) ?? { name, bytes: [], resolve: [] };
+        meetings.set(call, meeting);
         const { bytes: all, resolve } = meeting;
-        if (meeting.name !== name || all[rank] !== undefined) {
+        if (meeting.name !== name) {
           throw new Error(`host ${rank} gathers "${name}" where others gather "${meeting.name}"`);
         }
         all[rank] = bytes.slice();
         return new Promise((done) => {
           resolve.push(done);
           if (resolve.length < size) return;
-          meeting = undefined;
+          meetings.delete(call);
           for (const each of resolve) each(all.map((copy) => copy.slice()));
         });
       },

@@ -4,6 +4,7 @@
 //   small integers   the id minus the smallest one, as if the file had been read for integers
 //   anything else    in order of first appearance in the files
 import { SystemError } from '../../base/errors.ts';
+import { maxBy } from '../../base/lists.ts';
 import { readAddress } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
@@ -11,6 +12,7 @@ import type { IdTexts } from '../../engine/dataset/dataset.ts';
 import { idsCell } from '../parse/ids.ts';
 import { maxIdSpan } from '../probe/ratings.ts';
 import { withSession, type LoadHost, type Session } from './session.ts';
+import { isSharded } from './shares.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 
 /** The user or item column of a block: `n` numbers at address `at`. */
@@ -48,6 +50,9 @@ function allocateIdMap(session: Session, table: number): number {
   return numbers;
 }
 
+const remapColumns = (session: Session, columns: readonly IdColumn[], map: number) =>
+  session.steps(columns.map(({ n, at }) => ({ op: 'i32_remap', n, map, from: at, to: at })));
+
 /** Replaces each table entry in `columns` by its integer id minus `base`, or by −1 if the id is unknown. */
 export async function remapToIntegers(
   session: Session,
@@ -57,7 +62,7 @@ export async function remapToIntegers(
 ): Promise<void> {
   const map = allocateIdMap(session, table);
   await session.steps([{ op: 'ids_values', table, base, count }]);
-  await session.steps(columns.map(({ n, at }) => ({ op: 'i32_remap', n, map, from: at, to: at })));
+  await remapColumns(session, columns, map);
 }
 
 /** The texts of a table, in the order of their numbers. */
@@ -72,13 +77,47 @@ async function collectIdTexts(session: Session, table: number): Promise<IdTexts>
   return { at, bytes: written >>> 0, table };
 }
 
-/** Replaces each table entry in `columns` by the final number of its id. `columns` must be in file order. */
+/** Replaces each table entry in `columns` by its rank in order of first appearance. */
+async function numberByAppearance(session: Session, table: number, columns: readonly IdColumn[]) {
+  allocateIdMap(session, table);
+  // A single task, because entries must be numbered in order of appearance.
+  const steps = columns.map(({ n, at }) => ({ op: 'ids_number', n, table, x: at }) as const);
+  await session.ask({ kind: 'steps', control: session.control, steps, spill: session.spill });
+}
+
+/**
+ * Merges the tables of all hosts into a new one, and replaces the entries in `columns` by those of the new table. Its
+ * entries are in order of first appearance in the files, because the hosts' shares follow each other in rank order.
+ */
+async function mergeIdTables(session: Session, local: number, columns: readonly IdColumn[]) {
+  const { arena, comm, world } = session;
+  await numberByAppearance(session, local, columns);
+  const own = await collectIdTexts(session, local);
+  const counts = await comm.allGather(countIdEntries(session, local));
+  const texts = await comm.gather(arena.u8.slice(own.at, own.at + own.bytes));
+  const at = arena.allocate(maxBy(texts, ({ length }) => length) + 16);
+  const table = await createIdTable(session);
+  for (const [rank, text] of texts.entries()) {
+    arena.u8.set(text, at);
+    const lines = { at, bytes: text.length, count: counts[rank]! };
+    const { entries } = await session.ask({ kind: 'ids', table, lines, complete: false });
+    if (rank === world.rank) await remapColumns(session, columns, entries);
+  }
+  return table;
+}
+
+/**
+ * Replaces each table entry in `columns` by the final number of its id. `columns` must be in file order. With sharded
+ * ratings, all hosts call this with their own tables and columns.
+ */
 export async function assignIdIndices(
   session: Session,
-  table: number,
+  parsedTable: number,
   columns: readonly IdColumn[],
   ratings: number,
 ): Promise<IdMapping> {
+  const isMerged = isSharded(session);
+  const table = isMerged ? await mergeIdTables(session, parsedTable, columns) : parsedTable;
   const head = viewHeader(session, table);
   const [areIntegers = 0] = await session.steps([{ op: 'ids_integers', table }]);
   const [base = 0, highest = -1] = [head[idsCell.lowest], head[idsCell.highest]];
@@ -87,11 +126,8 @@ export async function assignIdIndices(
     await remapToIntegers(session, table, columns, { base, size: span });
     return { size: span, base };
   }
-  allocateIdMap(session, table);
-  // A single task, because entries must be numbered in order of appearance.
-  const steps = columns.map(({ n, at }) => ({ op: 'ids_number', n, table, x: at }) as const);
-  await session.ask({ kind: 'steps', control: session.control, steps, spill: session.spill });
-  const size = head[idsCell.assigned] ?? 0;
+  if (!isMerged) await numberByAppearance(session, table, columns);
+  const size = head[isMerged ? idsCell.entries : idsCell.assigned] ?? 0;
   return { size, base: 0, texts: await collectIdTexts(session, table) };
 }
 

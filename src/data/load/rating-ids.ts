@@ -5,7 +5,13 @@ import { minBy, maxBy, sumBy } from '../../base/lists.ts';
 import { maxIdSpan } from '../probe/ratings.ts';
 import type { Probes } from '../probe/shapes.ts';
 import type { ParsedBlock } from '../tasks.ts';
-import { parseFiles, requireRows, type ParsedFiles } from './files.ts';
+import {
+  parseFiles,
+  requireRows,
+  type FilePlan,
+  type LocatedBlock,
+  type ParsedFiles,
+} from './files.ts';
 import { assignIdIndices, remapToIntegers, type IdMapping, type IdColumn } from './ids.ts';
 import type { RatingsOptions } from './rating-options.ts';
 import {
@@ -16,10 +22,17 @@ import {
   type Side,
 } from './rating-plans.ts';
 import type { Session } from './session.ts';
+import { gatherShards, isSharded } from './shares.ts';
 
-/** The user or item column of every block. */
-const listIdColumns = (pieces: readonly ParsedBlock[], side: Side): IdColumn[] =>
-  pieces.map(({ rows: n, target, index }) => ({ n, at: side === 'user' ? target : index }));
+/** Parses this host's share of the files, or all of them if every host holds all ratings. */
+const parseRatings = (session: Session, plans: readonly FilePlan[]) =>
+  parseFiles(session, plans, isSharded(session) ? 'shared' : 'whole');
+
+/** The user or item column of every block of this host. */
+const listIdColumns = (pieces: readonly LocatedBlock[], side: Side): IdColumn[] =>
+  pieces
+    .filter(({ isLocal }) => isLocal)
+    .map(({ rows: n, target, index }) => ({ n, at: side === 'user' ? target : index }));
 
 /** The span of integer ids, from the smallest to the largest. */
 export function computeIdRange(pieces: readonly ParsedBlock[], side: Side): IdMapping {
@@ -43,7 +56,9 @@ export async function readIntegerIds(
   const { like } = options;
   const matrices = probes.flatMap(({ shape }) => (shape?.kind === 'mtx' ? [shape] : []));
   const plans = probes.map((probe) => createIntegerIdPlan(probe, options));
-  const parsed = await parseFiles(session, plans).catch((error: unknown) => {
+  // An earlier fault of another host must arrive here: below it would be taken for an error in the ids.
+  await gatherShards(session, null);
+  const parsed = await parseRatings(session, plans).catch((error: unknown) => {
     // On a data error, fall back to `readTextIds`. It accepts any id, and reports the error if it is a real one.
     if (matrices.length > 0 || toFault(error).code !== 'ERR_DATA') throw error;
   });
@@ -73,7 +88,7 @@ export async function readTextIds(
   timed: boolean,
 ): Promise<IndexedRatings> {
   const { plans, tables } = await createTextIdPlans(session, probes, options, timed);
-  const parsed = await parseFiles(session, plans);
+  const parsed = await parseRatings(session, plans);
   const skipped = reportSkippedLines(plans, parsed);
   requireRows(parsed.rows, probes[0].path);
   const indexSide = async (side: Side) => {
@@ -95,9 +110,10 @@ export async function unknownIdWarnings(
   if (like === undefined) return [];
   const count = async (side: Side) => {
     const ids = listIdColumns(pieces, side);
-    return sumBy(
-      await session.steps(ids.map(({ n, at }) => ({ op: 'i32_count', n, a: -1, x: at }))),
+    const counts = await session.steps(
+      ids.map(({ n, at }) => ({ op: 'i32_count', n, a: -1, x: at })),
     );
+    return sumBy(await gatherShards(session, sumBy(counts)));
   };
   const [users, items] = [await count('user'), await count('item')];
   if (users === 0 && items === 0) return [];

@@ -25,12 +25,12 @@ export function localRowRange({ world, partitions, whole }: Session, rows: numbe
   return { first: firstRow(first), last: firstRow(last) };
 }
 
+/** True if each host holds only its share of the data. */
+export const isSharded = ({ world, whole }: Session): boolean => world.size > 1 && !whole;
+
 /** Gathers a value from each host, for summing. If every host holds all rows, returns only this host's value. */
-export async function gatherShards<T>(
-  { world, comm, whole }: Session,
-  local: T,
-): Promise<readonly T[]> {
-  return world.size === 1 || whole ? [local] : comm.allGather(local);
+export async function gatherShards<T>(session: Session, local: T): Promise<readonly T[]> {
+  return isSharded(session) ? session.comm.allGather(local) : [local];
 }
 
 /** The blocks that hold rows of this host and were parsed elsewhere. */

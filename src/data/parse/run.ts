@@ -25,7 +25,8 @@ import { readChunk } from './read-chunk.ts';
 import { withBytes } from '../../base/files/bytes.ts';
 import type { LineBatch, ParseProgress } from './kernel.ts';
 import { checkTextAnomalies } from '../convert/text-flags.ts';
-import { mergePairs } from '../merge-pairs.ts';
+import { mergePairs, mergeUserRange } from '../merge-pairs.ts';
+import { routeRatings, updateRatings } from './route-ratings.ts';
 import { runSteps } from './steps.ts';
 import { blankZeroWeights } from './zero-weights.ts';
 import { segmentLines } from './segment-words.ts';
@@ -119,6 +120,9 @@ const handlers: { readonly [Task in LoaderTask as Task['kind']]: TaskHandler<Tas
   decode: decodeImages,
   steps: runSteps,
   pairs: (thread, task) => mergePairs(thread, task, () => throwIfCancelled(task.control)),
+  route: routeRatings,
+  range: (thread, task) => mergeUserRange(thread, task, () => throwIfCancelled(task.control)),
+  update: updateRatings,
   rows: partitionRows,
   ids: insertIds,
   lexicon: createWordTable,

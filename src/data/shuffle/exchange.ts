@@ -1,35 +1,23 @@
 // Moves per-row arrays by a permutation, within a host and between hosts: an all-to-all exchange in rounds of bounded
 // size. Every host derives the same rounds, so messages hold only values. A round reads all of its rows before it
 // writes any, so an array can be its own destination.
-import { freeBuffer } from '../../base/free.ts';
 import { limits } from '../../base/limits.ts';
 import type { Range } from '../../base/ranges.ts';
-import type { Communicator } from '../../base/collective.ts';
-import type { Arena } from '../../engine/memory/arena.ts';
-import type { DataFile } from '../../engine/dataset/dataset.ts';
 import { sumBy } from '../../base/lists.ts';
-import { withSpill, type SpillIo } from '../../engine/dataset/spill/file.ts';
-import { toFileOffset, isInFile } from '../../engine/dataset/spill/locations.ts';
 import type { Move, RowPermutation } from './permutation.ts';
-
-/** Bytes in memory or in the spill file (spill/locations.ts). */
-export type Span = { readonly place: number; readonly bytes: number };
+import { exchangeRound, type Span, type SpanHost } from './spans.ts';
 
 /** An array with values for each row of this host: returns where the values of some rows are, in order. */
 export type RowArray = (rows: Range) => readonly Span[];
 
 export type Transfer = { readonly source: RowArray; readonly destination: RowArray };
 
-export type Exchange = {
-  readonly arena: Arena;
-  readonly comm: Communicator;
-  readonly rank: number;
+export type Exchange = SpanHost & {
   /** By rank: the end of the host's range of rows. */
   readonly rowEnds: readonly number[];
   readonly permutation: RowPermutation;
   /** Mean bytes of a row; the same on all hosts. */
   readonly rowBytes: number;
-  readonly spill: DataFile | undefined;
 };
 
 /** Maximum moves of a round, so that the event loop runs often. */
@@ -69,44 +57,10 @@ function planRound({ rank, rowEnds }: Exchange, round: readonly Move[], all: rea
   return { sent, received };
 }
 
-/** Copies spans into a message (`read`), or a message into spans (`write`). */
-function copySpans(
-  { arena: { u8 }, spill }: Exchange,
-  spans: readonly Span[],
-  { message, mode }: { readonly message: Uint8Array; readonly mode: 'read' | 'write' },
-): void {
-  const copy = (file?: SpillIo) => {
-    let address = 0;
-    for (const { place, bytes } of spans) {
-      if (isInFile(place)) file![mode]({ fileOffset: toFileOffset(place), address, bytes });
-      else if (mode === 'read') message.set(u8.subarray(place, place + bytes), address);
-      else u8.set(message.subarray(address, address + bytes), place);
-      address += bytes;
-    }
-  };
-  if (spill === undefined) copy();
-  else withSpill({ u8: message }, { ...spill, mode }, copy);
-}
-
 /** Writes each row of the sources to its new position in the destinations. All hosts must call it. */
 export async function moveRows(exchange: Exchange, transfers: readonly Transfer[]): Promise<void> {
-  const { comm, rank } = exchange;
   for (const round of listRounds(exchange)) {
-    const { sent, received } = planRound(exchange, round, transfers);
-    const outgoing = sent.map((spans) => {
-      const message = new Uint8Array(sumBy(spans, ({ bytes }) => bytes));
-      copySpans(exchange, spans, { message, mode: 'read' });
-      return message;
-    });
-    for (const [receiver, payload] of outgoing.entries()) {
-      const incoming = await comm.gather(payload, receiver);
-      if (receiver === rank) {
-        incoming.forEach((message, sender) => {
-          copySpans(exchange, received[sender]!, { message, mode: 'write' });
-        });
-      }
-      incoming.forEach(freeBuffer);
-    }
+    await exchangeRound(exchange, planRound(exchange, round, transfers));
     await new Promise((resolve) => setImmediate(resolve));
   }
 }

@@ -15,7 +15,8 @@ import { sumBy } from '../../base/lists.ts';
 import { createBlockFinder, rowBytes } from '../../engine/dataset/rows/file-blocks.ts';
 import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
 import { withLabelsAt, withTarget } from '../../engine/dataset/targets.ts';
-import { moveRows, type RowArray, type Span, type Transfer } from './exchange.ts';
+import { moveRows, type RowArray, type Transfer } from './exchange.ts';
+import type { Span } from './spans.ts';
 import { createRowPermutation } from './permutation.ts';
 
 type Shuffle = {

@@ -290,8 +290,13 @@ export type Ratings = {
   readonly maximum: number;
   /** True if the files have pairs of users and items alone: each line counts as 1. */
   readonly areEvents?: boolean;
-  /** All ratings, on every host. */
+  /** All ratings; with `countsByHost`, only those of this host. */
   readonly blocks: readonly RatingBlock[];
+  /**
+   * Set if the blocks are sharded over several hosts: by rank, the number of ratings in each block of that host. In rank
+   * order they are the blocks that a single host has.
+   */
+  readonly countsByHost?: readonly (readonly number[])[];
   /**
    * The file with the ratings, if they are not in memory. The blocks have positions in this file (spill/locations.ts), and
    * rating-reader.ts reads the ratings.

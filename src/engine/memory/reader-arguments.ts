@@ -11,6 +11,8 @@ export const readerArguments = {
   pairs_turn: ['from', 'to', 'base', 'cursors'],
   pairs_keep: ['block', 'from', 'to', 'base', 'how', 'cursors', 'first', 'sums', 'others', 'least'],
   pairs_facts: ['block', 'facts'],
+  pairs_route: ['block', 'owners', 'self', 'hosts', 'ends', 'routed'],
+  pairs_update: ['block', 'owners', 'self', 'ranges', 'routed'],
   ids_slots: ['table', 'slots', 'count'],
   ids_merge: ['block', 'table', 'numbers'],
   ids_lines: ['p', 'end', 'table', 'numbers'],

@@ -86,9 +86,10 @@ export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerS
   const program = createScheduleContext(actor, {
     now: () => clock,
     jumpTo(later) {
-      assert(inFlight.length === 0 && later >= clock, 'a run goes on between two passes');
-      clock = later;
-      pulled = later;
+      assert(inFlight.length === 0, 'a run goes on between two passes');
+      // On other hosts, the steps before the first pass may take more clocks than the saved run had reached.
+      clock = Math.max(clock, later);
+      pulled = clock;
     },
   });
   const workers = (plan.cluster ? createClusterWorkerChannels : createLocalWorkerChannels)(actor);

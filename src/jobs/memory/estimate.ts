@@ -6,7 +6,7 @@ import { estimateMergeBytes } from '../../data/merge-pairs.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
 import { estimateRowBytes } from './budget.ts';
-import type { LooseModel } from '../../models/core/model.ts';
+import type { LooseModel, TrainedModel } from '../../models/core/model.ts';
 
 /** A training whose memory is planned. */
 export type Training = {
@@ -16,7 +16,13 @@ export type Training = {
   readonly world: World;
   readonly host: JobHost;
   readonly hooks: JobHooks;
+  /** The model of a warm start. */
+  readonly from?: TrainedModel | undefined;
 };
+
+/** True for a warm start on ratings: every host merges the whole batch into the saved model. */
+export const holdsAllRatings = ({ model, from }: Pick<Training, 'model' | 'from'>): boolean =>
+  model.input === 'ratings' && from !== undefined;
 
 export type MemoryEstimate = {
   /** `valueBytes`: bytes of the values of all rows. `spillBytes`: extra bytes that the training writes to the spill file. */
@@ -28,7 +34,13 @@ export type MemoryEstimate = {
 };
 
 /** `threads`: on this host. `workers`: on all hosts. `hosts`: number of hosts that share the rows. */
-type Parallelism = { readonly threads: number; readonly workers?: number; readonly hosts?: number };
+type Parallelism = {
+  readonly threads: number;
+  readonly workers?: number;
+  readonly hosts?: number;
+  /** The fraction of all ratings that this host holds at most; default 1. */
+  readonly ratingShare?: number;
+};
 
 const countWorkers = ({ threads }: World) => threads.reduce((sum, count) => sum + count, 0);
 
@@ -36,10 +48,19 @@ const countWorkers = ({ threads }: World) => threads.reduce((sum, count) => sum 
  * Thread, worker and host counts for the memory estimate. Sizes of samples are already divided among the hosts. Sizes
  * of ratings are totals, although each host keeps only the ratings of its own users.
  */
-export function computeParallelism({ host: { threads }, model, world }: Training): Parallelism {
+export function computeParallelism(training: Training): Parallelism {
+  const {
+    host: { threads },
+    model,
+    world,
+  } = training;
   if (world.size === 1) return { threads };
   if (model.input !== 'ratings') return { threads, hosts: world.size };
-  return { threads, workers: countWorkers(world) };
+  const workers = countWorkers(world);
+  if (holdsAllRatings(training)) return { threads, workers };
+  // A host holds the share that it has parsed, and up to two sets of copies on their way to or from other hosts.
+  const share = threads / workers;
+  return { threads, workers, ratingShare: share * (1 + 2 * (1 - share)) };
 }
 
 /** The sizes of this host's share of the data. */
@@ -67,12 +88,13 @@ export function estimateMemory(
   sizes: SizeEstimate,
   parallelism: Parallelism,
 ): MemoryEstimate {
-  const { numbers, others } = estimateRowBytes(sizes);
+  const { threads, workers = threads, ratingShare = 1 } = parallelism;
+  const { numbers: allNumbers, others } = estimateRowBytes(sizes);
+  const numbers = ratingShare * allNumbers;
   // TypeScript cannot know that the data has the kind that the model reads.
   const data = dummyData(sizes) as Samples;
   const spilled = { ...data, spill: { path: '', bytes: 0 } };
-  const { threads, workers = threads } = parallelism;
-  const merging = sizes.kind === 'ratings' ? estimateMergeBytes(sizes.count) : 0;
+  const merging = sizes.kind === 'ratings' ? estimateMergeBytes(ratingShare * sizes.count) : 0;
   return {
     numbers,
     spillBytes: ((writes?.(spilled, options, parallelism.hosts) ?? 0) * threads) / workers,

@@ -132,7 +132,7 @@ async function chooseStorage(
   const capacity =
     world.size > 1 ? Math.min(available.addresses, job.memory ?? Infinity) : available.budgetBytes;
   const fits = inMemory <= capacity;
-  // Each host reads all ratings, but needs the ratings of other hosts only until its own are sorted.
+  // A host needs the ratings that it has parsed or received only until its own are sorted.
   const isSorted = world.size > 1 && model.input === 'ratings';
   if (fits && !isSorted) return undefined;
   const reason = findNoSpillReason(training);
@@ -163,7 +163,7 @@ async function chooseStorage(
 /** The test set may take half of the memory that the training leaves. Called once the training data has been read. */
 export function createTestSpillPolicy(training: Training, train: Dataset): SpillPolicy | undefined {
   const { model, job, host, world } = training;
-  // With several hosts, test rows are divided among them, but each host has all test ratings.
+  // With several hosts, test samples stay in memory.
   if (!canReadFromDisk(model, job.options) || (world.size > 1 && train.kind === 'samples'))
     return undefined;
   if (job.spill !== undefined) return spillAlways(job.spill);

@@ -1,16 +1,34 @@
 // A per-thread reader of ratings, one slice of a block at a time. It reads in place from memory, or copies from the
 // spill file (spill/locations.ts).
 import type { Arena } from '../../memory/arena.ts';
+import { maxBy } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { RatingBlock, Ratings } from '../dataset.ts';
 import { withSpill, type SpillIo } from '../spill/file.ts';
 import { toFileOffset } from '../spill/locations.ts';
 
 /** Bytes of a rating in each of its columns. */
-const widths = { user: 4, item: 4, value: 4, time: 8 } as const;
-export type Column = keyof typeof widths;
+export const columnBytes = { user: 4, item: 4, value: 4, time: 8 } as const;
+export type Column = keyof typeof columnBytes;
 /** The columns that every rating has. */
 export const baseColumns = ['user', 'item', 'value'] as const;
+
+export const listColumns = ({ time }: RatingBlock): readonly Column[] =>
+  time === undefined ? baseColumns : [...baseColumns, 'time'];
+
+/** A block of `count` ratings, with the location that `locate` returns for each of the columns. */
+export const createRatingBlock = (
+  count: number,
+  columns: readonly Column[],
+  locate: (column: Column) => number,
+) => ({ count, ...Object.fromEntries(columns.map((name) => [name, locate(name)])) }) as RatingBlock;
+
+export const sliceRatingBlock = (block: RatingBlock, { first, last }: Range): RatingBlock =>
+  createRatingBlock(
+    last - first,
+    listColumns(block),
+    (name) => block[name]! + first * columnBytes[name],
+  );
 
 export type RatingReader = {
   /** Returns a block, or a `range` of it, with the given columns in memory. Valid until the next call. */
@@ -19,12 +37,12 @@ export type RatingReader = {
   write(block: RatingBlock, read: RatingBlock, range?: Range): void;
 };
 
-type Source = Pick<Ratings, 'blocks' | 'spill'>;
+type Source = Pick<Ratings, 'blocks' | 'countsByHost' | 'spill'>;
 
-/** Size of the buffer that a reader needs, in bytes. */
-export function readerBytes({ blocks, spill }: Source): number {
+/** Size of the buffer that a reader needs for a block of any host, in bytes. */
+export function readerBytes({ blocks, countsByHost, spill }: Source): number {
   if (spill === undefined) return 0;
-  const maxCount = blocks.reduce((max, { count }) => Math.max(max, count), 0);
+  const maxCount = maxBy(countsByHost?.flat() ?? blocks.map(({ count }) => count), Number, 0);
   return blocks.some(({ time }) => time !== undefined) ? maxCount * 20 : maxCount * 12;
 }
 
@@ -41,30 +59,22 @@ export function createRatingReader(
   ) => {
     // Timestamps come first, because they need 8-byte alignment.
     let address = buffer;
-    for (const column of columns.toSorted((a, b) => widths[b] - widths[a])) {
+    for (const column of columns.toSorted((a, b) => columnBytes[b] - columnBytes[a])) {
       use(column, address);
-      address += count * widths[column];
+      address += count * columnBytes[column];
     }
   };
   const withFile = (mode: 'read' | 'write', use: (file: SpillIo) => void) =>
     withSpill(arena, { ...spill!, mode }, use);
   return {
-    read(block, columns = baseColumns, { first, last } = { first: 0, last: block.count }) {
-      const { user, item, value, time } = block;
-      const part: RatingBlock = {
-        ...block,
-        count: last - first,
-        user: user + first * widths.user,
-        item: item + first * widths.item,
-        value: value + first * widths.value,
-        ...(time !== undefined && { time: time + first * widths.time }),
-      };
+    read(block, columns = baseColumns, range) {
+      const part = range === undefined ? block : sliceRatingBlock(block, range);
       if (spill === undefined) return part;
       const addresses: Partial<Record<Column, number>> = {};
       withFile('read', (file) =>
         forEachColumn(part, columns, (column, address) => {
           const fileOffset = toFileOffset(part[column]!);
-          file.read({ fileOffset, address, bytes: part.count * widths[column] });
+          file.read({ fileOffset, address, bytes: part.count * columnBytes[column] });
           addresses[column] = address;
         }),
       );
@@ -73,11 +83,11 @@ export function createRatingReader(
     write(block, read, { first, last } = { first: 0, last: read.count }) {
       if (spill === undefined || first === last) return;
       withFile('write', (file) => {
-        for (const column of [
-          ...baseColumns,
-          ...(read.time === undefined ? [] : ['time' as const]),
-        ]) {
-          const [skipped, bytes] = [first * widths[column], (last - first) * widths[column]];
+        for (const column of listColumns(read)) {
+          const [skipped, bytes] = [
+            first * columnBytes[column],
+            (last - first) * columnBytes[column],
+          ];
           const address = read[column]! + skipped;
           file.write({ fileOffset: toFileOffset(block[column]!) + skipped, address, bytes });
         }

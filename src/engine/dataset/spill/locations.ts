@@ -23,6 +23,8 @@ export type SpillFile = {
 
 export const isInFile = (location: number): boolean => location >= limits.memoryBytes;
 
+export const toFileLocation = (fileOffset: number): number => limits.memoryBytes + fileOffset;
+
 export function toFileOffset(location: number): number {
   assert(isInFile(location), 'the numbers lie in the file');
   return location - limits.memoryBytes;
@@ -40,4 +42,4 @@ export function resetSpillFile({ end }: Pick<SpillFile, 'end'>): void {
 
 /** Reserves space in the file, and returns it as a location: the offset plus the size of the memory. */
 export const reserveFileLocation = (file: SpillFile, bytes: number): number =>
-  limits.memoryBytes + reserveFileBytes(file, bytes);
+  toFileLocation(reserveFileBytes(file, bytes));

@@ -28,6 +28,8 @@ export type ArrayStore = {
   allocate(bytes: number): number;
   /** Stores groups of finished arrays, and frees the memory that `allocate` has allocated. */
   commit(groups: readonly ArrayGroup[]): readonly StoredGroup[];
+  /** Reserves space in the file for other data, and returns its offset. */
+  reserve(bytes: number): number;
   /** Brings a group into memory, and returns its address, which is valid until the next call. */
   open(location: StoreLocation): number;
   /** Writes the opened group back to the file, from offset `from` to the group's end. */
@@ -47,6 +49,7 @@ const createMemoryStore = ({ arena }: StoreContext): ArrayStore => ({
   allocate: (bytes) => arena.allocate(bytes),
   commit: (groups) =>
     groups.map((arrays) => ({ unit: 0, bytes: 0, offsets: arrays.map(({ at }) => at) })),
+  reserve: () => 0,
   open: () => 0,
   save: () => undefined,
 });
@@ -59,6 +62,7 @@ function createFileStore({ arena, buffer }: StoreContext, spill: RatingFile): Ar
   const pool = createBufferPool({ arena });
   let allocated: PooledBuffer[] = [];
   let opened: (PooledBuffer & StoreLocation) | undefined;
+  const reserveUnits = (units: number) => Atomics.add(arena.i32, fileEnd, units) >>> 0;
   const copyToMemory = (arrays: ArrayGroup): StoredGroup => {
     const offsets = arrays.map(({ at, bytes }) => {
       const address = arena.allocate(bytes + 16);
@@ -72,7 +76,7 @@ function createFileStore({ arena, buffer }: StoreContext, spill: RatingFile): Ar
     const units = Math.ceil(bytes / unitBytes);
     if (Atomics.sub(arena.i32, unitsLeft, units) >= units) return copyToMemory(arrays);
     Atomics.add(arena.i32, unitsLeft, units);
-    const unit = Atomics.add(arena.i32, fileEnd, units) >>> 0;
+    const unit = reserveUnits(units);
     const offsets: number[] = [];
     let end = 0;
     for (const array of arrays) {
@@ -98,6 +102,7 @@ function createFileStore({ arena, buffer }: StoreContext, spill: RatingFile): Ar
       allocated = [];
       return stored;
     },
+    reserve: (bytes) => reserveUnits(Math.ceil(bytes / unitBytes)) * unitBytes,
     open({ unit, bytes }) {
       if (unit === 0) return 0;
       if (opened !== undefined) pool.release(opened);

@@ -1,7 +1,6 @@
 // The buffers that the phases of mf share: those of all solvers, and those of sgd. layout.ts describes their content.
 import { limits } from '../../../base/limits.ts';
 import type { BufferSpec, Setup } from '../../../engine/program/program.ts';
-import { countBuffer } from '../../core/parallel/host-counts.ts';
 import { storeCountersBuffer } from './array-store.ts';
 import { choiceBuffers } from './choice-sizes.ts';
 import { rankBuffers } from './ranking.ts';
@@ -13,6 +12,7 @@ import {
   mfShape,
   gridEntryBytes,
   countBytes,
+  countChunks,
   resultsBytes,
   type MfOptions,
   type MfShape,
@@ -23,9 +23,9 @@ export function commonBuffers(
   { grid, rowBytes }: Pick<MfShape, 'grid' | 'rowBytes'>,
 ): readonly BufferSpec[] {
   const { options } = setup;
-  const { blocks, users, items } = getRatings(setup);
-  const chunks = blocks.length;
-  const testChunks = options.test?.blocks.length ?? 0;
+  const { users, items } = getRatings(setup);
+  const chunks = countChunks(getRatings(setup));
+  const testChunks = options.test ? countChunks(options.test) : 0;
   const perSide = sides.flatMap((side) => [
     // `Rank` maps an id to its row, and `Part` maps a row to its part. Every host needs both to sort the ratings.
     { name: `${side}Rank`, bytes: countUsersOrItems(setup, side) * 4 },
@@ -36,10 +36,12 @@ export function commonBuffers(
   const reorderBytes = Math.min(limits.saveBatchBytes, Math.max(users, items) * options.rank * 4);
   return [
     ...perSide,
-    countBuffer(setup, countBytes(setup)),
+    { name: 'counts', bytes: countBytes(setup) },
     { name: 'chunkSums', bytes: chunks * 16 },
     { name: 'chunkSteps', bytes: chunks * 4 },
-    { name: 'chunkEnds', bytes: chunks * grid * 4 },
+    { name: 'trainEnds', bytes: chunks * grid * 4 },
+    { name: 'trainPlaces', bytes: chunks * 8 },
+    { name: 'testPlaces', bytes: testChunks * 8 },
     { name: 'testEnds', bytes: testChunks * grid * 4 },
     { name: 'testSums', bytes: testChunks * grid * 16 },
     ...(options.test === undefined ? [] : rankBuffers(grid, items)),

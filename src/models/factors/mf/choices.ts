@@ -7,7 +7,6 @@
 // users, so that each item gets a row, however rare it is. Each solver supplies its own loop over the ratings.
 import {
   onParts,
-  onStratum,
   runPhase,
   type PhaseRunner,
   type Scheduler,
@@ -25,13 +24,8 @@ import {
   type Side,
 } from './layout.ts';
 import type { MfContext } from './context.ts';
-import {
-  getPartIds,
-  ensurePiece,
-  forwardItems,
-  getPartRows,
-  broadcastItemBlock,
-} from './shards.ts';
+import { forwardItems, iterateRounds } from './rotation.ts';
+import { getPartIds, ensurePiece, getPartRows } from './shards.ts';
 import { choiceRank, choiceRowBytes, choiceWidth } from './choice-sizes.ts';
 import { call } from '../../core/parallel/call.ts';
 
@@ -167,10 +161,7 @@ export const gridChoicePhases = {
       items: items.rows,
       code: dequantizerAddress(ctx),
     });
-    forwardItems(ctx, 'itemChoices', block);
-  },
-  showChoices(ctx: MfContext, part: number) {
-    broadcastItemBlock(ctx, part, { name: 'itemChoices', rowBytes: choiceRowBytes(ctx) });
+    forwardItems(ctx, block, ['itemChoices']);
   },
 };
 
@@ -197,13 +188,8 @@ export function* learnGridChoices(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
       yield* run('choose', blocks, { side, share });
       return;
     }
-    for (const t of strata) {
-      const blocks = onStratum(ctx, { grid, t }, (block) => countBlockRatings(ctx, block));
+    for (const blocks of iterateRounds(ctx, (block) => countBlockRatings(ctx, block))) {
       yield* run('choose', blocks, { side, share });
     }
   });
-  if (ctx.options.test === undefined || ctx.hosts.length === 1) return;
-  // Each host ranks items for its own users.
-  yield* run('showChoices', onParts(ctx, grid));
-  ctx.share('shownItems', 0, getRatings(ctx).items * choiceRowBytes(ctx));
 }

@@ -11,8 +11,7 @@ export type MfState = {
   /** Addresses of this worker's counts, and of its scratch memory for sorting a chunk. */
   readonly counts: number;
   readonly work: number;
-  readonly ratings: RatingReader;
-  readonly testRatings: RatingReader;
+  readonly readers: Readonly<Record<'train' | 'test', RatingReader>>;
   readonly store: ArrayStore;
   /** Temporary memory of this thread. */
   readonly scratchPool: BufferPool;

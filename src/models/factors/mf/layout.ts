@@ -6,6 +6,7 @@
 //   grid buffer, one entry of 32 bytes per block (a, b), at (a·G + b)·32:
 //     { runs, runCount, ix, values, count, unit, bytes }   counts and offsets, i32; unit, bytes: see array-store.ts
 import { assert } from '../../../base/assert.ts';
+import { sumBy } from '../../../base/lists.ts';
 import type { Dataset, Ratings } from '../../../engine/dataset/dataset.ts';
 import { align, readAddress, readInteger } from '../../../engine/memory/address.ts';
 import type { Context, Setup } from '../../../engine/program/program.ts';
@@ -64,6 +65,10 @@ export function getRatings({ data }: { readonly data: Dataset }): Ratings {
 /** Number of users or items. */
 export const countUsersOrItems = (setup: { readonly data: Dataset }, side: Side): number =>
   getRatings(setup)[`${side}s`];
+
+/** Number of chunks on all hosts: see chunks.ts. */
+export const countChunks = ({ blocks, countsByHost }: Ratings): number =>
+  countsByHost ? sumBy(countsByHost, ({ length }) => length) : blocks.length;
 
 /** Data and options, from which all sizes follow. */
 export type SizeInputs<Options = MfOptions> = Pick<Setup<Options>, 'data' | 'options'>;
@@ -162,10 +167,11 @@ export function writeResults(
 
 /** Mean and standard deviation of the ratings, from the sums of the chunks in their order. */
 export function computeRatingStats(ctx: BufferAccess & { readonly data: Dataset }) {
-  const { blocks, count } = getRatings(ctx);
+  const { count } = getRatings(ctx);
+  const chunks = countChunks(getRatings(ctx));
   const sums = ctx.buffer('chunkSums') / 8;
   let [sum, squares] = [0, 0];
-  for (let cell = sums; cell < sums + 2 * blocks.length; cell += 2) {
+  for (let cell = sums; cell < sums + 2 * chunks; cell += 2) {
     sum += ctx.arena.f64[cell]!;
     squares += ctx.arena.f64[cell + 1]!;
   }

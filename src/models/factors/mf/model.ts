@@ -8,7 +8,6 @@
 //   solvers     sgd on a rotation schedule: src/models/factors/mf/sgd.ts
 //               als and ccd, row by row: src/models/factors/mf/rows/program.ts
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
-import { openPieces } from '../../../engine/memory/pieces.ts';
 import { improvementTolerance, type Metrics } from '../../core/options.ts';
 import type { NumberPredictions } from '../../core/predictions.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
@@ -82,7 +81,7 @@ function testMetrics(session: Session, runResult: RunResult, rmse: number | unde
 async function packCountFacts(session: Session, runResult: RunResult, data: Ratings) {
   if (session.world.rank > 0) return {};
   const { items, users, userIds } = data;
-  const counts = openPieces(session.host.arena, runResult.plan.pieces['counts']!).at(0);
+  const counts = bufferAddress(runResult, 'counts');
   const itemRatings = await packCounts(session, counts + users * 4, items);
   // With text ids, every user has ratings.
   if (userIds !== undefined) return { itemRatings };

@@ -1,28 +1,31 @@
 // Preparation of the ratings: counts them, puts users and items in the order in which they are trained, cuts both into
 // parts, sorts the ratings by parts, and builds the grid. The kernels and a drawing are in assembly/models/mf-grid.ts.
 // The tasks of a phase write to disjoint memory, so the result does not depend on how the work is distributed.
-import type { Range } from '../../../base/ranges.ts';
-import type { RatingBlock } from '../../../engine/dataset/dataset.ts';
-import {
-  allocateRatingReader,
-  baseColumns,
-  type RatingReader,
-} from '../../../engine/dataset/rows/rating-reader.ts';
+import { maxBy, upTo } from '../../../base/lists.ts';
+import { allocateRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
 import { createBufferPool } from '../../../engine/dataset/rows/buffer-pool.ts';
+import { allocateCleared } from '../../../engine/memory/arena.ts';
 import type { Context } from '../../../engine/program/program.ts';
-import { addCounts, resetCounts, sumCounts } from '../../core/parallel/host-counts.ts';
 import {
-  onEveryHost,
+  onHosts,
   hostOfWorker,
   hostParts,
   onParts,
   runPhase,
-  firstWorkerOfPart,
+  rangeItems,
   type PhaseRunner,
   type Scheduler,
   type PhaseSteps,
 } from '../../core/parallel/phases.ts';
 import { createArrayStore } from './array-store.ts';
+import {
+  chunkEndsAddress,
+  findHostRatings,
+  forEachSegment,
+  getChunkBlock,
+  onChunks,
+} from './chunks.ts';
+import { redistributeRatings, redistributionPhases, shareChunkEnds } from './redistribute.ts';
 import {
   countBytes,
   gridEntryBytes,
@@ -38,7 +41,7 @@ import {
   type Side,
 } from './layout.ts';
 import { call } from '../../core/parallel/call.ts';
-import { partRange, allocatePart } from './shards.ts';
+import { partRange, allocatePart, getPartIds } from './shards.ts';
 import type { MfState, MfContext } from './context.ts';
 
 export function startWorker(
@@ -50,10 +53,12 @@ export function startWorker(
   return {
     shape,
     host: hostOfWorker(ctx, ctx.worker),
-    counts: resetCounts(ctx, countBytes(ctx)),
+    counts: allocateCleared(ctx.arena, countBytes(ctx)),
     work: ctx.arena.allocate(largest * 12 + shape.grid * 4 + 64),
-    ratings: allocateRatingReader(ctx.arena, data),
-    testRatings: allocateRatingReader(ctx.arena, ctx.options.test ?? data),
+    readers: {
+      train: allocateRatingReader(ctx.arena, data),
+      test: allocateRatingReader(ctx.arena, ctx.options.test ?? data),
+    },
     store: createArrayStore(ctx, data),
     scratchPool: createBufferPool(ctx),
   };
@@ -62,8 +67,9 @@ export function startWorker(
 /** Counts n_u and n_i in a chunk. Also computes Σ r and Σ r², and which `ratingSteps` fit all its ratings. */
 function countChunk(ctx: MfContext, index: number): void {
   const { kernels, arena, state } = ctx;
-  const { blocks, users, minimum } = getRatings(ctx);
-  const { count, user, item, value } = state.ratings.read(blocks[index]!);
+  const data = getRatings(ctx);
+  const { users, minimum } = data;
+  const { count, user, item, value } = state.readers.train.read(getChunkBlock(ctx, data, index));
   const sums = ctx.buffer('chunkSums') + index * 16;
   arena.f64.fill(0, sums / 8, sums / 8 + 2);
   kernels.mf_count(count, user, item, value, state.counts, state.counts + users * 4, sums);
@@ -75,31 +81,76 @@ function countChunk(ctx: MfContext, index: number): void {
   ctx.share('chunkSteps', index * 4, 4);
 }
 
-/** Addresses of the total rating counts per user and per item, on the scheduler's host. */
-export function locateCounts(ctx: Pick<Context<unknown>, 'pieces' | 'data'>) {
-  const user = ctx.pieces('counts').at(0);
+/** Adds up the counts of all workers, on every host. */
+function sumCounts(ctx: MfContext): void {
+  const length = countBytes(ctx) / 4;
+  ctx.allReduce({ type: 'i32', length, terms: ctx.state.counts, into: ctx.buffer('counts') });
+}
+
+/** Addresses of the total rating counts per user and per item. */
+export function locateCounts(ctx: Pick<Context<unknown>, 'buffer' | 'data'>) {
+  const user = ctx.buffer('counts');
   return { user, item: user + countUsersOrItems(ctx, 'user') * 4 };
 }
 
-/** Fills in the row-to-part maps for the rows of one part. */
-function markPart(ctx: MfContext, part: number): void {
-  for (const side of sides) {
+type OrderOptions = {
+  /** Seed of the shuffle of each side; 0: ids stay in their order. */
+  readonly seeds: Readonly<Record<Side, number>>;
+  /** Fixed cost per row for load balancing, in units of one rating. */
+  readonly rowCost: number;
+  readonly maxItems?: number;
+};
+
+/** Orders one side, and cuts it into parts. Returns the addresses of the ids and of their counts, in that order. */
+function orderSide(ctx: MfContext, side: Side, { seeds, rowCost, maxItems }: OrderOptions) {
+  const { grid } = ctx.state.shape;
+  const size = countUsersOrItems(ctx, side);
+  const counts = locateCounts(ctx)[side];
+  // Two arrays serve as scratch: the worker's counts are already summed, and the parts are not marked yet.
+  const order = ctx.state.counts + counts - ctx.buffer('counts');
+  const sorted = ctx.buffer(`${side}Part`);
+  const [rank, starts] = [ctx.buffer(`${side}Rank`), ctx.buffer(`${side}Starts`)];
+  const args = { n: size, G: grid, seed: seeds[side], counts, order, rank, sorted, starts };
+  call(ctx, 'mf_order', { ...args, each: rowCost });
+  const largest = maxBy(upTo(grid), (part) => {
     const { first, last } = partRange(ctx, side, part);
-    const parts = ctx.buffer(`${side}Part`) / 4;
-    ctx.arena.i32.fill(part, parts + first, parts + last);
+    return last - first;
+  });
+  // If a few items have most of the ratings, balance the parts by item count instead of rating count.
+  if (side === 'item' && largest > (maxItems ?? Infinity)) {
+    call(ctx, 'mf_order', { ...args, each: 4 * Math.ceil(getRatings(ctx).count / size) });
   }
+  return { order, sorted };
 }
 
-/** The ratings of this host's parts in a sorted chunk. `ends`: address of the parts' end offsets in the chunk. */
-export function findLocalRatings(ctx: MfContext, ends: number): Range {
-  const { first, last } = hostParts(ctx, ctx.state.shape.grid, ctx.state.host);
-  const partEnd = (part: number) => (part < 0 ? 0 : ctx.arena.i32[ends / 4 + part]!);
-  return { first: partEnd(first - 1), last: partEnd(last - 1) };
+/**
+ * Sorts users and items into the order in which they are trained, and cuts them into parts. Every host computes the same
+ * order from the counts, and keeps the ids of its parts with their numbers of ratings.
+ */
+function orderSides(ctx: MfContext, host: number, options: OrderOptions): void {
+  const { arena } = ctx;
+  const { grid } = ctx.state.shape;
+  for (const side of sides) {
+    ctx.poll();
+    const { order, sorted } = orderSide(ctx, side, options);
+    for (const part of rangeItems(hostParts(ctx, grid, host))) {
+      allocatePart(ctx, side, part);
+      const { first } = partRange(ctx, side, part);
+      const { count, ids, counts } = getPartIds(ctx, side, part);
+      arena.copy(ids, order + first * 4, count * 4);
+      arena.copy(counts, sorted + first * 4, count * 4);
+    }
+    const parts = ctx.buffer(`${side}Part`) / 4;
+    for (const part of upTo(grid)) {
+      const { first, last } = partRange(ctx, side, part);
+      arena.i32.fill(part, parts + first, parts + last);
+    }
+  }
 }
 
 /**
  * Rewrites a chunk in place: ids become row indices in training order, and ratings are sorted by the parts of `side`.
- * `isLast`: only the ratings of this host's parts are kept.
+ * `isLast`: if every host has the chunk, only the ratings of this host's parts are kept.
  */
 function partitionChunk(
   ctx: MfContext,
@@ -109,10 +160,11 @@ function partitionChunk(
   const { state } = ctx;
   const other = otherSide(side);
   const { grid } = state.shape;
-  const block = getRatings(ctx).blocks[index]!;
-  const chunk = state.ratings.read(block);
-  const ends = ctx.buffer('chunkEnds') + index * grid * 4;
-  const parts = isLast ? hostParts(ctx, grid, state.host) : { first: 0, last: grid };
+  const data = getRatings(ctx);
+  const block = getChunkBlock(ctx, data, index);
+  const chunk = state.readers.train.read(block);
+  const isFiltered = isLast && data.countsByHost === undefined;
+  const parts = isFiltered ? hostParts(ctx, grid, state.host) : { first: 0, last: grid };
   const starts = ctx.buffer(`${side}Starts`) / 4;
   call(ctx, 'mf_partition', {
     count: chunk.count,
@@ -125,137 +177,39 @@ function partitionChunk(
     userRank: ctx.buffer(`${side}Rank`),
     itemRank: ctx.buffer(`${other}Rank`),
     userPart: ctx.buffer(`${side}Part`),
-    ends,
+    ends: chunkEndsAddress(ctx, 'train', index),
     work: state.work,
   });
-  state.ratings.write(block, chunk, isLast ? findLocalRatings(ctx, ends) : undefined);
+  const kept = isFiltered ? findHostRatings(ctx, 'train', index, state.host) : undefined;
+  state.readers.train.write(block, chunk, kept);
+  shareChunkEnds(ctx, 'train', index);
 }
 
 export const commonPhases = {
+  ...redistributionPhases,
   count: countChunk,
-  addCounts: (ctx: MfContext, host: number) => addCounts(ctx, host, countBytes(ctx)),
-  place: allocatePart,
-  mark: markPart,
+  sumCounts,
+  order: orderSides,
   partition: partitionChunk,
 };
+const run: PhaseRunner<typeof commonPhases> = runPhase;
 
-export function* countRatings(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
-  const run: PhaseRunner<typeof commonPhases> = runPhase;
-  yield* run('count', onParts(ctx, getRatings(ctx).blocks.length));
-  yield* sumCounts(ctx);
+/** Counts the ratings of each user and item, and then orders both sides. */
+export function* countAndOrder(ctx: Scheduler<MfOptions>, options: OrderOptions): PhaseSteps<void> {
+  const data = getRatings(ctx);
+  yield* run('count', data.countsByHost ? onChunks(ctx, data) : onParts(ctx, data.blocks.length));
+  yield* run('sumCounts', onParts(ctx, ctx.workers));
+  yield* run('order', onHosts(ctx), options);
 }
 
-type OrderOptions = {
-  readonly grid: number;
-  /** Seed of the shuffle of each side; 0: ids stay in their order. */
-  readonly seeds: Readonly<Record<Side, number>>;
-  /** Fixed cost per row for load balancing, in units of one rating. */
-  readonly rowCost: number;
-  readonly maxItems?: number;
-};
-
-/**
- * Sorts users and items into the order in which they are trained, and cuts them into parts, after their ratings have
- * been counted. Each host gets the ids of its parts, and their numbers of ratings.
- */
-export function* orderSides(
+/** Sorts the ratings by the parts of a side, and gives each host those of its parts. `isLast`: no other side follows. */
+export function* sortRatings(
   ctx: Scheduler<MfOptions>,
-  { grid, seeds, rowCost, maxItems = Infinity }: OrderOptions,
+  grid: number,
+  order: { readonly side: Side; readonly isLast: boolean },
 ): PhaseSteps<void> {
-  const run: PhaseRunner<typeof commonPhases> = runPhase;
-  // Reuse this buffer as scratch: the workers' counts are already summed, and the parts are not marked yet.
-  const scratch = ctx.buffer('workerCounts');
-  const orders = { user: scratch, item: scratch + countUsersOrItems(ctx, 'user') * 4 };
-  for (const side of sides) {
-    const at = (name: string) => ctx.buffer(side + name);
-    const [size, seed, counts] = [
-      countUsersOrItems(ctx, side),
-      seeds[side],
-      locateCounts(ctx)[side],
-    ];
-    const [order, rank, sorted, starts] = [orders[side], at('Rank'), at('Part'), at('Starts')];
-    const partition = (cost: number) =>
-      call(ctx, 'mf_order', {
-        n: size,
-        G: grid,
-        seed,
-        each: cost,
-        counts,
-        order,
-        rank,
-        sorted,
-        starts,
-      });
-    partition(rowCost);
-    const sizes = Array.from({ length: grid }, (_, part) => {
-      const { first, last } = partRange(ctx, side, part);
-      return last - first;
-    });
-    // If a few items have most of the ratings, balance the parts by item count instead of rating count.
-    if (side === 'item' && Math.max(...sizes) > maxItems) {
-      partition(4 * Math.ceil(getRatings(ctx).count / size));
-    }
-    ctx.share(`${side}Rank`, 0, size * 4);
-    ctx.share(`${side}Starts`, 0, (grid + 1) * 4);
-  }
-  yield* run('place', onParts(ctx, grid));
-  for (const side of sides) {
-    for (let part = 0; part < grid; part++) {
-      const { first, last } = partRange(ctx, side, part);
-      const bytes = (last - first) * 4;
-      [orders[side], ctx.buffer(`${side}Part`)].forEach((list, i) => {
-        const into = { name: `${side}Ids`, piece: part, first: i * bytes };
-        ctx.send(firstWorkerOfPart(ctx, grid, part), { at: list + first * 4, bytes }, into);
-      });
-    }
-  }
-  yield* run('mark', onEveryHost(ctx, grid));
-}
-
-/** The ratings of a part in one chunk: their count, and the addresses of their users, items and values. */
-type Segment = Readonly<Record<'chunk' | 'count' | 'user' | 'item' | 'value', number>>;
-
-type SortedRatings = {
-  readonly blocks: readonly RatingBlock[];
-  readonly reader: RatingReader;
-  /** Name of the buffer with the ends of the parts in each chunk. */
-  readonly ends: string;
-};
-
-/** Calls `visit` with the segment of every chunk that belongs to part a, in input order. */
-function forEachSegment(
-  ctx: MfContext,
-  { blocks, reader, ends }: SortedRatings,
-  a: number,
-  visit: (segment: Segment) => void,
-): void {
-  const { i32 } = ctx.arena;
-  blocks.forEach((block, chunk) => {
-    ctx.poll();
-    const end = ctx.buffer(ends) / 4 + chunk * ctx.state.shape.grid + a;
-    const range = { first: a === 0 ? 0 : i32[end - 1]!, last: i32[end]! };
-    if (range.first < range.last) visit({ ...reader.read(block, baseColumns, range), chunk });
-  });
-}
-
-/** Calls `visit` with the segments of user part a in the training data. */
-export function forEachTrainSegment(
-  ctx: MfContext,
-  a: number,
-  visit: (segment: Segment) => void,
-): void {
-  const { blocks } = getRatings(ctx);
-  forEachSegment(ctx, { blocks, reader: ctx.state.ratings, ends: 'chunkEnds' }, a, visit);
-}
-
-/** Calls `visit` with the segments of user part a in the test set. */
-export function forEachTestSegment(
-  ctx: MfContext,
-  a: number,
-  visit: (segment: Segment) => void,
-): void {
-  const { blocks = [] } = ctx.options.test ?? {};
-  forEachSegment(ctx, { blocks, reader: ctx.state.testRatings, ends: 'testEnds' }, a, visit);
+  yield* run('partition', onChunks(ctx, getRatings(ctx)), order);
+  yield* redistributeRatings(ctx, 'train', grid);
 }
 
 /** Builds the blocks (a, 0 … G−1): counts the runs, sets their offsets, and writes the ratings. */
@@ -270,7 +224,7 @@ export function buildPart(ctx: MfContext, a: number): void {
   const cells = countBuffer.at;
   arena.wipe(cells, users * grid * 4);
   let total = 0;
-  forEachTrainSegment(ctx, a, ({ count, user, item }) => {
+  forEachSegment(ctx, 'train', a, ({ count, user, item }) => {
     kernels.mf_count_runs(count, grid, first, user, item, itemPart, cells);
     total += count;
   });
@@ -293,7 +247,7 @@ export function buildPart(ctx: MfContext, a: number): void {
   const mean = step === 0 ? readResult(ctx, 'mean') : getRatings(ctx).minimum;
   const scale = 1 / readResult(ctx, 'scale');
   const itemStarts = ctx.buffer('itemStarts');
-  forEachTrainSegment(ctx, a, ({ count, user, item, value }) => {
+  forEachSegment(ctx, 'train', a, ({ count, user, item, value }) => {
     call(ctx, 'mf_place', {
       count,
       G: grid,

@@ -3,7 +3,8 @@ import { readInteger } from '../../../engine/memory/address.ts';
 import type { Scheduler } from '../../core/parallel/phases.ts';
 import { choiceRowBytes } from './choice-sizes.ts';
 import { getRatings, type MfOptions } from './layout.ts';
-import { locateCounts, forEachTrainSegment, forEachTestSegment } from './prepare.ts';
+import { forEachSegment } from './chunks.ts';
+import { locateCounts } from './prepare.ts';
 import type { MfContext } from './context.ts';
 import {
   sortByPopularity,
@@ -53,7 +54,7 @@ function forEachLiked(
   const { i32, f32 } = ctx.arena;
   const [userRank, itemRank] = [ctx.buffer('userRank') / 4, ctx.buffer('itemRank') / 4];
   const minRating = likedThreshold(getRatings(ctx), ctx.options.implicit);
-  forEachTestSegment(ctx, part, ({ count, user: users, item: items, value }) => {
+  forEachSegment(ctx, 'test', part, ({ count, user: users, item: items, value }) => {
     for (let j = 0; j < count; j++) {
       const [user, item] = [i32[users / 4 + j]!, i32[items / 4 + j]!];
       if (user < 0 || item < 0 || !(f32[value / 4 + j]! >= minRating)) continue;
@@ -113,7 +114,7 @@ function rankPart(ctx: MfContext, part: number, lookUpKnown: KnownItemsLookup): 
 export function rankGridPart(ctx: MfContext, part: number): void {
   rankPart(ctx, part, (users) => {
     const items = new Map(users.map((user) => [user, [] as number[]]));
-    forEachTrainSegment(ctx, part, ({ count, user, item }) => {
+    forEachSegment(ctx, 'train', part, ({ count, user, item }) => {
       const { i32 } = ctx.arena;
       for (let j = 0; j < count; j++) items.get(i32[user / 4 + j]!)?.push(i32[item / 4 + j]!);
     });

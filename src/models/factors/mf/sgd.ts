@@ -25,11 +25,8 @@ import { walkPasses } from '../../../engine/program/passes.ts';
 import { defineProgram } from '../../../engine/program/program.ts';
 import { createCosts, type Costs } from '../../../engine/scheduler/costs.ts';
 import {
-  blockConflict,
-  onEveryHost,
   inFlight,
   onParts,
-  onStratum,
   definePhases,
   runPhase,
   type PhaseRunner,
@@ -45,6 +42,7 @@ import {
   openGridBlock,
   maxPartItems,
   countBlockRatings,
+  countChunks,
   getRatings,
   ratingSteps,
   readResult,
@@ -59,7 +57,9 @@ import {
 } from './layout.ts';
 import { mfBuffers } from './buffers.ts';
 import { sortTestRatings, computeTestError, testPhases } from './test-error.ts';
-import { buildPart, commonPhases, countRatings, orderSides, startWorker } from './prepare.ts';
+import { buildPart, commonPhases, countAndOrder, sortRatings, startWorker } from './prepare.ts';
+import { findRoundConflict, findStratum, forwardItems, iterateRounds } from './rotation.ts';
+import { inboxPieces } from './redistribute.ts';
 import type { MfContext, MfState } from './context.ts';
 import { writePopularItems, rankGridPart, sumRankingMetrics } from './rank-phases.ts';
 import { rankerBytes, rankingTopK } from './ranking.ts';
@@ -67,23 +67,22 @@ import { call } from '../../core/parallel/call.ts';
 import {
   getPartIds,
   ensurePiece,
-  forwardItems,
+  gatherItemRows,
   getPartRows,
   describeCheckpointRows,
-  broadcastItemBlock,
   sidePieces,
 } from './shards.ts';
 
 /** Computes mean, standard deviation and step of the ratings. */
 function computeRatingScale(ctx: Scheduler<MfOptions>): void {
-  const { blocks, minimum } = getRatings(ctx);
+  const { minimum } = getRatings(ctx);
   const { mean: measured, deviation } = computeRatingStats(ctx);
   const mean = ctx.options.from?.mean ?? measured;
   // Avoids a division by zero if all ratings are equal.
   const scale = deviation > 1e-12 ? deviation : 1;
   const masks = ctx.buffer('chunkSteps') / 4;
   const mask = ctx.arena.i32
-    .subarray(masks, masks + blocks.length)
+    .subarray(masks, masks + countChunks(getRatings(ctx)))
     .reduce((combined, chunkMask) => combined & chunkMask, -1);
   const step = ratingSteps.find((_, bit) => (mask & (1 << bit)) !== 0) ?? 0;
   writeResults(ctx, { mean, scale, step, lambda: resolveLambda(ctx.options, scale) });
@@ -125,20 +124,22 @@ function computeRates(ctx: MfContext, side: Side, part: number): void {
   });
 }
 
-/** Step size η, and w, the weight of the prior. */
-type StepParams = { readonly eta: number; readonly weight: number };
+/** `tried`: number of learning rates that have diverged. `weight`: w, the weight of the prior. */
+type State = { tried: number; pass: number; weight: number };
+
+const currentLearningRate = (
+  { learningRate }: MfOptions,
+  { tried }: Pick<State, 'tried'>,
+): number => learningRate / 2 ** tried;
 
 /**
- * Runs SGD on a block, or only measures its error if `step` is undefined. Writes Σ e² to `losses`, then sends the items
- * to the host that needs them next. `shouldBroadcast`: the test set will need copies of the items.
+ * Runs SGD on a block, or only measures its error if `step` is undefined. Writes Σ e² to `losses`, and sends the items
+ * to the host that needs them next.
  */
 function processBlock(
   ctx: MfContext,
   block: number,
-  {
-    step,
-    shouldBroadcast,
-  }: { readonly step: StepParams | undefined; readonly shouldBroadcast: boolean },
+  { step }: { readonly step: State | undefined },
 ): void {
   const { arena, state, options } = ctx;
   const { grid, rowBytes } = state.shape;
@@ -146,7 +147,9 @@ function processBlock(
   const { runs, runCount, ix, values } = openGridBlock(ctx, block);
   const [users, items] = [getPartRows(ctx, 'user', row), getPartRows(ctx, 'item', column)];
   const code = dequantizerAddress(ctx);
-  const train = ({ eta, weight }: StepParams) => {
+  const train = ({ tried, pass, weight }: State) => {
+    const progress = (pass + findStratum(block, grid) / grid) / options.passes;
+    const eta = currentLearningRate(options, { tried }) * (1 - progress);
     const { decay: userDecay, prior: userPrior } = locateRates(ctx, 'user', row, users.count);
     return call(ctx, 'mf_block', {
       runCount,
@@ -180,10 +183,8 @@ function processBlock(
         code,
       });
   arena.f64[ctx.buffer('losses') / 8 + block] = loss;
+  forwardItems(ctx, block, step ? ['items', 'itemRates'] : ['items']);
   ctx.share('losses', block * 8, 8);
-  if (shouldBroadcast) broadcastItemBlock(ctx, column, { name: 'items', rowBytes });
-  forwardItems(ctx, 'items', block);
-  if (step) forwardItems(ctx, 'itemRates', block);
 }
 
 /** Adds up Σ n ‖row‖² of part a's users and items, for the penalty. */
@@ -219,33 +220,17 @@ function sumBuffer({ arena, buffer }: Scheduler<MfOptions>, name: string, count:
   return arena.f64.subarray(at, at + count).reduce((sum, value) => sum + value, 0);
 }
 
-/** `tried`: number of learning rates that have diverged. `weight`: w, the weight of the prior. */
-type State = { tried: number; pass: number; weight: number };
-
-const currentLearningRate = (
-  { learningRate }: MfOptions,
-  { tried }: Pick<State, 'tried'>,
-): number => learningRate / 2 ** tried;
-
-/** Processes each block once, stratum by stratum; the items end up on their original hosts. Returns the loss. */
+/** Processes each block once, and returns the loss. Without `state` it only measures. */
 function* runStrata(ctx: Scheduler<MfOptions>, costs: Costs, state?: State): PhaseSteps<number> {
-  const { options } = ctx;
-  const { grid, rowBytes } = mfShape(ctx);
-  const needsCopies = options.test !== undefined && ctx.hosts.length > 1;
-  for (let t = 0; t < grid; t++) {
-    const blocks = onStratum(ctx, { grid, t }, costs.estimate);
+  for (const blocks of iterateRounds(ctx, costs.estimate)) {
     if (state === undefined) {
-      yield* run('blocks', blocks, { step: undefined, shouldBroadcast: false });
+      yield* run('blocks', blocks, { step: undefined });
       continue;
     }
-    const { pass, weight } = state;
-    const eta = currentLearningRate(options, state) * (1 - (pass + t / grid) / options.passes);
-    const shouldBroadcast = needsCopies && t + 1 === grid;
-    yield* inFlight(ctx, blocks, run('blocks', blocks, { step: { eta, weight }, shouldBroadcast }));
+    yield* inFlight(ctx, blocks, run('blocks', blocks, { step: { ...state } }));
     blocks.forEach((workerBlocks, worker) => costs.recordTime(workerBlocks, ctx.pushMs(worker)));
-    if (shouldBroadcast) ctx.share('shownItems', 0, countUsersOrItems(ctx, 'item') * rowBytes);
   }
-  return sumBuffer(ctx, 'losses', grid * grid);
+  return sumBuffer(ctx, 'losses', mfShape(ctx).grid ** 2);
 }
 
 /** Restarts with half the learning rate. @throws ERR_NOT_FINITE if the user set the rate, or no halvings are left */
@@ -294,6 +279,7 @@ function* finish(ctx: Scheduler<MfOptions>, costs: Costs): PhaseSteps<void> {
   const loss = yield* runStrata(ctx, costs);
   yield* run('penalties', onParts(ctx, grid));
   if (ctx.options.test !== undefined) {
+    yield* gatherItemRows(ctx, 'itemChoices');
     writePopularItems(ctx);
     yield* run('rank', onParts(ctx, grid));
     sumRankingMetrics(ctx, grid);
@@ -310,14 +296,12 @@ function* finish(ctx: Scheduler<MfOptions>, costs: Costs): PhaseSteps<void> {
 
 function* steps(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
   const { grid } = mfShape(ctx);
-  yield* countRatings(ctx);
-  computeRatingScale(ctx);
   const deriveSeed = (salt: number) => (Math.imul(ctx.seed, 0x9e3779b1) + salt) | 1;
   const seeds = { user: deriveSeed(0x9e37), item: deriveSeed(0x85eb) };
-  yield* orderSides(ctx, { grid, seeds, rowCost: 0, maxItems: maxPartItems });
-  const chunks = onEveryHost(ctx, getRatings(ctx).blocks.length);
-  yield* run('partition', chunks, { side: 'user', isLast: true });
-  yield* sortTestRatings(ctx);
+  yield* countAndOrder(ctx, { seeds, rowCost: 0, maxItems: maxPartItems });
+  computeRatingScale(ctx);
+  yield* sortRatings(ctx, grid, { side: 'user', isLast: true });
+  yield* sortTestRatings(ctx, grid);
   yield* run('build', onParts(ctx, grid));
   // Blocks are distributed by their measured time, because the time per rating depends on the cache. The result is
   // the same whichever thread updates a block.
@@ -333,14 +317,11 @@ export const mfSgd = defineProgram({
   buffers: mfBuffers,
   pieces: (setup) => ({
     ...sidePieces(mfShape(setup).grid, ['s', 'Ids', 'Rates', 'Choices']),
-    counts: 1,
+    ...inboxPieces,
   }),
   scratchBytes: (setup) =>
     Math.max(limits.runScratchBytes, rankerBytes(getRatings(setup).items, rankingTopK)),
   start: (ctx) => startWorker(ctx),
-  conflict(ctx, a, b) {
-    const { grid } = mfShape(ctx);
-    return blockConflict([a, b], { grid, rows: 'user', columns: 'item' });
-  },
+  conflict: findRoundConflict,
   ...definePhases<MfOptions, MfState>(phases, steps),
 });

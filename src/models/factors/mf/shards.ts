@@ -1,7 +1,5 @@
 // The parameters of mf, distributed over the hosts part by part. Users are on the host of their ratings. With sgd
-// the item parts rotate: each visits a host while that host trains its block with the host's users.
-//
-//   stratum t    the host of user parts p … q has item parts p+t … q+t; then part p+t leaves, part q+t+1 arrives
+// the item parts rotate: see rotation.ts.
 //
 //   users, items            the rows: see layout.ts
 //   userIds, itemIds        id and number of ratings of each row, which stay on their host
@@ -13,10 +11,19 @@
 // copy. It does so for items if there are test ratings, and for both sides with als and ccd (rows/program.ts). With
 // several hosts, each gets a copy of all item rows for the test ratings. The copy first holds the main factors, and
 // later the choice factors.
-import type { Range } from '../../../base/ranges.ts';
+import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { ShardedState } from '../../../engine/program/pass-state.ts';
 import type { BufferSpec, Context, Setup } from '../../../engine/program/program.ts';
-import { firstWorkerOfPart } from '../../core/parallel/phases.ts';
+import {
+  firstWorkerOfPart,
+  hostParts,
+  onParts,
+  rangeItems,
+  runPhase,
+  type PhaseRunner,
+  type PhaseSteps,
+  type Scheduler,
+} from '../../core/parallel/phases.ts';
 import { choiceRowBytes } from './choice-sizes.ts';
 import {
   mfShape,
@@ -161,13 +168,11 @@ export function ensurePiece(
 }
 
 /** Allocates memory on the host of a part for its ids and counts. */
-export function allocatePart(ctx: MfContext, part: number): void {
-  for (const side of sides) {
-    ensurePiece(ctx, `${side}Ids`, { side, part, bytesPerRow: 8 });
-    // A resumed run needs this piece to exist, to load the saved rows into it.
-    const bytesPerRow = ctx.state.shape.rowBytes;
-    if (isContiguous(ctx, `${side}s`)) ensurePiece(ctx, `${side}s`, { side, part, bytesPerRow });
-  }
+export function allocatePart(ctx: MfContext, side: Side, part: number): void {
+  ensurePiece(ctx, `${side}Ids`, { side, part, bytesPerRow: 8 });
+  // A resumed run needs this piece to exist, to load the saved rows into it.
+  const bytesPerRow = ctx.state.shape.rowBytes;
+  if (isContiguous(ctx, `${side}s`)) ensurePiece(ctx, `${side}s`, { side, part, bytesPerRow });
 }
 
 /** Ids and numbers of ratings of a part's rows: │ ids │ counts │. */
@@ -184,7 +189,7 @@ export function getPartRows(ctx: PieceAccess, side: Side, part: number, name = `
 }
 
 /** The name of a set of rows, and the size of one row. */
-export type RowSet = { readonly name: RowName; readonly rowBytes: number };
+type RowSet = { readonly name: RowName; readonly rowBytes: number };
 
 /**
  * A virtual base address: where user 0 would be if all rows were in one array. Kernels can then address the rows of
@@ -195,18 +200,27 @@ export function virtualUserBase(ctx: MfContext, a: number, { name, rowBytes }: R
   return rows - first * rowBytes;
 }
 
-/** Broadcasts one block of item factors. */
-export function broadcastItemBlock(ctx: MfContext, part: number, { name, rowBytes }: RowSet): void {
-  const { first, count, rows } = getPartRows(ctx, 'item', part, name);
-  const [from, bytes] = [first * rowBytes, count * rowBytes];
-  const to = ctx.buffer('shownItems') + from;
-  ctx.arena.copy(to, rows, bytes);
-  ctx.share('shownItems', from, bytes);
+/** Copies the item rows of a worker's parts into the array of all items, and all-gathers that array. */
+function showItemRows(ctx: MfContext, worker: number, name: 'items' | 'itemChoices'): void {
+  const { grid, rowBytes: factorRowBytes } = ctx.state.shape;
+  const rowBytes = name === 'items' ? factorRowBytes : choiceRowBytes(ctx);
+  const at = ctx.buffer('shownItems');
+  for (const part of rangeItems(splitRange(grid, ctx.workers, worker))) {
+    const { first, count, rows } = getPartRows(ctx, 'item', part, name);
+    ctx.arena.copy(at + first * rowBytes, rows, count * rowBytes);
+  }
+  const ends = ctx.hosts.map((_, host) => hostParts(ctx, grid, host).last);
+  const shards = [0, ...ends].map((part) => partRange(ctx, 'item', part).first * rowBytes);
+  ctx.allGather({ at, shards });
 }
 
-/** After a block of the grid: sends a piece of its items to the host that needs them next. */
-export function forwardItems(ctx: MfContext, name: string, block: number): void {
-  const { grid } = ctx.state.shape;
-  const next = (Math.floor(block / grid) + grid - 1) % grid;
-  ctx.pass(name, block % grid, firstWorkerOfPart(ctx, grid, next));
+export const gatherPhases = { showItemRows };
+
+/** With several hosts, gives each a copy of all item rows. The item parts must be on their home hosts. */
+export function* gatherItemRows(
+  ctx: Scheduler<MfOptions>,
+  name: 'items' | 'itemChoices',
+): PhaseSteps<void> {
+  const run: PhaseRunner<typeof gatherPhases> = runPhase;
+  if (ctx.hosts.length > 1) yield* run('showItemRows', onParts(ctx, ctx.workers), name);
 }

@@ -23,10 +23,11 @@ function sortedBytes(data: Ratings, config: ReturnType<typeof resolveSolverConfi
     return { all: sorted, part: sorted / grid, room: overAllocation * 4 * users };
   }
   const { options } = config;
-  const { grid } = rowsShape({ data, options });
+  const { grid, rowBytes, lanes } = rowsShape({ data, options });
   const ratingBytes = 8 + (options.confidence > 0 ? 4 : 0) + (options.solver === 'ccd' ? 4 : 0);
   const sorted = 2 * ratingBytes * count + 8 * (users + items);
-  return { all: sorted, part: sorted / 2 / grid, room: gatherBytes };
+  const momentBytes = options.confidence > 0 ? (Math.log2(grid) + 1) * rowBytes * lanes : 0;
+  return { all: sorted, part: sorted / 2 / grid, room: gatherBytes + momentBytes };
 }
 
 const resolveConfig = (data: Ratings, options: Options) =>
@@ -67,7 +68,8 @@ export function estimateMfMemory(
   return (
     estimateBufferBytes(program, sizeEstimate, setup) +
     factorBytes +
-    countBytes({ data }) +
+    // Each worker has counts of its own, and several hosts also receive each other's.
+    (threads + Number(hosts.length > 1)) * countBytes({ data }) +
     sorted +
     threads * scratchBytes
   );

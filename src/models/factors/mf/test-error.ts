@@ -1,29 +1,36 @@
 // The test error of matrix factorization during training.
 import {
-  onEveryHost,
   onParts,
   runPhase,
   type PhaseRunner,
   type Scheduler,
   type PhaseSteps,
 } from '../../core/parallel/phases.ts';
-import { readResult, writeResults, type MfOptions } from './layout.ts';
-import { findLocalRatings, forEachTestSegment } from './prepare.ts';
+import { countChunks, readResult, writeResults, type MfOptions } from './layout.ts';
+import {
+  chunkEndsAddress,
+  findHostRatings,
+  forEachSegment,
+  getChunkBlock,
+  onChunks,
+} from './chunks.ts';
+import { redistributeRatings, shareChunkEnds } from './redistribute.ts';
 import type { MfContext } from './context.ts';
 import { predictRatings } from './predict.ts';
-import { virtualUserBase, contiguousRowsAddress } from './shards.ts';
+import { virtualUserBase, contiguousRowsAddress, gatherItemRows, gatherPhases } from './shards.ts';
 
 /** Sorts a chunk of the test set by user part, in place. Ratings of unknown users (−1) go to part 0. */
 function sortTest(ctx: MfContext, index: number): void {
   const { i32 } = ctx.arena;
-  const { shape, testRatings } = ctx.state;
+  const { shape, readers, host } = ctx.state;
+  const test = ctx.options.test!;
   const ranks = ctx.buffer('userRank') / 4;
   const parts = ctx.buffer('userPart') / 4;
   const findPart = (user: number) => (user < 0 ? 0 : i32[parts + i32[ranks + user]!]!);
-  const block = ctx.options.test!.blocks[index]!;
-  const chunk = testRatings.read(block);
+  const block = getChunkBlock(ctx, test, index);
+  const chunk = readers.test.read(block);
   const { count, user, item, value } = chunk;
-  const starts = ctx.buffer('testEnds') / 4 + index * shape.grid;
+  const starts = chunkEndsAddress(ctx, 'test', index) / 4;
   const ends = i32.subarray(starts, starts + shape.grid).fill(0);
   const columns = [user, item, value].map((at) => ({
     at: at / 4,
@@ -38,7 +45,9 @@ function sortTest(ctx: MfContext, index: number): void {
     const position = next[part]!++;
     for (const { at, cells } of columns) i32[at + position] = cells[j]!;
   });
-  testRatings.write(block, chunk, findLocalRatings(ctx, starts * 4));
+  const kept = test.countsByHost ? undefined : findHostRatings(ctx, 'test', index, host);
+  readers.test.write(block, chunk, kept);
+  shareChunkEnds(ctx, 'test', index);
 }
 
 /**
@@ -48,7 +57,7 @@ function sortTest(ctx: MfContext, index: number): void {
 function measureTest(ctx: MfContext, a: number): void {
   const { arena, state, options } = ctx;
   const { rowBytes } = state.shape;
-  const bytes = options.test!.blocks.length * 16;
+  const bytes = countChunks(options.test!) * 16;
   const sums = ctx.buffer('testSums') + a * bytes;
   arena.wipe(sums, bytes);
   const scorer = {
@@ -63,29 +72,33 @@ function measureTest(ctx: MfContext, a: number): void {
     userRows: ctx.buffer('userRank'),
     itemRows: ctx.buffer('itemRank'),
   };
-  forEachTestSegment(ctx, a, (segment) => {
+  forEachSegment(ctx, 'test', a, (segment) => {
     predictRatings(ctx, scorer, segment, { out: 0, sums: sums + segment.chunk * 16 });
   });
   ctx.share('testSums', a * bytes, bytes);
 }
 
 /** Phases of trainings with a test set. */
-export const testPhases = { sortTest, test: measureTest };
+export const testPhases = { ...gatherPhases, sortTest, test: measureTest };
 const run: PhaseRunner<typeof testPhases> = runPhase;
 
-/** Sorts the test ratings on every host, after the parts are known. */
-export function* sortTestRatings(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
+/** Sorts the test ratings by user part, and gives each host those of its parts. */
+export function* sortTestRatings(ctx: Scheduler<MfOptions>, grid: number): PhaseSteps<void> {
   const { test } = ctx.options;
-  if (test) yield* run('sortTest', onEveryHost(ctx, test.blocks.length));
+  if (test === undefined) return;
+  yield* run('sortTest', onChunks(ctx, test));
+  yield* redistributeRatings(ctx, 'test', grid);
 }
 
 /** Computes the error of the test set, from the sums of the parts. */
 export function* computeTestError(ctx: Scheduler<MfOptions>, grid: number): PhaseSteps<number> {
-  const { blocks, count } = ctx.options.test!;
+  const { count } = ctx.options.test!;
+  const chunks = countChunks(ctx.options.test!);
+  yield* gatherItemRows(ctx, 'items');
   yield* run('test', onParts(ctx, grid));
   let squares = 0;
   const sums = ctx.buffer('testSums') / 8;
-  for (let cell = 0; cell < grid * blocks.length; cell++) {
+  for (let cell = 0; cell < grid * chunks; cell++) {
     squares += ctx.arena.f64[sums + cell * 2]!;
   }
   const testRmse = Math.sqrt(squares / count);

@@ -3,7 +3,7 @@ import type { BufferSpec, Setup } from '../../../../engine/program/program.ts';
 import { sides } from '../layout.ts';
 import { commonBuffers } from '../buffers.ts';
 import { rowCacheBuffers } from './row-cache.ts';
-import { momentGroups, rowsShape, descriptorBytes, type RowsOptions } from './layout.ts';
+import { rowsShape, descriptorBytes, type RowsOptions } from './layout.ts';
 
 export function rowsBuffers(setup: Setup<RowsOptions>): readonly BufferSpec[] {
   const { options } = setup;
@@ -16,10 +16,5 @@ export function rowsBuffers(setup: Setup<RowsOptions>): readonly BufferSpec[] {
     { name: `${side}Sums`, bytes: grid * 16 },
     { name: `${side}Moments`, bytes: moments },
   ]);
-  return [
-    ...commonBuffers(setup, shape),
-    ...perSide,
-    { name: 'moments', bytes: momentGroups * moments },
-    ...rowCacheBuffers(setup),
-  ];
+  return [...commonBuffers(setup, shape), ...perSide, ...rowCacheBuffers(setup)];
 }

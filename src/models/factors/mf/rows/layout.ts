@@ -11,6 +11,7 @@ import type { Context, Setup } from '../../../../engine/program/program.ts';
 import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
 import type { StoreLocation } from '../array-store.ts';
 import { getRatings, type MfOptions, type MfShape, type Side, type SizeInputs } from '../layout.ts';
+import { inboxPieces } from '../redistribute.ts';
 import { sidePieces } from '../shards.ts';
 
 export type RowsOptions = MfOptions & {
@@ -36,8 +37,6 @@ const partsPerSide = 64;
 export const pilotStride = 8;
 /** Minimum number of ratings for which a pilot saves time. */
 const minPilotRatings = 200_000;
-/** Moments are summed in this many groups of parts. The groups' sums are then added in order. */
-export const momentGroups = 8;
 /** Bytes for the gathered ratings of a row. They are read several times, which is fastest in a core's cache. */
 export const gatherBytes = 8 * 1024 * 1024;
 const defaultBlockWidth = { als: 16, ccd: 8 } as const;
@@ -75,7 +74,12 @@ export function rowsPieces(setup: Setup<RowsOptions>) {
   const kinds = ['s', 'Ids'];
   if (!options.implicit) kinds.push('Choices');
   if (options.solver === 'ccd') kinds.push('Deltas');
-  return { ...sidePieces(rowsShape(setup).grid, kinds), counts: 1, near: hosts.length };
+  return {
+    ...sidePieces(rowsShape(setup).grid, kinds),
+    ...inboxPieces,
+
+    near: hosts.length,
+  };
 }
 
 /** Size of a part's descriptor: the 4-byte words that the kernels read, then the file position of its arrays. */

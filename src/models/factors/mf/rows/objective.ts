@@ -1,13 +1,7 @@
 // The objective of als and ccd, from the sums of the parts and the moments of both sides.
-import {
-  balanceByCost,
-  hostParts,
-  type Scheduler,
-  type PhaseSteps,
-} from '../../../core/parallel/phases.ts';
+import { onParts, type Scheduler, type PhaseSteps } from '../../../core/parallel/phases.ts';
 import { readResult, type Side } from '../layout.ts';
-import { momentGroups, rowsShape, type RowsOptions } from './layout.ts';
-import { groupPartRange } from './solve.ts';
+import { rowsShape, type RowsOptions } from './layout.ts';
 import { run } from './phases.ts';
 
 function sumParts(ctx: Scheduler<RowsOptions>, side: Side) {
@@ -20,28 +14,9 @@ function sumParts(ctx: Scheduler<RowsOptions>, side: Side) {
   return { errors, penalty };
 }
 
-/** Computes a side's Σ x xᵀ, needed to solve the other side. Each group of parts is accumulated from host to host. */
+/** Computes a side's Gram matrix Σ x xᵀ on every host. Implicit feedback needs it to solve the other side. */
 export function* computeMoments(ctx: Scheduler<RowsOptions>, side: Side): PhaseSteps<void> {
-  if (ctx.options.confidence === 0) return;
-  const { grid, lanes } = rowsShape(ctx);
-  const hosts = ctx.hosts.map((_, host) => ({ host, parts: hostParts(ctx, grid, host) }));
-  const chains = Array.from({ length: momentGroups }, (_, group) => {
-    const { first, last } = groupPartRange(grid, group);
-    return hosts.filter(({ parts }) => Math.max(first, parts.first) < Math.min(last, parts.last));
-  });
-  for (let step = 0; step < Math.max(...chains.map(({ length }) => length)); step++) {
-    const groups = balanceByCost(ctx, (host) =>
-      chains.flatMap((chain, group) => (chain[step]?.host === host ? [group] : [])),
-    );
-    yield* run('moments', groups, { side });
-  }
-  const cells = lanes * lanes;
-  const [from, to] = [ctx.buffer('moments'), ctx.buffer(`${side}Moments`)];
-  ctx.arena.copy(to, from, cells * 4);
-  for (let group = 1; group < momentGroups; group++) {
-    ctx.kernels.f32_add(cells, from + group * cells * 4, to);
-  }
-  ctx.share(`${side}Moments`, 0, cells * 4);
+  if (ctx.options.confidence > 0) yield* run('moments', onParts(ctx, ctx.workers), { side });
 }
 
 /**

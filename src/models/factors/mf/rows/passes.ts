@@ -17,7 +17,7 @@ import { pilotStride, rowsShape, type RowsOptions } from './layout.ts';
 import { fetchNeededRows, assignRoundParts, countRounds } from './row-cache.ts';
 import { noisePenalty, penaltyForPass } from './penalty.ts';
 import { selectRows, type SolveTask } from './solve.ts';
-import { run, broadcastItemRows } from './phases.ts';
+import { run } from './phases.ts';
 import { computeMoments, computeObjective } from './objective.ts';
 
 /** Over-relaxation factor ω: step length relative to the exact step. The first pass of each stage uses ω = 1. */
@@ -191,7 +191,7 @@ function* finishPass(
   if (options.confidence > 0) ctx.report(report);
   else {
     const trainRmse = Math.sqrt(errors / getRatings(ctx).count);
-    const testMetrics = options.test && { rmse: yield* measureTestError(ctx) };
+    const testMetrics = options.test && { rmse: yield* computeTestError(ctx, rowsShape(ctx).grid) };
     ctx.report({ ...report, trainRmse, ...testMetrics });
   }
   if (objective === 0 || before - objective < options.tolerance * before) {
@@ -199,11 +199,6 @@ function* finishPass(
     return true;
   }
   return ctx.ending || state.pass === options.passes;
-}
-
-function* measureTestError(ctx: Scheduler<RowsOptions>): PhaseSteps<number> {
-  yield* broadcastItemRows(ctx, 'items');
-  return yield* computeTestError(ctx, rowsShape(ctx).grid);
 }
 
 export function* runPasses(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {

@@ -4,7 +4,8 @@ import { assert } from '../../../../base/assert.ts';
 import type { Context } from '../../../../engine/program/program.ts';
 import { copyWarmStartRows } from '../initial-rows.ts';
 import { otherSide, getRatings, readResult, sides, type Side } from '../layout.ts';
-import { forEachTrainSegment, startWorker } from '../prepare.ts';
+import { forEachSegment } from '../chunks.ts';
+import { startWorker } from '../prepare.ts';
 import { getPartIds, ensurePiece, partRange } from '../shards.ts';
 import {
   descriptorAddress,
@@ -71,7 +72,7 @@ export function buildRows(ctx: RowsContext, part: number, { side }: { readonly s
   const pilot = state.shape.pilot && side === 'item';
   const ends = pilot ? store.allocate(rows * 4 + 16) : 0;
   for (const which of pilot ? [0, 1] : [0]) {
-    forEachTrainSegment(ctx, part, ({ count: size, user, item, value }) => {
+    forEachSegment(ctx, 'train', part, ({ count: size, user, item, value }) => {
       const [row, other] = side === 'user' ? [user, item] : [item, user];
       call(ctx, 'mf_place_rows', {
         count: size,

@@ -18,7 +18,6 @@
 // eighth of the users, and find good initial values at an eighth of the cost.
 import { defineProgram } from '../../../../engine/program/program.ts';
 import {
-  onEveryHost,
   onParts,
   definePhases,
   type Scheduler,
@@ -34,7 +33,8 @@ import {
   computeRatingStats,
 } from '../layout.ts';
 import { sortTestRatings } from '../test-error.ts';
-import { countRatings, orderSides } from '../prepare.ts';
+import { countAndOrder, sortRatings } from '../prepare.ts';
+import { gatherItemRows } from '../shards.ts';
 import { writePopularItems, sumRankingMetrics } from '../rank-phases.ts';
 import { rankerBytes, rankingTopK } from '../ranking.ts';
 import { rowsPieces, rowsShape, type RowsOptions } from './layout.ts';
@@ -49,7 +49,7 @@ import {
 import { startRowsWorker } from './prepare.ts';
 import type { RowsState } from './context.ts';
 import { findLongestRow, selectChoiceRows } from './solve.ts';
-import { phases, run, broadcastItemRows } from './phases.ts';
+import { phases, run } from './phases.ts';
 import { computeObjective } from './objective.ts';
 import { runPasses } from './passes.ts';
 
@@ -65,7 +65,7 @@ function* finish(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
   const { errors, objective } = computeObjective(ctx, 'user');
   writeResults(ctx, { objective, rmse: Math.sqrt(errors / getRatings(ctx).count) });
   if (ctx.options.test !== undefined) {
-    yield* broadcastItemRows(ctx, ctx.options.implicit ? 'items' : 'itemChoices');
+    yield* gatherItemRows(ctx, ctx.options.implicit ? 'items' : 'itemChoices');
     writePopularItems(ctx);
     yield* run('rank', onParts(ctx, grid));
     sumRankingMetrics(ctx, grid);
@@ -102,16 +102,14 @@ const learnRowChoices = (ctx: Scheduler<RowsOptions>) =>
 
 function* steps(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
   const { grid } = rowsShape(ctx);
-  yield* countRatings(ctx);
+  yield* countAndOrder(ctx, orderOptions);
   computeRatingScale(ctx);
-  yield* orderSides(ctx, { grid, ...orderOptions });
   for (const side of sides) {
-    const chunks = onEveryHost(ctx, getRatings(ctx).blocks.length);
-    yield* run('partition', chunks, { side, isLast: side === 'item' });
+    yield* sortRatings(ctx, grid, { side, isLast: side === 'item' });
     yield* findNeededRows(ctx, side);
     yield* run('build', onParts(ctx, grid), { side });
   }
-  yield* sortTestRatings(ctx);
+  yield* sortTestRatings(ctx, grid);
   yield* allocateRowCaches(ctx);
   yield* runPasses(ctx);
   yield* learnRowChoices(ctx);

@@ -8,6 +8,7 @@
 //   userNeeds, itemNeeds   a bitmap of needed rows for each round of each host: assembly/models/mf-near.ts
 //   near                   a piece for each host, with its copies. ccd uses it even on a single host: it holds the
 //                          current block of each row, followed by the last changes of that block
+import { sumBy } from '../../../../base/lists.ts';
 import { splitRange, type Range } from '../../../../base/ranges.ts';
 import type { Dataset } from '../../../../engine/dataset/dataset.ts';
 import type { BufferSpec, Context, Setup } from '../../../../engine/program/program.ts';
@@ -26,9 +27,9 @@ import {
 } from '../../../core/parallel/phases.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
 import { otherSide, getRatings, sides, countUsersOrItems, type Side } from '../layout.ts';
-import { forEachTrainSegment } from '../prepare.ts';
+import { forEachSegment } from '../chunks.ts';
 import { partRange, contiguousRowsAddress } from '../shards.ts';
-import { rowsShape, type RowsOptions } from './layout.ts';
+import { pilotStride, rowsShape, type RowsOptions } from './layout.ts';
 import type { RowsContext } from './context.ts';
 
 /** Selects what to copy from the other side's rows: whole rows, or one block of their columns. */
@@ -37,6 +38,8 @@ export type RowSelection = {
   readonly name: 's' | 'Choices';
   /** Index of the block, or −1 for whole rows. */
   readonly block: number;
+  /** True in the pilot, which reads only the rows of its own users. */
+  readonly pilot?: boolean;
 };
 
 type SizeInputs = Pick<Setup<RowsOptions>, 'data' | 'options' | 'hosts' | 'workers'>;
@@ -115,7 +118,7 @@ function markNeededRows(ctx: RowsContext, round: number, { side }: { readonly si
   const bytes = bitmapBytes(ctx, side);
   arena.wipe(bitmap, bytes);
   for (const part of rangeItems(findRoundParts(ctx, state.host, round))) {
-    forEachTrainSegment(ctx, part, ({ count, user, item }) => {
+    forEachSegment(ctx, 'train', part, ({ count, user, item }) => {
       kernels.mf_need(count, side === 'user' ? item : user, bitmap);
     });
   }
@@ -202,31 +205,31 @@ function sendNeededRows(
   const { side } = selection;
   // Copies of earlier rounds have been sent by now, so their memory is free.
   state.sendBuffers.splice(0).forEach((buffer) => state.scratchPool.release(buffer));
-  const parts = splitRange(state.shape.grid, ctx.workers, worker);
-  if (parts.first === parts.last) return;
-  const otherPartRange = (part: number) => partRange(ctx, otherSide(side), part);
+  const stride = selection.pilot === true && side === 'item' ? pilotStride : 1;
+  const parts = rangeItems(splitRange(state.shape.grid, ctx.workers, worker))
+    .filter((part) => part % stride === 0)
+    .map((part) => ({ part, ...partRange(ctx, otherSide(side), part) }));
   hosts.forEach(({ first: receiver }, host) => {
     const roundParts = findRoundParts(ctx, host, round);
     if (roundParts.first === roundParts.last) return;
     ctx.poll();
     const bitmap = roundBitmapAddress(ctx, side, { host, round });
     const cacheIndex = (row: number) => (bitmap === 0 ? row : kernels.mf_needed(row, bitmap));
-    const first = cacheIndex(otherPartRange(parts.first).first);
-    const count = cacheIndex(otherPartRange(parts.last - 1).last) - first;
-    if (count === 0) return;
-    for (const { bytes, stride, begin, at } of listCopySources(ctx, selection, host)) {
-      const into = begin + first * bytes;
-      const buffer = host === state.host ? undefined : state.scratchPool.acquire(count * bytes);
-      const out = buffer?.at ?? ctx.pieces('near').at(host) + into;
-      for (const part of rangeItems(parts)) {
-        const rows = otherPartRange(part);
-        const to = out + (cacheIndex(rows.first) - first) * bytes;
-        kernels.mf_near_rows(rows.first, rows.last, bytes, stride, bitmap, at(part), to);
+    const needed = sumBy(parts, ({ first, last }) => cacheIndex(last) - cacheIndex(first));
+    if (needed === 0) return;
+    for (const source of listCopySources(ctx, selection, host)) {
+      const buffer =
+        host === state.host ? undefined : state.scratchPool.acquire(needed * source.bytes);
+      if (buffer) state.sendBuffers.push(buffer);
+      let packed = 0;
+      for (const { part, first, last } of parts) {
+        const into = source.begin + cacheIndex(first) * source.bytes;
+        const bytes = (cacheIndex(last) - cacheIndex(first)) * source.bytes;
+        const at = buffer ? buffer.at + packed : ctx.pieces('near').at(host) + into;
+        kernels.mf_near_rows(first, last, source.bytes, source.stride, bitmap, source.at(part), at);
+        if (buffer) ctx.send(receiver, { at, bytes }, { name: 'near', piece: host, first: into });
+        packed += bytes;
       }
-      if (buffer === undefined) continue;
-      state.sendBuffers.push(buffer);
-      const source = { at: out, bytes: count * bytes };
-      ctx.send(receiver, source, { name: 'near', piece: host, first: into });
     }
   });
 }

@@ -1,7 +1,7 @@
 // The workers' side of a pass: each worker solves the rows of its parts.
-import { splitRange, type Range } from '../../../../base/ranges.ts';
+import type { Range } from '../../../../base/ranges.ts';
 import { SystemError } from '../../../../base/errors.ts';
-import { hostParts } from '../../../core/parallel/phases.ts';
+import { sumPartitions } from '../../../../engine/program/partition-sums.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
 import {
   otherSide,
@@ -13,13 +13,7 @@ import {
 } from '../layout.ts';
 import { locateCounts } from '../prepare.ts';
 import { ensurePiece, partRange, getPartRows } from '../shards.ts';
-import {
-  descriptorAddress,
-  momentGroups,
-  pilotStride,
-  readDescriptor,
-  gatherBytes,
-} from './layout.ts';
+import { descriptorAddress, pilotStride, readDescriptor, gatherBytes } from './layout.ts';
 import { locateCachedRows, type RowSelection } from './row-cache.ts';
 import { openPart } from './prepare.ts';
 import type { RowsContext } from './context.ts';
@@ -58,10 +52,11 @@ export type SolveTask = {
 const rowsPerCall = 256;
 
 /** Selects what a phase reads of the other side: whole rows if it recomputes the residuals, otherwise one block. */
-export const selectRows = ({ side, applied, blocks }: SolveTask): RowSelection => ({
+export const selectRows = ({ side, applied, blocks, pilot }: SolveTask): RowSelection => ({
   side,
   name: 's',
   block: applied < 0 ? -1 : blocks.first,
+  pilot,
 });
 
 /** Writes the plan of mf_rows for a part; the header of assembly/models/mf-rows.ts describes it. */
@@ -119,36 +114,20 @@ export function solvePart(ctx: RowsContext, part: number, task: SolveTask): void
   saveResiduals(ctx, side, part);
 }
 
-export const groupPartRange = (grid: number, group: number): Range =>
-  splitRange(grid, momentGroups, group);
-
-/** Adds Σ x xᵀ of this host's parts to the sum of a group, which already contains the parts of earlier hosts. */
+/** All-reduces Σ x xᵀ of a side's parts. */
 export function sumMoments(
   ctx: RowsContext,
-  group: number,
+  _worker: number,
   { side }: { readonly side: Side },
 ): void {
-  const { kernels, state, hosts } = ctx;
-  const { grid, rowBytes, lanes } = state.shape;
-  const localParts = hostParts(ctx, grid, state.host);
-  const bytes = rowBytes * lanes;
-  const scratch = state.scratchPool.acquire(bytes);
-  const groupParts = groupPartRange(grid, group);
-  const sums = ctx.buffer('moments') + group * bytes;
-  const last = Math.min(groupParts.last, localParts.last);
-  for (let part = Math.max(groupParts.first, localParts.first); part < last; part++) {
+  const { grid, rowBytes, lanes } = ctx.state.shape;
+  const vector = { type: 'f32', length: lanes * lanes, leaves: grid } as const;
+  const terms = sumPartitions(ctx, vector, (part, at) => {
     ctx.poll();
     const { count, rows } = getPartRows(ctx, side, part);
-    const isFirst = part === groupParts.first;
-    kernels.mf_moments(count, rowBytes, rows, isFirst ? sums : scratch.at);
-    if (!isFirst) kernels.f32_add(bytes / 4, scratch.at, sums);
-  }
-  const next =
-    last === groupParts.last
-      ? 0
-      : hosts.find((_, host) => hostParts(ctx, grid, host).last > last)!.first;
-  ctx.share('moments', group * bytes, bytes, next);
-  state.scratchPool.release(scratch);
+    ctx.kernels.mf_moments(count, rowBytes, rows, at);
+  });
+  ctx.allReduce({ ...vector, terms, into: ctx.buffer(`${side}Moments`) });
 }
 
 /** Computes errors and penalties of a part in f64. Only user parts compute errors: they cover every rating. */

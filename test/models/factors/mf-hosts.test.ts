@@ -1,0 +1,142 @@
+// mf on several hosts with sharded ratings: the order of the rotation, what travels, and the model of a single host.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { sumBy, upTo } from '../../../src/base/lists.ts';
+import { loadRatings } from '../../../src/data/load-ratings.ts';
+import { spillAlways } from '../../../src/jobs/memory/disk.ts';
+import { removeSpill } from '../../../src/jobs/spill.ts';
+import type { ModelOptions } from '../../../src/models/core/options.ts';
+import { mf } from '../../../src/models/factors/mf/model.ts';
+import { iterateRounds } from '../../../src/models/factors/mf/rotation.ts';
+import { createLoaderPool } from '../../helpers/fit-cluster.ts';
+import { withCluster } from '../../helpers/joined-hosts.ts';
+import { createTestSession, createTrainRequest, hashClusterTensors } from '../../helpers/models.ts';
+import { createDiskFixture, writeRatings } from '../../helpers/on-disk.ts';
+import { resumeTraining, takeAllCheckpoints } from '../../helpers/resumed.ts';
+
+const { folder, disk } = createDiskFixture();
+const names = writeRatings(join(folder, 'names.csv'), 'names');
+const held = writeRatings(join(folder, 'held.csv'), 'names');
+
+/** The rounds of a pass on hosts of one worker each. */
+function listRounds(grid: number, workers: number, items = 1000) {
+  const hosts = upTo(workers).map((first) => ({ first, last: first + 1 }));
+  const data = { kind: 'ratings', count: 1, items };
+  const setup = { hosts, workers, data, options: { blocks: grid, rank: 1024, bias: false } };
+  return [...iterateRounds(setup as never, () => 1)];
+}
+
+test('rotation: a block follows the previous blocks of its users and items, on its worker or in an earlier round', () => {
+  for (const [grid, workers] of [
+    [8, 2],
+    [8, 3],
+    [8, 9],
+    [16, 3],
+    [13, 2],
+    [64, 5],
+  ] as const) {
+    const done = new Map<number, { round: number; worker: number }>();
+    listRounds(grid, workers).forEach((lists, round) =>
+      lists.forEach((blocks, worker) => {
+        for (const block of blocks) {
+          const [row, column] = [Math.floor(block / grid), block % grid];
+          const previous = [
+            row * grid + ((column + grid - 1) % grid),
+            ((row + 1) % grid) * grid + column,
+          ];
+          for (const other of row === column ? [] : previous) {
+            const before = done.get(other);
+            assert.ok(
+              before && (before.round < round || before.worker === worker),
+              `${other} before ${block}`,
+            );
+          }
+          assert.not.ok(done.has(block));
+          done.set(block, { round, worker });
+        }
+      }),
+    );
+    assert.is(done.size, grid * grid);
+  }
+});
+
+test('rotation: workers with many parts take fewer rounds, unless the item parts are large', () => {
+  assert.is(listRounds(8, 2).length, 4);
+  assert.is(listRounds(64, 4).length, 6);
+  assert.is(listRounds(8, 2, 40_000).length, 8);
+});
+
+type Fit = { readonly data: string; readonly test?: string; readonly isSpilled?: boolean };
+
+/** Trains on files in chunks of 9 kB. `sent`: bytes that all hosts have sent during the training. */
+function fit(threads: readonly number[], options: ModelOptions, { isSpilled, ...paths }: Fit) {
+  return withCluster(threads, async (hosts) => {
+    const fitted = await Promise.all(
+      hosts.map(async (host) => {
+        const { world, arena } = host;
+        const place = { arena, pool: createLoaderPool(host, 9000), world };
+        const storage = isSpilled ? { spillPolicy: spillAlways(disk) } : {};
+        const data = await loadRatings([paths.data], { ...storage, repeated: 'latest' }, place);
+        const testData = paths.test
+          ? await loadRatings([paths.test], { ...storage, like: data }, place)
+          : undefined;
+        const countSent = async () =>
+          sumBy(await host.linkStatistics(), ({ bytesSent }) => bytesSent);
+        const before = await countSent();
+        const request = createTrainRequest('mf', data, options, {
+          audit: true,
+          test: testData,
+          passes: 2,
+        });
+        const outcome = await mf.train({ ...createTestSession(host), world }, request);
+        for (const set of [data, testData]) await removeSpill(set, assert.unreachable);
+        return { host, outcome, sent: (await countSent()) - before };
+      }),
+    );
+    const { objective, metrics, trained } = fitted[0]!.outcome;
+    const { auditedPairs: _, ...scores } = metrics;
+    const model = { objective, scores, facts: trained.facts, hash: hashClusterTensors(fitted) };
+    return { model, sent: sumBy(fitted, ({ sent }) => sent) };
+  });
+}
+
+for (const options of [
+  { rank: 4, blocks: 16 },
+  { rank: 4, solver: 'als' },
+  { rank: 4, implicit: true },
+] as const) {
+  test(`shards: named ids, repeated pairs and a test set, in memory and on disk: ${JSON.stringify(options)}`, async () => {
+    const files = { data: names, test: held };
+    const { model } = await fit([2], options, files);
+    for (const isSpilled of [false, true]) {
+      assert.equal((await fit([1, 2, 1], options, { ...files, isSpilled })).model, model);
+    }
+  });
+}
+
+test('shards: a state of the first pass resumes on hosts that take more clocks to prepare', async () => {
+  const line = `mf ${names} --solver als --no-continuation --rank 4 --passes 3 --test ${held} --consistency bsp`;
+  const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
+  const resumed = await resumeTraining(`${line} --spill ${disk}`, { threads: [1, 1] }, states[0]!);
+  assert.is(resumed.modelHash, done.modelHash);
+});
+
+test('als: the pilot gets only the rows of its own users', async () => {
+  const [users, items, rank] = [40_000, 64, 16];
+  const lines = upTo(5 * users).map(
+    (i) => `${Math.floor(i / 5)} ${(i * 13) % items} ${1 + (i % 3)}\n`,
+  );
+  const data = join(folder, 'many.txt');
+  writeFileSync(data, lines.join(''));
+  const options = { solver: 'als', rank, bias: false };
+  const { model, sent } = await fit([1, 2, 1], options, { data });
+  assert.equal(model, (await fit([2], options, { data })).model);
+  // A user's row goes to at most two hosts: in 2 passes, an eighth of them in 4 pilot passes, and in 4 rounds of choices.
+  const rowBytes = 2 * users * 4 * ((2 + 4 / 8) * rank + 4 * (rank + 4));
+  // Each rating travels at most once for each side. 2 MB are for counts, item rows and headers.
+  assert.ok(sent < rowBytes + 2 * 12 * lines.length + 2e6, `${sent} bytes`);
+});
+
+test.run();
