@@ -103,7 +103,7 @@ export { trees_score } from './trees/walk';
 export { trees_classes, trees_numbers } from './trees/predict';
 export { forest_begin, forest_grow } from './trees/forest';
 export * from './trees/gradients';
-export { boost_clear, boost_fill, boost_merge, boost_part, boost_rows } from './trees/histograms';
+export { boost_clear, boost_fill, boost_merge, boost_pack, boost_part, boost_rows, boost_unpack } from './trees/histograms';
 export { boost_find } from './trees/find';
 export { boost_begin, boost_grow } from './trees/grow-local';
 export { sparse_bins, sparse_column, sparse_fill, sparse_open, sparse_rest, sparse_turn } from './trees/sparse';

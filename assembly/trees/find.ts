@@ -179,11 +179,12 @@ function findCategoricalSplit(
  * Writes the best split of a node by the listed columns to `job`. If no split gains at least `least`, the column is −1.
  * signs: optional monotone constraints, an i32 per column: 1 for increasing, −1 for decreasing, 0 for none.
  * smoothing: added to a category's H, which shrinks the mean of a rare category towards 0, and to λ in categorical splits.
+ * Returns the gain before the parent's share is subtracted, by which searches of different columns compare exactly.
  */
 export function boost_find(
   count: i32, columns: usize, kinds: usize, signs: usize, size: i32, cells: usize, least: f64, smoothing: f64, job: usize,
   work: usize,
-): void {
+): f64 {
   const columnBytes = <usize>size << 3, missingOffset = columnBytes - 8;
   const first = cells + <usize>load<i32>(columns) * columnBytes, end = cellBytes(kinds, load<i32>(columns));
   let total = load<i64>(first + missingOffset);
@@ -200,5 +201,7 @@ export function boost_find(
     if (kind < 0) findCategoricalSplit(job, column, -kind, from, missing, total, smoothing, bounds, work);
     else findNumericSplit(job, column, kind, from, missing, total, signs ? load<i32>(signs + (<usize>column << 2)) : 0, bounds);
   }
-  store<f64>(job, load<f64>(job, GAIN) - parentGain, GAIN);
+  const score = load<f64>(job, GAIN);
+  store<f64>(job, score - parentGain, GAIN);
+  return score;
 }

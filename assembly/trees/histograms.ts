@@ -181,6 +181,37 @@ export function boost_merge(
   }
 }
 
+/** Copies `bytes` bytes of cells. Most columns of wide data have so few that `memory.copy` would be slower. */
+// @ts-ignore: decorator
+@inline
+function copyCells(to: usize, from: usize, bytes: usize): void {
+  let at: usize = 0;
+  for (; at + 16 <= bytes; at += 16) v128.store(to + at, v128.load(from + at));
+  if (at < bytes) store<i64>(to + at, load<i64>(from + at));
+}
+
+/** Packs a histogram for other hosts: of each column the cells of its bins, then the cell for missing values. */
+export function boost_pack(d: i32, kinds: usize, size: i32, cells: usize, packed: usize): void {
+  const column = <usize>size << 3;
+  for (let j = 0; j < d; j++, cells += column) {
+    const bytes = cellBytes(kinds, j);
+    copyCells(packed, cells, bytes);
+    store<i64>(packed + bytes, load<i64>(cells + column - 8));
+    packed += bytes + 8;
+  }
+}
+
+/** The inverse of `boost_pack`. */
+export function boost_unpack(d: i32, kinds: usize, size: i32, packed: usize, cells: usize): void {
+  const column = <usize>size << 3;
+  for (let j = 0; j < d; j++, cells += column) {
+    const bytes = cellBytes(kinds, j);
+    copyCells(cells, packed, bytes);
+    store<i64>(cells + column - 8, load<i64>(packed + bytes));
+    packed += bytes + 8;
+  }
+}
+
 /** rows ← first … last − 1. */
 export function boost_rows(first: i32, last: i32, rows: usize): void {
   for (; first < last; first++, rows += 4) store<i32>(rows, first);

@@ -23,22 +23,22 @@ function rankDiscount(position: i32): f64 {
   return 0.6931471805599453 / log64(<f64>(position + 2));
 }
 
-/** True if row a comes before row b: by score, and in random order if the scores are equal. */
+/** True if row a comes before row b: by score, and in random order, from the seed `ties`, if the scores are equal. */
 // @ts-ignore: decorator
 @inline
-function isAhead(x: f32, a: i32, y: f32, b: i32): bool {
-  return x > y || (x == y && mix(1, a) < mix(1, b));
+function isAhead(x: f32, a: i32, y: f32, b: i32, ties: u32): bool {
+  return x > y || (x == y && mix(ties, a) < mix(ties, b));
 }
 
 /** Lists the `top` rows of [first, last) with the largest `numbers` (f32, `stride` bytes apart). Returns the count. */
-function listBest(first: i32, last: i32, top: i32, numbers: usize, stride: usize, list: usize): i32 {
+function listBest(first: i32, last: i32, top: i32, ties: u32, numbers: usize, stride: usize, list: usize): i32 {
   let count = 0;
   for (let row = first; row < last; row++) {
     const x = load<f32>(numbers + <usize>row * stride);
     let at = count < top ? count++ : count;
     for (; at > 0; at--) {
       const other = load<i32>(list + (<usize>(at - 1) << 2));
-      if (!isAhead(x, row, load<f32>(numbers + <usize>other * stride), other)) break;
+      if (!isAhead(x, row, load<f32>(numbers + <usize>other * stride), other, ties)) break;
       if (at < top) store<i32>(list + (<usize>at << 2), other);
     }
     if (at < top) store<i32>(list + (<usize>at << 2), row);
@@ -107,15 +107,15 @@ function addPairs(first: i32, m: i32, count: i32, list: usize, ideal: f64, direc
  *          group and one more
  */
 export function rank_pairs(
-  first: i32, last: i32, starts: usize, top: i32, directory: usize, weights: usize, scores: usize, seed: u32, held: f64, pairs: usize,
-  sums: usize, work: usize,
+  first: i32, last: i32, starts: usize, top: i32, ties: u32, directory: usize, weights: usize, scores: usize, seed: u32, held: f64,
+  pairs: usize, sums: usize, work: usize,
 ): void {
   const rest = work + ((<usize>top << 2) + 15 & ~15);
   let loss: f64 = 0, count: f64 = 0, holdoutLoss: f64 = 0, holdoutCount: f64 = 0, gradientSum: f64 = 0, hessianSum: f64 = 0;
   for (let g = first; g < last; g++) {
     const from = load<i32>(starts + (<usize>g << 2)), end = load<i32>(starts + (<usize>g << 2), 4), m = end - from;
-    const ideal = computeDcg(listBest(from, end, top, directory + 12, 16, work), work, directory);
-    const isHoldout = isHeldOut(seed, from, held), listed = listBest(from, end, top, scores, 4, work);
+    const ideal = computeDcg(listBest(from, end, top, ties, directory + 12, 16, work), work, directory);
+    const isHoldout = isHeldOut(seed, from, held), listed = listBest(from, end, top, ties, scores, 4, work);
     const dcg = computeDcg(listed, work, directory), hasGain = ideal > 0;
     memory.fill(pairs + (<usize>from << 3), 0, <usize>m << 3);
     if (!hasGain) continue;
@@ -150,14 +150,14 @@ export function rank_pairs(
  * every `stride` bytes. work: 4 bytes for each rank up to `top`.
  */
 export function rank_score(
-  first: i32, last: i32, starts: usize, top: i32, directory: usize, scores: usize, stride: usize, sums: usize, work: usize,
+  first: i32, last: i32, starts: usize, top: i32, ties: u32, directory: usize, scores: usize, stride: usize, sums: usize, work: usize,
 ): void {
   let ndcgSum: f64 = 0, count: f64 = 0;
   for (let g = first; g < last; g++) {
     const from = load<i32>(starts + (<usize>g << 2)), end = load<i32>(starts + (<usize>g << 2), 4);
-    const ideal = computeDcg(listBest(from, end, top, directory + 12, 16, work), work, directory);
+    const ideal = computeDcg(listBest(from, end, top, ties, directory + 12, 16, work), work, directory);
     if (!(ideal > 0)) continue;
-    ndcgSum += computeDcg(listBest(from, end, top, scores, stride, work), work, directory) / ideal;
+    ndcgSum += computeDcg(listBest(from, end, top, ties, scores, stride, work), work, directory) / ideal;
     count++;
   }
   store<f64>(sums, load<f64>(sums) + ndcgSum);

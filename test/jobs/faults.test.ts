@@ -34,7 +34,7 @@ const [digits, a9a, sotu] = ['digits.csv.gz', 'a9a.gz', 'sotu.tsv.gz'].map((name
 
 /** Trainings that last some seconds. If the result depends on partitions, their number is given. */
 const lines = [
-  `boosting ${digits} --trees 30`,
+  `boosting ${digits} --trees 30 --partitions 8`,
   `kmeans ${digits} --clusters 30 --restarts 20`,
   `lasso ${digits} --path 100 --tolerance 1e-9`,
   `random-forest ${digits} --trees 500`,

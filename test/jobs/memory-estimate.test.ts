@@ -164,7 +164,7 @@ test('memory need: hosts keep their shares on disk where they have no addresses 
     );
   assert.match(
     String(await refusal(choosePolicy('random-forest', 15e6), estimateSamples(300_000))),
-    /random-forest would need at least .*: on several hosts .* all rows/,
+    /random-forest would need at least .*: its state for each row and column/,
   );
   const numbers = { ...estimateSamples(600_000), labels: 'number' as const };
   assert.match(

@@ -96,6 +96,30 @@ onEveryBuild('boosting: parts of a histogram add up, and what is left is the sib
   }
 });
 
+onEveryBuild('boosting: a packed histogram has the cells of the bins, and no others', (lab) => {
+  for (const size of sizes) {
+    lab.reset();
+    const { histogram, fill, kinds } = open(lab, size);
+    const counts = Array.from({ length: d }, (_, j) => (j === 10 ? categories : bins));
+    const length = counts.reduce((sum, count) => sum + count + 1, 0);
+    const [whole, packed, copy] = [histogram(), lab.output(length * 8), histogram()];
+    fill(0, n, whole);
+    lab.kernels.boost_pack(d, kinds, size, whole, packed);
+    lab.kernels.boost_unpack(d, kinds, size, packed, copy);
+    lab.check('packed');
+    const read = (at: number, cells: number) => [
+      ...new BigInt64Array(lab.u8(at, cells * 8).buffer),
+    ];
+    const listUsed = (at: number) =>
+      counts.flatMap((count, j) => {
+        const cells = read(at + j * size * 8, size);
+        return [...cells.slice(0, count), cells[size - 1]!];
+      });
+    assert.equal(read(packed, length), listUsed(whole));
+    assert.equal(listUsed(copy), listUsed(whole));
+  }
+});
+
 const lambda = 0.5;
 const leafScore = ({ g, h }: { g: number; h: number }, more = 0) => (g * g) / (h + lambda + more);
 

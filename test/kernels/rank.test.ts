@@ -46,7 +46,7 @@ onEveryBuild('rankings: each pair pulls by what NDCG would change by', (lab) => 
     const places = open(lab);
     const [pairs, sums] = [lab.output(rows * 8), lab.output(new Float64Array(6))];
     const work = lab.output(top * 4 + 13 * 40 + 32);
-    const own = [top, places.directory, places.weights, places.scores, 1, 0, pairs] as const;
+    const own = [top, 1, places.directory, places.weights, places.scores, 1, 0, pairs] as const;
     lab.kernels.rank_pairs(0, sizes.length, places.starts, ...own, sums, work);
     lab.check(`top ${top}`);
     const found = lab.f32(pairs, 2 * rows);
@@ -83,14 +83,14 @@ onEveryBuild('rankings: groups that are held out only judge', (lab) => {
     lab.output(new Float64Array(6)),
     lab.output(999),
   ];
-  const own = [5, places.directory, places.weights, places.scores, 1, 2 ** 32, pairs] as const;
+  const own = [5, 1, places.directory, places.weights, places.scores, 1, 2 ** 32, pairs] as const;
   lab.kernels.rank_pairs(0, sizes.length, places.starts, ...own, sums, work);
   lab.check('held out');
   assert.ok(lab.f32(pairs, 2 * rows).every((x) => x === 0));
   const [loss, count, heldLoss = 0, held] = lab.f64(sums, 6);
   assert.equal([loss, count, held], [0, 0, scoredGroups]);
   const score = lab.output(new Float64Array(2));
-  const all = [places.starts, 5, places.directory, places.scores, 4] as const;
+  const all = [places.starts, 5, 1, places.directory, places.scores, 4] as const;
   lab.kernels.rank_score(0, sizes.length, ...all, score, work);
   const [ndcg = 0, scored] = lab.f64(score, 2);
   close(ndcg, scoredGroups - heldLoss, 1e-12, 'NDCG');

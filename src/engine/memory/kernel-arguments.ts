@@ -217,6 +217,8 @@ export const kernelArguments = {
   boost_add: ['count', 'rows', 'value', 'K', 'k', 'scores'],
   boost_start: ['first', 'last', 'K', 'prior', 'from', 'scores'],
   boost_clear: ['d', 'kinds', 'size', 'cells'],
+  boost_pack: ['d', 'kinds', 'size', 'cells', 'packed'],
+  boost_unpack: ['d', 'kinds', 'size', 'packed', 'cells'],
   boost_rows: ['first', 'last', 'rows'],
   boost_begin: ['job', 'kept'],
   boost_grow: ['job', 'budget'],

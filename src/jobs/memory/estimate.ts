@@ -111,10 +111,7 @@ export const rowsNoun = ({ input }: Pick<LooseModel, 'input'>) =>
   input === 'ratings' ? input : 'rows';
 
 /** The reason why the rows cannot be on disk; undefined if they can. Callers append the words "in memory". */
-export function findNoSpillReason({ model, job, world }: Training): string | undefined {
-  const { name, whole, mustNotSpill } = model;
-  if (mustNotSpill === undefined) return `${name} keeps its ${rowsNoun(model)}`;
-  // A model that needs all rows on every host cannot spill them.
-  const isWhole = world.size > 1 && whole === true;
-  return isWhole ? `on several hosts ${name} keeps all rows` : mustNotSpill(job.options);
+export function findNoSpillReason({ model, job }: Training): string | undefined {
+  const { name, mustNotSpill } = model;
+  return mustNotSpill ? mustNotSpill(job.options) : `${name} keeps its ${rowsNoun(model)}`;
 }

@@ -14,6 +14,7 @@ import { takeSamples } from './subset.ts';
 import { evaluatePredictions, readLabels } from './evaluate.ts';
 import { resolveMetricKey, metricNames, type MetricName } from './metrics.ts';
 import { choice, text } from './options.ts';
+import { countLocalRows } from './parallel/rows.ts';
 import type { Predictions } from './predictions.ts';
 
 export const validationOption = {
@@ -44,11 +45,24 @@ export const encodeHoldout = ({ held, heldFrom }: Holdout): number =>
   heldFrom === undefined ? held * hashRange : hashRange + heldFrom;
 
 /** The same hash as `mix` of assembly/math.ts. */
-function mix(seed: number, row: number): number {
+export function mix(seed: number, row: number): number {
   let z = (seed + Math.imul(row, 0x9e3779b9)) | 0;
   z = Math.imul(z ^ (z >>> 16), 0x21f0aaad);
   z = Math.imul(z ^ (z >>> 15), 0x735a2d97);
   return (z ^ (z >>> 15)) >>> 0;
+}
+
+/** The seed with which a host's own rows, counted from 0, hash like the rows from `firstRow` on of the data set. */
+export const shiftSeed = (seed: number, firstRow: number): number =>
+  (seed + Math.imul(firstRow, 0x9e3779b9)) >>> 0;
+
+/** The arguments of `isHeldOut` for a host's own rows, counted from 0. */
+export function encodeLocalHoldout(
+  { held, heldFrom }: Holdout,
+  { seed, data }: { readonly seed: number; readonly data: Pick<Samples, 'first'> },
+) {
+  const from = heldFrom === undefined ? undefined : Math.max(0, heldFrom - data.first);
+  return { seed: shiftSeed(seed, data.first), held: encodeHoldout({ held, heldFrom: from }) };
 }
 
 /** The same rule as `isHeldOut` of assembly/math.ts. */
@@ -56,24 +70,27 @@ export function isHeldOut(seed: number, row: number, limit: number): boolean {
   return limit < hashRange ? mix(seed, row) < limit : row >= limit - hashRange;
 }
 
-/** The rows whose label occurs in the training data, too. */
-function keepKnownLabels(arena: Arena, data: Samples): Samples {
+/** The rows of this host whose label occurs in the training data, too. */
+export function keepKnownLabels(arena: Arena, data: Samples): Samples {
   if (data.classes.length === 0) return data;
   const truth = readLabels(arena, data);
   const known = Array.from(truth.keys()).filter((row) => truth[row]! >= 0);
-  return known.length < data.rows ? takeSamples(arena, data, known) : data;
+  return known.length < truth.length ? takeSamples(arena, data, known) : data;
 }
 
-/** The weights of the training rows, followed by a weight of 1 for each of `more` validation rows. */
+/** The weights of the training rows, followed by a weight of 1 for each validation row. */
 function joinWeights(
   { f64, allocate }: Arena,
-  { rows, weights }: Samples,
-  more: number,
+  data: Samples,
+  validation: Samples,
 ): Pick<Samples, 'weights'> {
+  const { weights } = data;
   if (weights === undefined) return {};
-  const at = allocate((rows + more) * 8 + 16);
+  const [rows, end] = [countLocalRows(data), countLocalRows(data) + countLocalRows(validation)];
+  const more = validation.rows;
+  const at = allocate(end * 8 + 16);
   f64.copyWithin(at / 8, weights.at / 8, weights.at / 8 + rows);
-  f64.fill(1, at / 8 + rows, at / 8 + rows + more);
+  f64.fill(1, at / 8 + rows, at / 8 + end);
   return {
     weights: {
       ...weights,
@@ -86,9 +103,9 @@ function joinWeights(
 
 /** The offsets of the training rows, followed by those from the exposures of the validation rows. */
 function joinOffsets(arena: Arena, data: Samples, validation: Samples): Pick<Samples, 'offsets'> {
-  const { offsets, exposureColumn, rows } = data;
+  const { offsets, exposureColumn } = data;
   if (offsets === undefined || exposureColumn === undefined) return {};
-  const train = arena.f64.subarray(offsets / 8, offsets / 8 + rows);
+  const train = arena.f64.subarray(offsets / 8, offsets / 8 + countLocalRows(data));
   const all = concatArrays([train, readOffsets(arena, validation, exposureColumn)], Float64Array);
   return { offsets: allocateRowValues(arena, all) };
 }
@@ -101,7 +118,8 @@ function joinGroups({ groups: train }: Samples, { groups: more }: Samples): Int3
 }
 
 /**
- * Appends the rows of a validation file to the data. All rows must be on this host.
+ * Appends the rows of a validation file to the data. On several hosts each appends its share to its own rows, and
+ * all validation rows must have known labels.
  * @throws ERR_CONFIG if --held-out is also given; ERR_DATA if no validation row has a known label
  */
 export function joinValidation(
@@ -129,7 +147,7 @@ export function joinValidation(
     nonzeros: data.nonzeros + labelled.nonzeros,
     blocks: [...data.blocks, ...labelled.blocks],
     ...(groups && { groups }),
-    ...joinWeights(arena, data, labelled.rows),
+    ...joinWeights(arena, data, labelled),
     ...joinOffsets(arena, data, labelled),
   };
   return { data: both, held: labelled.rows / rows, heldFrom: data.rows };

@@ -87,7 +87,7 @@ export function checkTargets(arena: Arena, data: Samples, loss: LossOptions['los
 }
 
 /** Sample size, in rows, for computing defaults. A larger sample would hardly change them. */
-const sampleRowsMax = 100_000;
+export const sampleRowsMax = 100_000;
 
 /** The quantiles `levels` of the labels, estimated from at most `sampleRowsMax` rows. NaN labels are skipped. */
 export function estimateQuantiles(

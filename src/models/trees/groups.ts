@@ -1,11 +1,14 @@
 // Groups of rows for ranking, such as the results of one query. A group's rows are contiguous and belong to one worker.
+import { collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
+import { shiftSeed } from '../core/holdout.ts';
+import type { Session } from '../core/model.ts';
 import { partitionRows } from '../core/parallel/rows.ts';
-import { takeSamples } from '../core/subset.ts';
 
+/** The groups of this host, with its rows counted from 0. */
 export type Groups = {
   /** Address of an i32 array: the first row of each group, followed by the total number of rows. */
   readonly starts: number;
@@ -13,6 +16,8 @@ export type Groups = {
   readonly most: number;
   /** Only the first `top` positions of a ranking count: see assembly/trees/rank.ts. */
   readonly top: number;
+  /** Seed for the order of rows with equal scores. */
+  readonly ties: number;
 };
 
 /** Largest grade: the gain of a row is 2 to the power of its grade. */
@@ -29,38 +34,48 @@ function checkGrades(arena: Arena, { blocks }: Samples): void {
   }
 }
 
-/** Row numbers sorted by group; rows of a group keep their order. */
-function sortByGroup(groups: Int32Array, starts: Int32Array): Int32Array {
-  const next = starts.slice();
-  const order = new Int32Array(groups.length);
-  groups.forEach((group, row) => (order[next[group]!++] = row));
-  return order;
-}
-
-/** Sorts the rows by group, unless they already are. @throws ERR_CONFIG, ERR_DATA */
-export function groupRows(
-  arena: Arena,
-  data: Samples,
-  top: number,
-): { readonly data: Samples; readonly groups: Groups } {
+/**
+ * Sorts the rows of all hosts by group; rows of a group keep their order. Returns the first position of each group,
+ * followed by the number of rows, and the position of each row. All hosts must call this. @throws ERR_CONFIG, ERR_DATA
+ */
+export async function sortByGroup({ host, world }: Session, data: Samples) {
   const { groups } = data;
   if (groups === undefined) {
     const rule = 'a ranking needs the group of each row: a column of rows with names';
     throw new SystemError('ERR_CONFIG', `${rule}, or qid: entries of libsvm`);
   }
-  checkGrades(arena, data);
+  await collective(world, 'grades', () => Promise.resolve(checkGrades(host.arena, data)));
   const count = groups.reduce((max, group) => Math.max(max, group + 1), 0);
   const starts = new Int32Array(count + 1);
   for (const group of groups) starts[group + 1]! += 1;
-  const maxGroupRows = starts.reduce((a, b) => Math.max(a, b), 0);
   for (let group = 0; group < count; group++) starts[group + 1]! += starts[group]!;
-  const at = arena.allocate(starts.byteLength);
-  arena.i32.set(starts, at / 4);
-  const isSorted = groups.every((group, row) => row === 0 || group >= groups[row - 1]!);
-  return {
-    data: isSorted ? data : takeSamples(arena, data, sortByGroup(groups, starts)),
-    groups: { starts: at, count, most: maxGroupRows, top },
-  };
+  const next = starts.slice();
+  return { starts, positions: groups.map((group) => next[group]!++) };
+}
+
+/** The first group that begins at `row` or after it. `starts` ends with the number of rows. */
+export function findGroupFrom(starts: Int32Array, row: number): number {
+  let [low, high] = [0, starts.length - 1];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (starts[middle]! < row) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** Stores the groups of a host that has `rows` of the sorted rows. */
+export function storeGroups(
+  arena: Arena,
+  starts: Int32Array,
+  { rows, top }: { readonly rows: Range; readonly top: number },
+): Groups {
+  const [first, last] = [findGroupFrom(starts, rows.first), findGroupFrom(starts, rows.last)];
+  const local = starts.subarray(first, last + 1).map((row) => row - rows.first);
+  const at = arena.allocate(local.byteLength);
+  arena.i32.set(local, at / 4);
+  const most = local.reduce((max, row, i) => Math.max(max, row - (local[i - 1] ?? row)), 0);
+  return { starts: at, count: last - first, most, top, ties: shiftSeed(1, rows.first) };
 }
 
 /** The groups that begin among the rows of a partition. */
@@ -69,16 +84,8 @@ export function partitionGroups(
   { starts, count }: Groups,
   range: Range,
 ): Range {
-  const from = (row: number) => {
-    let [low, high] = [0, count];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (i32[starts / 4 + middle]! < row) low = middle + 1;
-      else high = middle;
-    }
-    return low;
-  };
-  return { first: from(range.first), last: from(range.last) };
+  const all = i32.subarray(starts / 4, starts / 4 + count + 1);
+  return { first: findGroupFrom(all, range.first), last: findGroupFrom(all, range.last) };
 }
 
 /** Rows of a partition; a group is never split. */

@@ -1,7 +1,11 @@
 // Predictions of trees: classes, or numbers with intervals around them (interval.ts), and their evaluation.
+import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
+import type { RunResult } from '../../engine/supervisor/host.ts';
+import { concatHosts } from '../core/parallel/host-scan.ts';
+import { localSamples } from '../core/parallel/rows.ts';
 import { tensorAddress } from '../core/warm-start-checks.ts';
 import { readClassPredictions, metricsFromSums } from '../core/scoring.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
@@ -9,7 +13,7 @@ import type { Metrics } from '../core/options.ts';
 import type { PredictionIntervals, Predictions } from '../core/predictions.ts';
 import { readExposures, storeFloats } from '../core/row-columns.ts';
 import { bufferAddress, sumPartitions } from '../core/run.ts';
-import { groupRows } from './groups.ts';
+import { arrangeRows } from './arrange.ts';
 import {
   includePrediction,
   boundMetadata,
@@ -21,20 +25,36 @@ import {
 import { predictNumbers, rankCell, scoreRows } from './score.ts';
 import type { TreesMetadata } from './stored.ts';
 
+/** Adds up the first `count` sums of a scoring run over all hosts. */
+async function sumScores(session: Session, run: RunResult, count: number): Promise<number[]> {
+  const local = sumPartitions(session, run, count);
+  const all = await concatHosts(session.world, Float64Array.from(local));
+  return local.map((_, i) => all.reduce((sum, x, at) => (at % count === i ? sum + x : sum), 0));
+}
+
 /** Quality of a ranking: the mean NDCG of its groups. */
 async function evaluateRanking(
   session: Session,
   trained: TrainedModel,
   rows: Samples,
 ): Promise<Metrics> {
-  const { arena } = session.host;
-  const grouped = groupRows(arena, rows, Number(trained.facts['top']));
-  const run = await scoreRows(session, trained, grouped);
-  const [sum = 0, count = 0] = sumPartitions(session, run, rankCell + 2).slice(rankCell);
-  return count > 0 ? { ndcg: sum / count } : {};
+  const [partitions, top] = [defaultPartitionCount(session.world), Number(trained.facts['top'])];
+  const { data, groups } = await arrangeRows(session, rows, { partitions, top });
+  const run = await scoreRows(session, trained, { data, groups });
+  const [sum = 0, count = 0] = (await sumScores(session, run, rankCell + 2)).slice(rankCell);
+  return count > 0 ? roundMetrics({ ndcg: sum / count }) : {};
 }
 
-/** Metrics of the predictions: accuracy and log loss for classes, errors for numbers, NDCG for rankings. */
+/** The order of addition depends on the hosts: rounding to f32 removes the bits that differ. Accuracy is exact. */
+const roundMetrics = (metrics: Metrics): Metrics =>
+  Object.fromEntries(
+    Object.entries(metrics).map(([name, x]) => [name, name === 'accuracy' ? x : Math.fround(x)]),
+  );
+
+/**
+ * Metrics of the predictions: accuracy and log loss for classes, errors for numbers, NDCG for rankings. Every host
+ * scores its own rows; all must call this.
+ */
 export async function evaluateTrees(
   session: Session,
   trained: TrainedModel,
@@ -45,14 +65,14 @@ export async function evaluateTrees(
   const exposures =
     exposure !== undefined && readExposures(session.host.arena, rows.data, exposure);
   const run = await scoreRows(session, trained, { ...rows, ...(exposures && { exposures }) });
-  const sums = sumPartitions(session, run, 4);
-  return sums[3] === 0 ? {} : metricsFromSums(sums, classes.length > 0);
+  const sums = await sumScores(session, run, 4);
+  return sums[3] === 0 ? {} : roundMetrics(metricsFromSums(sums, classes.length > 0));
 }
 
 /** Rows scored per batch. Limited because a row may need one score per tree. */
 const sliceRows = 8192;
 
-/** Passes the sums of all trees for each row to `onRow`. */
+/** Passes the sums of all trees for each of this host's rows to `onRow`. */
 export async function forEachTreeSum(
   session: Session,
   trained: TrainedModel,
@@ -60,7 +80,7 @@ export async function forEachTreeSum(
   onRow: (row: number, sums: Float32Array) => void,
 ): Promise<void> {
   const { outputs } = trained.facts as TreesMetadata;
-  for (const [first, rows] of iterateParts(session.host, data, sliceRows)) {
+  for (const [first, rows] of iterateParts(session.host, localSamples(data), sliceRows)) {
     const run = await scoreRows(session, trained, { data: rows, sums: true });
     const at = bufferAddress(run, 'scores') / 4;
     for (let row = 0; row < rows.rows; row++) {

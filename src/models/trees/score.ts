@@ -14,7 +14,7 @@ import { scoringBuffers, predictFromScores } from '../core/scoring.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { storeFloats } from '../core/row-columns.ts';
 import { bufferAddress, runLocal, sumsBytes } from '../core/run.ts';
-import { storageCode } from '../core/parallel/rows.ts';
+import { countLocalRows, storageCode } from '../core/parallel/rows.ts';
 import { partitionGroups, rankBytes, alignPartitionRows, type Groups } from './groups.ts';
 import { call } from '../core/parallel/call.ts';
 import { type TreesMetadata } from './stored.ts';
@@ -29,6 +29,9 @@ type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'trees' | 'outputs'>
   readonly K: number;
   /** Address of one bitmap per tree, marking its training rows. Out-of-bag scores skip these rows. 0: skip nothing. */
   readonly bags: number;
+  /** Bytes of a bitmap, which covers the rows of all hosts, and the bit of this host's first row. */
+  readonly bagBytes: number;
+  readonly firstRow: number;
   /** Groups in which rows are ranked. */
   readonly groups: Groups | undefined;
   /** Address of the rows' exposures, which multiply the predictions; 0 if there are none. */
@@ -106,8 +109,8 @@ export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState
         nodes,
         words,
         bags,
-        bagBytes: bagBytes(data.rows),
-        row,
+        bagBytes: options.bagBytes,
+        row: options.firstRow + row,
         scores,
         work: state.work,
       });
@@ -121,7 +124,7 @@ export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState
     const directory = ctx.buffer('directory');
     for (let group = first; group < last; group++) {
       ctx.poll();
-      const args = [group, group + 1, groups.starts, groups.top, directory] as const;
+      const args = [group, group + 1, groups.starts, groups.top, groups.ties, directory] as const;
       kernels.rank_score(...args, ctx.buffer('scores'), 8, sums + rankCell * 8, state.work);
     }
   },
@@ -131,7 +134,7 @@ type ScoreInput = {
   readonly data: Samples;
   /** Address of the trees' bags, for out-of-bag scores. */
   readonly bags?: number;
-  readonly groups?: Groups;
+  readonly groups?: Groups | undefined;
   readonly exposures?: Float32Array;
   readonly sums?: boolean;
 };
@@ -150,6 +153,8 @@ export async function scoreRows(
     outputs,
     K: classes.length,
     bags,
+    bagBytes: bagBytes(data.rows),
+    firstRow: data.first,
     groups,
     sums,
     exposures: exposures === undefined ? 0 : storeFloats(session.host.arena, exposures),
@@ -160,14 +165,14 @@ export async function scoreRows(
   return runLocal(session, treesScore, { data, options });
 }
 
-/** The predicted numbers of all rows, without a copy. */
+/** The predicted numbers of this host's rows, without a copy. */
 export async function predictNumbers(
   session: Session,
   trained: TrainedModel,
   data: Samples,
 ): Promise<Float64Array> {
   const at = bufferAddress(await scoreRows(session, trained, { data }), 'numbers') / 8;
-  return session.host.arena.f64.subarray(at, at + data.rows);
+  return session.host.arena.f64.subarray(at, at + countLocalRows(data));
 }
 
 /** Returns the address of the scores. Each row has `outputs` scores, then the number of trees that scored it. */

@@ -1,8 +1,10 @@
 // The table on which trees are grown: binned, weighted, with the columns that splits may use.
+import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../core/warm-start-checks.ts';
 import { readLabels } from '../core/evaluate.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
+import { scanHosts } from '../core/parallel/host-scan.ts';
 import { balancedWeights, storeFloats } from '../core/row-columns.ts';
 import { countWeights } from '../core/sample-weights.ts';
 import { binRows } from './bins.ts';
@@ -15,17 +17,19 @@ export const treeWeights = { scale: 'counts', dropsInvalid: true } as const;
 export type WarmStartTrees = TreeCounts & { readonly at: Readonly<Record<string, number>> };
 
 /** Computes class weights that give every class the same total weight; returns their address. */
-function writeBalancedWeights(
-  { host }: Session,
+async function writeBalancedWeights(
+  { host, world }: Session,
   data: Samples,
   weights: Float32Array | undefined,
-): number {
-  const counts = new Float64Array(data.classes.length);
-  readLabels(host.arena, data).forEach((k, row) => {
-    const weight = weights?.[row] ?? 1;
-    if (weight > 0) counts[k]! += weight;
-  });
-  return storeFloats(host.arena, balancedWeights(counts));
+): Promise<number> {
+  const labels = readLabels(host.arena, data);
+  const { total } = await scanHosts(world, data.classes.length, (counts) =>
+    labels.forEach((k, row) => {
+      const weight = weights?.[row] ?? 1;
+      if (weight > 0) counts[k]! += weight;
+    }),
+  );
+  return storeFloats(host.arena, balancedWeights(total));
 }
 
 /** Columns that splits may use: those with at least two bins. */
@@ -55,8 +59,8 @@ export function locateWarmStartTrees(from: TrainedModel | undefined): WarmStartT
 type TableOptions = {
   /** Number of columns that are interleaved in memory: see assembly/trees/bins.ts. */
   readonly width: number;
-  /** True if the binned rows are stored as lists of entries. */
-  readonly sparse?: boolean;
+  /** True if this host can store the binned rows as lists of entries. They are stored so if all hosts can. */
+  readonly sparse: boolean;
   /** Number of training rows, which come first; undefined: all rows. */
   readonly heldFrom?: number | undefined;
   /** Converts the sample weights to the weights used in training. */
@@ -66,32 +70,29 @@ type TableOptions = {
   readonly classWeight: 'none' | 'balanced';
 };
 
+/** Bins this host's rows. All hosts must call it. */
 export async function buildBinnedTable(
   session: Session,
   data: Samples,
-  {
-    width,
-    sparse = false,
-    heldFrom,
-    weigh = (weights) => weights,
-    balanced,
-    classWeight,
-  }: TableOptions,
+  { width, sparse, heldFrom, weigh = (weights) => weights, balanced, classWeight }: TableOptions,
 ) {
   const counts = countWeights(session.host.arena, data);
   const rowWeights = counts && Float32Array.from(counts);
   const features = data.schema?.features ?? [];
   const isBalanced = balanced || classWeight === 'balanced';
+  const choices = await collective(session.world, 'sparse', (comm) => comm.allGather(sparse));
   const binned = await binRows(session, data, {
     width,
-    sparse,
+    sparse: choices.every(Boolean),
     trainingRows: heldFrom ?? data.rows,
     rowWeights: rowWeights === undefined ? 0 : storeFloats(session.host.arena, weigh(rowWeights)),
     categories: features.flatMap((feature) =>
       feature.kind === 'code' ? [[feature.to, feature.categories.length] as const] : [],
     ),
     classWeights:
-      isBalanced && data.classes.length > 0 ? writeBalancedWeights(session, data, rowWeights) : 0,
+      isBalanced && data.classes.length > 0
+        ? await writeBalancedWeights(session, data, rowWeights)
+        : 0,
   });
   return { binned, columns: listSplittableColumns(session, binned.kinds, data) };
 }

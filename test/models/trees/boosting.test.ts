@@ -236,14 +236,15 @@ test('leaves are split best first, whatever is tried ahead', () => {
     depth: 0,
     sums: { G: 2, H: 2 },
     bounds: [-1, 1],
-    choices: { columns: [0], groups: undefined },
+    groups: undefined,
     histogram: -1,
     split: split(9),
     children: undefined,
   };
+  const options = { lambda: 1, together: undefined };
   let nodes = 1;
   const expand = (node: Node) => {
-    node.children = createChildren(node, { split: node.split!, id: nodes, lambda: 1, sign: 0 });
+    node.children = createChildren(node, { split: node.split!, id: nodes, sign: 0 }, options);
     nodes += 2;
     for (const child of node.children)
       if (child.depth < 7) child.split = split(prng.uniform() * 10);

@@ -1,98 +1,76 @@
 // Grows some trees of a round: splits their roots and leaves, and adds the values of the leaves to the scores. Leaves
 // are split best first; all splits that are certain to be needed are made at once (tree.ts).
-import {
-  onEveryPartition,
-  type PartitionTask,
-  type ScheduleSteps,
-} from '../../core/parallel/phases.ts';
 import type { Range } from '../../../base/ranges.ts';
-import {
-  createChildren,
-  sampleColumns,
-  selectSplits,
-  newNode,
-  type Node,
-  leafValue,
-} from './tree.ts';
+import { createChildren, selectSplits, newNode, type Node, leafValue } from './tree.ts';
 import { writeTree } from './forest.ts';
 import type { HistogramPool } from './histograms.ts';
+import { runPhases, type PhaseSteps, type Query, type RoundParams } from './phases.ts';
+import type { Schedule, Search, SplitOrder } from './phases.ts';
 import { computeLeafQuantiles } from './quantiles.ts';
-import { leafBounds, leafCells, leafLimit, taskCells, type GroupContext } from './worker-group.ts';
-import type { Phase, RoundParams } from './worker.ts';
+import { leafBounds, leafLimit, type GroupContext } from './worker-group.ts';
 
-type Steps<T> = ScheduleSteps<PartitionTask<Phase>, void, T>;
 /** A growing tree: its index in the round, its root, and its number of nodes. */
 type Tree = { readonly k: number; readonly root: Node; nodes: number };
 type SplitTask = { readonly tree: Tree; readonly node: Node };
 
-/** Writes a split for the workers; returns a bit for each child whose histogram the workers fill. */
-function writeTask(
-  { arena, options }: GroupContext,
+/** Gives a node its children, and returns the order for the workers. */
+function orderSplit(
+  { options }: GroupContext,
   histograms: HistogramPool,
   { tree, node }: SplitTask,
-  at: number,
-): number {
-  const { lambda, minLeaf, depth } = options;
-  const { i32 } = arena;
+): SplitOrder {
   const split = node.split!;
-  const sign = histograms.monotoneSign(split.column);
-  const children = createChildren(node, { split, id: tree.nodes, lambda, sign });
+  const { column, bin, missingLeft, set = [] } = split;
+  const id = tree.nodes;
+  const children = createChildren(
+    node,
+    { split, id, sign: histograms.monotoneSign(column) },
+    options,
+  );
   const [a, b] = [children[0].sums.H, children[1].sums.H];
-  const canSplitFurther = node.depth + 1 < depth && Math.max(a, b) >= 2 * minLeaf;
+  const canSplitFurther = node.depth + 1 < options.depth && Math.max(a, b) >= 2 * options.minLeaf;
   // Fill only the smaller child's histogram, or both if the parent's histogram was released.
-  const side = !canSplitFurther ? 0 : node.histogram < 0 ? 3 : a <= b ? 1 : 2;
-  i32[at] = tree.k;
-  i32[at + 1] = node.id;
-  i32[at + 2] = tree.nodes;
-  i32[at + 3] = split.column;
-  i32[at + 4] = split.bin;
-  i32[at + 5] = Number(split.missingLeft);
-  i32[at + 6] = Number(split.set !== undefined);
-  i32[at + 7] = side;
-  if (split.set !== undefined) i32.set(split.set, at + 8);
+  const fills = !canSplitFurther ? 0 : node.histogram < 0 ? 3 : a <= b ? 1 : 2;
   tree.nodes += 2;
   node.children = children;
-  return side;
-}
-
-/** Finds the splits of a node's children. `part`: index of the first child's histogram in each worker's buffer. */
-function findSplits(
-  histograms: HistogramPool,
-  { node, side, part }: { readonly node: Node; readonly side: number; readonly part: number },
-  { turn: round, minLeaf }: { readonly turn: RoundParams; readonly minLeaf: number },
-): void {
-  const children = node.children!;
-  const filled = children[side === 2 ? 1 : 0];
-  const sibling = children[side === 2 ? 0 : 1];
-  filled.histogram = histograms.take(part, node.histogram);
-  sibling.histogram = side === 3 ? histograms.take(part + 1) : node.histogram;
-  node.histogram = -1;
-  for (const child of children) {
-    if (child.sums.H >= 2 * minLeaf) {
-      child.split = histograms.find(child.histogram, child, round).split;
-    }
-    if (child.split === undefined) histograms.release(child);
-  }
+  return [tree.k, node.id, id, fills, column, bin, Number(missingLeft), ...set];
 }
 
 /** Splits nodes on all workers, and finds the next splits below them. */
 function* splitNodes(
-  ctx: GroupContext,
+  ctx: Schedule,
   histograms: HistogramPool,
-  { tasks, turn: round }: { readonly tasks: readonly SplitTask[]; readonly turn: RoundParams },
-): Steps<void> {
-  const at = ctx.buffer('tasks') / 4;
-  const sides = tasks.map((task, i) => writeTask(ctx, histograms, task, at + i * taskCells));
-  ctx.share('tasks', 0, tasks.length * taskCells * 4);
-  yield* onEveryPartition<Phase>(ctx, { kind: 'grow', tasks: tasks.length });
-  const params = { turn: round, minLeaf: ctx.options.minLeaf };
-  let part = 0;
-  tasks.forEach(({ node }, i) => {
-    const side = sides[i]!;
-    if (side === 0) return histograms.release(node);
-    findSplits(histograms, { node, side, part }, params);
-    part += side === 3 ? 2 : 1;
+  { tasks, round }: { readonly tasks: readonly SplitTask[]; readonly round: RoundParams },
+): PhaseSteps<void> {
+  const splits = tasks.map((task) => orderSplit(ctx, histograms, task));
+  const [searches, children, queried]: [Search[], Node[], Node[]] = [[], [], []];
+  const ask = (k: number, child: Node): Query[] => {
+    children.push(child);
+    if (child.sums.H < 2 * ctx.options.minLeaf) return [];
+    queried.push(child);
+    return [[k, child.histogram, ...child.bounds, ...(child.groups ?? [])]];
+  };
+  tasks.forEach(({ tree: { k }, node }, i) => {
+    const fills = splits[i]![3];
+    if (fills === 0) return histograms.release(node);
+    const [filled, sibling] = [
+      node.children![fills === 2 ? 1 : 0],
+      node.children![fills === 2 ? 0 : 1],
+    ];
+    filled.histogram = histograms.take();
+    sibling.histogram = fills === 3 ? histograms.take() : node.histogram;
+    node.histogram = -1;
+    if (fills === 3) {
+      for (const child of [filled, sibling]) searches.push([child.histogram, -1, ...ask(k, child)]);
+    } else
+      searches.push([filled.histogram, sibling.histogram, ...ask(k, filled), ...ask(k, sibling)]);
   });
+  ctx.deferred.push({ kind: 'grow', splits });
+  if (searches.length === 0) return;
+  yield* runPhases(ctx);
+  const results = yield* histograms.search(round, searches);
+  queried.forEach((child, i) => (child.split = results[i]!.split));
+  for (const child of children) if (child.split === undefined) histograms.release(child);
 }
 
 /** The next splits that fit into memory: each needs one more histogram, or two if the node's histogram was released. */
@@ -119,22 +97,19 @@ function releaseAll(histograms: HistogramPool, node: Node): void {
 
 /** Splits trees, starting at their roots, until none can be split further. */
 function* splitTrees(
-  ctx: GroupContext,
+  ctx: Schedule,
   histograms: HistogramPool,
   { trees: { first, last }, ...round }: RoundParams & { readonly trees: Range },
-): Steps<readonly Tree[]> {
+): PhaseSteps<readonly Tree[]> {
   const bounds = leafBounds(ctx.options);
-  const trees = Array.from({ length: last - first }, (_, i): Tree => {
-    const histogram = histograms.take(i);
-    const choices = sampleColumns(
-      ctx.options,
-      ctx.seed,
-      round.turn * ctx.options.outputs + first + i,
-    );
-    const { sums, split } = histograms.find(histogram, { bounds, choices }, round);
-    const root = newNode({ id: 0, depth: 0, sums, bounds, choices });
+  const searches = Array.from({ length: last - first }, (_, i): Search => {
+    const histogram = histograms.take();
+    return [histogram, -1, [first + i, histogram, ...bounds]];
+  });
+  const trees = (yield* histograms.search(round, searches)).map(({ sums, split }, i): Tree => {
+    const root = newNode({ id: 0, depth: 0, sums, bounds, groups: undefined });
     root.split = split;
-    root.histogram = histogram;
+    root.histogram = searches[i]![0];
     return { k: first + i, root, nodes: 1 };
   });
   const leaves = leafLimit(ctx);
@@ -144,7 +119,7 @@ function* splitTrees(
     );
     if (next.length === 0) break;
     const tasks = selectFittingTasks(ctx, histograms, next);
-    if (tasks.length > 0) yield* splitNodes(ctx, histograms, { tasks, turn: round });
+    if (tasks.length > 0) yield* splitNodes(ctx, histograms, { tasks, round });
     // No split fits into memory, so free all histograms. Workers can refill them from the rows.
     else for (const { root } of trees) releaseAll(histograms, root);
   }
@@ -152,14 +127,14 @@ function* splitTrees(
   return trees;
 }
 
-/** Grows trees from roots whose histograms are filled; writes the trees, and adds them to the scores. */
+/** Grows trees from roots whose histograms are filled; writes the trees, and defers adding them to the scores. */
 export function* growTrees(
-  ctx: GroupContext,
+  ctx: Schedule,
   histograms: HistogramPool,
   work: RoundParams & { readonly trees: Range },
-): Steps<void> {
+): PhaseSteps<void> {
   const { arena, options } = ctx;
-  let leaves = 0;
+  const leaves: (readonly [number, number, number])[] = [];
   for (const { k, root } of yield* splitTrees(ctx, histograms, work)) {
     const quantiles =
       options.loss.kind === 'quantile'
@@ -170,14 +145,7 @@ export function* growTrees(
       prior: work.turn === 0 ? arena.f32[ctx.buffer('prior') / 4 + k]! : 0,
       leafValue: (leaf) => quantiles?.get(leaf) ?? leafValue(leaf, options.lambda),
     });
-    for (const [node, value] of values) {
-      const at = ctx.buffer('leaves') / 4 + leaves * leafCells;
-      arena.i32[at] = k;
-      arena.i32[at + 1] = node;
-      arena.f32[at + 2] = value;
-      leaves += 1;
-    }
+    for (const [node, value] of values) leaves.push([k, node, value]);
   }
-  ctx.share('leaves', 0, leaves * leafCells * 4);
-  yield* onEveryPartition<Phase>(ctx, { kind: 'settle', leaves });
+  ctx.deferred.push({ kind: 'settle', leaves });
 }

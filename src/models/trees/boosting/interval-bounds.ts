@@ -4,11 +4,13 @@
 import { sortWeighted } from '../../../base/weighted-quantile.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { readLabels } from '../../core/evaluate.ts';
-import { encodeHoldout, isHeldOut } from '../../core/holdout.ts';
+import { encodeLocalHoldout, isHeldOut } from '../../core/holdout.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
+import { concatHosts } from '../../core/parallel/host-scan.ts';
 import { sides, boundTensorName, type IntervalBound, type Interval } from '../interval.ts';
 import { predictNumbers } from '../score.ts';
-import { quantileLoss, resampleLabels } from './loss.ts';
+import { gatherLabelSample, resampleLabels } from './labels.ts';
+import { quantileLoss } from './loss.ts';
 import type { BoostOptions } from './worker-group.ts';
 
 /** Held-out share of the rows, unless --held-out or --validation is given. */
@@ -31,8 +33,12 @@ type BoundsRequest = {
 /** Distance by which both bounds must move outwards to reach the requested coverage. */
 async function conformalWidth(
   session: Session,
-  { data, options, percent, seed, toModel }: BoundsRequest,
-  { bounds, limit }: { readonly bounds: readonly BoundModel[]; readonly limit: number },
+  { data, options, percent, toModel }: BoundsRequest,
+  {
+    bounds,
+    seed,
+    held,
+  }: { readonly bounds: readonly BoundModel[] } & ReturnType<typeof encodeLocalHoldout>,
 ): Promise<number> {
   const { arena } = session.host;
   const mark = arena.mark();
@@ -41,12 +47,14 @@ async function conformalWidth(
     predicted.push((await predictNumbers(session, toModel(end), data)).slice());
   arena.release(mark);
   const labels = readLabels(arena, data);
-  const rows = Array.from(labels.keys()).filter((row) => isHeldOut(seed, row, limit));
+  const rows = Array.from(labels.keys()).filter((row) => isHeldOut(seed, row, held));
+  const gather = (read: (row: number) => number) =>
+    concatHosts(session.world, Float64Array.from(rows, read));
   const scores = sortWeighted(
-    rows.map((row) =>
+    await gather((row) =>
       Math.max(predicted[0]![row]! - labels[row]!, labels[row]! - predicted[1]![row]!),
     ),
-    rows.map((row) => arena.f32[options.weights / 4 + row]!),
+    await gather((row) => arena.f32[options.weights / 4 + row]!),
   );
   return scores.at(Math.ceil((percent / 100) * (scores.count + 1)) - 1) || 0;
 }
@@ -67,7 +75,8 @@ export async function trainIntervalBounds(
     offset: 0,
     exposure: 1,
   };
-  const labels = resampleLabels(session.host.arena, request.data, options.weights);
+  const shard = await resampleLabels(session, request.data, options.weights);
+  const labels = await gatherLabelSample(session.world, shard);
   const bounds: BoundModel[] = [];
   for (const [i, quantile] of [outside, 1 - outside].entries()) {
     const loss = quantileLoss(labels, quantile);
@@ -75,7 +84,7 @@ export async function trainIntervalBounds(
   }
   const width = await conformalWidth(session, request, {
     bounds,
-    limit: encodeHoldout(boundOptions),
+    ...encodeLocalHoldout(boundOptions, request),
   });
   const [low, high] = bounds.map(({ facts: { trees, offset } }, i) => {
     return { trees, offset: offset + (i === 0 ? -width : width) };

@@ -4,24 +4,20 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import { locateGrownTree } from './forest.ts';
 import { growTrees } from './grow.ts';
-import { createHistogramPool, writeMonotoneSigns } from './histograms.ts';
+import { createHistogramPool } from './histograms.ts';
+import type { Phase, RoundParams } from './phases.ts';
+import { writeMonotoneSigns } from './search.ts';
 import {
   leafBounds,
   growingNodeBytes,
   growsInKernel,
   leafLimit,
-  groupBuffers,
+  localGrowerBuffers,
   kernelHistogramCount,
   type BoostOptions,
 } from './worker-group.ts';
 import { sampleColumns } from './tree.ts';
-import {
-  runWorkerPhase,
-  type WorkerContext,
-  type Phase,
-  type RoundParams,
-  type WorkerState,
-} from './worker.ts';
+import { runWorkerPhases, type WorkerContext, type WorkerState } from './worker.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { getCategorySmoothing, getMinGain } from './loss.ts';
 
@@ -30,14 +26,18 @@ export type TreesWork = RoundParams & Range & { readonly kind: 'trees' };
 
 /** Returns a function that grows tree k of a round by the steps of its schedule. */
 function createSteppedGrower(group: WorkerContext): (k: number, round: RoundParams) => void {
-  const histograms = createHistogramPool(group);
+  const schedule = { ...group, deferred: [] as Phase[] };
+  const histograms = createHistogramPool(schedule);
+  const run = (phases: readonly Phase[]) =>
+    runWorkerPhases(group, { phases, first: 0, last: group.partitions });
   return (k, round) => {
     const trees = { first: k, last: k + 1 };
-    runWorkerPhase(group, { kind: 'roots', trees, first: 0, last: group.partitions });
-    const steps = growTrees(group, histograms, { ...round, trees });
-    for (let step = steps.next([]); step.done !== true; step = steps.next([])) {
-      for (const work of step.value) runWorkerPhase(group, work);
+    run([{ kind: 'roots', trees }]);
+    const steps = growTrees(schedule, histograms, { ...round, trees });
+    for (let step = steps.next([]); step.done !== true;) {
+      step = steps.next([run(step.value[0]!.phases)]);
     }
+    run(schedule.deferred.splice(0));
   };
 }
 
@@ -70,7 +70,7 @@ function createKernelGrower(ctx: WorkerContext): (k: number, round: RoundParams)
   const open = growing + 2 * options.leaves * growingNodeBytes;
   const free = open + 2 * options.leaves * 4;
   return (k, { turn, scales, noise }) => {
-    const choices = sampleColumns(options, seed, turn * outputs + k).columns;
+    const choices = sampleColumns(options, seed, turn * outputs + k);
     const prior = turn === 0 ? arena.f32[ctx.buffer('prior') / 4 + k]! : 0;
     const tree = locateGrownTree(ctx, k);
     i32.set(choices, list / 4);
@@ -127,7 +127,7 @@ export function createLocalGrower(
 ) {
   const { arena, kernels, options, data, seed, partitions, hosts } = ctx;
   const addresses = new Map(
-    Object.entries(groupBuffers({ data, options, isLocal: true }, 1)).map(([name, bytes]) => {
+    Object.entries(localGrowerBuffers(ctx)).map(([name, bytes]) => {
       return [name, ctx.buffer(name) + worker * bytes];
     }),
   );
@@ -145,13 +145,16 @@ export function createLocalGrower(
     workers: 1,
     worker: 0,
     buffer: (name) => addresses.get(name) ?? ctx.buffer(name),
-    // This host has all rows.
+    // This worker has all rows.
     share: () => {},
+    reduceScatter: () => {},
+    allReduce: ({ length, terms, into }) => arena.copy(into, terms as number, length * 8),
   };
   const growOne = growsInKernel(group) ? createKernelGrower(group) : createSteppedGrower(group);
   return {
     /** Carries out a phase for all partitions. */
-    run: (phase: Phase): void => runWorkerPhase(group, { ...phase, first: 0, last: partitions }),
+    run: (phase: Phase): void =>
+      void runWorkerPhases(group, { phases: [phase], first: 0, last: partitions }),
     /** Grows trees, one after the other. */
     grow({ first, last, ...round }: Omit<TreesWork, 'kind'>): void {
       for (let k = first; k < last; k++) growOne(k, round);

@@ -1,10 +1,9 @@
 // Losses of boosting, chosen by options and labels, and the conversion of scores to predictions.
+import { collective } from '../../../base/collective.ts';
 import { throwConfigError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
-import type { Arena } from '../../../engine/memory/arena.ts';
-import { getResamplingWeights, limitResample, resampleRows } from '../../resample.ts';
-import { readLabels } from '../../core/evaluate.ts';
+import type { Session } from '../../core/model.ts';
 import {
   checkExposure,
   checkTargets,
@@ -13,6 +12,7 @@ import {
 } from '../../core/regression-loss.ts';
 import type { OptionValues } from '../../core/options.ts';
 import type { TreesMetadata } from '../stored.ts';
+import { computeMoments, gatherLabelSample, resampleLabels } from './labels.ts';
 
 /** The kernels' codes for the losses. Formulas: assembly/trees/gradients.ts, and assembly/trees/rank.ts for ranking. */
 export const lossCode = {
@@ -97,64 +97,44 @@ export function checkLoss(options: LossOptions): void {
 /** Kurtosis threshold for heavy tails (an exponential distribution has 9). Above it, a few labels dominate the loss. */
 const heavyTailKurtosis = 9;
 
-/** The mean of the numbers, and their kurtosis. */
-function computeMoments(numbers: Int32Array | Float32Array) {
-  let [sum, squares, fourths] = [0, 0, 0];
-  for (const y of numbers) sum += y;
-  const mean = sum / numbers.length;
-  for (const y of numbers) {
-    squares += (y - mean) ** 2;
-    fourths += (y - mean) ** 4;
-  }
-  return { mean, kurtosis: (fourths * numbers.length) / squares ** 2 };
-}
-
 /**
  * The default regression loss: squared error, or Tweedie for heavy-tailed labels that are never negative. With such
  * labels the error usually grows with the mean. The Tweedie loss allows for that, and still predicts the mean.
  * In a warm start the earlier model's `link` decides instead of the tails.
  */
 function chooseDefaultLoss(
-  labels: Int32Array | Float32Array,
+  { mean, kurtosis, hasNegative }: Awaited<ReturnType<typeof computeMoments>>,
   link: TreesMetadata['link'] | undefined,
 ): Loss {
   const power = 1.5;
-  const { mean, kurtosis } = computeMoments(labels);
   const isHeavy = link === undefined ? kurtosis > heavyTailKurtosis : link === 'exp';
-  if (!isHeavy || labels.some((y: number) => y < 0)) return { kind: 'squared', shape: 0 };
+  if (!isHeavy || hasNegative) return { kind: 'squared', shape: 0 };
   return { kind: 'tweedie', shape: power, curvature: mean ** (2 - power) };
 }
 
-/** Labels of the rows, repeated by their weights. `weights`: address of the row weights, f32. */
-export function resampleLabels(arena: Arena, data: Samples, weights: number) {
-  const labels = readLabels(arena, data);
-  const counts = getResamplingWeights(arena, data);
-  if (counts === undefined)
-    return labels.filter((_: number, row: number) => arena.f32[weights / 4 + row]! > 0);
-  return Float32Array.from(resampleRows(counts, limitResample(data)), (row) => labels[row]!);
-}
-
-/** `weights`: see `resampleLabels`. @throws ERR_DATA for labels that the loss cannot learn from */
-export function chooseLoss(
-  arena: Arena,
+/** `weights`: see `resampleLabels`. All hosts must call this. @throws ERR_DATA for labels that the loss cannot learn from */
+export async function chooseLoss(
+  session: Session,
   data: Samples,
   options: LossOptions,
   weights: number,
-): Loss {
+): Promise<Loss> {
   const { task, power, delta, quantile = 0.5 } = options;
   const { length } = data.classes;
   if (task === 'ranking') return { kind: 'rank', shape: 0 };
   if (length > 0) return { kind: length > 2 ? 'softmax' : 'logistic', shape: 0 };
   const loss = resolveLossName(options);
-  checkTargets(arena, data, loss);
+  const { host, world } = session;
+  await collective(world, 'targets', () => Promise.resolve(checkTargets(host.arena, data, loss)));
+  const resample = () => resampleLabels(session, data, weights);
   switch (loss) {
     case 'squared':
       // A log link would apply to the labels minus their offset.
       return options.loss === undefined && data.labelOffset === undefined
-        ? chooseDefaultLoss(resampleLabels(arena, data, weights), options.link)
+        ? chooseDefaultLoss(await computeMoments(world, await resample()), options.link)
         : { kind: 'squared', shape: 0 };
     case 'quantile':
-      return quantileLoss(resampleLabels(arena, data, weights), quantile);
+      return quantileLoss(await gatherLabelSample(world, await resample()), quantile);
     case 'huber':
       return { kind: 'huber', shape: delta ?? data.labelScale!, start: data.labelMedian! };
     case 'poisson':

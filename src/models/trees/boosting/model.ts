@@ -10,7 +10,7 @@
 // values of leaves. A warm start adds trees to a model.
 import { SystemError } from '../../../base/errors.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
-import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { countCells, type Samples } from '../../../engine/dataset/dataset.ts';
 import { labellingForTask, requireClasses, resolveTask } from '../../core/labels.ts';
 import { defineModel } from '../../core/define.ts';
 import { withFeatureStats } from '../../core/feature-stats.ts';
@@ -21,11 +21,12 @@ import {
   weightsInMemory,
   weightsOption,
 } from '../../core/sample-weights.ts';
-import { isMostlyZeros } from '../../core/parallel/rows.ts';
+import { scanHosts } from '../../core/parallel/host-scan.ts';
+import { countLocalRows, isMostlyZeros } from '../../core/parallel/rows.ts';
 import { binnedBytes } from '../bins.ts';
 import { findColumn } from '../../../engine/dataset/rows/columns.ts';
 import { readExposures } from '../../core/row-columns.ts';
-import { joinValidation, stopMetric, stopByOption, validationOption } from '../../core/holdout.ts';
+import { stopMetric, stopByOption, validationOption } from '../../core/holdout.ts';
 import { checkShape } from '../../core/warm-start-checks.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import { checkInterval, intervalOption, lossOptions } from '../../core/regression-loss.ts';
@@ -41,7 +42,7 @@ import {
 import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { computeRawScores } from '../score.ts';
-import { groupRows } from '../groups.ts';
+import { arrangeRows } from '../arrange.ts';
 import { remapTrees } from '../remap.ts';
 import { validateStoredTrees, treeTensors, type TreesMetadata } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable, treeWeights } from '../table.ts';
@@ -57,7 +58,7 @@ import {
   addLossUnit,
   type Loss,
 } from './loss.ts';
-import { type BoostOptions, boostStepNs } from './worker-group.ts';
+import { type BoostOptions, boostStepNs, isFasterOnOneHost } from './worker-group.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 
 /**
@@ -224,31 +225,42 @@ async function computeInitialScores(
   const { arena } = session.host;
   if (exposures === undefined)
     return from === undefined ? 0 : computeRawScores(session, from, data);
-  const at = from
-    ? await computeRawScores(session, from, data)
-    : arena.allocate(data.rows * 8 + 16);
+  const rows = countLocalRows(data);
+  const at = from ? await computeRawScores(session, from, data) : arena.allocate(rows * 8 + 16);
   // Stride 2: each row has its score, then its tree count.
-  const scores = arena.f32.subarray(at / 4, at / 4 + 2 * data.rows);
+  const scores = arena.f32.subarray(at / 4, at / 4 + 2 * rows);
   if (from === undefined) scores.fill(0);
   exposures.forEach((exposure, row) => (scores[2 * row]! += Math.log(exposure)));
   return at;
 }
 
-const weightedMean = (values: Float32Array, weights: Float64Array | undefined) =>
-  values.reduce((sum, value, row) => sum + value * (weights?.[row] ?? 1), 0) /
-  (weights?.reduce((sum, weight) => sum + weight, 0) ?? values.length);
+/** The weighted mean of the exposures of all hosts. */
+async function computeMeanExposure(
+  { host, world }: Session,
+  data: Samples,
+  exposures: Float32Array,
+) {
+  const weights = countWeights(host.arena, data);
+  const { total } = await scanHosts(world, 2, (sums) =>
+    exposures.forEach((exposure, row) => {
+      sums[0]! += exposure * (weights?.[row] ?? 1);
+      sums[1]! += weights?.[row] ?? 1;
+    }),
+  );
+  return total[0]! / total[1]!;
+}
 
 /** The loss to minimize. @throws ERR_CONFIG if `from`, the model of a warm start, has a different loss */
-function resolveLoss(
-  { host: { arena }, keeping }: Session,
+async function resolveLoss(
+  session: Session,
   data: Samples,
   args: { readonly given: Options; readonly weights: number; readonly from?: TreesMetadata },
-): Loss {
+): Promise<Loss> {
   const { given, weights, from } = args;
   // A loss that the user named for the earlier model is not inherited: it must be named again.
   const before = from?.loss ? 'sum' : from?.link;
-  const baseLoss = chooseLoss(arena, data, { ...given, link: before }, weights);
-  const loss = keeping?.hasRawLabels === true ? baseLoss : addLossUnit(baseLoss, data);
+  const baseLoss = await chooseLoss(session, data, { ...given, link: before }, weights);
+  const loss = session.keeping?.hasRawLabels === true ? baseLoss : addLossUnit(baseLoss, data);
   const link = inferLink(loss);
   if (from === undefined || (link === 'quantile' && from.link === 'quantile')) return loss;
   const lossName = (facts: Pick<TreesMetadata, 'loss' | 'link'>) =>
@@ -313,6 +325,18 @@ function chooseShape(
     depth: depth ?? (isSmall ? smallDepth : defaultShape.depth),
     columnSample: columnSample ?? (samples ? share : defaultShape.columnSample),
   };
+}
+
+/** The most leaves that a tree can have. `leaves`: the option. */
+const countLeaves = ({ rows }: Samples, leaves: number, depth: number): number =>
+  Math.min(leaves || Infinity, 2 ** depth, rows + 1);
+
+/** 1 if rank 0 should train alone, because the table is small. */
+function preferSingleHost(data: Samples, given: Options, hosts: number): number | undefined {
+  const { depth } = chooseShape(data, given);
+  const values = countCells(data);
+  const shape = { depth, leaves: countLeaves(data, given.leaves, depth), values };
+  return hosts > 1 && isFasterOnOneHost(data, shape) ? 1 : undefined;
 }
 
 /** True if a trial training chooses the number of trees: for small tables, or if a metric decides when to stop. */
@@ -407,20 +431,18 @@ async function prepare(
   session: Session,
   request: TrainRequest<Samples, OptionValues<typeof options>>,
 ) {
-  const { from, passes = Infinity } = request;
+  const { from, passes = Infinity, partitions = defaultPartitionCount(session.world) } = request;
   const given = { ...request.options, task: resolveTask(request.data, request.options.task) };
   checkLoss(given);
   checkInterval(given);
   if (given.task === 'classification') requireClasses('boosting', request.data);
-  const { task, leaves, sample, patience, top } = given;
-  const isRanking = task === 'ranking';
-  const { data: all, ...holdout } = joinValidation(session.host.arena, request.data, {
-    ...request,
+  const { task, sample, patience } = given;
+  const { data, holdout, groups, bounds } = await arrangeRows(session, request.data, {
+    partitions,
+    validation: request.validation,
     heldOut: given.heldOut,
+    top: task === 'ranking' ? given.top : undefined,
   });
-  const { data, groups } = isRanking
-    ? groupRows(session.host.arena, all, top)
-    : { data: all, groups: undefined };
   const width = chooseGroupWidth(data.columns);
   const shape = chooseShape(request.data, given);
   const stopBy = stopMetric(given.stopBy, task);
@@ -436,13 +458,14 @@ async function prepare(
   const exposures =
     data.offsets === undefined ? undefined : readExposures(arena, data, data.exposureColumn!);
   const before = from && { from: from.facts as TreesMetadata };
-  const loss = resolveLoss(session, data, { given, weights: binned.weights, ...before });
+  const loss = await resolveLoss(session, data, { given, weights: binned.weights, ...before });
   const facts = createFacts(data, given, loss);
   const boostOptions: BoostOptions = {
     ...binned,
     outputs: facts.outputs,
     loss,
     groups,
+    bounds,
     width,
     ...shape,
     ...chooseLeafLimits(data, given, loss),
@@ -452,14 +475,14 @@ async function prepare(
     rate: given.learningRate,
     ...holdout,
     stopBy,
-    leaves: Math.min(leaves || Infinity, 2 ** shape.depth, data.rows + 1),
+    leaves: countLeaves(data, given.leaves, shape.depth),
     columns: columns.length > 0 ? columns : [0],
     cells: countHistogramCells(session, binned.kinds, data.columns),
     signs: parseMonotone(data, given),
     together: parseInteractions(data, given),
     from: await computeInitialScores(session, data, { from, exposures }),
     offset: (from?.facts as TreesMetadata | undefined)?.offset ?? 0,
-    exposure: exposures === undefined ? 1 : weightedMean(exposures, countWeights(arena, data)),
+    exposure: exposures === undefined ? 1 : await computeMeanExposure(session, data, exposures),
     first: locateWarmStartTrees(from),
   };
   return {
@@ -490,7 +513,7 @@ export const boosting = defineModel({
     'monotone',
     'classWeight',
   ],
-  ...({ input: 'samples', whole: true, coded: true } as const),
+  ...({ input: 'samples', coded: true } as const),
   labelsBy: ({ task = 'auto', ...userOptions }) => {
     const isNumber = task === 'auto' && resolveLossName(userOptions) !== 'squared';
     return isNumber ? 'number' : labellingForTask(String(task));
@@ -529,6 +552,7 @@ export const boosting = defineModel({
     if (validation !== undefined) return '--validation keeps rows';
     return task === 'ranking' ? '--task ranking keeps rows' : undefined;
   },
+  cutBy: preferSingleHost,
   needs(estimate) {
     const { rows, classes } = estimate.data;
     const outputs = classes.length > 2 ? classes.length : 1;

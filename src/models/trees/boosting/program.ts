@@ -1,5 +1,9 @@
 // Boosting (Friedman 2001) as a schedule: each round computes gradients and grows trees, until the loss of held-out
 // rows stops falling. All sums are of integers, so the model has the same bits on any number of threads and hosts.
+//
+// It is data-parallel. A level of a tree takes two clocks, and only histograms and splits travel:
+//
+//   splits ─▶ workers partition their rows, fill histograms ─▶ reduce-scatter by column ─▶ workers search ─▶ candidates
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
   defineProgram,
@@ -15,6 +19,7 @@ import {
   type PartitionTask,
   type ScheduleSteps,
 } from '../../core/parallel/phases.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
 import { createLocalGrower, type LocalGrower, type TreesWork } from './local-grower.ts';
 import {
   addTrees,
@@ -29,21 +34,24 @@ import { createHistogramPool, type HistogramPool } from './histograms.ts';
 import { maxLogStep } from './loss.ts';
 import {
   type BoostOptions,
-  selectActiveWorkers,
   countGrowers,
   growsLocally,
   growerBuffers,
   roundsPerBatch,
 } from './worker-group.ts';
-import { createHoldoutMetric } from './stop-by.ts';
-import { runWorkerPhase, startWorker, sumCells, type Phase, type RoundParams } from './worker.ts';
+import { runPhases, type Answer, type Phase, type PhasesWork, type RoundParams } from './phases.ts';
+import { describeScores, registerScores } from './scores.ts';
+import { createHoldoutMetric, sendHoldout } from './stop-by.ts';
+import type { HeldRows, HoldoutMetric, HoldoutWork } from './stop-by.ts';
+import { runWorkerPhases, startWorker, sumCells } from './worker.ts';
 
-type Work = PartitionTask<Phase> | TreesWork;
-type Ctx = ScheduleContext<BoostOptions, StepState<Work, void>> & {
+type Work = PhasesWork | TreesWork | HoldoutWork | PartitionTask<{ readonly kind: 'register' }>;
+type Ctx = ScheduleContext<BoostOptions, StepState<Work, Answer>> & {
+  readonly deferred: Phase[];
   /** Set if the scheduler thread does the work itself. On small tables the work is cheaper than a message. */
   readonly inline?: LocalGrower;
 };
-type Steps<T> = ScheduleSteps<Work, void, T>;
+type Steps<T> = ScheduleSteps<Work, Answer, T>;
 
 /** State carried from round to round, apart from the scores and the trees. */
 type State = {
@@ -65,7 +73,7 @@ type State = {
 
 function* runPhase(ctx: Ctx, phase: Phase): Steps<void> {
   if (ctx.inline) ctx.inline.run(phase);
-  else yield* onEveryPartition<Phase>(ctx, phase);
+  else yield* runPhases(ctx, phase);
 }
 
 /** Adds up each cell of `sums` over the partitions, in partition order. */
@@ -141,7 +149,7 @@ function* computeScales(ctx: Ctx, state: State): Steps<RoundParams['scales']> {
       if (turn === 0) {
         const roots = { first: 0, last: 0 };
         yield* runPhase(ctx, { kind: 'turn', turn, offset, scales: [0, 0], noise: 0, roots });
-        evaluateRound(ctx, state, undefined);
+        yield* evaluateRound(ctx, state, undefined);
       }
       const growth = turn === 0 ? 1 : Math.exp(maxLogStep);
       return quantizationScales(growth * state.sizes[1], growth * state.sizes[0]);
@@ -175,11 +183,8 @@ function estimateNoise({ options }: Ctx, { loss, weight }: State): number {
   }
 }
 
-/** Computes the early-stopping metric of the trees so far, on held-out rows. Larger is better. */
-type Metric = (offset: number) => number;
-
 /** Evaluates the trees so far. */
-function evaluateRound(ctx: Ctx, state: State, metric: Metric | undefined): void {
+function* evaluateRound(ctx: Ctx, state: State, metric: HoldoutMetric | undefined): Steps<void> {
   const [sum = 0, weight = 0, holdoutLoss = 0, holdoutWeight = 0, gradientSum = 0, hessianSum = 0] =
     sumPartitions(ctx);
   state.loss = sum;
@@ -187,7 +192,8 @@ function evaluateRound(ctx: Ctx, state: State, metric: Metric | undefined): void
   state.objective = holdoutWeight > 0 ? holdoutLoss / holdoutWeight : sum / Math.max(weight, 1e-10);
   if (state.turn === 0) return;
   const { turn, objective } = state;
-  const score = metric === undefined || holdoutWeight === 0 ? objective : -metric(state.offset);
+  const score =
+    metric === undefined || holdoutWeight === 0 ? objective : -(yield* metric(state.offset));
   if (score < state.best.score) state.best = { turn, score, objective };
 }
 
@@ -218,7 +224,10 @@ function* growAll(
 /** Computes a round; returns true after the last one. */
 function* runRound(
   ctx: Ctx,
-  { histograms, metric }: { histograms: HistogramPool | undefined; metric: Metric | undefined },
+  {
+    histograms,
+    metric,
+  }: { histograms: HistogramPool | undefined; metric: HoldoutMetric | undefined },
   state: State,
 ): Steps<boolean> {
   const { turns, patience, sample, held, outputs } = ctx.options;
@@ -235,7 +244,7 @@ function* runRound(
     roots: { first: 0, last: Math.min(outputs, rootCount) },
   };
   yield* runPhase(ctx, { kind: 'turn', ...work });
-  evaluateRound(ctx, state, metric);
+  yield* evaluateRound(ctx, state, metric);
   ctx.report({ pass: turn, objective: state.objective });
   if (isLast || (held > 0 && turn - state.best.turn >= patience)) return true;
   yield* growAll(ctx, histograms, work);
@@ -243,6 +252,8 @@ function* runRound(
   state.forest = sizes;
   state.grows = grew || sample < 1;
   state.turn += 1;
+  // A checkpoint needs the scores with these trees.
+  if (ctx.saving) yield* runPhases(ctx);
   return false;
 }
 
@@ -268,20 +279,17 @@ function createContextPicker(ctx: Ctx): (round: number) => Ctx {
   };
 }
 
-const scoreBytes = ({ data, options }: Setup<BoostOptions>): number =>
-  (data as Samples).rows * options.outputs * 4;
-
 function buffers(setup: Setup<BoostOptions>) {
   const { options, partitions } = setup;
   const data = setup.data as Samples;
-  const scores = scoreBytes(setup);
+  const scores = countLocalRows(data) * options.outputs * 4;
   const cells = sumCells(data) * 8;
   return [
     { name: 'scores', bytes: scores },
     { name: 'gradients', bytes: 2 * scores },
     { name: 'order', bytes: scores },
     { name: 'prior', bytes: options.outputs * 4 },
-    ...growerBuffers(selectActiveWorkers(setup)),
+    ...growerBuffers(setup),
     { name: 'sums', bytes: partitions * cells },
     { name: 'total', bytes: cells },
     ...forestBuffers(options),
@@ -293,30 +301,35 @@ export const boostGrow = defineProgram({
   endsEarly: true,
   tables: () => [],
   buffers,
+  pieces: ({ partitions }) => ({ scores: partitions, holdout: 1 }),
   start(ctx) {
     const state = startWorker(ctx);
-    const active = selectActiveWorkers(ctx);
-    const isGrower = growsLocally(active) && ctx.worker < countGrowers(active);
+    const isGrower = growsLocally(ctx) && ctx.worker < countGrowers(ctx);
     const localGrower = isGrower
-      ? createLocalGrower(active, { worker: ctx.worker, state })
+      ? createLocalGrower(ctx, { worker: ctx.worker, state })
       : undefined;
-    return { ...state, localGrower };
+    return { ...state, localGrower, held: undefined as HeldRows | undefined };
   },
-  push(ctx, work: Work) {
+  push(ctx, work: Work): Answer {
+    if (work.kind === 'phases') return runWorkerPhases(ctx, work);
     if (work.kind === 'trees') ctx.state.localGrower!.grow(work);
-    else runWorkerPhase(ctx, work);
+    else if (work.kind === 'holdout') sendHoldout(ctx, work);
+    else registerScores(ctx, work);
+    return undefined;
   },
-  ...stepwise<BoostOptions, Work, void>(function* (fullCtx) {
-    const ctx = selectActiveWorkers(fullCtx);
+  ...stepwise<BoostOptions, Work, Answer>(function* (scheduleCtx) {
+    const ctx: Ctx = Object.assign(scheduleCtx, { deferred: [] });
+    yield* onEveryPartition<{ kind: 'register' }, Answer>(ctx, { kind: 'register' });
     const histograms = growsLocally(ctx) ? undefined : createHistogramPool(ctx);
     const { stopBy, held } = ctx.options;
     const metric =
       stopBy === undefined || held === 0 ? undefined : createHoldoutMetric(ctx, stopBy);
     const pickContext = createContextPicker(ctx);
-    const last = yield* walkPasses<BoostOptions, Work, void, State>(ctx, {
+    const last = yield* walkPasses<BoostOptions, Work, Answer, State>(ctx, {
       begin: () => initState(ctx),
       pass: (state) => runRound(pickContext(state.turn), { histograms, metric }, state),
-      keeps: ({ forest }) => ({ scores: scoreBytes(ctx), ...forestBytes(forest) }),
+      keeps: ({ forest }) => forestBytes(forest),
+      spread: describeScores(ctx),
     });
     finish(ctx, last);
   }),

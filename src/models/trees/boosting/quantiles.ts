@@ -2,14 +2,10 @@
 // buckets. The bucket that holds the quantile is then split into 256 buckets, and so on. Counts are integers, so
 // their sums do not depend on the workers.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import {
-  onEveryPartition,
-  type PartitionTask,
-  type ScheduleSteps,
-} from '../../core/parallel/phases.ts';
-import { leafCells, residualCells, type GroupContext } from './worker-group.ts';
+import { runPhases, type PhaseSteps, type Schedule } from './phases.ts';
+import { residualCells, type GroupContext } from './worker-group.ts';
 import type { Node } from './tree.ts';
-import { sumCells, type Phase } from './worker.ts';
+import { sumCells } from './worker.ts';
 
 /** Number of refinement passes. Three reach float32 precision, unless outliers have widened the initial range. */
 function countRefinements(
@@ -42,30 +38,23 @@ function residualRange(ctx: GroupContext): { readonly least: number; readonly mo
 
 /** The quantile of the residuals in each leaf. */
 export function* computeLeafQuantiles(
-  ctx: GroupContext,
+  ctx: Schedule,
   leaves: readonly Node[],
   offset: number,
-): ScheduleSteps<PartitionTask<Phase>, void, ReadonlyMap<Node, number>> {
-  const { arena, options, workers } = ctx;
+): PhaseSteps<ReadonlyMap<Node, number>> {
+  const { arena, options } = ctx;
   const { least: min, most: max } = residualRange(ctx);
   const step = (max - min) / 255 || Number.MIN_VALUE;
   const ranges = leaves.map(() => ({ from: min, step }));
-  leaves.forEach(({ id }, i) => arena.i32.set([0, id], ctx.buffer('leaves') / 4 + i * leafCells));
-  ctx.share('leaves', 0, leaves.length * leafCells * 4);
-  const cells = new BigUint64Array(arena.memory.buffer);
+  const counts = new Float64Array(residualCells);
   const passes = countRefinements(max - min, options.loss.usual!);
   for (let pass = 0; pass < passes; pass++) {
-    const cuts = ranges.flatMap((range) => [range.from, range.step]);
-    arena.f64.set(cuts, ctx.buffer('ranges') / 8);
-    ctx.share('ranges', 0, cuts.length * 8);
-    yield* onEveryPartition<Phase>(ctx, { kind: 'spread', leaves: leaves.length, offset });
-    const activeWorkers = ctx.hosts.length > 1 ? workers : Math.min(workers, ctx.partitions);
+    const buckets = ranges.map((range, i) => [leaves[i]!.id, range.from, range.step] as const);
+    yield* runPhases(ctx, { kind: 'residuals', leaves: buckets, offset });
     ranges.forEach((range, leaf) => {
-      const counts = new Float64Array(residualCells);
-      for (let worker = 0; worker < activeWorkers; worker++) {
-        const at = ctx.buffer('spread') / 8 + (worker * options.leaves + leaf) * residualCells;
-        for (let i = 0; i < residualCells; i++) counts[i]! += Number(cells[at + i]!);
-      }
+      // The counts have 64 bits, but they add up hessians, whose sum fits into the lower word.
+      const at = ctx.buffer('residuals') / 4 + 2 * leaf * residualCells;
+      for (let i = 0; i < residualCells; i++) counts[i] = arena.u32[at + 2 * i]!;
       const bucket = Math.min(Math.max(findQuantileBucket(counts, options.loss.shape), 0), 255);
       range.from += bucket * range.step;
       range.step /= 256;

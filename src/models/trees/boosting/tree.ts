@@ -4,35 +4,18 @@
 import { createPrng } from '../../../base/prng.ts';
 import type { BoostOptions } from './worker-group.ts';
 
-/**
- * Columns that a node may split on. They are drawn for its tree, and must be allowed to interact with the columns of
- * all splits above the node.
- */
-export type ColumnChoices = {
-  readonly columns: readonly number[];
-  /** The interaction groups that contain every column split on above this node; undefined: all columns may interact. */
-  readonly groups: readonly (readonly number[])[] | undefined;
-};
-
 /** Samples a tree's columns, seeded by the tree's index, and returns them in ascending order. */
 export function sampleColumns(
-  { columns, columnSample: share, together: groups }: BoostOptions,
+  { columns, columnSample: share }: BoostOptions,
   seed: number,
   tree: number,
-): ColumnChoices {
-  if (share === 1) return { columns, groups };
+): readonly number[] {
+  if (share === 1) return columns;
   const prng = createPrng(seed, tree);
   const drawn = columns.map((column) => [prng.uniform(), column] as const);
   const count = Math.max(1, Math.round(share * columns.length));
   const first = drawn.sort((a, b) => a[0] - b[0]).slice(0, count);
-  return { columns: first.map(([, column]) => column).sort((a, b) => a - b), groups };
-}
-
-function restrictChoices(choices: ColumnChoices, column: number): ColumnChoices {
-  if (choices.groups === undefined) return choices;
-  const groups = choices.groups.filter((group) => group.includes(column));
-  const all = new Set(groups.flat());
-  return { columns: choices.columns.filter((candidate) => all.has(candidate)), groups };
+  return first.map(([, column]) => column).sort((a, b) => a - b);
 }
 
 /** Sums of gradients and hessians. */
@@ -44,7 +27,7 @@ export type Split = {
   readonly bin: number;
   readonly missingLeft: boolean;
   /** A bit for each category that goes left. */
-  readonly set: Int32Array | undefined;
+  readonly set: readonly number[] | undefined;
   readonly left: Sums;
 };
 
@@ -54,8 +37,8 @@ export type Node = {
   readonly sums: Sums;
   /** Bounds on the node's value; monotone constraints narrow them. */
   readonly bounds: readonly [least: number, most: number];
-  /** Columns by which the node may be split. */
-  readonly choices: ColumnChoices;
+  /** Indices of the interaction groups that have every column split on above this node; undefined: no restriction. */
+  readonly groups: readonly number[] | undefined;
   /** The node's best split; undefined if none lowers the loss enough. */
   split: Split | undefined;
   /** Index of the node's histogram, or −1 if it has none. */
@@ -144,15 +127,15 @@ export function leafValue(
   return Math.min(Math.max(value, bounds[0]), bounds[1]);
 }
 
-type NodeInit = Pick<Node, 'id' | 'depth' | 'sums' | 'bounds' | 'choices'>;
+type NodeInit = Pick<Node, 'id' | 'depth' | 'sums' | 'bounds' | 'groups'>;
 
 /** A leaf whose split is not known yet. All nodes are made here: one object shape keeps property access fast. */
-export const newNode = ({ id, depth, sums, bounds, choices }: NodeInit): Node => ({
+export const newNode = ({ id, depth, sums, bounds, groups }: NodeInit): Node => ({
   id,
   depth,
   sums,
   bounds,
-  choices,
+  groups,
   split: undefined,
   histogram: -1,
   children: undefined,
@@ -172,18 +155,21 @@ function childBounds(
 /** The children of a split node. `sign`: the prediction may only rise (1) or fall (−1) with the column; 0: either. */
 export function createChildren(
   node: Node,
-  { split, id, lambda, sign }: { split: Split; id: number; lambda: number; sign: number },
+  { split, id, sign }: { split: Split; id: number; sign: number },
+  { lambda, together }: Pick<BoostOptions, 'lambda' | 'together'>,
 ): readonly [Node, Node] {
   const { left } = split;
   const right = { G: node.sums.G - left.G, H: node.sums.H - left.H };
   const depth = node.depth + 1;
-  const choices = restrictChoices(node.choices, split.column);
+  const groups =
+    together &&
+    (node.groups ?? [...together.keys()]).filter((i) => together[i]!.includes(split.column));
   const bounds =
     sign === 0
       ? [node.bounds, node.bounds]
       : childBounds(node, { sums: [left, right], lambda, sign });
   return [
-    newNode({ id, depth, sums: left, bounds: bounds[0], choices }),
-    newNode({ id: id + 1, depth, sums: right, bounds: bounds[1], choices }),
+    newNode({ id, depth, sums: left, bounds: bounds[0], groups }),
+    newNode({ id: id + 1, depth, sums: right, bounds: bounds[1], groups }),
   ];
 }

@@ -1,10 +1,11 @@
 // The group that grows a tree. It is either the scheduler and all workers, each with a share of the rows, or a single
 // worker with all rows and its own buffers (local-grower.ts).
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { chooseWorkerCount } from '../../../base/threads.ts';
+import { maxBy } from '../../../base/lists.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import type { Holdout } from '../../core/holdout.ts';
+import { listColumnShards } from '../shards.ts';
 import type { BinnedRows } from '../bins.ts';
 import type { Groups } from '../groups.ts';
 import type { WarmStartTrees } from '../table.ts';
@@ -13,6 +14,8 @@ import { maxLogStep, type Loss } from './loss.ts';
 /** Options that the boosting model passes to its program. */
 export type BoostOptions = BinnedRows &
   Holdout & {
+    /** The first row of each partition, counted over all hosts, followed by the number of rows. */
+    readonly bounds: readonly number[];
     /** Trees per round: one, or one per class. */
     readonly outputs: number;
     readonly loss: Loss;
@@ -54,16 +57,7 @@ export type BoostOptions = BinnedRows &
 /** Context of both kinds of group. `isLocal`: a single worker, which grows one tree after the other. */
 export type GroupContext = Pick<
   ScheduleContext<BoostOptions, unknown>,
-  | 'arena'
-  | 'kernels'
-  | 'options'
-  | 'data'
-  | 'seed'
-  | 'workers'
-  | 'partitions'
-  | 'hosts'
-  | 'buffer'
-  | 'share'
+  'arena' | 'kernels' | 'options' | 'data' | 'seed' | 'workers' | 'partitions' | 'hosts' | 'buffer'
 > & { readonly isLocal?: true };
 
 type SizingInput = Pick<GroupContext, 'data' | 'options' | 'isLocal'>;
@@ -71,21 +65,18 @@ type SizingInput = Pick<GroupContext, 'data' | 'options' | 'isLocal'>;
 export const histogramBytes = ({ data, options }: Pick<GroupContext, 'data' | 'options'>): number =>
   (data as Samples).columns * options.cells * 8;
 
-/** Record sizes in i32. A leaf: tree, node, value (f32). A split: the fields `grow` reads, then an 8-word bit set. */
-export const [leafCells, taskCells] = [4, 16];
-
 /** Number of 8-byte counters for a leaf's residuals: one for underflow, 256 buckets, one for overflow. */
 export const residualCells = 258;
 
 /** Bytes of a growing node in assembly/trees/grow-local.ts. */
 export const growingNodeBytes = 128;
 
-/** Histogram memory budget of each worker and of the scheduler. `minPoolSize` ensures that a tree of depth 7 fits. */
+/** Histogram memory budget of each worker and of the pool. `minPoolSize` ensures that a tree of depth 7 fits. */
 const histogramBudgetBytes = 256 * 2 ** 20;
 const [minPoolSize, maxPoolSize] = [64, 4096];
 
 /**
- * Divides the histogram budget. `trees`: trees grown at once. `poolSize`: histograms that the scheduler keeps. `parts`:
+ * Divides the histogram budget. `trees`: trees grown at once. `poolSize`: histograms of nodes that are kept. `parts`:
  * histograms that a worker fills.
  */
 export function planHistograms(input: SizingInput) {
@@ -119,27 +110,45 @@ export function growsInKernel(input: SizingInput): boolean {
   );
 }
 
-export function groupBuffers(
+/** The most workers and columns that a host has. `isSharded`: there are several hosts. */
+type HostSize = Readonly<Record<'workers' | 'columns', number>> & { readonly isSharded: boolean };
+
+function groupBuffers(
   input: SizingInput,
-  workers: number,
+  { workers, columns, isSharded }: HostSize,
 ): Readonly<Record<string, number>> {
   if (growsInKernel(input)) {
     const poolSize = kernelHistogramCount(input);
     const growing = align(2 * input.options.leaves * (growingNodeBytes + 4) + 4 * poolSize, 16);
     return { histograms: poolSize * histogramBytes(input), growing };
   }
-  const { outputs, leaves, loss } = input.options;
+  const { leaves, loss, cells } = input.options;
   const budget = planHistograms(input);
-  const bytes = histogramBytes(input);
+  const shardBytes = columns * cells * 8;
+  const residualBytes = loss.kind === 'quantile' ? leaves * residualCells * 8 : 0;
   return {
-    parts: workers * budget.parts * bytes,
-    histograms: budget.poolSize * bytes,
-    tasks: budget.poolSize * taskCells * 4,
-    leaves: outputs * leaves * leafCells * 4,
-    ranges: loss.kind === 'quantile' ? leaves * 16 : 0,
-    spread: loss.kind === 'quantile' ? workers * leaves * residualCells * 8 : 0,
+    parts: workers * budget.parts * histogramBytes(input),
+    reduced: isSharded ? budget.parts * shardBytes : 0,
+    histograms: budget.poolSize * shardBytes,
+    workerResiduals: workers * residualBytes,
+    residuals: residualBytes,
   };
 }
+
+/** Bytes of the buffers of a worker that grows trees alone. */
+export const localGrowerBuffers = ({ data, options }: Pick<GroupContext, 'data' | 'options'>) =>
+  groupBuffers(
+    { data, options, isLocal: true },
+    { workers: 1, columns: (data as Samples).columns, isSharded: false },
+  );
+
+/** Number of workers that get a task in a phase: on one host, only those with a partition. */
+export const countActiveWorkers = ({
+  hosts,
+  workers,
+  partitions,
+}: Pick<GroupContext, 'hosts' | 'workers' | 'partitions'>): number =>
+  hosts.length > 1 ? workers : Math.min(workers, partitions);
 
 /** Number of workers that grow trees when each grows whole trees alone. */
 export const countGrowers = ({
@@ -154,31 +163,48 @@ const phaseNs = 400_000;
 /** Slowdown of filling histograms in a group: its workers share caches and wait for the slowest. */
 const contentionFactor = 1.4;
 
-/** Estimated single-thread time to fill the histograms of one tree. */
-function fillNs({ data, options }: Pick<GroupContext, 'data' | 'options'>): number {
-  const { rows, columns, nonzeros } = data as Samples;
-  const { depth, leaves, sparse } = options;
-  const cells = sparse === undefined ? rows * columns : nonzeros;
+/** Cost in ns of a histogram cell that goes to another host, on a link of 1 Gbit/s. */
+const sendNs = 40;
+
+type TreeShape = Pick<BoostOptions, 'depth' | 'leaves'>;
+
+/** Estimated single-thread time to fill the histograms of one tree, from `values` binned values. */
+function estimateFillNs(rows: number, values: number, { depth, leaves }: TreeShape): number {
   // Each level fills only the smaller children's histograms, so it visits at most half the rows. Computing gradients
   // and splitting rows cost about as much as four extra columns.
-  return rowNs * (cells + 4 * rows) * (1 + Math.min(depth, leaves) / 2);
+  return rowNs * (values + 4 * rows) * (1 + Math.min(depth, leaves) / 2);
 }
+
+function fillNs({ data, options }: Pick<GroupContext, 'data' | 'options'>): number {
+  const { rows, columns, nonzeros } = data as Samples;
+  return estimateFillNs(rows, options.sparse === undefined ? rows * columns : nonzeros, options);
+}
+
+/** True if a round is too short to pay for exchanging histograms between hosts. `values`: the binned values. */
+export function isFasterOnOneHost(
+  { rows, columns, classes }: Samples,
+  { values, ...shape }: TreeShape & { readonly values: number },
+): boolean {
+  const outputs = classes.length > 2 ? classes.length : 1;
+  const cells = (Math.min(256 * columns, values) * shape.leaves) / 2;
+  const clocksNs = 2 * Math.min(shape.depth, shape.leaves) * phaseNs;
+  return (outputs * estimateFillNs(rows, values, shape)) / 2 < clocksNs + outputs * cells * sendNs;
+}
+
+/** Estimated single-thread time to merge and search `count` histograms. */
+const estimateSearchNs = ({ data, options, workers }: GroupSize, count: number): number =>
+  (findNs + mergeNs * workers) * (data as Samples).columns * options.cells * count;
+
+type GroupSize = Pick<GroupContext, 'data' | 'options' | 'workers' | 'hosts'>;
+
+/** True if the workers search `count` histograms, each its own columns. A short search is left to the scheduler. */
+export const searchesOnWorkers = (group: GroupSize, count: number): boolean =>
+  group.hosts.length > 1 || estimateSearchNs(group, count) * (1 - 1 / group.workers) > phaseNs;
 
 /** Estimated single-thread time of a step: one level of a tree, or with several outputs all trees of a round. */
 export function boostStepNs(input: Pick<GroupContext, 'data' | 'options'>): number {
   const { outputs, depth } = input.options;
   return outputs > 1 ? outputs * fillNs(input) : fillNs(input) / depth;
-}
-
-/**
- * Restricts the setup to the workers that take part. If steps are too short to pay for exchanging histograms between
- * hosts, worker 0 trains alone. It can, because every host has all rows.
- */
-export function selectActiveWorkers<S extends Setup<BoostOptions>>(setup: S): S {
-  if (setup.hosts.length === 1 || chooseWorkerCount(boostStepNs(setup), 2) > 1) return setup;
-  // Inherits from the setup instead of copying it: a copy would freeze `clock` at its current value.
-  const first = { workers: { value: 1 }, hosts: { value: [{ first: 0, last: 1 }] } };
-  return Object.create(setup, first) as S;
 }
 
 /** True if each worker grows whole trees alone, which is faster for small tables. The trees are the same. */
@@ -187,7 +213,7 @@ export function growsLocally(setup: Setup<BoostOptions>): boolean {
   if (hosts.length > 1) return false;
   if (workers === 1) return true;
   const growers = countGrowers(setup);
-  const bufferSizes = Object.values(groupBuffers({ data, options, isLocal: true }, 1));
+  const bufferSizes = Object.values(localGrowerBuffers(setup));
   const bytes = growers * bufferSizes.reduce((a, b) => a + b);
   if (growers > 1 && bytes > 2 * histogramBudgetBytes) return false;
   const { outputs, depth, leaves, cells } = options;
@@ -195,7 +221,9 @@ export function growsLocally(setup: Setup<BoostOptions>): boolean {
   const fill = fillNs(setup);
   const histograms = (data as Samples).columns * cells * leaves;
   const localNs = Math.ceil(outputs / workers) * (fill + findNs * histograms);
-  const groupNs = (contentionFactor * fill) / workers + (findNs + mergeNs * workers) * histograms;
+  const serialNs = estimateSearchNs(setup, leaves);
+  const searchNs = Math.min(serialNs, serialNs / workers + (phaseNs * levels) / outputs);
+  const groupNs = (contentionFactor * fill) / workers + searchNs;
   return localNs <= outputs * groupNs + phaseNs * (levels + 2);
 }
 
@@ -217,11 +245,15 @@ export function roundsPerBatch(setup: Setup<BoostOptions>): number {
 
 /** Buffers for growing trees: one set for all workers together, or one for each worker that grows trees alone. */
 export function growerBuffers(setup: Setup<BoostOptions>) {
-  const { data, options, workers } = setup;
+  const { hosts } = setup;
   const isLocal = growsLocally(setup);
   const bytes = isLocal
-    ? groupBuffers({ data, options, isLocal: true }, 1)
-    : groupBuffers({ data, options }, workers);
+    ? localGrowerBuffers(setup)
+    : groupBuffers(setup, {
+        workers: maxBy(hosts, ({ first, last }) => last - first, 0),
+        columns: maxBy(listColumnShards(setup), ({ first, last }) => last - first, 0),
+        isSharded: hosts.length > 1,
+      });
   const times = isLocal ? countGrowers(setup) : 1;
   return Object.entries(bytes).map(([name, size]) => ({ name, bytes: times * size }));
 }

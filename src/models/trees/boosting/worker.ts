@@ -1,54 +1,33 @@
-// The workers' part of boosting: gradients, histograms and splits of their own rows. Every host holds all rows. A
-// worker handles the rows of its partitions, and keeps them sorted by leaf for each growing tree.
-//
-//   prior   sums the weights of each class, or the labels for regression
-//   pairs   for rankings: sums the gradients of pairs of rows
-//   turn    starts a round: computes gradients, then does the same as `roots`
-//   roots   begins trees: fills the histograms of their roots
-//   grow    carries out splits, and fills the histogram of the smaller child of each
-//   spread  for quantiles: counts the residuals of each leaf in buckets
-//   settle  adds the trees to the scores, after which a worker keeps no state for the next round
+// The workers' part of boosting: the phases of phases.ts. A worker handles the rows of its partitions, and keeps them
+// sorted by leaf for each growing tree. A host has only its own rows, and numbers them from 0; random numbers are those
+// of the rows' global numbers.
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Context, PushContext } from '../../../engine/program/program.ts';
-import type { PartitionTask } from '../../core/parallel/phases.ts';
-import { partitionGroups, rankBytes, alignPartitionRows } from '../groups.ts';
-import { encodeHoldout } from '../../core/holdout.ts';
+import { partitionGroups, rankBytes } from '../groups.ts';
+import { locateWorker, workerColumns } from '../shards.ts';
+import { encodeLocalHoldout } from '../../core/holdout.ts';
 import { lossCode } from './loss.ts';
 import { align } from '../../../engine/memory/address.ts';
 import { call } from '../../core/parallel/call.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
+import { createHistogramExchange, type HistogramExchange } from './exchange.ts';
+import type { Answer, Phase, PhasesWork, RoundParams, SplitOrder } from './phases.ts';
+import { createSplitSearch, type SplitSearch } from './search.ts';
 import {
   type BoostOptions,
-  histogramBytes,
-  leafCells,
-  planHistograms,
+  countActiveWorkers,
   residualCells,
-  taskCells,
   type GroupContext,
 } from './worker-group.ts';
-
-/** Parameters of a boosting round. `scales`: factors by which gradients and hessians are quantised to integers. */
-export type RoundParams = {
-  readonly turn: number;
-  readonly scales: readonly [g: number, h: number];
-  /** The ratio Var(gradient) / hessian of a row. */
-  readonly noise: number;
-  readonly offset: number;
-};
-
-export type Phase =
-  | { readonly kind: 'prior' }
-  | { readonly kind: 'pairs'; readonly turn: number }
-  | (RoundParams & { readonly kind: 'turn'; readonly roots: Range })
-  | { readonly kind: 'roots'; readonly trees: Range }
-  | { readonly kind: 'grow'; readonly tasks: number }
-  | { readonly kind: 'spread'; readonly leaves: number; readonly offset: number }
-  | { readonly kind: 'settle'; readonly leaves: number };
 
 export type WorkerState = ReturnType<typeof startWorker>;
 
 export type WorkerContext = GroupContext &
-  Pick<PushContext<BoostOptions, WorkerState>, 'state' | 'worker' | 'poll'>;
+  Pick<
+    PushContext<BoostOptions, WorkerState>,
+    'state' | 'worker' | 'poll' | 'share' | 'allReduce' | 'reduceScatter'
+  >;
 type Ctx = WorkerContext;
 
 /** Number of f64 sums per partition: class weights in the `sumPriors` phase, losses and weights in other phases. */
@@ -57,44 +36,55 @@ export const sumCells = ({ classes }: Samples): number => align(Math.max(classes
 /** Bytes of work memory for boost_gradients and boost_fill. */
 const workBytes = 10_240;
 
-export function startWorker({ arena, data, options }: Context<BoostOptions>) {
+export function startWorker({ arena, data, options, seed }: Context<BoostOptions>) {
+  const rows = countLocalRows(data as Samples);
   const ranks = options.groups === undefined ? 0 : rankBytes(options.groups);
-  const spare = arena.allocate(Math.max((data as Samples).rows * 4 + 64, ranks, workBytes));
   return {
+    /** Number of rows on this host. */
+    rows,
+    /** The seed and the held-out rows, as kernels take them. */
+    draws: encodeLocalHoldout(options, { seed, data: data as Samples }),
     /** For each tree, a map from a node to its rows, as a range in the tree's part of `order`. */
     segments: Array.from({ length: options.outputs }, () => new Map<number, Range>()),
-    spare,
+    spare: arena.allocate(Math.max(rows * 4 + 64, ranks, workBytes)),
+    /** Address of the categories that go left at a split. */
+    set: arena.allocate(32),
     /** For sparse rows: address of a buffer for one column's bins, indexed by row. */
-    codes: options.sparse === undefined ? 0 : arena.allocate((data as Samples).rows + 16),
+    codes: options.sparse === undefined ? 0 : arena.allocate(rows + 16),
+    /** Created on first use: a worker that grows trees in one kernel needs neither. */
+    lazy: {} as { exchange?: HistogramExchange; search?: SplitSearch },
   };
 }
 
-const partitionRange = (ctx: Ctx, partition: number): Range =>
-  alignPartitionRows(
-    ctx,
-    { rows: (ctx.data as Samples).rows, groups: ctx.options.groups },
-    partition,
-  );
+const getExchange = (ctx: Ctx) => (ctx.state.lazy.exchange ??= createHistogramExchange(ctx));
 
-function rowRange(ctx: Ctx, { first, last }: Range): Range {
-  if (first === last) return { first: 0, last: 0 };
-  return { first: partitionRange(ctx, first).first, last: partitionRange(ctx, last - 1).last };
+/** The rows of some partitions of this host. */
+export function rowRange(
+  { data, options: { bounds } }: Pick<GroupContext, 'data' | 'options'>,
+  { first, last }: Range,
+): Range {
+  const hostFirst = (data as Samples).first;
+  return { first: bounds[first]! - hostFirst, last: bounds[last]! - hostFirst };
 }
 
 /** Address of position `at` in tree k's row order. */
 const orderAddress = (ctx: Ctx, k: number, at: number) =>
-  ctx.buffer('order') + (k * (ctx.data as Samples).rows + at) * 4;
+  ctx.buffer('order') + (k * ctx.state.rows + at) * 4;
 
 /** Rows per kernel call, which then takes a few milliseconds. */
 const chunkRows = 32_768;
 
-/** Fills this worker's histogram number `part` with rows of tree k. */
-function fillHistogram(ctx: Ctx, k: number, { first, last }: Range, part: number): void {
+/** Fills this worker's histogram number `part`, of `count` in this phase, with rows of tree k. */
+function fillHistogram(
+  ctx: Ctx,
+  k: number,
+  { first, last }: Range,
+  [part, count]: readonly [number, number],
+): void {
   const { kernels, options } = ctx;
-  const data = ctx.data as Samples;
-  const { columns: d, rows: n } = data;
+  const [d, n] = [(ctx.data as Samples).columns, ctx.state.rows];
   const { kinds, sparse, cells: size } = options;
-  const cells = ctx.buffer('parts') + partOffset(ctx, part);
+  const cells = getExchange(ctx).locate(part);
   // Work memory of the kernel; for sparse rows it also holds the sum over all rows.
   const total = ctx.state.spare;
   kernels.boost_clear(d, kinds, size, cells);
@@ -107,12 +97,13 @@ function fillHistogram(ctx: Ctx, k: number, { first, last }: Range, part: number
     else kernels.boost_fill(...args, d, n, options.width, options.bins, size, cells, total);
   }
   if (sparse) kernels.sparse_rest(d, kinds, sparse.usual, size, cells, total);
+  getExchange(ctx).commit(part, count);
 }
 
 /** Address and row stride of a column's bins. For sparse rows, first unpacks the bins of the given rows. */
 function locateBins(ctx: Ctx, column: number, [count, rows]: readonly [number, number]) {
   const { width, bins, sparse } = ctx.options;
-  const { rows: n } = ctx.data as Samples;
+  const n = ctx.state.rows;
   if (sparse === undefined) {
     return [bins + (Math.floor(column / width) * n * width + (column % width)), width] as const;
   }
@@ -121,37 +112,25 @@ function locateBins(ctx: Ctx, column: number, [count, rows]: readonly [number, n
   return [ctx.state.codes, 1] as const;
 }
 
-const partOffset = (ctx: Ctx, part: number): number =>
-  (ctx.worker * planHistograms(ctx).parts + part) * histogramBytes(ctx);
-
-/** Shares the worker's first `count` histograms with the scheduler. */
-function shareParts(ctx: Ctx, count: number): void {
-  if (count > 0) ctx.share('parts', partOffset(ctx, 0), count * histogramBytes(ctx));
-}
-
 function fillRoots(ctx: Ctx, rows: Range, { first, last }: Range): void {
   for (let k = first; k < last; k++) {
     const segments = ctx.state.segments[k]!;
     segments.clear();
     segments.set(0, rows);
     ctx.kernels.boost_rows(rows.first, rows.last, orderAddress(ctx, k, rows.first));
-    fillHistogram(ctx, k, rows, k - first);
+    fillHistogram(ctx, k, rows, [k - first, last - first]);
   }
-  shareParts(ctx, last - first);
+  if (last > first) getExchange(ctx).reduce(ctx, last - first);
 }
 
-/** Adds the values in the buffer `leaves` to the scores of their rows. */
-function addLeafValues(ctx: Ctx, { first, last }: Range, count: number): void {
-  const { arena, kernels, options, state } = ctx;
-  const at = ctx.buffer('leaves') / 4;
-  for (let leaf = at; leaf < at + count * leafCells; leaf += leafCells) {
-    const [k, node] = [arena.i32[leaf]!, arena.i32[leaf + 1]!];
-    const segment = state.segments[k]!.get(node)!;
-    const rows = [segment.last - segment.first, orderAddress(ctx, k, segment.first)] as const;
-    kernels.boost_add(...rows, arena.f32[leaf + 2]!, options.outputs, k, ctx.buffer('scores'));
+/** Adds the values of leaves to the scores of their rows. */
+function addLeafValues(ctx: Ctx, { leaves }: Phase & { readonly kind: 'settle' }): void {
+  const { kernels, options, state } = ctx;
+  for (const [k, node, value] of leaves) {
+    const { first, last } = state.segments[k]!.get(node)!;
+    const rows = [last - first, orderAddress(ctx, k, first)] as const;
+    kernels.boost_add(...rows, value, options.outputs, k, ctx.buffer('scores'));
   }
-  const bytes = options.outputs * 4;
-  ctx.share('scores', first * bytes, (last - first) * bytes);
 }
 
 /** Calls `add` for the rows of each partition, with the address of the partition's zeroed sums. */
@@ -167,14 +146,13 @@ function sumByPartition(
     ctx.poll();
     const sums = ctx.buffer('sums') + p * bytes;
     arena.wipe(sums, bytes);
-    add(partitionRange(ctx, p), sums);
+    add(rowRange(ctx, { first: p, last: p + 1 }), sums);
   }
   if (last > first) ctx.share('sums', first * bytes, (last - first) * bytes);
 }
 
 function sumPriors(ctx: Ctx, partitions: Range): void {
-  const { options, seed } = ctx;
-  const { directory, weights } = options;
+  const { directory, weights } = ctx.options;
   const K = (ctx.data as Samples).classes.length;
   sumByPartition(ctx, partitions, ({ first, last }, sums) => {
     call(ctx, 'boost_prior', {
@@ -183,8 +161,7 @@ function sumPriors(ctx: Ctx, partitions: Range): void {
       K,
       directory,
       weights,
-      seed,
-      held: encodeHoldout(options),
+      ...ctx.state.draws,
       sums,
     });
   });
@@ -199,21 +176,29 @@ function initScores(ctx: Ctx, { first, last }: Range): void {
 
 /** For ranking: sums each row's pairwise gradients, group by group, into the buffer `gradients`. */
 function computePairGradients(ctx: Ctx, partitions: Range, round: number): void {
-  const { kernels, options, state, seed } = ctx;
+  const { kernels, options, state } = ctx;
   const { directory, weights } = options;
   const groups = options.groups!;
   if (round === 0) initScores(ctx, rowRange(ctx, partitions));
   const addresses = [
     ctx.buffer('scores'),
-    seed,
-    encodeHoldout(options),
+    state.draws.seed,
+    state.draws.held,
     ctx.buffer('gradients'),
   ] as const;
   sumByPartition(ctx, partitions, (rows, sums) => {
     const { first, last } = partitionGroups(ctx.arena, groups, rows);
     for (let group = first; group < last; group++) {
       ctx.poll();
-      const args = [group, group + 1, groups.starts, groups.top, directory, weights] as const;
+      const args = [
+        group,
+        group + 1,
+        groups.starts,
+        groups.top,
+        groups.ties,
+        directory,
+        weights,
+      ] as const;
       kernels.rank_pairs(...args, ...addresses, sums, state.spare);
     }
   });
@@ -224,7 +209,8 @@ function computeGradients(
   partitions: Range,
   { turn: round, scales, offset }: RoundParams,
 ): void {
-  const { options, seed, state } = ctx;
+  const { options, state } = ctx;
+  const { seed, held } = state.draws;
   const { outputs: K, loss, directory, weights, sample } = options;
   const rows = rowRange(ctx, partitions);
   if (loss.kind === 'rank') {
@@ -246,7 +232,7 @@ function computeGradients(
     call(ctx, 'boost_gradients', {
       first,
       last,
-      n: (ctx.data as Samples).rows,
+      n: state.rows,
       K,
       link: lossCode[loss.kind],
       directory,
@@ -254,7 +240,7 @@ function computeGradients(
       scores,
       seed,
       turn: round,
-      held: encodeHoldout(options),
+      held,
       sample: sample * 2 ** 32,
       gScale: scales[0],
       hScale: scales[1],
@@ -267,68 +253,80 @@ function computeGradients(
   });
 }
 
-/** Carries out the splits in the buffer `tasks`. */
-function applySplits(ctx: Ctx, count: number): void {
+function applySplits(ctx: Ctx, splits: readonly SplitOrder[]): void {
   const { arena, kernels, state } = ctx;
-  const { i32 } = arena;
-  let parts = 0;
-  for (let task = 0; task < count; task++) {
-    const at = ctx.buffer('tasks') / 4 + task * taskCells;
-    const k = i32[at]!;
-    const child = i32[at + 2]!;
-    const column = i32[at + 3]!;
-    const set = i32[at + 6] === 0 ? 0 : (at + 8) * 4;
-    const built = i32[at + 7]!;
+  const count = splits.reduce((sum, { 3: fills }) => sum + (fills & 1) + (fills >> 1), 0);
+  let part = 0;
+  for (const [k, node, child, fills, column, bin, missingLeft, ...set] of splits) {
     const segments = state.segments[k]!;
-    const { first, last } = segments.get(i32[at + 1]!)!;
+    const { first, last } = segments.get(node)!;
     const rows = [last - first, orderAddress(ctx, k, first)] as const;
-    const split = [...locateBins(ctx, column, rows), i32[at + 4]!, i32[at + 5]!, set] as const;
+    if (set.length > 0) arena.i32.set(set, state.set / 4);
+    const split = [
+      ...locateBins(ctx, column, rows),
+      bin,
+      missingLeft,
+      set.length && state.set,
+    ] as const;
     const middle = first + kernels.boost_part(...rows, ...split, state.spare);
     const left = { first, last: middle };
     const right = { first: middle, last };
     segments.set(child, left);
     segments.set(child + 1, right);
-    if (built & 1) fillHistogram(ctx, k, left, parts++);
-    if (built & 2) fillHistogram(ctx, k, right, parts++);
+    if (fills & 1) fillHistogram(ctx, k, left, [part++, count]);
+    if (fills & 2) fillHistogram(ctx, k, right, [part++, count]);
   }
-  shareParts(ctx, parts);
+  if (count > 0) getExchange(ctx).reduce(ctx, count);
 }
 
-/** Counts the residuals of each leaf's rows, in the buckets that the buffer `ranges` defines. */
-function countResiduals(ctx: Ctx, { leaves, offset }: Phase & { readonly kind: 'spread' }): void {
-  const { arena, kernels, options, state } = ctx;
-  const bytes = leaves * residualCells * 8;
-  const partStart = ctx.worker * options.leaves * residualCells * 8;
+/** Counts the residuals of each leaf's rows in buckets, and sums the counts over all workers. */
+function countResiduals(
+  ctx: Ctx,
+  { leaves, offset }: Phase & { readonly kind: 'residuals' },
+): void {
+  const { kernels, options, state } = ctx;
+  const leafBytes = residualCells * 8;
+  const terms =
+    ctx.buffer('workerResiduals') + locateWorker(ctx).index * options.leaves * leafBytes;
   const addresses = [ctx.buffer('gradients'), options.directory, ctx.buffer('scores')] as const;
-  for (let leaf = 0; leaf < leaves; leaf++) {
+  leaves.forEach(([node, from, step], leaf) => {
     ctx.poll();
-    const node = arena.i32[ctx.buffer('leaves') / 4 + leaf * leafCells + 1]!;
-    const [from = 0, step = 1] = arena.f64.subarray(ctx.buffer('ranges') / 8 + 2 * leaf);
     const { first, last } = state.segments[0]!.get(node)!;
-    const to = ctx.buffer('spread') + partStart + leaf * residualCells * 8;
     const rows = [last - first, orderAddress(ctx, 0, first)] as const;
-    kernels.boost_spread(...rows, ...addresses, offset, from, step, to);
-  }
-  ctx.share('spread', partStart, bytes);
+    kernels.boost_spread(...rows, ...addresses, offset, from, step, terms + leaf * leafBytes);
+  });
+  const length = leaves.length * residualCells;
+  ctx.allReduce({ type: 'i64', length, terms, into: ctx.buffer('residuals'), sparse: true });
 }
 
-export function runWorkerPhase(ctx: Ctx, work: PartitionTask<Phase>): void {
-  const partitions = { first: work.first, last: work.last };
-  switch (work.kind) {
+function searchColumns(ctx: Ctx, { round, searches }: Phase & { readonly kind: 'search' }): Answer {
+  const columns = workerColumns(ctx, countActiveWorkers(ctx));
+  ctx.state.lazy.search ??= createSplitSearch(ctx, getExchange(ctx), columns);
+  return ctx.state.lazy.search(round, searches);
+}
+
+function runPhase(ctx: Ctx, phase: Phase, partitions: Range): Answer | void {
+  switch (phase.kind) {
     case 'prior':
       return sumPriors(ctx, partitions);
     case 'pairs':
-      return computePairGradients(ctx, partitions, work.turn);
+      return computePairGradients(ctx, partitions, phase.turn);
     case 'turn':
-      computeGradients(ctx, partitions, work);
-      return fillRoots(ctx, rowRange(ctx, partitions), work.roots);
+      computeGradients(ctx, partitions, phase);
+      return fillRoots(ctx, rowRange(ctx, partitions), phase.roots);
     case 'roots':
-      return fillRoots(ctx, rowRange(ctx, partitions), work.trees);
+      return fillRoots(ctx, rowRange(ctx, partitions), phase.trees);
     case 'grow':
-      return applySplits(ctx, work.tasks);
-    case 'spread':
-      return countResiduals(ctx, work);
+      return applySplits(ctx, phase.splits);
+    case 'search':
+      return searchColumns(ctx, phase);
+    case 'residuals':
+      return countResiduals(ctx, phase);
     case 'settle':
-      return addLeafValues(ctx, rowRange(ctx, partitions), work.leaves);
+      return addLeafValues(ctx, phase);
   }
 }
+
+/** Carries out phases for some partitions, and returns the answer to the last one. */
+export const runWorkerPhases = (ctx: Ctx, work: Omit<PhasesWork, 'kind'>): Answer =>
+  work.phases.map((phase) => runPhase(ctx, phase, work)).at(-1) ?? undefined;

@@ -16,11 +16,24 @@ import { labellingForTask, requireClasses, resolveTask } from '../../core/labels
 import { classMetadata, defineModel } from '../../core/define.ts';
 import { withFeatureStats } from '../../core/feature-stats.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import { choice, flag, integer, number, type Metrics } from '../../core/options.ts';
+import {
+  choice,
+  flag,
+  integer,
+  number,
+  type Metrics,
+  type OptionValues,
+} from '../../core/options.ts';
 import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { checkInterval, intervalOption } from '../../core/regression-loss.ts';
-import { classWeightOption, weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
+import { concatHosts } from '../../core/parallel/host-scan.ts';
+import {
+  classWeightOption,
+  countWeights,
+  weightsInMemory,
+  weightsOption,
+} from '../../core/sample-weights.ts';
 import { binnedBytes } from '../bins.ts';
 import { remapTrees } from '../remap.ts';
 import { validateStoredTrees, treeTensors } from '../stored.ts';
@@ -29,6 +42,7 @@ import { forestGrow, type GrowOptions } from './program.ts';
 import { planBootstrap, type BootstrapPlan } from './draws.ts';
 import { resampleBags } from './out-of-bag.ts';
 import { agreeOnBudget, usesSparseRows } from './memory.ts';
+import { replicateBins } from './replicate.ts';
 import { drawSamples } from './samples.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
 import { mergeTargets } from '../../core/targets.ts';
@@ -210,12 +224,32 @@ async function buildTargetModels(
   return models;
 }
 
+/** Bins this host's rows, and gathers those of all hosts. `bootstrap`: how rows are drawn, if they have weights. */
+async function buildForestTable(
+  session: Session,
+  data: Samples,
+  { balanced, classWeight }: OptionValues<typeof options>,
+) {
+  const { arena } = session.host;
+  const counts = countWeights(arena, data);
+  const bootstrap =
+    counts && planBootstrap(arena, await concatHosts(session.world, Float32Array.from(counts)));
+  const { binned, columns } = await buildBinnedTable(session, data, {
+    balanced,
+    classWeight,
+    width: 1,
+    sparse: usesSparseRows(data),
+    weigh: (weights) => weights.map((weight) => (weight > 0 ? bootstrap!.worth : 0)),
+  });
+  return { binned: await replicateBins(session, data, binned), columns, bootstrap };
+}
+
 export const randomForest = defineModel({
   name: 'random-forest',
   summary: 'a class or a number, by many trees that vote',
   purpose: 'column',
   everyday: ['trees', 'task', 'interval', 'classWeight', 'weights'],
-  ...({ input: 'samples', whole: true, coded: true, multiTarget: true } as const),
+  ...({ input: 'samples', coded: true, multiTarget: true } as const),
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options,
   defaultPasses: 'as many as trees',
@@ -235,15 +269,19 @@ export const randomForest = defineModel({
     return interval === undefined ? undefined : '--interval keeps rows';
   },
   // The estimate includes only one thread's row lists: more threads grow trees only if memory is left.
-  needs: (estimate) =>
-    binnedBytes(estimate, usesSparseRows(estimate.data)) + estimate.data.rows * 33,
+  needs(estimate) {
+    const { data, hosts = 1 } = estimate;
+    const binned = binnedBytes(estimate, usesSparseRows(data));
+    // Every host bins its own rows, and then gathers those of all hosts.
+    return (hosts > 1 ? binned : 0) + hosts * (binned + data.rows * 33);
+  },
   state: validateStoredTrees,
   axes: () => ({ remap: remapTrees }),
   sampleWeights: treeWeights,
   train: withFeatureStats(async (session, request) => {
     const { data, options: userOptions, seed, from, passes = Infinity } = request;
     const { targets } = data;
-    const several = targets && writeTargets(session, data, targets);
+    const several = targets && (await writeTargets(session, data, targets));
     const task = targets ? inferCommonTask(targets) : resolveTask(data, userOptions.task);
     for (const target of targets ?? [undefined]) {
       const targetData = target === undefined ? data : withTarget(data, target);
@@ -252,19 +290,7 @@ export const randomForest = defineModel({
     if (targets) checkSingleTarget(userOptions);
     checkInterval({ ...userOptions, task });
     const isNumber = task === 'regression';
-    let bootstrap: BootstrapPlan | undefined;
-    const toDrawWeights = (weights: Float32Array) => {
-      bootstrap = planBootstrap(session.host.arena, weights);
-      return weights.map((weight) => (weight > 0 ? bootstrap!.worth : 0));
-    };
-    const sparse = usesSparseRows(data);
-    const table = await buildBinnedTable(session, data, {
-      ...userOptions,
-      width: 1,
-      sparse,
-      weigh: toDrawWeights,
-    });
-    const { binned, columns } = table;
+    const { binned, columns, bootstrap } = await buildForestTable(session, data, userOptions);
     const share = isNumber ? columns.length / 3 : Math.floor(Math.sqrt(columns.length));
     const first = locateWarmStartTrees(from);
     const before = first?.trees ?? 0;
@@ -350,7 +376,7 @@ async function evaluateAllOutOfBag(
   for (const { data, trained } of grown) {
     const { arena } = session.host;
     const [mark, trees] = [arena.mark(), trained.facts['trees'] as number];
-    const rows = resampleBags(arena, { data, bags }, { trees, maxRows: scoredRowsMax });
+    const rows = await resampleBags(session, { data, bags }, { trees, maxRows: scoredRowsMax });
     all.push(await evaluateOutOfBag(session, trained, rows));
     arena.release(mark);
   }

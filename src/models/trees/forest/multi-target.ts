@@ -5,9 +5,12 @@ import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { nodeFlags, treeTensors } from '../stored.ts';
 import type { Session, Tensor } from '../../core/model.ts';
+import { scanHosts } from '../../core/parallel/host-scan.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
+import { replicateRowValues } from './replicate.ts';
 
 /** Targets as kernels read them. */
-export type MultiTarget = ReturnType<typeof writeTargets>;
+export type MultiTarget = Awaited<ReturnType<typeof writeTargets>>;
 
 const quoteName = ({ name }: Target) => `"${name}"`;
 
@@ -23,18 +26,24 @@ export function inferCommonTask(targets: readonly Target[]): 'classification' | 
   throw new SystemError('ERR_CONFIG', `${rule}: ${detail}\n${remedy}`);
 }
 
-/** The mean of a target. Targets are centred, so that f32 has enough precision to compare splits. */
-function targetMean(arena: Arena, { place }: Target, rows: number): number {
-  const values = arena.f32.subarray(place / 4, place / 4 + rows);
-  return values.reduce((sum, value) => sum + value, 0) / rows;
+/** The mean of each target. Targets are centred, so that f32 has enough precision to compare splits. */
+async function computeMeans({ host, world }: Session, data: Samples, targets: readonly Target[]) {
+  const { total } = await scanHosts(world, targets.length, (sums) =>
+    targets.forEach(({ place }, t) => {
+      const values = host.arena.f32.subarray(place / 4, place / 4 + countLocalRows(data));
+      sums[t] = values.reduce((sum, value) => sum + value, sums[t]!);
+    }),
+  );
+  return Array.from(total, (sum) => sum / data.rows);
 }
 
-/** Writes the targets into the arena, interleaved by row. Numbers are scaled, so that units do not decide splits. */
-export function writeTargets(
-  { host: { arena }, keeping }: Session,
-  { rows }: Samples,
-  targets: readonly Target[],
-) {
+/** Writes the targets of all hosts' rows, interleaved by row. Numbers are scaled, so that units do not decide splits. */
+export async function writeTargets(session: Session, data: Samples, targets: readonly Target[]) {
+  const {
+    host: { arena },
+    keeping,
+  } = session;
+  const rows = countLocalRows(data);
   const scales = targets.map(({ scaling }) =>
     keeping?.hasRawLabels ? 1 : (scaling?.labelScale ?? 1),
   );
@@ -43,22 +52,21 @@ export function writeTargets(
   const address = arena.allocate(rows * T * 4 + 16);
   const firsts: number[] = [];
   let outputs = 0;
-  const means = targets.map((target, t) => {
+  const means = areNumbers ? await computeMeans(session, data, targets) : targets.map(() => 0);
+  targets.forEach((target, t) => {
     const first = outputs;
     firsts.push(first);
     outputs += areNumbers ? 1 : target.classes.length;
     const [from, to] = [target.place / 4, address / 4 + t];
     if (!areNumbers) {
       for (let i = 0; i < rows; i++) arena.i32[to + i * T] = first + arena.i32[from + i]!;
-      return 0;
+      return;
     }
-    const mean = targetMean(arena, target, rows);
     for (let i = 0; i < rows; i++)
-      arena.f32[to + i * T] = (arena.f32[from + i]! - mean) / scales[t]!;
-    return mean;
+      arena.f32[to + i * T] = (arena.f32[from + i]! - means[t]!) / scales[t]!;
   });
   return {
-    place: address,
+    place: await replicateRowValues(session, data, { at: address, rowBytes: 4 * T }),
     count: T,
     /** Values per leaf: one per target for regression, one per class of each target for classification. */
     outputs,

@@ -2,16 +2,17 @@
 // one of them may have left out the others. Without this, a heavy row would hardly ever be out of bag.
 import { createPrng } from '../../../base/prng.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { allocateCleared, type Arena } from '../../../engine/memory/arena.ts';
+import { allocateCleared } from '../../../engine/memory/arena.ts';
+import type { Session } from '../../core/model.ts';
 import {
   getResamplingWeights,
   limitResample,
-  resampleRows,
+  resampleShards,
   takeUnweighted,
 } from '../../resample.ts';
 import { bagBytes } from '../score.ts';
 
-/** Rows, and the address of a bitmap for each tree: the rows that it was grown on. */
+/** Rows, and the address of a bitmap for each tree: the rows of all hosts that it was grown on. */
 export type Bagged = { readonly data: Samples; readonly bags: number };
 
 /** The probability that a given copy of a row was left out by a tree that has drawn some copy. */
@@ -23,32 +24,37 @@ const computeCountedShare = (weight: number): number => Math.min(1, Math.exp(wei
 
 /**
  * Repeats the rows by their weights, and gives each copy its own bit in the bags. The result has at most `maxRows`
- * rows.
+ * rows. All hosts must call this.
  */
-export function resampleBags(
-  arena: Arena,
+export async function resampleBags(
+  { host: { arena }, world }: Session,
   { data, bags }: Bagged,
   { trees, maxRows = Infinity }: { readonly trees: number; readonly maxRows?: number },
-): Bagged {
+): Promise<Bagged> {
   const weights = getResamplingWeights(arena, data);
   if (weights === undefined) return { data, bags };
-  const rows = resampleRows(weights, Math.min(maxRows, limitResample(data)));
+  const limit = Math.min(maxRows, limitResample(data));
+  const { rows, first, count } = await resampleShards(world, weights, () => limit);
   const [leftOutShares, countedShares] = [
     weights.map(computeLeftOutShare),
     weights.map(computeCountedShare),
   ];
-  const [fromBytes, toBytes] = [bagBytes(data.rows), bagBytes(rows.length)];
+  const [fromBytes, toBytes] = [bagBytes(data.rows), bagBytes(count)];
   const resampled = allocateCleared(arena, trees * toBytes + 16);
-  const prng = createPrng(trees, rows.length);
+  const prng = createPrng(trees, count);
   const { u8 } = arena;
   for (let tree = 0; tree < trees; tree++) {
     const [from, to] = [bags + tree * fromBytes, resampled + tree * toBytes];
-    for (let i = 0; i < rows.length; i++) {
-      const row = rows[i]!;
-      const isDrawn = ((u8[from + (row >> 3)]! >> (row & 7)) & 1) === 1;
-      if (prng.uniform() >= (isDrawn ? leftOutShares : countedShares)[row]!)
+    // Every host draws the numbers of all copies, and uses those of its own.
+    for (let i = 0; i < count; i++) {
+      const drawn = prng.uniform();
+      if (i < first || i >= first + rows.length) continue;
+      const row = rows[i - first]!;
+      const bit = data.first + row;
+      const isDrawn = ((u8[from + (bit >> 3)]! >> (bit & 7)) & 1) === 1;
+      if (drawn >= (isDrawn ? leftOutShares : countedShares)[row]!)
         u8[to + (i >> 3)]! |= 1 << (i & 7);
     }
   }
-  return { data: takeUnweighted(arena, data, rows), bags: resampled };
+  return { data: { ...takeUnweighted(arena, data, rows), rows: count, first }, bags: resampled };
 }

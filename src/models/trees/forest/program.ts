@@ -1,9 +1,9 @@
-// Grows a forest: every host has all rows, and every worker grows trees of its own. A tree depends on the data, the
+// Grows a forest: every host has all binned rows, and every worker grows trees of its own. A tree depends on the data, the
 // seed and its number alone.
 //
 //   worker    grows tree after tree in its own memory (assembly/trees/forest.ts)
 //   schedule  assigns each tree its offset in the forest, in tree order
-//   worker    copies them there; in the end the schedule shares all trees with the hosts
+//   worker    copies them there, and the hosts all-gather them
 import { SystemError } from '../../../base/errors.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
@@ -64,8 +64,12 @@ function countOutputs({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'opti
 
 type Work =
   | ({ readonly kind: 'grow' } & Range)
-  /** Copies the worker's trees into the forest, at the node and word offsets in `offsets`. */
-  | { readonly kind: 'place'; readonly offsets: TreeSize };
+  /** Copies the worker's trees into the forest, at `offsets`. `shards`: where each host's trees begin, then their end. */
+  | {
+      readonly kind: 'place';
+      readonly offsets: TreeSize;
+      readonly shards: readonly ForestProgress[];
+    };
 /** Nodes and words of each tree. */
 type TreeSizes = readonly TreeSize[];
 /** State of a worker that grows trees; it is allocated with the first tree. */
@@ -229,7 +233,6 @@ function growTree(ctx: PushContext<GrowOptions, State>, grower: Grower, tree: nu
     cellBudget = cells();
   }
   room.commit(grown);
-  ctx.share('bags', tree * bytes, bytes);
   return grown;
 }
 
@@ -238,7 +241,18 @@ function copyTrees(ctx: PushContext<GrowOptions, State>, { room }: Grower, behin
   for (const { part, at, bytes } of room.take()) {
     const from = countItems(behind, part) * itemBytes[part];
     ctx.arena.copy(ctx.buffer(part) + from, at, bytes);
-    ctx.share(part, from, bytes);
+  }
+}
+
+/** Gives every host the trees of a phase, and their bags. */
+function gatherTrees(
+  ctx: PushContext<GrowOptions, State>,
+  shards: readonly ForestProgress[],
+): void {
+  if (ctx.hosts.length === 1) return;
+  for (const name of [...treeParts, 'bags'] as const) {
+    const ends = shards.map((progress) => forestBytes(ctx, progress)[name]!);
+    ctx.allGather({ at: ctx.buffer(name) + ends[0]!, shards: ends.map((end) => end - ends[0]!) });
   }
 }
 
@@ -274,7 +288,10 @@ type Ctx = ScheduleContext<GrowOptions, StepState<Work, TreeSizes>>;
 type ForestProgress = { trees: number; nodes: number; words: number };
 
 /** Bytes of the forest so far in each buffer. */
-const forestBytes = ({ data }: Pick<Ctx, 'data'>, done: ForestProgress) => ({
+const forestBytes = (
+  { data }: Pick<Ctx, 'data'>,
+  done: ForestProgress,
+): Readonly<Record<string, number>> => ({
   ...Object.fromEntries(treeParts.map((part) => [part, countItems(done, part) * itemBytes[part]])),
   starts: (done.trees + 1) * 8,
   bags: done.trees * bagBytes((data as Samples).rows),
@@ -296,12 +313,13 @@ function beginForest(ctx: Ctx, capacity: TreeSize): ForestProgress {
   const done = { trees: first?.trees ?? 0, nodes: first?.nodes ?? 0, words: first?.words ?? 0 };
   writeTreeStart(ctx, capacity, done);
   if (first === undefined) return done;
-  const { bags, ...treeBytes } = forestBytes(ctx, done);
+  const { bags = 0, ...treeBytes } = forestBytes(ctx, done);
   for (const [name, bytes] of Object.entries(treeBytes)) {
     ctx.arena.copy(ctx.buffer(name), first.at[name]!, bytes);
   }
   // The training rows of these trees are unknown. Mark every row as in the bag, so out-of-bag scores skip them.
   ctx.arena.u8.fill(255, ctx.buffer('bags'), ctx.buffer('bags') + bags);
+  for (const [name, bytes] of Object.entries(forestBytes(ctx, done))) ctx.share(name, 0, bytes);
   return done;
 }
 
@@ -313,16 +331,18 @@ function* growPhase(
 ): ScheduleSteps<Work, TreeSizes, boolean> {
   if (done.trees >= ctx.options.trees || (done.trees > 0 && ctx.ending)) return true;
   const grown = yield [...assignTrees(ctx, done.trees)];
-  yield grown.map((list): Work => {
-    const offsets = { nodes: done.nodes, words: done.words };
+  const starts = grown.map((list) => {
+    const start = { ...done };
     for (const { nodes, words } of list) {
       done.trees += 1;
       done.nodes += nodes;
       done.words += words;
       writeTreeStart(ctx, capacity, done);
     }
-    return { kind: 'place', offsets };
+    return start;
   });
+  const shards = [...ctx.hosts.map(({ first }) => starts[first]!), { ...done }];
+  yield starts.map((offsets): Work => ({ kind: 'place', offsets, shards }));
   ctx.report({ pass: done.trees, nodes: done.nodes });
   return false;
 }
@@ -348,6 +368,7 @@ export const forestGrow = defineProgram({
   push(ctx: PushContext<GrowOptions, State>, work: Work): TreeSizes {
     if (work.kind === 'place') {
       if (ctx.state.grower) copyTrees(ctx, ctx.state.grower, work.offsets);
+      gatherTrees(ctx, work.shards);
       return [];
     }
     const grown: TreeSize[] = [];
@@ -367,7 +388,7 @@ export const forestGrow = defineProgram({
       keeps: (state) => forestBytes(ctx, state),
     });
     ctx.arena.f64.set([done.trees, done.nodes, done.words], ctx.buffer('results') / 8);
-    for (const [name, bytes] of Object.entries(forestBytes(ctx, done))) ctx.share(name, 0, bytes);
+    ctx.share('starts', 0, forestBytes(ctx, done)['starts']!);
     ctx.share('results', 0, 24);
   }),
 });

@@ -1,7 +1,11 @@
 // Samples for the intervals of a forest (../interval.ts): for each leaf the label of one out-of-bag row, drawn at
 // random from the rows that reach it. The labels of the leaf's training rows would understate the spread on new rows.
-import { createPrng } from '../../../base/prng.ts';
+// The row with the lowest hash is drawn, so that every host can scan its own rows.
+import { collective } from '../../../base/collective.ts';
+import { concatArrays } from '../../../base/concat.ts';
+import type { World } from '../../../base/world.ts';
 import { readLabels } from '../../core/evaluate.ts';
+import { mix } from '../../core/holdout.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import { storeFloats } from '../../core/row-columns.ts';
 import { noSample, sampleMetadata, sampleNodes } from '../interval.ts';
@@ -20,7 +24,30 @@ function indexNodes(starts: Int32Array, count: number): Float32Array {
   return numbers;
 }
 
-/** Draws the samples; returns their address. */
+/** For each node: the lowest hash of a row so far, and that row's label. */
+type Draws = { readonly hashes: Uint32Array; readonly samples: Float32Array };
+
+/** The hash of a node that no row has reached. */
+const noHash = 2 ** 32 - 1;
+
+/** Merges the draws of all hosts, one host at a time. Of equal hashes the lower rank wins. */
+function mergeDraws(world: World, { hashes, samples }: Draws): Promise<void> {
+  const parts = [hashes, samples].map(({ buffer }) => new Uint8Array(buffer));
+  const local = concatArrays(parts, Uint8Array);
+  hashes.fill(noHash);
+  return collective(world, 'samples', async (comm) => {
+    for (let rank = 0; rank < world.size; rank++) {
+      const all = await comm.gather(rank === world.rank ? local : new Uint8Array(0));
+      const { buffer } = new Uint8Array(all[rank]!);
+      const labels = new Float32Array(buffer, hashes.byteLength);
+      new Uint32Array(buffer, 0, hashes.length).forEach((hash, node) => {
+        if (hash < hashes[node]!) [hashes[node], samples[node]] = [hash, labels[node]!];
+      });
+    }
+  });
+}
+
+/** Draws the samples; returns their address. All hosts must call this. */
 export async function drawSamples(
   session: Session,
   trained: TrainedModel,
@@ -34,26 +61,30 @@ export async function drawSamples(
   };
   const [nodes, starts] = [view('nodes'), view('starts')];
   const samples = new Float32Array(nodes.length / 4).fill(noSample);
-  const visits = new Uint32Array(samples.length);
+  const hashes = new Uint32Array(samples.length).fill(noHash);
   const address = storeFloats(arena, samples);
   const mark = arena.mark();
-  const { data, bags } = resampleBags(arena, bagged, { trees });
-  const [labels, prng] = [readLabels(arena, data), createPrng(seed, trees)];
+  const { data, bags } = await resampleBags(session, bagged, { trees });
+  const labels = readLabels(arena, data);
   const bytes = bagBytes(data.rows);
   const leaves = replaceNodes(
     arena,
     { ...trained, facts: sampleMetadata(trained.facts as TreesMetadata) },
     sampleNodes(nodes, indexNodes(starts, samples.length)),
   );
-  await forEachTreeSum(session, leaves, data, (row, leafIndices) => {
+  await forEachTreeSum(session, leaves, data, (localRow, leafIndices) => {
+    const row = data.first + localRow;
     leafIndices.forEach((leaf, tree) => {
       if (((arena.u8[bags + tree * bytes + (row >> 3)]! >> (row & 7)) & 1) === 1) return;
       const node = starts[2 * tree]! + leaf;
-      visits[node]! += 1;
-      if (prng.below(visits[node]!) === 0) samples[node] = labels[row]!;
+      const hash = mix(mix(seed, tree), row);
+      if (hash >= hashes[node]!) return;
+      hashes[node] = hash;
+      samples[node] = labels[localRow]!;
     });
   });
   arena.release(mark);
+  if (session.world.size > 1) await mergeDraws(session.world, { hashes, samples });
   arena.f32.set(samples, address / 4);
   return address;
 }

@@ -1,0 +1,46 @@
+// Combines per-row values of all hosts between runs, in the order of the rows. Results then have the bits that a single
+// host computes. All hosts must call these functions.
+import { collective } from '../../../base/collective.ts';
+import { concatArrays } from '../../../base/concat.ts';
+import type { World } from '../../../base/world.ts';
+
+const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
+  new Uint8Array(buffer, byteOffset, byteLength);
+
+/** A message as numbers. The copy is aligned. */
+const toNumbers = (bytes: Uint8Array) => new Float64Array(new Uint8Array(bytes).buffer);
+
+/**
+ * An exclusive scan: each host in turn adds its rows to the sums of the lower ranks. `before`: the sums that this host
+ * began with. `total`: the sums after the last host.
+ */
+export function scanHosts(
+  world: World,
+  length: number,
+  addRows: (sums: Float64Array) => void,
+): Promise<Readonly<Record<'before' | 'total', Float64Array>>> {
+  return collective(world, 'scan', async (comm) => {
+    let total = new Float64Array(length);
+    let before = total;
+    for (let rank = 0; rank < world.size; rank++) {
+      const isMine = rank === world.rank;
+      if (isMine) {
+        before = total.slice();
+        addRows(total);
+      }
+      total = toNumbers((await comm.gather(isMine ? toBytes(total) : new Uint8Array(0)))[rank]!);
+    }
+    return { before, total };
+  });
+}
+
+/** Concatenates the arrays of all hosts, by rank. */
+export async function concatHosts<T extends Int32Array | Float32Array | Float64Array>(
+  world: World,
+  local: T,
+): Promise<T> {
+  if (world.size === 1) return local;
+  const all = await collective(world, 'concat', (comm) => comm.gather(toBytes(local)));
+  const Kind = local.constructor as new (buffer: ArrayBufferLike) => T;
+  return new Kind(concatArrays(all, Uint8Array).buffer);
+}

@@ -1,0 +1,59 @@
+// Statistics of the labels of all hosts, from which the loss takes its defaults. They have the same bits on any number
+// of hosts, which must all call these functions.
+import type { World } from '../../../base/world.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { readLabels } from '../../core/evaluate.ts';
+import type { Session } from '../../core/model.ts';
+import { concatHosts, scanHosts } from '../../core/parallel/host-scan.ts';
+import { sampleRowsMax } from '../../core/regression-loss.ts';
+import { getResamplingWeights, limitResample, resampleShards } from '../../resample.ts';
+
+/** This host's part of `count` labels. `first`: the index of its first one. */
+export type LabelShard = Readonly<Record<'first' | 'count', number>> & {
+  readonly labels: Float32Array;
+};
+
+/** Numeric labels of the rows, repeated by their weights. `weights`: address of the row weights, f32. */
+export async function resampleLabels(
+  { host: { arena }, world }: Session,
+  data: Samples,
+  weights: number,
+): Promise<LabelShard> {
+  const all = readLabels(arena, data) as Float32Array;
+  const counts = getResamplingWeights(arena, data);
+  if (counts !== undefined) {
+    const { rows, first, count } = await resampleShards(world, counts, () => limitResample(data));
+    return { labels: Float32Array.from(rows, (row) => all[row]!), first, count };
+  }
+  const labels = all.filter((_, row) => arena.f32[weights / 4 + row]! > 0);
+  const { before, total } = await scanHosts(world, 1, (sums) => (sums[0]! += labels.length));
+  return { labels, first: before[0]!, count: total[0]! };
+}
+
+/** Evenly spaced labels, as many as `estimateQuantiles` reads. */
+export function gatherLabelSample(world: World, { labels, first, count }: LabelShard) {
+  const step = Math.ceil(count / sampleRowsMax);
+  return concatHosts(
+    world,
+    labels.filter((_, i) => (first + i) % step === 0),
+  );
+}
+
+/** The mean of the labels, their kurtosis, and whether any is negative. */
+export async function computeMoments(world: World, { labels, count }: LabelShard) {
+  const { total: first } = await scanHosts(world, 2, (sums) => {
+    for (const y of labels) {
+      sums[0]! += y;
+      if (y < 0) sums[1] = 1;
+    }
+  });
+  const mean = first[0]! / count;
+  const { total: central } = await scanHosts(world, 2, (sums) => {
+    for (const y of labels) {
+      const square = (y - mean) ** 2;
+      sums[0]! += square;
+      sums[1]! += square * square;
+    }
+  });
+  return { mean, kurtosis: (central[1]! * count) / central[0]! ** 2, hasNegative: first[1] === 1 };
+}

@@ -1,0 +1,28 @@
+// The scores of the rows as sharded state, with a piece for each partition. They leave their host only for a checkpoint.
+import { upTo } from '../../../base/lists.ts';
+import { findPartIndex, type Range } from '../../../base/ranges.ts';
+import type { ShardedState } from '../../../engine/program/pass-state.ts';
+import type { Context, Setup } from '../../../engine/program/program.ts';
+import type { BoostOptions } from './worker-group.ts';
+import { rowRange } from './worker.ts';
+
+const countPieceBytes = ({ bounds, outputs }: BoostOptions, partition: number): number =>
+  (bounds[partition + 1]! - bounds[partition]!) * outputs * 4;
+
+/** Registers the parts of the buffer `scores` that belong to some partitions of this host. */
+export function registerScores(ctx: Context<BoostOptions>, { first, last }: Range): void {
+  for (let partition = first; partition < last; partition++) {
+    const rows = rowRange(ctx, { first: partition, last });
+    const at = ctx.buffer('scores') + rows.first * ctx.options.outputs * 4;
+    ctx.pieces('scores').lay(partition, countPieceBytes(ctx.options, partition), at);
+  }
+}
+
+export const describeScores = ({
+  options,
+  partitions,
+  workers,
+}: Setup<BoostOptions>): ShardedState => ({
+  sizes: { scores: upTo(partitions).map((partition) => countPieceBytes(options, partition)) },
+  home: (partition) => findPartIndex(partitions, workers, partition),
+});

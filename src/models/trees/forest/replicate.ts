@@ -1,0 +1,122 @@
+// All-gathers the binned rows of a forest. Every host parses and bins its own rows, but a tree is grown on all of them.
+import { collective, type Communicator } from '../../../base/collective.ts';
+import { sumBy } from '../../../base/lists.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { readLabels } from '../../core/evaluate.ts';
+import type { Session } from '../../core/model.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
+import type { BinnedRows } from '../bins.ts';
+
+/** Bytes that all hosts together send in a round. */
+const roundBytes = 16 * 2 ** 20;
+
+/** `count` arrays of `bytes` bytes each, back to back at `at`. */
+type Arrays = { readonly at: number; readonly bytes: number; readonly count?: number };
+
+/** Concatenates each array over the hosts, by rank. Returns the address of the long arrays, which lie back to back. */
+async function gatherArrays(
+  arena: Arena,
+  comm: Communicator,
+  { at, bytes, count = 1 }: Arrays,
+): Promise<number> {
+  const sizes = await comm.allGather(bytes);
+  const total = sumBy(sizes, (size) => size);
+  // Kernels read 8 bytes at a time.
+  const gathered = arena.allocate(count * total + 16);
+  const rounds = Math.ceil((count * total) / roundBytes);
+  for (let round = 0; round < rounds; round++) {
+    const bound = (size: number, i: number) => Math.floor((count * size * i) / rounds);
+    const local = arena.u8.subarray(at + bound(bytes, round), at + bound(bytes, round + 1));
+    let before = 0;
+    for (const [host, message] of (await comm.gather(local)).entries()) {
+      const size = sizes[host]!;
+      for (let done = 0; done < message.length;) {
+        const from = bound(size, round) + done;
+        const part = message.subarray(done, done + size - (from % size));
+        arena.u8.set(part, gathered + Math.floor(from / size) * total + before + (from % size));
+        done += part.length;
+      }
+      before += size;
+    }
+  }
+  return gathered;
+}
+
+/** Gathers `rowBytes` bytes of each row from all hosts, and returns their address. All hosts must call this. */
+export async function replicateRowValues(
+  { host, world }: Session,
+  data: Samples,
+  { at, rowBytes }: Readonly<Record<'at' | 'rowBytes', number>>,
+): Promise<number> {
+  if (world.size === 1) return at;
+  const arrays = { at, bytes: countLocalRows(data) * rowBytes };
+  return collective(world, 'row values', (comm) => gatherArrays(host.arena, comm, arrays));
+}
+
+/** A row index (assembly/data.ts) of all rows that has only their labels. */
+async function gatherLabels(arena: Arena, comm: Communicator, data: Samples): Promise<number> {
+  const directory = arena.allocate(data.rows * 16);
+  const mark = arena.mark();
+  const labels = new Int32Array(readLabels(arena, data).buffer);
+  const at = arena.allocate(labels.byteLength);
+  arena.i32.set(labels, at / 4);
+  const all = (await gatherArrays(arena, comm, { at, bytes: labels.byteLength })) / 4;
+  const { i32 } = arena;
+  for (let row = 0, to = directory / 4 + 3; row < data.rows; row++, to += 4)
+    i32[to] = i32[all + row]!;
+  arena.release(mark);
+  return directory;
+}
+
+type Entries = NonNullable<BinnedRows['sparse']>;
+
+/** Gathers sparse rows. Each host first shifts the starts of its rows by the entries of the lower ranks. */
+async function gatherEntries(
+  arena: Arena,
+  comm: Communicator,
+  {
+    data,
+    rank,
+    starts,
+    entries,
+    usual,
+  }: Entries & { readonly data: Samples; readonly rank: number },
+): Promise<Entries> {
+  const rows = countLocalRows(data);
+  const local = arena.u32.subarray(starts / 4, starts / 4 + rows + 1);
+  const counts = await comm.allGather(local[rows]!);
+  const before = sumBy(counts.slice(0, rank), (count) => count);
+  for (let row = 0; row <= rows; row++) local[row]! += before;
+  // The last host adds the end of the last row.
+  const bytes = 4 * (rank === counts.length - 1 ? rows + 1 : rows);
+  return {
+    starts: await gatherArrays(arena, comm, { at: starts, bytes }),
+    entries: await gatherArrays(arena, comm, { at: entries, bytes: 4 * counts[rank]! }),
+    usual,
+  };
+}
+
+/** The binned rows of all hosts, given those of this one, stored column by column. All hosts must call this. */
+export async function replicateBins(
+  { host: { arena }, world }: Session,
+  data: Samples,
+  local: BinnedRows,
+): Promise<BinnedRows> {
+  if (world.size === 1) return local;
+  const [rows, { sparse }] = [countLocalRows(data), local];
+  return collective(world, 'bins', async (comm) => ({
+    ...local,
+    directory: await gatherLabels(arena, comm, data),
+    weights: await gatherArrays(arena, comm, { at: local.weights, bytes: 4 * rows }),
+    ...(sparse
+      ? { sparse: await gatherEntries(arena, comm, { ...sparse, data, rank: world.rank }) }
+      : {
+          bins: await gatherArrays(arena, comm, {
+            at: local.bins,
+            bytes: rows,
+            count: data.columns,
+          }),
+        }),
+  }));
+}

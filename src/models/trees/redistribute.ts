@@ -1,0 +1,162 @@
+// Moves rows between hosts, so that each has a contiguous range of a new row order. Trees need this for ranking groups,
+// which must not be split, and for validation rows, which follow all training rows. Only rows that change hosts travel.
+import { collective, type Communicator } from '../../base/collective.ts';
+import { concatArrays } from '../../base/concat.ts';
+import { limits } from '../../base/limits.ts';
+import { sumBy } from '../../base/lists.ts';
+import type { Range } from '../../base/ranges.ts';
+import { allocateRowValues } from '../../data/load/row-columns.ts';
+import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
+import { rowBytes } from '../../engine/dataset/rows/file-blocks.ts';
+import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { Session } from '../core/model.ts';
+import { localSamples } from '../core/parallel/rows.ts';
+import { takeSamples } from '../core/subset.ts';
+
+/** Rows, and numbers for each of them: its position in the new order, then its weight and offset if it has them. */
+type Batch = { readonly blocks: readonly SampleBlock[]; readonly numbers: readonly Float64Array[] };
+
+/** The rows without what is stored apart from their blocks. */
+function stripRowValues(data: Samples): Samples {
+  const { weights: _, offsets: __, groups: ___, targets: ____, rowNumbers: _____, ...rest } = data;
+  return localSamples(rest);
+}
+
+const pickNumbers = (numbers: Float64Array, rows: Int32Array) =>
+  Float64Array.from(rows, (row) => numbers[row]!);
+
+/** A block whose memory has moved by `shift` bytes. Addresses that its storage does not use stay 0. */
+function relocateBlock({ storage }: Samples, block: SampleBlock, shift: number): SampleBlock {
+  const move = (name: 'x' | 'rowStart' | 'index' | 'value') =>
+    (name === 'x') === (storage === 'csr') ? 0 : block[name] + shift;
+  return {
+    ...block,
+    ...(block.exact !== undefined && { exact: block.exact + shift }),
+    target: block.target + shift,
+    x: move('x'),
+    rowStart: move('rowStart'),
+    index: move('index'),
+    value: move('value'),
+  };
+}
+
+type Exchange = {
+  readonly arena: Arena;
+  readonly comm: Communicator;
+  readonly rank: number;
+  readonly data: Samples;
+  readonly numbers: Batch['numbers'];
+};
+
+/** Sends some rows to host `to`, and returns the batches that this host has received. */
+async function sendRows(
+  { arena, comm, rank, data, numbers }: Exchange,
+  rows: Int32Array,
+  to: number,
+): Promise<Batch[]> {
+  // The copy is contiguous in memory, so it travels as one array.
+  const mark = arena.mark();
+  const block = rows.length === 0 ? null : takeSamples(arena, data, rows).blocks[0]!;
+  const copy = arena.u8.slice(mark, arena.mark());
+  arena.release(mark);
+  const headers = await comm.allGather({ block, mark });
+  const copies = await comm.gather(copy, to);
+  const picked = concatArrays(
+    numbers.map((all) => pickNumbers(all, rows)),
+    Float64Array,
+  );
+  const values = await comm.gather(new Uint8Array(picked.buffer), to);
+  return headers.flatMap((header, from) => {
+    if (rank !== to || header.block === null) return [];
+    const at = arena.allocate(copies[from]!.length);
+    arena.u8.set(copies[from]!, at);
+    const [all, count] = [
+      new Float64Array(new Uint8Array(values[from]!).buffer),
+      header.block.rows,
+    ];
+    return {
+      blocks: [relocateBlock(data, header.block, at - header.mark)],
+      numbers: numbers.map((_, i) => all.subarray(i * count, (i + 1) * count)),
+    };
+  });
+}
+
+/** Sends every row that leaves this host, in messages of bounded size. Returns the rows that have arrived. */
+async function exchangeRows(exchange: Exchange, shards: readonly Range[], step: number) {
+  const {
+    comm,
+    rank,
+    numbers: [positions],
+  } = exchange;
+  const received: Batch[] = [];
+  for (const [to, { first, last }] of shards.entries()) {
+    const leaving: number[] = [];
+    if (to !== rank) positions!.forEach((at, row) => at >= first && at < last && leaving.push(row));
+    const maxRows = Math.max(...(await comm.allGather(leaving.length)));
+    for (let from = 0; from < maxRows; from += step) {
+      const rows = Int32Array.from(leaving.slice(from, from + step));
+      received.push(...(await sendRows(exchange, rows, to)));
+    }
+  }
+  return received;
+}
+
+/** With more runs of consecutive rows than this, the rows are copied instead of being sliced. */
+const slicesMax = 256;
+
+/** The blocks of the given rows, in their order. */
+function selectBlocks(arena: Arena, data: Samples, rows: Int32Array): readonly SampleBlock[] {
+  const runs: { first: number; last: number }[] = [];
+  for (const row of rows) {
+    const run = runs.at(-1);
+    if (run?.last === row) run.last += 1;
+    else if (runs.push({ first: row, last: row + 1 }) > slicesMax) {
+      return takeSamples(arena, data, rows).blocks;
+    }
+  }
+  return runs.flatMap((run) => sliceSamples(arena, data, run));
+}
+
+/**
+ * Reorders rows in memory. `positions`: where each row of this host goes. `shards`: the positions that each host gets.
+ * All hosts must call this.
+ */
+export async function redistributeRows(
+  { host: { arena }, world }: Session,
+  data: Samples,
+  { positions, shards }: { readonly positions: Float64Array; readonly shards: readonly Range[] },
+): Promise<Samples> {
+  const local = stripRowValues(data);
+  const { weights, offsets } = data;
+  const addresses = [weights?.at, offsets].filter((at) => at !== undefined);
+  const numbers = [
+    positions,
+    ...addresses.map((at) => arena.f64.slice(at / 8, at / 8 + local.rows)),
+  ];
+  const step = Math.ceil(limits.shuffleRoundBytes / rowBytes(data));
+  const received = await collective(world, 'rows', (comm) =>
+    exchangeRows({ arena, comm, rank: world.rank, data: local, numbers }, shards, step),
+  );
+  const batches = [{ blocks: local.blocks, numbers }, ...received];
+  const [all, ...values] = numbers.map((_, i) =>
+    concatArrays(
+      batches.map((batch) => batch.numbers[i]!),
+      Float64Array,
+    ),
+  );
+  const { first, last } = shards[world.rank]!;
+  const order = new Int32Array(last - first);
+  all!.forEach((at, row) => at >= first && at < last && (order[at - first] = row));
+  const blocks = batches.flatMap((batch) => batch.blocks);
+  const joined = { ...local, blocks, rows: sumBy(blocks, (block) => block.rows) };
+  const moved = values.map((list) => allocateRowValues(arena, pickNumbers(list, order)));
+  return {
+    ...local,
+    rows: data.rows,
+    first,
+    blocks: selectBlocks(arena, joined, order),
+    ...(weights && { weights: { ...weights, at: moved[0]! } }),
+    ...(offsets !== undefined && { offsets: moved.at(-1)! }),
+  };
+}
