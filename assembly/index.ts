@@ -17,7 +17,6 @@ export * from './linear/block';
 export * from './linear/phases';
 export * from './linear/lasso';
 export * from './linear/non-empty';
-export * from './linear/owners';
 export * from './linear/standardize';
 export * from './linear/sweep';
 export { mlr_gradient, mlr_evaluate, mlr_sgd_step, batch_columns } from './models/softmax';
@@ -33,6 +32,7 @@ export * from './logistic/ascent';
 export * from './logistic/cycle';
 export * from './logistic/violations';
 export * from './logistic/centre';
+export * from './logistic/fields';
 export { logistic_gram, gram_square, f32_widen } from './logistic/gram';
 export {
   margin_costs, margin_open, margin_ascent, margin_measure, weights_round, weights_narrow, weights_map,
@@ -82,6 +82,8 @@ export { parse_documents, parse_text } from './parse/text';
 export { text_bag, words_intern, word_documents, word_select } from './parse/words';
 export { parse_bags, bag_rows, bag_empty, i32_total } from './parse/bags';
 export { text_oddities } from './parse/text-flags';
+export { owners_mark, owners_count, owners_place, owners_renumber, owners_mask } from './wire/owners';
+export * from './wire/scatter';
 export * from './wire/marks';
 export * from './wire/collectives';
 export * from './wire/rows';

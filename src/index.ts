@@ -49,6 +49,11 @@ export type { Sums } from './models/custom/sums.ts';
 export { run, type ProgramModel, type ProgramOrModule, type RunOptions } from './apps/api/run.ts';
 export type { ProgramData } from './apps/api/program-data.ts';
 export { evenShards, type Collectives } from './engine/collectives/operations.ts';
+export {
+  sparseScratchBytes,
+  type SparsePart,
+  type SparsePattern,
+} from './engine/collectives/sparse-operations.ts';
 export { sumPartitions } from './engine/program/partition-sums.ts';
 export { stepwise, sumwise, type Ask, type Steps, type StepState } from './engine/program/steps.ts';
 export { walkPasses, type Passes } from './engine/program/passes.ts';

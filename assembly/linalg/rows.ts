@@ -12,18 +12,6 @@ export function rows_gather(count: i32, rowBytes: i32, rows: usize, base: usize,
   }
 }
 
-/** Adds a times row i of x to row rows[i] of y, for i < count. A row has `width` f64: one, or an even number. */
-export function f64_add_listed(count: i32, width: i32, a: f64, rows: usize, x: usize, y: usize): void {
-  const rowBytes = <usize>width << 3, factor = f64x2.splat(a);
-  for (const end = rows + (<usize>count << 2); rows < end; rows += 4, x += rowBytes) {
-    const to = y + <usize>load<u32>(rows) * rowBytes;
-    if (width == 1) store<f64>(to, load<f64>(to) + a * load<f64>(x));
-    else for (let k: usize = 0; k < rowBytes; k += 16) {
-      v128.store(to + k, f64x2.add(v128.load(to + k), f64x2.mul(factor, v128.load(x + k))));
-    }
-  }
-}
-
 /** Returns the smallest clocks[r] among the listed rows r outside [first, last), or 2^31 − 1 if all rows are inside. */
 export function rows_oldest(count: i32, rows: usize, clocks: usize, first: i32, last: i32): i32 {
   let oldest = i32.MAX_VALUE;

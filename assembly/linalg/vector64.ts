@@ -63,6 +63,13 @@ export function f64_xpay(n: i32, a: f64, x: usize, y: usize): void {
   }
 }
 
+/** Σ x[i] */
+export function f64_sum(n: i32, x: usize): f64 {
+  let sum: f64 = 0;
+  for (let i: usize = 0; i < <usize>n << 3; i += 8) sum += load<f64>(x + i);
+  return sum;
+}
+
 /** Σ |x[i]| */
 export function f64_sum_abs(n: i32, x: usize): f64 {
   let sum: f64 = 0;

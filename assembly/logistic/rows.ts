@@ -183,3 +183,20 @@ export function logistic_diagonal(
   }
   store<f64>(out + last, load<f64>(out + last) + sum);
 }
+
+/** out_j += Σ h_i x_ij², and Σ h_i x_ij to the vector at out + apart: the diagonal and the column means in one pass. */
+export function logistic_moments(
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, h: usize, out: usize, apart: usize, work: usize,
+): void {
+  const means = out + apart;
+  let sum: f64 = 0;
+  logistic_diagonal(storage, count, directory, d, scale, h, out, work);
+  for (let i = 0; i < count; i++, directory += 16, h += 8) {
+    const weight = load<f64>(h);
+    if (weight == 0) continue;
+    const n = loadPairs(storage, directory, d, scale, work);
+    addRow(n, pairColumns(storage, directory, work), pairValues(storage, directory, d, work), d, scale, weight, means);
+    sum += weight;
+  }
+  add(means + (<usize>d << 3), sum);
+}

@@ -1,4 +1,4 @@
-// assembly/linear/owners.ts: every used column has one owner among its users, and each partition knows it.
+// assembly/wire/owners.ts: every used column has one owner among its users, and each partition knows it.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { integers, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
@@ -32,36 +32,45 @@ onEveryBuild('owners of columns: counted, and placed by owner', (lab) => {
       lab.reset();
       const what = `${columns} columns, partition ${own} of ${partitions}`;
       const at = lab.input(marks);
-      const [taken, common] = [0, 1].map(() => lab.output(new Int32Array(partitions)));
+      const taken = lab.output(new Int32Array(partitions));
       // In two calls, as for long bitmaps.
       const half = words >> 1;
-      lab.kernels.owners_count(0, half, words, partitions, own, at, taken!, common!);
-      lab.kernels.owners_count(half, words, words, partitions, own, at, taken!, common!);
-      const lists = all.map((p) => (p === own ? [] : owned(p, own)));
+      lab.kernels.owners_count(0, half, words, partitions, own, at, taken);
+      lab.kernels.owners_count(half, words, words, partitions, own, at, taken);
       const counts = Int32Array.from(all, (p) => owned(own, p).length);
-      same(lab.i32(taken!, partitions), counts, what);
-      same(
-        lab.i32(common!, partitions),
-        Int32Array.from(lists, ({ length }) => length),
-        what,
-      );
+      same(lab.i32(taken, partitions), counts, what);
 
       const owners = [own, ...all.filter((p) => p !== own)];
       const placed = owners.flatMap((p) => owned(own, p));
       const findStart = (p: number) =>
         owners.slice(0, owners.indexOf(p)).reduce((sum, before) => sum + counts[before]!, 0);
-      const findListStart = (p: number) => counts[own]! + lists.slice(0, p).flat().length;
-      const [next, listed] = [findStart, findListStart].map((of) =>
-        lab.output(Int32Array.from(all, of)),
-      );
-      const ids = [...owned(own, own), ...lists.flat().map((j) => placed.indexOf(j))];
+      const next = lab.output(Int32Array.from(all, findStart));
+      const ids = owned(own, own);
       const [places, out] = [lab.output(placed.length * 4), lab.output(ids.length * 4)];
       const later = places + used[own]!.filter((j) => j < half * 32).length * 4;
-      lab.kernels.owners_place(0, half, words, partitions, own, at, next!, listed!, places, out);
-      lab.kernels.owners_place(half, words, words, partitions, own, at, next!, listed!, later, out);
+      lab.kernels.owners_place(0, half, words, partitions, own, at, next, places, out);
+      lab.kernels.owners_place(half, words, words, partitions, own, at, next, later, out);
       const wanted = Int32Array.from(used[own]!, (j) => placed.indexOf(j));
       same(lab.i32(places, placed.length), wanted, `${what}: places`);
       same(lab.i32(out, ids.length), Int32Array.from(ids), `${what}: ids`);
+
+      const indices = lab.output(Int32Array.from(used[own]!).reverse());
+      const [bitmap, before] = [lab.output(new Int32Array(words)), lab.output(words * 4)];
+      assert.is(lab.kernels.owners_mark(placed.length, columns, indices, bitmap), -1);
+      same(
+        lab.i32(bitmap, words),
+        marks.subarray(own * words, (own + 1) * words),
+        `${what}: marks`,
+      );
+      assert.is(lab.kernels.owners_mark(placed.length, used[own]!.at(-1) ?? 0, indices, bitmap), 0);
+      lab.kernels.occurring_count(words, bitmap, before);
+      lab.kernels.owners_renumber(placed.length, indices, bitmap, before, places);
+      same(lab.i32(indices, placed.length), wanted.reverse(), `${what}: renumbered`);
+
+      const mask = new Int32Array(words);
+      for (const j of ids) mask[j >> 5]! |= 1 << (j & 31);
+      lab.kernels.owners_mask(0, words, words, partitions, own, at, bitmap);
+      same(lab.i32(bitmap, words), mask, `${what}: mask`);
       lab.check(what);
     }
   }
@@ -69,7 +78,7 @@ onEveryBuild('owners of columns: counted, and placed by owner', (lab) => {
 
 onEveryBuild('owners of columns: columns that all use are dealt out evenly', (lab) => {
   const [marks, taken] = [lab.input(new Int32Array(4 * 8).fill(-1)), lab.output(new Int32Array(4))];
-  lab.kernels.owners_count(0, 8, 8, 4, 2, marks, taken, lab.output(new Int32Array(4)));
+  lab.kernels.owners_count(0, 8, 8, 4, 2, marks, taken);
   assert.equal([...lab.i32(taken, 4)], [64, 64, 64, 64]);
 });
 

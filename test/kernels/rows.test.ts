@@ -23,23 +23,6 @@ onEveryBuild('rows_oldest: the least clock of listed rows outside the own range'
   assert.is(oldest([], 0, 0), 0x7fff_ffff);
 });
 
-onEveryBuild('f64_add_listed: a multiple of row i is added to row rows[i]', (lab) => {
-  for (const width of [1, 2, 4, 20]) {
-    lab.reset();
-    const prng = createTestPrng(width);
-    const y = Float64Array.from(floats(width * 9, prng));
-    const x = Float64Array.from(floats(width * 4, prng));
-    const rows = Int32Array.of(7, 0, 3, 8);
-    const at = lab.output(y);
-    lab.kernels.f64_add_listed(4, width, 0.3, lab.input(rows), lab.input(x), at);
-    x.forEach(
-      (value, i) => (y[rows[Math.floor(i / width)]! * width + (i % width)]! += 0.3 * value),
-    );
-    assert.equal([...lab.f64(at, y.length)], [...y]);
-    lab.check(`4 × ${width}`);
-  }
-});
-
 onEveryBuild('rows_gather: row i of the result is row rows[i] of the table', (lab) => {
   for (const columns of rowFloats) {
     for (const count of [0, 1, 2, 7, 40]) {

@@ -6,13 +6,13 @@ import type { AllToAll, Gather, MemoryRange, Reduction, Shards } from './operati
 /** The operation that is being checked, the number of hosts, and the size of the host's memory. */
 export type CheckScope = { readonly name: string; readonly hosts: number; readonly bytes: number };
 
-const isCount = (value: number) => Number.isSafeInteger(value) && value >= 0;
+export const isCount = (value: number) => Number.isSafeInteger(value) && value >= 0;
 
-function refuse({ name }: CheckScope, rule: string, found: unknown): never {
+export function refuse({ name }: CheckScope, rule: string, found: unknown): never {
   throw new SystemError('ERR_PROGRAM', `${name}: ${rule}, got ${JSON.stringify(found)}`);
 }
 
-function checkRange(scope: CheckScope, what: string, { at, bytes }: MemoryRange): void {
+export function checkRange(scope: CheckScope, what: string, { at, bytes }: MemoryRange): void {
   if (isCount(at) && isCount(bytes) && at + bytes <= scope.bytes) return;
   const rule = `"${what}" must lie in the host's memory, such as in ctx.buffer(name)`;
   refuse(scope, rule, { at: typeof at === 'number' ? at : typeof at, bytes });

@@ -1,6 +1,7 @@
 // The collective operations that a push may request, as in MPI. Like `share`, they are queued. They run in order when
 // the push returns, directly between the hosts, and are complete on a host before its results reach `pull`.
 import { splitRange, type Range } from '../../base/ranges.ts';
+import type { SparseCollectives } from './sparse-operations.ts';
 
 export type ElementType = 'f32' | 'f64' | 'i32' | 'i64';
 
@@ -56,7 +57,7 @@ export type AllToAll = {
  * Collective operations, for programs with `schedule`. All workers of a clock must call the same ones in the same
  * order. On several hosts, every worker must have work in that clock.
  */
-export type Collectives = {
+export type Collectives = SparseCollectives & {
   /**
    * Sums a vector over all workers, and gives every host the sum.
    *

@@ -2,66 +2,17 @@
 // not grow with the number of partitions or hosts; and a program that misuses them gets an error, not a deadlock.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { compileKernels } from '../../../src/engine/memory/kernels.ts';
-import { defaultSendOptions } from '../../../src/engine/runtime/plan.ts';
-import { noFaults, type FaultPlan } from '../../../src/engine/simulator/faults.ts';
-import { SimulatedHost } from '../../../src/engine/simulator/simulated-host.ts';
-import { createVirtualNetwork } from '../../../src/engine/simulator/virtual-network.ts';
-import { VirtualTime } from '../../../src/engine/simulator/virtual-time.ts';
+import { noFaults } from '../../../src/engine/simulator/faults.ts';
 import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
-import { memoryBytesFor } from '../../helpers/simulated-memory.ts';
+import { createProgramSimulator } from '../../helpers/simulated-program.ts';
 import { program, type CollectivesOptions } from '../../programs/collectives-program.ts';
 
-const module = compileKernels('release');
-const pages = memoryBytesFor(3, 64 * 2 ** 20) / 65_536;
-const memories = Array.from(
-  { length: 8 },
-  () => new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true }),
+const { simulate, succeed } = createProgramSimulator<CollectivesOptions>(
+  'collectives-program',
+  program,
 );
-
-type Cluster = {
-  threads: readonly number[];
-  partitions?: number;
-  faults?: FaultPlan;
-  seed?: number;
-};
-
-function simulate(options: CollectivesOptions, cluster: Cluster) {
-  const { threads, partitions = 16, faults = noFaults, seed = 1 } = cluster;
-  const [time, size] = [new VirtualTime({ eventsMax: 1e6 }), threads.length];
-  const network = createVirtualNetwork({ size, seed, time, faults });
-  const hosts = threads.map(
-    (_, rank) =>
-      new SimulatedHost({
-        program,
-        module,
-        time,
-        request: request('collectives-program', options, { partitions }),
-        memory: memories[rank]!,
-        slowdowns: [],
-        place: { rank, size, run: 1, threads, sending: defaultSendOptions },
-        pushMs: (worker, clock) => 1 + ((seed + 3 * rank + 5 * worker + 7 * clock) % 11),
-      }),
-  );
-  const endpoints = hosts.map((host, rank) => network.open(rank, host));
-  hosts.forEach((host, rank) => host.start(endpoints[rank]!));
-  const findFault = () => hosts.find(({ fault }) => fault)?.fault;
-  time.runWhile(() => findFault() === undefined && !hosts.every(({ finished }) => finished));
-  const sent = endpoints.map((endpoint) =>
-    endpoint.statistics().reduce((sum, { bytesSent }) => sum + bytesSent, 0),
-  );
-  return { fault: findFault(), isFinished: hosts.every(({ finished }) => finished), sent };
-}
-
-function succeed(options: CollectivesOptions, cluster: Cluster): number {
-  const { fault, isFinished, sent } = simulate(options, cluster);
-  const plan = JSON.stringify({ options, cluster });
-  assert.is(fault?.message, undefined, `${fault?.message} ${plan}`);
-  assert.ok(isFinished, plan);
-  return Math.max(...sent);
-}
 
 test('every host gets the sum in tree order, on random clusters with broken connections', () => {
   for (let seed = 1; seed <= 40; seed++) {

@@ -11,6 +11,7 @@ import type { Step } from '../loop.ts';
 import type { ExchangeRequest } from '../messages.ts';
 import { listHostWorkers } from '../plan.ts';
 import { openBoard } from './board.ts';
+import { createSparseCalls } from './sparse-calls.ts';
 
 type Call = {
   /** Arguments that must be equal on all hosts. */
@@ -54,7 +55,8 @@ function createReserve(arena: Arena) {
   };
 }
 
-function createCalls({ arena, plan }: ActorContext, queue: Call[]): Collectives {
+function createCalls(actor: ActorContext, queue: Call[]): Collectives {
+  const { arena, plan } = actor;
   const [hosts, rank] = [plan.cluster?.size ?? 1, plan.cluster?.rank ?? 0];
   let received: readonly number[] = [];
   const begin = (name: string) => {
@@ -68,6 +70,10 @@ function createCalls({ arena, plan }: ActorContext, queue: Call[]): Collectives 
     return { resolved: { ...reduction, leaves }, shape, at: reduction.into };
   };
   return {
+    ...createSparseCalls(actor, {
+      begin,
+      enqueue: (shape, run) => queue.push({ shape, at: 0, run }),
+    }),
     allReduce(reduction) {
       checkReduction(begin('allReduce'), reduction);
       const { resolved, shape, at } = resolve(reduction);

@@ -1,49 +1,36 @@
-// Vectors over the columns of wide sparse rows, sharded over the hosts. A column belongs to one of the partitions
-// whose rows have it, so that columns of few rows hardly travel. Pieces of a partition (src/engine/memory/pieces.ts):
+// Vectors over the columns of wide sparse rows, sharded over the hosts by a sparse pattern
+// (src/engine/collectives/sparse-operations.ts). A column belongs to one of the partitions whose rows have it. A
+// partition has:
 //
-//   owned    all vectors, for the columns that belong to the partition
-//   seen     one vector, for all columns of the partition's rows, sorted by owner; the intercept is last
-//   summed   sums over the partition's rows, in the same order
-//   given    the sums of partitions on other hosts, for the own columns
+//   owned    all vectors, for the columns that belong to it
+//   seen     one vector, for all columns of its rows; the intercept is last
+//   summed   sums over its rows, in the same order
 //
 // A vector has one number for each column, or `width` numbers where a model has several outputs.
 //
-//   show   owned ─▶ seen of every partition          sum   summed of every partition, in their order ─▶ owned
-//
-// Several outputs mean a lot of traffic. So during the rounds of a dual ascent, which computes in f32, hosts send f32.
-// The values arrive in the second half of their f64 buffer, and are widened in place before use.
-//
-// Two hosts exchange only the columns that both use. Sums have the same bits on any number of hosts and threads.
-import { findPartIndex } from '../../../base/ranges.ts';
+//   all-gather   owned ─▶ seen of every partition          reduce-scatter   summed of every partition ─▶ owned
+import {
+  sparseScratchBytes,
+  type IndexList,
+  type PartitionGroup,
+  type SparsePattern,
+} from '../../../engine/collectives/sparse-operations.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { countOwnedColumns, inboxOffset, ownerOffset, type ShardContext } from './column-owners.ts';
-import { isInGroup, type VectorStore, type PartitionGroup } from './vector-ops.ts';
+import type { PushContext, Setup } from '../../../engine/program/program.ts';
+import type { VectorStore } from './vector-ops.ts';
 
-/** The columns that this partition owns and partition `peer` uses. A partition also has a link to itself. */
-type Link = {
-  readonly of: number;
-  readonly count: number;
-  /** Address of the columns' indices in the own vectors, i32. Unused in the self-link, which has all own columns. */
-  readonly list: number;
-  /**
-   * Address of the columns in `seen` of partition `peer`. If `peer` is on another host, this is a byte offset into that
-   * piece, and they are sent from `out`. That is where the sums of `peer` arrive, so these must be used before a `broadcast`.
-   */
-  readonly seen: number;
-  readonly out: number | undefined;
-  /** `sums`: address of the sums over the rows of `peer`. `stride`: bytes between vectors of sums. */
-  readonly sums: number;
-  readonly every: number;
-};
-
-/** Sums for partition `to` on another host. `from`: source address. `offset`: target in its piece `given`. */
-type OutgoingSums = {
-  readonly to: number;
-  readonly from: number;
-  readonly count: number;
-  readonly offset: number;
-  readonly stride: number;
-};
+/** The context of a push, whatever its program is. */
+type ShardContext = Pick<
+  PushContext<unknown, unknown>,
+  | 'buffer'
+  | 'createSparsePattern'
+  | 'data'
+  | 'kernels'
+  | 'pieces'
+  | 'poll'
+  | 'sparseAllGather'
+  | 'sparseReduceScatter'
+>;
 
 /** The columns of a partition's rows. */
 export type ColumnShard = {
@@ -51,15 +38,13 @@ export type ColumnShard = {
   readonly width: number;
   readonly own: number;
   readonly all: number;
-  /** Addresses of its pieces. `ids` holds the data's column index of each own column, i32. */
+  /** Addresses. `ids` holds the data's column index of each own column, i32, ascending. */
   readonly vectors: number;
   readonly seen: number;
   readonly summed: number;
   readonly ids: number;
-  readonly links: readonly Link[];
-  readonly outgoing: readonly OutgoingSums[];
-  /** True while `usedColumns` holds f32 values from other hosts that are not widened yet. */
-  readonly arrival: { isNarrow: boolean };
+  /** Bytes from one vector of sums to the next. */
+  readonly sumStride: number;
 };
 
 /**
@@ -67,20 +52,14 @@ export type ColumnShard = {
  * another name: older states are then refused.
  */
 export const ownedPieceName = 'owned';
-const pieceNames = [
-  ownedPieceName,
-  'numbers',
-  'entries',
-  'seen',
-  'summed',
-  'given',
-  'brought',
-  'chances',
-];
+const pieceNames = [ownedPieceName, 'entries', 'brought', 'chances'];
 export const declareShardPieces = (partitions: number): Readonly<Record<string, number>> =>
   Object.fromEntries(pieceNames.map((name) => [name, partitions]));
 
-/** Approximate bytes of the pieces that one of `hosts` has, for rows with this many nonzeros. */
+/** `vectors`: the number of own vectors. `sums`: the number of vectors of sums. */
+type ShardSizes = { readonly vectors: number; readonly sums: number; readonly width: number };
+
+/** Approximate bytes that the shards of one of `hosts` take, for rows with this many nonzeros. */
 export function estimateShardBytes(
   { columns, nonzeros }: Samples,
   {
@@ -98,221 +77,73 @@ export function estimateShardBytes(
   );
 }
 
-/** Gathers the listed columns of x into `out`. */
-function gather(
-  { kernels }: Pick<ShardContext, 'kernels'>,
-  width: number,
-  { count, list }: Pick<Link, 'count' | 'list'>,
-  x: number,
-  out: number,
-): void {
-  if (width === 1) kernels.f64_gather(count, list, x, out);
-  else kernels.rows_gather(count, width * 8, list, x, out);
+/** Bytes of scratch for `createColumnPattern`: 2 for each column, with 16 partitions. */
+export const patternScratchBytes = ({
+  data,
+  partitions,
+}: Pick<Setup<unknown>, 'data' | 'partitions'>) =>
+  sparseScratchBytes((data as Samples).columns, partitions);
+
+/** A partition's rows: the address of their row index (assembly/data.ts), and their count. */
+type Rows = { readonly partition: number; readonly directory: number; readonly count: number };
+
+/** Rows per kernel call: about a millisecond of work. */
+const chunkRows = 1 << 12;
+
+/** Points the row index at a copy of the column indices, the piece `entries`. So the data is never modified. */
+function copyEntries(ctx: ShardContext, { partition, directory, count }: Rows): IndexList {
+  const { kernels } = ctx;
+  const entries = kernels.directory_entries(count, directory);
+  const at = ctx.pieces('entries').make(partition, entries * 4);
+  for (let first = 0, out = at; first < count; first += chunkRows) {
+    ctx.poll();
+    const rows = Math.min(chunkRows, count - first);
+    kernels.directory_gather(rows, directory + first * 16, out);
+    out += kernels.directory_entries(rows, directory + first * 16) * 4;
+  }
+  return { at, count: entries };
 }
 
-type ShardSizes = { readonly vectors: number; readonly sums: number; readonly width: number };
-
-/**
- * Allocates a partition's pieces. All hosts must have the counts. `vectors` is the number of own vectors, `sums` the
- * number of vectors of sums.
- */
-export function allocateShard(
+/** Requests the pattern of a worker's partitions. From the next push on, their entries index `seen` and `summed`. */
+export const createColumnPattern = (
   ctx: ShardContext,
-  partition: number,
-  { vectors, sums, width }: ShardSizes,
-): ColumnShard {
-  const others = Array.from({ length: ctx.partitions }, (_, p) => p).filter((p) => p !== partition);
-  const common = others.map((p) => countOwnedColumns(ctx, p, partition));
-  const shared = common.reduce((sum, count) => sum + count, 0);
-  const inboxColumns = ctx.hosts.length === 1 ? 0 : shared;
-  const own = countOwnedColumns(ctx, partition, partition);
-  const all = ownerOffset(ctx, partition, ctx.partitions);
-  const allocate = (name: string, columns: number) =>
-    ctx.pieces(name).make(partition, columns * width * 8);
-  allocate('given', sums * inboxColumns);
-  return {
+  partitions: readonly Rows[],
+  spec: Omit<ShardSizes, 'vectors'> & { groups: readonly PartitionGroup[]; scratch: number },
+): SparsePattern =>
+  ctx.createSparsePattern({
+    length: (ctx.data as Samples).columns,
+    indices: partitions.map((rows) => copyEntries(ctx, rows)),
+    width: spec.width,
+    vectors: spec.sums,
+    spare: 1,
+    groups: spec.groups,
+    scratch: spec.scratch,
+  });
+
+/** Allocates the own vectors of a worker's partitions. */
+export const allocateShards = (
+  ctx: ShardContext,
+  { parts }: SparsePattern,
+  { vectors, width }: Omit<ShardSizes, 'sums'>,
+): readonly ColumnShard[] =>
+  parts.map(({ partition, used, owned, ownedIndices, values, terms, termStride }) => ({
     partition,
     width,
-    own,
-    all,
-    ids: ctx.pieces('numbers').at(partition),
-    vectors: allocate(ownedPieceName, vectors * (own + 1)),
-    seen: allocate('seen', all + 1),
-    summed: allocate('summed', sums * (all + 1)),
-    links: [],
-    outgoing: [],
-    arrival: { isNarrow: false },
-  };
-}
-
-/** Links a partition to the other partitions' pieces. All pieces must be allocated. */
-export function linkShard(ctx: ShardContext, columns: ColumnShard): ColumnShard {
-  const { partition, width, own, all, ids, seen, summed } = columns;
-  const { partitions } = ctx;
-  const bytes = width * 8;
-  const [seenPieces, summedPieces] = [ctx.pieces('seen'), ctx.pieces('summed')];
-  const inbox = ctx.pieces('given').at(partition);
-  const links: Link[] = [];
-  const outgoing: OutgoingSums[] = [];
-  let list = ids + own * 4;
-  for (let peer = 0; peer < partitions; peer++) {
-    const count = countOwnedColumns(ctx, peer, partition);
-    if (peer === partition) {
-      // The self-link goes first: `addSums` copies its sums, then adds the other links' sums.
-      links.unshift({
-        of: peer,
-        count,
-        list: 0,
-        seen,
-        out: undefined,
-        sums: summed,
-        every: (all + 1) * bytes,
-      });
-      continue;
-    }
-    const isLocal = seenPieces.has(peer);
-    const first = ownerOffset(ctx, peer, partition) * bytes;
-    const before = inboxOffset(ctx, partition, peer) * bytes;
-    if (count > 0) {
-      links.push({
-        of: peer,
-        count,
-        list,
-        seen: isLocal ? seenPieces.at(peer) + first : first,
-        out: isLocal ? undefined : inbox + before,
-        sums: isLocal ? summedPieces.at(peer) + first : inbox + before,
-        every:
-          (isLocal
-            ? ownerOffset(ctx, peer, partitions) + 1
-            : inboxOffset(ctx, partition, partitions)) * bytes,
-      });
-    }
-    list += count * 4;
-    const outgoingCount = countOwnedColumns(ctx, partition, peer);
-    if (isLocal || outgoingCount === 0) continue;
-    outgoing.push({
-      to: peer,
-      from: summed + ownerOffset(ctx, partition, peer) * bytes,
-      count: outgoingCount,
-      offset: inboxOffset(ctx, peer, partition) * bytes,
-      stride: inboxOffset(ctx, peer, partitions) * bytes,
-    });
-  }
-  return { ...columns, links, outgoing };
-}
-
-/** Sends the sums over a partition's rows to the owners of the columns on other hosts. */
-export function sendSums(
-  ctx: ShardContext,
-  { all, width, outgoing }: ColumnShard,
-  { sums, isTurn }: { readonly sums: number; readonly isTurn: boolean },
-): void {
-  for (const { to, from, count, offset, stride } of outgoing) {
-    const worker = findPartIndex(ctx.partitions, ctx.workers, to);
-    for (let i = 0; i < sums; i++) {
-      const at = from + i * (all + 1) * width * 8;
-      const into = { name: 'given', piece: to, first: offset + i * stride };
-      sendColumns(ctx, worker, { at, cells: count * width, isNarrow: isTurn && width > 1 }, into);
-    }
-  }
-}
-
-type CellRange = { readonly at: number; readonly cells: number; readonly isNarrow: boolean };
-
-/** Sends f64 values. With `isNarrow`, sends them as f32, to the second half of the destination. */
-function sendColumns(
-  ctx: ShardContext,
-  worker: number,
-  { at, cells, isNarrow }: CellRange,
-  into: Parameters<ShardContext['send']>[2] & { readonly first: number },
-): void {
-  if (!isNarrow) return ctx.send(worker, { at, bytes: cells * 8 }, into);
-  ctx.kernels.weights_narrow(1, cells, 0, at, 0, at);
-  ctx.send(worker, { at, bytes: cells * 4 }, { ...into, first: into.first + cells * 4 });
-}
-
-/** Widens the f32 values that other hosts sent to `seen`. Call it before the rows read `seen`. */
-export function widenReceived(
-  ctx: ShardContext,
-  { width, seen, summed, outgoing, arrival }: ColumnShard,
-): void {
-  if (!arrival.isNarrow) return;
-  arrival.isNarrow = false;
-  for (const { from, count } of outgoing) {
-    const at = seen + from - summed;
-    ctx.kernels.f32_widen(count * width, at + count * width * 4, at);
-  }
-}
-
-/**
- * Adds `factor` × the sums with index `part` to x: first this partition's sums, then the others' in order. Without a
- * turn, this partition's sums overwrite x.
- */
-function addSums(
-  ctx: ShardContext,
-  { partition, width, links }: ColumnShard,
-  { factor, x, part, turn }: { factor: number; x: number; part: number; turn?: PartitionGroup },
-): void {
-  const { kernels, arena } = ctx;
-  const isNarrow = width > 1 && turn !== undefined;
-  for (const link of links) {
-    const { of, sums, every, out } = link;
-    if (!isInGroup(turn, of)) continue;
-    const [from, cells] = [sums + part * every, link.count * width];
-    if (isNarrow && out !== undefined) kernels.f32_widen(cells, from + cells * 4, from);
-    if (of === partition && turn === undefined) {
-      arena.copy(x, from, cells * 8);
-    } else if (of === partition) kernels.f64_axpy(cells, factor, from, x);
-    else kernels.f64_add_listed(link.count, width, factor, link.list, from, x);
-  }
-}
-
-/** Copies the own columns of x to `seen` of every partition that uses them. */
-function broadcastOwned(
-  ctx: ShardContext,
-  columns: ColumnShard,
-  x: number,
-  turn?: PartitionGroup,
-): void {
-  const { partition, width, links, arrival } = columns;
-  const isNarrow = width > 1 && turn !== undefined;
-  if (isInGroup(turn, partition)) arrival.isNarrow = isNarrow;
-  for (const link of links) {
-    const { of, seen, out } = link;
-    if (!isInGroup(turn, of)) continue;
-    const cells = link.count * width;
-    if (of === partition) {
-      ctx.arena.copy(seen, x, cells * 8);
-      continue;
-    }
-    gather(ctx, width, link, x, out ?? seen);
-    if (out === undefined) continue;
-    const worker = findPartIndex(ctx.partitions, ctx.workers, of);
-    const into = { name: 'seen', piece: of, first: seen };
-    sendColumns(ctx, worker, { at: out, cells, isNarrow }, into);
-  }
-}
+    own: owned,
+    all: used,
+    ids: ownedIndices,
+    vectors: ctx.pieces(ownedPieceName).make(partition, vectors * (owned + 1) * width * 8),
+    seen: values,
+    summed: terms,
+    sumStride: termStride,
+  }));
 
 /** The vectors of a partition's owned columns, by name. */
 export function createShardStore(
-  ctx: ShardContext,
-  columns: ColumnShard,
+  { width, own, vectors }: ColumnShard,
   names: readonly string[],
 ): VectorStore {
-  const { width, own, vectors } = columns;
   const cells = own * width;
-  const bytes = (cells + width) * 8;
-  return {
-    columns: cells,
-    all: cells,
-    width,
-    at: (vector) => vectors + names.indexOf(vector) * bytes,
-    sum(count, x) {
-      for (let part = 0; part < count; part++) {
-        addSums(ctx, columns, { factor: 1, x: x + part * bytes, part });
-      }
-    },
-    add: (factor, x, turn) => addSums(ctx, columns, { factor, x, part: 0, turn }),
-    broadcast: (x, turn) => broadcastOwned(ctx, columns, x, turn),
-  };
+  const at = (vector: string) => vectors + names.indexOf(vector) * (cells + width) * 8;
+  return { columns: cells, all: cells, width, at };
 }

@@ -2,13 +2,9 @@
 // workers of all hosts (sharded-vectors.ts). Sums go back to the scheduler.
 //
 //   ['f64_axpy', 'columns', l2, 'search', 'curved'], ['f64_dot', 'all', 'search', 'curved']
+import type { PartitionGroup } from '../../../engine/collectives/sparse-operations.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Kernels } from '../../../engine/memory/signatures.ts';
-
-/** Every n-th partition, from `first` on. */
-export type PartitionGroup = { readonly first: number; readonly stride: number };
-export const isInGroup = (group: PartitionGroup | undefined, partition: number): boolean =>
-  group === undefined || partition % group.stride === group.first;
 
 /** A kernel call: its name, its range (`all` includes the intercept), and its remaining arguments. */
 type KernelCall = readonly [
@@ -25,11 +21,7 @@ export type VectorOp =
   /** Sets the cells of the intercepts, or returns them. */
   | readonly ['put', vector: string, value: number | readonly number[]]
   | readonly ['get', vector: string]
-  /** Sets `count` consecutive vectors, starting with `vector`, to the totals of all partitions' partial sums. */
-  | readonly ['sum', count: number, vector: string]
-  /** Adds `factor` × the partial sums of the partitions in `group` to `vector`. */
-  | readonly ['add', factor: number, vector: string, turn: PartitionGroup]
-  /** Sends the vector to all partitions, or only to those in `group`. */
+  /** Sends the vector to all partitions, or only to those of `turn`. Later operations of a list must not change it. */
   | readonly ['show', vector: string, turn?: PartitionGroup];
 
 /** Vectors over some of the columns, each followed by cells for the intercepts. */
@@ -40,9 +32,8 @@ export type VectorStore = {
   readonly all: number;
   readonly width: number;
   at(vector: string): number;
-  sum(count: number, x: number): void;
-  add(factor: number, x: number, group: PartitionGroup): void;
-  broadcast(x: number, group?: PartitionGroup): void;
+  /** Absent for a shard: a worker sends all its shards at once. */
+  broadcast?(x: number): void;
 };
 
 type KernelContext = { readonly arena: Arena; readonly kernels: Kernels };
@@ -80,14 +71,8 @@ export function runVectorOps(
       case 'get':
         results.push(...arena.f64.subarray(interceptIndex(op[1]), interceptIndex(op[1]) + width));
         break;
-      case 'sum':
-        store.sum(op[1], at(op[2]));
-        break;
-      case 'add':
-        store.add(op[1], at(op[2]), op[3]);
-        break;
       case 'show':
-        store.broadcast(at(op[1]), op[2]);
+        store.broadcast?.(at(op[1]));
         break;
     }
   }

@@ -11,21 +11,22 @@
 // its w. The intercept is treated as a constant feature of value B. Its L2 penalty pulls towards a moving centre
 // (method of multipliers), so at convergence the intercept is not penalized.
 import { createPrng } from '../../../../base/prng.ts';
+import type { PartitionGroup } from '../../../../engine/collectives/sparse-operations.ts';
 import { chooseInterceptScale, planMerges } from '../../shared/replicas.ts';
 import {
   cell,
-  runOnPartitions,
   isMarginLoss,
   isSharded,
   countReplicas,
   getShape,
+  usesDualAscent,
   type Phases,
   type Scheduler,
 } from './layout.ts';
 import type { VectorOp } from '../../shared/vector-ops.ts';
 import { sumCell } from '../../shared/sums.ts';
 import { currentMachine, getPenalties, type Ascent, type Solver } from './state.ts';
-import { viewIntercepts, applyOps } from './vectors.ts';
+import { viewIntercepts, applyOps, runAndReduce } from './vectors.ts';
 
 /** The stall test skips this many first passes, which start from uninformed duals. */
 const warmupPasses = 3;
@@ -56,6 +57,19 @@ const expandPerIntercept = (value: Ascent['centre'], count: number): readonly nu
  */
 const minSoftmaxRounds = 3;
 
+/** Number of turns in a round. */
+function countTurns(ctx: Scheduler): number {
+  const { data } = getShape(ctx);
+  const replicas = isMarginLoss(ctx.options.loss) ? marginReplicas : countReplicas(data);
+  return Math.max(1, Math.floor(ctx.partitions / replicas));
+}
+
+/** The groups of partitions that take turns; none without an ascent. */
+export function listTurnGroups(ctx: Scheduler): readonly PartitionGroup[] {
+  const stride = usesDualAscent(ctx) ? countTurns(ctx) : 0;
+  return Array.from({ length: stride }, (_, first) => ({ first, stride }));
+}
+
 /** The turns of a pass. Each turn is a set of partitions that ascend at the same time. */
 function planTurns({ seed, options }: Scheduler, pass: number, rounds: number, stride: number) {
   const prng = createPrng(seed, pass);
@@ -74,8 +88,7 @@ function* runAscentPass(solver: Solver, l2: number, pass: number, boost: number)
   const { ctx, c0, c1 } = solver;
   const { data, n } = getShape(ctx);
   const { partitions } = ctx;
-  const replicas = isMarginLoss(ctx.options.loss) ? marginReplicas : countReplicas(data);
-  const every = Math.max(1, Math.floor(partitions / replicas));
+  const every = countTurns(ctx);
   const { rounds: merges, sigma } = planMerges(n, Math.ceil(partitions / every));
   const minRounds = ctx.options.classes === undefined ? 1 : minSoftmaxRounds;
   // With sharded vectors, a round visits all columns and sends the shared ones. So the number of rounds is capped at
@@ -96,9 +109,9 @@ function* runAscentPass(solver: Solver, l2: number, pass: number, boost: number)
   const turns = planTurns(ctx, pass, rounds, every);
   yield* applyOps(ctx, ['show', 'w', turns[0]!.turn]);
   for (const [step, slot] of turns.entries()) {
-    yield* runOnPartitions(ctx, { kind: 'round', ...roundArgs, ...slot });
     const next: VectorOp[] = step + 1 < turns.length ? [['show', 'w', turns[step + 1]!.turn]] : [];
-    yield* applyOps(ctx, ['add', 1 / sigma, 'w', slot.turn], ...next);
+    const target = { vector: 'w', turn: { group: slot.turn, factor: 1 / sigma } };
+    yield* runAndReduce(ctx, { kind: 'round', ...roundArgs, ...slot }, target, ...next);
   }
   const [squares = 0] = yield* applyOps(ctx, ['f64_dot', 'columns', 'w', 'w']);
   return squares;

@@ -1,4 +1,5 @@
 // Shapes and shared buffers of the Newton solver, which serves logistic regression and other smooth losses.
+import type { PartitionGroup } from '../../../../engine/collectives/sparse-operations.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { rowIndexBytes } from '../../../../engine/dataset/rows/blocks.ts';
 import type {
@@ -15,8 +16,8 @@ import type { LambdaOptions } from '../../shared/lambdas.ts';
 import type { InitialWeights } from '../../../core/warm-start-checks.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import { defineResultTable } from '../../shared/results.ts';
-import { listOwnershipBuffers } from '../../shared/column-owners.ts';
-import type { VectorOp, PartitionGroup } from '../../shared/vector-ops.ts';
+import { patternScratchBytes } from '../../shared/sharded-vectors.ts';
+import type { VectorOp } from '../../shared/vector-ops.ts';
 import { sumsRecordBytes } from '../../shared/sums.ts';
 import {
   onEveryPartition,
@@ -92,10 +93,7 @@ export type SweepParams = {
 export type Phase =
   | {
       readonly kind:
-        | 'open'
-        | 'share'
         | 'make'
-        | 'link'
         | 'product'
         | 'diagonal'
         | 'means'
@@ -106,6 +104,8 @@ export type Phase =
         | 'number'
         | 'move';
     }
+  /** `groups`: the turns of an ascent. */
+  | { readonly kind: 'open'; readonly groups: readonly PartitionGroup[] }
   | { readonly kind: 'steps'; readonly steps: readonly VectorOp[] }
   | ({ readonly kind: 'begin' | 'take' } & MachineRef)
   | ({ readonly kind: 'bring'; readonly partitions: readonly number[] } & MachineRef)
@@ -114,15 +114,25 @@ export type Phase =
   | ({ readonly kind: 'pick' } & PickLimits)
   | ({ readonly kind: 'cycles' } & SweepParams)
   | ({ readonly kind: 'round' } & Round);
-export type Work = PartitionTask<Phase>;
+
+/** What becomes of the `count` vectors that each partition computes in a phase (exchange.ts). */
+export type Reduction = {
+  readonly count: number;
+  /** Their sums replace this vector and the next ones. */
+  readonly vector: string;
+  /** For a turn of an ascent: `factor` × the sum over the partitions of `group` is added to the vector instead. */
+  readonly turn?: { readonly group: PartitionGroup; readonly factor: number };
+};
+type Request = Phase & { readonly reduction?: Reduction };
+export type Work = PartitionTask<Request>;
 /** A worker's reply: for `steps` the kernels' return values, by partition; for `sweepLimits` the number of sweeps. */
 export type WorkerReply = readonly (readonly number[])[];
 export type Scheduler = ScheduleContext<NewtonOptions, StepState<Work, WorkerReply>>;
 export type Phases<T> = ScheduleSteps<Work, WorkerReply, T>;
 
 /** Runs a phase over all partitions; returns the workers' replies. */
-export const runOnPartitions = (ctx: Scheduler, phase: Phase) =>
-  onEveryPartition<Phase, WorkerReply>(ctx, phase);
+export const runOnPartitions = (ctx: Scheduler, phase: Request) =>
+  onEveryPartition<Request, WorkerReply>(ctx, phase);
 
 /** f64 cells of one partition's record in `sums`. */
 export const cell = {
@@ -241,6 +251,16 @@ export function getShape(ctx: SizeContext) {
   return { data, n, d, width, last, length, bytes: 8 * length };
 }
 
+/** True if the scheduler's vectors are so long that hosts add up their partitions' sums before they send them. */
+export const hasLongVectors = (setup: SizeContext): boolean =>
+  getShape(setup).last >= maxNarrowColumns;
+
+/** Number of columns that a partition owns, if vectors are sharded. */
+export const countOwnedColumns = (
+  { arena, buffer }: Pick<Context<unknown>, 'arena' | 'buffer'>,
+  partition: number,
+): number => arena.i32[buffer('counts') / 4 + partition]!;
+
 /** Number of gradients that a partition sums. With an intercept, the certificate needs one for each of two classes. */
 export const countGradients = ({
   intercept,
@@ -273,7 +293,10 @@ export type Vectors = Readonly<Record<(typeof vectorNames)[number], number>>;
 /** Vectors that a softmax does not need: its curvature does not depend on earlier weights. */
 const unusedBySoftmax: ReadonlySet<string> = new Set(['before', 'positive', 'free']);
 /** Names of the vectors, and how many of them outlive a pass. */
-export function listVectorNames({ classes }: Pick<NewtonOptions, 'classes'>) {
+export function listVectorNames({ classes }: Pick<NewtonOptions, 'classes'>): {
+  readonly names: readonly string[];
+  readonly persistent: number;
+} {
   if (classes === undefined) return { names: vectorNames, persistent: persistentVectors };
   return {
     names: vectorNames.filter((name) => !unusedBySoftmax.has(name)),
@@ -316,7 +339,6 @@ export function listNewtonBuffers(setup: Setup<NewtonOptions>): readonly BufferS
   const { alpha, path, classes, machines = 1, loss } = options;
   const k = maxHessianSize(setup);
   const sharded = isSharded(setup);
-  const { marks, counts } = listOwnershipBuffers(setup);
   return [
     { name: 'directory', bytes: rowIndexBytes(data) },
     // Scores, and curvatures.
@@ -342,8 +364,9 @@ export function listNewtonBuffers(setup: Setup<NewtonOptions>): readonly BufferS
     { name: 'picks', bytes: sharded && alpha > 0 ? partitions * picksBytes : 0 },
     { name: 'block', bytes: alpha > 0 ? blockBytes(k) + 4 * gramStride(k) * 8 : 0 },
     { name: 'vectors', bytes: listVectorNames(options).names.length * bytes },
-    counts,
-    { name: 'out', bytes: Math.max(outBytes(setup), sharded ? marks.bytes : 0) },
+    { name: 'counts', bytes: partitions * 4 },
+    // Until the first weights are written, this is the scratch of the sparse pattern.
+    { name: 'out', bytes: Math.max(outBytes(setup), sharded ? patternScratchBytes(setup) : 0) },
     { name: 'results', bytes: results.rowBytes },
     { name: 'facts', bytes: Math.max(machines, path) * solutionRecords.rowBytes },
   ];

@@ -150,11 +150,7 @@ export function* pickSharded(
 
 /** Addresses of a partition's vectors, its section, and its list of picked features. */
 function locatePicks(ctx: Push, p: number) {
-  const place = createShardStore(
-    ctx,
-    ctx.state.columns.get(p)!,
-    listVectorNames(ctx.options).names,
-  );
+  const place = createShardStore(ctx.state.columns.get(p)!, listVectorNames(ctx.options).names);
   return { place, line: sectionIndex(ctx, p), list: place.at('free') / 4 };
 }
 

@@ -20,10 +20,9 @@ import { defineProgram } from '../../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../../engine/program/steps.ts';
 import { columnsScratchBytes } from '../../shared/columns.ts';
 import { listLambdas } from '../../shared/lambdas.ts';
-import { countOwnedColumns, listOwnershipBuffers } from '../../shared/column-owners.ts';
 import { ownedPieceName, declareShardPieces } from '../../shared/sharded-vectors.ts';
 import type { VectorOp } from '../../shared/vector-ops.ts';
-import { ascend, createAscent } from './ascent.ts';
+import { ascend, createAscent, listTurnGroups } from './ascent.ts';
 import { computeBlockDirection } from './block.ts';
 import { computeGap, roundWeights } from './certificate.ts';
 import { probabilityBytes } from './softmax-ascent.ts';
@@ -35,6 +34,7 @@ import {
   balanceBytes,
   canSweep,
   cell,
+  countOwnedColumns,
   runOnPartitions,
   solutionRecords,
   isMarginLoss,
@@ -305,16 +305,11 @@ function writeResults(ctx: Scheduler, { found, exhausted, passes }: State): void
 
 /** Opens the rows, and their columns if vectors are sharded. */
 function* openData(ctx: Scheduler): Phases<void> {
-  yield* runOnPartitions(ctx, { kind: 'open' });
+  yield* runOnPartitions(ctx, { kind: 'open', groups: listTurnGroups(ctx) });
   if (!isSharded(ctx)) return;
-  const { marks, counts } = listOwnershipBuffers(ctx);
-  ctx.share(marks.name, 0, marks.bytes);
-  yield* runOnPartitions(ctx, { kind: 'share' });
   // Zero the output: a column that occurs in no row has no owner to write its weight.
   ctx.arena.wipe(ctx.buffer('out'), outBytes(ctx));
-  ctx.share(counts.name, 0, counts.bytes);
   yield* runOnPartitions(ctx, { kind: 'make' });
-  yield* runOnPartitions(ctx, { kind: 'link' });
 }
 
 /** Resumes from a saved state. */
@@ -336,7 +331,7 @@ function describeShardedState(ctx: Scheduler, { ascent }: State): ShardedState |
   const hasDuals = ascent !== undefined && isSoftmax(ctx);
   return {
     sizes: {
-      [ownedPieceName]: perPartition((p) => (countOwnedColumns(ctx, p, p) + 1) * columnBytes),
+      [ownedPieceName]: perPartition((p) => (countOwnedColumns(ctx, p) + 1) * columnBytes),
       ...(hasDuals && { chances: perPartition((p) => probabilityBytes(ctx, p)) }),
     },
     home: (partition) => findPartIndex(partitions, workers, partition),

@@ -1,40 +1,31 @@
 // Arithmetic on vectors over the features (shared/vector-ops.ts). The scheduler holds the vectors. For wide sparse
 // rows they may be sharded over the partitions (shared/sharded-vectors.ts); the scheduler then holds only the intercepts.
-import {
-  runVectorOps,
-  isInGroup,
-  type VectorStore,
-  type VectorOp,
-} from '../../shared/vector-ops.ts';
+import { isInGroup } from '../../../../engine/collectives/sparse-operations.ts';
+import { runVectorOps, type VectorStore, type VectorOp } from '../../shared/vector-ops.ts';
 import {
   runOnPartitions,
+  hasLongVectors,
   isSharded,
   listVectorNames,
   getShape,
   type Phase,
   type Phases,
+  type Reduction,
   type Scheduler,
 } from './layout.ts';
 
 function createSchedulerStore(ctx: Scheduler): VectorStore {
-  const { arena, kernels, partitions } = ctx;
+  const { arena } = ctx;
   const { width, last, length, bytes } = getShape(ctx);
-  const names: readonly string[] = listVectorNames(ctx.options).names;
+  const { names } = listVectorNames(ctx.options);
   const first = ctx.buffer('vectors');
-  const [vector, parts] = [ctx.buffer('vector'), ctx.buffer('parts')];
   return {
     columns: last,
     all: length,
     width,
     at: (name) => first + names.indexOf(name) * bytes,
-    sum: (count, x) => void kernels.f64_sum_parts(count * length, partitions, parts, x),
-    add(factor, x, group) {
-      for (let p = 0; p < partitions; p++) {
-        if (isInGroup(group, p)) kernels.f64_axpy(length, factor, parts + p * bytes, x);
-      }
-    },
     broadcast(x) {
-      arena.copy(vector, x, bytes);
+      arena.copy(ctx.buffer('vector'), x, bytes);
       ctx.share('vector', 0, bytes);
     },
   };
@@ -79,16 +70,33 @@ export function* computeMaxAbs(
   return Math.max(...results.flat());
 }
 
-/**
- * Runs a phase in which each partition computes `count` partial sums of vectors. Stores the totals in `vector` and the
- * vectors after it, then runs `steps`.
- */
+/** The scheduler's part of a reduction. The workers have summed long vectors, and the shards (exchange.ts). */
+function finishReduction(ctx: Scheduler, { vector, count, turn }: Reduction): void {
+  const { kernels, partitions } = ctx;
+  const { length, bytes } = getShape(ctx);
+  const { at } = createSchedulerStore(ctx);
+  const parts = ctx.buffer('parts');
+  if (hasLongVectors(ctx)) {
+    if (turn !== undefined) kernels.f64_axpy(length, turn.factor, at('curved'), at(vector));
+  } else if (turn === undefined)
+    kernels.f64_sum_parts(count * length, partitions, parts, at(vector));
+  else {
+    for (let p = 0; p < partitions; p++) {
+      if (isInGroup(turn.group, p))
+        kernels.f64_axpy(length, turn.factor, parts + p * bytes, at(vector));
+    }
+  }
+}
+
+/** Runs a phase in which each partition computes partial sums of vectors, adds them up, and then runs `steps`. */
 export function* runAndReduce(
   ctx: Scheduler,
   phase: Phase,
-  { count = 1, vector }: { readonly count?: number; readonly vector: string },
+  target: Omit<Reduction, 'count'> & { readonly count?: number },
   ...steps: readonly VectorOp[]
 ): Phases<readonly number[]> {
-  yield* runOnPartitions(ctx, phase);
-  return yield* applyOps(ctx, ['sum', count, vector], ...steps);
+  const reduction = { count: 1, ...target };
+  yield* runOnPartitions(ctx, { ...phase, reduction });
+  finishReduction(ctx, reduction);
+  return steps.length === 0 ? [] : yield* applyOps(ctx, ...steps);
 }

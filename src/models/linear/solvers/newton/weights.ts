@@ -4,9 +4,9 @@
 //   first model, on every host ── take ──▶ own w ── bring ──▶ `out`, on the scheduler's host
 import { findPartIndex } from '../../../../base/ranges.ts';
 import type { PushContext } from '../../../../engine/program/program.ts';
-import { countOwnedColumns } from '../../shared/column-owners.ts';
 import { createShardStore, type ColumnShard } from '../../shared/sharded-vectors.ts';
 import {
+  countOwnedColumns,
   runOnPartitions,
   isSharded,
   listVectorNames,
@@ -26,7 +26,7 @@ type AnyContext = Push | Scheduler;
 type Vector = { readonly count: number; readonly w: number; readonly scratch: number };
 
 function locateOwnedVector(ctx: Push, columns: ColumnShard): Vector {
-  const { at } = createShardStore(ctx, columns, listVectorNames(ctx.options).names);
+  const { at } = createShardStore(columns, listVectorNames(ctx.options).names);
   return { count: columns.own, w: at('w'), scratch: at('curved') };
 }
 
@@ -107,7 +107,7 @@ export function* writeWeights(solver: Solver): Phases<void> {
   const first = ctx.buffer('out') + ((d - last) * width * machines + machine) * 4;
   ctx.kernels.weights_narrow(length, 1, 8, v.w, machines * 4, first);
   if (!isSharded(ctx)) return;
-  const counts = Array.from({ length: ctx.partitions }, (_, p) => countOwnedColumns(ctx, p, p));
+  const counts = Array.from({ length: ctx.partitions }, (_, p) => countOwnedColumns(ctx, p));
   const countBytes = (count: number) => count * (1 + width) * 4;
   const capacity = countBytes(Math.max(1, ...counts));
   const batchSize = Math.ceil(transferBytes / capacity);

@@ -2,11 +2,12 @@
 // in assembly/logistic/.
 import { createPrng } from '../../../../base/prng.ts';
 import type { Range } from '../../../../base/ranges.ts';
+import { isInGroup } from '../../../../engine/collectives/sparse-operations.ts';
 import { gramWorkBytes } from '../../../core/work-sizes.ts';
 import type { Context, PushContext } from '../../../../engine/program/program.ts';
 import type { RowArguments } from '../../../core/parallel/map-rows.ts';
 import { drawOrder } from '../../../core/parallel/orders.ts';
-import { runPartitionTask } from '../../../core/parallel/phases.ts';
+import { rangeItems, runPartitionTask } from '../../../core/parallel/phases.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import {
   createRowReader,
@@ -23,16 +24,8 @@ import { loadSweepColumns, runSweeps } from './sweeps.ts';
 import { pickFeatures, receiveSlots, receiveSteps } from './picks.ts';
 import { sendOwnedWeights, loadOwnedWeights } from './weights.ts';
 import { call } from '../../../core/parallel/call.ts';
-import { markColumns, assignColumnOwners, ownerOffset } from '../../shared/column-owners.ts';
-import {
-  sendSums,
-  linkShard,
-  allocateShard,
-  widenReceived,
-  createShardStore,
-  type ColumnShard,
-} from '../../shared/sharded-vectors.ts';
-import { runVectorOps, isInGroup } from '../../shared/vector-ops.ts';
+import { allocateShards, createColumnPattern } from '../../shared/sharded-vectors.ts';
+import { reduceVectors, runShardOps, type ShardState } from './exchange.ts';
 import { clearPart, sumsRecordBytes } from '../../shared/sums.ts';
 import { initDuals, probabilityBytes, ascendSoftmax } from './softmax-ascent.ts';
 import { losses } from './losses.ts';
@@ -54,12 +47,10 @@ import {
   triangleBytes,
 } from './layout.ts';
 
-export type NewtonWorkerState = {
+export type NewtonWorkerState = ShardState & {
   /** Scratch for kernels. With sharded vectors it is reallocated once the partitions' columns are counted. */
   work: number;
   readonly rows: RowReader;
-  /** The columns of each partition, if vectors are sharded. */
-  readonly columns: Map<number, ColumnShard>;
 };
 type Push = PushContext<NewtonOptions, NewtonWorkerState>;
 type PhaseOfKind<Kind extends Phase['kind']> = Extract<Phase, { kind: Kind }>;
@@ -83,6 +74,7 @@ export function startNewtonWorker(ctx: Context<NewtonOptions>): NewtonWorkerStat
   return {
     work: ctx.arena.allocate(workBytes(ctx, last)),
     rows: createRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: chunkRows }),
+    pattern: undefined,
     columns: new Map(),
   };
 }
@@ -124,38 +116,35 @@ function forEachSlice(ctx: Push, p: number, visit: (slice: Slice) => void): void
 
 const sumsAddress = (ctx: Push, p: number) => ctx.buffer('sums') + p * sumsRecordBytes;
 
-/** Addresses of partition p's input vector and of its partial sums. Each vector has `bytes` bytes. */
+/** Addresses of partition p's input vector and of its partial sums. Each has `bytes` bytes; sums are `apart` bytes apart. */
 function locateRowVectors(ctx: Push, p: number, count = 1) {
   const { bytes, width } = getShape(ctx);
   const vector = ctx.buffer('vector');
   const columns = ctx.state.columns.get(p);
   if (columns === undefined) {
-    return { vector, parts: ctx.buffer('parts') + p * count * bytes, bytes };
+    return { vector, parts: ctx.buffer('parts') + p * count * bytes, bytes, apart: bytes };
   }
-  widenReceived(ctx, columns);
-  const { seen, summed, all } = columns;
+  const { seen, summed, all, sumStride } = columns;
   ctx.arena.copy(seen + all * width * 8, vector, bytes);
-  return { vector: seen, parts: summed, bytes: (all + 1) * width * 8 };
+  return { vector: seen, parts: summed, bytes: (all + 1) * width * 8, apart: sumStride };
 }
 
 function beginSums(ctx: Push, p: number, count = 1) {
   const vectors = locateRowVectors(ctx, p, count);
-  ctx.arena.wipe(vectors.parts, count * vectors.bytes);
+  for (let i = 0; i < count; i++) ctx.arena.wipe(vectors.parts + i * vectors.apart, vectors.bytes);
   return vectors;
 }
 
-/** Sends each column's sum to its owner, and the intercept's sum to the scheduler. */
-function endSums(ctx: Push, p: number, count = 1, isTurn = false): void {
+/** With sharded vectors, copies the intercept's sums to where the scheduler gets them from. */
+function endSums(ctx: Push, p: number, count = 1): void {
   const columns = ctx.state.columns.get(p);
   if (columns === undefined) return;
-  const { summed, all, width } = columns;
+  const { summed, all, width, sumStride } = columns;
   const bytes = width * 8;
   const intercepts = ctx.buffer('parts') + p * count * bytes;
   for (let i = 0; i < count; i++) {
-    const from = summed + (i * (all + 1) + all) * bytes;
-    ctx.arena.copy(intercepts + i * bytes, from, bytes);
+    ctx.arena.copy(intercepts + i * bytes, summed + i * sumStride + all * bytes, bytes);
   }
-  sendSums(ctx, columns, { sums: count, isTurn });
 }
 
 /** Address of partition p's row index, and its number of rows. */
@@ -164,23 +153,30 @@ function locateRows(ctx: Push, p: number) {
   return { directory: ctx.buffer('directory') + first * 16, count: last - first };
 }
 
-/** Allocates the vectors over the columns of partition p's rows. */
-function allocateVectors(ctx: Push, p: number): void {
-  const { options } = ctx;
-  const { width } = getShape(ctx);
-  const sizes = {
-    vectors: listVectorNames(options).names.length,
-    sums: countGradients(options),
-    width,
-  };
-  ctx.state.columns.set(p, allocateShard(ctx, p, sizes));
-  if (options.classes !== undefined) ctx.pieces('chances').make(p, probabilityBytes(ctx, p));
+/** Requests the sparse pattern of the worker's rows. */
+function requestPattern(ctx: Push, work: Range & PhaseOfKind<'open'>): void {
+  const rows = rangeItems(work).map((partition) => ({ partition, ...locateRows(ctx, partition) }));
+  ctx.state.pattern = createColumnPattern(ctx, rows, {
+    sums: countGradients(ctx.options),
+    width: getShape(ctx).width,
+    groups: work.groups,
+    scratch: ctx.buffer('out'),
+  });
 }
 
-/** Links partition p to the other partitions' pieces of the sharded vectors. */
-function linkVectors(ctx: Push, p: number): void {
-  const { columns } = ctx.state;
-  columns.set(p, linkShard(ctx, columns.get(p)!));
+/** Allocates the vectors over the columns of the worker's rows, and tells the scheduler their lengths. */
+function allocateVectors(ctx: Push): void {
+  const { arena, options, state } = ctx;
+  const sizes = { vectors: listVectorNames(options).names.length, width: getShape(ctx).width };
+  const shards = allocateShards(ctx, state.pattern!, sizes);
+  state.work = arena.allocate(workBytes(ctx, Math.max(0, ...shards.map(({ all }) => all))));
+  for (const shard of shards) {
+    const { partition: p } = shard;
+    state.columns.set(p, shard);
+    arena.i32[ctx.buffer('counts') / 4 + p] = shard.own;
+    ctx.share('counts', p * 4, 4);
+    if (options.classes !== undefined) ctx.pieces('chances').make(p, probabilityBytes(ctx, p));
+  }
 }
 
 function loadWeights(ctx: Push, p: number, phase: MachineRef): void {
@@ -232,7 +228,6 @@ function open(ctx: Push, p: number): void {
   const record = sumsAddress(ctx, p) / 8;
   arena.f64.fill(0, record, record + sumsRecordBytes / 8);
   if (!isSoftmax) begin(ctx, p, { machine: 0 });
-  if (isSharded(ctx)) markColumns(ctx, p, locateRows(ctx, p));
   if (!usesDualAscent(ctx) && !isSoftmax) return;
   forEachSlice(ctx, p, ({ count, directory, row }) => {
     const norms = ctx.buffer('norms') + row * 8;
@@ -313,11 +308,11 @@ function evaluate(ctx: Push, p: number, { c0, c1, machine }: PhaseOfKind<'evalua
   const { arena, state, options } = ctx;
   if (options.classes !== undefined) return evaluateSoftmax(ctx, p);
   const gradientCount = countGradients(options);
-  const { vector: w, parts: g, bytes } = beginSums(ctx, p, gradientCount);
+  const { vector: w, parts: g, apart } = beginSums(ctx, p, gradientCount);
   const record = sumsAddress(ctx, p);
   arena.f64.fill(0, record / 8, record / 8 + cell.curvature + 1);
   for (const index of [cell.entropyBelow, cell.lossBelow]) arena.f64[record / 8 + index] = 0;
-  const addresses = { w, g, apart: (gradientCount - 1) * bytes, sums: record, work: state.work };
+  const addresses = { w, g, apart: (gradientCount - 1) * apart, sums: record, work: state.work };
   forEachSlice(ctx, p, ({ row, head: [storage, count, directory, d, scale], z, h }) => {
     const rows = { ...addresses, storage, count, directory, d, scale, c0, c1, z, h };
     const lossArgs = getLossArgs(ctx, row, machine);
@@ -546,7 +541,7 @@ function runRound(
       sums,
       work,
     });
-    return endSums(ctx, p, 1, true);
+    return endSums(ctx, p);
   }
   arena.copy(w, vector, bytes);
   const groups = Math.ceil((last - first) / groupRows);
@@ -561,25 +556,23 @@ function runRound(
     ascendGroups(ctx, replica, args, from, Math.min(from + chunkGroups, end));
   }
   ctx.kernels.f64_axpy(bytes / 8, -1, vector, w);
-  endSums(ctx, p, 1, true);
+  endSums(ctx, p);
 }
 
 const phases = {
   open: { run: open, writes: ['sums'] },
-  make: { run: allocateVectors, writes: [] },
-  link: { run: linkVectors, writes: [] },
   begin: { run: begin, writes: ['sums'] },
   take: { run: loadWeights, writes: [] },
   bring: { run: sendWeights, writes: [] },
-  evaluate: { run: evaluate, writes: ['sums', 'parts'] },
-  product: { run: multiplyHessian, writes: ['parts'] },
-  diagonal: { run: sumMoments, writes: ['parts'] },
-  means: { run: sumMoments, writes: ['parts'] },
+  evaluate: { run: evaluate, writes: ['sums'] },
+  product: { run: multiplyHessian, writes: [] },
+  diagonal: { run: sumMoments, writes: [] },
+  means: { run: sumMoments, writes: [] },
   weigh: { run: sumClassWeights, writes: ['parts'] },
   balance: { run: sumInterceptHessian, writes: ['balance'] },
   gram: { run: sumGram, writes: ['gram'] },
   columns: { run: loadSweepColumns, writes: [] },
-  round: { run: runRound, writes: ['sums', 'parts'] },
+  round: { run: runRound, writes: ['sums'] },
   duals: { run: shareDuals, writes: [] },
   pick: { run: pickFeatures, writes: [] },
   number: { run: receiveSlots, writes: [] },
@@ -590,27 +583,18 @@ const phases = {
 export function pushNewton(ctx: Push, work: Work): WorkerReply {
   // Covers all rows at once. It runs only on a single host, so nothing has to be shared.
   if (work.kind === 'cycles') return [[runSweeps(ctx, work)]];
-  const partitions = Array.from({ length: work.last - work.first }, (_, i) => work.first + i);
-  if (work.kind === 'share') {
-    assignColumnOwners(ctx, partitions);
+  if (work.kind === 'steps') return runShardOps(ctx, work.steps);
+  if (work.kind === 'make') {
+    allocateVectors(ctx);
     return [];
   }
-  if (work.kind === 'make') {
-    const columns = Math.max(0, ...partitions.map((p) => ownerOffset(ctx, p, ctx.partitions)));
-    ctx.state.work = ctx.arena.allocate(workBytes(ctx, columns));
-  }
-  if (work.kind === 'steps') {
-    const { names } = listVectorNames(ctx.options);
-    return partitions.map((p) =>
-      runVectorOps(ctx, createShardStore(ctx, ctx.state.columns.get(p)!, names), work.steps),
-    );
-  }
-  const count = work.kind === 'evaluate' ? countGradients(ctx.options) : 1;
   runPartitionTask(ctx, phases, work, {
     sums: sumsRecordBytes,
-    parts: count * getShape(ctx).bytes,
+    parts: getShape(ctx).bytes,
     gram: triangleBytes(work.kind === 'gram' ? work.k : 0),
     balance: balanceBytes(ctx),
   });
+  if (work.kind === 'open' && isSharded(ctx)) requestPattern(ctx, work);
+  if (work.reduction !== undefined) reduceVectors(ctx, work, work.reduction);
   return [];
 }

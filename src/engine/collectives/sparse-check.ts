@@ -1,0 +1,54 @@
+// Checks the arguments of sparse collectives.
+import { checkRange, isCount, refuse, type CheckScope } from './check.ts';
+import { sparseScratchBytes } from './sparse-operations.ts';
+import type { SparsePatternSpec, SparseTransfer } from './sparse-operations.ts';
+import { findPlan, type PatternState } from './sparse.ts';
+
+/** @throws ERR_PROGRAM */
+export function checkPatternSpec(
+  scope: CheckScope,
+  { length, indices, width = 1, vectors = 1, spare = 0, groups = [], scratch }: SparsePatternSpec,
+  partitions: number,
+): void {
+  for (const [name, value] of Object.entries({ length, vectors, spare })) {
+    if (!isCount(value) || value >= 2 ** 31) refuse(scope, `"${name}" is 0 to 2^31 − 1`, value);
+  }
+  if (!isCount(width) || width === 0) refuse(scope, '"width" is a number from 1 on', width);
+  if (typeof indices?.length !== 'number') refuse(scope, '"indices" is a list of { at, count }', indices);
+  for (const { at, count } of indices) checkRange(scope, 'indices', { at, bytes: count * 4 });
+  for (const group of groups) {
+    if (isCount(group.first) && isCount(group.stride) && group.first < group.stride) continue;
+    refuse(scope, 'a group is { first, stride } with 0 ≤ first < stride', group);
+  }
+  const bytes = sparseScratchBytes(length, partitions);
+  if (scratch !== undefined) checkRange(scope, 'scratch', { at: scratch, bytes });
+}
+
+/** @throws ERR_PROGRAM unless a list has an entry for each of the worker's `parts` partitions */
+export function checkPartCount(
+  scope: CheckScope,
+  what: string,
+  { found, parts }: Readonly<Record<'found' | 'parts', number>>,
+): void {
+  if (found !== parts)
+    refuse(scope, `this worker's ${parts} partitions need as many ${what}`, found);
+}
+
+/** `addresses`: the vectors over the owned elements. @throws ERR_PROGRAM */
+export function checkSparseTransfer(
+  scope: CheckScope,
+  pattern: PatternState,
+  transfer: SparseTransfer & { readonly addresses: readonly number[]; readonly vector?: number },
+): void {
+  const { parts, width, vectors } = pattern;
+  const { addresses, group, vector, precision = 'f64' } = transfer;
+  checkPartCount(scope, 'addresses', { found: addresses.length, parts: parts.length });
+  addresses.forEach((at, i) =>
+    checkRange(scope, 'vector', { at, bytes: parts[i]!.owned * width * 8 }),
+  );
+  if (findPlan(pattern, group) === undefined)
+    refuse(scope, '"group" is one of the pattern\'s "groups"', group);
+  if (!['f32', 'f64'].includes(precision)) refuse(scope, '"precision" is f32 or f64', precision);
+  if (vector !== undefined && !(isCount(vector) && vector < vectors))
+    refuse(scope, `"vector" is less than the pattern's ${vectors} vectors`, vector);
+}

@@ -1,0 +1,256 @@
+// Plans the sparse collectives of one group of partitions. A host keeps its elements in numbered slots:
+//
+//   [ local vector of each of its partitions │ inbox, by sending host │ outbox, by receiving host ]
+//
+// A reduction adds up the slots of each element in place, in the order of the reduction tree, so it takes one addition
+// for each use beyond the first. The sum of each largest node of the host goes to the outbox if the owner is on another
+// host, and arrives in that host's inbox. An all-gather runs the same steps backwards. Both sides derive the order of a
+// message from the bitmaps: by owner, then by node, then by index.
+import { splitRange, type Range } from '../../base/ranges.ts';
+import { foldTree } from './reduction-tree.ts';
+import { isInGroup, type PartitionGroup } from './sparse-operations.ts';
+import { forEachChunk, type Ownership, type SparseGroup } from './sparse-owners.ts';
+
+/** A leaf of a summation: a local partition, or a node of another host. See assembly/wire/scatter.ts. */
+type Source = Range & { readonly host: number; readonly merges: number };
+
+/** `count` pairs of slot numbers at the address `at`. */
+export type Steps = { readonly at: number; readonly count: number };
+
+/** The steps that add up some sources, for the elements of one owner. */
+export type Summation = {
+  readonly merges: Steps;
+  /**
+   * Where the sums are. They are paired with outbox slots, or with positions among the owner's elements. Undefined if the
+   * owner is one of the sources: the sums then are at the start of its local vector.
+   */
+  readonly results: Steps | undefined;
+};
+
+export type SparsePlan = {
+  readonly group: PartitionGroup;
+  /** The slots that are exchanged with each host. */
+  readonly inbox: readonly Range[];
+  readonly outbox: readonly Range[];
+  /** This worker's summations: one for each of its partitions, and its share of those for owners on other hosts. */
+  readonly local: readonly Summation[];
+  readonly outgoing: readonly Summation[];
+};
+
+const findHost = ({ hostPartitions }: SparseGroup<unknown>, partition: number): number =>
+  hostPartitions.findIndex(({ last }) => partition < last);
+
+/** Lists the sources of each summation that this host runs for `owner`, in postfix order. */
+function listSources(
+  workers: SparseGroup<unknown>,
+  { first: residue, stride }: PartitionGroup,
+  owner: number,
+): readonly (readonly Source[])[] {
+  const { partitions, rank, hostPartitions } = workers;
+  const trees: (readonly Source[])[] = [];
+  const isLocal = findHost(workers, owner) === rank;
+  const roots = foldTree(
+    partitions,
+    isLocal ? { first: 0, last: partitions } : hostPartitions[rank]!,
+    {
+      find(node) {
+        const host = findHost(workers, node.first);
+        const end = host === rank ? node.first + 1 : hostPartitions[host]!.last;
+        if (node.last > end) return undefined;
+        const first = node.first + ((residue - (node.first % stride) + stride) % stride);
+        return (
+          trees.push(first < node.last ? [{ first, last: node.last, host, merges: 0 }] : []) - 1
+        );
+      },
+      add(left, right) {
+        // Addition commutes. With the owner first, the sums end in its own slots.
+        const [a, b] = trees[right]![0]?.first === owner ? [right, left] : [left, right];
+        const both = [...trees[a]!, ...trees[b]!];
+        const last = both.at(-1)!;
+        const isMerge = trees[a]!.length > 0 && trees[b]!.length > 0;
+        trees[left] = isMerge ? both.with(-1, { ...last, merges: last.merges + 1 }) : both;
+      },
+    },
+  );
+  return roots.map(({ at }) => trees[at]!);
+}
+
+/** A summation whose elements have been counted. `counts`: those of each source. `sums`: those of any source. */
+type Draft = {
+  readonly owner: number;
+  readonly sources: readonly Source[];
+  readonly counts: readonly number[];
+  readonly sums: number;
+};
+
+export type Planner<Wait> = {
+  readonly workers: SparseGroup<Wait>;
+  readonly ownership: Ownership;
+  /** First slot of each partition of this host, and the first slot after them. */
+  readonly firstSlots: ReadonlyMap<number, number>;
+  readonly boxSlot: number;
+  /** Address of scratch for one bitmap. */
+  readonly mask: number;
+};
+
+/** `table`: address of scratch for the sources of a summation, and for the state of `scatter_plan`. */
+type Builder = Planner<unknown> & { readonly table: number; readonly state: number };
+
+/** Bytes of the state of `scatter_plan`, for a tree of any depth. */
+const stateBytes = 16 + 33 * 132;
+
+function writeSources(
+  { workers, table }: Builder,
+  sources: readonly Source[],
+  slots: readonly number[],
+): void {
+  const cells = sources.flatMap(({ first, last, merges }, i) => [
+    first,
+    last,
+    merges,
+    slots[i] ?? 0,
+  ]);
+  workers.arena.i32.set(cells, table / 4);
+}
+
+/** Calls `visit` for each owner that this worker adds for, with that owner's elements in `mask`. */
+function forEachOwner({ workers, ownership, mask }: Builder, visit: (owner: number) => void): void {
+  const { kernels, partitions, ownPartitions, member, members } = workers;
+  const { marks, words } = ownership;
+  const all = Array.from({ length: partitions }, (_, p) => p);
+  const remote = all.filter((p) => findHost(workers, p) !== workers.rank);
+  const share = splitRange(remote.length, members, member);
+  const own = all.slice(ownPartitions.first, ownPartitions.last);
+  for (const owner of [...own, ...remote.slice(share.first, share.last)]) {
+    forEachChunk(workers, { count: words, of: 'words' }, (first, last) =>
+      kernels.owners_mask(first, last, words, partitions, owner, marks, mask),
+    );
+    visit(owner);
+  }
+}
+
+function draftSummations(builder: Builder, group: PartitionGroup, owner: number): readonly Draft[] {
+  const { workers, mask, table } = builder;
+  const { marks, words } = builder.ownership;
+  return listSources(workers, group, owner).map((sources) => {
+    writeSources(builder, sources, []);
+    const shape = [words, group.stride, sources.length] as const;
+    let sums = 0;
+    forEachChunk(workers, { count: words, of: 'words' }, (first, last) => {
+      sums += workers.kernels.scatter_count(first, last, ...shape, marks, mask, table);
+    });
+    const counts = sources.map((_, i) => workers.arena.i32[table / 4 + 4 * i + 3]!);
+    return { owner, sources, counts, sums };
+  });
+}
+
+/** An inbox or outbox: the slots of each host, and the next one that this worker may assign for each host. */
+type Box = { readonly ranges: readonly Range[]; readonly next: number[] };
+
+/** Lays out a box from `slot` on. `counts`: this worker's slots for each host; they follow those of earlier workers. */
+function* layOutBox<Wait>(
+  workers: SparseGroup<Wait>,
+  slot: number,
+  counts: readonly number[],
+): Generator<Wait, Box> {
+  const lists = yield* workers.publish(counts);
+  const next: number[] = [];
+  const ranges = counts.map((_, host) => {
+    const first = slot;
+    lists.forEach((list, member) => {
+      if (member === workers.member) next.push(slot);
+      slot += list[host]!;
+    });
+    return { first, last: slot };
+  });
+  return { ranges, next };
+}
+
+type Boxes = Readonly<Record<'inbox' | 'outbox', Box>>;
+
+function* layOutBoxes<Wait>(
+  { workers, boxSlot }: Planner<Wait>,
+  drafts: readonly Draft[],
+): Generator<Wait, Boxes> {
+  const [incoming, outgoing] = [workers.hosts.map(() => 0), workers.hosts.map(() => 0)];
+  for (const { owner, sources, counts, sums } of drafts) {
+    const ownerHost = findHost(workers, owner);
+    if (ownerHost !== workers.rank) outgoing[ownerHost]! += sums;
+    sources.forEach(({ host }, i) => (incoming[host]! += host === workers.rank ? 0 : counts[i]!));
+  }
+  const inbox = yield* layOutBox(workers, boxSlot, incoming);
+  return { inbox, outbox: yield* layOutBox(workers, inbox.ranges.at(-1)!.last, outgoing) };
+}
+
+/** Reserves `count` slots of a box for `host`; returns the first. */
+const takeSlots = ({ next }: Box, host: number, count: number): number =>
+  (next[host]! += count) - count;
+
+/** The first slot of each source. A host's nodes lie in the inbox in ascending order, which the sources may not have. */
+function assignSlots(
+  { workers, ownership, firstSlots }: Builder,
+  { owner, sources, counts }: Draft,
+  inbox: Box,
+): readonly number[] {
+  const slots: number[] = [];
+  for (const i of [...sources.keys()].sort((a, b) => sources[a]!.first - sources[b]!.first)) {
+    const { first, host } = sources[i]!;
+    slots[i] =
+      host === workers.rank
+        ? firstSlots.get(first)! + ownership.starts(first)[owner]!
+        : takeSlots(inbox, host, counts[i]!);
+  }
+  return slots;
+}
+
+function buildSummation(
+  builder: Builder,
+  draft: Draft,
+  { group, inbox, outbox }: Boxes & { readonly group: PartitionGroup },
+): Summation {
+  const { workers, mask, table, state } = builder;
+  const { marks, words } = builder.ownership;
+  const { owner, sources, counts, sums } = draft;
+  const host = findHost(workers, owner);
+  const isRemote = host !== workers.rank;
+  const allocate = (count: number) => ({ at: workers.arena.allocate(count * 8), count });
+  const merges = allocate(counts.reduce((total, count) => total + count, 0) - sums);
+  const results = !isRemote && isInGroup(group, owner) ? undefined : allocate(sums);
+  if (merges.count + (results?.count ?? 0) === 0) return { merges, results };
+  writeSources(builder, sources, assignSlots(builder, draft, inbox));
+  const position = isRemote ? takeSlots(outbox, host, sums) : 0;
+  workers.arena.u32.set([merges.at, results?.at ?? 0, position], state / 4);
+  const shape = [words, group.stride, sources.length, Number(isRemote)] as const;
+  forEachChunk(workers, { count: words, of: 'words' }, (first, last) =>
+    workers.kernels.scatter_plan(first, last, ...shape, marks, mask, table, state),
+  );
+  return { merges, results };
+}
+
+/** Builds this worker's plan for each group. */
+export function* buildPlans<Wait>(
+  planner: Planner<Wait>,
+  groups: readonly PartitionGroup[],
+): Generator<Wait, readonly SparsePlan[]> {
+  const { workers } = planner;
+  const state = workers.arena.allocate(stateBytes + 16 * workers.partitions);
+  const builder = { ...planner, state, table: state + stateBytes };
+  const drafts = groups.map((): Draft[] => []);
+  forEachOwner(builder, (owner) =>
+    groups.forEach((group, g) => drafts[g]!.push(...draftSummations(builder, group, owner))),
+  );
+  const boxes: Boxes[] = [];
+  for (const list of drafts) boxes.push(yield* layOutBoxes(planner, list));
+  const plans = boxes.map(({ inbox, outbox }, g) => {
+    const [local, outgoing]: [Summation[], Summation[]] = [[], []];
+    return { group: groups[g]!, inbox: inbox.ranges, outbox: outbox.ranges, local, outgoing };
+  });
+  forEachOwner(builder, (owner) =>
+    plans.forEach(({ group, local, outgoing }, g) => {
+      const list = findHost(workers, owner) === workers.rank ? local : outgoing;
+      for (const draft of drafts[g]!.filter((one) => one.owner === owner))
+        list.push(buildSummation(builder, draft, { group, ...boxes[g]! }));
+    }),
+  );
+  return plans;
+}

@@ -1,0 +1,96 @@
+// The sparse collectives give the exact result on any threads and hosts, in the simulator and over TCP; only elements
+// that two hosts use travel, once; and a program that misuses them gets an error.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { noFaults } from '../../../src/engine/simulator/faults.ts';
+import { importProgram, request, withHost } from '../../helpers/hosts.ts';
+import { withCluster } from '../../helpers/joined-hosts.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
+import { createProgramSimulator } from '../../helpers/simulated-program.ts';
+import { program, type SparseOptions } from '../../programs/sparse-program.ts';
+
+const { simulate, succeed } = createProgramSimulator<SparseOptions>('sparse-program', program);
+
+test('owners get the sums in tree order and users the values, on random clusters with broken connections', () => {
+  for (let seed = 1; seed <= 60; seed++) {
+    const prng = createTestPrng(seed);
+    const draw = (count: number) => Math.floor(prng.uniform() * count);
+    const threads = Array.from({ length: 1 + draw(6) }, () => 1 + draw(3));
+    const faults = {
+      ...noFaults,
+      link: { latencyMs: draw(3), jitterMs: draw(4), bytesPerMs: 20_000, loss: 0 },
+      resets: threads.length > 1 ? [{ a: 0, b: 1, atMs: draw(60) }] : [],
+    };
+    const options: SparseOptions = {
+      length: [1, 33, 200, 600][draw(4)]!,
+      clocks: 4,
+      uses: 'some',
+      width: 1 + draw(4),
+      precision: draw(3) === 0 ? 'f32' : 'f64',
+      ...(draw(2) === 0 && { stride: 1 + draw(4) }),
+    };
+    succeed(options, { threads, partitions: 1 + draw(24), faults, seed });
+  }
+});
+
+test('bitmaps of several chunks', () => {
+  const options = { length: 270_000, clocks: 2, uses: 'some', stride: 2 } as const;
+  succeed(options, { threads: [1, 1], partitions: 3 });
+});
+
+/** Bytes that the busiest host sends for one reduce-scatter and one all-gather. */
+function measureTransfer(
+  options: Omit<SparseOptions, 'clocks'>,
+  hosts: number,
+  partitions: number,
+) {
+  const cluster = { threads: new Array<number>(hosts).fill(1), partitions };
+  return succeed({ ...options, clocks: 1 }, cluster) - succeed({ ...options, clocks: 0 }, cluster);
+}
+
+test('a host sends one value for each element that it shares, whatever the partitions', () => {
+  const length = 10_240;
+  for (const [hosts, partitions, precision] of [
+    [2, 2, 'f64'],
+    [2, 16, 'f64'],
+    [8, 16, 'f64'],
+    [2, 16, 'f32'],
+  ] as const) {
+    const sent = measureTransfer({ length, uses: 'all', precision }, hosts, partitions);
+    const expected = (2 * (precision === 'f32' ? 4 : 8) * length * (hosts - 1)) / hosts;
+    assert.ok(Math.abs(sent / expected - 1) < 0.03, `${hosts} hosts: ${sent} for ${expected}`);
+  }
+  const sent = measureTransfer({ length, uses: 'own' }, 2, 16);
+  assert.ok(sent < 500, `elements of one partition take ${sent} bytes`);
+});
+
+const misuses = [
+  ['index', /indices are 0 to 49, got 50/],
+  ['lists', /2 partitions need as many indices, got 1/],
+  ['early', /sparseAllGather needs a pattern .* earlier push/],
+  ['group', /"group" is one of the pattern's "groups"/],
+  ['vector', /"vector" is less than the pattern's 2 vectors, got 2/],
+  ['addresses', /2 partitions need as many addresses, got 1/],
+] as const;
+
+for (const [mistake, message] of misuses) {
+  test(`a mistake ends the run: ${mistake}`, () => {
+    const options = { length: 50, clocks: 1, uses: 'some', mistake } as const;
+    const { fault } = simulate(options, { threads: [1, 1], partitions: 4 });
+    assert.is(fault?.code, 'ERR_PROGRAM');
+    assert.match(fault!.message, message);
+  });
+}
+
+test('sparse collectives on real threads and sockets', async () => {
+  const real = await importProgram('sparse-program');
+  const options: SparseOptions = { length: 500, clocks: 30, uses: 'some', stride: 2 };
+  const run = request('sparse-program', options, { partitions: 7 });
+  const clocks = await withCluster([2, 1, 1], (hosts) =>
+    Promise.all(hosts.map(async (host) => (await host.run(real, run)).clocks)),
+  );
+  clocks.push(await withHost(3, async (host) => (await host.run(real, run)).clocks));
+  assert.equal(clocks, new Array(4).fill(options.clocks + 2));
+});
+
+test.run();
