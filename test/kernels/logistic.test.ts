@@ -160,7 +160,7 @@ onEveryBuild(
 );
 
 onEveryBuild(
-  'logistic_product, logistic_diagonal: Σ h x xᵀ times a vector, and its diagonal',
+  'logistic_product, logistic_diagonal, logistic_moments: Σ h x xᵀ times a vector, its diagonal, and Σ h x',
   (lab) => {
     everyway(lab, (p, place, label) => {
       const { n, d } = p;
@@ -189,6 +189,13 @@ onEveryBuild(
         squares[d]! += h[i]!;
       });
       allClose(lab.f64(out, d + 1), squares, 1e-11, `${label} diagonal`);
+
+      head = place();
+      const [weights, both] = [lab.input(h), lab.output(new Float64Array(2 * (d + 1)))];
+      lab.kernels.logistic_moments(...head, weights, both, 8 * (d + 1), lab.output(workBytes(d)));
+      lab.check(label);
+      const moments = Float64Array.of(...squares, ...combine(p, [...h]));
+      allClose(lab.f64(both, 2 * (d + 1)), moments, 1e-11, `${label} moments`);
     });
   },
 );
@@ -350,5 +357,32 @@ onEveryBuild('logistic_precondition: columns count from their means', (lab) => {
   allClose([...product, moved], r, 1e-9, 'M out');
   lab.check('preconditioned');
 });
+
+onEveryBuild(
+  'fields_bound: bounds of columns, values and lengths, from both ends of the rows',
+  (lab) => {
+    const rows = [
+      [1, 4, 6, 9, 12],
+      [2, 10, 11],
+    ];
+    const entries = rows.flatMap((row) => {
+      const [columns, bits] = [row, row.map((j) => -j)].map((list) =>
+        lab.input(Int32Array.from(list)),
+      );
+      return [columns!, bits!, row.length, 0];
+    });
+    const directory = lab.input(Int32Array.from(entries));
+    const bounds = lab.output(new Int32Array(42).fill(99, 0, 21).fill(-99, 21));
+    assert.is(lab.kernels.fields_bound(2, 5, directory, bounds), 1);
+    const fromStart = { low: [1, 4, 6, 9, 12], high: [2, 10, 11, 9, 12] };
+    const fromEnd = { low: [1, 4, 2, 9, 11], high: [1, 4, 6, 10, 12] };
+    const negate = (list: readonly number[]) => list.map((j) => -j);
+    const minima = [fromStart, fromEnd].flatMap(({ low, high }) => [...low, ...negate(high)]);
+    const maxima = [fromStart, fromEnd].flatMap(({ low, high }) => [...high, ...negate(low)]);
+    assert.equal([...lab.i32(bounds, 42)], [...minima, 3, ...maxima, 5]);
+    assert.is(lab.kernels.fields_bound(2, 4, directory, bounds), 0, 'a row is too long');
+    lab.check('bounds');
+  },
+);
 
 test.run();

@@ -14,7 +14,8 @@ export function checkPatternSpec(
     if (!isCount(value) || value >= 2 ** 31) refuse(scope, `"${name}" is 0 to 2^31 − 1`, value);
   }
   if (!isCount(width) || width === 0) refuse(scope, '"width" is a number from 1 on', width);
-  if (typeof indices?.length !== 'number') refuse(scope, '"indices" is a list of { at, count }', indices);
+  if (typeof indices?.length !== 'number')
+    refuse(scope, '"indices" is a list of { at, count }', indices);
   for (const { at, count } of indices) checkRange(scope, 'indices', { at, bytes: count * 4 });
   for (const group of groups) {
     if (isCount(group.first) && isCount(group.stride) && group.first < group.stride) continue;

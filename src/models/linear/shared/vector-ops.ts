@@ -14,6 +14,9 @@ type KernelCall = readonly [
 ];
 const isCall = (op: VectorOp): op is KernelCall => op[1] === 'columns' || op[1] === 'all';
 
+/** Precision in which sharded vectors travel; default f64. */
+export type Precision = 'f32' | 'f64';
+
 export type VectorOp =
   | KernelCall
   | readonly ['clear', vector: string]
@@ -22,7 +25,7 @@ export type VectorOp =
   | readonly ['put', vector: string, value: number | readonly number[]]
   | readonly ['get', vector: string]
   /** Sends the vector to all partitions, or only to those of `turn`. Later operations of a list must not change it. */
-  | readonly ['show', vector: string, turn?: PartitionGroup];
+  | readonly ['show', vector: string, turn?: PartitionGroup | null, precision?: Precision];
 
 /** Vectors over some of the columns, each followed by cells for the intercepts. */
 export type VectorStore = {

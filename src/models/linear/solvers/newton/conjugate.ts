@@ -7,11 +7,13 @@
 //
 // With l1 the direction moves only features that are free to move, and keeps their signs (Byrd, Chin, Nocedal and
 // Oztoprak 2016). This is the fallback if these features are too many for a block (block.ts).
+import { centreFields } from './fields.ts';
 import { computeHessianBlock } from './gram.ts';
 import {
   balanceBytes,
   cell,
   runOnPartitions,
+  isSharded,
   maxNarrowColumns,
   getShape,
   type Phases,
@@ -19,7 +21,7 @@ import {
   gramStride,
 } from './layout.ts';
 import { solveSoftmaxSystem } from '../../shared/solve.ts';
-import type { VectorOp } from '../../shared/vector-ops.ts';
+import type { Precision, VectorOp } from '../../shared/vector-ops.ts';
 import { sumCell } from '../../shared/sums.ts';
 import { getPenalties, type Solver } from './state.ts';
 import { viewIntercepts, applyOps, runAndReduce } from './vectors.ts';
@@ -37,26 +39,32 @@ const isNarrow = ({ ctx }: Solver): boolean =>
 function* buildDiagonalPreconditioner(solver: Solver): Phases<void> {
   const { ctx, v, state } = solver;
   const { l1, l2 } = getPenalties(solver);
-  yield* runAndReduce(ctx, { kind: 'diagonal' }, { vector: 'diagonal' }, [
-    'f64_shift',
-    'columns',
-    // Without L2, a column whose rows all have weight 0 has no curvature.
-    l2 || 1e-300,
-    'diagonal',
-  ]);
+  const isCentred = ctx.options.intercept && l1 === 0;
+  // With one output, the same pass sums the means, which are the next vector.
+  const count = isCentred && ctx.options.classes === undefined ? 2 : 1;
+  yield* runAndReduce(
+    ctx,
+    { kind: count === 2 ? 'moments' : 'diagonal' },
+    { vector: 'diagonal', count },
+    [
+      'f64_shift',
+      'columns',
+      // Without L2, a column whose rows all have weight 0 has no curvature.
+      l2 || 1e-300,
+      'diagonal',
+    ],
+  );
   const interceptDiagonal = viewIntercepts(ctx, v.diagonal);
   interceptDiagonal.set(interceptDiagonal.map((value) => (value > 0 ? value : 1)));
   state.moments = 'diagonal';
-  if (ctx.options.intercept && l1 === 0) yield* centrePreconditioner(solver);
+  if (isCentred) yield* centrePreconditioner(solver);
 }
 
 /** v.means ← the means of the columns; v.diagonal ← the diagonal of the matrix of the centred columns. */
 function* centrePreconditioner({ ctx, v, state }: Solver): Phases<void> {
   const { width } = getShape(ctx);
   const isSoftmax = ctx.options.classes !== undefined;
-  if (!isSoftmax)
-    yield* applyOps(ctx, ['clear', 'search'], ['put', 'search', 1], ['show', 'search']);
-  yield* runAndReduce(ctx, { kind: isSoftmax ? 'means' : 'product' }, { vector: 'means' });
+  if (isSoftmax) yield* runAndReduce(ctx, { kind: 'means' }, { vector: 'means' });
   const totals = viewIntercepts(ctx, v.means);
   if (!totals.some((total) => total > 0)) return;
   yield* applyOps(
@@ -166,8 +174,22 @@ function* precondition(solver: Solver, alpha = 0): Phases<number> {
   return interceptResidual.reduce((sum, value, k) => sum + value * interceptStep[k]!, product);
 }
 
+/** A direction whose residual may be this fraction of the gradient does not need products in f64. */
+const minF32Fraction = 1e-3;
+
+/** Sharded vectors travel as f32 if that is accurate enough, which halves the traffic. */
+const choosePrecision = ({ ctx }: Solver, fraction: number): Precision =>
+  isSharded(ctx) && fraction >= minF32Fraction ? 'f32' : 'f64';
+
+/** Runs `update`, and sends v.search to the rows. It is rounded first, so that they multiply the very same vector. */
+function updateSearch({ ctx }: Solver, update: VectorOp, precision: Precision): Phases<unknown> {
+  const rounding: VectorOp[] =
+    precision === 'f32' ? [['weights_round', 'columns', 'search', 'search']] : [];
+  return applyOps(ctx, update, ...rounding, ['show', 'search', null, precision]);
+}
+
 /** v.curved ← (H + l2 I) v.search, for the features that are free; returns the product with v.search. */
-function* multiply(solver: Solver): Phases<number> {
+function* multiply(solver: Solver, precision: Precision): Phases<number> {
   const { ctx, state } = solver;
   const { l1, l2 } = getPenalties(solver);
   const vector = 'curved';
@@ -178,7 +200,7 @@ function* multiply(solver: Solver): Phases<number> {
   const [curvature = 0] = yield* runAndReduce(
     ctx,
     { kind: 'product' },
-    { vector },
+    { vector, precision },
     ['f64_axpy', 'columns', l2, 'search', vector],
     ...limits,
     ['f64_dot', 'all', 'search', vector],
@@ -223,17 +245,18 @@ export function* computePredictedChange(solver: Solver): Phases<number> {
 
 /** The threshold is the larger of `minRho` and `fraction`² × the initial squared residual. */
 function* runConjugateGradients(solver: Solver, minRho: number, fraction: number): Phases<number> {
-  const { ctx, state } = solver;
+  const { state } = solver;
+  const precision = choosePrecision(solver, fraction);
   let rho = yield* precondition(solver);
   const threshold = Math.max(minRho, fraction ** 2 * rho);
-  yield* applyOps(ctx, ['copy', 'solved', 'search'], ['show', 'search']);
+  yield* updateSearch(solver, ['copy', 'solved', 'search'], precision);
   while (state.products < maxProducts && rho > threshold) {
-    const alpha = rho / (yield* multiply(solver));
+    const alpha = rho / (yield* multiply(solver, precision));
     state.products += 1;
     if (!Number.isFinite(alpha)) break;
     const next = yield* precondition(solver, alpha);
     if (next <= threshold) break;
-    yield* applyOps(ctx, ['f64_xpay', 'all', next / rho, 'solved', 'search'], ['show', 'search']);
+    yield* updateSearch(solver, ['f64_xpay', 'all', next / rho, 'solved', 'search'], precision);
     rho = next;
   }
   return threshold;
@@ -251,8 +274,8 @@ function* keepSigns(solver: Solver, minRho: number, fraction: number): Phases<vo
       'direction',
     ]);
     if (truncated === 0 || round === maxTruncations || state.products >= maxProducts) return;
-    yield* applyOps(ctx, ['copy', 'direction', 'search'], ['show', 'search']);
-    yield* multiply(solver);
+    yield* updateSearch(solver, ['copy', 'direction', 'search'], 'f64');
+    yield* multiply(solver, 'f64');
     state.products += 1;
     yield* applyOps(
       ctx,
@@ -278,6 +301,7 @@ export function* computeNewtonDirection(solver: Solver, fraction: number): Phase
   if (ctx.options.classes !== undefined) {
     yield* balanceClasses(ctx, viewIntercepts(ctx, v.residual), viewIntercepts(ctx, v.direction));
   } else if (ctx.options.intercept) balanceIntercept(solver);
+  yield* centreFields(solver);
   const predictedChange = yield* computePredictedChange(solver);
   return predictedChange < 0 || l1 === 0
     ? predictedChange

@@ -12,7 +12,7 @@ import { isInGroup } from '../../../../engine/collectives/sparse-operations.ts';
 import type { PushContext } from '../../../../engine/program/program.ts';
 import { hostOfWorker, rangeItems } from '../../../core/parallel/phases.ts';
 import { createShardStore, type ColumnShard } from '../../shared/sharded-vectors.ts';
-import { runVectorOps, type VectorOp } from '../../shared/vector-ops.ts';
+import { runVectorOps, type Precision, type VectorOp } from '../../shared/vector-ops.ts';
 import {
   getShape,
   hasLongVectors,
@@ -38,11 +38,15 @@ function listStores({ state, options }: Push) {
 }
 
 /** Several outputs mean a lot of traffic. So hosts send f32 in the turns of their ascent, which computes in f32. */
-const describeTransfer = (ctx: Push, group: PartitionGroup | undefined) =>
+const describeTransfer = (
+  ctx: Push,
+  group: PartitionGroup | undefined,
+  precision: Precision = 'f64',
+) =>
   ({
     pattern: ctx.state.pattern!,
     group,
-    precision: group !== undefined && getShape(ctx).width > 1 ? 'f32' : 'f64',
+    precision: group !== undefined && getShape(ctx).width > 1 ? 'f32' : precision,
   }) as const;
 
 /** Runs operations on the worker's shards. A vector that they broadcast is sent after the last one. */
@@ -51,17 +55,17 @@ export function runShardOps(ctx: Push, ops: readonly VectorOp[]): WorkerReply {
   for (const op of ops) {
     if (op[0] !== 'show') continue;
     const from = stores.map(({ at }) => at(op[1]));
-    ctx.sparseAllGather({ ...describeTransfer(ctx, op[2]), from });
+    ctx.sparseAllGather({ ...describeTransfer(ctx, op[2] ?? undefined, op[3]), from });
   }
   return stores.map((store) => runVectorOps(ctx, store, ops));
 }
 
-function reduceShards(ctx: Push, { vector, count, turn }: Reduction): void {
+function reduceShards(ctx: Push, { vector, count, turn, precision }: Reduction): void {
   const { names } = listVectorNames(ctx.options);
   const stores = listStores(ctx);
   for (let i = 0; i < count; i++) {
     const into = stores.map(({ at }) => at(names[names.indexOf(vector) + i]!));
-    const transfer = describeTransfer(ctx, turn?.group);
+    const transfer = describeTransfer(ctx, turn?.group, precision);
     ctx.sparseReduceScatter({ ...transfer, into, vector: i, factor: turn?.factor });
   }
 }

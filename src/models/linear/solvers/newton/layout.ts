@@ -1,4 +1,5 @@
 // Shapes and shared buffers of the Newton solver, which serves logistic regression and other smooth losses.
+import type { Range } from '../../../../base/ranges.ts';
 import type { PartitionGroup } from '../../../../engine/collectives/sparse-operations.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { rowIndexBytes } from '../../../../engine/dataset/rows/blocks.ts';
@@ -17,7 +18,7 @@ import type { InitialWeights } from '../../../core/warm-start-checks.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import { defineResultTable } from '../../shared/results.ts';
 import { patternScratchBytes } from '../../shared/sharded-vectors.ts';
-import type { VectorOp } from '../../shared/vector-ops.ts';
+import type { Precision, VectorOp } from '../../shared/vector-ops.ts';
 import { sumsRecordBytes } from '../../shared/sums.ts';
 import {
   onEveryPartition,
@@ -89,6 +90,9 @@ export type SweepParams = {
   readonly turn: number;
 };
 
+/** A one-hot field (fields.ts): its columns, and the value of its entries. */
+export type Field = Range & { readonly value: number };
+
 /** Requests of the scheduler to the workers, phase by phase. */
 export type Phase =
   | {
@@ -97,6 +101,8 @@ export type Phase =
         | 'product'
         | 'diagonal'
         | 'means'
+        | 'moments'
+        | 'publish'
         | 'weigh'
         | 'balance'
         | 'columns'
@@ -110,6 +116,12 @@ export type Phase =
   | ({ readonly kind: 'begin' | 'take' } & MachineRef)
   | ({ readonly kind: 'bring'; readonly partitions: readonly number[] } & MachineRef)
   | ({ readonly kind: 'evaluate' } & ClassCosts & MachineRef)
+  | { readonly kind: 'sumFields'; readonly fields: readonly Range[] }
+  | {
+      readonly kind: 'shiftFields';
+      readonly fields: readonly Range[];
+      readonly means: readonly number[];
+    }
   | { readonly kind: 'gram'; readonly k: number; readonly spacing: number }
   | ({ readonly kind: 'pick' } & PickLimits)
   | ({ readonly kind: 'cycles' } & SweepParams)
@@ -120,6 +132,7 @@ export type Reduction = {
   readonly count: number;
   /** Their sums replace this vector and the next ones. */
   readonly vector: string;
+  readonly precision?: Precision;
   /** For a turn of an ascent: `factor` × the sum over the partitions of `group` is added to the vector instead. */
   readonly turn?: { readonly group: PartitionGroup; readonly factor: number };
 };
@@ -197,10 +210,22 @@ export const isMarginLoss = (loss: Loss | undefined): loss is Loss =>
   loss?.code === losses.hinge || loss?.code === losses.tube;
 
 /** True if dual ascent (ascent.ts) applies. It needs random access to the rows and does not support L1. */
-export function usesDualAscent(setup: SizeContext): boolean {
+function canAscend(setup: SizeContext): boolean {
   const { alpha, loss, from } = setup.options;
   const isPlain = loss === undefined && (setup.data as Samples).weights === undefined;
   return alpha === 0 && isWide(setup) && (isPlain || isMarginLoss(loss)) && from === undefined;
+}
+
+/** With more replicas, an ascent of the logistic loss is damped so much that Newton's method alone is faster. */
+const maxLogisticReplicas = 4;
+
+/** True if the solver starts with dual ascent. */
+export function usesDualAscent(setup: SizeContext): boolean {
+  const { loss, classes } = setup.options;
+  const isLogistic = loss === undefined && classes === undefined;
+  return (
+    canAscend(setup) && !(isLogistic && countReplicas(setup.data as Samples) > maxLogisticReplicas)
+  );
 }
 
 /**
@@ -344,8 +369,8 @@ export function listNewtonBuffers(setup: Setup<NewtonOptions>): readonly BufferS
     // Scores, and curvatures.
     { name: 'z', bytes: classes === undefined ? n * 8 : 0 },
     { name: 'h', bytes: classes === undefined ? n * 8 : 0 },
-    // Dual variables and squared norms of the rows.
-    { name: 'alpha', bytes: usesDualAscent(setup) && classes === undefined ? n * 8 : 0 },
+    // Dual variables, which a checkpoint of an earlier release may have without an ascent now, and squared norms of the rows.
+    { name: 'alpha', bytes: canAscend(setup) && classes === undefined ? n * 8 : 0 },
     { name: 'norms', bytes: usesDualAscent(setup) || classes !== undefined ? n * 8 : 0 },
     { name: 'order', bytes: usesDualAscent(setup) && isMarginLoss(loss) ? n * 4 : 0 },
     { name: 'sums', bytes: partitions * sumsRecordBytes },

@@ -6,12 +6,13 @@
 //   the direction, with L1:  a block of features that violate optimality, on its second moments (block.ts)
 //   with too many nonzeros:  coordinate descent on the columns themselves (sweeps.ts)
 //   without L1:              conjugate gradients on Hessian-vector products (conjugate.ts)
-//   L2 on wide, sparse data: dual ascent first, which leaves little to do (ascent.ts)
+//   L2 on wide, sparse data: dual ascent first, which leaves little to do (ascent.ts); not for large logistic problems
+//   with one-hot fields:     each direction centres their weights (fields.ts)
 //   one-vs-rest:             one classifier ("machine") per class, one after the other
 //
-// Everything that touches rows is a partial sum over a partition, folded in partition order; the scheduler does the
-// arithmetic on features. So the result has the same bits for any number of workers, and hosts exchange vectors
-// over features alone. Between passes the state is plain data (state.ts).
+// Everything that touches rows is a partial sum over a partition, added in a fixed order (exchange.ts); the
+// scheduler, or the owners of sharded vectors, do the arithmetic on features. So the result has the same bits for any
+// number of workers, and hosts exchange vectors over features alone. Between passes the state is plain data (state.ts).
 import { assert } from '../../../../base/assert.ts';
 import { findPartIndex } from '../../../../base/ranges.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
@@ -25,6 +26,7 @@ import type { VectorOp } from '../../shared/vector-ops.ts';
 import { ascend, createAscent, listTurnGroups } from './ascent.ts';
 import { computeBlockDirection } from './block.ts';
 import { computeGap, roundWeights } from './certificate.ts';
+import { mergeFields } from './fields.ts';
 import { probabilityBytes } from './softmax-ascent.ts';
 import { balanceClasses, computeNewtonDirection } from './conjugate.ts';
 import { computeSweepDirection, loadAllColumns } from './sweeps.ts';
@@ -47,6 +49,7 @@ import {
   locateVectors,
   type WorkerReply,
   type ClassCosts,
+  type Field,
   type NewtonOptions,
   type Phases,
   type Scheduler,
@@ -266,7 +269,7 @@ function* takeStep(solver: Solver, findDirection: DirectionFinder): Phases<Solut
 function* runPass(solver: Solver, findDirection: DirectionFinder): Phases<boolean> {
   const { ctx, state } = solver;
   if (state.ascent !== undefined) {
-    if (yield* ascend(solver, state.ascent)) return false;
+    if (usesDualAscent(ctx) && (yield* ascend(solver, state.ascent))) return false;
     state.ascent = undefined;
     // An ascent often solves a margin loss. Weights that are rounded already need no second evaluation then.
     const steps: VectorOp[] = isMarginLoss(ctx.options.loss)
@@ -297,19 +300,21 @@ function* nextMachine(solver: Solver): Phases<void> {
 }
 
 /** Shares the solutions with all hosts. */
-function writeResults(ctx: Scheduler, { found, exhausted, passes }: State): void {
-  ctx.share('out', 0, outBytes(ctx));
+function* writeResults(ctx: Scheduler, { found, exhausted, passes }: State): Phases<void> {
+  if (ctx.hosts.length > 2) yield* runOnPartitions(ctx, { kind: 'publish' });
+  else ctx.share('out', 0, outBytes(ctx));
   found.forEach((solution, row) => solutionRecords.write(ctx, solution, row));
   results.write(ctx, { passes, wrong: sumCell(ctx, cell.wrong), solved: found.length, exhausted });
 }
 
-/** Opens the rows, and their columns if vectors are sharded. */
-function* openData(ctx: Scheduler): Phases<void> {
-  yield* runOnPartitions(ctx, { kind: 'open', groups: listTurnGroups(ctx) });
-  if (!isSharded(ctx)) return;
+/** Opens the rows, and their columns if vectors are sharded. Returns their one-hot fields. */
+function* openData(ctx: Scheduler): Phases<readonly Field[]> {
+  const bounds = yield* runOnPartitions(ctx, { kind: 'open', groups: listTurnGroups(ctx) });
+  if (!isSharded(ctx)) return [];
   // Zero the output: a column that occurs in no row has no owner to write its weight.
   ctx.arena.wipe(ctx.buffer('out'), outBytes(ctx));
   yield* runOnPartitions(ctx, { kind: 'make' });
+  return mergeFields(bounds.flat());
 }
 
 /** Resumes from a saved state. */
@@ -341,13 +346,14 @@ function describeShardedState(ctx: Scheduler, { ascent }: State): ShardedState |
 function* steps(ctx: Scheduler): Phases<void> {
   const { n, d, bytes } = getShape(ctx);
   const hasDuals = ({ ascent }: State) => ascent !== undefined && !isSoftmax(ctx);
-  yield* openData(ctx);
+  const fields = yield* openData(ctx);
   const logs = yield* computeLogClassWeights(ctx);
   const base = {
     ctx,
     v: locateVectors(ctx),
     ...computeClassCosts(ctx),
     logs,
+    fields,
     norms: { sizes: 0, l2Squared: 0 },
   };
   const findDirection = createDirectionFinder(ctx);
@@ -375,7 +381,7 @@ function* steps(ctx: Scheduler): Phases<void> {
     }),
     spread: (state) => describeShardedState(ctx, state),
   });
-  writeResults(ctx, state);
+  yield* writeResults(ctx, state);
 }
 
 export const newtonProgram = defineProgram<

@@ -1,7 +1,7 @@
 // State of the solver between two passes, as plain data. The persistent vectors (layout.ts) are saved with it. The
 // rows' scores, curvatures and gradients are recomputed from `w` and `before`.
 import type { PathPoint } from '../../../core/options.ts';
-import type { Scheduler, ClassCosts, Vectors } from './layout.ts';
+import type { Scheduler, ClassCosts, Field, Vectors } from './layout.ts';
 import { getShape } from './layout.ts';
 
 /** Solution for one λ, or of one machine. */
@@ -47,6 +47,7 @@ export type Solver = ClassCosts & {
   readonly v: Vectors;
   /** Logarithms of the weights of a softmax's classes. */
   readonly logs: readonly number[];
+  readonly fields: readonly Field[];
   /** ‖w‖₁ and ‖w‖² where the rows were last evaluated; 0 for a norm without a penalty. */
   readonly norms: { sizes: number; l2Squared: number };
   readonly state: State;

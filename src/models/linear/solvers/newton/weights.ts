@@ -3,13 +3,16 @@
 //
 //   first model, on every host ── take ──▶ own w ── bring ──▶ `out`, on the scheduler's host
 import { findPartIndex } from '../../../../base/ranges.ts';
+import { evenShards } from '../../../../engine/collectives/operations.ts';
 import type { PushContext } from '../../../../engine/program/program.ts';
+import { hostOfWorker } from '../../../core/parallel/phases.ts';
 import { createShardStore, type ColumnShard } from '../../shared/sharded-vectors.ts';
 import {
   countOwnedColumns,
   runOnPartitions,
   isSharded,
   listVectorNames,
+  outBytes,
   getShape,
   getVectorWidth,
   type NewtonOptions,
@@ -134,4 +137,19 @@ export function sendOwnedWeights(ctx: Push, columns: ColumnShard, { machine }: M
   const into = { name: 'brought', piece: partition };
   ctx.send(0, { at: ids, bytes: count * 4 }, into);
   ctx.send(0, { at: values, bytes: count * width * 4 }, { ...into, first: count * 4 });
+}
+
+/** Copies `out` from the scheduler's host to all others. A scatter and an all-gather spare that host most of the sending. */
+export function broadcastOutput(ctx: Push): void {
+  const [at, rank] = [ctx.buffer('out'), hostOfWorker(ctx, ctx.worker)];
+  const shards = evenShards(outBytes(ctx) / 4, ctx.hosts.length).map((first) => first * 4);
+  const locate = (host: number, isSent: boolean) => ({
+    at: at + shards[host]!,
+    bytes: isSent ? shards[host + 1]! - shards[host]! : 0,
+  });
+  ctx.allToAll({
+    sends: ctx.hosts.map((_, to) => locate(to, rank === 0 && to > 0)),
+    receives: ctx.hosts.map((_, from) => locate(rank, from === 0 && rank > 0)),
+  });
+  ctx.allGather({ at, shards, sparse: true });
 }

@@ -22,7 +22,8 @@ import {
 } from '../../../core/parallel/rows.ts';
 import { loadSweepColumns, runSweeps } from './sweeps.ts';
 import { pickFeatures, receiveSlots, receiveSteps } from './picks.ts';
-import { sendOwnedWeights, loadOwnedWeights } from './weights.ts';
+import { boundEntries, shiftFields, sumFields, usesFields } from './fields.ts';
+import { broadcastOutput, sendOwnedWeights, loadOwnedWeights } from './weights.ts';
 import { call } from '../../../core/parallel/call.ts';
 import { allocateShards, createColumnPattern } from '../../shared/sharded-vectors.ts';
 import { reduceVectors, runShardOps, type ShardState } from './exchange.ts';
@@ -357,7 +358,7 @@ function multiplyHessian(ctx: Push, p: number): void {
   endSums(ctx, p);
 }
 
-/** Sums h x² per column, or h x in a softmax's phase `means`. Models with one output get the means from `product`. */
+/** Sums h x² per column, or h x in a softmax's phase `means`. */
 function sumMoments(ctx: Push, p: number, { kind }: Pick<Work, 'kind'>): void {
   const { options, state } = ctx;
   const { data, width } = getShape(ctx);
@@ -392,6 +393,16 @@ function sumMoments(ctx: Push, p: number, { kind }: Pick<Work, 'kind'>): void {
     }
   });
   endSums(ctx, p);
+}
+
+/** Sums h x² and h x per column, for a model with one output. */
+function sumBothMoments(ctx: Push, p: number): void {
+  const { parts: out, apart } = beginSums(ctx, p, 2);
+  const { work } = ctx.state;
+  forEachSlice(ctx, p, ({ head: [storage, count, directory, d, scale], h }) =>
+    call(ctx, 'logistic_moments', { storage, count, directory, d, scale, h, out, apart, work }),
+  );
+  endSums(ctx, p, 2);
 }
 
 /** Address of the map from partition p's columns to their slots in the Gram matrix. */
@@ -568,6 +579,8 @@ const phases = {
   product: { run: multiplyHessian, writes: [] },
   diagonal: { run: sumMoments, writes: [] },
   means: { run: sumMoments, writes: [] },
+  moments: { run: sumBothMoments, writes: [] },
+  shiftFields: { run: shiftFields, writes: [] },
   weigh: { run: sumClassWeights, writes: ['parts'] },
   balance: { run: sumInterceptHessian, writes: ['balance'] },
   gram: { run: sumGram, writes: ['gram'] },
@@ -584,8 +597,9 @@ export function pushNewton(ctx: Push, work: Work): WorkerReply {
   // Covers all rows at once. It runs only on a single host, so nothing has to be shared.
   if (work.kind === 'cycles') return [[runSweeps(ctx, work)]];
   if (work.kind === 'steps') return runShardOps(ctx, work.steps);
-  if (work.kind === 'make') {
-    allocateVectors(ctx);
+  if (work.kind === 'sumFields') return sumFields(ctx, work);
+  if (work.kind === 'make' || work.kind === 'publish') {
+    (work.kind === 'make' ? allocateVectors : broadcastOutput)(ctx);
     return [];
   }
   runPartitionTask(ctx, phases, work, {
@@ -596,5 +610,5 @@ export function pushNewton(ctx: Push, work: Work): WorkerReply {
   });
   if (work.kind === 'open' && isSharded(ctx)) requestPattern(ctx, work);
   if (work.reduction !== undefined) reduceVectors(ctx, work, work.reduction);
-  return [];
+  return work.kind === 'open' && usesFields(ctx) ? [boundEntries(ctx, work)] : [];
 }
