@@ -1,7 +1,7 @@
 // Decides whether a multi-host job reads its data again, with the number of partitions that the model prefers. That
 // number depends on the data size, which is known only after the first read. With one partition, rank 0 trains alone.
 import { collective } from '../base/collective.ts';
-import type { Samples } from '../engine/dataset/dataset.ts';
+import type { Corpus, Samples } from '../engine/dataset/dataset.ts';
 import type { ResumeInfo } from './checkpoint/checkpoint.ts';
 import { estimateMemory, type Training } from './memory/estimate.ts';
 import { computeMemoryBudget, estimateRowBytes } from './memory/budget.ts';
@@ -11,17 +11,27 @@ import type { TrainingData } from './training-data.ts';
 /** Rank 0 trains alone only if that needs at most this fraction of its memory. The rest covers estimation errors. */
 const singleHostShare = 0.5;
 
-/** True if the whole training fits into rank 0's memory. False for simulated and recorded runs: they use all hosts. */
-async function fitsFirstHost(
-  { job, model, world, host }: Training,
-  loaded: TrainingData,
-): Promise<boolean> {
-  if (host.workAlone === undefined) return false;
+/** Generous bytes of a topic model's training for each token and each word. */
+const corpusItemBytes = 32;
+
+/** Bytes that the training takes on one host, with its test data. */
+function estimateSingleHostBytes({ job, model, host }: Training, loaded: TrainingData): number {
+  if (loaded.data.kind === 'corpus') {
+    const { tokens, words } = loaded.data;
+    return corpusItemBytes * (tokens + words + ((loaded.test as Corpus | undefined)?.tokens ?? 0));
+  }
   const { data, test } = loaded as { readonly data: Samples; readonly test?: Samples };
   const { numbers = 0, others = 0 } = test === undefined ? {} : estimateRowBytes(test);
   const { inMemory } = estimateMemory(model, job.options, data, { threads: host.threads });
-  const fits =
-    inMemory + numbers + others <= singleHostShare * computeMemoryBudget(host, job).budgetBytes;
+  return inMemory + numbers + others;
+}
+
+/** True if the whole training fits into rank 0's memory. False for simulated and recorded runs: they use all hosts. */
+async function fitsFirstHost(training: Training, loaded: TrainingData): Promise<boolean> {
+  const { job, world, host } = training;
+  if (host.workAlone === undefined) return false;
+  const { budgetBytes } = computeMemoryBudget(host, job);
+  const fits = estimateSingleHostBytes(training, loaded) <= singleHostShare * budgetBytes;
   const agrees = job.record === undefined && (fits || world.rank > 0);
   return (await collective(world, 'room', (comm) => comm.allGather(agrees))).every(Boolean);
 }

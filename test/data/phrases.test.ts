@@ -66,7 +66,8 @@ test('phrases: lines, a column, packed files and a folder have the same words', 
       results.push(lastEvent(done)['objective']);
     }
     assert.is(new Set(results).size, 1, results.join());
-    const hosts = 'launch --local 2 -- train lda lines.txt --phrases --topics 2 --passes 3 --json';
+    const hosts =
+      'launch --local 2 -- train lda lines.txt --phrases --topics 2 --passes 3 --partitions 8 --json';
     const launched = await perpetuum(hosts.split(' '), folder);
     assert.match(launched.err, /160 documents, 9 words/);
     put('words.txt', 'bank\nrate\ninterest\n');

@@ -17,7 +17,7 @@ const { broad, broadClasses, classes, ratings, texts } = smallData('large-states
 /** Trainings, and whether another number of hosts finds the same model. */
 const lines: readonly (readonly [line: string, isSame: boolean])[] = [
   [`mf ${ratings} --rank 5 --passes 6`, true],
-  [`lda ${texts} --topics 8 --passes 5 --optimize-interval 2`, true],
+  [`lda ${texts} --topics 8 --passes 5 --optimize-interval 2 --partitions 8`, true],
   [`logistic ${broad} --lambda 1e-4`, true],
   [`mf ${ratings} --solver als --implicit --rank 5 --passes 5 --tolerance 0`, true],
   [`mlr ${broadClasses} --lambda 2e-3 --partitions 3`, true],

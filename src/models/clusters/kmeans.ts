@@ -12,6 +12,7 @@ import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../core/warm-start-checks.ts';
 import { defineModel } from '../core/define.ts';
+import { chooseRowPartitions } from '../core/parallel/single-host.ts';
 import type { FitResult } from '../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
 import { estimateBufferBytes } from '../core/size-estimate.ts';
@@ -206,6 +207,7 @@ export const kmeans = defineModel({
     if (weights !== undefined) return weightsInMemory;
     return batchSize > 0 ? '--batch-size keeps rows' : undefined;
   },
+  cutBy: chooseRowPartitions,
   needs(estimate, values) {
     const clusters = values.clusters === 'auto' ? maxAutoClusters : values.clusters;
     const options = {

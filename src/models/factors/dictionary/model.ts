@@ -9,6 +9,7 @@ import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
+import { chooseRowPartitions } from '../../core/parallel/single-host.ts';
 import type { FitResult } from '../../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import { estimateBufferBytes } from '../../core/size-estimate.ts';
@@ -157,6 +158,7 @@ export const sparseCoding = defineModel({
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
   // A mini-batch is a contiguous slice of each partition.
   shuffles: (flags) => Number(flags['batch-size'] ?? 0) > 0,
+  cutBy: chooseRowPartitions,
   needs(sizeEstimate, { atoms: rank }) {
     const partitions = defaultPartitionCount({ threads: [sizeEstimate.threads] });
     const options = { rank, atoms: true, coder: 'lasso', first: 0 };

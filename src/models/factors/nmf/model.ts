@@ -12,6 +12,7 @@ import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
+import { chooseRowPartitions } from '../../core/parallel/single-host.ts';
 import type { FitResult } from '../../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import { estimateBufferBytes } from '../../core/size-estimate.ts';
@@ -223,6 +224,7 @@ export const nmf = defineModel({
     solver: loss === 'kullback-leibler' && 'with --loss kullback-leibler',
   }),
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
+  cutBy: chooseRowPartitions,
   needs(sizeEstimate, { rank, loss, solver, start }) {
     const partitions = defaultPartitionCount({ threads: [sizeEstimate.threads] });
     const options = { ...nmfOptions, rank, loss, solver, first: 1 };

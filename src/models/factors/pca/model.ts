@@ -9,6 +9,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { findTensor, viewFloats } from '../../core/axes.ts';
 import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
+import { chooseRowPartitions } from '../../core/parallel/single-host.ts';
 import type { FitResult } from '../../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import {
@@ -296,6 +297,7 @@ export const pca = defineModel({
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
   startsAnew: ({ components = 1 }) =>
     components < 1 ? 'the number of --components follows from the data' : undefined,
+  cutBy: chooseRowPartitions,
   needs(sizeEstimate, { components: requested = defaultComponents }) {
     const components =
       requested < 1 ? Math.min(assumedComponents, sizeEstimate.data.columns) : requested;

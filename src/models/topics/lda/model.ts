@@ -14,6 +14,7 @@ import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { tensorBytes } from '../../store/tensors.ts';
 import { arenaEnd } from '../../../engine/memory/layout.ts';
 import { defineModel } from '../../core/define.ts';
+import { chooseCorpusPartitions } from '../../core/parallel/single-host.ts';
 import type { FitResult } from '../../core/fit-result.ts';
 import type { PageRequest } from '../../core/listings.ts';
 import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
@@ -284,6 +285,7 @@ export const lda = defineModel({
   purpose: 'media',
   everyday: ['topics', 'passes', 'page'],
   input: 'corpus',
+  cutBy: chooseCorpusPartitions,
   partitions: minGridSize,
   spreads: () => true,
   mustNotSpill: ({ topics }) => (topics === 'auto' ? '--topics auto keeps documents' : undefined),

@@ -42,6 +42,7 @@ import { medldaChains } from '../shared/inference-settings.ts';
 import { resultFields, viewResults } from './layout.ts';
 import { tensorAddress } from '../../core/warm-start-checks.ts';
 import { classMetadata, defineModel } from '../../core/define.ts';
+import { chooseCorpusPartitions } from '../../core/parallel/single-host.ts';
 import type { FitResult } from '../../core/fit-result.ts';
 import { defaultPasses, options, resolveMedldaOptions, type MedldaRequest } from './options.ts';
 import { medldaRotation } from './program.ts';
@@ -317,6 +318,7 @@ export const medlda = defineModel({
   topics: listSavedTopics,
   state: medldaState,
   several: true,
+  cutBy: chooseCorpusPartitions,
   partitions: minGridSize,
   test: scoreLabels,
 });

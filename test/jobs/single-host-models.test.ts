@@ -1,0 +1,49 @@
+// Topic models and programs over rows on several hosts: rank 0 trains alone if steps are too small for their exchange.
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { JobEvent } from '../../src/jobs/job.ts';
+import { kmeans } from '../../src/models/clusters/kmeans.ts';
+import { lda } from '../../src/models/topics/lda/model.ts';
+import { withFolder } from '../helpers/command.ts';
+import { trainWithCheckpoints } from '../helpers/large-states.ts';
+import { smallData } from '../helpers/small-data.ts';
+
+const { classes, texts } = smallData('single-host-models');
+
+for (const line of [
+  `lda ${texts} --topics 4 --passes 3 --test 20%`,
+  `kmeans ${classes} --clusters 4 --batch-size 30 --passes 3`,
+]) {
+  test(`single host: ${line.split(' ')[0]} with small steps takes the clocks of one host, and finds its model`, () =>
+    withFolder(async (folder) => {
+      const notes: string[] = [];
+      const hear = (event: JobEvent) => void ('text' in event && notes.push(event.text));
+      const train = (threads: readonly number[]) =>
+        trainWithCheckpoints(join(folder, 'state'), line, threads, hear);
+      const [one, two] = [await train([1]), await train([1, 1])];
+      assert.equal([two.modelHash, two.clocks, two.hosts], [one.modelHash, one.clocks, 2]);
+      assert.match(notes.join('\n'), /rank 0 trains alone/);
+    }));
+}
+
+test('single host: all hosts train from 300,000 tokens, 200 entries a column, and batches of a million entries on', () => {
+  const forTokens = (tokens: number, hosts = 2) => lda.cutBy!({ tokens } as never, {}, hosts);
+  assert.equal(
+    [forTokens(299_999), forTokens(300_000), forTokens(9, 1)],
+    [1, undefined, undefined],
+  );
+  const forRows = (rows: number, columns: number, batchSize = 0) =>
+    kmeans.cutBy!(
+      { kind: 'samples', storage: 'f32', rows, columns } as never,
+      { 'batch-size': batchSize },
+      2,
+    );
+  assert.equal(
+    [forRows(199, 10_000), forRows(200, 10_000), forRows(199, 9999)],
+    [1, undefined, undefined],
+  );
+  assert.equal([forRows(1e5, 100, 9999), forRows(1e5, 100, 10_000)], [1, undefined]);
+});
+
+test.run();
