@@ -18,7 +18,8 @@ export * from './linear/phases';
 export * from './linear/lasso';
 export * from './linear/non-empty';
 export * from './linear/standardize';
-export * from './linear/sweep';
+export * from './linear/orthant';
+export * from './linear/active-rows';
 export { mlr_gradient, mlr_evaluate, mlr_sgd_step, batch_columns } from './models/softmax';
 export {
   softmax_gradient, softmax_curvature, softmax_product, softmax_moments,

@@ -223,11 +223,11 @@ export function gram_dense(
 }
 
 /**
- * Sums the new parts into G, symmetrically: G[k][base + c] = G[base + c][k] = Σ_h part_h[k][c] for k < base + count. A
- * part has partBytes bytes, and a row of G has `stride` f32.
+ * Writes the new columns into G, symmetrically: G[k][base + c] = G[base + c][k] = part[k][c] for k < base + count. A row
+ * of G has `stride` f32.
  */
 export function gram_place(
-  parts: i32, partBytes: i32, base: i32, count: i32, stride: i32, part: usize, G: usize,
+  base: i32, count: i32, stride: i32, part: usize, G: usize,
 ): void {
   const rowBytes = <usize>stride << 2;
   // Goes through G in tiles of 16 × 16. Writing 16 cells of a column of G loads 16 cache lines, which the next 15
@@ -240,12 +240,9 @@ export function gram_place(
         const row = G + <usize>k * rowBytes;
         const from = part + <usize>k * (<usize>count << 2);
         for (let c = max(left, k - base); c < right; c++) {
-          let sum = load<f32>(from + (<usize>c << 2));
-          for (let h: usize = 1; h < <usize>parts; h++) {
-            sum += load<f32>(from + h * <usize>partBytes + (<usize>c << 2));
-          }
-          store<f32>(row + (<usize>(base + c) << 2), sum);
-          store<f32>(G + <usize>(base + c) * rowBytes + (<usize>k << 2), sum);
+          const value = load<f32>(from + (<usize>c << 2));
+          store<f32>(row + (<usize>(base + c) << 2), value);
+          store<f32>(G + <usize>(base + c) * rowBytes + (<usize>k << 2), value);
         }
       }
     }

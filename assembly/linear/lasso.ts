@@ -207,6 +207,25 @@ export function lasso_violators(
   return <i32>length;
 }
 
+/**
+ * Writes the indices of variables with u ≠ 0 or |c| > λ₁ ω to `out`, which may be `list`, and returns their count.
+ * Checks the listed variables, or all if `list` is 0.
+ */
+export function lasso_active(
+  count: i32, list: usize, l1: f64, c: usize, u: usize, omega: usize, out: usize,
+): i32 {
+  let length: usize = 0;
+  for (let k: usize = 0; k < <usize>count; k++) {
+    const variable = resolveColumn(list, k);
+    const j = variable << 3;
+    const o = load<f64>(omega + j);
+    if (load<f64>(u + j) == 0 && !(o > 0 && abs<f64>(load<f64>(c + j)) > l1 * o)) continue;
+    store<i32>(out + (length << 2), <i32>variable);
+    length++;
+  }
+  return <i32>length;
+}
+
 /** Writes the indices of all variables with u ≠ 0 to `out`. Returns their count. */
 export function lasso_support(columns: i32, u: usize, out: usize): i32 {
   let length: usize = 0;
@@ -239,7 +258,8 @@ export function lasso_block(
 
 /**
  * Copies a block's solution `next` into u. For each variable that changed, writes its index to `outList` and −t Δu to
- * `outValues`. `sums` gets Σ m t Δu, the resulting shift of the residuals. Returns the number of changes.
+ * `outValues`. `sums` gets Σ m t Δu, the resulting shift of the residuals. Returns the number of changes. If
+ * `outList` is 0, every listed variable counts as changed, so `outValues` is in the order of `list`.
  */
 export function lasso_changes(
   count: i32, list: usize, next: usize, u: usize, means: usize, t: usize,
@@ -252,11 +272,11 @@ export function lasso_changes(
     const j = <usize>variable << 3;
     const value = load<f64>(next + (k << 3));
     const change = value - load<f64>(u + j);
-    if (change == 0) continue;
+    if (change == 0 && outList) continue;
     store<f64>(u + j, value);
     const beta = change * load<f64>(t + j);
     shift += beta * load<f64>(means + j);
-    store<i32>(outList + (length << 2), variable);
+    if (outList) store<i32>(outList + (length << 2), variable);
     store<f64>(outValues + (length << 3), -beta);
     length++;
   }

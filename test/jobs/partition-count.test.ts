@@ -1,4 +1,4 @@
-// Several hosts with wide data that is not large: rank 0 trains mlr, svm and svr alone, as one host would.
+// Several hosts with wide data that is not large: rank 0 trains mlr, svm, svr and paths of lasso alone, as one host would.
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -12,7 +12,7 @@ import { freePort, lastEvent, perpetuum, start, withFolder } from '../helpers/co
 import { trainCopying, trainWithCheckpoints } from '../helpers/large-states.ts';
 import { smallData } from '../helpers/small-data.ts';
 
-const { broad, broadClasses } = smallData('cut');
+const { broad, broadClasses, sparse } = smallData('cut');
 const singleHostNote = /rank 0 trains alone/;
 
 /** Trains on real hosts, and returns the result with rank 0's notes. */
@@ -28,7 +28,12 @@ async function train(folder: string, line: string, threads: readonly number[]) {
   return { ...done, said: notes.join('\n') };
 }
 
-for (const line of [`mlr ${broadClasses}`, `svm ${broadClasses}`, `svr ${broad}`]) {
+for (const line of [
+  `mlr ${broadClasses}`,
+  `svm ${broadClasses}`,
+  `svr ${broad}`,
+  `lasso ${sparse} --path 3`,
+]) {
   test(`one partition: ${line.split(' ')[0]} on three hosts is the model of one, and says why`, () =>
     withFolder(async (folder) => {
       const one = await train(folder, line, [1]);

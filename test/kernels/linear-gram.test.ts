@@ -113,7 +113,7 @@ onEveryBuild(
           same(lab.f32(part, columns * count), byTurns, `${label}, one partition after the other`);
           const stride = (columns + 3) & ~3;
           const G = lab.output(new Float32Array(columns * stride));
-          kernels.gram_place(1, 0, base, count, stride, part, G);
+          kernels.gram_place(base, count, stride, part, G);
           lab.check(label);
           const got = lab.f32(G, columns * stride);
           const centred = (k: number, p: number, i: number) =>

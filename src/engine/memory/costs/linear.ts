@@ -113,11 +113,6 @@ export const linearCosts: Costs = {
     return { bytes: 4 * (rows * count + cells), operations: 2 * rows * cells };
   },
   block_sweep: ({ count }) => ({ bytes: 4 * count * count, operations: 2 * count * count }),
-  /** Counts one read per column. A column whose weight changes is read twice, but most weights do not change. */
-  lasso_sweep({ count, starts, entries }, data) {
-    const entryCount = data.i32(starts + 4 * count);
-    return scatterCost(data, entryCount, findHighEntry(data, { starts, entries }));
-  },
   linear_scores(args, data) {
     const { bytes, entries } = estimateRowStats(data, args);
     return { bytes, operations: 2 * entries, loads: entries, among: 8 * args.d };

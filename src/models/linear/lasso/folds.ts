@@ -62,7 +62,7 @@ function createLocalWorkspace(workspace: Workspace, vectors: LocalVectors): Work
     ...workspace,
     shape: localShape,
     at(name: VectorName | 'labels') {
-      if (name === 'labels') return workspace.at('labels');
+      if (name === 'labels' || name === 'rowIndexes') return workspace.at(name);
       const at = vectors.get(name) ?? arena.allocate(Math.max(16, sizes[name]));
       vectors.set(name, at);
       return at;

@@ -331,7 +331,6 @@ function estimateBytes(estimate: SizeEstimate, values: LassoValues & { loss?: st
   const isSparse = storage === 'csr';
   const sparseIndexBytes = isSparse ? 8 * rows + 12 * columns * partitions : 0;
   // Each worker that solves a fold on its own needs its own workspace.
-  // Packed columns are not counted: they use only leftover memory (../solvers/working-set/layout.ts).
   const workspaces = 1 + Math.min(threads, options.folds);
   return (
     workspaces * buffers +
@@ -349,10 +348,31 @@ function mustNotSpill(values: LassoValues & { readonly loss?: string }): string 
   return loss === 'squared' ? undefined : `--loss ${loss} keeps rows`;
 }
 
+/** A path is worth several hosts from this many entries on, in all and for each column. */
+const minPathEntries = { total: 1 << 24, perColumn: 32 } as const;
+
+/**
+ * Returns one partition, and so one host, for a path on small or wide data. Each λ takes several clocks and all-reduces
+ * of a gradient, which then cost more than the hosts save. A single λ has few of them, and gains by parsing alone.
+ */
+function preferSingleHost(
+  data: Samples,
+  values: LassoValues & { readonly loss?: string },
+  hosts: number,
+): number | undefined {
+  const { path, folds, updates, loss = 'squared' } = applyDefaultFolds(values, data);
+  if (hosts === 1 || path + folds === 0 || updates !== 'joint' || loss !== 'squared')
+    return undefined;
+  const entries = data.storage === 'csr' ? data.nonzeros : data.rows * data.columns;
+  const { total, perColumn } = minPathEntries;
+  return entries < Math.max(total, perColumn * data.columns) ? 1 : undefined;
+}
+
 const commonDefinition = {
   ...linearRegressionBase,
   needs: estimateBytes,
   mustNotSpill,
+  cutBy: preferSingleHost,
   writes: estimateColumnFileBytes,
   formula: [
     '1/(2n) ‖y − Xβ − b‖² + λ (α ‖β‖₁ + (1 − α)/2 ‖β‖²)',

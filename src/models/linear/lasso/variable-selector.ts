@@ -21,8 +21,6 @@ export type SelectionInput = {
 export type VariableSelector = {
   /** Returns at most `limit` survivors that are not yet in the working set. */
   violators(input: SelectionInput, limit: number): Int32Array;
-  /** Returns at most `limit` nonzero variables. Successive calls go through all of them in turn. */
-  support(workspace: Workspace, limit: number): Int32Array;
 };
 
 /** Size of a phase, for schedules that go over all variables. */
@@ -63,7 +61,6 @@ export function createVariableSelector(
   seed: number,
 ): VariableSelector {
   const prng = createPrng(seed, 0);
-  let cursor = 0;
   let schedule: Schedule | undefined;
   const pickScheduled = ({ workspace }: SelectionInput, limit: number): Int32Array => {
     schedule ??= createSchedule({ kind, variables: columns, want: Math.min(phaseSize, columns) });
@@ -88,16 +85,6 @@ export function createVariableSelector(
       return kind === 'dynamic'
         ? pickWorstViolators(input, limit, prng)
         : pickScheduled(input, limit);
-    },
-    support(workspace, limit) {
-      const { arena, kernels, shape } = workspace;
-      const list = workspace.at('violators');
-      const count = kernels.lasso_support(shape.columns, workspace.at('coefficients'), list);
-      const all = arena.i32.slice(list / 4, list / 4 + count);
-      if (count <= limit) return all;
-      const from = cursor % count;
-      cursor = from + limit;
-      return Int32Array.from({ length: limit }, (_, k) => all[(from + k) % count] ?? 0).sort();
     },
   };
 }

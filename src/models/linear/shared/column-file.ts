@@ -184,38 +184,3 @@ export function readColumnRange(
     read({ fileOffset, address: room.entries, bytes }),
   );
 }
-
-/**
- * Packs sparse columns at address `to`, as sweep_pack does (assembly/linear/sweep.ts). `firsts`: the index in v of each
- * partition's first row.
- */
-export function packListedColumns(
-  ctx: ArenaContext & Pick<Context<unknown>, 'kernels' | 'poll'>,
-  partitions: readonly (Columns & { readonly spill: SampleFile })[],
-  args: { readonly list: ColumnList; readonly starts: number; readonly to: number } & {
-    readonly firsts: readonly number[];
-  },
-): void {
-  const { arena, kernels, poll } = ctx;
-  const { list, starts, to, firsts } = args;
-  const indices = arena.i32.subarray(list.at / 4, list.at / 4 + list.count);
-  const next = new Float64Array(list.count + 1);
-  for (const columns of partitions) {
-    indices.forEach((j, k) => (next[k + 1]! += locateColumn(ctx, columns, j).count));
-  }
-  for (let k = 0; k < list.count; k++) next[k + 1]! += next[k]!;
-  arena.i32.set(next, starts / 4);
-  partitions.forEach((columns, p) => {
-    poll();
-    withSpill(arena, { ...columns.spill, mode: 'read' }, ({ read }) =>
-      indices.forEach((j, k) => {
-        const { at: fileOffset, count } = locateColumn(ctx, columns, j);
-        if (count === 0) return;
-        const address = to + 8 * next[k]!;
-        read({ fileOffset, address, bytes: 8 * count });
-        kernels.sweep_move(count, firsts[p]!, address);
-        next[k]! += count;
-      }),
-    );
-  });
-}

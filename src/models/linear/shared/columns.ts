@@ -55,25 +55,32 @@ export function chooseColumnPartitions(
 /** Consecutive chunks of rows: the row count, the index of the first row, and the address of its row index entry. */
 export type RowChunks = Iterable<readonly [count: number, first: number, directory: number]>;
 
-/** Builds the columns of rows [first, last), which lie on this host, in the arena. */
-export function loadColumns(ctx: ColumnContext, data: Samples, range: Range): Columns {
-  const directory = buildRowIndex(ctx, data, range);
-  const rows = directory.count;
+/** Splits a row index into chunks of about a millisecond of work. */
+export function chunkRowIndex(
+  ctx: Pick<ColumnContext, 'poll'>,
+  data: Samples,
+  { at, count }: { readonly at: number; readonly count: number },
+): RowChunks {
   const step =
     data.storage === 'csr'
       ? chunkRows
       : Math.max(16, 16 * Math.floor(chunkEntries / (16 * Math.max(1, data.columns))));
-  const chunks = {
+  return {
     *[Symbol.iterator]() {
-      for (let done = 0; done < rows; done += step) {
+      for (let done = 0; done < count; done += step) {
         ctx.poll();
-        yield [Math.min(step, rows - done), done, directory.at + done * 16] as const;
+        yield [Math.min(step, count - done), done, at + done * 16] as const;
       }
     },
   };
+}
+
+/** Builds the columns of rows [first, last), which lie on this host, in the arena. */
+export function loadColumns(ctx: ColumnContext, data: Samples, range: Range): Columns {
+  const directory = buildRowIndex(ctx, data, range);
   return buildColumns(ctx, data, {
-    rows,
-    chunks,
+    rows: directory.count,
+    chunks: chunkRowIndex(ctx, data, directory),
     allocateEntries: (bytes) => ctx.arena.allocate(bytes),
   });
 }

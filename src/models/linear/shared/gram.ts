@@ -3,7 +3,7 @@
 //
 //   compactColumns  by partition   the new slots' entries by row (sparse data only)
 //   computeGramRows        by row of G    this host's part of the new columns of G
-//   placeGram       the scheduler  adds the hosts' parts up and mirrors them
+//   gram_place      the scheduler  mirrors the sum of the hosts' parts
 //
 // Columns on disk are read a few partitions at a time, and each batch is added to running sums:
 //

@@ -2,7 +2,8 @@
 //
 //   newton          smooth losses with L1, L2 or both: logistic, and elastic-net with --loss. The only solver that
 //                   shards its per-column vectors over hosts, so the others hand it wide sparse data on several hosts
-//   working-set     lasso and elastic-net: coordinate descent on the Gram matrix of the variables that matter
+//   working-set     lasso and elastic-net: coordinate descent on the Gram matrix of the variables that matter,
+//                   or OWL-QN on the rows if they are many
 //   dual-svm        svm and svr: dual coordinate ascent, with half the time and memory of newton on one host
 //   softmax-batch   mlr with three or more classes
 //   sgd             mlr --solver sgd: the paper's data-parallel program, under bounded staleness

@@ -65,34 +65,6 @@ function moments(lab: KernelLab, elements: number) {
   };
 }
 
-/** Packed columns at the start of coordinate descent; the residuals are restored after each call. */
-function sweep(lab: KernelLab, elements: number) {
-  const { count, starts, entries, v } = sparse(lab, elements);
-  const n = 4 * Math.max(count, entriesPerColumn);
-  const zeros = () => lab.doubles(count, () => 0);
-  const ones = () => lab.doubles(count, () => 1);
-  const [u, shift] = [zeros(), lab.allocate(8)];
-  const again = lab.snapshot([v, 8 * n], [u, 8 * count]);
-  return {
-    count,
-    list: lab.integers(count, (k) => k),
-    starts,
-    entries,
-    l1: 0,
-    l2: 0,
-    n,
-    residualSum: 0,
-    v,
-    w: 0,
-    means: zeros(),
-    t: ones(),
-    omega: ones(),
-    u,
-    shift,
-    again,
-  };
-}
-
 /** A block of variables that are nearly independent, and far from their minimum. */
 function block(lab: KernelLab, entries: number) {
   const count = 4 * Math.max(1, Math.floor(Math.sqrt(entries) / 4));
@@ -126,7 +98,6 @@ export const linear: TimingCases = {
     hasSmallCopies: true,
     args: moments,
   },
-  lasso_sweep: { per: 'entry', bytes: 8, args: sweep },
   block_sweep: { per: 'entry', bytes: 4, args: block },
   linear_scores: {
     per: 'entry',

@@ -11,6 +11,8 @@ import { maxNewGramSlots, addressEntryBytes, type Slots } from '../../shared/gra
 import { countLoaders, type DiskColumnState } from './disk-columns.ts';
 import { partitionRows } from '../../../core/parallel/rows.ts';
 import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
+import type { Collectives } from '../../../../engine/collectives/operations.ts';
+import { splitRange } from '../../../../base/ranges.ts';
 import { align, readAddress, readInteger } from '../../../../engine/memory/address.ts';
 
 export type LassoOptions = LambdaOptions & {
@@ -99,59 +101,37 @@ export type Shape = {
   readonly columns: number;
   readonly partitions: number;
   readonly hosts: number;
+  /** The largest number of partitions on one host. */
+  readonly hostPartitions: number;
   /** Capacity of the working set: each of its variables has a slot. */
   readonly slots: number;
   /** For columns in a file: number of partitions that a host has in memory at once. 0: all columns are in memory. */
   readonly loaders: number;
-  /** Maximum bytes of a workspace's packed columns (sweeps.ts). */
-  readonly packed: number;
 };
 
 /** Caps a pure lasso's working set at this multiple of the row count: a solution has no more nonzeros than rows. */
 const slotsPerRow = 4;
 const minSlots = 512;
 
-/** Maximum bytes of packed columns for spilled data. */
-const maxPackedFileBytes = 2 ** 28;
-/** Memory budget of a host for its rows, their column-major copy, and the packed columns of all workspaces. */
-const columnBudgetBytes = 3 * 2 ** 30;
-
-/**
- * Maximum bytes of a workspace's packed columns. It assumes one workspace per fold and depends on sizes alone, so that the result
- * does not depend on the number of workers.
- */
-function maxPackedBytes(
-  { rows, columns, nonzeros, storage, spill }: Samples,
-  { folds, slots }: Pick<LassoOptions, 'folds' | 'slots'>,
-): number {
-  // A working set with all columns needs no sweeps.
-  if (spill !== undefined) return columns > slots ? maxPackedFileBytes : 0;
-  const isSparse = storage === 'csr';
-  const cells = isSparse ? nonzeros : rows * columns;
-  // Sparse columns are kept by row as well.
-  const available = columnBudgetBytes - (isSparse ? 24 : 8) * cells;
-  return Math.min(8 * cells, Math.max(0, Math.floor(available / (folds + 1))));
+function countHostPartitions({ partitions, workers, hosts }: Setup<unknown>): number {
+  const boundary = (worker: number) => splitRange(partitions, workers, worker).first;
+  return Math.max(...hosts.map(({ first, last }) => boundary(last) - boundary(first)));
 }
 
 export function getShape(setup: Setup<LassoOptions>): Shape {
   const data = setup.data as Samples;
   const { rows, columns } = data;
-  const { alpha, folds, slots: maxSlots } = setup.options;
+  const { alpha, slots: maxSlots } = setup.options;
   const useful = alpha === 1 ? Math.max(minSlots, slotsPerRow * rows) : maxSlots;
   const slots = align(Math.min(columns, maxSlots, useful), 4);
   const loaders = data.spill === undefined ? 0 : countLoaders(data, setup);
   const { partitions, hosts } = setup;
-  const packed = maxPackedBytes(data, { folds, slots });
-  return { rows, columns, partitions, hosts: hosts.length, slots, loaders, packed };
+  const hostPartitions = countHostPartitions(setup);
+  return { rows, columns, partitions, hosts: hosts.length, hostPartitions, slots, loaders };
 }
 
-/** Extrapolation (assembly/linear/sweep.ts) combines `pointPairs` sweeps, for at most `maxExtrapolated` variables. */
-export const pointPairs = 5;
-export const maxExtrapolated = 1 << 18;
-
-export function gramPartBytes({ slots }: Shape): number {
-  return slots * Math.min(slots, maxNewGramSlots) * 4;
-}
+/** Memory of a host for the active entries of spilled sparse rows (active-rows.ts). */
+const cacheBytes = 2 ** 28;
 
 /** Bytes of a vector of f64 over the rows. Each partition is padded by four rows. */
 const rowVectorBytes = ({ rows, partitions }: Shape) => (rows + 4 * partitions) * 8;
@@ -167,13 +147,15 @@ export function rowOffset({ shape }: Pick<Workspace, 'shape'>, partition: number
  * assembly/linear/lasso.ts.
  */
 export function workspaceSizes(shape: Shape) {
-  const { columns, partitions, hosts, slots, loaders } = shape;
+  const { columns, partitions, hosts, hostPartitions, slots, loaders } = shape;
   const perRow = rowVectorBytes(shape);
   const perColumn = columns * 8;
   const perSlot = slots * 8;
+  const newGramBytes = slots * Math.min(slots, maxNewGramSlots) * 4;
   return {
-    // By partition: the addresses of its columns, and of its part of `mask`.
+    // By partition: the addresses of its columns, of its row index, and of its part of `mask`.
     places: partitions * addressEntryBytes,
+    rowIndexes: partitions * 4,
     masks: partitions * 4,
 
     // By row: weight (0 if held out), residual v, and masked residual z = mask · v.
@@ -181,9 +163,10 @@ export function workspaceSizes(shape: Shape) {
     residuals: perRow,
     maskedResiduals: perRow,
 
-    // By partition: its sums (`cell`), and its partial sum for each column.
+    // By partition: its sums (`cell`), and on its host its partial sum for each column. `totals`: those of all hosts.
     sums: partitions * sumsRecordBytes,
-    parts: partitions * perColumn,
+    parts: hostPartitions * perColumn,
+    totals: hosts > 1 ? perColumn : 0,
 
     // By column: mean m, scale t, penalty factor ω, correlation c = x̃'r/n, coefficient u = β/t, and slot (or −1).
     means: perColumn,
@@ -213,20 +196,16 @@ export function workspaceSizes(shape: Shape) {
     slotGradient: perSlot + 64,
     slotCoefficients: perSlot + 64,
 
-    // Sweeps: each partition's first row, each column's start in `packed`, and the iterates to extrapolate from.
-    sweepFirstRows: partitions * 4,
-    pointWork: pointPairs * (pointPairs + 1) * 8,
-    sweepStarts: columns * 4 + 4,
-    points: (pointPairs + 1) * Math.min(columns, maxExtrapolated) * 8,
-
-    // The Gram matrix of the slots, and each host's part of its new columns.
-    gramParts: hosts * gramPartBytes(shape),
+    // The Gram matrix of the slots. Its new columns, summed over this host's rows and over those of all hosts.
+    gramPart: newGramBytes,
+    gramTotal: hosts > 1 ? newGramBytes : 0,
     gram: slots * slots * 4,
 
     // Like `places`, for the partitions of a file that are in memory.
     opened: loaders * addressEntryBytes,
-    // The columns that sweeps go over.
-    packed: shape.packed,
+    // The active entries of spilled rows, and for each partition whether they fit (active-rows.ts).
+    cache: loaders > 0 && columns > slots ? cacheBytes : 0,
+    hasActiveRows: partitions,
     // Running sums of the Gram matrix, while partitions are read from the file in batches.
     gramSums: loaders === 0 ? 0 : gramSumsBytes(slots, Math.min(slots, maxNewGramSlots)),
     // Work space of `solveBlock`.
@@ -248,8 +227,7 @@ export const bufferName = (vector: string): string => storedNames[vector] ?? vec
 /** The program's buffers: the workspace of the whole data, the labels, which all workspaces share, and the results. */
 export function lassoBuffers(setup: Setup<LassoOptions>): readonly BufferSpec[] {
   const shape = getShape(setup);
-  // For in-memory data, the packed columns are allocated lazily by the first sweep: most solves need no sweeps.
-  const sizes = Object.entries(workspaceSizes({ ...shape, packed: shape.loaders && shape.packed }));
+  const sizes = Object.entries(workspaceSizes(shape));
   const { folds } = setup.options;
   const lambdas = maxLambdaCount(setup.options);
   return [
@@ -275,7 +253,28 @@ export type Workspace = Pick<Context<LassoOptions>, 'arena' | 'kernels' | 'scrat
   /** True if the run was asked to end early. A worker that solves a fold alone cannot know that. */
   ending(): boolean;
   share(name: VectorName, from: number, bytes: number): void;
+  /** Defined in a push on several hosts. One host has the sums of all partitions already. */
+  readonly allReduce: Collectives['allReduce'] | undefined;
+  /** Returns the address of at least `bytes` bytes of work space. Its contents last until the next call. */
+  reserve(bytes: number): number;
 };
+
+/** Address of a partition's partial sums for the columns. The partitions of a host are consecutive. */
+export const partAddress = ({ at, shape }: Workspace, partition: number): number =>
+  at('parts') + (partition % shape.hostPartitions) * shape.columns * 8;
+
+/** The vectors that add up to the last phase's column sums over all rows, as arguments of the kernels. */
+export function locateColumnSums({ at, shape }: Workspace) {
+  const partBytes = shape.columns * 8;
+  return shape.hosts > 1
+    ? { parts: 1, partBytes, part: at('totals') }
+    : { parts: shape.partitions, partBytes, part: at('parts') };
+}
+
+/** Address of a partition's row weights; 0 if all are 1. */
+export function maskAddress(workspace: Workspace, partition: number): number {
+  return workspace.masked ? workspace.at('mask') + rowOffset(workspace, partition) : 0;
+}
 
 /** The per-column vectors, under their argument names in the kernels. */
 export const columnVectors = ({ at }: Workspace) => ({

@@ -20,14 +20,8 @@ import {
   resultsBytes,
   type Workspace,
 } from './layout.ts';
-import {
-  updateGradient,
-  computeMaxSlope,
-  solveLambda,
-  snapshotSolver,
-  startSolver,
-  recordChanges,
-} from './solver.ts';
+import { computeMaxSlope, solveLambda, snapshotSolver, startSolver } from './solver.ts';
+import { recordChanges, updateGradient } from './gradient.ts';
 import type { Phases, Solver, SolverSnapshot } from './solver-state.ts';
 import type { LassoWork } from './work.ts';
 
@@ -41,7 +35,8 @@ type State = {
   chosen: number;
   /** Number of blocks solved so far, for all λ. */
   blocks: number;
-  solver: SolverSnapshot;
+  /** `partial`: only in states of earlier releases, whose working set could hold a part of the support. */
+  solver: SolverSnapshot & { readonly partial?: boolean };
 };
 
 /** The memory and callbacks that the caller supplies for a job. */
@@ -69,6 +64,7 @@ export function* solveAll(job: Job): WorkSteps<void> {
   const lambdaMax = computeMaxSlope(solver) / workspace.options.alpha || 1;
   const { chosen, blocks } = yield* job.walk({
     begin: () => begin(job, solver, lambdaMax),
+    restored: (state) => void (state.solver.sweeping ||= state.solver.partial === true),
     *pass(state) {
       Object.assign(solver, state.solver);
       let isLast = false;

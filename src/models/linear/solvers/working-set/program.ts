@@ -7,9 +7,10 @@
 //   folds     each fold's path on a worker of its own; on several hosts no worker has all rows,
 //             so all workers solve one fold after the other          lasso/folds.ts
 //
-// The number of partitions does not depend on the number of workers, and sums are taken in partition order. So the
+// The number of partitions does not depend on the number of workers, and sums over them have a fixed order. So the
 // result has the same bits for any number of workers.
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../../engine/memory/arena.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import {
   defineProgram,
@@ -32,6 +33,16 @@ type Push = PushContext<LassoOptions, WorkerState>;
 type Schedule = ScheduleContext<LassoOptions, StepState<LassoWork, void>>;
 type WorkSteps<T> = ScheduleSteps<LassoWork, void, T>;
 
+/** Work space that is allocated on demand, since most solves need none. It at least doubles when it grows. */
+function createGrowingBuffer(arena: Arena): Workspace['reserve'] {
+  let [at, capacity] = [0, 0];
+  return (bytes) => {
+    if (bytes <= capacity) return at;
+    capacity = Math.max(bytes, 2 * capacity);
+    return (at = arena.allocate(capacity));
+  };
+}
+
 /** The workspace of the whole data: the program's buffers. */
 function createWorkspace(ctx: Push | Schedule, masked: boolean, disk?: DiskColumnState): Workspace {
   const { arena, kernels, scratch, options, seed } = ctx;
@@ -50,6 +61,8 @@ function createWorkspace(ctx: Push | Schedule, masked: boolean, disk?: DiskColum
     poll: () => ctx.poll(),
     ending: () => 'ending' in ctx && ctx.ending,
     share: (name, from, bytes) => ctx.share(bufferName(name), from, bytes),
+    allReduce: 'allReduce' in ctx && ctx.hosts.length > 1 ? (sum) => ctx.allReduce(sum) : undefined,
+    reserve: createGrowingBuffer(arena),
   };
 }
 
@@ -80,14 +93,8 @@ function* runInline<T>(workspace: Workspace, phases: Phases<T>): WorkSteps<T> {
 
 function* steps(ctx: Schedule): WorkSteps<void> {
   const isOnDisk = (ctx.data as Samples).spill !== undefined;
-  let packed: number | undefined;
-  const create = (isMasked: boolean): Workspace => {
-    const base = createWorkspace(ctx, isMasked);
-    if (isOnDisk) return base;
-    const packedAddress = () => (packed ??= ctx.arena.allocate(base.shape.packed));
-    return { ...base, at: (name) => (name === 'packed' ? packedAddress() : base.at(name)) };
-  };
-  const [workspace, masked] = [create(false), create(true)];
+  const workspace = createWorkspace(ctx, false);
+  const masked = { ...workspace, masked: true };
   const isSingle = ctx.hosts.length === 1 && ctx.partitions === 1 && !isOnDisk;
   const job: Job = {
     workspace,

@@ -10,9 +10,7 @@ export type Phases<T> = Generator<LassoPhase, T, void>;
 export type SolverSnapshot = {
   /** Number of slots in use. */
   used: number;
-  /** True if more variables were nonzero than the working set has slots. */
-  partial: boolean;
-  /** True once sweeps over the columns have replaced blocks. */
+  /** True once quasi-Newton steps have replaced blocks. Checkpoints store it under this name. */
   sweeping: boolean;
   updates: number;
 };

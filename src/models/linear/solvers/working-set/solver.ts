@@ -11,6 +11,8 @@
 //        │                   ▼
 //        └───────────────  block: solved on second moments, only as precisely as the gap needs
 //
+// If the support outgrows the working set, quasi-Newton steps on the columns take the place of blocks (quasi-newton.ts).
+//
 // Objective, gap and gradient are f64 and computed from the columns. Second moments are f32, and only give
 // directions.
 import { solveBlock } from '../../shared/block.ts';
@@ -18,14 +20,16 @@ import { call } from '../../../core/parallel/call.ts';
 import {
   cell,
   columnVectors,
+  locateColumnSums,
   survivorList,
   sumCell,
   type Workspace,
   type Survivors,
 } from './layout.ts';
-import { canSweep, sweepColumns } from './sweeps.ts';
+import { recordChanges, updateGradient, type Changes } from './gradient.ts';
+import { takeQuasiNewtonStep } from './quasi-newton.ts';
 import { createVariableSelector, type VariableSelector } from '../../lasso/variable-selector.ts';
-import { growWorkingSet } from './working-set.ts';
+import { createSupportForecast, growWorkingSet } from './working-set.ts';
 import type { PathPoint } from '../../../core/options.ts';
 import type { Phases, SolverSnapshot, Solver, Penalty } from './solver-state.ts';
 
@@ -36,13 +40,8 @@ export type LambdaSolution = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'n
   readonly held: number;
 };
 
-export const snapshotSolver = ({
-  used,
-  partial,
-  sweeping,
-  updates,
-}: SolverSnapshot): SolverSnapshot => {
-  return { used, partial, sweeping, updates };
+export const snapshotSolver = ({ used, sweeping, updates }: SolverSnapshot): SolverSnapshot => {
+  return { used, sweeping, updates };
 };
 
 const createSelector = ({ options, shape, seed }: Workspace): VariableSelector =>
@@ -53,6 +52,8 @@ const createSelector = ({ options, shape, seed }: Workspace): VariableSelector =
  * gradient is computed from the columns anyway.
  */
 const blockGapFraction = 0.1;
+/** The last step aims at this fraction of the target gap, since its tolerance is only an estimate. */
+const finalGapFraction = 0.3;
 const initialDamping = 1e-3;
 /** If the gap is less than this multiple of the target, the next block is probably the last. */
 const nearEndFactor = 100;
@@ -65,26 +66,22 @@ export function* startSolver(
   args: { readonly fold: number; readonly open: boolean },
 ): Phases<Solver> {
   const { arena, kernels, options, shape } = workspace;
-  const { columns, partitions } = shape;
-  const bytes = columns * 8;
+  const { columns } = shape;
   const isOnDisk = shape.loaders > 0;
   if (isOnDisk && args.open) yield { kind: 'write' };
   yield { kind: 'start', fold: args.fold, open: args.open && !isOnDisk };
   const n = sumCell(workspace, cell.totalWeight);
   const mean = sumCell(workspace, cell.labels) / n;
   const labelMean = options.intercept ? mean : 0;
-  const clear = (at: number) => arena.wipe(at, bytes);
-  if (options.intercept) {
-    kernels.parts_mean(columns, partitions, bytes, n, workspace.at('parts'), workspace.at('means'));
-  } else clear(workspace.at('means'));
-  workspace.share('means', 0, bytes);
+  yield { kind: 'means', n };
   yield { kind: 'squares' };
   const [means, t, omega] = [
     workspace.at('means'),
     workspace.at('scales'),
     workspace.at('penaltyFactors'),
   ];
-  kernels.parts_mean(columns, partitions, bytes, n, workspace.at('parts'), t);
+  const { parts, partBytes, part } = locateColumnSums(workspace);
+  kernels.parts_mean(columns, parts, partBytes, n, part, t);
   const varyingColumns = kernels.lasso_scales(
     columns,
     options.standardize ? 1 : 0,
@@ -92,7 +89,7 @@ export function* startSolver(
     t,
     omega,
   );
-  clear(workspace.at('coefficients'));
+  arena.wipe(workspace.at('coefficients'), columns * 8);
   arena.i32.fill(-1, workspace.at('slotOf') / 4, workspace.at('slotOf') / 4 + columns);
   const solver: Solver = {
     workspace,
@@ -101,32 +98,12 @@ export function* startSolver(
     labelMean,
     varyingColumns,
     used: 0,
-    partial: false,
     sweeping: false,
     updates: 0,
     scale: 0,
   };
   yield* updateGradient(solver, { changes: 0, shift: -labelMean, survivors: 'all' });
   return { ...solver, scale: sumCell(workspace, cell.squares) / (2 * n) };
-}
-
-/** Applies the changes of β to the residuals, and computes the gradient c of the survivors. */
-export function* updateGradient(
-  solver: Solver,
-  args: { changes: number; shift: number; survivors: Survivors },
-): Phases<void> {
-  const { workspace, n } = solver;
-  const { partitions, columns } = workspace.shape;
-  yield { kind: 'gradient', ...args };
-  call(workspace, 'lasso_fold', {
-    ...columnVectors(workspace),
-    ...survivorList(workspace, args.survivors),
-    parts: partitions,
-    partBytes: columns * 8,
-    part: workspace.at('parts'),
-    residualSum: sumCell(workspace, cell.residual),
-    n,
-  });
 }
 
 type Certificate = {
@@ -198,38 +175,21 @@ type BlockTarget = { readonly gap: number; readonly l1Norm: number; readonly max
  * has to fall well below its last value.
  */
 function blockTolerance(
-  { used }: Solver,
+  variables: number,
   { l1, l2 }: Penalty,
   { gap, l1Norm, maxSlope }: BlockTarget,
 ): number {
-  const byRidge = Math.sqrt((2 * l2 * gap) / Math.max(1, used));
+  const byRidge = Math.sqrt((2 * l2 * gap) / Math.max(1, variables));
   if (l1 === 0) return byRidge;
   const reduced = 0.2 * Math.max(0, maxSlope - l1);
   if (l1Norm === 0) return Math.max(reduced, byRidge);
   return Math.max(byRidge, Math.min(gap / l1Norm, Math.max(reduced, (0.1 * gap) / l1Norm)));
 }
 
-type Step = {
-  /** Number of coefficients whose changes the workers have to apply. */
-  readonly changes: number;
-  readonly shift: number;
+type Step = Changes & {
   /** If the objective is above this limit after the step, the changes are undone. */
   readonly maxObjective: number;
 };
-
-/** Sweeps over all variables that are nonzero or violate optimality. */
-function takeSweepStep(
-  solver: Solver,
-  penalty: Penalty,
-  from: { readonly survivors: Survivors; readonly objective: number },
-): Step {
-  const { workspace, n } = solver;
-  const swept = sweepColumns(workspace, { ...penalty, n, survivors: from.survivors });
-  solver.updates += swept.updates;
-  const { changes, shift } = recordChanges(workspace, swept);
-  const maxObjective = changes > 0 ? from.objective - swept.improvement : Infinity;
-  return { changes, shift: swept.shift + shift, maxObjective };
-}
 
 /** Solves for all variables in the working set, and writes the changes of β for the workers. */
 function takeBlockStep(
@@ -261,7 +221,7 @@ function takeBlockStep(
   });
   // With coefficients near 0, `blockTolerance` allows almost any violation. So also require the violation to halve.
   const violation = kernels.block_violation(used, g, u, slotL1, units);
-  const tolerance = Math.min(blockTolerance(solver, { l1, l2 }, target), violation / 2);
+  const tolerance = Math.min(blockTolerance(used, { l1, l2 }, target), violation / 2);
   const matrix = {
     count: used,
     stride: shape.slots,
@@ -272,24 +232,6 @@ function takeBlockStep(
   solver.updates += end.updates;
   const changes = recordChanges(workspace, { count: used, list, next: u });
   return { ...changes, maxObjective: target.objective };
-}
-
-export function recordChanges(
-  workspace: Workspace,
-  { count, list, next }: { readonly count: number; readonly list: number; readonly next: number },
-): { readonly changes: number; readonly shift: number } {
-  const changes = call(workspace, 'lasso_changes', {
-    ...columnVectors(workspace),
-    count,
-    list,
-    next,
-    outList: workspace.at('changed'),
-    outValues: workspace.at('changes'),
-    sums: workspace.at('scalars'),
-  });
-  workspace.share('changed', 0, changes * 4);
-  workspace.share('changes', 0, changes * 8);
-  return { changes, shift: workspace.arena.f64[workspace.at('scalars') / 8] ?? 0 };
 }
 
 /** Undoes the last step. With almost equal columns, f32 second moments can give a wrong direction. */
@@ -326,6 +268,7 @@ export function* solveLambda(
   const { alpha, passes: maxPasses } = workspace.options;
   solver.selector = createSelector(workspace);
   const penalty = { l1: lambda * alpha, l2: lambda * (1 - alpha) };
+  const forecastSupport = createSupportForecast(workspace, penalty);
   let survivors: Survivors = 'all';
   let damping = 0;
   let passes = 0;
@@ -341,23 +284,27 @@ export function* solveLambda(
       continue;
     }
     passes += 1;
+    let step: Step;
     const survivorCount: number = screen(solver, penalty, { ...current, from: survivors });
-    survivors = survivorCount > maxListedFraction * workspace.shape.columns ? 'all' : survivorCount;
-    if (survivors !== 'all') workspace.share('survivors', 0, survivorCount * 4);
-    // The active columns may have outgrown the memory for sweeps.
-    solver.sweeping &&= canSweep(workspace, { ...penalty, survivors });
-    if (!solver.sweeping) {
-      yield* growWorkingSet(solver, penalty, {
-        survivors: survivorCount,
-        nonzeros: current.nonzeros,
-      });
+    const candidates = { ...current, survivors: survivorCount };
+    if (!solver.sweeping)
+      yield* growWorkingSet(solver, penalty, { ...candidates, forecastSupport });
+    if (solver.sweeping) {
+      const goal = { ...current, gap: finalGapFraction * target };
+      const finalTolerance = (count: number) => blockTolerance(count, penalty, goal);
+      const task = { ...penalty, ...candidates, finalTolerance };
+      // The line search is exact, so the objective cannot rise.
+      step = { ...(yield* takeQuasiNewtonStep(solver, task)), maxObjective: Infinity };
+      survivors = 'all';
+    } else {
+      const gap = Math.max(finalGapFraction * target, blockGapFraction * current.gap);
+      step = takeBlockStep(solver, penalty, { ...current, gap, damping });
+      // Near convergence, compute the gradient of all variables. If this block is the last, that saves another pass.
+      const isNearEnd = current.gap <= nearEndFactor * target;
+      const isLongList = survivorCount > maxListedFraction * workspace.shape.columns;
+      survivors = isNearEnd || isLongList ? 'all' : survivorCount;
+      if (survivors !== 'all') workspace.share('survivors', 0, survivorCount * 4);
     }
-    const gap = Math.max(0.3 * target, blockGapFraction * current.gap);
-    const step: Step = solver.sweeping
-      ? takeSweepStep(solver, penalty, { ...current, survivors })
-      : takeBlockStep(solver, penalty, { ...current, gap, damping });
-    // Near convergence, compute the gradient of all variables. If this block is the last, that saves another pass.
-    if (current.gap <= nearEndFactor * target) survivors = 'all';
     yield* updateGradient(solver, { ...step, survivors });
     const after = certify(solver, penalty, survivors);
     if (after.objective <= step.maxObjective * (1 + 1e-14) + 1e-14 * solver.scale) {
@@ -366,7 +313,7 @@ export function* solveLambda(
       onProgress?.({ ...current, passes });
       continue;
     }
-    if (!solver.sweeping) damping = Math.max(initialDamping, 10 * damping);
+    damping = Math.max(initialDamping, 10 * damping);
     yield* updateGradient(solver, {
       changes: step.changes,
       shift: revert(solver, step.changes),

@@ -1,6 +1,7 @@
 // The work of the lasso's solver: what its schedule asks of the workers, and how they carry it out. A worker's share
-// is some partitions of the rows, or for second moments some rows of the Gram matrix.
-import type { Range } from '../../../../base/ranges.ts';
+// is some partitions of the rows, or for second moments some rows of the Gram matrix. On several hosts, a phase that
+// computes sums over the rows ends with an all-reduce of them.
+import { splitRange, type Range } from '../../../../base/ranges.ts';
 import { writeAddress } from '../../../../engine/memory/address.ts';
 import { ranges } from '../../../../engine/scheduler/rotation.ts';
 import type { Setup } from '../../../../engine/program/program.ts';
@@ -10,6 +11,7 @@ import {
   computeColumnMoments,
   loadColumns,
 } from '../../shared/columns.ts';
+import type { ColumnList } from '../../shared/column-file.ts';
 import {
   compactColumns,
   computeGramRows,
@@ -21,12 +23,16 @@ import {
 } from '../../shared/gram.ts';
 import { call } from '../../../core/parallel/call.ts';
 import { assert } from '../../../../base/assert.ts';
+import { computeActiveDots, hasActiveRows, selectActiveRows } from './active-rows.ts';
 import { leasedChunks, writePartition } from './disk-columns.ts';
 import { buildRowIndex, partitionRows, weightsAddress } from '../../../core/parallel/rows.ts';
 import {
   cell,
   readPartitionColumns,
-  gramPartBytes,
+  maskAddress,
+  locateColumnSums,
+  partAddress,
+  survivorList,
   rowOffset,
   locateSlots,
   sumsRecordBytes,
@@ -44,6 +50,8 @@ export type LassoPhase =
   | { readonly kind: 'start'; readonly fold: number; readonly open: boolean }
   /** Writes the columns into a file. */
   | { readonly kind: 'write' }
+  /** Divides the sums of the columns by the total weight n, on every host. */
+  | { readonly kind: 'means'; readonly n: number }
   /** Computes Σ (x − mean)² of every column. */
   | { readonly kind: 'squares' }
   /** Adds Σ changes · x + shift to the residuals r. Then computes x · r for the surviving columns, or for all. */
@@ -53,6 +61,10 @@ export type LassoPhase =
       readonly shift: number;
       readonly survivors: Survivors;
     }
+  /** Like `gradient`, with a change for each of the first `count` survivors: the active set of quasi-newton.ts. */
+  | { readonly kind: 'move'; readonly count: number; readonly shift: number }
+  /** For sparse data: copies the entries of the active set by row. */
+  | { readonly kind: 'select'; readonly count: number }
   | { readonly kind: 'compact'; readonly base: number; readonly count: number }
   /** `gram` computes the new slots' columns of G. For spilled data, `read` first loads a few partitions per turn. */
   | { readonly kind: 'read'; readonly base: number; readonly count: number; readonly turn: number }
@@ -63,7 +75,6 @@ export type LassoPhase =
 /** A worker's partitions, and its index among the workers of its host. */
 export type Assignment = {
   readonly partitions: Range;
-  readonly rank: number;
   /** All partitions of the worker's host. */
   readonly host: Range;
   readonly index: number;
@@ -78,7 +89,7 @@ export type LassoWork =
 /** All of the work, for one worker alone. */
 export function assignAll(partitions: number): Assignment {
   const all = { first: 0, last: partitions };
-  return { partitions: all, rank: 0, host: all, index: 0, workers: 1 };
+  return { partitions: all, host: all, index: 0, workers: 1 };
 }
 
 /** Divides the work among the workers of all hosts. */
@@ -86,54 +97,82 @@ export function assignWork({ partitions, workers, hosts }: Setup<unknown>): read
   const activeWorkers = hosts.length > 1 ? workers : Math.min(workers, partitions);
   const shares = ranges(partitions, activeWorkers);
   return shares.map((range, worker) => {
-    const rank = hosts.findIndex(({ first, last }) => first <= worker && worker < last);
-    const { first = 0, last = activeWorkers } = hosts[rank] ?? {};
+    const { first, last } = hosts.find((host) => host.first <= worker && worker < host.last)!;
     const end = Math.min(last, activeWorkers) - 1;
     const host = { first: shares[first]?.first ?? 0, last: shares[end]?.last ?? partitions };
-    return { partitions: range, rank, host, index: worker - first, workers: end + 1 - first };
+    return { partitions: range, host, index: worker - first, workers: end + 1 - first };
   });
 }
 
 /** Carries out one worker's share of a phase. */
 export function runPhase(workspace: Workspace, phase: LassoPhase, assignment: Assignment): void {
-  if (phase.kind === 'gram') {
-    computeGram(workspace, phase, assignment);
-    return;
-  }
-  if (phase.kind === 'write') return writeColumns(workspace, assignment);
-  if (phase.kind === 'read') return readPartition(workspace, phase, assignment);
-  for (let p = assignment.partitions.first; p < assignment.partitions.last; p++) {
-    switch (phase.kind) {
-      case 'start':
+  const { first, last } = assignment.partitions;
+  const partitions = Array.from({ length: last - first }, (_, k) => first + k);
+  const { columns } = workspace.shape;
+  switch (phase.kind) {
+    case 'write':
+      return writeColumns(workspace, assignment);
+    case 'start':
+      for (const p of partitions) {
         if (phase.open) loadPartition(workspace, p);
         startPartition(workspace, p, phase.fold);
-        break;
-      case 'squares':
-        measureSquares(workspace, p);
-        break;
-      case 'gradient':
-        measureGradient(workspace, p, phase);
-        break;
-      case 'compact':
-        compactColumns(workspace, locatePartition(workspace, p), {
-          ...phase,
-          slots: locateSlots(workspace),
-        });
-        break;
-      case 'gather':
-        workspace.share(
-          'residuals',
-          rowOffset(workspace, p),
-          readPartitionColumns(workspace, p).length * 8,
-        );
-        break;
-    }
+      }
+      return reduceSums(workspace, partitions, columns);
+    case 'means':
+      return computeMeans(workspace, phase.n, assignment);
+    case 'squares':
+      for (const p of partitions) measureSquares(workspace, p);
+      return reduceSums(workspace, partitions, columns);
+    case 'gradient':
+      for (const p of partitions) measureGradient(workspace, p, phase);
+      return reduceSums(workspace, partitions, survivorList(workspace, phase.survivors).count);
+    case 'select':
+      for (const p of partitions) selectActiveRows(workspace, p, phase.count);
+      return;
+    case 'move':
+      for (const p of partitions) measureActiveGradient(workspace, p, phase);
+      return reduceSums(workspace, partitions, phase.count);
+    case 'compact':
+      for (const p of partitions) {
+        const slots = locateSlots(workspace);
+        compactColumns(workspace, locatePartition(workspace, p), { ...phase, slots });
+      }
+      return;
+    case 'read':
+      return readPartition(workspace, phase, assignment);
+    case 'gram':
+      computeGram(workspace, phase, assignment);
+      return reduceGram(workspace, phase, assignment);
+    case 'gather':
+      for (const p of partitions) {
+        const bytes = readPartitionColumns(workspace, p).length * 8;
+        workspace.share('residuals', rowOffset(workspace, p), bytes);
+      }
   }
 }
 
+/** Adds up the first `length` column sums of all partitions, and sends the scheduler their records of scalars. */
+function reduceSums(workspace: Workspace, partitions: readonly number[], length: number): void {
+  if (workspace.allReduce === undefined) return;
+  const terms = partitions.map((p) => ({ first: p, last: p + 1, at: partAddress(workspace, p) }));
+  workspace.allReduce({ type: 'f64', length, terms, into: workspace.at('totals'), sparse: true });
+  const [first] = partitions;
+  if (first === undefined) return;
+  workspace.share('sums', first * sumsRecordBytes, partitions.length * sumsRecordBytes);
+}
+
+/** Computes this worker's share of its host's copy of the means. Without an intercept, columns are not centred. */
+function computeMeans(workspace: Workspace, n: number, { index, workers }: Assignment): void {
+  const { first, last } = splitRange(workspace.shape.columns, workers, index);
+  const out = workspace.at('means') + first * 8;
+  if (!workspace.options.intercept) return workspace.arena.wipe(out, (last - first) * 8);
+  const { parts, partBytes, part } = locateColumnSums(workspace);
+  workspace.kernels.parts_mean(last - first, parts, partBytes, n, part + first * 8, out);
+}
+
 /** Number of batches ("turns") needed to load each of a host's partitions once. */
-export const countLoadBatches = ({ partitions, loaders }: Workspace['shape']): number =>
-  Math.ceil(partitions / loaders);
+export const countLoadBatches = ({ hostPartitions, loaders }: Workspace['shape']): number =>
+  Math.ceil(hostPartitions / loaders);
 
 /** Writes this worker's share of the host's partitions. */
 function writeColumns(workspace: Workspace, { host, index }: Assignment): void {
@@ -177,13 +216,10 @@ function loadPartition(workspace: Workspace, p: number): void {
   const columns = loadColumns(workspace, data, range);
   writeColumnAddresses(arena, columns, workspace.at('places') + p * addressEntryBytes);
   const rows = buildRowIndex(workspace, data, range);
+  writeAddress(arena, workspace.at('rowIndexes') + 4 * p, rows.at);
   const y = workspace.at('labels') + rowOffset(workspace, p);
   arena.f64.fill(0, y / 8, y / 8 + columns.length);
   kernels.targets_widen(rows.count, rows.at, y);
-}
-
-function maskAddress(workspace: Workspace, p: number): number {
-  return workspace.masked ? workspace.at('mask') + rowOffset(workspace, p) : 0;
 }
 
 /** Address of the vector that columns are multiplied with: the residuals themselves if no row is masked. */
@@ -213,16 +249,12 @@ function startPartition(workspace: Workspace, p: number, fold: number): void {
   }
   finishResiduals(workspace, p, 0);
   arena.f64[sums / 8 + cell.totalWeight] = totalWeight;
-  const { columns: width } = shape;
-  const parts = workspace.at('parts') + p * width * 8;
   computeColumnMoments(workspace, columns, {
     weights: maskAddress(workspace, p),
     total: totalWeight,
-    sums: parts,
+    sums: partAddress(workspace, p),
     squares: 0,
   });
-  workspace.share('parts', p * width * 8, width * 8);
-  workspace.share('sums', p * sumsRecordBytes, sumsRecordBytes);
 }
 
 function finishResiduals(workspace: Workspace, p: number, shift: number): void {
@@ -241,7 +273,6 @@ function finishResiduals(workspace: Workspace, p: number, shift: number): void {
 }
 
 function measureSquares(workspace: Workspace, p: number): void {
-  const { columns: width } = workspace.shape;
   const total =
     workspace.arena.f64[(workspace.at('sums') + p * sumsRecordBytes) / 8 + cell.totalWeight] ?? 0;
   computeColumnMoments(workspace, readPartitionColumns(workspace, p), {
@@ -249,9 +280,31 @@ function measureSquares(workspace: Workspace, p: number): void {
     total,
     centres: workspace.at('means'),
     sums: 0,
-    squares: workspace.at('parts') + p * width * 8,
+    squares: partAddress(workspace, p),
   });
-  workspace.share('parts', p * width * 8, width * 8);
+}
+
+type GradientColumns = {
+  /** The columns whose coefficients have changed, and those whose gradient is computed. */
+  readonly changed: ColumnList;
+  readonly measured: ColumnList | 'all';
+  readonly shift: number;
+};
+
+function updateResidualsAndDots(
+  workspace: Workspace,
+  p: number,
+  { changed, measured, shift }: GradientColumns,
+): void {
+  const columns = readPartitionColumns(workspace, p);
+  const v = workspace.at('residuals') + rowOffset(workspace, p);
+  addColumns(workspace, columns, { list: changed, a: workspace.at('changes'), v });
+  finishResiduals(workspace, p, shift);
+  computeColumnDots(workspace, columns, {
+    list: measured,
+    v: effectiveResiduals(workspace, p),
+    out: partAddress(workspace, p),
+  });
 }
 
 function measureGradient(
@@ -259,23 +312,24 @@ function measureGradient(
   p: number,
   { changes, shift, survivors }: LassoPhase & { readonly kind: 'gradient' },
 ): void {
-  const { columns: width } = workspace.shape;
-  const columns = readPartitionColumns(workspace, p);
-  if (changes > 0) {
-    const list = { at: workspace.at('changed'), count: changes };
-    const v = workspace.at('residuals') + rowOffset(workspace, p);
-    addColumns(workspace, columns, { list, a: workspace.at('changes'), v });
-  }
-  finishResiduals(workspace, p, shift);
-  const list = survivors === 'all' ? 'all' : { at: workspace.at('survivors'), count: survivors };
-  const from = p * width * 8;
-  computeColumnDots(workspace, columns, {
-    list,
-    v: effectiveResiduals(workspace, p),
-    out: workspace.at('parts') + from,
+  updateResidualsAndDots(workspace, p, {
+    changed: { at: workspace.at('changed'), count: changes },
+    measured: survivors === 'all' ? 'all' : { at: workspace.at('survivors'), count: survivors },
+    shift,
   });
-  workspace.share('parts', from, (survivors === 'all' ? width : survivors) * 8);
-  workspace.share('sums', p * sumsRecordBytes, sumsRecordBytes);
+}
+
+function measureActiveGradient(
+  workspace: Workspace,
+  p: number,
+  { count, shift }: LassoPhase & { readonly kind: 'move' },
+): void {
+  if (hasActiveRows(workspace, p)) {
+    computeActiveDots(workspace, p, { count, shift });
+    return finishResiduals(workspace, p, 0);
+  }
+  const list = { at: workspace.at('survivors'), count };
+  updateResidualsAndDots(workspace, p, { changed: list, measured: list, shift });
 }
 
 function locatePartition(workspace: Workspace, p: number) {
@@ -300,7 +354,7 @@ function describeLoadedBatch(workspace: Workspace, turn: number, host: Range) {
 function computeGram(
   workspace: Workspace,
   { base, count, turn }: LassoPhase & { readonly kind: 'gram' },
-  { rank, host, index, workers }: Assignment,
+  { host, index, workers }: Assignment,
 ): void {
   if (host.first >= host.last) return;
   const { f64 } = workspace.arena;
@@ -308,7 +362,6 @@ function computeGram(
   for (let p = host.first; p < host.last; p++) {
     total += f64[(workspace.at('sums') + p * sumsRecordBytes) / 8 + cell.totalWeight] ?? 0;
   }
-  const from = rank * gramPartBytes(workspace.shape);
   const loaded = turn === undefined ? undefined : describeLoadedBatch(workspace, turn, host);
   const { first, last } = loaded ?? host;
   for (const rows of assignGramRows(base + count, index, workers)) {
@@ -323,9 +376,22 @@ function computeGram(
       partitions: last - first,
       weights: workspace.masked ? workspace.at('masks') + first * 4 : 0,
       ...loaded?.gram,
-      part: workspace.at('gramParts') + from,
+      part: workspace.at('gramPart'),
     });
-    const bytes = (rows.last - rows.first) * count * 4;
-    workspace.share('gramParts', from + rows.first * count * 4, bytes);
   }
+}
+
+/** Adds up the hosts' parts of G's new columns, once they are complete. A host's first worker contributes its part. */
+function reduceGram(
+  workspace: Workspace,
+  { base, count, turn }: LassoPhase & { readonly kind: 'gram' },
+  { host, index }: Assignment,
+): void {
+  if (turn !== undefined && turn + 1 < countLoadBatches(workspace.shape)) return;
+  workspace.allReduce?.({
+    type: 'f32',
+    length: (base + count) * count,
+    terms: index === 0 && host.first < host.last ? workspace.at('gramPart') : undefined,
+    into: workspace.at('gramTotal'),
+  });
 }

@@ -1,14 +1,13 @@
 // The working set of the lasso's solver: the variables that have a slot, and their Gram matrix G. The worst
 // violators join it. When it is full, only nonzero variables stay:
 //
-//   they take half of the slots at most     ─▶ all other slots are freed, and G is compacted
-//   they take more, on one host              ─▶ sweeps over the columns take over (sweeps.ts)
-//   several hosts, or too many columns in a file ─▶ each block solves another part of them, in turn
+//   they take half of the slots at most   ─▶ all other slots are freed, and G is compacted
+//   they take more, or are forecast to    ─▶ quasi-Newton steps on the columns take over (quasi-newton.ts)
 import { assert } from '../../../../base/assert.ts';
 import { maxNewGramSlots } from '../../shared/gram.ts';
-import { gramPartBytes, type Workspace } from './layout.ts';
+import { call } from '../../../core/parallel/call.ts';
+import { columnVectors, survivorList, type Workspace } from './layout.ts';
 import type { Penalty, Phases, Solver } from './solver-state.ts';
-import { canSweep } from './sweeps.ts';
 import { countLoadBatches } from './work.ts';
 
 /**
@@ -18,7 +17,7 @@ import { countLoadBatches } from './work.ts';
 const growth = { fraction: 1 / 2, min: 128 } as const;
 /**
  * Slots of zero variables are freed only if nonzero variables take at most this fraction of all slots. Above it,
- * solving a block costs more than sweeps do.
+ * solving a block costs more than quasi-Newton steps do.
  */
 const maxSupportFraction = 0.5;
 
@@ -60,29 +59,10 @@ function* append(solver: Solver, picked: Int32Array): Phases<void> {
     workspace.share('slotMeans', base * 8, count * 8);
     workspace.share('slotScales', base * 8, count * 8);
     yield* computeNewGram(workspace, { base, count });
-    workspace.kernels.gram_place(
-      workspace.shape.hosts,
-      gramPartBytes(workspace.shape),
-      base,
-      count,
-      slots,
-      workspace.at('gramParts'),
-      workspace.at('gram'),
-    );
+    const sums = workspace.at(workspace.shape.hosts > 1 ? 'gramTotal' : 'gramPart');
+    workspace.kernels.gram_place(base, count, slots, sums, workspace.at('gram'));
     solver.used += count;
   }
-}
-
-/** Frees all slots, so that a full working set can be refilled with the most urgent variables. */
-function clearSlots(solver: Solver): void {
-  const { workspace } = solver;
-  const { i32 } = workspace.arena;
-  const list = i32.subarray(
-    workspace.at('slotList') / 4,
-    workspace.at('slotList') / 4 + solver.used,
-  );
-  for (const variable of list) i32[workspace.at('slotOf') / 4 + variable] = -1;
-  solver.used = 0;
 }
 
 /** Frees the slots of variables that are 0. Returns the number of slots in use. */
@@ -111,45 +91,62 @@ function freeZeroSlots({ workspace, ...solver }: Solver): number {
   return count;
 }
 
-/** Adds nonzero variables to the working set. They get at most half of the slots, which leaves room for violators. */
-function* appendSupport(solver: Solver, nonzeros: number): Phases<void> {
-  const { workspace, selector } = solver;
-  const support = selector.support(workspace, Math.ceil(workspace.shape.slots / 2));
-  solver.partial = support.length < nonzeros;
-  yield* append(solver, support);
+/** The support is forecast only if rows and columns both outnumber the nonzero and violating variables by this factor. */
+const minForecastRatio = 4;
+
+type Candidates = { readonly survivors: number; readonly nonzeros: number };
+
+/**
+ * Returns a function that forecasts the size of the solution, when called before each block; 0 if it cannot tell. It
+ * extrapolates how many violators the last block removed per new nonzero variable. The first variables remove the most,
+ * so the forecast tends to be low. With nearly as many violators as rows or columns, their number says nothing.
+ */
+export function createSupportForecast(workspace: Workspace, { l1 }: Penalty) {
+  const { rows, columns, slots } = workspace.shape;
+  let before: { readonly nonzeros: number; readonly violators: number } | undefined;
+  return ({ survivors, nonzeros }: Candidates): number => {
+    if (survivors <= slots || workspace.options.schedule !== 'dynamic') return 0;
+    const args = { ...columnVectors(workspace), ...survivorList(workspace, survivors) };
+    const active = call(workspace, 'lasso_active', { ...args, l1, out: workspace.at('violators') });
+    const violators = active - nonzeros;
+    const last = before ?? { nonzeros, violators };
+    before = { nonzeros, violators };
+    const [added, removed] = [nonzeros - last.nonzeros, last.violators - violators];
+    if (removed <= 0 || minForecastRatio * active > Math.min(rows, columns)) return 0;
+    return nonzeros + violators * Math.min(1, added / removed);
+  };
 }
 
-/** Adds violators to the working set. If they do not fit, it switches to sweeps where possible. */
+/** Adds violators to the working set, or sets `sweeping` if the support is too large for it. */
 export function* growWorkingSet(
   solver: Solver,
   { l1 }: Penalty,
-  from: { survivors: number; nonzeros: number },
+  from: Candidates & { readonly forecastSupport: (candidates: Candidates) => number },
 ): Phases<void> {
   const { workspace, selector } = solver;
   const { survivors, nonzeros } = from;
+  const { slots } = workspace.shape;
+  const maxSupport = maxSupportFraction * slots;
+  const isLarge = nonzeros > maxSupport;
+  // Nonzero coefficients with an empty working set come from a warm start.
+  const isWarmStart = solver.used === 0 && nonzeros > 0;
+  solver.sweeping = (isWarmStart && isLarge) || from.forecastSupport(from) > maxSupport;
+  if (solver.sweeping) return;
+  if (isWarmStart) yield* append(solver, listSupport(workspace));
   const limit = Math.max(growth.min, Math.ceil(growth.fraction * nonzeros));
   const input = { workspace, l1, survivors };
-  const { slots } = workspace.shape;
-  // Nonzero coefficients with an empty working set come from a warm start.
-  if (solver.used === 0 && nonzeros > 0) {
-    solver.sweeping =
-      nonzeros > maxSupportFraction * slots && canSweep(workspace, { l1, survivors });
-    if (solver.sweeping) return;
-    yield* appendSupport(solver, nonzeros);
-  }
   let picked = selector.violators(input, limit);
-  const freeSlots = slots - solver.used;
-  const full = picked.length > freeSlots;
-  if (full && !solver.partial && nonzeros <= maxSupportFraction * slots) {
+  if (picked.length > slots - solver.used) {
+    solver.sweeping = isLarge;
+    if (solver.sweeping) return;
     solver.used = freeZeroSlots(solver);
-    picked = selector.violators(input, Math.min(limit, slots - solver.used));
-  } else if (full && canSweep(workspace, { l1, survivors })) {
-    solver.sweeping = true;
-    return;
-  } else if (full || (solver.partial && picked.length === 0)) {
-    clearSlots(solver);
-    yield* appendSupport(solver, nonzeros);
     picked = selector.violators(input, Math.min(limit, slots - solver.used));
   }
   yield* append(solver, picked);
+}
+
+function listSupport({ arena, kernels, shape, at }: Workspace): Int32Array {
+  const list = at('violators');
+  const count = kernels.lasso_support(shape.columns, at('coefficients'), list);
+  return arena.i32.slice(list / 4, list / 4 + count);
 }
