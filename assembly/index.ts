@@ -12,6 +12,7 @@ export { symmetric_eigen } from './linalg/eigen';
 export { gram_correlate, cholesky, cholesky_solve_vector, cholesky_solve, cholesky_solve_columns } from './linalg/gram';
 export { directory_dense, directory_csr, directory_shuffle, directory_count, directory_entries, directory_gather, directory_weigh, csr_count_columns, columns_moments, row_dense, rows_distances } from './data';
 export * from './linear/columns';
+export * from './linear/consensus';
 export * from './linear/gram';
 export * from './linear/block';
 export * from './linear/phases';
@@ -43,6 +44,7 @@ export { interior_begin, interior_system, interior_foretell, interior_step, inte
 export * from './margin/newton';
 export * from './margin/crammer-singer';
 export * from './margin/rbf';
+export * from './margin/replica';
 export { list_close } from './margin/order';
 export * from './models/kmeans';
 export { codes_descend, codes_gram, codes_penalty, codes_scale } from './models/codes';

@@ -5,6 +5,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   kmeans: async () => (await import('./clusters/lloyd.ts')).kmeansProgram,
   'column-moments': async () => (await import('./core/parallel/moments.ts')).columnMoments,
   'host-sums': async () => (await import('./core/parallel/host-sums.ts')).hostSumsProgram,
+  consensus: async () => (await import('./linear/solvers/consensus/program.ts')).consensusProgram,
   'occurring-columns': async () =>
     (await import('./core/non-empty-columns.ts')).nonEmptyColumnsProgram,
   'boost-grow': async () => (await import('./trees/boosting/program.ts')).boostGrow,

@@ -72,6 +72,7 @@ export const kernelArguments = {
   columns_dots_dense: ['count', 'list', 'stride', 'x', 'v', 'out'],
   columns_add_sparse: ['count', 'list', 'map', 'starts', 'entries', 'a', 'v'],
   columns_add_dense: ['count', 'list', 'stride', 'x', 'a', 'v'],
+  consensus_stiffness: ['count', 'directory', 'costs', 'out'],
   gram_compact: ['count', 'list', 'places', 'cursor'],
   gram_place: ['base', 'count', 'stride', 'part', 'G'],
   block_violation: ['count', 'g', 'u', 'l1', 'units'],

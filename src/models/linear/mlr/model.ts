@@ -5,7 +5,8 @@
 //   warm start  weights and intercepts; the batch solver then uses descent, because ascent starts from duals
 //   solvers     batch: src/models/linear/solvers/softmax-batch/program.ts      sgd: src/models/linear/solvers/sgd/program.ts
 //               two classes: ../solvers/newton/program.ts, by binary.ts
-//               wide sparse rows on several hosts: ../solvers/newton/program.ts, which shards the vectors.
+//               large sparse data on several hosts: ../solvers/consensus/program.ts
+//               other wide sparse rows on several hosts: ../solvers/newton/program.ts, which shards the vectors.
 //               A single host keeps the vectors whole, in f32: that takes half the time and half the memory.
 import { linearAxes } from '../axes.ts';
 import { SystemError } from '../../../base/errors.ts';
@@ -29,7 +30,8 @@ import {
 import { mlrBatch } from '../solvers/softmax-batch/program.ts';
 import { estimateNewtonBytes, solveNewton } from '../solvers/newton/solve.ts';
 import { canShardVectors, chooseWidePartitions } from '../solvers/newton/layout.ts';
-import { chooseSoftmaxSolver } from '../solvers/choose.ts';
+import { chooseSoftmaxSolver, fitsConsensus, shouldTryConsensus } from '../solvers/choose.ts';
+import { estimateConsensusBytes, solveConsensus } from '../solvers/consensus/solve.ts';
 import { preferSingleHost } from '../shared/sharding-policy.ts';
 import { estimateBufferBytes } from '../../core/size-estimate.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
@@ -38,7 +40,7 @@ import { explainLinearClassifier } from '../shared/explain.ts';
 import { addEstimates } from '../shared/estimates.ts';
 import { estimateStandardizeBytes } from '../shared/scaled-rows.ts';
 import { addStandardization } from '../shared/standardize.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { tensorAddress, type InitialWeights } from '../../core/warm-start-checks.ts';
 import { withInitialRows, type InitialRows } from '../../store/initial-rows.ts';
 import { requireClasses, warnIfNumericLabels } from '../../core/labels.ts';
 import { defineModel } from '../../core/define.ts';
@@ -107,21 +109,20 @@ function chooseBatchMethod(
   throw new SystemError('ERR_CONFIG', `${rule}, got ${world.size} hosts: use --method descent`);
 }
 
-const warmStartOptions = (from: TrainedModel | undefined) =>
-  from && {
-    from: { weights: tensorAddress(from, 'weights'), intercept: tensorAddress(from, 'intercept') },
-  };
+/** `initial`: the weights to start from, those of a warm start or of a solver that has stalled. */
+type BatchRequest = Request & { readonly initial: InitialWeights | undefined };
 
 /**
  * Trains with the solver of `logistic`. Used for two classes, and for wide sparse rows whose vectors are sharded over
  * several hosts.
  */
-async function solveLogistic(session: Session, request: Request): Promise<MlrSolution> {
+async function solveLogistic(session: Session, request: BatchRequest): Promise<MlrSolution> {
   const { data, options, from, tolerance = defaultTolerance, passes = batchPasses } = request;
   const { lambda, intercept } = options;
+  const { initial } = request;
   const lossOptions = useBinarySolver(data)
     ? { lambda: lambda / 2, ...(from && { from: toBinaryWeights(session, from, data) }) }
-    : { lambda, classes: data.classes.length, ...warmStartOptions(from) };
+    : { lambda, classes: data.classes.length, ...(initial && { from: initial }) };
   const solved = await solveNewton(session, request, {
     ...lossOptions,
     intercept,
@@ -139,13 +140,10 @@ async function solveLogistic(session: Session, request: Request): Promise<MlrSol
   };
 }
 
-async function solveBatch(session: Session, request: Request): Promise<MlrSolution> {
-  const { data, seed, audit, from } = request;
+/** Runs the solver that takes over from the consensus solver, or runs in its place. */
+async function solveToAnyTolerance(session: Session, request: BatchRequest): Promise<MlrSolution> {
+  const { data, seed, audit, initial: from } = request;
   const { lambda, intercept } = request.options;
-  if (!(lambda > 0)) {
-    const rule = '--solver batch needs --lambda > 0';
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${lambda}: use --solver sgd for no penalty`);
-  }
   const isBinary = useBinarySolver(data);
   const solver = await chooseSoftmaxSolver(session, data, { ...request.options, isBinary });
   if (solver === 'newton') return solveLogistic(session, request);
@@ -161,7 +159,7 @@ async function solveBatch(session: Session, request: Request): Promise<MlrSoluti
     passes,
     lanes,
     method,
-    ...warmStartOptions(from),
+    ...(from && { from }),
   };
   const runResult = await run(session, mlrBatch, { data, seed, audit, options, partitions });
   const { objective, wrong, gap, passes: used, stalled } = results.read(session, runResult);
@@ -173,6 +171,32 @@ async function solveBatch(session: Session, request: Request): Promise<MlrSoluti
     measured: { objective, wrong },
     stalled: stalled === 1,
   };
+}
+
+async function solveBatch(session: Session, request: Request): Promise<MlrSolution> {
+  const { data, from, tolerance = defaultTolerance, passes = batchPasses } = request;
+  const { lambda, intercept, method } = request.options;
+  if (!(lambda > 0)) {
+    const rule = '--solver batch needs --lambda > 0';
+    throw new SystemError('ERR_CONFIG', `${rule}, got ${lambda}: use --solver sgd for no penalty`);
+  }
+  const options = { loss: 'softmax', epsilon: 0, lambda, intercept, tolerance, passes } as const;
+  const isEligible = method === 'auto' && !useBinarySolver(data);
+  if (!isEligible || !(await shouldTryConsensus(session, data, { ...options, from }))) {
+    const initial = from && {
+      weights: tensorAddress(from, 'weights'),
+      intercept: tensorAddress(from, 'intercept'),
+    };
+    return solveToAnyTolerance(session, { ...request, initial });
+  }
+  const { solution, handover } = await solveConsensus(session, request, options);
+  if (solution !== undefined) {
+    const { at: weights, objective, wrong, ...fit } = solution;
+    return { ...fit, weights, measured: { objective, wrong }, stalled: false };
+  }
+  const rest = { ...request, passes: passes - handover.passes, initial: handover.from };
+  const second = await solveToAnyTolerance(session, rest);
+  return { ...second, passes: handover.passes + second.passes };
 }
 
 /** Adds up the reports of the partitions on this host; reports the mean loss once all their rows are counted. */
@@ -325,6 +349,9 @@ export const mlr = defineModel({
     const isLogistic = useBinarySolver(data);
     const classes = isLogistic ? {} : { classes: data.classes.length };
     const lossOptions = { alpha: 0, path: 0, intercept, ...classes };
+    if (method === 'auto' && !isLogistic && fitsConsensus(data, 'softmax', hosts)) {
+      return scaling + estimateConsensusBytes(estimate, 'softmax');
+    }
     const isSharded = hosts > 1 && canShardVectors(data);
     if (method === 'auto' && (isLogistic || isSharded)) {
       return estimateNewtonBytes(estimate, { ...lossOptions, standardize });

@@ -18,7 +18,7 @@ export const isCheckpointSharded = ({ keeping }: Session): boolean | undefined =
   keeping?.next?.parts.some((name) => name.split(' ')[0] === ownedPieceName);
 
 /** With fewer entries per column than this, the per-column vectors take more memory than the rows. */
-const maxEntriesPerColumn = 12;
+export const maxEntriesPerColumn = 12;
 /** From this many columns on, full-length vectors take more than 100 MB on each host. */
 export const minLargeColumns = 1 << 20;
 /**
@@ -52,14 +52,14 @@ export function preferSingleHost(
 }
 
 /** Rows count as short if their mean ‖x‖²/nλ is at most this. */
-const maxMeanNorm = 100;
+export const maxMeanNorm = 100;
 
-/** True if the rows of all hosts have small norms (see `maxMeanNorm`). `data` must be sparse and in memory. */
-async function hasShortRows(
+/** The mean ‖x‖²/nλ of the rows of all hosts. `data` must be sparse and in memory. */
+export async function computeMeanNorm(
   { host, world }: Session,
   data: Samples,
   lambda: number,
-): Promise<boolean> {
+): Promise<number> {
   const { arena, kernels } = host;
   const blockSquares = data.blocks.map(({ rows, rowStart, value }) => {
     const [first, last] = [arena.i32[rowStart / 4]!, arena.i32[rowStart / 4 + rows]!];
@@ -70,7 +70,7 @@ async function hasShortRows(
   const hostSquares = await collective(world, 'lengths', (comm) =>
     comm.allGather(sumValues(blockSquares)),
   );
-  return sumValues(hostSquares) <= maxMeanNorm * data.rows ** 2 * lambda;
+  return sumValues(hostSquares) / (data.rows ** 2 * lambda);
 }
 
 /** True if the vectors are sharded over the hosts. A resumed run follows its checkpoint. */
@@ -79,7 +79,9 @@ export async function hasShardedVectors(
   data: Samples,
   lambda: number,
 ): Promise<boolean> {
-  const isWorthwhile = () =>
-    countTrainingHosts(session) > 1 && canShardVectors(data) && hasShortRows(session, data, lambda);
+  const isWorthwhile = async () =>
+    countTrainingHosts(session) > 1 &&
+    canShardVectors(data) &&
+    (await computeMeanNorm(session, data, lambda)) <= maxMeanNorm;
   return isCheckpointSharded(session) ?? isWorthwhile();
 }

@@ -5,6 +5,8 @@
 //   working-set     lasso and elastic-net: coordinate descent on the Gram matrix of the variables that matter,
 //                   or OWL-QN on the rows if they are many
 //   dual-svm        svm and svr: dual coordinate ascent, with half the time and memory of newton on one host
+//   consensus       svm and svr with squared loss, and mlr, on large sparse data: parallel dual ascent with a few
+//                   all-reduces a pass. If it stalls, one of the others takes over
 //   softmax-batch   mlr with three or more classes
 //   sgd             mlr --solver sgd: the paper's data-parallel program, under bounded staleness
 //   scheduled-cd    --updates independent: the paper's model-parallel program, for comparing schedules
@@ -17,8 +19,12 @@ import {
   hasShardedVectors,
   countTrainingHosts,
   isCheckpointSharded,
+  computeMeanNorm,
+  maxMeanNorm,
+  maxEntriesPerColumn,
 } from '../shared/sharding-policy.ts';
-import { canShardVectors } from './newton/layout.ts';
+import { consensusProgramName, getShape, type ConsensusOptions } from './consensus/layout.ts';
+import { canShardVectors, largeData, maxNarrowColumns } from './newton/layout.ts';
 import type { LassoOptions } from './working-set/layout.ts';
 
 /** Folds, scaled columns and other schedules need the whole vectors on every host. */
@@ -39,6 +45,51 @@ export function chooseLassoSolver(
   const isSharded =
     isCheckpointSharded(session) ?? canShardLasso(countTrainingHosts(session), data, options);
   return isSharded ? 'newton' : 'working-set';
+}
+
+/** Up to this many weights, the memory of the consensus solver's vectors does not matter. */
+const maxSmallWeights = 1 << 20;
+
+/**
+ * True if the consensus solver suits the shape of the data. Every host holds and merges whole vectors, so these must be
+ * small beside the rows. A single host takes it only for a single output: with several, its threads already share the
+ * work of the other solvers.
+ */
+export function fitsConsensus(
+  data: Samples,
+  loss: ConsensusOptions['loss'],
+  hosts: number,
+): boolean {
+  const { storage, spill, columns, nonzeros, weights } = data;
+  if (storage !== 'csr' || spill !== undefined || columns <= maxNarrowColumns) return false;
+  const { width } = getShape({ data, options: { loss } });
+  const values = columns * width > maxSmallWeights ? columns * width : columns;
+  if (nonzeros < maxEntriesPerColumn * values) return false;
+  if (loss === 'softmax' && weights !== undefined) return false;
+  const isLarge = nonzeros >= largeData.entries;
+  if (hosts > 1) return isLarge || canShardVectors(data);
+  return isLarge && width === 1;
+}
+
+/** The consensus solver computes in f32, which cannot certify a smaller gap. */
+const minConsensusTolerance = 1e-5;
+
+/** Below this mean ‖x‖²/nλ a serial ascent ends within a few passes, fewer than the consensus solver needs. */
+const minSingleHostNorm = 0.4;
+
+/** True if the consensus solver runs first. It starts from duals, so it cannot use a warm start. */
+export async function shouldTryConsensus(
+  session: Session,
+  data: Samples,
+  problem: Pick<ConsensusOptions, 'loss' | 'lambda' | 'tolerance'> & { readonly from?: unknown },
+): Promise<boolean> {
+  const resumed = session.keeping?.next;
+  if (resumed !== undefined) return resumed.program === consensusProgramName;
+  if (problem.from !== undefined || problem.tolerance < minConsensusTolerance) return false;
+  const hosts = countTrainingHosts(session);
+  if (!fitsConsensus(data, problem.loss, hosts)) return false;
+  const meanNorm = await computeMeanNorm(session, data, problem.lambda);
+  return meanNorm <= maxMeanNorm && (hosts > 1 || meanNorm >= minSingleHostNorm);
 }
 
 /**

@@ -5,7 +5,7 @@
 //               couple.ts makes their scores comparable
 //               crammer-singer: (1/n) Σ_i c_i max_k (z_ik + [k ≠ y_i] − z_iy) + λ/2 ‖W‖²
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
-//   solver      ../solvers/dual-svm/program.ts; squared-loss.ts for the squared loss on wide sparse rows on several hosts
+//   solver      ../solvers/dual-svm/program.ts; squared-loss.ts for the squared loss on large or wide sparse data
 //   warm start  weights and intercepts: kept until better ones are found; squared-loss.ts starts from them
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';

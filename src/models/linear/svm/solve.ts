@@ -10,7 +10,8 @@ import { momentBytes } from '../../core/parallel/moments.ts';
 import { residentBlocks } from '../solvers/dual-svm/ascent.ts';
 import { results, type MarginOptions } from '../solvers/dual-svm/layout.ts';
 import { dualSvmProgram } from '../solvers/dual-svm/program.ts';
-import { chooseSvmSolver } from '../solvers/choose.ts';
+import { chooseSvmSolver, fitsConsensus, shouldTryConsensus } from '../solvers/choose.ts';
+import { estimateConsensusBytes } from '../solvers/consensus/solve.ts';
 
 /** A tighter tolerance changes held-out scores by only about 0.1 %, measured on a9a and on generated data. */
 export const defaultTolerance = 1e-3;
@@ -30,13 +31,16 @@ export type MarginProblem = Omit<MarginOptions, 'tolerance' | 'passes'>;
 const choosePartitionCount = (world: World, { partitions }: MarginRequest): number =>
   partitions ?? (world.size > 1 ? defaultPartitionCount(world) : 1);
 
+const nameSquaredLoss = ({ task }: Pick<MarginProblem, 'task'>) =>
+  task === 'numbers' ? 'tube' : 'hinge';
+
 /** Bytes that a training on one host allocates beside its data. */
 export function estimateMarginBytes(
   estimate: SizeEstimate,
   problem: Pick<MarginProblem, 'task' | 'squared'> & { readonly folds?: number },
 ): number {
   const { folds = 0, ...options } = problem;
-  const { data, threads } = estimate;
+  const { data, threads, hosts = 1 } = estimate;
   const bytesWith = (fold: object) =>
     estimateBufferBytes(dualSvmProgram, estimate, {
       options: { ...options, ...fold },
@@ -44,10 +48,14 @@ export function estimateMarginBytes(
     });
   const calibration = folds > 0 ? folds * bytesWith({ fold: { index: 0, count: folds } }) : 0;
   const leased = data.spill === undefined ? 0 : leasedBytes(data, threads * residentBlocks);
-  return momentBytes(estimate) + bytesWith({}) + calibration + leased;
+  const loss = nameSquaredLoss(problem);
+  const isConsensus = problem.squared && fitsConsensus(data, loss, hosts);
+  const consensus = isConsensus ? estimateConsensusBytes(estimate, loss) + data.rows * 16 : 0;
+  return momentBytes(estimate) + Math.max(bytesWith({}), consensus) + calibration + leased;
 }
 
-export async function solveMargin(
+/** Runs the solver that takes over from the consensus solver, or runs in its place. */
+async function solveToAnyTolerance(
   session: Session,
   request: MarginRequest,
   problem: MarginProblem,
@@ -70,4 +78,23 @@ export async function solveMargin(
     held: bufferAddress(runResult, 'held'),
     costs: bufferAddress(runResult, 'costs'),
   };
+}
+
+export async function solveMargin(
+  session: Session,
+  request: MarginRequest,
+  problem: MarginProblem,
+) {
+  const { data, tolerance = defaultTolerance, passes = defaultPasses } = request;
+  const squared = { ...problem, loss: nameSquaredLoss(problem), tolerance } as const;
+  if (!problem.squared || !(await shouldTryConsensus(session, data, squared))) {
+    return solveToAnyTolerance(session, request, problem);
+  }
+  const { solveByConsensus } = await import('./squared-loss.ts');
+  const first = await solveByConsensus(session, { ...request, tolerance, passes }, squared);
+  if (first.solution !== undefined) return first.solution;
+  const { passes: used, ...warmStart } = first.handover;
+  const rest = { ...request, passes: passes - used };
+  const second = await solveToAnyTolerance(session, rest, { ...problem, ...warmStart });
+  return { ...second, fit: { ...second.fit, passes: used + second.fit.passes } };
 }

@@ -1,5 +1,5 @@
-// Minimizes squared losses by the solver of smooth losses (../solvers/newton/program.ts), one class after the other:
-// for wide sparse rows, whose vectors are sharded over several hosts.
+// Minimizes squared losses on sparse rows by the solvers that svm shares with other models: the consensus solver, or
+// Newton's method with vectors that are sharded over several hosts, one class after the other.
 //
 // The cost of a row is its weight times the weight of its class, and 0 where a fold holds the row out.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -7,6 +7,8 @@ import { readLabels } from '../../core/evaluate.ts';
 import type { Session } from '../../core/model.ts';
 import { balanceClassWeights } from '../../core/sample-weights.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
+import type { ConsensusOptions } from '../solvers/consensus/layout.ts';
+import { packConsensusWeights, solveConsensus } from '../solvers/consensus/solve.ts';
 import { solveNewton } from '../solvers/newton/solve.ts';
 import { losses } from '../solvers/newton/losses.ts';
 import { computeMachineScores } from './scores.ts';
@@ -25,7 +27,8 @@ function describeLoss(
 
 /**
  * Computes the row costs. `costs` has an f64 for each row of the data set; only this host's rows are filled in.
- * `mask` has one for each row of this host: 0 if the fold holds the row out, else 1.
+ * `mask` has one for each row of this host: 0 if the fold holds the row out, else 1. `weighted` is the data with the
+ * costs as its weights.
  */
 async function computeRowCosts(
   session: Session,
@@ -45,10 +48,11 @@ async function computeRowCosts(
     if (classWeights === 'balanced') await balanceClassWeights(session, data, cells);
     else readLabels(arena, data).forEach((k, row) => (cells[row]! *= classWeights[k]!));
   }
-  if (fold === undefined) return { costs, mask: 0 };
+  const weighted: Samples = { ...data, weights: { at, total: data.rows, sum: data.rows } };
+  if (fold === undefined) return { costs, mask: 0, weighted };
   kernels.folds_mask(localRows, data.first, fold.index, fold.count, seed, mask);
   kernels.mask_weigh(localRows, mask, at);
-  return { costs, mask };
+  return { costs, mask, weighted };
 }
 
 /** Scores of the rows that the fold holds out; all other rows get 0. */
@@ -68,20 +72,41 @@ async function computeHoldoutScores(
   return scores;
 }
 
+type LimitedRequest = MarginRequest & { readonly tolerance: number; readonly passes: number };
+
+/** Returns a `solution` of the shape that `solveMargin` returns, or a `handover` if the solver stalls. */
+export async function solveByConsensus(
+  session: Session,
+  input: LimitedRequest,
+  problem: MarginProblem & Pick<ConsensusOptions, 'loss'>,
+) {
+  const { data, tolerance, passes } = input;
+  const { loss, epsilon, lambda, intercept } = problem;
+  const options = { loss, epsilon, lambda, intercept, tolerance, passes };
+  const { costs, mask, weighted } = await computeRowCosts(session, input, problem);
+  const request = { ...input, data: weighted };
+  const { solution, handover } = await solveConsensus(session, request, options);
+  if (solution === undefined) return { handover };
+  const { at, wrong, ...summary } = solution;
+  const { weights: out } = packConsensusWeights(session, { data, options }, at);
+  const { machines: width = 1 } = describeLoss(data, problem);
+  const held = mask === 0 ? 0 : await computeHoldoutScores(session, data, { at, width, mask });
+  const fit = { ...summary, tolerance, converged: summary.gap <= tolerance };
+  return { solution: { fit, out, wrong, held, costs } };
+}
+
 /** Solves the problem with sharded vectors. The result has the same shape as `solveMargin` returns. */
 export async function solveSquaredLoss(
   session: Session,
-  input: MarginRequest & { readonly tolerance: number; readonly passes: number },
+  input: LimitedRequest,
   problem: MarginProblem,
 ) {
   const { data, tolerance, passes } = input;
   const { lambda, intercept, from } = problem;
   const loss = describeLoss(data, problem);
   const { machines: width = 1 } = loss;
-  const { costs, mask } = await computeRowCosts(session, input, problem);
-  const at = costs + data.first * 8;
-  const weights = { at, total: data.rows, sum: data.rows };
-  const request = { ...input, data: { ...data, weights } };
+  const { costs, mask, weighted } = await computeRowCosts(session, input, problem);
+  const request = { ...input, data: weighted };
   const options = { ...loss, lambda, intercept, tolerance, passes, ...(from && { from }) };
   const solved = await solveNewton(session, request, options);
   const { at: out, values: _, nonzeros: __, wrong, ...fit } = solved;

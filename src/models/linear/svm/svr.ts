@@ -2,7 +2,7 @@
 //
 //   objective   `formula` below; with --loss hinge max(…) itself, not its square
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
-//   solver      ../solvers/dual-svm/program.ts; squared-loss.ts for the squared loss on wide sparse rows on several hosts
+//   solver      ../solvers/dual-svm/program.ts; squared-loss.ts for the squared loss on large or wide sparse data
 //   warm start  weights and intercept: kept as the best so far until better ones are found
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';

@@ -1,0 +1,96 @@
+// Options, shapes and shared buffers of the consensus solver (program.ts).
+import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import { rowIndexBytes } from '../../../../engine/dataset/rows/blocks.ts';
+import { align } from '../../../../engine/memory/address.ts';
+import type { BufferSpec, Setup } from '../../../../engine/program/program.ts';
+import { partitionRows } from '../../../core/parallel/rows.ts';
+import { defineResultTable } from '../../shared/results.ts';
+
+export const consensusProgramName = 'consensus';
+
+export type ConsensusOptions = {
+  /** `hinge` and `tube` (ε-insensitive) are squared, and take the data's row weights. `softmax` takes none. */
+  readonly loss: 'hinge' | 'tube' | 'softmax';
+  readonly epsilon: number;
+  readonly lambda: number;
+  readonly intercept: boolean;
+  /** Ends when gap ≤ tolerance · objective. */
+  readonly tolerance: number;
+  readonly passes: number;
+};
+
+/** Step sizes of assembly/linear/consensus.ts. */
+export type Merge = Readonly<
+  Record<'minStep' | 'interceptStep' | 'initialDamping' | 'damping' | 'momentum', number>
+>;
+/** A round of a pass; both count from 0. `isMixed`: each replica takes rows of all partitions, not of its own. */
+export type Round = Readonly<Record<'pass' | 'round' | 'rounds' | 'interceptStep', number>> & {
+  readonly isMixed: boolean;
+};
+
+export type Work =
+  | { readonly kind: 'open' | 'begin' | 'measure' }
+  | ({ readonly kind: 'ascend' } & Round)
+  | ({ readonly kind: 'merge' } & Merge);
+/** A worker's reply: a list of sums for each of its partitions, or for each chunk of columns that it has merged. */
+export type Reply = readonly (readonly number[])[];
+
+/** `gap` is relative. `stalled` is 1 if the solver gave up. */
+export const results = defineResultTable('results', [
+  'objective',
+  'gap',
+  'passes',
+  'wrong',
+  'stalled',
+]);
+
+type Problem = { readonly data: unknown; readonly options: Pick<ConsensusOptions, 'loss'> };
+
+export function getShape(problem: Problem) {
+  const data = problem.data as Samples;
+  const { loss } = problem.options;
+  const { rows: n, columns: d, classes } = data;
+  const isSingle = loss === 'tube' || (loss === 'hinge' && classes.length === 2);
+  const outputs = isSingle ? 1 : classes.length;
+  const width = isSingle ? 1 : align(outputs, 4);
+  return {
+    data,
+    n,
+    d,
+    outputs,
+    /** Values per column: the outputs, padded. */
+    width,
+    /** Length of a vector. The softmax kernel uses two more rows after the intercepts. */
+    length: align((d + 3) * width, 4),
+    /** Bytes of a row's duals. A softmax also keeps x·x̄ (0 here), ‖x‖² and Σ α ln α. */
+    dualBytes: loss === 'softmax' ? (width + 3) * 4 : outputs * 4,
+  };
+}
+
+export const dualsPieceName = 'duals';
+
+export function countDualBytes(setup: Setup<ConsensusOptions>, partition: number): number {
+  const { n, dualBytes } = getShape(setup);
+  const { first, last } = partitionRows(n, setup.partitions, partition);
+  return Math.max(16, (last - first) * dualBytes);
+}
+
+/** The vectors that a checkpoint holds, with their bytes. */
+export function listStateVectors(problem: Problem) {
+  const { d, length, width } = getShape(problem);
+  const bytes = length * 4;
+  const [start, steps] = width === 1 ? [2 * bytes, 0] : [bytes, (d + 1) * 4];
+  return { weights: bytes, implied: bytes, velocity: bytes, start, steps };
+}
+
+/** `weights` comes first: it outlives the run, and the memory after it is released. */
+export function listConsensusBuffers(problem: Problem): readonly BufferSpec[] {
+  const { data, d, length } = getShape(problem);
+  return [
+    ...Object.entries(listStateVectors(problem)).map(([name, bytes]) => ({ name, bytes })),
+    { name: 'change', bytes: length * 4 },
+    { name: 'stiffness', bytes: align(d + 1, 4) * 4 },
+    { name: 'directory', bytes: rowIndexBytes(data) },
+    { name: 'results', bytes: results.rowBytes },
+  ];
+}

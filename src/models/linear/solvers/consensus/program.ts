@@ -1,0 +1,253 @@
+// Parallel dual ascent that needs few all-reduces: for squared margin losses and the softmax on large sparse data.
+//
+//   primal   Σ_i φ_i(x_i·w + b) + l2/2 ‖w‖²           the duals β imply the weights u = (1/l2) Σ β_i x_i
+//   round    each partition (a replica) ascends over some of its rows ── all-reduce Σ Δβ x ── every host merges
+//
+// CoCoA+ (Ma et al. 2015) divides the steps of N replicas by N, and so needs more passes than one replica. Here the
+// replicas take full steps, and the weights are decoupled from the duals, as in consensus ADMM (Boyd et al. 2011): w
+// moves a fraction θ_j of the way to u, with momentum (assembly/linear/consensus.ts). All replicas correct the same error
+// in a frequent column, so θ_j = 1/N averages them. They hardly meet in a rare column, so θ_j = 1 adds them up.
+//
+//   gap = Σ_i gap_i(β_i, w) + l2/2 ‖w − u‖² + |Σ β_i|           the last two terms are the "coupling"
+//
+// The last term covers Σ β ≠ 0, for intercepts within 1 of their optimum (regression: within the typical error). θ_j is an
+// estimate that ignores correlated columns. If the gap rises, θ_j is lowered towards the safe 1/N. If the gap stalls, the
+// caller takes another solver.
+//
+// The replicas must see similar rows. On a single host each one draws from all rows. On several hosts a replica has the
+// rows of its partition, so files that are sorted by class go to another solver at once. Sums follow the reduction tree:
+// the same bits on any number of threads, and on any number of several hosts.
+import { findPartIndex } from '../../../../base/ranges.ts';
+import { walkPasses } from '../../../../engine/program/passes.ts';
+import { defineProgram, type ScheduleContext } from '../../../../engine/program/program.ts';
+import { stepwise, type StepState } from '../../../../engine/program/steps.ts';
+import type { ScheduleSteps } from '../../../core/parallel/phases.ts';
+import { chooseInterceptScale } from '../../shared/replicas.ts';
+import {
+  consensusProgramName,
+  countDualBytes,
+  dualsPieceName,
+  getShape,
+  listConsensusBuffers,
+  listStateVectors,
+  results,
+  type ConsensusOptions,
+  type Merge,
+  type Reply,
+  type Work,
+} from './layout.ts';
+import type { WorkerState } from './replica.ts';
+import { pushConsensus, startWorker } from './worker.ts';
+
+type Scheduler = ScheduleContext<ConsensusOptions, StepState<Work, Reply>>;
+type Phases<T> = ScheduleSteps<Work, Reply, T>;
+
+/** State between two passes, besides the vectors and the duals. */
+type State = {
+  passes: number;
+  /** True if the run began on a single host. */
+  readonly isMixed: boolean;
+  readonly rounds: number;
+  /** B²: the intercept is a feature of value B, with the step `minStep`. */
+  readonly interceptScale: number;
+  /** k₀, minStep, k and μ of assembly/linear/consensus.ts. */
+  readonly initialDamping: number;
+  minStep: number;
+  damping: number;
+  momentum: number;
+  /** Σ of the rows' gaps during the last pass. */
+  rowGaps: number;
+  /** Gap estimates of the first pass and of the last one. */
+  firstGap: number;
+  lastGap: number;
+  /** Number of passes that hardly lowered the gap, less those since then that did. */
+  slowPasses: number;
+};
+
+/** Measured on text and click data. */
+const tuning = {
+  /** `damping` is k₀ · l2 · rounds. Text can diverge at a third of it; larger values slow down the rare columns. */
+  softmax: { damping: 3, momentum: 0.6 },
+  margin: { damping: 7, momentum: 0.4 },
+  /** `minStep` doubles after a pass whose coupling term exceeds the rows' gaps by this factor (residual balancing). */
+  maxCouplingRatio: 3,
+  /** Factor on k after a pass that raised the gap. */
+  backoff: 4,
+  /** A pass is slow if it leaves this fraction of the gap. */
+  slowRatio: 0.93,
+  maxSlowPasses: 5,
+  /** Beyond this multiple of the first gap, rounding errors would remain in u. */
+  maxGrowth: 100,
+  /** The replicas do not agree in time if more than this fraction of the rows is in the wrong partition for its class. */
+  maxClassSkew: 0.3,
+} as const;
+
+const assignToAll = (ctx: Scheduler, work: Work) => Array.from({ length: ctx.workers }, () => work);
+
+const sumLists = (lists: Reply): readonly number[] =>
+  lists.reduce((sums, terms) => terms.map((x, i) => x + (sums[i] ?? 0)), []);
+
+/** Runs a phase on all workers; returns the sums of their replies. */
+function* runPhase(ctx: Scheduler, work: Work): Phases<readonly number[]> {
+  return sumLists((yield assignToAll(ctx, work)).flat());
+}
+
+/** Mean total variation distance of the partitions' class frequencies from those of all rows. */
+function measureClassSkew(counts: Reply, n: number): number {
+  const totals = sumLists(counts);
+  let surplus = 0;
+  for (const classes of counts) {
+    const share = classes.reduce((sum, count) => sum + count, 0) / n;
+    classes.forEach((count, k) => (surplus += Math.max(0, count - share * totals[k]!)));
+  }
+  return surplus / n;
+}
+
+const computePenalty = (ctx: Scheduler): number => ctx.options.lambda * getShape(ctx).n;
+
+/**
+ * More rounds need fewer passes, but each costs time in proportion to the columns. A single host sends nothing and has
+ * fewer replicas, so it takes more.
+ */
+function countRounds(ctx: Scheduler, isMixed: boolean): number {
+  const { data, d } = getShape(ctx);
+  return Math.max(isMixed ? 4 : 2, Math.min(6, Math.round(Math.sqrt(data.nonzeros / d) / 7)));
+}
+
+/**
+ * Frequent columns take shorter local steps, the more so the weaker the penalty is. That leaves longer steps to the duals.
+ * The softmax kernel has one step for all columns. `meanNorm`: the rows' mean ‖x‖².
+ */
+function createState(ctx: Scheduler, meanNorm: number): State {
+  const { loss, intercept } = ctx.options;
+  const { damping, momentum } = loss === 'softmax' ? tuning.softmax : tuning.margin;
+  const isMixed = ctx.hosts.length === 1;
+  const [l2, rounds] = [computePenalty(ctx), countRounds(ctx, isMixed)];
+  return {
+    passes: 0,
+    isMixed,
+    rounds,
+    interceptScale: intercept ? chooseInterceptScale(meanNorm) : 0,
+    initialDamping: damping / (l2 * rounds),
+    minStep: loss === 'softmax' ? 1 : Math.min(0.5, 0.08 * Math.sqrt(l2 / meanNorm)),
+    damping: damping / (l2 * rounds),
+    momentum,
+    rowGaps: 0,
+    firstGap: 0,
+    lastGap: 0,
+    slowPasses: 0,
+  };
+}
+
+/** The first pass has no momentum. */
+function describeMerge(state: State): Merge {
+  const { minStep, initialDamping, damping } = state;
+  const momentum = state.passes > 0 ? state.momentum : 0;
+  const interceptStep = minStep * state.interceptScale;
+  return { minStep, interceptStep, initialDamping, damping, momentum };
+}
+
+/** Runs the rounds of a pass. Returns the rows' sums during it, and the penalty and the rest of the gap after it. */
+function* ascend(ctx: Scheduler, state: State) {
+  const { n, d, width } = getShape(ctx);
+  const { passes: pass, rounds } = state;
+  const [l2, merge] = [computePenalty(ctx), describeMerge(state)];
+  const isMixed = state.isMixed && ctx.hosts.length === 1;
+  const plan = { pass, rounds, isMixed, interceptStep: merge.interceptStep };
+  let [rowGaps, loss, squares, residuals] = [0, 0, 0, 0];
+  for (let round = 0; round < rounds; round++) {
+    const sums = yield* runPhase(ctx, { kind: 'ascend', ...plan, round });
+    [rowGaps, loss] = [rowGaps + sums[0]!, loss + sums[1]!];
+    [squares = 0, residuals = 0] = yield* runPhase(ctx, { kind: 'merge', ...merge });
+  }
+  const first = ctx.buffer('implied') / 4 + d * width;
+  const dualSums = ctx.arena.f32.subarray(first, ctx.options.intercept ? first + width : first);
+  const imbalance = dualSums.reduce((sum, value) => sum + Math.abs(value), 0);
+  const penalty = (l2 / 2) * squares;
+  const unit = ctx.options.loss === 'tube' ? Math.sqrt((loss + penalty) / n) : 1;
+  return { rowGaps, loss, penalty, coupling: l2 * (residuals / 2 + unit * imbalance) };
+}
+
+/** Adapts the steps to the two parts of a pass's gap estimate. Returns true if the solver should give up. */
+function adaptToProgress(state: State, rowGaps: number, coupling: number): boolean {
+  const gap = rowGaps + coupling;
+  state.rowGaps = rowGaps;
+  if (coupling > tuning.maxCouplingRatio * rowGaps) state.minStep = Math.min(1, 2 * state.minStep);
+  if (state.passes === 1) state.firstGap = gap;
+  // The second pass still corrects the overshoot of the first.
+  const ratio = state.passes > 2 ? gap / state.lastGap : 0;
+  state.lastGap = gap;
+  if (ratio > 1) {
+    state.damping *= tuning.backoff;
+    state.momentum /= 2;
+  }
+  state.slowPasses = Math.max(0, state.slowPasses + (ratio > tuning.slowRatio ? 1 : -0.25));
+  return state.slowPasses >= tuning.maxSlowPasses || !(gap <= tuning.maxGrowth * state.firstGap);
+}
+
+/** Runs a pass, and measures the gap if it is probably small enough. Returns true after the last pass. */
+function* runPass(ctx: Scheduler, state: State): Phases<boolean> {
+  const { tolerance, passes } = ctx.options;
+  const { rowGaps, loss, penalty, coupling } = yield* ascend(ctx, state);
+  state.passes += 1;
+  // The rows' gaps were measured before their steps: extrapolate to the end of the pass.
+  const expectedGap = coupling + rowGaps * (rowGaps < state.rowGaps ? rowGaps / state.rowGaps : 1);
+  const isStalled = adaptToProgress(state, rowGaps, coupling);
+  const isOutOfPasses = state.passes >= passes || ctx.ending;
+  if (!isStalled && !isOutOfPasses && expectedGap > tolerance * (loss + penalty)) {
+    ctx.report({ pass: state.passes, gapMet: expectedGap / (loss + penalty) });
+    return false;
+  }
+  const [gaps = 0, losses = 0, wrong = 0] = yield* runPhase(ctx, { kind: 'measure' });
+  const value = losses + penalty;
+  const gap = value === 0 ? 0 : Math.max(0, gaps + coupling) / value;
+  const summary = { objective: value / getShape(ctx).n, gap };
+  ctx.report({ pass: state.passes, ...summary });
+  const isDone = gap <= tolerance || isOutOfPasses;
+  results.write(ctx, { ...summary, passes: state.passes, wrong, stalled: Number(!isDone) });
+  return isDone || isStalled;
+}
+
+function* steps(ctx: Scheduler): Phases<void> {
+  const { partitions, workers } = ctx;
+  const { n } = getShape(ctx);
+  const opened = (yield assignToAll(ctx, { kind: 'open' })).flat();
+  const classCounts = opened.map((sums) => sums.slice(1));
+  if (ctx.hosts.length > 1 && measureClassSkew(classCounts, n) > tuning.maxClassSkew) {
+    return results.write(ctx, { objective: NaN, gap: Infinity, passes: 0, wrong: 0, stalled: 1 });
+  }
+  const dualBytes = Array.from({ length: partitions }, (_, p) => countDualBytes(ctx, p));
+  yield* walkPasses<ConsensusOptions, Work, Reply, State>(ctx, {
+    *begin() {
+      const state = createState(ctx, sumLists(opened)[0]! / n);
+      yield* runPhase(ctx, { kind: 'begin' });
+      // Merging no change writes the columns' local steps.
+      yield* runPhase(ctx, { kind: 'merge', ...describeMerge(state) });
+      return state;
+    },
+    pass: (state) => runPass(ctx, state),
+    keeps: () => listStateVectors(ctx),
+    spread: {
+      sizes: { [dualsPieceName]: dualBytes },
+      home: (partition) => findPartIndex(partitions, workers, partition),
+    },
+  });
+}
+
+export const consensusProgram = defineProgram<
+  ConsensusOptions,
+  Work,
+  WorkerState,
+  StepState<Work, Reply>,
+  Reply
+>({
+  name: consensusProgramName,
+  endsEarly: true,
+  tables: () => [],
+  buffers: listConsensusBuffers,
+  pieces: ({ partitions }) => ({ [dualsPieceName]: partitions }),
+  deltaBytes: () => 0,
+  start: startWorker,
+  push: pushConsensus,
+  ...stepwise<ConsensusOptions, Work, Reply>(steps),
+});

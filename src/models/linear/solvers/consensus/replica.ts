@@ -1,0 +1,151 @@
+// One replica of the consensus solver: dual ascent over the rows of a partition, and their loss and duality gap.
+// The formulas are in assembly/margin/replica.ts and assembly/models/softmax-dual.ts.
+import { createPrng } from '../../../../base/prng.ts';
+import { splitRange, type Range } from '../../../../base/ranges.ts';
+import type { PushContext } from '../../../../engine/program/program.ts';
+import { call } from '../../../core/parallel/call.ts';
+import { drawOrder } from '../../../core/parallel/orders.ts';
+import { partitionRows, storageCode, weightsAddress } from '../../../core/parallel/rows.ts';
+import { dualsPieceName, getShape, type ConsensusOptions, type Round } from './layout.ts';
+
+/** `work`: address of the kernels' scratch memory. `sums`: their output. */
+export type WorkerState = { readonly work: number; readonly sums: Float64Array };
+export type Push = PushContext<ConsensusOptions, WorkerState>;
+
+/** Rows per kernel call: about a millisecond of work. */
+const chunkRows = 1024;
+/** Adjacent rows that a margin loss visits together (assembly/margin/order.ts). */
+const groupRows = 32;
+
+export function forEachChunk(
+  ctx: Push,
+  { first, last }: Range,
+  visit: (first: number, last: number) => void,
+  size = chunkRows,
+): void {
+  for (let from = first; from < last; from += size) {
+    ctx.poll();
+    visit(from, Math.min(last, from + size));
+  }
+}
+
+/** Kernel arguments for the rows of a partition, from its row `row` on. */
+export function describeRows(ctx: Push, partition: number, row = 0) {
+  const { options, state } = ctx;
+  const { data, n, d, outputs, width } = getShape(ctx);
+  const { first, last } = partitionRows(n, ctx.partitions, partition);
+  const count = last - first;
+  const duals = ctx.pieces(dualsPieceName).at(partition);
+  const dots = duals + (count * width + row) * 4;
+  return {
+    count,
+    directory: ctx.buffer('directory') + (first + row) * 16,
+    d,
+    sums: state.sums.byteOffset,
+    work: state.work,
+    // Margin losses
+    outputs,
+    width,
+    wanted: options.loss === 'tube' ? -1 : outputs === 1 ? 1 : 0,
+    epsilon: options.epsilon,
+    costs: weightsAddress(data, first + row),
+    beta: duals + row * outputs * 4,
+    // Softmax, without centring
+    storage: storageCode.csr,
+    scale: 1,
+    K: outputs,
+    rowBytes: width * 4,
+    intercept: Number(options.intercept),
+    mean: 0,
+    M: 0,
+    alpha: duals + row * width * 4,
+    dots,
+    norms: dots + count * 4,
+    negEntropy: dots + count * 8,
+  };
+}
+
+/** Sets the duals to the values that give weights of 0. */
+export function initDuals(ctx: Push, partition: number): void {
+  const { count, beta } = describeRows(ctx, partition);
+  if (ctx.options.loss !== 'softmax') return ctx.arena.wipe(beta, count * getShape(ctx).dualBytes);
+  forEachChunk(ctx, { first: 0, last: count }, (first, last) => {
+    call(ctx, 'mlr_dual_start', { ...describeRows(ctx, partition, first), count: last - first });
+  });
+}
+
+export const computeInversePenalty = (ctx: Push): number =>
+  1 / (ctx.options.lambda * getShape(ctx).n);
+
+const drawPassOrder = (ctx: Push, partition: number, { pass }: Round, count: number) =>
+  drawOrder(createPrng(ctx.seed, pass * ctx.partitions + partition), count);
+
+/** Ascends over the part `round.round` of a partition's rows. */
+function ascendMarginPart(ctx: Push, partition: number, round: Round, change: number): void {
+  const rows = describeRows(ctx, partition);
+  const groups = Math.ceil(rows.count / groupRows);
+  if (groups === 0) return;
+  const { a: hop, c: offset } = drawPassOrder(ctx, partition, round, groups);
+  const order = { groups, group: groupRows, hop, offset, first: 0, last: 0 };
+  const vectors = { start: ctx.buffer('start'), steps: ctx.buffer('steps'), change };
+  const args = { ...rows, ...order, ...vectors, inverse: computeInversePenalty(ctx) };
+  const visit = (first: number, last: number) =>
+    call(ctx, 'replica_ascent', Object.assign(args, { first, last }));
+  forEachChunk(ctx, splitRange(groups, round.rounds, round.round), visit, chunkRows / groupRows);
+}
+
+function ascendMargin(ctx: Push, replica: number, round: Round, change: number): void {
+  if (!round.isMixed) return ascendMarginPart(ctx, replica, round, change);
+  const { partitions } = ctx;
+  const rounds = round.rounds * partitions;
+  const part = { ...round, round: round.round * partitions + replica, rounds };
+  for (let p = 0; p < partitions; p++) ascendMarginPart(ctx, p, part, change);
+}
+
+/** Ascends on a copy of the weights in `change`, and then converts the copy. All columns have the same step. */
+function ascendSoftmax(ctx: Push, partition: number, round: Round, change: number): void {
+  const { arena, kernels } = ctx;
+  const { d, width, length } = getShape(ctx);
+  const rows = describeRows(ctx, partition);
+  if (rows.count === 0) return;
+  const [start, il] = [ctx.buffer('start'), computeInversePenalty(ctx)];
+  const [intercepts, boost] = [d * width * 4, round.interceptStep];
+  arena.copy(change, start, length * 4);
+  const order = { ...drawPassOrder(ctx, partition, round, rows.count), first: 0, last: 0 };
+  const copy = { w: change, state: change + intercepts };
+  const args = { ...rows, ...order, ...copy, n: rows.count, il, boost, sigma: 1 };
+  forEachChunk(ctx, splitRange(rows.count, round.rounds, round.round), (first, last) => {
+    call(ctx, 'mlr_dual_pass', Object.assign(args, { first, last }));
+  });
+  kernels.mlr_dual_delta(d * width, il, start, change);
+  if (boost > 0) kernels.mlr_dual_delta(width, il * boost, start + intercepts, copy.state);
+  arena.wipe(copy.state + width * 4, 2 * width * 4);
+}
+
+/**
+ * Ascends over the round's share of the rows, and writes Σ Δβ x to `change`, which is 0. Returns the sums of gap and
+ * loss, each measured before its row's step.
+ */
+export function ascendReplica(
+  ctx: Push,
+  partition: number,
+  { round, change }: { readonly round: Round; readonly change: number },
+): readonly number[] {
+  const sums = ctx.state.sums.fill(0);
+  const ascend = ctx.options.loss === 'softmax' ? ascendSoftmax : ascendMargin;
+  ascend(ctx, partition, round, change);
+  return [sums[0]!, sums[1]!];
+}
+
+/** Returns the sums of gap, loss and errors at the consensus weights, in f64. */
+export function measureReplica(ctx: Push, partition: number): readonly number[] {
+  const sums = ctx.state.sums.fill(0);
+  const weights = ctx.buffer('weights');
+  const isSoftmax = ctx.options.loss === 'softmax';
+  forEachChunk(ctx, { first: 0, last: describeRows(ctx, partition).count }, (first, last) => {
+    const rows = { ...describeRows(ctx, partition, first), count: last - first };
+    if (isSoftmax) call(ctx, 'mlr_dual_score', { ...rows, w: weights, r: rows.sums + 32 });
+    else call(ctx, 'replica_measure', { ...rows, weights });
+  });
+  return isSoftmax ? [sums[3]!, sums[0]!, sums[2]!] : [sums[0]!, sums[1]!, sums[2]!];
+}

@@ -1,0 +1,83 @@
+// Runs the consensus solver (program.ts), and reads its results.
+import { defaultPartitionCount, singleHostWorld } from '../../../../base/world.ts';
+import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import { align } from '../../../../engine/memory/address.ts';
+import { nothingToAudit, type Session, type TrainRequest } from '../../../core/model.ts';
+import { bufferAddress, run } from '../../../core/run.ts';
+import type { SizeEstimate } from '../../../core/size-estimate.ts';
+import type { InitialWeights } from '../../../core/warm-start-checks.ts';
+import {
+  dualsPieceName,
+  getShape,
+  listConsensusBuffers,
+  results,
+  type ConsensusOptions,
+} from './layout.ts';
+import { consensusProgram } from './program.ts';
+
+type Request = Pick<TrainRequest<Samples>, 'data' | 'seed' | 'audit' | 'partitions'>;
+
+/** Replicas on a single host. More could use more threads, but need more passes than a serial ascent on text. */
+const singleHostReplicas = 4;
+
+/** Several hosts must use the partitions that their rows were split by. A resumed run keeps those of its checkpoint. */
+function countReplicas({ world, keeping }: Pick<Session, 'world' | 'keeping'>): number {
+  if (world.size > 1) return defaultPartitionCount(world);
+  const saved = keeping?.next?.parts.filter((name) => name.split(' ')[0] === dualsPieceName);
+  return saved?.length ?? singleHostReplicas;
+}
+
+/** Bytes that the solver allocates on one host. */
+export function estimateConsensusBytes(
+  { data, threads, workers = threads, hosts = 1 }: SizeEstimate,
+  loss: ConsensusOptions['loss'],
+): number {
+  const problem = { data, options: { loss } };
+  const { n, length, dualBytes } = getShape(problem);
+  const partitions = countReplicas({ world: { ...singleHostWorld(workers), size: hosts } });
+  const levels = 1 + Math.ceil(Math.log2(Math.max(1, partitions / workers)));
+  // Each worker has the nodes of its reduction tree. The all-reduce stages about two more vectors.
+  const vectors = Math.min(threads, partitions) * levels + (hosts > 1 ? 2 : 0);
+  const buffers = listConsensusBuffers(problem).reduce((sum, { bytes }) => sum + bytes, 0);
+  return buffers + vectors * length * 4 + Math.ceil(n / hosts) * dualBytes;
+}
+
+/** Removes the padding from the weights at `at`, in place. */
+export function packConsensusWeights(
+  { host }: Session,
+  problem: Parameters<typeof getShape>[0],
+  at: number,
+): InitialWeights {
+  const { d, outputs, width } = getShape(problem);
+  if (width > outputs) host.kernels.rows_repack(d + 1, outputs * 4, width * 4, outputs * 4, at, at);
+  return { weights: at, intercept: at + d * outputs * 4 };
+}
+
+/** What a stalled run leaves to the next solver: the passes that it used, and its weights unless they have diverged. */
+export type Handover = { readonly passes: number; readonly from?: InitialWeights };
+
+/**
+ * Returns a `solution`, or a `handover` if the solver stalls. `at` is the address of the f32 weights: a row for each column, then the intercepts. Rows of several outputs are padded
+ * to a multiple of 4.
+ */
+export async function solveConsensus(
+  session: Session,
+  { data, seed, audit, partitions = countReplicas(session) }: Request,
+  options: ConsensusOptions,
+) {
+  const runResult = await run(session, consensusProgram, {
+    data,
+    seed,
+    audit,
+    options,
+    partitions,
+  });
+  const { stalled, ...summary } = results.read(session, runResult);
+  if (audit && stalled === 0) session.warn(nothingToAudit);
+  const at = bufferAddress(runResult, 'weights');
+  session.host.arena.release(align(at + getShape({ data, options }).length * 4, 16));
+  if (stalled === 0) return { solution: { ...summary, run: runResult, at } };
+  const from = summary.gap < 1 && { from: packConsensusWeights(session, { data, options }, at) };
+  const handover: Handover = { passes: summary.passes, ...from };
+  return { handover };
+}

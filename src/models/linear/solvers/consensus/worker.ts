@@ -1,0 +1,131 @@
+// The workers' side of the consensus solver. Every worker takes part in every phase.
+import { splitRange } from '../../../../base/ranges.ts';
+import { writeRowIndex } from '../../../../engine/dataset/rows/row-index.ts';
+import { sumPartitions } from '../../../../engine/program/partition-sums.ts';
+import type { Context } from '../../../../engine/program/program.ts';
+import { call } from '../../../core/parallel/call.ts';
+import { hostOfWorker, rangeItems } from '../../../core/parallel/phases.ts';
+import { partitionRows, unpackBytes } from '../../../core/parallel/rows.ts';
+import {
+  countDualBytes,
+  dualsPieceName,
+  getShape,
+  listStateVectors,
+  type ConsensusOptions,
+  type Merge,
+  type Reply,
+  type Round,
+  type Work,
+} from './layout.ts';
+import {
+  ascendReplica,
+  computeInversePenalty,
+  describeRows,
+  forEachChunk,
+  initDuals,
+  measureReplica,
+  type Push,
+  type WorkerState,
+} from './replica.ts';
+
+export function startWorker(ctx: Context<ConsensusOptions>): WorkerState {
+  const { data, width } = getShape(ctx);
+  return {
+    work: ctx.arena.allocate(unpackBytes(data, 16 * width + 64)),
+    sums: ctx.array('f64', 4 + width),
+  };
+}
+
+const listPartitions = ({ partitions, workers, worker }: Push) =>
+  rangeItems(splitRange(partitions, workers, worker));
+
+/** Sums a vector over all partitions into a buffer of every host. `fill` returns its partition's reply. */
+function reduceVector(
+  ctx: Push,
+  { buffer, length }: { readonly buffer: string; readonly length: number },
+  fill: (partition: number, at: number) => readonly number[],
+): Reply {
+  const reply: (readonly number[])[] = [];
+  const vector = { type: 'f32', length } as const;
+  const terms = sumPartitions(ctx, vector, (partition, at) => void reply.push(fill(partition, at)));
+  ctx.allReduce({ ...vector, terms, into: ctx.buffer(buffer), sparse: true });
+  return reply;
+}
+
+/** Opens the rows, and sums each column's stiffness. Replies with Σ c ‖x‖² and the rows of each class. */
+function open(ctx: Push): Reply {
+  const { data, n, d } = getShape(ctx);
+  const classes = ctx.options.loss === 'tube' ? 0 : data.classes.length;
+  return reduceVector(ctx, { buffer: 'stiffness', length: d }, (partition, out) => {
+    const range = partitionRows(n, ctx.partitions, partition);
+    writeRowIndex(ctx, data, range, ctx.buffer('directory') + range.first * 16);
+    ctx.pieces(dualsPieceName).make(partition, countDualBytes(ctx, partition));
+    const sums = ctx.state.sums.fill(0);
+    forEachChunk(ctx, { first: 0, last: range.last - range.first }, (first, last) => {
+      const { directory, costs } = describeRows(ctx, partition, first);
+      sums[0]! += ctx.kernels.consensus_stiffness(last - first, directory, costs, out);
+      if (classes > 0) ctx.kernels.directory_weigh(last - first, directory, 0, sums.byteOffset + 8);
+    });
+    return [...sums.subarray(0, 1 + classes)];
+  });
+}
+
+/** This worker's index among those of its host, and their number. */
+function locateOnHost(ctx: Push) {
+  const { first, last } = ctx.hosts[hostOfWorker(ctx, ctx.worker)]!;
+  return { member: ctx.worker - first, members: last - first };
+}
+
+function begin(ctx: Push): Reply {
+  for (const partition of listPartitions(ctx)) initDuals(ctx, partition);
+  if (locateOnHost(ctx).member > 0) return [];
+  const vectors = { ...listStateVectors(ctx), change: getShape(ctx).length * 4 };
+  for (const [name, bytes] of Object.entries(vectors)) ctx.arena.wipe(ctx.buffer(name), bytes);
+  return [];
+}
+
+const ascend = (ctx: Push, round: Round): Reply =>
+  reduceVector(ctx, { buffer: 'change', length: getShape(ctx).length }, (partition, change) =>
+    ascendReplica(ctx, partition, { round, change }),
+  );
+
+/** The vectors are merged in this many chunks, so that their sums do not depend on the number of threads. */
+const mergeChunks = 32;
+
+/** Every host merges the whole vectors. The first host replies with ‖w‖² and ‖w − u‖². */
+function merge(ctx: Push, steps: Merge): Reply {
+  const { buffer, state } = ctx;
+  const { d, width } = getShape(ctx);
+  const { member, members } = locateOnHost(ctx);
+  const args = {
+    ...steps,
+    d,
+    width,
+    inverse: computeInversePenalty(ctx),
+    replicas: ctx.partitions,
+    stiffness: buffer('stiffness'),
+    change: buffer('change'),
+    implied: buffer('implied'),
+    weights: buffer('weights'),
+    velocity: buffer('velocity'),
+    start: buffer('start'),
+    steps: buffer('steps'),
+    sums: state.sums.byteOffset,
+  };
+  const reply = rangeItems(splitRange(mergeChunks, members, member)).map((chunk) => {
+    ctx.poll();
+    const { first, last } = splitRange(Math.ceil(((d + 1) * width) / 4), mergeChunks, chunk);
+    state.sums.fill(0);
+    call(ctx, 'consensus_merge', { ...args, first: 4 * first, last: 4 * last });
+    return [state.sums[0]!, state.sums[1]!];
+  });
+  return hostOfWorker(ctx, ctx.worker) === 0 ? reply : [];
+}
+
+export function pushConsensus(ctx: Push, work: Work): Reply {
+  if (work.kind === 'ascend') return ascend(ctx, work);
+  if (work.kind === 'merge') return merge(ctx, work);
+  if (work.kind === 'open') return open(ctx);
+  if (work.kind === 'begin') return begin(ctx);
+  return listPartitions(ctx).map((partition) => measureReplica(ctx, partition));
+}

@@ -1,0 +1,141 @@
+// The consensus solver of svm, svr and mlr, against the solvers in float64. Hosts are simulated.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createPrng } from '../../../src/base/prng.ts';
+import type { TrainDone } from '../../../src/jobs/job.ts';
+import { largeData } from '../../../src/models/linear/solvers/newton/layout.ts';
+import { some } from '../../helpers/long.ts';
+import {
+  parseTrainJob,
+  resumeTraining,
+  takeAllCheckpoints,
+  trainOnSite,
+} from '../../helpers/resumed.ts';
+import { readSafetensors } from '../../oracle/safetensors.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-consensus-'));
+test.after(() => rmSync(folder, { recursive: true }));
+
+const [rows, fields, fieldSize] = [8000, 28, 1200];
+const columns = fields * fieldSize;
+
+/** One-hot fields, half of them with frequent values. `label` gets a noisy score. */
+function writeRows(
+  name: string,
+  label: (score: number, row: number) => number,
+  isSorted = false,
+): string {
+  const prng = createPrng(1);
+  const effects = Array.from({ length: columns }, () => prng.uniform() - 0.5);
+  const lines = Array.from({ length: rows }, (_, row) => {
+    const ids = Array.from({ length: fields }, (_, field) => {
+      const value = field % 2 ? prng.below(fieldSize) : Math.floor(40 ** prng.uniform());
+      return field * fieldSize + value;
+    });
+    const score = ids.reduce((sum, id) => sum + effects[id]!, 2 * prng.uniform() - 1);
+    return `${label(score, row)} ${ids.map((id) => `${id + 1}:1`).join(' ')}`;
+  });
+  const path = join(folder, name);
+  writeFileSync(path, (isSorted ? lines.sort() : lines).join('\n'));
+  return path;
+}
+
+const toThree = (score: number) => Number(score > -1) + Number(score > 0.5);
+const two = writeRows('two.svm', (score) => Number(score > 0));
+const three = writeRows('three.svm', toThree);
+const numbers = writeRows('numbers.svm', (score) => 1000 * score);
+const sorted = writeRows('sorted.svm', (score) => Number(score > 0), true);
+
+const train = (line: string, threads: readonly number[]) =>
+  trainOnSite(parseTrainJob(line), { threads }, () => ({}));
+
+/** Trains, and lists the programs that saved a state. */
+async function traceSolvers(line: string, threads: readonly number[]) {
+  const { done, states } = await takeAllCheckpoints(line, { threads });
+  return { done, states, programs: [...new Set(states.map(({ program }) => program))] };
+}
+
+async function checkOptimum(line: string, { objective, gap, converged }: TrainDone) {
+  const best = await train(`${line} --tolerance 1e-6`, [1]);
+  const above = 1 - best.objective / objective;
+  assert.ok(converged, `gap ${gap}`);
+  assert.ok(above > -1e-6 && above <= gap!, `${above} above the optimum, gap ${gap}`);
+}
+
+const svm = `svm ${two} --lambda 0.005`;
+const mlr = `mlr ${three} --lambda 0.005`;
+const lines = [
+  svm,
+  `svm ${two} --lambda 0.005 --no-intercept --class-weight balanced`,
+  `svr ${numbers} --lambda 0.005 --loss squared --epsilon 100`,
+  `svm ${three} --lambda 0.005 --multi-class one-vs-rest`,
+  `mlr ${three} --lambda 0.005 --no-intercept`,
+  `mlr ${two} --lambda 0.005`,
+  mlr,
+];
+
+for (const line of some(lines, 3)) {
+  const name = line.replace(`${folder}/`, '');
+  test(`consensus: ${name} has a valid gap, and resumes to the same bits on other hosts`, async () => {
+    const { done, states, programs } = await traceSolvers(line, [1, 1]);
+    assert.equal(programs, ['consensus']);
+    await checkOptimum(line, done);
+    for (const threads of [[2, 1, 2], [3]]) {
+      const resumed = await resumeTraining(line, { threads }, states[states.length - 2]!);
+      assert.is(resumed.modelHash, done.modelHash, `threads ${threads.join()}`);
+    }
+  });
+}
+
+test('consensus: four hosts need few more passes than one, and two all-reduces a pass', async () => {
+  const [one, several] = [await train(svm, [1]), await train(svm, [1, 1, 1, 1])];
+  assert.ok(several.passes <= 1.5 * one.passes, `${several.passes} passes for ${one.passes}`);
+  // Two rounds a pass, of two clocks each; a measurement in some passes.
+  assert.ok(several.clocks <= 5 * several.passes + 3, `${several.clocks} clocks`);
+});
+
+test('consensus: folds give the calibration of one host', async () => {
+  const readMap = async (threads: readonly number[]) => {
+    const out = join(folder, `calibrated-${threads.length}`);
+    await train(`${svm} --calibration-folds 2 --out ${out}`, threads);
+    const tensors = readSafetensors(readFileSync(join(out, 'weights.safetensors')));
+    return tensors.get('calibration')!.values[0]!;
+  };
+  const [expected, slope] = [await readMap([1]), await readMap([1, 1])];
+  // Scores of rows that were trained on would give a much steeper slope.
+  assert.ok(Math.abs(slope / expected - 1) < 0.05, `slope ${slope} for ${expected}`);
+});
+
+test('consensus: several hosts leave rows that are sorted by class to another solver', async () => {
+  const line = `svm ${sorted} --lambda 0.005`;
+  const { done, programs } = await traceSolvers(line, [1, 1]);
+  assert.equal(programs, ['logistic']);
+  await checkOptimum(line, done);
+});
+
+test('consensus: another solver takes over when the gap stalls', async () => {
+  // Each partition has labels of its own, so the replicas disagree.
+  const line = `svr ${writeRows('trend.svm', (_, row) => row)} --lambda 0.005`;
+  const { done, programs } = await traceSolvers(`${line} --tolerance 1e-5`, [1, 1]);
+  assert.equal(programs, ['consensus', 'logistic']);
+  await checkOptimum(line, done);
+});
+
+test('consensus: one host trains large data on several threads, sorted or not, to the same bits', async () => {
+  const line = `svm ${sorted} --lambda 0.005`;
+  const { entries } = largeData;
+  Object.assign(largeData, { entries: rows * fields });
+  try {
+    const { done, states, programs } = await traceSolvers(line, [1]);
+    assert.equal(programs, ['consensus']);
+    await checkOptimum(line, done);
+    assert.is((await resumeTraining(line, { threads: [5] }, states[0]!)).modelHash, done.modelHash);
+  } finally {
+    Object.assign(largeData, { entries });
+  }
+});
+
+test.run();
