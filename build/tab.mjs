@@ -44,6 +44,7 @@ const nodeOnlyModules = [
   'src/models/core/stream-rows.ts',
   'src/models/store/host-group.ts',
   'src/models/store/parts.ts',
+  'src/models/store/private-copy.ts',
   'src/models/store/remote-model.ts',
 ].map(resolveSource);
 const isNodeOnly = (path) =>

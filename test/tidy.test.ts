@@ -237,7 +237,7 @@ const banned: readonly (readonly [string, RegExp, string, readonly string[]])[] 
     'a setting that the edge parsed',
     [
       'src/apps/cli/main.ts', // the edge
-      'src/data/remote/connection.ts', // credentials, where Amazon's tools find them
+      'src/data/remote/credentials.ts', // credentials, where Amazon's tools find them
       'src/engine/memory/kernels.ts', // the choice of the build
     ],
   ],

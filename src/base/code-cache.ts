@@ -8,6 +8,7 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { SystemError } from './errors.ts';
+import { makeTempName } from './files/temp-name.ts';
 
 type Compiled<Exports> = {
   readonly exports: Exports;
@@ -99,8 +100,7 @@ export function loadCompiled<Exports>(
     keep() {
       for (const { cachePath, script } of uncached) {
         try {
-          const { threadId } = process.getBuiltinModule('node:worker_threads');
-          const tempPath = `${cachePath}.${process.pid}.${threadId}`;
+          const tempPath = makeTempName(cachePath);
           writeFileSync(tempPath, script.createCachedData());
           renameSync(tempPath, cachePath);
         } catch {

@@ -81,6 +81,12 @@ export const limits = {
   remotePauseMaxMs: 10_000,
   remoteStallMs: 60_000,
   remoteProgressBytes: 64 * KiB,
+  /** A request is tried at least this often, however long its attempts take. */
+  remoteAttemptsMin: 3,
+  /** `remoteStallMs` for an S3 server that refuses connections and has never answered: its address may be wrong. */
+  remoteFirstContactMs: 10_000,
+  /** Times that a load starts over because a save has replaced the model meanwhile. */
+  reloadsMax: 100,
   /** Bytes of an error response's body that are searched for the reason. */
   remoteErrorBodyBytes: 16 * KiB,
   /** Maximum images per data set, pixels per image, and length of an image's longer side. */

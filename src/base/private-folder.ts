@@ -1,12 +1,13 @@
 // A folder that no other user can open, in the system's temporary directory.
 import { lstatSync, mkdirSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SystemError } from './errors.ts';
 
 /** Makes the folder if it does not exist. @throws ERR_CONFIG when somebody else has made it */
 export function ensurePrivateFolder(directory = tmpdir()): string {
-  const { uid } = userInfo();
+  // Not `os.userInfo`, which throws for a user without an entry in /etc/passwd. Windows has no user ids.
+  const uid = process.geteuid?.() ?? -1;
   const path = join(directory, `perpetuum-${uid}`);
   mkdirSync(path, { recursive: true, mode: 0o700 });
   const stats = lstatSync(path);

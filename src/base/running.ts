@@ -1,13 +1,22 @@
 // Checks whether a process is running.
-import { readFileSync } from 'node:fs';
+import { readFileSync, readlinkSync } from 'node:fs';
 import { attempt } from './attempt.ts';
 
+/** False without /proc, and if it is that of another PID namespace, whose ids name other processes. */
+export const hasOwnProc = (): boolean =>
+  attempt(() => readlinkSync('/proc/self')) === `${process.pid}`;
+
+/** The PID namespace of this process; null except on Linux. It is unique only among the live ones of one kernel. */
+export const readPidNamespace = (): string | null =>
+  attempt(() => readlinkSync('/proc/self/ns/pid')) ?? null;
+
 /**
- * The fields of /proc/PID/stat from the third on; undefined except on Linux. The second field is the program's name in
+ * The fields of /proc/PID/stat from the third on; undefined unless `hasOwnProc`. The second field is the program's name in
  * parentheses. It may contain any character, so parsing starts after the last ")".
  */
 export const readProcStat = (pid: number): readonly string[] | undefined =>
   attempt(() => {
+    if (!hasOwnProc()) return undefined;
     const text = readFileSync(`/proc/${pid}/stat`, 'latin1');
     return text.slice(text.lastIndexOf(')') + 2).split(' ');
   });

@@ -63,7 +63,8 @@ function warnLater(text: string, { signal, onEvent }: JobHooks): void {
 
 /**
  * Waits until all hosts of the job have joined. Rank 0 reports the address where it listens.
- * @throws ERR_PEER_LOST naming the missing ranks; ERR_CONFIG if this host is refused, or if the hosts' jobs differ
+ * @throws ERR_PEER_LOST naming the missing ranks, or ERR_TIMEOUT in a Kubernetes Job;
+ *   ERR_CONFIG if this host is refused, or if the hosts' jobs differ
  */
 export async function joinHosts(
   host: Host,
@@ -73,11 +74,17 @@ export async function joinHosts(
   const { sending = defaultSendOptions } = job;
   const { rankZero, ...placement } = job.cluster;
   const mesh = { ...placement, ...rankZero, threads: host.threads, version: PERPETUUM_VERSION };
-  const world = await host.join(mesh, sending, {
+  const joining = host.join(mesh, sending, {
     listening(port) {
       if (placement.rank === 0) hooks.onEvent({ kind: 'listening', host: rankZero.host, port });
     },
     log: (text) => warnLater(text, hooks),
+  });
+  const world = await joining.catch((cause: unknown) => {
+    const isMissed = cause instanceof SystemError && cause.code === 'ERR_PEER_LOST';
+    if (!isMissed || job.launch?.isKubernetesJob !== true) throw cause;
+    // The Job replaces a pod that lost a peer without counting it, so pods that never meet would restart for ever.
+    throw new SystemError('ERR_TIMEOUT', cause.message, { cause });
   });
   await checkSharedSettings(world, job);
   return world;

@@ -82,7 +82,16 @@ export const redactJob = <J extends Job>(job: J): J => mapJobPaths(job, redactAd
  */
 export function toPortableJob(original: TrainJob): TrainJob {
   const job = mapJobPaths(redactJob(original), absolutePath);
-  const { cluster: _, record: __, checkpoint: ___, model, spill, warmStart, ...rest } = job;
+  const {
+    cluster: _,
+    record: __,
+    checkpoint: ___,
+    launch: ____,
+    model,
+    spill,
+    warmStart,
+    ...rest
+  } = job;
   return {
     ...rest,
     model: isProgramPath(model) ? resolve(model) : model,

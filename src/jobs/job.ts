@@ -89,6 +89,11 @@ export type TrainJob = {
     readonly everyMs: number;
     readonly fresh: boolean;
   };
+  /**
+   * Set if the job is restarted automatically. `id` is the same for all attempts: `fresh` keeps the states that an
+   * earlier attempt wrote.
+   */
+  readonly launch?: { readonly id: string; readonly isKubernetesJob: boolean } | undefined;
   /** Directory for documents and rows that are spilled to disk. */
   readonly spill?: string | undefined;
   /** Memory limit for data and training, in bytes. Rows that do not fit are read from disk. */

@@ -20,6 +20,7 @@ import { choosePartitionCount } from './partition-count.ts';
 import { findLeakageWarnings } from './leakage.ts';
 import { createSession, joinWorld } from './job-host.ts';
 import type { JobHooks, TrainDone, TrainJob } from './job.ts';
+import { createOwnFileTest } from './own-files.ts';
 import { resolveSplitFolder } from './split-folder.ts';
 import { readTrainingData, type TrainingData, type Trainable } from './training-data.ts';
 import type { WarmStartModel } from './saved-model.ts';
@@ -92,18 +93,17 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
 }
 
 /** Creates all output folders first, so that a bad path fails before hours of work. */
-async function reserveFolders(
-  { out, outElse, record }: TrainJob,
-  { rank }: World,
-): Promise<readonly ModelFolder[]> {
+async function reserveFolders(job: TrainJob, { rank }: World): Promise<readonly ModelFolder[]> {
+  const { out, outElse, record } = job;
+  const reserve = (path: string) => reserveFolder(path, { isOwn: createOwnFileTest(job, path) });
   if (record !== undefined) {
     await (await import('./recording-files.ts')).prepareRecordingFolder(record);
   }
   if (out === undefined || rank > 0) return [];
-  const folder = await reserveFolder(out);
+  const folder = await reserve(out);
   if (outElse === undefined) return [folder];
   try {
-    return [folder, await reserveFolder(outElse)];
+    return [folder, await reserve(outElse)];
   } catch (thrown) {
     folder.release();
     throw thrown;

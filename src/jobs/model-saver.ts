@@ -48,6 +48,8 @@ export function createTrainingMetadata(job: TrainJob, scored: ScoredOutcome) {
     threads: scored.workers,
     ...policy,
     ...(stoppedEarly !== undefined && { stoppedEarly }),
+    ...(stoppedEarly === undefined &&
+      job.launch?.isKubernetesJob && { kubernetesJob: job.launch.id }),
     ...(unseen !== undefined && { unseen: { from: unseen.from, metrics: unseen.metrics } }),
   };
 }
@@ -64,6 +66,10 @@ function pause(ms: number, signal: AbortSignal): Promise<void> {
     signal.addEventListener('abort', done);
   });
 }
+
+/** A sharded model cannot be saved without one of its hosts: neither later nor elsewhere. */
+const isPeerLost = (thrown: unknown) =>
+  thrown instanceof SystemError && thrown.code === 'ERR_PEER_LOST';
 
 type SaveContext = { readonly host: JobHost; readonly world: World };
 
@@ -87,7 +93,7 @@ function createWriter(
     try {
       return { modelHash: await write(path, scored.trained, training), out: path };
     } catch (thrown) {
-      if (outElse === undefined) throw thrown;
+      if (outElse === undefined || isPeerLost(thrown)) throw thrown;
       const modelHash = await write(outElse, scored.trained, training).catch(() => {
         throw thrown;
       });
@@ -153,6 +159,7 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
         } catch (thrown) {
           // Library callers get the error instead of retries.
           if (hooks.onCanEndEarly === undefined || !(thrown instanceof SystemError)) throw thrown;
+          if (isPeerLost(thrown)) throw thrown;
           const [reason = ''] = thrown.message.split('\n');
           const isNew = saveProblem !== reason;
           saveProblem = reason;

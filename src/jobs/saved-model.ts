@@ -62,8 +62,9 @@ export async function openModel(
   directory: string,
   arena: Arena,
   readsRows?: OnDiskSelector,
+  isLongLived = false,
 ): Promise<LoadedModel & { readonly model: AnyModel }> {
-  const loaded = await loadModel(directory, arena, readsRows);
+  const loaded = await loadModel(directory, arena, readsRows, isLongLived);
   const { trained, sealed } = loaded;
   const model = await resolveModel(directory, trained);
   const { rules } = model;

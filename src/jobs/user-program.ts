@@ -7,6 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { SystemError } from '../base/errors.ts';
+import { makeTempName } from '../base/files/temp-name.ts';
 import { findProjectFile } from '../base/project-file.ts';
 import type { Samples } from '../engine/dataset/dataset.ts';
 import type { Model } from '../models/core/model.ts';
@@ -61,7 +62,7 @@ async function compile(path: string): Promise<string> {
   const compiled = join(cache, `${basename(path).replace(/\.m?ts$/, '')}-${hash}.mjs`);
   if (existsSync(compiled)) return compiled;
   mkdirSync(cache, { recursive: true });
-  const temp = `${compiled}.${process.pid}`;
+  const temp = makeTempName(compiled);
   writeFileSync(temp, contents);
   renameSync(temp, compiled);
   return compiled;

@@ -1,8 +1,9 @@
 // A web server on this machine for tests: files with ranges, and whatever faults a test gives it. It also takes files,
-// as a bucket does.
+// as a bucket with Object Lock does: only with their checksum.
 import { createHash } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 
 export type Request = {
   readonly method: string;
@@ -26,6 +27,8 @@ export type FileServer = {
   tag: string | undefined;
   tagOf(path: string): string;
   close(): Promise<void>;
+  /** Listens again after `close`. */
+  reopen(): Promise<void>;
 };
 
 function answer(server: FileServer, { path, range }: Request, response: ServerResponse): void {
@@ -49,10 +52,50 @@ function answer(server: FileServer, { path, range }: Request, response: ServerRe
   }
 }
 
-async function readBody(message: IncomingMessage): Promise<Buffer> {
-  const pieces: Buffer[] = [];
-  for await (const piece of message as AsyncIterable<Buffer>) pieces.push(piece);
-  return Buffer.concat(pieces);
+/** ListObjectsV2, three keys a page. */
+function answerListing(
+  { files }: FileServer,
+  bucket: string,
+  query: URLSearchParams,
+  response: ServerResponse,
+): void {
+  const keys = [...files.keys()]
+    .filter((path) => path.startsWith(`${bucket}/${query.get('prefix')}`))
+    .map((path) => path.slice(bucket.length + 1))
+    .filter((key) => key > (query.get('continuation-token') ?? ''))
+    .sort();
+  const page = keys.slice(0, 3).map((key) => `<Contents><Key>${key}</Key></Contents>`);
+  const next = keys.length > 3 ? `<NextContinuationToken>${keys[2]}</NextContinuationToken>` : '';
+  response.end(`<ListBucketResult>${page.join('')}${next}</ListBucketResult>`);
+}
+
+/** Undefined if the client is gone before its end. */
+const readBody = (message: IncomingMessage) => buffer(message).catch(() => undefined);
+
+/** The variables that point the library at the bucket server at `url`, and at no other. */
+export const createBucketVariables = (url: string) => ({
+  AWS_ENDPOINT_URL_S3: url,
+  AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: 'false',
+  AWS_ACCESS_KEY_ID: 'AKIDEXAMPLE',
+  AWS_SECRET_ACCESS_KEY: 'secret',
+  AWS_REGION: 'us-east-1',
+});
+
+/** Runs `body` with these variables set in this process. */
+export async function withVariables<T>(
+  variables: Readonly<Record<string, string>>,
+  body: () => Promise<T>,
+): Promise<T> {
+  const before = Object.keys(variables).map((name) => [name, process.env[name]] as const);
+  Object.assign(process.env, variables);
+  try {
+    return await body();
+  } finally {
+    for (const [name, value] of before) {
+      if (value === undefined) delete process.env[name];
+      else process.env[name] = value;
+    }
+  }
 }
 
 export async function serveFiles(
@@ -64,8 +107,18 @@ export async function serveFiles(
     const request = { method, path, range: headers.range, headers };
     server.requests.push(request);
     if (server.fault?.(request, response, server.requests.length) === true) return;
+    const query = new URL(url, server.url).searchParams;
+    if (query.has('list-type')) return answerListing(server, path, query, response);
     if (method === 'GET') return answer(server, request, response);
     void readBody(message).then((body) => {
+      if (body === undefined) return;
+      if (
+        method === 'PUT' &&
+        headers['content-md5'] !== createHash('md5').update(body).digest('base64')
+      ) {
+        response.writeHead(400).end('<Error><Code>InvalidRequest</Code></Error>');
+        return;
+      }
       if (method === 'PUT') server.files.set(path, body);
       if (method === 'DELETE') server.files.delete(path);
       response.writeHead(method === 'PUT' ? 200 : 204).end();
@@ -84,6 +137,7 @@ export async function serveFiles(
       const hash = createHash('md5').update(server.files.get(path) ?? '');
       return server.tag ?? `"${hash.digest('hex')}"`;
     },
+    reopen: () => new Promise((resolve) => http.listen(port, '127.0.0.1', resolve)),
     close: () =>
       new Promise((resolve) => {
         http.close(() => resolve());

@@ -118,6 +118,7 @@ export const interfaces: readonly GroupInterface[] = [
     entries: [
       'src/jobs/job.ts',
       'src/jobs/job-files.ts',
+      'src/jobs/own-files.ts',
       'src/jobs/run-job.ts',
       'src/jobs/train.ts',
       'src/jobs/predict.ts',

@@ -3,20 +3,14 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
+import { installFromCondaForge } from './conda-forge.ts';
 
 /** The interpreter, or undefined if there is none. `folder`: where it may be installed. */
 export function findPython(folder: string): string | undefined {
   const given = process.env['XGBOOST_PYTHON'];
   if (given !== undefined) return given;
   const prefix = join(folder, 'xgboost-environment');
-  const channel = ['--override-channels', '-c', 'conda-forge'];
-  const { error, status, stderr } = spawnSync(
-    'micromamba',
-    ['create', '-q', '-y', '-p', prefix, ...channel, 'py-xgboost=*=cpu*'],
-    { encoding: 'utf8' },
-  );
-  if (error !== undefined) return undefined;
-  assert.is(status, 0, `micromamba: ${stderr}`);
+  if (!installFromCondaForge('py-xgboost=*=cpu*', prefix)) return undefined;
   return join(prefix, process.platform === 'win32' ? 'python.exe' : 'bin/python');
 }
 

@@ -17,6 +17,7 @@ import {
   type ProcessResult,
 } from '../helpers/command.ts';
 import { listChildProcesses } from '../../src/tools/report/run-command.ts';
+import { createTestQueue } from '../helpers/concurrent-tests.ts';
 import { createTestPrng } from '../helpers/lab.ts';
 import { all } from '../helpers/long.ts';
 import {
@@ -220,23 +221,8 @@ async function check(own: Case, place: TrainingSite): Promise<void> {
 const reason = whyNoIsolatedMachine();
 if (reason !== undefined) process.stdout.write(`SKIPPED cut links and full disks: ${reason}\n`);
 
-/** Faults that run at once. A training mostly waits for its fault to pass, or for a host to be given up. */
-const concurrency = 3;
-const starts: (() => Promise<void>)[] = [];
-const started: Promise<void>[] = [];
-
-/** The test of a fault. It also begins the next faults, whose failures their own tests report. */
-function createFaultTest(begin: () => Promise<void>) {
-  const turn = starts.push(begin) - 1;
-  return () => {
-    for (const next of starts.slice(started.length, turn + concurrency)) {
-      const running = next();
-      running.catch(() => undefined);
-      started.push(running);
-    }
-    return started[turn];
-  };
-}
+/** A training mostly waits for its fault to pass, or for a host to be given up. */
+const createFaultTest = createTestQueue(3);
 
 for (let seed = first; seed < first + faults; seed++) {
   const own = drawCase(seed);

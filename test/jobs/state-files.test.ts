@@ -8,16 +8,16 @@ import { limits } from '../../src/base/limits.ts';
 import { splitRange } from '../../src/base/ranges.ts';
 import { collective } from '../../src/base/collective.ts';
 import type { World } from '../../src/base/world.ts';
-import { acquireLock } from '../../src/base/files/lock.ts';
 import {
-  prepareFolder,
+  removeUnfinished,
   readStates,
   writeState,
   type SavedState,
 } from '../../src/jobs/checkpoint/files.ts';
 import {
-  createPartsFolder,
+  claimStates,
   lockName,
+  createPartsFolder,
   withPartsDestination,
   withStates,
 } from '../../src/jobs/checkpoint/storage.ts';
@@ -139,12 +139,11 @@ test.after(() => void Object.assign(limits, { partBytes }));
 const withDirectory = (body: (directory: string, folder: string) => Promise<void>) =>
   withFolder(async (folder) => {
     const directory = join(folder, 'state');
-    await prepareFolder(directory);
-    const lock = await acquireLock(join(directory, lockName));
+    const lock = await claimStates(directory);
     try {
       await body(directory, folder);
     } finally {
-      if ('release' in lock) lock.release();
+      lock.release();
     }
   });
 
@@ -167,7 +166,7 @@ test('state files: whenever hosts are killed while they save, the state before i
     observe();
     for (let moment = 0; moment < count; moment++) {
       const seen = join(folder, `seen-${moment}`);
-      await prepareFolder(seen);
+      await removeUnfinished(seen);
       const [state] = await readFolderStates(seen);
       const isLast = moment === count - 1;
       assert.is(state?.kept.clock, isLast ? 2 : 1, `at moment ${moment}`);

@@ -6,7 +6,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { isState, prepareFolder, writeState } from '../../src/jobs/checkpoint/files.ts';
+import { isState, removeUnfinished, writeState } from '../../src/jobs/checkpoint/files.ts';
 import { computeIdentity } from '../../src/jobs/checkpoint/identity.ts';
 import type { JobHooks, TrainJob } from '../../src/jobs/job.ts';
 import { chooseVariant } from '../../src/engine/memory/kernels.ts';
@@ -182,7 +182,7 @@ const storeFiles = (name: string, { line, threads = [2] }: Training) =>
   withLargeStates(() =>
     withFolder(async (folder) => {
       const { copies } = await trainCopying(folder, line, threads);
-      await prepareFolder(copies[0]!);
+      await removeUnfinished(copies[0]!);
       rmSync(name, { recursive: true, force: true });
       cpSync(copies[0]!, name, { recursive: true });
     }),

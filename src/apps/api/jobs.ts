@@ -105,7 +105,7 @@ async function withLog(
   const hosts = [{ rank: 0, host: hostname() }];
   const runInfo = { job, hosts, startedAt: new Date().toISOString() };
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
-  const log = await openRunLog({ directory, facts: runInfo, rank: 0, warn });
+  const log = await openRunLog({ directory, facts: runInfo, rank: 0, logs: 1, warn });
   const watcher = watchRun({ runInfo, listeners: [log], nowMs: () => performance.now() });
   const onEvent: JobHooks['onEvent'] = (event) => {
     watcher.event(0, event);

@@ -38,7 +38,7 @@ type SupervisedModel = (ClassModel<AnyLabel> | NumberModel) &
 
 /** Opens a model but leaves large tensors on disk, since a recommendation reads only the rows of a few users. */
 const openLazily: typeof openModel = (directory, arena) =>
-  openModel(directory, arena, recommendsByRows);
+  openModel(directory, arena, recommendsByRows, true);
 
 /** The estimator classes, keyed by the model name in model.json. */
 const estimatorsByModel = new Map(

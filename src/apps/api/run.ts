@@ -196,7 +196,7 @@ export async function loadProgramModel(
 ): Promise<ProgramModel> {
   return new ProgramModel(
     await createRunnable(program),
-    await loadFitted(directory, loadModel),
+    await loadFitted(directory, (path, arena) => loadModel(path, arena, undefined, true)),
     {},
   );
 }

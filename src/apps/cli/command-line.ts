@@ -3,7 +3,7 @@
 import { hostname } from 'node:os';
 import { exitCodeOf, toFault, type Fault } from '../../base/errors.ts';
 import { formatBindingWarning, computeCoreShare } from '../../jobs/launcher/rank-cores.ts';
-import { findCoreAssigner } from '../../jobs/launcher/environment.ts';
+import { findCoreAssigner, jobUidVariable } from '../../jobs/launcher/environment.ts';
 import { joinRun, type JoinedRun, type RankInfo } from '../../jobs/launcher/join.ts';
 import type { Job } from '../../jobs/job.ts';
 import type { Request } from './arguments/command.ts';
@@ -57,12 +57,32 @@ function addPreview(request: JobRequest, { streams }: Environment): JobRequest {
   return hasOutputFormat ? request : { ...request, job: { ...job, previewRows } };
 }
 
+/** Marks a training that runs in a pod of `launch --kubernetes`. */
+function addKubernetesJob(request: JobRequest, { variables }: Environment): JobRequest {
+  const { job } = request;
+  const id = variables[jobUidVariable];
+  if (job.command !== 'train' || !id) return request;
+  return { ...request, job: { ...job, launch: { id, isKubernetesJob: true } } };
+}
+
+/** True if an earlier pod has finished this training. Rank 0 then completes its cleanup. */
+async function isFinishedJob(job: Job, rank: number, renderer: Renderer): Promise<boolean> {
+  if (job.command !== 'train' || job.launch === undefined) return false;
+  const { findFinishedModel, cleanUpFinishedJob } =
+    await import('../../jobs/launcher/finished-job.ts');
+  const out = await findFinishedModel(job);
+  if (out === undefined) return false;
+  if (rank === 0) await cleanUpFinishedJob(job, out);
+  renderer.show({ kind: 'facts', text: `this Job has already saved its model in ${out}` });
+  return true;
+}
+
 async function runJob(
   original: JobRequest,
   environment: Environment,
   command: readonly string[],
 ): Promise<number> {
-  const withPreview = addPreview(original, environment);
+  const withPreview = addPreview(addKubernetesJob(original, environment), environment);
   const membership =
     withPreview.join && joinRun(withPreview.join, environment.variables, hostname());
   const small = membership === undefined && isSmallJob(withPreview);
@@ -83,8 +103,9 @@ async function runJob(
   ])
     if (text !== undefined) renderer.show({ kind: 'warning', text });
   const rank = membership?.rankInfo.rank ?? 0;
+  if (await isFinishedJob(request.job, rank, renderer)) return 0;
   const hosts = [{ rank, host: membership?.host ?? hostname() }];
-  const run = { hosts, rank, command, renderer };
+  const run = { hosts, rank, logs: membership?.rankInfo.size ?? 1, command, renderer };
   const { job, watcher = undefined } =
     request.job.command === 'train'
       ? await attachWatchers(request.watch, {

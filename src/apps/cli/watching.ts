@@ -13,6 +13,8 @@ export type WatchedRun = {
   readonly hosts: RunCard['hosts'];
   /** Rank of this host, in a run that an external launcher has started. */
   readonly rank: number;
+  /** Number of processes that write a log of this run. */
+  readonly logs: number;
   /** The arguments of the command line. */
   readonly command: readonly string[];
   readonly launch?: unknown;
@@ -33,14 +35,14 @@ function clearWhenStopped(renderer: Renderer): void {
 
 async function createListeners(
   { log, dashboard, tokenFile, extraListener }: WatchRequest,
-  { rank, renderer, showsProgressBlock, isListed }: WatchedRun,
+  { rank, logs, renderer, showsProgressBlock, isListed }: WatchedRun,
   facts: RunInfo,
 ): Promise<readonly LineListener[]> {
   const listeners: LineListener[] = extraListener === undefined ? [] : [extraListener];
   if (log !== undefined) {
     const { openRunLog } = await import('../../tools/dashboard/run-directory.ts');
     const warn = (text: string) => renderer.show({ kind: 'warning', text });
-    listeners.push(await openRunLog({ directory: log, facts, rank, warn }));
+    listeners.push(await openRunLog({ directory: log, facts, rank, logs, warn }));
   }
   if (showsProgressBlock) {
     const { TerminalBlock } = await import('../../tools/dashboard/terminal-block.ts');

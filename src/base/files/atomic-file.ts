@@ -6,12 +6,16 @@ import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { requireLocalPath } from './address.ts';
 import { toWriteError } from './failure.ts';
+import { makeTempName } from './temp-name.ts';
 
 type Chunk = string | Uint8Array;
 
 export type AtomicFile = {
   write(chunk: Chunk): Promise<void>;
-  /** Renames the file to its target path, or to `destination` in the same folder. */
+  /**
+   * Renames the file to its target path, or to `destination` in the same folder. A `destination` with the same content
+   * is left in place, because Windows cannot replace it while a reader has it open.
+   */
   finish(destination?: string): Promise<void>;
   /** Deletes the temporary file. Does nothing after `finish`. */
   discard(): Promise<void>;
@@ -87,11 +91,29 @@ function writeInPlace(file: FileHandle): AtomicFile {
   };
 }
 
-let count = 0;
+const compareBytes = 1 << 20;
+
+/** False if the files differ, or one of them cannot be read. */
+async function haveSameBytes(paths: readonly [string, string]): Promise<boolean> {
+  const files: FileHandle[] = [];
+  try {
+    for (const path of paths) files.push(await open(path, 'r'));
+    const buffers = files.map(() => Buffer.alloc(compareBytes));
+    for (;;) {
+      const reads = await Promise.all(files.map((file, i) => file.read(buffers[i]!)));
+      const [a, b] = reads.map(({ buffer, bytesRead }) => buffer.subarray(0, bytesRead));
+      if (!a!.equals(b!)) return false;
+      if (a!.length === 0) return true;
+    }
+  } catch {
+    return false;
+  } finally {
+    for (const file of files) await file.close();
+  }
+}
 
 async function openTempSibling(target: string, old: Stats | undefined): Promise<AtomicFile> {
-  count += 1;
-  const path = `${target}.new-${process.pid}-${count}`;
+  const path = makeTempName(target);
   const file = await open(path, 'wx');
   const cancelCleanup = onEarlyExit(() => rmSync(path, { force: true }));
   if (old !== undefined) {
@@ -104,7 +126,8 @@ async function openTempSibling(target: string, old: Stats | undefined): Promise<
     async finish(destination = target) {
       await flush(file);
       await file.close();
-      await replaceFile(path, destination);
+      const isThere = destination !== target && (await haveSameBytes([destination, path]));
+      await (isThere ? rm(path) : replaceFile(path, destination));
       cancelCleanup();
       await flushFolder(dirname(destination));
     },

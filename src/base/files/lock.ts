@@ -1,13 +1,13 @@
 // A lock file for a location that only one run may write to. It is created by an exclusive open, which also works on
-// network file systems. A lock is stale if its owner has ended. On the same machine that is checked by process id,
-// otherwise by whether the owner still touches the file.
+// network file systems. A lock is stale if its owner has ended. That is checked by process id if the owner has the
+// same host name, kernel and PID namespace; otherwise by whether it still touches the file.
 import { randomUUID } from 'node:crypto';
-import { readFileSync, readlinkSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { link, open, readFile, rename, rm, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { attempt } from '../attempt.ts';
 import { limits } from '../limits.ts';
-import { isRunning, readProcStat } from '../running.ts';
+import { isRunning, readPidNamespace, readProcStat } from '../running.ts';
 import { onEarlyExit } from './atomic-file.ts';
 
 export type LockHolder = {
@@ -18,6 +18,8 @@ export type LockHolder = {
   readonly machine: string;
   /** PID namespace: containers on one machine do not see each other's processes. */
   readonly space: string | null;
+  /** Boot id of the kernel: machines may share a host name, and number their namespaces alike. Null except on Linux. */
+  readonly boot?: string | null;
 };
 
 export type Lock = { release(): void };
@@ -31,7 +33,8 @@ export const createLockHolder = (): LockHolder => ({
   pid: process.pid,
   started: readStartTime(process.pid),
   machine: hostname(),
-  space: attempt(() => readlinkSync('/proc/self/ns/pid')) ?? null,
+  space: readPidNamespace(),
+  boot: attempt(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim()) ?? null,
 });
 
 /** Parses a lock file. The result is empty while the file is still being written. */
@@ -61,9 +64,11 @@ async function hasHeartbeat(path: string): Promise<boolean> {
   return false;
 }
 
-async function isHolderAlive(path: string, { pid, started, machine, space }: Partial<LockHolder>) {
+async function isHolderAlive(path: string, holder: Partial<LockHolder>): Promise<boolean> {
   const self = createLockHolder();
-  if (pid !== undefined && machine === self.machine && space === self.space) {
+  // Earlier releases wrote no boot id.
+  const { pid, started, machine, space, boot = self.boot } = holder;
+  if (pid !== undefined && machine === self.machine && space === self.space && boot === self.boot) {
     if (!isRunning(pid)) return false;
     const now = readStartTime(pid);
     if (now !== null && typeof started === 'string') return now === started;
@@ -80,17 +85,23 @@ async function removeStaleLock(path: string, stale: Partial<LockHolder>): Promis
   await rm(aside, { force: true });
 }
 
-function holdLock(path: string, holder: LockHolder): Lock {
-  const heartbeat = setInterval(() => {
+/** Keeps touching a file that names this process as its holder, for `isLockHeld`. Returns a function that stops it. */
+export function startHeartbeat(path: string): () => void {
+  const timer = setInterval(() => {
     const now = new Date();
     void utimes(path, now, now).catch(() => undefined);
   }, limits.lockHeartbeatMs).unref();
+  return () => clearInterval(timer);
+}
+
+function holdLock(path: string, holder: LockHolder): Lock {
+  const stopHeartbeat = startHeartbeat(path);
   const isOurs = () => parse(attempt(() => readFileSync(path, 'utf8')) ?? '').run === holder.run;
   const remove = () => isOurs() && rmSync(path, { force: true });
   const cancelCleanup = onEarlyExit(remove);
   return {
     release() {
-      clearInterval(heartbeat);
+      stopHeartbeat();
       cancelCleanup();
       remove();
     },

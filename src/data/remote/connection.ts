@@ -1,15 +1,22 @@
 // HTTP requests to the server of one address, with retries. After a transient failure the caller can resume.
 import { randomInt } from 'node:crypto';
-import { createReadStream, readFileSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import http, { type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { abortedError } from '../parse/stream.ts';
-import { resolveAwsAccount } from './credentials.ts';
+import { readAwsAccount } from './credentials.ts';
+import {
+  isMisconfigured,
+  isMissingStatus,
+  isServerAbsent,
+  isTransient,
+  ResponseError,
+  RetriesExhausted,
+} from './failure.ts';
 import { createRetryPolicy, type RetryPolicy, type RetryTimes } from './retry.ts';
 import { resolveTarget, type RemoteTarget } from './target.ts';
 
@@ -24,6 +31,8 @@ export type HttpRequest = {
   readonly headers?: Readonly<Record<string, string>>;
   /** Return a 404 or 410 response to the caller instead of throwing. */
   readonly allowsMissing?: boolean;
+  /** Query of a ListObjectsV2 request, which goes to the bucket of the address. */
+  readonly listing?: URLSearchParams;
   /** File to upload. */
   readonly content?: { readonly place: string; readonly bytes: number };
 };
@@ -43,24 +52,10 @@ export type Connection = {
   close(): void;
 };
 
-/** A transient failure, worth a retry. */
-class TransientError extends Error {
-  readonly retryAfterMs: number | undefined;
-
-  constructor(message: string, retryAfterMs?: number) {
-    super(message);
-    this.retryAfterMs = retryAfterMs;
-  }
-}
-
-const transientStatuses = new Set([408, 425, 429, 500, 502, 503, 504]);
-/** DNS, port and certificate errors: a retry does not help. */
-const permanentErrors =
-  /^(ENOTFOUND|ECONNREFUSED|ERR_INVALID|ERR_TLS|CERT_|UNABLE_|SELF_SIGNED|DEPTH_ZERO)/;
+/** The servers that have answered this process. If one of them refuses a connection, it is restarting. */
+const knownServers = new Set<string>();
 
 const chooseErrorCode = ({ method }: HttpRequest) => (method === 'GET' ? 'ERR_DATA' : 'ERR_CONFIG');
-
-const readOptionalText = (path: string) => attempt(() => readFileSync(path, 'utf8')) ?? '';
 
 /** Extracts only the error code from an S3 error body; the rest may contain secrets. */
 async function readErrorCode(body: IncomingMessage): Promise<string> {
@@ -69,8 +64,7 @@ async function readErrorCode(body: IncomingMessage): Promise<string> {
     text += chunk.toString('latin1');
     if (text.length > limits.remoteErrorBodyBytes) break;
   }
-  const code = /<Code>(\w{1,100})<\/Code>/.exec(text)?.[1];
-  return code === undefined ? '' : ` ${code}`;
+  return /<Code>(\w{1,100})<\/Code>/.exec(text)?.[1] ?? '';
 }
 
 /** Returns an error that may be retried. @throws ERR_ABORTED if aborted; rethrows a `SystemError`, which is final */
@@ -85,7 +79,9 @@ function toRetryableError(thrown: unknown, signal: AbortSignal): Error {
 function createNetworkError(name: string, failed: HttpRequest, error: Error): SystemError {
   const done = failed.method === 'GET' ? 'read' : 'written';
   const problem = `${name}: cannot be ${done}: ${error.message}`;
-  return new SystemError(chooseErrorCode(failed), `${problem}\ncheck the address and the network`);
+  return new SystemError(chooseErrorCode(failed), `${problem}\ncheck the address and the network`, {
+    cause: new RetriesExhausted(error.message),
+  });
 }
 
 type Transport = {
@@ -96,12 +92,16 @@ type Transport = {
 
 /** Sends one request, and resolves when the response headers arrive. */
 async function request(
-  { method, headers = {}, content }: HttpRequest,
+  { method, headers = {}, content, listing }: HttpRequest,
   target: RemoteTarget,
   { agents, signal, silenceMs }: Transport,
 ): Promise<HttpReply> {
   const length = content === undefined ? {} : { 'content-length': String(content.bytes) };
-  const signed = await target.sign(method, { 'user-agent': 'perpetuum', ...length, ...headers });
+  const signed = await target.sign(
+    method,
+    { 'user-agent': 'perpetuum', ...length, ...headers },
+    listing,
+  );
   const isPlain = signed.url.protocol === 'http:';
   return new Promise((resolve, reject) => {
     const options = {
@@ -117,17 +117,24 @@ async function request(
     );
     const seconds = silenceMs / 1000;
     sent.on('timeout', () => sent.destroy(new Error(`nothing came for ${seconds} s`)));
+    sent.on('response', () => knownServers.add(target.server));
     sent.on('error', reject);
     if (content === undefined) sent.end();
     else pipeline(createReadStream(content.place), sent).catch(reject);
   });
 }
 
-function createAgents(): Transport['agents'] {
-  // Node applies HTTPS_PROXY and similar variables only to its global agent, so pass them on.
-  const proxyEnv = process.env['NODE_USE_ENV_PROXY'] === '1' ? process.env : undefined;
+function createAgents({ ca }: RemoteTarget): Transport['agents'] {
+  // With --use-env-proxy or NODE_USE_ENV_PROXY, Node gives the proxy variables only to its global agent.
+  const { proxyEnv } = https.globalAgent.options as { readonly proxyEnv?: NodeJS.ProcessEnv };
   const settings = { keepAlive: true, maxSockets: limits.remoteConnections, proxyEnv };
-  return { 'http:': new http.Agent(settings), 'https:': new https.Agent(settings) };
+  return { 'http:': new http.Agent(settings), 'https:': new https.Agent({ ...settings, ca }) };
+}
+
+/** How long to retry a failure, if that is shorter than usual; 0 if it is final. */
+function limitRetries(error: Error, { server, firstContactMs }: RemoteTarget): number | undefined {
+  if (knownServers.has(server)) return undefined;
+  return isMisconfigured(error) ? 0 : isServerAbsent(error) ? firstContactMs : undefined;
 }
 
 export function openConnection(
@@ -135,34 +142,28 @@ export function openConnection(
   signal: AbortSignal,
   times: RetryTimes = limits,
 ): Connection {
-  const target = resolveTarget(address, () => resolveAwsAccount(process.env, readOptionalText));
+  const target = resolveTarget(address, readAwsAccount);
   const { name } = target;
-  let hasAnswered = false;
-  const agents = createAgents();
+  const agents = createAgents(target);
+  const transport = { agents, signal, silenceMs: times.remoteSilenceMs };
 
   /** Sends a request and follows redirects. Throws on an error status. */
   async function sendWithRedirects(httpRequest: HttpRequest): Promise<HttpReply> {
     for (let redirects = 0; ; redirects++) {
-      const reply = await request(httpRequest, target, {
-        agents,
-        signal,
-        silenceMs: times.remoteSilenceMs,
-      });
-      hasAnswered = true;
+      const reply = await request(httpRequest, target, transport);
       const { status, headers, body } = reply;
       if (status < 300 || status === 416) return reply;
       if (redirects < limits.remoteRedirects && target.applyRedirect(reply)) {
         body.resume();
         continue;
       }
-      const isAbsent = status === 404 || status === 410;
+      const isAbsent = isMissingStatus(status);
       if (isAbsent && httpRequest.allowsMissing === true) return reply;
-      const what = `the server answers ${status}${await readErrorCode(body)}`;
-      if (transientStatuses.has(status)) {
-        throw new TransientError(what, 1000 * (Number(headers['retry-after']) || 0));
-      }
-      const remedy = isAbsent ? 'check the address' : target.remedy;
-      throw new SystemError(chooseErrorCode(httpRequest), `${name}: ${what}\n${remedy}`);
+      const retryAfterMs = 1000 * (Number(headers['retry-after']) || 0);
+      const cause = new ResponseError(status, await readErrorCode(body), retryAfterMs);
+      if (isTransient(cause)) throw cause;
+      const message = `${name}: ${cause.message}\n${isAbsent ? 'check the address' : target.remedy}`;
+      throw new SystemError(chooseErrorCode(httpRequest), message, { cause });
     }
   }
 
@@ -176,13 +177,12 @@ export function openConnection(
           return await use(await sendWithRedirects(attempt), retry);
         } catch (thrown) {
           const error = toRetryableError(thrown, signal);
-          const { code = '' } = error as NodeJS.ErrnoException;
-          const retryAfterMs = error instanceof TransientError ? error.retryAfterMs : undefined;
-          const jitter = randomInt(1000) / 1000;
-          const isFinal = !hasAnswered && permanentErrors.test(code);
-          const pauseMs = isFinal
-            ? undefined
-            : retry.nextDelay({ nowMs: performance.now(), jitter, retryAfterMs });
+          const pauseMs = retry.nextDelay({
+            nowMs: performance.now(),
+            jitter: randomInt(1000) / 1000,
+            retryAfterMs: error instanceof ResponseError ? error.retryAfterMs : undefined,
+            withinMs: limitRetries(error, target),
+          });
           if (pauseMs === undefined) throw createNetworkError(name, attempt, error);
           await sleep(pauseMs, undefined, { signal }).catch((stopped) => {
             throw toRetryableError(stopped, signal);

@@ -1,9 +1,12 @@
 // Finds S3 credentials as the AWS tools do: in environment variables, then in the profile in ~/.aws. No metadata
 // service is queried; container and instance roles need `aws configure export-credentials`.
+import { existsSync, readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
+import { parseAwsConfig, type Section } from './aws-config.ts';
+import { resolveEndpoint, type Endpoint, type Environment } from './endpoint.ts';
 
 export type AwsKeys = {
   readonly accessKeyId: string;
@@ -11,33 +14,15 @@ export type AwsKeys = {
   readonly sessionToken?: string;
 };
 
-export type AwsAccount = {
+export type AwsAccount = Endpoint & {
   /** Undefined: requests are not signed, as public buckets allow. */
   readonly keys: AwsKeys | undefined;
   readonly region: string | undefined;
-  /** Custom endpoint, for MinIO, R2, Ceph and others. */
-  readonly endpoint: string | undefined;
+  /** PEM certificates to trust instead of Node's. */
+  readonly ca?: string | undefined;
   /** Shell command that exports credentials from other sign-in methods as environment variables. */
   readonly exportCommand: string;
 };
-
-type Section = Readonly<Record<string, string>>;
-
-/** Sections of an ini file by name. Indented lines belong to the value above them, and are left out. */
-function parseIniSections(text: string): ReadonlyMap<string, Section> {
-  const sections = new Map<string, Record<string, string>>();
-  let section: Record<string, string> = {};
-  for (const line of text.split(/\r?\n/)) {
-    const name = /^\[\s*(?:profile\s+)?([^\]]*?)\s*\]/.exec(line)?.[1];
-    if (name !== undefined) {
-      section = sections.get(name) ?? {};
-      sections.set(name, section);
-    }
-    const [, key, value] = /^([a-z_\d]+)\s*=\s*(.*?)\s*$/i.exec(line) ?? [];
-    if (key !== undefined && value !== undefined) section[key.toLowerCase()] = value;
-  }
-  return sections;
-}
 
 function extractKeys(section: Section): AwsKeys | undefined {
   const { aws_access_key_id: accessKeyId, aws_secret_access_key: secretAccessKey } = section;
@@ -50,35 +35,76 @@ function extractKeys(section: Section): AwsKeys | undefined {
 function listProfileFiles(env: Environment): readonly string[] {
   const { AWS_CONFIG_FILE, AWS_SHARED_CREDENTIALS_FILE, HOME, USERPROFILE } = env;
   const home = HOME || USERPROFILE;
-  const inHome = (name: string) => (home ? join(home, '.aws', name) : undefined);
   const files = [
-    AWS_CONFIG_FILE || inHome('config'),
-    AWS_SHARED_CREDENTIALS_FILE || inHome('credentials'),
+    AWS_CONFIG_FILE || '~/.aws/config',
+    AWS_SHARED_CREDENTIALS_FILE || '~/.aws/credentials',
   ];
-  return files.filter((path) => path !== undefined);
+  return files.flatMap((path) => {
+    if (!/^~[\\/]/.test(path)) return [path];
+    return home ? [join(home, path.slice(2))] : [];
+  });
 }
 
-/** `read` returns the text of a file, or '' if it does not exist. @throws ERR_CONFIG for an unknown profile */
-export function resolveAwsAccount(env: Environment, read: (path: string) => string): AwsAccount {
-  const { AWS_PROFILE: named, AWS_REGION, AWS_DEFAULT_REGION } = env;
-  const { AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL } = env;
+type ReadFile = (path: string) => string;
+
+/** @throws ERR_CONFIG if the bundle has no certificate */
+function readCaBundle(path: string | undefined, read: ReadFile): string | undefined {
+  if (!path) return undefined;
+  const text = read(path);
+  if (text.includes('CERTIFICATE-----')) return text;
+  const rule = `AWS_CA_BUNDLE or ca_bundle must name a file of PEM certificates, got "${path}"`;
+  throw new SystemError('ERR_CONFIG', `${rule}\ncheck the path, or unset it`);
+}
+
+/**
+ * `read` returns the text of a file, or '' if it does not exist.
+ * @throws ERR_CONFIG for an unknown profile, or a setting that is not understood
+ */
+export function resolveAwsAccount(env: Environment, read: ReadFile): AwsAccount {
+  const { AWS_REGION, AWS_DEFAULT_REGION, AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL } = env;
+  const named = env['AWS_PROFILE'] || env['AWS_DEFAULT_PROFILE'];
   const files = listProfileFiles(env);
-  const sections = files.map((path) => parseIniSections(read(path)).get(named || 'default'));
+  const parsed = files.map((path) => parseAwsConfig(read(path)));
+  const merge = (...names: readonly string[]): Section | undefined => {
+    const found = parsed.flatMap((file) => names.map((name) => file.get(name))).filter(Boolean);
+    return found.length === 0 ? undefined : (Object.assign({}, ...found) as Section);
+  };
+  const found = merge(named || 'default', `profile ${named || 'default'}`);
   const envKeys = extractKeys({
     aws_access_key_id: env['AWS_ACCESS_KEY_ID'] ?? '',
     aws_secret_access_key: env['AWS_SECRET_ACCESS_KEY'] ?? '',
     aws_session_token: env['AWS_SESSION_TOKEN'] ?? '',
   });
-  if (envKeys === undefined && named && sections.every((section) => section === undefined)) {
+  // A misspelt profile may be the one that names the endpoint.
+  const needsProfile = envKeys === undefined || !(AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL);
+  if (needsProfile && named && found === undefined) {
     const rule = `AWS_PROFILE must name a profile in ${files.join(' or ')}, got "${named}"`;
     throw new SystemError('ERR_CONFIG', `${rule}\naws configure list-profiles names them`);
   }
-  const profile: Section = Object.assign({}, ...sections) as Section;
+  const profile = found ?? {};
   const profileFlag = named ? ` --profile ${named}` : '';
   return {
     keys: envKeys ?? extractKeys(profile),
     region: AWS_REGION || AWS_DEFAULT_REGION || profile['region'],
-    endpoint: AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL || profile['endpoint_url'],
+    ...resolveEndpoint({ env, profile, services: merge(`services ${profile['services']}`) }),
+    ca: readCaBundle(env['AWS_CA_BUNDLE'] || profile['ca_bundle'], read),
     exportCommand: `eval "$(aws configure export-credentials${profileFlag} --format env)"`,
   };
 }
+
+/** @throws ERR_CONFIG if the file exists but cannot be read: it may name an endpoint */
+function readSettings(path: string): string {
+  try {
+    return existsSync(path) ? readFileSync(path, 'utf8') : '';
+  } catch (cause) {
+    const problem = `${path} cannot be read: ${(cause as Error).message}`;
+    throw new SystemError('ERR_CONFIG', `${problem}\ncheck its permissions`, { cause });
+  }
+}
+
+/** The account of this process. Services often run without HOME, and a user in a container may have no home at all. */
+export const readAwsAccount = (): AwsAccount =>
+  resolveAwsAccount(
+    { ...process.env, HOME: process.env['HOME'] || attempt(homedir) },
+    readSettings,
+  );

@@ -186,14 +186,18 @@ async function decode(download: Download, encoding: keyof typeof decoders): Prom
   }
 }
 
-/** @throws ERR_DATA, ERR_CONFIG if it cannot be read */
-export async function openRemoteFile(from: Connection, to: ScratchFile): Promise<RemoteFile> {
+/** `usesRanges`: false to download the file at once, in one request. @throws ERR_DATA, ERR_CONFIG if it cannot be read */
+export async function openRemoteFile(
+  from: Connection,
+  to: ScratchFile,
+  usesRanges = true,
+): Promise<RemoteFile> {
   const { bytes, hasRanges, version, encoding } = await probeServer(from);
   const download = { from, to, version };
   if (needsDecoding(encoding) && bytes !== 0) {
     return { ...to, bytes: await decode(download, encoding), fetchRange: () => Promise.resolve() };
   }
-  if (hasRanges && bytes !== undefined) {
+  if (usesRanges && hasRanges && bytes !== undefined) {
     await to.file.truncate(bytes);
     return { ...to, bytes, fetchRange: createPartFetcher(download, bytes) };
   }

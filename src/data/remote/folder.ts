@@ -1,4 +1,6 @@
 // Remote folders: files under one address, which are read, written and removed one by one.
+import { createHash, getFips } from 'node:crypto';
+import { createReadStream } from 'node:fs';
 import { open, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,6 +8,7 @@ import { SystemError } from '../../base/errors.ts';
 import { makeTempFolder } from '../../base/temp-folders.ts';
 import { redactAddress } from '../../base/files/address.ts';
 import { openConnection, type Connection, type HttpRequest } from './connection.ts';
+import { isUnreachable } from './failure.ts';
 import { openRemoteFile } from './file.ts';
 
 /** Runs `body` with a temporary folder, and removes it afterwards. */
@@ -32,13 +35,18 @@ async function withConnection<T>(
   }
 }
 
-/** Copies a file of the folder at `address` into `folder`. @throws ERR_DATA */
-export function fetchFile(address: string, name: string, folder: string): Promise<string> {
+/** Copies a file of the folder at `address` into `folder`. `usesRanges`: see `openRemoteFile`. @throws ERR_DATA */
+export function fetchFile(
+  address: string,
+  name: string,
+  folder: string,
+  usesRanges = true,
+): Promise<string> {
   return withConnection(address, name, async (connection) => {
     const localPath = join(folder, name);
     const file = await open(localPath, 'w+', 0o600);
     try {
-      const remote = await openRemoteFile(connection, { place: localPath, file });
+      const remote = await openRemoteFile(connection, { place: localPath, file }, usesRanges);
       await remote.fetchRange(0, remote.bytes);
       return localPath;
     } finally {
@@ -47,19 +55,61 @@ export function fetchFile(address: string, name: string, folder: string): Promis
   });
 }
 
-/** The text of a small file; undefined if it does not exist. @throws ERR_DATA */
-export function fetchText(address: string, name: string): Promise<string | undefined> {
-  const request = { method: 'GET', allowsMissing: true } as const;
+/** Sends a GET request, and returns the body as text with the headers; undefined if there is no such file. */
+function requestText(address: string, name: string, listing?: URLSearchParams) {
+  const request = { method: 'GET', allowsMissing: true, ...(listing && { listing }) } as const;
   return withConnection(address, name, (connection) =>
     connection.send(
       () => request,
-      async ({ status, body }) => {
+      async ({ status, headers, body }) => {
         const chunks: Buffer[] = [];
         for await (const chunk of body as AsyncIterable<Buffer>) chunks.push(chunk);
-        return status < 300 ? Buffer.concat(chunks).toString() : undefined;
+        return status < 300 ? { headers, text: Buffer.concat(chunks).toString() } : undefined;
       },
     ),
   );
+}
+
+/** The text of a small file; undefined if it does not exist. @throws ERR_DATA */
+export const fetchText = async (address: string, name: string): Promise<string | undefined> =>
+  (await requestText(address, name))?.text;
+
+/** A text that changes when a small file is replaced, as far as the server reveals that. @throws ERR_DATA */
+export async function fetchVersion(address: string, name: string): Promise<string> {
+  const { headers, text } = (await requestText(address, name)) ?? {};
+  return [headers?.['last-modified'], headers?.['x-amz-version-id'], text].join('\n');
+}
+
+const xmlEntities: Readonly<Record<string, string>> = {
+  amp: '&',
+  lt: '<',
+  gt: '>',
+  quot: '"',
+  apos: "'",
+};
+
+const readElements = (xml: string, name: string): readonly string[] =>
+  [...xml.matchAll(new RegExp(`<${name}>([^<]*)</${name}>`, 'g'))].map(([, text = '']) =>
+    text.replace(/&(\w+);/g, (entity, word: string) => xmlEntities[word] ?? entity),
+  );
+
+/** The relative paths of all files in the folder of a bucket; undefined if the server does not list them. @throws ERR_DATA */
+export async function listFiles(address: string): Promise<readonly string[] | undefined> {
+  const prefix = `${address.replace(/\/+$/, '')}/`.replace(/^[^:]+:\/\/[^/]+\//, '');
+  const listing = new URLSearchParams({ 'list-type': '2', prefix });
+  const names: string[] = [];
+  for (;;) {
+    const page = await requestText(address, '*', listing).catch((thrown: unknown) => {
+      if (isUnreachable(thrown)) throw thrown;
+      return undefined;
+    });
+    if (page?.text.includes('<ListBucketResult') !== true) return undefined;
+    const keys = readElements(page.text, 'Key').filter((key) => key.startsWith(prefix));
+    names.push(...keys.map((key) => key.slice(prefix.length)));
+    const [token] = readElements(page.text, 'NextContinuationToken');
+    if (!token) return names;
+    listing.set('continuation-token', token);
+  }
 }
 
 /**
@@ -81,10 +131,28 @@ const sendRequest = (address: string, name: string, request: HttpRequest): Promi
     ),
   );
 
+/**
+ * The header by which the server verifies an upload. Buckets with Object Lock require one. All S3-compatible servers
+ * know MD5, but FIPS mode does not allow it.
+ */
+async function computeChecksumHeader(path: string): Promise<Readonly<Record<string, string>>> {
+  const [header, algorithm] = getFips()
+    ? ['x-amz-checksum-sha256', 'sha256']
+    : ['content-md5', 'md5'];
+  const hash = createHash(algorithm);
+  for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) hash.update(chunk);
+  return { [header]: hash.digest('base64') };
+}
+
 /** Sends a file to the folder at `address`. @throws ERR_CONFIG */
 export async function sendFile(address: string, name: string, localPath: string): Promise<void> {
   const { size: bytes } = await stat(localPath);
-  await sendRequest(address, name, { method: 'PUT', content: { place: localPath, bytes } });
+  const headers = await computeChecksumHeader(localPath);
+  await sendRequest(address, name, {
+    method: 'PUT',
+    headers,
+    content: { place: localPath, bytes },
+  });
 }
 
 export const removeFile = (address: string, name: string): Promise<void> =>

@@ -7,6 +7,8 @@ type Failure = {
   readonly jitter: number;
   /** The server's Retry-After. */
   readonly retryAfterMs?: number | undefined;
+  /** Replaces `remoteStallMs` if it is shorter. */
+  readonly withinMs?: number | undefined;
 };
 
 export type RetryPolicy = {
@@ -34,12 +36,13 @@ export function createRetryPolicy(times: RetryTimes): RetryPolicy {
       failures = 0;
       firstMs = undefined;
     },
-    nextDelay({ nowMs, jitter, retryAfterMs = 0 }) {
+    nextDelay({ nowMs, jitter, retryAfterMs = 0, withinMs = Infinity }) {
       firstMs ??= nowMs;
       const backoffMs = Math.min(remotePauseMinMs * 2 ** failures, remotePauseMaxMs);
       failures += 1;
       const pauseMs = Math.max(retryAfterMs, backoffMs * (1 - jitter / 2));
-      return nowMs + pauseMs - firstMs > remoteStallMs ? undefined : pauseMs;
+      const elapsedMs = failures < limits.remoteAttemptsMin ? 0 : nowMs - firstMs;
+      return elapsedMs + pauseMs > Math.min(remoteStallMs, withinMs) ? undefined : pauseMs;
     },
   };
 }

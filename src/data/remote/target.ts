@@ -3,6 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { AwsV4Signer } from 'aws4fetch';
 import { SystemError } from '../../base/errors.ts';
 import { isS3, redactAddress } from '../../base/files/address.ts';
+import { limits } from '../../base/limits.ts';
 import type { AwsAccount } from './credentials.ts';
 
 type Headers = Readonly<Record<string, string>>;
@@ -11,9 +12,19 @@ type Refusal = { readonly status: number; readonly headers: IncomingHttpHeaders 
 export type RemoteTarget = {
   /** The address as shown in messages. */
   readonly name: string;
-  /** URL and headers of the next request. */
-  sign(method: string, headers: Headers): Promise<{ readonly url: URL; readonly headers: Headers }>;
-  /** Applies the redirect or the corrected region from a response. True if the request should be repeated. */
+  /** Identifies the server. */
+  readonly server: string;
+  /** How long to retry a server that refuses connections and has never answered. */
+  readonly firstContactMs: number;
+  /** Certificates to trust instead of Node's. */
+  readonly ca?: string | undefined;
+  /** URL and headers of the next request. With `listing`, it goes to the bucket, with this query. */
+  sign(
+    method: string,
+    headers: Headers,
+    listing?: URLSearchParams,
+  ): Promise<{ readonly url: URL; readonly headers: Headers }>;
+  /** Applies the redirect, or the corrected region or time, from a response. True if the request should be repeated. */
   applyRedirect(refusal: Refusal): boolean;
   /** Advice after a refusal to read or write. */
   readonly remedy: string;
@@ -36,6 +47,8 @@ function createWebTarget(address: string): RemoteTarget {
   let url = original;
   return {
     name,
+    server: original.origin,
+    firstContactMs: 0,
     sign: (_, headers) => Promise.resolve({ url, headers }),
     applyRedirect({ status, headers: { location } }) {
       if (status >= 300 && status < 400 && location !== undefined) {
@@ -59,6 +72,26 @@ function createWebTarget(address: string): RemoteTarget {
 
 const DEFAULT_REGION = 'us-east-1';
 
+/** S3 refuses a signature whose time is off by 15 minutes. Like the AWS SDKs, correct a clock that is off by 5. */
+const CLOCK_SKEW_MAX_MS = 300_000;
+
+/** By server: the time of its clock minus the time of ours. */
+const clockOffsets = new Map<string, number>();
+
+/** Adopts the time of a server that has refused a request. True if it differs enough to be the reason. */
+function correctClock(server: string, { status, headers }: Refusal): boolean {
+  const offsetMs = Date.parse(headers.date ?? '') - Date.now();
+  const isSkewed = Math.abs(offsetMs - (clockOffsets.get(server) ?? 0)) >= CLOCK_SKEW_MAX_MS;
+  if (!isSkewed || (status !== 400 && status !== 403)) return false;
+  clockOffsets.set(server, offsetMs);
+  return true;
+}
+
+function formatSigningTime(server: string): string {
+  const time = new Date(Date.now() + (clockOffsets.get(server) ?? 0));
+  return time.toISOString().replace(/[:-]|\.\d{3}/g, '');
+}
+
 /**
  * Percent-encodes all characters that RFC 3986 reserves, as signatures require. A server may not normalize the path.
  */
@@ -69,12 +102,20 @@ const encodeSegment = (name: string) =>
   );
 
 /** URL of an S3 object. With a custom endpoint, the bucket is the first path segment. */
-export function objectUrl(bucket: string, key: string, region: string, endpoint?: string): URL {
+export function objectUrl(
+  bucket: string,
+  key: string,
+  {
+    region,
+    endpoint,
+    service = 's3',
+  }: Pick<AwsAccount, 'endpoint' | 'service'> & { readonly region: string },
+): URL {
   const path = key.split('/').map(encodeSegment).join('/');
   if (endpoint !== undefined) {
     return new URL(`${endpoint.replace(/\/+$/, '')}/${bucket}/${path}`);
   }
-  const host = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
+  const host = `${service}.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
   // Amazon's certificate does not cover a bucket with a dot in its name.
   if (bucket.includes('.')) return new URL(`https://${host}/${bucket}/${path}`);
   return new URL(`https://${bucket}.${host}/${path}`);
@@ -93,12 +134,20 @@ function createS3Target(address: string, account: AwsAccount): RemoteTarget {
   if (key === '' || key.endsWith('/')) {
     throw new SystemError('ERR_CONFIG', `${name}: must name a file, as in s3://bucket/data.csv`);
   }
-  const { keys, endpoint } = account;
+  const { keys, endpoint, ca } = account;
   let region = account.region ?? DEFAULT_REGION;
+  const server = endpoint ?? `s3://${bucket}`;
   return {
     name,
-    async sign(method, headers) {
-      const url = objectUrl(bucket, key, region, endpoint);
+    server,
+    firstContactMs: limits.remoteFirstContactMs,
+    ca,
+    async sign(method, headers, listing) {
+      const url = objectUrl(bucket, listing ? '' : key, { ...account, region });
+      if (listing) {
+        url.pathname = url.pathname.replace(/\/$/, '');
+        url.search = [...listing].map((pair) => pair.map(encodeSegment).join('=')).join('&');
+      }
       if (keys === undefined) return { url, headers };
       const signer = new AwsV4Signer({
         ...keys,
@@ -107,12 +156,14 @@ function createS3Target(address: string, account: AwsAccount): RemoteTarget {
         headers,
         region,
         service: 's3',
+        datetime: formatSigningTime(server),
       });
       const signed = await signer.sign();
       return { url, headers: Object.fromEntries(signed.headers) };
     },
-    applyRedirect({ headers }) {
-      const bucketRegion = headers['x-amz-bucket-region'];
+    applyRedirect(refusal) {
+      if (keys !== undefined && correctClock(server, refusal)) return true;
+      const bucketRegion = refusal.headers['x-amz-bucket-region'];
       if (typeof bucketRegion !== 'string' || bucketRegion === region || endpoint !== undefined)
         return false;
       region = bucketRegion;

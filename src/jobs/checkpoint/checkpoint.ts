@@ -12,7 +12,6 @@ import { SystemError, toFault } from '../../base/errors.ts';
 import { collective, type Communicator } from '../../base/collective.ts';
 import { defaultPartitionCount, type World } from '../../base/world.ts';
 import { isS3 } from '../../base/files/address.ts';
-import { acquireLock, type Lock } from '../../base/files/lock.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Checkpointer, StateFiles } from '../../models/core/model.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
@@ -21,14 +20,14 @@ import { decodeSnapshot, encodeSnapshot } from './snapshot-codec.ts';
 import {
   modelCopyName,
   copyStoppedModel,
-  prepareFolder,
+  hasStatesOfLaunch,
   readStates,
   removeStates,
   writeState,
   type SavedState,
   type StateHeader,
 } from './files.ts';
-import { createPartsFolder, lockName, withPartsDestination, withStates } from './storage.ts';
+import { claimStates, createPartsFolder, withPartsDestination, withStates } from './storage.ts';
 import {
   verifyStateFiles,
   readStateFiles,
@@ -105,14 +104,35 @@ function chooseResumePartitions(
   return snapshot.hosts === 1 && snapshot.partitions >= workers ? snapshot.partitions : partitions;
 }
 
-/** Locks the checkpoint folder. @throws ERR_CONFIG if another training holds the lock */
-async function lockStates(directory: string): Promise<Lock> {
-  const lock = await acquireLock(join(directory, lockName));
-  if ('release' in lock) return lock;
-  const { pid, machine } = lock;
-  const who = pid === undefined ? 'another training' : `process ${pid} on ${machine}`;
-  const rule = `--checkpoint ${directory}: ${who} keeps its states there`;
-  throw new SystemError('ERR_CONFIG', `${rule}\nwait until it has ended, or name another folder`);
+/** The location of a state's part files, given their folder in `withStates`. */
+const locateParts = (directory: string, folder: string) =>
+  isS3(directory) ? `${directory.replace(/\/+$/, '')}/${basename(folder)}` : folder;
+
+/** On rank 0: locks the folder, and reads its usable states. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
+async function openStates(job: CheckpointedJob, hooks: JobHooks) {
+  const { directory, fresh } = job.checkpoint;
+  const launchId = job.launch?.id;
+  const read = async (folder: string) => {
+    const isRestart = fresh && launchId && (await hasStatesOfLaunch(folder, launchId));
+    if (fresh && !isRestart) await removeStates(folder);
+    const states = await readStates(folder, {
+      onSkip: (text) => hooks.onEvent({ kind: 'warning', text }),
+      check: async ({ files, folder: parts }) =>
+        files && verifyStateFiles({ folder: locateParts(directory, parts), files }),
+      // Not for a bucket: its local folder is temporary, so a copy of the model would be lost.
+      replace: async (state) =>
+        !isS3(directory) && (await copyStoppedModel(job, { directory: folder, state })),
+    });
+    return states.map((state) => ({ ...state, folder: locateParts(directory, state.folder) }));
+  };
+  const lock = await claimStates(directory);
+  try {
+    const needsContent = !fresh || launchId !== undefined;
+    return { lock, states: await withStates(directory, { needsContent }, read) };
+  } catch (thrown) {
+    lock.release();
+    throw thrown;
+  }
 }
 
 /** Reads the job's saved states, before its data is read. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
@@ -123,42 +143,15 @@ export function loadResumeInfo(
   const { checkpoint, partitions } = job;
   const { directory } = checkpoint;
   return collective(world, 'checkpoint', async (comm) => {
-    let localStates: readonly SavedState[] = [];
-    let lock: Lock | undefined;
-    if (world.rank === 0) {
-      localStates = await withStates(
-        directory,
-        { needsContent: !checkpoint.fresh },
-        async (folder) => {
-          await prepareFolder(folder);
-          if (!isS3(directory)) lock = await lockStates(folder);
-          if (checkpoint.fresh) await removeStates(folder);
-          return readStates(folder, {
-            onSkip: (text) => hooks.onEvent({ kind: 'warning', text }),
-            // Files in a bucket need no check, because uploads are atomic.
-            check: async ({ files, folder: partsFolder }) =>
-              isS3(directory) || !files
-                ? undefined
-                : verifyStateFiles({ folder: partsFolder, files }),
-            // Not for a bucket: its local folder is temporary, so a copy of the model would be lost.
-            replace: async (state) =>
-              !isS3(directory) && (await copyStoppedModel(job, { directory: folder, state })),
-          });
-        },
-      );
-    }
+    const opened = world.rank === 0 ? await openStates(job, hooks) : undefined;
+    const localStates = opened?.states ?? [];
     const model = join(resolve(directory), modelCopyName);
     const [from = null] = await comm.allGather(existsSync(model) ? model : null);
     if (from !== null && localStates.length === 0) {
       const text = `goes on from the parameters of the model in ${job.out}, as --warm-start does`;
       hooks.onEvent({ kind: 'facts', text });
     }
-    const toAddress = (folder: string) =>
-      isS3(directory) ? `${directory.replace(/\/+$/, '')}/${basename(folder)}` : folder;
-    const states = await broadcastStates(
-      comm,
-      localStates.map((state) => ({ ...state, folder: toAddress(state.folder) })),
-    );
+    const states = await broadcastStates(comm, localStates);
     const [defaults = {}] = await comm.allGather(
       localStates[0] ? extractDefaults(localStates[0].identity) : {},
     );
@@ -182,7 +175,7 @@ export function loadResumeInfo(
       legacyWeights,
       hasOffsets,
       warmStartPath: from ?? undefined,
-      release: () => lock?.release(),
+      release: () => opened?.lock.release(),
     };
   });
 }
@@ -414,7 +407,8 @@ export async function openCheckpoint(
         if (snapshot.filed && partFiles === undefined) return;
         cancelWarning();
         const written = new Date().toISOString();
-        const flags = { occurring, centred, labelScaling, longWindows };
+        const launch = job.checkpoint.fresh ? job.launch?.id : undefined;
+        const flags = { occurring, centred, labelScaling, longWindows, launch };
         writer.put(snapshot, { ...of, partitions, ...flags, written, files: partFiles });
       },
     }),

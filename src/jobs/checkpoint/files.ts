@@ -9,8 +9,7 @@ import { createHash } from 'node:crypto';
 import { cp, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
-import { makeFolder, writeFileAtomic } from '../../base/files/atomic-file.ts';
-import { toWriteError } from '../../base/files/failure.ts';
+import { writeFileAtomic } from '../../base/files/atomic-file.ts';
 import { parseCard } from '../../models/store/card.ts';
 import { findModel } from '../../models/registry.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
@@ -39,6 +38,8 @@ export type StateHeader = {
   readonly longWindows?: boolean | undefined;
   readonly identity: Identity;
   readonly written: string;
+  /** With --fresh: the id of the launch that wrote the state. */
+  readonly launch?: string | undefined;
   /** The part files of a large state, which are in its parts folder. */
   readonly files?: readonly StateFile[] | undefined;
 };
@@ -60,6 +61,9 @@ const formatStateName = (run: number, number: number) => `run-${run}-${number}.s
 /** The folder with the files of a state. */
 export const toPartsFolder = (name: string): string => name.replace(/state$/, 'parts');
 const partsPattern = /^run-\d+-\d+\.parts$/;
+/** True for the path of a part file, relative to the checkpoint folder. */
+export const isPartFile = (path: string): boolean =>
+  /^run-\d+-\d+\.parts\/weights-[0-9a-f]{16}\.safetensors$/.test(path);
 
 /** The checksum of a state, including the list of its part files. */
 function computeChecksum(chunks: readonly Uint8Array[], files: StateHeader['files']): string {
@@ -118,6 +122,7 @@ type UnusableState = {
 
 async function readState(path: string): Promise<SavedState | UnusableState> {
   const bytes = await readFile(path);
+  if (bytes.length === 0) return { path, reason: 'it is missing or empty' };
   const end = bytes.indexOf(10);
   try {
     const header = JSON.parse(bytes.subarray(0, Math.max(0, end)).toString()) as FileHeader;
@@ -135,6 +140,15 @@ async function readState(path: string): Promise<SavedState | UnusableState> {
   } catch {
     return { path, reason: 'it is damaged' };
   }
+}
+
+/** True if the launch with this id has written states in the folder. It has then removed all older ones. */
+export async function hasStatesOfLaunch(directory: string, id: string): Promise<boolean> {
+  for (const { name } of await listStates(directory)) {
+    const state = await readState(join(directory, name));
+    if (!('reason' in state)) return state.launch === id;
+  }
+  return false;
 }
 
 /** Paths of a state's part files, relative to the checkpoint folder. */
@@ -231,8 +245,8 @@ async function remove(directory: string, files: readonly StateEntry[]): Promise<
   );
 }
 
-/** Removes the leftovers of interrupted saves. */
-async function removeUnfinished(directory: string): Promise<void> {
+/** Removes the leftovers of interrupted saves. The caller must hold the folder's lock. */
+export async function removeUnfinished(directory: string): Promise<void> {
   const names = await readdir(directory);
   const referenced = new Set(names.filter(isState).map(toPartsFolder));
   const isLeftover = (name: string) =>
@@ -249,16 +263,6 @@ export async function removeStates(directory: string): Promise<void> {
   await removeUnfinished(directory).catch(() => undefined);
   await rm(join(directory, modelCopyName), { recursive: true, force: true });
   await rmdir(directory).catch(() => undefined);
-}
-
-/** Creates the checkpoint folder, and cleans up interrupted saves. @throws ERR_CONFIG, ERR_LIMIT */
-export async function prepareFolder(directory: string): Promise<void> {
-  try {
-    await makeFolder(directory);
-    await removeUnfinished(directory);
-  } catch (cause) {
-    throw toWriteError(`--checkpoint ${directory}`, cause);
-  }
 }
 
 declare const PERPETUUM_VERSION: string;

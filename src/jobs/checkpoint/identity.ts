@@ -39,6 +39,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'data',
   'heldBack',
   'legacyWeights',
+  'memory',
   'needsOrigin',
   'out',
   'outElse',
@@ -123,6 +124,8 @@ function normalizeJob({ job }: Identity, isHashed: (option: string) => boolean):
     ...job,
     // `alike` is not compared: its effect, `standardize`, is already in `options`.
     alike: undefined,
+    // Earlier releases recorded --memory.
+    memory: undefined,
     model,
     options,
   } as unknown as TrainJob;

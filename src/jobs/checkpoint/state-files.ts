@@ -13,6 +13,7 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
 import { isS3 } from '../../base/files/address.ts';
+import { isMissingFile } from '../../data/remote/failure.ts';
 import { fetchFile, withTempFolder } from '../../data/remote/folder.ts';
 import { closeFile } from '../../models/store/safetensors.ts';
 import type { WeightsPart } from '../../models/store/card.ts';
@@ -52,9 +53,12 @@ export async function writeStateFiles(
   return parts.map((part, i) => ({ ...part, names: names[i]! }));
 }
 
-/** Calls `read` with a local folder that contains the file. Fetches it from the bucket or rank 0 if needed. */
+/**
+ * Calls `read` with a local folder that contains the file. Fetches it from the bucket or rank 0 if needed. Rank 0 needs
+ * no `world`.
+ */
 async function withFile<T>(
-  { world, folder }: { readonly world: World; readonly folder: string },
+  { world, folder }: { readonly world?: World; readonly folder: string },
   { file, bytes }: StateFile,
   read: (folder: string) => Promise<T>,
 ): Promise<T> {
@@ -66,7 +70,7 @@ async function withFile<T>(
   }
   const path = join(folder, file);
   const local = await stat(path).catch(() => undefined);
-  if (world.rank === 0 || local?.size === bytes) return read(folder);
+  if (world === undefined || world.rank === 0 || local?.size === bytes) return read(folder);
   return withTempFolder(async (temp) => {
     const copy = await open(join(temp, file), 'w');
     try {
@@ -115,6 +119,10 @@ async function withTensors<T>(
   }
 }
 
+/** False for failures that say nothing about the file, such as a bucket that cannot be reached. */
+const isBadFile = (thrown: unknown) =>
+  isMissingFile(thrown) || (thrown instanceof SystemError && thrown.code === 'ERR_CHECKPOINT');
+
 /** Says whether an unusable file is missing or damaged. */
 async function describeBadFile(folder: string, { file }: StateFile): Promise<string> {
   if (isS3(folder)) return `${folder}/${file} is missing or damaged`;
@@ -147,7 +155,7 @@ export async function readStateFiles(
         withTensors(localFolder, file, copyRanges),
       );
     } catch (cause) {
-      if (!(cause instanceof SystemError) || cause.code !== 'ERR_CHECKPOINT') throw cause;
+      if (!isBadFile(cause)) throw cause;
       const rule = `${await describeBadFile(folder, file)}: it has a part of the state`;
       const next = 'the next start goes on from the state before it, and --fresh begins anew';
       throw new SystemError('ERR_CHECKPOINT', `${rule}\n${next}`, { cause });
@@ -156,7 +164,7 @@ export async function readStateFiles(
   assert(remaining === 0, 'the files of a state have all of its parts');
 }
 
-/** Verifies all local part files of a state. Returns the reason if one of them is unusable. */
+/** On rank 0: verifies all part files of a state. Returns the reason if one of them is unusable. */
 export async function verifyStateFiles({
   folder,
   files,
@@ -173,8 +181,9 @@ export async function verifyStateFiles({
       }
     };
     try {
-      await withTensors(folder, file, checkAll);
-    } catch {
+      await withFile({ folder }, file, (localFolder) => withTensors(localFolder, file, checkAll));
+    } catch (thrown) {
+      if (isS3(folder) && !isBadFile(thrown)) throw thrown;
       return describeBadFile(folder, file);
     }
   }

@@ -4,7 +4,8 @@
 //   fetch states.json ─▶ fetch the states, if needed ─▶ `body` ─▶ upload new states ─▶ upload states.json
 //
 // Obsolete files are deleted last, so states.json lists only complete files, whenever the job ends. Each host uploads
-// its own part files before the state is written, and fetches them when it resumes.
+// its own part files before the state is written, and fetches them when it resumes. At the start of a job the list is
+// compared with a listing of the bucket, which repairs a damaged list and finds the files of interrupted saves.
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SystemError, toFault } from '../../base/errors.ts';
@@ -13,10 +14,13 @@ import {
   requirePlainAddress,
   fetchFile,
   fetchText,
+  listFiles,
   removeFile,
   sendFile,
   withTempFolder,
 } from '../../data/remote/folder.ts';
+import { isMissingFile } from '../../data/remote/failure.ts';
+import { acquireLock, type Lock } from '../../base/files/lock.ts';
 import { toWriteError } from '../../base/files/failure.ts';
 import { makeFolder } from '../../base/files/atomic-file.ts';
 import {
@@ -25,36 +29,79 @@ import {
   type WeightsDestination,
 } from '../../models/store/model-folder.ts';
 import type { HostGroup } from '../../models/store/host-group.ts';
-import { listPartFiles, toPartsFolder, isState, prepareNextFolder } from './files.ts';
+import {
+  listPartFiles,
+  toPartsFolder,
+  isPartFile,
+  isState,
+  prepareNextFolder,
+  removeStates,
+  removeUnfinished,
+} from './files.ts';
 
 const listName = 'states.json';
 
-/** The states in a bucket, each with its part files. @throws ERR_DATA, ERR_CHECKPOINT */
-async function fetchStateList(address: string): Promise<ReadonlyMap<string, readonly string[]>> {
+type StateList = ReadonlyMap<string, readonly string[]>;
+
+/** The states among `names`, each with its part files. */
+const groupByState = (names: readonly string[]): StateList =>
+  new Map(
+    names
+      .filter(isState)
+      .map((state) => [state, names.filter((name) => name.startsWith(`${toPartsFolder(state)}/`))]),
+  );
+
+/** @throws ERR_DATA, ERR_CHECKPOINT */
+async function fetchStateList(address: string): Promise<StateList> {
   const text = (await fetchText(address, listName)) ?? '[]';
   try {
-    const names = (JSON.parse(text) as unknown[]).map(String);
-    const states = names.filter(isState);
-    return new Map(
-      states.map((state) => [
-        state,
-        names.filter((name) => name.startsWith(`${toPartsFolder(state)}/`)),
-      ]),
-    );
+    return groupByState((JSON.parse(text) as unknown[]).map(String));
   } catch (cause) {
     const rule = `${address}/${listName} is no list of states`;
     throw new SystemError('ERR_CHECKPOINT', `${rule}: name another folder`, { cause });
   }
 }
 
-const flattenList = (list: Awaited<ReturnType<typeof fetchStateList>>) => [...list].flat(2);
+const flattenList = (list: StateList) => [...list].flat(2);
+
+const sendStateList = (address: string, list: StateList) =>
+  withTempFolder(async (temp) => {
+    const path = join(temp, listName);
+    await writeFile(path, JSON.stringify(flattenList(list)));
+    await sendFile(address, listName, path);
+  });
+
+/** Rebuilds the list from the bucket's listing, and removes part files without a state. Skipped without a listing. */
+async function repairBucket(address: string): Promise<void> {
+  const names = (await listFiles(address)) ?? [];
+  const list = groupByState(names);
+  if (list.size > 0) await sendStateList(address, list);
+  const referenced = new Set(flattenList(list));
+  const leftovers = names.filter((name) => isPartFile(name) && !referenced.has(name));
+  for (const name of leftovers) await removeFile(address, name).catch(() => undefined);
+}
+
+/** A state that is listed but missing becomes an empty file, and so counts as damaged. */
+async function fetchState(address: string, name: string, folder: string): Promise<void> {
+  await fetchFile(address, name, folder).catch(async (thrown: unknown) => {
+    if (!isMissingFile(thrown)) throw thrown;
+    await writeFile(join(folder, name), '');
+  });
+}
+
+/** The address of a checkpoint folder in a bucket; undefined for a local folder. @throws ERR_CONFIG for other addresses */
+function toBucketAddress(directory: string): string | undefined {
+  if (!isAddress(directory)) return undefined;
+  if (!isS3(directory)) {
+    const rule = `--checkpoint ${redactAddress(directory)} must be on this machine or in a bucket`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nname it as in --checkpoint s3://bucket/state`);
+  }
+  requirePlainAddress(directory, 'states');
+  return directory.replace(/\/+$/, '');
+}
 
 /** Syncs the bucket with the local folder, which may have been deleted. @throws ERR_CONFIG */
-async function syncToBucket(
-  address: string,
-  folder: string,
-  before: Awaited<ReturnType<typeof fetchStateList>>,
-): Promise<void> {
+async function syncToBucket(address: string, folder: string, before: StateList): Promise<void> {
   const names = await readdir(folder).catch(() => undefined);
   const now = new Map<string, readonly string[]>();
   for (const name of (names ?? []).filter(isState)) {
@@ -63,13 +110,7 @@ async function syncToBucket(
     if (known === undefined) await sendFile(address, name, join(folder, name));
   }
   if (names === undefined) await removeFile(address, listName);
-  else {
-    await withTempFolder(async (temp) => {
-      const list = join(temp, listName);
-      await writeFile(list, JSON.stringify(flattenList(now)));
-      await sendFile(address, listName, list);
-    });
-  }
+  else await sendStateList(address, now);
   const current = new Set(flattenList(now));
   const obsolete = flattenList(before).filter((name) => !current.has(name));
   for (const name of obsolete) await removeFile(address, name).catch(() => undefined);
@@ -84,20 +125,15 @@ export async function withStates<T>(
   { needsContent }: { readonly needsContent: boolean },
   body: (folder: string) => Promise<T>,
 ): Promise<T> {
-  if (!isS3(directory)) {
-    if (!isAddress(directory)) return body(resolve(directory));
-    const rule = `--checkpoint ${redactAddress(directory)} must be on this machine or in a bucket`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nname it as in --checkpoint s3://bucket/state`);
-  }
-  requirePlainAddress(directory, 'states');
-  const address = directory.replace(/\/+$/, '');
+  const address = toBucketAddress(directory);
+  if (address === undefined) return body(resolve(directory));
   return withTempFolder(async (temp) => {
     const folder = join(temp, 'states');
     try {
       const before = await fetchStateList(address);
       await mkdir(folder);
       for (const name of before.keys()) {
-        if (needsContent) await fetchFile(address, name, folder);
+        if (needsContent) await fetchState(address, name, folder);
         else await writeFile(join(folder, name), '');
       }
       const result = await body(folder);
@@ -112,6 +148,37 @@ export async function withStates<T>(
 
 /** A hidden file, so that a listing of the folder shows only states. */
 export const lockName = '.training.lock';
+
+/**
+ * Creates and locks the checkpoint folder, and cleans up interrupted saves. A bucket has no lock.
+ * @throws ERR_CONFIG if another training holds the lock; ERR_CONFIG, ERR_LIMIT if the folder cannot be written
+ */
+export async function claimStates(directory: string): Promise<Lock> {
+  const address = toBucketAddress(directory);
+  if (address !== undefined)
+    return repairBucket(address).then(() => ({ release: () => undefined }));
+  const folder = resolve(directory);
+  try {
+    await makeFolder(folder);
+    const lock = await acquireLock(join(folder, lockName));
+    if ('release' in lock) {
+      await removeUnfinished(folder).catch(() => undefined);
+      return lock;
+    }
+    const { pid, machine } = lock;
+    const who = pid === undefined ? 'another training' : `process ${pid} on ${machine}`;
+    const rule = `--checkpoint ${folder}: ${who} keeps its states there`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nwait until it has ended, or name another folder`);
+  } catch (cause) {
+    throw toWriteError(`--checkpoint ${folder}`, cause);
+  }
+}
+
+/** Removes the states of a training that has finished in another process. @throws as `claimStates` */
+export async function discardStates(directory: string): Promise<void> {
+  (await claimStates(directory)).release();
+  await withStates(directory, { needsContent: false }, removeStates);
+}
 
 /**
  * On rank 0: creates an empty parts folder for a run's next state, and returns its name.

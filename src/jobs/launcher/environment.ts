@@ -38,6 +38,9 @@ export type RankEnvironment = {
   readonly coresHere?: number | undefined;
 };
 
+/** The variable in which the manifest of `launch --kubernetes` passes the uid of its Job. */
+export const jobUidVariable = 'PERPETUUM_JOB_UID';
+
 /** Largest id of an ordinary Slurm step. The batch script and other special steps have larger ids. */
 const stepIdMax = 4_294_967_000;
 

@@ -3,9 +3,12 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
+import { createLockHolder, isLockHeld, startHeartbeat } from '../../base/files/lock.ts';
+import type { LockHolder } from '../../base/files/lock.ts';
+import { makeTempName } from '../../base/files/temp-name.ts';
 import { ensurePrivateFolder } from '../../base/private-folder.ts';
-import { isRunning } from '../../base/running.ts';
 import type { RendezvousResult, Rendezvous } from './rendezvous.ts';
 import { generateSecret } from './secret.ts';
 
@@ -17,19 +20,15 @@ export type FileRendezvousOptions = {
   readonly directory?: string | undefined;
 };
 
-type Announcement = { readonly pid: number; readonly port: number; readonly secret: string };
+type Announcement = LockHolder & { readonly port: number; readonly secret: string };
 
 const host = '127.0.0.1';
 const pollMs = 25;
 
 /** Reads the file that rank 0 wrote. Undefined if it is unreadable, or if rank 0 is not running. */
-function readAnnouncement(file: string): Announcement | undefined {
-  try {
-    const announcement = JSON.parse(readFileSync(file, 'utf8')) as Announcement;
-    return isRunning(announcement.pid) ? announcement : undefined;
-  } catch {
-    return undefined;
-  }
+async function readAnnouncement(file: string): Promise<Announcement | undefined> {
+  if (!(await isLockHeld(file))) return undefined;
+  return attempt(() => JSON.parse(readFileSync(file, 'utf8')) as Announcement);
 }
 
 export function createFileRendezvous({
@@ -40,26 +39,26 @@ export function createFileRendezvous({
   const name = createHash('sha256').update(launch).digest('hex').slice(0, 32);
   const file = join(ensurePrivateFolder(directory), name);
   const secret = generateSecret();
-  let written = false;
+  let stopHeartbeat: (() => void) | undefined;
   let closed = false;
   return {
     begin: () => Promise.resolve({ rankZero: { host, port: 0 }, secret, runId: launch }),
     announce(port) {
       const announcement: Announcement = {
-        pid: process.pid,
+        ...createLockHolder(),
         port,
         secret: Buffer.from(secret).toString('hex'),
       };
-      const temp = `${file}.${process.pid}`;
+      const temp = makeTempName(file);
       writeFileSync(temp, JSON.stringify(announcement), { mode: 0o600 });
       renameSync(temp, file);
-      written = true;
+      stopHeartbeat ??= startHeartbeat(file);
       return Promise.resolve();
     },
     async find(): Promise<RendezvousResult> {
       const deadlineMs = performance.now() + timeoutMs;
       while (!closed && performance.now() < deadlineMs) {
-        const announcement = readAnnouncement(file);
+        const announcement = await readAnnouncement(file);
         if (announcement !== undefined) {
           const sharedSecret = new Uint8Array(Buffer.from(announcement.secret, 'hex'));
           return {
@@ -76,8 +75,10 @@ export function createFileRendezvous({
     },
     close() {
       closed = true;
-      if (written) rmSync(file, { force: true });
-      written = false;
+      if (stopHeartbeat === undefined) return;
+      stopHeartbeat();
+      stopHeartbeat = undefined;
+      rmSync(file, { force: true });
     },
   };
 }

@@ -3,6 +3,7 @@
 import { createHmac } from 'node:crypto';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { readPidNamespace } from '../../base/running.ts';
 import { bindAddress, isLoopback, type ClusterConfig } from '../../base/cluster-config.ts';
 import { readRankEnvironment, type RankEnvironment, type Variables } from './environment.ts';
 import { findLauncher, type LauncherProcess } from './launcher-process.ts';
@@ -10,6 +11,7 @@ import { createPmiRendezvous } from './pmi-rendezvous.ts';
 import { createFileRendezvous } from './file-rendezvous.ts';
 import type { RendezvousResult, Rendezvous } from './rendezvous.ts';
 import { openPmi } from './pmi.ts';
+import { isTypedInPtyShell } from './pty-shell.ts';
 import { readSecret } from './secret.ts';
 
 /** The options of `train` for runs on several hosts. */
@@ -169,6 +171,7 @@ export function joinRun(
   const environment = explicit ? undefined : readRankEnvironment(variables);
   const rankInfo = explicit?.rankInfo ?? environment;
   if (rankInfo === undefined || rankInfo.size === 1) return undefined;
+  if (environment?.source === 'Slurm' && isTypedInPtyShell(variables)) return undefined;
   const { rank, size } = rankInfo;
   const timeoutMs = options.joinTimeoutMs ?? limits.joinTimeoutMs;
   const { insecure } = options;
@@ -179,9 +182,8 @@ export function joinRun(
     environment?.source === 'torchrun' && variables['TORCHELASTIC_RUN_ID'] === undefined;
   const launcher =
     environment && !byHand ? findLauncher(process.pid, environment.rankVariable) : undefined;
-  const discovery =
-    explicit?.discovery ??
-    chooseDiscovery(environment!, { secured, launcherId: () => launcher?.id });
+  const launcherId = () => launcher && `${launcher.id} in ${readPidNamespace()}`;
+  const discovery = explicit?.discovery ?? chooseDiscovery(environment!, { secured, launcherId });
   const host = rankInfo.host ?? hostname;
   const common = { rank, size, host, hostsHere: rankInfo.localSize, joinTimeoutMs: timeoutMs };
   const base = { rankInfo, host, warning: secretFile?.warning, launcher };

@@ -7,9 +7,14 @@
 //   volume           data, models and checkpoints, at /data in every pod
 //
 // If a host is lost, the others exit within seconds. All pods then restart, and resume from the checkpoint.
+//
+// The Job controller never restarts an index that has succeeded, and replaces ignored failures without limit. So that
+// the Job always ends: it succeeds with rank 0; a pod whose Job has saved the model exits at once (finished-job.ts); and a
+// join timeout is a counted failure (src/jobs/cluster.ts).
 import { exitCodeOf } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { earlyEndCodes } from '../../base/signals.ts';
+import { jobUidVariable } from './environment.ts';
 
 type Json = string | number | boolean | readonly Json[] | { readonly [name: string]: Json };
 export type Manifest = { readonly [name: string]: Json };
@@ -37,8 +42,10 @@ const port = 29_511;
 const restartsMax = 20;
 /** Time for the last pass, the scores, and a few seconds to exit. */
 const graceSeconds = (limits.lastPassMs + limits.lastScoresMs) / 1000 + 5;
-/** A long join timeout, because pods may have to wait for machines. */
-const podsJoinMs = 600_000;
+/** The longest delay before the Job controller replaces a pod. The delay doubles with each failure, ignored or not. */
+export const backoffMaxMs = 600_000;
+/** A pod waits for the back-off of the others, and then for their machines. */
+const podsJoinMs = backoffMaxMs + 1_200_000;
 /** Exit codes for which a retry does not help. 1 is not among them: it is also the code of a killed host process. */
 const finalCodes = [2, 3, 5, 6, 7, 124];
 /**
@@ -53,6 +60,7 @@ const nodeGroup = 1000;
 const secretMount = '/etc/perpetuum';
 
 const rankField = "metadata.annotations['batch.kubernetes.io/job-completion-index']";
+const jobUidField = "metadata.labels['batch.kubernetes.io/controller-uid']";
 
 function createResources({ threads = 1, memory = hostBytes }: KubernetesOptions): Manifest {
   const bytes = `${Math.ceil(memory / 2 ** 20)}Mi`;
@@ -79,8 +87,9 @@ function createPodSpec(options: KubernetesOptions, master: string): Manifest {
     subdomain: name,
     restartPolicy: 'Never',
     terminationGracePeriodSeconds: graceSeconds,
-    // Lets the user of the image read the secret, and write to the volume.
-    securityContext: { fsGroup: nodeGroup },
+    // Lets the user of the image read the secret, and write to the volume. By default every start of a pod would change
+    // the group and mode of all files in the volume.
+    securityContext: { fsGroup: nodeGroup, fsGroupChangePolicy: 'OnRootMismatch' },
     containers: [
       {
         name: 'train',
@@ -93,6 +102,7 @@ function createPodSpec(options: KubernetesOptions, master: string): Manifest {
           { name: 'WORLD_SIZE', value: `${hosts}` },
           { name: 'MASTER_ADDR', value: master },
           { name: 'MASTER_PORT', value: `${port}` },
+          { name: jobUidVariable, valueFrom: { fieldRef: { fieldPath: jobUidField } } },
         ],
         volumeMounts: [
           { name: 'data', mountPath: '/data' },
@@ -119,7 +129,11 @@ function createJobSpec(options: KubernetesOptions, master: string): Manifest {
     completionMode: 'Indexed',
     completions: hosts,
     parallelism: hosts,
-    backoffLimit: restartsMax,
+    // With a limit per index the back-off is per index, too: a lost host doubles it once, not once for every pod.
+    backoffLimitPerIndex: restartsMax,
+    maxFailedIndexes: 0,
+    backoffLimit: restartsMax * hosts,
+    successPolicy: { rules: [{ succeededIndexes: '0' }] },
     podFailurePolicy: {
       rules: [
         { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] },
@@ -185,19 +199,28 @@ export function createManifests(options: KubernetesOptions): readonly Manifest[]
 
 const isScalar = (value: Json): value is string | number | boolean => typeof value !== 'object';
 
+/** Characters that JSON leaves unescaped, but that YAML forbids or reads as line breaks. */
+const unsafeCharacters = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
+
 /** Strings are always quoted, so that none is parsed as a number. */
+const formatScalar = (value: Json): string =>
+  JSON.stringify(value).replace(
+    unsafeCharacters,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+
 function yamlLines(value: Json): readonly string[] {
-  if (isScalar(value)) return [JSON.stringify(value)];
+  if (isScalar(value)) return [formatScalar(value)];
   if (Array.isArray(value)) {
     const items = value as readonly Json[];
-    if (items.every(isScalar)) return [`[${items.map((item) => JSON.stringify(item)).join(', ')}]`];
+    if (items.every(isScalar)) return [`[${items.map(formatScalar).join(', ')}]`];
     return items.flatMap((item) =>
       yamlLines(item).map((line, i) => `${i === 0 ? '- ' : '  '}${line}`),
     );
   }
   return Object.entries(value).flatMap(([name, child]) => {
     const lines = yamlLines(child);
-    const key = /^[\w-]+$/.test(name) ? name : JSON.stringify(name);
+    const key = /^[\w-]+$/.test(name) ? name : formatScalar(name);
     const isInline = isScalar(child) || (Array.isArray(child) && child.every(isScalar));
     return isInline ? [`${key}: ${lines[0]}`] : [`${key}:`, ...lines.map((line) => `  ${line}`)];
   });

@@ -50,12 +50,6 @@ export type LaunchOptions = HostProgram & {
   readonly spread?: ReportTargets['spread'];
 };
 
-/** The job for a restart: it resumes from the previous attempt's checkpoints, even with --fresh. */
-function createRestartJob(job: TrainJob): TrainJob {
-  const { checkpoint } = job;
-  return checkpoint === undefined ? job : { ...job, checkpoint: { ...checkpoint, fresh: false } };
-}
-
 function createMachine({ plan, job, isCustomProgram, deadlineMs, restartsMax }: LaunchOptions) {
   return new RestartMachine({
     hosts: [...plan.ranks, ...plan.spares].map(({ host }) => host),
@@ -114,7 +108,7 @@ export function launch(options: LaunchOptions): Promise<number> {
     };
     const restart = ({ members, ...event }: Restart) => {
       releaseAttempt();
-      attempt = new Attempt(restrictPlan(plan, members), createRestartJob(job), settings, listener);
+      attempt = new Attempt(restrictPlan(plan, members), job, settings, listener);
       const restarted = restartEvent({ ...event, hosts: members.length });
       notifier.emit(restarted);
       renderer.show(restarted);

@@ -3,10 +3,11 @@
 //
 //   mpirun ── sh ── npx ── perpetuum        the launcher is the nearest ancestor without the rank variable
 import { readSystemFile } from '../../base/resource-limits.ts';
+import { hasOwnProc } from '../../base/running.ts';
 
 export type LauncherProcess = {
   readonly pid: number;
-  /** An identifier that no other process of this machine has, nor will have. */
+  /** An identifier that no other process of this PID namespace has, nor will have. */
   readonly id: string;
   /** True if the launcher has pinned the rank to cores, which shows as different CPU affinities. */
   readonly pinsCores: boolean;
@@ -16,7 +17,8 @@ export type LauncherProcess = {
 /** Reads a file in /proc/PID. */
 export type ProcessFiles = (pid: number, file: 'stat' | 'environ' | 'status') => string | undefined;
 
-const kernelFiles: ProcessFiles = (pid, file) => readSystemFile(`/proc/${pid}/${file}`);
+const kernelFiles: ProcessFiles = (pid, file) =>
+  hasOwnProc() ? readSystemFile(`/proc/${pid}/${file}`) : undefined;
 
 /** Parent and start time from /proc/PID/stat. They follow the name, which may contain spaces and brackets. */
 function parseStat(text: string | undefined): { parent: number; startTime: string } | undefined {

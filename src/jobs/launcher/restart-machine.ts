@@ -118,11 +118,12 @@ export class RestartMachine {
   #next(fault: Fault): readonly RestartOutput[] | string {
     const { restartsMax } = this.#config;
     const { loss } = this.#attempt;
-    if (restartsMax === 0 || loss === undefined) return '';
+    if (loss === undefined) return '';
     // A lost machine's DNS name or ssh key may be gone, too. That counts as a loss, not as a configuration error.
     if (fault.code !== 'ERR_PEER_LOST' && loss.unreachable !== 'refused') return '';
     const member = loss.rank === undefined ? undefined : this.#members[loss.rank];
     if (loss.unreachable === undefined || !this.#tryDropHost(member)) {
+      if (restartsMax === 0) return '';
       const before = this.#lastFault;
       if (loss.unreachable === 'refused') return before === undefined ? '' : '\nno host is left';
       const location: FaultLocation = { member, clock: loss.clock };

@@ -34,6 +34,8 @@ export type OnDiskRows = Range & {
   readonly at: number;
   /** The concatenated SHA-256 hashes of the blocks; absent if one hash covers the whole file. */
   readonly hashes?: Uint8Array;
+  /** That hash, in hex. */
+  readonly fileHash?: string;
 };
 
 /** An array of the model: its shape, and the address of its values in the host's memory. */

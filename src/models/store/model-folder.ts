@@ -14,6 +14,7 @@ import {
   type AtomicFile,
 } from '../../base/files/atomic-file.ts';
 import { readLockRunId, acquireLock, type LockHolder } from '../../base/files/lock.ts';
+import { isTempName } from '../../base/files/temp-name.ts';
 import { isForeignCard, type ModelCard } from './card.ts';
 import type { HostGroup } from './host-group.ts';
 
@@ -56,14 +57,24 @@ export const pendingWeightsName = (modelHash: string) =>
 
 /** Files that a killed run has left behind. */
 export const isLeftover = (name: string) =>
-  /^weights-[0-9a-f]{16}\.safetensors$|\.new-\d+-\d+$/.test(name);
+  /^weights-[0-9a-f]{16}\.safetensors$/.test(name) || isTempName(name);
 
 /** True for this library's own files: leftovers and locks. The checkpoint lock may be in the same folder. */
 const isOurs = (name: string) => isLeftover(name) || name.replace(/^\./, '').startsWith(lockName);
 
+type Reservation = {
+  /** How long to wait for another run's lock. */
+  readonly waitMs?: number;
+  /** True for entries of the folder that are other outputs of the same command. */
+  readonly isOwn?: ((name: string) => boolean) | undefined;
+};
+
+/** The folders that this process has reserved. */
+const reservations = new Map<string, Reservation>();
+
 /** @throws ERR_CONFIG unless the folder is empty or has a saved model; changes nothing */
-async function checkUsable(directory: string): Promise<void> {
-  const names = (await readdir(directory)).filter((name) => !isOurs(name));
+async function checkUsable(directory: string, isOwn: Reservation['isOwn']): Promise<void> {
+  const names = (await readdir(directory)).filter((name) => !isOurs(name) && !isOwn?.(name));
   const rule = `--out ${directory} must be a new directory or one with a saved model`;
   if (names.includes(cardName)) {
     const text = await readFile(join(directory, cardName), 'utf8');
@@ -103,13 +114,16 @@ export async function canSeeLock({ rank, comm }: HostGroup, path: string): Promi
 }
 
 /** Makes the folder if it does not exist. @throws ERR_CONFIG, ERR_LIMIT when no model can be saved */
-export async function prepareFolder(path: string): Promise<ModelFolder> {
+export async function prepareFolder(
+  path: string,
+  { isOwn }: Reservation = reservations.get(resolve(path)) ?? {},
+): Promise<ModelFolder> {
   // Also removes the trailing slash that shell completion adds.
   const directory = resolve(path);
   let first: string | undefined;
   try {
     first = await makeFolder(directory);
-    await checkUsable(directory);
+    await checkUsable(directory, isOwn);
   } catch (cause) {
     removeCreatedFolders(directory, first);
     throw toWriteError(`--out ${path}`, cause);
@@ -123,10 +137,14 @@ function folderBusyError(path: string, { pid, machine }: Partial<LockHolder>): S
   return new SystemError('ERR_CONFIG', `--out ${path}: ${who} saves its model there\n${next}`);
 }
 
-/** Opens the folder and locks it until `release` is called. `waitMs`: how long to wait for another run's lock. */
-export async function reserveFolder(path: string, waitMs = 0): Promise<ModelFolder> {
+/** Opens the folder and locks it until `release` is called. */
+export async function reserveFolder(
+  path: string,
+  reservation: Reservation = {},
+): Promise<ModelFolder> {
+  const { waitMs = 0 } = reservation;
   if (isAddress(path)) return (await import('./remote-model.ts')).reserveAddress(path);
-  const folder = await prepareFolder(path);
+  const folder = await prepareFolder(path, reservation);
   try {
     const lock = await acquireLock(join(folder.directory, lockName));
     if (!('release' in lock)) {
@@ -134,12 +152,14 @@ export async function reserveFolder(path: string, waitMs = 0): Promise<ModelFold
       const pauseMs = limits.lockHeartbeatMs / 4;
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
       // The other run may have removed the folder.
-      return await reserveFolder(path, waitMs - pauseMs);
+      return await reserveFolder(path, { ...reservation, waitMs: waitMs - pauseMs });
     }
     const cancelCleanup = onEarlyExit(folder.release);
+    reservations.set(folder.directory, reservation);
     return {
       ...folder,
       release() {
+        reservations.delete(folder.directory);
         lock.release();
         folder.release();
         cancelCleanup();
@@ -158,7 +178,7 @@ export async function reserveFolder(path: string, waitMs = 0): Promise<ModelFold
 export async function withReservedFolder<T>(path: string, save: () => Promise<T>): Promise<T> {
   // Buckets have no locks.
   if (isAddress(path)) return save();
-  const { release } = await reserveFolder(path, limits.saveWaitMs);
+  const { release } = await reserveFolder(path, { waitMs: limits.saveWaitMs });
   try {
     return await save();
   } finally {

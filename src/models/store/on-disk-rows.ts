@@ -1,10 +1,19 @@
 // Reads the tensors of a saved model from its files, either whole or a few rows at a time on demand. Reading on demand
 // lets a 100 MB process serve a 10 GB model. Each block of rows has a hash, which is checked before any row of the
-// block is used.
+// block is used. If a file is written to while it is open, its content is checked again.
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
-import { openFirst, readAt, readFileHeader, type OpenFile } from './safetensors.ts';
+import {
+  detectChange,
+  hashFile,
+  openFirst,
+  readAt,
+  readFileHeader,
+  type FileStamp,
+  type OpenFile,
+} from './safetensors.ts';
 import { corruptFileError, tensorSize } from './tensors.ts';
 import type { ModelCard, WeightsPart } from './card.ts';
 import type { Tensor, OnDiskRows } from '../core/model.ts';
@@ -32,19 +41,51 @@ export function getTensorReader(tensor: OnDiskTensor) {
   return reader;
 }
 
+/** For each open file: its stamp when it was last checked, and whether it then had the saved content. */
+const checks = new WeakMap<OpenFile, FileStamp & { readonly isIntact: boolean }>();
+
+function hasHash(file: OpenFile, hash: string): boolean {
+  const hashing = hashFile(file);
+  for (let step = hashing.next(); ; step = hashing.next())
+    if (step.done) return step.value === hash;
+}
+
+/**
+ * Call it after a read. Returns the file's stamp, which is a new object whenever the file has changed. A file with one
+ * hash is then hashed again. @throws ERR_CHECKPOINT if that hash differs
+ */
+function checkFile({ file, fileHash }: OnDiskRows): FileStamp {
+  const changed = detectChange(file, checks.get(file) ?? file);
+  if (changed) checks.set(file, { ...changed, isIntact: !fileHash || hasHash(file, fileHash) });
+  const check = checks.get(file);
+  if (check?.isIntact !== false) return check ?? file;
+  const rule = `${file.path} was overwritten after the model was loaded`;
+  const remedy = 'load it again; to replace a model in use, save it there or rename its folder';
+  throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
+}
+
 function createTensorReader({ name, files, ...tensor }: OnDiskTensor) {
   const { rows, rowBytes } = tensorSize(tensor);
   const step = rowsPerBlock(rowBytes);
-  const verified = new Uint8Array(Math.ceil(rows / step));
+  /** By block: the stamp of its file when the block was verified. */
+  const verified = Array.from<FileStamp | undefined>({ length: Math.ceil(rows / step) });
   let [cachedBlock, last] = [-1, -1];
   let block: Uint8Array<ArrayBuffer> | undefined;
   const findFile = (row: number) => files.find(({ last: end }) => row < end)!;
   const read = (row: number, count: number, into?: Uint8Array<ArrayBuffer>) => {
-    const { file, at, first } = findFile(row);
+    const source = findFile(row);
+    const { file, at, first } = source;
     const bytes = readAt(file, at + (row - first) * rowBytes, count * rowBytes, into);
+    const stamp = checkFile(source);
     if (bytes.length < count * rowBytes)
       throw corruptFileError(file.path, `tensor "${name}" is cut off`);
-    return bytes;
+    return { bytes, stamp };
+  };
+  /** Reads rows of a verified block, but not the whole block. Undefined if it is not verified, or has changed since. */
+  const readDirectly = (number: number, row: number, count: number) => {
+    if (verified[number] === undefined || number === cachedBlock) return undefined;
+    const { bytes, stamp } = read(row, count);
+    return stamp === verified[number] ? bytes : undefined;
   };
   /** Reads a block, and verifies its hash on the first read. */
   const readBlock = (number: number) => {
@@ -52,17 +93,17 @@ function createTensorReader({ name, files, ...tensor }: OnDiskTensor) {
     if (number === cachedBlock) return block;
     cachedBlock = -1;
     const from = number * step;
-    const bytes = read(from, Math.min(step, rows - from), block);
+    const { bytes, stamp } = read(from, Math.min(step, rows - from), block);
     const { file, first, hashes } = findFile(from);
     const at = (number - first / step) * hashBytes;
     const hashMatches = () => sha256Digest(bytes).equals(hashes!.subarray(at, at + hashBytes));
-    if (verified[number] === 0 && hashes && !hashMatches()) {
+    if (verified[number] !== stamp && hashes && !hashMatches()) {
       throw corruptFileError(
         file.path,
         `rows of "${name}" from ${from} on are not those that were saved`,
       );
     }
-    verified[number] = 1;
+    verified[number] = stamp;
     cachedBlock = number;
     return block;
   };
@@ -74,11 +115,9 @@ function createTensorReader({ name, files, ...tensor }: OnDiskTensor) {
         const number = Math.floor(row / step);
         const to = Math.min(end, (number + 1) * step);
         const from = (row - number * step) * rowBytes;
-        // Once a block is verified, only the requested rows are read from it.
-        const canReadDirectly = verified[number] === 1 && number !== cachedBlock;
-        const bytes = canReadDirectly
-          ? read(row, to - row)
-          : readBlock(number).subarray(from, from + (to - row) * rowBytes);
+        const bytes =
+          readDirectly(number, row, to - row) ??
+          readBlock(number).subarray(from, from + (to - row) * rowBytes);
         out.set(bytes, (row - first) * rowBytes);
         row = to;
       }
@@ -89,9 +128,9 @@ function createTensorReader({ name, files, ...tensor }: OnDiskTensor) {
       const number = Math.floor(row / step);
       const follows = row === last + 1;
       last = row;
-      if (verified[number] === 1 && number !== cachedBlock && !follows) return read(row, 1);
+      const direct = follows ? undefined : readDirectly(number, row, 1);
       const from = (row - number * step) * rowBytes;
-      return readBlock(number).slice(from, from + rowBytes);
+      return direct ?? readBlock(number).slice(from, from + rowBytes);
     },
   };
 }
@@ -170,7 +209,13 @@ export function openTensors(
   const file = openFirst(paths);
   const tensors = readFileHeader(file).tensors.map(({ name, type, shape, from }) => {
     const { rows } = tensorSize({ type, shape });
-    return { name, type, shape, at: 0, files: [{ file, at: from, first: 0, last: rows }] };
+    return {
+      name,
+      type,
+      shape,
+      at: 0,
+      files: [{ file, at: from, first: 0, last: rows, fileHash: modelHash }],
+    };
   });
   return { files: [file], tensors };
 }

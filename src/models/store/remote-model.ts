@@ -8,15 +8,48 @@ import {
   requirePlainAddress,
   fetchFile,
   fetchText,
+  fetchVersion,
   removeFile,
   sendFile,
   withTempFolder,
 } from '../../data/remote/folder.ts';
+import { isUnreachable } from '../../data/remote/failure.ts';
+import { awaitAllSettled } from '../../base/lists.ts';
 import { openAtomicFile } from '../../base/files/atomic-file.ts';
 import { isForeignCard, parseCard } from './card.ts';
 import { pendingWeightsName, cardName, lockName, weightsName } from './model-folder.ts';
 import type { ModelFolder, ModelDestination, WeightsDestination } from './model-folder.ts';
+import { loadLatest } from './reload.ts';
 import type { HostGroup } from './host-group.ts';
+
+/** The card of the model at `address`. @throws ERR_DATA, ERR_CHECKPOINT */
+async function fetchCard(address: string, folder: string) {
+  const text = await readFile(await fetchFile(address, cardName, folder), 'utf8');
+  return parseCard(`${address}/${cardName}`, text);
+}
+
+export const readRemoteCard = (address: string) =>
+  withTempFolder((folder) => fetchCard(address, folder));
+
+/**
+ * `isRaced`: a save has interrupted an earlier attempt. All files are then requested at once and whole: a response that
+ * has begun keeps its version of the file, as an open file does.
+ */
+async function fetchModel(address: string, folder: string, isRaced: boolean): Promise<void> {
+  const { parts, modelHash } = (await fetchCard(address, folder)).card;
+  const download = (name: string) => fetchFile(address, name, folder, !isRaced);
+  if (parts !== undefined) {
+    if (isRaced) await awaitAllSettled(parts.map(({ file }) => download(file)));
+    else for (const { file } of parts) await download(file);
+    return;
+  }
+  // Try the temporary name (with the hash) first: new weights keep it until they replace the old weights.
+  await download(pendingWeightsName(modelHash)).catch(async (thrown: unknown) => {
+    if (isUnreachable(thrown)) throw thrown;
+    await rm(join(folder, pendingWeightsName(modelHash)), { force: true });
+    await download(weightsName);
+  });
+}
 
 /** Downloads the model at `address` to a temporary folder, and calls `read` on it. @throws ERR_CHECKPOINT */
 export async function withRemoteModel<T>(
@@ -24,24 +57,27 @@ export async function withRemoteModel<T>(
   read: (folder: string) => Promise<T>,
 ): Promise<T> {
   requirePlainAddress(address, 'a model');
-  return withTempFolder(async (folder) => {
-    try {
-      const text = await readFile(await fetchFile(address, cardName, folder), 'utf8');
-      const { card } = parseCard(`${address}/${cardName}`, text);
-      for (const { file } of card.parts ?? []) await fetchFile(address, file, folder);
-      // Try the temporary name (with the hash) first: new weights keep it until they replace the old weights.
-      await (card.parts ??
-        fetchFile(address, pendingWeightsName(card.modelHash), folder).catch(async () => {
-          await rm(join(folder, pendingWeightsName(card.modelHash)), { force: true });
-          await fetchFile(address, weightsName, folder);
-        }));
-      return await read(folder);
-    } catch (thrown) {
-      const { code, message } = toFault(thrown);
-      const text = message.replaceAll(folder, address);
-      throw new SystemError(code === 'ERR_DATA' ? 'ERR_CHECKPOINT' : code, text, { cause: thrown });
-    }
-  });
+  let tempFolder: string | undefined;
+  const load = (attempt: number) =>
+    withTempFolder(async (folder) => {
+      tempFolder = folder;
+      await fetchModel(address, folder, attempt > 0);
+      return read(folder);
+    });
+  try {
+    return await loadLatest({
+      load,
+      readVersion: () => fetchVersion(address, cardName),
+      isFinal: (thrown) =>
+        isUnreachable(thrown) || !['ERR_DATA', 'ERR_CHECKPOINT'].includes(toFault(thrown).code),
+      // Modification times have whole seconds, in which a model may be replaced and restored.
+      blindRetries: 2,
+    });
+  } catch (thrown) {
+    const { code, message } = toFault(thrown);
+    const text = message.replaceAll(tempFolder ?? address, address);
+    throw new SystemError(code === 'ERR_DATA' ? 'ERR_CHECKPOINT' : code, text, { cause: thrown });
+  }
 }
 
 /** Checks before the training that the bucket accepts files. @throws ERR_CONFIG */
@@ -66,9 +102,9 @@ export async function reserveAddress(address: string): Promise<ModelFolder> {
   return { directory: address, release: () => undefined };
 }
 
-/** The files that the card at `address` names; none if there is no readable card of this library. */
+/** The files that the card at `address` names; none if it has no card of this library. @throws ERR_DATA */
 async function listCardFiles(address: string): Promise<readonly string[]> {
-  const text = await fetchText(address, cardName).catch(() => undefined);
+  const text = await fetchText(address, cardName);
   try {
     const { parts, modelHash } = parseCard(address, text ?? '').card;
     return parts?.map(({ file }) => file) ?? [pendingWeightsName(modelHash)];
@@ -120,7 +156,7 @@ export async function withBucket<T>(
     const destination: ModelDestination = {
       ...bucketDestination(address, { path: weights, description: `--out ${address}` }, sent),
       async complete(text, { modelHash, parts }) {
-        const before = await listCardFiles(address);
+        const before = await listCardFiles(address).catch(() => []);
         await writeFile(card, text);
         await sendFile(address, cardName, card);
         // The new model is complete. If the upload under the final name fails, the weights keep their temporary name.
@@ -136,7 +172,10 @@ export async function withBucket<T>(
     try {
       return await save(destination);
     } catch (thrown) {
-      await removeAllBut(await listCardFiles(address), sent);
+      // A host that has lost a peer does not know whether rank 0 is about to name its files in the card.
+      const mayBeNamed = rank > 0 && toFault(thrown).code === 'ERR_PEER_LOST';
+      const named = mayBeNamed ? sent : await listCardFiles(address).catch(() => sent);
+      await removeAllBut(named, sent);
       throw thrown;
     }
   });

@@ -4,7 +4,7 @@
 //
 // Written in the order given, keys sorted inside an entry, so equal tensors make equal bytes.
 import { createHash } from 'node:crypto';
-import { closeSync, openSync, statSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
 import {
   corruptFileError,
@@ -78,8 +78,25 @@ export async function writeSafetensors(
   return hash.digest('hex');
 }
 
-/** A file that is open for all threads of the process. */
-export type OpenFile = { readonly path: string; readonly fd: number; readonly size: number };
+/** The metadata of a file that a write changes. */
+export type FileStamp = {
+  readonly size: number;
+  readonly mtimeMs: number;
+  readonly ctimeMs: number;
+};
+
+/** A file that is open for all threads of the process, with its stamp at that time. */
+export type OpenFile = FileStamp & { readonly path: string; readonly fd: number };
+
+/** The file's present stamp, if it may have been written since `known`; otherwise undefined. */
+export function detectChange({ fd }: OpenFile, known: FileStamp): FileStamp | undefined {
+  const { size, mtimeMs, ctimeMs, nlink } = fstatSync(fd);
+  // `cp -p` sets the modification time, but cannot set ctime. Removing or replacing the file changes only ctime.
+  const isSame = size === known.size && mtimeMs === known.mtimeMs;
+  return isSame && (ctimeMs === known.ctimeMs || nlink === 0)
+    ? undefined
+    : { size, mtimeMs, ctimeMs };
+}
 
 function unreadableError(path: string, cause: unknown): SystemError {
   if (cause instanceof SystemError) return cause;
@@ -96,9 +113,10 @@ export function openFirst(paths: readonly string[]): OpenFile {
   for (const path of paths) {
     try {
       // Opening a pipe without a writer would block.
-      const stats = statSync(path);
-      if (!stats.isFile()) throw corruptFileError(path, 'not a regular file');
-      const file = { path, fd: openSync(path, 'r'), size: stats.size };
+      if (!statSync(path).isFile()) throw corruptFileError(path, 'not a regular file');
+      const fd = openSync(path, 'r');
+      const { size, mtimeMs, ctimeMs } = fstatSync(fd);
+      const file = { path, fd, size, mtimeMs, ctimeMs };
       finalizer.register(file, file.fd, file);
       return file;
     } catch (cause) {

@@ -5,7 +5,7 @@
 //   1  weights-HASH.safetensors is written       the card still names the old weights
 //   2  model.json is replaced                    it names HASH: the new model is complete
 //   3  weights-HASH.safetensors becomes weights.safetensors
-import { readdir, readFile, rm } from 'node:fs/promises';
+import { readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -33,6 +33,7 @@ import {
   type ModelDestination,
 } from './model-folder.ts';
 import { withHostGroup, writeWeights, type CardFields } from './weights.ts';
+import { loadLatest } from './reload.ts';
 import type { HostGroup } from './host-group.ts';
 
 /** Removes files of interrupted saves, and weights that the card does not name. */
@@ -121,16 +122,35 @@ type ReadOptions = {
   readonly arena: Arena;
   /** True if a tensor stays on disk and its rows are read on demand. `all`: all tensors of the model. */
   readonly staysOnDisk: (tensor: Tensor, all: readonly Tensor[]) => boolean;
+  /** Tensors that stay on disk are read from a private copy of the file. */
+  readonly needsCopy: boolean;
 };
+
+/** Parts need no copy: they are named by their content, so another model does not overwrite them. */
+async function openWeights(
+  directory: string,
+  { card }: Card,
+  { staysOnDisk, needsCopy }: ReadOptions,
+) {
+  const opened = openTensors(directory, card);
+  const { files, tensors } = opened;
+  const staysOpen = tensors.some((tensor) => staysOnDisk(tensor, tensors));
+  if (!needsCopy || !staysOpen || card.parts !== undefined) return opened;
+  const { withPrivateCopy } = await import('./private-copy.ts');
+  const copy = await withPrivateCopy(files[0]!.path, (folder) => openTensors(folder, card));
+  if (copy !== undefined) files.forEach(closeFile);
+  return copy ?? opened;
+}
 
 async function readWeights(
   directory: string,
   parsed: Card,
-  { arena, staysOnDisk }: ReadOptions,
+  options: ReadOptions,
 ): Promise<LoadedModel> {
+  const { arena, staysOnDisk } = options;
   const { model, modelHash, parts } = parsed.card;
   const facts = readCardMetadata(parsed.card);
-  const { files, tensors } = openTensors(directory, parsed.card);
+  const { files, tensors } = await openWeights(directory, parsed, options);
   const stillOpen = new Set<OpenFile>();
   try {
     const loaded: Tensor[] = [];
@@ -170,8 +190,19 @@ const hasProgram: OnDiskSelector = ({ card }) => 'program' in card.facts;
 const areLarge = (tensors: readonly Tensor[]) =>
   tensors.reduce((sum, tensor) => sum + tensorBytes(tensor), 0) > limits.residentBytes;
 
+/** The card of the saved model in a folder, or at an address. @throws ERR_CHECKPOINT, ERR_DATA */
+export const readCardAt = async (path: string): Promise<Card> =>
+  isAddress(path) ? (await import('./remote-model.ts')).readRemoteCard(path) : readCard(path);
+
+/** Every save makes a new card file. */
+async function readCardVersion(directory: string): Promise<string> {
+  const stats = await stat(join(directory, cardName)).catch(() => undefined);
+  return `${stats?.ino} ${stats?.ctimeMs}`;
+}
+
 /**
- * Loads the tensors of the saved model in a folder, or at an address, into the arena.
+ * Loads the tensors of the saved model in a folder, or at an address, into the arena. `isLongLived`: a service keeps the
+ * model, while new files may be copied over the old ones.
  * @throws ERR_CHECKPOINT when the directory holds no readable model of this version, or weights
  *   that are not the ones its card was written for.
  */
@@ -179,29 +210,35 @@ export async function loadModel(
   directory: string,
   arena: Arena,
   selectOnDisk = hasProgram,
+  isLongLived = false,
 ): Promise<LoadedModel> {
-  if (isAddress(directory)) {
-    const { withRemoteModel } = await import('./remote-model.ts');
-    return withRemoteModel(directory, (folder) => loadModel(folder, arena, selectOnDisk));
-  }
-  const mark = arena.mark();
-  const parsed = await readCard(directory);
-  const onDisk = await selectOnDisk(parsed);
-  const staysOnDisk = (tensor: Tensor, all: readonly Tensor[]) => {
-    if (tensor.type === 'U8') return false;
-    if (typeof onDisk === 'boolean') return onDisk && areLarge([tensor]);
-    // The tensors listed in `onDisk` either all stay on disk, or are all loaded. Their total size decides.
-    const isNamed = ({ name }: Tensor) => onDisk.includes(name);
-    return isNamed(tensor) && areLarge(all.filter(isNamed));
+  const load = async (folder: string) => {
+    const parsed = await readCard(folder);
+    const onDisk = await selectOnDisk(parsed);
+    const staysOnDisk = (tensor: Tensor, all: readonly Tensor[]) => {
+      if (tensor.type === 'U8') return false;
+      if (typeof onDisk === 'boolean') return onDisk && areLarge([tensor]);
+      // The tensors listed in `onDisk` either all stay on disk, or are all loaded. Their total size decides.
+      const isNamed = ({ name }: Tensor) => onDisk.includes(name);
+      return isNamed(tensor) && areLarge(all.filter(isNamed));
+    };
+    // A downloaded model is a private copy already.
+    const needsCopy = isLongLived && folder === directory;
+    const mark = arena.mark();
+    return readWeights(folder, parsed, { arena, staysOnDisk, needsCopy }).catch(
+      (thrown: unknown) => {
+        arena.release(mark);
+        throw thrown;
+      },
+    );
   };
-  const options = { arena, staysOnDisk };
-  try {
-    return await readWeights(directory, parsed, options);
-  } catch (error) {
-    // If another run has replaced the model after the card was read, the new model is loaded.
-    const now = await readCard(directory);
-    if (now.card.modelHash === parsed.card.modelHash) throw error;
-    arena.release(mark);
-    return readWeights(directory, now, options);
+  if (isAddress(directory)) {
+    return (await import('./remote-model.ts')).withRemoteModel(directory, load);
   }
+  return loadLatest({
+    load: () => load(directory),
+    readVersion: () => readCardVersion(directory),
+    isFinal: () => false,
+    blindRetries: 0,
+  });
 }

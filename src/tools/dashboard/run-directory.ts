@@ -3,71 +3,33 @@
 //   run.json          the job's settings and data (run-card.ts)
 //   events.jsonl      the log (log-line.ts). If another launcher started the run, each host writes
 //                     its own log: events-R.jsonl for rank R
+//   events.attempt-N.jsonl   the logs of earlier attempts of the same run (log-folder.ts)
 //   events.out.tfevents…   the same numbers for TensorBoard (tfevents.ts)
 //   run.lock          exists while the run lasts
 //
 // A run does not depend on its log: if writing fails, the run goes on without it. A run that fails before it has
 // trained leaves no log, so that the next attempt can use the same name.
 import { createWriteStream } from 'node:fs';
-import { readdir, rm, rmdir } from 'node:fs/promises';
+import { rm, rmdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { finished } from 'node:stream/promises';
-import { SystemError } from '../../base/errors.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { requireLocalPath } from '../../base/files/address.ts';
 import { toWriteError } from '../../base/files/failure.ts';
-import { makeFolder, writeFileAtomic } from '../../base/files/atomic-file.ts';
-import { acquireLock, type Lock } from '../../base/files/lock.ts';
+import { writeFileAtomic } from '../../base/files/atomic-file.ts';
 import { fingerprintFiles } from '../../data/data-files.ts';
 import { listJobPaths } from '../../jobs/job-files.ts';
+import { claimLogFolder, eventsName, type LogClaim } from './log-folder.ts';
 import type { LogLine } from './log-line.ts';
-import { cardName, createRunCard, lockName, type RunCard, type RunInfo } from './run-card.ts';
+import { cardName, createRunCard, type RunCard } from './run-card.ts';
 import type { LineListener } from './run-lines.ts';
 import { EventRecords, tensorBoardName } from './tfevents.ts';
 import { LogDownsampler } from './log-downsampler.ts';
 
-const eventsName = (rank: number) => (rank === 0 ? 'events.jsonl' : `events-${rank}.jsonl`);
-
-/** True for files that other hosts of the same run may have written already. */
-const isRunFile = (name: string) =>
-  /^run\.(json|lock)|^events(-\d+)?\.jsonl$|^events\.out\.tfevents/.test(name);
-
-type RunLogOptions = {
-  /** Path of the run's folder, as the user gave it. */
-  readonly directory: string;
-  readonly facts: RunInfo;
-  /** Rank of this host, if each writes its own log. */
-  readonly rank: number;
+type RunLogOptions = LogClaim & {
   /** Reports problems during the run. */
   warn(text: string): void;
 };
-
-function refuse(directory: string, names: readonly string[]): SystemError {
-  const [first = ''] = names;
-  const what = names.some(isRunFile) ? 'the log of another run' : `other files (${first})`;
-  const next = `name a new folder, for example --log ${directory.replace(/[\\/]+$/, '')}-2`;
-  return new SystemError('ERR_CONFIG', `--log ${directory} must be empty, it has ${what}\n${next}`);
-}
-
-async function claimFolder(
-  { directory, rank }: RunLogOptions,
-  folder: string,
-): Promise<Lock | undefined> {
-  const what = `--log ${directory}`;
-  try {
-    await makeFolder(folder);
-    const names = await readdir(folder);
-    const localFiles = [cardName, eventsName(rank)];
-    const foreign = names.filter((name) => localFiles.includes(name) || !isRunFile(name));
-    if (foreign.length > 0) throw refuse(directory, foreign);
-    if (rank > 0) return undefined;
-    const lock = await acquireLock(join(folder, lockName));
-    if ('release' in lock) return lock;
-    throw refuse(directory, [lockName]);
-  } catch (cause) {
-    throw toWriteError(what, cause);
-  }
-}
 
 /** Paths of all files that determine the result. */
 function listInputFiles({ job }: RunCard): readonly string[] {
@@ -120,7 +82,9 @@ export async function openRunLog(options: RunLogOptions): Promise<LineListener> 
   requireLocalPath(directory, `--log ${directory}`, remedy);
   const folder = resolve(directory);
   const what = `--log ${directory}`;
-  const lock = await claimFolder(options, folder);
+  const { lock, isRepeated } = await claimLogFolder(options).catch((cause: unknown) => {
+    throw toWriteError(what, cause);
+  });
   const onFailure = (cause: unknown) =>
     warn(`${toWriteError(what, cause).message.split('\n')[0]}; the run goes on`);
   const card = await writeCard(folder, what, options);
@@ -143,9 +107,9 @@ export async function openRunLog(options: RunLogOptions): Promise<LineListener> 
       if (failed) card.abort.abort();
       await files.end();
       await card.written.catch(onFailure);
-      lock?.release();
+      lock.release();
       if (!failed || hasTrained) return;
-      const localFiles = rank === 0 ? [...paths, join(folder, cardName)] : paths;
+      const localFiles = rank === 0 && !isRepeated ? [...paths, join(folder, cardName)] : paths;
       await Promise.all(localFiles.map((path) => rm(path, { force: true })));
       await rmdir(folder).catch(() => undefined);
     },

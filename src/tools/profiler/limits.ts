@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import { makeTempName } from '../../base/files/temp-name.ts';
 import { attempt } from '../../base/attempt.ts';
 import { defaultThreads } from '../../base/threads.ts';
 import { limits } from '../../base/limits.ts';
@@ -30,7 +31,7 @@ function cachePath(threads: number): string {
 
 function writeCache(path: string, cached: CachedLimits): void {
   try {
-    const tempPath = `${path}.${process.pid}`;
+    const tempPath = makeTempName(path);
     writeFileSync(tempPath, JSON.stringify(cached));
     renameSync(tempPath, path);
   } catch {

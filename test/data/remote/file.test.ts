@@ -263,7 +263,7 @@ test('remote file: a refusal names address and status, and what to do', async ()
       );
       assert.is(server.requests.length, 2, 'a refusal is final');
       await server.close();
-      assert.match(await captureFailure(open()), /cannot be read: .*ECONNREFUSED/);
+      assert.match(await captureFailure(open('/a', hasty)), /cannot be read: .*ECONNREFUSED/);
     },
     fault,
   );

@@ -2,7 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { redactAddress, redactSecrets } from '../../../src/base/files/address.ts';
-import { resolveAwsAccount, type Environment } from '../../../src/data/remote/credentials.ts';
+import { resolveAwsAccount } from '../../../src/data/remote/credentials.ts';
+import type { Environment } from '../../../src/data/remote/endpoint.ts';
 import { objectUrl, resolveTarget } from '../../../src/data/remote/target.ts';
 import { computeSignature } from '../../oracle/signature.ts';
 
@@ -21,7 +22,7 @@ aws_session_token=token==
   '/ada/.aws/config': `[default]
 region = eu-west-1
 s3 =
-  endpoint_url = http://nested
+  region = nested
 [profile work]
 region = ap-south-1
 endpoint_url = https://minio.example:9000
@@ -61,7 +62,8 @@ test('credentials: none are found for another way of signing in, or without a ho
 });
 
 test('addresses: an object of S3 is where Amazon, or a server of one’s own, has it', () => {
-  const href = (...given: Parameters<typeof objectUrl>) => objectUrl(...given).href;
+  const href = (bucket: string, key: string, region: string, endpoint?: string) =>
+    objectUrl(bucket, key, { region, endpoint }).href;
   assert.is(
     href('b', "a/c d+é (1)!'*.csv", 'eu-west-1'),
     'https://b.s3.eu-west-1.amazonaws.com/a/c%20d%2B%C3%A9%20%281%29%21%27%2A.csv',

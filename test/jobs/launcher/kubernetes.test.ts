@@ -9,7 +9,14 @@ import {
   formatYaml,
   type Manifest,
 } from '../../../src/jobs/launcher/kubernetes.ts';
-import { built, lastEvent, perpetuum, startScript, withFolder } from '../../helpers/command.ts';
+import {
+  built,
+  freePort,
+  lastEvent,
+  perpetuum,
+  startScript,
+  withFolder,
+} from '../../helpers/command.ts';
 import { exampleData } from '../../helpers/models.ts';
 
 const options = {
@@ -47,9 +54,14 @@ const types: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     completions: 'number',
     parallelism: 'number',
     backoffLimit: 'number',
+    backoffLimitPerIndex: 'number',
+    maxFailedIndexes: 'number',
+    successPolicy: 'SuccessPolicy',
     podFailurePolicy: 'PodPolicy',
     template: 'PodTemplate',
   },
+  SuccessPolicy: { rules: '[SuccessRule]' },
+  SuccessRule: { succeededIndexes: 'text' },
   PodPolicy: { rules: '[PodRule]' },
   PodRule: { action: 'text', onExitCodes: 'Codes', onPodConditions: '[Condition]' },
   Condition: { type: 'text', status: 'text' },
@@ -63,7 +75,7 @@ const types: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     containers: '[Container]',
     volumes: '[Volume]',
   },
-  PodSecurity: { fsGroup: 'number' },
+  PodSecurity: { fsGroup: 'number', fsGroupChangePolicy: 'text' },
   Resources: { requests: 'Texts', limits: 'Texts' },
   Container: {
     name: 'text',
@@ -150,7 +162,7 @@ test('kubernetes: pods have the threads that they ask for, and wait for each oth
   };
   const line = ['train', 'mlr', 'data.csv'];
   const secret = '--secret /etc/perpetuum/secret';
-  assert.is(added(line), `--threads 1 ${secret} --join-timeout 600`);
+  assert.is(added(line), `--threads 1 ${secret} --join-timeout 1800`);
   assert.is(added(line, { joinTimeoutMs: 1500 }), `--threads 1 ${secret} --join-timeout 1.5`);
   assert.is(added(line, { hosts: 1 }), '--threads 1');
   const own = [...line, '--threads=8', '--join-timeout', '20'];
@@ -166,6 +178,49 @@ test('kubernetes: pods that were evicted, or lost another one, use up no restart
     assert.match(rules[1]!, /^ *onExitCodes:\n[^-]*values: \[4, 143\]\n[^]*"FailJob"/);
     assert.match(text, /requests:\n *cpu: "8"\n *memory: "2862Mi"/);
   }
+});
+
+test('kubernetes: characters that YAML forbids or reads as line breaks are escaped', () => {
+  const line = ['train', 'a\u0001\u007f\u0085\u009f\u2028\u2029\ufeff\uffffé'];
+  const text = formatYaml(createManifests({ ...options, line, isPlainJob: true }));
+  assert.ok(
+    text.includes(String.raw`"a\u0001\u007f\u0085\u009f\u2028\u2029\ufeff\uffff` + 'é"'),
+    text,
+  );
+});
+
+test('kubernetes: the Job succeeds with rank 0, backs off per index, and leaves the volume as it is', () => {
+  for (const isPlainJob of [false, true]) {
+    const text = formatYaml(createManifests({ ...options, isPlainJob }));
+    assert.match(text, /successPolicy:\n *rules:\n *- succeededIndexes: "0"\n/);
+    assert.match(text, /backoffLimitPerIndex: 20\n *maxFailedIndexes: 0\n/);
+    assert.match(text, 'fsGroupChangePolicy: "OnRootMismatch"');
+  }
+});
+
+test('kubernetes: a pod that finds no other exits with a code that the Job counts', async () => {
+  const pod = [
+    'RANK=0',
+    'WORLD_SIZE=2',
+    'MASTER_ADDR=127.0.0.1',
+    `MASTER_PORT=${await freePort()}`,
+  ];
+  const line = [
+    'train',
+    'mlr',
+    exampleData('digits.csv.gz'),
+    '--threads',
+    '1',
+    '--join-timeout',
+    '0.2',
+  ];
+  const { code, err } = await startScript(built('cli.js'), line, undefined, [
+    'env',
+    ...pod,
+    'PERPETUUM_JOB_UID=a',
+  ]).ended;
+  assert.is(code, 1, err);
+  assert.match(err, /ERR_TIMEOUT.*rank 1 of 2 hosts did not join/);
 });
 
 test('kubernetes: processes with the environment of the pods train together', () =>

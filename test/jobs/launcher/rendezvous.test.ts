@@ -6,6 +6,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createLockHolder } from '../../../src/base/files/lock.ts';
 import { SystemError } from '../../../src/base/errors.ts';
 import { findLauncher, type ProcessFiles } from '../../../src/jobs/launcher/launcher-process.ts';
 import { createPmiRendezvous } from '../../../src/jobs/launcher/pmi-rendezvous.ts';
@@ -53,7 +54,10 @@ test('meeting here: what a rank 0 has left that is dead counts for nothing', () 
     await zero.announce(4711);
     const folder = join(directory, `perpetuum-${userInfo().uid}`);
     const [file = ''] = readdirSync(folder);
-    writeFileSync(join(folder, file), JSON.stringify({ pid: 2 ** 30, port: 1, secret: '00' }));
+    writeFileSync(
+      join(folder, file),
+      JSON.stringify({ ...createLockHolder(), pid: 2 ** 30, port: 1, secret: '00' }),
+    );
     const one = createFileRendezvous({ launch: 'a', timeoutMs: 150, directory });
     assert.match(await failure(one.find()), /^ERR_PEER_LOST rank 0 of a did not come/);
   }));

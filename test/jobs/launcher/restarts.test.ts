@@ -176,4 +176,12 @@ test('restarts: none after a signal, and none for other faults', () => {
   assert.is(kinds(wrong.lose(3, 1)), 'failure exit');
 });
 
+test('spares: one replaces a host that never began, even if no restart is allowed', () => {
+  const run = open(0, 1);
+  const restart = run.lose(3, 1, away).find((output) => output.kind === 'restart');
+  assert.equal(restart?.members, [0, 2, 3]);
+  run.work(3, 5);
+  assert.match(kinds(run.lose(3, 1)), /failure exit$/);
+});
+
 test.run();

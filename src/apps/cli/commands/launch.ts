@@ -1,4 +1,5 @@
 // perpetuum launch, from its request to its exit code: finds the hosts, makes a plan, and runs the launcher.
+import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
@@ -66,16 +67,22 @@ function resolvePaths(options: Launch): Launch {
 
 async function printManifests(
   { hosts, secret, line }: Omit<Launch, 'hosts'> & { readonly hosts: KubernetesHosts },
-  { job, threads, join }: TrainingRequest,
-  { streams }: Environment,
+  { job, threads, join, view }: TrainingRequest,
+  environment: Environment,
 ): Promise<number> {
-  const { createManifests, formatYaml } = await import('../../../jobs/launcher/kubernetes.ts');
+  const { backoffMaxMs, createManifests, formatYaml } =
+    await import('../../../jobs/launcher/kubernetes.ts');
   const name = isProgramPath(job.model) ? 'perpetuum' : `perpetuum-${job.model}`;
   const sharedSecret = secret === undefined ? generateSecret() : readSecret(secret).secret;
   const { memory } = job;
   const resources = { threads, memory, joinTimeoutMs: join?.joinTimeoutMs };
   const pods = { ...hosts, ...resources, hosts: hosts.size, name, line, secret: sharedSecret };
-  streams.out.write(formatYaml(createManifests(pods)));
+  if (hosts.size > 1 && (join?.joinTimeoutMs ?? Infinity) <= backoffMaxMs) {
+    const risk = `Kubernetes waits up to ${backoffMaxMs / 1000} s before it replaces a pod`;
+    const text = `${risk}: with this --join-timeout the others may give up before`;
+    new Renderer(createScreen(environment, view.noColor), view).show({ kind: 'warning', text });
+  }
+  environment.streams.out.write(formatYaml(createManifests(pods)));
   return 0;
 }
 
@@ -114,6 +121,7 @@ export async function runLaunch(
     job: { ...train.job, threads: threadsPerHost },
     hosts,
     rank: 0,
+    logs: 1,
     command,
     launch: resolvePaths(options),
     renderer,
@@ -123,7 +131,7 @@ export async function runLaunch(
   const { job, watcher } = await attachWatchers(train.watch, run);
   return launch({
     plan,
-    job,
+    job: { ...job, launch: { id: randomUUID(), isKubernetesJob: false } },
     isCustomProgram: isProgramPath(job.model),
     deadlineMs,
     renderer,

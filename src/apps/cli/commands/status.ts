@@ -8,18 +8,36 @@ import type { Environment } from '../environment.ts';
 
 const headers = ['run', 'state', 'model', 'data', 'pass', 'objective', 'since'];
 
-function toCells(record: RunRecord): readonly string[] {
-  const { pid, state, model, data, pass, objective, startedAt, restarts = 0 } = record;
+const formatLongName = ({ pid, run }: RunRecord) => `${pid}-${run.slice(0, 8)}`;
+
+/** A run is named by its process id, and also by its own id if others have the same, as in containers. */
+function formatRunName(record: RunRecord, all: readonly RunRecord[]): string {
+  const isShared = all.some((other) => other !== record && other.pid === record.pid);
+  return isShared ? formatLongName(record) : `${record.pid}`;
+}
+
+function toCells(record: RunRecord, all: readonly RunRecord[]): readonly string[] {
+  const { state, model, data, pass, objective, startedAt, restarts = 0 } = record;
   const now = restarts > 0 ? `${state}, restart ${restarts}` : state;
   const value = objective && `${objective.name} ${formatNumber(objective.value ?? NaN)}`;
   const since = new Date(startedAt).toLocaleString('sv-SE').slice(0, 16);
   const files = data.map(fileName).join(' ');
-  return [`${pid}`, now, fileName(model), files, `${pass ?? ''}`, value ?? '', since];
+  return [
+    formatRunName(record, all),
+    now,
+    fileName(model),
+    files,
+    `${pass ?? ''}`,
+    value ?? '',
+    since,
+  ];
 }
 
 function formatRuns(records: readonly RunRecord[]): string {
   if (records.length === 0) return 'No run of yours lasted a second on this machine.\n';
-  const rows = [headers, ...records.map(toCells)].map((row) => row.map(printable));
+  const rows = [headers, ...records.map((record) => toCells(record, records))].map((row) =>
+    row.map(printable),
+  );
   const lines = alignColumns(rows, new Set(headers.keys())).flatMap((line, row) => {
     const { exitCode, page } = records[row - 1] ?? {};
     return exitCode === null && page ? [line, `  ${printable(page)}`] : [line];
@@ -39,17 +57,17 @@ export async function runStatus(
   return 0;
 }
 
-/** The run with this process id, or the latest run. @throws ERR_CONFIG */
+/** The run with this name or process id, or the latest run. @throws ERR_CONFIG */
 function findRun(records: readonly RunRecord[], requested: string | undefined): RunRecord {
-  const record =
-    requested === undefined ? records[0] : records.find(({ pid }) => `${pid}` === requested);
+  const isNamed = (one: RunRecord) => [`${one.pid}`, formatLongName(one)].includes(requested!);
+  const record = requested === undefined ? records[0] : records.find(isNamed);
   if (record !== undefined) return record;
   const rule =
     requested === undefined ? 'there is no run here' : `there is no run ${requested} here`;
   throw new SystemError('ERR_CONFIG', `${rule}\nperpetuum status lists them by their numbers`);
 }
 
-/** `run`: the run's process id, or undefined for the latest run. */
+/** `run`: the run's name, or undefined for the latest run. */
 export async function runWhy(
   { run, json }: { readonly run: string | undefined; readonly json: boolean },
   { streams }: Environment,

@@ -2,8 +2,9 @@
 // that process has ended. See protocol.ts.
 import { fork, type ChildProcess } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
-import { homedir } from 'node:os';
+import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { attempt } from '../../../base/attempt.ts';
 import { limits } from '../../../base/limits.ts';
 import type { FromHost } from '../channel.ts';
 import { hostFlags } from '../fork-host.ts';
@@ -30,7 +31,7 @@ function startHost(
   { entry, cwd }: Extract<ToAgent, { kind: 'start' }>,
   { send, finish }: HostListener,
 ): ChildProcess {
-  const directory = existsSync(cwd) ? cwd : homedir();
+  const directory = [cwd, attempt(homedir)].find((path) => path && existsSync(path)) ?? tmpdir();
   if (directory !== cwd) {
     const text = `there is no folder ${cwd} here: relative paths begin at ${directory}`;
     send({ kind: 'note', text });

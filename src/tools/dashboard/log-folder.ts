@@ -1,0 +1,115 @@
+// Claims the folder of `--log` for a run. The folder must be empty, or hold an earlier attempt of the same run: the same
+// command, or the same training with --checkpoint. That attempt's events are kept as events.attempt-N.jsonl.
+import { createReadStream } from 'node:fs';
+import { readdir, rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { isDeepStrictEqual } from 'node:util';
+import { SystemError } from '../../base/errors.ts';
+import { makeFolder } from '../../base/files/atomic-file.ts';
+import { acquireLock, type Lock } from '../../base/files/lock.ts';
+import { createOwnFileTest } from '../../jobs/own-files.ts';
+import type { RunStartLine } from './log-line.ts';
+import { cardName, createRunStartLine, lockName, readCard, type RunInfo } from './run-card.ts';
+
+export type LogClaim = {
+  /** Path of the run's folder, as the user gave it. */
+  readonly directory: string;
+  readonly facts: RunInfo;
+  /** Rank of this host, if each writes its own log. */
+  readonly rank: number;
+  /** Number of hosts that write a log. */
+  readonly logs: number;
+};
+
+export const eventsName = (rank: number, attempt?: number): string =>
+  `events${rank === 0 ? '' : `-${rank}`}${attempt ? `.attempt-${attempt}` : ''}.jsonl`;
+
+const eventsPattern = /^events(?:-(\d+))?(?:\.attempt-(\d+))?\.jsonl$/;
+
+const isRunFile = (name: string) =>
+  eventsPattern.test(name) || /^run\.(json|lock)|^events\.out\.tfevents/.test(name);
+
+/** The files of events among `names`, the latest attempt first. */
+function listEvents(names: readonly string[]) {
+  const files = names.flatMap((name) => {
+    const [isEvents, rank = 0, attempt = Infinity] = eventsPattern.exec(name) ?? [];
+    return isEvents ? [{ name, rank: Number(rank), attempt: Number(attempt) }] : [];
+  });
+  return files.sort((a, b) => b.attempt - a.attempt);
+}
+
+/** The first line of a log. Undefined if there is none: its run was killed at once. */
+async function readStartLine(path: string): Promise<Partial<RunStartLine> | undefined> {
+  const input = createReadStream(path);
+  try {
+    for await (const line of createInterface({ input })) return JSON.parse(line) as RunStartLine;
+    return undefined;
+  } catch {
+    return {};
+  } finally {
+    input.destroy();
+  }
+}
+
+function isSameRun(before: Partial<RunStartLine>, facts: RunInfo): boolean {
+  const now = JSON.parse(JSON.stringify(createRunStartLine(facts))) as RunStartLine;
+  const areEqual = (...fields: readonly (keyof RunStartLine)[]) =>
+    fields.every((field) => isDeepStrictEqual(before[field], now[field]));
+  const isSameTraining = areEqual('model', 'data', 'options', 'seed', 'passes', 'tolerance');
+  return isSameTraining && (facts.job.checkpoint !== undefined || areEqual('command'));
+}
+
+function refuse(directory: string, names: readonly string[]): SystemError {
+  const [first = ''] = names;
+  const what = names.some(isRunFile) ? 'the log of another run' : `other files (${first})`;
+  const next = `name a new folder, for example --log ${directory.replace(/[\\/]+$/, '')}-2`;
+  return new SystemError('ERR_CONFIG', `--log ${directory} must be empty, it has ${what}\n${next}`);
+}
+
+/** True if the folder has an earlier attempt of the run. @throws ERR_CONFIG if it has another run, or other files */
+async function checkFolder({ directory, facts, rank }: LogClaim): Promise<boolean> {
+  const names = await readdir(directory);
+  for (const { name } of listEvents(names).filter((file) => file.rank === rank)) {
+    const before = await readStartLine(join(directory, name));
+    if (before === undefined) continue;
+    if (isSameRun(before, facts)) return true;
+    throw refuse(directory, [name]);
+  }
+  const hasCard = await readCard(directory).then(Boolean, () => false);
+  // Rank 0 has begun, and decides for all.
+  if (hasCard && rank > 0) return false;
+  const isOwn = createOwnFileTest(facts.job, directory);
+  const foreign = names.filter((name) =>
+    name === cardName && rank === 0 ? !hasCard : !isRunFile(name) && !isOwn(name),
+  );
+  if (foreign.length > 0) throw refuse(directory, foreign);
+  return false;
+}
+
+/** Renames this host's events of the last attempt. Rank 0 also renames those of ranks that the run no longer has. */
+async function archiveEvents({ directory, rank, logs }: LogClaim): Promise<void> {
+  const files = listEvents(await readdir(directory));
+  for (const { name, rank: writer, attempt } of files) {
+    if (attempt < Infinity || !(writer === rank || (rank === 0 && writer >= logs))) continue;
+    const last = files.find((file) => file.rank === writer && file.attempt < Infinity);
+    const archive = eventsName(writer, (last?.attempt ?? 0) + 1);
+    await rename(join(directory, name), join(directory, archive));
+  }
+}
+
+/** Locks the folder for this host. `isRepeated`: it has an earlier attempt. @throws ERR_CONFIG, or the file system's error */
+export async function claimLogFolder(
+  claim: LogClaim,
+): Promise<{ readonly lock: Lock; readonly isRepeated: boolean }> {
+  const { directory, rank } = claim;
+  await makeFolder(directory);
+  const isRepeated = await checkFolder(claim);
+  const lock = await acquireLock(join(directory, rank === 0 ? lockName : `${lockName}.${rank}`));
+  if (!('release' in lock)) throw refuse(directory, [lockName]);
+  await archiveEvents(claim).catch((cause: unknown) => {
+    lock.release();
+    throw cause;
+  });
+  return { lock, isRepeated };
+}
