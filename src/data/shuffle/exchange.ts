@@ -20,19 +20,27 @@ export type Exchange = SpanHost & {
   readonly rowBytes: number;
 };
 
-/** Maximum moves of a round, so that the event loop runs often. */
+/** Maximum moves of a round for each host, so that the event loop runs often. */
 const roundMovesMax = 4096;
 
-function* listRounds({ permutation, rowBytes }: Exchange): Generator<readonly Move[]> {
-  let [round, bytes]: [Move[], number] = [[], 0];
+/** The moves of each round that read or write rows of this host. */
+function* listRounds(exchange: Exchange): Generator<readonly Move[]> {
+  const { permutation, rowBytes, rowEnds, rank } = exchange;
+  const [first, last] = [rowEnds[rank - 1] ?? 0, rowEnds[rank]!];
+  const isLocal = (row: number, count: number) => row < last && row + count > first;
+  let round: Move[] = [];
+  let [moves, bytes] = [0, 0];
   for (const group of permutation.listGroups()) {
-    round.push(...group);
-    bytes += sumBy(group, ({ count }) => count * rowBytes);
-    if (bytes < limits.shuffleRoundBytes && round.length < roundMovesMax) continue;
+    for (const move of group) {
+      if (isLocal(move.from, move.count) || isLocal(move.to, move.count)) round.push(move);
+      moves += 1;
+      bytes += move.count * rowBytes;
+    }
+    if (bytes < limits.shuffleRoundBytes && moves < roundMovesMax * rowEnds.length) continue;
     yield round;
-    [round, bytes] = [[], 0];
+    [round, moves, bytes] = [[], 0, 0];
   }
-  if (round.length > 0) yield round;
+  if (moves > 0) yield round;
 }
 
 /** The spans that this host sends in a round, by receiver, and those that it receives, by sender. */

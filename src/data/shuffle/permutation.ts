@@ -23,11 +23,14 @@ export type RowPermutation = {
 
 function pairRuns(runs: number, seed: number): Int32Array {
   const prng = createPrng(seed, pairStream);
-  const order = Int32Array.from({ length: runs }, (_, run) => run);
+  const order = new Int32Array(runs);
+  for (let run = 0; run < runs; run++) order[run] = run;
   const partners = order.slice();
   for (let i = runs - 1; i > 0; i--) {
     const j = prng.below(i + 1);
-    [order[i], order[j]] = [order[j]!, order[i]!];
+    const swapped = order[i]!;
+    order[i] = order[j]!;
+    order[j] = swapped;
   }
   for (let i = 1; i < runs; i += 2) {
     partners[order[i]!] = order[i - 1]!;
@@ -44,7 +47,8 @@ export function createRowPermutation(rows: number, seed: number): RowPermutation
     findSource: (row) =>
       row < end ? partners[Math.floor(row / count)]! * count + (row % count) : row,
     *listGroups() {
-      for (const [run, partner] of partners.entries()) {
+      for (let run = 0; run < partners.length; run++) {
+        const partner = partners[run]!;
         const move = { from: run * count, to: partner * count, count };
         if (run === partner) yield [move];
         else if (run < partner) yield [move, { from: move.to, to: move.from, count }];

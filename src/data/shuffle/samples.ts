@@ -13,7 +13,6 @@ import type { SampleBlock, Samples, Target } from '../../engine/dataset/dataset.
 import { allocateExactLabels, readExactLabels } from '../exact-labels.ts';
 import { sumBy } from '../../base/lists.ts';
 import { createBlockFinder, rowBytes } from '../../engine/dataset/rows/file-blocks.ts';
-import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
 import { withLabelsAt, withTarget } from '../../engine/dataset/targets.ts';
 import { moveRows, type RowArray, type Transfer } from './exchange.ts';
 import type { Span } from './spans.ts';
@@ -45,11 +44,24 @@ const viewFlat =
     { place: place + (first - hostFirst) * width, bytes: (last - first) * width },
   ];
 
-/** An array that has a span in each block. */
-function viewBlocks(arena: Arena, data: Samples, locate: (block: SampleBlock) => Span): RowArray {
+/**
+ * An array that has a span in each block. `locate` returns the place of a row's values; it also gets the index after a
+ * block's last row. The view is called for every run of rows, so it does not slice the blocks.
+ */
+function viewBlocks(data: Samples, locate: (block: SampleBlock, row: number) => number): RowArray {
   const findBlocks = createBlockFinder(data);
-  const { storage, stride } = data;
-  return (rows) => sliceSamples(arena, { storage, stride, ...findBlocks(rows) }, rows).map(locate);
+  return (rows) => {
+    const found = findBlocks(rows);
+    const spans: Span[] = [];
+    let start = found.first;
+    for (const block of found.blocks) {
+      const place = locate(block, Math.max(rows.first - start, 0));
+      const bytes = locate(block, Math.min(rows.last - start, block.rows)) - place;
+      if (bytes > 0) spans.push({ place, bytes });
+      start += block.rows;
+    }
+    return spans;
+  };
 }
 
 /** Copies the labels, weights and offsets in shuffled order. */
@@ -75,10 +87,7 @@ async function shuffleRowValues(shuffle: Shuffle): Promise<Samples> {
     const exact = copyExact(withTarget(data, target));
     return { ...target, place: copyFlat(target.place, 4), ...(exact !== undefined && { exact }) };
   };
-  const labels = viewBlocks(arena, data, ({ target, rows }) => ({
-    place: target,
-    bytes: rows * 4,
-  }));
+  const labels = viewBlocks(data, ({ target }, row) => target + row * 4);
   // These serve to split and to name rows, which happens outside of a training.
   const { ids: _, groups: __, times: ___, rowNumbers: ____, ...rest } = data;
   const { weights, offsets, targets } = data;
@@ -95,9 +104,9 @@ async function shuffleRowValues(shuffle: Shuffle): Promise<Samples> {
 }
 
 function swapDenseRows(shuffle: Shuffle): Promise<void> {
-  const { arena, data } = shuffle;
+  const { data } = shuffle;
   const width = data.stride * (data.storage === 'u8' ? 1 : 4);
-  const values = viewBlocks(arena, data, ({ x, rows }) => ({ place: x, bytes: rows * width }));
+  const values = viewBlocks(data, ({ x }, row) => x + row * width);
   return transferRows(shuffle, [{ source: values, destination: values }]);
 }
 
@@ -141,14 +150,9 @@ async function copySparseRows(shuffle: Shuffle, labelled: Samples): Promise<Samp
   const { arena, data } = shuffle;
   const shuffled = allocateEntries(arena, labelled, await shuffleRowLengths(shuffle));
   const transfers = (['index', 'value'] as const).map((array) => {
-    const locate = (block: SampleBlock) => ({
-      place: block[array] + arena.i32[block.rowStart / 4]! * 4,
-      bytes: block.nonzeros * 4,
-    });
-    return {
-      source: viewBlocks(arena, data, locate),
-      destination: viewBlocks(arena, shuffled, locate),
-    };
+    const locate = (block: SampleBlock, row: number) =>
+      block[array] + arena.i32[block.rowStart / 4 + row]! * 4;
+    return { source: viewBlocks(data, locate), destination: viewBlocks(shuffled, locate) };
   });
   await transferRows(shuffle, transfers);
   return shuffled;
