@@ -1,6 +1,7 @@
 // Limits how often a host reports its clocks to the others. Each exchange has a fixed cost in threads and links, so
 // short clocks are batched, up to half the staleness bound. Batching never blocks a worker: as soon as all workers of
 // this host wait, everything is reported.
+import { readPolicy } from '../parameter-server/table.ts';
 import type { ActorContext } from '../runtime/context.ts';
 
 /** Minimum time between two exchanges. More frequent ones cost more than they gain. */
@@ -18,8 +19,8 @@ export function createClockPacer(
   { plan, control, nowMs }: ActorContext,
   strideMs: number = defaultStrideMs,
 ): ClockPacer {
-  const { policy, lockStep, workers, cluster } = plan;
-  const maxBatch = lockStep ? 1 : Math.floor(policy.staleness / 2);
+  const { tables, policy, lockStep, workers, cluster } = plan;
+  const maxBatch = lockStep ? 1 : Math.floor(readPolicy(tables, policy).staleness / 2);
   // With early sending, workers notify at every clock, because links count as idle only while no clock ends.
   const wakeStride = cluster?.sending.early === true ? 1 : maxBatch;
   let [reportedClock, reportedMs] = [0, nowMs()];

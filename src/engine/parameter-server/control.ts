@@ -35,6 +35,9 @@ const [endingCell, lastClockCell, endedCell, stateCell] = [0, 1, 2, 3].map((cell
   controlIndex(controlLine.ending, cell),
 ) as [number, number, number, number];
 
+/** Cell of a worker's `pushed` line that counts its stage barriers. */
+const stageCell = 2;
+
 /** Clears clocks and the stop word. Only between runs. */
 function reset(i32: Int32Array): void {
   const clear = (cell: number) => void Atomics.store(i32, cell, 0);
@@ -44,6 +47,7 @@ function reset(i32: Int32Array): void {
       clear(wordIndex(line, actor));
       clear(wordIndex(line, actor, 1));
     }
+    clear(wordIndex(pushed, actor, stageCell));
   }
   for (let table = 0; table < limits.tablesMax; table++)
     clear(wordIndex(controlLine.tableClocks, table));
@@ -223,6 +227,25 @@ function createClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, cal
   };
 }
 
+/** The barrier between the stages of a clock. It concerns this host's workers only, so the mailbox is not woken. */
+function createStageBarrier(i32: Int32Array, workers: number, { wakeWorkers }: Waits) {
+  const locateCounter = (worker: number) => wordIndex(controlLine.pushed, worker, stageCell);
+  return {
+    /** Announces that `worker` has reached its next barrier. Returns a test for whether all workers have. */
+    reachStageBarrier(worker: number): () => boolean {
+      const count = Atomics.add(i32, locateCounter(worker), 1) + 1;
+      if (workers > 1) wakeWorkers();
+      return () => {
+        for (let other = 0; other < workers; other++) {
+          // A 32-bit difference, since the counters may wrap around.
+          if (((Atomics.load(i32, locateCounter(other)) - count) | 0) < 0) return false;
+        }
+        return true;
+      };
+    },
+  };
+}
+
 /** Clocks of other hosts. Setters wake no thread: call `wake` after the last one. */
 function createRemoteClocks(i32: Int32Array) {
   const { shardClock, tableClocks, awaited } = controlLine;
@@ -301,6 +324,7 @@ export function openControl({ i32 }: Arena, workers: number) {
     ...createEndControl(i32, waits.wake),
     ...createMailboxCalls(i32, waits.callMailbox),
     ...createClocks(i32, workers, waits),
+    ...createStageBarrier(i32, workers, waits),
     ...createRemoteClocks(i32),
     ...createRequestCounters(i32),
     ...createActivities(i32, waits.stopped),

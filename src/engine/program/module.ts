@@ -15,6 +15,7 @@ const functions = [
   'prefetch',
   'barrier',
   'inStep',
+  'stages',
   'clocks',
   'passClocks',
   'pieces',

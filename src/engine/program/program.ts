@@ -234,7 +234,12 @@ export type ScheduleContext<Options, State> = Context<Options> &
 export type Reads = Readonly<Record<string, { readonly at: number; readonly count: number }>>;
 
 /** Work of a data-parallel push: one partition of the data at one clock. */
-export type PartitionWork = { readonly partition: number; readonly clock: number };
+export type PartitionWork = {
+  readonly partition: number;
+  readonly clock: number;
+  /** For programs with `stages`: the stage of the clock, from 0. */
+  readonly stage?: number;
+};
 
 export type Program<Options, Work, State, ScheduleState = unknown, Partial = unknown> = {
   readonly name: string;
@@ -287,6 +292,13 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    * to a buffer in the previous clock. Staleness is then only between hosts. For data-parallel programs.
    */
   inStep?(setup: Setup<Options>): boolean;
+  /**
+   * Number of stages of a clock; default 1. `push` is called once for each stage, with a barrier of the host's workers
+   * in between, so they can cooperate through buffers without any message to other hosts. All stages read the same
+   * copy of the tables, and their deltas are folded after the last. For data-parallel programs with one partition for
+   * each worker.
+   */
+  stages?(clock: number, setup: Setup<Options>): number;
   /** The program that computes predictions from this program's tables. */
   readonly scorer?: AnyProgram;
   /** The program that reads this program's input files. */

@@ -10,6 +10,7 @@
 import type { Range } from '../../base/ranges.ts';
 import { openDeltaLog } from '../parameter-server/delta-log.ts';
 import { foldLog, foldRows, clearReplacedTables } from '../parameter-server/fold.ts';
+import { readPolicy } from '../parameter-server/table.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
 import { accumulate } from '../parameter-server/wire/deltas.ts';
 import { foldSlots } from '../parameter-server/wire/slots.ts';
@@ -31,6 +32,7 @@ import { logAddress, findOwnedRows, findWorkerPartitions } from './plan.ts';
 import { countClocks } from '../program/module.ts';
 import type { PartitionWork } from '../program/program.ts';
 import { createPusher } from './pusher.ts';
+import { createStagedPush } from './stages.ts';
 
 /** Summary of a worker at the end. `lags[k]`: reads that saw the tables k clocks behind. */
 export type WorkerSummary = {
@@ -148,8 +150,7 @@ function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
     canCheckpoint && (control.stateAsked() || nowMs() - startMs >= (plan.keepEveryMs ?? Infinity));
   let isPausing = false;
   // No worker is more than `ahead` + 1 clocks ahead of another.
-  const bounds = plan.tables.map(({ policy }) => policy).concat(plan.policy);
-  const ahead = Math.max(...bounds.map(({ staleness }) => staleness));
+  const ahead = readPolicy(plan.tables, plan.policy).staleness;
   return {
     clocks(clock: number): number {
       const isEndRequested = control.endAsked() !== 0;
@@ -172,6 +173,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
   const { plan, control, thread: worker, nowMs } = actor;
   const pusher = createPusher(actor);
   const length = createRunLength(actor, () => pusher.hasEnded);
+  const pushStages = createStagedPush(actor, pusher);
   const endClock = createFolder(actor);
   const partitions = findWorkerPartitions(plan, worker);
   const { gate } = pusher;
@@ -201,8 +203,11 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
         if (replayLog?.isReplaying) yield { kind: 'ready' };
         else yield* wait(() => gate.isAnswered());
         control.setActivity(worker, 'pushing');
-        pusher.push(work);
-        yield { kind: 'pushed', clock, partition };
+        if (pushStages) yield* pushStages(work);
+        else {
+          pusher.push(work);
+          yield { kind: 'pushed', clock, partition };
+        }
       }
       pusher.updateLedger();
       gate.recordClockTimes(clock, { waitedMs, busyMs: nowMs() - startMs - waitedMs });

@@ -26,8 +26,11 @@ export type Pusher = {
   readonly createdTables: TableDirectory;
   /** Requests the rows that `work` reads. Call `push` once `gate.isAnswered()` is true. */
   prepare(work: unknown, slot: PushSlot): void;
-  /** Runs the program's push on copies of what it reads; its deltas are in the partition's log afterwards. */
-  push(work: unknown): unknown;
+  /**
+   * Runs the program's push on copies of what it reads; its deltas are in the partition's log afterwards. A push of
+   * `count` stages takes one call for each, and all read the copies that the first has taken.
+   */
+  push(work: unknown, stage?: number, count?: number): unknown;
   /** Runs a runtime task on pieces instead of a push. Returns the number of the file request to wait for, if any. */
   pushPieces(work: PieceTask, slot: PushSlot): number | undefined;
   /** In an audited run, counts this worker's finished clock in the ledger table, via the delta log of its last push. */
@@ -101,12 +104,14 @@ export function createPusher(
       const prefetched = program.prefetch?.(ctx, work);
       if (prefetched !== undefined) gate.prefetch(slot.clock + 1, prefetched);
     },
-    push(work) {
+    push(work, stage = 0, count = 1) {
       assert(prepared !== undefined, 'a push was prepared');
       const { log, reads } = prepared;
-      reader.open(ctx.clock, reads, log);
+      if (stage === 0) reader.open(ctx.clock, reads, log);
+      else arrays.nextPush();
       const push = () => requireSync(program.push(ctx, work) as unknown, 'push');
       const partial = bounds.runChecked('pushing', push);
+      if (stage < count - 1) return partial;
       views.close();
       actor.gauge?.pushed(log, plan.tables);
       return partial;
