@@ -5,7 +5,7 @@ export * from './linalg/vector64';
 export * from './linalg/rows';
 export * from './linalg/reduce';
 export * from './linalg/sparse-row';
-export { gemm_pack, gemm } from './linalg/gemm';
+export { gemm_pack, gemm_pack_rows, gemm } from './linalg/gemm';
 export * from './linalg/products';
 export * from './linalg/basis';
 export { symmetric_eigen } from './linalg/eigen';

@@ -201,6 +201,26 @@ export function gemm_pack(transposed: i32, k: i32, n: i32, bBytes: i32, B: usize
   }
 }
 
+/**
+ * Packs `rows` of the k rows of B, which is not transposed. For rows [i, …) pass B + i · bBytes and panels + 32 i.
+ * Two panels are filled at a time, so that each cache line of B is read once.
+ */
+export function gemm_pack_rows(rows: i32, k: i32, n: i32, bBytes: i32, B: usize, panels: usize): void {
+  const panelBytes = <usize>k << 5;
+  let j = 0;
+  for (; j + 16 <= n; j += 16, B += 64, panels += 2 * panelBytes) {
+    let from = B;
+    for (let to = panels, end = panels + (<usize>rows << 5); to < end; to += 32, from += bBytes) {
+      const next = to + panelBytes;
+      v128.store(to, v128.load(from));
+      v128.store(to, v128.load(from, 16), 16);
+      v128.store(next, v128.load(from, 32));
+      v128.store(next, v128.load(from, 48), 16);
+    }
+  }
+  for (; j < n; j += 8, B += 32, panels += panelBytes) gemm_pack(0, rows, min(8, n - j), bBytes, B, panels);
+}
+
 /** Multiplies the strips in `work` (some rows of op(A), from column `first` on) by the panels of op(B), k × n. */
 export function multiplyStrips(
   rows: i32, n: i32, k: i32, first: i32, add: i32, panels: usize, cBytes: usize, C: usize, work: usize,

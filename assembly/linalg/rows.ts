@@ -90,13 +90,3 @@ export function rows_repack(
     to += toStride;
   }
 }
-
-/**
- * Writes wanted − words to `to`, as 32-bit integers. Adding this delta to an integer table yields exactly the bits of
- * `wanted`, whatever type they represent.
- */
-export function words_change(n: i32, wanted: usize, words: usize, to: usize): void {
-  for (const end = to + (<usize>n << 2); to < end; wanted += 4, words += 4, to += 4) {
-    store<i32>(to, load<i32>(wanted) - load<i32>(words));
-  }
-}

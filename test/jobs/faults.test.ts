@@ -53,8 +53,8 @@ const lines = [
   `svr ${digits} --tolerance 1e-7 --partitions 8`,
   `pca ${digits} --components 8 --tolerance 0`,
 ];
-/** On another number of hosts it learns something else: it goes on with as many as before. */
-const settled = [`dnn ${digits} --layers 64 --passes 30`];
+/** On another number of hosts it learns something else: it goes on with as many as before. Smaller networks train on rank 0 alone. */
+const settled = [`dnn ${digits} --layers 1100,1024 --passes 8`];
 
 type ClusterShape = { readonly hosts: number; readonly threads: number };
 

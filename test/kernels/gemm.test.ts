@@ -105,4 +105,20 @@ onEveryBuild('gemm: columns of zeros change nothing', (lab) => {
   allClose(got, want, 1e-5, 'sparse');
 });
 
+onEveryBuild('gemm_pack_rows: shares of the rows give the panels of gemm_pack', (lab) => {
+  const k = 11;
+  for (const n of [1, 8, 15, 16, 17, 24, 43]) {
+    lab.reset();
+    const { cells, rowBytes } = matrix(k, n, { seed: n }).stored(0);
+    const [B, bytes] = [lab.input(cells), panelBytes(k, n)];
+    const [whole, shared] = [lab.output(bytes), lab.output(bytes)];
+    lab.kernels.gemm_pack(0, k, n, rowBytes, B, whole);
+    lab.kernels.gemm_pack_rows(3, k, n, rowBytes, B + 8 * rowBytes, shared + 32 * 8);
+    lab.kernels.gemm_pack_rows(8, k, n, rowBytes, B, shared);
+    const length = 8 * k * Math.ceil(n / 8);
+    same(lab.f32(shared, length), lab.f32(whole, length), `n=${n}`);
+    lab.check(`n=${n}`);
+  }
+});
+
 test.run();

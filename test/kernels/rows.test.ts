@@ -120,20 +120,4 @@ onEveryBuild('f32_rows_add: names the row whose delta is not finite, in its rang
   }
 });
 
-onEveryBuild(
-  'words_change: what makes words of an i32 table into others, whatever they are',
-  (lab) => {
-    for (const n of [0, 1, 5, 33]) {
-      lab.reset();
-      const [wanted, words] = [floats(n, createTestPrng(n)), floats(n, createTestPrng(n + 1))];
-      const to = lab.output(n * 4);
-      lab.kernels.words_change(n, lab.input(wanted), lab.input(words), to);
-      const old = new Int32Array(words.buffer);
-      const sum = lab.i32(to, n).map((change, i) => change + old[i]!);
-      same(new Float32Array(sum.buffer), wanted, `n=${n}`);
-      lab.check(`n=${n}`);
-    }
-  },
-);
-
 test.run();

@@ -1,10 +1,9 @@
-// The work of a group member in each clock of a pass (see program.ts), except the weight updates, which are in step.ts.
+// The work of a group member in each phase of a pass (see program.ts), except the weight updates, which are in step.ts.
 import { splitRange } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { createPushPrng } from '../../base/push-prng.ts';
 import { buildRowIndex, weightsAddress } from '../core/parallel/rows.ts';
-import { findHostPartitions, memberWeightRows } from './worker-group.ts';
-import { publishFactors } from './exchange.ts';
+import { findHostPartitions, memberTableRows } from './worker-group.ts';
 import { splitHoldout } from './holdout.ts';
 import { computeLoss } from './loss.ts';
 import { augmentImages } from './augmentation.ts';
@@ -26,16 +25,18 @@ import {
   cooldownPasses,
   evaluationRange,
   evaluationRows,
+  ownsTables,
   packWeights,
-  passClocks,
+  countPhases,
+  layerAddress,
   loadInputs,
-  deriveStepSeed,
   rowsPerUpdate,
   layerTableName,
   locateWeights,
   type Batch,
   type WorkerContext,
 } from './state.ts';
+import { restartReplica } from './replica.ts';
 import { storeOutputs } from './stop-by.ts';
 import { spilledEvaluationBatches } from './spill.ts';
 
@@ -65,7 +66,7 @@ function shuffleRows(worker: WorkerContext, pass: number): void {
   const training = ctx.arena.i32[worker.training]!;
   for (let shuffledPass = ordered + 1; shuffledPass <= pass; shuffledPass++) {
     const seed =
-      createPushPrng(ctx.seed, workerGroup.number, shuffledPass * passClocks(ctx)).uint32() | 1;
+      createPushPrng(ctx.seed, workerGroup.number, shuffledPass * countPhases(ctx)).uint32() | 1;
     ctx.kernels.directory_shuffle(training, seed, at, 0);
     if (rowWeights > 0) ctx.kernels.directory_shuffle(training, seed, rowWeights, 0);
   }
@@ -89,9 +90,9 @@ function trackBestPass({ ctx, workerGroup, partition }: WorkerContext, pass: num
   if (best !== pass - 1 || !(options.together || isFirst)) return;
   options.net.layers.forEach((layer, l) => {
     if (tableRows(layer) === 0) return;
-    const from = ctx.table(layerTableName(l)).at;
+    const from = layerAddress(ctx, l);
     const to = ctx.buffer('best') + tableBytes(options.net, l);
-    const { first, last } = splitRange(tableRows(layer), workerGroup.members, workerGroup.member);
+    const { first, last } = memberTableRows(workerGroup, layer);
     const [start, end] = [from + first * layer.rowBytes, from + last * layer.rowBytes];
     arena.u8.copyWithin(to + first * layer.rowBytes, start, end);
   });
@@ -101,37 +102,34 @@ function trackBestPass({ ctx, workerGroup, partition }: WorkerContext, pass: num
  * Restores the member's share of the weights from the best pass. If other hosts have the weights, too, the
  * difference is sent like any other change.
  */
-function restoreBestWeights({ ctx, workerGroup, partition }: WorkerContext): void {
-  const { options, arena, kernels, state } = ctx;
-  const { inPlace, factors, net } = options;
+function restoreBestWeights(worker: WorkerContext): void {
+  const { ctx, workerGroup, partition } = worker;
+  const { options, arena, kernels } = ctx;
+  const { net, localSteps } = options;
   const isFirst = partition < (options.together ? findHostPartitions(ctx, 0).last : 1);
   net.layers.forEach((layer, l) => {
-    const { inputs, rowBytes } = layer;
     if (tableRows(layer) === 0) return;
-    const best = ctx.buffer('best') + tableBytes(net, l);
-    // Each member restores its share of the weight rows. The last member also restores the rest, such as biases.
-    const { first, last } = memberWeightRows(workerGroup, inputs);
-    const end = workerGroup.member === workerGroup.members - 1 ? tableRows(layer) : last;
-    const table = ctx.table(layerTableName(l));
-    if (inPlace) {
-      const [from, to] = [first, end].map((row) => best + row * rowBytes);
-      arena.u8.copyWithin(table.at + first * rowBytes, from!, to);
+    const { rowBytes } = layer;
+    const [best, weights] = [ctx.buffer('best') + tableBytes(net, l), layerAddress(ctx, l)];
+    const { first, last } = memberTableRows(workerGroup, layer);
+    if (ownsTables(options)) {
+      arena.copy(weights + first * rowBytes, best + first * rowBytes, (last - first) * rowBytes);
+      return;
     }
-    const usesFactors = factors?.layers.includes(l) === true;
     const rowsPerStep = rowsPerUpdate(layer);
-    for (let row = first; !inPlace && (usesFactors || isFirst) && row < end; row += rowsPerStep) {
-      const [count, at] = [Math.min(rowsPerStep, end - row), row * rowBytes];
+    for (let row = first; isFirst && row < last; row += rowsPerStep) {
+      const [count, at] = [Math.min(rowsPerStep, last - row), row * rowBytes];
       const cells = (count * rowBytes) / 4;
-      const change = usesFactors ? state.received.changes[0]! : table.incRange(row, count);
+      const change = ctx.table(layerTableName(l)).incRange(row, count);
       kernels.bytes_zero(4 * cells, change);
       kernels.f32_add(cells, best + at, change);
-      kernels.f32_axpy(cells, -1, table.at + at, change);
-      if (usesFactors) kernels.f32_add(cells, change, table.at + at);
+      kernels.f32_axpy(cells, -1, weights + at, change);
     }
   });
+  if (localSteps) restartReplica(worker, ctx.buffer('best'));
 }
 
-/** The first clock of a pass. */
+/** The first phase of a pass. */
 export function beginPass(worker: WorkerContext, pass: number): void {
   const { ctx, workerGroup } = worker;
   const { patience, inPlace, passes } = ctx.options;
@@ -145,14 +143,12 @@ export function beginPass(worker: WorkerContext, pass: number): void {
     ctx.report({ pass, passes, loss: seen.loss / seen.rows });
   }
   [seen.loss, seen.rows] = [0, 0];
-  // Set in every pass, since a resumed run begins in a later one.
-  ctx.state.received.next.fill(pass * ctx.state.steps);
   if (workerGroup.member === 0) shuffleRows(worker, pass);
   if (inPlace) packWeights(worker);
 }
 
 /** The member's part of a batch, in whole groups. */
-function getMemberPart(worker: WorkerContext, { count }: Batch): BatchPart {
+function getMemberPart(worker: WorkerContext, { count }: Batch, seed: number): BatchPart {
   const { ctx, workerGroup } = worker;
   const groupCount = countRowGroups(ctx.options.net, count);
   const { first, last } = splitRange(groupCount, workerGroup.members, workerGroup.member);
@@ -165,17 +161,15 @@ function getMemberPart(worker: WorkerContext, { count }: Batch): BatchPart {
     group: first,
     first: groupStart(first),
     count: groupStart(last) - groupStart(first),
-    seed: deriveStepSeed(worker),
+    seed,
   };
 }
 
 /** Forward and backward pass over the member's rows of the batch. Keeps activations and gradients for the update. */
-export function computeGradients(worker: WorkerContext, pass: number, step: number): void {
-  const { ctx } = worker;
+export function computeGradients(worker: WorkerContext, step: number, seed: number): void {
   const batch = getBatch(worker, step);
-  const part = getMemberPart(worker, batch);
+  const part = getMemberPart(worker, batch, seed);
   if (part.count > 0) forwardBackward(worker, batch, part);
-  publishFactors(worker, pass * ctx.state.steps + step, part, batch.count);
 }
 
 function forwardBackward(worker: WorkerContext, batch: Batch, part: BatchPart): void {
@@ -185,7 +179,10 @@ function forwardBackward(worker: WorkerContext, batch: Batch, part: BatchPart): 
   if (!inPlace) packWeights(worker);
   const weights = locateWeights(worker);
   const tools = worker.tools;
-  const rowWeight = state.steps / ((ctx.data as Samples).rows * (1 - held));
+  // A gradient is the mean over the rows of all worker groups; with local steps, over those of this host.
+  const { first, last } = worker.workerGroup.rows;
+  const rowCount = options.localSteps ? last - first : (ctx.data as Samples).rows;
+  const rowWeight = state.steps / (rowCount * (1 - held));
   for (const chunk of splitIntoChunks(net, part)) {
     const directory = batch.directory + 16 * chunk.first;
     const rows = loadInputs(ctx, chunk, directory);

@@ -14,7 +14,7 @@ import type { OptionValues } from '../core/options.ts';
 import { hasSeveralWorkerGroups } from './worker-group.ts';
 import { parseLayers } from './description.ts';
 import { readLayersOption } from './read-layers.ts';
-import { trainNet, estimateNetMemory, type NetDesign } from './train.ts';
+import { trainNet, estimateNetMemory, preferSingleHost, type NetDesign } from './train.ts';
 import {
   cnnOptions,
   formula,
@@ -81,6 +81,10 @@ export const cnn = defineModel({
     const { data } = sizeEstimate;
     const options = { ...modelOptions, task: likelyTask(data, modelOptions) };
     return estimateNetMemory(sizeEstimate, options, createDesign(data, modelOptions));
+  },
+  cutBy(data, modelOptions, hosts) {
+    const options = { ...modelOptions, task: likelyTask(data, modelOptions) };
+    return preferSingleHost({ data, hosts }, options, createDesign(data, modelOptions));
   },
   state: netState,
   axes: netAxes,

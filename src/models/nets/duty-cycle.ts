@@ -11,7 +11,7 @@ import { splitRange, type Range } from '../../base/ranges.ts';
 import type { Net } from './network.ts';
 
 export type DutyCycle = {
-  /** Number of worker groups on all hosts, and of those that work in a step. */
+  /** Number of worker groups whose steps are added up, and of those that work in a step. */
   readonly groupCount: number;
   readonly active: number;
   /** Share of the steps in which a group works. */
@@ -19,7 +19,7 @@ export type DutyCycle = {
 };
 
 /** Fewer rows give means and variances too noisy to normalize by. */
-const minBatchNormRows = 8;
+export const minBatchNormRows = 8;
 
 export function planDutyCycle({ layers }: Net, batchSize: number, groupCount: number): DutyCycle {
   const isNormed = layers.some(({ normed }) => normed);
@@ -37,7 +37,7 @@ export function sliceBatch(
   { workerGroup, rows, steps, step }: Position,
 ): Range {
   const batches = Math.ceil((steps * active) / groupCount);
-  const phase = Math.floor((workerGroup * steps) / groupCount);
+  const phase = Math.floor(((workerGroup % groupCount) * steps) / groupCount);
   const countBefore = (end: number) => Math.floor((end * batches + phase) / steps);
   const batch = countBefore(step);
   return countBefore(step + 1) > batch ? splitRange(rows, batches, batch) : { first: 0, last: 0 };

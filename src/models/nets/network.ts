@@ -6,6 +6,7 @@
 //   table of a layer, a column for each unit     rows 0 … inputs − 1    W
 //                                                inputs                 b, or β of a normalized one
 //                                                inputs + 1 … + 3       γ, and the running mean and variance
+import { sumBy } from '../../base/lists.ts';
 import type { Window } from './windows.ts';
 import { align } from '../../engine/memory/address.ts';
 
@@ -62,3 +63,7 @@ export function sampleBytes({ layers, features }: Net, l: number): number {
   const layer = layers[l];
   return layer === undefined ? paddedRowBytes(features) : layer.pixels * layer.rowBytes;
 }
+
+/** Rough time of a step on one thread, in nanoseconds: three multiplications for each weight, pixel and row. */
+export const estimateStepNs = ({ layers }: Net, rows: number): number =>
+  (3 * rows * sumBy(layers, ({ inputs, units, pixels }) => inputs * units * pixels)) / 20;

@@ -43,7 +43,7 @@ const trainingOptions = {
     min: 0,
     max: 1,
   }),
-  batchSize: integer('rows in a batch, over all hosts', {
+  batchSize: integer('rows in a batch; each of several hosts takes at most this many', {
     min: 1,
     max: 1e9,
     defaultText: '16 to 128, by the number of rows; at most 64 for an autoencoder',

@@ -1,37 +1,40 @@
-// Training of a network by mini-batches on the parameter server. A step takes two clocks, so that the threads of a
-// host compute one gradient together:
+// Training of a network by mini-batches on the parameter server. A step has two phases, so that the threads of a host
+// compute one gradient together:
 //
-//   clock of a pass    a member of a worker group (worker-group.ts)
+//   phase of a pass    a member of a worker group (worker-group.ts)
 //   0                  shuffles the rows, if it is the first member; keeps the best weights
 //   2 s + 1            forward and backward pass over its rows of the batch; buffers keep activations and gradients
-//   2 s + 2            updates its rows of the weights: inc(step(aᵀ D)), or in place if no other host has them
+//   2 s + 2            updates its rows of the weights: in place, or by inc(step(aᵀ D))
 //   two a window       for rows in a file (spill.ts): reads its part of the window, and shuffles it
-//   one more           if hosts exchange factors (factors.ts): applies steps of other hosts that were late
-//   last               computes the loss of its held-out rows; with --stop-by there is another clock, for the metric
+//   last               computes the loss of its held-out rows; with --stop-by there is another phase, for the metric
 //
-// A gradient has the same bits for any number of threads: each of its sums goes over the batch in the order of the
-// rows. Threads of a host go from clock to clock together; staleness is only between hosts, or with --partitions
-// between partitions.
+// Several hosts take local steps, and a clock has many phases as its stages (rounds.ts). On one host, with --partitions
+// and with AdaRevision each phase is a clock. A gradient has the same bits for any number of threads: each of its sums
+// goes over the batch in the order of the rows.
 import { defineProgram, type PartitionWork, type TableSpec } from '../../engine/program/program.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { resolveSlot } from '../../engine/dataset/rows/windows.ts';
 import { beginPass, computeGradients, evaluatePass } from './clocks.ts';
-import { applyArrivedFactors } from './exchange.ts';
-import { factorTables, peerStateBytes, factorTableName } from './factors.ts';
 import { tableBytes, tableRows, type Layer } from './network.ts';
 import { getReducer, countOptimizerSlots } from './optimizer.ts';
 import { lossTableSpec } from './pass-loss.ts';
+import { loadReplica, mergeReplica, sendChanges } from './replica.ts';
+import { countLocalClocks, listStages, type PassShape, type Stage } from './rounds.ts';
 import { updateWeights } from './step.ts';
 import {
-  firstClockAfterSteps,
+  countPhases,
+  countSlots,
+  deriveStepSeed,
   netBuffers,
-  hasLateFactors,
   createTrainState,
-  passClocks,
   layerTableName,
   createWorkerContext,
+  ownsTables,
+  velocityBytes,
   type NetOptions,
+  type NetSetup,
   type TrainState,
+  type WorkerContext,
 } from './state.ts';
 import { recordStopMetric } from './stop-by.ts';
 import { loadWindow, shuffleWindow } from './spill.ts';
@@ -53,72 +56,103 @@ const randomInitializer =
     return new Float32Array(units).fill(isOne ? 1 : 0);
   };
 
+/** Undefined without local steps. */
+function describePass(setup: NetSetup): PassShape | undefined {
+  const { localSteps } = setup.options;
+  return localSteps && { ...localSteps, slots: countSlots(setup), phases: countPhases(setup) };
+}
+
+export function passClocks(setup: NetSetup): number {
+  const shape = describePass(setup);
+  return shape ? countLocalClocks(shape) : countPhases(setup);
+}
+
+function listClockStages(clock: number, setup: NetSetup): readonly Stage[] {
+  const [shape, at] = [describePass(setup), clock % passClocks(setup)];
+  return shape ? listStages(shape, at) : [at];
+}
+
+function runPhase(worker: WorkerContext, pass: number, phase: number): void {
+  const { ctx } = worker;
+  if (phase === 0) return beginPass(worker, pass);
+  const evaluationPhase = 1 + 2 * countSlots(ctx);
+  if (phase === evaluationPhase) return evaluatePass(worker, pass);
+  if (phase > evaluationPhase) return recordStopMetric(worker, pass);
+  const slot = resolveSlot(ctx.data as Samples, ctx.state.steps, Math.floor((phase - 1) / 2));
+  const isFirst = phase % 2 === 1;
+  if ('window' in slot) {
+    if (isFirst) loadWindow(worker, pass, slot.window);
+    else shuffleWindow(worker, pass, slot.window);
+  } else if (isFirst) computeGradients(worker, slot.step, deriveStepSeed(worker, pass, phase));
+  else updateWeights(worker, pass, slot.step);
+}
+
 export const netTrain = defineProgram<NetOptions, PartitionWork, TrainState>({
   name: 'net-train',
 
-  tables({ options, hosts }) {
+  tables({ options }) {
+    const { net, localSteps, patience, passes } = options;
     const reducer = getReducer(options);
-    const { net, inPlace, factors } = options;
-    const layers = options.net.layers.flatMap((layer, l) => {
-      const rows = tableRows(layer);
-      const spec = {
+    const layers = net.layers.flatMap((layer, l): TableSpec[] => {
+      const spec: TableSpec = {
         name: layerTableName(l),
-        rows,
+        rows: tableRows(layer),
         columns: layer.units,
         initial: randomInitializer(layer),
+        access: ownsTables(options) ? 'owned' : 'snapshot',
+        ...(reducer && { reducer }),
+        ...(localSteps && { staleness: Math.min(1, localSteps.overlapSteps) }),
       };
-      const isOwned = inPlace || factors?.layers.includes(l) === true;
-      const access = isOwned ? ('owned' as const) : ('snapshot' as const);
-      return rows === 0 ? [] : [{ ...spec, access, ...(reducer && { reducer }) }];
+      return spec.rows === 0 ? [] : [spec];
     });
-    const scores = options.patience > 0 ? [lossTableSpec(options.passes)] : [];
-    return [...layers, ...scores, ...factorTables(net, factors, hosts.length)];
+    return patience > 0 ? [...layers, lossTableSpec(passes)] : layers;
   },
 
   buffers: netBuffers,
-  deltaBytes: ({ options }) => (options.inPlace ? 0 : tableBytes(options.net)) + 2 ** 20,
+  deltaBytes({ options }) {
+    // With local steps, one clock may both restore the best weights and send a round.
+    const copies = ownsTables(options) ? 0 : options.localSteps ? 2 : 1;
+    return copies * tableBytes(options.net) + 2 ** 20;
+  },
 
   clocks: (setup) => setup.options.passes * passClocks(setup),
   passClocks,
   anyPartitions: ({ options }) => options.together,
-  keeps(setup) {
-    const { options, partitions } = setup;
+  keeps({ options, partitions }) {
     const weights = tableBytes(options.net);
     const groupCount = options.together ? 1 : partitions;
-    // Checkpoints skip the tables of factors: between two passes all factors have been applied.
-    const skipped = (options.factors?.layers ?? []).map((l) => [factorTableName(l), 0] as const);
     return {
-      ...Object.fromEntries(skipped),
       moments: groupCount * weights * countOptimizerSlots(options),
-      peers: peerStateBytes(setup),
+      velocity: velocityBytes(options),
       best: weights,
     };
   },
-  /** Hosts wait for each other at the evaluation and at the choice of the best pass, so all have the same results. */
+  /** Hosts wait for each other to choose the best pass, and to evaluate the average of their replicas. */
   barrier(clock, setup) {
-    const at = clock % passClocks(setup);
-    return at === 0 || (hasLateFactors(setup) && at === firstClockAfterSteps(setup));
+    const count = passClocks(setup);
+    const isLast = clock % count === count - 1;
+    return clock % count === 0 || (isLast && setup.options.localSteps !== undefined);
   },
   inStep: ({ options }) => options.together,
+  stages: (clock, setup) => listClockStages(clock, setup).length,
 
-  start: createTrainState,
+  start(ctx) {
+    // Cleared here, before a checkpoint is restored, because one of fewer hosts has no velocity.
+    const isFirst = ctx.hosts.some(({ first }) => first === ctx.worker);
+    if (isFirst) ctx.arena.wipe(ctx.buffer('velocity'), velocityBytes(ctx.options));
+    return createTrainState(ctx);
+  },
 
-  push(ctx, { partition, clock }) {
-    const clockCount = passClocks(ctx);
-    const [pass, at] = [Math.floor(clock / clockCount), clock % clockCount];
+  push(ctx, { partition, clock, stage: index = 0 }) {
+    const count = passClocks(ctx);
+    const [pass, at] = [Math.floor(clock / count), clock % count];
     const worker = createWorkerContext(ctx, partition);
-    const after = firstClockAfterSteps(ctx);
-    if (at === 0) return beginPass(worker, pass);
-    if (hasLateFactors(ctx) && at === after) return applyArrivedFactors(worker);
-    const isMetricClock = ctx.options.stopBy !== undefined && at === clockCount - 1;
-    if (at >= after)
-      return isMetricClock ? recordStopMetric(worker, pass) : evaluatePass(worker, pass);
-    const slot = resolveSlot(ctx.data as Samples, ctx.state.steps, Math.floor((at - 1) / 2));
-    const isFirst = at % 2 === 1;
-    if ('window' in slot) {
-      if (isFirst) loadWindow(worker, pass, slot.window);
-      else shuffleWindow(worker, pass, slot.window);
-    } else if (isFirst) computeGradients(worker, pass, slot.step);
-    else updateWeights(worker, pass, slot.step);
+    if (index === 0) ctx.state.stages = listClockStages(clock, ctx);
+    const stage = ctx.state.stages[index]!;
+    if (typeof stage === 'number') runPhase(worker, pass, stage);
+    else if (stage === 'merge') mergeReplica(worker);
+    else if (stage === 'send') sendChanges(worker, at === count - 2);
+    // When a later pass begins, the replica is up to date, and the tables may have a faster host's next round.
+    else if (at > 0 || !ctx.state.hasReplica) loadReplica(worker);
   },
 });

@@ -1,4 +1,4 @@
-// Rows in a file: the clocks that read a window of rows into memory, and the evaluation of held-out rows.
+// Rows in a file: the phases that read a window of rows into memory, and the evaluation of held-out rows.
 import { createPrng } from '../../base/prng.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';

@@ -17,7 +17,6 @@ import type { Context, PushContext, Setup } from '../../engine/program/program.t
 import type { Holdout } from '../core/holdout.ts';
 import { countLocalRows, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { getWorkerGroup, memberWeightRows } from './worker-group.ts';
-import { allocateReceiveState, peerStateBytes, type FactorExchange } from './factors.ts';
 import type { Loss } from './loss.ts';
 import type { Augmentation } from './augmentation.ts';
 import { paddedRowBytes, tableBytes, tableRows, type Layer, type Net } from './network.ts';
@@ -31,6 +30,7 @@ import {
   type BatchPart,
   type ActivationLayout,
 } from './activations.ts';
+import type { LocalSteps, Stage } from './rounds.ts';
 import { sliceBatch, type DutyCycle } from './duty-cycle.ts';
 import { packRows, panelSizes, type Weights } from './weights.ts';
 
@@ -42,6 +42,7 @@ export type NetOptions = OptimizerOptions &
     /** Addresses of the columns' means and scales. */
     readonly means: number;
     readonly scales: number;
+    /** Rows of a step, over all worker groups. */
     readonly batchSize: number;
     readonly passes: number;
     /** Passes without an improvement before training stops; 0: passes are not evaluated. */
@@ -53,11 +54,14 @@ export type NetOptions = OptimizerOptions &
     /** True if the threads of a host form a worker group. */
     readonly together: boolean;
     readonly turns: DutyCycle;
-    /** True if weights are changed in place, since no other host has them. */
+    /** True if steps change the weights in place: in the tables on one host, in the replica with local steps. */
     readonly inPlace: boolean;
-    /** Layers whose gradients are exchanged as factors. */
-    readonly factors?: FactorExchange;
+    /** Set if each host trains its own replica of the weights, and the hosts average them. */
+    readonly localSteps?: LocalSteps;
   };
+
+/** True if steps write to the tables themselves, which no other host has. */
+export const ownsTables = ({ inPlace, localSteps }: NetOptions): boolean => inPlace && !localSteps;
 
 /** Number of rows that are evaluated at once. */
 export const evaluationRows = (net: Net): number => rowsPerChunk(net, 64);
@@ -75,10 +79,10 @@ export function countSteps(
   return Math.max(1, Math.round((rows * (1 - held)) / batchSize));
 }
 
-type NetSetup = Pick<Setup<NetOptions>, 'data' | 'options'>;
+export type NetSetup = Pick<Setup<NetOptions>, 'data' | 'options'>;
 
 /** Maximum number of rows in the batch of a worker group that has `groupRows` rows. */
-export const countBatchRows = ({ data, options }: NetSetup, groupRows: number): number =>
+const countBatchRows = ({ data, options }: NetSetup, groupRows: number): number =>
   Math.ceil(groupRows / countSteps((data as Samples).rows, options) / options.turns.duty) + 1;
 
 /** Maximum number of rows in one worker group's batch, and the memory layout for them. */
@@ -93,23 +97,18 @@ function planActivations({ data, options }: NetSetup): {
   };
 }
 
-export function firstClockAfterSteps({ data, options }: NetSetup): number {
+/** Number of slots in a pass: its steps, and the windows of a file (see `resolveSlot`). */
+export function countSlots({ data, options }: NetSetup): number {
   const samples = data as Samples;
   const steps = countSteps(samples.rows, options);
-  return 1 + 2 * (countWindows(samples, steps) + steps);
+  return countWindows(samples, steps) + steps;
 }
 
-export const hasLateFactors = ({ options }: NetSetup): boolean =>
-  options.factors?.allowsLateSteps === true;
-
-/**
- * Number of clocks in a pass: the first, two for each step and for each window of a file, one for late factors, and
- * one for the evaluation.
- */
-export function passClocks(setup: NetSetup): number {
+/** Number of phases in a pass: the first, two for each slot, and those of the evaluation. */
+export function countPhases(setup: NetSetup): number {
   const { patience, stopBy } = setup.options;
-  const evaluationClocks = patience === 0 ? 0 : stopBy === undefined ? 1 : 2;
-  return firstClockAfterSteps(setup) + (hasLateFactors(setup) ? 1 : 0) + evaluationClocks;
+  const evaluationPhases = patience === 0 ? 0 : stopBy === undefined ? 1 : 2;
+  return 1 + 2 * countSlots(setup) + evaluationPhases;
 }
 
 const panelsBytes = ({ layers }: Net): number =>
@@ -133,6 +132,10 @@ function windowEntries({
   return windowRows(samples, countSteps(samples.rows, options), rows);
 }
 
+/** Bytes of the outer optimizer's state (replica.ts). */
+export const velocityBytes = ({ net, localSteps }: NetOptions): number =>
+  (localSteps?.momentum ?? 0) > 0 ? tableBytes(net) : 0;
+
 const hasWeights = (data: Dataset): boolean => (data as Samples).weights !== undefined;
 
 /** Bytes of the buffers that all threads of a host share. A buffer has the parts of all groups, one after the other. */
@@ -148,7 +151,9 @@ export function netBuffers(setup: Setup<NetOptions>) {
     { name: 'rooms', bytes: groupCount * rooms.bytes },
     { name: 'moments', bytes: groupCount * weights * countOptimizerSlots(options) },
     { name: 'panels', bytes: options.inPlace ? panelsBytes(options.net) : 0 },
-    { name: 'peers', bytes: peerStateBytes(setup) },
+    { name: 'replica', bytes: options.localSteps ? weights : 0 },
+    { name: 'anchor', bytes: options.localSteps ? weights : 0 },
+    { name: 'velocity', bytes: velocityBytes(options) },
     { name: 'best', bytes: weights },
     { name: 'kept', bytes: storedOutputBytes(data as Samples, options) },
   ];
@@ -198,8 +203,10 @@ export function createTrainState(ctx: Context<NetOptions>) {
       positions: arena.allocate(entries * 4 + 16),
       directory: arena.allocate(net.sparse ? most * 16 : 16),
     },
-    /** Memory for received factors. */
-    received: allocateReceiveState(ctx, Math.max(...net.layers.map(rowsPerUpdate)), allocator),
+    /** With local steps: true once this thread has copied its rows of the tables to the replica. */
+    hasReplica: false,
+    /** The stages of the current clock. */
+    stages: [] as readonly Stage[],
     /** By worker group: the last pass for which this thread has shuffled the rows. */
     ordered: new Map<number, number>(),
     /** By worker group, for rows in a file: the division into windows, and this thread's part of the current window. */
@@ -258,12 +265,18 @@ export function clearBuffers({ ctx, workerGroup, activations }: WorkerContext): 
   clear(activations, ctx.state.activations.bytes);
   const bytes = tableBytes(ctx.options.net) * countOptimizerSlots(ctx.options);
   clear(ctx.buffer('moments') + workerGroup.index * bytes, bytes);
-  clear(ctx.buffer('peers'), peerStateBytes(ctx));
 }
 
 export function notFiniteError({ clock }: WorkerContext['ctx'], layer: number): SystemError {
   const what = `table "${layerTableName(layer)}", clock ${clock}: the step is not finite`;
   return new SystemError('ERR_NOT_FINITE', `${what}; training diverged: take smaller steps`);
+}
+
+/** Address of the weights that the steps of this host read: the layer's table, or with local steps its replica. */
+export function layerAddress(ctx: WorkerContext['ctx'], layer: number): number {
+  const { localSteps, net } = ctx.options;
+  if (localSteps === undefined) return ctx.table(layerTableName(layer)).at;
+  return ctx.buffer('replica') + tableBytes(net, layer);
 }
 
 /** Addresses of the weights and of their packed forms. */
@@ -276,9 +289,7 @@ export function locateWeights({ ctx }: WorkerContext): Weights {
     return [end - forwardBytes - back, end - back] as const;
   });
   return {
-    at: options.net.layers.map((layer, l) =>
-      tableRows(layer) > 0 ? ctx.table(layerTableName(l)).at : 0,
-    ),
+    at: options.net.layers.map((layer, l) => (tableRows(layer) > 0 ? layerAddress(ctx, l) : 0)),
     panels: addresses.map(([panels]) => panels),
     back: addresses.map(([, back], l) => (options.net.layers[l]!.from < 0 ? 0 : back)),
   };
@@ -359,8 +370,14 @@ export function getBatch(worker: WorkerContext, step: number): Batch {
 }
 
 /** A seed for a step of a worker group, the same on every thread and host. */
-export const deriveStepSeed = ({ ctx, workerGroup }: WorkerContext): number =>
-  createPrng(ctx.seed, Math.imul(ctx.clock, 1009) + workerGroup.number + 1).uint32() | 0;
+export function deriveStepSeed(
+  { ctx, workerGroup }: WorkerContext,
+  pass: number,
+  phase: number,
+): number {
+  const position = pass * countPhases(ctx) + phase;
+  return createPrng(ctx.seed, Math.imul(position, 1009) + workerGroup.number + 1).uint32() | 0;
+}
 
 /** Writes a part's scaled input columns. Sparse rows are not copied: their kernel arguments are returned instead. */
 export function loadInputs(

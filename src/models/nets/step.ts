@@ -1,7 +1,6 @@
-// The clock of a step: each member of a worker group updates its rows of all weights, by the gradients of the whole batch.
+// The second phase of a step: each member of a worker group updates its rows of all weights, by the gradients of the whole batch.
 import { splitRange } from '../../base/ranges.ts';
 import { memberWeightRows } from './worker-group.ts';
-import { applyArrivedFactors } from './exchange.ts';
 import { layerOps } from './kinds.ts';
 import { sumNormGradients, addRunningMoments } from './batch-norm.ts';
 import { createOptimizerStep, type RowSelection } from './optimizer.ts';
@@ -13,6 +12,7 @@ import {
   optimizerStateAddress,
   notFiniteError,
   rowsPerUpdate,
+  layerAddress,
   layerTableName,
   locateWeights,
   type Batch,
@@ -59,7 +59,7 @@ function createUpdater(worker: WorkerContext, t: number): UpdateRows {
       count,
       list,
       rowBytes,
-      weights: table.at,
+      weights: layerAddress(ctx, l),
       state: optimizerStateAddress(worker, l),
       changes,
       inPlace,
@@ -152,7 +152,7 @@ function stepBatchNorm(
     sumNormGradients(kernels, groupMoments, changes),
   );
   const table = ctx.table(layerTableName(l));
-  const running = table.at + (inputs + 2) * rowBytes;
+  const running = layerAddress(ctx, l) + (inputs + 2) * rowBytes;
   const to = options.inPlace ? running : table.incRange(inputs + 2, 2);
   const { learningRate, turns } = options;
   addRunningMoments(kernels, groupMoments, { running, crews: turns.active, to, learningRate });
@@ -191,14 +191,13 @@ function stepBiases(worker: WorkerContext, { count }: Batch, update: UpdateRows,
 export function updateWeights(worker: WorkerContext, pass: number, step: number): void {
   const { ctx, workerGroup } = worker;
   const { state, options, kernels } = ctx;
-  applyArrivedFactors(worker);
   const batch = getBatch(worker, step);
   if (batch.count === 0) return;
   const update = createUpdater(worker, pass * state.steps + step);
   const isLast = workerGroup.member === workerGroup.members - 1;
   options.net.layers.forEach(({ kind, inputs, units, rowBytes, normed, own }, l) => {
     if (own !== undefined && own.rows > 0 && isLast) stepCustomLayer(worker, batch, update, l);
-    if (inputs === 0 || options.factors?.layers.includes(l)) return;
+    if (inputs === 0) return;
     const D = worker.activations + state.activations.z[l]!;
     if (l === 0 && options.net.sparse) stepSparse(worker, batch, update, D);
     else {

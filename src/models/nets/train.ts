@@ -24,7 +24,7 @@ import { mergeTargets } from '../core/targets.ts';
 import { bufferAddress, lockStep, run } from '../core/run.ts';
 import { momentBytes } from '../core/parallel/moments.ts';
 import { countLocalMembers } from './worker-group.ts';
-import { tableBytes } from './network.ts';
+import { estimateStepNs, tableBytes } from './network.ts';
 import type { Augmentation } from './augmentation.ts';
 import {
   chooseBatchSize,
@@ -34,7 +34,8 @@ import {
   trialHoldoutShare,
   type NetOptionValues,
 } from './options.ts';
-import { netTrain } from './program.ts';
+import { netTrain, passClocks } from './program.ts';
+import { planLocalSteps } from './rounds.ts';
 import { computeScaling, computeTargetStats } from './scaling.ts';
 import {
   labelWithRowIndices,
@@ -47,8 +48,8 @@ import { loadCustomKernels } from './custom-kernels.ts';
 import { layOutActivations } from './activations.ts';
 import { evaluateNet } from './predict.ts';
 import { findBestPass, findPlateauPass, lossTable } from './pass-loss.ts';
-import { reportTraffic, planFactorExchange } from './factor-traffic.ts';
-import { passClocks, countSteps, layerTableName, type NetOptions } from './state.ts';
+import { dropObsoleteParts } from './obsolete-parts.ts';
+import { countSteps, layerTableName, type NetOptions } from './state.ts';
 import { lossFromFacts, netFromFacts, type NetFacts } from './stored.ts';
 import { createWarmStartRows, exportWeights } from './tensors.ts';
 import { planDutyCycle } from './duty-cycle.ts';
@@ -251,6 +252,54 @@ function resolveNetOptions(
   };
 }
 
+/**
+ * Makes several hosts take local steps. They send every step with --partitions, whose result does not depend on the
+ * hosts, and with AdaRevision, which revises single gradients.
+ */
+function addLocalSteps(
+  { world }: Session,
+  { data, policy }: Request,
+  options: NetOptions,
+): NetOptions {
+  const { net, together, optimizer, passes } = options;
+  if (world.size === 1 || !together || optimizer === 'adarevision') return options;
+  const { batchSize, localSteps, rateFactor } = planLocalSteps({
+    net,
+    hosts: world.size,
+    policy,
+    batchSize: options.batchSize,
+    totalSteps: passes * countSteps(data.rows, options),
+  });
+  return {
+    ...options,
+    batchSize,
+    localSteps,
+    learningRate: options.learningRate * (optimizer === 'adam' ? rateFactor : 1),
+    turns: planDutyCycle(net, batchSize, 1),
+    inPlace: true,
+  };
+}
+
+/** A shorter pass, as `estimateStepNs` counts it, gains less from another host than its barriers cost. */
+const minSharedPassNs = 300e6;
+
+/**
+ * One partition, so that rank 0 trains alone, if several hosts would be slower: for short passes, for a sparse first
+ * layer, whose steps touch few of the weights that a round averages, and for AdaRevision, which sends every step.
+ */
+export function preferSingleHost(
+  { data, hosts }: { readonly data: Samples; readonly hosts: number },
+  options: NetOptionValues,
+  design: NetDesign,
+): 1 | undefined {
+  // Several hosts refuse these options, whatever the size of the data.
+  if (hosts === 1 || options.stopBy !== 'loss' || options.validation !== undefined)
+    return undefined;
+  const net = netFromFacts(deriveShapeFacts(data, options, design.shape));
+  const isShort = estimateStepNs(net, data.rows) < minSharedPassNs;
+  return isShort || net.sparse || options.optimizer === 'adarevision' ? 1 : undefined;
+}
+
 /** Bytes that a training on one host allocates besides its data. */
 export function estimateNetMemory(
   sizeEstimate: SizeEstimate,
@@ -295,14 +344,10 @@ async function runTrial(
 
 const total = (numbers: readonly number[]) => numbers.reduce((sum, n) => sum + n, 0);
 
-/**
- * Estimates the work: the number of clocks (two per step), and a clock's time on one thread in nanoseconds. A step
- * takes three multiplications per weight and row of the batch.
- */
+/** Estimates the work: the number of phases (two per step), and a phase's time on one thread in nanoseconds. */
 function estimateWork(options: NetOptions, rows: number) {
   const { net, batchSize, passes } = options;
-  const products = net.layers.map(({ inputs, units, pixels }) => inputs * units * pixels);
-  const stepNs = (1.5 * batchSize * total(products)) / 20;
+  const stepNs = estimateStepNs(net, batchSize) / 2;
   return { steps: 2 * passes * countSteps(rows, options), stepNs };
 }
 
@@ -381,10 +426,8 @@ export async function trainNet(
   const split = selectHoldout(session, request);
   const multiTargets = data.targets && (await writeTargets(session, data, request.options.loss));
   const input = { ...request, ...split, several: multiTargets, hosts: session.world.size };
-  const baseOptions: NetOptions = await planFactorExchange(session, request, {
-    ...resolveNetOptions(input, facts, design),
-    ...scaling,
-  });
+  const plainOptions = { ...resolveNetOptions(input, facts, design), ...scaling };
+  const baseOptions = addLocalSteps(session, request, plainOptions);
   const localWorkers = countLocalMembers(session, estimateWork(baseOptions, split.data.rows));
   const workers = session.world.size === 1 ? localWorkers : total(session.world.threads);
   const program =
@@ -392,7 +435,7 @@ export async function trainNet(
       ? netTrain
       : withInitialRows(netTrain, createWarmStartRows(session.host, from, baseOptions.net));
   const start = (options: NetOptions) =>
-    run(session, program, {
+    run(dropObsoleteParts(session), program, {
       data: multiTargets ? labelWithRowIndices(session.host.arena, data) : split.data,
       seed,
       audit,
@@ -408,7 +451,6 @@ export async function trainNet(
     : baseOptions;
   const runResult = await start(options);
   const passes = countPasses(runResult, options);
-  reportTraffic(session, options, passes * countSteps(split.data.rows, options));
   const addresses = locateBestWeights(session, runResult, options);
   const scales = [
     { name: 'means', shape: [data.columns], at: scaling.means },

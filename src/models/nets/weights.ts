@@ -20,16 +20,14 @@ export const packedRows = 8;
 
 /** Packs the rows [first, last) of a layer's weights, `first` a multiple of `packedRows`. */
 export function packRows(
-  { gemm_pack }: Kernels,
+  { gemm_pack, gemm_pack_rows }: Kernels,
   { inputs, units, rowBytes }: Layer,
   to: { readonly at: number; readonly panels: number; readonly transposedPanels: number },
   { first, last }: { readonly first: number; readonly last: number },
 ): void {
+  if (last <= first) return;
   const from = to.at + first * rowBytes;
-  for (let j = 0; j < units && last > first; j += 8) {
-    const panel = to.panels + 4 * j * inputs + 32 * first;
-    gemm_pack(0, last - first, Math.min(8, units - j), rowBytes, from + 4 * j, panel);
-  }
+  gemm_pack_rows(last - first, inputs, units, rowBytes, from, to.panels + 32 * first);
   if (to.transposedPanels !== 0)
     gemm_pack(1, units, last - first, rowBytes, from, to.transposedPanels + 4 * first * units);
 }

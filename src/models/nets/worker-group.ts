@@ -8,6 +8,7 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Setup } from '../../engine/program/program.ts';
 import type { Execution, Session } from '../core/model.ts';
 import { partitionRows, countLocalRows } from '../core/parallel/rows.ts';
+import { tableRows, type Layer } from './network.ts';
 import { packedRows } from './weights.ts';
 
 export type WorkerGroup = {
@@ -68,4 +69,10 @@ export function getWorkerGroup(
 export function memberWeightRows({ member, members }: WorkerGroup, inputs: number): Range {
   const { first, last } = splitRange(Math.ceil(inputs / packedRows), members, member);
   return { first: first * packedRows, last: Math.min(inputs, last * packedRows) };
+}
+
+/** A member's rows of a layer's table: its weight rows, and for the last member also the rest, such as biases. */
+export function memberTableRows(workerGroup: WorkerGroup, layer: Layer): Range {
+  const { first, last } = memberWeightRows(workerGroup, layer.inputs);
+  return { first, last: workerGroup.member === workerGroup.members - 1 ? tableRows(layer) : last };
 }

@@ -104,6 +104,18 @@ test('replay: real launches of two hosts, under every policy and way of sending'
   }
 });
 
+test('replay: a network with local steps, whose threads meet between the stages of a clock', async () => {
+  await withFolder(async (folder) => {
+    const train = ['train', 'dnn', exampleData('digits.csv.gz'), '--layers', '8', '--passes', '2'];
+    const line = [...train, '--threads', '2', '--record', folder, '--json'];
+    const launched = await perpetuum(['launch', '--local', '2', '--', ...line]);
+    assert.is(launched.code, 0, launched.err);
+    const again = await replay(folder);
+    assert.is(again.modelHash, /"modelHash":"(\w+)"/.exec(launched.out)?.[1]);
+    assert.is(again.hosts, 2);
+  });
+});
+
 longTest('replay: a scheduled program is run again', async () => {
   await withFolder(async (folder) => {
     const done = await record(folder, { options: { solver: 'batch' }, passes: 3 });

@@ -35,6 +35,7 @@ export const linalgCosts: Costs = {
   directory_csr: ({ rows }) => vectorCost(rows, 24, 0),
 
   gemm_pack: ({ k, n }) => vectorCost(k * n, 8, 0),
+  gemm_pack_rows: ({ rows, n }) => vectorCost(rows * n, 8, 0),
   gemm: ({ m, n, k }) => {
     return { bytes: 4 * (m * k + k * n + m * n), operations: 2 * m * n * k };
   },
