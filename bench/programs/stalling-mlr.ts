@@ -18,7 +18,11 @@ const pause = new Int32Array(new SharedArrayBuffer(4));
 const sleep = (ms: number) => void (ms > 0 && Atomics.wait(pause, 0, 0, ms));
 
 /** Milliseconds that `worker` stalls from `nowMs` on. */
-function computeStallMs({ hosts, stallMs, inTurn }: Options, worker: number, nowMs: number): number {
+function computeStallMs(
+  { hosts, stallMs, inTurn }: Options,
+  worker: number,
+  nowMs: number,
+): number {
   if (stallMs === 0) return 0;
   const window = Math.floor(nowMs / stallMs);
   if (window % 2 === 1) return 0;

@@ -3,7 +3,6 @@
 // writes any, so an array can be its own destination.
 import { limits } from '../../base/limits.ts';
 import type { Range } from '../../base/ranges.ts';
-import { sumBy } from '../../base/lists.ts';
 import type { Move, RowPermutation } from './permutation.ts';
 import { exchangeRound, type Span, type SpanHost } from './spans.ts';
 
