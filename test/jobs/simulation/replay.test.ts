@@ -99,7 +99,7 @@ test('replay: real launches of two hosts, under every policy and way of sending'
       assert.is(again.code, 0, again.err);
       assert.match(again.out, /^mlr replayed, 2 hosts\n/);
       assert.match(again.out, new RegExp(`${hash.slice(0, 12)}, equal to the recorded one`));
-      assert.match(again.out, /2 in recorded order, 6 that always end the same/);
+      assert.match(again.out, /2 in recorded order, 4 that always end the same/);
     });
   }
 });

@@ -1,6 +1,6 @@
 // Weighted column moments over the rows of all hosts: the number of nonzero values, their sum, and the sum of their
 // squares. Every host reads its own rows. In the first clock each partition sums its rows. In the second, each
-// partition adds up the sums of all partitions for a share of the columns. An all-reduce then adds up the hosts.
+// partition adds up the sums of all partitions for a share of the columns. Then the hosts' sums are added up.
 import { collective } from '../../../base/collective.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
