@@ -103,7 +103,7 @@ export * from './medlda/tables';
 export * from './topics/sampling';
 export * from './topics/words';
 export { topics_longest, topics_periods, topics_typical } from './topics/documents';
-export { trees_values, trees_cuts, trees_bins, trees_weights } from './trees/bins';
+export { trees_values, trees_cuts, trees_bins, trees_transpose, trees_weights } from './trees/bins';
 export { trees_score } from './trees/walk';
 export { trees_classes, trees_numbers } from './trees/predict';
 export { forest_begin, forest_grow } from './trees/forest';

@@ -244,6 +244,16 @@ export function trees_bins(
   }
 }
 
+/** Copies the bins of rows [first, first + count) of n to `to`, where they are stored column by column. */
+export function trees_transpose(count: i32, d: i32, n: i32, first: i32, width: i32, bins: usize, to: usize): void {
+  const stride = <usize>width;
+  for (let j = 0; j < d; j++) {
+    let from = bins + (<usize>(j / width) * <usize>n + <usize>first) * stride + <usize>(j % width);
+    let at = to + <usize>j * <usize>n + <usize>first;
+    for (const end = at + <usize>count; at < end; at++, from += stride) store<u8>(at, load<u8>(from));
+  }
+}
+
 /**
  * Writes each row's weight (f32): its class's weight in `classes` times its own in `rows`. Either pointer may be 0, for
  * a factor of 1. Negative and missing weights count as 0.

@@ -66,6 +66,8 @@ const OPEN_COUNT: usize = 288;
 const FREE_COUNT: usize = 292;
 const FILLED: usize = 296;
 const NEXT_ROW: usize = 300;
+/** A copy of BINS that is stored column by column, or 0. */
+const COLUMN_BINS: usize = 304;
 /** Minimum gain of a split, f64. */
 const MIN_GAIN: usize = 328;
 /** Smoothing of categorical splits, f64. */
@@ -237,6 +239,9 @@ function partitionRows(job: usize, node: usize): i32 {
     bins = fieldAddress(job, CODES);
     stride = 1;
     sparse_column(count, rows, fieldAddress(job, STARTS), fieldAddress(job, ENTRIES), column, fieldAddress(job, ZERO_BINS), bins);
+  } else if (fieldAddress(job, COLUMN_BINS)) {
+    bins = fieldAddress(job, COLUMN_BINS) + <usize>column * <usize>field(job, ROWS);
+    stride = 1;
   }
   const set = flags & CATEGORY ? node + SET : 0;
   return boost_part(count, rows, bins, stride, load<i32>(node, BIN), flags & MISSING_LEFT, set, fieldAddress(job, SPARE));

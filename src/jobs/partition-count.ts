@@ -3,6 +3,7 @@
 import { collective } from '../base/collective.ts';
 import type { Corpus, Samples } from '../engine/dataset/dataset.ts';
 import type { ResumeInfo } from './checkpoint/checkpoint.ts';
+import { listValidationFiles } from './job-files.ts';
 import { estimateMemory, type Training } from './memory/estimate.ts';
 import { computeMemoryBudget, estimateRowBytes } from './memory/budget.ts';
 import { canReadAgain } from './read-again.ts';
@@ -53,7 +54,6 @@ export async function choosePartitionCount(
     return undefined;
   const differs = count === 1 ? await fitsFirstHost(training, loaded) : count !== world.partitions;
   const files = { given: job.input.opening?.given, remote: hooks.remote, allowsFolders: true };
-  return differs && (await canReadAgain([...job.data, ...job.test], files, world))
-    ? count
-    : undefined;
+  const paths = [...job.data, ...job.test, ...listValidationFiles(job.options)];
+  return differs && (await canReadAgain(paths, files, world)) ? count : undefined;
 }

@@ -50,6 +50,11 @@ for (const [name, storage] of Object.entries(storages)) {
     const table = lab.input(cuts);
     lab.kernels.trees_bins(storage, n, rows, d, 1, kinds, table, n, 0, 1, bins, work);
     assert.equal([...lab.u8(bins, n * d)], [1, 0, 2, 1, 0, 0, 3, 0, 255, 0, 1, 1, 255, 0, 2]);
+    const [interleaved, copy] = [lab.output(n * 4), lab.output(n * d)];
+    lab.kernels.trees_bins(storage, n, rows, d, 1, kinds, table, n, 0, 2, interleaved, work);
+    lab.kernels.trees_transpose(2, d, n, 0, 2, interleaved, copy);
+    lab.kernels.trees_transpose(n - 2, d, n, 2, 2, interleaved, copy);
+    assert.equal(lab.u8(copy, n * d), lab.u8(bins, n * d));
 
     const weights = lab.output(n * 4);
     const classes = lab.input(Float32Array.of(2, 10));

@@ -225,6 +225,7 @@ export const kernelArguments = {
   topics_tokens: ['nonzeros', 'words', 'room', 'index', 'count', 'out'],
   topics_longest: ['documents', 'rowStart', 'count'],
   trees_cuts: ['count', 'values', 'zeros', 'most', 'cuts', 'work'],
+  trees_transpose: ['count', 'd', 'n', 'first', 'width', 'bins', 'to'],
   trees_weights: ['count', 'directory', 'classes', 'rows', 'weights'],
   forest_begin: ['job', 'counts', 'bag', 'ends', 'draws'],
   forest_grow: ['job', 'budget'],

@@ -69,11 +69,24 @@ function openEntries(ctx: Context): void {
 /** Work memory of trees_bins. */
 const workBytes = 256;
 
+/** Sizes of a host's bins, in bytes, between which they get a copy that is stored column by column. */
+const columnCopyBytes = { min: 2 ** 21, max: 2 ** 28 };
+
+/**
+ * True if the bins get that copy. A split reads one column, which then stays in the cache; interleaved bins do not,
+ * unless the table is small. The copy is made only where it adds little: beside f32 values in memory.
+ */
+function hasColumnCopy({ data, options }: Pick<Setup<BinOptions>, 'data' | 'options'>): boolean {
+  const { rows, columns, storage, spill } = localSamples(data as Samples);
+  const isInRange = rows * columns >= columnCopyBytes.min && rows * columns <= columnCopyBytes.max;
+  return options.width > 1 && storage === 'f32' && spill === undefined && isInRange;
+}
+
 function fillBins(ctx: Context): void {
   const { kernels, options } = ctx;
   const data = localSamples(ctx.data as Samples);
   const [kinds, cuts] = [ctx.buffer('kinds'), ctx.buffer('cuts')];
-  const work = ctx.scratch.at;
+  const [work, isCopied] = [ctx.scratch.at, hasColumnCopy(ctx)];
   visitRows(ctx.state, splitOnHost(ctx, data.rows), ({ first: row, last: end, directory }) => {
     ctx.poll();
     if (options.sparse) {
@@ -96,6 +109,9 @@ function fillBins(ctx: Context): void {
       bins: ctx.buffer('bins'),
       work,
     });
+    if (!isCopied) return;
+    const sizes = [end - row, data.columns, data.rows, row, options.width] as const;
+    kernels.trees_transpose(...sizes, ctx.buffer('bins'), ctx.buffer('columnBins'));
   });
 }
 
@@ -114,6 +130,7 @@ export const treesBins = defineProgram({
       ...cutBuffers(setup),
       // Kernels read 8 bytes at a time.
       { name: 'bins', bytes: sparse ? 0 : Math.ceil(columns / width) * width * rows + 16 },
+      { name: 'columnBins', bytes: hasColumnCopy(setup) ? columns * rows : 0 },
       { name: 'starts', bytes: sparse ? (rows + 1) * 4 : 0 },
       { name: 'entries', bytes: sparse ? nonzeros * 4 : 0 },
       { name: 'usual', bytes: sparse ? columns : 0 },
@@ -134,15 +151,17 @@ export const treesBins = defineProgram({
 });
 
 /** Bytes of the binned rows, computed from the sizes of the data. */
-export const binnedBytes = (estimate: SizeEstimate, sparse = false): number =>
+export const binnedBytes = (
+  estimate: SizeEstimate,
+  layout: Pick<BinOptions, 'width' | 'sparse'>,
+): number =>
   estimateBufferBytes(treesBins, estimate, {
     options: {
-      width: 1,
+      ...layout,
       categories: [],
       classWeights: 0,
       rowWeights: 0,
       trainingRows: estimate.data.rows,
-      sparse,
     } satisfies BinOptions,
     partitions: 1,
   });
@@ -178,6 +197,8 @@ export async function binRows(session: Session, data: Samples, binOptions: BinOp
   const at = (name: string) => bufferAddress(result, name);
   return {
     bins: at('bins'),
+    /** A copy of `bins` that is stored column by column, or 0. */
+    columnBins: hasColumnCopy(request) ? at('columnBins') : 0,
     kinds: at('kinds'),
     cuts: at('cuts'),
     directory: at('directory'),

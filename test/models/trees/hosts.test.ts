@@ -11,8 +11,9 @@ import type { Samples } from '../../../src/engine/dataset/dataset.ts';
 import type { AnyProgram, Context } from '../../../src/engine/program/program.ts';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
 import { countLocalRows } from '../../../src/models/core/parallel/rows.ts';
-import { trainWithCheckpoints } from '../../helpers/large-states.ts';
+import { trainCopying, trainWithCheckpoints, withLargeStates } from '../../helpers/large-states.ts';
 import { longTest } from '../../helpers/long.ts';
+import { trainOn } from '../../helpers/models.ts';
 import {
   parseTrainJob,
   resumeTraining,
@@ -144,6 +145,32 @@ test('boosting: the scores of a checkpoint go to other hosts', async () => {
   }
 });
 
+longTest('boosting: each host writes its scores to the files of a large checkpoint', () =>
+  withLargeStates(async () => {
+    const line = `boosting ${onTable('price', '--trees 20 --early-stopping no --partitions 4')}`;
+    const { done, copies } = await trainCopying(join(folder, 'large'), line, [1, 1]);
+    const said: string[] = [];
+    const resumed = await trainWithCheckpoints(copies[0]!, line, [1, 1, 1], (event) => {
+      if (event.kind === 'facts') said.push(event.text);
+    });
+    assert.match(said.join('\n'), 'goes on after pass');
+    assert.is(resumed.modelHash, done.modelHash);
+  }),
+);
+
+test('boosting: the threads of one host share the search of wide data', async () => {
+  const data = write('wide.svm', 4000, [], () => {
+    const x = prng.uniform();
+    const entries = [0, 1, 2, 3].map((i) => `${2 + 700 * i + prng.below(700)}:${prng.uniform()}`);
+    return `${x + prng.uniform() > 1 ? 1 : 0} 1:${x} ${entries.join(' ')}`;
+  });
+  const options = { trees: 2, depth: 4 };
+  const one = await trainOn('boosting', { data, threads: 1, options });
+  const three = await trainOn('boosting', { data, threads: 3, options });
+  assert.is(three.modelHash, one.modelHash);
+  assert.is(three.clocks, 2 + 2 * (2 * 4) + 1);
+});
+
 /** Trains on hosts of one thread. Returns each host's rows, the bytes of its buffers, and the last run. */
 async function measure(line: string, hosts: number) {
   const shares: { rows: number; bytes: number }[] = [];
@@ -182,6 +209,12 @@ test('boosting: four hosts hold four times the rows, and send no more for more r
   // One clock registers the scores, and one sums the classes. A level takes two, and the last round one.
   assert.is(many.run.clocks, 2 + 3 * (2 * 3) + 1);
   assert.ok(many.run.bytesSent < 1.05 * few.run.bytesSent, `${many.run.bytesSent} bytes`);
+});
+
+longTest('boosting: a copy of the bins by column changes no tree', async () => {
+  // One host has 2 MiB of bins, from which on it copies them; two hosts have less each.
+  const line = `boosting ${writeNumbers(530_000)} --trees 2 --depth 3`;
+  assert.equal(await train(line, [1, 1]), await train(line, [1]));
 });
 
 test('forest: each host holds its own rows', async () => {

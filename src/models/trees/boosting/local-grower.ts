@@ -1,6 +1,7 @@
 // Lets a worker grow whole trees by itself: with a single kernel if possible, otherwise by running the steps of the
 // usual schedule locally. No worker waits for another, so small trees grow several times as fast.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { writeAddress } from '../../../engine/memory/address.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import { locateGrownTree } from './forest.ts';
 import { growTrees } from './grow.ts';
@@ -50,6 +51,8 @@ const budget = 5_000_000;
  * `minGainAt`: f64 index of the minimum gain, which the smoothing of categories follows.
  */
 const [jobBytes, noiseAt, fieldsAt, resultAt, minGainAt] = [344, 17, 40, 69, 41];
+/** Byte offset of the address of the bins by column. */
+const columnBinsAt = 304;
 
 /**
  * Returns a function that grows tree k of a round, and adds it to the scores. One kernel takes all steps of a tree
@@ -66,6 +69,7 @@ function createKernelGrower(ctx: WorkerContext): (k: number, round: RoundParams)
     kernelHistogramCount(ctx),
     leafLimit(ctx),
   ];
+  writeAddress(arena, job + columnBinsAt, options.columnBins);
   const growing = ctx.buffer('growing');
   const open = growing + 2 * options.leaves * growingNodeBytes;
   const free = open + 2 * options.leaves * 4;

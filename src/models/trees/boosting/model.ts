@@ -335,7 +335,7 @@ const countLeaves = ({ rows }: Samples, leaves: number, depth: number): number =
 function preferSingleHost(data: Samples, given: Options, hosts: number): number | undefined {
   const { depth } = chooseShape(data, given);
   const values = countCells(data);
-  const shape = { depth, leaves: countLeaves(data, given.leaves, depth), values };
+  const shape = { depth, leaves: countLeaves(data, given.leaves, depth), values, hosts };
   return hosts > 1 && isFasterOnOneHost(data, shape) ? 1 : undefined;
 }
 
@@ -554,9 +554,12 @@ export const boosting = defineModel({
   },
   cutBy: preferSingleHost,
   needs(estimate) {
-    const { rows, classes } = estimate.data;
+    const { rows, columns, classes } = estimate.data;
     const outputs = classes.length > 2 ? classes.length : 1;
-    const binned = binnedBytes(estimate, isMostlyZeros(estimate.data));
+    const binned = binnedBytes(estimate, {
+      width: chooseGroupWidth(columns),
+      sparse: isMostlyZeros(estimate.data),
+    });
     // Besides the bins: scores, gradients and a row order for each output, and a row list for each thread.
     return binned + rows * (16 * outputs + 4 * estimate.threads);
   },

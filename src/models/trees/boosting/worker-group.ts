@@ -163,8 +163,8 @@ const phaseNs = 400_000;
 /** Slowdown of filling histograms in a group: its workers share caches and wait for the slowest. */
 const contentionFactor = 1.4;
 
-/** Cost in ns of a histogram cell that goes to another host, on a link of 1 Gbit/s. */
-const sendNs = 40;
+/** Cost in ns of a clock on several hosts, and of a histogram cell that is exchanged on a link of 1 Gbit/s. */
+const [clockNs, sendNs] = [1_500_000, 40];
 
 type TreeShape = Pick<BoostOptions, 'depth' | 'leaves'>;
 
@@ -183,12 +183,13 @@ function fillNs({ data, options }: Pick<GroupContext, 'data' | 'options'>): numb
 /** True if a round is too short to pay for exchanging histograms between hosts. `values`: the binned values. */
 export function isFasterOnOneHost(
   { rows, columns, classes }: Samples,
-  { values, ...shape }: TreeShape & { readonly values: number },
+  { values, hosts, ...shape }: TreeShape & Readonly<Record<'values' | 'hosts', number>>,
 ): boolean {
   const outputs = classes.length > 2 ? classes.length : 1;
   const cells = (Math.min(256 * columns, values) * shape.leaves) / 2;
-  const clocksNs = 2 * Math.min(shape.depth, shape.leaves) * phaseNs;
-  return (outputs * estimateFillNs(rows, values, shape)) / 2 < clocksNs + outputs * cells * sendNs;
+  const clocksNs = 2 * Math.min(shape.depth, shape.leaves) * clockNs;
+  const savedNs = outputs * estimateFillNs(rows, values, shape) * (1 - 1 / hosts);
+  return savedNs < clocksNs + outputs * cells * sendNs;
 }
 
 /** Estimated single-thread time to merge and search `count` histograms. */

@@ -102,8 +102,9 @@ function fillHistogram(
 
 /** Address and row stride of a column's bins. For sparse rows, first unpacks the bins of the given rows. */
 function locateBins(ctx: Ctx, column: number, [count, rows]: readonly [number, number]) {
-  const { width, bins, sparse } = ctx.options;
+  const { width, bins, columnBins, sparse } = ctx.options;
   const n = ctx.state.rows;
+  if (columnBins !== 0) return [columnBins + column * n, 1] as const;
   if (sparse === undefined) {
     return [bins + (Math.floor(column / width) * n * width + (column % width)), width] as const;
   }

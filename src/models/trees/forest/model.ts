@@ -271,7 +271,7 @@ export const randomForest = defineModel({
   // The estimate includes only one thread's row lists: more threads grow trees only if memory is left.
   needs(estimate) {
     const { data, hosts = 1 } = estimate;
-    const binned = binnedBytes(estimate, usesSparseRows(data));
+    const binned = binnedBytes(estimate, { width: 1, sparse: usesSparseRows(data) });
     // Every host bins its own rows, and then gathers those of all hosts.
     return (hosts > 1 ? binned : 0) + hosts * (binned + data.rows * 33);
   },
