@@ -24,6 +24,7 @@ import { createTrainRequest, createTestSession, trainOn } from '../helpers/model
 import { reasons, values, closeShares } from '../helpers/shares.ts';
 import { all } from '../helpers/long.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
+import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-shares-'));
 test.after(async () => {
@@ -187,10 +188,9 @@ test('partitions: one for every worker of all hosts, 16 at least', () => {
 
 test('labels that are more numbers than there may be classes are predicted by all hosts', async () => {
   const data = put(Array.from({ length: 5000 }, (_, i) => `${i % 7},${i * 3}\n`).join(''));
-  const settled = await onAll(fakeWorlds(2), (world) =>
-    trainOn('boosting', { data, threads: 1, audit: false, options: { trees: 2 } }, world),
-  );
-  for (const { objective } of values(settled)) assert.ok(objective > 1e6, `${objective}`);
+  const job = parseTrainJob(`boosting ${data} --trees 2`);
+  const { objective } = await trainOnSite(job, { threads: [1, 1] }, () => ({}));
+  assert.ok(objective > 1e6, `${objective}`);
 });
 
 const steady = fileURLToPath(new URL('./steady-program.js', import.meta.url));
