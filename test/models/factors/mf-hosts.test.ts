@@ -68,6 +68,16 @@ test('rotation: workers with many parts take fewer rounds, unless the item parts
   assert.is(listRounds(8, 2, 40_000).length, 8);
 });
 
+test('rank 0 trains sgd alone if many items have few ratings each', () => {
+  const choose = (count: number, items: number, options = {}, hosts = 2) =>
+    mf.cutBy!({ kind: 'ratings', count, users: 1000, items } as never, options, hosts);
+  assert.is(choose(1e6, 200_000), 1);
+  assert.is(choose(1e6, 200_000, {}, 1), undefined);
+  assert.is(choose(1e6, 200_000, { solver: 'als' }), undefined);
+  assert.is(choose(2e7, 200_000), undefined);
+  assert.is(choose(5000, 1000), undefined);
+});
+
 type Fit = { readonly data: string; readonly test?: string; readonly isSpilled?: boolean };
 
 /** Trains on files in chunks of 9 kB. `sent`: bytes that all hosts have sent during the training. */

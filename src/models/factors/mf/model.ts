@@ -21,7 +21,7 @@ import { checkShape } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
 import type { FitResult } from '../../core/fit-result.ts';
 import { createFactorTensors } from './factor-tensors.ts';
-import { estimateMfMemory, estimateMfDiskBytes } from './size-estimate.ts';
+import { chooseMfPartitions, estimateMfMemory, estimateMfDiskBytes } from './size-estimate.ts';
 import {
   defaultPasses,
   defaultTolerance,
@@ -260,6 +260,7 @@ export const mf = defineModel({
   options,
   unused: listUnusedOptions,
   mustNotSpill: () => undefined,
+  cutBy: chooseMfPartitions,
   needs: estimateMfMemory,
   spreads: () => true,
   writes: estimateMfDiskBytes,

@@ -30,6 +30,7 @@ import {
 } from './chunks.ts';
 import type { MfContext } from './context.ts';
 import { countChunks, type MfOptions } from './layout.ts';
+import { touchPages } from './shards.ts';
 
 /** Each host has one inbox for each set of ratings. */
 export const inboxPieces = { trainInbox: 1, testInbox: 1 };
@@ -81,6 +82,7 @@ function allocateInbox(ctx: MfContext, host: number, { set }: Pick<Round, 'set'>
   if (inbox.has(0)) inbox.drop(0);
   const size = maxBy(sizes, Number, 0);
   let place = inbox.make(0, size, ctx.options.byRow ? Math.ceil(size * overAllocation) : size);
+  touchPages(ctx, place, size);
   // Nothing else is appended to the test set's file.
   if (data.spill)
     place = toFileLocation(

@@ -133,7 +133,7 @@ const pagesPerPoll = 1024;
  * Touches each page of a new piece, because the OS maps pages on first use. On a busy machine, mapping a large piece
  * can exceed the time limit of a push. Inside a kernel, that delay would be mistaken for an endless loop.
  */
-function touchPages({ arena, poll }: MfContext, at: number, bytes: number): void {
+export function touchPages({ arena, poll }: MfContext, at: number, bytes: number): void {
   for (let page = 0; page * pageBytes < bytes; page++) {
     if (page % pagesPerPoll === 0) poll();
     arena.u8[at + page * pageBytes] = 0;

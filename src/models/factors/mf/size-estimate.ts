@@ -1,5 +1,6 @@
 // Memory and disk space of a training, computed from the sizes of its ratings. `choose` in
-// src/jobs/memory/training.ts uses them to decide where the ratings are stored.
+// src/jobs/memory/training.ts uses them to decide where the ratings are stored. The same sizes decide whether several
+// hosts are worth their traffic.
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { overAllocation } from '../../../engine/dataset/rows/buffer-pool.ts';
 import type { AnyProgram, Setup } from '../../../engine/program/program.ts';
@@ -73,6 +74,19 @@ export function estimateMfMemory(
     sorted +
     threads * scratchBytes
   );
+}
+
+/** With fewer ratings per item, sending the item rows once a pass takes longer than the training that a host saves. */
+const minItemRatings = 50;
+/** If a host sends fewer bytes of item rows in the default number of passes, they cost too little to matter. */
+const minRotatedBytes = 16 * 2 ** 20;
+
+/** The rule for `cutBy`: 1 partition, so that rank 0 trains alone, if sgd would mostly wait for item rows. */
+export function chooseMfPartitions(data: Ratings, modelOptions: Options, hosts: number) {
+  if (hosts === 1 || data.count >= minItemRatings * data.items) return undefined;
+  const { solver, options } = resolveConfig(data, modelOptions);
+  const rotatedBytes = options.passes * data.items * mfShape({ data, options }).rowBytes;
+  return solver === 'sgd' && rotatedBytes >= minRotatedBytes ? 1 : undefined;
 }
 
 export const estimateMfDiskBytes = (data: Ratings, modelOptions: Options): number =>
