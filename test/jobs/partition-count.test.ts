@@ -1,4 +1,4 @@
-// Several hosts with wide data that is not large: rank 0 trains mlr, svm, svr and paths of lasso alone, as one host would.
+// Several hosts with wide data that is not large: rank 0 trains mlr, svm, svr and lasso alone, as one host would.
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';

@@ -84,15 +84,16 @@ test('lasso: a large support has the same bits from disk, and after any checkpoi
   assert.is(resumed.modelHash, done.modelHash);
 });
 
-test('lasso: rank 0 solves many λ alone, unless the data is large and its columns are long', () => {
+test('lasso: rank 0 trains alone on small data, and for a path on short columns', () => {
   const count = (options: object, nonzeros: number, hosts = 2) => {
-    const sizes = { storage: 'csr', rows: 1e6, columns: 1e6, nonzeros };
+    const sizes = { kind: 'samples', storage: 'csr', rows: 1e6, columns: 1e6, nonzeros };
     return lasso.cutBy!(sizes as Samples, { ...options }, hosts);
   };
   assert.is(count({ path: 20 }, 1e7), 1);
   assert.is(count({ folds: 5 }, 2e7), 1);
   assert.is(count({ path: 20 }, 1e8), undefined);
-  assert.is(count({}, 1e7), undefined);
+  assert.is(count({}, 1e7), 1);
+  assert.is(count({}, 2e7), undefined);
   assert.is(count({ path: 20 }, 1e7, 1), undefined);
   assert.is(count({ path: 20, updates: 'independent' }, 1e7), undefined);
 });

@@ -12,7 +12,7 @@ import { defaultPartitionCount, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { number, type PathPoint, type OptionValues } from '../../core/options.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
+import { bufferAddress, countEntries, viewBufferF64, run } from '../../core/run.ts';
 import { chooseColumnPartitions } from '../shared/columns.ts';
 import { addEstimates } from '../shared/estimates.ts';
 import {
@@ -348,12 +348,12 @@ function mustNotSpill(values: LassoValues & { readonly loss?: string }): string 
   return loss === 'squared' ? undefined : `--loss ${loss} keeps rows`;
 }
 
-/** A path is worth several hosts from this many entries on, in all and for each column. */
-const minPathEntries = { total: 1 << 24, perColumn: 32 } as const;
+/** Several hosts are worthwhile from this many entries on: in all, and with a path also for each column. */
+const minEntries = { total: 1 << 24, perColumn: 32 } as const;
 
 /**
- * Returns one partition, and so one host, for a path on small or wide data. Each λ takes several clocks and all-reduces
- * of a gradient, which then cost more than the hosts save. A single λ has few of them, and gains by parsing alone.
+ * Returns one partition, and so one host, if the clocks and all-reduces would cost more than the hosts save. Small data
+ * can take hundreds of short iterations. A path reduces a gradient of all columns several times for each λ.
  */
 function preferSingleHost(
   data: Samples,
@@ -361,11 +361,10 @@ function preferSingleHost(
   hosts: number,
 ): number | undefined {
   const { path, folds, updates, loss = 'squared' } = applyDefaultFolds(values, data);
-  if (hosts === 1 || path + folds === 0 || updates !== 'joint' || loss !== 'squared')
-    return undefined;
-  const entries = data.storage === 'csr' ? data.nonzeros : data.rows * data.columns;
-  const { total, perColumn } = minPathEntries;
-  return entries < Math.max(total, perColumn * data.columns) ? 1 : undefined;
+  if (hosts === 1 || updates !== 'joint' || loss !== 'squared') return undefined;
+  const entries = countEntries(data);
+  const isWidePath = path + folds > 0 && entries < minEntries.perColumn * data.columns;
+  return entries < minEntries.total || isWidePath ? 1 : undefined;
 }
 
 const commonDefinition = {

@@ -155,7 +155,9 @@ export function runPhase(workspace: Workspace, phase: LassoPhase, assignment: As
 function reduceSums(workspace: Workspace, partitions: readonly number[], length: number): void {
   if (workspace.allReduce === undefined) return;
   const terms = partitions.map((p) => ({ first: p, last: p + 1, at: partAddress(workspace, p) }));
-  workspace.allReduce({ type: 'f64', length, terms, into: workspace.at('totals'), sparse: true });
+  // A host's rows may lack many of all columns, but few of those that screening leaves.
+  const sparse = length === workspace.shape.columns;
+  workspace.allReduce({ type: 'f64', length, terms, into: workspace.at('totals'), sparse });
   const [first] = partitions;
   if (first === undefined) return;
   workspace.share('sums', first * sumsRecordBytes, partitions.length * sumsRecordBytes);
