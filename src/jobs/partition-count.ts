@@ -49,10 +49,20 @@ export async function choosePartitionCount(
 ): Promise<number | undefined> {
   const { job, model, world, hooks } = training;
   if (world.size === 1 || job.partitions !== undefined) return undefined;
-  const count = model.cutBy?.(loaded.data as never, job.options, world.size);
-  if (count === undefined || (resumed !== undefined && !matchesCheckpoint(resumed, count)))
-    return undefined;
-  const differs = count === 1 ? await fitsFirstHost(training, loaded) : count !== world.partitions;
+  const askModel = (hosts: number) => {
+    const count = model.cutBy?.(loaded.data as never, job.options, hosts);
+    const isUsable =
+      count !== undefined && (resumed === undefined || matchesCheckpoint(resumed, count));
+    return isUsable ? count : undefined;
+  };
+  let count = askModel(world.size);
+  if (count === 1 && !(await fitsFirstHost(training, loaded))) {
+    // All hosts train after all. The partitions of one host give its bits.
+    count = askModel(1);
+    if (count === 1) return undefined;
+  }
+  if (count === undefined) return undefined;
+  const differs = count === 1 || count !== world.partitions;
   const files = { given: job.input.opening?.given, remote: hooks.remote, allowsFolders: true };
   const paths = [...job.data, ...job.test, ...listValidationFiles(job.options)];
   return differs && (await canReadAgain(paths, files, world)) ? count : undefined;

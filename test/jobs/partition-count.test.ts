@@ -1,4 +1,4 @@
-// Several hosts with wide data that is not large: rank 0 trains mlr, svm, svr and lasso alone, as one host would.
+// Several hosts with wide data that is not large: rank 0 trains linear models alone, as one host would.
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -33,8 +33,10 @@ for (const line of [
   `svm ${broadClasses}`,
   `svr ${broad}`,
   `lasso ${sparse} --path 3`,
+  `logistic ${broad}`,
+  `logistic ${broad} --l1-ratio 1 --lambda-ratio 0.1`,
 ]) {
-  test(`one partition: ${line.split(' ')[0]} on three hosts is the model of one, and says why`, () =>
+  test(`one partition: ${line.replace(/ \S+/, '')} on three hosts is the model of one, and says why`, () =>
     withFolder(async (folder) => {
       const one = await train(folder, line, [1]);
       const three = await train(folder, line, [1, 1, 1]);

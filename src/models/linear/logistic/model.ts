@@ -17,7 +17,8 @@ import { unusedIfJoint, rejectSampleWeights, solveIndependent } from '../shared/
 import { loadSoftmax, layOutWeights, predictSoftmax, evaluateSoftmax } from '../shared/predict.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { estimateNewtonBytes, solveNewton, type NewtonSolution } from '../solvers/newton/solve.ts';
-import { canShardVectors, chooseWidePartitions } from '../solvers/newton/layout.ts';
+import { canShardVectors } from '../solvers/newton/layout.ts';
+import { chooseLogisticPartitions } from '../shared/sharding-policy.ts';
 import { tensorAddress } from '../../core/warm-start-checks.ts';
 import { requireTwoClasses } from '../../core/labels.ts';
 import { columnMetadata, defineModel } from '../../core/define.ts';
@@ -183,8 +184,8 @@ export const logistic = defineModel({
   needs: (estimate, { l1Ratio: alpha, path, intercept, standardize }) =>
     estimateNewtonBytes(estimate, { alpha, path, intercept, standardize }),
   spreads: canShardVectors,
-  cutBy: (data, { l1Ratio, updates }) =>
-    l1Ratio === 0 && updates === 'joint' ? chooseWidePartitions(data) : undefined,
+  cutBy: (data, { l1Ratio, updates }, hosts) =>
+    updates === 'joint' ? chooseLogisticPartitions(data, hosts, l1Ratio) : undefined,
   state: checkLogisticState,
   axes: linearAxes,
   perColumn: {},

@@ -29,10 +29,10 @@ import {
 } from '../solvers/softmax-batch/layout.ts';
 import { mlrBatch } from '../solvers/softmax-batch/program.ts';
 import { estimateNewtonBytes, solveNewton } from '../solvers/newton/solve.ts';
-import { canShardVectors, chooseWidePartitions } from '../solvers/newton/layout.ts';
+import { canShardVectors } from '../solvers/newton/layout.ts';
 import { chooseSoftmaxSolver, fitsConsensus, shouldTryConsensus } from '../solvers/choose.ts';
 import { estimateConsensusBytes, solveConsensus } from '../solvers/consensus/solve.ts';
-import { preferSingleHost } from '../shared/sharding-policy.ts';
+import { chooseLogisticPartitions, preferSingleHost } from '../shared/sharding-policy.ts';
 import { estimateBufferBytes } from '../../core/size-estimate.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
@@ -334,7 +334,9 @@ export const mlr = defineModel({
       : undefined,
   cutBy(data, { solver, method }, hosts) {
     if (solver !== 'batch' || method !== 'auto') return undefined;
-    return useBinarySolver(data) ? chooseWidePartitions(data) : preferSingleHost(data, hosts);
+    return useBinarySolver(data)
+      ? chooseLogisticPartitions(data, hosts)
+      : preferSingleHost(data, hosts);
   },
   mustNotSpill({ solver, method, weights }) {
     if (weights !== undefined) return weightsInMemory;

@@ -3,7 +3,12 @@
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
-import { canShardVectors, largeData } from '../solvers/newton/layout.ts';
+import {
+  canShardVectors,
+  chooseWidePartitions,
+  hasSweepColumns,
+  largeData,
+} from '../solvers/newton/layout.ts';
 import { ownedPieceName } from './sharded-vectors.ts';
 
 /** Number of hosts that train, or that wrote the checkpoint which the job resumes. */
@@ -49,6 +54,19 @@ export function preferSingleHost(
 ): number | undefined {
   const isSlower = !isSmooth || data.nonzeros < largeData.entries;
   return hosts > 1 && canShardVectors(data) && isSlower ? 1 : undefined;
+}
+
+/**
+ * Partitions for logistic regression, whose penalty has the fraction `alpha` of L1. Rank 0 trains alone on wide data that
+ * is not large, and with L1 wherever one host can sweep over the columns: several hosts need many times the passes.
+ */
+export function chooseLogisticPartitions(
+  data: Samples,
+  hosts: number,
+  alpha = 0,
+): number | undefined {
+  if (alpha > 0) return hosts > 1 && hasSweepColumns(data) ? 1 : undefined;
+  return preferSingleHost(data, hosts) ?? chooseWidePartitions(data);
 }
 
 /** Rows count as short if their mean ‖x‖²/nλ is at most this. */

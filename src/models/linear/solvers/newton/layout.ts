@@ -253,10 +253,13 @@ export function chooseWidePartitions(data: Samples): number | undefined {
 
 /** Sweeps (sweeps.ts) start at `minNonzeros` nonzero weights. A relative decrease up to `closing` counts as near the end. */
 export const sweepLimits = { minNonzeros: 1536, closing: 3e-3 } as const;
+export const hasSweepColumns = (data: Samples): boolean =>
+  isWide({ data }) && data.columns > sweepLimits.minNonzeros;
 export function canSweep(setup: Setup<NewtonOptions>): boolean {
   const { options, data, hosts } = setup;
-  const hasManyColumns = isWide(setup) && (data as Samples).columns > sweepLimits.minNonzeros;
-  return options.alpha > 0 && hasManyColumns && hosts.length === 1 && !isSharded(setup);
+  return (
+    options.alpha > 0 && hasSweepColumns(data as Samples) && hosts.length === 1 && !isSharded(setup)
+  );
 }
 
 /** Values per column in a vector: 1, or the classes of a softmax padded with zeros to a multiple of 4. */
