@@ -1,10 +1,11 @@
-// Logistic regression on one-hot fields, as in click data. Hosts are simulated.
+// Logistic regression on one-hot fields, as in click data.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { withFolder } from '../../helpers/command.ts';
+import { trainWithCheckpoints } from '../../helpers/large-states.ts';
 import { parseTrainJob, trainOnSite } from '../../helpers/resumed.ts';
 
 const sizes = [3, 5, 9, 17, 30, 60, 100, 200, 400, 20_000];
@@ -63,5 +64,28 @@ test('one-hot fields: the same optimum in far fewer passes, with the same bits o
       assert.is((await trainFields(options, [2, 1, 1])).modelHash, fields.modelHash);
     }),
   ));
+
+test('hosts send no more with more partitions, with whole vectors and with sharded ones', () =>
+  withFolder(async (folder) => {
+    const [path, first] = [join(folder, 'rows.svm'), join(folder, 'model')];
+    writeFileSync(path, formatRows(false));
+    const train = (options: string, threads: readonly number[]) =>
+      trainWithCheckpoints(join(folder, 'state'), `logistic ${path} ${options}`, threads, () => {});
+    // A warm start has no ascent, whose rounds depend on the partitions.
+    await train(`--lambda 1e-2 --out ${first}`, [1]);
+    // The hosts are reused, and keep counting.
+    let total = 0;
+    const countBytes = async (partitions: number) => {
+      const options = `--lambda 1e-3 --warm-start ${first} --partitions ${partitions}`;
+      const before = total;
+      total = (await train(options, [1, 1])).bytesSent;
+      return total - before;
+    };
+    // Vectors are sharded from 6 partitions on.
+    for (const partitions of [2, 8]) {
+      const [few, many] = [await countBytes(partitions), await countBytes(2 * partitions)];
+      assert.ok(many > 0 && many < 1.2 * few, `${partitions} partitions: ${few}, twice as many: ${many}`);
+    }
+  }));
 
 test.run();
