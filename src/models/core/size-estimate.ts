@@ -25,3 +25,12 @@ export function estimateBufferBytes(
   const setup = { options, data, workers, hosts, partitions, seed: 1 };
   return (program.buffers?.(setup) ?? []).reduce((sum, { bytes }) => sum + bytes, 0);
 }
+
+/** Number of vectors that `sumPartitions` allocates on one host. */
+export function countTreeVectors(
+  { threads, workers = threads }: SizeEstimate<Dataset>,
+  partitions: number,
+): number {
+  const levels = 1 + Math.ceil(Math.log2(Math.max(1, partitions / workers)));
+  return Math.min(threads, partitions) * levels;
+}

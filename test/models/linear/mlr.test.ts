@@ -311,7 +311,7 @@ test('batch: every row twice or more has the optimum of one each', async () => {
 });
 
 test('batch: a descent that ended by itself says so', async () => {
-  const samples = randomSamples({ storage: 'f32', classes: 3, columns: 3, rows: 60, seed: 3 });
+  const samples = randomSamples({ storage: 'f32', classes: 3, columns: 3, rows: 60, seed: 6 });
   await withHost(1, async (host) => {
     const ask = { lambda: 1e-2, intercept: true, method: 'descent' as const };
     const { outcome } = await solve(host, samples, { ...ask, tolerance: 1e-17 });

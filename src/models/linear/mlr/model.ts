@@ -25,6 +25,7 @@ import {
 import {
   maxCorrelatedFeatures,
   results,
+  totalBytes,
   type MlrBatchOptions,
 } from '../solvers/softmax-batch/layout.ts';
 import { mlrBatch } from '../solvers/softmax-batch/program.ts';
@@ -33,7 +34,7 @@ import { canShardVectors } from '../solvers/newton/layout.ts';
 import { chooseSoftmaxSolver, fitsConsensus, shouldTryConsensus } from '../solvers/choose.ts';
 import { estimateConsensusBytes, solveConsensus } from '../solvers/consensus/solve.ts';
 import { chooseLogisticPartitions, preferSingleHost } from '../shared/sharding-policy.ts';
-import { estimateBufferBytes } from '../../core/size-estimate.ts';
+import { countTreeVectors, estimateBufferBytes } from '../../core/size-estimate.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { explainLinearClassifier } from '../shared/explain.ts';
@@ -363,7 +364,8 @@ export const mlr = defineModel({
       partitions: undefined,
     });
     const setup = { options: { intercept, method }, partitions };
-    return scaling + estimateBufferBytes(mlrBatch, estimate, setup);
+    const sums = countTreeVectors(estimate, partitions) * totalBytes(mlrShape(data, intercept));
+    return scaling + sums + estimateBufferBytes(mlrBatch, estimate, setup);
   },
   shuffles: ({ solver }, execution) => solver === 'sgd' && canDrift(execution),
   spreads: canShardVectors,

@@ -4,7 +4,7 @@ import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import { nothingToAudit, type Session, type TrainRequest } from '../../../core/model.ts';
 import { bufferAddress, run } from '../../../core/run.ts';
-import type { SizeEstimate } from '../../../core/size-estimate.ts';
+import { countTreeVectors, type SizeEstimate } from '../../../core/size-estimate.ts';
 import type { InitialWeights } from '../../../core/warm-start-checks.ts';
 import {
   dualsPieceName,
@@ -29,15 +29,15 @@ function countReplicas({ world, keeping }: Pick<Session, 'world' | 'keeping'>): 
 
 /** Bytes that the solver allocates on one host. */
 export function estimateConsensusBytes(
-  { data, threads, workers = threads, hosts = 1 }: SizeEstimate,
+  estimate: SizeEstimate,
   loss: ConsensusOptions['loss'],
 ): number {
+  const { data, threads, workers = threads, hosts = 1 } = estimate;
   const problem = { data, options: { loss } };
   const { n, length, dualBytes } = getShape(problem);
   const partitions = countReplicas({ world: { ...singleHostWorld(workers), size: hosts } });
-  const levels = 1 + Math.ceil(Math.log2(Math.max(1, partitions / workers)));
-  // Each worker has the nodes of its reduction tree. The all-reduce stages about two more vectors.
-  const vectors = Math.min(threads, partitions) * levels + (hosts > 1 ? 2 : 0);
+  // The all-reduce stages about two more vectors.
+  const vectors = countTreeVectors(estimate, partitions) + (hosts > 1 ? 2 : 0);
   const buffers = listConsensusBuffers(problem).reduce((sum, { bytes }) => sum + bytes, 0);
   return buffers + vectors * length * 4 + Math.ceil(n / hosts) * dualBytes;
 }

@@ -6,7 +6,7 @@
 //   W ← W + t d,     t by bisection to the weak Wolfe conditions (c₁ = 1e-4, c₂ = 0.9)
 //
 // The scheduler does the vector arithmetic (d·K values); the workers evaluate loss and gradient. So it also runs on
-// several hosts: `point` goes to them, gradients come back. All sums are over the n rows, not divided by n.
+// several hosts: `point` goes to them, and their gradients are all-reduced. All sums are over the n rows, not divided by n.
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import { call } from '../../../core/parallel/call.ts';
@@ -54,12 +54,12 @@ type Vectors = ReturnType<typeof layOutVectors>;
 
 /** Returns Σ loss + nλ/2 ‖W‖² at `point`, and writes its gradient to `gradient`. */
 function* evaluate(ctx: Scheduler, vectors: Vectors): Phases<number> {
-  const { kernels, options, partitions } = ctx;
-  const { gradient, point, length, penalized, bytes } = vectors;
+  const { arena, kernels, options } = ctx;
+  const { gradient, point, penalized, bytes } = vectors;
   const ridge = (ctx.data as Samples).rows * options.lambda;
   ctx.share('point', 0, bytes);
   yield* runOnPartitions(ctx, { kind: 'gradient' });
-  kernels.f64_sum_parts(length, partitions, ctx.buffer('parts'), gradient);
+  arena.copy(gradient, ctx.buffer('total'), bytes);
   kernels.f64_axpy(penalized, ridge, point, gradient);
   return sumCell(ctx, cell.pointLoss) + (ridge / 2) * kernels.f64_dot(penalized, point, point);
 }

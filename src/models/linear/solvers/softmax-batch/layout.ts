@@ -149,6 +149,9 @@ export function estimateCorrelationPasses(
 export const correlationsBytes = (shape: MlrShape) =>
   countCorrelationMatrices(shape) * (shape.features + 1) ** 2 * 8;
 
+/** Bytes of a descent's largest sum: the columns' moments under the rows' curvature, then their correlations. */
+export const totalBytes = (shape: MlrShape) => momentBytes(shape) + correlationsBytes(shape);
+
 /** Number of vectors of a descent besides its L-BFGS history, and the memory budget of the history. */
 const descentVectors = 4;
 const maxHistoryBytes = 1 << 30;
@@ -201,7 +204,7 @@ export function batchBuffers(setup: Setup<MlrBatchOptions>): readonly BufferSpec
     { name: 'out', bytes: (features + 1) * rowBytes },
     { name: 'results', bytes: results.rowBytes },
     ...(mayAscend(setup) ? ascentBuffers(shape, n, partitions) : []),
-    ...descentBuffers(shape, partitions),
+    ...descentBuffers(shape),
   ];
 }
 
@@ -221,17 +224,16 @@ function ascentBuffers(shape: MlrShape, n: number, partitions: number): readonly
 }
 
 /** Buffers of the descent. A dual ascent never touches their pages. */
-function descentBuffers(shape: MlrShape, partitions: number): readonly BufferSpec[] {
+function descentBuffers(shape: MlrShape): readonly BufferSpec[] {
   const { features, rows } = shape;
   const wide = wideBytes(shape);
   const vectors = descentVectors + 2 * historyPairs(shape);
   return [
     { name: 'point', bytes: rows * wide },
     { name: 'descent', bytes: vectors * rows * wide },
-    // Gradients, or first and second moments of columns under the rows' curvature.
-    { name: 'parts', bytes: partitions * momentBytes(shape) },
+    { name: 'total', bytes: totalBytes(shape) },
     { name: 'coordinates', bytes: momentBytes(shape) },
-    { name: 'correlations', bytes: partitions * correlationsBytes(shape) },
+    { name: 'correlations', bytes: correlationsBytes(shape) },
     { name: 'column', bytes: features * 8 },
     { name: 'centre', bytes: wide },
   ];

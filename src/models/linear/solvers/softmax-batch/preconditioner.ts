@@ -32,14 +32,14 @@ export function coordinateArguments(ctx: Scheduler) {
 
 /** Factorizes the correlations; false if rounding errors leave no inverse. */
 function factorize(ctx: Scheduler): boolean {
-  const { kernels, partitions, options } = ctx;
+  const { kernels, options } = ctx;
   const shape = batchShape(ctx);
   const { features } = shape;
   const matrices = countCorrelationMatrices(shape);
   const data = ctx.data as Samples;
   const at = ctx.buffer('correlations');
   const bytes = correlationsBytes(shape);
-  kernels.f64_sum_parts(bytes / 8, partitions, at, at);
+  ctx.arena.copy(at, ctx.buffer('total') + momentBytes(shape), bytes);
   const ridge = (options.lambda * data.rows) / correlationSampleStep(data, shape);
   for (let k = 0; k < matrices; k++) {
     const matrix = at + (k * bytes) / matrices;
@@ -63,14 +63,14 @@ const cheapPasses = 10;
  * correlations are put off until the steps taken without them have cost as much.
  */
 export function* measureCoordinates(ctx: Scheduler, steps: number): Phases<boolean> {
-  const { kernels, partitions, options } = ctx;
+  const { arena, options } = ctx;
   const { rows: n } = ctx.data as Samples;
   const shape = batchShape(ctx);
   const correlated =
     estimateCorrelationPasses(ctx.data as Samples, shape) <= Math.max(cheapPasses, steps);
   yield* runOnPartitions(ctx, { kind: correlated ? 'correlations' : 'curvature' });
   const coordinates = coordinateArguments(ctx);
-  kernels.f64_sum_parts(momentBytes(shape) / 8, partitions, ctx.buffer('parts'), coordinates.means);
+  arena.copy(coordinates.means, ctx.buffer('total'), momentBytes(shape));
   const ridge = n * options.lambda;
   call(ctx, 'softmax_coordinates', {
     ...coordinates,

@@ -1,6 +1,7 @@
 // The workers' side of mlr's batch solver: each phase over one partition of the rows. The formulas are above the
 // kernels in assembly/models/: softmax-dual.ts and softmax-certificate.ts for the ascent, softmax64.ts for the descent.
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import { sumPartitions } from '../../../../engine/program/partition-sums.ts';
 import type { Context, PushContext } from '../../../../engine/program/program.ts';
 import {
   createRowReader,
@@ -216,9 +217,8 @@ function score(ctx: Push, p: number): void {
 }
 
 /** Σ loss and its gradient at `point`. */
-function measureGradient(ctx: Push, p: number): void {
-  const { arena, state } = ctx;
-  const g = clearPart(ctx, 'parts', p, state.shape.rows * wideBytes(state.shape));
+function measureGradient(ctx: Push, p: number, g: number): void {
+  const { arena } = ctx;
   const sums = sumsAddress(ctx, p) + cell.pointLoss * 8;
   arena.f64.fill(0, sums / 8, sums / 8 + cell.pointWrong + 1);
   const addresses = { w: ctx.buffer('point'), chances: 0, g, sums };
@@ -227,11 +227,9 @@ function measureGradient(ctx: Push, p: number): void {
   });
 }
 
-/** Column moments, weighted by the rows' curvature at `point`. `correlations` adds the moments of column pairs. */
-function addCurvature(ctx: Push, p: number, { kind }: Pick<MlrBatchWork, 'kind'>): void {
+/** Column moments, weighted by the rows' curvature at `point`. Those of column pairs may follow them. */
+function addCurvature(ctx: Push, p: number, first: number, isCorrelated: boolean): void {
   const { data, shape } = ctx.state;
-  const isCorrelated = kind === 'correlations';
-  const first = clearPart(ctx, 'parts', p, momentBytes(shape));
   const second = first + (shape.features + 1) * wideBytes(shape);
   const addresses = {
     w: ctx.buffer('point'),
@@ -239,11 +237,27 @@ function addCurvature(ctx: Push, p: number, { kind }: Pick<MlrBatchWork, 'kind'>
     second,
     grams: isCorrelated ? countCorrelationMatrices(shape) : 0,
     step: correlationSampleStep(data, shape),
-    G: isCorrelated ? clearPart(ctx, 'correlations', p, correlationsBytes(shape)) : 0,
+    G: isCorrelated ? first + momentBytes(shape) : 0,
   };
   forEachSlice(ctx, p, (slice) => {
     call(ctx, 'softmax_curvature', { ...wideArguments(ctx, slice), ...addresses });
   });
+}
+
+/** Sums a vector of the descent over all partitions, into the buffer `total`. */
+function reduceVector(ctx: Push, { kind, first, last }: MlrBatchWork): void {
+  const { shape } = ctx.state;
+  const isCorrelated = kind === 'correlations';
+  const curvatureBytes = momentBytes(shape) + (isCorrelated ? correlationsBytes(shape) : 0);
+  const bytes = kind === 'gradient' ? shape.rows * wideBytes(shape) : curvatureBytes;
+  const vector = { type: 'f64', length: bytes / 8 } as const;
+  const terms = sumPartitions(ctx, { ...vector, range: { first, last } }, (p, at) =>
+    kind === 'gradient' ? measureGradient(ctx, p, at) : addCurvature(ctx, p, at, isCorrelated),
+  );
+  if (kind === 'gradient') {
+    ctx.share('sums', first * sumsRecordBytes, (last - first) * sumsRecordBytes);
+  }
+  ctx.allReduce({ ...vector, terms, into: ctx.buffer('total') });
 }
 
 const phases = {
@@ -254,20 +268,15 @@ const phases = {
   balance: { run: measureBalance, writes: ['balance'] },
   rebuild: { run: rebuild, writes: [] },
   score: { run: score, writes: ['sums', 'balance'] },
-  gradient: { run: measureGradient, writes: ['sums', 'parts'] },
-  curvature: { run: addCurvature, writes: ['parts'] },
-  correlations: { run: addCurvature, writes: ['parts', 'correlations'] },
 } as const;
 
 /** Runs a phase over a worker's partitions, and shares its results. */
 export function pushBatch(ctx: Push, work: MlrBatchWork): void {
   const { shape } = ctx.state;
-  const wide = wideBytes(shape);
+  if (!(work.kind in phases)) return reduceVector(ctx, work);
   runPartitionTask(ctx, phases, work, {
     sums: sumsRecordBytes,
     columnSums: shape.features * 8,
     balance: balanceBytes(shape),
-    parts: work.kind === 'gradient' ? shape.rows * wide : momentBytes(shape),
-    correlations: correlationsBytes(shape),
   });
 }
