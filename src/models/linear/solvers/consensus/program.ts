@@ -105,13 +105,10 @@ function measureClassSkew(counts: Reply, n: number): number {
 
 const computePenalty = (ctx: Scheduler): number => ctx.options.lambda * getShape(ctx).n;
 
-/**
- * More rounds need fewer passes, but each costs time in proportion to the columns. A single host sends nothing and has
- * fewer replicas, so it takes more.
- */
-function countRounds(ctx: Scheduler, isMixed: boolean): number {
+/** Rounds of a pass. Each costs time in proportion to the columns, so data with many entries per column gets more. */
+function countRounds(ctx: Scheduler): number {
   const { data, d } = getShape(ctx);
-  return Math.max(isMixed ? 4 : 2, Math.min(6, Math.round(Math.sqrt(data.nonzeros / d) / 7)));
+  return Math.max(2, Math.min(6, Math.round(Math.sqrt(data.nonzeros / d) / 7)));
 }
 
 /**
@@ -121,11 +118,10 @@ function countRounds(ctx: Scheduler, isMixed: boolean): number {
 function createState(ctx: Scheduler, meanNorm: number): State {
   const { loss, intercept } = ctx.options;
   const { damping, momentum } = loss === 'softmax' ? tuning.softmax : tuning.margin;
-  const isMixed = ctx.hosts.length === 1;
-  const [l2, rounds] = [computePenalty(ctx), countRounds(ctx, isMixed)];
+  const [l2, rounds] = [computePenalty(ctx), countRounds(ctx)];
   return {
     passes: 0,
-    isMixed,
+    isMixed: ctx.hosts.length === 1,
     rounds,
     interceptScale: intercept ? chooseInterceptScale(meanNorm) : 0,
     initialDamping: damping / (l2 * rounds),
