@@ -1,50 +1,14 @@
 // node build/pictures.mjs: draws the pictures of the manual from models that it trains on examples/data, each for light and
 // for dark pages: docs/images/NAME.svg and NAME-dark.svg. `node build/pictures.mjs dashboard` draws that one alone, and
 // `node build/pictures.mjs map.csv` the map whose numbers `perpetuum report --only map --data map.csv` has written.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { Boosting, BoostingRegressor, Cnn, Kmeans, Lda, Mf, Pca, close } from 'perpetuum';
 import { dashboard } from './dashboard-picture.mjs';
+import { scaleOut } from './scale-out-picture.mjs';
 import { root } from './setup.mjs';
-
-const width = 760;
-const themes = [
-  {
-    name: '',
-    ink: '#1f2328',
-    soft: '#656d76',
-    line: '#d0d7de',
-    hues: ['#0969da', '#bc4c00', '#1a7f37', '#8250df', '#bf3989', '#9a6700'],
-  },
-  {
-    name: '-dark',
-    ink: '#e6edf3',
-    soft: '#9198a1',
-    line: '#3d444d',
-    hues: ['#4493f8', '#db6d28', '#3fb950', '#ab7df8', '#db61a2', '#d29922'],
-  },
-];
-
-const escapeXml = (text) => String(text).replaceAll('&', '&amp;').replaceAll('<', '&lt;');
-const round = (value) => Number(value.toFixed(1));
-const text = (x, y, words, { fill, anchor = 'start', size = 13 }) =>
-  `<text x="${round(x)}" y="${round(y)}" fill="${fill}" text-anchor="${anchor}" font-size="${size}">${escapeXml(words)}</text>`;
-/** Dots as one path: a line of no length with round ends is a dot. */
-const dots = (points, { fill, size = 5, opacity = 0.75 }) =>
-  `<path d="${points.map(([x, y]) => `M${round(x)} ${round(y)}h0`).join('')}" stroke="${fill}" stroke-opacity="${opacity}" stroke-width="${size}" stroke-linecap="round" fill="none"/>`;
-const lines = (strokes, { fill, size = 1, opacity = 1 }) =>
-  `<path d="${strokes.map(([x, y, u, v]) => `M${round(x)} ${round(y)}L${round(u)} ${round(v)}`).join('')}" stroke="${fill}" stroke-opacity="${opacity}" stroke-width="${size}" fill="none"/>`;
-
-/** Writes a picture of `height` pixels for each theme. */
-function draw(name, height, paint) {
-  for (const theme of themes) {
-    const body = paint(theme).flat(Infinity).join('\n');
-    const head = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="system-ui, sans-serif">`;
-    const path = join(root, 'docs/images', `${name}${theme.name}.svg`);
-    writeFileSync(path, `${head}\n${body}\n</svg>\n`);
-  }
-}
+import { dots, draw, lines, round, text, width } from './svg.mjs';
 
 const readExample = (name) => {
   const bytes = readFileSync(join(root, 'examples/data', name));
@@ -441,7 +405,7 @@ function stalenessMap(file) {
 
 try {
   const numbers = process.argv.find((word) => word.endsWith('.csv'));
-  const all = [leaving, prices, books, topics, clusters, digits, dashboard];
+  const all = [leaving, prices, books, topics, clusters, digits, dashboard, scaleOut];
   const requested = all.filter(({ name }) => process.argv.includes(name));
   if (numbers !== undefined) stalenessMap(numbers);
   else

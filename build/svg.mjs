@@ -1,0 +1,42 @@
+// Drawing of the manual's charts as SVG, for light and for dark pages.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from './setup.mjs';
+
+export const width = 760;
+const themes = [
+  {
+    name: '',
+    ink: '#1f2328',
+    soft: '#656d76',
+    line: '#d0d7de',
+    hues: ['#0969da', '#bc4c00', '#1a7f37', '#8250df', '#bf3989', '#9a6700'],
+  },
+  {
+    name: '-dark',
+    ink: '#e6edf3',
+    soft: '#9198a1',
+    line: '#3d444d',
+    hues: ['#4493f8', '#db6d28', '#3fb950', '#ab7df8', '#db61a2', '#d29922'],
+  },
+];
+
+const escapeXml = (text) => String(text).replaceAll('&', '&amp;').replaceAll('<', '&lt;');
+export const round = (value) => Number(value.toFixed(1));
+export const text = (x, y, words, { fill, anchor = 'start', size = 13 }) =>
+  `<text x="${round(x)}" y="${round(y)}" fill="${fill}" text-anchor="${anchor}" font-size="${size}">${escapeXml(words)}</text>`;
+/** Dots as one path: a line of no length with round ends is a dot. */
+export const dots = (points, { fill, size = 5, opacity = 0.75 }) =>
+  `<path d="${points.map(([x, y]) => `M${round(x)} ${round(y)}h0`).join('')}" stroke="${fill}" stroke-opacity="${opacity}" stroke-width="${size}" stroke-linecap="round" fill="none"/>`;
+export const lines = (strokes, { fill, size = 1, opacity = 1 }) =>
+  `<path d="${strokes.map(([x, y, u, v]) => `M${round(x)} ${round(y)}L${round(u)} ${round(v)}`).join('')}" stroke="${fill}" stroke-opacity="${opacity}" stroke-width="${size}" fill="none"/>`;
+
+/** Writes a picture of `height` pixels for each theme. */
+export function draw(name, height, paint) {
+  for (const theme of themes) {
+    const body = paint(theme).flat(Infinity).join('\n');
+    const head = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="system-ui, sans-serif">`;
+    const path = join(root, 'docs/images', `${name}${theme.name}.svg`);
+    writeFileSync(path, `${head}\n${body}\n</svg>\n`);
+  }
+}
