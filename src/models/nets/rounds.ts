@@ -43,12 +43,15 @@ const [minRoundSteps, minRoundNs] = [48, 200e6];
 const minRounds = 36;
 const maxMomentum = 0.75;
 
+const isNormed = ({ layers }: Net): boolean => layers.some(({ normed }) => normed);
+
 /**
  * An average of N replicas has less noise than one, but gets no further; momentum turns that into progress. It needs
- * bounded delays, and would make every row of a sparse layer travel in every round.
+ * bounded delays, and would make every row of a sparse layer travel in every round. It would also move the weights
+ * away from the replicas on which batch normalization has measured its running moments.
  */
 function chooseMomentum({ net, hosts, policy }: Training): number {
-  if (net.sparse || policy.consistency === 'async') return 0;
+  if (isNormed(net) || net.sparse || policy.consistency === 'async') return 0;
   return Math.min(maxMomentum, 1 - 1 / hosts);
 }
 
@@ -70,7 +73,7 @@ function computeRateFactor(needed: number, momentum: number): number {
  */
 export function planLocalSteps(training: Training) {
   const { net, hosts, policy, batchSize, totalSteps } = training;
-  const minRows = net.layers.some(({ normed }) => normed) ? minBatchNormRows : 1;
+  const minRows = isNormed(net) ? minBatchNormRows : 1;
   const preferredRows = (batchSize * Math.max(1, totalSteps / minHostSteps)) / hosts;
   const hostRows = Math.min(batchSize, Math.max(minRows, preferredRows));
   const hostSteps = (totalSteps * batchSize) / (hostRows * hosts);
