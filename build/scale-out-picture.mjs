@@ -1,5 +1,5 @@
 // Draws speed-up against hosts from bench/results/scale-out.md: one panel per job, on logarithmic axes.
-import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from './setup.mjs';
 import { dots, draw, lines, round, text, width } from './svg.mjs';
@@ -58,7 +58,12 @@ function drawPanel({ ink, soft, line, hues }, index, { job, two, eight, predicte
 function drawLegend({ soft, hues }, index) {
   const [left, top] = locatePanel(index);
   const at = (row) => [left - 16, top + 22 * row + 10];
-  const labels = ['measured, wall time', 'measured, processor time', 'simulated', 'diagonal: ideal'];
+  const labels = [
+    'measured, wall time',
+    'measured, processor time',
+    'simulated',
+    'diagonal: ideal',
+  ];
   return [
     dots([at(0)], { fill: hues[1], size: 7, opacity: 1 }),
     square(at(1), hues[2]),
@@ -68,8 +73,8 @@ function drawLegend({ soft, hues }, index) {
   ];
 }
 
-export function scaleOut() {
-  const report = readFileSync(join(root, 'bench/results/scale-out.md'), 'utf8');
+export async function scaleOut() {
+  const report = await readFile(join(root, 'bench/results/scale-out.md'), 'utf8');
   const [two, eight, predicted] = ['Two hosts', 'Eight hosts', 'Predicted'].map((title) =>
     readRows(report, title),
   );

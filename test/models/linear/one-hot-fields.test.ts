@@ -84,7 +84,10 @@ test('hosts send no more with more partitions, with whole vectors and with shard
     // Vectors are sharded from 6 partitions on.
     for (const partitions of [2, 8]) {
       const [few, many] = [await countBytes(partitions), await countBytes(2 * partitions)];
-      assert.ok(many > 0 && many < 1.2 * few, `${partitions} partitions: ${few}, twice as many: ${many}`);
+      assert.ok(
+        many > 0 && many < 1.2 * few,
+        `${partitions} partitions: ${few}, twice as many: ${many}`,
+      );
     }
   }));
 
