@@ -42,6 +42,8 @@ const [minRoundSteps, minRoundNs] = [48, 200e6];
 /** But a short training gets shorter rounds, so that it has this many. */
 const minRounds = 36;
 const maxMomentum = 0.75;
+/** In shorter rounds the outer momentum compounds with that of the steps, and the weights oscillate. */
+const minMomentumSteps = 12;
 
 const isNormed = ({ layers }: Net): boolean => layers.some(({ normed }) => normed);
 
@@ -50,7 +52,8 @@ const isNormed = ({ layers }: Net): boolean => layers.some(({ normed }) => norme
  * bounded delays, and would make every row of a sparse layer travel in every round. It would also move the weights
  * away from the replicas on which batch normalization has measured its running moments.
  */
-function chooseMomentum({ net, hosts, policy }: Training): number {
+function chooseMomentum({ net, hosts, policy }: Training, roundSteps: number): number {
+  if (roundSteps < minMomentumSteps) return 0;
   if (isNormed(net) || net.sparse || policy.consistency === 'async') return 0;
   return Math.min(maxMomentum, 1 - 1 / hosts);
 }
@@ -83,7 +86,7 @@ export function planLocalSteps(training: Training) {
     // At most half of the steps lack the previous round.
     roundSteps: Math.max(1, roundSteps, 2 * policy.staleness),
     overlapSteps: policy.staleness,
-    momentum: chooseMomentum(training),
+    momentum: chooseMomentum(training, roundSteps),
   };
   // Adam's progress in a step grows with the root of the batch size.
   const needed = hosts * Math.sqrt(hostRows / batchSize);

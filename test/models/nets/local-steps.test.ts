@@ -112,10 +112,11 @@ test('local steps: when patience runs out, all hosts go on from the best weights
 });
 
 test('local steps: a checkpoint has the momentum, and may have the obsolete state of factors', async () => {
-  const line = `dnn ${sorted} --layers 8 --passes 4 --consistency bsp`;
+  const line = `dnn ${sorted} --layers 8 --passes 4 --batch-size 4 --consistency bsp`;
   const site = { threads: [1, 1, 1] };
   const { done, states } = await takeAllCheckpoints(line, site);
   const snapshot = decodeSnapshot(states[1]!.bytes);
+  assert.ok('velocity (rank 2)' in snapshot.parts);
   const parts = {
     ...snapshot.parts,
     peers: new Uint8Array(64),
