@@ -74,9 +74,6 @@ export const knownFailures: readonly {
   },
   {
     reason: 'on sorted rows the network ends with a larger loss than the plain run',
-    cells: [
-      'dnn multiclass table --held-out 0.2 --stop-by accuracy: hosts 1, threads 1, sorted',
-      'dnn regression table --loss huber: hosts 3, threads 1, checkpoint, warmStart, sorted',
-    ],
+    cells: ['dnn multiclass table --held-out 0.2 --stop-by accuracy: hosts 1, threads 1, sorted'],
   },
 ];
