@@ -18,6 +18,7 @@ import {
   type ScaleOutJob,
 } from './scale-out/jobs.ts';
 import { listBoostingPeers, trainPeer } from './scale-out/peers.ts';
+import { measureStalls } from './scale-out/stalls.ts';
 
 const repeats = smoke ? 1 : Number(process.env['PERPETUUM_BENCH_REPEATS'] ?? 3);
 const selected = smoke ? ['boosting'] : process.env['PERPETUUM_BENCH_JOBS']?.split(',');
@@ -189,6 +190,17 @@ async function printSmallJobs(): Promise<void> {
   table('Small jobs: seconds', ['job', 'data', '1 host', '2 hosts', 'allowed: + 10 % + 1 s'], rows);
 }
 
+function printStalls(): void {
+  const { bsp, essp } = measureStalls();
+  const rows = Object.entries({ bsp, essp }).map(([policy, runs]) => {
+    const times = runs.map(({ seconds }) => seconds).sort((a, b) => a - b);
+    const spread = [times[0]!, times[times.length >> 1]!, times.at(-1)!];
+    return [policy, String(times.length), ...spread.map(digits)];
+  });
+  const header = ['policy', 'runs', 'least', 'median', 'most'];
+  table('One of four hosts stalls in turn: seconds of training to the objective', header, rows);
+}
+
 if (process.platform === 'linux') {
   console.log(`Runs of each command: ${repeats}; on eight hosts and in the simulator, 1.\n`);
   const results = await measureLargeJobs();
@@ -196,6 +208,7 @@ if (process.platform === 'linux') {
   const boosting = results.find(({ job }) => job.name === 'boosting');
   if (boosting !== undefined) await printPeers(boosting);
   await printSmallJobs();
+  printStalls();
   await printPredictions(results);
 } else {
   table('Scale-out', ['LEFT OUT'], [['pinning hosts to cores needs Linux']]);

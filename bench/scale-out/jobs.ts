@@ -54,7 +54,7 @@ export const largeJobs: readonly ScaleOutJob[] = [
   job('svm', synthetic('clicks.svm', 4_000_000), '--lambda 5e-5'),
   job('mlr', synthetic('news.svm', 1_000_000), '--lambda 1e-5'),
   job('lasso', synthetic('prices.svm', 1_500_000), ''),
-  job('dnn', mnist, '--layers 512,256 --passes 8'),
+  job('dnn', mnist, '--layers 512,256 --passes 9'),
 ];
 
 const example = (name: string) => ({
