@@ -112,6 +112,22 @@ const nativeDecodersPlugin = {
 };
 
 /**
+ * Corrects hyparquet's DELTA_BINARY_PACKED decoder. DuckDB writes the first value of a UINT32 page as an unsigned number,
+ * whose zigzag code has 33 bits. hyparquet reads that many only for the deltas.
+ */
+const parquetDeltaPlugin = {
+  name: 'parquet-delta',
+  setup({ onLoad }) {
+    onLoad({ filter: /hyparquet.src.delta\.js$/ }, ({ path }) => {
+      const source = readFileSync(path, 'utf8');
+      const contents = source.replace('value = readZigZag(', 'value = readZigZagInt33(');
+      if (contents === source) throw new Error(`${path} has changed: review parquetDeltaPlugin`);
+      return { contents };
+    });
+  },
+};
+
+/**
  * Sources that each become a file of their own: CommonJS without `require`, which programs, threads and bundlers can
  * include.
  */
@@ -174,7 +190,14 @@ function nodeOptions(outdir, extraPlugins = []) {
     external: ['@napi-rs/nice', 'esbuild', 'assemblyscript', 'typescript', embedded],
     logLevel: 'warning',
     legalComments: 'none',
-    plugins: [packedPageText, catalogueData, packedWasm, nativeDecodersPlugin, ...extraPlugins],
+    plugins: [
+      packedPageText,
+      catalogueData,
+      packedWasm,
+      nativeDecodersPlugin,
+      parquetDeltaPlugin,
+      ...extraPlugins,
+    ],
   };
 }
 

@@ -11,9 +11,10 @@ import { inferTable, type InferredTable } from './table/infer-types.ts';
 import { completeMapping } from './table/infer-schema.ts';
 import { describeDropReason } from './table/reasons.ts';
 import { toColumnRef, type CellFormat, type IgnoreReason } from '../engine/dataset/schema.ts';
-import type { CsvShape, Format, Probe } from './probe/shapes.ts';
+import type { CsvShape, Format, Probes } from './probe/shapes.ts';
 import type { SamplesOptions } from './load/sample-options.ts';
 import { formatTruncatedList } from '../base/lists.ts';
+import { requireSameColumns } from './table/find-columns.ts';
 import { findRoleCandidates, hasUserAndItem } from './probe/roles.ts';
 import { hasIntegers, countPresent } from './table/numbers.ts';
 import { warnOfGuessedLabel } from './table/default-label.ts';
@@ -186,7 +187,7 @@ function looksLikeRatings(columns: readonly ColumnStats[], isNamed: boolean): bo
 /** Reads the columns of numbers and dates as a training reads them; dates are days since 1970. */
 async function measureColumns(
   session: Session,
-  probe: Probe,
+  probes: Probes,
   { profiled, columns, judged: types, locale, codes }: InferredTable,
 ) {
   const numeric = columns.flatMap((column) => {
@@ -198,7 +199,7 @@ async function measureColumns(
     feature: { ...feature, to },
     field: feature.at,
   }));
-  const { mapping, rowWarnings: odd } = completeMapping(probe, profiled, {
+  const { mapping, rowWarnings: odd } = completeMapping(probes[0], profiled, {
     features,
     locale,
     codes,
@@ -206,17 +207,20 @@ async function measureColumns(
   if (numeric.length === 0) return { rows: columns[0]?.rows ?? 0, cells: [], odd };
   const stride = Math.ceil(numeric.length / 4) * 4;
   const form = { columns: numeric.length, stride, labelled: false, gaps: 'fill' } as const;
-  const [plan] = await planRows(session, [probe], mapping, form);
-  const parsed = await parseFiles(session, [{ ...plan!, measured: true }], 'shared');
+  const plans = await planRows(session, probes, mapping, form);
+  const measured = plans.map((plan) => ({ ...plan, measured: true as const }));
+  const parsed = await parseFiles(session, measured, 'shared');
   return { rows: parsed.rows, cells: sumTallies(parsed, columns.length, mapping), odd };
 }
 
 /** Inspects a table: the use of each column. */
-async function inspectTable(session: Session, probe: Probe, options: SamplesOptions) {
+async function inspectTable(session: Session, probes: Probes, options: SamplesOptions) {
+  requireSameColumns(probes);
+  const [probe] = probes;
   const shape = probe.shape as CsvShape;
-  const examined = await inferTable(session, [probe], options, () => true);
+  const examined = await inferTable(session, probes, options, () => true);
   const { columns, label, targets, judged: types, doubts } = examined;
-  const { rows, cells, odd } = await measureColumns(session, probe, examined);
+  const { rows, cells, odd } = await measureColumns(session, probes, examined);
   const measured = new Map(cells.map((stats) => [stats.feature.at, stats]));
   const isGuessed = options.label === undefined || options.label === 'last';
   const hasLaterColumn = columns.some(
@@ -278,7 +282,8 @@ export function inspectFile(
   const { format: requested, delimiter, header } = options;
   return withSession(host, options, async (session) => {
     const request = { purpose: 'samples', format: requested, delimiter, header } as const;
-    const [probe] = await probeFiles(session, [path], request);
+    const probes = await probeFiles(session, [path], request);
+    const [probe] = probes;
     if (probe.format === 'idx' || probe.format === 'mtx') {
       const rule = `${path} is ${probe.format}: its data and its labels are two files`;
       throw new SystemError('ERR_DATA', `${rule}; perpetuum train reads them together`);
@@ -289,7 +294,7 @@ export function inspectFile(
     const unlabelled = probe.format === 'images' && { labels: 'none' as const };
     const details =
       format === 'csv'
-        ? await inspectTable(session, probe, addDefaultTextColumn(options, probe))
+        ? await inspectTable(session, probes, addDefaultTextColumn(options, probe))
         : await inspectSamples(session, path, { ...options, ...unlabelled });
     return { path, format, was: [...session.texts.of(path).was], ...details };
   });

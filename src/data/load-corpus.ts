@@ -9,6 +9,7 @@ import type { Corpus } from '../engine/dataset/dataset.ts';
 import { imageNamePattern } from './images/header.ts';
 import { combineTexts, TEXT_FOLDER } from './convert/detect-format.ts';
 import { findClassFolder } from './convert/splits.ts';
+import { listPartFiles } from './convert/part-files.ts';
 import { isFolder, expandPaths, type NamedFile } from './convert/paths.ts';
 import { isPipe } from './convert/pipe.ts';
 import { extendClasses } from './load/classes.ts';
@@ -101,8 +102,10 @@ async function probeCorpus(
   const lines = await session.broadcast(async () => {
     if (paths.length === 0 || session.texts.of(paths[0]!).was.has(TEXT_FOLDER))
       return paths.slice(0, 1);
+    const hasDocuments = async (path: string) =>
+      (await isFolder(path)) && (await listPartFiles(path, true)) === undefined;
     const folders = await Promise.all(
-      paths.filter((path) => !session.given.has(path)).map(isFolder),
+      paths.filter((path) => !session.given.has(path)).map(hasDocuments),
     );
     const areFiles = folders.includes(true) || documents === 'files';
     return areFiles ? combineTextFiles(session, paths, options) : paths;

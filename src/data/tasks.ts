@@ -19,6 +19,7 @@
 //   rows     entries of each row   ------>    blocks of rows
 //
 // All tasks and their results are listed first. Their types follow in the same order.
+import type { ColumnSource } from './convert/match-parts.ts';
 import type { Range } from '../base/ranges.ts';
 import type { ParseRules } from './parse/rules.ts';
 import type { FileFormatOptions, Probe, MtxShape } from './probe/shapes.ts';
@@ -157,6 +158,8 @@ export type Wrapping =
   | 'npy'
   /** A table that must be reshaped to have one sample or one rating per line. */
   | 'layout'
+  /** A file of a table that needs other columns, or another column order, to match the other files. */
+  | 'columns'
   /** Lines of text that begin with their labels, as in fastText: __label__x. */
   | 'labelled';
 
@@ -167,6 +170,10 @@ export type Wrapped = {
   readonly delimiter?: number;
   /** For the wrapping `layout`: the probe task, which lets the opener detect the layout again. */
   readonly probed?: ProbeTask;
+  /** For the wrapping `columns`: the file as it is, and the columns to write. */
+  readonly part?: { readonly probe: Probe; readonly sources: readonly ColumnSource[] };
+  /** For the wrapping `json`: do not decode Extended JSON. */
+  readonly keepsWrappers?: boolean;
   /** A table whose labels are in a file of their own, a line each. */
   readonly beside?: {
     readonly data: Probe;

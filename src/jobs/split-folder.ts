@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import type { Communicator } from '../base/collective.ts';
 import type { World } from '../base/world.ts';
+import { listPartFiles } from '../data/convert/part-files.ts';
 import { isFolder } from '../data/convert/paths.ts';
 import { findSplits, splitsError, type SplitFolders } from '../data/convert/splits.ts';
 import type { JobHooks, TrainJob } from './job.ts';
@@ -41,7 +42,8 @@ async function findSplitChoice(job: TrainJob): Promise<SplitChoice | undefined> 
   const [path, ...more] = job.data;
   if (path === undefined || more.length > 0 || !(await isFolder(path))) return undefined;
   const layout = await findSplits(path);
-  return layout && choose(job, layout);
+  // In a partitioned table, split=train is the value of a column.
+  return layout && (await listPartFiles(path)) === undefined ? choose(job, layout) : undefined;
 }
 
 type SplitContext = {

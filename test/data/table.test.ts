@@ -303,8 +303,8 @@ test('rows have the ids of their file', async () => {
   assert.is(got.unlabelled, true);
 });
 
-test('files that follow one another have the same columns in the same order', async () => {
-  const paths = ['a,b,y\n1,2,u\n', 'b,a,y\n2,1,v\n'].map((text) => put(host, text));
+test('files that follow one another need one column order only if names repeat', async () => {
+  const paths = ['a,a,b,y\n1,1,2,u\n', 'b,a,a,y\n2,1,1,v\n'].map((text) => put(host, text));
   const failure = await captureLoadError(host, () => loadPlainSamples(host, paths));
   assert.match(failure.message, /the columns must be those of .*, in the same order/);
 });

@@ -192,10 +192,15 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
   'src/data/convert/encoding/decoders.ts': ['src/apps/cli/arguments/input.ts'],
   'src/data/convert/normalize-lines.ts': ['src/apps/tab/page/text.ts'],
   'src/data/convert/splits.ts': ['src/jobs/split-folder.ts'],
+  'src/data/convert/part-files.ts': ['src/jobs/split-folder.ts'],
   'src/data/convert/paths.ts': ['src/jobs/split-folder.ts'],
   'src/data/convert/pipe.ts': ['src/jobs/memory/shortfall.ts'],
   'src/data/convert/tables/book.ts': [
     'src/models/anywhere/page/archive.ts',
+    'src/models/anywhere/page/read-table.ts',
+  ],
+  'src/data/convert/tables/extended-json.ts': [
+    'src/models/anywhere/cells.ts',
     'src/models/anywhere/page/read-table.ts',
   ],
   'src/data/convert/tables/json-text.ts': ['src/models/anywhere/page/read-table.ts'],

@@ -37,6 +37,8 @@ export async function runConversion(task: OpenTask): Promise<ConversionResult> {
       return (await import('./tables/arff.ts')).convertArff(task);
     case 'layout':
       return (await import('./tables/layouts.ts')).convertLayout(task);
+    case 'columns':
+      return (await import('./tables/rearrange.ts')).rearrangeColumns(task);
     case 'labelled':
       return (await import('./tables/fasttext.ts')).convertFastText(task);
     case 'text':

@@ -8,6 +8,7 @@ import type { ProbeTask, Wrapped, Wrapping, ConversionResult } from '../tasks.ts
 import { loadTextFlags, textFlag, resetTextFlags } from './text-flags.ts';
 import { isFolder } from './paths.ts';
 import { isPipe, copyPipe } from './pipe.ts';
+import { hasWrapperColumn } from './tables/extended-json.ts';
 import type { TextFiles } from './text-folder.ts';
 import { awaitAllSettled } from '../../base/lists.ts';
 
@@ -134,13 +135,16 @@ function warnOfUnusedFormat(
   warnOfNoEffect(session, path, unused, `this is ${isTable ? what : format}`);
 }
 
-async function detectFormat(
+/** Probes a file, unwrapping it as often as needed. */
+export async function detectFormat(
   session: Session,
   path: string,
   request: ProbeRequest,
 ): Promise<FileInspection> {
   const { files, texts, opening, given } = session;
   const { arrays, purpose } = request;
+  const named = Object.values({ ...request.usual, ...request.roles }).map(String);
+  const keepsWrappers = hasWrapperColumn([...(request.names ?? []), ...named]);
   const text = texts.of(path);
   await convertTextFolder(session, path, request);
   const size = await resolveFileSize(session, path);
@@ -167,7 +171,7 @@ async function detectFormat(
       known,
     });
     if (result.kind === 'wrapped') {
-      await convertFile(session, path, { ...result, arrays, purpose });
+      await convertFile(session, path, { ...result, arrays, purpose, keepsWrappers });
       continue;
     }
     text.last = result.probe;

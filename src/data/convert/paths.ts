@@ -12,7 +12,7 @@ export type NamedFile = {
   readonly folder?: string;
 };
 
-const compareText = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0);
+export const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** Uses forward slashes, so that names and their order are the same on every system. */
 const toPosixPath = (path: string) => (sep === '/' ? path : path.replaceAll(sep, '/'));

@@ -12,6 +12,8 @@ import {
   type ErrorContext,
 } from '../parse/codes.ts';
 import { detectFormats, convertFile, type ProbeRequest } from '../convert/detect-format.ts';
+import { parsePartitions } from '../convert/hive-partitions.ts';
+import { listPartFiles } from '../convert/part-files.ts';
 import { describeDetection } from '../probe/head.ts';
 import {
   splitLabelTexts,
@@ -70,21 +72,40 @@ export type ParsedFiles = {
 /** Labels to process before yielding to the event loop: about 2 ms of work. */
 const LABELS_PER_YIELD = 10_000;
 
+/** Probes the files, and gives them the same columns. A folder that holds a table stands for its parts. */
+async function inspectParts(session: Session, named: readonly string[], request: ProbeRequest) {
+  const expand = async (path: string) =>
+    (session.given.has(path) ? undefined : await listPartFiles(path)) ?? [{ path }];
+  const parts = (await Promise.all(named.map(expand))).flat();
+  const paths = parts.map(({ path }) => path);
+  const inspections = await detectFormats(session, paths, request);
+  if (paths.length === 1 && parsePartitions(paths[0]!).size === 0) return inspections;
+  const { alignParts } = await import('../convert/align-parts.ts');
+  return alignParts(session, parts, inspections, request);
+}
+
 /**
  * Probes all files, on rank 0. Other hosts fetch a file from rank 0 if they lack it, or if rank 0 had to rewrite it. A
  * compressed file is unpacked by each host that has it.
  */
 async function probeOnAllHosts(
   session: Session,
-  paths: readonly string[],
+  named: readonly string[],
   request: ProbeRequest,
 ): Promise<readonly Probe[]> {
   const { world, comm, files, texts } = session;
-  const inspections = world.rank > 0 ? [] : await detectFormats(session, paths, request);
+  const inspections = world.rank > 0 ? [] : await inspectParts(session, named, request);
   if (world.size === 1) return inspections.map(({ probe }) => probe);
-  const sizes = await Promise.all(paths.map((path) => statFileSize(files.originalPath(path))));
-  const all = await comm.allGather({ sizes, looks: inspections });
-  const agreed = all[0]?.looks ?? [];
+  const statSizes = (paths: readonly string[]) =>
+    Promise.all(paths.map((path) => statFileSize(files.originalPath(path))));
+  const found = inspections.map(({ probe }) => probe.path);
+  const parts = found.some((path) => !named.includes(path)) ? found : null;
+  const first = await comm.allGather({ sizes: await statSizes(named), looks: inspections, parts });
+  const { looks: agreed, parts: listed } = first[0]!;
+  // The other hosts learn the parts of a folder only now.
+  const paths = listed ?? named;
+  const all = listed ? await comm.allGather({ sizes: await statSizes(listed) }) : first;
+  const { sizes } = all[world.rank]!;
   for (const [i, { probe, size, place: localPath, packing, known }] of agreed.entries()) {
     const { path, bytes } = probe;
     for (const [rank, host] of all.entries()) {

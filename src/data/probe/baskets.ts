@@ -2,12 +2,22 @@
 //
 //   pot,seeds,spade         a line has the items      order,items
 //   whisk,ladle                                       17,"pot, seeds, spade"       a cell has them
+//
+// A file that can also be read as one rating or one pair per line is read that way.
 import { splitChoices } from '../cells/multi-value.ts';
-import { classifyCell, splitCells, selectColumn, type CellRows } from './cells.ts';
+import {
+  classifyCell,
+  isAmount,
+  isDateOrTime,
+  splitCells,
+  selectColumn,
+  selectFilledCells,
+  type CellRows,
+} from './cells.ts';
 import { findCommonWidth } from './delimiter.ts';
 import type { Dialect } from './dialect.ts';
 import type { HeadLine } from './head.ts';
-import { findRoleCandidates } from './roles.ts';
+import { findRoleCandidates, hasUserAndItem } from './roles.ts';
 import { countOccurrences, upTo, groupBy } from '../../base/lists.ts';
 import type { TableRewriter } from './layout.ts';
 
@@ -40,6 +50,42 @@ const areDistinct = (cells: readonly string[]) => new Set(cells).size === cells.
 function areNumbered(cells: readonly string[]): boolean {
   const stems = cells.flatMap((cell) => /^(.*\p{L}.*?)[ _.-]?\d+$/u.exec(cell)?.[1] ?? []);
   return stems.length > 1 && new Set(stems).size === 1;
+}
+
+/** A score as people write it: 4 · 3,5 · 4/5 · 3,5 out of 5 stars */
+const SCORE =
+  /^[-+]?\d{1,3}([.,]\d+)?( ?\/ ?(5|10|20|100)| (\p{L}+ ){1,2}(5|10|20|100)( \p{L}+)?)?$/u;
+/** Minimum share of lines that must fit a plain reading. */
+const MIN_PLAIN_SHARE = 0.8;
+
+/** True for a number, score, date or time. Its commas and slashes do not separate items. */
+const isSingleValue = (cell: string) =>
+  isAmount(cell) || SCORE.test(cell) || classifyCell(cell) === 'date' || isDateOrTime(cell);
+
+/** True if a table without a header starts with user, item and rating, whatever follows them. */
+function startsWithRatings({ names, rows }: Dialect): boolean {
+  const rated = rows.filter(([, item = '', rating = '']) => {
+    return (
+      SCORE.test(rating) && Math.abs(parseFloat(rating)) <= 10 && classifyCell(item) !== 'date'
+    );
+  });
+  const pairs = new Set(rated.map(([user, item]) => `${user}\n${item}`));
+  return names.length === 0 && pairs.size >= MIN_PLAIN_SHARE * rows.length;
+}
+
+/** True if the lines are the rows of a plain table, which splitting at `delimiter` would cut wrongly. */
+function isPlainTable({ delimiter: own, columns, names, rows }: Dialect, delimiter: string) {
+  const fitsHeader = !names.includes('') && rows.every(({ length }) => length <= names.length);
+  if (hasUserAndItem(names) && fitsHeader && areDistinct(names) && !areNumbered(names)) return true;
+  if (delimiter === own || own === ' ' || columns < 2) return false;
+  if (findCommonWidth(rows).share < MIN_PLAIN_SHARE) return false;
+  // A tab may follow the id of a basket whose items are separated by blanks.
+  return !(
+    own === '\t' &&
+    delimiter === ' ' &&
+    columns === 2 &&
+    areDistinct(selectColumn(rows, 0))
+  );
 }
 
 /** For each repeated text, the set of columns it occurs in. */
@@ -87,16 +133,16 @@ function detectItemSeparator(cells: readonly string[]): string | undefined {
     const counts = countOccurrences(parts);
     const shared = parts.filter((part) => counts.get(part)! > 1).length;
     const several = distinct.filter(({ length }) => length > 1).length;
-    return (
-      several >= MIN_SHARED_SHARE * distinct.length && shared >= MIN_SHARED_SHARE * parts.length
-    );
+    if (several < MIN_SHARED_SHARE * distinct.length || shared < MIN_SHARED_SHARE * parts.length)
+      return false;
+    // The parts of a compound id, such as garden/pot, keep their positions.
+    return listColumnSets(distinct).some(({ size }) => size > 1);
   });
 }
 
 function detectCellBaskets({ names, rows, first, columns }: Dialect): Baskets | undefined {
   const listCells = (column: number) => selectColumn(rows, column).filter(Boolean);
-  const isRating = (column: number) =>
-    listCells(column).every((cell) => classifyCell(cell) === 'number');
+  const isRating = (column: number) => selectFilledCells(rows, column).every(isSingleValue);
   if (first === undefined || findRoleCandidates('rating', names).best.some(isRating))
     return undefined;
   const { best: named } = findRoleCandidates('item', names);
@@ -104,7 +150,8 @@ function detectCellBaskets({ names, rows, first, columns }: Dialect): Baskets | 
   const isDated = (column: number) =>
     listCells(column).every((cell) => classifyCell(cell) === 'date');
   const lists = searched.flatMap((column) => {
-    if (isDated(column)) return [];
+    // With fewer columns, or under a name such as `items`, 3,5 can only be two items.
+    if (isDated(column) || (columns > 2 && named.length === 0 && isRating(column))) return [];
     const separator = detectItemSeparator(listCells(column));
     return separator === undefined ? [] : [{ column, separator }];
   });
@@ -150,10 +197,12 @@ function createBasketRewriter({ id, from, to, separator, firstLine }: Baskets): 
 
 /** The layout of a file of baskets; undefined for other files. `requested`: the delimiter that an option names. */
 export function findBaskets(lines: readonly HeadLine[], dialect: Dialect, requested?: string) {
+  if (startsWithRatings(dialect)) return undefined;
   const cells = detectCellBaskets(dialect);
   const inCells = cells && { delimiter: dialect.delimiter, layer: createBasketRewriter(cells) };
   if (inCells !== undefined && dialect.columns > 1) return inCells;
   for (const delimiter of requested === undefined ? delimiters : [requested]) {
+    if (isPlainTable(dialect, delimiter)) continue;
     const table = detectLineBaskets(lines, delimiter);
     if (table !== undefined) return { delimiter, layer: createBasketRewriter(table) };
   }

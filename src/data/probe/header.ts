@@ -17,7 +17,7 @@ import {
 } from './cells.ts';
 import type { TableHints } from './delimiter.ts';
 import type { HeadLine } from './head.ts';
-import { formatTruncatedList } from '../../base/lists.ts';
+import { countOccurrences, findIndices, formatTruncatedList } from '../../base/lists.ts';
 
 export type SplitLine = { readonly line: HeadLine; readonly cells: readonly string[] };
 
@@ -191,14 +191,43 @@ export function countMetadataLines([first = [], second = [], ...others]: CellRow
   return areUnits(first, others) && areUnits(second, others) ? 2 : 0;
 }
 
+/** A column has a closed set of categories if it has this many cells, of which at most this share occurs only once. */
+const [MIN_CATEGORY_CELLS, MAX_SINGLETON_SHARE] = [8, 0.05];
+
+/** True if a new text would be out of place in a column: it has numbers, dates, or a closed set of categories. */
+function excludesNewText(cells: readonly string[]): boolean {
+  if (cells.length > 1 && cells.every((cell) => !isText(cell) || isDateOrTime(cell))) return true;
+  const singletons = [...countOccurrences(cells).values()].filter((count) => count === 1).length;
+  return cells.length >= MIN_CATEGORY_CELLS && singletons <= MAX_SINGLETON_SHARE * cells.length;
+}
+
+/** True if `groups` has names that span several columns, and `names` cannot be the first row of `body`. */
+function areNamesUnderGroups(groups: readonly string[], names: readonly string[], body: CellRows) {
+  const first = groups.findIndex((cell) => cell !== '');
+  const spanned = findIndices(
+    groups,
+    (cell, at) => at > first && (cell === '' || cell === groups[at - 1]) && names[at] !== '',
+  ).length;
+  if (spanned === 0) return false;
+  let misfits = 0;
+  for (const [column, name] of names.entries()) {
+    if (name === '') continue;
+    const below = selectFilledCells(body, column);
+    if (!isText(name) || isDateOrTime(name) || below.includes(name)) return false;
+    if (excludesNewText(below)) misfits++;
+  }
+  // One unnamed column and one odd cell can both occur in a plain table.
+  return misfits > 0 && misfits + spanned > 2;
+}
+
 /** Joins a header of two or three lines; undefined if the second line holds units or data. */
 function joinHeaderLines([groups = [], names = [], ...below]: CellRows) {
   if (groups.length !== names.length) return undefined;
   const [unit = [], ...laterRows] = below;
   const hasUnits = areUnits(unit, laterRows);
   const body = hasUnits ? laterRows : below;
-  if (countTextsAboveNumbers(names, body, (cell) => isText(cell) || isYear(cell)) < 2)
-    return undefined;
+  const aboveNumbers = countTextsAboveNumbers(names, body, (cell) => isText(cell) || isYear(cell));
+  if (aboveNumbers < 2 && !areNamesUnderGroups(groups, names, body)) return undefined;
   let group = '';
   // Merged cells have their text only in the first cell, so fill to the right.
   const filledGroups = groups.map((cell) => (group = cell === '' ? group : cell));

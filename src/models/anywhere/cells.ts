@@ -1,6 +1,7 @@
 // A row as a program passes it: an object that maps column names to cells.
 import { configError } from '../../base/errors.ts';
 import type { Cell } from '../../data/convert/tables/cells.ts';
+import { unwrapText } from '../../data/convert/tables/extended-json.ts';
 import { isMissing } from '../../data/missing.ts';
 import { findRewritten } from '../../data/table/rewritten-names.ts';
 import { sourceColumnName, type Schema } from '../../engine/dataset/schema.ts';
@@ -52,6 +53,8 @@ export function lookUpColumn(row: Row, name: string): unknown {
 export function readCell(row: Row, name: string, rowName: string): Cell {
   const cell = lookUpColumn(row, name);
   if (isCell(cell)) return cell;
+  const text = isRecord(cell) && unwrapText(cell);
+  if (text) return text;
   const rule = `${rowName}.${name} must be a text, a number, true, false, a Date or null`;
   throw configError(rule, cell);
 }

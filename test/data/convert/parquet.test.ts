@@ -35,6 +35,16 @@ test('parquet: nested columns stand in their place; times and unsigned numbers a
   ]);
 });
 
+test('parquet: the first value of a delta page may be unsigned, as DuckDB writes it', async () => {
+  const file = Buffer.from(typed);
+  const pageHeader = Buffer.from('80010403', 'hex');
+  // The zigzag codes of the first value, 3e9, and of the delta, 1000; then four bit widths of 0.
+  file.write('80f882ad16d00f00000000', file.indexOf(pageHeader) + pageHeader.length, 'hex');
+  const { lines } = await openAsText(file, { wrapping: 'parquet' });
+  const ids = lines.map((line) => line.split(',')[3]);
+  assert.equal(ids, ['id', '3000000000', '3000001000', '3000002000']);
+});
+
 test('parquet: a damaged file is named', async () => {
   const cut = openFailure(typed.subarray(0, 600), { wrapping: 'parquet' });
   assert.match(await cut, /^ERR_DATA FILE: .*damaged or cut off/);

@@ -18,7 +18,8 @@ export async function convertJson(task: OpenTask): Promise<ConversionResult> {
   // Separator for lists of strings: a space for words, but ' | ' for purchased items, which may contain spaces.
   const between = task.purpose === 'ratings' ? ' | ' : ' ';
   try {
-    const json = { path: task.path, readChunks: () => readTextChunks(task), between };
+    const { path, keepsWrappers } = task;
+    const json = { path, readChunks: () => readTextChunks(task), between, keepsWrappers };
     const { names, notes, rows } = await readRecords(json);
     await withOutput(task, async (output) => {
       if (names !== undefined) output.row(names);

@@ -6,6 +6,7 @@ import { quoteExcerpt, positionedError } from '../../parse/codes.ts';
 import { unsupportedFormatError } from '../errors.ts';
 import type { Cell } from './cells.ts';
 import { createColumnMerger, type RecordVisitor } from './columns.ts';
+import { decodeExtendedJson } from './extended-json.ts';
 import { findNestedRows, type NestedRecords } from './json-object.ts';
 import {
   JSON_COMMENTS,
@@ -22,6 +23,8 @@ type JsonSource = {
   readonly readChunks: () => AsyncIterable<string> | Iterable<string>;
   /** Separator for joining the items of a list into one cell; default: a space. */
   readonly between?: string | undefined;
+  /** Read the wrappers of Extended JSON as nested objects. */
+  readonly keepsWrappers?: boolean | undefined;
 };
 
 /** The text of a record, and the line it starts on. */
@@ -124,9 +127,14 @@ function notRowsError(path: string): SystemError {
   });
 }
 
-function parse(path: string, source: RecordText, text = source.text): object {
+function parse(
+  { path, keepsWrappers = false }: JsonSource,
+  source: RecordText,
+  text = source.text,
+): object {
   try {
-    return JSON.parse(sanitizeJsonNumbers(text)) as object;
+    const record = JSON.parse(sanitizeJsonNumbers(text)) as object;
+    return keepsWrappers || !text.includes('"$') ? record : decodeExtendedJson(record);
   } catch {
     throw invalidRecordError(path, source);
   }
@@ -163,7 +171,7 @@ async function findNestedRecords(json: JsonSource): Promise<NestedRecords | unde
   }
   if (only === undefined || !only.text.startsWith('{')) return undefined;
   const text = reordersKeys(only.text) ? markIntegerKeys(only.text) : only.text;
-  const nested = findNestedRows(parse(json.path, only, text) as Readonly<Record<string, unknown>>);
+  const nested = findNestedRows(parse(json, only, text) as Readonly<Record<string, unknown>>);
   if (nested === 'several') throw notRowsError(json.path);
   return nested;
 }
@@ -179,7 +187,7 @@ export async function readRecords(json: JsonSource) {
     for (const record of nested?.records ?? []) yield [record, visitUnmarkedCells(record, between)];
     for await (const source of nested ? [] : readRecordTexts(json)) {
       const isMarked = keepsKeyOrder && reordersKeys(source.text);
-      const record = parse(path, source, isMarked ? markIntegerKeys(source.text) : source.text);
+      const record = parse(json, source, isMarked ? markIntegerKeys(source.text) : source.text);
       yield [record, (isMarked ? visitUnmarkedCells : visitCells)(record, between)];
     }
   }

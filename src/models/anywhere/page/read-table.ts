@@ -2,6 +2,7 @@
 import { isGzip, detectPackedFormat } from '../../../base/packed-formats.ts';
 import { openBook, openSheet } from '../../../data/convert/tables/book.ts';
 import { formatPlainCell } from '../../../data/convert/tables/cells.ts';
+import { hasWrapperColumn } from '../../../data/convert/tables/extended-json.ts';
 import { looksLikeJson } from '../../../data/convert/tables/json-text.ts';
 import { readRecords } from '../../../data/convert/tables/records.ts';
 import { readZipArchive, gunzip } from './archive.ts';
@@ -74,8 +75,8 @@ async function readSheetLines(bytes: Uint8Array): Promise<Lines> {
   return lines;
 }
 
-async function readJsonLines(path: string, text: string): Promise<Lines> {
-  const { names, rows } = await readRecords({ path, readChunks: () => [text] });
+async function readJsonLines(path: string, text: string, keepsWrappers: boolean): Promise<Lines> {
+  const { names, rows } = await readRecords({ path, readChunks: () => [text], keepsWrappers });
   const lines: (readonly string[])[] = names === undefined ? [] : [names];
   for await (const row of rows()) lines.push(row.map((cell) => formatPlainCell(cell, '.')));
   return lines;
@@ -85,8 +86,11 @@ async function readJsonLines(path: string, text: string): Promise<Lines> {
  * The lines of a workbook or of JSON, or the text of a delimited file.
  * @throws RangeError for a zip file that is not a workbook, Error for compressed formats other than gzip
  */
-export async function readLinesOrText({ name, bytes }: TableFile): Promise<Lines | string> {
-  if (isGzip(bytes)) return readLinesOrText({ name, bytes: await gunzip(bytes) });
+export async function readLinesOrText(
+  { name, bytes }: TableFile,
+  keepsWrappers = false,
+): Promise<Lines | string> {
+  if (isGzip(bytes)) return readLinesOrText({ name, bytes: await gunzip(bytes) }, keepsWrappers);
   const format = detectPackedFormat(String.fromCharCode(...bytes.subarray(0, 16)));
   if (format === 'zip') return readSheetLines(bytes);
   if (format !== undefined) {
@@ -94,11 +98,11 @@ export async function readLinesOrText({ name, bytes }: TableFile): Promise<Lines
     throw new Error(`${rule}: save its table as CSV, or give it to npx perpetuum`);
   }
   const text = decodeText(bytes);
-  return looksLikeJson(text) ? readJsonLines(name, text) : text;
+  return looksLikeJson(text) ? readJsonLines(name, text, keepsWrappers) : text;
 }
 
 /** Reads the lines of a table. `names`: the expected columns. */
 export async function readLines(file: TableFile, names: ReadonlySet<string>): Promise<Lines> {
-  const content = await readLinesOrText(file);
+  const content = await readLinesOrText(file, hasWrapperColumn(names));
   return typeof content === 'string' ? parseLines(content, names) : content;
 }

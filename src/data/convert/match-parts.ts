@@ -1,0 +1,49 @@
+// Matches the columns of the files of one table by name, and places the partition columns among them.
+import { foldName } from '../table/rewritten-names.ts';
+
+export type PartColumns = {
+  readonly headings: readonly string[];
+  /** The partition columns to add, with their values. The file has no columns of these names. */
+  readonly partitions: ReadonlyMap<string, string>;
+  /** The file has records that omit missing values, so it may lack a column altogether. */
+  readonly omitsMissing: boolean;
+};
+
+/** A column of the table, and where a file has it: the index of its field, or one value for all rows. */
+export type ColumnSource = { readonly name: string; readonly from: number | string };
+
+/** Inserts columns before the last one, which is the default label. */
+const insertBeforeLast = <T>(columns: readonly T[], added: readonly T[]) =>
+  columns.toSpliced(-1, 0, ...added);
+
+/** The columns of a file in its own order, with its partition columns. `hasLabel`: keep the last column last. */
+export function listSources(
+  { headings, partitions }: PartColumns,
+  hasLabel: boolean,
+): readonly ColumnSource[] {
+  const fields: ColumnSource[] = headings.map((name, from) => ({ name, from }));
+  const added = [...partitions].map(([name, from]) => ({ name, from }));
+  return hasLabel ? insertBeforeLast(fields, added) : [...fields, ...added];
+}
+
+/**
+ * The columns of each file, in the order of the first file that has the most. Files that cannot be matched keep their
+ * own order: they have other columns, or several of one name.
+ */
+export function matchParts(parts: readonly PartColumns[]): readonly (readonly ColumnSource[])[] {
+  const lists = parts.map((part) => listSources(part, true));
+  const indexes = lists.map((list) => new Map(list.map((one) => [foldName(one.name), one])));
+  if (indexes.some(({ size }, i) => size < lists[i]!.length)) return lists;
+  const widest = indexes.reduce((a, b) => (b.size > a.size ? b : a));
+  const others = new Map(
+    indexes.flatMap((index) => [...index].filter(([key]) => !widest.has(key))),
+  );
+  const columns = insertBeforeLast([...widest], [...others]);
+  const areMatched = indexes.every(({ size }, i) =>
+    parts[i]!.omitsMissing ? 2 * size > columns.length : size === columns.length,
+  );
+  if (!areMatched) return lists;
+  return indexes.map((index) =>
+    columns.map(([key, { name }]) => index.get(key) ?? { name, from: '' }),
+  );
+}

@@ -1,0 +1,149 @@
+// Output of data pipelines: folders of part files, partition columns, other column orders, and Extended JSON.
+import { mkdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { inspectFile } from '../../src/data/inspect.ts';
+import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
+import { readCell, type Row } from '../../src/models/anywhere/cells.ts';
+import {
+  captureLoadError,
+  loadPlainRatings,
+  loadPlainSamples,
+  put,
+  toDenseRows,
+} from '../helpers/loading.ts';
+import { openAsText } from '../helpers/opened.ts';
+import { closeShares, getTestHost, loadShares, values } from '../helpers/shares.ts';
+
+test.after(closeShares);
+
+let folders = 0;
+
+/** Writes files into a new folder. */
+function writeFolder(files: Readonly<Record<string, string | Uint8Array>>) {
+  const host = getTestHost();
+  const name = `table${folders++}`;
+  const paths = Object.entries(files).map(([file, content]) => {
+    mkdirSync(dirname(join(host.folder, name, file)), { recursive: true });
+    return put(host, content, join(name, file));
+  });
+  return { folder: join(host.folder, name), paths };
+}
+
+async function load(paths: readonly string[], options: SamplesOptions = {}) {
+  const notes: string[] = [];
+  const onNote = ({ text }: { text: string }) => void notes.push(text);
+  const samples = await loadPlainSamples(getTestHost(), paths, { ...options, onNote });
+  const rows = toDenseRows(samples).map((row, i) => `${row.join()} ${samples.data[i]!.label}`);
+  return { samples, rows, notes: notes.join('\n') };
+}
+
+const refuse = async (paths: readonly string[]) =>
+  (await captureLoadError(getTestHost(), () => load(paths))).message;
+
+test('a folder of parts is one table, in the order of their numbers', async () => {
+  const { folder } = writeFolder({
+    _SUCCESS: '',
+    '_temporary/0/part-3.csv': 'a,y\n9,u\n',
+    'part-0.csv': 'a,y\n',
+    'part-1.csv': '',
+    'part-10.csv.gz': gzipSync('a,y\n5,u\n2,v\n'),
+    'part-2.csv': 'a,y\n7,u\n3,v\n',
+  });
+  assert.equal((await load([folder])).rows, ['7 u', '3 v', '5 u', '2 v']);
+  assert.is((await inspectFile(folder, {}, getTestHost())).rows, 4);
+});
+
+test('other folders are not tables', async () => {
+  const table = 'a,y\n7,u\n3,v\n';
+  const splits = writeFolder({ 'train.csv': table, 'test.csv': table });
+  assert.match(await refuse([splits.folder]), /name the data files themselves/);
+  const delta = writeFolder({ '_delta_log/0.json': '{}', 'part-0.csv': table });
+  assert.match(await refuse([delta.folder]), /Delta Lake/);
+});
+
+test('partition columns are read from the paths, on any number of hosts', async () => {
+  const { folder, paths } = writeFolder({
+    'size%20m=20/part-0.csv': 'a;y\n1,5;u\n3,5;v\n',
+    'size%20m=40/part-0.csv': 'y;a\nu;2,5\nv;0,5\n',
+  });
+  const expected = ['1.5,20 u', '3.5,20 v', '2.5,40 u', '0.5,40 v'];
+  const { samples, rows } = await load([folder]);
+  assert.equal([samples.columnNames, rows], [['a', 'size m'], expected]);
+  assert.equal((await load(paths)).rows, expected);
+  const like = { ...samples, blocks: [] };
+  assert.equal((await load(paths.slice(1), { like })).rows, expected.slice(2));
+  // Above a single file, such a folder is not a column.
+  assert.equal((await load(paths.slice(0, 1))).rows, ['1.5 u', '3.5 v']);
+  const shares = values(
+    await loadShares([1, 1], (rank) => [rank === 0 ? folder : `${folder}-absent`]),
+  );
+  assert.equal(
+    shares.flatMap(({ data }) => data),
+    samples.data,
+  );
+});
+
+test('a partition column is not added twice, nor to files without a header', async () => {
+  const named = writeFolder({ 'a=7/0.csv': 'a,y\n7,u\n7,v\n', 'a=3/0.csv': 'a,y\n3,u\n3,v\n' });
+  assert.equal((await load([named.folder])).rows, ['3 u', '3 v', '7 u', '7 v']);
+  const unnamed = writeFolder({ 'a=1/0.csv': '7,0\n3,1\n', 'a=2/0.csv': '5,0\n2,1\n' });
+  assert.match((await load([unnamed.folder])).notes, /partition columns .* not read: "a"/);
+});
+
+test('ratings take their columns from the paths, too', async () => {
+  const { folder } = writeFolder({
+    'year=2025/rating=2/0.csv': 'user,item\n1,1\n2,2\n',
+    'year=2026/rating=5/0.csv': 'user,item\n1,2\n2,1\n',
+  });
+  const { data } = await loadPlainRatings(getTestHost(), [folder]);
+  assert.equal(data.map(([, , rating]) => rating).toSorted(), [2, 2, 5, 5]);
+});
+
+test('records of a part may lack a column, and lines may not lack a cell', async () => {
+  const records = writeFolder({
+    '0.json': '{"y":"u","a":1.5}\n{"y":"v","a":0.5}\n',
+    '1.json': '{"a":7.5,"b":6,"y":"u"}\n{"a":2.5,"b":2,"y":"v"}\n',
+  });
+  const { rows, notes } = await load(records.paths);
+  assert.equal(rows, ['1.5,4 u', '0.5,4 v', '7.5,6 u', '2.5,2 v']);
+  assert.match(notes, /0\.json: no record has "b"/);
+  const cut = writeFolder({
+    '0.csv': 'a,b,y\n1,2,u\n',
+    '1.csv': 'b,a,y\n1,2,u\n3,4\n5,6,v\n7,8,v\n',
+  });
+  assert.match(await refuse(cut.paths), /1\.csv:3:1: a row must have 3 fields/);
+});
+
+test('Extended JSON has one column for a field, whatever its types', async () => {
+  const records = [
+    '{"_id":{"$oid":"5f1d"},"n":{"$numberInt":"50"},"at":{"$date":{"$numberLong":"86400000"}},"x":[{"$numberInt":"1"}]}',
+    '{"_id":{"$oid":"5f1e"},"n":{"$numberDecimal":"50.5"},"at":{"$date":"2024-03-04T05:06:07Z"},"x":[2.5]}',
+    '{"_id":{"$oid":"5f1f"},"n":{"$numberLong":"9007199254740993"},"at":null,"x":[{"$numberDouble":"NaN"}]}',
+  ];
+  assert.equal((await openAsText(records.join('\n'), { wrapping: 'json' })).lines, [
+    '_id,n,at,x.0',
+    '5f1d,50,1970-01-02T00:00:00.000Z,1',
+    '5f1e,50.5,2024-03-04T05:06:07Z,2.5',
+    '5f1f,9007199254740993,,',
+  ]);
+});
+
+test('a single row may have wrappers, too', () => {
+  const row = JSON.parse('{"n":{"$numberInt":"50"},"at":{"$date":{"$numberLong":"0"}}}') as Row;
+  const cells = ['n', 'at', 'n.$numberInt'].map((name) => readCell(row, name, 'row'));
+  assert.equal(cells, ['50', '1970-01-01T00:00:00.000Z', '50']);
+});
+
+test('a model whose columns are named after wrappers still finds them', async () => {
+  const { paths } = writeFolder({
+    'train.csv': 'n.$numberInt,y\n7,u\n3,v\n',
+    'test.json': '{"n":{"$numberInt":"5"},"y":"u"}\n{"n":{"$numberInt":"2"},"y":"v"}\n',
+  });
+  const like = { ...(await load(paths.slice(0, 1))).samples, blocks: [] };
+  assert.equal((await load(paths.slice(1), { like })).rows, ['5 u', '2 v']);
+});
+
+test.run();
