@@ -89,13 +89,14 @@ export class Session {
   step(input: SessionInput, nowMs: number): readonly SessionOutput[] {
     const sinceMs = nowMs - this.#nowMs;
     this.#nowMs = Math.max(this.#nowMs, nowMs);
+    this.#discountFrozenTime(sinceMs);
     this.#outputs = [];
     if (ended.has(this.#phase)) this.#stepEnded(input);
-    else this.#stepAlive(input, sinceMs);
+    else this.#stepAlive(input);
     return this.#outputs;
   }
 
-  #stepAlive(input: SessionInput, sinceMs: number): void {
+  #stepAlive(input: SessionInput): void {
     switch (input.kind) {
       case 'send':
         return this.#send(input.packet);
@@ -123,7 +124,7 @@ export class Session {
         this.#queue.push('goodbye', encodeHeader(input.fault ?? null), empty);
         return this.#pump();
       case 'tick':
-        return this.#onTick(sinceMs);
+        return this.#onTick();
     }
   }
 
@@ -330,14 +331,19 @@ export class Session {
     if (this.#owedBytes >= this.#ackBytes) this.#write('ack');
   }
 
-  #onTick(sinceMs: number): void {
+  /**
+   * If this process was frozen, the peer's bytes may be waiting unread in the socket buffer. So the frozen time counts
+   * neither as the peer's silence nor towards the timeout for acknowledging the goodbye. Any input may be the first
+   * after it.
+   */
+  #discountFrozenTime(sinceMs: number): void {
+    if (sinceMs <= this.#config.silenceMs) return;
+    this.#heardAtMs = Math.min(this.#nowMs, this.#heardAtMs + sinceMs);
+    this.#progressAtMs = Math.min(this.#nowMs, this.#progressAtMs + sinceMs);
+  }
+
+  #onTick(): void {
     const { heartbeatMs, silenceMs, peerTimeoutMs, resendMs } = this.#config;
-    // If this process was frozen, the peer's bytes may be waiting unread in the socket buffer. So the frozen time
-    // counts neither as the peer's silence nor towards the timeout for acknowledging the goodbye.
-    if (sinceMs > silenceMs) {
-      this.#heardAtMs = Math.min(this.#nowMs, this.#heardAtMs + sinceMs);
-      this.#progressAtMs = Math.min(this.#nowMs, this.#progressAtMs + sinceMs);
-    }
     const silentMs = this.#nowMs - this.#heardAtMs;
     // A timeout while closing does not mean a lost peer: it may have received everything and left without an ack.
     if (this.#closing && this.#nowMs - this.#progressAtMs >= this.#config.closeMs)
