@@ -266,6 +266,7 @@ export class ScheduleRouter {
   *#share(ranks: readonly number[], numbers: readonly number[]): Forwarder {
     const { outbox, memory } = this.#ports;
     const packet: { parts: AddressedRange[]; bytes: number } = { parts: [], bytes: 0 };
+    const hasCapacity = () => ranks.every((to) => outbox.canSend(to));
     const send = () => {
       const payload = acquirePayload(packet.bytes);
       let at = 0;
@@ -289,11 +290,13 @@ export class ScheduleRouter {
         packet.bytes += bytes;
         done += bytes;
         if (packet.bytes < limits.wireBytes) continue;
-        while (!ranks.every((to) => outbox.canSend(to))) yield;
+        while (!hasCapacity()) yield;
         send();
       }
     }
-    if (packet.bytes > 0) send();
+    if (packet.bytes === 0) return;
+    while (!hasCapacity()) yield;
+    send();
   }
 
   #countSent({ space, bytes }: SpaceRange, times: number): void {

@@ -198,6 +198,18 @@ test('router: large parts go in chunks, as links have capacity', () => {
   assert.equal(relay.bytesSent, [bytes], 'bytes of tables are counted');
 });
 
+test('router: short parts wait for capacity, too', () => {
+  const { relay, messages, room, news } = open(1);
+  for (const offset of [0, 8])
+    messages[0]!.push({ kind: 'shared', to: 0, ranges: [0, 1, offset, 8] });
+  room.links = false;
+  relay.pump();
+  assert.equal(news(), []);
+  room.links = true;
+  relay.pump();
+  assert.equal(news(), ['0 shared', '0 shared']);
+});
+
 test('router: a piece gets a buffer before it arrives, which is freed when it has left', () => {
   const { relay, memory, moved, messages, packet, sent, news } = open(1);
   memory.set([7, 8, 9], 3000);
