@@ -109,7 +109,7 @@ test('records of a part may lack a column, and lines may not lack a cell', async
   });
   const { rows, notes } = await load(records.paths);
   assert.equal(rows, ['1.5,4 u', '0.5,4 v', '7.5,6 u', '2.5,2 v']);
-  assert.match(notes, /0\.json: no record has "b"/);
+  assert.is(notes, `${records.paths[0]}: no record has "b"; these cells count as missing`);
   const cut = writeFolder({
     '0.csv': 'a,b,y\n1,2,u\n',
     '1.csv': 'b,a,y\n1,2,u\n3,4\n5,6,v\n7,8,v\n',

@@ -92,7 +92,9 @@ export async function alignParts(
     if (sources.every(({ from }, at) => from === at)) return inspections[i]!;
     warnOfAbsentColumns(session, probe.path, parts[i]!, sources);
     await convertFile(session, probe.path, { wrapping: 'columns', part: { probe, sources } });
-    return detectFormat(session, probe.path, { ...request, header: true });
+    // A converted table knows of its header already, and would warn that the option has no effect.
+    const isConverted = session.texts.of(probe.path).table !== undefined;
+    return detectFormat(session, probe.path, isConverted ? request : { ...request, header: true });
   };
   // A file that is named twice is rewritten once.
   const indices = new Map(probes.map(({ path }, i) => [path, i]));
