@@ -51,9 +51,9 @@ export const largeJobs: readonly ScaleOutJob[] = [
   job('als', ratings, '--solver als --rank 32 --passes 5', 'mf'),
   job('lda', synthetic('corpus.svm', 50_000), '--topics 100 --passes 25'),
   job('logistic', synthetic('clicks.svm', 4_000_000), '--lambda 2e-5'),
-  job('svm', synthetic('clicks.svm', 4_000_000), '--lambda 5e-5'),
+  job('svm', synthetic('clicks.svm', 5_500_000), '--lambda 5e-5'),
   job('mlr', synthetic('news.svm', 1_000_000), '--lambda 1e-5'),
-  job('lasso', synthetic('prices.svm', 1_500_000), ''),
+  job('lasso', synthetic('prices.svm', 2_000_000), ''),
   job('dnn', mnist, '--layers 512,256 --passes 9'),
 ];
 
