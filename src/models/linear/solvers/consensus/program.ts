@@ -164,6 +164,8 @@ function* ascend(ctx: Scheduler, state: State) {
   return { rowGaps, loss, penalty, coupling: l2 * (residuals / 2 + unit * imbalance) };
 }
 
+const hasDiverged = ({ firstGap, lastGap }: State) => !(lastGap <= tuning.maxGrowth * firstGap);
+
 /** Adapts the steps to the two parts of a pass's gap estimate. Returns true if the solver should give up. */
 function adaptToProgress(state: State, rowGaps: number, coupling: number): boolean {
   const gap = rowGaps + coupling;
@@ -178,7 +180,7 @@ function adaptToProgress(state: State, rowGaps: number, coupling: number): boole
     state.momentum /= 2;
   }
   state.slowPasses = Math.max(0, state.slowPasses + (ratio > tuning.slowRatio ? 1 : -0.25));
-  return state.slowPasses >= tuning.maxSlowPasses || !(gap <= tuning.maxGrowth * state.firstGap);
+  return state.slowPasses >= tuning.maxSlowPasses || hasDiverged(state);
 }
 
 /** Runs a pass, and measures the gap if it is probably small enough. Returns true after the last pass. */
@@ -199,7 +201,8 @@ function* runPass(ctx: Scheduler, state: State): Phases<boolean> {
   const gap = value === 0 ? 0 : Math.max(0, gaps + coupling) / value;
   const summary = { objective: value / getShape(ctx).n, gap };
   ctx.report({ pass: state.passes, ...summary });
-  const isDone = gap <= tolerance || isOutOfPasses;
+  // Diverged weights are no result, even after the last pass.
+  const isDone = gap <= tolerance || (isOutOfPasses && !hasDiverged(state));
   results.write(ctx, { ...summary, passes: state.passes, wrong, stalled: Number(!isDone) });
   return isDone || isStalled;
 }
