@@ -182,11 +182,7 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
     'src/apps/api/program-data.ts',
     'src/models/factors/mf/update.ts',
   ],
-  'src/data/load/row-columns.ts': [
-    'src/apps/api/input-data.ts',
-    'src/models/core/holdout.ts',
-    'src/models/core/sample-weights.ts',
-  ],
+  'src/data/load/row-columns.ts': ['src/apps/api/input-data.ts', 'src/models/core/holdout.ts'],
   'src/data/load/session.ts': ['src/jobs/input.ts'],
   'src/data/offsets/fit.ts': ['src/apps/api/matrix-offsets.ts'],
   'src/data/convert/encoding/decoders.ts': ['src/apps/cli/arguments/input.ts'],

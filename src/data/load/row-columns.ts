@@ -4,6 +4,7 @@
 //                         whose columns go by position keeps it, zeroed: Samples.weightColumn.
 //   --exposure COLUMN   → Samples.offsets, its logarithm. The column stays, zeroed: predictions read it in later data.
 import { SystemError } from '../../base/errors.ts';
+import { allocateRowValues } from '../../engine/dataset/rows/row-values.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { sumBy } from '../../base/lists.ts';
@@ -78,13 +79,6 @@ export function describeWeights({ weights }: Samples, dropped: number): string[]
     ...(unit === 1 ? [] : [`a weight of ${Number(unit.toPrecision(3))} counts as one row`]),
     'scores count every row once, whatever it weighs',
   ];
-}
-
-/** Copies a number for each row into the host's memory, and returns its address. */
-export function allocateRowValues(arena: Arena, values: ArrayLike<number>): number {
-  const at = arena.allocate(values.length * 8 + 16);
-  arena.f64.set(values, at / 8);
-  return at;
 }
 
 /** Sets a column to 0, and marks it as one that later files may lack. */

@@ -6,7 +6,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { allocateRowValues } from '../../data/load/row-columns.ts';
+import { allocateRowValues } from '../../engine/dataset/rows/row-values.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { countLocalRows } from './parallel/rows.ts';
 import type { Train } from './fit-result.ts';

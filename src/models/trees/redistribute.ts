@@ -5,7 +5,7 @@ import { concatArrays } from '../../base/concat.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
-import { allocateRowValues } from '../../data/load/row-columns.ts';
+import { allocateRowValues } from '../../engine/dataset/rows/row-values.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import { rowBytes } from '../../engine/dataset/rows/file-blocks.ts';
 import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
