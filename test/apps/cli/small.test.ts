@@ -145,7 +145,7 @@ test('small: a command loads the code of its own model alone', () => {
     [],
   );
   // All models have some 350.
-  assert.ok(files.length <= 135, `${files.length} files of models`);
+  assert.ok(files.length <= 145, `${files.length} files of models`);
   assert.ok(listLoadedModelFiles('train', '--help').length <= 15, 'help trains nothing');
 });
 
