@@ -18,6 +18,12 @@ onEveryBuild('f64 vectors: every length', (lab) => {
       `dot ${n}`,
     );
     close(
+      kernels.f64_sum(n, xAt),
+      sum((i) => x[i]!),
+      1e-14,
+      `sum ${n}`,
+    );
+    close(
       kernels.f64_sum_abs(n, xAt),
       sum((i) => Math.abs(x[i]!)),
       1e-14,

@@ -46,7 +46,8 @@ test('log loss: that of the probabilities that the model gives, also where they 
 test('log loss: out of bag, the one tree of a forest is right or gives probability 0', async () => {
   const { summary } = await new RandomForest({ ...options, trees: 1 }).fit(X, y);
   const { outOfBagAccuracy = NaN, outOfBagLogLoss } = summary.metrics;
-  near(outOfBagLogLoss, (1 - outOfBagAccuracy) * clipped, 'log loss');
+  // Out-of-bag metrics are rounded to f32, so that they do not depend on the number of hosts.
+  near(outOfBagLogLoss, (1 - outOfBagAccuracy) * clipped, 'log loss', 1e-6);
 });
 
 test('scores of a training: kernels compute those of `score` on the same rows', async () => {
