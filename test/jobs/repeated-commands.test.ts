@@ -6,11 +6,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { attempt } from '../../src/base/attempt.ts';
+import { createPrng } from '../../src/base/prng.ts';
 import { diffIdentities, type Identity } from '../../src/jobs/checkpoint/identity.ts';
 import { listChildProcesses } from '../../src/tools/report/run-command.ts';
 import { isGone, perpetuum, start, withFolder } from '../helpers/command.ts';
 import { createTestQueue } from '../helpers/concurrent-tests.ts';
-import { createTestPrng } from '../helpers/lab.ts';
 import { startLaunch } from '../helpers/launch.ts';
 import { all } from '../helpers/long.ts';
 
@@ -50,7 +50,7 @@ const nested = [
 ];
 
 function writeData(folder: string): void {
-  const prng = createTestPrng(7);
+  const prng = createPrng(7);
   const rows = Array.from(
     { length: 2000 },
     (_, i) => `${i % 200},${prng.below(100)},${1 + prng.below(5)}`,

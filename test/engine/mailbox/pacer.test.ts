@@ -8,7 +8,7 @@ import type { ActorContext } from '../../../src/engine/runtime/context.ts';
 function open(staleness: number, lockStep = false) {
   const at = { clock: 0, ms: 0, isWaiting: false, due: 0 };
   const ground = {
-    plan: { policy: { consistency: 'essp', staleness }, lockStep, workers: 1 },
+    plan: { policy: { consistency: 'essp', staleness }, tables: [], lockStep, workers: 1 },
     control: {
       minClock: () => at.clock,
       setDue: (_told: number, due: number) => void (at.due = due),
