@@ -37,6 +37,15 @@ async function runInTurns<Run extends { readonly wall: number }>(
   return best;
 }
 
+/** A failure is printed and fails the benchmark, but the other measurements go on: they take half an hour. */
+async function reportFailure(name: string, measure: () => Promise<void>): Promise<void> {
+  await measure().catch((error: unknown) => {
+    console.log(`FAILED: ${name}\n`);
+    console.error(error);
+    process.exitCode = 1;
+  });
+}
+
 const trainOverLink = (args: readonly string[]) =>
   withNet(2, (hosts) => {
     for (const host of hosts) host.rate(1000);
@@ -62,19 +71,21 @@ async function measureLargeJobs(): Promise<readonly Measured[]> {
       console.log(`LEFT OUT: ${job.name} (${job.data} is not in PERPETUUM_BENCH_DATA)\n`);
       continue;
     }
-    const [one, two, linked] = await runInTurns([
-      () => trainPinned(1, args),
-      () => trainPinned(2, args),
-      ...(whyNoLink === undefined ? [() => trainOverLink(args)] : []),
-    ]);
-    results.push({ job, args, one: one!, two: two!, linked, eight: await trainPinned(8, args) });
+    await reportFailure(job.name, async () => {
+      const [one, two, linked] = await runInTurns([
+        () => trainPinned(1, args),
+        () => trainPinned(2, args),
+        ...(whyNoLink === undefined ? [() => trainOverLink(args)] : []),
+      ]);
+      results.push({ job, args, one: one!, two: two!, linked, eight: await trainPinned(8, args) });
+    });
   }
   return results;
 }
 
 const ratio = (a: number, b: number | undefined) => (b === undefined ? '-' : (a / b).toFixed(2));
 const formatQuality = ({ objective, metrics }: TrainDone) =>
-  metrics['testAccuracy']?.toFixed(4) ?? objective.toPrecision(6);
+  metrics['accuracy']?.toFixed(4) ?? objective.toPrecision(6);
 
 function printSpeedUps(results: readonly Measured[]): void {
   table(
@@ -147,28 +158,30 @@ async function printPredictions(results: readonly Measured[]): Promise<void> {
   const simulate = async (core: number) => {
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       const [i, { job, args, two }] = next;
-      process.stderr.write(`simulating ${job.name} …\n`);
-      warmFiles(args);
-      const command = [
-        process.execPath,
-        built('cli.js'),
-        'simulate',
-        '--predict',
-        '--json',
-        '--',
-        'train',
-        ...args,
-      ];
-      const { times } = parseDone<SimulateDone>(await runPinned(core, command)).prediction!;
-      const { seconds } = times[1]!;
-      const speedUps = times.slice(1).map(({ speedUp }) => speedUp.toFixed(1));
-      rows[i] = [
-        job.name,
-        digits(seconds),
-        ratio(seconds, two.wall),
-        ...speedUps,
-        times.at(-1)!.limitedBy,
-      ];
+      await reportFailure(job.name, async () => {
+        process.stderr.write(`simulating ${job.name} …\n`);
+        warmFiles(args);
+        const command = [
+          process.execPath,
+          built('cli.js'),
+          'simulate',
+          '--predict',
+          '--json',
+          '--',
+          'train',
+          ...args,
+        ];
+        const { times } = parseDone<SimulateDone>(await runPinned(core, command)).prediction!;
+        const { seconds } = times[1]!;
+        const speedUps = times.slice(1).map(({ speedUp }) => speedUp.toFixed(1));
+        rows[i] = [
+          job.name,
+          digits(seconds),
+          ratio(seconds, two.wall),
+          ...speedUps,
+          times.at(-1)!.limitedBy,
+        ];
+      });
     }
   };
   await Promise.all([simulate(0), simulate(1)]);
@@ -184,8 +197,10 @@ async function printSmallJobs(): Promise<void> {
   const rows: string[][] = [];
   for (const job of smoke ? smallJobs.slice(0, 1) : smallJobs) {
     const args = listArguments(job)!;
-    const [one, two] = await runInTurns([1, 2].map((hosts) => () => trainPinned(hosts, args)));
-    rows.push([job.name, job.data, ...[one!.wall, two!.wall, 1.1 * one!.wall + 1].map(digits)]);
+    await reportFailure(job.name, async () => {
+      const [one, two] = await runInTurns([1, 2].map((hosts) => () => trainPinned(hosts, args)));
+      rows.push([job.name, job.data, ...[one!.wall, two!.wall, 1.1 * one!.wall + 1].map(digits)]);
+    });
   }
   table('Small jobs: seconds', ['job', 'data', '1 host', '2 hosts', 'allowed: + 10 % + 1 s'], rows);
 }
@@ -206,10 +221,10 @@ if (process.platform === 'linux') {
   const results = await measureLargeJobs();
   printSpeedUps(results);
   const boosting = results.find(({ job }) => job.name === 'boosting');
-  if (boosting !== undefined) await printPeers(boosting);
+  if (boosting !== undefined) await reportFailure('peers', () => printPeers(boosting));
   await printSmallJobs();
-  printStalls();
   await printPredictions(results);
+  printStalls();
 } else {
   table('Scale-out', ['LEFT OUT'], [['pinning hosts to cores needs Linux']]);
 }

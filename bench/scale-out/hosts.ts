@@ -113,6 +113,7 @@ export async function trainPinned(
       }),
     );
     const wall = (performance.now() - startMs) / 1000;
+    process.stderr.write(`  ${wall.toFixed(1)} s\n`);
     return { wall, cpu: usage.map(sumUsage), done: parseDone(outputs[0]!) };
   } finally {
     rmSync(folder, { recursive: true });

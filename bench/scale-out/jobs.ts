@@ -46,7 +46,7 @@ const job = (
 export const largeJobs: readonly ScaleOutJob[] = [
   job('kmeans', particles, '--drop label --clusters 100 --passes 30'),
   job('boosting', particles, `--trees ${boostingTrees}`),
-  job('forest', particles, '--trees 16 --depth 16'),
+  job('forest', particles, '--trees 16 --depth 16', 'random-forest'),
   job('mf', ratings, '--rank 64 --passes 30'),
   job('als', ratings, '--solver als --rank 32 --passes 5', 'mf'),
   job('lda', synthetic('corpus.svm', 50_000), '--topics 100 --passes 25'),
@@ -64,7 +64,7 @@ const example = (name: string) => ({
 
 /** Jobs of a few seconds at most, with default options. */
 export const smallJobs: readonly ScaleOutJob[] = [
-  ...['logistic', 'svm', 'mlr', 'lasso', 'boosting', 'forest', 'dnn'].map((model) =>
+  ...['logistic', 'svm', 'mlr', 'lasso', 'boosting', 'random-forest', 'dnn'].map((model) =>
     job(model, example('a9a.gz'), ''),
   ),
   job('kmeans', example('a9a.gz'), '--clusters 10'),
