@@ -8,12 +8,15 @@ export class PhaseTimer {
   readonly #busyMs: number[][] = [];
   /** Each host's current phase. */
   readonly #phases: number[];
+  /** By rank: synchronizations that have begun and not ended. */
+  readonly #pending: number[];
   readonly #waiting: { readonly rank: number; resume(): void }[] = [];
   #turn: { readonly rank: number; sinceMs: number } | undefined;
 
   constructor(hosts: number, nowMs: () => number) {
     this.#nowMs = nowMs;
     this.#phases = new Array<number>(hosts).fill(0);
+    this.#pending = [...this.#phases];
   }
 
   /** Resolves when it is this host's turn. */
@@ -31,12 +34,16 @@ export class PhaseTimer {
     this.#passTurn();
   }
 
-  /** Ends the host's phase, and lets the others run until `action`, which all of them call, has ended. */
+  /**
+   * Ends the host's phase, and lets the others run until `action`, which all of them call, has ended. A host that
+   * awaits several at once gets its turn back after the last one: it would block the others in the meantime.
+   */
   async synchronize<T>(rank: number, action: () => Promise<T>): Promise<T> {
     this.release(rank);
     this.#phases[rank]! += 1;
-    const result = await action();
-    await this.acquire(rank);
+    this.#pending[rank]! += 1;
+    const result = await action().finally(() => (this.#pending[rank]! -= 1));
+    if (this.#pending[rank] === 0) await this.acquire(rank);
     return result;
   }
 

@@ -1,4 +1,6 @@
 // Whether more hosts will help: the calibration on simulated hosts, its extrapolation, and the shares of a real run.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCoreList, sharesCores } from '../../../src/base/core-sharing.ts';
@@ -7,7 +9,7 @@ import { PhaseTimer } from '../../../src/engine/simulator/phase-timer.ts';
 import type { SimulateJob, TimeShares } from '../../../src/jobs/job.ts';
 import { extrapolate, type Measurement } from '../../../src/jobs/scaling/extrapolate.ts';
 import { predictScaling } from '../../../src/jobs/scaling/predict.ts';
-import { lastEvent, perpetuum } from '../../helpers/command.ts';
+import { lastEvent, perpetuum, withFolder } from '../../helpers/command.ts';
 import { longTest } from '../../helpers/long.ts';
 import { a9aJob, fewRows } from '../../helpers/simulate.ts';
 
@@ -107,6 +109,18 @@ test('a long training is cut short, and its traffic is scaled up to the planned 
   assert.ok(ratio > 0.75 && ratio < 1.35, `ratio ${ratio}`);
   assert.is(whole.times[1]!.limitedBy, 'bandwidth');
   assert.ok(whole.times[0]!.computingSeconds > 0 && whole.times[0]!.loadingSeconds > 0);
+});
+
+test('hosts that await several gathers at once, as those of mf do, are timed too', async () => {
+  const hooks = { onEvent: () => undefined, signal: new AbortController().signal };
+  const { times } = await withFolder((folder) => {
+    const path = join(folder, 'ratings.txt');
+    const lines = Array.from({ length: 4000 }, (_, i) => `${i % 401} ${i % 17} ${1 + (i % 5)}\n`);
+    writeFileSync(path, lines.join(''));
+    const train = a9aJob({ model: 'mf', data: [path], options: { rank: 4 }, partitions: 8 });
+    return predictScaling({ ...createJob(2), train }, hooks, { startMs: 0, memories: [] });
+  });
+  assert.is(times[1]!.limitedBy, 'bandwidth');
 });
 
 test('a clock is split into waiting and communication', () => {
