@@ -57,8 +57,8 @@ export type SimulatedRunOptions = Cluster & {
   onEvent(event: Event, nowMs: number): void;
 };
 
-/** Events per slice, before yielding to the event loop. A slice takes some tens of milliseconds. */
-const sliceEvents = 2000;
+/** Real time after which the simulation yields to the event loop. One event, a push, may take seconds. */
+const sliceMs = 50;
 /** Maximum events per run: only a livelock has more. */
 const eventsMax = 2_000_000_000;
 const pushesMeasured = 2000;
@@ -138,9 +138,10 @@ async function runToEnd(
   const isOver = () => hosts.every(({ finished }) => finished) || hosts.some(({ fault }) => fault);
   while (!isOver()) {
     let events = 0;
+    const endMs = performance.now() + sliceMs;
     const done = time.runWhile(() => {
       observer?.observe(time.nowMs);
-      return events++ < sliceEvents && !isOver();
+      return (events++ === 0 || performance.now() < endMs) && !isOver();
     });
     const fault = hosts.find((host) => host.fault !== undefined)?.fault;
     if (fault !== undefined) throw fromFault(fault);
