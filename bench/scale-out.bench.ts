@@ -189,7 +189,7 @@ async function printPredictions(results: readonly Measured[]): Promise<void> {
   table(
     'Predicted by `simulate`: seconds on two hosts, and speed-up by hosts',
     ['job', 'seconds', '÷ measured', ...hosts, 'limit at 64'],
-    rows,
+    rows.filter(Boolean),
   );
 }
 

@@ -31,7 +31,7 @@ function drawPanel({ ink, soft, line, hues }, index, { job, two, eight, predicte
     left + (panel.across * Math.log2(hosts)) / 6,
     top + panel.side * (1 - Math.log2(Math.max(speedUp, 0.8)) / 6),
   ];
-  const curve = hostCounts.map((hosts, i) => locate(hosts, [1, ...predicted][i]));
+  const curve = [1, ...predicted].map((speedUp, i) => locate(hostCounts[i], speedUp));
   const ticks = [1, 4, 16, 64];
   const label = { fill: soft, size: 11 };
   return [
@@ -82,7 +82,7 @@ export async function scaleOut() {
     job,
     two: values[2],
     eight: eight.get(job)[1],
-    predicted: predicted.get(job).slice(2, 8),
+    predicted: predicted.get(job)?.slice(2, 8) ?? [],
   }));
   draw('scale-out', Math.ceil((jobs.length + 1) / columns) * panel.height, (theme) => [
     jobs.map((job, index) => drawPanel(theme, index, job)),

@@ -1,4 +1,4 @@
-// The jobs of the scale-out benchmark. Each large one takes one host 20 s or more.
+// The jobs of the scale-out benchmark. The large ones are sized for about 20 s on one host.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -7,7 +7,11 @@ type Columns = { readonly users: number[]; readonly items: number[]; readonly va
 
 /** Users 0 to 3 belong to these hosts; the block is on host 1. */
 const [owners, self, hosts] = [Int32Array.of(2, 1, 0, 2), 1, 3];
-const ratings = { users: [0, 1, 2, 3, 0, 2], items: [5, 6, 7, 8, 5, 9], values: [1, 2, 3, 4, 5, 6] };
+const ratings = {
+  users: [0, 1, 2, 3, 0, 2],
+  items: [5, 6, 7, 8, 5, 9],
+  values: [1, 2, 3, 4, 5, 6],
+};
 
 function placeBlock(lab: Lab, { users, items, values }: Columns) {
   const columns = [Int32Array.from(users), Int32Array.from(items), Float32Array.from(values)];
