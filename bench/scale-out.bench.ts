@@ -41,7 +41,7 @@ async function runInTurns<Run extends { readonly wall: number }>(
 async function reportFailure(name: string, measure: () => Promise<void>): Promise<void> {
   await measure().catch((error: unknown) => {
     console.log(`FAILED: ${name}\n`);
-    console.error(error);
+    process.stderr.write(`${String(error)}\n`);
     process.exitCode = 1;
   });
 }
@@ -209,7 +209,7 @@ function printStalls(): void {
   const { bsp, essp } = measureStalls();
   const rows = Object.entries({ bsp, essp }).map(([policy, runs]) => {
     const times = runs.map(({ seconds }) => seconds).sort((a, b) => a - b);
-    const spread = [times[0]!, times[times.length >> 1]!, times.at(-1)!];
+    const spread = [times[0]!, times[times.length >> 1]!, Math.max(...times)];
     return [policy, String(times.length), ...spread.map(digits)];
   });
   const header = ['policy', 'runs', 'least', 'median', 'most'];

@@ -16,7 +16,7 @@ const ratings = {
 function placeBlock(lab: Lab, { users, items, values }: Columns) {
   const columns = [Int32Array.from(users), Int32Array.from(items), Float32Array.from(values)];
   const [user = 0, item = 0, value = 0] = columns.map((column) => lab.output(column));
-  const at = lab.output(Uint32Array.of(users.length, user, item, value, 0));
+  const at = lab.output(Int32Array.of(users.length, user, item, value, 0));
   const expect = (expected: Columns) => {
     const [count = 0] = lab.i32(at, 1);
     same(lab.i32(user, count), expected.users, 'users');
