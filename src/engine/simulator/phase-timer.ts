@@ -42,9 +42,12 @@ export class PhaseTimer {
     this.release(rank);
     this.#phases[rank]! += 1;
     this.#pending[rank]! += 1;
-    const result = await action().finally(() => (this.#pending[rank]! -= 1));
-    if (this.#pending[rank] === 0) await this.acquire(rank);
-    return result;
+    try {
+      return await action();
+    } finally {
+      this.#pending[rank]! -= 1;
+      if (this.#pending[rank] === 0) await this.acquire(rank);
+    }
   }
 
   /** Runs `action` in the host's turn, and counts the time that it returns instead of the time that it took. */
