@@ -24,7 +24,7 @@ export type Reduction = {
   /**
    * What this worker adds; the operation overwrites it. Either the address of one vector (undefined: nothing), or the
    * partial sums of its partitions, as `sumPartitions` returns them. Partial sums are added in a fixed tree, so the
-   * result has the same bits on any number of threads and hosts. Single vectors give that guarantee only if their sum is
+   * result is bit-identical on any number of threads and hosts. Single vectors give that guarantee only if their sum is
    * exact, as it is for integers.
    */
   readonly terms: number | undefined | readonly PartialSum[];

@@ -1,6 +1,6 @@
 // The fixed order in which floating-point sums over partitions are taken. Node i of level d is the sum over
 // splitRange(leaves, 2^d, i), and is the sum of its two children. The tree depends on the number of leaves alone, so
-// the root has the same bits whoever adds which nodes. With 2^d equal hosts, each holds exactly one node of level d.
+// the root is bit-identical whoever adds which nodes. With 2^d equal hosts, each holds exactly one node of level d.
 import { SystemError } from '../../base/errors.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import type { Kernels } from '../memory/signatures.ts';
