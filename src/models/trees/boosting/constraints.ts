@@ -1,0 +1,39 @@
+// Parses the monotone and interaction constraints of boosting.
+import { SystemError } from '../../../base/errors.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { findColumn } from '../../../engine/dataset/rows/columns.ts';
+import type { Options } from './options.ts';
+import type { BoostOptions } from './worker-group.ts';
+
+/** Parses `age:+,price:-`. @throws ERR_CONFIG */
+export function parseMonotone(data: Samples, { monotone, task }: Options): BoostOptions['signs'] {
+  if (monotone === undefined || monotone === '') return [];
+  if (task === 'classification' && data.classes.length > 2) {
+    const rule = '--monotone is for numbers and two classes';
+    throw new SystemError('ERR_CONFIG', `${rule}, the data has ${data.classes.length} classes`);
+  }
+  return monotone.split(',').map((part) => {
+    const [, name = '', sign] = /^(.+):([+-])$/.exec(part.trim()) ?? [];
+    if (name === '') {
+      const rule = '--monotone must list columns with + or −, as in age:+,price:-';
+      throw new SystemError('ERR_CONFIG', `${rule}; got "${part}"`);
+    }
+    return [findColumn(data, name, 'monotone'), sign === '+' ? 1 : -1] as const;
+  });
+}
+
+/**
+ * Parses groups of columns that may interact: `age,income;city,rooms`. Unlisted columns act alone. @throws ERR_CONFIG
+ */
+export function parseInteractions(
+  data: Samples,
+  { interactions }: Options,
+): BoostOptions['together'] {
+  if (interactions === undefined || interactions === '') return undefined;
+  const groups = interactions
+    .split(';')
+    .map((group) => group.split(',').map((name) => findColumn(data, name.trim(), 'interactions')));
+  const listed = new Set(groups.flat());
+  const others = Array.from({ length: data.columns }, (_, column) => column);
+  return [...groups, ...others.filter((column) => !listed.has(column)).map((column) => [column])];
+}

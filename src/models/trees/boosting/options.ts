@@ -1,0 +1,128 @@
+// The options of boosting, and the defaults that depend on the data.
+import { stopByOption, validationOption } from '../../core/holdout.ts';
+import {
+  dataDependent,
+  choice,
+  flag,
+  integer,
+  number,
+  text,
+  type OptionValues,
+} from '../../core/options.ts';
+import { intervalOption, lossOptions } from '../../core/regression-loss.ts';
+import { classWeightOption, weightsOption } from '../../core/sample-weights.ts';
+
+/**
+ * Tables with at most this many rows are easily overfitted. For them, up to three trial trainings on part of the rows
+ * first choose the number and shape of the trees.
+ */
+export const smallRows = 10_000;
+/** `usual`: default number of rounds. `found`: maximum number of rounds when a trial training chooses it. */
+export const rounds = { usual: 200, found: 500 };
+/** Default shape of trees. Regression trees use all columns: a sample would often lack the decisive column. */
+export const defaultShape = { depth: 6, columnSample: 1 };
+/** Depth for small tables, tuned on half of the public data sets in bench/peers/defaults. */
+export const smallDepth = 5;
+/** Columns sampled per tree for classification on small tables. `least` and `most` bound their share of all columns. */
+export const columnSampling = { columns: 6, least: 0.2, most: 0.6 };
+/** A second depth to try. Shapes are tried only if rows × columns × classes ≤ `maxTrialCells`, so trials take seconds. */
+export const [trialDepth, maxTrialCells] = [8, 500_000];
+/**
+ * Default minimum weight of a leaf. It is lower with many classes: a row weighs 2p (1 − p), and the class probability
+ * p is then small, so leaves of a few rows would never reach the usual minimum.
+ */
+export const defaultMinLeaf = { usual: 1, ofMany: 0.1, classes: 10 };
+
+export const options = {
+  trees: integer('maximum number of rounds; each adds a tree, or one for each of several classes', {
+    min: 1,
+    max: 100_000,
+    defaultText: `${rounds.usual}, or up to ${rounds.found} if --early-stopping chooses the number`,
+  }),
+  task: choice(
+    'what is predicted; auto: what the labels are; ranking: the order of rows in groups',
+    ['auto', 'classification', 'regression', 'ranking'],
+  ),
+  group: text('for rankings: column that names the group of each row', {
+    placeholder: 'COLUMN',
+    defaultText: 'qid',
+  }),
+  top: integer('for rankings: number of top places that count', { default: 10, min: 1, max: 1000 }),
+  quantile: number('for numbers: predict this quantile instead of the mean', {
+    above: 0,
+    max: 0.9999,
+  }),
+  ...lossOptions,
+  loss: dataDependent(
+    lossOptions.loss,
+    'squared; tweedie where a few numbers are much larger than the others',
+  ),
+  ...intervalOption,
+  learningRate: number(
+    'how much of each tree is added to the model: less needs more trees, and is often better',
+    {
+      default: 0.1,
+      above: 0,
+      max: 1,
+    },
+  ),
+  depth: integer('maximum depth of a tree', {
+    min: 1,
+    max: 30,
+    defaultText: `${defaultShape.depth}; with up to 10,000 rows ${smallDepth} or ${trialDepth}, by trial`,
+  }),
+  leaves: integer(
+    'maximum number of leaves of a tree, grown best first; 0: as many as --depth allows',
+    {
+      default: 0,
+      min: 0,
+      max: 65_536,
+    },
+  ),
+  minLeaf: number(
+    'minimum weight of a leaf: the sum of its second derivatives, 1 per row for numbers',
+    {
+      above: 0,
+      max: 1e9,
+      defaultText: `${defaultMinLeaf.usual}; for ${defaultMinLeaf.classes} or more classes ${defaultMinLeaf.ofMany}; with --loss poisson or tweedie that of a typical row`,
+    },
+  ),
+  lambda: number('L2 penalty on leaf values', {
+    min: 0,
+    max: 1e9,
+    defaultText: '1; with --loss poisson or tweedie the second derivative of a typical row',
+  }),
+  sample: number('share of the rows that each round samples', { default: 1, above: 0, max: 1 }),
+  columnSample: number('share of the columns that each tree samples', {
+    above: 0,
+    max: 1,
+    defaultText: `${defaultShape.columnSample}; for classification with up to 10,000 rows and no --depth, about ${columnSampling.columns} columns (a share of ${columnSampling.least} to ${columnSampling.most}), or all if a trial finds that better`,
+  }),
+  interactions: text('groups of columns that may interact; others act alone', {
+    placeholder: 'A,B;C,D',
+  }),
+  heldOut: number('share of the rows held out to decide when to stop', {
+    default: 0,
+    min: 0,
+    max: 0.9,
+  }),
+  earlyStopping: choice(
+    'auto: with up to 10,000 rows, a fifth of them first determines the number of trees',
+    ['auto', 'no'],
+  ),
+  patience: integer('rounds without improvement on the held-out rows before it stops', {
+    default: 20,
+    min: 1,
+    max: 100_000,
+  }),
+  ...validationOption,
+  ...stopByOption,
+  monotone: text('columns with which the prediction may only rise (+) or fall (-)', {
+    placeholder: 'A:+,B:-',
+  }),
+  balanced: flag('the same as --class-weight balanced', false),
+  ...classWeightOption,
+  ...weightsOption,
+};
+
+export type Options = Omit<OptionValues<typeof options>, 'task'> & { readonly task: string };

@@ -1,0 +1,142 @@
+// Turns a training request into the binned rows and the options of the boosting program.
+import { defaultPartitionCount } from '../../../base/world.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { stopMetric } from '../../core/holdout.ts';
+import { requireClasses, resolveTask } from '../../core/labels.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import type { OptionValues } from '../../core/options.ts';
+import { isMostlyZeros } from '../../core/parallel/rows.ts';
+import { checkInterval } from '../../core/regression-loss.ts';
+import { readExposures } from '../../core/row-columns.ts';
+import { checkShape } from '../../core/warm-start-checks.ts';
+import { arrangeRows } from '../arrange.ts';
+import type { TreesMetadata } from '../stored.ts';
+import { locateWarmStartTrees, buildBinnedTable } from '../table.ts';
+import { parseInteractions, parseMonotone } from './constraints.ts';
+import { computeInitialScores, computeMeanExposure } from './initial-scores.ts';
+import { checkLoss, inferLink, lossMetadata, chooseLoss, addLossUnit, type Loss } from './loss.ts';
+import { rounds, type options, type Options } from './options.ts';
+import { chooseLeafLimits, chooseShape, countLeaves } from './shape.ts';
+import { tunesRounds } from './trials.ts';
+import type { BoostOptions } from './worker-group.ts';
+
+/** Maximum number of interleaved columns, chosen so that their histograms fit into the L1 cache. */
+const widthMax = 24;
+export const chooseGroupWidth = (columns: number) =>
+  Math.ceil(columns / Math.ceil(columns / widthMax));
+
+/** Histogram cells per column: one per bin and one for missing values, rounded up to a power of two. */
+function countHistogramCells({ host }: Session, kinds: number, columns: number): number {
+  const all = host.arena.i32.subarray(kinds / 4, kinds / 4 + columns);
+  const maxBins = all.reduce((high, kind) => Math.max(high, Math.abs(kind)), 1);
+  return 2 ** Math.ceil(Math.log2(maxBins + 1));
+}
+
+/** The loss to minimize. @throws ERR_CONFIG if `from`, the model of a warm start, has a different loss */
+async function resolveLoss(
+  session: Session,
+  data: Samples,
+  args: { readonly given: Options; readonly weights: number; readonly from?: TreesMetadata },
+): Promise<Loss> {
+  const { given, weights, from } = args;
+  // A loss that the user named for the earlier model is not inherited: it must be named again.
+  const before = from?.loss ? 'sum' : from?.link;
+  const baseLoss = await chooseLoss(session, data, { ...given, link: before }, weights);
+  const loss = session.keeping?.hasRawLabels === true ? baseLoss : addLossUnit(baseLoss, data);
+  const link = inferLink(loss);
+  if (from === undefined || (link === 'quantile' && from.link === 'quantile')) return loss;
+  const lossName = (facts: Pick<TreesMetadata, 'loss' | 'link'>) =>
+    facts.loss?.kind ?? (facts.link === 'exp' ? 'tweedie' : 'squared');
+  checkShape(
+    { facts: { loss: lossName(from) } },
+    'loss',
+    lossName({ ...lossMetadata(loss), link }),
+  );
+  return loss;
+}
+
+/** The model's metadata that is known before its trees are grown. */
+function createFacts<Task extends string>(
+  data: Samples,
+  { task, group = 'qid', top }: Pick<Options, 'group' | 'top'> & { readonly task: Task },
+  loss: Loss,
+) {
+  const K = data.classes.length;
+  return {
+    task,
+    classes: data.classes,
+    features: data.columns,
+    outputs: K > 2 ? K : 1,
+    link: inferLink(loss),
+    ...lossMetadata(loss),
+    ...(task === 'ranking' && { group, top }),
+  } as const;
+}
+
+/** Checks the request and bins its rows. Returns the model's metadata, and the options for growing its trees. */
+export async function prepareBoosting(
+  session: Session,
+  request: TrainRequest<Samples, OptionValues<typeof options>>,
+) {
+  const { from, passes = Infinity, partitions = defaultPartitionCount(session.world) } = request;
+  const given = { ...request.options, task: resolveTask(request.data, request.options.task) };
+  checkLoss(given);
+  checkInterval(given);
+  if (given.task === 'classification') requireClasses('boosting', request.data);
+  const { task, sample, patience } = given;
+  const { data, holdout, groups, bounds } = await arrangeRows(session, request.data, {
+    partitions,
+    validation: request.validation,
+    heldOut: given.heldOut,
+    top: task === 'ranking' ? given.top : undefined,
+  });
+  const width = chooseGroupWidth(data.columns);
+  const shape = chooseShape(request.data, given);
+  const stopBy = stopMetric(given.stopBy, task);
+  const tunes = holdout.held === 0 && from === undefined && tunesRounds(given, request.data);
+  const table = await buildBinnedTable(session, data, {
+    ...given,
+    ...holdout,
+    width,
+    sparse: isMostlyZeros(data),
+  });
+  const { binned, columns } = table;
+  const { arena } = session.host;
+  const exposures =
+    data.offsets === undefined ? undefined : readExposures(arena, data, data.exposureColumn!);
+  const before = from && { from: from.facts as TreesMetadata };
+  const loss = await resolveLoss(session, data, { given, weights: binned.weights, ...before });
+  const facts = createFacts(data, given, loss);
+  const boostOptions: BoostOptions = {
+    ...binned,
+    outputs: facts.outputs,
+    loss,
+    groups,
+    bounds,
+    width,
+    ...shape,
+    ...chooseLeafLimits(data, given, loss),
+    sample,
+    patience,
+    turns: Math.min(given.trees ?? rounds[tunes ? 'found' : 'usual'], passes),
+    rate: given.learningRate,
+    ...holdout,
+    stopBy,
+    leaves: countLeaves(data, given.leaves, shape.depth),
+    columns: columns.length > 0 ? columns : [0],
+    cells: countHistogramCells(session, binned.kinds, data.columns),
+    signs: parseMonotone(data, given),
+    together: parseInteractions(data, given),
+    from: await computeInitialScores(session, data, { from, exposures }),
+    offset: (from?.facts as TreesMetadata | undefined)?.offset ?? 0,
+    exposure: exposures === undefined ? 1 : await computeMeanExposure(session, data, exposures),
+    first: locateWarmStartTrees(from),
+  };
+  return {
+    given,
+    data,
+    facts,
+    own: boostOptions,
+    tunes: tunes && boostOptions.turns > boostOptions.patience,
+  };
+}

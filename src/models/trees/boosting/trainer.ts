@@ -1,0 +1,43 @@
+// Runs the boosting program once, and collects its trees.
+import { defaultPartitionCount } from '../../../base/world.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
+import { treeTensors } from '../stored.ts';
+import { boostGrow } from './program.ts';
+import { type BoostOptions, boostStepNs } from './worker-group.ts';
+
+/** Event handler for an auxiliary run: renames `objective` to `name` in its progress events. */
+const renameObjective =
+  (session: Session, name: string): Session['onEvent'] =>
+  (event, thread) => {
+    if (event.kind !== 'progress') return session.onEvent(event, thread);
+    const { objective = NaN, ...others } = event.values;
+    session.onEvent({ ...event, values: { ...others, [name]: objective } }, thread);
+  };
+
+/** Returns a function that runs boosting with given options. `loss` renames the objective in progress reports. */
+export const createTrainer =
+  (
+    session: Session,
+    {
+      data,
+      seed,
+      partitions = defaultPartitionCount(session.world),
+    }: Pick<TrainRequest<Samples>, 'data' | 'seed' | 'partitions'>,
+  ) =>
+  async (unscaled: BoostOptions, loss?: string) => {
+    // `minLeaf` and `lambda` are given in rows; the kernels expect them in units of the hessian.
+    const { curvature = 1 } = unscaled.loss;
+    const { minLeaf, lambda } = unscaled;
+    const options = { ...unscaled, minLeaf: curvature * minLeaf, lambda: curvature * lambda };
+    const stepNs = boostStepNs({ data, options });
+    const onEvent =
+      loss === undefined ? session.onEvent.bind(session) : renameObjective(session, loss);
+    const runOptions = { data, seed, partitions, options, stepNs, onEvent };
+    const result = await run(session, boostGrow, runOptions);
+    const results = viewBufferF64(session, result, 'results');
+    const [trees = 0, nodes = 0, words = 0, passes = 0, offset = 0, objective = 0] = results;
+    const tensors = treeTensors({ trees, nodes, words }, (name) => bufferAddress(result, name));
+    return { run: result, facts: { trees, offset }, objective, passes, tensors };
+  };
