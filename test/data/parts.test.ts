@@ -134,7 +134,7 @@ test('Extended JSON has one column for a field, whatever its types', async () =>
 test('a single row may have wrappers, too', () => {
   const row = JSON.parse('{"n":{"$numberInt":"50"},"at":{"$date":{"$numberLong":"0"}}}') as Row;
   const cells = ['n', 'at', 'n.$numberInt'].map((name) => readCell(row, name, 'row'));
-  assert.equal(cells, ['50', '1970-01-01T00:00:00.000Z', '50']);
+  assert.equal(cells, [50, '1970-01-01T00:00:00.000Z', '50']);
 });
 
 test('a model whose columns are named after wrappers still finds them', async () => {

@@ -195,10 +195,6 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
     'src/models/anywhere/page/archive.ts',
     'src/models/anywhere/page/read-table.ts',
   ],
-  'src/data/convert/tables/extended-json.ts': [
-    'src/models/anywhere/cells.ts',
-    'src/models/anywhere/page/read-table.ts',
-  ],
   'src/data/convert/tables/json-text.ts': ['src/models/anywhere/page/read-table.ts'],
   'src/data/convert/tables/records.ts': ['src/models/anywhere/page/read-table.ts'],
   'src/data/parse/codes.ts': ['src/jobs/leakage.ts'],

@@ -1,5 +1,6 @@
 // Fits a model to several targets at once. Targets are column names if rows are objects, or lists if rows are numbers.
-import { lookUpColumn, type Row } from '../../models/anywhere/cells.ts';
+import type { Row } from '../../models/anywhere/cells.ts';
+import { lookUpColumn } from '../../data/cells/records.ts';
 import { configError } from '../../base/errors.ts';
 import type { Chooser } from '../../models/auto/model.ts';
 import type { FitOptions } from './estimator.ts';

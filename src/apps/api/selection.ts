@@ -3,7 +3,9 @@
 //     const scores = await crossValidate(new Logistic({ lambda: 1e-3 }), rows, 'churned');
 //     const found = await gridSearch(new Logistic(), { lambda: [1e-4, 1e-3, 1e-2] }, rows, 'churned');
 //     found.model; found.params; found.results;
-import { isRecord, lookUpColumn, type Row } from '../../models/anywhere/cells.ts';
+import type { Row } from '../../models/anywhere/cells.ts';
+import { lookUpColumn } from '../../data/cells/records.ts';
+import { isRecord } from '../../data/cells/values.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { createCrossValidationSplits, type Split } from '../../models/metrics/splits.ts';
 import { signedScore } from '../../models/metrics/compare.ts';
@@ -98,7 +100,7 @@ function omitColumn(row: Row, column: string): Row {
   return Object.fromEntries(
     others.map(([name, cell]: [string, unknown]) => {
       const isParent = isRecord(cell) && column.startsWith(`${name}.`);
-      return [name, isParent ? omitColumn(cell, column.slice(name.length + 1)) : cell];
+      return [name, isParent ? omitColumn(cell as Row, column.slice(name.length + 1)) : cell];
     }),
   ) as Row;
 }

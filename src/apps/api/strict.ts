@@ -1,5 +1,6 @@
 // Strict checks of a service's rows: each must look like a row of the training data.
-import { readCell, matchColumnNames, lookUpColumn, type Row } from '../../models/anywhere/cells.ts';
+import { readCell, matchColumnNames, type Row } from '../../models/anywhere/cells.ts';
+import { lookUpColumn } from '../../data/cells/records.ts';
 import { SystemError } from '../../base/errors.ts';
 import { createCellParser } from '../../data/cells/parser.ts';
 import { isMissing } from '../../data/missing.ts';

@@ -1,6 +1,8 @@
 // Serialises a program's rows as CSV in shared memory. The file readers then parse it, so that only they interpret
 // columns and cells.
-import { readCell, isRecord, lookUpColumn, type Row } from '../../models/anywhere/cells.ts';
+import { readCell, type Row } from '../../models/anywhere/cells.ts';
+import { lookUpColumn, toRecord } from '../../data/cells/records.ts';
+import { isRecord, toCell } from '../../data/cells/values.ts';
 import { assert } from '../../base/assert.ts';
 import { configError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -45,12 +47,13 @@ function checkRow(row: unknown, path: string): void {
 }
 
 /** Column names of a row. Nested objects are flattened, as in JSON files: `size.width`. */
-export function listRowColumns(row: Row, levels: number = limits.nestingMax): readonly string[] {
-  return Object.entries(row).flatMap(([name, cell]: [string, unknown]) =>
-    levels > 1 && isRecord(cell)
+export function listRowColumns(row: object, levels: number = limits.nestingMax): readonly string[] {
+  return Object.entries(toRecord(row)).flatMap(([name, value]) => {
+    const cell = toCell(value);
+    return levels > 1 && isRecord(cell)
       ? listRowColumns(cell, levels - 1).map((child) => `${name}.${child}`)
-      : [name],
-  );
+      : [name];
+  });
 }
 
 function findFreeName(names: ReadonlySet<string>): string {

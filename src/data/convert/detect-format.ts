@@ -8,7 +8,7 @@ import type { ProbeTask, Wrapped, Wrapping, ConversionResult } from '../tasks.ts
 import { loadTextFlags, textFlag, resetTextFlags } from './text-flags.ts';
 import { isFolder } from './paths.ts';
 import { isPipe, copyPipe } from './pipe.ts';
-import { hasWrapperColumn } from './tables/extended-json.ts';
+import { hasWrapperColumn } from '../cells/extended-json.ts';
 import type { TextFiles } from './text-folder.ts';
 import { awaitAllSettled } from '../../base/lists.ts';
 

@@ -16,7 +16,7 @@ import {
   type NumberColumn,
   type Schema,
 } from '../../engine/dataset/schema.ts';
-import { readCell, hasCell, matchColumnNames, type Row } from './cells.ts';
+import { readCell, matchColumnNames, type Row } from './cells.ts';
 import { createWordEncoder } from './words.ts';
 import { subtractOffset } from '../../data/cells/numbers.ts';
 
@@ -119,7 +119,7 @@ export function createRowEncoder(schema: Schema, columns: number): (row: Row) =>
     for (let i = 0; i < writers.length; i++) {
       const name = names[i]!;
       let cell = readCell(row, name, 'row');
-      if (cell === undefined && !hasCell(row, name)) {
+      if (cell === undefined) {
         // Fall back to a key that differs only in case and spaces, as the file readers do.
         const matches = Object.keys(row).filter((other) => foldName(other) === foldName(name));
         if (matches.length === 1) cell = readCell(row, matches[0]!, 'row');

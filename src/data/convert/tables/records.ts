@@ -6,7 +6,7 @@ import { quoteExcerpt, positionedError } from '../../parse/codes.ts';
 import { unsupportedFormatError } from '../errors.ts';
 import type { Cell } from './cells.ts';
 import { createColumnMerger, type RecordVisitor } from './columns.ts';
-import { decodeExtendedJson } from './extended-json.ts';
+import { decodeExtendedJson } from '../../cells/extended-json.ts';
 import { findNestedRows, type NestedRecords } from './json-object.ts';
 import {
   JSON_COMMENTS,

@@ -2,7 +2,7 @@
 import { isGzip, detectPackedFormat } from '../../../base/packed-formats.ts';
 import { openBook, openSheet } from '../../../data/convert/tables/book.ts';
 import { formatPlainCell } from '../../../data/convert/tables/cells.ts';
-import { hasWrapperColumn } from '../../../data/convert/tables/extended-json.ts';
+import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
 import { looksLikeJson } from '../../../data/convert/tables/json-text.ts';
 import { readRecords } from '../../../data/convert/tables/records.ts';
 import { readZipArchive, gunzip } from './archive.ts';

@@ -2,38 +2,30 @@
 //
 //   {"$numberInt": "50"}  →  50        {"$date": {"$numberLong": "0"}}  →  "1970-01-01T00:00:00.000Z"
 
-type Fields = Readonly<Record<string, unknown>>;
+export type Fields = Readonly<Record<string, unknown>>;
 
-const readField = (content: unknown, key: string) => (content as Fields | null)?.[key];
+const readMember = (content: unknown, key: string) => (content as Fields | null)?.[key];
 
-/**
- * The text of a wrapped number, id or date; undefined for other objects. Single rows need only these types, and the
- * code that reads them in browsers must stay small.
- */
-export function unwrapText(object: Fields): string | undefined {
-  const key = Object.keys(object).join();
-  const content = object[key];
-  if (!/^\$(number\w+|oid|date)$/.test(key)) return undefined;
-  if (typeof content === 'string') return content;
-  return new Date(Number(readField(content, '$numberLong') ?? content)).toJSON() ?? undefined;
-}
+const formatInstant = (ms: number): string | undefined => new Date(ms).toJSON() ?? undefined;
 
 /** NaN and infinite numbers are missing. Integers that a double would round stay texts, as in plain JSON. */
-function decodeNumber(text: string): string | number | null {
+export function decodeNumber(text: string): string | number | null {
   if (/^-?(NaN|Infinity)$/.test(text)) return null;
   return /^(-?\d{16,})?$/.test(text) || Number.isNaN(Number(text)) ? text : Number(text);
 }
 
 /** The value that `object` wraps; undefined for an ordinary object. */
-function unwrapValue(object: Fields): unknown {
-  const key = Object.keys(object).join();
+export function unwrapValue(object: Fields): unknown {
+  const [key = '', other] = Object.keys(object);
+  if (key[0] !== '$' || other !== undefined) return undefined;
   const content = object[key];
-  if (key.startsWith('$number'))
-    return typeof content === 'string' ? decodeNumber(content) : content;
-  if (key === '$uuid' || key === '$symbol') return content;
-  if (key === '$binary') return readField(content, 'base64');
-  if (key === '$timestamp') return unwrapText({ $date: 1000 * Number(readField(content, 't')) });
-  return key === '$undefined' ? null : unwrapText(object);
+  const isText = typeof content === 'string';
+  if (key.startsWith('$number')) return isText ? decodeNumber(content) : content;
+  if (/^.(oid|uuid|symbol)$/.test(key)) return content;
+  if (key === '$binary') return readMember(content, 'base64');
+  if (key === '$timestamp') return formatInstant(1000 * Number(readMember(content, 't')));
+  if (key !== '$date') return key === '$undefined' ? null : undefined;
+  return isText ? content : formatInstant(Number(readMember(content, '$numberLong') ?? content));
 }
 
 /** Replaces all wrappers inside a parsed record by their values, in place. */

@@ -1,0 +1,92 @@
+// The one conversion from a JavaScript value to a cell, for features, labels, ratings, ids, groups and times. It
+// recognises the types of database drivers by their methods, not by `instanceof`, so it needs none of their packages,
+// and values of another realm (node:vm, Jest, an iframe) work too. Uses no Node APIs, because web pages run it.
+//
+//     string, number, BigInt, boolean, null       unchanged
+//     Date, dayjs, moment, Firestore Timestamp    a Date; null if it is invalid
+//     decimal.js, big.js, Decimal128, Long        a number; an integer of 16 or more digits is its exact text
+//     ObjectId, UUID, Temporal, DuckDB's dates    its text
+//     Buffer                                      of one byte, as BIT(1): that number; else its base64 text
+//     {"$numberInt": "5"}                         as in a file: extended-json.ts
+//     array, typed array, Set                     a list
+//     any other object, Map                       a record, whose fields are columns: records.ts
+import { configError, type SystemError } from '../../base/errors.ts';
+import { decodeNumber, unwrapValue, type Fields } from './extended-json.ts';
+import type { Cell } from '../convert/tables/cells.ts';
+
+/** The items of a list are not converted yet. */
+export type List = ArrayLike<unknown> & Iterable<unknown>;
+
+const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
+
+/** For results of `toCell`. False for lists, records, functions and symbols. */
+export function isCell(value: unknown): value is Cell {
+  if (typeof value === 'object') return value === null || value instanceof Date;
+  return typeof value !== 'function' && typeof value !== 'symbol';
+}
+
+export const isList = (value: unknown): value is List =>
+  Array.isArray(value) || ArrayBuffer.isView(value);
+
+/** For results of `toCell`: true for a nested object. Its fields are columns such as `size.width`. */
+export const isRecord = (value: unknown): value is Fields =>
+  isObject(value) && !isCell(value) && !isList(value);
+
+/** Calls a method without arguments; undefined if the object has no such method. */
+export const callMethod = (object: Fields, name: string): unknown =>
+  typeof object[name] === 'function' ? (object[name] as () => unknown)() : undefined;
+
+/** The name of a built-in type, in any realm: Date, Set, Object. */
+const readTypeTag = (value: unknown) => Object.prototype.toString.call(value).slice(8, -1);
+
+function convertDate(date: Date): Date | null {
+  const ms = date.getTime();
+  if (Number.isNaN(ms)) return null;
+  return date instanceof Date ? date : new Date(ms);
+}
+
+/** An instance of a class that stands for one value; undefined if it is a record. */
+function convertInstance(instance: Fields): unknown {
+  // An id may consist of digits, so it must not be decoded as a number.
+  const id = callMethod(instance, 'toHexString');
+  if (id !== undefined) return id;
+  const date = callMethod(instance, 'toDate');
+  if (readTypeTag(date) === 'Date') return convertDate(date as Date);
+  const json = callMethod(instance, 'toJSON');
+  if (isObject(json)) return isList(json) ? json : unwrapValue(json);
+  if (json !== undefined) return typeof json === 'string' ? decodeNumber(json) : json;
+  const text = callMethod(instance, 'toPostgres') ?? callMethod(instance, 'toString');
+  if (typeof text !== 'string' || text.startsWith('[object ')) return undefined;
+  // DuckDB wraps the items of a list, and the entries of a struct.
+  const content = instance['items'] ?? instance['entries'];
+  return isObject(content) ? content : decodeNumber(text);
+}
+
+function convertObject(value: Fields): unknown {
+  if (value instanceof Date) return convertDate(value);
+  if (Array.isArray(value)) return value;
+  const type = readTypeTag(value);
+  if (ArrayBuffer.isView(value)) {
+    if (type === 'Uint8Array' && value.byteLength === 1) return value[0];
+    return 'readUInt8' in value
+      ? (value.toString as (encoding: string) => string)('base64')
+      : value;
+  }
+  if (type === 'Date') return convertDate(value as unknown as Date);
+  if (type === 'Set') return [...(value as unknown as Set<unknown>)];
+  if (type === 'Map') return Object.fromEntries(value as unknown as Map<string, unknown>);
+  if (/^(String|Boolean)$/.test(type)) return value.valueOf();
+  let cell = unwrapValue(value);
+  if (cell === undefined) cell = convertInstance(value);
+  return cell === undefined ? value : cell;
+}
+
+/**
+ * Converts a value to a cell, a list or a record: `isCell`, `isList` and `isRecord` tell which. It never throws: a
+ * function or a symbol is returned as it is, and is an error only where its column is used.
+ */
+export const toCell = (value: unknown): unknown => (isObject(value) ? convertObject(value) : value);
+
+/** The error for a value that is used as a cell, but is none. `path`: its place, such as `rows[3].price`. */
+export const invalidCellError = (path: string, value: unknown): SystemError =>
+  configError(`${path} must be a text, a number, true, false, a Date or null`, value);
