@@ -22,9 +22,13 @@ import { sumBy } from '../base/lists.ts';
 import { clearWeightColumn } from '../engine/dataset/rows/columns.ts';
 import { warnOfNoEffect } from './convert/detect-format.ts';
 import { checkOffsetFormat, findLostDigits, subtractsOffsets } from './load/rounded-formats.ts';
+import type { ColumnTable } from './columns/store.ts';
+import { formatTable } from './columns/text.ts';
 import { listOffsets } from './offsets/saved.ts';
 
 export type { LoadHost, LoadOptions } from './load/session.ts';
+export type { Column, ColumnBatch } from './columns/batch.ts';
+export { createBatchStore, type ColumnTable } from './columns/store.ts';
 
 const FORMATS: readonly Format[] = ['libsvm', 'csv', 'mtx', 'idx', 'images'];
 
@@ -243,4 +247,19 @@ export function loadSamples(
   host: LoadHost,
 ): Promise<LoadedSamples> {
   return withSession(host, options, (session) => loadSamplesInSession(session, paths, options));
+}
+
+/**
+ * Loads a table as `loadSamples` loads a file named `name`. Messages count lines as in a file with a header: row i,
+ * from 0, is line i + 2.
+ */
+export function loadColumns(
+  name: string,
+  table: ColumnTable,
+  options: SamplesOptions,
+  host: LoadHost,
+): Promise<LoadedSamples> {
+  const given = new Map([[name, formatTable(table)]]);
+  const format = { format: 'csv', delimiter: ',', header: true } as const;
+  return loadSamples([name], { ...options, ...format, given }, host);
 }

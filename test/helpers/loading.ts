@@ -94,7 +94,7 @@ function sparseRow(
 }
 
 /** Dense rows are their values, sparse ones `column, value, column, value, …`. */
-function plainSamples(host: TestHost, loaded: LoadedSamples): PlainLoad {
+export function plainSamples(host: TestHost, loaded: LoadedSamples): PlainLoad {
   // The address of the weights differs from host to host.
   const { blocks, ...facts } = loaded.weights
     ? { ...loaded, weights: { ...loaded.weights, at: 0 } }

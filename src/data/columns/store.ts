@@ -1,0 +1,76 @@
+// Keeps the batches of a program's table for the passes of a load: in shared memory up to a limit, and the rest in a
+// temporary file.
+import { dirname } from 'node:path';
+import type { ScratchFile } from '../../base/files/address.ts';
+import { readExactly, withBytes } from '../../base/files/bytes.ts';
+import { toTempFileError } from '../../base/files/failure.ts';
+import { createScratchFiles } from '../convert/scratch.ts';
+import type { ColumnBatch } from './batch.ts';
+import { packBatch, unpackBatch } from './pack.ts';
+
+/** A packed batch: plain data that can be sent to a thread. */
+export type StoredBatch = {
+  readonly rows: number;
+  readonly bytes: number;
+  readonly location: SharedArrayBuffer | { readonly path: string; readonly at: number };
+};
+
+export type ColumnTable = {
+  /** The columns to read, in order. Other columns of the batches are ignored. */
+  readonly names: readonly string[];
+  readonly batches: readonly StoredBatch[];
+};
+
+type StoreOptions = {
+  /** Batches beyond this many bytes go to a temporary file. Default: no limit. */
+  readonly memoryBytesMax?: number | undefined;
+  /** The parent folder of that file; by default the system's temporary folder. */
+  readonly directory?: string | undefined;
+};
+
+export function readStoredBatch({ location, bytes }: StoredBatch): ColumnBatch {
+  if (!('path' in location)) return unpackBatch(location);
+  const packed = withBytes(location.path, (file) => readExactly(file, location.at, bytes));
+  return unpackBatch(packed.buffer);
+}
+
+export function createBatchStore({ memoryBytesMax = Infinity, directory }: StoreOptions = {}) {
+  const scratch = createScratchFiles(directory);
+  const batches: StoredBatch[] = [];
+  let spill: ScratchFile | undefined;
+  let [memoryBytes, fileBytes] = [0, 0];
+  const append = async (rows: number, packed: ArrayBuffer) => {
+    spill ??= await scratch.create();
+    const { place: path, file } = spill;
+    batches.push({ rows, bytes: packed.byteLength, location: { path, at: fileBytes } });
+    fileBytes += packed.byteLength;
+    await file.appendFile(new Uint8Array(packed)).catch((error: unknown) => {
+      throw toTempFileError(dirname(path), error);
+    });
+  };
+  return {
+    /**
+     * Copies a batch, so its arrays can be reused at once. Returns a promise if the batch goes to the file: await it
+     * before the next call. @throws ERR_LIMIT if the disk is full
+     */
+    add(batch: ColumnBatch): Promise<void> | undefined {
+      const { rows } = batch;
+      if (rows === 0) return undefined;
+      if (memoryBytes >= memoryBytesMax) {
+        const packed = packBatch(batch, (bytes) => new ArrayBuffer(bytes));
+        return append(rows, packed);
+      }
+      const location = packBatch(batch, (bytes) => new SharedArrayBuffer(bytes));
+      batches.push({ rows, bytes: location.byteLength, location });
+      memoryBytes += location.byteLength;
+      return undefined;
+    },
+    /** The batches so far, as a table with these columns. It can be loaded any number of times until `close`. */
+    toTable: (names: readonly string[]): ColumnTable => ({ names, batches: [...batches] }),
+    /** Frees the batches and removes the temporary file. */
+    close(): Promise<void> {
+      batches.length = 0;
+      return scratch.close();
+    },
+  };
+}

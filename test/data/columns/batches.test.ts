@@ -1,0 +1,70 @@
+// Batches of typed columns give the data set that the same table gives as CSV.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../../src/base/lists.ts';
+import type { Column, ColumnBatch } from '../../../src/data/columns/batch.ts';
+import { createBatchStore } from '../../../src/data/columns/store.ts';
+import { loadColumns } from '../../../src/data/load-samples.ts';
+import type { SamplesOptions } from '../../../src/data/load/sample-options.ts';
+import { loadPlainSamples, plainSamples, put } from '../../helpers/loading.ts';
+import { closeHosts, host } from '../../helpers/ways.ts';
+
+const ROWS = 300;
+const cities = ['Rome', 'Zürich', ' Oslo ', 'unused'];
+const price = (row: number) => (row % 17 === 0 ? NaN : ((row * 37) % 101) / 4);
+const time = (row: number) => Date.UTC(2021, 0, 1) + ((row * 7919) % 1000) * 25_201_000;
+const city = (row: number) => (row % 13 === 0 ? -1 : row % 3);
+
+const csv = [
+  'price,visits,member,ordered,city,y',
+  ...upTo(ROWS).map((row) =>
+    [
+      Number.isNaN(price(row)) ? '' : price(row),
+      (row * 11) % 23,
+      row % 5 === 0,
+      new Date(time(row)).toISOString().slice(0, 19).replace('T', ' '),
+      cities[city(row)] ?? '',
+      row % 2,
+    ].join(),
+  ),
+].join('\n');
+
+function createBatch(rows: readonly number[]): ColumnBatch {
+  const columns: Record<string, Column> = {
+    y: { type: 'numbers', values: Uint8Array.from(rows, (row) => row % 2) },
+    price: { type: 'numbers', values: Float64Array.from(rows, price) },
+    visits: { type: 'int64', values: BigInt64Array.from(rows, (row) => BigInt((row * 11) % 23)) },
+    member: { type: 'booleans', values: Int8Array.from(rows, (row) => Number(row % 5 === 0)) },
+    ordered: { type: 'dates', values: Float64Array.from(rows, time), isInstant: false },
+    city: { type: 'strings', codes: Int32Array.from(rows, city), dictionary: cities },
+  };
+  return { rows: rows.length, names: Object.keys(columns), columns: Object.values(columns) };
+}
+
+async function assertSameAsCsv(options: SamplesOptions, memoryBytesMax?: number) {
+  const path = put(host(), csv);
+  const store = createBatchStore({ memoryBytesMax, directory: host().folder });
+  for (const first of [0, 100, 200]) await store.add(createBatch(upTo(100).map((i) => first + i)));
+  const table = store.toTable(csv.split('\n')[0]!.split(','));
+  const typed = plainSamples(host(), await loadColumns(path, table, options, host()));
+  await store.close();
+  const text = await loadPlainSamples(host(), [path], options);
+  assert.equal({ ...typed, blockRows: [] }, { ...text, blockRows: [] });
+  return { typed, table };
+}
+
+test('batches: every type of column means what its text means', async () => {
+  const { typed } = await assertSameAsCsv({});
+  const kinds = typed.schema!.features.filter(({ part }) => !part).map(({ kind }) => kind);
+  assert.equal(kinds, ['number', 'number', 'truth', 'date', 'category']);
+  assert.equal([typed.rows, typed.classes], [ROWS, ['0', '1']]);
+});
+
+test('batches: those beyond the memory limit are read from a file', async () => {
+  const { table } = await assertSameAsCsv({}, 1);
+  const inFile = table.batches.map(({ location }) => 'path' in location);
+  assert.equal(inFile, [false, true, true]);
+});
+
+test.after(closeHosts);
+test.run();
