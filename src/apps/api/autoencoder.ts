@@ -7,6 +7,7 @@ import type { Metrics } from '../../models/core/options.ts';
 import type { Predictions } from '../../models/core/predictions.ts';
 import { dnn } from '../../models/nets/dnn.ts';
 import type { FitOptions } from './estimator.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { Numbers } from './matrix.ts';
@@ -24,8 +25,9 @@ function copyCodes(predictions: Predictions): number[][] {
   );
 }
 
-/** A fitted autoencoder. It is plain data. */
+/** A fitted autoencoder. */
 export class AutoencoderModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #predictor: Predictor<number[]>;
 
@@ -58,13 +60,26 @@ export class AutoencoderModel {
     return (await this.#predictor.evaluate(X)).metrics;
   }
 
-  /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<AutoencoderModel> {
+    return getEstimator<AutoencoderModel>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
   save(directory: string): Promise<void> {
     return this.#predictor.save(directory);
   }
 }
 
-/** Compresses each row to a few numbers, from which a network reconstructs its columns. */
+/**
+ * A neural network that encodes each row as a few numbers, from which it reconstructs the row.
+ * @example const model = await new Autoencoder({ layers: '64,8,64' }).fit(rows);
+ */
 export const Autoencoder = defineUnsupervised<DnnFitOptions, AutoencoderModel>(
   dnn,
   AutoencoderModel,

@@ -3,12 +3,12 @@ import { declareAsFloat32 } from './matrix-offsets.ts';
 import { assert } from '../../base/assert.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import type { ClassReport } from '../../models/metrics/report.ts';
-import type { Metrics } from '../../models/core/options.ts';
 import type { ClassPredictions, Predictions } from '../../models/core/predictions.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
 import { explainUncalibrated } from '../../models/linear/svm/calibrated.ts';
 import type { FitOptions } from './estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
 import type { AnyLabel, Label, LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
@@ -18,6 +18,7 @@ import type { AnyRow } from './rows.ts';
 import { forEachCooperatively } from './slices.ts';
 import { toLibraryWording } from './option-names.ts';
 import type { RowChecks } from './strict.ts';
+import type { ClassificationScores } from './scores.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
 async function copyRows<T>(
@@ -41,9 +42,11 @@ function checkCalibrated({ model, facts }: Fitted): void {
   throw new SystemError('ERR_CONFIG', `svm predicts labels: ${toLibraryWording(reason)}`);
 }
 
-/** A fitted classifier. It is plain data: keep it as long as you like. */
+/** A fitted classifier. It holds no threads or files, and need not be closed. */
 export class ClassModel<L extends AnyLabel = Label> {
+  /** The class labels, in the order of the predicted probabilities. */
   readonly classes: readonly L[];
+  /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #predictor: Predictor<L>;
 
@@ -136,8 +139,11 @@ export class ClassModel<L extends AnyLabel = Label> {
    * Evaluates the model on labelled rows: accuracy and log loss. For rows as objects, labels are in the column that
    * was predicted, or in `y`. Rows without a label are left out.
    */
-  async score<R extends AnyRow>(X: Numbers | readonly R[], y?: LabelList): Promise<Metrics> {
-    return (await this.#predictor.evaluate(X, y)).metrics;
+  async score<R extends AnyRow>(
+    X: Numbers | readonly R[],
+    y?: LabelList,
+  ): Promise<ClassificationScores> {
+    return (await this.#predictor.evaluate(X, y)).metrics as ClassificationScores;
   }
 
   /** Reports metrics per class and the confusion matrix, beside a baseline that predicts the most frequent label. */
@@ -148,8 +154,8 @@ export class ClassModel<L extends AnyLabel = Label> {
   }
 
   /**
-   * Explains the effect of each column on the score. With labelled rows, it also reports the accuracy that is lost
-   * without each column. @throws ERR_CONFIG if `X` is missing for a neural network or nearest neighbours
+   * Computes feature importances and each column's effect on the score. With labelled rows, it also reports the
+   * permutation importance. @throws ERR_CONFIG if `X` is missing for a neural network or nearest neighbours
    */
   explain<R extends AnyRow>(
     X?: Numbers | readonly R[],
@@ -158,7 +164,17 @@ export class ClassModel<L extends AnyLabel = Label> {
     return this.#predictor.explain(X, options);
   }
 
-  /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<ClassModel<L>> {
+    return getEstimator<ClassModel<L>>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
   save(directory: string): Promise<void> {
     return this.#predictor.save(directory);
   }

@@ -1,13 +1,19 @@
-// Makes the model classes of the library: they hold options, and have `clone` and `fit`.
+// Makes the estimator classes of the library: they hold options, and have `clone` and `fit`.
+import { camelCase } from '../../models/core/options.ts';
+import { registerEstimator } from './fitted-params.ts';
 import type { Fitted } from './fitted.ts';
 import { listOptionNames, warnAboutUnknownOptions, type EstimatorSpec } from './unknown-options.ts';
 
-export type EstimatorInstance<Params, Members> = Members & {
-  /** The options passed to the constructor. */
+/** The members that all estimators have. */
+export interface BaseEstimator<Params> {
+  /** The options that were passed to the constructor. */
   readonly params: Params;
-  /** The same model with other options. */
-  clone(changes?: Params): EstimatorInstance<Params, Members>;
-};
+  /**
+   * Returns a new estimator with the same options, except for `changes`.
+   * @example const deeper = estimator.clone({ depth: 8 });
+   */
+  clone(changes?: Params): this;
+}
 
 /** Metadata that `load` needs to open the saved models of an estimator class. */
 export type LoadSpec = {
@@ -18,34 +24,64 @@ export type LoadSpec = {
   readonly open: (fitted: Fitted) => object | Promise<object>;
 };
 
-/** The `LoadSpec` of an estimator class, with its model name in `of`. Undefined if `type` is not such a class. */
-export const findLoadSpec = (type: object): (LoadSpec & { readonly of: string }) | undefined =>
-  (type as { readonly loading?: LoadSpec & { readonly of: string } }).loading;
+type ClassLoadSpec = LoadSpec & {
+  /** The model's name, and its task if the class selects one. */
+  readonly of: string;
+  /** Gives a loaded model the estimator that its saved options describe. */
+  readonly restoreEstimator: <Model extends object>(model: Model, fitted: Fitted) => Model;
+};
+
+/** The `LoadSpec` of an estimator class. Undefined if `type` is not such a class. */
+export const findLoadSpec = (type: object): ClassLoadSpec | undefined =>
+  (type as { readonly loading?: ClassLoadSpec }).loading;
+
+/** Options that belong to one call. A fitted model that kept them would keep earlier models and closures alive. */
+const transientOptions = new Set(['warmStart', 'signal', 'onProgress', 'onMessage']);
+
+const omitTransient = (params: object) =>
+  Object.fromEntries(Object.entries(params).filter(([name]) => !transientOptions.has(name)));
+
+/** The saved options of a model, by their names in the library. */
+function readSavedParams({ table }: EstimatorSpec, { options, training }: Fitted): object {
+  const named = Object.entries(options).map(([name, value]) => [camelCase(name), value] as const);
+  const own = named.filter(([name]) => name !== 'task' && Object.hasOwn(table, name));
+  const { seed } = training;
+  return { ...Object.fromEntries(own), ...(seed !== undefined && { seed }) };
+}
+
+type FitMethod = (...data: never[]) => Promise<object>;
 
 /** Builds an estimator class. `createMembers` makes its methods, such as `fit`, from the options that `spec` lists. */
 export function createEstimatorClass<
-  Params extends object,
-  Members extends { readonly fit: unknown },
+  Instance extends BaseEstimator<object> & { readonly fit: unknown },
 >(
   spec: EstimatorSpec,
-  createMembers: (params: Params) => Members,
+  createMembers: (params: Instance['params']) => Readonly<Record<string, FitMethod>>,
   loading: LoadSpec,
-): new (options?: Params) => EstimatorInstance<Params, Members> {
+): new (options?: Instance['params']) => Instance {
   const { task } = loading;
-  const of = task === undefined ? spec.name : `${spec.name} ${task}`;
-  const Class = class Model {
-    static readonly loading = { ...loading, of };
-    readonly params: Params;
+  class Estimator {
+    static readonly loading: ClassLoadSpec = {
+      ...loading,
+      of: task === undefined ? spec.name : `${spec.name} ${task}`,
+      restoreEstimator: (model, fitted) =>
+        registerEstimator(model, new Estimator(readSavedParams(spec, fitted))),
+    };
+    readonly params: object;
 
-    constructor(options: Params = {} as Params) {
+    constructor(options: object = {}) {
       warnAboutUnknownOptions(spec.name, listOptionNames(spec), options);
       this.params = options;
-      Object.assign(this, createMembers(options));
+      for (const [name, fit] of Object.entries(createMembers(options))) {
+        const method: FitMethod = async (...data) =>
+          registerEstimator(await fit(...data), new Estimator(omitTransient(options)));
+        Object.assign(this, { [name]: method });
+      }
     }
 
-    clone(changes?: Params): Model {
-      return new Model({ ...this.params, ...changes });
+    clone(changes?: object): Estimator {
+      return new Estimator({ ...this.params, ...changes });
     }
-  };
-  return Class as unknown as new (options?: Params) => EstimatorInstance<Params, Members>;
+  }
+  return Estimator as unknown as new (options?: Instance['params']) => Instance;
 }

@@ -22,22 +22,29 @@ import type { TableOptions } from '../../data/load/sample-options.ts';
 /** The common part of all fitted and loaded models. */
 type FittedModel = { readonly summary: object; save(directory: string): Promise<void> };
 
-/** Options that all models share. */
+/** Options that all estimators share. */
 export type FitOptions = {
-  /** Worker threads; default one per core. */
+  /** Number of worker threads. Default: up to one per core. */
   readonly threads?: number;
+  /** Random seed. Default: 1. */
   readonly seed?: number;
+  /** Maximum number of epochs or iterations. The default depends on the model. */
   readonly passes?: number;
+  /** Convergence tolerance. Its meaning and default depend on the model. */
   readonly tolerance?: number;
+  /** Consistency model of the parameter server; `'bsp'` gives bit-identical results on any machine. Default: `'essp'`. */
   readonly consistency?: Consistency;
+  /** Staleness bound: how many clocks a worker's reads may lag behind. Default: 1. */
   readonly staleness?: number;
-  /** A fitted or loaded model of the same kind, from which the fit continues: see docs/reference/saved-models.md. */
+  /** A fitted or loaded model of the same kind, from which training continues. */
   readonly warmStart?: FittedModel;
-  /** Column types, for columns whose type cannot be inferred from the rows. */
+  /** Overrides the inferred column types, and selects the feature columns. */
   readonly table?: TableOptions;
+  /** Cancels the fit, which then rejects with ERR_ABORTED. */
   readonly signal?: AbortSignal;
+  /** Called after each epoch or boosting round with its metrics, such as `{ pass, objective }`. */
   onProgress?(values: Metrics): void;
-  /** Called with human-readable notes, such as remarks about the data. */
+  /** Called with log messages, such as notes about the data. */
   onMessage?(text: string): void;
 };
 

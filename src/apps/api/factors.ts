@@ -13,17 +13,23 @@ import { pca } from '../../models/factors/pca/model.ts';
 import { createEstimatorClass } from './estimator-class.ts';
 import type { FitOptions } from './estimator.ts';
 import { fitRows } from './fit-rows.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
-import { defineUnsupervised, type FitLabelled } from './estimator-factories.ts';
+import { defineUnsupervised } from './estimator-factories.ts';
+import type { SupervisedTransformer } from './estimator-types.ts';
 import type { InputData } from './input-data.ts';
 import type { LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import { Predictor } from './predictor.ts';
 import { checkTarget, type AnyRow } from './rows.ts';
 
+/** Options of `Dml`. */
 export type DmlFitOptions = FitOptions & Settings<typeof dml>;
+/** Options of `Nmf`. */
 export type NmfFitOptions = FitOptions & Settings<typeof nmf>;
+/** Options of `SparseCoding`. */
 export type SparseCodingFitOptions = FitOptions & Settings<typeof sparseCoding>;
+/** Options of `Pca`. */
 export type PcaFitOptions = FitOptions & Settings<typeof pca>;
 
 /** Splits a flat array into rows of `columns` numbers, without copying. */
@@ -40,8 +46,9 @@ function copyCodes(predictions: Predictions): Float32Array[] {
   return splitRows(predictions.values.slice() as Float32Array, predictions.columns);
 }
 
-/** A fitted model. It is plain data. */
+/** A fitted decomposition or learned metric. `transform` maps rows to a few numbers each. */
 export class FactorModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #predictor: Predictor<Float32Array>;
 
@@ -88,40 +95,58 @@ export class FactorModel {
     return (await this.#predictor.evaluate(X, y)).metrics;
   }
 
-  /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<FactorModel> {
+    return getEstimator<FactorModel>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
   save(directory: string): Promise<void> {
     return this.#predictor.save(directory);
   }
 }
 
-/** Principal components: see docs/reference/factors.md. */
+/**
+ * Principal component analysis.
+ * @example const model = await new Pca({ components: 2 }).fit(rows);
+ */
 export const Pca = defineUnsupervised<PcaFitOptions, FactorModel>(pca, FactorModel);
 export type Pca = InstanceType<typeof Pca>;
 
-/** Non-negative factors: see docs/reference/factors.md. */
+/**
+ * Non-negative matrix factorization.
+ * @example const model = await new Nmf({ rank: 10 }).fit(rows);
+ */
 export const Nmf = defineUnsupervised<NmfFitOptions, FactorModel>(nmf, FactorModel);
 export type Nmf = InstanceType<typeof Nmf>;
 
-/** Dictionary learning: see docs/reference/factors.md. */
+/**
+ * Dictionary learning: represents each row as a sparse combination of atoms.
+ * @example const model = await new SparseCoding().fit(rows);
+ */
 export const SparseCoding = defineUnsupervised<SparseCodingFitOptions, FactorModel>(
   sparseCoding,
   FactorModel,
 );
 export type SparseCoding = InstanceType<typeof SparseCoding>;
 
-/** A learned distance: see docs/reference/factors.md. */
-export const Dml = createEstimatorClass(
+/**
+ * Distance metric learning: a linear map that moves rows of the same class close together.
+ * @example const model = await new Dml({ rank: 2 }).fit(flowers, 'species');
+ */
+export const Dml = createEstimatorClass<SupervisedTransformer<DmlFitOptions, FactorModel>>(
   dml,
-  (params: DmlFitOptions) => {
-    const fit: FitLabelled<LabelList, FactorModel> = async (
-      X: InputData['X'],
-      y?: InputData['y'],
-    ) => {
+  (params) => ({
+    async fit(X: InputData['X'], y?: InputData['y']) {
       checkTarget(y);
       return new FactorModel(await fitRows(dml, params, { X, y }, 'class'), params);
-    };
-    return { fit };
-  },
+    },
+  }),
   { open: (fitted) => new FactorModel(fitted, {}) },
 );
 export type Dml = InstanceType<typeof Dml>;

@@ -15,16 +15,18 @@ import { TargetsModel, type TargetModel } from './targets-model.ts';
 /** The values of each target, by its name, for rows of numbers. */
 export type TargetLists = Readonly<Record<string, LabelList>>;
 
+/** The `fitTargets` method of estimators that support multi-output learning. */
 export type FitTargets<Model extends TargetModel> = {
   /**
-   * Learns several columns of the rows. Rows that lack one of them are left out.
+   * Fits a multi-output model to several target columns. Rows that lack one of them are skipped.
+   * @example const model = await new BoostingRegressor().fitTargets(flats, ['price', 'rent']);
    * @throws ERR_CONFIG for a column that does not exist, or a model that does not support several targets
    */
   fitTargets<R extends AnyRow, const T extends string>(
     X: readonly R[],
     targets: readonly ColumnOf<R, T>[],
   ): Promise<TargetsModel<T, Model>>;
-  /** Learns several targets from rows of numbers. Each target is a list with one value per row. */
+  /** Fits a multi-output model to rows of numbers. Each target is a list with one value per row. */
   fitTargets<const Y extends TargetLists>(
     X: Numbers,
     targets: Y,

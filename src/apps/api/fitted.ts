@@ -34,7 +34,7 @@ import type { LoadedSamples } from '../../data/load/sample-options.ts';
 
 declare const PERPETUUM_VERSION: string;
 
-/** Results of a fit besides its model. */
+/** Results of a training, besides the model. */
 export type FitSummary = Pick<
   TrainOutcome,
   'objective' | 'metrics' | 'converged' | 'gap' | 'tolerance' | 'passes' | 'clocks'

@@ -3,22 +3,26 @@
 //     const model = await new Kmeans({ clusters: 4 }).fit(rows);    // objects, arrays, typed arrays
 //     const numbers = await model.predict(rows);                    // 0 to 3
 import { declareAsFloat32 } from './matrix-offsets.ts';
-import type { Metrics, Settings } from '../../models/core/options.ts';
+import type { Settings } from '../../models/core/options.ts';
 import { kmeans } from '../../models/clusters/kmeans.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
 import type { FitOptions } from './estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { Numbers } from './matrix.ts';
 import { Predictor } from './predictor.ts';
 import type { AnyRow } from './rows.ts';
+import type { ClusteringScores } from './scores.ts';
 import { addOffsets } from '../../data/offsets/saved.ts';
 
+/** Options of `Kmeans`. */
 export type KmeansFitOptions = FitOptions & Settings<typeof kmeans>;
 
-/** Fitted clusters. It is plain data. */
+/** A fitted k-means clustering. */
 export class KmeansModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #predictor: Predictor<number>;
 
@@ -30,7 +34,7 @@ export class KmeansModel {
     });
   }
 
-  /** Clusters × columns, row-major. Float64 if a column is far from zero. */
+  /** The cluster centres: clusters × columns, row-major. Float64 if a column is far from zero. */
   get centres(): Float32Array {
     const { fitted, offsets } = this.#predictor;
     const centres = addOffsets(
@@ -52,8 +56,8 @@ export class KmeansModel {
   }
 
   /** Evaluates the clusters. `inertia` is the sum of squared distances to the centres; `meanDistance` is their mean. */
-  async score<R extends AnyRow>(X: Numbers | readonly R[]): Promise<Metrics> {
-    return (await this.#predictor.evaluate(X)).metrics;
+  async score<R extends AnyRow>(X: Numbers | readonly R[]): Promise<ClusteringScores> {
+    return (await this.#predictor.evaluate(X)).metrics as ClusteringScores;
   }
 
   /** Describes each cluster: its centre in the columns' units, and its size in `X` or in the training data. */
@@ -64,12 +68,25 @@ export class KmeansModel {
     return this.#predictor.explain(X, options);
   }
 
-  /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<KmeansModel> {
+    return getEstimator<KmeansModel>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
   save(directory: string): Promise<void> {
     return this.#predictor.save(directory);
   }
 }
 
-/** K-means: see docs/reference/clusters.md. */
+/**
+ * k-means clustering.
+ * @example const model = await new Kmeans({ clusters: 4 }).fit(rows);
+ */
 export const Kmeans = defineUnsupervised<KmeansFitOptions, KmeansModel>(kmeans, KmeansModel);
 export type Kmeans = InstanceType<typeof Kmeans>;

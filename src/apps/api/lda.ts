@@ -6,18 +6,19 @@
 import { assert } from '../../base/assert.ts';
 import { configError } from '../../base/errors.ts';
 import { loadCorpus, type LoadedCorpus } from '../../data/load-corpus.ts';
-import type { Metrics, Settings } from '../../models/core/options.ts';
+import type { Settings } from '../../models/core/options.ts';
 import { lda } from '../../models/topics/lda/model.ts';
 import { listSavedTopics } from '../../models/topics/lda/saved.ts';
 import type { Session, TrainedModel } from '../../models/core/model.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
-import { createEstimatorClass } from './estimator-class.ts';
+import { createEstimatorClass, type BaseEstimator } from './estimator-class.ts';
 import {
   runOnSharedHost,
   resolveModelOptions,
   predictionOptions,
   type FitOptions,
 } from './estimator.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import {
   findWarmStart,
   registerFitted,
@@ -29,13 +30,16 @@ import {
   type FitSummary,
 } from './fitted.ts';
 import { readTable, writeTable } from './table-text.ts';
+import type { TopicScores } from './scores.ts';
 import type { TextOptions } from '../../data/corpus/options.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 
+/** Options of `Lda`. */
 export type LdaFitOptions = Omit<FitOptions, 'table' | 'tolerance'> &
   TextOptions &
   Omit<Settings<typeof lda>, 'page' | 'title'>;
 
+/** A topic and its most relevant words. */
 export type Topic = {
   /** Index of the topic in the results of `transform`. */
   readonly topic: number;
@@ -77,8 +81,9 @@ async function listTopics(session: Session, trained: TrainedModel): Promise<read
   return rows;
 }
 
-/** Fitted topics. It is plain data. */
+/** A fitted topic model. */
 export class LdaModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   /** All topics, the largest first. */
   readonly topics: readonly Topic[];
@@ -92,7 +97,7 @@ export class LdaModel {
     this.#options = predictionOptions(options);
   }
 
-  /** The shares of all topics in each text; they sum to 1. Unknown words do not count. */
+  /** The topic distribution of each text. Words outside the vocabulary are ignored. */
   async transform(texts: readonly string[]): Promise<number[][]> {
     checkTexts(texts);
     if (texts.length === 0) return [];
@@ -112,12 +117,12 @@ export class LdaModel {
    * Evaluates the topics on texts. `perplexity`: how well they predict the words; lower is better. `coherence`: how
    * often the words of a topic occur in the same texts, as NPMI from −1 to 1.
    */
-  async score(texts: readonly string[]): Promise<Metrics> {
+  async score(texts: readonly string[]): Promise<TopicScores> {
     checkTexts(texts);
     return this.#withModel(texts, async (session, trained, snapshot) => {
       const like = extractPreprocessing('corpus', trained);
       const data = await loadTexts(session.host, snapshot, { like, signal: session.signal });
-      return lda.evaluate(session, trained, data);
+      return (await lda.evaluate(session, trained, data)) as TopicScores;
     });
   }
 
@@ -128,7 +133,17 @@ export class LdaModel {
     return withModelOnHost({ fitted: this.#fitted, options: this.#options, data }, body);
   }
 
-  /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<LdaModel> {
+    return getEstimator<LdaModel>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
   save(directory: string): Promise<void> {
     return saveFitted(directory, this.#fitted);
   }
@@ -150,8 +165,21 @@ async function fitLda(fit: LdaFitOptions, texts: readonly string[]): Promise<Lda
   });
 }
 
-/** Latent Dirichlet allocation: see docs/reference/topics.md. */
-export const Lda = createEstimatorClass(
+/** An estimator that finds topics in texts. */
+export interface LdaEstimator extends BaseEstimator<LdaFitOptions> {
+  /**
+   * Fits a topic model to the texts and returns it as a new object.
+   * @example const model = await new Lda({ topics: 20 }).fit(texts);
+   * @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words
+   */
+  fit(texts: readonly string[]): Promise<LdaModel>;
+}
+
+/**
+ * Latent Dirichlet allocation, a topic model.
+ * @example const model = await new Lda({ topics: 20 }).fit(texts);
+ */
+export const Lda = createEstimatorClass<LdaEstimator>(
   { ...lda, more: ['stopWords', 'minDocuments', 'maxShare', 'minLength', 'phrases'] },
   (params: LdaFitOptions) => ({ fit: (texts: readonly string[]) => fitLda(params, texts) }),
   {

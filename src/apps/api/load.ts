@@ -7,7 +7,7 @@ import type { Ranged } from '../../models/anywhere/row-model.ts';
 import { SystemError } from '../../base/errors.ts';
 import { findPackageFiles } from '../../base/package-files.ts';
 import { openModel, recommendsByRows } from '../../jobs/saved-model.ts';
-import { listTargetNames } from '../../models/core/targets.ts';
+import { listTargetNames, splitTargets } from '../../models/core/targets.ts';
 import type { ClassModel } from './class-model.ts';
 import { findLoadSpec } from './estimator-class.ts';
 import * as estimators from './estimators.ts';
@@ -57,10 +57,12 @@ function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsM
     const rule = `${directory} holds ${fitted.model} of several targets`;
     throw new SystemError('ERR_CONFIG', `${rule}: use load(…, TargetsModel)`);
   }
-  return new TargetsModel(
+  const model = new TargetsModel(
     fitted,
     (targetModel) => findEstimator(targetModel)!.open(targetModel) as TargetModel,
   );
+  const [first] = splitTargets(fitted);
+  return findEstimator({ ...fitted, ...first!.trained })!.restoreEstimator(model, fitted);
 }
 
 /** An estimator class whose `fit` returns a `Model`. */
@@ -94,7 +96,7 @@ export async function load(directory: string, type?: unknown): Promise<object> {
     throw new SystemError('ERR_CONFIG', `${directory} holds ${fitted.model}: ${remedy}`);
   }
   if (type === undefined ? estimator.predicts : type === estimator.type)
-    return estimator.open(fitted);
+    return estimator.restoreEstimator(await estimator.open(fitted), fitted);
   const rule = `${directory} holds ${fitted.model}: use load(…, ${estimator.name})`;
   throw new SystemError('ERR_CONFIG', rule);
 }

@@ -8,7 +8,7 @@ import { limits } from '../../base/limits.ts';
 import { extendRatings } from '../../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { describeMerge, mergePairs } from '../../data/merge-pairs.ts';
-import type { Metrics, Settings } from '../../models/core/options.ts';
+import type { Settings } from '../../models/core/options.ts';
 import { mf } from '../../models/factors/mf/model.ts';
 import type { UserRating, Session, TrainedModel } from '../../models/core/model.ts';
 import {
@@ -20,7 +20,7 @@ import {
 } from '../../models/factors/mf/ids.ts';
 import { evaluateRanking } from '../../models/factors/mf/evaluate-ranking.ts';
 import { findSimilarItems, recommend } from '../../models/factors/mf/recommend.ts';
-import { createEstimatorClass } from './estimator-class.ts';
+import { createEstimatorClass, type BaseEstimator } from './estimator-class.ts';
 import {
   copyNumbers,
   runOnSharedHost,
@@ -28,6 +28,7 @@ import {
   predictionOptions,
   type FitOptions,
 } from './estimator.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import {
   findWarmStart,
   readFloatTensor,
@@ -54,13 +55,20 @@ import {
   type Rating,
   type Triples,
 } from './ratings.ts';
+import type { RatingScores } from './scores.ts';
 
 /** A user's rating of an item. */
 export type ItemRating = Omit<Rating, 'user'>;
 
 /** An item, and its predicted rating. */
-export type Recommendation = { readonly item: Id; readonly score: number };
+export type Recommendation = {
+  /** The id of the item. */
+  readonly item: Id;
+  /** The predicted rating; for similar items, the cosine similarity. */
+  readonly score: number;
+};
 
+/** Options of `MfModel.recommend`. */
 export type RecommendOptions = {
   /** Number of items; default 10. */
   readonly top?: number;
@@ -70,6 +78,7 @@ export type RecommendOptions = {
   readonly minRatings?: number;
 };
 
+/** Options of `MfModel.score`. */
 export type ScoreOptions = {
   /** Ratings or pairs of the training data. */
   readonly exclude?: Pairs | readonly Pair[];
@@ -77,13 +86,15 @@ export type ScoreOptions = {
   readonly top?: number;
 };
 
+/** Options of `Mf`. */
 export type MfFitOptions = FitOptions & Settings<typeof mf>;
 
 /** The ids of each model, with the types that the caller gave them: tensors hold them as texts. */
 const idsByModel = new WeakMap<Fitted, IdMaps>();
 
-/** A fitted factorization. It is plain data. */
+/** A fitted matrix factorization. */
 export class MfModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #fitted: Fitted;
   readonly #sides: IdMaps;
@@ -131,12 +142,12 @@ export class MfModel {
   async score(
     ratings: Triples | readonly Rating[],
     { exclude, top = 10 }: ScoreOptions = {},
-  ): Promise<Metrics> {
+  ): Promise<RatingScores> {
     checkCounts({ top });
     return this.#withModel(toTriples(ratings), async (session, trained, snapshot) => {
       const { arena } = session.host;
       const data = copyRatingsToArena(arena, snapshot, this.#sides);
-      const errors = await mf.evaluate(session, trained, data);
+      const errors = (await mf.evaluate(session, trained, data)) as RatingScores;
       if (exclude === undefined) return errors;
       const pairs = toPairArrays(exclude);
       const known = { ...pairs, ratings: new Float32Array(pairs.users.length) };
@@ -145,7 +156,17 @@ export class MfModel {
     });
   }
 
-  /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<MfModel> {
+    return getEstimator<MfModel>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
   save(directory: string): Promise<void> {
     return saveFitted(directory, this.#fitted);
   }
@@ -274,8 +295,21 @@ async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
   });
 }
 
-/** Matrix factorization: see docs/reference/ratings.md. */
-export const Mf = createEstimatorClass(
+/** An estimator that learns from ratings or interactions. */
+export interface MfEstimator extends BaseEstimator<MfFitOptions> {
+  /**
+   * Fits user and item factors and returns them as a new model. Pairs without ratings count as implicit feedback.
+   * @example const model = await new Mf().fit([{ user: 'ann', item: 'tea', rating: 5 }]);
+   * @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges
+   */
+  fit(ratings: Ratable): Promise<MfModel>;
+}
+
+/**
+ * Matrix factorization for recommendations.
+ * @example const model = await new Mf({ rank: 32 }).fit(ratings);
+ */
+export const Mf = createEstimatorClass<MfEstimator>(
   mf,
   (params: MfFitOptions) => ({ fit: (ratings: Ratable) => fitMf(params, ratings) }),
   { open: (fitted) => new MfModel(fitted, readIdMaps(fitted), {}) },

@@ -3,10 +3,11 @@ import type { Ranged } from '../../models/anywhere/row-model.ts';
 import { configError } from '../../base/errors.ts';
 import type { NumberReport } from '../../models/metrics/report.ts';
 import type { Predictions } from '../../models/core/predictions.ts';
-import type { Metrics, PathPoint } from '../../models/core/options.ts';
+import type { PathPoint } from '../../models/core/options.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
 import { copyNumbers, type FitOptions } from './estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
 import type { NumberList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
@@ -14,6 +15,7 @@ import type { Answer, OneRow } from './single-image.ts';
 import { Predictor, missingIntervalRule } from './predictor.ts';
 import type { AnyRow } from './rows.ts';
 import type { RowChecks } from './strict.ts';
+import type { RegressionScores } from './scores.ts';
 import { getLabelOffset } from '../../models/core/label-offset.ts';
 
 /** Options of a prediction that also returns its interval. */
@@ -27,8 +29,9 @@ function copyIntervals(predictions: Predictions): Ranged[] {
   });
 }
 
-/** A fitted model. It is plain data. */
+/** A fitted regressor. It holds no threads or files, and need not be closed. */
 export class NumberModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #predictor: Predictor<number>;
 
@@ -69,7 +72,7 @@ export class NumberModel {
       : intercept;
   }
 
-  /** The λ of a lasso or an elastic net. */
+  /** The regularization strength λ of a lasso or an elastic net. */
   get lambda(): number {
     return this.#predictor.fitted.facts['lambda'] as number;
   }
@@ -84,6 +87,7 @@ export class NumberModel {
    * @throws ERR_CONFIG when X lacks columns, or the model has no interval.
    */
   predict<R extends AnyRow>(X: Numbers | readonly R[], checks: WithInterval): Promise<Ranged[]>;
+  /** The predicted number of every row. @throws ERR_CONFIG when X lacks columns. */
   predict<R extends AnyRow>(X: Numbers | readonly R[], checks?: RowChecks): Promise<number[]>;
   predict<R extends AnyRow>(
     X: Numbers | readonly R[],
@@ -98,6 +102,7 @@ export class NumberModel {
    * bytes, path or URL of a file, and then returns a promise.
    */
   predictOne<R extends OneRow>(row: R, checks: WithInterval): Ranged;
+  /** The predicted number of one row, computed synchronously. For an image file it returns a promise. */
   predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, number>;
   predictOne<R extends OneRow>(
     row: R,
@@ -107,7 +112,7 @@ export class NumberModel {
     return this.#predictor.intervalOf(row as object, checks);
   }
 
-  /** The predicted numbers with the ends of their intervals. @throws ERR_CONFIG for a model without `interval` */
+  /** The predicted numbers with the bounds of their prediction intervals. @throws ERR_CONFIG for a model without `interval` */
   predictIntervals<R extends AnyRow>(
     X: Numbers | readonly R[],
     checks: RowChecks = {},
@@ -115,7 +120,7 @@ export class NumberModel {
     return this.predict(X, { ...checks, interval: true });
   }
 
-  /** The predicted number of one row with the ends of its interval, computed synchronously in the caller's thread. */
+  /** The predicted number of one row with the bounds of its prediction interval, computed synchronously in the caller's thread. */
   intervalOf<R extends OneRow>(row: R, checks: RowChecks = {}): Ranged {
     return this.predictOne(row, { ...checks, interval: true });
   }
@@ -125,8 +130,11 @@ export class NumberModel {
    * that was predicted, or in `y`. Rows without one are left out. A ranking model is evaluated by ndcg, and needs
    * the group column in the rows.
    */
-  async score<R extends AnyRow>(X: Numbers | readonly R[], y?: NumberList): Promise<Metrics> {
-    return (await this.#predictor.evaluate(X, y)).metrics;
+  async score<R extends AnyRow>(
+    X: Numbers | readonly R[],
+    y?: NumberList,
+  ): Promise<RegressionScores> {
+    return (await this.#predictor.evaluate(X, y)).metrics as RegressionScores;
   }
 
   /** Reports the errors separately for small and large target values, beside a baseline that predicts the mean. */
@@ -137,8 +145,8 @@ export class NumberModel {
   }
 
   /**
-   * Explains the effect of each column on the prediction. With labelled rows, it also reports how much the error
-   * grows without each column. @throws ERR_CONFIG if `X` is missing for a neural network or nearest neighbours
+   * Computes feature importances and each column's effect on the prediction. With labelled rows, it also reports the
+   * permutation importance. @throws ERR_CONFIG if `X` is missing for a neural network or nearest neighbours
    */
   explain<R extends AnyRow>(
     X?: Numbers | readonly R[],
@@ -147,7 +155,17 @@ export class NumberModel {
     return this.#predictor.explain(X, options);
   }
 
-  /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<NumberModel> {
+    return getEstimator<NumberModel>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
   save(directory: string): Promise<void> {
     return this.#predictor.save(directory);
   }

@@ -24,94 +24,161 @@ import { defineClassifier, defineRegressor } from './estimator-factories.ts';
 type Options<Model extends { readonly table: OptionTable }> = FitOptions &
   Omit<Settings<Model>, 'task'>;
 
+/** Options of `Auto` and `AutoRegressor`. */
 export type AutoFitOptions = Options<typeof auto>;
+/** Options of `Logistic`. */
 export type LogisticFitOptions = Options<typeof logistic>;
+/** Options of `Mlr`. */
 export type MlrOptions = Options<typeof mlr>;
+/** Options of `Lasso`. */
 export type LassoFitOptions = Options<typeof lasso>;
+/** Options of `ElasticNet`. */
 export type ElasticNetOptions = Options<typeof elasticNet>;
+/** Options of `Svm`. */
 export type SvmFitOptions = Options<typeof svm>;
+/** Options of `Svr`. */
 export type SvrFitOptions = Options<typeof svr>;
+/** Options of `RandomForest` and `RandomForestRegressor`. */
 export type ForestFitOptions = Options<typeof randomForest>;
+/** Options of `Boosting`, `BoostingRegressor` and `BoostingRanker`. */
 export type BoostingFitOptions = Options<typeof boosting>;
+/** Options of `Neighbours` and `NeighboursRegressor`. */
 export type NeighboursFitOptions = Options<typeof neighbours>;
+/** Options of `Dnn`, `DnnRegressor` and `Autoencoder`. */
 export type DnnFitOptions = Options<typeof dnn>;
+/** Options of `Cnn` and `CnnRegressor`. */
 export type CnnFitOptions = Options<typeof cnn>;
 
-/** Tries classifiers that suit the data and keeps the best: see docs/reference/commands.md. */
+/**
+ * Automatic model selection: cross-validates several classifiers and fits the best one.
+ * @example const model = await new Auto({ budget: '30s' }).fit(customers, 'churned');
+ */
 export const Auto = defineClassifier<AutoFitOptions>(auto);
 export type Auto = InstanceType<typeof Auto>;
 
-/** Tries models that predict numbers, and keeps the best. */
+/**
+ * Automatic model selection: cross-validates several regressors and fits the best one.
+ * @example const model = await new AutoRegressor({ budget: '30s' }).fit(houses, 'price');
+ */
 export const AutoRegressor = defineRegressor<AutoFitOptions>(auto);
 export type AutoRegressor = InstanceType<typeof AutoRegressor>;
 
 /**
- * Binary logistic regression: see docs/reference/linear.md. The positive label is the second in order: by value if both are
- * numbers, else by text.
+ * Binary logistic regression with an L1, L2 or elastic-net penalty. The weights are those of the second class, in
+ * numeric or alphabetical order.
+ * @example const model = await new Logistic({ lambda: 1e-3 }).fit(customers, 'churned');
  */
 export const Logistic = defineClassifier<LogisticFitOptions>(logistic);
 export type Logistic = InstanceType<typeof Logistic>;
 
-/** Multinomial logistic regression: see docs/reference/linear.md. */
+/**
+ * Multinomial logistic regression (softmax regression).
+ * @example const model = await new Mlr().fit(flowers, 'species');
+ */
 export const Mlr = defineClassifier<MlrOptions>(mlr);
 export type Mlr = InstanceType<typeof Mlr>;
 
-/** Least squares with an L1 penalty: see docs/reference/linear.md. */
+/**
+ * Linear regression with an L1 penalty.
+ * @example const model = await new Lasso({ lambda: 0.1 }).fit(houses, 'price');
+ */
 export const Lasso = defineRegressor<LassoFitOptions>(lasso, {});
 export type Lasso = InstanceType<typeof Lasso>;
 
-/** Least squares with L1 and L2 penalties: see docs/reference/linear.md. */
+/**
+ * Linear regression with combined L1 and L2 penalties, and generalized linear models.
+ * @example const model = await new ElasticNet({ l1Ratio: 0.5 }).fit(houses, 'price');
+ */
 export const ElasticNet = defineRegressor<ElasticNetOptions>(elasticNet, {});
 export type ElasticNet = InstanceType<typeof ElasticNet>;
 
-/** Support vector machines: see docs/reference/linear.md. Probabilities need `calibrationFolds`. */
+/**
+ * Support vector classification. Probabilities need `calibrationFolds`.
+ * @example const model = await new Svm().fit(customers, 'churned');
+ */
 export const Svm = defineClassifier<SvmFitOptions>(svm);
 export type Svm = InstanceType<typeof Svm>;
 
-/** Support vector regression: see docs/reference/linear.md. */
+/**
+ * Support vector regression.
+ * @example const model = await new Svr().fit(houses, 'price');
+ */
 export const Svr = defineRegressor<SvrFitOptions>(svr, {});
 export type Svr = InstanceType<typeof Svr>;
 
-/** Many trees that vote for a class: see docs/reference/trees.md. */
+/**
+ * A random forest classifier.
+ * @example const model = await new RandomForest({ trees: 200 }).fit(customers, 'churned');
+ */
 export const RandomForest = defineClassifier<ForestFitOptions>(randomForest);
 export type RandomForest = InstanceType<typeof RandomForest>;
 
-/** The mean of many trees that predict a number. */
+/**
+ * A random forest regressor.
+ * @example const model = await new RandomForestRegressor({ trees: 200 }).fit(houses, 'price');
+ */
 export const RandomForestRegressor = defineRegressor<ForestFitOptions>(randomForest);
 export type RandomForestRegressor = InstanceType<typeof RandomForestRegressor>;
 
-/** Gradient-boosted trees for classification: see docs/reference/trees.md. */
+/**
+ * Gradient-boosted decision trees for classification.
+ * @example const model = await new Boosting({ trees: 300, depth: 6 }).fit(customers, 'churned');
+ */
 export const Boosting = defineClassifier<BoostingFitOptions>(boosting);
 export type Boosting = InstanceType<typeof Boosting>;
 
-/** Gradient-boosted trees for regression. */
+/**
+ * Gradient-boosted decision trees for regression.
+ * @example const model = await new BoostingRegressor({ trees: 300, depth: 6 }).fit(houses, 'price');
+ */
 export const BoostingRegressor = defineRegressor<BoostingFitOptions>(boosting);
 export type BoostingRegressor = InstanceType<typeof BoostingRegressor>;
 
-/** Trees whose scores rank the rows of a group, such as the results of a query: the best first. */
+/**
+ * Gradient-boosted decision trees for learning to rank. Within a group, rows with higher scores rank first.
+ * @example const model = await new BoostingRanker({ group: 'query' }).fit(results, 'relevance');
+ */
 export const BoostingRanker = defineRegressor<BoostingFitOptions>(boosting, { task: 'ranking' });
 export type BoostingRanker = InstanceType<typeof BoostingRanker>;
 
-/** k-nearest-neighbours classification: see docs/reference/neighbours.md. */
+/**
+ * k-nearest-neighbours classification.
+ * @example const model = await new Neighbours({ neighbours: 5 }).fit(customers, 'churned');
+ */
 export const Neighbours = defineClassifier<NeighboursFitOptions>(neighbours);
 export type Neighbours = InstanceType<typeof Neighbours>;
 
-/** k-nearest-neighbours regression: the mean target of the most similar rows. */
+/**
+ * k-nearest-neighbours regression.
+ * @example const model = await new NeighboursRegressor({ neighbours: 5 }).fit(houses, 'price');
+ */
 export const NeighboursRegressor = defineRegressor<NeighboursFitOptions>(neighbours);
 export type NeighboursRegressor = InstanceType<typeof NeighboursRegressor>;
 
-/** A neural network for classification: see docs/reference/nets.md. */
+/**
+ * A multilayer perceptron for classification.
+ * @example const model = await new Dnn({ layers: '64,32' }).fit(customers, 'churned');
+ */
 export const Dnn = defineClassifier<DnnFitOptions>(dnn);
 export type Dnn = InstanceType<typeof Dnn>;
 
-/** A neural network for regression. */
+/**
+ * A multilayer perceptron for regression.
+ * @example const model = await new DnnRegressor({ layers: '64,32' }).fit(houses, 'price');
+ */
 export const DnnRegressor = defineRegressor<DnnFitOptions>(dnn);
 export type DnnRegressor = InstanceType<typeof DnnRegressor>;
 
-/** A convolutional network that classifies images, given as rows of pixels: see docs/reference/nets.md. */
+/**
+ * A convolutional neural network for image classification. Each row holds the pixels of one image.
+ * @example const model = await new Cnn({ layers: 'conv 16, pool, 64' }).fit(pixels, labels);
+ */
 export const Cnn = defineClassifier<CnnFitOptions>(cnn);
 export type Cnn = InstanceType<typeof Cnn>;
 
-/** A convolutional network that predicts a number from an image, given as a row of pixels. */
+/**
+ * A convolutional neural network for regression on images. Each row holds the pixels of one image.
+ * @example const model = await new CnnRegressor({ layers: 'conv 16, pool, 64' }).fit(pixels, ages);
+ */
 export const CnnRegressor = defineRegressor<CnnFitOptions>(cnn);
 export type CnnRegressor = InstanceType<typeof CnnRegressor>;

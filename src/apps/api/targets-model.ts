@@ -6,6 +6,12 @@
 import type { Metrics } from '../../models/core/options.ts';
 import { splitTargets } from '../../models/core/targets.ts';
 import { configError } from '../../base/errors.ts';
+import {
+  getEstimator,
+  registerEstimator,
+  type EstimatorOf,
+  type Hyperparameters,
+} from './fitted-params.ts';
 import { registerFitted, saveFitted, type Fitted, type FitSummary } from './fitted.ts';
 import type { LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
@@ -27,8 +33,11 @@ export type TargetsSaid<Name extends string, Model> = Readonly<
 /** Makes the model of one target. */
 type ModelFactory<Model> = (fitted: Fitted) => Model;
 
+/** A fitted multi-output model, as `fitTargets` returns it. */
 export class TargetsModel<Name extends string = string, Model extends TargetModel = TargetModel> {
+  /** Names of the targets. */
   readonly targets: readonly Name[];
+  /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #fitted: Fitted;
   readonly #models: ReadonlyMap<Name, Model>;
@@ -46,7 +55,7 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   /** The model of one target, with its probabilities, reports and explanations. @throws ERR_CONFIG for another name */
   of(target: Name): Model {
     const model = this.#models.get(target);
-    if (model !== undefined) return model;
+    if (model !== undefined) return registerEstimator(model, getEstimator(this));
     throw configError(`target must be one of ${this.targets.join(', ')}`, target);
   }
 
@@ -94,7 +103,20 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     return Promise.all(pending);
   }
 
-  /** Saves the model like `perpetuum train --out`; `load` and the command line read it. */
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<Model> & {
+    /** Fits a new model to several targets. Takes the same arguments as `fitTargets` of the estimator's class. */
+    fitTargets(X: object, targets: object): Promise<TargetsModel<string, Model>>;
+  } {
+    return getEstimator(this).clone(changes) as never;
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
   save(directory: string): Promise<void> {
     return saveFitted(directory, this.#fitted);
   }

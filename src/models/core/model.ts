@@ -150,10 +150,13 @@ export type TrainOutcome = {
   readonly trained: TrainedModel;
   /** Value of the model's formula at the returned parameters, in float64. */
   readonly objective: number;
+  /** Metrics that the training computed, by name. */
   readonly metrics: Metrics;
-  /** Null for solvers without a stopping criterion, which run all their passes. */
+  /** True if the solver met its tolerance. Null for solvers without a stopping criterion, which run all their passes. */
   readonly converged: boolean | null;
+  /** The final value of the stopping criterion, such as the duality gap. */
   readonly gap: number | null;
+  /** The tolerance that `gap` was compared with. */
   readonly tolerance: number | null;
   /** The gap is compared with `tolerance` × `gapScale`. Default 1. */
   readonly gapScale?: number;
@@ -165,8 +168,11 @@ export type TrainOutcome = {
   readonly tried?: OptionSearch;
   /** Present for topic models. */
   readonly topics?: TopicsSummary;
+  /** Number of iterations of the parameter server. */
   readonly clocks: number;
+  /** Number of epochs, iterations or boosting rounds. With early stopping, boosting gives its best round. */
   readonly passes: number;
+  /** Number of reads for each staleness, in clocks. */
   readonly stalenessHistogram: readonly number[];
   /** The actual policy of the run, and its workers on this host. */
   readonly policy: Policy;

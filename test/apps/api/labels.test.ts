@@ -61,7 +61,7 @@ for (const [name, gap] of Object.entries(missingValues)) {
     const line = await new Lasso(options).fit(sized, 'size');
     const flat = await new Lasso(options).fit(X, sizes);
     assert.equal(flat.coefficients, line.coefficients);
-    assert.ok((await line.score(sized))['r2']! > 0.99);
+    assert.ok((await line.score(sized))['r2'] > 0.99);
     assert.equal(await flat.score(X, sizes), await line.score(sized));
   });
 }

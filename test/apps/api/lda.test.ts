@@ -48,7 +48,7 @@ test('Lda: auto takes a number of topics whose words meet most often', async () 
   assert.ok(model.topics.length >= 10, `${model.topics.length}`);
   const { coherence = NaN, perplexity = NaN } = await model.score(texts);
   const few = await new Lda({ topics: 5, alpha: 0.1, passes: 40 }).fit(texts);
-  assert.ok((await few.score(texts))['coherence']! < coherence / 2);
+  assert.ok((await few.score(texts))['coherence'] < coherence / 2);
   assert.ok(coherence > 0.5, `${coherence}`);
   assert.ok(perplexity > 8 && perplexity < 15, `ten words a topic: ${perplexity}`);
 });

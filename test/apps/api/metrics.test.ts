@@ -59,9 +59,9 @@ test('scores of a training: kernels compute those of `score` on the same rows', 
     const model = await estimator.fit(X, y);
     const scores = await model.score(X, y);
     const { trainAccuracy, trainLogLoss = scores['logLoss'] } = model.summary.metrics;
-    near(trainAccuracy, scores['accuracy']!, 'accuracy');
+    near(trainAccuracy, scores['accuracy'], 'accuracy');
     // Probabilities are f32.
-    near(trainLogLoss, scores['logLoss']!, 'log loss', 1e-6);
+    near(trainLogLoss, scores['logLoss'], 'log loss', 1e-6);
   }
 });
 

@@ -42,7 +42,7 @@ test('report: class by class, beside a baseline', async () => {
   assert.is(report.guess.accuracy, (300 - yes) / 300);
   const { accuracy, auc } = await model.score(columns);
   assert.equal([accuracy, auc], [report.accuracy, report.auc]);
-  assert.ok(auc! > 0.6 && auc! < 0.95);
+  assert.ok(auc > 0.6 && auc < 0.95);
   const line = await new Lasso().fit(
     people.map(({ idle }) => ({ idle, twice: 2 * idle })),
     'twice',

@@ -1,4 +1,5 @@
 // Cross-validation, grids of options, and steps before a model.
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -9,13 +10,16 @@ import {
   Kmeans,
   Lasso,
   Lda,
+  load,
   Logistic,
   Mlr,
   pipeline,
+  TargetsModel,
 } from '../../../src/index.ts';
 import type { Estimator } from '../../../src/apps/api/selection.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import type { Metrics } from '../../../src/models/core/options.ts';
+import { withFolder } from '../../helpers/command.ts';
 import { longTest } from '../../helpers/long.ts';
 
 const options = { threads: 2 };
@@ -180,6 +184,28 @@ test('options of a model can be read and changed', () => {
   const model = new Logistic({ lambda: 1, l1Ratio: 0.5 });
   assert.equal(model.clone({ lambda: 2 }).params, { lambda: 2, l1Ratio: 0.5 });
   assert.equal(model.params, { lambda: 1, l1Ratio: 0.5 });
+});
+
+test('a fitted or loaded model has its options, and clones an unfitted estimator', async () => {
+  const first = await new Logistic({ ...options, lambda: 10 }).fit(rows, 'kind');
+  const model = await new Logistic({ ...options, lambda: 1e-3, warmStart: first }).fit(
+    rows,
+    'kind',
+  );
+  assert.equal(model.params, { ...options, lambda: 1e-3 });
+  const estimator = model.clone({ lambda: 10 });
+  assert.instance(estimator, Logistic);
+  assert.equal((await estimator.fit(rows, 'kind')).weights, first.weights);
+  const targets = await new Lasso({ ...options, lambda: 0.01 }).fitTargets(rows, ['y', 'z']);
+  assert.is(targets.of('y').params['lambda'], 0.01);
+  await withFolder(async (folder) => {
+    await first.save(join(folder, 'one'));
+    const loaded = await load(join(folder, 'one'), Logistic);
+    assert.is(loaded.params['lambda'], 10);
+    assert.equal((await loaded.clone().fit(rows, 'kind')).weights, first.weights);
+    await targets.save(join(folder, 'two'));
+    assert.instance((await load(join(folder, 'two'), TargetsModel)).clone(), Lasso);
+  });
 });
 
 test.after(close);

@@ -47,7 +47,7 @@ test('an interface is a row, with optional and nullable fields', async () => {
   // The type of the column.
   const one: boolean = model.predictOne(customers[1]!);
   assert.is((await model.predict(customers))[1], one);
-  assert.ok((await model.score(customers))['accuracy']! > 0.9);
+  assert.ok((await model.score(customers))['accuracy'] > 0.9);
   const folds = { folds: 2 };
   assert.is((await crossValidate(new Logistic(options), customers, 'churned', folds)).length, 2);
   const found = await gridSearch(new Lasso(options), { lambda: [1] }, customers, 'age', folds);

@@ -73,7 +73,7 @@ test('several targets: the second has the model that it has alone', async () => 
   const model = new Svr({ threads: 1, standardize: true });
   const alone = await (await model.fit(rows, 'second')).score(rows);
   const beside = await (await model.fitTargets(both, ['first', 'second'])).score(both);
-  assert.ok(Math.abs(beside['second']['r2']! - alone['r2']!) < 1e-6);
+  assert.ok(Math.abs(beside['second']['r2']! - alone['r2']) < 1e-6);
 });
 
 test('warm start: the penalty keeps the column scales of the model', async () => {

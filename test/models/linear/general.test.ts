@@ -155,7 +155,7 @@ test('elastic-net: folds choose λ by the loss', async () => {
   const [known, fresh] = [draw(120), draw(600)];
   const fitDeviance = async (options: object) => {
     const model = await new ElasticNet({ loss: 'poisson', l1Ratio: 1, ...options }).fit(known, 'y');
-    return (await model.score(fresh))['deviance']!;
+    return (await model.score(fresh))['deviance'];
   };
   const chosen = await fitDeviance({ folds: 5 });
   const loose = await fitDeviance({ lambdaRatio: 1e-3 });

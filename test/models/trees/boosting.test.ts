@@ -111,7 +111,7 @@ longTest('rows that are held out stop it before it learns noise', async () => {
   const all = await new BoostingRegressor({ ...options, earlyStopping: 'no' }).fit(rows, 'y');
   const truth = Array.from({ length: 100 }, (_, i) => ({ a: i / 100, b: 0.5, y: i / 100 }));
   const errors = await Promise.all([stopped, all].map((model) => model.score(truth)));
-  assert.ok(errors[0]!['rmse']! < errors[1]!['rmse']!, JSON.stringify(errors));
+  assert.ok(errors[0]!['rmse'] < errors[1]!['rmse'], JSON.stringify(errors));
 });
 
 longTest('a prediction that must rise with a column does so everywhere', async () => {
@@ -168,7 +168,7 @@ test('columns act together only in the groups that allow it, and each tree draws
   });
   const fitError = async (more: object) => {
     const model = await new BoostingRegressor({ threads: 1, trees: 100, ...more }).fit(rows, 'y');
-    return (await model.score(rows))['rmse']!;
+    return (await model.score(rows))['rmse'];
   };
   assert.ok((await fitError({ interactions: 'a,b' })) < 0.01);
   // Without interactions a · b is missed by a quarter.

@@ -164,7 +164,7 @@ test('a row of weight 2 grows the trees that two rows grow', async () => {
   // Shares: as many rows are drawn as there are.
   const shares = rows.map(({ weight, ...row }) => ({ ...row, weight: weight / 1000 }));
   const small = await new RandomForest(weighed).fit(without(shares, 'y'), 'label');
-  assert.ok((await small.score(rows)).accuracy! > 0.9);
+  assert.ok((await small.score(rows)).accuracy > 0.9);
 });
 
 test('a forest of numbers tries which columns and leaves suit the table', async () => {

@@ -68,7 +68,7 @@ test('boosting: a metric decides which turn was the best', async () => {
       asked,
       'kind',
     );
-    return (await model.score(late.map(({ x, z, kind }) => ({ x, z, kind })))).auc!;
+    return (await model.score(late.map(({ x, z, kind }) => ({ x, z, kind })))).auc;
   };
   const best = await fitAuc({ stopBy: 'auc', patience: 60 });
   const turns = await Promise.all([5, 15, 30, 60].map((trees) => fitAuc({ trees, patience: 60 })));

@@ -1,0 +1,74 @@
+// The public types of estimators that fit rows. They are interfaces, so that editors show their names, not their
+// expansion. TypeScript can call `fit` on a union such as `Logistic | Lasso` only if every member has a single
+// signature with the same type parameters.
+import type { ClassModel } from './class-model.ts';
+import type { BaseEstimator } from './estimator-class.ts';
+import type { FitTargets } from './fit-targets.ts';
+import type { AnyLabel, Label, LabelList, NumberList } from './labels.ts';
+import type { Numbers } from './matrix.ts';
+import type { NumberModel } from './number-model.ts';
+import type { AnyData, AnyRow, ColumnOf } from './rows.ts';
+
+/** The label type of column T in rows of type R. */
+type ColumnLabel<R, T> = R extends unknown ? Extract<R[T & keyof R], AnyLabel> : never;
+
+/** Type of predicted labels: the label column's type if it is known; `Label` for a list of numbers or strings. */
+type Predicted<R, T extends string, Y> = AnyRow extends R
+  ? Y extends ArrayLike<Label>
+    ? Label
+    : AnyLabel
+  : [ColumnLabel<R, T>] extends [never]
+    ? AnyLabel
+    : ColumnLabel<R, T>;
+
+/** An estimator that predicts classes. */
+export interface Classifier<Params>
+  extends BaseEstimator<Params>, FitTargets<ClassModel<AnyLabel>> {
+  /**
+   * Fits a classifier and returns it as a new object. `y` is the name of the label column, or a label for each row.
+   * Rows without a label are skipped.
+   * @example const model = await new Boosting().fit(customers, 'churned');
+   * @throws ERR_CONFIG for invalid arguments, ERR_DATA for unusable labels, ERR_ABORTED when the signal fires
+   */
+  fit<R extends AnyRow, const T extends string, Y extends LabelList>(
+    X: Numbers | readonly R[],
+    y: ColumnOf<R, T> | Y,
+  ): Promise<ClassModel<Predicted<R, T, Y>>>;
+}
+
+/** An estimator that predicts numbers. */
+export interface Regressor<Params> extends BaseEstimator<Params>, FitTargets<NumberModel> {
+  /**
+   * Fits a regressor and returns it as a new object. `y` is the name of the target column, or a number for each row.
+   * Rows without a target are skipped.
+   * @example const model = await new BoostingRegressor().fit(houses, 'price');
+   * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
+   */
+  fit<R extends AnyRow, const T extends string, Y extends LabelList>(
+    X: Numbers | readonly R[],
+    y: ColumnOf<R, T> | (Y & NumberList),
+  ): Promise<NumberModel>;
+}
+
+/** An estimator that learns a transformation from labelled rows. */
+export interface SupervisedTransformer<Params, Model> extends BaseEstimator<Params> {
+  /**
+   * Fits the transformation and returns it as a new object. `y` is the name of the label column, or a label for each row.
+   * @example const model = await new Dml({ rank: 2 }).fit(flowers, 'species');
+   * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
+   */
+  fit<R extends AnyRow, const T extends string, Y extends LabelList>(
+    X: Numbers | readonly R[],
+    y: ColumnOf<R, T> | Y,
+  ): Promise<Model>;
+}
+
+/** An estimator that learns without labels. */
+export interface UnsupervisedEstimator<Params, Model> extends BaseEstimator<Params> {
+  /**
+   * Fits a model to the rows and returns it as a new object.
+   * @example const model = await new Kmeans({ clusters: 4 }).fit(rows);
+   * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
+   */
+  fit(X: AnyData): Promise<Model>;
+}
