@@ -8,7 +8,7 @@ import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
 import type { ThresholdSpec } from '../models/metrics/operating-point.ts';
 import { catalogue } from '../models/catalogue.ts';
 import { checkWarmStart } from '../models/core/warm-start-checks.ts';
-import type { Model, TrainRequest, LooseModel } from '../models/core/model.ts';
+import type { TrainRequest, LooseModel } from '../models/core/model.ts';
 import { reserveFolder, type ModelFolder } from '../models/store/model-folder.ts';
 import { listUnusedWarnings } from '../models/core/unused.ts';
 import type { Chooser } from '../models/auto/model.ts';
@@ -16,6 +16,8 @@ import { findModel, loadModels } from '../models/registry.ts';
 import type { JobHost } from '../engine/supervisor/host.ts';
 import { adaptPolicyToHosts } from '../engine/parameter-server/freshness.ts';
 import type { ResumeInfo } from './checkpoint/checkpoint.ts';
+import { resolveDataDefaults } from './data-defaults.ts';
+import type { TrainingSetup } from './data-defaults-types.ts';
 import { choosePartitionCount } from './partition-count.ts';
 import { findLeakageWarnings } from './leakage.ts';
 import { createSession, joinWorld } from './job-host.ts';
@@ -190,31 +192,28 @@ async function tunePreprocessing(
   const usage = { ...job, typed: job.typed ?? [], data: read.data as Samples };
   listUnusedWarnings(model, usage).forEach(warn);
   if (world.size === 1) findLeakageWarnings(host.arena, read.data).forEach(warn);
-  const createTrial = (trialJob: TrainJob, data: Samples) => ({
-    model: model as unknown as Model<Samples>,
-    request: createTrainingRequest({ job: trialJob, world }, { data, test: undefined, from }),
+  const updateJob = ({ options, table }: Omit<TrainingSetup<unknown>, 'read'>): TrainJob => ({
+    ...job,
+    options,
+    input: { ...job.input, ...(table && { table }) },
   });
-  const wordWeights = model.weighsWords === true ? await import('./word-weights.ts') : undefined;
-  const weighted = (await wordWeights?.chooseWordWeighting(
-    host,
-    { job, hooks, world, model, from, createTrial },
-    read,
-  )) ?? { job, read };
-  // A resumed training keeps its original scaling.
-  const isUndecided = resumed?.defaults['standardize'] === undefined;
-  if (weighted.job.options['standardize'] !== false || !isUndecided) return weighted;
-  // So does a warm start.
-  const standardize = from?.options['standardize'];
-  if (job.alike === true && typeof standardize === 'boolean') {
-    return {
-      ...weighted,
-      job: { ...weighted.job, options: { ...weighted.job.options, standardize } },
-    };
-  }
-  const { resolveStandardize } = await import('./standardize.ts');
-  const session = createSession(host, hooks, world);
-  const { data } = weighted.read;
-  return { ...weighted, job: await resolveStandardize(session, weighted.job, { model, data }) };
+  const quiet = { ...hooks, onEvent: () => undefined };
+  const tuned = await resolveDataDefaults(
+    {
+      session: createSession(host, hooks, world),
+      model,
+      alike: job.alike === true,
+      typed: usage.typed,
+      request: createTrainingRequest({ job, world }, { data: read.data, test: undefined, from }),
+      hasCheckpoint: job.checkpoint !== undefined,
+      keepsScaling: resumed?.defaults['standardize'] !== undefined,
+      reload: (settings) =>
+        readTrainingData(host, model, { job: updateJob(settings), hooks: quiet, world }),
+    },
+    { options: job.options, table: job.input.table, read },
+  );
+  if (tuned.note !== undefined) hooks.onEvent({ kind: 'facts', text: tuned.note });
+  return { job: updateJob(tuned), read: tuned.read };
 }
 
 /** The steps after the data is read. */

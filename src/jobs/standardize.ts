@@ -1,5 +1,5 @@
 // Decides whether to standardise columns. Table columns have different units: a salary is not more important than an
-// age because its numbers are larger. The command line standardises by default, unless all columns share one unit, or
+// age because its numbers are larger. Tables are standardised by default, unless all columns share one unit, or
 // --lambda gives a penalty in the columns' units.
 import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
 import type { Session, LooseModel } from '../models/core/model.ts';
@@ -11,9 +11,7 @@ import {
   warnIfScalesDiffer,
 } from '../models/core/parallel/moments.ts';
 import { arePixels } from '../models/core/pixels.ts';
-import type { TrainJob } from './job.ts';
-
-type TrainingInput = { readonly model: Pick<LooseModel, 'purpose'>; readonly data: Dataset };
+import type { DefaultsContext } from './data-defaults-types.ts';
 
 /** Minimum rows per column for weights to be learnt well without a penalty. */
 const rowsMin = 10;
@@ -25,7 +23,7 @@ const rowsMin = 10;
 async function shouldKeepScale(
   session: Session,
   data: Samples,
-  { purpose }: TrainingInput['model'],
+  { purpose }: Pick<LooseModel, 'purpose'>,
 ): Promise<boolean> {
   if (purpose === 'patterns') return arePixels(session, data);
   if (weightOf(data) >= rowsMin * data.columns) return false;
@@ -38,21 +36,19 @@ async function warnOfUnscaledPenalty(session: Session, data: Samples): Promise<v
   warnIfScalesDiffer(session, data, { ...(await computeMeanAndStdDev(session, data)), remedy });
 }
 
-/** Sets `standardize` in the job if `job.alike` asks for it and the columns of the table have different units. */
+/** True if `alike` asks for standardisation, and the columns of the table have different units. */
 export async function resolveStandardize(
-  session: Session,
-  job: TrainJob,
-  { model, data }: TrainingInput,
-): Promise<TrainJob> {
-  const { alike = false, options, typed = [] } = job;
+  { session, model, alike, typed }: DefaultsContext<unknown>,
+  data: Dataset,
+): Promise<boolean> {
   const hasUnscaledPenalty = !alike && typed.includes('lambda') && !typed.includes('standardize');
-  if (!alike && !hasUnscaledPenalty) return job;
-  if (data.kind !== 'samples' || data.image !== undefined || data.scale !== 1) return job;
-  if (hasUniformScale(data)) return job;
+  if (!alike && !hasUnscaledPenalty) return false;
+  if (data.kind !== 'samples' || data.image !== undefined || data.scale !== 1) return false;
+  if (hasUniformScale(data)) return false;
   const { arena } = session.host;
   const mark = arena.mark();
   if (hasUnscaledPenalty) await warnOfUnscaledPenalty(session, data);
   const standardize = alike && !(await shouldKeepScale(session, data, model));
   arena.release(mark);
-  return { ...job, options: { ...options, standardize } };
+  return standardize;
 }

@@ -117,6 +117,7 @@ export const interfaces: readonly GroupInterface[] = [
     users: ['tools', 'apps'],
     entries: [
       'src/jobs/job.ts',
+      'src/jobs/data-defaults.ts',
       'src/jobs/job-files.ts',
       'src/jobs/own-files.ts',
       'src/jobs/run-job.ts',

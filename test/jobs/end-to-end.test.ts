@@ -188,9 +188,7 @@ longTest('a custom program with a custom kernel', async () => {
 
 test('one model hash from the command line and the library, for 1, 2 and 3 threads', async () => {
   for (const solver of some(['sgd', 'batch'], 1)) {
-    // Programs ask for scaled columns, commands have them by default.
-    const own = ['--no-standardize', '--solver', solver];
-    const words = [...own, '--consistency', 'bsp', '--passes', '2', '--json'];
+    const words = ['--solver', solver, '--consistency', 'bsp', '--passes', '2', '--json'];
     const hashes = [lastEvent(await perpetuum(['train', 'mlr', digits, ...words]))['modelHash']];
     for (const threads of all ? [1, 2, 3] : [1, 3]) {
       const ask = { model: 'mlr', data: digits, passes: 2, options: { solver } } as const;

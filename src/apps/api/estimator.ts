@@ -114,6 +114,10 @@ export function withDefaults(specs: readonly OptionSpec[], overrides: ModelOptio
   return { ...listDefaults(specs), ...overrides };
 }
 
+/** Names of the options that have a value. */
+export const listGivenOptions = (options: ModelOptions): string[] =>
+  Object.keys(options).filter((name) => options[name] !== undefined);
+
 /** Selects a model's options from the options of a call, and adds its defaults. @throws ERR_CONFIG */
 export function resolveModelOptions(
   { table, options }: { readonly table: OptionTable; readonly options: readonly OptionSpec[] },

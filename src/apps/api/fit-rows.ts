@@ -1,4 +1,5 @@
 // Fits models to rows: the common part of all classes.
+import { resolveDataDefaults, shouldStandardize } from '../../jobs/data-defaults.ts';
 import { findLeakageWarnings } from '../../jobs/leakage.ts';
 import { withRowReader } from '../../jobs/input.ts';
 import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
@@ -6,15 +7,20 @@ import type { Chooser } from '../../models/auto/model.ts';
 import type { Defined } from '../../models/core/define.ts';
 import { rejectNumericLabels } from '../../models/core/labels.ts';
 import type { Session } from '../../models/core/model.ts';
-import type { Metrics, ModelOptions, OptionTable } from '../../models/core/options.ts';
+import {
+  toModelOptions,
+  type Metrics,
+  type ModelOptions,
+  type OptionTable,
+} from '../../models/core/options.ts';
 import { selectRowColumns } from '../../models/core/row-columns.ts';
 import { readSavedPositiveClass, assignPositiveClass } from '../../jobs/positive-class.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { resolveModelOptions, withDefaults, type FitOptions } from './estimator.ts';
 import { findWarmStart, createTrainRequest, extractFitted, type Fitted } from './fitted.ts';
-import { withInputOnHost, type InputData, type LoadedInput } from './input-data.ts';
+import { withInputOnHost, type InputData, type LoadedInput, type Reload } from './input-data.ts';
 import { createLabelMetadata, type AnyLabel } from './labels.ts';
-import { warnAboutScales } from './scale-warning.ts';
+import type { RowsOptions } from './rows.ts';
 import { explainOrigin } from '../../models/core/origin.ts';
 
 export type Learner = Defined<Samples, OptionTable>;
@@ -60,14 +66,42 @@ type TrainingInput = {
   readonly metrics?: Metrics;
 };
 
+/** A fit whose model or options still depend on its rows. */
+type Undecided = Pick<TrainingInput, 'options' | 'loaded'> & {
+  readonly fit: FitOptions;
+  readonly reload: Reload | undefined;
+};
+
+/** Gives a table the defaults that it gets as a file. Rows of numbers are used as they are. */
+async function applyDataDefaults(
+  session: Session,
+  model: Learner,
+  { fit, options, loaded, reload }: Undecided,
+): Promise<TrainingInput> {
+  if (reload === undefined) return { model, options, loaded };
+  const given = toModelOptions(model.table, fit);
+  const context = {
+    session,
+    model,
+    alike: shouldStandardize(model, given),
+    typed: Object.keys(given),
+    request: createTrainRequest(session.host, fit),
+    reload: ({ table }: Pick<RowsOptions, 'table'>) => reload({ table }),
+  };
+  const tuned = await resolveDataDefaults(context, { options, table: fit.table, read: loaded });
+  const { read } = tuned.read;
+  const notes = [...(read.notes ?? []), ...(tuned.note === undefined ? [] : [tuned.note])];
+  return { model, options: tuned.options, loaded: { ...tuned.read, read: { ...read, notes } } };
+}
+
 /** Chooses the best model for the rows, and reads the rows as this model needs them. */
 async function selectModel(
   session: Session,
   { choose }: Chooser,
-  { fit, options, loaded }: Omit<TrainingInput, 'model'> & { readonly fit: FitOptions },
+  { fit, options, loaded, reload }: Undecided,
 ): Promise<TrainingInput> {
-  const { again = loaded } = loaded;
-  const selectData = ({ coded }: Pick<Learner, 'coded'>) => (coded === true ? again : loaded);
+  const codedRows = (await reload?.({ coded: true })) ?? loaded;
+  const selectData = ({ coded }: Pick<Learner, 'coded'>) => (coded === true ? codedRows : loaded);
   const request = { ...createTrainRequest(session.host, fit), data: loaded.data, options };
   const { model, metrics, ...chosen } = await choose(session, {
     ...request,
@@ -132,29 +166,19 @@ export async function fitRows(
     needsOrigin: explainOrigin(model, options),
     ...(Array.isArray(input.targets) && { several: input.targets as readonly string[] }),
   };
-  const allOptions = {
-    ...loadOptions,
-    ...('choose' in model && { again: { ...loadOptions, coded: true } }),
-  };
-  return withInputOnHost(
-    { job: 'fit', options: fit },
-    input,
-    allOptions,
-    async (session, loaded) => {
-      const { data, classes } = loaded;
-      if (saved === undefined) {
-        if (labels === 'class') checkTask(model, data);
-        warnAboutScales(model, fit, { arena: session.host.arena, data });
-      }
-      const trainingInput =
-        'choose' in model
-          ? await selectModel(session, model, { fit, options, loaded })
-          : { model, options, loaded };
-      const fitted = await fitModel(session, trainingInput, { fit, labels });
-      return {
-        ...fitted,
-        facts: { ...fitted.facts, ...createLabelMetadata(keepLabelTypes(saved, classes)) },
-      };
-    },
-  );
+  const call = { job: 'fit', options: fit } as const;
+  return withInputOnHost(call, input, loadOptions, async (session, loaded, reload) => {
+    const { data, classes } = loaded;
+    if (saved === undefined && labels === 'class') checkTask(model, data);
+    const undecided = { fit, options, loaded, reload };
+    const trainingInput =
+      'choose' in model
+        ? await selectModel(session, model, undecided)
+        : await applyDataDefaults(session, model, undecided);
+    const fitted = await fitModel(session, trainingInput, { fit, labels });
+    return {
+      ...fitted,
+      facts: { ...fitted.facts, ...createLabelMetadata(keepLabelTypes(saved, classes)) },
+    };
+  });
 }

@@ -47,8 +47,6 @@ export type InputData = {
 export type InputOptions = RowsOptions & {
   /** An additional check of each row. */
   readonly check?: Table['check'];
-  /** If set, rows that are objects are parsed a second time with these options. `auto` needs both versions. */
-  readonly again?: RowsOptions;
 };
 
 export type LoadedInput = {
@@ -57,9 +55,10 @@ export type LoadedInput = {
   readonly read: Pick<LoadedSamples, 'notes' | 'warnings' | 'schema'>;
   /** Class labels in their original types: string, number or boolean. */
   readonly classes: readonly AnyLabel[];
-  /** The rows as read with `secondParseOptions`. */
-  readonly again?: LoadedInput;
 };
+
+/** Reads a table again with other options. Absent for rows of numbers, which have one reading. */
+export type Reload = (changes: Partial<RowsOptions>) => Promise<LoadedInput>;
 
 /** Numbers that are ready to be copied into a host; plain data. */
 type PreparedMatrix = {
@@ -219,11 +218,9 @@ async function loadTableText(
   inputOptions: InputOptions,
 ): Promise<LoadedInput> {
   const read = await loadRowText(host, text, inputOptions, signal);
-  const again =
-    inputOptions.again && (await loadTableText({ host, signal }, text, inputOptions.again));
   const classes =
     inputOptions.labels === 'class' ? restoreClassTypes(read.classes, text.labels) : [];
-  return { data: read, read, classes, ...(again && { again }) };
+  return { data: read, read, classes };
 }
 
 /** Loads data into the session's host. @throws ERR_CONFIG, ERR_DATA */
@@ -254,7 +251,7 @@ export async function withInputOnHost<T>(
   { job, options }: { readonly job: 'fit' | 'predict'; readonly options: FitOptions },
   input: InputData,
   inputOptions: InputOptions,
-  body: (session: Session, loaded: LoadedInput) => Promise<T>,
+  body: (session: Session, loaded: LoadedInput, reload?: Reload) => Promise<T>,
 ): Promise<T> {
   checkData(input.X);
   if (job === 'fit') checkRowLimit(isRows(input.X) ? input.X.length : countMatrixRows(input.X));
@@ -264,13 +261,12 @@ export async function withInputOnHost<T>(
       body(session, await loadMatrixInput(session, snapshot, inputOptions)),
     );
   }
-  let text: Promise<TableText> | undefined = prepareRows(input, inputOptions);
+  const text = prepareRows(input, inputOptions);
   // Prevents an unhandled rejection. The `await text` below still throws the error, if the job gets that far.
   text.catch(() => undefined);
   return runOnSharedHost(job, options, undefined, async (_, session) => {
-    const loaded = await loadTableText(session, await text!, inputOptions);
-    // Frees the text: training may take hours, and needs the memory.
-    text = undefined;
-    return body(session, loaded);
+    const load: Reload = async (changes) =>
+      loadTableText(session, await text, { ...inputOptions, ...changes });
+    return body(session, await load({}), load);
   });
 }

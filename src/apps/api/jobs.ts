@@ -4,6 +4,7 @@ import type { JobEvent, JobHooks, TrainDone, TrainJob } from '../../jobs/job.ts'
 import { checkOptions } from '../../models/core/check-option.ts';
 import { camelCase, type ModelOptions } from '../../models/core/options.ts';
 import { runOptions } from '../../models/core/run-options.ts';
+import { shouldStandardize } from '../../jobs/data-defaults.ts';
 import { trainJob } from '../../jobs/train.ts';
 import { limits } from '../../base/limits.ts';
 import { findPackageFiles } from '../../base/package-files.ts';
@@ -13,7 +14,7 @@ import { catalogue } from '../../models/catalogue.ts';
 import { createPolicy, type Consistency } from '../../engine/parameter-server/freshness.ts';
 import { defaultThreads } from '../../base/threads.ts';
 import { withCallbacks } from './callbacks.ts';
-import { runOnSharedHost, withDefaults } from './estimator.ts';
+import { listGivenOptions, runOnSharedHost, withDefaults } from './estimator.ts';
 import { sharedHostPool } from './shared-hosts.ts';
 import { toLibraryWording } from './option-names.ts';
 import { warnAboutUnknownOptions } from './unknown-options.ts';
@@ -151,6 +152,8 @@ export async function train(request: TrainFilesOptions): Promise<TrainDone> {
     pushTimeoutMs: limits.pushTimeoutMs,
     input: { label: `${request.label ?? 'last'}` },
     options: withDefaults(specs, options),
+    ...(specs.length > 0 && { typed: listGivenOptions(options) }),
+    ...(shouldStandardize({ options: specs }, options) && { alike: true }),
     ...(request.outElse !== undefined && { outElse: request.outElse }),
     ...(request.warmStart !== undefined && { warmStart: request.warmStart }),
     ...parseCheckpointOptions(request),

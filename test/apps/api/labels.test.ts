@@ -14,6 +14,8 @@ import {
 } from '../../../src/index.ts';
 
 const options = { threads: 2 };
+/** Objects and rows of numbers have different defaults for scaling. */
+const unscaled = { ...options, standardize: false };
 const missingValues = { null: null, undefined, NaN, 'an empty text': '', NA: 'NA', '?': '?' };
 
 /** Every fifth row has no label: `gap` stands there. */
@@ -34,13 +36,13 @@ for (const [name, gap] of Object.entries(missingValues)) {
     const kinds = rows.map(({ kind }) => kind) as string[];
     const sizes = all.map(({ size }) => size) as number[];
     const [ofRows, beside, ofNumbers, alone] = await Promise.all([
-      new Logistic(options).fit(rows, 'kind'),
-      new Logistic(options).fit(
+      new Logistic(unscaled).fit(rows, 'kind'),
+      new Logistic(unscaled).fit(
         rows.map(({ a, b }) => ({ a, b })),
         kinds,
       ),
-      new Logistic(options).fit(X, kinds),
-      new Logistic(options).fit(known, 'kind'),
+      new Logistic(unscaled).fit(X, kinds),
+      new Logistic(unscaled).fit(known, 'kind'),
     ]);
     for (const model of [ofRows, beside, ofNumbers]) {
       assert.equal(model.classes, ['high', 'low']);
@@ -58,8 +60,8 @@ for (const [name, gap] of Object.entries(missingValues)) {
     );
     assert.equal(await ofNumbers.score(X, kinds), scores);
     const sized = all.map(({ a, b, size }) => ({ a, b, size }));
-    const line = await new Lasso(options).fit(sized, 'size');
-    const flat = await new Lasso(options).fit(X, sizes);
+    const line = await new Lasso(unscaled).fit(sized, 'size');
+    const flat = await new Lasso(unscaled).fit(X, sizes);
     assert.equal(flat.coefficients, line.coefficients);
     assert.ok((await line.score(sized))['r2'] > 0.99);
     assert.equal(await flat.score(X, sizes), await line.score(sized));
@@ -77,7 +79,7 @@ test('without a label: folds and grids of every kind of model have finite scores
   for (const scores of await Promise.all(models)) {
     for (const score of scores) assert.ok(Object.values(score).every(Number.isFinite));
   }
-  const found = await gridSearch(new Lasso(options), { lambda: [10, 0.01] }, rows, 'size', folds);
+  const found = await gridSearch(new Lasso(unscaled), { lambda: [10, 0.01] }, rows, 'size', folds);
   assert.is(found.params.lambda, 0.01);
 });
 

@@ -67,23 +67,6 @@ test('unknown options are named once, with the nearest known one; the program go
   ]);
 });
 
-test('a column that hides another by its unit is named once, unless the program has decided', async () => {
-  const rows = (income: number) =>
-    Array.from({ length: 40 }, (_, i) => ({ age: i % 17, income: income * (i % 7), owed: i % 5 }));
-  const warnings = await captureWarnings(async () => {
-    const fit = (options: object, income: number) =>
-      new Lasso({ threads: 1, ...options }).fit(rows(income), 'owed');
-    await fit({}, 10);
-    await fit({ standardize: true }, 9000);
-    await fit({ standardize: false }, 9000);
-    await fit({ lambda: 1 }, 9000);
-    await fit({}, 9000);
-    await fit({}, 9000);
-  });
-  assert.is(warnings.length, 1);
-  assert.match(warnings[0]!, /^lasso: "income" varies \d+ times as much as "age"/);
-});
-
 test('known options raise no warning', async () => {
   const warnings = await captureWarnings(() => {
     void new Lda({ topics: 3, stopWords: 'none', minDocuments: 1 });

@@ -174,13 +174,13 @@ test('a run begins at the centres of a file, whatever the order of its columns',
   };
   const some = pickRows([0, 3, 6, 9]);
   const [ordered, turned] = [write(['x', 'y'], some), write(['y', 'x'], some)];
-  const once = await new Kmeans({ centers: ordered, passes: 1 }).fit(rows);
+  const once = await new Kmeans({ centers: ordered, passes: 1, standardize: false }).fit(rows);
   const near = (row: (typeof rows)[0]) => {
     const distances = some.map(({ x, y }) => (x - row.x) ** 2 + (y - row.y) ** 2);
     return distances.indexOf(Math.min(...distances));
   };
   assert.equal(await once.predict(rows), rows.map(near), 'the first pass is by these centres');
-  const again = await new Kmeans({ centers: turned, passes: 1 }).fit(rows);
+  const again = await new Kmeans({ centers: turned, passes: 1, standardize: false }).fit(rows);
   assert.equal(again.centres, once.centres);
 });
 

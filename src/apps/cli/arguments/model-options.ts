@@ -53,16 +53,3 @@ export function parseModelOptions(
   }
   return options;
 }
-
-/** True if --standardize should default to on. Not with --lambda, whose value is meant for unscaled columns. */
-export function shouldStandardize(
-  { options }: { readonly options: readonly OptionSpec[] },
-  flags: Flags,
-): boolean {
-  const isSupported = options.some(({ name, default: defaultValue }) => {
-    return name === 'standardize' && defaultValue === false;
-  });
-  // With --kernel rbf, weights belong to rows, so the penalty does not depend on the columns' units.
-  const hasUnscaledPenalty = flags['lambda'] !== undefined && flags['kernel'] !== 'rbf';
-  return isSupported && flags['standardize'] === undefined && !hasUnscaledPenalty;
-}

@@ -1,0 +1,134 @@
+// A table gives the same model as objects, through `train()`, and on the command line.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { findLoadSpec } from '../../../src/apps/api/estimator-class.ts';
+import * as estimators from '../../../src/apps/api/estimators.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import { close, Lasso, Logistic, train } from '../../../src/index.ts';
+import { perpetuum, withFolder } from '../../helpers/command.ts';
+import { longTest } from '../../helpers/long.ts';
+
+type Table = readonly Readonly<Record<string, string | number>>[];
+
+const prng = createPrng(11);
+const range = <T>(count: number, create: (i: number) => T) =>
+  Array.from({ length: count }, (_, i) => create(i));
+
+/** Columns whose units differ by a factor of 1,000. */
+const people = range(240, () => {
+  const [age, income, city] = [20 + prng.below(50), 1000 * prng.below(90), prng.below(3)];
+  const spent = age + income / 1000 + 10 * city + prng.below(30);
+  const features = { age, income, city: ['Oslo', 'Paris', 'Rome'][city]! };
+  return { features, spent, buys: spent > 115 ? 'yes' : 'no' };
+});
+const tables = {
+  classes: people.map(({ features, buys }) => ({ ...features, y: buys })),
+  numbers: people.map(({ features, spent }) => ({ ...features, y: spent })),
+  unlabelled: people.map(({ features }) => features),
+};
+
+const spell = (n: number) => `w${String.fromCharCode(97 + (n % 26), 97 + Math.floor(n / 26))}`;
+/** Frequent words are noise, and a rare one tells the class, so tf-idf wins the trial. */
+const posts = range(300, (i) => {
+  const noise = range(10 + prng.below(120), () => spell(prng.below(12)));
+  return { text: [...noise, spell(20 + 2 * prng.below(20) + (i % 2))].join(' '), y: 'ab'[i % 2]! };
+});
+const ratings = range(600, (i) => {
+  return { user: `u${i % 40}`, item: `i${prng.below(30)}`, rating: 1 + prng.below(5) };
+});
+
+function readModel(directory: string) {
+  const card = JSON.parse(readFileSync(join(directory, 'model.json'), 'utf8')) as {
+    readonly options: Readonly<Record<string, unknown>>;
+  };
+  const { task: _task, ...options } = card.options;
+  return { options, weights: readFileSync(join(directory, 'weights.safetensors')).toString('hex') };
+}
+
+/** Lock-step gives the same bits with and without threads. */
+const run = { threads: 1, consistency: 'bsp' } as const;
+
+type Estimator = new (options: object) => {
+  fit(X: unknown, y?: string): Promise<{ save(directory: string): Promise<void> }>;
+};
+
+/** Trains on `rows` in the three ways, and returns the options of the model. */
+function compareSources(Class: Estimator, rows: Table, X: unknown = rows) {
+  const [model = '', task] = findLoadSpec(Class)!.of.split(' ');
+  const names = Object.keys(rows[0]!);
+  return withFolder(async (folder) => {
+    const [data = '', typed = '', called = '', fitted = ''] = ['t.csv', 'a', 'b', 'c'].map((name) =>
+      join(folder, name),
+    );
+    const lines = [names, ...rows.map((row) => Object.values(row))];
+    writeFileSync(data, lines.map((cells) => `${cells.join()}\n`).join(''));
+    const flags = ['--threads', '1', '--consistency', 'bsp', '--quiet', '--out', typed];
+    const taskFlags = task === undefined ? [] : ['--task', task];
+    const { code, err } = await perpetuum(['train', model, data, ...flags, ...taskFlags]);
+    assert.is(code, 0, err);
+    await train({ ...run, model, data, out: called, options: task === undefined ? {} : { task } });
+    await (await new Class(run).fit(X, names.includes('y') ? 'y' : undefined)).save(fitted);
+    const expected = readModel(typed);
+    for (const directory of [called, fitted]) {
+      const { options, weights } = readModel(directory);
+      assert.equal(options, expected.options);
+      assert.ok(weights === expected.weights, `the weights in ${directory} differ`);
+    }
+    return expected.options;
+  });
+}
+
+/** Models of images and rankings have no default for such a table: they need a shape or a group. */
+const needOptions = new Set(['Cnn', 'CnnRegressor', 'BoostingRanker']);
+const quick = new Set(['Logistic', 'Lasso', 'Kmeans', 'Boosting', 'Mf']);
+
+function chooseTable(name: string): Table {
+  if (/^(Lasso|ElasticNet|Svr)$|Regressor$/.test(name)) return tables.numbers;
+  if (/^(Kmeans|Pca|Nmf|SparseCoding|Autoencoder)$/.test(name)) return tables.unlabelled;
+  if (name === 'Lda') return posts.map(({ text }) => ({ text }));
+  return name === 'Mf' ? ratings : tables.classes;
+}
+
+for (const [name, Class] of Object.entries(estimators)) {
+  if (findLoadSpec(Class) === undefined || needOptions.has(name)) continue;
+  (quick.has(name) ? test : longTest)(
+    `defaults: ${name} gives one model from any source`,
+    async () => {
+      const X = name === 'Lda' ? posts.map(({ text }) => text) : undefined;
+      await compareSources(Class as Estimator, chooseTable(name), X);
+    },
+  );
+}
+
+test('defaults: texts get tf-idf weights and their penalty if a trial is better', async () => {
+  const options = await compareSources(Logistic as Estimator, posts);
+  assert.is(options['lambda'], 0.01 / posts.length);
+  const { summary } = await new Logistic(run).fit(posts, 'y');
+  assert.match(summary.notes.join('\n'), /tf-idf.*table\.tfIdf: false counts all alike/);
+});
+
+test('defaults: options that a program names keep their meaning', async () => {
+  const fit = (options: object) => new Lasso({ ...run, ...options }).fit(tables.numbers, 'y');
+  const [byDefault, scaled, unscaled] = await Promise.all(
+    [{}, { standardize: true }, { standardize: false }].map(fit),
+  );
+  assert.equal(byDefault!.coefficients, scaled!.coefficients);
+  assert.not.equal(unscaled!.coefficients, scaled!.coefficients);
+  // A penalty is meant for the columns as they are.
+  const penalized = await fit({ lambda: 1 });
+  assert.equal(penalized.coefficients, (await fit({ lambda: 1, standardize: false })).coefficients);
+  assert.match(penalized.summary.notes.join('\n'), /income varies \d+ times as much as age/);
+  for (const options of [
+    { table: { tfIdf: false } },
+    { lambda: 0.01 },
+    { lambdaRatio: 0.1, l1Ratio: 1 },
+  ]) {
+    const { summary } = await new Logistic({ ...run, ...options }).fit(posts, 'y');
+    assert.not.match(summary.notes.join('\n'), /tf-idf/);
+  }
+});
+
+test.after(close);
+test.run();
