@@ -105,7 +105,7 @@ function packRest(rows: i32, depth: i32, across: usize, along: usize, a: usize, 
 
 // @ts-ignore: decorator
 @inline
-function storeTileRow(add: i32, c: usize, low: v128, high: v128): void {
+export function storeTileRow(add: i32, c: usize, low: v128, high: v128): void {
   if (add) {
     low = f32x4.add(v128.load(c), low);
     high = f32x4.add(v128.load(c, 16), high);

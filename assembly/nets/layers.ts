@@ -124,7 +124,7 @@ function geluShare(x: v128): v128 {
 // @ts-ignore: decorator
 @inline
 function activate(kind: i32, z: v128): v128 {
-  if (kind == RELU) return f32x4.max(z, f32x4.splat(0));
+  if (kind == RELU) return f32x4.pmax(z, f32x4.splat(0));
   if (kind == TANH) return f32x4.sub(f32x4.mul(f32x4.splat(2), sigmoid4(f32x4.add(z, z))), f32x4.splat(1));
   if (kind == SIGMOID) return sigmoid4(z);
   if (kind == GELU) return f32x4.mul(z, geluShare(z));
@@ -152,11 +152,29 @@ function activationDerivative(kind: i32, z: v128): v128 {
   return one;
 }
 
-// @ts-ignore: decorator
-@inline
-function forward(
-  kind: i32, count: i32, rowBytes: i32, bias: usize, keep: f32, seed: u32, row: i32, z: usize, a: usize,
+/** a ← max(z, 0) */
+function rectify(bytes: usize, z: usize, a: usize): void {
+  const zero = f32x4.splat(0);
+  for (const end = z + bytes; z < end; z += 16, a += 16) v128.store(a, f32x4.pmax(v128.load(z), zero));
+}
+
+/** z ← `gradient` where z > 0, and 0 elsewhere. */
+function rectifyBack(bytes: usize, gradient: usize, z: usize): void {
+  const zero = f32x4.splat(0);
+  for (const end = z + bytes; z < end; z += 16, gradient += 16) {
+    v128.store(z, v128.and(v128.load(gradient), f32x4.gt(v128.load(z), zero)));
+  }
+}
+
+/**
+ * z ← z + b, a ← φ(z) m / keep. `bias` may be 0 for no b, and a may be z itself. `row`: index of the first row in its
+ * batch, which seeds the dropout mask.
+ */
+export function net_activate(
+  kind: i32, count: i32, rowBytes: i32, bias: usize, keep: f32, seed: i32, row: i32, z: usize, a: usize,
 ): void {
+  // Most values of a convolutional network take this shortcut.
+  if (!bias && keep == 1 && kind == RELU) return rectify(<usize>count * <usize>rowBytes, z, a);
   for (const last = row + count; row < last; row++) {
     for (let at: usize = 0; at < <usize>rowBytes; at += 16, z += 16, a += 16) {
       let value = v128.load(z);
@@ -171,23 +189,11 @@ function forward(
   }
 }
 
-/**
- * z ← z + b, a ← φ(z) m / keep. `bias` may be 0 for no b, and a may be z itself. `row`: index of the first row in its
- * batch, which seeds the dropout mask.
- */
-export function net_activate(
-  kind: i32, count: i32, rowBytes: i32, bias: usize, keep: f32, seed: i32, row: i32, z: usize, a: usize,
+/** Replaces z by the gradient with respect to z. `gradient` has the gradient with respect to a. */
+export function net_activate_back(
+  kind: i32, count: i32, rowBytes: i32, keep: f32, seed: i32, row: i32, gradient: usize, z: usize,
 ): void {
-  if (kind == RELU) forward(RELU, count, rowBytes, bias, keep, seed, row, z, a);
-  else if (kind == TANH) forward(TANH, count, rowBytes, bias, keep, seed, row, z, a);
-  else if (kind == SIGMOID) forward(SIGMOID, count, rowBytes, bias, keep, seed, row, z, a);
-  else if (kind == GELU) forward(GELU, count, rowBytes, bias, keep, seed, row, z, a);
-  else forward(0, count, rowBytes, bias, keep, seed, row, z, a);
-}
-
-// @ts-ignore: decorator
-@inline
-function backward(kind: i32, count: i32, rowBytes: i32, keep: f32, seed: u32, row: i32, gradient: usize, z: usize): void {
+  if (keep == 1 && kind == RELU) return rectifyBack(<usize>count * <usize>rowBytes, gradient, z);
   for (const last = row + count; row < last; row++) {
     for (let at: usize = 0; at < <usize>rowBytes; at += 16, z += 16, gradient += 16) {
       let value = f32x4.mul(v128.load(gradient), activationDerivative(kind, v128.load(z)));
@@ -195,15 +201,4 @@ function backward(kind: i32, count: i32, rowBytes: i32, keep: f32, seed: u32, ro
       v128.store(z, value);
     }
   }
-}
-
-/** Replaces z by the gradient with respect to z. `gradient` has the gradient with respect to a. */
-export function net_activate_back(
-  kind: i32, count: i32, rowBytes: i32, keep: f32, seed: i32, row: i32, gradient: usize, z: usize,
-): void {
-  if (kind == RELU) backward(RELU, count, rowBytes, keep, seed, row, gradient, z);
-  else if (kind == TANH) backward(TANH, count, rowBytes, keep, seed, row, gradient, z);
-  else if (kind == SIGMOID) backward(SIGMOID, count, rowBytes, keep, seed, row, gradient, z);
-  else if (kind == GELU) backward(GELU, count, rowBytes, keep, seed, row, gradient, z);
-  else backward(0, count, rowBytes, keep, seed, row, gradient, z);
 }

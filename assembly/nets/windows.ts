@@ -7,7 +7,8 @@
 // across · channels values. The matrix product reads them directly, so no im2col matrix is written.
 //
 // `window` is a record of i32, written by src/models/nets/windows.ts. Its last fields are offsets into `work`.
-import { addColumn, addRows, closeStrip, DEPTH, gemm, gemm_pack, HEAD, multiplyStrips, ROWS, STRIP, TILE } from '../linalg/gemm';
+import { addColumn, addRows, closeStrip, DEPTH, gemm, gemm_pack, HEAD, multiplyStrips, ROWS, storeTileRow, STRIP, TILE } from '../linalg/gemm';
+import { madd } from '../simd';
 
 /** The input image: values per pixel, pixel stride and sample stride in bytes, width and height. */
 const CHANNELS: usize = 0, PIXEL: usize = 4, SAMPLE: usize = 8, WIDTH: usize = 12, HEIGHT: usize = 16;
@@ -90,18 +91,71 @@ function copyImages(window: usize, count: i32, back: i32, x: usize, images: usiz
 function findWindows(window: usize, first: i32, count: i32, to: usize): void {
   const width = <i32>field(window, OUT_WIDTH), height = <i32>field(window, OUT_HEIGHT);
   const row = copyRowBytes(window), step = field(window, STRIDE) * field(window, CHANNELS) << 2;
-  let x = first % width, y = first / width % height, image = <usize>(first / width / height) * copyRowCount(window);
-  let at: usize = 0;
-  for (; count > 0; count--, to += 4) {
-    at = (image + <usize>y * field(window, STRIDE)) * row + <usize>x * step;
-    store<u32>(to, <u32>at);
-    if (++x < width) continue;
+  const lineBytes = field(window, STRIDE) * row, imageBytes = copyRowCount(window) * row;
+  let x = first % width, y = first / width % height, image = <usize>(first / width / height) * imageBytes;
+  while (count > 0) {
+    const pixels = min(count, width - x);
+    let at = image + <usize>y * lineBytes + <usize>x * step;
+    for (const end = to + (<usize>pixels << 2); to < end; to += 4, at += step) store<u32>(to, <u32>at);
+    count -= pixels;
     x = 0;
     if (++y < height) continue;
     y = 0;
-    image += copyRowCount(window);
+    image += imageBytes;
   }
-  for (let i: usize = 0; i < 12; i += 4) store<u32>(to + i, <u32>at);
+  for (let i: usize = 0; i < 12; i += 4) store<u32>(to + i, load<u32>(to - 4));
+}
+
+/** With more filters than this, packing the windows costs less than it saves by skipping zeros. */
+const MAX_UNPACKED_FILTERS: i32 = 32;
+
+/**
+ * Computes 8 filters of 4 output pixels, whose windows begin at a, b, c and d, without packing the windows. The
+ * products are added in the same order as by gemm.
+ */
+function convolveTile(
+  a: usize, b: usize, c: usize, d: usize, runBytes: usize, rowStride: usize, panel: usize, panelEnd: usize,
+  zBytes: usize, z: usize,
+): void {
+  let a0 = f32x4.splat(0), a1 = a0, b0 = a0, b1 = a0, c0 = a0, c1 = a0, d0 = a0, d1 = a0;
+  for (let line: usize = 0; panel < panelEnd; line += rowStride) {
+    let at = line;
+    const end = line + runBytes;
+    do {
+      const low = v128.load(panel), high = v128.load(panel, 16);
+      const e = v128.load32_splat(a + at), f = v128.load32_splat(b + at);
+      const g = v128.load32_splat(c + at), h = v128.load32_splat(d + at);
+      a0 = madd(e, low, a0);
+      a1 = madd(e, high, a1);
+      b0 = madd(f, low, b0);
+      b1 = madd(f, high, b1);
+      c0 = madd(g, low, c0);
+      c1 = madd(g, high, c1);
+      d0 = madd(h, low, d0);
+      d1 = madd(h, high, d1);
+      panel += 32;
+      at += 4;
+    } while (at < end);
+  }
+  storeTileRow(0, z, a0, a1);
+  storeTileRow(0, z + zBytes, b0, b1);
+  storeTileRow(0, z + 2 * zBytes, c0, c1);
+  storeTileRow(0, z + 3 * zBytes, d0, d1);
+}
+
+/** Computes `rows` output pixels, a multiple of 4, for a multiple of 8 filters with at most DEPTH weights each. */
+function convolveUnpacked(
+  window: usize, rows: i32, offsets: usize, images: usize, units: i32, panels: usize, zBytes: usize, z: usize,
+): void {
+  const runBytes = field(window, ACROSS) * field(window, CHANNELS) << 2, rowStride = copyRowBytes(window);
+  const panelBytes = runBytes * field(window, DOWN) << 3;
+  for (const end = offsets + (<usize>rows << 2); offsets < end; offsets += 16, z += zBytes << 2) {
+    const a = images + <usize>load<u32>(offsets), b = images + <usize>load<u32>(offsets, 4);
+    const c = images + <usize>load<u32>(offsets, 8), d = images + <usize>load<u32>(offsets, 12);
+    for (let j: usize = 0, panel = panels; j < <usize>units << 2; j += 32, panel += panelBytes) {
+      convolveTile(a, b, c, d, runBytes, rowStride, panel, panel + panelBytes, zBytes, z + j);
+    }
+  }
 }
 
 /** z ← the weighted sums over the windows of x. `panels` has the weights. */
@@ -111,12 +165,17 @@ export function net_conv(
   const images = work + field(window, IMAGES), offsets = work + field(window, WINDOW_OFFSETS), pixels = outputPixels(window);
   const run = <i32>(field(window, ACROSS) * field(window, CHANNELS)), weightCount = run * <i32>field(window, DOWN), rowStride = copyRowBytes(window);
   const imagesPerCopy = <i32>field(window, IMAGES_PER_COPY);
+  const isNarrow = units <= MAX_UNPACKED_FILTERS && units % 8 == 0 && weightCount <= DEPTH;
   for (; count > 0; count -= imagesPerCopy, x += <usize>imagesPerCopy * field(window, SAMPLE)) {
     const samples = min(count, imagesPerCopy), last = samples * pixels;
     copyImages(window, samples, 0, x, images);
     for (let first = 0; first < last; first += ROWS) {
       const rows = min(ROWS, last - first);
       findWindows(window, first, rows, offsets);
+      if (isNarrow && rows % 4 == 0) {
+        convolveUnpacked(window, rows, offsets, images, units, panels, rowBytes, z + <usize>first * <usize>rowBytes);
+        continue;
+      }
       for (let k = 0; k < weightCount; k += DEPTH) {
         const depth = min(DEPTH, weightCount - k);
         let strip = work + TILE;
@@ -225,6 +284,47 @@ export function net_conv_gradient(
   }
 }
 
+// @ts-ignore: decorator
+@inline
+function isTwoByTwo(window: usize): bool {
+  return field(window, ACROSS) == 2 && field(window, DOWN) == 2;
+}
+
+/** Max pooling with a window of 2 × 2, the usual one, for a line of `count` output pixels. */
+function maxPoolLine(count: usize, step: usize, pixel: usize, row: usize, rowBytes: usize, x: usize, z: usize): void {
+  for (; count > 0; count--, x += step) {
+    for (let at = x, end = x + rowBytes; at < end; at += 16, z += 16) {
+      const upper = f32x4.pmax(v128.load(at), v128.load(at + pixel));
+      v128.store(z, f32x4.pmax(upper, f32x4.pmax(v128.load(at + row), v128.load(at + row + pixel))));
+    }
+  }
+}
+
+/** Adds `gradient` at `to` in the lanes of `isMax`. Returns the other lanes. */
+// @ts-ignore: decorator
+@inline
+function routeGradient(gradient: v128, isMax: v128, to: usize): v128 {
+  v128.store(to, f32x4.add(v128.load(to), v128.and(gradient, isMax)));
+  return v128.andnot(gradient, isMax);
+}
+
+/** The backward pass of maxPoolLine. */
+function maxPoolLineBack(
+  count: usize, step: usize, pixel: usize, row: usize, rowBytes: usize, x: usize, D: usize, G: usize,
+): void {
+  const toGradient = G - x;
+  for (; count > 0; count--, x += step) {
+    for (let at = x, end = x + rowBytes; at < end; at += 16, D += 16) {
+      const a = v128.load(at), b = v128.load(at + pixel), c = v128.load(at + row), d = v128.load(at + row + pixel);
+      const maximum = f32x4.pmax(f32x4.pmax(a, b), f32x4.pmax(c, d)), to = at + toGradient;
+      let rest = routeGradient(v128.load(D), f32x4.eq(a, maximum), to);
+      rest = routeGradient(rest, f32x4.eq(b, maximum), to + pixel);
+      rest = routeGradient(rest, f32x4.eq(c, maximum), to + row);
+      routeGradient(rest, f32x4.eq(d, maximum), to + row + pixel);
+    }
+  }
+}
+
 /** z ← the mean or the maximum of each channel in the window of each output pixel. Windows lie within the image. */
 export function net_pool(mean: i32, window: usize, count: i32, x: usize, rowBytes: i32, z: usize): void {
   const pixel = field(window, PIXEL), row = field(window, WIDTH) * pixel, stride = field(window, STRIDE);
@@ -233,6 +333,11 @@ export function net_pool(mean: i32, window: usize, count: i32, x: usize, rowByte
   for (; count > 0; count--, x += field(window, SAMPLE)) {
     for (let y: usize = 0; y < field(window, OUT_HEIGHT); y++) {
       let from = x + y * stride * row;
+      if (!mean && isTwoByTwo(window)) {
+        maxPoolLine(field(window, OUT_WIDTH), stride * pixel, pixel, row, rowBytes, from, z);
+        z += field(window, OUT_WIDTH) * <usize>rowBytes;
+        continue;
+      }
       for (let i = field(window, OUT_WIDTH); i > 0; i--, from += stride * pixel, z += rowBytes) {
         for (let at: usize = 0; at < <usize>rowBytes; at += 16) {
           poolVector(mean, from + at, across, pixel, down, row, share, z + at);
@@ -251,7 +356,7 @@ function poolVector(
   for (let line = from; line < from + down; line += row) {
     for (let at = line; at < line + across; at += pixel) {
       const input = v128.load(at);
-      value = mean ? f32x4.add(value, input) : f32x4.max(value, input);
+      value = mean ? f32x4.add(value, input) : f32x4.pmax(value, input);
     }
   }
   v128.store(z, mean ? f32x4.mul(value, share) : value);
@@ -270,6 +375,11 @@ export function net_pool_back(
   for (; count > 0; count--, x += field(window, SAMPLE), G += field(window, SAMPLE)) {
     for (let y: usize = 0; y < field(window, OUT_HEIGHT); y++) {
       let off = y * stride * row;
+      if (!mean && isTwoByTwo(window)) {
+        maxPoolLineBack(field(window, OUT_WIDTH), stride * pixel, pixel, row, rowBytes, x + off, D, G + off);
+        D += field(window, OUT_WIDTH) * <usize>rowBytes;
+        continue;
+      }
       for (let i = field(window, OUT_WIDTH); i > 0; i--, off += stride * pixel, D += rowBytes) {
         for (let at: usize = 0; at < <usize>rowBytes; at += 16) {
           const from = x + off + at, to = G + off + at;
@@ -277,7 +387,7 @@ export function net_pool_back(
           if (mean) rest = f32x4.mul(rest, share);
           else {
             for (let line = from; line < from + down; line += row) {
-              for (let p = line; p < line + across; p += pixel) maximum = f32x4.max(maximum, v128.load(p));
+              for (let p = line; p < line + across; p += pixel) maximum = f32x4.pmax(maximum, v128.load(p));
             }
           }
           for (let line: usize = 0; line < down; line += row) {

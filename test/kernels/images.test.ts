@@ -34,6 +34,7 @@ const cases: readonly Case[] = [
   { layers: 'conv 4 2x3 inside, mean 2x2, conv 9 5x5, pool, dropout 0', image: [9, 8, 1] },
   { layers: 'residual 4, residual 6 stride 2, mean', image: [5, 4, 2], normed: true },
   { layers: 'pool, conv 8 3x1, residual 8 none, 5 gelu', image: [6, 7, 4] },
+  { layers: 'conv 8, conv 16 2x3 stride 2 tanh, pool 2x2 stride 1', image: [7, 6, 2] },
   { layers: 'conv 3, residual 3, pool 9x9', image: [8, 1, 1], normed: true },
   {
     layers: 'conv 6 none, own slope weights 1, residual 6, own slope weights 1, 4',
