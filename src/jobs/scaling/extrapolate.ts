@@ -72,19 +72,38 @@ function createCurves(few: Measurement, many: Measurement) {
 const findLargest = <Name extends string>(parts: Readonly<Record<Name, number>>): Name =>
   (Object.keys(parts) as Name[]).reduce((a, b) => (parts[b] > parts[a] ? b : a));
 
-/** `measurements`: for `calibratedHosts`. `startMs`: the time that a process takes to start. */
+/** With several hosts the launcher, the mailbox thread and the scheduler thread each load the code as well. */
+const extraStarts = 3;
+
+export type FixedCosts = {
+  readonly network: Network;
+  /** Time that a process takes to start. */
+  readonly startMs: number;
+  /** Time that every process loses until V8 has optimized its code. It is not part of the measurements. */
+  readonly warmUpMs: number;
+};
+
+function correctMeasurement(measured: Measurement, single: Measurement): Measurement {
+  const { hosts, loadMs, computeMs } = measured;
+  if (measured.trainsAlone)
+    return { ...measured, loadMs: loadMs + single.loadMs, computeMs: single.computeMs };
+  // Later calibrations reuse memory that the first had to page in, which can look like a superlinear gain.
+  return {
+    ...measured,
+    loadMs: Math.max(loadMs, single.loadMs / hosts),
+    computeMs: Math.max(computeMs, single.computeMs / hosts),
+  };
+}
+
+/** `measurements`: for `calibratedHosts`. */
 export function extrapolate(
   measurements: readonly Measurement[],
-  { network, startMs }: { readonly network: Network; readonly startMs: number },
+  { network, startMs, warmUpMs }: FixedCosts,
 ): readonly PredictedTime[] {
   const single = measurements[0]!;
-  const [, few, many] = measurements.map((each) =>
-    each.trainsAlone
-      ? { ...each, loadMs: each.loadMs + single.loadMs, computeMs: single.computeMs }
-      : each,
-  );
+  const [, few, many] = measurements.map((each) => correctMeasurement(each, single));
   const estimate = createCurves(few!, many!);
-  const singleMs = startMs + single.loadMs + single.computeMs;
+  const singleMs = startMs + warmUpMs + single.loadMs + single.computeMs;
   return predictedHosts.map((hosts) => {
     const measured = [single, few!, many!].find((each) => each.hosts === hosts);
     const { loadMs, computeMs, bytes, packets, clocks, trainsAlone } = measured ?? estimate(hosts);
@@ -94,8 +113,9 @@ export function extrapolate(
     const latency = packets * network.packetMs + steps * network.latencyMs;
     const loading = Math.min(loadMs, single.loadMs / hosts);
     const computing = Math.min(computeMs, single.computeMs / hosts);
-    const serial = startMs + loadMs + computeMs - loading - computing;
-    const totalMs = startMs + loadMs + computeMs + bandwidth + latency;
+    const fixedMs = startMs * (hosts === 1 ? 1 : 1 + extraStarts) + warmUpMs;
+    const serial = fixedMs + loadMs + computeMs - loading - computing;
+    const totalMs = fixedMs + loadMs + computeMs + bandwidth + latency;
     return {
       hosts,
       seconds: totalMs / 1000,

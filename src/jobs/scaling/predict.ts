@@ -13,6 +13,11 @@ import type { ScalingPrediction } from './prediction.ts';
 /** A longer training is cut short after this time on one host, and after as many passes on the others. */
 const calibrationMs = 30_000;
 
+/** A shorter training is timed twice on one host, to separate the warm-up from the work. */
+const repeatBelowMs = 5000;
+
+const totalMs = ({ loadMs, computeMs }: CalibrationResult): number => loadMs + computeMs;
+
 type PredictOptions = {
   /** Time that this process took to start. */
   readonly startMs: number;
@@ -35,13 +40,8 @@ export async function predictScaling(
   };
   const module = compileKernels(chooseVariant({ reproducible: train.consistency === 'bsp' }));
   const memories = [...reused];
-  const results: CalibrationResult[] = [];
   let lastPass = Infinity;
-  for (const hosts of calibratedHosts) {
-    onEvent({
-      kind: 'facts',
-      text: `timing the training on ${hosts} simulated host${hosts > 1 ? 's' : ''}`,
-    });
+  const measure = (hosts: number) => {
     while (memories.length < hosts) memories.push(createMemory(limits.memoryBytes));
     const endMs = performance.now() + budgetMs;
     const isLongEnough = (pass: number) => {
@@ -49,11 +49,24 @@ export async function predictScaling(
       return pass >= lastPass;
     };
     const options = { train, threads, module, signal, isLongEnough };
-    results.push(await calibrate({ ...options, memories: memories.slice(0, hosts) }));
+    return calibrate({ ...options, memories: memories.slice(0, hosts) });
+  };
+  const results: CalibrationResult[] = [];
+  let warmUpMs = 0;
+  for (const hosts of calibratedHosts) {
+    onEvent({
+      kind: 'facts',
+      text: `timing the training on ${hosts} simulated host${hosts > 1 ? 's' : ''}`,
+    });
+    const first = await measure(hosts);
+    const repeats = hosts === 1 && first.cut === undefined && totalMs(first) < repeatBelowMs;
+    const result = repeats ? await measure(hosts) : first;
+    warmUpMs += Math.max(0, totalMs(first) - totalMs(result));
+    results.push(result);
   }
   const { cut } = results[0]!;
   return {
-    times: extrapolate(results, { network, startMs }),
+    times: extrapolate(results, { network, startMs, warmUpMs }),
     latencyMs: network.latencyMs,
     bytesPerSecond: 1000 * network.bytesPerMs,
     ...(cut && { measuredPasses: cut.passes, predictedPasses: cut.planned ?? cut.passes }),

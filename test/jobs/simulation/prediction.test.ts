@@ -7,7 +7,11 @@ import { parseCoreList, sharesCores } from '../../../src/base/core-sharing.ts';
 import { splitClock, splitWaits } from '../../../src/engine/runtime/idle-time.ts';
 import { PhaseTimer } from '../../../src/engine/simulator/phase-timer.ts';
 import type { SimulateJob, TimeShares } from '../../../src/jobs/job.ts';
-import { extrapolate, type Measurement } from '../../../src/jobs/scaling/extrapolate.ts';
+import {
+  extrapolate,
+  type FixedCosts,
+  type Measurement,
+} from '../../../src/jobs/scaling/extrapolate.ts';
 import { predictScaling } from '../../../src/jobs/scaling/predict.ts';
 import { lastEvent, perpetuum, withFolder } from '../../helpers/command.ts';
 import { longTest } from '../../helpers/long.ts';
@@ -15,10 +19,13 @@ import { a9aJob, fewRows } from '../../helpers/simulate.ts';
 
 const network = { packetMs: 0, latencyMs: 0, bytesPerMs: 100_000 };
 
-function predict(measure: (hosts: number) => Partial<Measurement>, link = network) {
+function predict(
+  measure: (hosts: number) => Partial<Measurement>,
+  costs: Partial<FixedCosts> = {},
+) {
   const idle = { trainsAlone: false, loadMs: 0, computeMs: 0, bytes: 0, packets: 0, clocks: 0 };
   const measurements = [1, 2, 8].map((hosts) => ({ ...idle, hosts, ...measure(hosts) }));
-  const times = extrapolate(measurements, { network: link, startMs: 0 });
+  const times = extrapolate(measurements, { network, startMs: 0, warmUpMs: 0, ...costs });
   return {
     seconds: times.map(({ seconds }) => Number(seconds.toFixed(3))),
     limits: times.map(({ limitedBy }) => limitedBy).join(' '),
@@ -45,7 +52,7 @@ test('latency counts once for each step, not for each packet', () => {
     packets: 100 * (hosts - 1),
     clocks: 50,
   });
-  const { seconds, limits } = predict(measure, { ...network, latencyMs: 10 });
+  const { seconds, limits } = predict(measure, { network: { ...network, latencyMs: 10 } });
   assert.equal([seconds[1], seconds[6]], [1.532, 1.501]);
   assert.match(limits, /^computing latency/);
 });
@@ -56,6 +63,23 @@ test('where rank 0 trains alone, more hosts only add their loading', () => {
   );
   assert.equal(seconds.slice(0, 4), [1.8, 2.2, 2, 1.9]);
   assert.match(limits, /^computing( size){6}$/);
+});
+
+test('every host pays for its start and its warm-up, so a small job gains nothing', () => {
+  const { seconds, limits } = predict((hosts) => ({ computeMs: 400 / hosts }), {
+    startMs: 100,
+    warmUpMs: 300,
+  });
+  assert.equal(seconds.slice(0, 3), [0.8, 0.9, 0.8]);
+  assert.match(limits, /^computing( serial){6}$/);
+});
+
+test('a superlinear gain in the calibration is not predicted', () => {
+  const { seconds } = predict((hosts) => ({
+    loadMs: 8000 / hosts ** 2,
+    computeMs: 8000 / hosts ** 2,
+  }));
+  assert.equal(seconds.slice(0, 4), [16, 8, 4, 2]);
 });
 
 test('hosts take turns, and a phase lasts as long as its slowest host', async () => {
