@@ -138,6 +138,16 @@ test('memory need: each host needs less where more share the weights of wide row
   assert.ok(eight < two && eight < one, `${one}, ${two} and ${eight} bytes`);
 });
 
+test('memory need: a network on several hosts has a replica, its anchor and a velocity', () => {
+  const options = withDefaults(specsFor('dnn'), { layers: '2000,2000' });
+  const [one = 0, two = 0] = [1, 2].map(
+    (hosts) =>
+      estimateMemory(resolved('dnn'), options, estimateSamples(rows), { threads, hosts }).inMemory,
+  );
+  const copies = (two - one) / (4 * 2000 * (estimateSamples(rows).columns + 2000));
+  assert.ok(copies > 2.5 && copies < 3.5, `${copies} more copies of the weights`);
+});
+
 test('memory need: hosts keep their shares on disk where they have no addresses for them', async () => {
   const layout = planLayout(1, 2 ** 26);
   const arena = openArena(createMemory(layout.bytes), layout, true);

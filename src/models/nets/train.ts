@@ -257,15 +257,15 @@ function resolveNetOptions(
  * hosts, and with AdaRevision, which revises single gradients.
  */
 function addLocalSteps(
-  { world }: Session,
-  { data, policy }: Request,
+  hosts: number,
+  { data, policy }: Pick<Request, 'data' | 'policy'>,
   options: NetOptions,
 ): NetOptions {
   const { net, together, optimizer, passes } = options;
-  if (world.size === 1 || !together || optimizer === 'adarevision') return options;
+  if (hosts === 1 || !together || optimizer === 'adarevision') return options;
   const { batchSize, localSteps, rateFactor } = planLocalSteps({
     net,
-    hosts: world.size,
+    hosts,
     policy,
     batchSize: options.batchSize,
     totalSteps: passes * countSteps(data.rows, options),
@@ -300,17 +300,18 @@ export function preferSingleHost(
   return isShort || net.sparse || options.optimizer === 'adarevision' ? 1 : undefined;
 }
 
-/** Bytes that a training on one host allocates besides its data. */
+/** Bytes that a host allocates besides its data. */
 export function estimateNetMemory(
   sizeEstimate: SizeEstimate,
   options: NetOptionValues,
   design: NetDesign,
 ): number {
-  const { data, threads } = sizeEstimate;
+  const { data, threads, hosts = 1 } = sizeEstimate;
   const facts = { ...deriveShapeFacts(data, options, design.shape), mean: 0, deviation: 1 };
   const holdout = { held: chooseHoldoutShare(data, options), heldFrom: undefined, hosts: 1 };
   const input = { data, options, partitions: undefined, passes: undefined, ...holdout };
-  const programOptions = { ...resolveNetOptions(input, facts, design), means: 0, scales: 0 };
+  const plainOptions = { ...resolveNetOptions(input, facts, design), means: 0, scales: 0 };
+  const programOptions = addLocalSteps(hosts, { data, policy: lockStep }, plainOptions);
   const window = windowBytes(data, countSteps(data.rows, programOptions));
   return (
     momentBytes(sizeEstimate) +
@@ -427,7 +428,7 @@ export async function trainNet(
   const multiTargets = data.targets && (await writeTargets(session, data, request.options.loss));
   const input = { ...request, ...split, several: multiTargets, hosts: session.world.size };
   const plainOptions = { ...resolveNetOptions(input, facts, design), ...scaling };
-  const baseOptions = addLocalSteps(session, request, plainOptions);
+  const baseOptions = addLocalSteps(session.world.size, request, plainOptions);
   const localWorkers = countLocalMembers(session, estimateWork(baseOptions, split.data.rows));
   const workers = session.world.size === 1 ? localWorkers : total(session.world.threads);
   const program =
