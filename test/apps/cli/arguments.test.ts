@@ -14,6 +14,7 @@ import { readingOptions } from '../../../src/models/core/unused.ts';
 import { listAvailableModels } from '../../../src/apps/cli/program-options.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { fakeModels, jsonRoundTrip } from '../../helpers/fake-models.ts';
+import { parseTrainJob } from '../../helpers/resumed.ts';
 
 /** Splits on spaces; no argument of these tests has one. */
 const request = (line: string) => parseCommandLine(line === '' ? [] : line.split(' '), fakeModels);
@@ -341,5 +342,10 @@ test('an option of a program that train has, too, is refused when it is loaded',
     );
     assert.match(refused, '--label is an option of perpetuum train');
   }));
+
+test('--threads stays an upper limit for dnn with --passes, but not with --layers', () => {
+  const isLimit = (options: string) => parseTrainJob(`dnn a --threads 2 ${options}`).byWork;
+  assert.equal(['--passes 20', '--layers 512'].map(isLimit), [true, false]);
+});
 
 test.run();

@@ -189,7 +189,10 @@ const tuningOptions = {
 function usesDefaults({ name, model, given }: TrainArguments): boolean {
   if (isProgramPath(name)) return false;
   const names = [...model!.options.map((option) => option.name), ...Object.keys(tuningOptions)];
-  return names.every((option) => given[option] === undefined);
+  // The steps of dnn's default layers on a small file are too short to share, however many epochs there are.
+  return names.every(
+    (option) => given[option] === undefined || (name === 'dnn' && option === 'passes'),
+  );
 }
 
 function createTrainJob(args: TrainArguments, options: TrainOptions): TrainJob {
