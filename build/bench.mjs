@@ -50,7 +50,7 @@ for (const file of files.sort()) {
     // Results mirror the folder layout of the benchmarks.
     const results = join(root, 'bench/results', `${name}.md`);
     mkdirSync(dirname(results), { recursive: true });
-    const head = `# ${name}\n\n${describeMachine()}\n\nTimes are the least of several runs.\n\n`;
+    const head = `# ${name}\n\n${describeMachine()}\n\n`;
     writeFileSync(results, head + result.stdout.trimEnd() + '\n');
   }
 }

@@ -1,7 +1,7 @@
 // Principal components, non-negative factors and dictionaries against scikit-learn, interleaved: images, and patches
 // of 8 × 8 pixels. Each result stands beside its time; dictionaries are compared with codes by the exact lasso.
 //
-// PERPETUUM_BENCH_IMAGES and PERPETUUM_BENCH_LABELS name idx files, compressed by gzip; PYTHON a Python with scikit-learn;
+// PERPETUUM_BENCH_IMAGES and PERPETUUM_BENCH_LABELS name idx files, compressed by gzip;
 // PERPETUUM_BENCH_ROWS has words of those that are measured.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,8 +10,9 @@ import { digits, parameter, smoke, table } from '../bench.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { work } from './data.ts';
 import { cli, imageFiles, run, scripts } from './images.ts';
+import { isInstalled } from './programs.ts';
+import { python, pythonHint } from './python.ts';
 
-const { PYTHON } = process.env;
 const [rank, atoms, patches] = [
   parameter('rank', 3, 32),
   parameter('atoms', 5, 100),
@@ -72,8 +73,8 @@ function compare(name: string, what: string, ours: (threads: number) => Result, 
   for (const threads of smoke ? [2] : [1, 2]) {
     const own = ours(threads);
     const args = [`${scripts}codes.py`, JSON.stringify(job)];
-    const asked = PYTHON !== undefined && !smoke;
-    const peer = asked ? (JSON.parse(run(PYTHON, args, threads)) as Result) : undefined;
+    const asked = isInstalled('scikit-learn', [python, '-c', 'import sklearn'], pythonHint);
+    const peer = asked ? (JSON.parse(run(python, args, threads)) as Result) : undefined;
     for (const [program, result] of [
       ['perpetuum', own],
       ['scikit-learn', peer],

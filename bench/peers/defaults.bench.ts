@@ -6,7 +6,7 @@
 //   behind     how far below the best peer of its kind, in standard errors of the folds' differences
 //
 // Tables take turns in two halves: `tuned` may be looked at when a default is chosen, `judged` says whether it was right.
-// The tables come with Debian's r-cran-* packages, scores of peers from python3-sklearn and python3-xgboost: see scripts/.
+// The tables come with Debian's r-cran-* packages, the peers with environment.yml: see scripts/.
 // PERPETUUM_BENCH_ROWS chooses what is measured (result-cache.ts): rows are called `defaults MODEL TABLE`, peers `defaults peers TABLE`
 // and `defaults MLP TABLE`.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -21,6 +21,7 @@ import { smoke, table as print } from '../bench.ts';
 import { work } from './data.ts';
 import { run, scripts } from './images.ts';
 import { loadOrMeasure } from './result-cache.ts';
+import { python } from './python.ts';
 
 const folds = smoke ? 2 : 5;
 
@@ -127,7 +128,7 @@ for (const table of (await loadOrMeasure('defaults tables', exported)) ?? []) {
   for (const group of smoke ? [] : ['peers', 'MLP']) {
     const peers = await loadOrMeasure(`defaults ${group} ${table.name}`, () => {
       const args = [group, table.label, table.numbers ? 'number' : 'class', ...files.flat()];
-      const output = run('/usr/bin/python3', [`${scripts}defaults.py`, ...args], 1);
+      const output = run(python, [`${scripts}defaults.py`, ...args], 1);
       return JSON.parse(output) as Record<string, readonly Score[]>;
     });
     for (const [name, own] of Object.entries(peers ?? {})) scores.set(name, own);

@@ -1,6 +1,5 @@
 // The programs that solve linear models, called like a user's command: Perpetuum, and the installed peers. Debian
-// has python3-sklearn with python3-pandas, r-cran-glmnet and liblinear-tools; CELER names the folder of a built
-// celer (`setup.py build_ext --inplace` with Debian's Python).
+// has r-cran-glmnet and liblinear-tools; CELER names the folder of a built celer (`setup.py build_ext --inplace`).
 import { spawnSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,10 +7,10 @@ import { fileURLToPath } from 'node:url';
 import { smoke } from '../bench.ts';
 import { work, type DataSet } from './data.ts';
 import { timed, type Program, type RunOutput } from './measure.ts';
+import { python, pythonHint } from './python.ts';
 
 const scriptFolder = fileURLToPath(new URL('../../bench/peers/scripts/', import.meta.url));
 const cli = fileURLToPath(new URL('./cli.js', import.meta.url));
-const python = '/usr/bin/python3';
 const celer = process.env['CELER'];
 const env = {
   OMP_NUM_THREADS: '2',
@@ -69,7 +68,7 @@ export function pythonPeer(
 ): Program[] {
   const isCeler = solver.startsWith('celer');
   const imports = isCeler ? 'import celer, pandas' : 'import sklearn, pandas';
-  const hint = isCeler ? 'CELER names its folder' : 'Debian: python3-sklearn, python3-pandas';
+  const hint = isCeler ? 'CELER names its folder' : pythonHint;
   if (!isInstalled(isCeler ? 'celer' : 'scikit-learn', [python, '-c', imports], hint)) return [];
   const { text, format } = data;
   const run = (tolerance: number, limit: number | undefined) => {

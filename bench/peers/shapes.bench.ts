@@ -1,5 +1,4 @@
-// Every model of tables on data of six shapes (shapes/make.ts) beside a peer, both with all defaults. Debian:
-// python3-sklearn, python3-xgboost, python3-pandas.
+// Every model of tables on data of six shapes (shapes/make.ts) beside a peer, both with all defaults.
 //
 //   process    processor seconds of all threads, from the start of the process to the scores
 //   training   seconds of training alone
@@ -13,6 +12,7 @@ import { loadOrMeasure } from './result-cache.ts';
 import { timed } from './measure.ts';
 import { isInstalled } from './programs.ts';
 import { prepareShapeFiles, shapes, getShapeSizes, type Shape } from './shapes/make.ts';
+import { python, pythonHint } from './python.ts';
 
 const cli = fileURLToPath(new URL('./cli.js', import.meta.url));
 const script = fileURLToPath(new URL('../../bench/peers/scripts/shapes.py', import.meta.url));
@@ -84,19 +84,15 @@ function ours(model: string, label: Label, shape: Shape): Run | undefined {
 function peers(model: string, label: Label, shape: Shape): Run | undefined {
   const { train, test } = prepareShapeFiles(shape, label === 'amount');
   const clusters = shape === 'classes' ? ['250'] : [];
-  const command = ['/usr/bin/python3', script, model, train, test, label, ...clusters];
+  const command = [python, script, model, train, test, label, ...clusters];
   const done = timed(command, { limit: limitSeconds });
   if (done === undefined) return undefined;
   const { seconds, score } = JSON.parse(done.stdout) as { seconds: number; score: number | null };
   return { cpu: done.cpu, train: seconds, score };
 }
 
-const python = ['/usr/bin/python3', '-c', 'import sklearn, xgboost, pandas'];
-const hasPeers = isInstalled(
-  'scikit-learn and XGBoost',
-  python,
-  'Debian: python3-sklearn, python3-xgboost, python3-pandas',
-);
+const probe = [python, '-c', 'import sklearn, xgboost, pandas'];
+const hasPeers = isInstalled('scikit-learn and XGBoost', probe, pythonHint);
 /** A smoke run shows that tables and sparse rows are made and read. */
 const chosen = smoke ? (['tiny', 'zeros'] as const) : shapes;
 const names = smoke ? ['logistic', 'kmeans'] : Object.keys(models);

@@ -2,15 +2,18 @@
 // logistic regression. The speeches of the examples are classified by party, and every fourth is held back.
 //
 // PERPETUUM_BENCH_TEXTS names two more tables, to train and to test on, with a comma between. Their columns are `text`
-// and a class. PYTHON names a Python with scikit-learn and pandas.
+// and a class.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { digits, parameter, smoke, table } from '../bench.ts';
 import { work } from './data.ts';
 import { cli, run, scripts } from './images.ts';
+import { isInstalled } from './programs.ts';
+import { python, pythonHint } from './python.ts';
 
-const { PYTHON, PERPETUUM_BENCH_TEXTS: named } = process.env;
+const named = process.env['PERPETUUM_BENCH_TEXTS'];
+const hasPeer = isInstalled('scikit-learn', [python, '-c', 'import sklearn, pandas'], pythonHint);
 
 type Files = readonly [train: string, test: string];
 type Result = { readonly seconds: number; readonly accuracy: number };
@@ -49,8 +52,8 @@ function measureRows(files: Files): string[][] {
     ['mlr', ours(files)],
     ['mlr --no-tf-idf', ours(files, '--no-tf-idf')],
   ]);
-  for (const cost of PYTHON === undefined || smoke ? [] : ['1', '100']) {
-    const output = run(PYTHON!, [`${scripts}texts.py`, ...files, cost], 1);
+  for (const cost of hasPeer ? ['1', '100'] : []) {
+    const output = run(python, [`${scripts}texts.py`, ...files, cost], 1);
     results.set(`scikit-learn, C = ${cost}`, JSON.parse(output) as Result);
   }
   return [...results].map(([program, { seconds, accuracy }]) => {
@@ -58,7 +61,6 @@ function measureRows(files: Files): string[][] {
   });
 }
 
-if (PYTHON === undefined) console.log('LEFT OUT: PYTHON names no Python with scikit-learn\n');
 const [train, test] = smoke ? [] : (named?.split(',') ?? []);
 const sets = [speeches(), ...(train && test ? [[train, test] as const] : [])];
 table(

@@ -3,8 +3,8 @@
 // trees. Processor time is that of all threads; memory is the peak of the process, if GNU time is installed. Last
 // comes the time of a forest for one row in the caller's thread.
 //
-// PERPETUUM_BENCH_DATA names the folder of the originals (letter/, adult/). Peers are those of Debian:
-// python3-xgboost, python3-sklearn with python3-pandas, r-cran-ranger. Selection of rows: PERPETUUM_BENCH_ROWS
+// PERPETUUM_BENCH_DATA names the folder of the originals (letter/, adult/). Peers are those of
+// environment.yml, and R's ranger. Selection of rows: PERPETUUM_BENCH_ROWS
 // (result-cache.ts).
 import { closeSync, existsSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,6 +16,7 @@ import { close, RandomForest } from '../../src/index.ts';
 import { work } from './data.ts';
 import { loadOrMeasure } from './result-cache.ts';
 import { timed } from './measure.ts';
+import { python } from './python.ts';
 
 const cli = fileURLToPath(new URL('./cli.js', import.meta.url));
 const scripts = fileURLToPath(new URL('../../bench/peers/scripts/', import.meta.url));
@@ -145,11 +146,11 @@ const peer = (name: string, start: readonly string[]): Program => [
     String(threads),
   ],
 ];
-const python = ['/usr/bin/python3', `${scripts}trees.py`];
+const script = [python, `${scripts}trees.py`];
 const programs: readonly Program[] = [
   ours('boosting'),
-  peer('XGBoost hist', [...python, 'xgboost']),
-  peer('scikit-learn HistGradientBoosting', [...python, 'sklearn']),
+  peer('XGBoost hist', [...script, 'xgboost']),
+  peer('scikit-learn HistGradientBoosting', [...script, 'sklearn']),
   ours('random-forest'),
   peer('ranger', ['Rscript', `${scripts}ranger.R`]),
 ];

@@ -1,21 +1,17 @@
-// Distributed LightGBM and XGBoost on pinned workers. PERPETUUM_BENCH_PYTHON names a Python that has both, and polars.
+// Distributed LightGBM and XGBoost on pinned workers.
 // Each worker reads a file of its own rows; splitting the data is not timed.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { isInstalled } from '../peers/programs.ts';
+import { python, pythonHint } from '../peers/python.ts';
 import { findFreePort, parseDone, runPinned, warmFiles } from './hosts.ts';
 
-const python = process.env['PERPETUUM_BENCH_PYTHON'] ?? 'python3';
 const script = fileURLToPath(new URL('../../bench/scale-out/boosting.py', import.meta.url));
 const env = { OMP_NUM_THREADS: '1', POLARS_MAX_THREADS: '1' };
 
 export const listBoostingPeers = (): readonly string[] =>
   ['LightGBM', 'XGBoost'].filter((peer) =>
-    isInstalled(
-      peer,
-      [python, '-c', `import polars, ${peer.toLowerCase()}`],
-      'PERPETUUM_BENCH_PYTHON names its Python',
-    ),
+    isInstalled(peer, [python, '-c', `import polars, ${peer.toLowerCase()}`], pythonHint),
   );
 
 function splitInHalves(path: string): readonly string[] {

@@ -66,7 +66,7 @@ else:
 fit = {
     'sklearn-lasso': lambda: lasso(sk),
     'celer-lasso': lambda: lasso(celer),
-    'sklearn-saga': lambda: logistic(sk.LogisticRegression, penalty='l1', solver='saga', max_iter=10 ** 6),
+    'sklearn-saga': lambda: logistic(sk.LogisticRegression, l1_ratio=1, solver='saga', max_iter=10 ** 6),
     'sklearn-lbfgs': lambda: logistic(sk.LogisticRegression, solver='lbfgs', max_iter=10 ** 6),
     'celer-logistic': lambda: logistic(celer.LogisticRegression, solver='celer-pn', max_iter=1000),
 }[job['solver']]()

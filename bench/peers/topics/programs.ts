@@ -1,4 +1,4 @@
-// The samplers: Perpetuum, and the peers that are named. TOMOTOPY is a folder that Debian's Python imports tomotopy
+// The samplers: Perpetuum, and the peers that are named. TOMOTOPY is a folder that Python imports tomotopy
 // from, MALLET_HOME a folder with bin/mallet, WARPLDA one with `warplda` and `format`. All get the same documents,
 // topics, fixed priors, and threads.
 import { spawnSync } from 'node:child_process';
@@ -9,6 +9,7 @@ import { gunzipSync } from 'node:zlib';
 import { smoke } from '../../bench.ts';
 import { countTokens, type Counts, type Priors, type Token } from './likelihood.ts';
 import type { ParsedLine, Sampler } from './run.ts';
+import { python } from '../python.ts';
 
 const cli = fileURLToPath(new URL('./cli.js', import.meta.url));
 const script = fileURLToPath(
@@ -137,7 +138,6 @@ export function perpetuum(name: string, ...args: readonly string[]): Program {
 }
 
 function tomotopy(folder: string): Program {
-  const python = '/usr/bin/python3';
   const out = (place: CorpusFiles) => join(place.folder, 'tomotopy.topics');
   const facts = 'import tomotopy as t; print("tomotopy", t.__version__, t.isa)';
   return {

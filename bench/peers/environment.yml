@@ -1,0 +1,13 @@
+# The peers: micromamba create -p DIR -f environment.yml, then PERPETUUM_BENCH_PYTHON=DIR/bin/python.
+channels: [conda-forge, nodefaults]
+dependencies:
+  - python=3.12
+  - libblas=*=*openblas
+  - scikit-learn=1.9
+  - lightgbm=4.7
+  - py-xgboost=3.4=cpu*
+  - catboost=1.2=cpu*
+  - faiss-cpu=1.10
+  - polars=1.44
+  - pandas
+  - threadpoolctl

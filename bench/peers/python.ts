@@ -1,0 +1,5 @@
+// The Python interpreters that have the peers: see environment.yml and environment-torch.yml.
+export const python = process.env['PERPETUUM_BENCH_PYTHON'] ?? 'python3';
+export const torchPython = process.env['PERPETUUM_BENCH_TORCH_PYTHON'] ?? python;
+
+export const pythonHint = 'PERPETUUM_BENCH_PYTHON names a Python with bench/peers/environment.yml';
